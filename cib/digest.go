@@ -22,18 +22,15 @@ func Digest(root *Element) string {
 }
 
 // VersionedDigest returns the digest of a document as it goes over the wire,
-// which cibadmin --md5-sum-versioned prints: who wrote it and when do not count.
+// which cibadmin --md5-sum-versioned prints: who wrote what and when does not count.
 func VersionedDigest(root *Element) string {
-	for _, name := range []string{"cib-last-written", "update-origin", "update-client", "update-user"} {
-		root = root.WithoutAttr(name)
-	}
 	h := md5.New()
-	hashElement(h, root)
+	hashElement(h, root, "cib-last-written", "update-origin", "update-client", "update-user", "crm-debug-origin")
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-func hashElement(w io.Writer, root *Element) {
-	p := &printer{w: w, digest: true}
+func hashElement(w io.Writer, root *Element, without ...string) {
+	p := &printer{w: w, digest: true, without: without}
 	p.element(root, 0)
 	p.flush(0)
 }

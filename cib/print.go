@@ -45,6 +45,8 @@ type printer struct {
 	err    error
 	// digest is set to print as Pacemaker does for its digests.
 	digest bool
+	// without are attributes that are left out.
+	without []string
 }
 
 // escapes tells escape what the text is for.
@@ -101,6 +103,9 @@ func (p *printer) element(e *Element, depth int) {
 	}
 	p.buf = append(append(p.buf, '<'), e.Name...)
 	for i := range e.Attrs {
+		if slices.Contains(p.without, e.Attrs[i].Name) {
+			continue
+		}
 		p.buf = append(append(append(p.buf, ' '), e.Attrs[i].Name...), '=', '"')
 		p.buf = append(escape(p.buf, e.Attrs[i].Value, mode), '"')
 	}

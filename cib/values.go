@@ -141,3 +141,43 @@ func CanonicalRole(s string) (string, bool) {
 	}
 	return s, false
 }
+
+// CompareDotted compares dotted version numbers, such as feature sets: -1, 0 or +1.
+func CompareDotted(a, b string) int {
+	x, y := strings.Split(a, "."), strings.Split(b, ".")
+	for i := 0; i < len(x) || i < len(y); i++ {
+		var l, r int64
+		if i < len(x) {
+			l = versionPart(x[i])
+		}
+		if i < len(y) {
+			r = versionPart(y[i])
+		}
+		if l < r {
+			return -1
+		}
+		if l > r {
+			return 1
+		}
+	}
+	return 0
+}
+
+// versionPart reads one part of a version; what is no number sorts first.
+func versionPart(v string) int64 {
+	n, err := strconv.ParseInt(v, 10, 64)
+	if err != nil {
+		return -1
+	}
+	return n
+}
+
+// AsID returns a text with a dot for each character that an id may not have.
+func AsID(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '-' || r == '_' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r > 0x7f {
+			return r
+		}
+		return '.'
+	}, text)
+}

@@ -215,9 +215,9 @@ func (s *scheduler) bundleChild(r *resource, p *cib.Element) bool {
 	}
 	var pairs []*cib.Element
 	for _, m := range meta {
-		pairs = append(pairs, cib.New("nvpair", "id", id+"-meta-"+m[0], "name", m[0], "value", m[1]))
+		pairs = append(pairs, cib.New("nvpair", "id", r.id+"-clone-meta-"+m[0], "name", m[0], "value", m[1]))
 	}
-	e := cib.New("clone", "id", id).WithChildren(cib.New("meta_attributes", "id", id+"-meta").WithChildren(pairs...), p)
+	e := cib.New("clone", "id", id).WithChildren(cib.New("meta_attributes", "id", r.id+"-clone-meta").WithChildren(pairs...), p)
 	e.Line = p.Line
 	if b.child = s.unpackResource(e, r, -1); b.child == nil {
 		return false

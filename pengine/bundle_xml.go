@@ -9,16 +9,16 @@ import (
 )
 
 // implied writes a primitive that a bundle implies.
-func implied(line int, id, agent string, params [][2]string) *cib.Element {
+func implied(r *resource, rep *replica, id, agent string, params [][2]string) *cib.Element {
+	set := r.id + "-attributes-" + strconv.Itoa(rep.offset)
 	var pairs []*cib.Element
 	for _, p := range params {
-		pairs = append(pairs, cib.New("nvpair", "id", id+"-attributes-"+p[0], "name", p[0], "value", p[1]))
+		pairs = append(pairs, cib.New("nvpair", "id", set+"-"+p[0], "name", p[0], "value", p[1]))
 	}
 	e := cib.New("primitive", "id", id, "class", "ocf", "provider", "heartbeat", "type", agent).WithChildren(
-		cib.New("instance_attributes", "id", id+"-attributes").WithChildren(pairs...),
-		cib.New("operations").WithChildren(cib.New("op", "id", id+"-monitor-60s", "name", tMonitor, "interval", "60s")),
-		cib.New("meta_attributes", "id", id+"-meta").WithChildren(cib.New("nvpair", "id", id+"-meta-"+implicitMeta, "name", implicitMeta, "value", "true")))
-	e.Line = line
+		cib.New("instance_attributes", "id", set).WithChildren(pairs...),
+		cib.New("operations").WithChildren(cib.New("op", "id", id+"-monitor-60s", "interval", "60s", "name", tMonitor)))
+	e.Line = r.xml.Line
 	return e
 }
 
@@ -29,14 +29,14 @@ func (b *bundleData) addressXML(r *resource, rep *replica) *cib.Element {
 		params = append(params, [2]string{"nic", b.nic})
 	}
 	params = append(params, [2]string{"cidr_netmask", orDefault(b.netmask, "32")})
-	return implied(r.xml.Line, r.id+"-ip-"+strings.ReplaceAll(rep.ip, ":", "."), "IPaddr2", params)
+	return implied(r, rep, r.id+"-ip-"+strings.ReplaceAll(rep.ip, ":", "."), "IPaddr2", params)
 }
 
 // containerXML writes the container of a replica.
 func (b *bundleData) containerXML(r *resource, rep *replica) *cib.Element {
 	opts, mounts := b.runOptions(r, rep)
 	params := [][2]string{{"image", b.image}, {"allow_pull", "true"}, {"force_kill", "false"}, {"reuse", "false"},
-		{"run_opts", opts}, {"mount_points", mounts}, {"monitor_cmd", "/bin/true"}}
+		{"run_opts", opts}, {"mount_points", mounts}}
 	command := b.command
 	if command == "" && b.child != nil {
 		command = "/usr/sbin/pacemaker-remoted"
@@ -44,7 +44,7 @@ func (b *bundleData) containerXML(r *resource, rep *replica) *cib.Element {
 	if command != "" {
 		params = append(params, [2]string{"run_cmd", command})
 	}
-	return implied(r.xml.Line, r.id+"-"+b.kind+"-"+strconv.Itoa(rep.offset), b.kind, params)
+	return implied(r, rep, r.id+"-"+b.kind+"-"+strconv.Itoa(rep.offset), b.kind, append(params, [2]string{"monitor_cmd", "/bin/true"}))
 }
 
 // runOptions returns the options with which a container is started, and the

@@ -47,7 +47,7 @@ func (s *scheduler) failAttr(r *resource, prefix, name string) bool {
 		}
 		rest = rest[i:]
 	}
-	if compareVersions(s.featureSet, "3.0.13") < 0 {
+	if cib.CompareDotted(s.featureSet, "3.0.13") < 0 {
 		return rest == ""
 	}
 	if !strings.HasPrefix(rest, "#") {

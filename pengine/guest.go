@@ -61,28 +61,25 @@ const noTimeout = "-"
 // connectionXML writes the primitive that connects to a node inside a
 // container.
 func connectionXML(line int, id, container, addr, port, timeout, migrate, managed string) *cib.Element {
-	nv := func(list []*cib.Element, name, value string) []*cib.Element {
-		if value == "" {
-			return list
-		}
-		return append(list, cib.New("nvpair", "id", id+"-"+name, "name", name, "value", value))
-	}
 	p := cib.New("primitive", "id", id, "class", "ocf", "provider", "pacemaker", "type", "remote")
-	meta := nv(nil, "container", container)
-	meta = nv(meta, implicitMeta, "true")
-	meta = nv(meta, "allow-migrate", migrate)
-	meta = nv(meta, "is-managed", managed)
-	ops := []*cib.Element{cib.New("op", "id", id+"-monitor-interval-30s", "name", tMonitor, "interval", "30s", "timeout", "30s")}
+	add := func(tag string, pairs ...Param) {
+		set := cib.New(tag, "id", id+"-"+tag)
+		for _, x := range pairs {
+			if x.Value != "" {
+				set = set.WithChild(cib.New("nvpair", "id", set.ID()+"-"+x.Name, "name", x.Name, "value", x.Value))
+			}
+		}
+		if len(set.Children) > 0 {
+			p = p.WithChild(set)
+		}
+	}
+	add("meta_attributes", Param{implicitMeta, "true"}, Param{"container", container}, Param{"allow-migrate", migrate}, Param{"is-managed", managed})
+	add("instance_attributes", Param{"addr", addr}, Param{"port", port})
+	ops := cib.New("operations").WithChild(cib.New("op", "id", id+"-monitor-30s", "interval", "30s", "name", tMonitor, "timeout", "30s"))
 	if timeout != noTimeout {
-		ops = append(ops, cib.New("op", "id", id+"-start-interval-0", "name", tStart, "interval", "0", "timeout", orDefault(timeout, "60s")))
+		ops = ops.WithChild(cib.New("op", "id", id+"-start-0", "interval", "0", "name", tStart, "timeout", orDefault(timeout, "60s")))
 	}
-	children := []*cib.Element{cib.New("meta_attributes", "id", id+"-meta_attributes").WithChildren(meta...),
-		cib.New("operations").WithChildren(ops...)}
-	params := nv(nil, "addr", addr)
-	if params = nv(params, "port", port); len(params) > 0 {
-		children = append(children, cib.New("instance_attributes", "id", id+"-instance_attributes").WithChildren(params...))
-	}
-	p = p.WithChildren(children...)
+	p = p.WithChild(ops)
 	p.Line = line
 	return p
 }

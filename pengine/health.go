@@ -56,19 +56,24 @@ func (s *scheduler) healthScore(v string) Score {
 	return parseScore(v)
 }
 
+// health is what the health of a node adds to the scores there.
+func (s *scheduler) health(n *node) Score {
+	if s.cfg.healthStrategy == "none" {
+		return 0
+	}
+	sum := s.cfg.health.base
+	for _, k := range slices.Sorted(maps.Keys(n.attrs)) {
+		if strings.HasPrefix(k, healthPrefix) {
+			sum = addScores(sum, s.healthScore(n.attrs[k]))
+		}
+	}
+	return sum
+}
+
 // applyHealth draws resources to healthy nodes and away from others.
 func (s *scheduler) applyHealth() {
-	switch s.cfg.healthStrategy {
-	case "none":
-		return
-	}
 	for _, n := range s.nodes {
-		sum := s.cfg.health.base
-		for _, k := range slices.Sorted(maps.Keys(n.attrs)) {
-			if strings.HasPrefix(k, healthPrefix) {
-				sum = addScores(sum, s.healthScore(n.attrs[k]))
-			}
-		}
+		sum := s.health(n)
 		if sum == 0 {
 			continue
 		}

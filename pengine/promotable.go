@@ -111,7 +111,11 @@ func (s *scheduler) setInstanceRoles(r *resource) {
 		if c.sortIndex >= 0 && (promoted < r.promotedMax || !r.is(rManaged)) {
 			chosen = s.promotionNode(r, c)
 		}
-		if chosen == nil || c.role < rolePromoted && !s.haveQuorum && s.cfg.quorum == quorumFreeze {
+		if chosen != nil && c.role < rolePromoted && !s.haveQuorum && s.cfg.quorum == quorumFreeze {
+			s.logf("notice", "set_instance_role", "Clone instance %s cannot be promoted without quorum", c.id)
+			chosen = nil
+		}
+		if chosen == nil {
 			s.nextUnpromoted(c)
 			continue
 		}

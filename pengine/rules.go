@@ -256,7 +256,7 @@ func (s *scheduler) compareValues(e *cib.Element, left, right, typ, op string) i
 			return 0
 		}
 	case "version":
-		return compareVersions(left, right)
+		return cib.CompareDotted(left, right)
 	}
 	return strings.Compare(strings.ToLower(left), strings.ToLower(right))
 }
@@ -286,36 +286,6 @@ func scanFloat(v string) (float64, bool) {
 		}
 	}
 	return 0, false
-}
-
-// compareVersions compares dotted version numbers.
-func compareVersions(a, b string) int {
-	x, y := strings.Split(a, "."), strings.Split(b, ".")
-	for i := 0; i < len(x) || i < len(y); i++ {
-		var l, r int64
-		if i < len(x) {
-			l = versionPart(x[i])
-		}
-		if i < len(y) {
-			r = versionPart(y[i])
-		}
-		if l < r {
-			return -1
-		}
-		if l > r {
-			return 1
-		}
-	}
-	return 0
-}
-
-// versionPart reads one part of a version; what is no number sorts first.
-func versionPart(v string) int64 {
-	n, err := strconv.ParseInt(v, 10, 64)
-	if err != nil {
-		return -1
-	}
-	return n
 }
 
 // expandMatches replaces %0 to %9 by the submatches of a resource pattern.

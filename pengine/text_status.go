@@ -429,6 +429,9 @@ func (l *lister) clone(r *resource, indent string) bool {
 	var promoted, started []string
 	active := 0
 	for _, c := range r.children {
+		if l.o.Resource != nil && !l.named(c) {
+			continue
+		}
 		partly := c.active(false)
 		full := false
 		switch {
@@ -497,7 +500,6 @@ func (l *lister) clone(r *resource, indent string) bool {
 	for _, n := range s.nodes {
 		known = known && !r.allowed[n.idx].present
 	}
-	var stopped []string
 	byProbe := map[string][]string{}
 	var order []string
 	for _, n := range s.nodes {
@@ -513,7 +515,6 @@ func (l *lister) clone(r *resource, indent string) bool {
 			order = append(order, label)
 		}
 		byProbe[label] = append(byProbe[label], n.uname)
-		stopped = append(stopped, n.uname)
 	}
 	slices.Sort(order)
 	for _, label := range order {

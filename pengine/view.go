@@ -181,6 +181,9 @@ func (n Node) Status() string {
 	return text
 }
 
+// Unhealthy tells that the node's health keeps all resources away that do not allow it.
+func (n Node) Unhealthy() bool { return n.s.health(n.n) <= -Infinity }
+
 // FeatureSet is what the node said it speaks, or "".
 func (n Node) FeatureSet() string { return n.n.featureSet }
 
@@ -361,6 +364,11 @@ func (r Resource) DefaultStickiness() bool { return r.r.defaultStickiness }
 // Params are its parameters on a node; on none if n is the zero value. The map
 // must not be changed.
 func (r Resource) Params(n Node) map[string]string { return r.s.parameters(r.r, n.n) }
+
+// Timeout is how long an operation without an interval may take.
+func (r Resource) Timeout(operation string) time.Duration {
+	return time.Duration(parseInt(r.s.operation(r.r, operation, 0).meta["timeout"])) * time.Millisecond
+}
 
 // FailCount is how often it failed on a node, expired failures included or not,
 // and when it did so last; the zero time means that this is not known.

@@ -6,12 +6,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // Digests are the digests by which the engine finds out whether the parameters of an
 // operation have changed since it was executed.
 type Digests struct {
-	// Operation and Interval name the first operation of the history on the node, or
+	// Operation and Interval name the operation of the node's history that is meant, or
 	// "start" where there is none.
 	Operation string
 	Interval  time.Duration
@@ -33,7 +35,7 @@ type Digested struct {
 func (r Resource) Digests(n Node, overrides []Param) Digests {
 	s, x := r.s, r.r
 	task, interval := tStart, int64(0)
-	h := s.historyOf(n.n, x.historyID()).First("lrm_rsc_op")
+	h := telling(s.historyOf(n.n, x.historyID()))
 	if h != nil {
 		task, interval = h.Get("operation"), parseInt(h.Get("interval"))
 	}
@@ -96,6 +98,32 @@ func (r Resource) Digests(n Node, overrides []Param) Digests {
 		d.Of["nonreloadable"] = some(func(name string) bool { return !listed || strings.Contains(list, " "+name+" ") })
 	}
 	return d
+}
+
+// telling returns the operation of a history that tells most about the parameters, or
+// nil. As crm_resource --digests shows, one further down takes the place of another if
+// it is newer and worse in no respect.
+func telling(history *cib.Element) (best *cib.Element) {
+	rank := func(op *cib.Element) int {
+		switch {
+		case parseInt(op.Get("interval")) > 0:
+			return 1
+		case slices.Contains([]string{tStart, tPromote, tMigrateFrom, tMonitor}, op.Get("operation")):
+			return 2
+		}
+		return 0
+	}
+	failure := func(op *cib.Element) bool { return strings.HasSuffix(op.ID(), "_last_failure_0") }
+	for _, op := range history.All("lrm_rsc_op") {
+		switch {
+		case best == nil:
+			best = op
+		case rank(op) < rank(best), failure(op) && !failure(best), op.Get("op-restart-digest") == "" && best.Get("op-restart-digest") != "":
+		case opBefore(readOp(best), readOp(op)) < 0:
+			best = op
+		}
+	}
+	return best
 }
 
 // usuallyPrivate are the parameters that count as private where no history tells what
