@@ -245,6 +245,8 @@ func (m *Machine) fromMember(from string, msg *message) {
 			m.dcAttr(n, k, v)
 		}
 		return
+	case msgUnlock:
+		m.release(msg.Resource, msg.Node, from)
 	case msgResult:
 		n.ownStops = max(n.ownStops, msg.OwnStops)
 		m.result(n, msg)

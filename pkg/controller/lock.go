@@ -11,14 +11,23 @@ import (
 // With the option shutdown-lock a resource waits for its node when that was shut down
 // cleanly (Pacemaker Explained, "Cluster-Wide Configuration"). The policy engine says with
 // a stop that it begins a lock; the DC keeps it in the status of the node until the
-// resource starts again there, or the policy engine gives it up. The next DC takes it over
-// from the status that it knows.
+// resource starts again there, or the policy engine or an administrator gives it up. The next
+// DC takes it over from the status that it knows.
 
 const lockAttribute = "shutdown-lock"
 
 func (m *Machine) locking() bool {
 	on, _ := cib.ParseBool(m.option(lockAttribute)) // unset is false
 	return on
+}
+
+// Locked tells whether the status of a document has a resource wait for a node.
+func Locked(root *cib.Element, resource, node string) bool {
+	return slices.ContainsFunc(root.First("status").All("node_state"), func(n *cib.Element) bool {
+		return n.Get("uname") == node && slices.ContainsFunc(n.Path("lrm", "lrm_resources").All("lrm_resource"), func(r *cib.Element) bool {
+			return r.ID() == resource && r.Get(lockAttribute) != ""
+		})
+	})
 }
 
 // lock begins or ends a lock with the result of an action of the graph.
@@ -55,6 +64,16 @@ func (m *Machine) unlock(a *pengine.GraphAction) {
 	if n := m.dc.byName(a.Node); n != nil && a.Primitive != nil {
 		delete(n.locks, a.Primitive.ID)
 		m.touched(n)
+	}
+}
+
+// release gives a lock up because an administrator on the node from wants it.
+func (m *Machine) release(resource, node, from string) {
+	if n := m.dc.byName(node); n != nil && n.locks[resource] != nil {
+		m.info("crmd", "%s waits no longer for %s: its shutdown lock was cleared on %s", resource, node, from)
+		delete(n.locks, resource)
+		m.touched(n)
+		m.want("the shutdown lock of " + resource + " was cleared")
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 // shutdown-lock (Pacemaker Explained, "Cluster-Wide Configuration"): what a node ran that
 // was shut down waits for it, whoever is the DC meanwhile, for shutdown-lock-limit at most.
 func TestShutdownLock(t *testing.T) {
-	for _, limit := range []string{"0", "2min"} {
+	for _, limit := range []string{"0", "2min", "24h"} {
 		w := newWorld(t, "n1", "n2", "n3")
 		w.configure(`<nvpair id="o-s"`, `<nvpair id="o-l" name="shutdown-lock" value="true"/><nvpair id="o-m" name="shutdown-lock-limit" value="`+limit+`"/><nvpair id="o-s"`)
 		w.view("n1", "n2", "n3") // the DC itself leaves
@@ -27,6 +27,9 @@ func TestShutdownLock(t *testing.T) {
 		w.view("n3", "n2")
 		w.pass(20 * time.Second)
 		w.want("ip", "")
+		if limit == "24h" { // too long for the administrator, who is not on the DC
+			w.nodes["n2"].m.Cleanup(w.now, "ip", "n1")
+		}
 		if limit != "0" {
 			w.pass(2 * time.Minute)
 			if w.owners("ip") == "" {

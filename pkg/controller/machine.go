@@ -397,9 +397,14 @@ func idOr(ids map[string]string, name, other string) string {
 }
 
 // Cleanup asks every member, or only the one named, to forget the history and
-// failures of a resource, so that it is probed anew.
+// failures of a resource, so that it is probed anew. Of a node that is no member only
+// a shutdown lock can be known, which the DC gives up.
 func (m *Machine) Cleanup(now time.Time, resource, node string) {
 	m.now = now
+	if node != "" && !m.view.Has(node) {
+		m.send(m.view.DC, &message{Kind: msgUnlock, Resource: resource, Node: node})
+		return
+	}
 	for _, mem := range m.view.Members {
 		if node != "" && node != mem.Name {
 			continue

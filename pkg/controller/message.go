@@ -22,6 +22,7 @@ const (
 	msgShutdown    = "req_shutdown" // member to DC: I want to leave
 	msgDoShutdown  = "do_shutdown"  // DC to member: you may leave now
 	msgForget      = "lrm_forget"   // anyone to member: clean the history of a resource
+	msgUnlock      = "lrm_unlock"   // member to DC: give up the lock of a resource to a node that is down
 	// DC to member: the last failure of a resource is over
 	msgForgetFailure = "lrm_forget_failure"
 	msgFencing       = "fencing"   // DC to member: what is known of fencing
@@ -42,6 +43,8 @@ type message struct {
 	// round obeys no command of an earlier one; 0 if the sender's version knows none.
 	Round uint64 `json:"round,omitempty"`
 
+	// Node is the one that is down (lrm_unlock).
+	Node string `json:"node,omitempty"`
 	// UUID is the sender's node id (join_request).
 	UUID string `json:"uuid,omitempty"`
 	// Resources are lrm_resource elements as text: all of the node

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -269,7 +270,7 @@ func (d *Daemon) cleanup(req *client.Request, done func(int, string)) {
 		return
 	}
 	node := strings.ToLower(req.Node)
-	if node != "" && !d.view.Has(node) {
+	if node != "" && !d.view.Has(node) && !controller.Locked(d.document(), req.Resource, node) {
 		done(cli.ExitNoHost, fmt.Sprintf("%s is not a member of this partition: it cannot forget anything", req.Node))
 		return
 	}

@@ -5,12 +5,15 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+
+	"github.com/quorate/quorate/pkg/paths"
 )
 
 // toolLinks are the commands that resource agents call. They get them as links
 // to this program in a folder of their own, so that they reach this daemon
 // whatever else is installed.
-var toolLinks = []string{"attrd_updater", "cibadmin", "cl_status", "crm_attribute", "crm_failcount", "crm_master", "crm_mon", "crm_node", "crm_standby"}
+var toolLinks = []string{"attrd_updater", "cibadmin", "cl_status", "crm_attribute", "crm_failcount", "crm_master", "crm_mon", "crm_node",
+	"crm_resource", "crm_simulate", "crm_standby", "crm_ticket", "crmadmin", "stonith_admin"}
 
 // toolsDir makes the folder of the commands for agents in the run directory and
 // returns its name, or "" when it cannot be made: then agents find what the
@@ -21,7 +24,7 @@ func toolsDir(runDir string, log *slog.Logger) string {
 		log.Warn(fmt.Sprintf("the folder of commands for agents is not made: %v; agents use those of the system", err))
 		return ""
 	}
-	dir := filepath.Join(runDir, "bin")
+	dir := filepath.Join(runDir, paths.Tools)
 	if err = os.MkdirAll(dir, 0o755); err == nil {
 		for _, name := range toolLinks {
 			link := filepath.Join(dir, name)

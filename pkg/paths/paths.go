@@ -28,3 +28,6 @@ func find(program string, err error) (config, state string) {
 	}
 	return config, filepath.Join(prefix, systemState)
 }
+
+// Tools is the folder of the commands for agents, below the run directory of the daemon.
+const Tools = "bin"
