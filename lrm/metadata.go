@@ -13,8 +13,8 @@ const metaDataLimit = 1 << 20
 // metaDataTimeout bounds how long an agent may take to say it.
 const metaDataTimeout = 30 * time.Second
 
-// lsbMetaData stands in for init scripts and v1 scripts, which have none.
-const lsbMetaData = `<?xml version="1.0"?>
+// plainMetaData stands in for init scripts, v1 scripts and units, which have none.
+const plainMetaData = `<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
 <resource-agent name="%[1]s" version="0.1">
 <version>1.0</version>
@@ -22,13 +22,27 @@ const lsbMetaData = `<?xml version="1.0"?>
 <shortdesc lang="en">%[1]s</shortdesc>
 <parameters/>
 <actions>
-<action name="start" timeout="15s"/>
-<action name="stop" timeout="15s"/>
-<action name="monitor" timeout="15s" interval="15s"/>
-<action name="meta-data" timeout="5s"/>
+%[3]s<action name="meta-data" timeout="5"/>
 </actions>
 </resource-agent>
 `
+
+// The actions of scripts and units, in seconds. pcs writes them into each resource that
+// it makes; those of a unit outlast the 90 s for which systemd waits itself.
+const (
+	scriptActions = `<action name="start" timeout="15"/>
+<action name="stop" timeout="15"/>
+<action name="status" timeout="15"/>
+<action name="restart" timeout="15"/>
+<action name="force-reload" timeout="15"/>
+<action name="monitor" timeout="15" interval="15"/>
+`
+	unitActions = `<action name="start" timeout="100"/>
+<action name="stop" timeout="100"/>
+<action name="status" timeout="100"/>
+<action name="monitor" timeout="100" interval="60"/>
+`
+)
 
 // systemdMetaData is [LRM.MetaData] for a unit.
 func (l *LRM) systemdMetaData(ctx context.Context, typ string) (string, error) {
@@ -41,7 +55,7 @@ func (l *LRM) systemdMetaData(ctx context.Context, typ string) (string, error) {
 	if _, err := b.state(ctx, unit); err != nil {
 		return "", fmt.Errorf("meta-data of systemd:%s: %w", typ, err)
 	}
-	return fmt.Sprintf(lsbMetaData, typ, "Started and stopped by systemd as "+unit), nil
+	return fmt.Sprintf(plainMetaData, typ, "Started and stopped by systemd as "+unit, unitActions), nil
 }
 
 // MetaData returns the OCF meta-data of an agent. It waits for the agent, and is
@@ -67,7 +81,7 @@ func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string
 		return "", fmt.Errorf("meta-data of %s: %w", name, err)
 	}
 	if op.Class != "ocf" {
-		return fmt.Sprintf(lsbMetaData, typ, "Started and stopped by "+file), nil
+		return fmt.Sprintf(plainMetaData, typ, "Started and stopped by "+file, scriptActions), nil
 	}
 	r := l.execute(ctx, &task{op: op})
 	if r.Status != Done || r.RC != OK {

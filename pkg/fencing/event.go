@@ -78,7 +78,7 @@ func (e Event) Verb() string {
 	case "off":
 		return "turning off"
 	case "on":
-		return "turning on"
+		return "unfencing"
 	}
 	return e.Action
 }

@@ -28,6 +28,37 @@ func Perform(ctx context.Context, o *Order) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
 	can := describe(ctx, o.Agent)
+	params := o.parameters(can)
+	if err := o.known(ctx, can, params); err != nil {
+		return err
+	}
+	action := o.Action
+	if action == "reboot" && len(can.actions) > 0 && !can.actions[action] && params["pcmk_reboot_action"] == "" {
+		action = "off"
+	}
+	var err error
+	for try := 0; try < max(o.Tries, 1) && (try == 0 || ctx.Err() == nil); try++ {
+		if _, err = Ask(ctx, o.Agent, action, params); err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s: %w", o.Name(), err)
+}
+
+// Knows has the device of an order say whether it could carry it out, and fences nothing.
+// The error is nil if it could, and wraps ErrUnknownTarget if its list lacks the target.
+func Knows(ctx context.Context, o *Order) error {
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
+	defer cancel()
+	can := describe(ctx, o.Agent)
+	if len(can.actions) == 0 && o.Check == "" {
+		return fmt.Errorf("%s: its agent does not tell what it can do", o.Name())
+	}
+	return o.known(ctx, can, o.parameters(can))
+}
+
+// parameters are those of the device, and the target as its agent wants it named.
+func (o *Order) parameters(can abilities) map[string]string {
 	params := maps.Clone(o.Params)
 	if params == nil {
 		params = map[string]string{}
@@ -45,20 +76,7 @@ func Perform(ctx context.Context, o *Order) error {
 	if argument != "none" {
 		params[argument] = o.Port
 	}
-	if err := o.known(ctx, can, params); err != nil {
-		return err
-	}
-	action := o.Action
-	if action == "reboot" && len(can.actions) > 0 && !can.actions[action] && params["pcmk_reboot_action"] == "" {
-		action = "off"
-	}
-	var err error
-	for try := 0; try < max(o.Tries, 1) && (try == 0 || ctx.Err() == nil); try++ {
-		if _, err = Ask(ctx, o.Agent, action, params); err == nil {
-			return nil
-		}
-	}
-	return fmt.Errorf("%s: %w", o.Name(), err)
+	return params
 }
 
 // known has the device say whether it knows the target, where its parameters do not.

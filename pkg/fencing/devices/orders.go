@@ -12,7 +12,7 @@ func (c *Config) Orders(node, action string) (steps [][]fencing.Order) {
 		can, may := c.For(node)
 		var all []fencing.Order
 		for _, d := range append(can, may...) {
-			o := c.order(d, node, action)
+			o := c.Order(d, node, action)
 			steps = append(steps, []fencing.Order{o})
 			if d.Unfences {
 				all = append(all, o)
@@ -29,9 +29,9 @@ func (c *Config) Orders(node, action string) (steps [][]fencing.Order) {
 			phase := action
 			if action == "reboot" && len(s.Uses) > 1 {
 				phase = "off"
-				then = append(then, c.order(c.Device(u.Device), node, "on"))
+				then = append(then, c.Order(c.Device(u.Device), node, "on"))
 			}
-			step = append(step, c.order(c.Device(u.Device), node, phase))
+			step = append(step, c.Order(c.Device(u.Device), node, phase))
 		}
 		last := &step[len(step)-1]
 		last.Final, last.Then = true, then
@@ -40,7 +40,8 @@ func (c *Config) Orders(node, action string) (steps [][]fencing.Order) {
 	return steps
 }
 
-func (c *Config) order(d *Device, node, action string) fencing.Order {
+// Order is what one device is told for an action on a node.
+func (c *Config) Order(d *Device, node, action string) fencing.Order {
 	a := d.Action(action)
 	o := fencing.Order{Target: node, Action: action, Device: d.ID, Agent: d.Agent, Params: d.Params, Argument: d.Argument(),
 		Timeout: a.Timeout, Tries: a.Tries, On: d.On, Banned: d.Banned, Limit: d.Limit, Check: none}
