@@ -165,7 +165,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 		l.cfg.Logger.Info(fmt.Sprintf("%s[%d]: %s", op.Type, os.Getpid(), line), "resource", op.Resource)
 	}}
 	env := l.agentEnv(op)
-	env.Stdout, env.Stderr = out, io.MultiWriter(out, errs)
+	env.Stdout, env.Stderr = l.outputs(op, out, errs)
 	type answer struct {
 		rc  int
 		err any
@@ -241,7 +241,8 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 			said = said[1:]
 		}
 	}}
-	p := &process{file: file, args: args, env: l.environ(op), stdout: out, stderr: io.MultiWriter(out, errs), hide: op.hide}
+	p := &process{file: file, args: args, env: l.environ(op), hide: op.hide}
+	p.stdout, p.stderr = l.outputs(op, out, errs)
 	if op.Class == "stonith" {
 		if c, err := fencing.NewCall(op.Type, "monitor", op.Params); err == nil { // script has found it
 			p.stdin, p.env = c.Input, append(p.env, c.Env...)

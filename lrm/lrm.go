@@ -25,6 +25,8 @@ type LRM struct {
 	// scripts tells that a script was executed.
 	scripts atomic.Bool
 	known   traitsCache
+	// stdout and stderr get what the agent of [Once] prints; otherwise they are nil.
+	stdout, stderr *tail
 	// devices are the fencing devices that are active here, by resource.
 	devices sync.Map
 

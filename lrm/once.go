@@ -1,12 +1,30 @@
 package lrm
 
-import "context"
+import (
+	"context"
+	"io"
+)
+
+// printedLimit bounds each of the two outputs that Once returns, in bytes: enough
+// for the trace of a script.
+const printedLimit = 8 << 20
 
 // Once carries one operation out without a resource manager around it: nothing
 // is queued, no gate is asked and no history is kept. It is for commands that
-// act beside the cluster.
-func Once(ctx context.Context, cfg Config, op Op) Result {
-	return bare(cfg).execute(ctx, &task{op: op})
+// act beside the cluster, and returns what the agent has printed, too.
+func Once(ctx context.Context, cfg Config, op Op) (r Result, stdout, stderr string) {
+	l := bare(cfg)
+	l.stdout, l.stderr = &tail{limit: printedLimit}, &tail{limit: printedLimit}
+	r = l.execute(ctx, &task{op: op})
+	return r, l.stdout.untrimmed(), l.stderr.untrimmed()
+}
+
+// outputs returns where an agent prints to: both into out, and messages into errs too.
+func (l *LRM) outputs(op *Op, out, errs io.Writer) (stdout, stderr io.Writer) {
+	if l.stdout == nil || op.Name == "meta-data" { // which is asked for beside a start
+		return out, io.MultiWriter(out, errs)
+	}
+	return io.MultiWriter(out, l.stdout), io.MultiWriter(out, errs, l.stderr)
 }
 
 // AgentMetaData returns the OCF meta-data of an agent, as [LRM.MetaData] does.

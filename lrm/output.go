@@ -39,14 +39,16 @@ func (t *tail) Write(p []byte) (int, error) {
 }
 
 // text returns what is kept, as clean UTF-8 without control characters.
-func (t *tail) text() string {
+func (t *tail) text() string { return strings.TrimSpace(t.untrimmed()) }
+
+func (t *tail) untrimmed() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := clean(string(t.buf))
 	if t.lost {
 		s = "… " + s
 	}
-	return strings.TrimSpace(s)
+	return s
 }
 
 // clean drops what neither a log nor XML can hold.

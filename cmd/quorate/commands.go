@@ -74,7 +74,7 @@ func commands() map[string]command {
 		"hb_addnode":           fromCobra(node.NewAddNode),
 		"hb_delnode":           fromCobra(node.NewDelNode),
 		"arbiter":              fromCobra(daemon.NewArbiterCommand),
-		"crm_standby":          fromCobra(node.NewCrmStandby),
+		"crm_standby":          fromCobra(attr.NewCrmStandby),
 		"reload":               fromCobra(node.NewReload),
 		"init":                 fromCobra(setup.NewInit),
 		"join":                 fromCobra(setup.NewJoin),
@@ -155,7 +155,7 @@ func documented() pages.Commands {
 		"attrd_updater": attr.NewAttrdUpdater, "cibadmin": cibadmin.New, "cl_status": node.NewClStatus, "crm_attribute": attr.NewCrmAttribute,
 		"crm_diff": diff.New, "crm_error": codes.New, "crm_failcount": attr.NewCrmFailcount, "crm_master": attr.NewCrmMaster, "crm_mon": newMon,
 		"crm_node": node.NewCrmNode, "crm_report": newReport, "crm_resource": resource.New, "crm_rule": times.NewRule, "crm_shadow": shadow.New, "crm_simulate": simulate.New,
-		"crm_standby": node.NewCrmStandby, "crm_ticket": ticket.New, "crm_verify": verify.New, "crmadmin": node.NewCrmAdmin,
+		"crm_standby": attr.NewCrmStandby, "crm_ticket": ticket.New, "crm_verify": verify.New, "crmadmin": node.NewCrmAdmin,
 		"haresources2cib": h2ccmd.New, "heartbeat": daemon.NewHeartbeat, "hb_addnode": node.NewAddNode, "ha_logd": logd.NewDaemon, "ha_logger": logd.NewLogger, "hb_delnode": node.NewDelNode, "hb_standby": node.NewHbStandby,
 		"hb_takeover": node.NewHbTakeover, "iso8601": times.NewISO8601, "ldirectord": director.NewCommand, "mon": mon.NewCommand, "moncmd": mon.NewClient, "monshow": mon.NewShow, "stonith_admin": stonith.New,
 	}

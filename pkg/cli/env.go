@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
 	"github.com/quorate/quorate/pkg/version"
@@ -19,27 +17,33 @@ import (
 
 // Exit codes as Pacemaker's tools use them (crm_error --exit).
 const (
-	ExitOK           = 0
-	ExitError        = 1
-	ExitUsage        = 64
-	ExitDataErr      = 65
-	ExitNoInput      = 66
-	ExitNoHost       = 68
-	ExitUnavailable  = 69
-	ExitSoftware     = 70
-	ExitCantCreate   = 73
-	ExitIOErr        = 74
-	ExitTempFail     = 75
-	ExitNoPerm       = 77
-	ExitConfig       = 78
-	ExitFatal        = 100
-	ExitDisconnect   = 102
-	ExitOld          = 103
-	ExitNoSuchObject = 105
-	ExitQuorum       = 106
-	ExitUnsafe       = 107
-	ExitExists       = 108
-	ExitTimeout      = 124
+	ExitOK            = 0
+	ExitError         = 1
+	ExitInvalid       = 2
+	ExitUnimplemented = 3
+	ExitPrivileges    = 4
+	ExitNotConfigured = 6
+	ExitUsage         = 64
+	ExitDataErr       = 65
+	ExitNoInput       = 66
+	ExitNoHost        = 68
+	ExitUnavailable   = 69
+	ExitSoftware      = 70
+	ExitCantCreate    = 73
+	ExitIOErr         = 74
+	ExitTempFail      = 75
+	ExitProtocol      = 76
+	ExitNoPerm        = 77
+	ExitConfig        = 78
+	ExitFatal         = 100
+	ExitDisconnect    = 102
+	ExitOld           = 103
+	ExitNoSuchObject  = 105
+	ExitQuorum        = 106
+	ExitUnsafe        = 107
+	ExitExists        = 108
+	ExitMultiple      = 109
+	ExitTimeout       = 124
 )
 
 // Env is what a command sees of the world.
@@ -105,6 +109,11 @@ func (e *Explained) Error() string { return e.Words + "\n" + e.Why.Error() }
 // Unwrap returns the explanation.
 func (e *Explained) Unwrap() error { return e.Why }
 
+// Explain returns an Exit with an Explained in it.
+func Explain(code int, words string, why error) error {
+	return &Exit{code, &Explained{words, why}}
+}
+
 // Words is the text of an error as the reader of this Env gets it.
 func (env *Env) Words(err error) string {
 	var x *Explained
@@ -135,9 +144,9 @@ func ExitCode(err error) int {
 // Run executes a command with arguments, prints its error as one line and
 // returns the exit code.
 func Run(env *Env, cmd *cobra.Command, args []string) int {
-	args, only := common(cmd, args)
+	args, only := spelledOut(cmd, args)
 	if only {
-		fmt.Fprintf(env.Stdout, "Quorate %s (feature set %s)\n", version.Version, version.FeatureSet)
+		fmt.Fprintln(env.Stdout, Version())
 		return ExitOK
 	}
 	cmd.SetArgs(args)
@@ -158,50 +167,7 @@ func Run(env *Env, cmd *cobra.Command, args []string) int {
 	return ExitCode(err)
 }
 
-// common finds what every command understands, whatever options it has of its own: the
-// sections of the help, which are one page here, and the version.
-func common(cmd *cobra.Command, args []string) (rest []string, version bool) {
-	own := func(name, short string) bool {
-		return cmd.DisableFlagParsing || cmd.Flags().Lookup(name) != nil || cmd.Flags().ShorthandLookup(short) != nil
-	}
-	for _, a := range args {
-		switch {
-		case a == "--":
-			return args, false
-		case strings.HasPrefix(a, "--help-") && cmd.Flags().Lookup(a[2:]) == nil, a == "-?" && !own("?", "?"):
-			return []string{"--help"}, false
-		case (a == "--version" || a == "-$") && !own("version", "$"):
-			return nil, true
-		}
-	}
-	return args, false
-}
-
-// argsError says that a command cannot do anything with the words beside its options.
-func argsError(c *cobra.Command, args []string, err error) error {
-	var said *Exit
-	switch {
-	case err == nil || errors.As(err, &said):
-		return err
-	case len(args) == 0:
-		return Exitf(ExitUsage, "%s: an argument is missing; see %s --help", c.Name(), c.Name())
-	}
-	return Exitf(ExitUsage, "%s: the arguments are too many, too few or without their option: %s; see %s --help", c.Name(), strings.Join(args, " "), c.Name())
-}
-
-// flagError says what is wrong with the options in the tools' words.
-func flagError(err error) string {
-	var unknown *pflag.NotExistError
-	var missing *pflag.ValueRequiredError
-	switch {
-	case errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() != "":
-		return "Unknown option -" + unknown.GetSpecifiedName()
-	case errors.As(err, &unknown):
-		return "Unknown option --" + unknown.GetSpecifiedName()
-	case errors.As(err, &missing) && missing.GetSpecifiedShortnames() != "":
-		return "Missing argument for -" + missing.GetSpecifiedName()
-	case errors.As(err, &missing):
-		return "Missing argument for --" + missing.GetSpecifiedName()
-	}
-	return err.Error()
+// Version is what a command answers to --version.
+func Version() string {
+	return fmt.Sprintf("Quorate %s (feature set %s)", version.Version, version.FeatureSet)
 }

@@ -150,6 +150,8 @@ func judge(t *testing.T, debian, our []result) {
 		}
 		if d.out == o.out && d.errs == o.errs {
 			words++
+		} else {
+			t.Logf("%s: other words: %s", d.line, differing(outcome{Stdout: o.out + o.errs}, outcome{Stdout: d.out + d.errs}))
 		}
 	}
 	t.Logf("%d of %d steps are equal in exit code and document, %d in every word too", equal, len(debian), words)

@@ -38,6 +38,7 @@ var volatile = []struct {
 	with string
 }{
 	{regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ`), "DATE"},
+	{regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \+09:00`), "DATE IN TOKYO"},
 	{regexp.MustCompile(`(Last updated: |last_update time=")[^"\n]*`), "$1"},
 	{regexp.MustCompile(`last-granted="\d+"`), `last-granted="N"`},
 	{regexp.MustCompile(`\d{11,}`), "SECONDS"},
@@ -57,8 +58,11 @@ func run(t *testing.T, dir, file string, args []string, stdin string) outcome {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(dir, args[0]), args[1:]...)
+	if args[0] == "sh" {
+		cmd.Path = "/bin/sh"
+	}
 	cmd.Args[0] = args[0]
-	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin", "CIB_file=" + file, "TZ=UTC", "LC_ALL=C", "OCF_ROOT=/usr/lib/ocf"}
+	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin", "CIB_file=" + file, "CIB_shadow_dir=.", "TZ=UTC", "LC_ALL=C", "OCF_ROOT=/usr/lib/ocf"}
 	cmd.Dir = filepath.Dir(file)
 	cmd.Stdin = strings.NewReader(stdin)
 	var out, errs bytes.Buffer
@@ -97,8 +101,8 @@ type step struct {
 }
 
 // script reads the steps of a file: "file NAME" names the document for the lines
-// that follow, "~" before a line leaves out the comparison of standard error, "#"
-// begins a comment.
+// that follow, "~" before a line leaves out the comparison of standard error, "$"
+// gives it to the shell, "#" begins a comment.
 func script(t *testing.T, name string) (out []step) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("testdata", name))
@@ -116,7 +120,11 @@ func script(t *testing.T, name string) (out []step) {
 			continue
 		}
 		plain, loose := strings.CutPrefix(line, "~")
-		out = append(out, step{line, file, words(plain), loose})
+		args := words(plain)
+		if shell, ok := strings.CutPrefix(plain, "$ "); ok {
+			args = []string{"sh", "-c", shell}
+		}
+		out = append(out, step{line, file, args, loose})
 	}
 	return out
 }

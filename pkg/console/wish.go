@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli/node"
+	"github.com/quorate/quorate/pkg/cli/attr"
 	"github.com/quorate/quorate/pkg/cli/resource"
 	"github.com/quorate/quorate/pkg/client"
 )
@@ -107,7 +107,7 @@ func (w Wish) standby(c *Change) ([]cib.Op, error) {
 	if w.Do == "active" {
 		value, c.Title = "off", "Set "+w.Node+" active"
 	}
-	op, ok := node.StandbyOp(c.Live, w.Node, value)
+	op, ok := attr.StandbyOp(c.Live, w.Node, value)
 	if !ok {
 		return nil, fmt.Errorf("%w: node %q", errUnknown, w.Node)
 	}
@@ -175,7 +175,7 @@ func (w Wish) move(c *Change, now time.Time) ([]cib.Op, error) {
 	if promotable(e) {
 		role = "Promoted"
 	}
-	if _, ok := node.StandbyOp(c.Live, w.Node, ""); !ok {
+	if _, ok := attr.StandbyOp(c.Live, w.Node, ""); !ok {
 		return nil, fmt.Errorf("%w: node %q", errUnknown, w.Node)
 	}
 	c.Title = fmt.Sprintf("Move %s to %s", w.Resource, w.Node)

@@ -97,8 +97,8 @@ func TestAttributes(t *testing.T) {
 			t.Errorf("counted up: %q", got)
 		}
 		c.ok("litsha23", "attrd_updater", "-n", "probe", "-D", "-N", "litsha21")
-		if r := c.run("litsha21", "attrd_updater", "-n", "probe", "-Q", "-N", "litsha21"); r.code != 78 {
-			t.Errorf("deleted: %v", r)
+		if r := c.run("litsha21", "attrd_updater", "-n", "probe", "-Q", "-N", "litsha21"); r.code != 0 || !strings.HasSuffix(r.out, "value=\"\"\n") {
+			t.Errorf("deleted, while another node has it: %v", r)
 		}
 	})
 	c.sub("values outlive the DC, and a node's own go with it", func(t *testing.T, c *cluster) {

@@ -83,7 +83,7 @@ func (c *cluster) commands() {
 		c.becomes(other, 0, "Controller on "+dc+" in state S_IDLE: ok\n", "crmadmin", "-S", dc)
 		c.want(dc, 0, "S_NOT_DC\n", "crmadmin", "-q", "-S", other)
 		c.want(dc, 68, "", "crmadmin", "-S", "nobody")
-		c.want(dc, 64, "", "crmadmin", "-D", "-N")
+		c.want(dc, 0, dc+"\n", "crmadmin", "-N", "-qD")
 		c.want(dc, 64, "", "crmadmin", "-S")
 		c.want(dc, 64, "", "crmadmin", "-D", "-t", "soon")
 		c.want(dc, 0, "No nodes configured\n", "crmadmin", "-N", "remote")

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -152,7 +153,7 @@ func Start(ctx context.Context, file string, said io.Writer, argv ...string) err
 	c.Args[0], c.Dir = argv[0], "/"
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	// A file, not a pipe: the daemon outlives this process.
-	out, err := os.CreateTemp("", argv[0]+".start.")
+	out, err := os.CreateTemp("", filepath.Base(argv[0])+".start.")
 	if err != nil {
 		return err
 	}

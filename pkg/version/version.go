@@ -6,3 +6,6 @@ var Version = "dev"
 
 // FeatureSet is the CRM feature set the program speaks, as Pacemaker 2.1.5's.
 const FeatureSet = "3.16.1"
+
+// Features are those by whose names clients ask what a cluster can do.
+const Features = "generated-manpages lha monotonic systemd"

@@ -101,11 +101,11 @@ func TestWrongUse(t *testing.T) {
 		want string
 	}{
 		{attr.NewCrmAttribute, "-v 1", cli.ExitUsage, "no name given"},
-		{attr.NewCrmAttribute, "-t nowhere -n x -G", cli.ExitUsage, `there is no section "nowhere"`},
-		{attr.NewCrmAttribute, "-l always -N n1 -n x -G", cli.ExitUsage, "-l is forever or reboot"},
-		{attr.NewCrmAttribute, "-P ( -G", cli.ExitUsage, "no regular expression"},
+		{attr.NewCrmAttribute, "-t nowhere -n x -G", cli.ExitUsage, "no section (crm_config"},
+		{attr.NewCrmAttribute, "-l always -N n1 -n x -G", cli.ExitUsage, "no lifetime (forever, reboot)"},
+		{attr.NewCrmAttribute, "-P ( -G", cli.ExitUsage, "missing closing )"},
 		{attr.NewCrmAttribute, "-p -G", cli.ExitUsage, "must be called from an OCF resource agent"},
-		{attr.NewCrmAttribute, "-N n1 -l reboot -n x -v 1 more", cli.ExitUsage, `unknown argument "more"`},
+		{attr.NewCrmAttribute, "-N n1 -l reboot -n x -v 1 more", cli.ExitUsage, "[1 of 1] more"},
 		{attr.NewCrmMaster, "-G", cli.ExitUsage, "OCF resource agent"},
 		{attr.NewCrmFailcount, "-G", cli.ExitUsage, "specify a resource"},
 		{attr.NewCrmFailcount, "-G -r a -N n9", cli.ExitNoSuchObject, "Could not map name=n9"},

@@ -1,5 +1,5 @@
 // Package attr holds the commands that query and change options of the cluster
-// and attributes of nodes: crm_attribute, crm_master, crm_failcount and
+// and attributes of nodes: crm_attribute, crm_standby, crm_master, crm_failcount and
 // attrd_updater.
 //
 // A [place] is where named values live: an option set of the configuration, the

@@ -1,13 +1,12 @@
 package attr
 
 import (
+	"cmp"
 	"fmt"
-	"io"
 	"regexp"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 )
 
 // place is where named values live in a document.
@@ -48,8 +47,11 @@ func nodePlace(id, name string, utilization bool) place {
 }
 
 // statusPlace returns where a document shows a node's transient attributes.
-func statusPlace(id, name string) place {
-	return place{"status", [][2]string{{"status", ""}, {"node_state", id}, {"transient_attributes", id}}, "instance_attributes", "status-" + id, name, false}
+func statusPlace(root *cib.Element, id, name string) place {
+	p := place{"status", [][2]string{{"status", ""}, {"node_state", id}}, "instance_attributes", "status-" + id, name, false}
+	// Old documents have other ids than the node's there.
+	p.path = append(p.path, [2]string{"transient_attributes", cmp.Or(p.parent(root).First("transient_attributes").ID(), id)})
+	return p
 }
 
 // parent returns the element that holds the sets, or nil.
@@ -77,6 +79,11 @@ type pick struct {
 	pattern       *regexp.Regexp
 }
 
+// means tells whether a name is among them.
+func (p pick) means(name string) bool {
+	return (p.name == "" || name == p.name) && (p.pattern == nil || p.pattern.MatchString(name))
+}
+
 // find returns the values that are meant, in the order of the document.
 func (p place) find(root *cib.Element, which pick) []value {
 	var out []value
@@ -85,12 +92,9 @@ func (p place) find(root *cib.Element, which pick) []value {
 			continue
 		}
 		for _, nv := range set.All("nvpair") {
-			name := nv.Get("name")
-			if which.name != "" && name != which.name || which.id != "" && nv.ID() != which.id ||
-				which.pattern != nil && !which.pattern.MatchString(name) {
-				continue
+			if which.means(nv.Get("name")) && (which.id == "" || nv.ID() == which.id) {
+				out = append(out, value{set, nv})
 			}
-			out = append(out, value{set, nv})
 		}
 	}
 	return out
@@ -112,7 +116,7 @@ func (p place) update(found []value, which pick, val string) cib.Op {
 		}
 		id := which.id
 		if id == "" {
-			id = strings.Map(idRune, setID+"-"+which.name)
+			id = cib.AsID(setID + "-" + which.name)
 		}
 		nv = nv.WithAttr("id", id)
 	}
@@ -130,14 +134,6 @@ func (p place) update(found []value, which pick, val string) cib.Op {
 	return cib.Op{Verb: cib.VerbModify, AllowCreate: true, XML: cib.New("cib").WithChild(e)}
 }
 
-// idRune keeps what an XML id may have.
-func idRune(r rune) rune {
-	if r == '-' || r == '_' || r == '.' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r > 0x7f {
-		return r
-	}
-	return '.'
-}
-
 // remove returns the change that deletes one value.
 func (p place) remove(v value) cib.Op {
 	return cib.Op{Verb: cib.VerbDelete, XPath: fmt.Sprintf("//%s[@id=%s]/nvpair[@id=%s]", p.setTag, quoted(v.set.ID()), quoted(v.nvpair.ID()))}
@@ -151,19 +147,8 @@ func quoted(s string) string {
 	return "'" + s + "'"
 }
 
-// exitMultiple is the code for more than one match.
-const exitMultiple = 109
-
-// ambiguous prints what there is to choose from where more than one value matches,
-// and returns the error.
-func ambiguous(w io.Writer, which pick, found []value) error {
-	what := "name=" + which.name
-	if which.name == "" {
-		what = "id=" + which.id
-	}
-	fmt.Fprintf(w, "Multiple attributes match %s\n", what)
-	for _, v := range found {
-		fmt.Fprintf(w, "  Value: %s \t(id=%s)\n", v.nvpair.Get("value"), v.nvpair.ID())
-	}
-	return cli.Exitf(exitMultiple, "crm_attribute: Please choose from one of the matches below and supply the 'id' with --attr-id")
+// stateOf returns the state of the node of a place, or nil.
+func stateOf(root *cib.Element, p place) *cib.Element {
+	p.path = p.path[:len(p.path)-1]
+	return p.parent(root)
 }

@@ -2,8 +2,6 @@ package cibadmin
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 )
 
-const restricted = `<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0">
+const restricted = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0">
   <configuration>
     <crm_config><cluster_property_set id="b"><nvpair id="b-acl" name="enable-acl" value="true"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="n1"/></nodes>
@@ -40,16 +38,8 @@ func run(t *testing.T, file string, args ...string) (string, int) {
 	t.Helper()
 	t.Setenv("CIB_file", file)
 	var out bytes.Buffer
-	c := New(&cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out})
-	c.SetArgs(args)
-	c.SilenceErrors, c.SilenceUsage = true, true
-	err := c.ExecuteContext(context.Background())
-	code := 0
-	if x := (*cli.Exit)(nil); errors.As(err, &x) {
-		code = x.Code
-	} else if err != nil {
-		code = 1
-	}
+	env := &cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out}
+	code := cli.Run(env, New(env), args)
 	return out.String(), code
 }
 
@@ -73,6 +63,7 @@ func TestUserAndAccess(t *testing.T) {
 			}
 			cmd := exec.Command(tool, args...)
 			theirs, _ := cmd.Output()
+			ours, _, _ = strings.Cut(ours, "Call failed: ") // on standard error
 			if code != cmd.ProcessState.ExitCode() || ours != string(theirs) {
 				t.Errorf("%v: exit code %d, theirs %d; the text\n%s, theirs\n%s", args, code, cmd.ProcessState.ExitCode(), ours, theirs)
 			}

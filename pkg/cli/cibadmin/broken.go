@@ -19,13 +19,14 @@ func (f *flags) broken(ctx context.Context, env *cli.Env, op cib.Op, err error) 
 		return err
 	}
 	if op.XML = legible(f.text); op.XML == nil {
-		return explained(cli.ExitConfig, "Couldn't parse input from input string.", errors.New("the text of -X has no element"))
+		return cli.Explain(cli.ExitConfig, "Couldn't parse input from input string.", errors.New("the text of -X has no element"))
 	}
 	root, unread := load(ctx, env)
 	if unread != nil {
 		return unread
 	}
 	if _, refused := cib.ApplyToFile(root, op); refused != nil {
+		source.ListRefused(env, refused)
 		return failed(refused)
 	}
 	return err

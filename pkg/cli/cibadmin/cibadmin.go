@@ -13,12 +13,16 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/version"
 )
+
+// usualTimeout is how many seconds an answer is waited for.
+const usualTimeout = 30
 
 // flags are the options of one call.
 type flags struct {
 	query, create, modify, replace, del, delAll, erase, bump, upgrade, patch bool
-	md5, versioned, empty, version                                           bool
+	md5, versioned, empty, version, features                                 bool
 
 	scope, text, file, xpath, dialect, why string
 	node                                   string
@@ -47,6 +51,9 @@ CIB_file in the environment the command works on that file instead.`,
 			switch {
 			case f.empty:
 				return f.printEmpty(env, args)
+			case f.features:
+				fmt.Fprintf(env.Stdout, "%s: %s\n", cli.Version(), version.Features)
+				return nil
 			case f.version:
 				return printVersion(env)
 			}
@@ -56,16 +63,15 @@ CIB_file in the environment the command works on that file instead.`,
 			if err := f.named(args); err != nil {
 				return err
 			}
-			return f.run(cmd.Context(), env)
+			return source.Reworded(f.run(cmd.Context(), env), cli.ExitNoSuchObject, source.NotConnected+"\nInit failed, could not perform requested operations")
 		},
 	}
 	p := c.Flags()
 	p.BoolVarP(&f.query, "query", "Q", false, "print the CIB, or the section of -o, or what --xpath finds")
 	p.BoolVarP(&f.create, "create", "C", false, "create an object; it must not exist")
 	p.BoolVarP(&f.modify, "modify", "M", false, "merge into the object of the same tag and id")
-	p.BoolVar(&f.modify, "cib_update", false, "the old name of --modify")
 	p.StringVarP(&f.user, "user", "U", "", "act as this user (root and hacluster only); without a name, as Heartbeat 2 had it: --modify")
-	p.Lookup("user").NoOptDefVal = unnamed
+	cli.Optional(p, "user", unnamed)
 	p.StringVarP(&f.access, "show-access", "S", "", "with -Q and --user: what the user may do, as color, text or namespace")
 	p.Lookup("show-access").NoOptDefVal = "auto"
 	p.BoolVarP(&f.replace, "replace", "R", false, "replace an object, or the whole CIB")
@@ -94,20 +100,22 @@ CIB_file in the environment the command works on that file instead.`,
 	p.BoolVarP(&f.local, "local", "l", false, "query this node only (a query always is)")
 	p.BoolVarP(&f.sync, "sync-call", "s", false, "wait for the change (always done)")
 	p.BoolVarP(&f.force, "force", "f", false, "do it although it is dangerous; without quorum: write on this node alone, until quorum returns")
-	p.IntVarP(&f.timeout, "timeout", "t", 30, "seconds to wait for an answer")
+	p.IntVarP(&f.timeout, "timeout", "t", usualTimeout, "seconds to wait for an answer")
+	p.BoolVarP(&f.features, "features", "!", false, "print the version and the features")
+	cli.Alias(p, "node", "host", "h")
+	cli.Alias(p, "modify", "cib_update", "")
+	cli.Abbreviated(c)
 	p.CountVarP(&f.verbose, "verbose", "V", "say more")
 	return c
 }
 
 // unnamed is the value of --user without a name.
-const unnamed = "\x00"
+const unnamed = "(none)"
 
 // named gives -U its meaning: an account where a name follows, else the old
 // command.
 func (f *flags) named(args []string) error {
 	switch {
-	case f.user == unnamed && len(args) == 1:
-		f.user = args[0]
 	case len(args) > 0:
 		return cli.Exitf(cli.ExitUsage, "cibadmin: nothing is known about the argument %q", args[0])
 	case f.user == unnamed:
@@ -118,8 +126,11 @@ func (f *flags) named(args []string) error {
 	default:
 		return cli.Exitf(cli.ExitUsage, "cibadmin: --show-access=%s is unknown: color, text, namespace or auto", f.access)
 	}
-	if f.access != "" && (f.user == "" || !f.query) {
-		return cli.Exitf(cli.ExitUsage, "cibadmin: --show-access needs --query and --user")
+	if f.access != "" && f.user == "" {
+		return cli.Exitf(cli.ExitUsage, "The supplied command requires -U user specified.")
+	}
+	if f.access != "" && !f.query {
+		return cli.Exitf(cli.ExitUsage, "cibadmin: --show-access needs --query")
 	}
 	return nil
 }
@@ -154,6 +165,9 @@ func (f *flags) run(ctx context.Context, env *cli.Env) error {
 	verb, err := f.verb()
 	if err != nil {
 		return err
+	}
+	if f.timeout < 1 {
+		f.timeout = usualTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(f.timeout)*time.Second)
 	defer cancel()
@@ -233,7 +247,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env) error {
 func (f *flags) input(env *cli.Env, verb cib.Verb) (*cib.Element, error) {
 	switch {
 	case f.noText:
-		return nil, explained(cli.ExitConfig, "Couldn't parse input from input string.", errors.New("the text of -X is empty"))
+		return nil, cli.Explain(cli.ExitConfig, "Couldn't parse input from input string.", errors.New("the text of -X is empty"))
 	case f.text != "" || f.file != "" || f.stdin:
 		return f.xml(env)
 	case verb == cib.VerbErase, verb == cib.VerbBump, verb == cib.VerbUpgrade, verb == cib.VerbDelete && f.xpath != "",

@@ -1,6 +1,7 @@
 package cibadmin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,12 +44,12 @@ func (f *flags) digest(env *cli.Env) error {
 		_, err = fmt.Fprintln(env.Stdout, cib.Digest(root))
 		return err
 	}
-	feature := root.Get("crm_feature_set")
-	if feature == "" {
-		feature = cib.FeatureSet
+	feature, digest := root.Get("crm_feature_set"), cib.VersionedDigest
+	if cib.CompareDotted(feature, "3.0.5") < 0 { // until then there was only one
+		digest = cib.Digest
 	}
-	fmt.Fprintf(env.Stderr, "Versioned (%s) digest: ", feature)
-	_, err = fmt.Fprintln(env.Stdout, cib.VersionedDigest(root))
+	fmt.Fprintf(env.Stderr, "Versioned (%s) digest: ", cmp.Or(feature, "(null)"))
+	_, err = fmt.Fprintln(env.Stdout, digest(root))
 	return err
 }
 
@@ -65,7 +66,7 @@ func (f *flags) xml(env *cli.Env) (*cib.Element, error) {
 	if name == "" {
 		name = "STDIN"
 	}
-	return nil, explained(cli.ExitConfig, "Couldn't parse input from "+name+".", err)
+	return nil, cli.Explain(cli.ExitConfig, "Couldn't parse input from "+name+".", err)
 }
 
 // notCreated prints what a refused creation was about, as the tool does.

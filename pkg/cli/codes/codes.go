@@ -69,6 +69,9 @@ func find(kind, n int) code {
 	}
 	switch kind {
 	case exit:
+		if n > 128 && n < 255 {
+			return code{n, "CRM_EX_UNKNOWN", "Interrupted by signal"}
+		}
 		return code{n, "CRM_EX_UNKNOWN", "Unknown exit status"}
 	case rc:
 		return code{n, "Unknown", fmt.Sprintf("Unknown error %d", n)}

@@ -11,9 +11,11 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/cli/tool"
 )
 
 type flags struct {
+	t                                               *tool.Tool
 	original, originalText, fresh, freshText, patch string
 	stdin, versions, noVersion                      bool
 	verbose                                         int
@@ -37,6 +39,7 @@ nothing differs, 1 if something does.`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return f.run(env) },
 	}
+	f.t = tool.Forms(c, env)
 	p := c.Flags()
 	p.StringVarP(&f.original, "original", "o", "", "file of the original document; - is standard input")
 	p.StringVarP(&f.originalText, "original-string", "O", "", "the original document itself")
@@ -52,7 +55,7 @@ nothing differs, 1 if something does.`,
 
 func (f *flags) run(env *cli.Env) error {
 	if f.noVersion && f.versions {
-		return cli.Exitf(cli.ExitUsage, "crm_diff: -u/--no-version contradicts -c/--cib")
+		return cli.Exitf(cli.ExitUsage, "error: -u/--no-version incompatible with -c/--cib")
 	}
 	if f.patch != "" && (f.fresh != "" || f.freshText != "") {
 		return cli.Exitf(cli.ExitUsage, "crm_diff: give either a new document or a patch")
@@ -73,7 +76,7 @@ func (f *flags) run(env *cli.Env) error {
 		if err != nil {
 			return &cli.Exit{Code: cib.ExitCode(err), Err: fmt.Errorf("Could not apply patch: %w", err)}
 		}
-		return write(env, after)
+		return f.write(env, after)
 	}
 	after, err := f.document(env, "new", f.fresh, f.freshText, before)
 	if err != nil {
@@ -89,7 +92,7 @@ func (f *flags) run(env *cli.Env) error {
 	if f.versions {
 		p = p.WithAttr("digest", cib.VersionedDigest(after))
 	}
-	if err := write(env, p); err != nil {
+	if err := f.write(env, p); err != nil {
 		return err
 	}
 	return &cli.Exit{Code: cli.ExitError, Err: errors.New("")}
@@ -112,7 +115,7 @@ func (f *flags) document(env *cli.Env, which, file, text string, like *cib.Eleme
 		return nil, cli.Exitf(cli.ExitUsage, "crm_diff: no %s document: see crm_diff --help", which)
 	}
 	if err != nil {
-		return nil, cli.Exitf(source.NoInput(err), "crm_diff: the %s document: %w", which, err)
+		return nil, cli.Exitf(cli.ExitDataErr, "crm_diff: the %s document: %w", which, err)
 	}
 	source.Frugal(len(text))
 	root, err := cib.ParseLike(text, name, like)
@@ -122,7 +125,8 @@ func (f *flags) document(env *cli.Env, which, file, text string, like *cib.Eleme
 	return root, nil
 }
 
-func write(env *cli.Env, e *cib.Element) error {
+func (f *flags) write(env *cli.Env, e *cib.Element) error {
+	f.t.Add(e)
 	if _, err := e.WriteTo(env.Stdout); err != nil {
 		return cli.Exitf(cli.ExitIOErr, "crm_diff: %w", err)
 	}

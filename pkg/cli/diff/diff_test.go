@@ -69,8 +69,8 @@ func TestCrmDiff(t *testing.T) {
 		{[]string{"-o", a, "-n", a}, 0, ""},
 		{[]string{"-o", a}, cli.ExitUsage, "no new document"},
 		{[]string{"-n", a}, cli.ExitUsage, "no original document"},
-		{[]string{"-o", a, "-n", a, "-u", "-c"}, cli.ExitUsage, "contradicts"},
-		{[]string{"-o", a, "-n", filepath.Join(dir, "none")}, cli.ExitNoInput, "no such file"},
+		{[]string{"-o", a, "-n", a, "-u", "-c"}, cli.ExitUsage, "incompatible"},
+		{[]string{"-o", a, "-n", filepath.Join(dir, "none")}, cli.ExitDataErr, "no such file"},
 		{[]string{"-o", a, "-N", "<cib>"}, cli.ExitDataErr, "new document:1:"},
 		{[]string{"-o", a, "-N", "<x/>"}, cli.ExitDataErr, "no common root element"},
 	} {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/h2c"
 	"github.com/quorate/quorate/pkg/hacf"
@@ -24,6 +25,7 @@ import (
 )
 
 type options struct {
+	result                   *tool.Tool
 	stdout, noOCF, noMonitor bool
 	config, crmDir           string
 	resourceDirs, initDirs   []string
@@ -50,6 +52,7 @@ only if neither it nor its .sig exists.`,
 		Args: cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error { return run(env, o, args, cmd.Flags().Changed("config")) },
 	}
+	o.result = tool.Forms(cmd, env)
 	f := cmd.Flags()
 	f.BoolVar(&o.stdout, "stdout", false, "print the document")
 	f.BoolVar(&o.noOCF, "no-ocf", false, "use scripts only, never OCF agents")
@@ -106,6 +109,7 @@ func run(env *cli.Env, o options, args []string, configGiven bool) error {
 	for _, d := range append(ds, more...) {
 		fmt.Fprintln(env.Stderr, d)
 	}
+	o.result.Add(root)
 	doc := append([]byte("<?xml version=\"1.0\"?>\n"), cib.Print(root)...)
 	if o.stdout || out == "" && !isTerminal(env) {
 		if _, err := env.Stdout.Write(doc); err != nil {

@@ -66,16 +66,19 @@ func New(env *cli.Env, b Backend) *cobra.Command {
 until q is pressed. Without a terminal it prints once, as with -1.
 
 Keys: n r A f o t c L b D R switch the option of that letter, j k scroll, q quits.
-Sections for --include and --exclude: `+sectionNames+`.
+Sections for --include and --exclude: `+sectionNames+`;
+and `+membership+`, which ends the picture of a running cluster: quorum, DC, lease, links.
 Exit code of -s: 0 all is well, 1 there is no DC or a node is offline.`,
-		func(ctx context.Context, _ *tool.Tool, args []string) error {
-			o.takes(args) // or they mean nothing: crmsh gives one when it waits for the cluster
+		// Arguments mean nothing: crmsh gives one when it waits for the cluster.
+		func(ctx context.Context, _ *tool.Tool, _ []string) error {
 			return o.run(ctx, env, b)
 		})
 	o.t = t
-	t.Formats = []string{tool.Text, tool.XML, tool.JSON, formatConsole}
+	t.Formats = []string{formatConsole}
 	f := cmd.Flags()
 	f.Lookup("output-as").DefValue = formatConsole
+	f.Lookup("output-as").Usage = "`FORM` of the output: console, text, html, xml, json or none"
+	source.FileOption(f)
 	t.Format = formatConsole
 	f.BoolVarP(&o.oneShot, "one-shot", "1", false, "show the state once and exit")
 	f.BoolVarP(&o.simple, "simple-status", "s", false, "one line for monitoring systems")
@@ -87,17 +90,11 @@ Exit code of -s: 0 all is well, 1 there is no DC or a node is offline.`,
 	f.BoolFuncP("timing-details", "t", "show the history with times", o.switches(section{"operations", true}, section{timing, true}))
 	f.BoolFuncP("tickets", "c", "show tickets", o.switches(section{"tickets", true}))
 	f.FuncP("neg-locations", "L", "show constraints that keep resources off nodes, those whose id begins with `PREFIX`", func(v string) error {
-		return o.switches(section{"bans:" + strings.TrimPrefix(v, anyPrefix), true})("")
+		return o.switches(section{"bans:" + strings.TrimPrefix(v, everything), true})("")
 	})
-	f.Lookup("neg-locations").NoOptDefVal = anyPrefix
+	cli.Optional(f, "neg-locations", everything)
 	f.StringVarP(&o.fencing, "fence-history", "m", "", "show the history of fencing: `LEVEL` 0 to 3")
-	f.Lookup("fence-history").NoOptDefVal = "2"
-	// After a short option whose value may be missing, a digit is an option.
-	for _, level := range []string{"0", "2", "3"} {
-		name := "fence-history-" + level
-		f.BoolFuncP(name, level, "", func(string) error { o.fencing = level; return nil })
-		f.Lookup(name).Hidden = true
-	}
+	cli.Optional(f, "fence-history", "2")
 	f.BoolVarP(&o.Brief, "brief", "b", false, "count resources instead of listing them")
 	f.BoolFuncP("hide-headers", "D", "leave the summary out", o.switches(section{"summary", false}))
 	f.BoolVarP(&o.Detail, "show-detail", "R", false, "show node ids and the instances of clones")
@@ -122,9 +119,9 @@ Exit code of -s: 0 all is well, 1 there is no DC or a node is offline.`,
 	f.StringVarP(&o.recipient, "external-recipient", "e", "", "-E: hand this `TEXT` to the program")
 	f.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "-E: tell the program of fencing, too")
 	f.StringVarP(&o.asHTML, "as-html", "h", "", "write a page to this `FILE`")
-	t.Page = &tool.Page{Class: class}
+	t.Page = &tool.Page{Class: class, Style: style}
 	t.Page.Flags(f)
-	f.BoolVarP(&t.Page.CGI, "web-cgi", "w", false, "a page with the header of a CGI program")
+	f.BoolFuncP("web-cgi", "w", "a page with the header of a CGI program", func(string) error { t.Format, t.Page.CGI = tool.HTML, true; return nil })
 	f.BoolVarP(&o.legacy, "as-xml", "X", false, "XML of old: the root is <crm_mon>, without a status")
 	f.BoolVarP(&o.noScreen, "disable-ncurses", "N", false, "text instead of the full screen")
 	f.BoolFuncP("quiet", "Q", "say less", o.switches(section{"times", false}))
@@ -135,13 +132,13 @@ Exit code of -s: 0 all is well, 1 there is no DC or a node is offline.`,
 // formatConsole is the form that only crm_mon has.
 const formatConsole = "console"
 
-// anyPrefix stands for -L without a prefix.
-const anyPrefix = "\x00"
+// everything is the value of -L, --node and --resource that leaves nothing out.
+const everything = "*"
 
 func (o *flags) run(ctx context.Context, env *cli.Env, b Backend) error {
 	interval, err := cib.ParseInterval(o.interval)
 	if err != nil || interval <= 0 {
-		return cli.Exitf(cli.ExitUsage, "--interval %q is not a time", o.interval)
+		return cli.Exitf(cli.ExitUsage, "Invalid value for -i: %s", o.interval)
 	}
 	if err := o.choose(); err != nil {
 		return err
@@ -150,16 +147,22 @@ func (o *flags) run(ctx context.Context, env *cli.Env, b Backend) error {
 	switch {
 	case o.asHTML != "":
 		o.t.Format, o.t.To = tool.HTML, o.asHTML
-	case o.t.Page.CGI:
-		o.t.Format = tool.HTML
 	case o.noScreen && o.t.Format == formatConsole:
 		o.t.Format = tool.Text
+	}
+	if o.t.To != "-" {
+		o.t.Page.Refresh = interval
 	}
 	if path := source.Local(); path != "" {
 		b = Backend{Dial: func() (Source, error) { return local{env, path}, nil }}
 	}
-	if o.daemon {
-		return o.background(ctx, env, b, interval)
+	if o.daemon || o.agent != "" && !o.oneShot && source.Local() == "" {
+		// The file is for pictures; how the command has ended is for its caller.
+		defer func() { o.t.To, o.t.Format = "-", tool.Text }()
+		if o.daemon {
+			return o.background(ctx, env, b, interval)
+		}
+		return o.attend(ctx, b, interval)
 	}
 	in, okIn := env.Stdin.(*os.File)
 	out, okOut := env.Stdout.(*os.File)
@@ -223,6 +226,9 @@ func (o *flags) show(root *cib.Element) {
 		o.t.Printf("%s", cib.Print(e))
 	case o.t.Structured():
 		o.t.Add(XML(root, o.Options)...)
+		if o.t.Format == tool.JSON { // the schema has no place for them
+			o.t.Add(closingElements(root, o.Options)...)
+		}
 	default:
 		o.t.Printf("%s", Render(root, o.Options))
 	}

@@ -42,7 +42,7 @@ func TestCommand(t *testing.T) {
 		t.Errorf("-X: exit %d, %s", code, errs)
 	}
 	t.Setenv("CIB_file", path+".none")
-	if _, errs, code := call(t, "-1"); code != cli.ExitNoInput || !strings.Contains(errs, "no such file") {
+	if _, errs, code := call(t, "-1", "-V"); code != cli.ExitNoSuchObject || !strings.Contains(errs, path+".none: there is no such configuration") {
 		t.Errorf("no file: exit %d, %s", code, errs)
 	}
 	t.Setenv("CIB_file", "")

@@ -2,9 +2,37 @@ package mon
 
 import "strings"
 
-// class is the class of an item in a page, by its colour.
+// style colours the classes, whose names are those that stylesheets for crm_mon have.
+const style = `.online, .rsc-ok { color: green }
+.offline, .rsc-failed, .warning { color: red }
+.standby, .maint, .rsc-managed { color: blue }
+.rsc-failure-ignored { color: DarkGreen }
+`
+
+// class is the class of an item in a page.
 func class(item string) string {
-	return map[int]string{bad: "bad", good: "good", idle: "idle"}[tone(item)]
+	has := func(word string) bool { return strings.Contains(item, word) }
+	switch t, resource := tone(item), has("):\t"); {
+	case resource && has("unmanaged"):
+		return "rsc-managed"
+	case resource && has("failure ignored"):
+		return "rsc-failure-ignored"
+	case resource && (t == bad || has(" Stopped")):
+		return "rsc-failed"
+	case resource:
+		return "rsc-ok"
+	case has("OFFLINE"), has("UNCLEAN"):
+		return "offline"
+	case has(": standby"):
+		return "standby"
+	case has(": maintenance"):
+		return "maint"
+	case has("Online: "), has(": online"):
+		return "online"
+	case t == bad:
+		return "warning"
+	}
+	return ""
 }
 
 // Tones of a line.

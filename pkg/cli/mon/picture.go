@@ -38,7 +38,9 @@ func newCluster(root *cib.Element, o Options) *cluster {
 	c := &cluster{Result: res, root: root, o: o, now: o.Now}
 	// What a globally unique clone copies means its first instance.
 	if r := res.Find(o.Resource); o.Resource != "" && r.OK() {
-		c.instance = r.Name()
+		if c.instance = r.Name(); strings.Contains(o.Resource, ":") {
+			c.instance = res.FindHistory(o.Resource).ID()
+		}
 	}
 	return c
 }
@@ -114,6 +116,17 @@ func (c *cluster) dc() pengine.Node {
 		}
 	}
 	return pengine.Node{}
+}
+
+// mixed tells whether members speak different feature sets, as during a rolling upgrade.
+func (c *cluster) mixed() bool {
+	sets := map[string]bool{}
+	for _, n := range c.Nodes() {
+		if n.Online() && n.Kind() != "remote" {
+			sets[n.FeatureSet()] = true
+		}
+	}
+	return len(sets) > 1
 }
 
 // nodeCount is how many nodes the configuration has.
@@ -250,11 +263,13 @@ func Simple(root *cib.Element, now time.Time) (line string, ok bool) {
 	if !c.dc().OK() {
 		problems = append(problems, "No DC")
 	}
-	online, standby := 0, 0
+	online, standby, maintenance := 0, 0, 0
 	for _, n := range c.nodes() {
 		switch {
 		case n.Online() && n.Standby():
 			standby++
+		case n.Online() && n.Maintenance():
+			maintenance++
 		case n.Online():
 			online++
 		default:
@@ -270,6 +285,9 @@ func Simple(root *cib.Element, now time.Time) (line string, ok bool) {
 	line = fmt.Sprintf("CLUSTER OK: %d node%s online", online, plural(online))
 	if standby > 0 {
 		line += fmt.Sprintf(", %d standby node%s", standby, plural(standby))
+	}
+	if maintenance > 0 {
+		line += fmt.Sprintf(", %d maintenance node%s", maintenance, plural(maintenance))
 	}
 	total, _, _ := c.Counts()
 	return line + fmt.Sprintf(", %d resource instance%s configured", total, plural(total)), true

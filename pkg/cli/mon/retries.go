@@ -2,31 +2,51 @@ package mon
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/cli/result"
 )
+
+// closing returns the sections that end the picture of a running cluster; a file has
+// neither a daemon nor time left.
+func (c *cluster) closing() (out []Section) {
+	if len(c.o.Extra) > 0 && !c.o.Hide["failures"] {
+		out = append(out, Section{"Retries", c.retries()})
+	}
+	if !c.o.Hide[membership] {
+		out = append(out, c.o.Extra...)
+	}
+	return slices.DeleteFunc(out, func(s Section) bool { return len(s.Lines) == 0 })
+}
+
+// closingElements returns them for the JSON form.
+func closingElements(root *cib.Element, o Options) (out []*cib.Element) {
+	for _, s := range newCluster(root, o).closing() {
+		for _, l := range s.Lines {
+			out = append(out, result.Texts(strings.ToLower(s.Title), l))
+		}
+	}
+	return out
+}
 
 // retries tells for each failure that counts when it stops to do so, with the
 // time that is left, or that only the administrator can end that.
-func (p *printer) retries() {
-	titled := false
-	for _, n := range p.c.StateOrder() {
-		if !n.Online() || !p.c.onNode(n.Name()) {
+func (c *cluster) retries() (lines []string) {
+	for _, n := range c.StateOrder() {
+		if !n.Online() || !c.onNode(n.Name()) {
 			continue
 		}
-		for _, h := range p.c.historyOf(n, false) {
-			text := p.c.retry(n, p.c.Find(h.id), p.o.Now)
-			if text == "" {
-				continue
+		for _, h := range c.historyOf(n, false) {
+			if text := c.retry(n, c.Find(h.id), c.now); text != "" {
+				lines = append(lines, text)
 			}
-			if !titled {
-				titled = true
-				p.title("Retries")
-			}
-			p.item(1, text)
 		}
 	}
+	return lines
 }
 
 // Retry is what the failures of a resource on a node lead to.

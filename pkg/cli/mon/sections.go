@@ -10,6 +10,9 @@ import (
 // sectionNames are those of --include; --exclude has no default and no prefix.
 const sectionNames = "all, attributes, bans[:PREFIX], counts, dc, default, failcounts, failures, fencing, fencing-failed, fencing-pending, fencing-succeeded, maint-mode, nodes, none, operations, options, resources, stack, summary, tickets, times"
 
+// membership is what the daemon knows beyond the CIB.
+const membership = "membership"
+
 // timing is what -t shows beside the operations; no other option names it.
 const timing = "timing-details"
 
@@ -18,7 +21,7 @@ const timing = "timing-details"
 var (
 	summary  = []string{"counts", "dc", "maint-mode", "stack", "times"}
 	fencings = []string{fencingFailed, fencingPending, fencingSucceeded}
-	usual    = append([]string{"failures", fencingFailed, fencingPending, "nodes", "resources"}, summary...)
+	usual    = append([]string{"failures", fencingFailed, fencingPending, membership, "nodes", "resources"}, summary...)
 	sections = append([]string{"attributes", "bans", "failcounts", fencingSucceeded, "operations", "options", "tickets"}, usual...)
 )
 
@@ -31,24 +34,17 @@ func (o *flags) switches(list ...section) func(string) error {
 	}
 }
 
-// takes gives the word that is left to -L or -m: cobra takes a value that may be
-// missing only behind "=".
-func (o *flags) takes(args []string) {
-	if len(args) != 1 {
-		return
-	}
-	if i := slices.Index(o.choice, section{"bans:", true}); i >= 0 {
-		o.choice[i].name += args[0]
-		return
-	}
-	if o.fencing == "2" && len(args[0]) == 1 && args[0] >= "0" && args[0] <= "3" {
-		o.fencing = args[0]
-	}
-}
-
 // choose applies the switches of sections in their order to what the form has by
 // default: XML everything, text the usual sections.
 func (o *flags) choose() error {
+	if !slices.Contains([]string{"", "0", "1", "2", "3"}, o.fencing) {
+		return tool.Usage("Fence history must be 0-3")
+	}
+	for _, filter := range []*string{&o.Node, &o.Resource} {
+		if *filter == everything {
+			*filter = ""
+		}
+	}
 	all := o.legacy || o.t.Structured()
 	o.mark(sections, all)
 	o.mark(usual, true)

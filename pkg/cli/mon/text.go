@@ -47,15 +47,10 @@ func Render(root *cib.Element, o Options) string {
 	if o.Bans {
 		p.bans()
 	}
-	if len(o.Extra) > 0 && !o.Hide["failures"] { // of a running cluster: a file has no time left
-		p.retries()
-	}
-	for _, s := range o.Extra {
-		if len(s.Lines) > 0 {
-			p.title(s.Title)
-			for _, l := range s.Lines {
-				p.item(1, l)
-			}
+	for _, s := range p.c.closing() {
+		p.title(s.Title)
+		for _, l := range s.Lines {
+			p.item(1, l)
 		}
 	}
 	return p.b.String()
@@ -122,7 +117,11 @@ func (p *printer) summaryItems() {
 		if boolOf(c.root.Get("have-quorum"), false) {
 			quorum = "with"
 		}
-		p.itemf(1, "Current DC: %s (version %s) - partition %s quorum", p.name(dc), or(c.Option("dc-version"), "unknown"), quorum)
+		mixed := ""
+		if c.mixed() {
+			mixed = "MIXED-VERSION "
+		}
+		p.itemf(1, "Current DC: %s (version %s) - %spartition %s quorum", p.name(dc), or(c.Option("dc-version"), "unknown"), mixed, quorum)
 	}
 	if !p.o.hides("times") {
 		p.itemf(1, "Last updated: %s", p.o.Now.Format(timeForm))

@@ -46,7 +46,7 @@ func (c *cluster) summaryXML() *cib.Element {
 		add("current_dc", "present", "false")
 	} else if !c.o.hides("dc") {
 		add("current_dc", "present", "true", "version", c.Option("dc-version"), "name", dc.Name(), "id", dc.ID(),
-			"with_quorum", yes(boolOf(c.root.Get("have-quorum"), false)), "mixed_version", "false")
+			"with_quorum", yes(boolOf(c.root.Get("have-quorum"), false)), "mixed_version", yes(c.mixed()))
 	}
 	if !c.o.hides("times") {
 		add("last_update", "time", c.now.Format(timeForm))

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
 )
 
@@ -40,6 +41,7 @@ var arguments = map[string][2]int{"hbstatus": {0, 0}, "listnodes": {0, 0}, "node
 // clStatus is one call of cl_status.
 type clStatus struct {
 	env      *cli.Env
+	t        *tool.Tool
 	sentence bool // -m: a sentence instead of a word
 	ping     bool
 	normal   bool
@@ -73,6 +75,7 @@ Exit codes: 0 the state is good, 1 it is not (clientstatus: 0 online, 1 offline)
 		ValidArgs: slices.Sorted(maps.Keys(arguments)),
 		RunE:      func(cmd *cobra.Command, args []string) error { return s.run(cmd, args) },
 	}
+	s.t = tool.Forms(c, env)
 	f := c.Flags()
 	f.BoolVarP(&s.sentence, "message", "m", false, "answer with a sentence")
 	f.StringVarP(&s.param, "parameter", "p", "", "name of a directive (hbparameter); ping nodes only (listnodes)")
@@ -82,7 +85,7 @@ Exit codes: 0 the state is good, 1 it is not (clientstatus: 0 online, 1 offline)
 }
 
 // onlyPing is what -p means without a value: for listnodes.
-const onlyPing = "\x00ping"
+const onlyPing = "(ping)"
 
 func (s *clStatus) run(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
@@ -219,12 +222,13 @@ func status(ctx context.Context, env *cli.Env) (*client.Status, error) {
 }
 
 func (s *clStatus) hbstatus(err error) error {
+	s.sentence = true
 	switch {
 	case err == nil:
-		fmt.Fprintln(s.env.Stdout, "Heartbeat is running on this machine.")
+		s.say("running", "Heartbeat is running on this machine.")
 		return nil
 	case errors.Is(err, client.ErrDown):
-		fmt.Fprintln(s.env.Stdout, "Heartbeat is stopped on this machine.")
+		s.say("stopped", "Heartbeat is stopped on this machine.")
 		return &cli.Exit{Code: 1}
 	}
 	return &cli.Exit{Code: exitUnknownError, Err: err}
@@ -237,6 +241,7 @@ func (s *clStatus) answer(st *client.Status, sub string, args []string) error {
 			if s.ping && p.Type != "ping" || s.normal && p.Type == "ping" {
 				continue
 			}
+			s.t.Add(cib.New("node", "name", p.Name, "type", p.Type, "status", p.Status))
 			fmt.Fprintln(out, p.Name)
 		}
 		return nil
@@ -289,6 +294,7 @@ func (s *clStatus) about(p *ccm.PeerStatus, sub string, args []string, weight in
 			fmt.Fprintln(s.env.Stdout, "\tthis node has the following heartbeat links:")
 		}
 		for _, l := range p.Links {
+			s.t.Add(cib.New("link", "name", l.Name, "up", strconv.FormatBool(l.Up)))
 			fmt.Fprintf(s.env.Stdout, "\t%s\n", l.Name)
 		}
 	case "hblinkstatus":
@@ -313,6 +319,7 @@ func (s *clStatus) about(p *ccm.PeerStatus, sub string, args []string, weight in
 
 // say prints the word, or with -m the sentence.
 func (s *clStatus) say(word, format string, a ...any) {
+	s.t.Add(cib.New("answer", "value", word))
 	if s.sentence {
 		fmt.Fprintf(s.env.Stdout, format+"\n", a...)
 		return

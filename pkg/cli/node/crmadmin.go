@@ -3,29 +3,27 @@ package node
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/version"
 )
 
 // crmAdmin is one call of crmadmin.
 type crmAdmin struct {
-	env *cli.Env
-
-	state, nodes, timeout, format, to, ipc       string
-	daemon, dc, bash, quiet, fancy, ver, verbose bool
-	list                                         bool // -N was given, with or without a type
+	t *tool.Tool
+	// command is the one given last, as its short option, and arg its value.
+	command      byte
+	arg, timeout string
+	bash         bool
 }
 
 // adminTimeout is how long crmadmin waits without -t.
@@ -33,142 +31,49 @@ const adminTimeout = 30 * time.Second
 
 // NewCrmAdmin returns the command crmadmin.
 func NewCrmAdmin(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "crmadmin -D | -S NODE | -N [TYPE] | -P",
-		Short: "the DC, the states of controllers, the nodes",
-		Long: `crmadmin asks the controllers of the cluster.
-
-  -S, --status=NODE     the state of the node's controller, S_IDLE for instance
-  -P, --pacemakerd      whether the daemon of this node runs
-  -D, --dc_lookup       the DC
-  -N, --nodes[=TYPE]    the nodes; TYPE: all (default), cluster, guest, remote
-
-  -B, --bash-export     with -N: lines "export NAME=ID"
-  -q, --quiet           the value only
-  -t, --timeout=TIME    how long to wait (30s)
-  --output-as=text|xml|json, --output-to=FILE, -V, -$ (version)
+	a := new(crmAdmin)
+	cmd, t := tool.Command(env, "crmadmin", "crmadmin -D | -S NODE | -N [TYPE] | -P", "the DC, the states of controllers, the nodes",
+		`crmadmin asks the controllers of the cluster. Of several commands the last counts.
 
 Exit codes: 0, 64 usage, 68 no such node or not a member, 69 there is no DC,
 102 no daemon runs here, 124 no answer in time.`,
-		// -N takes its type as "-Nall", "-N all" and not at all, which no
-		// parser of flags can tell apart.
-		DisableFlagParsing: true,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			a := &crmAdmin{env: env}
-			return a.call(cmd, args)
-		},
+		func(ctx context.Context, _ *tool.Tool, _ []string) error { return a.run(ctx) })
+	a.t, t.Unnamed = t, true
+	command := func(letter byte) func(string) error {
+		return func(v string) error { a.command, a.arg = letter, v; return nil }
 	}
-	c.Flags().AddFlagSet(new(crmAdmin).flags()) // for the help, pages and completion
-	return c
-}
-
-func (a *crmAdmin) flags() *pflag.FlagSet {
-	f := pflag.NewFlagSet("crmadmin", pflag.ContinueOnError)
-	f.Usage = func() {}
-	f.StringVarP(&a.state, "status", "S", "", "state of the controller of this `NODE`")
-	f.BoolVarP(&a.daemon, "pacemakerd", "P", false, "whether the daemon of this node runs")
-	f.BoolVarP(&a.dc, "dc_lookup", "D", false, "the DC")
-	f.StringVarP(&a.nodes, "nodes", "N", "", "the nodes of this `TYPE`: all, cluster, guest, remote")
-	f.Lookup("nodes").NoOptDefVal = "all"
+	f := cmd.Flags()
+	f.FuncP("status", "S", "state of the controller of this `NODE`, S_IDLE for instance", command('S'))
+	f.BoolFuncP("pacemakerd", "P", "whether the daemon of this node runs", command('P'))
+	f.BoolFuncP("dc_lookup", "D", "the DC", command('D'))
+	f.FuncP("nodes", "N", "the nodes of this `TYPE`: all, cluster, guest, remote", command('N'))
+	cli.Optional(f, "nodes", "all")
 	f.BoolVarP(&a.bash, "bash-export", "B", false, "with -N: lines \"export NAME=ID\"")
-	f.StringVarP(&a.timeout, "timeout", "t", "", "how long to wait: `TIME`")
-	f.StringVarP(&a.ipc, "ipc-name", "i", "", "accepted: a `NAME` for the connection")
-	f.BoolVarP(&a.quiet, "quiet", "q", false, "the value only")
-	f.StringVar(&a.format, "output-as", "text", "`FORM` of the output: text, xml or json")
-	f.StringVar(&a.to, "output-to", "-", "write the output to this `FILE`")
-	f.BoolVar(&a.fancy, "text-fancy", false, "text with headings")
-	f.BoolVarP(&a.ver, "version", "$", false, "print the version")
-	f.BoolVarP(&a.verbose, "verbose", "V", false, "say more")
-	f.BoolP("help", "h", false, "help for crmadmin")
-	return f
+	f.StringVarP(&a.timeout, "timeout", "t", "", "how long to wait: `TIME` (30s)")
+	f.StringP("ipc-name", "i", "", "accepted: a `NAME` for the connection")
+	f.BoolVarP(&t.Quiet, "quiet", "q", false, "the value only")
+	return cmd
 }
 
-// normalised writes -N, -NTYPE and -N TYPE as --nodes=TYPE.
-func normalised(args []string) (out []string) {
-	for i := 0; i < len(args); i++ {
-		a, next := args[i], ""
-		if i+1 < len(args) {
-			next = args[i+1]
-		}
-		typed := next != "" && !strings.HasPrefix(next, "-")
-		switch {
-		case (a == "-N" || a == "--nodes") && typed:
-			out = append(out, "--nodes="+next)
-			i++
-		case a == "-N":
-			out = append(out, "--nodes")
-		case strings.HasPrefix(a, "-N"):
-			out = append(out, "--nodes="+a[2:])
-		default:
-			out = append(out, a)
-		}
-	}
-	return out
-}
-
-func (a *crmAdmin) call(cmd *cobra.Command, args []string) error {
-	f := a.flags()
-	if err := f.Parse(normalised(args)); err != nil {
-		return cli.Exitf(cli.ExitUsage, "crmadmin: %w; see crmadmin --help", err)
-	}
-	a.list = f.Changed("nodes")
-	var help bool
-	f.Visit(func(x *pflag.Flag) { help = help || strings.HasPrefix(x.Name, "help") })
-	switch {
-	case help:
-		return cmd.Help()
-	case a.ver:
-		fmt.Fprintf(a.env.Stdout, "Quorate %s (feature set %s)\n", version.Version, version.FeatureSet)
-		return nil
-	case a.format != "text" && a.format != "xml" && a.format != "json":
-		return cli.Exitf(cli.ExitError, "crmadmin: Error creating output format %s: Unknown output format", a.format)
-	}
+func (a *crmAdmin) run(ctx context.Context) error {
 	wait, err := a.patience()
 	if err != nil {
 		return err
 	}
-	if n := commands(f, "status", "pacemakerd", "dc_lookup", "nodes"); n != 1 {
-		return cli.Exitf(cli.ExitUsage, "error: Must specify a command option: one of -S NODE, -P, -D, -N; see crmadmin --help")
-	}
-	if a.to != "-" && a.to != "" {
-		file, err := os.Create(a.to)
-		if err != nil {
-			return cli.Exitf(cli.ExitCantCreate, "crmadmin: %w", err)
-		}
-		defer file.Close()
-		env := *a.env
-		env.Stdout, a.env = file, &env
-	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), wait)
+	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	body, text, err := a.answer(ctx)
+	switch a.command {
+	case 0:
+		return tool.Usage("error: Must specify a command option: one of -S NODE, -P, -D, -N; see crmadmin --help")
+	case 'N':
+		err = a.members(ctx)
+	default:
+		err = a.answer(ctx)
+	}
 	if ctx.Err() != nil && err != nil {
-		err = cli.Exitf(cli.ExitTimeout, "no answer within %v: %w", wait, err)
+		return cli.Exitf(cli.ExitTimeout, "no answer within %v: %w", wait, err)
 	}
-	if a.format != "text" {
-		request := strings.Join(append([]string{"crmadmin"}, args...), " ")
-		if werr := result.WriteAs(a.env.Stdout, a.format, request, body, err); werr != nil {
-			return werr
-		}
-		return &cli.Exit{Code: cli.ExitCode(err)}
-	}
-	if err != nil {
-		return err
-	}
-	for _, line := range text {
-		fmt.Fprintln(a.env.Stdout, line)
-	}
-	return nil
-}
-
-// commands counts the flags of a set that were given.
-func commands(f *pflag.FlagSet, names ...string) (n int) {
-	for _, name := range names {
-		if f.Changed(name) {
-			n++
-		}
-	}
-	return n
+	return err
 }
 
 func (a *crmAdmin) patience() (time.Duration, error) {
@@ -185,41 +90,40 @@ func (a *crmAdmin) patience() (time.Duration, error) {
 	return d, nil
 }
 
-// answer returns what was asked as XML and as lines.
-func (a *crmAdmin) answer(ctx context.Context) (body []*cib.Element, text []string, err error) {
-	if a.list {
-		return a.members(ctx)
-	}
-	c, err := client.Dial(a.env.RunDir)
+// answer tells what the daemon was asked for.
+func (a *crmAdmin) answer(ctx context.Context) error {
+	c, err := client.Dial(a.t.Env.RunDir)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	defer c.Close()
-	one := func(e *cib.Element, value, sentence string) ([]*cib.Element, []string, error) {
-		if a.quiet {
+	one := func(e *cib.Element, value, sentence string) error {
+		if a.t.Quiet {
 			sentence = value
 		}
-		return []*cib.Element{e}, []string{sentence}, nil
+		a.t.Add(e)
+		a.t.Printf("%s\n", sentence)
+		return nil
 	}
-	if a.state != "" {
-		resp, err := c.Do(ctx, &client.Request{Verb: client.VerbController, Node: a.state})
+	if a.command == 'S' {
+		resp, err := c.Do(ctx, &client.Request{Verb: client.VerbController, Node: a.arg})
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
-		return one(cib.New("crmd", "node_name", a.state, "state", resp.Text, "result", "ok"), resp.Text,
-			fmt.Sprintf("Controller on %s in state %s: ok", a.state, resp.Text))
+		return one(cib.New("crmd", "node_name", a.arg, "state", resp.Text, "result", "ok"), resp.Text,
+			fmt.Sprintf("Controller on %s in state %s: ok", a.arg, resp.Text))
 	}
 	st, err := c.Status(ctx)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	if a.daemon {
+	if a.command == 'P' {
 		now := time.Now()
 		return one(cib.New("pacemakerd", "sys_from", "pacemakerd", "state", "running", "last_updated", result.Time(now)), "running",
 			fmt.Sprintf("Status of pacemakerd: 'Pacemaker is running' (last updated %s)", result.Time(now)))
 	}
 	if st.View.DC == "" {
-		return nil, nil, cli.Exitf(cli.ExitUnavailable, "there is no DC: %s", st.View.Reason)
+		return cli.Exitf(cli.ExitUnavailable, "there is no DC: %s", st.View.Reason)
 	}
 	return one(cib.New("dc", "node_name", st.View.DC), st.View.DC, "Designated Controller is: "+st.View.DC)
 }
@@ -252,17 +156,16 @@ func configured(root *cib.Element) (out []member) {
 }
 
 // members lists the nodes of the configuration that are wanted.
-func (a *crmAdmin) members(ctx context.Context) ([]*cib.Element, []string, error) {
-	doc, err := source.Load(ctx, a.env, source.Source{})
+func (a *crmAdmin) members(ctx context.Context) error {
+	doc, err := source.Load(ctx, a.t.Env, source.Source{})
 	if err != nil {
-		return nil, nil, err
+		return source.Reworded(err, cli.ExitNoInput, "error: Command failed: Input file not available")
 	}
 	list := cib.New("nodes")
-	var text []string
-	if a.fancy {
-		text = append(text, "nodes:")
+	if a.t.Fancy {
+		a.t.Printf("nodes:\n")
 	}
-	kinds := strings.Split(a.nodes, ",")
+	kinds := strings.Split(a.arg, ",")
 	for _, m := range configured(doc.Root) {
 		if !slices.Contains(kinds, "all") && !slices.Contains(kinds, m.kind) {
 			continue
@@ -270,15 +173,16 @@ func (a *crmAdmin) members(ctx context.Context) ([]*cib.Element, []string, error
 		list = list.WithChild(cib.New("node", "type", typeOf[m.kind], "name", m.name, "id", m.id))
 		switch {
 		case a.bash:
-			text = append(text, fmt.Sprintf("export %s=%s", m.name, m.id))
-		case a.quiet:
-			text = append(text, m.name)
+			a.t.Printf("export %s=%s\n", m.name, m.id)
+		case a.t.Quiet:
+			a.t.Printf("%s\n", m.name)
 		default:
-			text = append(text, fmt.Sprintf("%s node: %s (%s)", m.kind, m.name, m.id))
+			a.t.Printf("%s node: %s (%s)\n", m.kind, m.name, m.id)
 		}
 	}
 	if len(list.Children) == 0 {
-		text = []string{"No nodes configured"}
+		a.t.Infof("No nodes configured\n")
 	}
-	return []*cib.Element{list}, text, nil
+	a.t.Add(list)
+	return nil
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/version"
 )
 
 // crmNode is one call of crm_node.
@@ -25,11 +24,9 @@ type crmNode struct {
 	// command is the one given last, as its short option.
 	command byte
 	// arg is the ID of -N or the NAME of -R.
-	arg        string
-	force, ver bool
-	// output is the form of the output, body what there is to tell in JSON.
-	output string
-	body   []*cib.Element
+	arg   string
+	force bool
+	t     *tool.Tool
 }
 
 // nodeTimeout is how long crm_node waits.
@@ -46,14 +43,9 @@ commands the last counts.
 
 Exit codes: 0, 64 usage, 68 there is no such node, 69 the node is still a
 member, 102 no daemon runs here.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return tool.Forms(env, "crm_node", n.output, func(env *cli.Env) ([]*cib.Element, error) {
-				n.env = env
-				err := n.run(cmd)
-				return n.body, err
-			})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return n.run(cmd) },
 	}
+	n.t = tool.Forms(c, env)
 	f := c.Flags()
 	for _, x := range []struct{ short, name, usage string }{
 		{"n", "name", "name of this node"},
@@ -77,19 +69,14 @@ member, 102 no daemon runs here.`,
 			return nil
 		})
 	}
-	f.StringVar(&n.output, "output-as", tool.Text, tool.FormsUsage)
 	f.BoolVarP(&n.force, "force", "f", false, "do what is dangerous")
 	f.BoolP("quiet", "Q", false, "the value only (it always is)")
 	f.CountP("verbose", "V", "accepted; there is nothing more to say")
-	f.BoolVarP(&n.ver, "version", "$", false, "print the version")
 	return c
 }
 
 func (n *crmNode) run(cmd *cobra.Command) error {
 	switch {
-	case n.ver:
-		fmt.Fprintf(n.env.Stdout, "Quorate %s (feature set %s)\n", version.Version, version.FeatureSet)
-		return nil
 	case n.command == 0:
 		return cli.Exitf(cli.ExitUsage, "crm_node: a command is needed: %s; see crm_node --help", strings.TrimPrefix(cmd.Use, "crm_node "))
 	case n.command == 'R' && !n.force:
@@ -130,7 +117,7 @@ func (n *crmNode) run(cmd *cobra.Command) error {
 
 // tell adds an element of the JSON form.
 func (n *crmNode) tell(tag string, nameValue ...string) {
-	n.body = append(n.body, cib.New(tag, nameValue...))
+	n.t.Add(cib.New(tag, nameValue...))
 }
 
 // member answers from the view.

@@ -37,7 +37,7 @@ const twoNodes = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" ep
 // the configuration, where no daemon is: they answer from it, and change it alone.
 func TestLocalDocument(t *testing.T) {
 	dir := t.TempDir()
-	commands := map[string]func(*cli.Env) *cobra.Command{"crm_node": node.NewCrmNode, "crm_standby": node.NewCrmStandby, "crm_failcount": attr.NewCrmFailcount}
+	commands := map[string]func(*cli.Env) *cobra.Command{"crm_node": node.NewCrmNode, "crm_standby": attr.NewCrmStandby, "crm_failcount": attr.NewCrmFailcount}
 	for _, where := range []struct{ variable, value, file string }{
 		{"CIB_file", filepath.Join(dir, "cib.xml"), filepath.Join(dir, "cib.xml")},
 		{"CIB_shadow", "trial", filepath.Join(dir, "shadow.trial")},
@@ -61,7 +61,7 @@ func TestLocalDocument(t *testing.T) {
 			{"crm_node -N 3", cli.ExitNoHost, "no node has the id"},
 			{"crm_node -e", cli.ExitUnavailable, "ask the running cluster"},
 			{"crm_standby -G -N beta", 0, "scope=status  name=standby value=off\n"},
-			{"crm_standby -v true -N beta", 0, ""},
+			{"crm_standby -v on -N beta", 0, ""},
 			{"crm_standby -G -N beta", 0, "scope=nodes  name=standby value=on\n"},
 			{"crm_standby -G -N beta -Q", 0, "on\n"},
 			{"crm_standby -D -N beta", 0, "Deleted nodes attribute: id=nodes-2-standby name=standby\n"},

@@ -67,3 +67,12 @@ func isTrue(s string) bool {
 	v, err := cib.ParseBool(s)
 	return err == nil && v
 }
+
+func findNode(root *cib.Element, name string) *cib.Element {
+	for _, e := range root.Path("configuration", "nodes").All("node") {
+		if strings.EqualFold(e.Get("uname"), name) {
+			return e
+		}
+	}
+	return nil
+}

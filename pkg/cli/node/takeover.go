@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
 )
 
@@ -43,7 +44,7 @@ a lost node.`, "", client.VerbTakeover)
 
 // newShift makes a command that sets or deletes this node's transient standby.
 func newShift(env *cli.Env, name, short, long, value, verb string) *cobra.Command {
-	return &cobra.Command{
+	shift := &cobra.Command{
 		Use: name + " [all|local|foreign|failback]", Short: short, Long: long,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -84,4 +85,6 @@ func newShift(env *cli.Env, name, short, long, value, verb string) *cobra.Comman
 			return err
 		},
 	}
+	tool.Forms(shift, env)
+	return shift
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
 )
 
@@ -33,12 +34,13 @@ is, it must name what the cluster has agreed on.`,
 	}
 	c.Flags().IntVar(&change.Weight, "weight", agree.DefaultWeight, "votes of each")
 	c.Flags().BoolVar(&change.Arbiter, "arbiter", false, "they are arbiters: they vote and run nothing")
+	tool.Forms(c, env)
 	return c
 }
 
 // NewDelNode returns the command hb_delnode.
 func NewDelNode(env *cli.Env) *cobra.Command {
-	return &cobra.Command{
+	c := &cobra.Command{
 		Use:   "hb_delnode NAME...",
 		Short: "remove dead nodes from the running cluster",
 		Long: `hb_delnode takes the votes of nodes that are stopped, one after the other, while
@@ -50,6 +52,8 @@ configuration stays: cibadmin -D -o nodes -X '<node id="ID"/>' removes that.`,
 			return changeVoters(cmd.Context(), env, names, ccm.VoterChange{Remove: true})
 		},
 	}
+	tool.Forms(c, env)
+	return c
 }
 
 // unknownRetries is how often a change whose outcome is unknown, because the

@@ -33,7 +33,7 @@ import (
 const cases = "../../../../shared/conformance/cases"
 
 // lines are the command lines that are compared: FILE is the document, RSC a
-// resource and NODE a node of it.
+// resource, NODE a node and RULE a rule of it, and PAST a name that a history has.
 var lines = []string{
 	"crm_mon -1", "crm_mon -1 -r", "crm_mon -1 -n", "crm_mon -1 -n -r", "crm_mon -1 -r -f", "crm_mon -1 -r -A", "crm_mon -1 -o", "crm_mon -1 -o -t", "crm_mon -1 -c",
 	"crm_mon -1 -L", "crm_mon -1 -N", "crm_mon -1 -D", "crm_mon -1 -D -r", "crm_mon -1 -b -r", "crm_mon -1 -R", "crm_mon -1 -R -r", "crm_mon -1 -j", "crm_mon -1 -rnfAotc",
@@ -65,18 +65,21 @@ var lines = []string{
 	"crm_attribute -G -n no-quorum-policy --output-as=xml", "crm_attribute -n foo -v bar -N NODE",
 	"crm_mon -s", "crm_resource -p cpu -z -v 1 -r RSC", "crm_resource -D -t primitive -r RSC", "crm_attribute -n foo -v bar -t rsc_defaults",
 	"crm_failcount -D -r RSC -N NODE",
+	"crm_resource --digests -r RSC -N NODE --output-as=xml", "crm_resource -p is-managed -m -v false --recursive -r RSC", "crm_resource -Y --text-fancy",
+	"crm_resource -W -r PAST", "crm_resource -q -r PAST", "crm_resource -Y -r PAST -N NODE", "crm_mon -1 -r --resource PAST",
+	"crm_attribute -G -l reboot -N NODE", "crm_rule -c -r RULE", "crm_ticket -c",
+	"cibadmin -D -A //*[@id='RSC']", "cibadmin -M -A //*[@id='RSC'] -X <a><b/></a>", "cibadmin -Q -A //nothing", "cibadmin -6 -x FILE",
 }
 
-// leastEqual is the part of the comparisons that must be equal. What is not are a few
-// questions about bundles; -v shows each. In the long run it is more than 99 %; a short
-// run samples few.
-const leastEqual = 0.97
+// freedID is where Debian's crm_resource prints other bytes in each run for the id of a
+// colocation between a tag and a template.
+var freedID = regexp.MustCompile(`^tags-coloc-order-2.xml crm_resource (-a|-A|--constraints) `)
 
 var commands = map[string]func(*cli.Env) *cobra.Command{
 	"crm_mon":      func(env *cli.Env) *cobra.Command { return mon.New(env, mon.Backend{}) },
 	"crm_resource": resource.New,
 	"crm_verify":   verify.New, "cibadmin": cibadmin.New,
-	"crm_ticket": ticket.New, "crm_standby": node.NewCrmStandby, "crm_failcount": attr.NewCrmFailcount,
+	"crm_ticket": ticket.New, "crm_standby": attr.NewCrmStandby, "crm_failcount": attr.NewCrmFailcount,
 	"crm_attribute": attr.NewCrmAttribute, "crm_rule": times.NewRule, "crmadmin": node.NewCrmAdmin,
 	"crm_node": node.NewCrmNode, "attrd_updater": attr.NewAttrdUpdater, "iso8601": times.NewISO8601,
 }
@@ -153,6 +156,7 @@ func at(l []string, i int) string {
 
 var (
 	resourceID = regexp.MustCompile(`<(?:primitive|group|clone|master|bundle)\s[^>]*?\bid="([^"]+)"`)
+	pastID     = regexp.MustCompile(`<lrm_resource\s[^>]*?\bid="([^"]+)"`)
 	nodeName   = regexp.MustCompile(`<node\s[^>]*?\buname="([^"]+)"`)
 )
 
@@ -248,16 +252,20 @@ func TestTextEqualsDebian(t *testing.T) {
 		chosen := slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return !only.MatchString(l) })
 		slices.SortFunc(chosen, func(a, b string) int { return cmp.Compare(chance(seed, name, a), chance(seed, name, b)) })
 		for _, line := range chosen[:min(n, len(chosen))] {
+			if freedID.MatchString(filepath.Base(name) + " " + line) {
+				continue
+			}
 			rng := rand.New(rand.NewPCG(chance(seed, name, line), 1))
 			rsc, node := pick(rng, resourceID, text), pick(rng, nodeName, text)
 			if strings.Contains(line, "RSC") && rsc == "" || strings.Contains(line, "NODE") && node == "" {
 				continue
 			}
-			words := strings.Fields(strings.NewReplacer("RSC", rsc, "NODE", node, "FILE", file).Replace(line))
+			words := strings.Fields(strings.NewReplacer("RSC", rsc, "NODE", node, "FILE", file,
+				"PAST", cmp.Or(pick(rng, pastID, text), "none"), "RULE", cmp.Or(pick(rng, ruleID, text), "none")).Replace(line))
 			y.compare(t, file, strings.TrimSuffix(filepath.Base(name), ".xml"), text, line, words)
 		}
 	}
-	y.report(t, leastEqual)
+	y.report(t, 1)
 }
 
 // tally counts what was compared and what was equal, by the kind of command line.

@@ -20,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -97,6 +98,7 @@ missing or not complete.`,
 			return nil
 		},
 	}
+	tool.Forms(cmd, env)
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringVarP(&c.fromText, "from", "f", "", "`TIME` before the problem began, as \"YYYY-M-D H:M:S\"")

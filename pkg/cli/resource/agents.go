@@ -1,16 +1,19 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/paths"
 )
@@ -27,6 +30,9 @@ func ocfRoot() string {
 const lsbDir = "/etc/init.d"
 
 var heartbeatDir = filepath.Join(paths.Config, "resource.d")
+
+// systemdRuns is there if the machine was started by systemd (sd_booted(3)).
+const systemdRuns = "/run/systemd/system"
 
 // unitDirs hold the units of systemd.
 var unitDirs = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"}
@@ -64,20 +70,17 @@ func ocfProviders() (out []string) {
 
 func (c *call) standards(context.Context) error {
 	list := []string{"ocf", "lsb", "service"}
-	if isDir("/run/systemd/system") {
+	if isDir(systemdRuns) {
 		list = append(list, "systemd")
 	}
 	if isDir(heartbeatDir) {
 		list = append(list, "heartbeat")
 	}
-	return c.names("standards", append(list, "stonith"))
-}
-
-// names shows a plain list.
-func (c *call) names(title string, list []string) error {
-	e := cib.New("list", "name", title, "count", itoa(len(list)))
+	list = append(list, "stonith")
+	c.t.List("Standards")
+	e := cib.New("list", "name", "standards", "count", strconv.Itoa(len(list)))
 	for _, n := range list {
-		c.t.Printf("%s\n", n)
+		c.t.Item("", "%s", n)
 		e = e.WithChild(result.Texts("item", n))
 	}
 	c.t.Add(e)
@@ -85,9 +88,10 @@ func (c *call) names(title string, list []string) error {
 }
 
 func (c *call) providers(context.Context) error {
+	c.t.List("Providers")
 	e := cib.New("providers", "standard", "ocf")
 	for _, p := range ocfProviders() {
-		c.t.Printf("%s\n", p)
+		c.t.Item("", "%s", p)
 		e = e.WithChild(result.Texts("provider", p))
 	}
 	c.t.Add(e)
@@ -95,15 +99,16 @@ func (c *call) providers(context.Context) error {
 }
 
 func (c *call) alternatives(context.Context) error {
+	c.t.List("Providers")
 	e := cib.New("providers", "for", c.arg)
 	for _, p := range ocfProviders() {
 		if slices.Contains(programs(filepath.Join(ocfRoot(), "resource.d", p)), c.arg) {
-			c.t.Printf("%s\n", p)
+			c.t.Item("", "%s", p)
 			e = e.WithChild(result.Texts("provider", p))
 		}
 	}
 	if len(e.Children) == 0 {
-		return failedf(cli.ExitNoSuchObject, "No OCF providers found for %s", c.arg)
+		return tool.Failed(cli.ExitNoSuchObject, "No OCF providers found for %s", c.arg)
 	}
 	c.t.Add(e)
 	return nil
@@ -125,7 +130,9 @@ func agentsOf(ctx context.Context, standard, provider string) (out []string) {
 	case "systemd":
 		return units()
 	case "service":
-		out = append(units(), programs(lsbDir)...)
+		if out = programs(lsbDir); isDir(systemdRuns) {
+			out = append(out, units()...)
+		}
 	case "stonith":
 		return fencing.Agents(ctx)
 	}
@@ -153,16 +160,17 @@ func (c *call) agents(ctx context.Context) error {
 	list := agentsOf(ctx, standard, provider)
 	if len(list) == 0 {
 		if provider != "" {
-			return failedf(cli.ExitError, "No agents found for standard '%s' and provider '%s'", standard, provider)
+			return tool.Failed(cli.ExitError, "No agents found for standard '%s' and provider '%s'", standard, provider)
 		}
-		return failedf(cli.ExitError, "No agents found for standard '%s'", standard)
+		return tool.Failed(cli.ExitError, "No agents found for standard '%s'", standard)
 	}
+	c.t.List(cmp.Or(provider, standard) + " agents")
 	e := cib.New("agents", "standard", standard)
 	if provider != "" {
 		e = e.WithAttr("provider", provider)
 	}
 	for _, a := range list {
-		c.t.Printf("%s\n", a)
+		c.t.Item("", "%s", a)
 		e = e.WithChild(result.Texts("agent", a))
 	}
 	c.t.Add(e)
@@ -189,19 +197,19 @@ func parseAgent(spec string) (class, provider, typ string, ok bool) {
 func (c *call) metadata(ctx context.Context) error {
 	class, provider, typ, ok := parseAgent(c.arg)
 	if !ok {
-		return failedf(cli.ExitNoSuchObject, "'%s' is not a valid agent specification", c.arg)
+		return tool.Failed(cli.ExitNoSuchObject, "'%s' is not a valid agent specification", c.arg)
 	}
 	var text string
 	var err error
 	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
 	if class == "stonith" {
-		text, err = fencing.Ask(ctx, typ, "metadata", nil)
+		text, err = fencing.MetaData(ctx, typ)
 	} else {
-		text, err = lrm.AgentMetaData(ctx, agentConfig(), class, provider, typ)
+		text, err = lrm.AgentMetaData(ctx, c.agentConfig(), class, provider, typ)
 	}
 	if err != nil {
-		return failedf(cli.ExitNoSuchObject, "Metadata query for %s failed: No such device or address", c.arg)
+		return tool.Failed(cli.ExitNoSuchObject, "Metadata query for %s failed: No such device or address", c.arg)
 	}
 	text = strings.TrimRight(text, "\n") + "\n"
 	c.t.Printf("%s", text)

@@ -3,23 +3,19 @@ package resource
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/tool"
 )
 
-// setTag is the tag of the sets that the options mean.
-func (c *call) setTag() string {
-	switch {
-	case c.meta:
-		return "meta_attributes"
-	case c.utilization:
-		return "utilization"
-	}
-	return "instance_attributes"
-}
+// The tags of the sets of attributes that a resource has.
+const (
+	parameterSets   = "instance_attributes"
+	metaSets        = "meta_attributes"
+	utilizationSets = "utilization"
+)
 
 // holders are the ids of the elements whose attributes are meant, in order. With
 // --force, and for parameters, that is the resource itself. Meta and utilization
@@ -35,11 +31,11 @@ func (c *call) holders(r pengine.Resource) ([]string, error) {
 	c.several(c.named(outermost))
 	if nv := c.hiding(outermost); nv != nil {
 		c.t.Say("WARNING: There is already a meta attribute for '%s' called '%s' (id=%s)\n         Delete '%s' first or use the force option to override", outermost, c.arg, nv.ID(), nv.ID())
-		return nil, plain(exitMultiple)
+		return nil, tool.Plain(cli.ExitMultiple)
 	}
 	own := c.values(id)
 	c.several(own)
-	if !c.meta && !c.utilization {
+	if c.sets == parameterSets {
 		return []string{id}, nil
 	}
 	verb := "update"
@@ -47,7 +43,7 @@ func (c *call) holders(r pengine.Resource) ([]string, error) {
 		verb = "delete"
 	}
 	if parent := r.Parent(); parent.OK() && parent.Kind() == pengine.Clone && len(own) != 1 {
-		c.t.Printf("Performing %s of '%s' on '%s', the parent of '%s'\n", verb, c.arg, parent.XMLID(), c.id)
+		c.t.Infof("Performing %s of '%s' on '%s', the parent of '%s'\n", verb, c.arg, parent.XMLID(), c.id)
 		return []string{parent.XMLID()}, nil
 	}
 	var members []string
@@ -57,7 +53,7 @@ func (c *call) holders(r pengine.Resource) ([]string, error) {
 		}
 	}
 	if r.Kind() == pengine.Clone && len(members) > 0 {
-		c.t.Printf("A value for '%s' already exists in child '%s', performing %s on that instead of '%s'\n", c.arg, members[0], verb, id)
+		c.t.Infof("A value for '%s' already exists in child '%s', performing %s on that instead of '%s'\n", c.arg, members[0], verb, id)
 		return members[:1], nil
 	}
 	return append(members, id), nil
@@ -69,7 +65,7 @@ type value struct{ set, nv *cib.Element }
 // values returns the nvpairs of the name in the sets of an element, or those of
 // the options -s and -i.
 func (c *call) values(id string) (out []value) {
-	for _, set := range findByID(c.root.Path("configuration", "resources"), id).All(c.setTag()) {
+	for _, set := range findByID(c.root.Path("configuration", "resources"), id).All(c.sets) {
 		if c.set == "" || set.ID() == c.set {
 			out = append(out, c.valuesOf(set)...)
 		}
@@ -90,7 +86,7 @@ func (c *call) named(id string) (out []value) {
 // hiding is the meta attribute of the outermost resource that has the name of a
 // parameter to be set; nil without.
 func (c *call) hiding(outermost string) *cib.Element {
-	if c.command != "set-parameter" || c.meta || c.utilization {
+	if c.command != "set-parameter" || c.sets != parameterSets {
 		return nil
 	}
 	for _, set := range findByID(c.root.Path("configuration", "resources"), outermost).All("meta_attributes") {
@@ -110,26 +106,25 @@ func (c *call) valuesOf(set *cib.Element) (out []value) {
 	return out
 }
 
-// exitMultiple is the code for more than one match.
-const exitMultiple = 109
-
 // several tells of values that cannot be told apart, and whether there are any.
 func (c *call) several(found []value) bool {
 	if len(found) < 2 {
 		return false
 	}
-	c.t.Printf("Multiple attributes match name=%s\n", c.arg)
+	c.t.Infof("Multiple attributes match name=%s\n", c.arg)
 	for _, v := range found {
-		c.t.Printf("  Value: %s \t(id=%s)\n", v.nv.Get("value"), v.nv.ID())
+		c.t.Infof("  Value: %s \t(id=%s)\n", v.nv.Get("value"), v.nv.ID())
 	}
-	c.t.Printf("\n")
+	c.t.Infof("\n")
 	return true
 }
 
 // setParameter gives a parameter its value.
 func (c *call) setParameter(ctx context.Context) error {
-	done := map[string]bool{}
-	return c.setOf(ctx, c.rsc, done)
+	if c.value == "" {
+		return tool.Usage("You need to supply a value with the -v option")
+	}
+	return c.setOf(ctx, c.rsc, map[string]bool{})
 }
 
 func (c *call) setOf(ctx context.Context, r pengine.Resource, done map[string]bool) error {
@@ -145,36 +140,36 @@ func (c *call) setOf(ctx context.Context, r pengine.Resource, done map[string]bo
 		if err := c.setAt(ctx, id); err != nil {
 			return err
 		}
+		if err := c.followers(ctx, id, done); err != nil {
+			return err
+		}
 	}
-	if !c.recursive || !c.meta {
-		return nil
-	}
-	return c.followers(ctx, r, done)
+	return nil
 }
 
 // setAt gives the parameter of one element its value.
 func (c *call) setAt(ctx context.Context, id string) error {
 	found := c.values(id)
 	if c.several(found) {
-		return plain(exitMultiple)
+		return tool.Plain(cli.ExitMultiple)
 	}
 	e := findByID(c.root.Path("configuration", "resources"), id)
 	if e == nil { // the clone that a bundle makes is not configured
-		return plain(cli.ExitNoSuchObject)
+		return tool.Plain(cli.ExitNoSuchObject)
 	}
 	set, nv, named := c.set, c.nvpair, c.set
 	if len(found) == 1 {
 		set, nv = found[0].set.ID(), found[0].nv.ID()
 	} else {
 		if set == "" {
-			set = id + "-" + c.setTag()
+			set = id + "-" + c.sets
 		}
 		if nv == "" {
-			nv = strings.Map(idRune, set+"-"+c.arg)
+			nv = cib.AsID(set + "-" + c.arg)
 		}
 		named = set
 	}
-	xml := cib.New(e.Name, "id", id).WithChild(cib.New(c.setTag(), "id", set).WithChild(
+	xml := cib.New(e.Name, "id", id).WithChild(cib.New(c.sets, "id", set).WithChild(
 		cib.New("nvpair", "id", nv, "name", c.arg, "value", c.value)))
 	if err := c.edit(ctx, cib.Op{Verb: cib.VerbModify, Scope: "resources", AllowCreate: true, XML: xml}); err != nil {
 		return err
@@ -182,34 +177,29 @@ func (c *call) setAt(ctx context.Context, id string) error {
 	if named != "" {
 		named = " set=" + named
 	}
-	c.t.Printf("Set '%s' option: id=%s%s name=%s value=%s\n", id, nv, named, c.arg, c.value)
+	c.t.Infof("Set '%s' option: id=%s%s name=%s value=%s\n", id, nv, named, c.arg, c.value)
 	return nil
 }
 
-// followers sets the parameter of all that is placed with the resource.
-func (c *call) followers(ctx context.Context, r pengine.Resource, done map[string]bool) error {
-	for _, k := range c.root.Path("configuration", "constraints").All("rsc_colocation") {
-		if k.Get("with-rsc") != r.XMLID() {
-			continue
+// followers sets, with --recursive, the meta attribute of all that is placed with a
+// resource: by any colocation, those of sets, tags and templates too.
+func (c *call) followers(ctx context.Context, id string, done map[string]bool) (err error) {
+	if !c.recursive || c.sets != metaSets {
+		return nil
+	}
+	if c.placed == nil {
+		if c.placed, err = schedule(c.root, pengine.Options{}); err != nil {
+			return err
 		}
-		if score, err := cib.ParseScore(k.Get("score")); err != nil || score <= 0 {
-			continue
-		}
-		if peer := c.status.Find(k.Get("rsc")); peer.OK() {
-			if err := c.setOf(ctx, peer, done); err != nil {
+	}
+	for _, k := range c.placed.Find(id).Withs() {
+		if k.Score > 0 && written(k) && !done[k.Other.XMLID()] {
+			if err := c.setOf(ctx, k.Other, done); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-// idRune keeps what an XML id may have.
-func idRune(r rune) rune {
-	if r == '-' || r == '_' || r == '.' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r > 0x7f {
-		return r
-	}
-	return '.'
 }
 
 // deleteParameter deletes a parameter; one that is not there is no error. Of several
@@ -225,7 +215,7 @@ func (c *call) deleteParameter(ctx context.Context) error {
 func (c *call) deleteAt(ctx context.Context, id string) error {
 	found := c.values(id)
 	if c.several(found) {
-		return plain(exitMultiple)
+		return tool.Plain(cli.ExitMultiple)
 	}
 	if len(found) == 0 {
 		return nil
@@ -235,11 +225,11 @@ func (c *call) deleteAt(ctx context.Context, id string) error {
 	if err := c.edit(ctx, op); err != nil {
 		return err
 	}
-	c.t.Printf("Deleted '%s' option: id=%s", id, v.nv.ID())
+	c.t.Infof("Deleted '%s' option: id=%s", id, v.nv.ID())
 	if c.set != "" {
-		c.t.Printf(" set=%s", c.set)
+		c.t.Infof(" set=%s", c.set)
 	}
-	c.t.Printf(" name=%s\n", c.arg)
+	c.t.Infof(" name=%s\n", c.arg)
 	return nil
 }
 
@@ -247,9 +237,9 @@ func (c *call) deleteAt(ctx context.Context, id string) error {
 func (c *call) setProperty(ctx context.Context) error {
 	switch {
 	case c.elem == "":
-		return failedf(cli.ExitNoSuchObject, "Must specify -t with resource type")
-	case !c.hasValue:
-		return failedf(cli.ExitNoSuchObject, "Must supply -v with new value")
+		return tool.Failed(cli.ExitNoSuchObject, "Must specify -t with resource type")
+	case c.value == "":
+		return tool.Failed(cli.ExitNoSuchObject, "Must supply -v with new value")
 	}
 	return c.edit(ctx, cib.Op{Verb: cib.VerbModify, Scope: "resources", XML: cib.New(c.elem, "id", c.id, c.arg, c.value)})
 }
@@ -257,10 +247,7 @@ func (c *call) setProperty(ctx context.Context) error {
 // remove deletes the resource from the configuration.
 func (c *call) remove(ctx context.Context) error {
 	if c.elem == "" {
-		return failedf(cli.ExitNoSuchObject, "You need to specify a resource type with -t")
-	}
-	if !c.status.Find(c.id).OK() {
-		return failedf(cli.ExitNoSuchObject, "Resource '%s' not found", c.id)
+		return tool.Failed(cli.ExitNoSuchObject, "You need to specify a resource type with -t")
 	}
 	return c.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "resources", XML: cib.New(c.elem, "id", c.id)})
 }

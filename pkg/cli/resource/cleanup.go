@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,76 +9,88 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
 )
+
+// Cleanup is crm_resource --cleanup as a part of another command; "" chooses all.
+func Cleanup(ctx context.Context, t *tool.Tool, resource, node, operation, interval string) error {
+	t.Name = "crm_resource"
+	c := &call{t: t, env: t.Env, command: "cleanup", id: resource, node: node, operation: operation, interval: interval}
+	return c.run(ctx)
+}
 
 // cleanup forgets the failures (--cleanup) or the whole history (--refresh) of
 // resources.
 func (c *call) cleanup(ctx context.Context) error {
-	failedOnly := c.command == "cleanup"
-	if c.id == "" && !failedOnly && !c.live {
-		nodes := "all nodes"
-		if c.node != "" {
-			nodes = c.node
-		}
-		c.t.Printf("Dry run: skipping clean-up of %s due to CIB_file\n", nodes)
+	refresh, where := c.command == "refresh", cmp.Or(c.node, "all nodes")
+	if c.id == "" && refresh && !c.live {
+		c.t.Infof("Dry run: skipping clean-up of %s due to CIB_file\n", where)
 		return nil
 	}
-	top := c.status.Top()
-	if c.rsc.OK() {
-		top = []pengine.Resource{c.rsc}
-		if !c.force {
-			top = []pengine.Resource{c.rsc.Outermost()}
+	chosen := c.chosen()
+	if c.live && c.at.OK() && !c.at.Online() && !(refresh && c.rsc.OK() && len(chosen) > 0) {
+		c.t.Say("Node %s is not online", c.node)
+		return tool.Plain(cli.ExitDisconnect)
+	}
+	var asked []record
+	for _, x := range chosen {
+		switch {
+		case !refresh && !c.failed(x.rsc, x.node):
+		case !c.live:
+			c.t.Infof("Dry run: skipping clean-up of %s on %s due to CIB_file\n", executed(x.rsc), x.node.Name())
+		default:
+			if err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: executed(x.rsc), Node: x.node.Name()}); err != nil {
+				return err
+			}
+			asked = append(asked, x)
+		}
+		if c.live && c.id != "" {
+			c.t.Infof("Cleaned up %s on %s\n", x.rsc.ID(), x.node.Name())
 		}
 	}
-	done := map[string]bool{}
-	var err error
+	replies := len(asked)
+	switch {
+	case !c.live:
+	case c.id != "" && !c.t.Quiet:
+		c.t.Add(c.check(c.rsc))
+	case c.id == "" && refresh:
+		replies = 1
+	case c.id == "":
+		c.t.Infof("Cleaned up all resources on %s\n", where)
+	}
+	return c.awaitReplies(ctx, replies, asked, record.forgotten)
+}
+
+// chosen returns the records that the options mean. A node has one for all instances of
+// an anonymous clone, named after the one that runs there; of a node that is down only
+// locks are known, which are given up if it is named.
+func (c *call) chosen() (out []record) {
+	top := c.status.Top()
+	switch {
+	case c.rsc.OK() && c.force:
+		top = []pengine.Resource{c.rsc}
+	case c.rsc.OK():
+		top = []pengine.Resource{c.rsc.Outermost()}
+	}
+	nodes, index := c.status.Nodes(), map[[2]string]int{}
+	if c.at.OK() {
+		nodes = []pengine.Node{c.at}
+	}
 	primitives(top, func(r pengine.Resource) {
-		for _, n := range c.status.Nodes() {
-			name := r.HistoryID()
-			if !r.Unique() && r.Instance() >= 0 {
-				name = r.XMLID()
+		for _, n := range nodes {
+			key := [2]string{executed(r), n.Name()}
+			switch i, again := index[key]; {
+			case !n.Online() && (!c.at.OK() || r.LockedTo() != n):
+			case !again:
+				index[key], out = len(out), append(out, record{r, n})
+			case slices.Contains(r.Running(), n):
+				out[i].rsc = r
 			}
-			key := name + "\x00" + n.Name()
-			if err != nil || done[key] || c.node != "" && n.Name() != c.node || !n.Online() {
-				continue
-			}
-			if failedOnly && !c.failed(r, n) {
-				continue
-			}
-			done[key] = true
-			err = c.forget(ctx, name, n.Name())
 		}
 	})
-	if err != nil {
-		return err
-	}
-	if !c.live {
-		return nil
-	}
-	switch {
-	case c.id != "" && failedOnly && len(done) == 0: // nothing had to be forgotten
-		for _, n := range c.status.Nodes() {
-			if n.Online() && (c.node == "" || n.Name() == c.node) {
-				c.t.Printf("Cleaned up %s on %s\n", c.id, n.Name())
-			}
-		}
-	case c.id == "" && failedOnly:
-		where := "all nodes"
-		if c.node != "" {
-			where = c.node
-		}
-		c.t.Printf("Cleaned up all resources on %s\n", where)
-	}
-	asked := map[string]bool{}
-	for key := range done {
-		if _, node, _ := strings.Cut(key, "\x00"); c.id == "" {
-			key = node
-		}
-		asked[key] = true
-	}
-	c.replies(len(asked))
-	return nil
+	return out
 }
 
 // failed tells whether a failure of a resource on a node is on record, of the
@@ -102,40 +115,6 @@ func (c *call) failed(r pengine.Resource, n pengine.Node) bool {
 		}
 	}
 	return slices.ContainsFunc(c.status.Failures(), func(f pengine.Failure) bool {
-		return f.Node == n && f.Resource.OK() && f.Resource.HistoryID() == r.HistoryID() && match(f.Op.Get("operation"), f.Op.Get("interval"))
+		return f.Node == n && f.Resource.OK() && executed(f.Resource) == executed(r) && match(f.Op.Get("operation"), f.Op.Get("interval"))
 	})
-}
-
-// forget has one node forget one resource.
-func (c *call) forget(ctx context.Context, resource, node string) error {
-	if !c.live {
-		c.t.Printf("Dry run: skipping clean-up of %s on %s due to CIB_file\n", resource, node)
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	conn, err := client.Dial(c.env.RunDir)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	if _, err := conn.Do(ctx, &client.Request{Verb: client.VerbCleanup, Resource: resource, Node: node}); err != nil {
-		return err
-	}
-	if c.id != "" {
-		c.t.Printf("Cleaned up %s on %s\n", resource, node)
-	}
-	return nil
-}
-
-// replies tells how many answers of controllers were waited for.
-func (c *call) replies(n int) {
-	if n == 0 || c.t.Quiet {
-		return
-	}
-	word := "replies"
-	if n == 1 {
-		word = "reply"
-	}
-	c.t.Printf("Waiting for %d %s from the controller\n%s... got reply (done)\n", n, word, strings.Repeat("... got reply\n", n-1))
 }

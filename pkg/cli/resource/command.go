@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
+	"github.com/quorate/quorate/pkg/client"
 )
 
 // timeout bounds the calls of the daemon for one command.
@@ -35,13 +35,18 @@ type call struct {
 	class, provider, agent               string
 	options                              []string
 	args                                 []string
-	meta, utilization, recursive         bool
-	promoted, expired, force, hasValue   bool
+	promoted, expired, force, recursive  bool
+	// sets is the tag of the sets of attributes that are meant.
+	sets string
 
 	root   *cib.Element
 	live   bool
 	status *pengine.Result
-	rsc    pengine.Resource
+	// placed is a whole computation, which knows colocations; nil until they are needed.
+	placed *pengine.Result
+	// rsc and at are those of -r and -N, in the document as it was at the beginning.
+	rsc pengine.Resource
+	at  pengine.Node
 }
 
 // need is what a command needs before it can do anything.
@@ -49,9 +54,9 @@ type need uint8
 
 const (
 	needsDocument need = 1 << iota // the CIB
-	needsName                      // -r
 	needsResource                  // -r of a resource that exists
 	needsNode                      // -N
+	needsAgent                     // -r, or --class and --agent in its place
 )
 
 // commands maps the long option of each to what it needs and does.
@@ -76,7 +81,7 @@ var commands = map[string]struct {
 	"constraints":           {needsResource, (*call).constraints},
 	"stack":                 {needsResource, (*call).constraints},
 	"why":                   {needsDocument, (*call).why},
-	"validate":              {0, (*call).validate},
+	"validate":              {needsAgent, (*call).execute},
 	"cleanup":               {needsDocument, (*call).cleanup},
 	"refresh":               {needsDocument, (*call).cleanup},
 	"set-parameter":         {needsResource, (*call).setParameter},
@@ -85,26 +90,27 @@ var commands = map[string]struct {
 	"move":                  {needsResource, (*call).move},
 	"ban":                   {needsResource, (*call).ban},
 	"clear":                 {needsDocument, (*call).clear},
-	"delete":                {needsName | needsDocument, (*call).remove},
+	"delete":                {needsResource, (*call).remove},
 	"fail":                  {needsResource | needsNode, (*call).fail},
 	"restart":               {needsResource, (*call).restart},
 	"wait":                  {needsDocument, (*call).wait},
 	"digests":               {needsResource | needsNode, (*call).digests},
-	"force-demote":          {needsResource, (*call).execute},
-	"force-stop":            {needsResource, (*call).execute},
-	"force-start":           {needsResource, (*call).execute},
-	"force-promote":         {needsResource, (*call).execute},
-	"force-check":           {needsResource, (*call).execute},
+	"force-demote":          {needsAgent, (*call).execute},
+	"force-stop":            {needsAgent, (*call).execute},
+	"force-start":           {needsAgent, (*call).execute},
+	"force-promote":         {needsAgent, (*call).execute},
+	"force-check":           {needsAgent, (*call).execute},
 }
 
 // New returns the command.
 func New(env *cli.Env) *cobra.Command {
-	c := &call{env: env, command: "list"}
+	c := &call{env: env, command: "list", sets: parameterSets}
 	cmd, t := tool.Command(env, "crm_resource", "crm_resource COMMAND [-r RESOURCE] [-N NODE]", "query and change resources, and act on them",
 		`crm_resource tells of resources, changes their parameters and where they may run, forgets
 failures, and, with --force-start and the like, acts on them beside the cluster.
 Without a command it lists them. Of several commands the last counts. With CIB_file
-or CIB_shadow in the environment it works on that file.`,
+or CIB_shadow in the environment it works on that file. Arguments NAME=VALUE replace
+parameters for --validate, --force-* and --digests; -VV traces the agent.`,
 		func(ctx context.Context, _ *tool.Tool, args []string) error {
 			c.args = args
 			return c.run(ctx)
@@ -114,128 +120,78 @@ or CIB_shadow in the environment it works on that file.`,
 	return cmd
 }
 
-func (c *call) flags(f *pflag.FlagSet) {
-	for _, x := range []struct{ name, short, usage string }{
-		{"list", "L", "list all resources with their state"},
-		{"list-raw", "l", "list the ids of all primitives and instances"},
-		{"list-operations", "O", "list operations of resources that are active (-r, -N choose)"},
-		{"list-all-operations", "o", "list all operations of the history (-r, -N choose)"},
-		{"list-standards", "", "list the classes of agents"},
-		{"list-ocf-providers", "", "list the providers of OCF agents"},
-		{"query-xml", "q", "print the configuration of the resource, templates expanded"},
-		{"query-xml-raw", "w", "print the configuration of the resource as it is"},
-		{"locate", "W", "tell where the resource runs"},
-		{"constraints", "a", "list the constraints on the resource"},
-		{"stack", "A", "as --constraints --recursive"},
-		{"why", "Y", "tell why resources do not run (-r, -N choose)"},
-		{"cleanup", "C", "forget failures (-r, -N, -n, -I choose)"},
-		{"refresh", "R", "forget the history, so that the state is looked up anew (-r, -N choose)"},
-		{"move", "M", "move the resource: to the node of -N, or away from where it runs"},
-		{"ban", "B", "keep the resource off the node of -N, or of where it runs"},
-		{"clear", "U", "remove what --move and --ban made (-r, -N, --expired choose)"},
-		{"delete", "D", "delete the resource from the configuration (needs -t)"},
-		{"fail", "F", "pretend a failure of the resource on a node"},
-		{"restart", "", "stop the resource and what depends on it, then start them again"},
-		{"wait", "", "wait until the cluster has nothing more to do"},
-		{"digests", "", "print the digests of the parameters on a node (NAME=VALUE replaces some)"},
-		{"force-demote", "", "demote the resource on this node, beside the cluster"},
-		{"force-stop", "", "stop the resource on this node, beside the cluster"},
-		{"force-start", "", "start the resource on this node, beside the cluster"},
-		{"force-promote", "", "promote the resource on this node, beside the cluster"},
-	} {
-		f.BoolFuncP(x.name, x.short, x.usage, func(string) error {
-			c.command = x.name
-			return nil
-		})
-	}
-	for _, x := range []struct{ name, short, usage string }{
-		{"list-agents", "", "list the agents of `STANDARD[:PROVIDER]`"},
-		{"list-ocf-alternatives", "", "list the providers that have this `AGENT`"},
-		{"show-metadata", "", "print what the agent `CLASS:PROVIDER:TYPE` says of itself"},
-		{"get-parameter", "g", "print the parameter `NAME` of the resource"},
-		{"set-parameter", "p", "give the parameter `NAME` of the resource the value of -v"},
-		{"delete-parameter", "d", "delete the parameter `NAME` of the resource"},
-		{"get-property", "G", "print the property `NAME`: id, class, provider or type"},
-		{"set-property", "S", "set the property `NAME` of the element of -t to the value of -v"},
-		{"validate", "", "have the agent check the parameters; `LEVEL` says how thoroughly"},
-		{"force-check", "", "look at the resource on this node, beside the cluster; `LEVEL` says how thoroughly"},
-	} {
-		f.FuncP(x.name, x.short, x.usage, func(v string) error {
-			c.command, c.arg = x.name, v
-			return nil
-		})
-	}
-	for _, name := range []string{"validate", "force-check"} {
-		f.Lookup(name).NoOptDefVal = "0"
-	}
-	f.StringVarP(&c.id, "resource", "r", "", "`ID` of the resource")
-	f.StringVarP(&c.node, "node", "N", "", "`NAME` of the node")
-	f.StringVarP(&c.node, "host-uname", "H", "", "the old name of --node")
-	f.FuncP("parameter-value", "v", "the `VALUE` for -p", func(v string) error { c.value, c.hasValue = v, true; return nil })
-	f.BoolVarP(&c.meta, "meta", "m", false, "-g, -p and -d mean meta attributes")
-	f.BoolVarP(&c.utilization, "utilization", "z", false, "-g, -p and -d mean utilization attributes")
-	f.BoolVar(&c.recursive, "recursive", false, "-p: of all that is placed with it, too; -a: follow colocations")
-	f.StringVarP(&c.elem, "resource-type", "t", "", "`TAG` of the element: primitive, group, ...")
-	f.StringVarP(&c.operation, "operation", "n", "", "-C: failures of this `OPERATION` only")
-	f.StringVarP(&c.interval, "interval", "I", "", "-C -n: of this `INTERVAL` only")
-	f.StringVarP(&c.lifetime, "lifetime", "u", "", "-M, -B: the constraint ends after this `DURATION` (ISO 8601)")
-	f.BoolVar(&c.promoted, "promoted", false, "-M, -B, -U: of the promoted role only")
-	f.BoolVar(&c.promoted, "master", false, "the old name of --promoted")
-	f.BoolVarP(&c.expired, "expired", "e", false, "-U: what has expired only")
-	f.StringVar(&c.class, "class", "", "--validate: `CLASS` of the agent")
-	f.StringVar(&c.provider, "provider", "", "--validate: `PROVIDER` of the agent")
-	f.StringVar(&c.agent, "agent", "", "--validate: `TYPE` of the agent")
-	f.StringArrayVar(&c.options, "option", nil, "--validate: a parameter as `NAME=VALUE`; may be given several times")
-	f.StringVarP(&c.set, "set-name", "s", "", "`ID` of the set of attributes")
-	f.StringVarP(&c.nvpair, "nvpair", "i", "", "`ID` of the nvpair")
-	f.StringVarP(&c.limit, "timeout", "T", "", "--restart, --wait, --force-*: give up after this `TIME`")
-	f.BoolVarP(&c.force, "force", "f", false, "do it although something speaks against it")
-	f.BoolVarP(&c.t.Quiet, "quiet", "Q", false, "say less")
-}
-
 func (c *call) run(ctx context.Context) error {
-	x := commands[c.command]
-	if len(c.args) > 0 && c.command != "digests" {
-		return tool.Extra(c.args)
+	needs, err := c.needs()
+	if err != nil {
+		return err
 	}
-	if c.command == "clear" && !c.expired {
-		x.needs |= needsResource
-	}
-	switch {
-	case c.command == "set-parameter" && !c.hasValue:
-		return tool.Usage("You need to supply a value with the -v option")
-	case x.needs&(needsName|needsResource) != 0 && c.id == "":
-		return tool.Usage("Must supply a resource id with -r")
-	case x.needs&needsNode != 0 && c.node == "":
-		return tool.Usage("Must supply a node name with -N")
-	}
-	if x.needs != 0 || c.command == "validate" && c.id != "" {
+	if needs != 0 {
 		if err := c.load(ctx); err != nil {
 			return err
 		}
-		if c.node != "" && !c.status.FindNode(c.node).OK() {
-			return tool.Failed(cli.ExitNoSuchObject, "Node '%s' not found", c.node)
-		}
-		if c.node != "" {
-			c.node = c.status.FindNode(c.node).Name()
+		if err := c.find(needs); err != nil {
+			return err
 		}
 	}
-	if c.id != "" && (x.needs&needsResource != 0 || slices.Contains(choosing, c.command)) {
-		if c.rsc = c.status.Find(c.id); c.rsc.OK() && c.rsc.Unique() && c.rsc.Instance() >= 0 && c.rsc.ID() != c.id && !slices.Contains(configuring, c.command) {
-			c.rsc = pengine.Resource{}
-		}
-		if !c.rsc.OK() {
-			return tool.Failed(cli.ExitNoSuchObject, "Resource '%s' not found", c.id)
-		}
-	}
-	if slices.Contains([]string{"move", "ban", "clear"}, c.command) && strings.Contains(c.id, ":") && c.rsc.OK() && c.rsc.Parent().OK() && c.rsc.Parent().Kind() == pengine.Clone {
-		return tool.Failed(exitInvalid, "Cannot operate on clone resource instance '%s'", c.id)
-	}
-	return x.do(c, ctx)
+	return commands[c.command].do(c, ctx)
 }
 
+// needs returns what the command needs with these options, or why they do not suit it.
+func (c *call) needs() (need, error) {
+	needs := commands[c.command].needs
+	switch byAgent := c.class+c.provider+c.agent != ""; {
+	case len(c.args) > 0 && needs != needsAgent && c.command != "digests":
+		return 0, tool.Extra(c.args)
+	case c.expired && c.command != "clear":
+		return 0, tool.Usage("--expired requires --clear or -U")
+	case byAgent && c.id != "":
+		return 0, tool.Usage("--resource cannot be used with --class, --agent, and --provider")
+	case byAgent && needs != needsAgent:
+		return 0, tool.Usage("--class, --agent, and --provider can only be used with --validate and --force-*")
+	case byAgent:
+		return 0, nil
+	case needs == needsAgent, c.command == "clear" && !c.expired, c.id != "" && slices.Contains(choosing, c.command):
+		needs = needsResource
+	}
+	switch {
+	case needs&needsResource != 0 && c.id == "":
+		return 0, tool.Usage("Must supply a resource id with -r")
+	case needs&needsNode != 0 && c.node == "":
+		return 0, tool.Usage("Must supply a node name with -N")
+	}
+	return needs, nil
+}
+
+// find looks up the resource and the node that are named.
+func (c *call) find(needs need) error {
+	if needs&needsResource != 0 {
+		if c.rsc = c.status.Find(c.id); strings.Contains(c.id, ":") {
+			c.rsc = c.status.FindHistory(c.id) // old histories number anonymous instances in their own way
+		}
+		if !c.rsc.OK() || c.rsc.Unique() && c.rsc.Instance() >= 0 && c.rsc.ID() != c.id && !slices.Contains(configuring, c.command) {
+			return tool.Failed(cli.ExitNoSuchObject, "Resource '%s' not found", c.id)
+		}
+		if p := c.rsc.Parent(); slices.Contains(placing, c.command) && strings.Contains(c.id, ":") && p.OK() && p.Kind() == pengine.Clone {
+			return tool.Failed(cli.ExitInvalid, "Cannot operate on clone resource instance '%s'", c.id)
+		}
+	}
+	if c.node == "" {
+		return nil
+	}
+	for _, n := range c.status.Nodes() {
+		if strings.EqualFold(n.Name(), c.node) {
+			c.node, c.at = n.Name(), n
+			return nil
+		}
+	}
+	return tool.Failed(cli.ExitNoSuchObject, "Node '%s' not found", c.node)
+}
+
+// placing are the commands that cannot tell the instances of a clone apart.
+var placing = []string{"move", "ban", "clear", "restart"}
+
 // choosing are the commands that can do without a resource, but know the one named.
-var choosing = []string{"validate", "cleanup", "refresh", "why", "clear"}
+var choosing = []string{"cleanup", "refresh", "why", "clear"}
 
 // configuring are the commands for which what a globally unique clone copies is a
 // resource of its own; for the others only its instances are.
@@ -247,14 +203,36 @@ func (c *call) load(ctx context.Context) error {
 	defer cancel()
 	doc, err := source.Load(ctx, c.env, source.Source{})
 	if err != nil {
+		return source.Reworded(err, cli.ExitNoSuchObject, tool.Failed(cli.ExitNoSuchObject, source.NotConnected).Error())
+	}
+	if c.root == nil {
+		doc.Warn(c.env.Stderr)
+	}
+	c.root, c.live = doc.Root, doc.Live
+	c.status, err = schedule(c.root, pengine.Options{StatusOnly: true, ShowPending: true})
+	return err
+}
+
+// schedule asks the policy engine about the present.
+func schedule(root *cib.Element, o pengine.Options) (*pengine.Result, error) {
+	res, err := pengine.Schedule(root, time.Now(), o)
+	if err != nil {
+		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+	}
+	return res, nil
+}
+
+// request has the daemon do something.
+func (c *call) request(ctx context.Context, req *client.Request) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := client.Dial(c.env.RunDir)
+	if err != nil {
 		return err
 	}
-	doc.Warn(c.env.Stderr)
-	c.root, c.live = doc.Root, doc.Live
-	if c.status, err = pengine.Schedule(c.root, time.Now(), pengine.Options{StatusOnly: true, ShowPending: true}); err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
-	}
-	return nil
+	defer conn.Close()
+	_, err = conn.Do(ctx, req)
+	return err
 }
 
 // edit makes a change of the document.
@@ -270,7 +248,7 @@ func (c *call) edit(ctx context.Context, op cib.Op) error {
 		return err
 	}
 	code := cib.ExitCode(err)
-	return &cli.Exit{Code: code, Err: &cli.Explained{Words: tool.Plain(code).Error(), Why: err}}
+	return cli.Explain(code, tool.Plain(code).Error(), err)
 }
 
 // self is the name of this node.

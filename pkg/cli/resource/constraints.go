@@ -4,20 +4,18 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 )
 
 // constraints lists the constraints on the resource, and with --recursive those
 // on all that colocations lead to.
 func (c *call) constraints(context.Context) error {
 	// Constraints are understood in a whole computation only.
-	res, err := pengine.Schedule(c.root, time.Now(), pengine.Options{})
+	res, err := schedule(c.root, pengine.Options{})
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return err
 	}
 	r := res.Find(c.id)
 	if !c.force {
@@ -81,6 +79,9 @@ const withContainer = "resource-with-container"
 // under it.
 const withConnection = "child-remote-with-docker-remote"
 
+// written tells a colocation of the configuration from those two.
+func written(a pengine.Attachment) bool { return a.ID != withContainer && a.ID != withConnection }
+
 // healthStrategy is the id of what the health of nodes makes.
 const healthStrategy = "node-health-strategy"
 
@@ -88,7 +89,7 @@ const healthStrategy = "node-health-strategy"
 func (w *constraintWalk) side(r pengine.Resource, depth int, list []pengine.Attachment, follow func(pengine.Resource, int), title, role string, ends func(pengine.Attachment) (string, string)) {
 	titled := false
 	for _, a := range list {
-		if a.ID == withContainer || a.ID == withConnection {
+		if !written(a) {
 			continue
 		}
 		if !titled {

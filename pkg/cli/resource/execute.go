@@ -2,7 +2,14 @@ package resource
 
 import (
 	"context"
+	"maps"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -10,15 +17,33 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/cli/tool"
+	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/paths"
 	"github.com/quorate/quorate/pkg/version"
 )
 
-// agentTimeout is how long an agent may take without --timeout.
+// agentTimeout is how long an agent may take where nothing else is said.
 const agentTimeout = 20 * time.Second
 
-// agentConfig is what agents are executed with.
-func agentConfig() lrm.Config {
-	return lrm.Config{Self: self(), OCFRoot: ocfRoot(), FeatureSet: version.FeatureSet}
+// agentConfig is what agents are executed with: their messages go to the caller, and
+// where a daemon has run they find the state and the commands that they have with it.
+func (c *call) agentConfig() lrm.Config {
+	cfg := lrm.Config{Self: self(), OCFRoot: ocfRoot(), FeatureSet: version.FeatureSet, LogFacility: "none",
+		ExtraEnv: []string{"HA_RUNDIR=" + c.env.RunDir, "HA_LOGFACILITY=", "OCF_TRACE_FILE=/dev/stderr"}}
+	if dir := filepath.Join(c.env.RunDir, guard.ResourceDir); isDir(dir) {
+		cfg.RunDir = dir
+	}
+	if dir := filepath.Join(c.env.RunDir, paths.Tools); isDir(dir) {
+		cfg.ToolsDir = dir
+	}
+	cfg.ExtraEnv = append(cfg.ExtraEnv, []string{"HA_debug=1", "OCF_TRACE_RA=1"}[:min(c.t.Verbose, 2)]...)
+	for _, name := range []string{"CIB_file", "CIB_shadow", "CIB_shadow_dir", "OCF_TRACE_RA", "OCF_TRACE_FILE"} {
+		if v := os.Getenv(name); v != "" {
+			cfg.ExtraEnv = append(cfg.ExtraEnv, name+"="+v)
+		}
+	}
+	return cfg
 }
 
 // actions are the operations of the --force options.
@@ -28,125 +53,146 @@ var actions = map[string]string{"force-check": "monitor", "force-start": "start"
 // changesRole are those that may run a clone where the cluster does not expect it.
 var changesRole = map[string]bool{"force-start": true, "force-promote": true, "force-demote": true}
 
-// execute acts on the resource on this node, beside the cluster.
+// execute acts on this node, beside the cluster: on a resource, or by the agent that
+// the options name.
 func (c *call) execute(ctx context.Context) error {
-	r := c.rsc
-	if r.Outermost().Kind() == pengine.Clone && r.Kind() != pengine.Primitive {
-		r = firstPrimitive(r)
+	over, err := pairs(c.args)
+	if err != nil {
+		return err
 	}
-	if !r.OK() || r.Kind() != pengine.Primitive {
-		c.t.Say("Sorry, the %s option doesn't support group resources", c.command)
-		return plain(exitUnimplemented)
+	var op lrm.Op
+	if c.id != "" {
+		op, err = c.configuredOp()
+	} else {
+		op, err = c.agentOp(ctx)
 	}
-	if named := c.rsc; named.Kind() == pengine.Clone && changesRole[c.command] && !c.force && len(named.Running()) > 0 {
-		c.t.Say("It is not safe to %s %s here: the cluster claims it is already active", c.command, c.id)
-		c.t.Say("Try setting target-role=Stopped first or specifying the force option")
-		return plain(cli.ExitUnsafe)
+	if err != nil {
+		return err
 	}
-	n := c.status.FindNode(self())
-	params := map[string]string{}
-	for k, v := range r.Params(n) {
-		params[k] = v
+	if op.Timeout, err = c.patience(op.Timeout); err != nil {
+		return err
 	}
-	for k, v := range r.Meta() {
-		params["CRM_meta_"+strings.ReplaceAll(k, "-", "_")] = v
-	}
-	return c.act(ctx, r.XMLID(), lrm.Op{Resource: r.HistoryID(), Class: r.Class(), Provider: r.Provider(), Type: r.Type(), Params: params})
-}
-
-func firstPrimitive(r pengine.Resource) pengine.Resource {
-	if k := r.Children(); r.Kind() == pengine.Clone && len(k) > 0 && k[0].Kind() == pengine.Primitive {
-		return k[0]
-	}
-	return pengine.Resource{}
-}
-
-// act executes the operation of the command and shows what came of it.
-func (c *call) act(ctx context.Context, rsc string, op lrm.Op) error {
-	op.Name, op.Timeout = actions[c.command], agentTimeout
-	if c.limit != "" {
-		d, err := cib.ParseInterval(c.limit)
-		if err != nil || d <= 0 {
-			return usage("Error parsing option -T: %q is no time", c.limit)
+	if (c.command == "force-check" || c.command == "validate") && c.arg != "0" {
+		if _, err := strconv.ParseUint(c.arg, 10, 31); err != nil {
+			return tool.Usage("Invalid check level setting: %s", c.arg)
 		}
-		op.Timeout = d
-	}
-	if (c.command == "force-check" || c.command == "validate") && c.arg != "0" && c.arg != "" {
 		op.Params["OCF_CHECK_LEVEL"] = c.arg
 	}
-	over := cib.New("overrides")
-	for _, o := range c.options {
-		name, value, _ := strings.Cut(o, "=")
-		op.Params[name] = value
-	}
-	res := lrm.Once(ctx, agentConfig(), op)
-	spec := op.Class + ":" + op.Type
-	e := cib.New("resource-agent-action", "action", c.command, "class", op.Class, "type", op.Type)
-	if rsc != "" {
-		e = e.WithAttr("rsc", rsc)
-	}
-	if op.Provider != "" {
-		spec = op.Class + ":" + op.Provider + ":" + op.Type
-		e = e.WithAttr("provider", op.Provider)
-	}
-	word := pengine.ResultText(res.RC)
-	status := "complete"
-	code := 0
-	if res.Status == lrm.TimedOut {
-		status, code = "Timed Out", 2
-	}
-	st := cib.New("agent-status", "code", itoa(res.RC), "message", word, "execution_code", itoa(code), "execution_message", status)
-	name := rsc
-	if name != "" {
-		name = " for " + name
-	} else {
-		name = " for " + op.Type
-	}
-	reason := ""
-	if res.ExitReason != "" {
-		st = st.WithAttr("reason", res.ExitReason)
-		reason = ": " + res.ExitReason
-	}
-	c.t.Printf("Operation %s%s (%s) returned %d (%s%s)\n", c.command, name, spec, res.RC, word, reason)
-	e = e.WithChildren(over, st)
-	if out := strings.TrimSpace(res.Output); out != "" {
-		e = e.WithChild(cib.New("command", "code", itoa(res.RC)).WithChild(result.Texts("output", res.Output+"\n").WithAttr("source", "stderr")))
-		for line := range strings.Lines(out) {
-			c.t.Printf(" > %s\n", strings.TrimSuffix(line, "\n"))
+	var names []string
+	for _, p := range over {
+		if op.Params[p.Name] = p.Value; !slices.Contains(names, p.Name) {
+			names = append(names, p.Name)
 		}
 	}
-	c.t.Add(e)
-	switch {
-	case res.Status == lrm.TimedOut:
-		return plain(cli.ExitTimeout)
-	case res.RC != 0:
-		return plain(res.RC)
+	op.Name = actions[c.command]
+	// The agent has a process group of its own, which the terminal does not reach.
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	res, stdout, stderr := lrm.Once(ctx, c.agentConfig(), op)
+	c.tellResult(op, pengine.AsListed(names), res, stdout, stderr)
+	if res.RC != 0 {
+		return tool.Plain(res.RC)
 	}
 	return nil
 }
 
-// validate has an agent check parameters: those of a resource, or of the
-// options.
-func (c *call) validate(ctx context.Context) error {
-	if c.id != "" {
-		if c.class != "" || c.provider != "" || c.agent != "" {
-			return usage("--class, --agent, and --provider cannot be used with -r")
+// pairs reads words NAME=VALUE.
+func pairs(words []string) (out []pengine.Param, err error) {
+	for _, w := range words {
+		name, value, ok := strings.Cut(w, "=")
+		if !ok || name == "" {
+			return nil, tool.Usage("Error parsing '%s' as a name=value pair", w)
 		}
-		return c.execute(ctx)
+		out = append(out, pengine.Param{Name: name, Value: value})
 	}
-	if _, _, _, ok := parseAgent(strings.Trim(c.class+":"+c.provider+":"+c.agent, ":")); !ok && c.class != "stonith" || c.agent == "" || c.class == "ocf" && c.provider == "" {
-		return usage("%s:%s:%s is not a known resource", c.class, c.provider, c.agent)
+	return out, nil
+}
+
+// configuredOp is an operation of the resource; of a clone, of its first instance.
+func (c *call) configuredOp() (lrm.Op, error) {
+	r := c.rsc
+	if r.Kind() == pengine.Clone && len(r.Children()) > 0 {
+		if changesRole[c.command] && !c.force && len(r.Running()) > 0 {
+			c.t.Say("It is not safe to %s %s here: the cluster claims it is already active", c.command, c.id)
+			c.t.Say("Try setting target-role=Stopped first or specifying the force option")
+			return lrm.Op{}, tool.Plain(cli.ExitUnsafe)
+		}
+		if r = r.Children()[0]; r.Unique() {
+			c.id = r.ID()
+		}
 	}
-	if _, err := lrm.AgentMetaData(ctx, agentConfig(), c.class, c.provider, c.agent); err != nil && c.class == "ocf" {
-		return usage("%s:%s:%s is not a known resource", c.class, c.provider, c.agent)
+	if bundled := r.Outermost().Bundle(); bundled || r.Kind() != pengine.Primitive {
+		kind := "group"
+		if bundled {
+			kind = "bundled"
+		}
+		c.t.Say("Sorry, the %s option doesn't support %s resources", c.command, kind)
+		return lrm.Op{}, tool.Plain(cli.ExitUnimplemented)
 	}
 	params := map[string]string{}
-	for _, o := range c.options {
-		name, value, ok := strings.Cut(o, "=")
-		if !ok || name == "" {
-			return usage("Invalid option: --option %s: NAME=VALUE is expected", o)
-		}
-		params[name] = value
+	maps.Copy(params, r.Params(c.status.FindNode(self())))
+	for k, v := range meta(r) {
+		params["CRM_meta_"+k] = v
 	}
-	return c.act(ctx, "", lrm.Op{Resource: "test", Class: c.class, Provider: c.provider, Type: c.agent, Params: params})
+	return lrm.Op{Resource: executed(r), Class: r.Class(), Provider: r.Provider(), Type: r.Type(), Params: params,
+		Timeout: r.Timeout(actions[c.command])}, nil
+}
+
+// agentOp is an operation of the agent of --class, --provider and --agent, with the
+// parameters of --option.
+func (c *call) agentOp(ctx context.Context) (lrm.Op, error) {
+	options, err := pairs(c.options)
+	if err != nil {
+		return lrm.Op{}, err
+	}
+	_, err = lrm.AgentMetaData(ctx, c.agentConfig(), c.class, c.provider, c.agent)
+	if err != nil || (c.class == "ocf") != (c.provider != "") {
+		return lrm.Op{}, tool.Usage("%s:%s:%s is not a known resource", c.class, c.provider, c.agent)
+	}
+	op := lrm.Op{Resource: "test", Class: c.class, Provider: c.provider, Type: c.agent, Params: map[string]string{}, Timeout: agentTimeout}
+	for _, p := range options {
+		op.Params[p.Name] = p.Value
+	}
+	return op, nil
+}
+
+// tellResult shows what came of an operation, and which parameters were replaced for it.
+func (c *call) tellResult(op lrm.Op, replaced []string, res lrm.Result, stdout, stderr string) {
+	e := cib.New("resource-agent-action", "action", c.command, "class", op.Class, "type", op.Type)
+	of, quoted, agent := "", "", op.Class+":"+op.Type
+	if c.id != "" {
+		e, of, quoted = e.WithAttr("rsc", c.id), " for "+c.id, " for '"+c.id+"'"
+	}
+	if op.Provider != "" {
+		e, agent = e.WithAttr("provider", op.Provider), op.Class+":"+op.Provider+":"+op.Type
+	}
+	overrides := cib.New("overrides")
+	c.t.List("overrides")
+	for _, name := range replaced {
+		o := cib.New("override", "name", name, "value", op.Params[name])
+		if c.id != "" {
+			o = o.WithAttr("rsc", c.id)
+		}
+		overrides = overrides.WithChild(o)
+		c.t.Item("", "Overriding the cluster configuration%s with '%s' = '%s'", quoted, name, op.Params[name])
+	}
+	if res.Status == lrm.NotSupported { // an answer like any other, where nobody decides by it
+		res.Status = lrm.Done
+	}
+	word, ended, reason := pengine.ResultText(res.RC), pengine.StatusText(int(res.Status)), ""
+	status := cib.New("agent-status", "code", strconv.Itoa(res.RC), "message", word, "execution_code", strconv.Itoa(int(res.Status)), "execution_message", ended)
+	if res.ExitReason != "" {
+		status, reason = status.WithAttr("reason", res.ExitReason), ": "+res.ExitReason
+	}
+	c.t.Add(e.WithChildren(append([]*cib.Element{overrides, status}, result.Command(res.RC, stdout, stderr)...)...))
+	if res.Status == lrm.Done {
+		c.t.Infof("Operation %s%s (%s) returned %d (%s%s)\n", c.command, of, agent, res.RC, word, reason)
+	} else if !c.t.Structured() {
+		c.t.Say("Operation %s%s (%s) could not be executed (%s%s)", c.command, of, agent, ended, reason)
+	}
+	for _, text := range []string{stdout, stderr} {
+		if text != "" {
+			c.t.Printf("%s\n", text)
+		}
+	}
 }

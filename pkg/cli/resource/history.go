@@ -24,6 +24,7 @@ func statusWord(v string) string {
 // operations lists the history: what is active, or all of it.
 func (c *call) operations(context.Context) error {
 	list := cib.New("operations")
+	c.t.List("Resource Operations")
 	// What is known of a node that is down counts only if it can be made sure.
 	fencing, err := cib.ParseBool(c.status.Option("stonith-enabled"))
 	fencing = fencing || err != nil
@@ -55,8 +56,12 @@ func (c *call) entry(n pengine.Node, e, op *cib.Element) *cib.Element {
 	out := cib.New("operation", "op", key, "node", n.Name(), "call", op.Get("call-id"), "rc", op.Get("rc-code"), "status", statusWord(op.Get("op-status")))
 	var b strings.Builder
 	if r := c.status.FindHistory(e.ID()); r.OK() {
-		out = out.WithAttr("rsc", r.Name()).WithAttr("agent", r.Class()+":"+r.Provider()+":"+r.Type())
-		b.WriteString(c.status.LineOf(r, false) + ": ")
+		out = out.WithAttr("rsc", r.Name()).WithAttr("agent", orNull(r.Class())+":"+r.Provider()+":"+orNull(r.Type()))
+		line := "" // a group or clone may have the name of a primitive that is gone
+		if r.Kind() == pengine.Primitive {
+			line = c.status.LineOf(r, false)
+		}
+		b.WriteString(orNull(line) + ": ")
 	}
 	fmt.Fprintf(&b, "%s (node=%s, call=%s, rc=%s", key, n.Name(), op.Get("call-id"), op.Get("rc-code"))
 	if sec, err := strconv.ParseInt(op.Get("last-rc-change"), 10, 64); err == nil {
@@ -68,11 +73,11 @@ func (c *call) entry(n pengine.Node, e, op *cib.Element) *cib.Element {
 		fmt.Fprintf(&b, ", last-rc-change='%s', exec=%sms", when, orNull(op.Get("exec-time")))
 	}
 	fmt.Fprintf(&b, "): %s", statusWord(op.Get("op-status")))
-	c.t.Printf("%s\n", b.String())
+	c.t.Item("", "%s", b.String())
 	return out
 }
 
-// orNull is what clients know where a history does not tell how long something took.
+// orNull is what clients know in the place of what is missing.
 func orNull(s string) string {
 	if s == "" {
 		return "(null)"

@@ -9,6 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/cli/tool"
 )
 
 // Names of constraints that --move and --ban make.
@@ -39,7 +41,7 @@ func (c *call) until() (string, error) {
 		c.t.Say("Invalid duration specified: %s\nPlease refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", c.lifetime)
 		return "", &cli.Exit{Code: cli.ExitUsage}
 	}
-	return span.After(time.Now()).UTC().Format("2006-01-02 15:04:05Z"), nil
+	return result.Time(span.After(time.Now())), nil
 }
 
 // active are the nodes where the resource is active, and those where it is
@@ -100,15 +102,13 @@ func (c *call) banOn(ctx context.Context, node, end string) error {
 	r := c.target()
 	id := banPrefix + r + "-on-" + node
 	c.announce(end)
-	if !c.t.Quiet {
-		what := "running"
-		if c.promoted {
-			what = "being promoted"
-		}
-		c.t.Printf("WARNING: Creating rsc_location constraint '%s' with a score of -INFINITY for resource %s on %s.\n"+
-			"\tThis will prevent %s from %s on %s until the constraint is removed using the clear option or by editing the CIB with an appropriate tool\n"+
-			"\tThis will be the case even if %s is the last node in the cluster\n", id, r, node, r, what, node, node)
+	what := "running"
+	if c.promoted {
+		what = "being promoted"
 	}
+	c.t.Infof("WARNING: Creating rsc_location constraint '%s' with a score of -INFINITY for resource %s on %s.\n"+
+		"\tThis will prevent %s from %s on %s until the constraint is removed using the clear option or by editing the CIB with an appropriate tool\n"+
+		"\tThis will be the case even if %s is the last node in the cluster\n", id, r, node, r, what, node, node)
 	e := cib.New("rsc_location", "id", id, "rsc", r, "role", c.role())
 	if end == "" {
 		e = e.WithAttr("node", node).WithAttr("score", "-INFINITY")
@@ -121,8 +121,8 @@ func (c *call) banOn(ctx context.Context, node, end string) error {
 }
 
 func (c *call) announce(end string) {
-	if end != "" && !c.t.Quiet {
-		c.t.Printf("Migration will take effect until: %s\n", end)
+	if end != "" {
+		c.t.Infof("Migration will take effect until: %s\n", end)
 	}
 }
 
@@ -138,7 +138,7 @@ func (c *call) move(ctx context.Context) error {
 		return c.ban(ctx)
 	}
 	if c.promoted && !c.rsc.Outermost().Promotable() {
-		c.t.Printf("Ignoring --promoted option: %s is not promotable\n", c.id)
+		c.t.Infof("Ignoring --promoted option: %s is not promotable\n", c.id)
 		c.promoted = false
 	}
 	nodes, promoted := c.active(true)
@@ -149,14 +149,16 @@ func (c *call) move(ctx context.Context) error {
 	if c.promoted && c.rsc.Parent().OK() {
 		at = nil // where a part of a clone is promoted is not looked at
 	}
-	switch {
+	switch safe, _ := c.active(false); {
 	case len(at) == 1:
 		on = at[0] == c.node
+	case len(at) > 1 && len(safe) == 1:
+		on = safe[0] == c.node
 	case len(at) > 1 && c.rsc.Kind() != pengine.Clone:
-		return plain(exitMultiple)
+		return tool.Plain(cli.ExitMultiple)
 	}
 	if on && !c.force {
-		return plain(cli.ExitExists)
+		return tool.Plain(cli.ExitExists)
 	}
 	end, err := c.until()
 	if err != nil {
@@ -183,12 +185,12 @@ func (c *call) move(ctx context.Context) error {
 	switch {
 	case err == nil && node != c.node:
 		return c.banOn(ctx, node, end)
-	case err != nil && len(at) > 1 && !c.t.Quiet:
+	case err != nil && len(at) > 1:
 		word := "active"
 		if c.promoted {
 			word = "promoted"
 		}
-		c.t.Printf("Resource '%s' is currently %s in %d locations. One may now move to %s\nTo prevent '%s' from being %s at a specific location, specify a node.\n",
+		c.t.Infof("Resource '%s' is currently %s in %d locations. One may now move to %s\nTo prevent '%s' from being %s at a specific location, specify a node.\n",
 			c.id, word, len(at), c.node, c.id, word)
 	}
 	return nil
@@ -221,9 +223,7 @@ func (c *call) clear(ctx context.Context) error {
 		if err := c.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "constraints", XML: cib.New("rsc_location", "id", e.ID())}); err != nil {
 			return err
 		}
-		if !c.t.Quiet {
-			c.t.Printf("Removing constraint: %s\n", e.ID())
-		}
+		c.t.Infof("Removing constraint: %s\n", e.ID())
 	}
 	return nil
 }
@@ -235,13 +235,13 @@ func (c *call) unfencing() error {
 	if !slices.ContainsFunc(c.status.Nodes(), unfenced) {
 		return nil
 	}
-	plan, err := pengine.Schedule(c.root, time.Now(), pengine.Options{Log: true})
+	plan, err := schedule(c.root, pengine.Options{Log: true})
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return err
 	}
 	for _, m := range plan.Messages {
 		if m.Result() {
-			c.t.Printf("%s\n%s\n", m, m)
+			c.t.Infof("%s\n%s\n", m, m)
 		}
 	}
 	return nil
@@ -261,7 +261,7 @@ func (c *call) removeOf(ctx context.Context, r, node string, anyPreference bool)
 func (c *call) removable(r, node string, anyPreference bool) []*cib.Element {
 	now := time.Now()
 	return slices.DeleteFunc(Temporary(c.root, r, node, anyPreference), func(e *cib.Element) bool {
-		return c.expired && c.command == "clear" && !expired(e, now)
+		return c.expired && (!expired(e, now) || c.promoted && e.Get("role") != "Promoted" && e.Get("role") != "Master")
 	})
 }
 

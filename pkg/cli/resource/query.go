@@ -3,13 +3,15 @@ package resource
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/cli/tool"
 )
 
 // list shows all resources.
@@ -45,11 +47,12 @@ func primitives(list []pengine.Resource, f func(pengine.Resource)) {
 
 func (c *call) listRaw(context.Context) error {
 	var items []*cib.Element
+	c.t.List("Resource Names")
 	primitives(c.status.Top(), func(r pengine.Resource) {
-		c.t.Printf("%s\n", r.ID())
+		c.t.Item("resource", "%s", r.ID())
 		items = append(items, result.Texts("item", r.ID()).WithAttr("name", "resource"))
 	})
-	c.t.Add(cib.New("list", "name", "resource names", "count", itoa(len(items))).WithChildren(items...))
+	c.t.Add(cib.New("list", "name", "resource names", "count", strconv.Itoa(len(items))).WithChildren(items...))
 	return nil
 }
 
@@ -57,6 +60,7 @@ func (c *call) listRaw(context.Context) error {
 func (c *call) locate(context.Context) error {
 	list := cib.New("nodes", "resource", c.id)
 	found := c.places()
+	c.t.List("Nodes")
 	for _, p := range found {
 		e := result.Texts("node", p.node)
 		role := ""
@@ -67,9 +71,9 @@ func (c *call) locate(context.Context) error {
 		list.Children = append(list.Children, e)
 		switch {
 		case c.t.Quiet:
-			c.t.Printf("%s\n", p.node)
+			c.t.Item("node", "%s", p.node)
 		default:
-			c.t.Printf("resource %s is running on: %s%s\n", c.id, p.node, role)
+			c.t.Item("node", "resource %s is running on: %s%s", c.id, p.node, role)
 		}
 	}
 	if len(found) == 0 && !c.t.Structured() && !c.t.Quiet {
@@ -91,7 +95,7 @@ func (c *call) places() (out []place) {
 	of := []pengine.Resource{c.rsc}
 	// Of a cloned group that is where any member of an instance runs.
 	if top := c.rsc.Outermost(); top != c.rsc && top.Kind() == pengine.Clone && !top.Unique() &&
-		c.id == c.rsc.XMLID() && c.id == c.rsc.HistoryID() {
+		c.id != c.rsc.ID() && c.id == c.rsc.HistoryID() {
 		of = top.Children()
 	}
 	for _, r := range slices.Backward(of) {
@@ -129,7 +133,9 @@ func (c *call) queryXML(context.Context) error {
 	if c.command == "query-xml-raw" {
 		text = string(cib.Print(e))
 	}
-	c.status.OneResource(c.t.Text(), c.rsc)
+	if !c.rsc.Implicit() {
+		c.status.OneResource(c.t.Text(), c.rsc)
+	}
 	c.t.Printf("Resource XML:\n%s", text)
 	e = cib.New("resource_config")
 	if x := c.rsc.ActiveXML(); x != nil {
@@ -169,10 +175,10 @@ func (c *call) getParameter(context.Context) error {
 		c.t.Say("%s is active on more than one node, returning the default value for %s", c.rsc.ID(), c.arg)
 	}
 	var m map[string]string
-	switch {
-	case c.meta:
-		m = c.rsc.Meta()
-	case c.utilization:
+	switch c.sets {
+	case metaSets:
+		m = meta(c.rsc)
+	case utilizationSets:
 		m = map[string]string{}
 		for _, set := range c.rsc.Config().All("utilization") {
 			for _, nv := range set.All("nvpair") {
@@ -183,13 +189,22 @@ func (c *call) getParameter(context.Context) error {
 		m = c.rsc.Params(c.rsc.Current())
 	}
 	v, ok := m[c.arg]
-	if !ok || c.meta && c.isDefault(v) {
+	if !ok || c.sets == metaSets && c.isDefault(v) {
 		c.t.Say("Attribute '%s' not found for '%s'", c.arg, c.rsc.ID())
 		return nil
 	}
 	c.t.Printf("%s\n", v)
 	c.t.Add(cib.New("list", "name", "attributes", "count", "1").WithChild(result.Texts("item", v).WithAttr("name", c.arg)))
 	return nil
+}
+
+// meta returns the meta attributes of a resource, with the number that an instance has.
+func meta(r pengine.Resource) map[string]string {
+	m := maps.Clone(r.Meta())
+	if n := r.Instance(); n >= 0 && r.Kind() != pengine.Clone {
+		m["clone"] = strconv.Itoa(n)
+	}
+	return m
 }
 
 // isDefault tells whether a value of the meta attribute that was asked for is one that
@@ -217,7 +232,7 @@ func (c *call) isDefault(v string) bool {
 
 // getProperty prints an attribute of the element.
 func (c *call) getProperty(context.Context) error {
-	v, ok := c.rsc.Config().Lookup(c.arg)
+	v, ok := c.rsc.Config().WithoutAttr("template").Lookup(c.arg)
 	if !ok {
 		return nil
 	}
@@ -230,17 +245,14 @@ func (c *call) getProperty(context.Context) error {
 func (c *call) digests(context.Context) error {
 	r := c.rsc
 	if r.Kind() != pengine.Primitive {
-		return plain(exitUnimplemented)
+		return tool.Plain(cli.ExitUnimplemented)
 	}
-	var over []pengine.Param
-	for _, a := range c.args {
-		name, value, ok := strings.Cut(a, "=")
-		if !ok || name == "" {
-			return usage("%q is not NAME=VALUE", a)
-		}
-		over = append(over, pengine.Param{Name: name, Value: value})
+	over, err := pairs(c.args)
+	if err != nil {
+		return err
 	}
-	d := r.Digests(c.status.FindNode(c.node), over)
+	d := r.Digests(c.at, over)
+	c.t.List(fmt.Sprintf("Digests for %s %s action on %s", r.ID(), d.Operation, c.node))
 	e := cib.New("digests", "resource", r.ID(), "node", c.node, "task", d.Operation, "interval", fmt.Sprintf("%dms", d.Interval.Milliseconds()))
 	for _, x := range []struct{ kind, text string }{{"all", "all"}, {"nonprivate", "non-private"}, {"nonreloadable", "non-reloadable"}} {
 		part, ok := d.Of[x.kind]
@@ -252,7 +264,7 @@ func (c *call) digests(context.Context) error {
 			params = params.WithAttr(p.Name, p.Value)
 		}
 		e = e.WithChild(cib.New("digest", "type", x.kind, "hash", part.Digest).WithChild(params))
-		c.t.Printf("%s (%s parameters)\n", part.Digest, x.text)
+		c.t.Item("", "%s (%s parameters)", part.Digest, x.text)
 	}
 	c.t.Add(e)
 	return nil

@@ -2,6 +2,7 @@ package resource
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 // why tells why resources do not run.
 func (c *call) why(context.Context) error {
 	reason := cib.New("reason")
+	c.t.List("Resource Reasons")
 	switch {
 	case c.id != "" && c.node != "":
 		on := false
@@ -23,7 +25,7 @@ func (c *call) why(context.Context) error {
 			word = "running"
 			reason = reason.WithAttr("running_on", c.node)
 		}
-		c.t.Printf("Resource %s is %s on host %s\n", c.rsc.ID(), word, c.node)
+		c.t.Item("reason", "Resource %s is %s on host %s", c.rsc.ID(), word, c.node)
 		reason.Children = append(reason.Children, c.check(c.rsc))
 	case c.id != "":
 		on := len(c.rsc.Running()) > 0
@@ -32,12 +34,12 @@ func (c *call) why(context.Context) error {
 		if on {
 			word = "running"
 		}
-		c.t.Printf("Resource %s is %s\n", c.rsc.ID(), word)
+		c.t.Item("reason", "Resource %s is %s", c.rsc.ID(), word)
 		reason.Children = append(reason.Children, c.check(c.rsc))
 	case c.node != "":
 		list := cib.New("resources")
-		for _, r := range c.status.FindNode(c.node).Running() {
-			c.t.Printf("Resource %s is running on host %s\n", r.ID(), c.node)
+		for _, r := range c.at.Running() {
+			c.t.Item("reason", "Resource %s is running on host %s", r.ID(), c.node)
 			list = list.WithChild(cib.New("resource", "id", r.ID(), "running", "true", "host", c.node).WithChild(c.check(r)))
 		}
 		reason = reason.WithChild(list)
@@ -49,7 +51,7 @@ func (c *call) why(context.Context) error {
 			if on {
 				word = "running"
 			}
-			c.t.Printf("Resource %s is %s\n", r.ID(), word)
+			c.t.Item("reason", "Resource %s is %s", r.ID(), word)
 			list = list.WithChild(cib.New("resource", "id", r.ID(), "running", strconv.FormatBool(on)).WithChild(c.check(r)))
 		}
 		reason = reason.WithChild(list)
@@ -63,21 +65,39 @@ func (c *call) why(context.Context) error {
 func (c *call) check(r pengine.Resource) *cib.Element {
 	top := r.Outermost()
 	e := cib.New("check", "id", top.ID())
+	found := func(name, value, format string, a ...any) {
+		if c.t.Fancy {
+			if len(e.Attrs) == 1 {
+				c.t.Item("", "Resource Checks:")
+			}
+			c.t.Printf("  ")
+		}
+		c.t.Item("check", format, a...)
+		e = e.WithAttr(name, value)
+	}
 	switch target := strings.ToLower(r.Meta()["target-role"]); {
 	case target == "stopped":
-		c.t.Printf("Configuration specifies '%s' should remain stopped\n", top.ID())
-		e = e.WithAttr("remain_stopped", "true")
+		found("remain_stopped", "true", "Configuration specifies '%s' should remain stopped", top.ID())
 	case (target == "slave" || target == "unpromoted") && top.Promotable():
-		c.t.Printf("Configuration specifies '%s' should not be promoted\n", top.ID())
-		e = e.WithAttr("promotable", "false")
+		found("promotable", "false", "Configuration specifies '%s' should not be promoted", top.ID())
 	}
 	if managed, err := cib.ParseBool(r.Meta()["is-managed"]); err == nil && !managed {
-		c.t.Printf("Configuration prevents cluster from stopping or starting unmanaged '%s'\n", top.ID())
-		e = e.WithAttr("unmanaged", "true")
+		found("unmanaged", "true", "Configuration prevents cluster from stopping or starting unmanaged '%s'", top.ID())
 	}
 	if at := r.LockedTo(); at.OK() {
-		c.t.Printf("'%s' is locked to node %s due to shutdown\n", top.ID(), at.Name())
-		e = e.WithAttr("locked-to", at.Name())
+		found("locked-to", at.Name(), "'%s' is locked to node %s due to shutdown", top.ID(), at.Name())
+	}
+	if c.unhealthy() {
+		found("unhealthy", "true", "'%s' cannot run on unhealthy nodes due to node-health-strategy='%s'", top.ID(), c.status.Option(healthStrategy))
 	}
 	return e
+}
+
+// unhealthy tells whether the node of -N is, or else all nodes are.
+func (c *call) unhealthy() bool {
+	if c.at.OK() {
+		return c.at.Unhealthy()
+	}
+	nodes := c.status.Nodes()
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n pengine.Node) bool { return !n.Unhealthy() })
 }

@@ -3,12 +3,9 @@
 package result
 
 import (
-	"io"
 	"strconv"
-	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 )
 
 // Version is the version of the schema that the documents follow.
@@ -89,37 +86,6 @@ func Message(code int) string {
 	return ""
 }
 
-// WriteAs is Write in one of the formats "xml" and "json".
-func WriteAs(w io.Writer, format, request string, body []*cib.Element, err error) error {
-	if format != "json" {
-		return Write(w, request, body, err)
-	}
-	var b strings.Builder
-	if err := Write(&b, request, body, err); err != nil {
-		return err
-	}
-	root, perr := cib.ParseText(b.String(), "result")
-	if perr != nil {
-		return perr
-	}
-	return JSON(w, root)
-}
-
-// Write prints the document: what was asked (the command line), what there is
-// to tell, and the status with the exit code of the error; nil is success. A
-// failed command tells nothing but its error.
-func Write(w io.Writer, request string, body []*cib.Element, err error) error {
-	var said []string
-	if err != nil {
-		body = nil
-		for line := range strings.Lines(err.Error()) {
-			said = append(said, "error: "+strings.TrimSuffix(line, "\n"))
-		}
-	}
-	_, werr := Document(request, body, cli.ExitCode(err), said).WriteTo(w)
-	return werr
-}
-
 // Document returns the whole document: what was asked, what there is to tell,
 // the exit code, and what was said beside the result.
 func Document(request string, body []*cib.Element, code int, said []string) *cib.Element {
@@ -145,4 +111,18 @@ func Verbatim(tag, text string) *cib.Element {
 // Texts returns an element that holds text.
 func Texts(tag, text string) *cib.Element {
 	return cib.New(tag).WithChild(&cib.Element{Name: cib.TextName, Text: text})
+}
+
+// Command returns the element for what a program has printed, none if that is nothing.
+func Command(code int, stdout, stderr string) []*cib.Element {
+	e := cib.New("command", "code", strconv.Itoa(code))
+	for _, o := range [][2]string{{"stdout", stdout}, {"stderr", stderr}} {
+		if o[1] != "" {
+			e = e.WithChild(Texts("output", o[1]).WithAttr("source", o[0]))
+		}
+	}
+	if len(e.Children) == 0 {
+		return nil
+	}
+	return []*cib.Element{e}
 }

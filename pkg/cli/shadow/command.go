@@ -19,7 +19,6 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
-	"github.com/quorate/quorate/pkg/version"
 )
 
 // timeout bounds the calls of the daemon.
@@ -51,7 +50,8 @@ Copies are the files shadow.NAME in the directory that CIB_shadow_dir names
 			defer cancel()
 			return f.run(ctx)
 		})
-	f.t = t
+	f.t, t.Unnamed, t.Schemaless = t, true, true
+	cli.Abbreviated(c)
 	p := c.Flags()
 	p.BoolVarP(&f.which, "which", "w", false, "print the name of the copy that is in use")
 	p.BoolVarP(&f.display, "display", "p", false, "print it")
@@ -86,8 +86,7 @@ func (f *flags) run(ctx context.Context) error {
 		return f.use(f.change, "To switch to the named shadow instance, paste the following into your shell:")
 	case f.commit != "", f.remove != "":
 		if !f.force {
-			f.t.Say("The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.")
-			return silent(cli.ExitUsage)
+			return tool.Usage("The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.")
 		}
 		if f.commit != "" {
 			if err := f.upload(ctx); err != nil {
@@ -104,9 +103,6 @@ func (f *flags) run(ctx context.Context) error {
 	return tool.Usage("a command is needed: one of -w -p -E -d -F -c -e -C -D -r -s; see crm_shadow --help")
 }
 
-// silent is an error whose text was said before.
-func silent(code int) error { return &cli.Exit{Code: code, Err: errors.New("")} }
-
 // exists tells of a copy that is missing.
 func exists(name string) error {
 	_, err := os.Stat(source.ShadowFile(name))
@@ -121,13 +117,10 @@ func exists(name string) error {
 
 // active is the configuration that copies are made of: not a copy.
 func active(ctx context.Context, env *cli.Env) (*cib.Element, error) {
-	s := source.Source{File: source.LocalFile()}
-	if s.File == "" {
-		defer unset("CIB_shadow")()
-	}
-	doc, err := source.Load(ctx, env, s)
+	defer unset("CIB_shadow")()
+	doc, err := source.Load(ctx, env, source.Source{})
 	if err != nil {
-		return nil, err
+		return nil, source.Reworded(err, cli.ExitNoSuchObject, "Could not connect to CIB: No such device or address")
 	}
 	return doc.Root, nil
 }
@@ -152,7 +145,7 @@ func (f *flags) make(ctx context.Context, name string, empty bool) error {
 	if _, err := os.Stat(file); err == nil && !f.force {
 		return cli.Exitf(cli.ExitCantCreate, "A shadow instance '%s' already exists.\n  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.", name)
 	}
-	root := blank(f.valid)
+	root := cib.Empty(f.valid).WithAttr("epoch", "0")
 	if empty {
 		f.t.Printf("Created new %s configuration\n", f.valid)
 	} else {
@@ -173,18 +166,14 @@ func (f *flags) make(ctx context.Context, name string, empty bool) error {
 }
 
 func (f *flags) renew(ctx context.Context) error {
+	if inUse := os.Getenv("CIB_shadow"); inUse != "" && inUse != f.reset && !f.force {
+		return tool.Usage("The supplied shadow instance (%s) is not the same as the active one (%s).\n  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.", f.reset, inUse)
+	}
 	if err := exists(f.reset); err != nil {
 		return err
 	}
 	f.force = true
 	return f.make(ctx, f.reset, false)
-}
-
-// blank is a configuration without content.
-func blank(schema string) *cib.Element {
-	conf := cib.New("configuration").WithChildren(cib.New("crm_config"), cib.New("nodes"), cib.New("resources"), cib.New("constraints"))
-	return cib.New("cib", "crm_feature_set", version.FeatureSet, "validate-with", schema, "epoch", "1", "num_updates", "0", "admin_epoch", "0").
-		WithChildren(conf, cib.New("status"))
 }
 
 // use starts a shell that uses a copy, or says how to use it.
@@ -221,26 +210,16 @@ func (f *flags) upload(ctx context.Context) error {
 		op.XML, op.Scope = conf, "configuration"
 	}
 	if err := source.Edit(ctx, f.env, op); err != nil {
-		return cli.Exitf(exitOf(err), "Could not commit shadow instance '%s' to the CIB: %w", f.commit, err)
+		return cli.Exitf(source.ExitCode(err), "Could not commit shadow instance '%s' to the CIB: %w", f.commit, err)
 	}
 	return nil
-}
-
-// exitOf is the exit code of an edit that failed.
-func exitOf(err error) int {
-	var x *cli.Exit
-	if errors.As(err, &x) {
-		return x.Code
-	}
-	return cib.ExitCode(err)
 }
 
 // query tells of the copy in use.
 func (f *flags) query(ctx context.Context) error {
 	name := os.Getenv("CIB_shadow")
 	if name == "" {
-		f.t.Printf("No active shadow configuration defined\n")
-		return silent(cli.ExitNoSuchObject)
+		return cli.Exitf(cli.ExitNoSuchObject, "No active shadow configuration defined")
 	}
 	file := source.ShadowFile(name)
 	switch {
@@ -279,17 +258,15 @@ func (f *flags) query(ctx context.Context) error {
 	if patch == nil {
 		return nil
 	}
-	for _, d := range cib.Diff(live, root) {
-		f.t.Printf("%s\n", d)
-	}
+	printPatch(f.t.Text(), live, root, patch)
 	f.t.Add(patch)
-	return silent(cli.ExitError)
+	return &cli.Exit{Code: cli.ExitError}
 }
 
 func (f *flags) edited(file string) error {
 	editor := os.Getenv("EDITOR")
 	if editor == "" {
-		return tool.Usage("no editor is known: set EDITOR")
+		return cli.Exitf(cli.ExitNotConfigured, "No value for EDITOR defined")
 	}
 	cmd := exec.Command("/bin/sh", "-c", editor+` "$1"`, "sh", file)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr

@@ -96,7 +96,7 @@ func (o *options) loadLive() (*cib.Element, error) {
 	defer cancel()
 	doc, err := source.Load(ctx, o.env, source.Source{})
 	if err != nil {
-		return nil, err
+		return nil, source.Reworded(err, cli.ExitNoInput, "crm_simulate: CIB query failed: Input file not available")
 	}
 	return doc.Root, nil
 }

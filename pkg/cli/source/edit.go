@@ -47,8 +47,11 @@ func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib
 	}
 	root, err := apply(doc.Root, op)
 	if err != nil {
-		listRefused(env, err)
+		ListRefused(env, err)
 		return err
+	}
+	if set := root.Get("crm_feature_set"); cib.CompareDotted(set, cib.FeatureSet) > 0 {
+		return cli.Exitf(cli.ExitProtocol, "%s is not changed: its crm_feature_set %s is newer than the %s of this program, which may misunderstand it", path, set, cib.FeatureSet)
 	}
 	if len(doc.Report) > 0 && path != "-" {
 		kept, err := cib.KeepOriginal(path)
@@ -63,9 +66,9 @@ func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib
 	return nil
 }
 
-// listRefused prints what the schema refuses as Pacemaker's tools do: the document
+// ListRefused prints what the schema refuses as Pacemaker's tools do: the document
 // with numbered lines. A reader who is told what is wrong needs none.
-func listRefused(env *cli.Env, err error) {
+func ListRefused(env *cli.Env, err error) {
 	var refused *cib.RefusedError
 	if env.Explains() || !errors.As(err, &refused) {
 		return
@@ -75,4 +78,12 @@ func listRefused(env *cli.Env, err error) {
 		n++
 		fmt.Fprintf(env.Stderr, "%4d %s\n", n, line)
 	}
+}
+
+// ExitCode returns that of an error of [Edit].
+func ExitCode(err error) int {
+	if x := (*cli.Exit)(nil); errors.As(err, &x) {
+		return x.Code
+	}
+	return cib.ExitCode(err)
 }

@@ -1,8 +1,11 @@
 package source
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+
+	"github.com/spf13/pflag"
 )
 
 // DefaultShadowDir is where copies of the configuration lie unless
@@ -15,11 +18,8 @@ func Local() string {
 	if name := os.Getenv("CIB_shadow"); name != "" {
 		return ShadowFile(name)
 	}
-	return LocalFile()
+	return os.Getenv("CIB_file")
 }
-
-// LocalFile is the file of CIB_file, which copies are made from, or "".
-func LocalFile() string { return os.Getenv("CIB_file") }
 
 // ShadowFile returns the file of a copy of the configuration. A name never leads
 // out of the directory of copies.
@@ -29,4 +29,14 @@ func ShadowFile(name string) string {
 		dir = DefaultShadowDir
 	}
 	return filepath.Join(dir, "shadow."+filepath.Base(name))
+}
+
+// FileOption adds -x, which means what CIB_file means.
+func FileOption(f *pflag.FlagSet) {
+	f.FuncP("xml-file", "x", "work on this `FILE`, as with CIB_file", func(path string) error {
+		if path == "" {
+			return errors.New("the name of the file is empty")
+		}
+		return errors.Join(os.Unsetenv("CIB_shadow"), os.Setenv("CIB_file", path))
+	})
 }

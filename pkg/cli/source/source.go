@@ -21,6 +21,22 @@ import (
 // ErrNoCIB tells that a document is well-formed but is no CIB.
 var ErrNoCIB = errors.New("the document is not a complete CIB")
 
+// ErrNoFile tells that the file of [Local] is not there.
+var ErrNoFile = errors.New("there is no such configuration")
+
+// NotConnected are the words of Pacemaker's tools for ErrNoFile.
+const NotConnected = "Could not connect to the CIB: No such device or address"
+
+// Reworded gives ErrNoFile the exit code and words that one command has for it; other
+// errors stay as they are.
+func Reworded(err error, code int, words string) error {
+	var x *cli.Explained
+	if errors.Is(err, ErrNoFile) && errors.As(err, &x) {
+		return cli.Explain(code, words, x.Why)
+	}
+	return err
+}
+
 // Source says where the document is. The first that is set counts: Text, File,
 // Pipe; with none, the file that [Local] names, otherwise the running cluster.
 type Source struct {
@@ -105,8 +121,8 @@ func readLocal(env *cli.Env, path string) (*Document, error) {
 		return parse(env.Stdin, "standard input")
 	}
 	st, err := os.Stat(path)
-	if os.Getenv("CIB_shadow") != "" && errors.Is(err, fs.ErrNotExist) {
-		return nil, cli.Exitf(cli.ExitNoSuchObject, "Could not connect to the CIB: there is no copy of the configuration called %s (%s)", os.Getenv("CIB_shadow"), path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, cli.Explain(cli.ExitNoSuchObject, NotConnected, fmt.Errorf("%s: %w; without CIB_file and CIB_shadow the running cluster is asked", path, ErrNoFile))
 	}
 	if err == nil {
 		Frugal(int(st.Size()))

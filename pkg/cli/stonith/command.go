@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,14 +19,8 @@ import (
 	"github.com/quorate/quorate/pkg/cli/result"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
-	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
-)
-
-// Exit codes beside those of package cli.
-const (
-	exitUnimplemented = 3
 )
 
 // call is one call of the command.
@@ -35,9 +30,10 @@ type call struct {
 	command byte
 	arg     string
 
-	agent, timeout, device string
-	options, envOptions    []string
-	cleanup, broadcast     bool
+	agent, timeout, device, tolerance string
+	delay                             int
+	options, envOptions               []string
+	cleanup, broadcast, byID          bool
 }
 
 // New returns the command.
@@ -89,10 +85,10 @@ are the resources of class stonith in the configuration.`,
 	f.BoolVarP(&c.broadcast, "broadcast", "b", false, "-H: accepted: all nodes know the same history")
 	f.BoolVarP(&t.Quiet, "quiet", "q", false, "say less")
 	f.StringP("tag", "T", "", "accepted: a word for the log")
-	f.StringP("tolerance", "", "", "accepted")
-	f.StringP("delay", "y", "", "accepted")
+	f.StringVar(&c.tolerance, "tolerance", "0", "-F, -B, -U: do nothing if the same was done within this `TIME`")
+	f.IntVarP(&c.delay, "delay", "y", 0, "-F, -B, -U: wait so many `SECONDS` before asking for it")
 	f.StringP("index", "i", "", "level of the topology")
-	f.BoolP("as-node-id", "n", false, "accepted: NODE is an id")
+	f.BoolVarP(&c.byID, "as-node-id", "n", false, "-h: NODE is an id")
 	f.BoolP("help", "?", false, "help for stonith_admin")
 	return cmd
 }
@@ -102,7 +98,7 @@ func (c *call) run(ctx context.Context) error {
 	if err != nil || d <= 0 {
 		return tool.Usage("--timeout %q is no time", c.timeout)
 	}
-	ctx, cancel := context.WithTimeout(ctx, d)
+	ctx, cancel := context.WithTimeout(ctx, d+time.Duration(max(c.delay, 0))*time.Second)
 	defer cancel()
 	switch c.command {
 	case 0:
@@ -129,55 +125,7 @@ func (c *call) run(ctx context.Context) error {
 	if strings.IndexByte("FUB", c.command) >= 0 {
 		return c.fence(ctx)
 	}
-	return cli.Exitf(exitUnimplemented, "%s cannot be done: fence devices and levels are those of the configuration: write them there, with cibadmin or crm", c.verb())
-}
-
-// fence has a node fenced by devices and waits for the end of it.
-func (c *call) fence(ctx context.Context) error {
-	action := map[byte]string{'F': "off", 'B': "reboot", 'U': "on"}[c.command]
-	conf, err := c.configured(ctx)
-	if err != nil {
-		return err
-	}
-	if can, may := conf.For(c.arg); len(can)+len(may) == 0 {
-		return cli.Exitf(cli.ExitNoSuchObject, "%s %s was not done: no fence device is configured that can reach %s: see stonith_admin -L", c.verb(), c.arg, c.arg)
-	}
-	events, err := c.events(ctx, c.arg)
-	if err != nil {
-		return err
-	}
-	since := fencing.Next(events)
-	if _, err := c.daemon(ctx, &client.Request{Verb: client.VerbFence, Node: c.arg, Action: action}); err != nil {
-		return err
-	}
-	for {
-		events, err := c.events(ctx, c.arg)
-		if err != nil && ctx.Err() == nil {
-			return err
-		}
-		for _, e := range events {
-			switch {
-			case !e.Ends(c.arg, action, since):
-			case e.Does(action):
-				return nil
-			case e.Status == fencing.Failed:
-				return cli.Exitf(cli.ExitError, "%s %s failed: %s", c.verb(), c.arg, e.Reason)
-			default:
-				return cli.Exitf(cli.ExitError, "%s %s was overtaken by %s of it by %s, which %s of %s wanted: look whether it is as you want it, and ask again if not", c.verb(), c.arg, e.Verb(), e.Delegate, e.Client, e.Origin)
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return cli.Exitf(cli.ExitTimeout, "%s %s has not ended within %s, and may still: see stonith_admin --history %s", c.verb(), c.arg, c.timeout, c.arg)
-		case <-time.After(200 * time.Millisecond):
-		}
-	}
-}
-
-// verb is the long name of the command.
-func (c *call) verb() string {
-	return map[byte]string{'F': "--fence", 'U': "--unfence", 'B': "--reboot", 'C': "--confirm", 'R': "--register", 'D': "--deregister",
-		'r': "--register-level", 'd': "--deregister-level"}[c.command]
+	return cli.Exitf(cli.ExitUnimplemented, "%s cannot be done: fence devices and levels are those of the configuration: write them there, with cibadmin or crm", c.verb())
 }
 
 // items shows a list of devices or targets.
@@ -234,7 +182,12 @@ func (c *call) registered(ctx context.Context, host string) error {
 		var may []*devices.Device
 		list, may = conf.For(host)
 		for _, d := range may {
-			c.note("%s may fence %s too, but only the device could say: see stonith_admin -s %s", d.ID, host, d.ID)
+			switch err := fencing.Knows(ctx, new(conf.Order(d, host, "off"))); {
+			case err == nil:
+				list = append(list, d)
+			case !errors.Is(err, fencing.ErrUnknownTarget):
+				c.note("%s may fence %s too, but has not said so: %v", d.ID, host, err)
+			}
 		}
 	}
 	var names []string
@@ -298,7 +251,10 @@ func (c *call) metadata(ctx context.Context) error {
 	if c.agent == "" {
 		return tool.Usage("Please specify an agent to query using -a,--agent [value]")
 	}
-	out, err := execute(ctx, c.agent, "metadata", nil)
+	out, err := fencing.MetaData(ctx, c.agent)
+	if err != nil && !slices.Contains(fencing.Agents(ctx), c.agent) {
+		return cli.Exitf(cli.ExitNoSuchObject, "there is no fence agent %s: see stonith_admin -I", c.agent)
+	}
 	if err != nil {
 		return err
 	}
@@ -334,10 +290,11 @@ func (c *call) validate(ctx context.Context) error {
 	if err != nil {
 		text = err.Error()
 	}
+	ran := cib.New("command", "code", fmt.Sprint(cli.ExitCode(err)))
 	if text != "" {
-		e = e.WithChild(cib.New("command", "code", fmt.Sprint(cli.ExitCode(err))).WithChild(result.Texts("output", text).WithAttr("source", "stderr")))
+		ran = ran.WithChild(result.Texts("output", text).WithAttr("source", "stderr"))
 	}
-	c.t.Add(e)
+	c.t.Add(e.WithChild(ran))
 	if !c.t.Quiet {
 		word := "succeeded"
 		if !valid {

@@ -46,7 +46,7 @@ func TestListNamesWhoCanFence(t *testing.T) {
 	t.Setenv("CIB_file", file)
 	t.Setenv("CIB_shadow", "")
 	device := func(id, params string) string {
-		return `<primitive id="` + id + `" class="stonith" type="fence_dummy"><instance_attributes id="` + id + `-i">` + params + `</instance_attributes></primitive>`
+		return `<primitive id="` + id + `" class="stonith" type="fence_absent"><instance_attributes id="` + id + `-i">` + params + `</instance_attributes></primitive>`
 	}
 	doc := `<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" num_updates="0"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes><resources>` +
 		device("ports", `<nvpair id="p" name="pcmk_host_map" value="n1:1;n2:2"/>`) + device("other", `<nvpair id="o" name="pcmk_host_list" value="n2"/>`) + device("asks", "") +
@@ -55,7 +55,7 @@ func TestListNamesWhoCanFence(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ args, out, errs string }{
-		{"--list n1", "ports\n1 fence device found\n", "asks may fence n1 too, but only the device could say"},
+		{"--list n1", "ports\n1 fence device found\n", "asks may fence n1 too, but has not said so"},
 		{"--list-registered", "ports\nother\nasks\n3 fence devices found\n", ""},
 	} {
 		var out, errs bytes.Buffer

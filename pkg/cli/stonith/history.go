@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/mon"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
 )
@@ -79,6 +80,13 @@ func (c *call) history(ctx context.Context) error {
 	list := cib.New("list", "name", "fencing history")
 	seen, count := map[string]bool{}, 0
 	for _, e := range events {
+		if c.t.Quiet && !c.t.Structured() { // for scripts: when it succeeded last, in seconds since 1970
+			if e.Status == fencing.Success {
+				c.t.Printf("%d\n", e.Completed)
+				break
+			}
+			continue
+		}
 		if c.t.Verbose == 0 && (e.Status == fencing.Pending || seen[e.Target]) {
 			continue
 		}
@@ -122,7 +130,19 @@ func line(e fencing.Event, all bool) string {
 
 // last tells when a node was fenced last.
 func (c *call) last(ctx context.Context) error {
-	events, err := c.events(ctx, c.arg)
+	name := c.arg
+	if c.byID {
+		doc, err := source.Load(ctx, c.env, source.Source{})
+		if err != nil {
+			return err
+		}
+		for _, n := range doc.Root.Path("configuration", "nodes").All("node") {
+			if n.ID() == c.arg {
+				name = n.Get("uname")
+			}
+		}
+	}
+	events, err := c.events(ctx, name)
 	if err != nil {
 		return err
 	}

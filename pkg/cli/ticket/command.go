@@ -34,11 +34,15 @@ type flags struct {
 	t   *tool.Tool
 	env *cli.Env
 
-	// command is the short option given last.
-	command                 byte
-	arg                     string
-	id, value, def, set, nv string
-	hasDef, hasValue, force bool
+	// command is the query, or -C, that was given last; without one the changes count.
+	command       byte
+	arg, id, def  string
+	hasDef, force bool
+	// set and remove are the changes; name and value are those of an -S and a -v that
+	// have not met yet.
+	set         []cib.Attr
+	remove      []string
+	name, value *string
 }
 
 // New returns the command.
@@ -47,13 +51,13 @@ func New(env *cli.Env) *cobra.Command {
 	c, t := tool.Command(env, "crm_ticket", "crm_ticket {-l|-L|-w|-q|-c} | -t ID {-g|-r|-s|-a|-G|-S|-D|-C}", "query and change tickets",
 		`crm_ticket tells of the tickets that this cluster holds, and grants, revokes or
 suspends them. Granting and revoking need --force: whether another cluster holds a
-ticket cannot be seen from here.`,
+ticket cannot be seen from here. Several changes in one call are made as one.`,
 		func(ctx context.Context, t *tool.Tool, _ []string) error {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
 			return f.run(ctx)
 		})
-	f.t = t
+	f.t, t.Schemaless = t, true
 	p := c.Flags()
 	for _, x := range []struct{ name, short, usage string }{
 		{"info", "l", "tell of the tickets"},
@@ -61,10 +65,6 @@ ticket cannot be seen from here.`,
 		{"raw", "w", "the ids of the tickets"},
 		{"query-xml", "q", "the state as XML"},
 		{"constraints", "c", "the constraints that depend on tickets"},
-		{"grant", "g", "grant the ticket to this cluster (needs --force)"},
-		{"revoke", "r", "revoke it (needs --force)"},
-		{"standby", "s", "suspend it: what depends on it stops in order"},
-		{"activate", "a", "end its suspension"},
 		{"cleanup", "C", "forget all of it"},
 	} {
 		p.BoolFuncP(x.name, x.short, x.usage, func(string) error {
@@ -72,34 +72,47 @@ ticket cannot be seen from here.`,
 			return nil
 		})
 	}
-	for _, x := range []struct{ name, short, usage string }{
-		{"get-attr", "G", "print the value of this `ATTRIBUTE`"},
-		{"set-attr", "S", "give this `ATTRIBUTE` the value of -v"},
-		{"delete-attr", "D", "delete this `ATTRIBUTE`"},
-	} {
-		p.FuncP(x.name, x.short, x.usage, func(v string) error {
-			f.command, f.arg = x.short[0], v
-			return nil
-		})
+	sets := func(name, value string) func(string) error {
+		return func(string) error { f.set = append(f.set, cib.Attr{Name: name, Value: value}); return nil }
 	}
+	p.BoolFuncP("grant", "g", "grant the ticket to this cluster (needs --force)", sets(granted, "true"))
+	p.BoolFuncP("revoke", "r", "revoke it (needs --force)", sets(granted, "false"))
+	p.BoolFuncP("standby", "s", "suspend it: what depends on it stops in order", sets(standby, "true"))
+	p.BoolFuncP("activate", "a", "end its suspension", sets(standby, "false"))
+	p.FuncP("get-attr", "G", "print the value of this `ATTRIBUTE`", func(v string) error { f.command, f.arg = 'G', v; return nil })
+	p.FuncP("set-attr", "S", "give this `ATTRIBUTE` the value of -v", func(v string) error { f.name = &v; return f.pair() })
+	p.FuncP("attr-value", "v", "the `VALUE` for -S", func(v string) error { f.value = &v; return f.pair() })
+	p.StringArrayVarP(&f.remove, "delete-attr", "D", nil, "delete this `ATTRIBUTE`")
 	p.StringVarP(&f.id, "ticket", "t", "", "the `ID` of the ticket")
-	p.FuncP("attr-value", "v", "the `VALUE` for -S", func(v string) error { f.value, f.hasValue = v, true; return nil })
+	source.FileOption(p)
 	p.FuncP("default", "d", "with -G: what to print if it is not set", func(v string) error { f.def, f.hasDef = v, true; return nil })
 	p.BoolVarP(&f.force, "force", "f", false, "do it although it is dangerous")
-	p.StringVarP(&f.set, "set-name", "n", "", "accepted and ignored: tickets have no sets any more")
-	p.StringVarP(&f.nv, "nvpair", "i", "", "accepted and ignored")
+	p.StringP("set-name", "n", "", "accepted and ignored: tickets have no sets any more")
+	p.StringP("nvpair", "i", "", "accepted and ignored")
 	p.BoolVarP(&t.Quiet, "quiet", "Q", false, "the value only (it always is)")
 	return c
 }
 
+// pair makes a change of an -S and a -v, in whichever order they have come.
+func (f *flags) pair() error {
+	if f.name != nil && f.value != nil {
+		f.set, f.name, f.value = append(f.set, cib.Attr{Name: *f.name, Value: *f.value}), nil, nil
+	}
+	return nil
+}
+
 func (f *flags) run(ctx context.Context) error {
 	switch {
-	case f.command == 0:
+	case f.command == 0 && len(f.set)+len(f.remove) == 0 && f.name == nil:
 		return tool.Usage("Must supply a command")
-	case strings.IndexByte("grsaCGSD", f.command) >= 0 && f.id == "":
+	case f.id == "" && f.command == 'G':
+		return cli.Exitf(cli.ExitNoSuchObject, "Must supply ticket ID with -t")
+	case f.id == "" && (f.command == 0 || f.command == 'C'):
 		return tool.Usage("Must supply ticket ID with -t")
-	case f.command == 'S' && !f.hasValue:
-		return tool.Usage("Must supply value with -v for -S %s", f.arg)
+	case f.command == 0 && f.name != nil:
+		return tool.Usage("Must supply value with -v for -S %s", *f.name)
+	case f.command == 0 && f.value != nil:
+		return tool.Usage("Must supply attribute name with -S for -v %s", *f.value)
 	}
 	doc, err := source.Load(ctx, f.env, source.Source{})
 	if err != nil {
@@ -117,8 +130,10 @@ func (f *flags) run(ctx context.Context) error {
 		return f.constraints(root)
 	case 'G':
 		return f.get(state)
+	case 'C':
+		return f.cleanup(ctx, root, state)
 	}
-	return f.change(ctx, root, state)
+	return f.change(ctx, state)
 }
 
 // find returns the state of a ticket, or nil.
@@ -237,21 +252,23 @@ func (f *flags) query(root, state *cib.Element) error {
 	return nil
 }
 
-func (f *flags) constraints(root *cib.Element) error {
-	var found []*cib.Element
+// depending returns the constraints of the ticket, or of all.
+func (f *flags) depending(root *cib.Element) (found []*cib.Element) {
 	for _, c := range root.Path("configuration", "constraints").All("rsc_ticket") {
 		if f.id == "" || c.Get("ticket") == f.id {
 			found = append(found, c)
 		}
 	}
+	return found
+}
+
+func (f *flags) constraints(root *cib.Element) error {
+	found := f.depending(root)
 	if len(found) == 0 {
 		return cli.Exitf(cli.ExitNoSuchObject, "Could not show ticket constraints: No such device or address")
 	}
-	f.t.Printf("Constraints XML:\n\n")
-	for _, c := range found {
-		f.t.Printf("%s", cib.Print(c))
-		f.t.Add(c)
-	}
+	f.t.Printf("Constraints XML:\n\n%s", cib.Print(cib.QueryResult(found)))
+	f.t.Add(found...)
 	return nil
 }
 
@@ -266,101 +283,4 @@ func (f *flags) get(state *cib.Element) error {
 	f.t.Printf("%s\n", v)
 	f.t.Add(cib.New("attribute", "id", f.id, "name", f.arg, "value", v))
 	return nil
-}
-
-// exitPriv is the exit code for what needs --force.
-const exitPriv = 4
-
-// change makes the change of one ticket.
-func (f *flags) change(ctx context.Context, root, state *cib.Element) error {
-	set := map[string]string{}
-	remove := ""
-	switch f.command {
-	case 'g':
-		set[granted] = "true"
-	case 'r':
-		set[granted] = "false"
-	case 's':
-		set[standby] = "true"
-	case 'a':
-		set[standby] = "false"
-	case 'S':
-		set[f.arg] = f.value
-	case 'D':
-		remove = f.arg
-	}
-	held := isTrue(state.Get(granted))
-	if !f.force {
-		v, touched := set[granted]
-		switch {
-		case touched && isTrue(v):
-			f.t.Printf("%s\n", f.unknowable())
-			return cli.Exitf(exitPriv, "Ticket modification not allowed")
-		case touched && held, remove == granted:
-			f.t.Printf("%s\n", f.loss())
-			return cli.Exitf(exitPriv, "Ticket modification not allowed")
-		case f.command == 'C' && held:
-			f.t.Printf("%s\n", f.loss())
-			return &cli.Exit{Code: exitPriv, Err: errors.New("")}
-		}
-	}
-	if isTrue(set[granted]) && !held {
-		set[lastGranted] = strconv.FormatInt(time.Now().Unix(), 10)
-	}
-	if f.command == 'C' {
-		if state != nil {
-			if err := f.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "status", XML: cib.New("ticket_state", "id", f.id)}); err != nil {
-				return err
-			}
-		}
-		f.t.Printf("Cleaned up %s\n", f.id)
-		return nil
-	}
-	e := cib.New("ticket_state", "id", f.id)
-	if remove != "" {
-		if !hasAttr(state, remove) {
-			return nil
-		}
-		e = state.WithoutAttr(remove)
-		return f.edit(ctx, cib.Op{Verb: cib.VerbReplace, Scope: "status", XML: e})
-	}
-	for _, name := range []string{granted, standby, lastGranted, f.arg} {
-		if v, ok := set[name]; ok && name != "" {
-			e = e.WithAttr(name, v)
-		}
-	}
-	return f.edit(ctx, cib.Op{Verb: cib.VerbModify, Scope: "status", AllowCreate: true,
-		XML: cib.New("status").WithChild(cib.New("tickets").WithChild(e))})
-}
-
-func hasAttr(e *cib.Element, name string) bool { _, ok := e.Lookup(name); return ok }
-
-func (f *flags) edit(ctx context.Context, op cib.Op) error {
-	err := source.Edit(ctx, f.env, op)
-	var x *cli.Exit
-	if err == nil || errors.As(err, &x) {
-		return err
-	}
-	return &cli.Exit{Code: cib.ExitCode(err), Err: err}
-}
-
-// unknowable tells why a grant needs --force.
-func (f *flags) unknowable() string {
-	return fmt.Sprintf(`This command cannot help you verify whether '%[1]s' has been already granted elsewhere.
-If you really want to grant '%[1]s' to this site now, and you know what you are doing,
-please specify --force.`, f.id)
-}
-
-// loss tells why a revocation needs --force.
-func (f *flags) loss() string {
-	return fmt.Sprintf(`Revoking '%[1]s' can trigger the specified 'loss-policy'(s) relating to '%[1]s'.
-
-You can check that with:
-crm_ticket --ticket %[1]s --constraints
-
-Otherwise before revoking '%[1]s', you may want to make '%[1]s' standby with:
-crm_ticket --ticket %[1]s --standby
-
-If you really want to revoke '%[1]s' from this site now, and you know what you are doing,
-please specify --force.`, f.id)
 }

@@ -101,10 +101,11 @@ type isoFlags struct {
 // NewISO8601 returns the command iso8601.
 func NewISO8601(env *cli.Env) *cobra.Command {
 	f := new(isoFlags)
-	c, _ := tool.Command(env, "iso8601", "iso8601 {-n | -d DATE | -p PERIOD | -D DURATION}", "read and print dates, durations and periods",
+	c, t := tool.Command(env, "iso8601", "iso8601 {-n | -d DATE | -p PERIOD | -D DURATION}", "read and print dates, durations and periods",
 		`iso8601 prints a date, a duration or a period as the cluster understands it; with a
 date and a duration, also when the duration ends.`,
 		func(_ context.Context, t *tool.Tool, _ []string) error { return f.run(t) })
+	t.Schemaless = true
 	p := c.Flags()
 	f.given = p.Changed
 	p.BoolVarP(&f.now, "now", "n", false, "the present date and time")

@@ -53,7 +53,8 @@ told.`,
 			}
 			root, err := ruleSource(ctx, env, text)
 			if err != nil {
-				return err
+				t.Unnamed = errors.Is(err, source.ErrNoFile)
+				return source.Reworded(err, cli.ExitNoInput, "CIB query failed: Input file not available")
 			}
 			return checkRules(t, root, ids, now)
 		})

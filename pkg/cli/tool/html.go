@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 )
@@ -17,6 +18,10 @@ type Page struct {
 	Title, Stylesheet string
 	// CGI begins with the header of a CGI program.
 	CGI bool
+	// Refresh is how often a browser loads it again, 0 for never.
+	Refresh time.Duration
+	// Style holds rules for the classes; those of Stylesheet win over them.
+	Style string
 	// Class returns the class of an item by its text, "" for none. It may be nil.
 	Class func(item string) string
 }
@@ -35,10 +40,14 @@ func (p *Page) Render(text string) string {
 		b.WriteString("Content-Type: text/html\n\n")
 	}
 	fmt.Fprintf(&b, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<title>%s</title>\n<meta charset=\"utf-8\">\n", html.EscapeString(p.Title))
+	if p.Refresh > 0 {
+		fmt.Fprintf(&b, "<meta http-equiv=\"refresh\" content=\"%d\">\n", max(p.Refresh/time.Second, 1))
+	}
+	fmt.Fprintf(&b, "<style>.bold { font-weight: bold }\n%s</style>\n", p.Style)
 	if p.Stylesheet != "" {
 		fmt.Fprintf(&b, "<link rel=\"stylesheet\" href=\"%s\">\n", html.EscapeString(p.Stylesheet))
 	}
-	b.WriteString("<style>.bold { font-weight: bold }\n.good { color: green }\n.bad { color: red }\n.idle { color: blue }</style>\n</head>\n<body>\n")
+	b.WriteString("</head>\n<body>\n")
 	depth := 0
 	level := func(n int) {
 		for ; depth < n; depth++ {

@@ -7,12 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
@@ -25,6 +28,7 @@ const (
 	Text = "text"
 	XML  = "xml"
 	JSON = "json"
+	None = "none"
 )
 
 // Tool is one call of a command. It is not safe for concurrent use.
@@ -40,9 +44,13 @@ type Tool struct {
 	Fancy, Quiet bool
 	Verbose      int
 
-	// Formats are the forms that the command has; none means text, XML and JSON.
-	// What is no XML and no JSON is text.
+	// Formats are the forms of text that the command has beside Text.
 	Formats []string
+	// Unnamed leaves the name of the command out of its errors.
+	Unnamed bool
+	// Schemaless tells that the schema api-result has no elements for this command. Its
+	// XML holds its text then, as the output of a <command>; JSON has the elements.
+	Schemaless bool
 
 	// Page makes a page of the text in the form HTML, if it is not nil.
 	Page *Page
@@ -52,6 +60,7 @@ type Tool struct {
 	text    bytes.Buffer
 	body    []*cib.Element
 	said    []string
+	title   string // of a list that has no item yet
 }
 
 // Command makes a cobra command that runs as a tool. The command has the options
@@ -63,18 +72,14 @@ func Command(env *cli.Env, name, use, short, long string, run func(ctx context.C
 		Use: use, Short: short, Long: long,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			t.argv = commandLine(name)
 			env.Verbose = t.Verbose > 0
+			if err := t.begin(); err != nil {
+				return err
+			}
 			if t.version {
-				fmt.Fprintf(env.Stdout, "Quorate %s (feature set %s)\n", version.Version, version.FeatureSet)
-				return nil
-			}
-			forms := t.Formats
-			if forms == nil {
-				forms = []string{Text, XML, JSON}
-			}
-			if !slices.Contains(forms, t.Format) && (t.Format != HTML || t.Page == nil) {
-				return cli.Exitf(cli.ExitError, "%s: Error creating output format %s: Unknown output format", name, t.Format)
+				t.Printf("%s\n", cli.Version())
+				t.Add(cib.New("version", "program", "Quorate", "version", version.Version, "author", "The Quorate authors", "build", version.Version, "features", version.Features))
+				return t.end(nil)
 			}
 			ctx := cmd.Context()
 			if ctx == nil {
@@ -85,12 +90,36 @@ func Command(env *cli.Env, name, use, short, long string, run func(ctx context.C
 	}
 	f := c.Flags()
 	f.SortFlags = false
-	f.StringVar(&t.Format, "output-as", Text, "`FORM` of the output: text, xml or json")
-	f.StringVar(&t.To, "output-to", "-", "write the output to this `FILE`")
+	t.flags(f)
 	f.BoolVar(&t.Fancy, "text-fancy", false, "text with headings")
 	f.CountVarP(&t.Verbose, "verbose", "V", "say more")
 	f.BoolVarP(&t.version, "version", "$", false, "print the version")
 	return c, t
+}
+
+// flags adds the options that choose form and place of the output.
+func (t *Tool) flags(f *pflag.FlagSet) {
+	f.StringVar(&t.Format, "output-as", Text, "`FORM` of the output: text, xml, json or none")
+	f.StringVar(&t.To, "output-to", "-", "write the output to this `FILE`")
+}
+
+// begin refuses an output that cannot be made, before the command has changed anything.
+func (t *Tool) begin() error {
+	t.argv = commandLine(t.Name)
+	if !slices.Contains(append(t.Formats, Text, XML, JSON, None), t.Format) && (t.Format != HTML || t.Page == nil) {
+		return cli.Exitf(cli.ExitError, "%s: Error creating output format %s: Unknown output format", t.Name, t.Format)
+	}
+	if t.To = cmp.Or(t.To, "-"); t.To == "-" {
+		return nil
+	}
+	err := unix.Access(t.To, unix.W_OK)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = unix.Access(filepath.Dir(t.To), unix.W_OK)
+	}
+	if err != nil {
+		return cli.Exitf(cli.ExitError, "%s: Error creating output format %s: %s: %w", t.Name, t.Format, t.To, err)
+	}
+	return nil
 }
 
 // commandLine returns the arguments of the process, the command's name first.
@@ -103,18 +132,13 @@ func commandLine(name string) []string {
 	return []string{name}
 }
 
-func (t *Tool) request() string { return joined(t.argv) }
-
-// Request returns the command line of this process as the XML form repeats it.
-func Request(name string) string { return joined(commandLine(name)) }
-
-func joined(argv []string) string {
-	out := make([]string, len(argv))
-	for i, a := range argv {
-		if strings.ContainsAny(a, " '\"\\$*?&|;<>()\t\n") {
-			a = "'" + strings.ReplaceAll(a, "'", `'\''`) + "'"
+// request is the command line as the XML form repeats it.
+func (t *Tool) request() string {
+	out := slices.Clone(t.argv)
+	for i, a := range out {
+		if strings.Contains(a, " ") {
+			out[i] = "'" + strings.ReplaceAll(a, "'", `\'`) + "'"
 		}
-		out[i] = a
 	}
 	return strings.Join(out, " ")
 }
@@ -124,6 +148,31 @@ func (t *Tool) Structured() bool { return t.Format == XML || t.Format == JSON }
 
 // Printf adds text; the other forms do not have it.
 func (t *Tool) Printf(format string, a ...any) { fmt.Fprintf(&t.text, format, a...) }
+
+// Infof adds text that --quiet leaves out.
+func (t *Tool) Infof(format string, a ...any) {
+	if !t.Quiet {
+		t.Printf(format, a...)
+	}
+}
+
+// List begins a list, whose title --text-fancy shows before its first item.
+func (t *Tool) List(title string) { t.title = title }
+
+// Item adds a line of a list; --text-fancy shows its label, if it has one.
+func (t *Tool) Item(label, format string, a ...any) {
+	if t.Fancy {
+		if t.title != "" {
+			t.Printf("%s:\n", t.title)
+		}
+		if label != "" {
+			label += ": "
+		}
+		t.title = ""
+		t.Printf("  * %s", label)
+	}
+	t.Printf(format+"\n", a...)
+}
 
 // Text is where the text goes.
 func (t *Tool) Text() io.Writer { return &t.text }
@@ -137,76 +186,60 @@ func (t *Tool) Say(format string, a ...any) { t.said = append(t.said, fmt.Sprint
 
 // Flush writes the text gathered so far, for commands that take their time.
 func (t *Tool) Flush() {
-	if !t.Structured() && t.To == "-" {
+	if t.Format == Text && t.To == "-" {
 		_, _ = t.text.WriteTo(t.Env.Stdout)
 	}
 }
 
+// Take returns all that was gathered, in the form that is wanted, as the result of a
+// call that ends with err, and begins anew. Beside text, what was said goes to
+// standard error.
+func (t *Tool) Take(err error) []byte {
+	text, body, said, code := t.text.String(), t.body, t.said, cli.ExitCode(err)
+	t.text.Reset()
+	t.body, t.said = nil, nil
+	switch {
+	case err == nil || err.Error() == "":
+	case t.Unnamed:
+		said = append(said, t.Env.Words(err))
+	default:
+		said = append(said, t.Name+": "+t.Env.Words(err))
+	}
+	if t.Schemaless && (t.Format == XML || len(body) == 0) {
+		body = result.Command(code, text, "")
+	}
+	switch t.Format {
+	case None:
+		return nil
+	case XML:
+		return cib.Print(result.Document(t.request(), body, code, said))
+	case JSON:
+		var b bytes.Buffer
+		_ = result.JSON(&b, result.Document(t.request(), body, code, said)) // strings into memory
+		return b.Bytes()
+	case HTML:
+		t.Page.Title = cmp.Or(t.Page.Title, t.request())
+		text = t.Page.Render(text)
+	}
+	for _, s := range said {
+		fmt.Fprintln(t.Env.Stderr, s)
+	}
+	return []byte(text)
+}
+
 // end writes the result.
 func (t *Tool) end(err error) error {
-	code := cli.ExitCode(err)
-	if err != nil && err.Error() != "" {
-		t.said = append(t.said, t.Name+": "+t.Env.Words(err))
-	}
-	var out io.Writer = t.Env.Stdout
-	if t.To != "-" && t.To != "" {
-		f, ferr := os.Create(t.To)
-		if ferr != nil {
-			return cli.Exitf(cli.ExitCantCreate, "%s: %w", t.Name, ferr)
-		}
-		defer f.Close()
-		out = f
-	}
 	var werr error
+	if out := t.Take(err); t.To != "-" {
+		werr = os.WriteFile(t.To, out, 0o666)
+	} else if len(out) > 0 {
+		_, werr = t.Env.Stdout.Write(out)
+	}
 	switch {
-	case !t.Structured():
-		for _, s := range t.said {
-			fmt.Fprintln(t.Env.Stderr, s)
-		}
-		if t.Format == HTML {
-			t.Page.Title = cmp.Or(t.Page.Title, t.request())
-			_, werr = io.WriteString(out, t.Page.Render(t.text.String()))
-			break
-		}
-		_, werr = t.text.WriteTo(out)
-	default:
-		doc := result.Document(t.request(), t.body, code, t.said)
-		if t.Format == XML {
-			_, werr = doc.WriteTo(out)
-		} else {
-			werr = result.JSON(out, doc)
-		}
-	}
-	if werr != nil {
+	case werr != nil:
 		return cli.Exitf(cli.ExitIOErr, "%s: %w", t.Name, werr)
-	}
-	if code != cli.ExitOK {
-		return &cli.Exit{Code: code, Err: errors.New("")} // it is said already
+	case err != nil:
+		return &cli.Exit{Code: cli.ExitCode(err)} // it is said already
 	}
 	return nil
-}
-
-// Failed is an error with its code, in the tools' form: what is wrong, and the
-// words for the code.
-func Failed(code int, format string, a ...any) error {
-	return cli.Exitf(code, "%s\nError performing operation: %s", fmt.Sprintf(format, a...), result.Message(code))
-}
-
-// Plain is an error of which only the code is known.
-func Plain(code int) error {
-	return cli.Exitf(code, "Error performing operation: %s", result.Message(code))
-}
-
-// Usage is an error in the options.
-func Usage(format string, a ...any) error { return cli.Exitf(cli.ExitUsage, format, a...) }
-
-// Extra is the error for arguments that no option takes.
-func Extra(args []string) error {
-	var b strings.Builder
-	b.WriteString("non-option ARGV-elements:")
-	for i, a := range args {
-		fmt.Fprintf(&b, "\n[%d of %d] %s", i+1, len(args), a)
-	}
-	b.WriteString("\n")
-	return Usage("%s", b.String())
 }

@@ -8,24 +8,24 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/cli/tool"
 )
 
 // check collects what is wrong in one document.
 type check struct {
-	env              *cli.Env
-	verbose          int
+	t                *tool.Tool
 	explain          bool
-	structured       bool // standard output is for a document
 	errors, warnings int
-	lines            []string
 }
 
 // say prints one finding; what is hidden still counts for -V and XML.
 func (c *check) say(show bool, format string, a ...any) {
-	text := fmt.Sprintf(format, a...)
-	if show {
-		c.lines = append(c.lines, text)
-		fmt.Fprintln(c.env.Stderr, text)
+	if !show {
+		return
+	}
+	fmt.Fprintf(c.t.Env.Stderr, format+"\n", a...)
+	if c.t.Format == tool.JSON {
+		c.t.Say(format, a...)
 	}
 }
 
@@ -37,7 +37,7 @@ func (c *check) document(doc *source.Document) {
 		}
 		c.say(c.explain, "%s:%d: %s", doc.Name, r.Line, r)
 	}
-	doc.Warn(c.env.Stderr)
+	doc.Warn(c.t.Env.Stderr)
 	invalid := false
 	for _, p := range cib.Check(doc.Root) {
 		where, severity := place(doc.Name, p.Line, p.ID), "warning"
@@ -49,6 +49,7 @@ func (c *check) document(doc *source.Document) {
 		c.say(p.Severity == cib.Error || c.explain, "%s: %s: %s", where, severity, p.Sentence)
 	}
 	if invalid {
+		c.say(c.t.Verbose > 0, "(main) \terror: CIB did not pass schema validation")
 		// What the schema forbids may mislead the policy engine.
 		return
 	}
@@ -60,9 +61,7 @@ func (c *check) document(doc *source.Document) {
 	}
 	for _, m := range res.Messages {
 		if m.Result() {
-			if !c.structured {
-				fmt.Fprintln(c.env.Stdout, m)
-			}
+			c.t.Printf("%s\n", m)
 			continue
 		}
 		if m.Counts && m.Level == "warning" {
@@ -70,7 +69,7 @@ func (c *check) document(doc *source.Document) {
 		} else if m.Counts {
 			c.errors++
 		}
-		c.say(m.Shown(c.verbose), "%s", m)
+		c.say(m.Shown(c.t.Verbose), "%s", m)
 	}
 	if c.explain {
 		c.places(doc, res)
@@ -101,7 +100,7 @@ func (c *check) verdict() error {
 	default:
 		return nil
 	}
-	if c.verbose == 0 {
+	if c.t.Verbose == 0 {
 		text += "\n-V may provide more details"
 	}
 	return cli.Exitf(cli.ExitConfig, "%s", text)

@@ -1,0 +1,91 @@
+package attr
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/client"
+)
+
+// nodeName returns the node that is meant: the one of an option, the one of
+// the environment of an agent, or this one.
+func nodeName(ctx context.Context, env *cli.Env, given string) (string, error) {
+	if given != "" && given != "localhost" && given != "auto" {
+		return given, nil
+	}
+	if n := os.Getenv("OCF_RESKEY_CRM_meta_on_node"); n != "" {
+		return n, nil
+	}
+	if source.Local() != "" {
+		n, err := os.Hostname()
+		if err != nil {
+			return "", cli.Exitf(cli.ExitError, "the name of this node is not known: %w; name it with -N", err)
+		}
+		return n, nil
+	}
+	st, err := status(ctx, env)
+	if err != nil {
+		return "", err
+	}
+	return st.Node, nil
+}
+
+// nodeID returns the id and the name, as the configuration has it, of a node.
+func nodeID(root *cib.Element, name string) (id, uname string) {
+	for _, e := range root.Path("configuration", "nodes").All("node") {
+		if u := e.Get("uname"); strings.EqualFold(u, name) {
+			return e.ID(), u
+		}
+	}
+	// Remote and guest nodes need no entry there.
+	for _, e := range root.First("status").All("node_state") {
+		if e.Get("remote_node") == "true" && strings.EqualFold(e.ID(), name) {
+			return e.ID(), e.ID()
+		}
+	}
+	return "", ""
+}
+
+// managed tells whether the attribute manager of a node has these values.
+func managed(doc *source.Document, p place) bool {
+	return doc.Live && p.scope == "status" && p.node != ""
+}
+
+// updateManaged hands a change to the attribute manager of a node.
+func updateManaged(ctx context.Context, env *cli.Env, node string, u *client.AttrUpdate) error {
+	c, err := client.Dial(env.RunDir)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, err = c.Do(ctx, &client.Request{Verb: client.VerbAttr, Node: node, Attr: u})
+	return err
+}
+
+// attrsOf returns what the attribute manager of a node has.
+func attrsOf(ctx context.Context, env *cli.Env, node string) ([]client.AttrValue, error) {
+	c, err := client.Dial(env.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	r, err := c.Do(ctx, &client.Request{Verb: client.VerbAttrs, Node: node})
+	if err != nil {
+		return nil, err
+	}
+	return r.Attrs, nil
+}
+
+// status asks the daemon of this node.
+func status(ctx context.Context, env *cli.Env) (*client.Status, error) {
+	c, err := client.Dial(env.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.Status(ctx)
+}
