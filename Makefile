@@ -5,7 +5,7 @@ DESTDIR ?=
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS := -s -w -X github.com/quorate/quorate/pkg/version.Version=$(VERSION)
 
-.PHONY: lab-vm accounts seed-checklist sim-campaign sim-plants help build install demo campaign test test-short check fmt-check vet bench bench-pengine fuzz fuzz-long fuzz-oracle fuzz-corpus text-oracle text-random clean
+.PHONY: lab-vm accounts seed-checklist sim-campaign sim-plants help build install demo campaign test test-short check fmt-check vet bench bench-pengine fuzz fuzz-long fuzz-oracle fuzz-corpus session-oracle text-oracle text-random clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sort | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -123,6 +123,9 @@ fuzz-corpus: ## the same on 1,000 mutants of the CIBs in the directory CORPUS
 
 text-oracle: ## compare the text of all commands on all conformance cases with Debian's commands (needs pacemaker-cli-utils; half an hour)
 	QUORATE_LONG=1 $(GO) test ./pkg/cli/oracle -run TestTextEqualsDebian -v -timeout 3h
+
+session-oracle: ## check the session that a running cluster is tested by against three nodes of Debian's Pacemaker (needs pacemaker, corosync)
+	QUORATE_LONG=1 $(GO) test -count=1 ./pkg/e2e -run TestSessionOfPacemaker -v
 
 TEXT_SEED ?= 1
 text-random: ## the same on 1,000 random documents, from TEXT_SEED on, with random options
