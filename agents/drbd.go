@@ -165,7 +165,8 @@ func drbdStop(ctx context.Context, c *request) error {
 			return err
 		}
 	} else if c.yes("stop_outdates_secondary") && s.primaryPeer() {
-		if _, err := drbdadm(ctx, c, "disconnect"); err == nil {
+		_, err := drbdadm(ctx, c, "disconnect")
+		if err == nil {
 			_, err = drbdadm(ctx, c, "outdate")
 		}
 		if err != nil {
