@@ -22,8 +22,6 @@ type actor struct {
 	log   []string
 	// act decides how long an operation takes and what it returns.
 	act func(action, instance string) (time.Duration, int)
-	// freed are the instances released by force.
-	freed []string
 }
 
 func (a *actor) MetaData() string { return "" }

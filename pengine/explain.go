@@ -145,10 +145,3 @@ func (s *scheduler) explainPromotion(r *resource) {
 	}
 	s.stepOfLine = append(s.stepOfLine, lineStep{&step{r: r, contributions: slices.Clone(r.promotion)}, -1})
 }
-
-// savedTable is a table of scores that may be restored, with the place in the
-// explanation that belongs to it.
-type savedTable struct {
-	table []cand
-	mark  int
-}

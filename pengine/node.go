@@ -32,7 +32,6 @@ type node struct {
 	historyRead                        bool
 
 	running      []*resource
-	assigned     []*resource
 	numResources int
 	priority     int
 	fence        *action
@@ -48,11 +47,6 @@ func (n *node) attr(name string) string { return n.attrs[name] }
 // canRun reports whether resources may run on the node at all.
 func (n *node) canRun() bool {
 	return n != nil && n.online && !n.shutdown && !n.unclean && !n.standby && !n.maintenance
-}
-
-// canKeep is canRun that tolerates maintenance mode.
-func (n *node) canKeep() bool {
-	return n != nil && n.online && !n.shutdown && !n.unclean && !n.standby
 }
 
 // cand is the candidacy of a node for a resource.

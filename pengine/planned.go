@@ -24,12 +24,10 @@ type action struct {
 	after    []edge
 	// required counts the unsatisfied-able members of a one-or-more set.
 	runnableBefore, requiredBefore int
-	status                         uint8
 	graph                          *GraphAction
 	inputs                         []*action
 	notifyKey                      *notifyData
 	notifyEnv                      []Param
-	prio                           bool
 	custom                         bool // key does not follow from resource, task and interval
 	stamp                          uint32
 	slot                           int32    // place among the merged orderings while the graph is built

@@ -25,8 +25,6 @@ const (
 	failFence
 )
 
-var onFailNames = [...]string{"ignore", "demote", "recover", "restart-container", "reset-remote", "block", "stop", "migrate", "standby", "fence"}
-
 // multiPolicy is the meta attribute multiple-active.
 type multiPolicy uint8
 

@@ -52,16 +52,15 @@ type resource struct {
 	xml    *cib.Element
 	opsXML []*cib.Element
 
-	variant   variant
-	class     string
-	provider  string
-	typ       string
-	parent    *resource
-	children  []*resource
-	instance  int // number of a clone instance, -1 otherwise
-	flags     uint32
-	meta      map[string]string
-	metaOrder []string
+	variant  variant
+	class    string
+	provider string
+	typ      string
+	parent   *resource
+	children []*resource
+	instance int // number of a clone instance, -1 otherwise
+	flags    uint32
+	meta     map[string]string
 
 	priority           int
 	stickiness         Score
@@ -111,7 +110,6 @@ type resource struct {
 	collocated         bool
 	totalClones        int
 	template           *cib.Element // the child a clone copies
-	promotionSum       Score        // of an instance
 	sortIndex          Score
 	notifyStart        *notifyData
 	notifyPromote      *notifyData
@@ -123,12 +121,10 @@ type resource struct {
 
 	metaFlat      []Param
 	ref           *PrimitiveRef
-	promoteDone   bool
 	numbered      bool
 	instanceAt    []*resource
 	scanFrom      map[string]int
 	ops           map[opKey]*opInfo
-	opByNodeMeta  bool
 	dynamicParams bool
 }
 
@@ -155,12 +151,10 @@ func (r *resource) places() []*node {
 	return l
 }
 
-func (r *resource) isClone() bool      { return r != nil && r.variant == cloneVariant }
-func (r *resource) isAnonClone() bool  { return r.isClone() && !r.is(rUnique) }
-func (r *resource) isGroup() bool      { return r != nil && r.variant == groupVariant }
-func (r *resource) inGroup() bool      { return r.parent.isGroup() }
-func (r *resource) isPrimitive() bool  { return r.variant == primitiveVariant }
-func (r *resource) isPromotable() bool { return r.is(rPromotable) }
+func (r *resource) isClone() bool     { return r != nil && r.variant == cloneVariant }
+func (r *resource) isAnonClone() bool { return r.isClone() && !r.is(rUnique) }
+func (r *resource) isGroup() bool     { return r != nil && r.variant == groupVariant }
+func (r *resource) isPrimitive() bool { return r.variant == primitiveVariant }
 
 // inPromotable reports whether an ancestor is a promotable clone.
 func (r *resource) inPromotable() bool { return r.top().is(rPromotable) }

@@ -42,7 +42,6 @@ type scheduler struct {
 	locations   []*location
 	colocations []*colocation
 	orders      []*order
-	orderSeq    int
 	orphans     map[string][]*resource
 	guestXML    []*cib.Element // connections to guest nodes
 	configured  map[string]bool
@@ -61,7 +60,6 @@ type scheduler struct {
 	haveQuorum, haveFenceDevice bool
 	unfencing                   bool // some resource provides or requires it
 	clusterName                 string
-	disabled, blocked, ninst    int
 	warnings, errors, notes     []string
 	messages                    []*Message
 	counted                     *[3]int // see Result.Counts
@@ -77,7 +75,6 @@ type scheduler struct {
 	graphSlab                   []GraphAction // room for the next elements of the graph
 	merged                      []edge        // buffers
 	params                      []Param
-	locationsByRsc              map[*resource][]*location
 	steps                       map[*resource]*step
 	stepOfLine                  []lineStep
 }

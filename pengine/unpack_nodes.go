@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -322,6 +321,3 @@ func (s *scheduler) canFence(n *node) bool {
 	}
 	return n.online
 }
-
-// effectiveNow is the time rules and failures are judged by.
-func (s *scheduler) effectiveNow() time.Time { return s.now }

@@ -61,7 +61,6 @@ type simNode struct {
 	lastSerB Ballot
 	token    uint64
 	dc       *simDC
-	opened   Ballot
 	// Clock.
 	off, ppm int64
 }
@@ -111,7 +110,6 @@ type sim struct {
 	byName    map[string]int
 	maxOpen   Ballot
 	committed []uint64
-	inFlight  map[Ballot]map[string]bool
 
 	opens, commits, starts, steps, readmits, tears, elected int
 }

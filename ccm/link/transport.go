@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -279,15 +278,4 @@ func (t *Transport) SetKeys(k Keys) error {
 		t.setKeys(k)
 		t.log.Info(fmt.Sprintf("Keys replaced: key %d (%s) signs", k.Sign, k.ByID[k.Sign].Method))
 	})
-}
-
-// linkNames lists the links, for the log.
-func (t *Transport) linkNames() string {
-	var l []string
-	for _, m := range t.media {
-		if !slices.Contains(l, m.link()) {
-			l = append(l, m.link())
-		}
-	}
-	return strings.Join(l, " ")
 }

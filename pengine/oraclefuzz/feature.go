@@ -149,14 +149,3 @@ func in(parent, elem string, attrs ...string) func(view) bool {
 		})
 	}
 }
-
-func all(fs ...func(view) bool) func(view) bool {
-	return func(v view) bool {
-		for _, f := range fs {
-			if !f(v) {
-				return false
-			}
-		}
-		return true
-	}
-}

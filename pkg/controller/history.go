@@ -256,7 +256,5 @@ func pendingRecord(node string, o *lrm.Op, callID int) *cib.Element {
 	return el.WithChildren(op)
 }
 
-func activating(name string) bool { return name == "start" || name == "promote" }
-
 // featureSet is the version of the graph and history format spoken here.
 const featureSet = pkgversion.FeatureSet

@@ -22,7 +22,6 @@ const (
 type parser struct {
 	c       *Config
 	base    string
-	globals map[string]string
 	remarks []diag.Diagnostic
 	line    int
 

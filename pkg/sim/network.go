@@ -60,9 +60,6 @@ func (w *network) init(s *sim, n int) {
 
 func (w *network) path(from, to *node) *path { return &w.paths[from.id*w.n+to.id] }
 
-// open reports whether frames pass from one node to the other.
-func (w *network) open(from, to *node) bool { return w.path(from, to).cuts == 0 }
-
 // latency of a frame on a healthy network.
 func (p *path) latency() int64 {
 	if p.steady {

@@ -13,7 +13,6 @@ type ipfail struct {
 	states map[string]string // of nodes and links, as last told
 	due    time.Time         // when lines are given up; zero: they are not
 	scope  string            // which
-	after  bool              // a standby of this part's is under way: count again at its end
 	last   string            // what was found last
 }
 

@@ -12,10 +12,3 @@ func clean(s string) string {
 		return r
 	}, s)
 }
-
-func zeroMS(s string) string {
-	if s == "" {
-		return "0ms"
-	}
-	return s
-}

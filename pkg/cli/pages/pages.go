@@ -102,9 +102,7 @@ func Completion(w io.Writer, c *cobra.Command, shell string) error {
 		}
 		both = append(both, fmt.Sprintf("'--%s[%s]%s'", f.Name, usage, arg))
 	})
-	for _, word := range c.ValidArgs {
-		long = append(long, word)
-	}
+	long = append(long, c.ValidArgs...)
 	if words := strings.Join(c.ValidArgs, " "); words != "" {
 		both = append(both, fmt.Sprintf("'*: :(%s)'", words))
 		fmt.Fprintf(&fish, "complete -c %s -a '%s'\n", c.Name(), words)
