@@ -521,9 +521,8 @@ func (d *dc) aborting() (reason string, aborted bool) {
 	return d.engine.Aborted()
 }
 
-// attributeName strips what an operation adds to the name of a resource
-// instance: fail counts are kept by the resource's configured name.
-func attributeName(resource string) string {
+// configuredName is the name of a resource without the number of an instance.
+func configuredName(resource string) string {
 	if i := strings.LastIndexByte(resource, ':'); i > 0 {
 		return resource[:i]
 	}

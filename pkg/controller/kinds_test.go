@@ -54,8 +54,8 @@ func TestKindsOfResources(t *testing.T) {
 		n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, RC: lrm.NotRunning, Status: lrm.Done, Recurring: true, LastRun: w.now, LastRCChange: w.now})
 		w.settle()
 		w.pass(3 * time.Second)
-		name := attributeName(rsc)
-		if v := n.m.attrs["fail-count-"+name+"#monitor_10000"]; v != "1" {
+		name := configuredName(rsc)
+		if v := n.m.attrs["fail-count-"+rsc+"#monitor_10000"]; v != "1" {
 			t.Fatalf("fail count of %s on %s is %q, want 1: %v", rsc, node, v, n.m.attrs)
 		}
 		calm("failed " + rsc)

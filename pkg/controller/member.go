@@ -308,7 +308,7 @@ func (m *Machine) shownNodes() map[string]*cib.Element {
 // forget cleans the history of a resource on this node and its failures.
 func (m *Machine) forget(resource string) {
 	for _, n := range m.hist.names() {
-		if n == resource || attributeName(n) == resource {
+		if n == resource || configuredName(n) == resource {
 			m.forgetOne(n)
 		}
 	}
@@ -338,8 +338,13 @@ func (m *Machine) forgetOne(name string) {
 		OpKey: lrm.OpKey(name, "delete", 0), Resources: m.resourceText(name)})
 }
 
-// failureOf reports whether an attribute counts failures of a resource.
+// failureOf reports whether an attribute counts failures of a resource. Each instance of
+// a globally unique clone has its own; a name without a number stands for all of them.
 func failureOf(attr, resource string) bool {
-	return strings.HasPrefix(attr, "fail-count-"+resource+"#") ||
-		strings.HasPrefix(attr, "last-failure-"+resource+"#")
+	rest, ok := strings.CutPrefix(attr, "fail-count-")
+	if !ok {
+		rest, ok = strings.CutPrefix(attr, "last-failure-")
+	}
+	of, _, counts := strings.Cut(rest, "#")
+	return ok && counts && (of == resource || configuredName(of) == resource || of == configuredName(resource))
 }

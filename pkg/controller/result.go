@@ -131,7 +131,7 @@ func (msg *message) failCount() string {
 		msg.Operation == "" || msg.Operation == "notify" || msg.Operation == "monitor" && msg.IntervalMS == 0 {
 		return ""
 	}
-	return "fail-count-" + attributeName(msg.Resource) + "#" + msg.Operation + "_" + itoa64(msg.IntervalMS)
+	return "fail-count-" + msg.Resource + "#" + msg.Operation + "_" + itoa64(msg.IntervalMS)
 }
 
 // failure counts a failed operation on its node, as fail-count-RSC#OP_INTERVAL.

@@ -348,10 +348,9 @@ func (m *Machine) clearFailures(a *pengine.GraphAction) {
 	if op := n.hist.failure(name); op != nil {
 		m.dc.cleared = append(m.dc.cleared, clearedFailure{n.uname, name, op})
 	}
-	rsc := attributeName(name)
 	gone := map[string]*string{}
 	for k := range n.attrs {
-		if failureOf(k, rsc) {
+		if failureOf(k, name) {
 			gone[k] = nil
 		}
 	}
