@@ -145,7 +145,7 @@ type lateCheck struct {
 
 // checkLate makes the comparisons that had to wait for the assignment.
 func (s *scheduler) checkLate() {
-	for _, c := range s.lateChecks {
+	for _, c := range slices.Backward(s.lateChecks) {
 		if c.active {
 			s.checkActive(c.r, c.n, c.h)
 			continue

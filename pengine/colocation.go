@@ -273,6 +273,7 @@ func (s *scheduler) applyToClone(dep, clone *resource, c *colocation) {
 			if p := s.compatibleInstance(dep, clone, roleUnknown, false); p != nil {
 				s.applyColocation(dep, p, c, true)
 			} else if c.score >= Infinity {
+				s.logf(logNotice, "pcmk__clone_apply_coloc_score", "Cannot pair %s with instance of %s", dep.id, clone.id)
 				s.finalizeAssignment(dep, nil, true)
 			}
 			return

@@ -248,7 +248,9 @@ func (s *scheduler) cleanup(r *resource, n *node, optional bool) {
 	if r.is(rFailed) || n == nil || n.unclean || !n.online {
 		return
 	}
-	s.logf(logNotice, "pcmk__schedule_cleanup", "Scheduling clean-up of %s on %s", r.id, n.uname)
+	if n.connection == nil || !n.connection.is(rOrphan) { // otherwise the node itself is going away
+		s.logf(logNotice, "pcmk__schedule_cleanup", "Scheduling clean-up of %s on %s", r.id, n.uname)
+	}
 	s.newAction(r, tDelete, 0, n, optional)
 	flags := oOptional
 	if optional {

@@ -438,8 +438,9 @@ func (s *scheduler) universal(r *resource) bool { return r.cloneMax == s.bornNod
 
 // orphan makes a resource for a history without configuration.
 func (s *scheduler) orphan(e *cib.Element, n *node) *resource {
-	x := cib.New("primitive", "id", e.ID(), "class", e.Get("class"), "provider", e.Get("provider"), "type", e.Get("type"))
-	x.Line = e.Line
+	x := &cib.Element{Name: "primitive", Line: e.Line, Attrs: slices.DeleteFunc(slices.Clone(e.Attrs), func(a cib.Attr) bool {
+		return !slices.Contains([]string{"id", "class", "provider", "type"}, a.Name)
+	})}
 	r := s.unpackResourceFlags(x, nil, -1, rOrphan)
 	if r == nil {
 		return nil

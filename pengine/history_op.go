@@ -9,6 +9,7 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 	if h.task == "" || h.status < stPending || h.status > stNoSecrets || h.task == tNotify || h.task == "meta-data" {
 		return
 	}
+	absent := func() bool { return h.probe() && (h.rc == rcNotInstalled || h.rc == rcInvalidParam) }
 	// That an agent is not there never expires.
 	if h.status != stNotInstalled {
 		h.expired = s.opExpired(r, n, h)
@@ -16,7 +17,7 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 		if h.expired && h.rc != h.expected && h.status != stDone {
 			if h.interval == 0 {
 				s.notef("expired failure of %s on %s is ignored", h.id, n.uname)
-				if s.opts.Log {
+				if s.opts.Log && !absent() {
 					s.logf(logNotice, "unpack_rsc_op", "Ignoring expired %s failure on %s | actual=%d expected=%d magic=%s", h.xml.Get("operation_key"), n.uname, h.rc, h.expected, h.xml.Get("transition-magic"))
 				}
 				return
@@ -29,7 +30,7 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 				return
 			}
 		}
-		if h.probe() && (h.rc == rcNotInstalled || h.rc == rcInvalidParam) {
+		if absent() {
 			h.status = stNotInstalled
 		}
 	}

@@ -112,7 +112,7 @@ func (s *scheduler) setInstanceRoles(r *resource) {
 			chosen = s.promotionNode(r, c)
 		}
 		if chosen != nil && c.role < rolePromoted && !s.haveQuorum && s.cfg.quorum == quorumFreeze {
-			s.logf("notice", "set_instance_role", "Clone instance %s cannot be promoted without quorum", c.id)
+			s.logf(logNotice, "set_instance_role", "Clone instance %s cannot be promoted without quorum", c.id)
 			chosen = nil
 		}
 		if chosen == nil {

@@ -27,8 +27,8 @@ func (s *scheduler) fencingAndShutdowns() {
 			if !n.fenceWarned {
 				s.warnf("node %s will be fenced: node is unclean", n.uname).quiet()
 			}
-			s.keep(logWarning, "").as(logWarning, "schedule_fencing", "Scheduling node %s for fencing", n.uname)
 			op = s.fenceOp(n, "", false, "node is unclean", false)
+			s.keep(logWarning, "").as(logWarning, "schedule_fencing", "Scheduling node %s for fencing", n.uname)
 			s.orderVsFencing(op)
 			if n.isDC {
 				dcDown = op

@@ -35,7 +35,7 @@ type Digested struct {
 func (r Resource) Digests(n Node, overrides []Param) Digests {
 	s, x := r.s, r.r
 	task, interval := tStart, int64(0)
-	h := telling(s.historyOf(n.n, x.historyID()))
+	h := telling(s.historyOf(n.n, x.id)) // by its number, so that an anonymous instance mostly has none
 	if h != nil {
 		task, interval = h.Get("operation"), parseInt(h.Get("interval"))
 	}

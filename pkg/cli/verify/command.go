@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -109,9 +108,5 @@ func (f *flags) unread(c *check, err error) error {
 // checked before they commit it, says nothing about nodes, and so nothing is planned: all
 // of them would be fenced, for nobody has seen them.
 func schedule(doc *source.Document) (*pengine.Result, error) {
-	now := time.Now()
-	if sec, err := strconv.ParseInt(doc.Root.Get("execution-date"), 10, 64); err == nil && !doc.Live {
-		now = time.Unix(sec, 0)
-	}
-	return pengine.Schedule(doc.Root, now, pengine.Options{Log: true, StatusOnly: doc.Root.First("status") == nil})
+	return pengine.Schedule(doc.Root, time.Now(), pengine.Options{Log: true, StatusOnly: doc.Root.First("status") == nil})
 }
