@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -80,21 +81,27 @@ func option(cmd *cobra.Command, arg string) (word string, o *pflag.Flag, complet
 		switch o = f.ShorthandLookup(arg[i : i+1]); {
 		case o == nil, o.NoOptDefVal == "", rest == "", rest[0] == '=':
 			return arg, o, rest != ""
-		case o.Annotations[optional] != nil:
+		case o.Annotations[optional] != nil && (digit(rest) || !digit(o.NoOptDefVal)): // -mr is -m -r
 			return arg[:i+1] + "=" + rest, o, true
 		}
 	}
 	return arg, nil, false
 }
 
-// beginningWith returns the only option whose name begins so, or nil.
+func digit(s string) bool { return s[0] >= '0' && s[0] <= '9' }
+
+// beginningWith returns the only option whose name begins so, or nil. Names of old count
+// where no other does.
 func beginningWith(f *pflag.FlagSet, prefix string) *pflag.Flag {
 	var found []*pflag.Flag
 	f.VisitAll(func(o *pflag.Flag) {
-		if !o.Hidden && strings.HasPrefix(o.Name, prefix) {
+		if strings.HasPrefix(o.Name, prefix) {
 			found = append(found, o)
 		}
 	})
+	if len(found) > 1 {
+		found = slices.DeleteFunc(found, func(o *pflag.Flag) bool { return o.Hidden })
+	}
 	if len(found) != 1 {
 		return nil
 	}

@@ -44,7 +44,7 @@ type flags struct {
 
 	oneShot, simple, legacy, daemon, watchFencing, pending bool
 	noScreen                                               bool
-	interval, asHTML, pidFile, agent, recipient            string
+	interval, pidFile, agent, recipient                    string
 	fencing                                                string
 	// choice are the switches of sections in their order: the last one wins.
 	choice []section
@@ -118,7 +118,7 @@ Exit code of -s: 0 all is well, 1 there is no DC or a node is offline.`,
 	f.StringVarP(&o.agent, "external-agent", "E", "", "run this `PROGRAM` after every operation on a resource")
 	f.StringVarP(&o.recipient, "external-recipient", "e", "", "-E: hand this `TEXT` to the program")
 	f.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "-E: tell the program of fencing, too")
-	f.StringVarP(&o.asHTML, "as-html", "h", "", "write a page to this `FILE`")
+	f.FuncP("as-html", "h", "write a page to this `FILE`", func(v string) error { t.Format, t.To = tool.HTML, v; return nil })
 	t.Page = &tool.Page{Class: class, Style: style}
 	t.Page.Flags(f)
 	f.BoolFuncP("web-cgi", "w", "a page with the header of a CGI program", func(string) error { t.Format, t.Page.CGI = tool.HTML, true; return nil })
@@ -144,10 +144,7 @@ func (o *flags) run(ctx context.Context, env *cli.Env, b Backend) error {
 		return err
 	}
 	o.t.Page.Title = cmp.Or(o.t.Page.Title, "Cluster Status")
-	switch {
-	case o.asHTML != "":
-		o.t.Format, o.t.To = tool.HTML, o.asHTML
-	case o.noScreen && o.t.Format == formatConsole:
+	if o.noScreen && o.t.Format == formatConsole {
 		o.t.Format = tool.Text
 	}
 	if o.t.To != "-" {

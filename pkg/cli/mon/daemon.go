@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -117,8 +118,12 @@ func (o *flags) write(p picture) error {
 	default:
 		o.t.Printf("The state of the cluster at %s is unknown: %v\n", o.Now.Format(timeForm), p.err)
 	}
-	if st, err := os.Lstat(o.t.To); err == nil && !st.Mode().IsRegular() { // /dev/null is not to be replaced
-		return os.WriteFile(o.t.To, o.t.Take(lost), 0o644)
+	// /dev/null or a link must not be replaced, a file in somebody else's directory cannot.
+	data := o.t.Take(lost)
+	if st, err := os.Lstat(o.t.To); err != nil || st.Mode().IsRegular() {
+		if err := atomicfile.Write(o.t.To, data); !errors.Is(err, fs.ErrPermission) {
+			return err
+		}
 	}
-	return atomicfile.Write(o.t.To, o.t.Take(lost))
+	return os.WriteFile(o.t.To, data, 0o644)
 }

@@ -2,7 +2,6 @@ package resource
 
 import (
 	"context"
-	"slices"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
@@ -47,8 +46,8 @@ func (c *call) holders(r pengine.Resource) ([]string, error) {
 		return []string{parent.XMLID()}, nil
 	}
 	var members []string
-	for _, m := range r.Children() {
-		if x := m.XMLID(); !slices.Contains(members, x) && len(c.values(x)) == 1 {
+	for _, m := range r.Config().Children {
+		if x := m.ID(); (m.Name == "primitive" || m.Name == "group") && len(c.values(x)) == 1 {
 			members = append(members, x)
 		}
 	}

@@ -35,13 +35,14 @@ func (c *call) cleanup(ctx context.Context) error {
 		return tool.Plain(cli.ExitDisconnect)
 	}
 	var asked []record
+	failed := c.failed()
 	for _, x := range chosen {
 		switch {
-		case !refresh && !c.failed(x.rsc, x.node):
+		case !refresh && !failed[[2]string{executed(x.rsc), x.node.Name()}]:
 		case !c.live:
 			c.t.Infof("Dry run: skipping clean-up of %s on %s due to CIB_file\n", executed(x.rsc), x.node.Name())
 		default:
-			if err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: executed(x.rsc), Node: x.node.Name()}); err != nil {
+			if _, err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: executed(x.rsc), Node: x.node.Name()}); err != nil {
 				return err
 			}
 			asked = append(asked, x)
@@ -93,28 +94,29 @@ func (c *call) chosen() (out []record) {
 	return out
 }
 
-// failed tells whether a failure of a resource on a node is on record, of the
+// failed returns which primitives have a failure on record on which nodes, of the
 // operation and interval of the options if they are given.
-func (c *call) failed(r pengine.Resource, n pengine.Node) bool {
-	count, _ := r.FailCount(n, false)
-	match := func(task, interval string) bool {
-		if c.operation != "" && c.operation != task {
-			return false
-		}
-		if c.interval == "" {
-			return true
-		}
-		d, err := cib.ParseInterval(c.interval)
-		return err == nil && fmt.Sprint(d.Milliseconds()) == interval
-	}
-	for name := range n.Attrs() {
-		rest, ok := strings.CutPrefix(name, "fail-count-")
-		rsc, op, found := strings.Cut(rest, "#")
-		if i := strings.LastIndexByte(op, '_'); count > 0 && ok && found && i > 0 && (rsc == r.HistoryID() || rsc == r.XMLID()) && match(op[:i], op[i+1:]) {
-			return true
+func (c *call) failed() map[[2]string]bool {
+	out := map[[2]string]bool{}
+	every, err := cib.ParseInterval(c.interval)
+	note := func(name string, n pengine.Node, task, interval string) {
+		if (c.operation == "" || c.operation == task) && (c.interval == "" || err == nil && fmt.Sprint(every.Milliseconds()) == interval) {
+			out[[2]string{name, n.Name()}] = true
 		}
 	}
-	return slices.ContainsFunc(c.status.Failures(), func(f pengine.Failure) bool {
-		return f.Node == n && f.Resource.OK() && executed(f.Resource) == executed(r) && match(f.Op.Get("operation"), f.Op.Get("interval"))
-	})
+	for _, n := range c.status.Nodes() {
+		for attribute, count := range n.Attrs() {
+			rest, ok := strings.CutPrefix(attribute, "fail-count-")
+			name, op, _ := strings.Cut(rest, "#")
+			if i := strings.LastIndexByte(op, '_'); ok && i > 0 && count != "0" {
+				note(name, n, op[:i], op[i+1:])
+			}
+		}
+	}
+	for _, f := range c.status.Failures() {
+		if f.Resource.OK() {
+			note(executed(f.Resource), f.Node, f.Op.Get("operation"), f.Op.Get("interval"))
+		}
+	}
+	return out
 }

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -42,6 +43,8 @@ type call struct {
 	root   *cib.Element
 	live   bool
 	status *pengine.Result
+	// onPaper has changes made of root alone.
+	onPaper bool
 	// placed is a whole computation, which knows colocations; nil until they are needed.
 	placed *pengine.Result
 	// rsc and at are those of -r and -N, in the document as it was at the beginning.
@@ -222,21 +225,26 @@ func schedule(root *cib.Element, o pengine.Options) (*pengine.Result, error) {
 	return res, nil
 }
 
-// request has the daemon do something.
-func (c *call) request(ctx context.Context, req *client.Request) error {
+// request asks the daemon.
+func (c *call) request(ctx context.Context, req *client.Request) (*client.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn, err := client.Dial(c.env.RunDir)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer conn.Close()
-	_, err = conn.Do(ctx, req)
-	return err
+	return conn.Do(ctx, req)
 }
 
 // edit makes a change of the document.
 func (c *call) edit(ctx context.Context, op cib.Op) error {
+	if c.onPaper {
+		op.Unchecked = true // a user may see too little for that
+		root, err := cib.ApplyOp(c.root, op)
+		c.root = cmp.Or(root, c.root)
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := source.Edit(ctx, c.env, op)

@@ -23,7 +23,7 @@ func (c *call) fail(ctx context.Context) error {
 		return tool.Plain(cli.ExitDisconnect)
 	}
 	agent := c.rsc.Class() + ":" + c.rsc.Provider() + ":" + c.rsc.Type()
-	if err := c.request(ctx, &client.Request{Verb: client.VerbFail, Resource: executed(c.rsc), Node: c.node, Agent: agent}); err != nil {
+	if _, err := c.request(ctx, &client.Request{Verb: client.VerbFail, Resource: executed(c.rsc), Node: c.node, Agent: agent}); err != nil {
 		return err
 	}
 	return c.awaitReplies(ctx, 1, []record{{c.rsc, c.at}}, record.counted)

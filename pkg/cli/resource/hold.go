@@ -3,13 +3,24 @@ package resource
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
-// holdByBan keeps the clone off the node, and returns what takes that back. The
-// constraint is one that --clear removes, but none that --ban may have made.
+// hold keeps the resource from running, and returns what takes that back, also after an
+// error.
+func (c *call) hold(ctx context.Context) (undo func(context.Context) error, err error) {
+	if c.node != "" && c.rsc.Outermost().Kind() == pengine.Clone {
+		return c.holdByBan(ctx)
+	}
+	return c.holdByRole(ctx)
+}
+
+// holdByBan keeps the clone off the node, by a constraint that --clear removes, but
+// none that --ban may have made.
 func (c *call) holdByBan(ctx context.Context) (undo func(context.Context) error, err error) {
 	clone := c.rsc.Outermost().ID()
 	ban := cib.New("rsc_location", "id", cib.AsID(banPrefix+clone+"-on-"+c.node+"-restart"), "rsc", clone, "node", c.node, "score", "-INFINITY")
@@ -18,8 +29,8 @@ func (c *call) holdByBan(ctx context.Context) (undo func(context.Context) error,
 	}, c.constrain(ctx, ban)
 }
 
-// holdByRole sets target-role wherever it counts for the resource, and returns what
-// gives each of these places back what it had, also after an error.
+// holdByRole sets target-role wherever it counts for the resource; each of these places
+// gets back what it had.
 func (c *call) holdByRole(ctx context.Context) (undo func(context.Context) error, err error) {
 	c.sets, c.arg, c.value = metaSets, "target-role", "stopped"
 	var had []pengine.Param // by the id of the holder; "" is no value
@@ -35,13 +46,24 @@ func (c *call) holdByRole(ctx context.Context) (undo func(context.Context) error
 		return errors.Join(errs...)
 	}
 	ids, err := c.holders(c.rsc)
-	for _, id := range ids {
-		switch found := c.values(id); len(found) {
-		case 0:
-			had = append(had, pengine.Param{Name: id})
-		case 1:
-			had = append(had, pengine.Param{Name: id, Value: found[0].nv.Get("value")})
+	if err != nil {
+		return undo, err
+	}
+	c.rsc.Config().Walk(func(e *cib.Element) bool { // down to the members of a cloned group
+		if (e.Name == "primitive" || e.Name == "group") && !slices.Contains(ids, e.ID()) && len(c.values(e.ID())) > 0 {
+			ids = append(ids, e.ID())
 		}
+		return true
+	})
+	for _, id := range ids {
+		was := ""
+		if found := c.values(id); len(found) > 0 {
+			was = found[0].nv.Get("value")
+		}
+		if strings.EqualFold(was, c.value) {
+			continue // it may be the hold of another restart, which must not come back
+		}
+		had = append(had, pengine.Param{Name: id, Value: was})
 		if err = c.setAt(ctx, id); err != nil {
 			break
 		}

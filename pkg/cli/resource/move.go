@@ -152,7 +152,7 @@ func (c *call) move(ctx context.Context) error {
 	switch safe, _ := c.active(false); {
 	case len(at) == 1:
 		on = at[0] == c.node
-	case len(at) > 1 && len(safe) == 1:
+	case len(at) > 1 && len(safe) == 1 && c.rsc.Kind() == pengine.Primitive:
 		on = safe[0] == c.node
 	case len(at) > 1 && c.rsc.Kind() != pengine.Clone:
 		return tool.Plain(cli.ExitMultiple)

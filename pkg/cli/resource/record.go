@@ -53,12 +53,16 @@ func (x record) counts(n pengine.Node) map[string]string {
 // more. What was found out since may stand in its place, a failure of the same count too.
 func (x record) forgotten(now pengine.Node) bool {
 	was, is := x.history(x.node), x.history(now)
-	if was != nil && is != nil && cib.Equal(was, is) {
+	// What is under way is not forgotten.
+	ended := slices.ContainsFunc(is.All("lrm_rsc_op"), func(op *cib.Element) bool { return !underWay(op) })
+	if locked := is.Get("shutdown-lock") != "" && !now.Online(); locked || ended && was != nil && cib.Equal(was, is) {
 		return false
 	}
 	counts := x.counts(now)
-	return len(counts) == 0 || !maps.Equal(counts, x.counts(x.node)) || len(is.All("lrm_rsc_op")) > 0
+	return len(counts) == 0 || !maps.Equal(counts, x.counts(x.node)) || ended
 }
+
+func underWay(op *cib.Element) bool { return op.Get("op-status") == "-1" }
 
 // counted tells whether a later status of the node has one more failure.
 func (x record) counted(now pengine.Node) bool {

@@ -22,9 +22,8 @@ import (
 // to do: a promotion may come only with the next monitor, but what has failed stays.
 const idleLimit = 2 * time.Minute
 
-// restart stops the resource and what depends on it, and starts them again. An instance
-// of a clone on one node is stopped by a constraint, all else by its target-role. That
-// is taken back also when the stop fails or the command is interrupted.
+// restart stops the resource and what depends on it, and starts them again. What holds
+// it is taken back also when the stop fails or the command is interrupted.
 func (c *call) restart(ctx context.Context) error {
 	limit, err := c.patience(settleTimeout)
 	if err != nil {
@@ -41,17 +40,16 @@ func (c *call) restart(ctx context.Context) error {
 	case !c.live:
 		return tool.Failed(cli.ExitDisconnect, "A resource can be restarted in a running cluster only, not in a file")
 	}
+	affected, err := c.rehearse(ctx)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer cancel()
-	until, before := time.Now().Add(limit), c.root
-	hold := c.holdByRole
-	if c.node != "" && c.rsc.Outermost().Kind() == pengine.Clone {
-		hold = c.holdByBan
-	}
-	var stopped []string
-	undo, err := hold(context.WithoutCancel(ctx))
+	until := time.Now().Add(limit)
+	undo, err := c.hold(context.WithoutCancel(ctx))
 	if err == nil {
-		stopped, err = c.awaitStop(ctx, until, before)
+		err = c.awaitStop(ctx, until, affected)
 	}
 	if failed := undo(context.WithoutCancel(ctx)); failed != nil {
 		return errors.Join(err, fmt.Errorf("%s may still be kept from running, see quorate why %[1]s: %w", c.id, failed))
@@ -59,7 +57,49 @@ func (c *call) restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.awaitStart(ctx, until, stopped)
+	return c.awaitStart(ctx, until, affected)
+}
+
+// part is a primitive or a clone that a restart touches, and how many of its primitives
+// are active, on whichever nodes, as a rule and while the resource is held.
+type part struct {
+	id          string
+	usual, held int
+}
+
+// rehearse stops the resource on paper, and returns what that touches or why it is of
+// no use: nothing is stopped for a restart that cannot be.
+func (c *call) rehearse(ctx context.Context) (affected []part, err error) {
+	paper := *c
+	paper.t, paper.onPaper = new(tool.Tool), true
+	if _, err := paper.hold(ctx); err != nil {
+		return nil, err
+	}
+	usual, err := outcome(c.root)
+	if err != nil {
+		return nil, err
+	}
+	held, err := outcome(paper.root)
+	switch {
+	case err != nil:
+		return nil, err
+	case !c.runs(usual):
+		return nil, tool.Failed(cli.ExitError, "%s is not restarted: it is being stopped already; see quorate why %[1]s", c.id)
+	case c.runs(held):
+		return nil, tool.Failed(cli.ExitError, "%s is not restarted: the cluster would not stop it, because it or what depends on it is unmanaged or blocked; see quorate why %[1]s", c.id)
+	}
+	for _, top := range c.status.Top() {
+		list := []pengine.Resource{top}
+		if top.Kind() == pengine.Group {
+			list = top.Children()
+		}
+		for _, r := range list {
+			if p := (part{r.ID(), activeOf(usual, r.ID()), activeOf(held, r.ID())}); p.held < p.usual || r == c.rsc.Outermost() {
+				affected = append(affected, p)
+			}
+		}
+	}
+	return affected, nil
 }
 
 // outcome returns the status that the next transition makes of a document.
@@ -72,29 +112,12 @@ func outcome(root *cib.Element) (*pengine.Result, error) {
 	return schedule(root, pengine.Options{StatusOnly: true})
 }
 
-// awaitStop waits for the end of what the present configuration stops and that of
-// before did not, and returns it. Whatever else the cluster does is not waited for: the
-// service is down meanwhile.
-func (c *call) awaitStop(ctx context.Context, until time.Time, before *cib.Element) ([]string, error) {
-	anyway, err := outcome(before)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.load(ctx); err != nil {
-		return nil, err
-	}
-	// The cluster has begun already; the plan is made for the status in which it had not.
-	then, err := outcome(c.root.WithReplaced(c.root.First("status"), before.First("status")))
-	if err != nil {
-		return nil, err
-	}
-	if c.runs(then) {
-		return nil, tool.Failed(cli.ExitError, "%s is not restarted: the cluster would not stop it, because it or what depends on it is unmanaged or blocked; see quorate why %[1]s", c.id)
-	}
-	stopped := without(activeIn(anyway), activeIn(then))
-	c.tellWait(stopped, "stop")
-	return stopped, c.awaitAll(ctx, until, "shutdown", func() ([]string, error) {
-		left := without(stopped, without(stopped, activeIn(c.status)))
+// awaitStop waits for the end of what the hold stops. Whatever else the cluster does is
+// not waited for: the service is down meanwhile.
+func (c *call) awaitStop(ctx context.Context, until time.Time, affected []part) error {
+	c.tellWait(affected, "stop")
+	return c.awaitAll(ctx, until, "shutdown", func() ([]string, error) {
+		left := idsOf(affected, func(p part) bool { return activeOf(c.status, p.id) > p.held })
 		if len(left) == 0 && c.runs(c.status) {
 			left = []string{c.id}
 		}
@@ -102,22 +125,21 @@ func (c *call) awaitStop(ctx context.Context, until time.Time, before *cib.Eleme
 	})
 }
 
-// awaitStart waits until what was stopped runs again, the resource on as many nodes as
-// before, and nothing of it is under way.
-func (c *call) awaitStart(ctx context.Context, until time.Time, stopped []string) error {
-	c.tellWait(stopped, "start again")
-	top, names := c.rsc.Outermost(), map[string]bool{}
-	for _, id := range append(stopped, top.ID()) {
-		if r := c.status.Find(id); r.OK() {
-			primitives([]pengine.Resource{r}, func(p pengine.Resource) { names[executed(p)] = true })
+// awaitStart waits until all that was stopped runs again, and nothing of it is under way.
+func (c *call) awaitStart(ctx context.Context, until time.Time, affected []part) error {
+	c.tellWait(affected, "start again")
+	names := map[string]bool{}
+	for _, p := range affected {
+		if r := c.status.Find(p.id); r.OK() {
+			primitives([]pengine.Resource{r}, func(x pengine.Resource) { names[executed(x)] = true })
 		}
 	}
 	return c.awaitAll(ctx, until, "restart", func() ([]string, error) {
-		if left := without(stopped, activeIn(c.status)); len(left) > 0 {
+		if left := idsOf(affected, func(p part) bool { return activeOf(c.status, p.id) < p.usual }); len(left) > 0 {
 			return left, nil
 		}
 		todo, err := c.pending(names)
-		if now := c.status.Find(top.ID()); len(todo) > 0 || !now.OK() || len(now.Running()) < len(top.Running()) {
+		if len(todo) > 0 {
 			return []string{c.id}, nil
 		}
 		return nil, err
@@ -144,9 +166,10 @@ func (c *call) awaitAll(ctx context.Context, until time.Time, what string, remai
 	return err
 }
 
-// tellWait names the resources that are waited for.
-func (c *call) tellWait(ids []string, what string) {
-	if len(ids) == 0 { // one instance of a clone
+// tellWait names the resources that stop wholly.
+func (c *call) tellWait(affected []part, what string) {
+	ids := idsOf(affected, func(p part) bool { return p.held == 0 })
+	if len(ids) == 0 {
 		return
 	}
 	c.t.Infof("Waiting for %d resources to %s:\n", len(ids), what)
@@ -170,25 +193,19 @@ func (c *call) runs(status *pengine.Result) bool {
 	return slices.ContainsFunc(status.Top(), in)
 }
 
-// activeIn returns the ids of the primitives, members of groups and clones that are
-// active anywhere in a status: what is stopped may come back on another node.
-func activeIn(status *pengine.Result) (ids []string) {
-	for _, top := range status.Top() {
-		list := []pengine.Resource{top}
-		if top.Kind() == pengine.Group {
-			list = top.Children()
-		}
-		for _, r := range list {
-			if len(r.Running()) > 0 && !r.Orphan() {
-				ids = append(ids, r.ID())
-			}
+// activeOf counts the primitives of a resource that are active.
+func activeOf(status *pengine.Result, id string) (n int) {
+	if r := status.Find(id); r.OK() {
+		primitives([]pengine.Resource{r}, func(p pengine.Resource) { n += min(len(p.Running()), 1) })
+	}
+	return n
+}
+
+func idsOf(parts []part, chosen func(part) bool) (ids []string) {
+	for _, p := range parts {
+		if chosen(p) {
+			ids = append(ids, p.id)
 		}
 	}
 	return ids
-}
-
-// without returns those of a that b has not.
-func without(a, b []string) []string {
-	b = slices.Sorted(slices.Values(b))
-	return slices.DeleteFunc(slices.Clone(a), func(id string) bool { _, has := slices.BinarySearch(b, id); return has })
 }

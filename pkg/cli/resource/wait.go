@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/tool"
+	"github.com/quorate/quorate/pkg/client"
 )
 
 // The time between two looks at a cluster that settles grows from firstPoll to lastPoll.
@@ -68,13 +69,27 @@ func (c *call) pending(names map[string]bool) (out []string, err error) {
 	for _, n := range res.Nodes() {
 		for _, r := range n.History().First("lrm_resources").All("lrm_resource") {
 			for _, op := range r.All("lrm_rsc_op") {
-				if c.live && n.Online() && op.Get("op-status") == "-1" && op.Get("interval") == "0" && (names == nil || names[r.ID()]) {
+				if c.live && n.Online() && underWay(op) && op.Get("interval") == "0" && (names == nil || names[r.ID()]) {
 					out = append(out, fmt.Sprintf("\tUnder way: %s\ton %s", op.Get("operation_key"), n.Name()))
 				}
 			}
 		}
 	}
 	return out, nil
+}
+
+// transition returns a line if the DC is in one: of an operation that has just begun the
+// status tells nothing yet. Who cannot or may not ask goes by the status alone.
+func (c *call) transition(ctx context.Context) []string {
+	dc := c.status.FindNode(c.root.Get("dc-uuid"))
+	if !dc.OK() {
+		return nil
+	}
+	resp, err := c.request(ctx, &client.Request{Verb: client.VerbController, Node: dc.Name()})
+	if err != nil || resp.Text == "S_IDLE" {
+		return nil
+	}
+	return []string{fmt.Sprintf("\tUnder way: %s\ton %s", resp.Text, dc.Name())}
 }
 
 // wait waits until the cluster has nothing more to do.
@@ -86,6 +101,9 @@ func (c *call) wait(ctx context.Context) error {
 	var left []string
 	settled, err := c.await(ctx, time.Now().Add(limit), func() (bool, error) {
 		left, err = c.pending(nil)
+		if len(left) == 0 && c.live {
+			left = c.transition(ctx)
+		}
 		return len(left) == 0, err
 	})
 	if settled || err != nil {
