@@ -106,7 +106,8 @@ type Request struct {
 	Version string `json:"version,omitempty"`
 	// Node names the node that is meant.
 	Node string `json:"node,omitempty"`
-	// Action is for VerbFence.
+	// Action is for VerbFence; for VerbCleanup it is the only operation whose failures
+	// are meant, as "monitor" or "monitor_10000".
 	Action string `json:"action,omitempty"`
 	// Client is for VerbClient.
 	Client string `json:"client,omitempty"`

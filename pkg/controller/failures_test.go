@@ -22,7 +22,7 @@ func TestMigrationThreshold(t *testing.T) {
 			t.Fatalf("after %d failures of 2 it runs on %q\n%s", i+1, on, strings.Join(w.log, "\n"))
 		}
 	}
-	w.nodes["n2"].m.Cleanup(w.now, "ip", "n1")
+	w.nodes["n2"].m.Cleanup(w.now, "ip", "n1", "")
 	w.settle()
 	w.pass(3 * time.Second)
 	w.want("ip", "n1")

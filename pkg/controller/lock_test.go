@@ -28,7 +28,7 @@ func TestShutdownLock(t *testing.T) {
 		w.pass(20 * time.Second)
 		w.want("ip", "")
 		if limit == "24h" { // too long for the administrator, who is not on the DC
-			w.nodes["n2"].m.Cleanup(w.now, "ip", "n1")
+			w.nodes["n2"].m.Cleanup(w.now, "ip", "n1", "")
 		}
 		if limit != "0" {
 			w.pass(2 * time.Minute)

@@ -269,7 +269,7 @@ func (m *Machine) handle(from string, msg *message) {
 		}
 		m.obey(msg)
 	case msgForget:
-		m.forget(msg.Resource)
+		m.forget(msg.Resource, msg.Operation)
 	default:
 		if m.dc != nil {
 			m.fromMember(from, msg)
@@ -394,21 +394,4 @@ func idOr(ids map[string]string, name, other string) string {
 		return id
 	}
 	return other
-}
-
-// Cleanup asks every member, or only the one named, to forget the history and
-// failures of a resource, so that it is probed anew. Of a node that is no member only
-// a shutdown lock can be known, which the DC gives up.
-func (m *Machine) Cleanup(now time.Time, resource, node string) {
-	m.now = now
-	if node != "" && !m.view.Has(node) {
-		m.send(m.view.DC, &message{Kind: msgUnlock, Resource: resource, Node: node})
-		return
-	}
-	for _, mem := range m.view.Members {
-		if node != "" && node != mem.Name {
-			continue
-		}
-		m.send(mem.Name, &message{Kind: msgForget, Resource: resource})
-	}
 }

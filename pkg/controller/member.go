@@ -3,7 +3,6 @@ package controller
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -303,48 +302,4 @@ func (m *Machine) shownNodes() map[string]*cib.Element {
 	}
 	m.unread = nil
 	return m.shown
-}
-
-// forget cleans the history of a resource on this node and its failures.
-func (m *Machine) forget(resource string) {
-	for _, n := range m.hist.names() {
-		if n == resource || configuredName(n) == resource {
-			m.forgetOne(n)
-		}
-	}
-	if m.hist.rsc[resource] == nil {
-		m.forgetOne(resource)
-	}
-	maps.DeleteFunc(m.uncounted, func(k string, _ *message) bool { return failureOf(k, resource) })
-	gone := map[string]*string{}
-	for k := range m.attrs {
-		if failureOf(k, resource) {
-			gone[k] = nil
-		}
-	}
-	if len(gone) > 0 {
-		for k := range gone {
-			delete(m.attrs, k)
-		}
-		m.send(m.view.DC, &message{Kind: msgAttr, Attrs: gone})
-	}
-}
-
-// forgetOne cleans the history of a resource under the very name it is kept.
-func (m *Machine) forgetOne(name string) {
-	m.hist.forget(name)
-	m.do(Forget{name})
-	m.send(m.view.DC, &message{Kind: msgResult, Resource: name, TransitionKey: "cleanup",
-		OpKey: lrm.OpKey(name, "delete", 0), Resources: m.resourceText(name)})
-}
-
-// failureOf reports whether an attribute counts failures of a resource. Each instance of
-// a globally unique clone has its own; a name without a number stands for all of them.
-func failureOf(attr, resource string) bool {
-	rest, ok := strings.CutPrefix(attr, "fail-count-")
-	if !ok {
-		rest, ok = strings.CutPrefix(attr, "last-failure-")
-	}
-	of, _, counts := strings.Cut(rest, "#")
-	return ok && counts && (of == resource || configuredName(of) == resource || of == configuredName(resource))
 }

@@ -66,7 +66,8 @@ type message struct {
 	// TransitionKey names the operation that ended (result) or had failed
 	// (lrm_forget_failure), and an order (st_fence, st_notify).
 	TransitionKey string `json:"key,omitempty"`
-	// OpKey, Operation and IntervalMS name the operation (result).
+	// OpKey, Operation and IntervalMS name the operation (result); for lrm_forget see
+	// Machine.Cleanup.
 	OpKey      string `json:"op_key,omitempty"`
 	Operation  string `json:"op,omitempty"`
 	IntervalMS int64  `json:"interval,omitempty"`

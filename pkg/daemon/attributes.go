@@ -4,13 +4,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/member"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -174,6 +178,9 @@ func (a *attributes) change(encoded string) *client.Response {
 		a.effects(a.m.Refresh())
 		return &client.Response{}
 	}
+	if controller.IsFailure(r.Name) && !r.Keep {
+		return a.changeFailure(r.Name, r.Value)
+	}
 	u := attrd.Update{Name: r.Name, Delete: r.Value == nil && !r.Keep, Keep: r.Keep, Private: r.Private, Set: r.Set}
 	if r.Value != nil {
 		u.Value = *r.Value
@@ -191,11 +198,27 @@ func (a *attributes) change(encoded string) *client.Response {
 	return &client.Response{}
 }
 
+// changeFailure sets or deletes a count of failures or its date. The attribute manager
+// keeps no copy, which would come back after a cleanup.
+func (a *attributes) changeFailure(name string, value *string) *client.Response {
+	if value != nil {
+		if _, err := cib.ParseScore(*value); err != nil {
+			return &client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("%s cannot be %q: it is a number or INFINITY", name, *value)}
+		}
+	}
+	a.d.machine.Attribute(time.Now(), name, value)
+	return &client.Response{}
+}
+
 // list returns the attributes of this node.
 func (a *attributes) list() *client.Response {
 	r := &client.Response{}
 	for _, at := range a.m.Attributes() {
 		r.Attrs = append(r.Attrs, client.AttrValue{Name: at.Name, Value: at.Value})
+	}
+	failures := a.d.machine.Failures()
+	for _, name := range slices.Sorted(maps.Keys(failures)) {
+		r.Attrs = append(r.Attrs, client.AttrValue{Name: name, Value: failures[name]})
 	}
 	return r
 }

@@ -274,7 +274,7 @@ func (d *Daemon) cleanup(req *client.Request, done func(int, string)) {
 		done(cli.ExitNoHost, fmt.Sprintf("%s is not a member of this partition: it cannot forget anything", req.Node))
 		return
 	}
-	d.machine.Cleanup(time.Now(), req.Resource, node)
+	d.machine.Cleanup(time.Now(), req.Resource, node, req.Action)
 	done(0, "")
 }
 

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
 	"github.com/quorate/quorate/pkg/member"
-	"github.com/quorate/quorate/pkg/v1"
+	v1 "github.com/quorate/quorate/pkg/v1"
 )
 
 // v1Mode joins the machine of haresources to the daemon: with "crm no" only.
@@ -214,7 +214,7 @@ func (x *v1Mode) effects(ctx context.Context) {
 				x.harc.call(e.Name, e.Fields)
 			case v1.Forget:
 				if x.d.view.Quorum {
-					x.d.machine.Cleanup(time.Now(), e.Resource, "")
+					x.d.machine.Cleanup(time.Now(), e.Resource, "", "")
 				}
 			case v1.Die:
 				x.d.die()

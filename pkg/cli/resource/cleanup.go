@@ -34,15 +34,19 @@ func (c *call) cleanup(ctx context.Context) error {
 		c.t.Say("Node %s is not online", c.node)
 		return tool.Plain(cli.ExitDisconnect)
 	}
+	operation, err := c.chosenOperation()
+	if err != nil {
+		return err
+	}
 	var asked []record
-	failed := c.failed()
+	failed := c.failed(operation)
 	for _, x := range chosen {
 		switch {
 		case !refresh && !failed[[2]string{executed(x.rsc), x.node.Name()}]:
 		case !c.live:
 			c.t.Infof("Dry run: skipping clean-up of %s on %s due to CIB_file\n", executed(x.rsc), x.node.Name())
 		default:
-			if _, err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: executed(x.rsc), Node: x.node.Name()}); err != nil {
+			if _, err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: executed(x.rsc), Node: x.node.Name(), Action: operation}); err != nil {
 				return err
 			}
 			asked = append(asked, x)
@@ -94,28 +98,41 @@ func (c *call) chosen() (out []record) {
 	return out
 }
 
-// failed returns which primitives have a failure on record on which nodes, of the
-// operation and interval of the options if they are given.
-func (c *call) failed() map[[2]string]bool {
-	out := map[[2]string]bool{}
+// chosenOperation is the one whose failures are meant, as "monitor" or "monitor_10000";
+// "" is all.
+func (c *call) chosenOperation() (string, error) {
+	switch {
+	case c.command == "refresh":
+		return "", nil
+	case c.operation == "" || c.interval == "":
+		return c.operation, nil
+	}
 	every, err := cib.ParseInterval(c.interval)
-	note := func(name string, n pengine.Node, task, interval string) {
-		if (c.operation == "" || c.operation == task) && (c.interval == "" || err == nil && fmt.Sprint(every.Milliseconds()) == interval) {
+	if err != nil {
+		return "", tool.Usage("Error parsing option -I: %q is no time", c.interval)
+	}
+	return fmt.Sprintf("%s_%d", c.operation, every.Milliseconds()), nil
+}
+
+// failed returns which primitives have a failure of it on record on which nodes.
+func (c *call) failed(operation string) map[[2]string]bool {
+	out := map[[2]string]bool{}
+	note := func(name string, n pengine.Node, op string) {
+		if operation == "" || strings.HasPrefix(op+"_", operation+"_") {
 			out[[2]string{name, n.Name()}] = true
 		}
 	}
 	for _, n := range c.status.Nodes() {
 		for attribute, count := range n.Attrs() {
-			rest, ok := strings.CutPrefix(attribute, "fail-count-")
-			name, op, _ := strings.Cut(rest, "#")
-			if i := strings.LastIndexByte(op, '_'); ok && i > 0 && count != "0" {
-				note(name, n, op[:i], op[i+1:])
+			if rest, ok := strings.CutPrefix(attribute, "fail-count-"); ok && count != "0" {
+				name, op, _ := strings.Cut(rest, "#")
+				note(name, n, op)
 			}
 		}
 	}
 	for _, f := range c.status.Failures() {
 		if f.Resource.OK() {
-			note(executed(f.Resource), f.Node, f.Op.Get("operation"), f.Op.Get("interval"))
+			note(executed(f.Resource), f.Node, f.Op.Get("operation")+"_"+f.Op.Get("interval"))
 		}
 	}
 	return out

@@ -1,0 +1,93 @@
+package controller
+
+import (
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+)
+
+// Cleanup asks every member, or only the one named, to forget the history and
+// failures of a resource, so that it is probed anew. Of a node that is no member only
+// a shutdown lock can be known, which the DC gives up. An operation other than "", as
+// "monitor" or with milliseconds as "monitor_10000", leaves the counts of the others.
+func (m *Machine) Cleanup(now time.Time, resource, node, operation string) {
+	m.now = now
+	if node != "" && !m.view.Has(node) {
+		m.send(m.view.DC, &message{Kind: msgUnlock, Resource: resource, Node: node})
+		return
+	}
+	for _, mem := range m.view.Members {
+		if node != "" && node != mem.Name {
+			continue
+		}
+		m.send(mem.Name, &message{Kind: msgForget, Resource: resource, Operation: operation})
+	}
+}
+
+// forget cleans the history of a resource on this node and its failures.
+func (m *Machine) forget(resource, operation string) {
+	meant := func(attr string) bool {
+		_, of := failureParts(attr)
+		return failureOf(attr, resource) && (operation == "" || strings.HasPrefix(of+"_", operation+"_"))
+	}
+	for _, n := range m.hist.names() {
+		if n == resource || configuredName(n) == resource {
+			m.forgetOne(n)
+		}
+	}
+	if m.hist.rsc[resource] == nil {
+		m.forgetOne(resource)
+	}
+	maps.DeleteFunc(m.uncounted, func(k string, _ *message) bool { return meant(k) })
+	gone := map[string]*string{}
+	for k := range m.attrs {
+		if meant(k) {
+			gone[k] = nil
+		}
+	}
+	if len(gone) > 0 {
+		for k := range gone {
+			delete(m.attrs, k)
+		}
+		m.send(m.view.DC, &message{Kind: msgAttr, Attrs: gone})
+	}
+}
+
+// forgetOne cleans the history of a resource under the very name it is kept.
+func (m *Machine) forgetOne(name string) {
+	m.hist.forget(name)
+	m.do(Forget{name})
+	m.send(m.view.DC, &message{Kind: msgResult, Resource: name, TransitionKey: "cleanup",
+		OpKey: lrm.OpKey(name, "delete", 0), Resources: m.resourceText(name)})
+}
+
+// IsFailure tells whether an attribute counts or dates failures. These are the
+// controller's: it changes them without the attribute manager.
+func IsFailure(attr string) bool { resource, _ := failureParts(attr); return resource != "" }
+
+// Failures returns those attributes of this node.
+func (m *Machine) Failures() map[string]string {
+	out := maps.Clone(m.attrs)
+	maps.DeleteFunc(out, func(name, _ string) bool { return !IsFailure(name) })
+	return out
+}
+
+// failureParts reads fail-count-RESOURCE#OPERATION_INTERVAL, or last-failure-…; the
+// resource of another name is "".
+func failureParts(attr string) (resource, operation string) {
+	for _, prefix := range []string{"fail-count-", "last-failure-"} {
+		if rest, ok := strings.CutPrefix(attr, prefix); ok {
+			resource, operation, _ = strings.Cut(rest, "#")
+		}
+	}
+	return resource, operation
+}
+
+// failureOf reports whether an attribute counts failures of a resource. Each instance of
+// a globally unique clone has its own; a name without a number stands for all of them.
+func failureOf(attr, resource string) bool {
+	of, _ := failureParts(attr)
+	return of != "" && (of == resource || configuredName(of) == resource || of == configuredName(resource))
+}
