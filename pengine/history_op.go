@@ -9,7 +9,6 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 	if h.task == "" || h.status < stPending || h.status > stNoSecrets || h.task == tNotify || h.task == "meta-data" {
 		return
 	}
-	absent := func() bool { return h.probe() && (h.rc == rcNotInstalled || h.rc == rcInvalidParam) }
 	// That an agent is not there never expires.
 	if h.status != stNotInstalled {
 		h.expired = s.opExpired(r, n, h)
@@ -17,7 +16,7 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 		if h.expired && h.rc != h.expected && h.status != stDone {
 			if h.interval == 0 {
 				s.notef("expired failure of %s on %s is ignored", h.id, n.uname)
-				if s.opts.Log && !absent() {
+				if s.opts.Log && !h.absent() {
 					s.logf(logNotice, "unpack_rsc_op", "Ignoring expired %s failure on %s | actual=%d expected=%d magic=%s", h.xml.Get("operation_key"), n.uname, h.rc, h.expected, h.xml.Get("transition-magic"))
 				}
 				return
@@ -30,7 +29,7 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 				return
 			}
 		}
-		if absent() {
+		if h.absent() {
 			h.status = stNotInstalled
 		}
 	}
@@ -109,7 +108,7 @@ func (r *resource) banned() *resource {
 }
 
 func (s *scheduler) recordFailed(r *resource, n *node, h *opEntry) {
-	if n.shutdown && !n.online || h.rc == rcNotInstalled && !s.cfg.symmetric {
+	if n.shutdown && !n.online || h.rc == rcNotInstalled && !s.cfg.symmetric && !h.probe() {
 		return
 	}
 	for _, f := range s.failed {
