@@ -4,4 +4,5 @@
 //
 // A [Tool] is one call of a command. It gathers text, elements of the XML form
 // and messages; when the command ends, what the options ask for is written, whole.
+// [Command] makes a command of that kind, [Forms] gives the forms to one that prints as it goes.
 package tool
