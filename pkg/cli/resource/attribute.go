@@ -46,8 +46,8 @@ func (c *call) holders(r pengine.Resource) ([]string, error) {
 		return []string{parent.XMLID()}, nil
 	}
 	var members []string
-	for _, m := range r.Config().Children {
-		if x := m.ID(); (m.Name == "primitive" || m.Name == "group") && len(c.values(x)) == 1 {
+	for _, m := range r.Config().All("primitive") {
+		if x := m.ID(); len(c.values(x)) == 1 {
 			members = append(members, x)
 		}
 	}
