@@ -416,6 +416,9 @@ func (r *resource) configuredRole() role {
 
 func (l *lister) clone(r *resource, indent string) bool {
 	s, w := l.scheduler, l.w
+	if l.o.Resource != nil && l.o.Node != nil && (l.o.Detail || !l.o.Inactive) && !slices.ContainsFunc(r.children, l.keeps) {
+		return l.o.Detail || r.is(rUnique) // the instance that is wanted runs on another node
+	}
 	var flags []string
 	if r.is(rPromotable) {
 		flags = append(flags, "promotable")

@@ -90,13 +90,16 @@ func (r Resource) Digests(n Node, overrides []Param) Digests {
 		secure = usuallyPrivate
 	}
 	d := Digests{Operation: task, Interval: time.Duration(interval) * time.Millisecond, Of: map[string]Digested{
-		"all":        digested(all),
-		"nonprivate": some(func(name string) bool { return !x.private(name, secure) }),
+		"all": digested(all),
 	}}
 	if _, ok := h.Lookup("op-restart-digest"); ok {
 		list, listed := h.Lookup("op-force-restart")
 		d.Of["nonreloadable"] = some(func(name string) bool { return !listed || strings.Contains(list, " "+name+" ") })
 	}
+	if i := slices.IndexFunc(public, func(p Param) bool { return p.Name == "addr" }); i >= 0 && s.hostAddressed(x) && over["addr"] == "" {
+		public[i].Value = "#uname" // here the host is not filled in
+	}
+	d.Of["nonprivate"] = some(func(name string) bool { return !x.private(name, secure) })
 	return d
 }
 

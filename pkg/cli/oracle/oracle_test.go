@@ -67,6 +67,7 @@ var lines = []string{
 	"crm_failcount -D -r RSC -N NODE",
 	"crm_resource --digests -r RSC -N NODE --output-as=xml", "crm_resource -p is-managed -m -v false --recursive -r RSC", "crm_resource -Y --text-fancy",
 	"crm_resource -W -r PAST", "crm_resource -q -r PAST", "crm_resource -Y -r PAST -N NODE", "crm_mon -1 -r --resource PAST",
+	"crm_resource -B -r PAST -N NODE", "crm_mon -1 -rR --resource PAST --node NODE",
 	"crm_attribute -G -l reboot -N NODE", "crm_rule -c -r RULE", "crm_ticket -c", "crm_verify -x FILE -VVV",
 	"cibadmin -D -A //*[@id='RSC']", "cibadmin -M -A //*[@id='RSC'] -X <a><b/></a>", "cibadmin -Q -A //nothing", "cibadmin -6 -x FILE",
 }

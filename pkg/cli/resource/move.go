@@ -19,9 +19,14 @@ const (
 	banPrefix    = "cli-ban-"
 )
 
-// target is the id of the resource whose constraints are meant, which is the one
-// of the configuration even where an instance was named.
-func (c *call) target() string { return c.rsc.XMLID() }
+// target is the id of the resource whose constraints are meant. No constraint can be
+// about one instance, so the schema refuses it; it must not become one about all.
+func (c *call) target() string {
+	if strings.Contains(c.id, ":") {
+		return c.id
+	}
+	return c.rsc.XMLID()
+}
 
 // role is the role that the constraints are about.
 func (c *call) role() string {
@@ -100,7 +105,7 @@ func (c *call) ban(ctx context.Context) error {
 
 func (c *call) banOn(ctx context.Context, node, end string) error {
 	r := c.target()
-	id := banPrefix + r + "-on-" + node
+	id := cib.AsID(banPrefix + r + "-on-" + node)
 	c.announce(end)
 	what := "running"
 	if c.promoted {
@@ -199,7 +204,7 @@ func (c *call) move(ctx context.Context) error {
 // Preference is the constraint of --move: a resource belongs on a node, until a time
 // as "2006-01-02 15:04:05Z" if end is not "".
 func Preference(r, role, node, end string) *cib.Element {
-	e := cib.New("rsc_location", "id", preferPrefix+r, "rsc", r, "role", role)
+	e := cib.New("rsc_location", "id", cib.AsID(preferPrefix+r), "rsc", r, "role", role)
 	if end == "" {
 		return e.WithAttr("node", node).WithAttr("score", "INFINITY")
 	}

@@ -188,7 +188,7 @@ func (c *call) there(r pengine.Resource) bool {
 func (c *call) runs(status *pengine.Result) bool {
 	var in func(pengine.Resource) bool
 	in = func(r pengine.Resource) bool {
-		return r.XMLID() == c.target() && c.there(r) || slices.ContainsFunc(r.Children(), in)
+		return r.XMLID() == c.rsc.XMLID() && c.there(r) || slices.ContainsFunc(r.Children(), in)
 	}
 	return slices.ContainsFunc(status.Top(), in)
 }

@@ -93,8 +93,12 @@ func (c *call) check(r pengine.Resource) *cib.Element {
 	return e
 }
 
-// unhealthy tells whether the node of -N is, or else all nodes are.
+// unhealthy tells whether the node of -N is, or else all nodes are, by a strategy
+// that bans; the others give scores, which quorate why tells of.
 func (c *call) unhealthy() bool {
+	if s := c.status.Option(healthStrategy); s != "migrate-on-red" && s != "only-green" {
+		return false
+	}
 	if c.at.OK() {
 		return c.at.Unhealthy()
 	}
