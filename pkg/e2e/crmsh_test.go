@@ -21,6 +21,7 @@ func TestCrmsh(t *testing.T) {
 	}
 	c.form()
 	const live, debian, file = "litsha21", "litrout71", "/var/lib/cib.xml"
+	c.says(live, []string{"cibadmin", "-Q", "-o", "crm_config"}, "dc-version") // from then on only the steps write
 	c.ownSbin(live, "/lab/bin/*")
 	for _, n := range []string{live, debian} {
 		c.ok(n, "mkdir", "-p", "/var/lib/pacemaker/cib", "/var/tmp/crm", "/var/log/crmsh", "/var/cache/crm")
