@@ -20,7 +20,8 @@ func (l *lister) bundle(r *resource, indent string) bool {
 	}
 	replicas := slices.DeleteFunc(slices.Clone(r.bundle.replicas), func(rep *replica) bool {
 		n := rep.container.current()
-		return l.o.Node != nil && n != nil && !l.o.Node(n.uname)
+		unwanted := l.o.Resource != nil && !l.o.Detail && !l.itself(r) && !slices.ContainsFunc(rep.parts(), l.below)
+		return unwanted || l.o.Node != nil && n != nil && !l.o.Node(n.uname)
 	})
 	if len(replicas) == 0 && len(r.bundle.replicas) > 0 {
 		return false
@@ -41,16 +42,13 @@ func (l *lister) bundle(r *resource, indent string) bool {
 // replica writes what one container of a bundle is made of.
 func (l *lister) replica(r *resource, rep *replica, indent string) {
 	all := l.o.Resource == nil || l.itself(r)
-	titled := len(r.bundle.replicas) == 1
+	if len(r.bundle.replicas) > 1 {
+		fmt.Fprintf(l.w, "%s* Replica[%d]\n", indent, rep.offset)
+	}
 	for _, x := range rep.parts() {
-		if !all && !l.below(x) {
-			continue
+		if all || l.below(x) {
+			l.resource(x, indent+"  ")
 		}
-		if !titled {
-			titled = true
-			fmt.Fprintf(l.w, "%s* Replica[%d]\n", indent, rep.offset)
-		}
-		l.resource(x, indent+"  ")
 	}
 }
 
