@@ -121,7 +121,7 @@ fuzz-oracle: ## compare the policy engine with Debian's crm_simulate on 5,000 ra
 fuzz-corpus: ## the same on 1,000 mutants of the CIBs in the directory CORPUS
 	$(GO) run ./pengine/oraclefuzz/main -corpus $(CORPUS) -n 1000 -seed 1 -jobs 1
 
-text-oracle: ## compare the text of all commands on all conformance cases with Debian's commands (needs pacemaker-cli-utils; half an hour)
+text-oracle: ## compare the text of all commands on all conformance cases with Debian's commands (needs pacemaker-cli-utils; an hour)
 	QUORATE_LONG=1 $(GO) test ./pkg/cli/oracle -run TestTextEqualsDebian -v -timeout 3h
 
 session-oracle: ## check the session that a running cluster is tested by against three nodes of Debian's Pacemaker (needs pacemaker, corosync)
