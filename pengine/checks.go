@@ -224,7 +224,7 @@ func (s *scheduler) scheduleReload(r *resource, n *node) {
 		}
 		return
 	}
-	if r.parent == nil && false || !r.is(rManaged) || r.is(rFailed) {
+	if !r.is(rManaged) || r.is(rFailed) {
 		return
 	}
 	if r.is(rStartPending) {

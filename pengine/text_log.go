@@ -2,6 +2,7 @@ package pengine
 
 import (
 	"fmt"
+	"io"
 	"math"
 	"slices"
 	"strings"
@@ -48,6 +49,16 @@ func (m *Message) Shown(verbose int) bool {
 		return verbose > 2
 	}
 	return m.Level == logResult
+}
+
+// WriteLog writes the lines of the log that a command prints when -V was given so many
+// times, leaving out the first skip messages.
+func (r *Result) WriteLog(w io.Writer, verbose, skip int) {
+	for _, m := range r.Messages[skip:] {
+		if !m.Result() && m.Shown(verbose) {
+			fmt.Fprintln(w, m)
+		}
+	}
 }
 
 // said is a sentence of our own that may have a counterpart in the log; nil

@@ -240,9 +240,6 @@ var pendingStates = map[string]string{tStart: "Starting", tStop: "Stopping", tMi
 
 // displayName is the name of a resource in the status text.
 func (r *resource) displayName() string {
-	if r.lrmID != "" && !r.is(rUnique) && false {
-		return r.lrmID
-	}
 	if r.is(rUnique) || r.top() == r {
 		return r.id
 	}
@@ -416,8 +413,9 @@ func (r *resource) configuredRole() role {
 
 func (l *lister) clone(r *resource, indent string) bool {
 	s, w := l.scheduler, l.w
-	if l.o.Resource != nil && l.o.Node != nil && (l.o.Detail || !l.o.Inactive) && !slices.ContainsFunc(r.children, l.keeps) {
-		return l.o.Detail || r.is(rUnique) // the instance that is wanted runs on another node
+	shown := func(c *resource) bool { return l.keeps(c) && (l.o.Detail || r.is(rUnique) || c.active(false)) }
+	if l.o.Resource != nil && (l.o.Detail || !l.o.Inactive) && !slices.ContainsFunc(r.children, shown) {
+		return l.o.Detail // the instance that is wanted runs on another node, or on none
 	}
 	var flags []string
 	if r.is(rPromotable) {
@@ -450,20 +448,20 @@ func (l *lister) clone(r *resource, indent string) bool {
 		case c.anySet(rOrphan) || !c.allSet(rManaged) || c.anySet(rFailed):
 			full = true
 		case c.active(true):
-			l := c.location()
-			if len(l) != 1 {
+			at := c.location()
+			if len(at) != 1 {
 				full = true
 				break
 			}
 			switch {
-			case !l[0].online && l[0].unclean:
+			case !at[0].online && at[0].unclean:
 				full = true
 			case c.state(true) > roleUnpromoted:
-				promoted = append(promoted, l[0].uname)
+				promoted = append(promoted, at[0].uname)
 			default:
-				started = append(started, l[0].uname)
+				started = append(started, at[0].uname)
 			}
-			if !full {
+			if !full && l.keeps(c) {
 				active++
 			}
 		default:

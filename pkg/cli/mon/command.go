@@ -187,6 +187,11 @@ func (o *flags) once(ctx context.Context, env *cli.Env, b Backend) error {
 	}
 	(&source.Document{Root: root}).Warn(env.Stderr)
 	o.Now = time.Now()
+	if o.t.Verbose > 0 {
+		logged := o.Options
+		logged.log = true
+		newCluster(root, logged).WriteLog(env.Stderr, o.t.Verbose, 0)
+	}
 	if o.simple {
 		line, ok := Simple(root, o.Now)
 		o.t.Printf("%s\n", line)

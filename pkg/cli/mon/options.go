@@ -40,6 +40,9 @@ type Options struct {
 	FencingDetail bool
 	// What the cluster knows beyond its document.
 	Beyond
+
+	// log keeps what the policy engine has to say.
+	log bool
 }
 
 // hides tells whether a part of the summary is left out.

@@ -31,7 +31,7 @@ func newCluster(root *cib.Element, o Options) *cluster {
 	if root.First("configuration") == nil {
 		root = root.WithChild(cib.New("configuration"))
 	}
-	res, err := pengine.Schedule(root, o.Now, pengine.Options{StatusOnly: true, ShowPending: true, Constraints: o.Bans || o.Tickets})
+	res, err := pengine.Schedule(root, o.Now, pengine.Options{StatusOnly: true, ShowPending: true, Constraints: o.Bans || o.Tickets, Log: o.log})
 	if err != nil { // only a document without a configuration is an error
 		return newCluster(cib.New("cib"), o)
 	}
@@ -87,6 +87,13 @@ func (c *cluster) wanted(r pengine.Resource, id string) bool {
 		}
 	}
 	return c.onResource(id)
+}
+
+// counted tells whether the brief list of a node counts a resource: the filter means
+// it, or what it is directly part of.
+func (c *cluster) counted(r pengine.Resource) bool {
+	named := c.list().Resource
+	return named == nil || named(r.Name()) || r.Parent().OK() && named(r.Parent().Name())
 }
 
 // showsOnNode tells whether a resource is listed below its node: with one member

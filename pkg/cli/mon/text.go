@@ -242,7 +242,7 @@ func (p *printer) nodeWithResources(n pengine.Node) {
 	var lines []string
 	counts := make(map[string]map[string]int) // by agent and node: what runs elsewhere too counts there as well
 	for _, r := range n.Running() {
-		if p.c.showsOnNode(r) && (!p.o.Brief || p.c.wanted(r, r.ID())) {
+		if p.c.showsOnNode(r) && (!p.o.Brief || p.c.counted(r)) {
 			lines = append(lines, p.c.LineOf(r, false))
 			if counts[r.Agent()] == nil {
 				counts[r.Agent()] = make(map[string]int)

@@ -70,6 +70,8 @@ var lines = []string{
 	"crm_resource -B -r PAST -N NODE", "crm_mon -1 -rR --resource PAST --node NODE",
 	"crm_attribute -G -l reboot -N NODE", "crm_rule -c -r RULE", "crm_ticket -c", "crm_verify -x FILE -VVV",
 	"cibadmin -D -A //*[@id='RSC']", "cibadmin -M -A //*[@id='RSC'] -X <a><b/></a>", "cibadmin -Q -A //nothing", "cibadmin -6 -x FILE",
+	"crm_mon -1 -VV", "crm_mon -1 -L -VV", "crm_resource -VV", "crm_resource -A -r RSC -VV",
+	"crm_mon -1 --resource PAST --node NODE", "crm_mon -1 -nb --resource RSC", "crm_mon -1 -nb --resource PAST",
 }
 
 // freedID is where Debian's crm_resource prints other bytes in each run for the id of a
@@ -228,18 +230,10 @@ func linesOf(t *testing.T, usual int) int {
 // after a change is compared too. QUORATE_ORACLE_CACHE=DIR keeps what Debian's
 // programs answered; QUORATE_ONLY=REGEXP takes only lines that match.
 func TestTextEqualsDebian(t *testing.T) {
+	file := besideDebian(t)
 	files, _ := filepath.Glob(cases + "/*.xml")
-	if len(files) == 0 {
-		t.Skip("SKIPPED: ../shared/conformance is absent")
-	}
-	if _, err := os.Stat("/usr/sbin/crm_mon"); err != nil {
-		t.Skip("SKIPPED: /usr/sbin/crm_mon is absent (Debian: pacemaker-cli-utils)")
-	}
 	seed := seedOf(t)
 	only := regexp.MustCompile(os.Getenv("QUORATE_ONLY"))
-	t.Setenv("LC_ALL", "C")
-	file := filepath.Join(t.TempDir(), "cib.xml")
-	t.Setenv("CIB_file", file)
 	var y tally
 	for i, name := range files {
 		n := linesPerCase(t, i, seed)
@@ -267,6 +261,44 @@ func TestTextEqualsDebian(t *testing.T) {
 		}
 	}
 	y.report(t, 1)
+}
+
+// TestRareTexts compares what only few of the cases show, so that a short run would miss it.
+func TestRareTexts(t *testing.T) {
+	file := besideDebian(t)
+	var y tally
+	for name, line := range map[string]string{
+		"bug-pm-12":                "crm_mon -1 --resource stateful-2:0 --node node-a",
+		"bug-lf-2445":              "crm_mon -1 -nb --resource P",
+		"promoted-failed-demote":   "crm_mon -1 -nb --resource ms-sf",
+		"promoted_monitor_restart": "crm_mon -1 --resource MS_RSC_NATIVE:1",
+		"target-1":                 "crm_mon -1 -rn --node c001n01",
+		"remote-orphaned2":         "crm_mon -1 -V",
+		"failed-probe-clone":       "crm_resource -V",
+		"colocation-influence":     "crm_resource -A -V -r rsc1a",
+	} {
+		text, err := os.ReadFile(filepath.Join(cases, name+".xml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		y.compare(t, file, name, text, line, strings.Fields(line))
+	}
+	y.report(t, 1)
+}
+
+// besideDebian returns the file that the commands of both sides work on.
+func besideDebian(t *testing.T) string {
+	t.Helper()
+	if _, err := os.Stat(cases); err != nil {
+		t.Skip("SKIPPED: ../shared/conformance is absent")
+	}
+	if _, err := os.Stat("/usr/sbin/crm_mon"); err != nil {
+		t.Skip("SKIPPED: /usr/sbin/crm_mon is absent (Debian: pacemaker-cli-utils)")
+	}
+	t.Setenv("LC_ALL", "C")
+	file := filepath.Join(t.TempDir(), "cib.xml")
+	t.Setenv("CIB_file", file)
+	return file
 }
 
 // tally counts what was compared and what was equal, by the kind of command line.

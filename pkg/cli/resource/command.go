@@ -208,11 +208,13 @@ func (c *call) load(ctx context.Context) error {
 	if err != nil {
 		return source.Reworded(err, cli.ExitNoSuchObject, tool.Failed(cli.ExitNoSuchObject, source.NotConnected).Error())
 	}
-	if c.root == nil {
-		doc.Warn(c.env.Stderr)
-	}
+	first := c.root == nil
 	c.root, c.live = doc.Root, doc.Live
-	c.status, err = schedule(c.root, pengine.Options{StatusOnly: true, ShowPending: true})
+	c.status, err = schedule(c.root, pengine.Options{StatusOnly: true, ShowPending: true, Log: first && c.t.Verbose > 0})
+	if first && err == nil {
+		doc.Warn(c.env.Stderr)
+		c.status.WriteLog(c.env.Stderr, c.t.Verbose, 0)
+	}
 	return err
 }
 
