@@ -1,11 +1,13 @@
 package e2e
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/pkg/seedrow"
 )
@@ -84,26 +86,29 @@ func atBoot(t *testing.T, dest, prefix string) {
 	}
 }
 
-// completes presses the tabulator in a real bash that has read what was installed.
+// completes presses the tabulator in real shells that have read what was installed.
 func completes(t *testing.T, root string) {
 	t.Helper()
-	for _, name := range []string{"script", "bash"} {
-		if _, err := exec.LookPath(name); err != nil {
-			t.Logf("SKIPPED: completion is not tried without %s", name)
-			return
-		}
-	}
-	rc := filepath.Join(t.TempDir(), "rc")
-	// crm_resource itself only prints what it was given.
-	text := "PS1='$ '\ncrm_resource() { echo \"got:$1\"; }\n. " + filepath.Join(root, "share/bash-completion/completions/crm_resource") + "\n"
-	if err := os.WriteFile(rc, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command("script", "-qec", "bash --noprofile --rcfile "+rc+" -i", "/dev/null")
-	cmd.Env = append(os.Environ(), "TERM=dumb")
-	cmd.Stdin = strings.NewReader("crm_resource --list-sta\t\nexit\n")
-	if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), "got:--list-standards") {
-		t.Errorf("bash does not complete crm_resource --list-sta: %v\n%s", err, out)
+	for _, shell := range []struct{ name, options, read string }{
+		{"bash", "--noprofile --norc", ". " + filepath.Join(root, "share/bash-completion/completions/crm_resource")},
+		{"zsh", "-f", "fpath=(" + filepath.Join(root, "share/zsh/site-functions") + " $fpath); autoload compinit; compinit -uD"},
+	} {
+		t.Run(shell.name, func(t *testing.T) {
+			for _, name := range []string{"script", shell.name} {
+				if _, err := exec.LookPath(name); err != nil {
+					t.Skipf("SKIPPED: completion is not tried without %s", name)
+				}
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+			cmd := exec.CommandContext(ctx, "script", "-qec", shell.name+" "+shell.options+" -i", "/dev/null")
+			cmd.Env = append(os.Environ(), "TERM=vt100", "HOME="+t.TempDir())
+			// crm_resource itself only prints what it was given.
+			cmd.Stdin = strings.NewReader(shell.read + "\ncrm_resource() { echo \"got:$*\"; }\ncrm_resource -r db --list-sta\t\nexit\n")
+			if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), "got:-r db --list-standards") {
+				t.Errorf("crm_resource -r db --list-sta is not completed: %v\n%q", err, out)
+			}
+		})
 	}
 }
 

@@ -101,6 +101,9 @@ func Completion(w io.Writer, c *cobra.Command, shell string) error {
 			fmt.Fprintf(&fish, "complete -c %s -l %s%s -d '%s'\n", c.Name(), f.Name, fishShort(f), usage)
 		}
 		both = append(both, fmt.Sprintf("'--%s[%s]%s'", f.Name, usage, arg))
+		if f.Shorthand != "" {
+			both = append(both, fmt.Sprintf("'-%s[%s]%s'", f.Shorthand, usage, arg))
+		}
 	})
 	long = append(long, c.ValidArgs...)
 	if words := strings.Join(c.ValidArgs, " "); words != "" {
