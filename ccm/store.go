@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/quorate/quorate/ccm/agree"
 )
@@ -64,7 +65,7 @@ func openStore(dir string) (*store, error) {
 	path := filepath.Join(dir, "cluster.db")
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: 2 * time.Second, NoFreelistSync: true, FreelistType: bolt.FreelistMapType})
 	switch {
-	case errors.Is(err, bolt.ErrTimeout):
+	case errors.Is(err, bolterrors.ErrTimeout):
 		return nil, fmt.Errorf("%s is in use by another daemon on this state directory; stop it first: %w", path, ErrStore)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w: %w; if the file is damaged, move it away: this node then takes the state over from the others", path, ErrStore, err)

@@ -2,7 +2,6 @@ package agree
 
 import (
 	"flag"
-	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -159,7 +158,7 @@ func settles(t *testing.T, setup func(*sim), whole, stays func(*sim) bool) {
 	}
 	slices.Sort(took)
 	if len(took) > 0 {
-		t.Log(fmt.Sprintf("whole and running after the last fault, ms: p50 %d, max %d", took[len(took)/2], took[len(took)-1]))
+		t.Logf("whole and running after the last fault, ms: p50 %d, max %d", took[len(took)/2], took[len(took)-1])
 	}
 }
 

@@ -55,7 +55,6 @@ type simNode struct {
 	m        *Machine
 	app      *logApp
 	timerGen int
-	timerAt  int64
 	frozen   int64
 	lastSer  int
 	lastSerB Ballot
@@ -318,12 +317,9 @@ func (n *simNode) pump() {
 	if !n.up {
 		return
 	}
-	if next := n.m.Next(); next != n.timerAt || true {
-		n.timerAt = next
-		n.timerGen++
-		g, inc := n.timerGen, n.inc
-		n.s.at(n.until(next), func() { n.whenAwake(inc, func() { n.tick(g) }) })
-	}
+	n.timerGen++
+	g, inc := n.timerGen, n.inc
+	n.s.at(n.until(n.m.Next()), func() { n.whenAwake(inc, func() { n.tick(g) }) })
 }
 
 // release sends messages and tells of events.

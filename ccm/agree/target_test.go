@@ -51,7 +51,8 @@ func TestTargetIsTheLargestConnectedSet(t *testing.T) {
 		n := 2 + r.Intn(7)
 		rows := make([]uint64, n)
 		for i := range rows {
-			rows[i] = r.Uint64()&(1<<n-1) | r.Uint64()&(1<<n-1) | 1<<i
+			a, b := r.Uint64(), r.Uint64() // three links of four are up
+			rows[i] = (a|b)&(1<<n-1) | 1<<i
 		}
 		got := bare(t, rows).findTarget()
 		best := 0

@@ -121,11 +121,11 @@ func (p *Pool[K]) Run(ctx context.Context) {
 			all = next
 			heap.Init(&q)
 		case key := <-p.now:
-			if e := all[key]; e == nil {
-				break
-			} else if e.place < 0 {
+			switch e := all[key]; {
+			case e == nil:
+			case e.place < 0:
 				e.again = true
-			} else {
+			default:
 				e.due = time.Now()
 				heap.Fix(&q, e.place)
 			}

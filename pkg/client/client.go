@@ -71,6 +71,17 @@ func Dial(runDir string) (*Client, error) {
 	return nil, &cli.Exit{Code: cli.ExitDisconnect, Err: fmt.Errorf("cannot reach the cluster daemon: %w", err)}
 }
 
+// StatusAt asks for the status over a connection of its own. Its errors are those of
+// [Dial] and [Client.Status].
+func StatusAt(ctx context.Context, runDir string) (*Status, error) {
+	c, err := Dial(runDir)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.Status(ctx)
+}
+
 // Close ends the connection.
 func (c *Client) Close() error { return c.conn.Close() }
 

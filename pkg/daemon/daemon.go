@@ -145,7 +145,7 @@ func (d *Daemon) run(ctx context.Context) {
 		case <-d.addrs.lost:
 			d.stopCut("the kernel has taken addresses away, whose lifetime was over")
 		case msg := <-d.cluster.Receive():
-			view, viewChanged = d.newestView(ctx, viewChanged)
+			viewChanged = d.newestView(ctx, viewChanged)
 			d.message(ctx, msg)
 		case r := <-d.lrm.Results():
 			d.result(&r)

@@ -321,14 +321,14 @@ func (d *Daemon) logRemoved(ctx context.Context) {
 
 // newestView makes sure that a message is judged by the newest view, which may
 // have been installed in the same moment.
-func (d *Daemon) newestView(ctx context.Context, changed <-chan struct{}) (ccm.View, <-chan struct{}) {
+func (d *Daemon) newestView(ctx context.Context, changed <-chan struct{}) <-chan struct{} {
 	select {
 	case <-changed:
 		v, ch := d.cluster.View()
 		d.takeView(ctx, v)
-		return v, ch
+		return ch
 	default:
-		return d.view, changed
+		return changed
 	}
 }
 

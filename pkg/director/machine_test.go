@@ -82,7 +82,7 @@ func (p *play) logged(want ...string) Ready {
 	return r
 }
 
-var down = errors.New("connection refused")
+var errDown = errors.New("connection refused")
 
 const twoServers = `fallback = 127.0.0.1:80
 virtual = 10.0.0.9:80
@@ -107,9 +107,9 @@ func TestQuiescence(t *testing.T) {
 	if r := p.logged(); r.Changed || len(r.Log) > 0 {
 		t.Errorf("nothing has changed, but %+v", r)
 	}
-	p.result("10.0.0.1:80", down)
+	p.result("10.0.0.1:80", errDown)
 	p.logged("Quiescent real server: 10.0.0.1:80 (10.0.0.9:80) (Weight set to 0): connection refused")
-	p.result("10.0.0.2:80", down)
+	p.result("10.0.0.2:80", errDown)
 	p.expect("10.0.0.9:80: 10.0.0.1:80*0 10.0.0.2:80*0 127.0.0.1:80*1")
 	p.logged("Added fallback server: 127.0.0.1:80 (10.0.0.9:80) (Weight set to 1)")
 	p.result("10.0.0.2:80", nil)
@@ -127,12 +127,12 @@ func TestRemovalAfterFailures(t *testing.T) {
 	p.expect("10.0.0.9:80:")
 	p.result("10.0.0.1:80", nil)
 	p.result("10.0.0.2:80", nil)
-	for _, err := range []error{down, down, nil, down, down} {
+	for _, err := range []error{errDown, errDown, nil, errDown, errDown} {
 		p.result("10.0.0.1:80", err)
 		p.expect("10.0.0.9:80: 10.0.0.1:80*1 10.0.0.2:80*3")
 	}
 	p.logged("(1 of 3)", "(2 of 3)", "Resetting soft failure count", "(1 of 3)", "(2 of 3)")
-	p.result("10.0.0.1:80", down)
+	p.result("10.0.0.1:80", errDown)
 	p.expect("10.0.0.9:80: 10.0.0.2:80*3")
 	p.m.Stop(p.now)
 	p.expect("10.0.0.9:80: 10.0.0.2:80*3")
@@ -142,7 +142,7 @@ func TestRemovalAfterFailures(t *testing.T) {
 func TestHealthSurvives(t *testing.T) {
 	p := newPlay(t, twoServers)
 	p.result("10.0.0.1:80", nil)
-	p.result("10.0.0.2:80", down)
+	p.result("10.0.0.2:80", errDown)
 	p.m.Reload(config(t, strings.Replace(twoServers, "10.0.0.2:80 masq 3", "10.0.0.3:80 masq", 1)), p.now)
 	p.expect("10.0.0.9:80: 10.0.0.1:80*1 10.0.0.3:80*0")
 	p.logged("Purged real server (reload): 10.0.0.2:80")
@@ -180,14 +180,14 @@ func TestMailsAndCommands(t *testing.T) {
 	p.result("10.0.0.1:80", nil)
 	p.result("10.0.0.2:80", nil)
 	subjects()
-	p.result("10.0.0.2:80", down)
+	p.result("10.0.0.2:80", errDown)
 	subjects("Real server 10.0.0.2:80 is down: 10.0.0.9:80 (Shop)")
 	for range 125 {
 		p.now = p.now.Add(time.Second)
 		p.m.Tick(p.now)
 	}
 	subjects("Real server 10.0.0.2:80 is still down: 10.0.0.9:80 (Shop)", "Real server 10.0.0.2:80 is still down: 10.0.0.9:80 (Shop)")
-	p.result("10.0.0.1:80", down)
+	p.result("10.0.0.1:80", errDown)
 	if r := p.m.Ready(); fmt.Sprint(r.Commands) != "[[/bin/alarm start 10.0.0.9:80 tcp]]" {
 		t.Errorf("commands %q", r.Commands)
 	}
@@ -218,7 +218,7 @@ func TestReloadIsSilent(t *testing.T) {
 	for _, a := range []string{"10.0.0.1:80", "10.0.0.2:80"} {
 		p.result(a, nil)
 	}
-	p.result("10.0.0.3:80", down)
+	p.result("10.0.0.3:80", errDown)
 	p.m.Maintenance(map[string]bool{"10.0.0.1": true}, p.now)
 	full := p.m.Table()
 	p.m.Present(full)
@@ -264,7 +264,7 @@ func TestSharedChecks(t *testing.T) {
 func TestRemovedByHand(t *testing.T) {
 	p := newPlay(t, "readdquiescent = no\n"+twoServers)
 	p.result("10.0.0.1:80", nil)
-	p.result("10.0.0.2:80", down)
+	p.result("10.0.0.2:80", errDown)
 	full := p.m.Table()
 	p.m.Present(full)
 	p.expect("10.0.0.9:80: 10.0.0.1:80*1 10.0.0.2:80*0")
@@ -321,7 +321,7 @@ func BenchmarkMachine(b *testing.B) {
 			for i, j := range jobs {
 				o := check.Outcome{}
 				if i%100 == n%2 {
-					o.Err = down
+					o.Err = errDown
 				}
 				m.Result(j.Spec, o, begin)
 			}

@@ -14,7 +14,7 @@ import (
 // TestPattern compiles once.
 func TestPattern(t *testing.T) {
 	p := Pattern{Expr: `^a+$`}
-	if !p.Get().MatchString("aa") || p.Get().MatchString("b") || p.Get() != p.Get() {
+	if re := p.Get(); !re.MatchString("aa") || re.MatchString("b") || re != p.Get() {
 		t.Error("the pattern is not what its expression says")
 	}
 }

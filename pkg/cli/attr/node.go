@@ -27,7 +27,7 @@ func nodeName(ctx context.Context, env *cli.Env, given string) (string, error) {
 		}
 		return n, nil
 	}
-	st, err := status(ctx, env)
+	st, err := client.StatusAt(ctx, env.RunDir)
 	if err != nil {
 		return "", err
 	}
@@ -78,14 +78,4 @@ func attrsOf(ctx context.Context, env *cli.Env, node string) ([]client.AttrValue
 		return nil, err
 	}
 	return r.Attrs, nil
-}
-
-// status asks the daemon of this node.
-func status(ctx context.Context, env *cli.Env) (*client.Status, error) {
-	c, err := client.Dial(env.RunDir)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	return c.Status(ctx)
 }

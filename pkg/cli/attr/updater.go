@@ -93,7 +93,7 @@ func (u *updater) run(ctx context.Context) error {
 // none means its own. What only other nodes have is empty on a node, and no error:
 // agents ask so for what their peers have not set yet.
 func (u *updater) print(ctx context.Context) error {
-	st, err := status(ctx, u.t.Env)
+	st, err := client.StatusAt(ctx, u.t.Env.RunDir)
 	if err != nil {
 		return err
 	}

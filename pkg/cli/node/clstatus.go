@@ -112,7 +112,7 @@ func (s *clStatus) run(cmd *cobra.Command, args []string) error {
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), clAlarm)
 	defer cancel()
-	st, err := status(ctx, s.env)
+	st, err := client.StatusAt(ctx, s.env.RunDir)
 	if ctx.Err() != nil {
 		return cli.Exitf(exitAlarm, "the daemon did not answer within %v", clAlarm)
 	}
@@ -210,15 +210,6 @@ func (s *clStatus) resources(ctx context.Context, st *client.Status) error {
 	}
 	s.say(word, "This node is holding %s resources.", word)
 	return nil
-}
-
-func status(ctx context.Context, env *cli.Env) (*client.Status, error) {
-	c, err := client.Dial(env.RunDir)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	return c.Status(ctx)
 }
 
 func (s *clStatus) hbstatus(err error) error {

@@ -27,12 +27,7 @@ frame came in; then how well this node itself beats, how late each step between
 a frame in the kernel and a confirmation sent was here, and what it has dropped.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := client.Dial(env.RunDir)
-			if err != nil {
-				return err
-			}
-			defer c.Close()
-			s, err := c.Status(cmd.Context())
+			s, err := client.StatusAt(cmd.Context(), env.RunDir)
 			if err != nil {
 				return err
 			}

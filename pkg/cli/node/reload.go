@@ -22,7 +22,7 @@ remove the old key. If ha.cf has changed and is in order the daemon then restart
 in place with it, as "quorate restart" does: resources stay.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			old, err := status(cmd.Context(), env)
+			old, err := client.StatusAt(cmd.Context(), env.RunDir)
 			if err != nil {
 				return err
 			}

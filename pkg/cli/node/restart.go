@@ -37,7 +37,7 @@ quorum before it ends, the resources are released.`,
 }
 
 func restart(ctx context.Context, env *cli.Env) error {
-	old, err := status(ctx, env)
+	old, err := client.StatusAt(ctx, env.RunDir)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func restarted(ctx context.Context, env *cli.Env, old *client.Status) (*client.S
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		s, err := status(ctx, env)
+		s, err := client.StatusAt(ctx, env.RunDir)
 		if err == nil && !s.Started.Equal(old.Started) && (s.Lease.Valid || !old.Lease.Valid) {
 			return s, nil
 		}
