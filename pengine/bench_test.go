@@ -139,7 +139,7 @@ func benchParse(tb testing.TB, n, m int, variant string) *cib.Element {
 // BenchmarkSchedule times Schedule alone on a loaded CIB.
 func BenchmarkSchedule(b *testing.B) {
 	for _, v := range benchVariants {
-		for _, nm := range [][2]int{{8, 250}, {32, 1000}, {64, 2000}} {
+		for _, nm := range [][2]int{{8, 250}, {32, 1000}, {64, 2000}, {3, 5000}} {
 			b.Run(fmt.Sprintf("%s/%dx%d", v, nm[0], nm[1]), func(b *testing.B) {
 				root := benchParse(b, nm[0], nm[1], v)
 				b.ReportAllocs()

@@ -27,18 +27,35 @@ func (s *scheduler) configChanges() {
 		if resources == nil {
 			continue
 		}
+		active := n.runningByHistory()
 		for _, e := range resources.All("lrm_resource") {
-			s.historyChanges(n, e)
+			s.historyChanges(n, e, active[e.ID()])
 		}
 	}
 }
 
-func (s *scheduler) historyChanges(n *node, e *cib.Element) {
-	id := e.ID()
+// runningByHistory returns what is active on the node under each name that its history
+// may have.
+func (n *node) runningByHistory() map[string][]*resource {
+	out := make(map[string][]*resource, len(n.running))
 	for _, r := range n.running {
-		if r.historyID() == id || r.id == id || !r.is(rUnique) && baseID(r.id) == id {
-			s.resourceChanges(r, n, e)
+		names := [...]string{r.id, r.historyID(), r.id}
+		if !r.is(rUnique) {
+			names[2] = baseID(r.id)
 		}
+		for i, name := range names {
+			if !slices.Contains(names[:i], name) {
+				out[name] = append(out[name], r)
+			}
+		}
+	}
+	return out
+}
+
+func (s *scheduler) historyChanges(n *node, e *cib.Element, active []*resource) {
+	id := e.ID()
+	for _, r := range active {
+		s.resourceChanges(r, n, e)
 	}
 	for _, r := range s.orphans[id] {
 		if !slices.Contains(r.running, n) {
