@@ -32,14 +32,10 @@ func (m *Machine) forget(resource, operation string) {
 		_, of := failureParts(attr)
 		return failureOf(attr, resource) && (operation == "" || strings.HasPrefix(of+"_", operation+"_"))
 	}
-	for _, n := range m.hist.names() {
-		if n == resource || configuredName(n) == resource {
-			m.forgetOne(n)
-		}
+	for _, n := range m.hist.instances(resource) {
+		m.forgetOne(n)
 	}
-	if m.hist.rsc[resource] == nil {
-		m.forgetOne(resource)
-	}
+	m.forgetOne(resource)
 	maps.DeleteFunc(m.uncounted, func(k string, _ *message) bool { return meant(k) })
 	gone := map[string]*string{}
 	for k := range m.attrs {

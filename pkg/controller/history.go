@@ -113,6 +113,17 @@ func (h *history) names() []string {
 	return out
 }
 
+// instances returns the names RESOURCE:NUMBER in order.
+func (h *history) instances(resource string) (out []string) {
+	for n := range h.rsc {
+		if len(n) > len(resource) && configuredName(n) == resource {
+			out = append(out, n)
+		}
+	}
+	sort.Strings(out)
+	return out
+}
+
 // element returns the lrm element of a node.
 func (h *history) element(nodeID string) *cib.Element {
 	list := cib.New("lrm_resources")
