@@ -113,6 +113,8 @@ type Request struct {
 	Client string `json:"client,omitempty"`
 	// Resource is for VerbCleanup and VerbFail.
 	Resource string `json:"resource,omitempty"`
+	// Others are resources that VerbCleanup means besides: it is refused for all or none.
+	Others []string `json:"others,omitempty"`
 	// Agent is for VerbFail: CLASS:PROVIDER:TYPE, with an empty provider where there is
 	// none.
 	Agent string `json:"agent,omitempty"`
@@ -121,6 +123,9 @@ type Request struct {
 	// Part is for VerbReport.
 	Part *Part `json:"part,omitempty"`
 }
+
+// Resources returns Resource and Others.
+func (r *Request) Resources() []string { return append([]string{r.Resource}, r.Others...) }
 
 // AttrUpdate is a change of a transient attribute.
 type AttrUpdate struct {

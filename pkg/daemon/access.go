@@ -161,13 +161,14 @@ func (d *Daemon) restrict(acc cib.Account, req *client.Request) (see func(*cib.E
 			return nil, denied(fmt.Errorf("%w: the memory of the configuration is for users who may read all of it", cib.ErrDenied))
 		}
 	case client.VerbCleanup:
-		return nil, denied(acl.MayChange(root, withoutHistory(root, req.Resource)))
-	case client.VerbAttr:
-		after, err := withAttribute(root, cmp.Or(req.Node, d.opts.Self), req.Attr)
-		if err != nil {
-			return nil, denied(err)
+		for _, resource := range req.Resources() {
+			if err := acl.MayChange(root, withoutHistory(root, resource)); err != nil {
+				return nil, denied(err)
+			}
 		}
-		return nil, denied(acl.MayChange(root, after))
+		return nil, nil
+	case client.VerbAttr:
+		return nil, denied(mayUpdate(acl, root, cmp.Or(req.Node, d.opts.Self), req.Attr))
 	}
 	// What a document shows is decided by the permissions of today.
 	return acl.Readable, nil
@@ -187,17 +188,32 @@ func withoutHistory(root *cib.Element, resource string) *cib.Element {
 	for _, xpath := range []string{"//lrm_resource[@id=" + strconv.Quote(resource) + "]", "//lrm_resource"} {
 		op := cib.Op{Verb: cib.VerbDelete, XPath: xpath, All: true}
 		if after, err := cib.ApplyOp(root, op); err == nil {
-			return after
+			return cib.WithVersion(after, cib.VersionOf(root)) // which is not the user's doing
 		}
 	}
 	return root
 }
 
+// mayUpdate judges the update of an attribute by what the document would show of it.
+// What it would not show, such as dampening, is for those who may write its root.
+func mayUpdate(acl *cib.ACL, root *cib.Element, node string, u *client.AttrUpdate) error {
+	if u == nil {
+		return nil
+	}
+	after, err := withAttribute(root, node, u)
+	if err != nil {
+		return err
+	}
+	if *u != (client.AttrUpdate{Name: u.Name, Value: u.Value}) || u.Value == nil && after == root {
+		if err := acl.MayWrite(root); err != nil {
+			return err
+		}
+	}
+	return acl.MayChange(root, cib.WithVersion(after, cib.VersionOf(root)))
+}
+
 // withAttribute returns the document with a transient attribute of a node set.
 func withAttribute(root *cib.Element, node string, u *client.AttrUpdate) (*cib.Element, error) {
-	if u == nil {
-		return root, nil
-	}
 	id := node
 	for _, n := range root.Path("status").All("node_state") {
 		if n.Get("uname") == node {

@@ -263,18 +263,21 @@ func (d *Daemon) warnOfForeignConfigs() {
 }
 
 // cleanup serves VerbCleanup: every member, or the one named, forgets the
-// resource, then the policy engine probes it anew.
+// resources, then the policy engine probes them anew.
 func (d *Daemon) cleanup(req *client.Request, done func(int, string)) {
 	if !d.view.Quorum {
 		done(cli.ExitQuorum, "nothing can be probed anew without quorum: "+d.view.Reason)
 		return
 	}
 	node := strings.ToLower(req.Node)
-	if node != "" && !d.view.Has(node) && !controller.Locked(d.document(), req.Resource, node) {
+	unlocked := func(resource string) bool { return !controller.Locked(d.document(), resource, node) }
+	if node != "" && !d.view.Has(node) && slices.ContainsFunc(req.Resources(), unlocked) {
 		done(cli.ExitNoHost, fmt.Sprintf("%s is not a member of this partition: it cannot forget anything", req.Node))
 		return
 	}
-	d.machine.Cleanup(time.Now(), req.Resource, node, req.Action)
+	for _, resource := range req.Resources() {
+		d.machine.Cleanup(time.Now(), resource, node, req.Action)
+	}
 	done(0, "")
 }
 

@@ -57,6 +57,25 @@ func TestAccess(t *testing.T) {
 	} {
 		c.unchanged(t, func() result { return as("1", command) }, at, exitDenied, "permission denied")
 	}
+	// A request for several resources needs the right to each.
+	c.ok(at, "cibadmin", "-C", "-o", "resources", "-X", dummy("other"))
+	c.ok(at, "cibadmin", "-C", "-A", "//acl_role", "-X", `<acl_permission id="op-h" kind="write" xpath="//lrm_resource[@id='open']"/>`)
+	c.ok(at, "crm_resource", "--wait")
+	if r := as("1", "crm_resource --refresh"); r.code != exitDenied {
+		t.Errorf("the account refreshes what it may not: %v", r)
+	}
+	if r := as("1", "crm_resource --refresh -r open"); r.code != 0 {
+		t.Errorf("the account may not refresh its resource: %v", r)
+	}
+	// An attribute needs the right to it; how one is kept, the right to everything.
+	c.ok(at, "attrd_updater", "-n", "x", "-U", "5")
+	c.ok(at, "cibadmin", "-C", "-A", "//acl_role", "-X", `<acl_permission id="op-y" kind="write" xpath="//status//nvpair[@name='y']"/>`)
+	c.ok(at, "crm_resource", "--wait")
+	for options, code := range map[string]int{"-n y -U 1": 0, "-n x -U 6": exitDenied, "-n x -D": exitDenied, "-n x -B 5 -d 1h": exitDenied, "-n x -U 5 -p": exitDenied} {
+		if r := as("1", "attrd_updater "+options); r.code != code {
+			t.Errorf("want exit code %d: %v", code, r)
+		}
+	}
 	c.same(directors...)
 	c.sub("over the network", func(_ *testing.T, c *cluster) { c.remote(at) })
 	c.sub("subscription", func(_ *testing.T, c *cluster) { c.subscription(at, c.other(at)) })

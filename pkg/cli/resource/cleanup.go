@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -42,16 +43,18 @@ func (c *call) cleanup(ctx context.Context) error {
 	failed := c.failed(operation)
 	for _, x := range chosen {
 		switch {
-		case !refresh && !failed[[2]string{executed(x.rsc), x.node.Name()}]:
+		case !refresh && !failed[x.key()]:
 		case !c.live:
 			c.t.Infof("Dry run: skipping clean-up of %s on %s due to CIB_file\n", executed(x.rsc), x.node.Name())
 		default:
-			if _, err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: executed(x.rsc), Node: x.node.Name(), Action: operation}); err != nil {
-				return err
-			}
 			asked = append(asked, x)
 		}
-		if c.live && c.id != "" {
+	}
+	if err := c.forget(ctx, asked, operation); err != nil {
+		return err
+	}
+	if c.live && c.id != "" {
+		for _, x := range chosen {
 			c.t.Infof("Cleaned up %s on %s\n", x.rsc.ID(), x.node.Name())
 		}
 	}
@@ -65,7 +68,27 @@ func (c *call) cleanup(ctx context.Context) error {
 	case c.id == "":
 		c.t.Infof("Cleaned up all resources on %s\n", where)
 	}
-	return c.awaitReplies(ctx, replies, asked, record.forgotten)
+	return c.awaitReplies(ctx, replies, asked, forgotten)
+}
+
+// forgetAtOnce is how many resources one request names. Each request sets the policy
+// engine to work, beside which this process gets little time for the next.
+const forgetAtOnce = 500
+
+// forget asks the nodes to forget records, until the first refusal.
+func (c *call) forget(ctx context.Context, records []record, operation string) error {
+	byNode := map[string][]string{}
+	for _, x := range records {
+		byNode[x.node.Name()] = append(byNode[x.node.Name()], executed(x.rsc))
+	}
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		for names := range slices.Chunk(byNode[node], forgetAtOnce) {
+			if _, err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: names[0], Others: names[1:], Node: node, Action: operation}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // chosen returns the records that the options mean. A node has one for all instances of
@@ -85,7 +108,7 @@ func (c *call) chosen() (out []record) {
 	}
 	primitives(top, func(r pengine.Resource) {
 		for _, n := range nodes {
-			key := [2]string{executed(r), n.Name()}
+			key := record{r, n}.key()
 			switch i, again := index[key]; {
 			case !n.Online() && (!c.at.OK() || r.LockedTo() != n):
 			case !again:

@@ -26,5 +26,5 @@ func (c *call) fail(ctx context.Context) error {
 	if _, err := c.request(ctx, &client.Request{Verb: client.VerbFail, Resource: executed(c.rsc), Node: c.node, Agent: agent}); err != nil {
 		return err
 	}
-	return c.awaitReplies(ctx, 1, []record{{c.rsc, c.at}}, record.counted)
+	return c.awaitReplies(ctx, 1, []record{{c.rsc, c.at}}, counted)
 }

@@ -27,52 +27,64 @@ func executed(r pengine.Resource) string {
 	return r.HistoryID()
 }
 
-// history is its lrm_resource in some status of the node, or nil.
-func (x record) history(n pengine.Node) *cib.Element {
-	if list := n.History().First("lrm_resources"); list != nil {
-		name := executed(x.rsc)
-		if i := slices.IndexFunc(list.Children, func(e *cib.Element) bool { return e.ID() == name }); i >= 0 {
-			return list.Children[i]
-		}
-	}
-	return nil
+// entry is the content of a record in one status.
+type entry struct {
+	history *cib.Element      // its lrm_resource, or nil
+	counts  map[string]string // its attributes of failures
+	locked  bool              // to a node that is down
 }
 
-// counts are its attributes of failures in some status of the node.
-func (x record) counts(n pengine.Node) map[string]string {
-	out, name := map[string]string{}, executed(x.rsc)
-	for k, v := range n.Attrs() {
-		if of, _, _ := strings.Cut(k, "#"); of == "fail-count-"+name || of == "last-failure-"+name {
-			out[k] = v
+// key finds the record in any status.
+func (x record) key() [2]string { return [2]string{executed(x.rsc), x.node.Name()} }
+
+// entries returns those of a status by the keys of their records.
+func entries(status *pengine.Result) map[[2]string]entry {
+	out := map[[2]string]entry{}
+	for _, n := range status.Nodes() {
+		for _, h := range n.History().First("lrm_resources").All("lrm_resource") {
+			out[[2]string{h.ID(), n.Name()}] = entry{history: h, locked: h.Get("shutdown-lock") != "" && !n.Online()}
+		}
+		for attribute, v := range n.Attrs() {
+			of, _, _ := strings.Cut(attribute, "#")
+			name, ok := strings.CutPrefix(of, "fail-count-")
+			if !ok {
+				name, ok = strings.CutPrefix(of, "last-failure-")
+			}
+			if !ok {
+				continue
+			}
+			key := [2]string{name, n.Name()}
+			e := out[key]
+			if e.counts == nil {
+				e.counts = map[string]string{}
+			}
+			e.counts[attribute], out[key] = v, e
 		}
 	}
 	return out
 }
 
-// forgotten tells whether a later status of the node has nothing of the record any
-// more. What was found out since may stand in its place, a failure of the same count too.
-func (x record) forgotten(now pengine.Node) bool {
-	was, is := x.history(x.node), x.history(now)
+// forgotten tells whether a later entry has nothing of an earlier one any more. What
+// was found out since may stand in its place, a failure of the same count too.
+func forgotten(was, is entry) bool {
 	// What is under way is not forgotten.
-	ended := slices.ContainsFunc(is.All("lrm_rsc_op"), func(op *cib.Element) bool { return !underWay(op) })
-	if locked := is.Get("shutdown-lock") != "" && !now.Online(); locked || ended && was != nil && cib.Equal(was, is) {
+	ended := slices.ContainsFunc(is.history.All("lrm_rsc_op"), func(op *cib.Element) bool { return !underWay(op) })
+	if is.locked || ended && was.history != nil && cib.Equal(was.history, is.history) {
 		return false
 	}
-	counts := x.counts(now)
-	return len(counts) == 0 || !maps.Equal(counts, x.counts(x.node)) || ended
+	return len(is.counts) == 0 || !maps.Equal(is.counts, was.counts) || ended
 }
 
 func underWay(op *cib.Element) bool { return op.Get("op-status") == "-1" }
 
-// counted tells whether a later status of the node has one more failure.
-func (x record) counted(now pengine.Node) bool {
-	was, is := x.history(x.node), x.history(now)
-	return !maps.Equal(x.counts(now), x.counts(x.node)) || is != nil && (was == nil || !cib.Equal(was, is))
+// counted tells whether a later entry has one more failure.
+func counted(was, is entry) bool {
+	return !maps.Equal(is.counts, was.counts) || is.history != nil && (was.history == nil || !cib.Equal(was.history, is.history))
 }
 
 // awaitReplies waits until the status shows what nodes were asked to do with records,
 // so that the next command sees it.
-func (c *call) awaitReplies(ctx context.Context, n int, asked []record, done func(record, pengine.Node) bool) error {
+func (c *call) awaitReplies(ctx context.Context, n int, asked []record, done func(was, is entry) bool) error {
 	if n == 0 {
 		return nil
 	}
@@ -82,18 +94,23 @@ func (c *call) awaitReplies(ctx context.Context, n int, asked []record, done fun
 	}
 	c.t.Infof("Waiting for %d %s from the controller\n", n, word)
 	c.t.Flush()
-	all, err := c.await(ctx, time.Now().Add(timeout), func() (bool, error) {
-		asked = slices.DeleteFunc(asked, func(x record) bool {
-			now := c.status.FindNode(x.node.Name())
-			return !now.OK() || done(x, now)
+	was := entries(c.status)
+	// Thousands of answers take their time: only silence is a timeout.
+	for len(asked) > 0 {
+		open := len(asked)
+		some, err := c.await(ctx, time.Now().Add(timeout), func() (bool, error) {
+			is := entries(c.status)
+			asked = slices.DeleteFunc(asked, func(x record) bool {
+				return !c.status.FindNode(x.node.Name()).OK() || done(was[x.key()], is[x.key()])
+			})
+			return len(asked) < open, nil
 		})
-		return len(asked) == 0, nil
-	})
-	switch {
-	case err != nil:
-		return err
-	case !all:
-		return tool.Failed(cli.ExitTimeout, "%s has not answered for %s within %v; it may still do it", asked[0].node.Name(), executed(asked[0].rsc), timeout)
+		switch {
+		case err != nil:
+			return err
+		case !some:
+			return tool.Failed(cli.ExitTimeout, "%s has not answered for %s within %v; it may still do it", asked[0].node.Name(), executed(asked[0].rsc), timeout)
+		}
 	}
 	c.t.Infof("%s... got reply (done)\n", strings.Repeat("... got reply\n", n-1))
 	return nil

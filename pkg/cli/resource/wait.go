@@ -37,12 +37,14 @@ func (c *call) patience(usual time.Duration) (time.Duration, error) {
 // was before the time was over. Nothing happens in a file, which is read once.
 func (c *call) await(ctx context.Context, until time.Time, so func() (bool, error)) (bool, error) {
 	for pause := firstPoll; ; pause = min(2*pause, lastPoll) {
+		// On a busy machine a look takes long, and tells of the time when it began.
+		last := time.Now().After(until)
 		if c.live {
 			if err := c.load(ctx); err != nil {
 				return false, err
 			}
 		}
-		if ok, err := so(); ok || err != nil || !c.live || time.Now().After(until) {
+		if ok, err := so(); ok || err != nil || !c.live || last {
 			return ok, err
 		}
 		select {
