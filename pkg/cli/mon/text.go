@@ -60,11 +60,13 @@ type printer struct {
 	o Options
 	c *cluster
 	b strings.Builder
+	// blank is the length of a first list that has no resource: it counts as no section.
+	blank int
 }
 
 // title starts a section, with an empty line before all but the first.
 func (p *printer) title(s string) {
-	if p.b.Len() > 0 {
+	if p.b.Len() > p.blank {
 		p.b.WriteByte('\n')
 	}
 	p.b.WriteString(s + ":\n")
@@ -277,21 +279,27 @@ func (p *printer) resourceList() {
 	if p.o.Inactive {
 		heading, none = "Full List of Resources", "No resources"
 	}
+	p.list(heading, none, p.c.list())
+}
+
+// list prints a section of resources, or says that there is none.
+func (p *printer) list(heading, none string, o pengine.ListOptions) {
+	first := p.b.Len() == 0
 	p.title(heading)
-	if !p.c.ResourceList(&p.b, p.c.list()) {
+	if !p.c.ResourceList(&p.b, o) {
 		p.item(1, none)
+		if first {
+			p.blank = p.b.Len()
+		}
 	}
 }
 
 func (p *printer) inactiveList() {
-	p.title("Inactive Resources")
 	o := p.c.list()
 	o.OnlyInactive = true
 	brief := o.Brief
 	o.BriefGroups, o.Brief = brief, false
-	if !p.c.ResourceList(&p.b, o) {
-		p.item(1, "No inactive resources")
-	}
+	p.list("Inactive Resources", "No inactive resources", o)
 }
 
 func (p *printer) failures() {

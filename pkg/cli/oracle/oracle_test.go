@@ -272,6 +272,7 @@ func TestRareTexts(t *testing.T) {
 		"bug-lf-2445":              "crm_mon -1 -nb --resource P",
 		"promoted-failed-demote":   "crm_mon -1 -nb --resource ms-sf",
 		"promoted_monitor_restart": "crm_mon -1 --resource MS_RSC_NATIVE:1",
+		"dc-fence-ordering":        "crm_mon -1 -LD --node remote-rhel7-2",
 		"target-1":                 "crm_mon -1 -rn --node c001n01",
 		"remote-orphaned2":         "crm_mon -1 -V",
 		"failed-probe-clone":       "crm_resource -V",
