@@ -33,7 +33,8 @@ func TestCable(t *testing.T) {
 	if err := a.Write(ctx, "/tmp/text", []byte(text.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p, err := b.Start("cat", "/dev/ttyS0")
+	// Of BusyBox's cat the last piece often does not come out while it waits for more.
+	p, err := b.Start("dd", "if=/dev/ttyS0", "bs=4096")
 	if err != nil {
 		t.Fatal(err)
 	}
