@@ -124,6 +124,10 @@ type Request struct {
 	Part *Part `json:"part,omitempty"`
 }
 
+// MaxResources is how many resources one request may name: the daemon does nothing else
+// while it passes them on.
+const MaxResources = 500
+
 // Resources returns Resource and Others.
 func (r *Request) Resources() []string { return append([]string{r.Resource}, r.Others...) }
 

@@ -265,6 +265,10 @@ func (d *Daemon) warnOfForeignConfigs() {
 // cleanup serves VerbCleanup: every member, or the one named, forgets the
 // resources, then the policy engine probes them anew.
 func (d *Daemon) cleanup(req *client.Request, done func(int, string)) {
+	if n := len(req.Resources()); n > client.MaxResources {
+		done(cli.ExitUsage, fmt.Sprintf("the request names %d resources; ask for %d at most at a time", n, client.MaxResources))
+		return
+	}
 	if !d.view.Quorum {
 		done(cli.ExitQuorum, "nothing can be probed anew without quorum: "+d.view.Reason)
 		return

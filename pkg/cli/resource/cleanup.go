@@ -71,18 +71,15 @@ func (c *call) cleanup(ctx context.Context) error {
 	return c.awaitReplies(ctx, replies, asked, forgotten)
 }
 
-// forgetAtOnce is how many resources one request names. Each request sets the policy
-// engine to work, beside which this process gets little time for the next.
-const forgetAtOnce = 500
-
-// forget asks the nodes to forget records, until the first refusal.
+// forget asks the nodes to forget records, until the first refusal. Requests are few: each
+// sets the policy engine to work, beside which this process gets little time for the next.
 func (c *call) forget(ctx context.Context, records []record, operation string) error {
 	byNode := map[string][]string{}
 	for _, x := range records {
 		byNode[x.node.Name()] = append(byNode[x.node.Name()], executed(x.rsc))
 	}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
-		for names := range slices.Chunk(byNode[node], forgetAtOnce) {
+		for names := range slices.Chunk(byNode[node], client.MaxResources) {
 			if _, err := c.request(ctx, &client.Request{Verb: client.VerbCleanup, Resource: names[0], Others: names[1:], Node: node, Action: operation}); err != nil {
 				return err
 			}

@@ -12,7 +12,6 @@ import (
 // constraints lists the constraints on the resource, and with --recursive those
 // on all that colocations lead to.
 func (c *call) constraints(context.Context) error {
-	// Constraints are understood in a whole computation only.
 	if c.t.Verbose > 0 { // what there is to say of the status has been said
 		read, err := schedule(c.root, pengine.Options{StatusOnly: true, ShowPending: true, Constraints: true, Log: true})
 		if err != nil {
@@ -20,6 +19,7 @@ func (c *call) constraints(context.Context) error {
 		}
 		read.WriteLog(c.env.Stderr, c.t.Verbose, min(len(c.status.Messages), len(read.Messages)))
 	}
+	// Constraints are understood in a whole computation only.
 	res, err := schedule(c.root, pengine.Options{})
 	if err != nil {
 		return err
