@@ -73,6 +73,13 @@ type Config struct {
 	Log Log
 	// Watchdog is the path of the watchdog device, or "".
 	Watchdog string
+	// NoSysrqReset forbids the node to reset itself through /proc/sysrq-trigger.
+	NoSysrqReset bool
+	// ReleaseTimeout is how long services may take to stop after the loss of
+	// quorum, or 0 when ha.cf does not say. It matters for haresources only.
+	ReleaseTimeout time.Duration
+	// Metrics is the ADDRESS:PORT on which metrics are served, or "".
+	Metrics string
 	// Stonith are the fencing devices of ha.cf, used without crm and by
 	// haresources2cib.
 	Stonith []StonithDevice
@@ -273,7 +280,7 @@ func (c *Config) Param(directive string) (string, bool) {
 }
 
 // toldWhenSet are the directives without a default whose values cl_status tells.
-var toldWhenSet = []string{"cluster", "logfacility", "logfile", "debugfile", "watchdog", "use_logd", "compression"}
+var toldWhenSet = []string{"cluster", "logfacility", "logfile", "debugfile", "watchdog", "use_logd", "compression", "release_timeout", "metrics"}
 
 // Params returns the settings that are in force, for "cl_status hbparameter": as ha.cf
 // has them, or else by default.

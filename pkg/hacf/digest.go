@@ -90,6 +90,11 @@ func (c *Config) Digest() string {
 		sum := sha256.Sum256([]byte(s.name + "\n" + s.text(c)))
 		b.WriteString(hex.EncodeToString(sum[:])[:digestPart])
 	}
+	// A suffix, so that a file without the directive has the digest that older
+	// daemons compute.
+	if c.ReleaseTimeout != 0 && !c.CRM.Enabled() {
+		fmt.Fprintf(&b, "+%d", c.ReleaseTimeout.Milliseconds())
+	}
 	return b.String()
 }
 
@@ -99,6 +104,8 @@ func DigestDiff(a, b string) []string {
 	if a == b {
 		return nil
 	}
+	a, releaseA, _ := strings.Cut(a, "+")
+	b, releaseB, _ := strings.Cut(b, "+")
 	want := 2 + digestPart*len(sections)
 	if len(a) != want || len(b) != want || a[:2] != "1:" || b[:2] != "1:" {
 		return []string{"ha.cf"}
@@ -109,6 +116,9 @@ func DigestDiff(a, b string) []string {
 		if a[from:from+digestPart] != b[from:from+digestPart] {
 			out = append(out, s.name)
 		}
+	}
+	if releaseA != releaseB {
+		out = append(out, "release_timeout")
 	}
 	return out
 }

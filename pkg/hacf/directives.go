@@ -113,6 +113,9 @@ func init() {
 		{Name: "log_badpack", Syntax: "on|off", Default: "on", Summary: "warn about malformed packets", Support: NotYet, Note: "malformed packets are always counted", set: boolean(func(c *Config) *bool { return &c.Log.BadPackets })},
 
 		{Name: "watchdog", Syntax: "DEVICE", Summary: "watchdog device, petted while this node may run resources", set: (*parser).watchdog},
+		{Name: "sysrq_reset", Syntax: "on|off", Default: "on", Summary: "whether a node that cannot stop its resources in time resets itself by sysrq", set: (*parser).sysrqReset},
+		{Name: "release_timeout", Syntax: "TIME", Summary: "how long services may take to stop after the loss of quorum (haresources only)", set: positiveTime(func(c *Config) *dur { return &c.ReleaseTimeout })},
+		{Name: "metrics", Syntax: "ADDRESS:PORT", Summary: "where Prometheus metrics are served", set: (*parser).metrics},
 		{Name: "use_apphbd", Syntax: "on|off", Default: "off", Summary: "register with apphbd", Support: NotYet, set: boolean(nil)},
 		{Name: "apiauth", Syntax: "CLIENT [uid=LIST] [gid=LIST]", Summary: "who may use the client interface, besides root and the group haclient: the lines of cib, crmd, anon and default open the socket of commands to more", whole: true, many: true, set: (*parser).apiauth},
 		{Name: "respawn", Syntax: "USER /PATH ARGS", Summary: "program to run and restart", whole: true, many: true, set: func(p *parser, v string) { p.child(v, false) }},

@@ -1,6 +1,8 @@
 package hacf
 
 import (
+	"net"
+	"net/netip"
 	"strconv"
 	"strings"
 	"time"
@@ -195,6 +197,23 @@ func (p *parser) watchdog(v string) {
 	default:
 		p.cfg.Watchdog = v
 	}
+}
+
+func (p *parser) sysrqReset(v string) {
+	if on, ok := p.bool(v); ok {
+		p.cfg.NoSysrqReset = !on
+	}
+}
+
+func (p *parser) metrics(v string) {
+	host, port, err := net.SplitHostPort(v)
+	_, portOK := p.integer(port, 1, 65535)
+	_, notAddress := netip.ParseAddr(host)
+	if err != nil || !portOK || host != "" && notAddress != nil && !validNodeName(host) {
+		p.errorf("write for example 127.0.0.1:9664, [::1]:9664, or :9664 for all addresses", "Invalid metrics [%s]: it is not ADDRESS:PORT", v)
+		return
+	}
+	p.cfg.Metrics = v
 }
 
 func (p *parser) env(v string) {

@@ -1,0 +1,31 @@
+package hacf
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func parsePair(lines string) (*Config, []Diagnostic, error) {
+	return Parse(strings.NewReader("node n1 n2\nbcast eth1\nauto_failback on\nlogfacility daemon\n"+lines), "ha.cf")
+}
+
+func TestResetReleaseAndMetrics(t *testing.T) {
+	plain, _, _ := parsePair("")
+	if plain.NoSysrqReset || plain.ReleaseTimeout != 0 || plain.Metrics != "" {
+		t.Errorf("defaults: %+v", plain)
+	}
+	c, _, err := parsePair("sysrq_reset off\nrelease_timeout 90\nmetrics [::1]:9664")
+	if err != nil || !c.NoSysrqReset || c.ReleaseTimeout != 90*time.Second || c.Metrics != "[::1]:9664" {
+		t.Fatalf("%+v, %v", c, err)
+	}
+	if got := DigestDiff(plain.Digest(), c.Digest()); !slices.Equal(got, []string{"release_timeout"}) {
+		t.Errorf("the digests differ in %v", got)
+	}
+	for _, bad := range []string{"sysrq_reset maybe", "release_timeout 0", "metrics 9664", "metrics :0", "metrics a/b:80", "metrics ::1:80"} {
+		if _, _, err := parsePair(bad); err == nil {
+			t.Errorf("%q is accepted", bad)
+		}
+	}
+}
