@@ -3,7 +3,6 @@ package main
 import (
 	"log/slog"
 	"os"
-	"sort"
 
 	"github.com/spf13/cobra"
 
@@ -41,122 +40,103 @@ import (
 	"github.com/quorate/quorate/pkg/sim"
 )
 
-// commands maps each name to its command, one line a command.
-func commands() map[string]command {
-	return map[string]command{
-		"crm_simulate":  oneShot(simulate.Run),
-		"ptest":         oneShot(fromCobra(simulate.NewPtest)),
-		"cl_status":     fromCobra(node.NewClStatus),
-		"crm_mon":       fromCobra(newMon),
-		"attrd_updater": fromCobra(attr.NewAttrdUpdater),
-		"crm_attribute": fromCobra(attr.NewCrmAttribute),
-		"crm_failcount": fromCobra(attr.NewCrmFailcount),
-		"crm_master":    fromCobra(attr.NewCrmMaster),
-		"cib":           fromCobra(cibcmd.New),
-		"console":       fromCobra(console.NewCommand),
-		"crm_diff":      fromCobra(diff.New),
-		"crm_verify":    fromCobra(verify.New),
-		"crm_node":      fromCobra(node.NewCrmNode),
-		"crmadmin":      fromCobra(node.NewCrmAdmin),
-		"hb_standby":    fromCobra(node.NewHbStandby),
-		"hb_takeover":   fromCobra(node.NewHbTakeover),
-		"completion": func(env *cli.Env, args []string) int {
-			return cli.Run(env, pages.NewCompletion(env, documented()), args)
-		},
-		"man":                  func(env *cli.Env, args []string) int { return cli.Run(env, pages.NewMan(env, documented()), args) },
-		"ha_logd":              fromCobra(logd.NewDaemon),
-		"ha_logger":            fromCobra(logd.NewLogger),
-		"heartbeat":            fromCobra(daemon.NewHeartbeat),
-		"ldirectord":           fromCobra(director.NewCommand),
-		"mon":                  fromCobra(mon.NewCommand),
-		"moncmd":               fromCobra(mon.NewClient),
-		"monshow":              fromCobra(mon.NewShow),
-		"hb_addnode":           fromCobra(node.NewAddNode),
-		"hb_delnode":           fromCobra(node.NewDelNode),
-		"arbiter":              fromCobra(daemon.NewArbiterCommand),
-		"crm_standby":          fromCobra(attr.NewCrmStandby),
-		"reload":               fromCobra(node.NewReload),
-		"init":                 fromCobra(setup.NewInit),
-		"join":                 fromCobra(setup.NewJoin),
-		"links":                fromCobra(node.NewLinks),
-		"demo":                 fromCobra(demo.NewCommand),
-		"why":                  fromCobra(why.New),
-		"why-not":              fromCobra(why.NewNot),
-		"cibadmin":             fromCobra(cibadmin.New),
-		"crm_resource":         fromCobra(resource.New),
-		"pacemaker-based":      fromCobra(standin.New("based")),
-		"pacemaker-controld":   fromCobra(standin.New("controld")),
-		"pacemaker-fenced":     fromCobra(standin.New("fenced")),
-		"pacemaker-schedulerd": fromCobra(standin.New("schedulerd")),
-		"crm_error":            fromCobra(codes.New),
-		"crm_rule":             fromCobra(times.NewRule),
-		"iso8601":              fromCobra(times.NewISO8601),
-		"stonith_admin":        fromCobra(stonith.New),
-		"crm_report":           fromCobra(newReport),
-		"crm_shadow":           fromCobra(shadow.New),
-		"crm_ticket":           fromCobra(ticket.New),
-		"haresources2cib":      fromCobra(h2ccmd.New),
-		guard.Command: func(env *cli.Env, args []string) int {
-			return guard.Main(args, daemon.NewLogger(env.Stderr, slog.LevelInfo).With("component", "guard"))
-		},
-		"ocf": func(env *cli.Env, args []string) int {
-			return agents.Main(args, os.Environ(), env.Stdout, env.Stderr)
-		},
-		"ocf-tester": ocftest.Run,
-		"ipvsadm":    ipvsadm.Run,
-		"sfex_init":  sfexInit,
-		"sfex_stat":  sfexStat,
-		"remote":     fromCobra(daemon.NewRemoteCommand),
-		"run":        fromCobra(daemon.NewCommand),
-		"lab":        fromCobra(labrun.NewCommand),
-		"sim":        fromCobra(sim.NewCommand),
-		"restart":    fromCobra(node.NewRestart),
-		"timing":     fromCobra(daemon.NewTimingCommand),
-		lab.InitArg:  func(_ *cli.Env, args []string) int { return lab.InitMain(args) },
+// commands lists every command, in the order of the help. Help, links, man pages and
+// completion are all made from it. A name of two words adds a subcommand to the first.
+func commands() []entry {
+	return []entry{
+		{name: "why", group: daily, new: why.New},
+		{name: "why-not", group: daily, new: why.NewNot},
+		{name: "links", group: daily, new: node.NewLinks},
+		{name: "console", group: daily, new: console.NewCommand},
+
+		{name: "node", group: changes, new: nodeCommand},
+		{name: "cib", group: changes, new: cibcmd.New},
+
+		{name: "init", group: lifecycle, new: setup.NewInit},
+		{name: "join", group: lifecycle, new: setup.NewJoin},
+		{name: "run", group: lifecycle, new: daemon.NewCommand},
+		{name: "arbiter", group: lifecycle, new: daemon.NewArbiterCommand},
+		{name: "reload", group: lifecycle, new: node.NewReload},
+		{name: "restart", group: lifecycle, new: node.NewRestart},
+		{name: "remote", group: lifecycle, new: daemon.NewRemoteCommand},
+
+		{name: "demo", group: tools, new: demo.NewCommand},
+		{name: "sim", group: tools, new: sim.NewCommand},
+		{name: "lab", group: tools, new: labrun.NewCommand},
+		{name: "timing", group: tools, new: daemon.NewTimingCommand},
+		plain("ocf", tools, "run one action of a built-in resource agent", runAgent),
+		{name: "completion", group: tools, new: newCompletion},
+		{name: "man", group: tools, new: newMan},
+
+		{name: "attrd_updater", group: pacemaker, new: attr.NewAttrdUpdater},
+		{name: "cibadmin", group: pacemaker, new: cibadmin.New},
+		{name: "crm_attribute", group: pacemaker, new: attr.NewCrmAttribute},
+		{name: "crm_diff", group: pacemaker, new: diff.New},
+		{name: "crm_error", group: pacemaker, new: codes.New},
+		{name: "crm_failcount", group: pacemaker, new: attr.NewCrmFailcount},
+		{name: "crm_master", group: pacemaker, new: attr.NewCrmMaster},
+		{name: "crm_mon", group: pacemaker, new: newMon},
+		{name: "crm_node", group: pacemaker, new: node.NewCrmNode},
+		{name: "crm_report", group: pacemaker, new: newReport},
+		{name: "crm_resource", group: pacemaker, new: resource.New},
+		{name: "crm_rule", group: pacemaker, new: times.NewRule},
+		{name: "crm_shadow", group: pacemaker, new: shadow.New},
+		{name: "crm_simulate", group: pacemaker, new: simulate.New, run: oneShot(simulate.Run)},
+		{name: "crm_standby", group: pacemaker, new: attr.NewCrmStandby},
+		{name: "crm_ticket", group: pacemaker, new: ticket.New},
+		{name: "crm_verify", group: pacemaker, new: verify.New},
+		{name: "crmadmin", group: pacemaker, new: node.NewCrmAdmin},
+		{name: "iso8601", group: pacemaker, new: times.NewISO8601},
+		{name: "stonith_admin", group: pacemaker, new: stonith.New},
+
+		{name: "cl_status", group: heartbeat, new: node.NewClStatus},
+		{name: "ha_logd", group: heartbeat, new: logd.NewDaemon},
+		{name: "ha_logger", group: heartbeat, new: logd.NewLogger},
+		{name: "haresources2cib", group: heartbeat, new: h2ccmd.New},
+		{name: "hb_addnode", group: heartbeat, new: node.NewAddNode},
+		{name: "hb_delnode", group: heartbeat, new: node.NewDelNode},
+		{name: "hb_standby", group: heartbeat, new: node.NewHbStandby},
+		{name: "hb_takeover", group: heartbeat, new: node.NewHbTakeover},
+		{name: "heartbeat", group: heartbeat, new: daemon.NewHeartbeat},
+		plain("ocf-tester", heartbeat, "check whether a program is an OCF resource agent", ocftest.Run),
+		{name: "ptest", group: heartbeat, new: simulate.NewPtest, run: oneShot(fromCobra(simulate.NewPtest))},
+		plain("sfex_init", heartbeat, "prepare a shared disk for the agent sfex", sfexInit),
+		plain("sfex_stat", heartbeat, "tell who holds a lock on a shared disk", sfexStat),
+
+		plain("ipvsadm", balancing, "show and change what this director distributes", ipvsadm.Run),
+		{name: "ldirectord", group: balancing, new: director.NewCommand},
+		{name: "mon", group: balancing, new: mon.NewCommand},
+		{name: "moncmd", group: balancing, new: mon.NewClient},
+		{name: "monshow", group: balancing, new: mon.NewShow},
+
+		{name: "pacemaker-based", group: standIns, new: standin.New("based")},
+		{name: "pacemaker-controld", group: standIns, new: standin.New("controld")},
+		{name: "pacemaker-fenced", group: standIns, new: standin.New("fenced")},
+		{name: "pacemaker-schedulerd", group: standIns, new: standin.New("schedulerd")},
+
+		{name: guard.Command, group: internal, run: runGuard},
+		{name: lab.InitArg, group: internal, run: func(_ *cli.Env, args []string) int { return lab.InitMain(args) }},
 	}
 }
 
+func nodeCommand(*cli.Env) *cobra.Command {
+	return &cobra.Command{Use: "node", Short: "add and remove nodes, or take one out of service"}
+}
+
+func newCompletion(env *cli.Env) *cobra.Command { return pages.NewCompletion(env, documented()) }
+
+func newMan(env *cli.Env) *cobra.Command {
+	all := documented()
+	all["quorate"] = newRoot
+	return pages.NewMan(env, all)
+}
+
+func runGuard(env *cli.Env, args []string) int {
+	return guard.Main(args, daemon.NewLogger(env.Stderr, slog.LevelInfo).With("component", "guard"))
+}
+
+func runAgent(env *cli.Env, args []string) int {
+	return agents.Main(args, os.Environ(), env.Stdout, env.Stderr)
+}
 func sfexInit(env *cli.Env, args []string) int { return agents.SfexInit(args, env.Stdout, env.Stderr) }
 func sfexStat(env *cli.Env, args []string) int { return agents.SfexStat(args, env.Stdout, env.Stderr) }
-
-// hidden commands are for the program itself.
-var hidden = map[string]bool{"lab-init": true, guard.Command: true}
-
-// own commands have no link of their own: they are only called by
-// "quorate NAME".
-var own = map[string]bool{"cib": true, "console": true, "completion": true, "man": true, "arbiter": true, "why": true, "why-not": true, "remote": true, "run": true, "sim": true, "lab": true, "reload": true, "restart": true, "timing": true, "init": true, "join": true, "links": true, "demo": true, "ocf": true, "lab-init": true, guard.Command: true}
-
-// linkNames are the commands that "make install" links to the binary.
-func linkNames() []string {
-	var out []string
-	for n := range commands() {
-		if !own[n] {
-			out = append(out, n)
-		}
-	}
-	sort.Strings(out)
-	return out
-}
-
-// documented are the commands with man pages and completion.
-func documented() pages.Commands {
-	return pages.Commands{
-		"quorate arbiter": daemon.NewArbiterCommand, "quorate cib": cibcmd.New, "quorate console": console.NewCommand, "quorate completion": func(env *cli.Env) *cobra.Command { return pages.NewCompletion(env, nil) },
-		"quorate demo": demo.NewCommand, "quorate init": setup.NewInit, "quorate join": setup.NewJoin, "quorate lab": labrun.NewCommand, "quorate links": node.NewLinks,
-		"quorate man":    func(env *cli.Env) *cobra.Command { return pages.NewMan(env, nil) },
-		"quorate reload": node.NewReload, "quorate remote": daemon.NewRemoteCommand, "quorate restart": node.NewRestart, "quorate run": daemon.NewCommand, "quorate sim": sim.NewCommand,
-		"quorate timing": daemon.NewTimingCommand, "quorate why": why.New, "quorate why-not": why.NewNot,
-		"pacemaker-based": standin.New("based"), "pacemaker-controld": standin.New("controld"), "pacemaker-fenced": standin.New("fenced"), "pacemaker-schedulerd": standin.New("schedulerd"),
-		"ptest":         simulate.NewPtest,
-		"ipvsadm":       pages.Plain("ipvsadm", "show and change what this director distributes", ipvsadm.Run),
-		"ocf-tester":    pages.Plain("ocf-tester", "check whether a program is an OCF resource agent", ocftest.Run),
-		"sfex_init":     pages.Plain("sfex_init", "prepare a shared disk for the agent sfex", sfexInit),
-		"sfex_stat":     pages.Plain("sfex_stat", "tell who holds a lock on a shared disk", sfexStat),
-		"attrd_updater": attr.NewAttrdUpdater, "cibadmin": cibadmin.New, "cl_status": node.NewClStatus, "crm_attribute": attr.NewCrmAttribute,
-		"crm_diff": diff.New, "crm_error": codes.New, "crm_failcount": attr.NewCrmFailcount, "crm_master": attr.NewCrmMaster, "crm_mon": newMon,
-		"crm_node": node.NewCrmNode, "crm_report": newReport, "crm_resource": resource.New, "crm_rule": times.NewRule, "crm_shadow": shadow.New, "crm_simulate": simulate.New,
-		"crm_standby": attr.NewCrmStandby, "crm_ticket": ticket.New, "crm_verify": verify.New, "crmadmin": node.NewCrmAdmin,
-		"haresources2cib": h2ccmd.New, "heartbeat": daemon.NewHeartbeat, "hb_addnode": node.NewAddNode, "ha_logd": logd.NewDaemon, "ha_logger": logd.NewLogger, "hb_delnode": node.NewDelNode, "hb_standby": node.NewHbStandby,
-		"hb_takeover": node.NewHbTakeover, "iso8601": times.NewISO8601, "ldirectord": director.NewCommand, "mon": mon.NewCommand, "moncmd": mon.NewClient, "monshow": mon.NewShow, "stonith_admin": stonith.New,
-	}
-}

@@ -7,10 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sort"
 	"strings"
-
-	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/cli"
@@ -23,9 +20,8 @@ func run(env *cli.Env, args []string) int {
 	if provider, typ, ok := agents.ScriptName(args[0]); ok && len(args) > 1 {
 		return agents.Main([]string{provider, typ, args[1]}, os.Environ(), env.Stdout, env.Stderr)
 	}
-	cmds := commands()
-	if c, ok := cmds[strings.TrimSuffix(filepath.Base(args[0]), ".py")]; ok { // haresources2cib.py was one
-		return c(env, args[1:])
+	if c, ok := find(strings.TrimSuffix(filepath.Base(args[0]), ".py")); ok { // haresources2cib.py was one
+		return c.execute(env, args[1:])
 	}
 	if len(args) > 1 {
 		switch args[1] {
@@ -42,38 +38,11 @@ func run(env *cli.Env, args []string) int {
 				fmt.Fprintln(env.Stdout, n)
 			}
 			return cli.ExitOK
-		case "-h", "--help", "help":
-			usage(env)
-			return cli.ExitOK
 		}
-		if c, ok := cmds[args[1]]; ok {
-			return c(env, args[2:])
-		}
-		fmt.Fprintf(env.Stderr, "quorate: there is no command %q; quorate --help lists them\n", args[1])
-		return cli.ExitUsage
-	}
-	usage(env)
-	return cli.ExitUsage
-}
-
-// command runs one command with its arguments and returns the exit code.
-type command func(env *cli.Env, args []string) int
-
-// fromCobra makes a command of a constructor.
-func fromCobra(newCmd func(*cli.Env) *cobra.Command) command {
-	return func(env *cli.Env, args []string) int { return cli.Run(env, newCmd(env), args) }
-}
-
-func usage(env *cli.Env) {
-	fmt.Fprint(env.Stdout, "quorate: a high-availability cluster resource manager\n\nusage: quorate COMMAND [ARGUMENTS]; COMMAND --help tells more\n\n")
-	var names []string
-	for n := range commands() {
-		if !hidden[n] {
-			names = append(names, n)
+		// Only the command that runs is constructed; the whole tree is for the help.
+		if c, ok := find(args[1]); ok {
+			return c.execute(env, args[2:])
 		}
 	}
-	sort.Strings(names)
-	for _, n := range names {
-		fmt.Fprintf(env.Stdout, "  %s\n", n)
-	}
+	return cli.Run(env, newRoot(env), args[1:])
 }

@@ -157,9 +157,7 @@ func Run(env *Env, cmd *cobra.Command, args []string) int {
 	cmd.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return Exitf(ExitUsage, "%s: %s", c.Name(), flagError(err))
 	})
-	if check := cmd.Args; check != nil {
-		cmd.Args = func(c *cobra.Command, args []string) error { return argsError(c, args, check(c, args)) }
-	}
+	checkArgs(cmd)
 	err := cmd.Execute()
 	if err != nil && err.Error() != "" {
 		fmt.Fprintln(env.Stderr, env.Words(err))
@@ -170,4 +168,14 @@ func Run(env *Env, cmd *cobra.Command, args []string) int {
 // Version is what a command answers to --version.
 func Version() string {
 	return fmt.Sprintf("Quorate %s (feature set %s)", version.Version, version.FeatureSet)
+}
+
+// checkArgs makes wrong arguments of a command and its subcommands usage errors.
+func checkArgs(cmd *cobra.Command) {
+	if check := cmd.Args; check != nil {
+		cmd.Args = func(c *cobra.Command, args []string) error { return argsError(c, args, check(c, args)) }
+	}
+	for _, sub := range cmd.Commands() {
+		checkArgs(sub)
+	}
 }

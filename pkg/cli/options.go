@@ -115,9 +115,9 @@ func argsError(c *cobra.Command, args []string, err error) error {
 	case err == nil || errors.As(err, &said):
 		return err
 	case len(args) == 0:
-		return Exitf(ExitUsage, "%s: an argument is missing; see %s --help", c.Name(), c.Name())
+		return Exitf(ExitUsage, "%s: an argument is missing; see %s --help", c.CommandPath(), c.CommandPath())
 	}
-	return Exitf(ExitUsage, "%s: the arguments are too many, too few or without their option: %s; see %s --help", c.Name(), strings.Join(args, " "), c.Name())
+	return Exitf(ExitUsage, "%s: the arguments are too many, too few or without their option: %s; see %s --help", c.CommandPath(), strings.Join(args, " "), c.CommandPath())
 }
 
 // flagError says what is wrong with the options in the tools' words.

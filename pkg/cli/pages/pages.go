@@ -143,16 +143,27 @@ func NewMan(env *cli.Env, all Commands) *cobra.Command {
 				return cli.Exitf(cli.ExitCantCreate, "man: %w", err)
 			}
 			for _, name := range slices.Sorted(maps.Keys(all)) {
-				c := all[name](env)
-				var page bytes.Buffer
-				Man(&page, name, c)
-				if err := os.WriteFile(filepath.Join(args[0], strings.ReplaceAll(name, " ", "-")+".8"), page.Bytes(), 0o644); err != nil {
+				if err := writePages(args[0], name, all[name](env)); err != nil {
 					return cli.Exitf(cli.ExitCantCreate, "man: %w", err)
 				}
 			}
 			return nil
 		},
 	}
+}
+
+// writePages writes the page of a command and, for "quorate NAME", those of its subcommands.
+func writePages(dir, name string, c *cobra.Command) error {
+	if strings.HasPrefix(name, own) {
+		for _, sub := range c.Commands() {
+			if err := writePages(dir, name+" "+sub.Name(), sub); err != nil {
+				return err
+			}
+		}
+	}
+	var page bytes.Buffer
+	Man(&page, name, c)
+	return os.WriteFile(filepath.Join(dir, strings.ReplaceAll(name, " ", "-")+".8"), page.Bytes(), 0o644)
 }
 
 // Man writes the man page of a command.
@@ -172,6 +183,19 @@ func Man(w io.Writer, name string, c *cobra.Command) {
 			fmt.Fprintf(w, "%s\n", line(strings.TrimRight(l, "\n")))
 		}
 		fmt.Fprintf(w, ".fi\n")
+	}
+	if c.HasAvailableSubCommands() {
+		fmt.Fprintf(w, ".SH COMMANDS\n")
+		for _, g := range append([]*cobra.Group{{}}, c.Groups()...) {
+			if g.Title != "" {
+				fmt.Fprintf(w, ".SS %s\n", esc(strings.TrimSuffix(g.Title, ":")))
+			}
+			for _, sub := range c.Commands() {
+				if sub.GroupID == g.ID && sub.IsAvailableCommand() {
+					fmt.Fprintf(w, ".TP\n.B %s\n%s\n", esc(sub.Name()), line(sub.Short))
+				}
+			}
+		}
 	}
 	if c.Example != "" {
 		fmt.Fprintf(w, ".SH EXAMPLES\n.nf\n%s\n.fi\n", line(c.Example))

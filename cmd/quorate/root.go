@@ -1,0 +1,169 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/pages"
+)
+
+// group is a section of the help.
+type group struct {
+	title string // "" keeps its commands out of the help
+	// linked commands are also installed under their own name.
+	linked bool
+}
+
+var (
+	daily     = group{title: "Watch and diagnose:"}
+	changes   = group{title: "Change the cluster:"}
+	lifecycle = group{title: "Set up, run and recover:"}
+	tools     = group{title: "Try and test:"}
+	pacemaker = group{title: "Pacemaker's commands (also without \"quorate\"):", linked: true}
+	heartbeat = group{title: "Heartbeat's commands (also without \"quorate\"):", linked: true}
+	balancing = group{title: "Load balancing (also without \"quorate\"):", linked: true}
+	standIns  = group{linked: true} // called by crmsh and pcs
+	internal  = group{}             // called by the program itself
+)
+
+// command runs one command with its arguments and returns the exit code.
+type command func(env *cli.Env, args []string) int
+
+// entry is one line of the command table.
+type entry struct {
+	name  string
+	group group
+	new   func(*cli.Env) *cobra.Command
+	// run, if set, executes the command, and new only describes it.
+	run command
+}
+
+// plain is the entry of a command that parses its own options.
+func plain(name string, g group, short string, run command) entry {
+	return entry{name: name, group: g, new: pages.Plain(name, short, run), run: run}
+}
+
+// fromCobra makes a command of a constructor.
+func fromCobra(newCmd func(*cli.Env) *cobra.Command) command {
+	return func(env *cli.Env, args []string) int { return cli.Run(env, newCmd(env), args) }
+}
+
+// topLevel returns the entries that are not subcommands.
+func topLevel() []entry {
+	return slices.DeleteFunc(commands(), func(e entry) bool { return strings.Contains(e.name, " ") })
+}
+
+func find(name string) (entry, bool) {
+	for _, e := range topLevel() {
+		if e.name == name {
+			return e, true
+		}
+	}
+	return entry{}, false
+}
+
+func (e entry) execute(env *cli.Env, args []string) int {
+	if e.run != nil {
+		return e.run(env, args)
+	}
+	return cli.Run(env, e.standalone(env), args)
+}
+
+// build constructs the command with the subcommands that the table gives it.
+func (e entry) build(env *cli.Env) *cobra.Command {
+	c := e.new(env)
+	for _, sub := range commands() {
+		if parent, _, ok := strings.Cut(sub.name, " "); ok && parent == e.name {
+			c.AddCommand(sub.new(env))
+		}
+	}
+	if !c.Runnable() {
+		c.Args, c.RunE = unknownCommand, func(c *cobra.Command, _ []string) error { return c.Help() }
+	}
+	c.CompletionOptions.DisableDefaultCmd = true
+	return c
+}
+
+// standalone constructs the command without the root above it.
+func (e entry) standalone(env *cli.Env) *cobra.Command {
+	c := e.build(env)
+	if c.Annotations == nil {
+		c.Annotations = map[string]string{}
+	}
+	c.Annotations[cobra.CommandDisplayNameAnnotation] = e.fullName()
+	return c
+}
+
+func (e entry) fullName() string {
+	if e.group.linked {
+		return e.name
+	}
+	return "quorate " + e.name
+}
+
+// unknownCommand refuses a word that names no subcommand.
+func unknownCommand(c *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	hint := c.CommandPath() + " --help lists them"
+	c.SuggestionsMinimumDistance = 2
+	if near := c.SuggestionsFor(args[0]); len(near) > 0 {
+		hint = "did you mean " + strings.Join(near, " or ") + "?"
+	}
+	return cli.Exitf(cli.ExitUsage, "%s: there is no command %q; %s", c.CommandPath(), args[0], hint)
+}
+
+// newRoot builds the whole tree of commands.
+func newRoot(env *cli.Env) *cobra.Command {
+	cobra.EnableCommandSorting = false
+	root := &cobra.Command{
+		Use:   "quorate",
+		Short: "high-availability cluster manager",
+		Long: `Quorate keeps addresses and services running on a cluster of Linux machines, and
+moves them when a machine fails.`,
+		Args: unknownCommand,
+		RunE: func(c *cobra.Command, _ []string) error { return &cli.Exit{Code: cli.ExitUsage, Err: c.Help()} },
+		// A misspelt command is the mistake to report, not the options after it.
+		FParseErrWhitelist: cobra.FParseErrWhitelist{UnknownFlags: true},
+	}
+	for _, e := range topLevel() {
+		title := e.group.title
+		if title == "" {
+			continue
+		}
+		if !root.ContainsGroup(title) {
+			root.AddGroup(&cobra.Group{ID: title, Title: title})
+		}
+		c := e.build(env)
+		c.GroupID = title
+		root.AddCommand(c)
+	}
+	root.SetHelpCommandGroupID(tools.title)
+	return root
+}
+
+// linkNames are the commands that "make install" links to the binary.
+func linkNames() (names []string) {
+	for _, e := range topLevel() {
+		if e.group.linked {
+			names = append(names, e.name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// documented are the commands with man pages and completion.
+func documented() pages.Commands {
+	all := pages.Commands{}
+	for _, e := range topLevel() {
+		if e.new != nil {
+			all[e.fullName()] = e.standalone
+		}
+	}
+	return all
+}
