@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -102,6 +103,9 @@ func (d *Daemon) alertResult(r *lrm.Result) {
 }
 
 func (d *Daemon) alertAttribute(name, value string) {
+	if lvshealth.IsReport(name) {
+		return
+	}
 	d.alert(alert.Event{Kind: alert.Attribute, Node: d.opts.Self, AttributeName: name, AttributeValue: value})
 }
 

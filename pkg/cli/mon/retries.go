@@ -9,11 +9,15 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
 // closing returns the sections that end the picture of a running cluster; a file has
 // neither a daemon nor time left.
 func (c *cluster) closing() (out []Section) {
+	if !c.o.Hide["resources"] {
+		out = append(out, Section{"LVS", lvshealth.Lines(lvshealth.Read(c.root))})
+	}
 	if len(c.o.Extra) > 0 && !c.o.Hide["failures"] {
 		out = append(out, Section{"Retries", c.retries()})
 	}

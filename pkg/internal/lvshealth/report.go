@@ -1,0 +1,168 @@
+// Package lvshealth is the health of real servers as cluster state. Each director
+// publishes a [Report] in a transient node attribute, and [Read] collects the reports from
+// the status section of the CIB.
+package lvshealth
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"encoding/base64"
+	"encoding/json"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// Prefix begins the name of every attribute that holds a report.
+const Prefix = "#lvs-"
+
+// IsReport reports whether an attribute holds a report. Placement never depends on one,
+// so a change needs neither a run of the policy engine nor an alert.
+func IsReport(attribute string) bool { return strings.HasPrefix(attribute, Prefix) }
+
+// State is the verdict of a server's checks.
+type State string
+
+// States of a real server.
+const (
+	Up      State = "up"
+	Down    State = "down"
+	Unknown State = "unknown" // the first check has not finished
+)
+
+// Report is what one director daemon sees.
+type Report struct {
+	// Node and Source (the name of the configuration) come from the attribute.
+	Node   string `json:"node,omitempty"`
+	Source string `json:"source,omitempty"`
+	// Revision identifies the definitions from the CIB that are in force; "" for a file.
+	Revision string `json:"revision,omitempty"`
+	// Backend is "IPVS" or "nftables".
+	Backend string `json:"backend"`
+	// Sync is the interface that connections are synchronised over; "" is none.
+	Sync string `json:"sync,omitempty"`
+	// Problems are faults of the director as a whole.
+	Problems []string  `json:"problems,omitempty"`
+	Services []Service `json:"services"`
+}
+
+// Service is a virtual service as one director sees it.
+type Service struct {
+	// Name is the address where a file gives the service no name.
+	Name string `json:"name"`
+	// Address is ADDRESS:PORT or a firewall mark; Protocol is tcp, udp, sctp, fwm or fwm6.
+	Address  string `json:"address"`
+	Protocol string `json:"protocol"`
+	// Holder is set on the director that has the address.
+	Holder bool `json:"holder,omitempty"`
+	// Fault says why this director cannot forward the service's packets.
+	Fault string `json:"fault,omitempty"`
+	// Yields says why this director leaves the address to another.
+	Yields  string   `json:"yields,omitempty"`
+	Servers []Server `json:"servers"`
+	// Fallback is the address of the fallback server while it is in use.
+	Fallback string `json:"fallback,omitempty"`
+}
+
+// Server is a real server as one director sees it.
+type Server struct {
+	Address string `json:"address"`
+	State   State  `json:"state"`
+	// Drained is set while an administrator keeps new connections away from it.
+	Drained bool `json:"drained,omitempty"`
+	// Reason is the error of the last check.
+	Reason string `json:"reason,omitempty"`
+	// Since is when State last changed, in Unix seconds.
+	Since int64 `json:"since,omitempty"`
+	// Weight is the weight in the kernel: 0 while the server is down or drained.
+	Weight int `json:"weight"`
+	// Active counts established TCP connections, Inactive all others.
+	Active   uint32 `json:"active"`
+	Inactive uint32 `json:"inactive"`
+}
+
+// Key identifies a service across directors.
+func (s Service) Key() string { return s.Protocol + " " + s.Address }
+
+// Serves reports whether the director can pass new connections to a real server.
+func (s Service) Serves() bool {
+	return s.Fault == "" && slices.ContainsFunc(s.Servers, func(r Server) bool { return r.State == Up && r.Weight > 0 })
+}
+
+// Pending reports whether a server still waits for its first check.
+func (s Service) Pending() bool {
+	return slices.ContainsFunc(s.Servers, func(r Server) bool { return r.State == Unknown })
+}
+
+const (
+	// compressAbove is the size above which a report is stored compressed.
+	compressAbove = 2 << 10
+	compressed    = "gzip:"
+	maxReport     = 32 << 20
+)
+
+// Encode returns the value of the attribute.
+func (r Report) Encode() string {
+	r.Node, r.Source = "", ""
+	text, _ := json.Marshal(r) // strings and numbers only
+	if len(text) <= compressAbove {
+		return string(text)
+	}
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	_, _ = w.Write(text)
+	_ = w.Close()
+	return compressed + base64.StdEncoding.EncodeToString(b.Bytes())
+}
+
+func decode(value string) (r Report, err error) {
+	var in io.Reader = strings.NewReader(value)
+	if rest, ok := strings.CutPrefix(value, compressed); ok {
+		if in, err = gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(rest))); err != nil {
+			return r, err
+		}
+	}
+	err = json.NewDecoder(io.LimitReader(in, maxReport)).Decode(&r)
+	return r, err
+}
+
+// Attributes returns the transient attributes of the nodes that are online, by node.
+func Attributes(root *cib.Element) map[string]map[string]string {
+	out := map[string]map[string]string{}
+	for _, n := range root.First("status").All("node_state") {
+		if n.Get("crmd") == "offline" {
+			continue
+		}
+		attrs := map[string]string{}
+		for _, set := range n.First("transient_attributes").All("instance_attributes") {
+			for _, p := range set.All("nvpair") {
+				attrs[p.Get("name")] = p.Get("value")
+			}
+		}
+		out[n.Get("uname")] = attrs
+	}
+	return out
+}
+
+// Read returns the reports of all directors that are online, sorted by node and source.
+func Read(root *cib.Element) []Report {
+	var out []Report
+	for node, attrs := range Attributes(root) {
+		for name, value := range attrs {
+			if !IsReport(name) {
+				continue
+			}
+			r, err := decode(value)
+			if err != nil {
+				r = Report{Problems: []string{"its report cannot be read: " + err.Error()}}
+			}
+			r.Node, r.Source = node, strings.TrimPrefix(name, Prefix)
+			out = append(out, r)
+		}
+	}
+	slices.SortFunc(out, func(a, b Report) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Source, b.Source)) })
+	return out
+}
