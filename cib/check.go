@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -70,7 +71,7 @@ func Check(root *Element) []Problem {
 	schema := SchemaOf(root)
 	if schema == nil {
 		c.add(root, "", Error, "validate-with=%q names no schema that is known: one from %s1.0 to %s, or none, is expected",
-			root.Get("validate-with"), grammar.Prefix, grammar.Newest)
+			root.Get("validate-with"), grammar.Prefix, grammar.Prefix+grammar.Versions[len(grammar.Versions)-1])
 		schema = grammar.Load(grammar.Newest)
 	}
 	relaxed := Error
@@ -92,11 +93,15 @@ func Check(root *Element) []Problem {
 const NoSchema = "none"
 
 // SchemaOf returns the schema that a document names in validate-with: the newest
-// for NoSchema and for "pacemaker-next", nil if the name is not known.
+// for NoSchema and for "pacemaker-next", nil if the name is not known. A document
+// that names none has the latest schema up to grammar.Newest in which it is valid.
 func SchemaOf(root *Element) *grammar.Schema {
 	switch with := root.Get("validate-with"); with {
 	case NoSchema, "pacemaker-next":
 		return grammar.Load(grammar.Newest)
+	case "":
+		named, _ := furthest(root, grammar.Newest)
+		return grammar.Load(cmp.Or(named.Get("validate-with"), grammar.Newest))
 	default:
 		return grammar.Load(with)
 	}
@@ -155,6 +160,8 @@ func (c *checker) meaning(root *Element) {
 			for _, nv := range e.All("nvpair") {
 				c.option(nv, e.ID())
 			}
+		case "crm_config":
+			c.renamed(e)
 		case "op":
 			for _, name := range []string{"interval", "timeout", "start-delay"} {
 				c.time(e, name)

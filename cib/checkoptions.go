@@ -13,8 +13,8 @@ var optionTypes = map[string]string{
 	"enable-startup-probes": "bool", "enable-acl": "bool", "concurrent-fencing": "bool", "stop-all-resources": "bool", "shutdown-lock": "bool",
 	"cluster-delay": "time", "dc-deadtime": "time", "cluster-recheck-interval": "time", "election-timeout": "time", "shutdown-escalation": "time",
 	"join-integration-timeout": "time", "join-finalization-timeout": "time", "stonith-timeout": "time", "transition-delay": "time",
-	"batch-limit": "int", "migration-limit": "int",
-	"no-quorum-policy": "stop,freeze,ignore,demote,suicide", "stonith-action": "reboot,off,poweroff", "placement-strategy": "default,utilization,minimal,balanced",
+	"node-pending-timeout": "time", "batch-limit": "int", "migration-limit": "int",
+	"no-quorum-policy": "stop,freeze,ignore,demote,fence,suicide", "stonith-action": "reboot,off,poweroff", "placement-strategy": "default,utilization,minimal,balanced",
 	"is-managed": "bool", "critical": "bool", "maintenance": "bool", "allow-migrate": "bool", "notify": "bool",
 	"ordered": "bool", "interleave": "bool", "globally-unique": "bool", "promotable": "bool", "collocated": "bool", "container-attribute-target": "text",
 	"resource-stickiness": "score", "priority": "score", "migration-threshold": "score", "failure-timeout": "time",
@@ -26,7 +26,7 @@ var optionTypes = map[string]string{
 // read, since the default is used then.
 func (c *checker) option(nv *Element, owner string) {
 	name, value := nv.Get("name"), nv.Get("value")
-	typ := optionTypes[name]
+	typ := optionTypes[OptionName(name)]
 	if typ == "" || value == "" || value == "#default" {
 		return
 	}
@@ -50,5 +50,25 @@ func (c *checker) option(nv *Element, owner string) {
 	}
 	if !ok {
 		c.add(nv, owner, Warning, "the option %s is %q, where %s is expected: the default is used", name, value, want)
+	}
+}
+
+// renamed warns of a cluster option that has different values under its two names.
+func (c *checker) renamed(config *Element) {
+	var pairs []*Element
+	newer := map[string]*Element{}
+	for _, set := range config.All("cluster_property_set") {
+		for _, nv := range set.All("nvpair") {
+			pairs = append(pairs, nv)
+			if old, ok := olderNames[nv.Get("name")]; ok {
+				newer[old] = nv
+			}
+		}
+	}
+	for _, nv := range pairs {
+		if n := newer[nv.Get("name")]; n != nil && n.Get("value") != nv.Get("value") {
+			c.add(nv, "", Warning, "the option %s=%q is overridden by its newer name %s=%q: remove one of the two",
+				nv.Get("name"), nv.Get("value"), n.Get("name"), n.Get("value"))
+		}
 	}
 }

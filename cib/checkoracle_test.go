@@ -65,7 +65,7 @@ func TestSchemasAgreeWithXmllint(t *testing.T) {
 		}
 		byOurs := lint(t, ours, docs)
 		byDebian := byOurs
-		if debian {
+		if debian && !grammar.Later(name, grammar.Newest) { // Debian 12 has no later schema
 			byDebian = lint(t, installed+name+".rng", docs)
 		}
 		wrong := 0

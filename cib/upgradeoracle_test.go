@@ -89,6 +89,9 @@ func TestUpgradeSchemaEqualsDebian(t *testing.T) {
 	}
 	cases := caseDocuments(t, rng)
 	for _, v := range grammar.Versions {
+		if grammar.Later(v, grammar.Newest) {
+			break // Debian 12 has no later schema
+		}
 		base := schemaDocument(t, v)
 		compare(base, v)
 		for _, c := range cases[grammar.Prefix+v] {

@@ -24,7 +24,7 @@ func UpgradeSchema(root *Element) (*Element, Report, error) {
 	if p := firstFault(root, with); p != nil {
 		return nil, nil, fmt.Errorf("%w: it is not valid in %s, which it names: %v", ErrSchema, with, p)
 	}
-	if with == grammar.Newest {
+	if !grammar.Later(grammar.Newest, with) {
 		return root, nil, nil
 	}
 	u := &schemaUpgrader{}

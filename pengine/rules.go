@@ -86,6 +86,12 @@ func (s *scheduler) ruleTrueDepth(rule *cib.Element, d *ruleData, depth int) boo
 }
 
 func (s *scheduler) exprTrue(e *cib.Element, d *ruleData, depth int) bool {
+	if s.cfg.pacemaker3 {
+		if why := s.malformed(e); why != "" {
+			s.errorf("%s %s is taken as false: %s", e.Name, e.ID(), why)
+			return false
+		}
+	}
 	switch e.Name {
 	case "rule":
 		return s.ruleTrueDepth(e, d, depth+1)

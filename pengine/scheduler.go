@@ -98,6 +98,7 @@ type config struct {
 	lockLimit                                  int64 // ms
 	healthStrategy                             string
 	health                                     healthScores
+	pacemaker3                                 bool // its defaults and strict rules apply
 }
 
 // Options change how Schedule works; the zero value is the normal way.
@@ -182,11 +183,7 @@ func (s *scheduler) msOption(name, def string) int64 {
 }
 
 func (s *scheduler) unpackConfig() {
-	s.options = map[string]string{}
-	d := &ruleData{now: s.now, changes: &s.nextChange}
-	if cc := s.root.Path("configuration", "crm_config"); cc != nil {
-		s.unpackSets(cc, "cluster_property_set", "cib-bootstrap-options", d, putInto(s.options))
-	}
+	s.unpackOptions()
 	s.rscDefaults = s.root.Path("configuration", "rsc_defaults")
 	s.opDefaults = s.root.Path("configuration", "op_defaults")
 	s.haveQuorum = isTrue(s.root.Get("have-quorum"))

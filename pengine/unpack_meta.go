@@ -24,6 +24,9 @@ func (s *scheduler) unpackMeta(r *resource) {
 	if s.rscDefaults != nil {
 		s.unpackSets(s.rscDefaults, "meta_attributes", "", d, put)
 	}
+	if s.cfg.pacemaker3 && r.isClone() && parseInt(m["clone-node-max"]) > 1 {
+		put("globally-unique", "true")
+	}
 	// The stickiness that clones have by default gives way to rsc_defaults.
 	if _, ok := m[stickinessMeta]; !ok && (r.isClone() || r.parent != nil && r.parent.defaultStickiness) {
 		m[stickinessMeta] = "1"

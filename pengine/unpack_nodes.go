@@ -2,6 +2,7 @@ package pengine
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -94,7 +95,12 @@ func (s *scheduler) nodeAttrs(e *cib.Element, n *node, overwrite bool) {
 	} else if s.clusterName != "" {
 		n.attrs["#site-name"] = s.clusterName
 	}
-	n.capacity = s.unpackAmounts(e, d, n.capacity)
+	// Transient capacities come second, and replace the configured ones.
+	if more := s.unpackAmounts(e, d, nil); n.capacity == nil {
+		n.capacity = more
+	} else {
+		maps.Copy(n.capacity, more)
+	}
 }
 
 // findNode looks a node up by id, then by name.
@@ -214,9 +220,9 @@ func (s *scheduler) unpackNodeState(e *cib.Element) {
 }
 
 func (s *scheduler) nodeOnline(n *node, e *cib.Element) {
-	inCCM, hasCCM := e.Lookup("in_ccm")
-	member := isTrue(inCCM)
-	peer := e.Get("crmd") == "online"
+	_, hasCCM := e.Lookup("in_ccm")
+	inCCM, crmd := cib.PresenceOf(e, "in_ccm"), cib.PresenceOf(e, "crmd")
+	member, peer := inCCM.Up, crmd.Up
 	join := e.Get("join")
 	exp := e.Get("expected")
 	if v, ok := n.attrs["shutdown"]; ok && v != "0" && v != "" {
@@ -226,6 +232,11 @@ func (s *scheduler) nodeOnline(n *node, e *cib.Element) {
 	}
 	if n.kind == "ping" {
 		n.online = false
+		return
+	}
+	if s.stateUnknown(n, e, inCCM, crmd) {
+		// What it runs stays as it is, and it gets nothing more.
+		n.online, n.maintenance = true, true
 		return
 	}
 	online := false
@@ -256,10 +267,12 @@ func (s *scheduler) nodeOnline(n *node, e *cib.Element) {
 		online = peer
 	case !hasCCM:
 		s.fenceNode(n, "peer has not been seen by the cluster", false)
-	case join == "nack":
+	case join == "banned":
 		s.fenceNode(n, "peer failed Pacemaker membership criteria", false)
 	case !terminate && exp == "down":
-		if member || peer {
+		if s.pendingTooLong(inCCM, crmd) {
+			s.fenceNode(n, "its controller did not join within node-pending-timeout", false)
+		} else if member || peer {
 			n.standby, n.pending = true, true
 		}
 	case terminate && join == "down" && !member && !peer:

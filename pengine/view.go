@@ -132,7 +132,7 @@ func (r *Result) QuorumPolicy() string {
 }
 
 // Option returns a cluster option as the configuration has it now, "" if unset.
-func (r *Result) Option(name string) string { return r.s.options[name] }
+func (r *Result) Option(name string) string { return r.s.options[cib.OptionName(name)] }
 
 // OK tells whether the handle is a node.
 func (n Node) OK() bool { return n.n != nil }

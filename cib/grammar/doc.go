@@ -1,4 +1,4 @@
-// Package grammar holds the schemas of the CIB, pacemaker-1.0 to pacemaker-3.9,
+// Package grammar holds the schemas of the CIB, pacemaker-1.0 to pacemaker-4.0,
 // as one table from which everything else is made: the validator of documents
 // with its sentences for people, and the RELAX NG files for other tools.
 //

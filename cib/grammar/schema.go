@@ -10,13 +10,14 @@ import (
 // Versions are the schemas there are, oldest first.
 var Versions = []string{"1.0", "1.2", "1.3",
 	"2.0", "2.1", "2.2", "2.3", "2.4", "2.5", "2.6", "2.7", "2.8", "2.9", "2.10",
-	"3.0", "3.1", "3.2", "3.3", "3.4", "3.5", "3.6", "3.7", "3.8", "3.9"}
+	"3.0", "3.1", "3.2", "3.3", "3.4", "3.5", "3.6", "3.7", "3.8", "3.9", "3.10", "4.0"}
 
 // Prefix comes before the version in the name of a schema, the value of the
 // attribute validate-with.
 const Prefix = "pacemaker-"
 
-// Newest is the name of the newest schema.
+// Newest is the schema of new and of upgraded documents. Later ones add nothing
+// to it: they are kept where a document names them, and never chosen.
 const Newest = Prefix + "3.9"
 
 // Schema is the grammar of one version.

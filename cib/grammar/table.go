@@ -22,6 +22,7 @@ type schema = "pacemaker-2.0" | "pacemaker-2.1" | "pacemaker-2.2" | "pacemaker-2
 type schema = "pacemaker-2.6" | "pacemaker-2.7" | "pacemaker-2.8" | "pacemaker-2.9" | "pacemaker-2.10"
 type schema = "pacemaker-3.0" | "pacemaker-3.1" | "pacemaker-3.2" | "pacemaker-3.3" | "pacemaker-3.4"
 type schema = "pacemaker-3.5" | "pacemaker-3.6" | "pacemaker-3.7" | "pacemaker-3.8" | "pacemaker-3.9"
+type schema = [3.10-] "pacemaker-3.10" | [3.10-] "pacemaker-4.0"
 
 cib = element cib {
   @validate-with=schema?, version,
@@ -44,7 +45,7 @@ node = element node {
   ([1.0] @type=nodeType | [1.2-] (@type=nodeType?, @score=score?)),
   (instance_attributes | [1.2-] utilization)*
 }
-type nodeType = [-2.10] "normal" | "member" | "ping" | [1.3-] "remote"
+type nodeType = [-2.10] "normal" | "member" | [-3.10] "ping" | [1.3-] "remote"
 `
 
 // setTable holds the sets of name and value pairs, in all their places.
@@ -87,9 +88,9 @@ type parameterName = string except ("pcmk_arg_map" | "pcmk_list_cmd" | "pcmk_mon
 // ruleTable holds rules, of sets and of constraints.
 const ruleTable = `
 weight = @score=score | @score-attribute
-setRule = element rule { @id-ref=IDREF | @id=ID, ([-3.8] weight | [3.9] weight?), @boolean-op=("or" | "and")?, @role?,
+setRule = element rule { @id-ref=IDREF | @id=ID, ([-3.8] weight | [3.9-] weight?), @boolean-op=("or" | "and")?, @role?,
   (expression | date_expression | setRule | [3.4-] rsc_expression | [3.4-] op_expression)+ }
-rule = element rule { @id-ref=IDREF | @id=ID, ([-3.8] weight | [3.9] weight?), @boolean-op=("or" | "and")?, @role?,
+rule = element rule { @id-ref=IDREF | @id=ID, ([-3.8] weight | [3.9-] weight?), @boolean-op=("or" | "and")?, @role?,
   (expression | date_expression | rule | [3.5-] rsc_expression | [3.5-] op_expression)+ }
 
 expression = element expression {
@@ -98,14 +99,14 @@ expression = element expression {
 }
 date_expression = element date_expression {
   @id=ID,
-  ( @operation="in_range", ([-3.8] (@start, (@end | duration) | @end) | [3.9] ((@start, @end? | @end), duration?))
+  ( @operation="in_range", ([-3.8] (@start, (@end | duration) | @end) | [3.9-] ((@start, @end? | @end), duration?))
   | @operation="gt", @start
   | @operation="lt", @end
   | @operation="date_spec", date_spec )
 }
-fields = @hours? , @monthdays?, @weekdays?, @yearsdays?, @months?, @weeks?, @weekyears?, @years?, @moon?, [3.9] (@seconds?, @minutes?)
-date_spec = element date_spec { @id=ID, fields, [3.9] @yeardays? }
-duration = element duration { @id=ID, fields, [3.9] @days? }
+fields = @hours? , @monthdays?, @weekdays?, @yearsdays?, @months?, @weeks?, @weekyears?, @years?, [-3.10] @moon?, [3.9-] (@seconds?, @minutes?)
+date_spec = element date_spec { @id=ID, fields, [3.9-] @yeardays? }
+duration = element duration { @id=ID, fields, [3.9-] @days? }
 rsc_expression = element rsc_expression { @id=ID, @class?, @provider?, @type? }
 op_expression = element op_expression { @id=ID, @name, @interval? }
 `

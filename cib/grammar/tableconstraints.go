@@ -6,14 +6,14 @@ constraints = element constraints { (rsc_location | rsc_colocation | rsc_order |
 
 rsc_location = element rsc_location {
   @id=ID, (@rsc=IDREF, [1.2-] @role=role? | [2.6-] (@rsc-pattern, @role=role?) | [1.2-] resource_set+),
-  (@score=score, @node | rule+), lifetime?, [2.2-] @resource-discovery=("always" | "never" | "exclusive")?
+  (@score=score, @node | [-3.10] rule+ | [4.0-] rule), [-3.10] lifetime?, [2.2-] @resource-discovery=("always" | "never" | "exclusive")?
 }
 rsc_colocation = element rsc_colocation {
-  @id=ID, lifetime?, (@score=score | [-2.10] @score-attribute | [-2.10] @score-attribute-mangle)?, [3.6-] @influence?,
+  @id=ID, [-3.10] lifetime?, (@score=score | [-2.10] @score-attribute | [-2.10] @score-attribute-mangle)?, [3.6-] @influence?,
   (resource_set+ | @rsc=IDREF, @with-rsc=IDREF, @node-attribute?, @rsc-role=role?, @with-rsc-role=role?)
 }
 rsc_order = element rsc_order {
-  @id=ID, lifetime?, (@score=score | @kind=kind)?, @symmetrical=boolean?, [2.3-] @require-all=boolean?,
+  @id=ID, [-3.10] lifetime?, (@score=score | @kind=kind)?, @symmetrical=boolean?, [2.3-] @require-all=boolean?,
   (resource_set+ | @first=IDREF, @then=IDREF, @first-action=action?, @then-action=action?)
 }
 rsc_ticket = element rsc_ticket {

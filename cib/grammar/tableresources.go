@@ -2,12 +2,12 @@ package grammar
 
 // resourceTable holds the resources but bundles.
 const resourceTable = `
-resources = element resources { (primitive | group | clone | master | [1.2-] template | [2.8-] bundle)* }
+resources = element resources { (primitive | group | clone | [-3.10] master | [1.2-] template | [2.8-] bundle)* }
 
 primitive = element primitive { @id=ID, ([1.2-] @template=IDREF | @class="ocf", @provider, @type | @class=otherClass, @type), resourceRest }
 template = element template { @id=ID, (@class="ocf", @provider, @type | @class=templateClass, @type), resourceRest }
-type otherClass = "lsb" | "heartbeat" | "stonith" | "upstart" | [1.2-] "service" | [1.2-] "systemd" | [1.2-] "nagios"
-type templateClass = "lsb" | "heartbeat" | "stonith" | "upstart" | [2.7-] "service" | [2.7-] "systemd" | [2.7-] "nagios"
+type otherClass = "lsb" | "heartbeat" | "stonith" | [-3.10] "upstart" | [1.2-] "service" | [1.2-] "systemd" | [1.2-3.10] "nagios"
+type templateClass = "lsb" | "heartbeat" | "stonith" | [-3.10] "upstart" | [2.7-] "service" | [2.7-] "systemd" | [2.7-3.10] "nagios"
 resourceRest = @description?, (operations? & (parameters | meta_attributes | [1.2-] utilization)*)
 
 group = element group { @id=ID, @description?, ((parameters | meta_attributes)* & primitive+) }
@@ -34,12 +34,12 @@ type opMetaName = string except ("requires")
 const bundleTable = `
 bundle = element bundle {
   @id=ID, @description?,
-  ((parameters | meta_attributes)* & (docker | [2.10-] rkt | [3.2-] podman) & network? & storage? & primitive?)
+  ((parameters | meta_attributes)* & (docker | [2.10-3.10] rkt | [3.2-] podman) & network? & storage? & primitive?)
 }
 docker = element docker { container }
 rkt = element rkt { container }
 podman = element podman { container }
-container = @image, @replicas=integer?, @replicas-per-host=integer?, (@masters=integer | [3.0-] @promoted-max=integer)?,
+container = @image, @replicas=integer?, @replicas-per-host=integer?, ([-3.10] @masters=integer | [3.0-] @promoted-max=integer)?,
   @run-command?, @network?, @options?
 network = element network {
   @ip-range-start?, @control-port=integer?, @host-interface?, @host-netmask=integer?, [3.0-] @add-host=boolean?, port-mapping*

@@ -40,6 +40,8 @@ type Agent struct {
 	// empty.
 	Kinds      map[Kind]bool
 	Attributes map[string]bool
+
+	disabled bool
 }
 
 // wants tells whether the agent is to be called.
@@ -62,7 +64,7 @@ func Parse(root *cib.Element) (agents []Agent, remarks []string) {
 		}
 		remarks = append(remarks, a.sets(e)...)
 		recipients := e.All("recipient")
-		if len(recipients) == 0 {
+		if len(recipients) == 0 && !a.disabled {
 			agents = append(agents, a)
 		}
 		for _, r := range recipients {
@@ -70,7 +72,9 @@ func Parse(root *cib.Element) (agents []Agent, remarks []string) {
 			b.Options = append([]string(nil), a.Options...)
 			b.ID, b.Recipient, b.HasRecipient = r.ID(), r.Get("value"), true
 			remarks = append(remarks, b.sets(r)...)
-			agents = append(agents, b)
+			if !a.disabled && !b.disabled {
+				agents = append(agents, b)
+			}
 		}
 	}
 	return agents, remarks
@@ -119,6 +123,12 @@ func (a *Agent) sets(e *cib.Element) (remarks []string) {
 				return
 			}
 			a.Timeout = d
+		case "enabled":
+			on, err := cib.ParseBool(value)
+			if err != nil {
+				remarks = append(remarks, fmt.Sprintf("alert %s: enabled=%q is neither true nor false: true is used", a.ID, value))
+			}
+			a.disabled = err == nil && !on
 		case "timestamp-format":
 			a.Format = value
 		}

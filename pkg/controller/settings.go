@@ -1,9 +1,11 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 )
 
 // settings is what a machine reads from the configuration at every tick.
@@ -11,12 +13,15 @@ type settings struct {
 	root    *cib.Element
 	ids     map[string]string // of the cluster nodes, by name
 	options map[string]string // of the cluster
+	timed   bool              // the options change with the time
 }
 
 // read returns the settings of the newest configuration; nobody changes them.
 func (m *Machine) read() *settings {
 	if m.settings.root != m.config {
-		m.settings = settings{m.config, nodeIDs(m.config), options(m.config)}
+		m.settings = settings{m.config, nodeIDs(m.config), pengine.ClusterOptions(m.config, m.now), timed(m.config)}
+	} else if m.settings.timed {
+		m.settings.options = pengine.ClusterOptions(m.config, m.now)
 	}
 	return &m.settings
 }
@@ -33,23 +38,17 @@ func nodeIDs(config *cib.Element) map[string]string {
 	return out
 }
 
-// options returns the cluster options of a document; the first of a name counts.
-func options(root *cib.Element) map[string]string {
-	out := map[string]string{}
-	for _, set := range root.Path("configuration", "crm_config").All("cluster_property_set") {
-		for _, nv := range set.All("nvpair") {
-			if _, set := out[nv.Get("name")]; !set {
-				out[nv.Get("name")] = nv.Get("value")
-			}
-		}
-	}
-	return out
+// timed reports whether the cluster options of a document depend on rules.
+func timed(root *cib.Element) bool {
+	sets := root.Path("configuration", "crm_config").All("cluster_property_set")
+	return slices.ContainsFunc(sets, func(set *cib.Element) bool { return set.First("rule") != nil })
 }
 
-// Option returns the value of a cluster option of a document, or "".
+// Option returns the value of a cluster option of a document as the policy engine
+// reads it, or "". Date rules are evaluated by the system clock; a caller with a
+// clock of its own uses [pengine.ClusterOptions].
 func Option(root *cib.Element, name string) string {
-	_, _, value := findOption(root, name)
-	return value
+	return pengine.ClusterOptions(root, time.Now())[cib.OptionName(name)]
 }
 
 func (m *Machine) option(name string) string { return m.read().options[name] }

@@ -30,7 +30,7 @@ func (n *crmNode) local(ctx context.Context) error {
 		}
 	}
 	for _, e := range doc.Root.First("status").All("node_state") {
-		if isTrue(e.Get("in_ccm")) {
+		if cib.PresenceOf(e, "in_ccm").Up {
 			st.View.Members = append(st.View.Members, ccm.Member{Name: e.Get("uname")})
 		}
 	}

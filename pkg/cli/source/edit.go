@@ -39,6 +39,9 @@ func edit(ctx context.Context, env *cli.Env, op cib.Op, force bool) error {
 	return err
 }
 
+// unknownFeatureSet is the first crm_feature_set after those of Pacemaker 3.0.
+const unknownFeatureSet = "3.21"
+
 // EditFile makes a change of a file by cib.ApplyOp or cib.ApplyToFile.
 func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib.Op) (*cib.Element, error)) error {
 	doc, err := local(env, path)
@@ -50,8 +53,8 @@ func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib
 		ListRefused(env, err)
 		return err
 	}
-	if set := root.Get("crm_feature_set"); cib.CompareDotted(set, cib.FeatureSet) > 0 {
-		return cli.Exitf(cli.ExitProtocol, "%s is not changed: its crm_feature_set %s is newer than the %s of this program, which may misunderstand it", path, set, cib.FeatureSet)
+	if set := root.Get("crm_feature_set"); cib.CompareDotted(set, unknownFeatureSet) >= 0 {
+		return cli.Exitf(cli.ExitProtocol, "%s is not changed: its crm_feature_set %s is newer than that of Pacemaker 3.0, so this program may misunderstand it", path, set)
 	}
 	if len(doc.Report) > 0 && path != "-" {
 		kept, err := cib.KeepOriginal(path)
