@@ -39,6 +39,11 @@ func TestOptions(t *testing.T) {
 	}
 	all := 0
 	for _, name := range known {
+		// crm_node comes with the package pacemaker, not with pacemaker-cli-utils.
+		if _, err := os.Stat(filepath.Join(theirs, name)); err != nil {
+			t.Logf("SKIPPED %s: Debian's command is not installed: %v", name, err)
+			continue
+		}
 		help := run(t, theirs, file, []string{name, "--help-all"}, "")
 		if help.Code != 0 || strings.Contains(help.Stderr, "unrecognized") {
 			help = run(t, theirs, file, []string{name, "--help"}, "")
