@@ -1,0 +1,207 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/internal/released"
+	"github.com/quorate/quorate/pkg/lab"
+)
+
+// upgradable is the program on a node's own disk, where an upgrade can replace it.
+const upgradable = "/var/lib/bin/quorate"
+
+// upgradeHaCf leaves a restart enough time on a busy machine.
+const upgradeHaCf = "node litsha21 litsha22 litsha23\nkeepalive 200ms\ndeadtime 6\ninitdead 12\nbcast eth1\n"
+
+// countedService notes each start and stop.
+const countedService = `#!/bin/sh
+case $1 in
+start) echo start >>/var/log/counted; touch /run/counted ;;
+stop) echo stop >>/var/log/counted; rm -f /run/counted ;;
+status) [ -e /run/counted ] && echo running || { echo stopped; exit 3; } ;;
+esac
+`
+
+// releasedCluster starts three nodes of the last release with these files in /etc/ha.d.
+func releasedCluster(t *testing.T, files map[string]string) *cluster {
+	t.Helper()
+	c := newCluster(t)
+	old, err := released.Binary(t.Context())
+	if errors.Is(err, released.ErrNoHistory) && os.Getenv("CI") == "" {
+		t.Skip("SKIPPED:", err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range directors {
+		for name, text := range files {
+			c.write(n, "/etc/ha.d/"+name, text, 0o600)
+		}
+		c.write(n, "/etc/ha.d/resource.d/counted", countedService, 0o755)
+		c.installBinary(n, old)
+	}
+	c.startUpgradable(directors...)
+	c.formed(directors...)
+	return c
+}
+
+// installBinary replaces the node's program by a rename, as a package manager does.
+func (c *cluster) installBinary(name, binary string) {
+	c.t.Helper()
+	b, err := os.ReadFile(binary)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.write(name, upgradable+".new", string(b), 0o755)
+	c.ok(name, "mv", upgradable+".new", upgradable)
+}
+
+func (c *cluster) startUpgradable(names ...string) {
+	c.t.Helper()
+	for _, name := range names {
+		p, err := c.nodes[name].Start(upgradable, "run")
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		c.daemons[name] = p
+	}
+}
+
+func (c *cluster) upgradeInPlace(name string) {
+	c.t.Helper()
+	c.installBinary(name, program(c.t)["/lab/bin/quorate"])
+	c.ok(name, upgradable, "restart")
+	c.until("the new program in the daemon's process on "+name, func() (bool, string) {
+		r := c.run(name, "readlink", fmt.Sprintf("/proc/%d/exe", c.daemons[name].PID))
+		return r.out == upgradable+"\n", r.String()
+	})
+	c.formed(directors...)
+}
+
+func (c *cluster) upgradeStopped(name string) {
+	c.t.Helper()
+	c.stop(name)
+	c.ownedByOther(floating, name)
+	c.installBinary(name, program(c.t)["/lab/bin/quorate"])
+	c.startUpgradable(name)
+	c.formed(directors...)
+}
+
+// undisturbed outlasts the lease of the previous daemons and fails if the address
+// or the service was interrupted.
+func (c *cluster) undisturbed(s *lab.Sampler, owner string) {
+	c.t.Helper()
+	c.beats(owner, 35)
+	if h := s.History(); len(h) != 1 {
+		c.t.Errorf("the address did not stay on %s: %v", owner, h)
+	}
+	if _, later, _ := strings.Cut(c.ok(owner, "cat", "/var/log/counted"), "start\n"); later != "" {
+		c.t.Errorf("the service was interrupted: %q", later)
+	}
+}
+
+// writeReleasedState has the released commands store one of everything. The
+// function it returns checks that a node still has all of it.
+func (c *cluster) writeReleasedState() (check func(name string)) {
+	c.t.Helper()
+	for _, argv := range [][]string{
+		{"crm_attribute", "-n", "stonith-enabled", "-v", "false"},
+		{"crm_attribute", "-t", "rsc_defaults", "-n", "resource-stickiness", "-v", "100"},
+		{"crm_attribute", "-N", "litsha22", "-n", "room", "-v", "cellar"},
+		{"crm_ticket", "-t", "site", "--grant", "--force"},
+		{"cibadmin", "-C", "-o", "resources", "--why", "before the upgrade", "-X",
+			`<group id="g">` + guarded + `<primitive id="counted" class="heartbeat" type="counted"/></group>`},
+	} {
+		c.ok("litsha21", append([]string{upgradable}, argv...)...)
+	}
+	c.says("litsha21", []string{upgradable, "crm_resource", "-W", "-r", "counted"}, "is running on")
+	version, _, _ := strings.Cut(c.ok("litsha21", upgradable, "cib", "log", "-n", "1"), " ")
+	queries := [][]string{
+		{upgradable, "cib", "log"},
+		{upgradable, "cib", "show", version},
+		{upgradable, "cibadmin", "-Q", "-o", "resources"},
+		{upgradable, "cibadmin", "-Q", "-o", "nodes"},
+		{upgradable, "cibadmin", "-Q", "-o", "rsc_defaults"},
+		{upgradable, "crm_ticket", "-t", "site", "-G", "granted"},
+	}
+	answers := map[string][]string{}
+	for _, n := range directors {
+		c.says(n, queries[0], "before the upgrade")
+		for _, q := range queries {
+			answers[n] = append(answers[n], c.ok(n, q...))
+		}
+	}
+	return func(name string) {
+		c.t.Helper()
+		for i, q := range queries {
+			c.says(name, q, strings.Split(answers[name][i], "\n")...)
+		}
+	}
+}
+
+// rollingUpgrade upgrades one node after the other. After each, old and new nodes
+// must have all state and see one another's changes.
+func (c *cluster) rollingUpgrade(order []string, upgrade, check func(name string)) {
+	c.t.Helper()
+	for _, name := range order {
+		upgrade(name)
+		for _, n := range directors {
+			check(n)
+			c.ok(n, upgradable, "crm_attribute", "-n", "cluster-name", "-v", name+"-"+n)
+			c.says(c.other(n), []string{upgradable, "crm_attribute", "-n", "cluster-name", "-G", "-q"}, name+"-"+n)
+		}
+	}
+}
+
+func TestUpgradeInPlace(t *testing.T) {
+	t.Parallel()
+	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
+	check := c.writeReleasedState()
+	owner := c.ownedByOther(floating, "")
+	s := c.lab.NewSampler(floating, 2*time.Millisecond)
+	defer s.Stop()
+	// The owner is second: it runs as an old node beside a new one, and the reverse.
+	first := c.other(owner)
+	c.rollingUpgrade([]string{first, owner, c.other(first, owner)}, c.upgradeInPlace, check)
+	c.undisturbed(s, owner)
+
+	// The guard that the release started, or its successor, still does its work.
+	c.kill(owner)
+	c.ownedByOther(floating, owner)
+	c.says(owner, []string{"cat", "/var/log/counted"}, "start\nstop\n")
+	neverTwice(t, s)
+}
+
+func TestUpgradeByStopAndStart(t *testing.T) {
+	t.Parallel()
+	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
+	check := c.writeReleasedState()
+	s := c.lab.NewSampler(floating, 2*time.Millisecond)
+	defer s.Stop()
+	c.rollingUpgrade(directors, func(name string) {
+		owner, before := c.ownedByOther(floating, ""), len(s.History())
+		c.upgradeStopped(name)
+		if changes := s.History()[before:]; owner != name && len(changes) > 0 {
+			t.Errorf("the upgrade of %s disturbed the address on %s: %v", name, owner, changes)
+		}
+	}, check)
+	neverTwice(t, s)
+}
+
+func TestUpgradeInPlaceV1(t *testing.T) {
+	t.Parallel()
+	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm no\nauto_failback on\n", "haresources": "litsha22 192.168.71.205/24/eth0 counted\n"})
+	c.owned(floating, "litsha22")
+	c.says("litsha22", []string{"cat", "/var/log/counted"}, "start")
+	s := c.lab.NewSampler(floating, 2*time.Millisecond)
+	defer s.Stop()
+	for _, name := range directors {
+		c.upgradeInPlace(name)
+	}
+	c.undisturbed(s, "litsha22")
+}
