@@ -29,6 +29,19 @@ func (n *Node) ChangeVoter(ctx context.Context, requestID string, c VoterChange)
 	return a.err
 }
 
+// Recover removes voters that are gone for good, without a quorum; see
+// [agree.Machine.Recover]. The outcome is on disk before the next view opens.
+func (n *Node) Recover(gone []string, dryRun bool) error {
+	ch := make(chan error, 1)
+	n.inbox.put(func() { ch <- n.m.Recover(n.clock(), gone, dryRun) })
+	select {
+	case err := <-ch:
+		return err
+	case <-n.done:
+		return ErrClosed
+	}
+}
+
 // Electorate lists the voters, and the nodes heard that are none.
 func (n *Node) Electorate() []Elector {
 	ch := make(chan []Elector, 1)

@@ -14,6 +14,8 @@ type VoterChange struct {
 	Weight int
 	// Arbiter is for a new voter only.
 	Arbiter bool
+	// DespiteLost removes the voter even though other voters are lost too.
+	DespiteLost bool `json:",omitempty"`
 }
 
 // electing is a change of voters that waits for its turn (rule 23).
@@ -81,7 +83,7 @@ func (m *Machine) nextVoters(c VoterChange) (Voters, error) {
 	case c.Remove && !is:
 		return nil, nil
 	case c.Remove:
-		if err := m.mayRemove(c.Name); err != nil {
+		if err := m.mayRemove(c.Name, c.DespiteLost); err != nil {
 			return nil, err
 		}
 		delete(next, c.Name)
@@ -106,12 +108,12 @@ func (m *Machine) autojoins(name string) bool {
 
 // mayRemove: a node may be removed when it is dead and all the others are
 // members, as ever.
-func (m *Machine) mayRemove(name string) error {
+func (m *Machine) mayRemove(name string, despiteLost bool) error {
 	if hasMember(m.round.members, name) {
 		return fmt.Errorf("%s is a member of the view; stop it before it is removed: %w", name, ErrVoters)
 	}
 	for _, n := range m.rep.meta.Voters.Names() {
-		if n != name && !hasMember(m.round.members, n) {
+		if n != name && !despiteLost && !hasMember(m.round.members, n) {
 			return fmt.Errorf("%s cannot be removed while %s is lost: all other nodes must be members: %w", name, n, ErrVoters)
 		}
 	}
@@ -181,7 +183,7 @@ func (m *Machine) Electorate() []Elector {
 		}
 		switch {
 		case m.wasRemoved(n) || p == nil && m.isRemoved():
-			if p != nil && m.now >= p.refused+m.t.d {
+			if p != nil && !m.hearsRemoved(p) {
 				continue // it is not there
 			}
 			e.Why = fmt.Sprintf("%s beats, but it was removed from the cluster; hb_addnode %s takes it back", n, n)

@@ -20,12 +20,17 @@ func (m *Machine) wasRemoved(name string) bool {
 // isRemoved reports whether this node was taken out of the cluster, by its own
 // state or because somebody with a newer one has told it.
 func (m *Machine) isRemoved() bool {
-	return m.stamped.Less(m.removed) || m.wasRemoved(m.cfg.Self)
+	return m.stamped.Less(m.removed) || m.wasRemoved(m.cfg.Self) || m.superseded()
 }
 
 // refuse tells a removed node so, once a beat.
 func (m *Machine) refuse(p *peer, in Input) {
-	if _, ok := in.Msg.(*Beat); !ok || m.now < p.refused {
+	b, ok := in.Msg.(*Beat)
+	if !ok {
+		return
+	}
+	p.promised = b.Promised
+	if m.now < p.refused {
 		return
 	}
 	p.refused = m.now + m.t.k/2
@@ -47,6 +52,7 @@ func (m *Machine) onRefuse(p *peer, msg *Refuse) {
 	}
 	m.removed, m.targetOK = msg.Stamped, false
 	m.spoiled = m.inst
+	m.maxSeen = max(m.maxSeen, generation(msg.Stamped.Number)*generationSize)
 	b := msg.Stamped
 	m.out.Write.Removed = &b
 }
@@ -66,6 +72,8 @@ func (m *Machine) whyNotCounted() string {
 	row := m.row()
 	in := func(n string) bool { return m.bits[n]&row != 0 }
 	switch {
+	case m.superseded():
+		return fmt.Sprintf("no quorum: the cluster was recovered without this node; quorate node add %s on a member takes it back", m.cfg.Self)
 	case m.isRemoved():
 		return fmt.Sprintf("no quorum: this node was removed from the cluster and does not count; hb_addnode %s on a member takes it back", m.cfg.Self)
 	case !m.listed(m.ownList, m.cfg.Autojoin):
