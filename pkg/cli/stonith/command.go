@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/secrets"
 )
 
 // call is one call of the command.
@@ -219,12 +220,16 @@ func (c *call) ask(ctx context.Context) error {
 	if c.command == 'Q' {
 		action = "monitor"
 	}
+	params, err := secrets.Resolve(c.arg, d.Params)
+	if err != nil {
+		return err
+	}
 	how := d.Action(action)
 	ctx, cancel := context.WithTimeout(ctx, how.Timeout)
 	defer cancel()
-	out, err := execute(ctx, d.Agent, action, d.Params)
+	out, err := execute(ctx, d.Agent, action, params)
 	for try := 1; err != nil && try < how.Tries && ctx.Err() == nil; try++ {
-		out, err = execute(ctx, d.Agent, action, d.Params)
+		out, err = execute(ctx, d.Agent, action, params)
 	}
 	if err != nil {
 		return err

@@ -1,0 +1,60 @@
+package lrm
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/pkg/secrets"
+)
+
+// A node that has just joined gets its first probes and its secrets at the same
+// time, so probes and starts wait briefly for a secret that is missing.
+const (
+	secretWait = 3 * time.Second
+	secretPoll = 50 * time.Millisecond
+)
+
+// revealSecrets fills in the secret parameters of the operation to be executed,
+// and returns which is missing. Only a start fails for that: a stop or monitor is
+// tried all the same, because most need no password.
+func revealSecrets(ctx context.Context, op *Op) (missing error) {
+	if agents.IsAddress(op.Class, op.Provider, op.Type) {
+		return nil // the daemon and the guard read these parameters themselves
+	}
+	configured := op.Params
+	for waited := time.Duration(0); ; waited += secretPoll {
+		op.Params, missing = secrets.Resolve(op.Resource, configured)
+		if missing == nil || waited >= secretWait || !probe(op) && !activates(op.Name) {
+			return missing
+		}
+		select {
+		case <-ctx.Done():
+			return missing
+		case <-time.After(secretPoll):
+		}
+	}
+}
+
+// secretMissing is the result of a start without its secret. It rules out this
+// node only: another one may have the secret.
+func secretMissing(r Result, missing error) Result {
+	r.RC, r.Status, r.ExitReason = ErrInstalled, Done, missing.Error()
+	return r
+}
+
+// concealSecrets takes the secrets out of a result again.
+func concealSecrets(r Result, configured *Op, missing error) Result {
+	r.Output, r.ExitReason = secrets.Mask(r.Output, r.Op.Params), secrets.Mask(r.ExitReason, r.Op.Params)
+	r.Op.Params = configured.Params
+	switch {
+	case missing == nil || r.RC == OK || r.RC == NotRunning || r.RC == RunningPromoted:
+	case r.RC == ErrConfigured: // which would stop the resource on all nodes
+		r = secretMissing(r, missing)
+	case r.ExitReason == "":
+		r.ExitReason = missing.Error()
+	default:
+		r.ExitReason += "; " + missing.Error()
+	}
+	return r
+}

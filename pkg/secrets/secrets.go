@@ -1,0 +1,75 @@
+// Package secrets fills in the parameters that cibsecret keeps out of the CIB, at
+// the moment an agent is executed. Everything else, the LRM's journal included,
+// only ever holds the placeholder.
+package secrets
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/internal/secretstore"
+)
+
+// Placeholder is the value of a secret parameter in the CIB.
+const Placeholder = "lrm://"
+
+// listParam names the parameters that Resolve has filled in, for Mask.
+const listParam = "CRM_meta_secret_parameters"
+
+// pacemakerDir holds RESOURCE/PARAMETER files on a node that ran Pacemaker.
+var pacemakerDir = "/var/lib/pacemaker/lrm/secrets"
+
+// Resolve returns the parameters of a resource with this node's secrets in place
+// of the placeholders; params is not changed. A secret that is missing keeps its
+// placeholder and is named by the error.
+func Resolve(resource string, params map[string]string) (map[string]string, error) {
+	var names []string
+	for name, v := range params {
+		if v == Placeholder {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return params, nil
+	}
+	slices.Sort(names)
+	resource, _, _ = strings.Cut(resource, ":") // the instances of a clone share its secrets
+	set, err := secretstore.Load(secretstore.Local())
+	out := maps.Clone(params)
+	for _, name := range names {
+		e := set.Get(resource, name)
+		if e.Version == 0 {
+			e.Value = fromPacemaker(resource, name)
+		}
+		if e.Value == "" && err == nil {
+			err = fmt.Errorf("the secret parameter %s of %s is not stored on this node; run: cibsecret set %s %s", name, resource, resource, name)
+		}
+		out[name] = cmp.Or(e.Value, Placeholder)
+	}
+	out[listParam] = strings.Join(names, " ")
+	return out, err
+}
+
+func fromPacemaker(resource, name string) string {
+	b, _ := os.ReadFile(filepath.Join(pacemakerDir, filepath.Base(filepath.Clean("/"+resource)), filepath.Base(name)))
+	line, _, _ := strings.Cut(string(b), "\n")
+	return strings.TrimRight(line, " \t\r")
+}
+
+// Mask removes from an agent's output the secrets that Resolve put into params.
+func Mask(text string, params map[string]string) string {
+	names := strings.Fields(params[listParam])
+	// Longest first: one secret may contain another.
+	slices.SortFunc(names, func(a, b string) int { return len(params[b]) - len(params[a]) })
+	for _, name := range names {
+		if v := params[name]; v != "" && v != Placeholder {
+			text = strings.ReplaceAll(text, v, "...")
+		}
+	}
+	return text
+}
