@@ -1,0 +1,175 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/admin"
+)
+
+// verbAdmin is both a verb of clients and a question between daemons.
+const verbAdmin = admin.Verb
+
+// adminFiles serialises changes of ha.cf and of the secrets. They are made outside
+// the owner goroutine, which must not wait for a disk.
+var adminFiles sync.Mutex
+
+// serveAdmin serves admin.Verb, on the connection's goroutine.
+func (d *Daemon) serveAdmin(ctx context.Context, who caller, req *client.Request) *client.Response {
+	if who.remote || !who.known || who.uid != 0 && who.uid != uint32(os.Getuid()) {
+		return &client.Response{Code: cli.ExitNoPerm, Error: "permission denied: only root on a node may do this"}
+	}
+	var r admin.Request
+	if json.Unmarshal(req.Edit, &r) != nil {
+		return &client.Response{Code: cli.ExitUsage, Error: "the request cannot be read"}
+	}
+	switch r.Action {
+	case admin.Recover:
+		return adminAnswer(nil, d.recoverMajority(who, &r))
+	case admin.History:
+		return adminAnswer(d.copyHistory())
+	case admin.SetSecrets:
+		return adminAnswer(nil, d.setSecrets(ctx, who, r.Secrets))
+	}
+	return d.askAdmin(ctx, req.Node, &r)
+}
+
+// askAdmin sends a request to a member and waits. Not for the owner goroutine.
+func (d *Daemon) askAdmin(ctx context.Context, node string, r *admin.Request) (answer *client.Response) {
+	body, err := json.Marshal(r)
+	if err == nil {
+		err = d.waitFor(ctx, func(a *client.Response) error { answer = a; return nil },
+			func(done func(*client.Response)) { d.ask(&client.Request{Node: node}, admin.Verb, string(body), done) })
+	}
+	if err != nil {
+		return refusal(err)
+	}
+	return answer
+}
+
+// adminAsked answers askAdmin; reply is called on the owner goroutine.
+func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
+	var r admin.Request
+	if json.Unmarshal([]byte(body), &r) != nil {
+		r.Action = ""
+	}
+	later := func(a *client.Response) { d.call(func() { reply(a) }) }
+	switch r.Action {
+	case admin.Inspect:
+		view, _ := d.cluster.View()
+		lease, _ := d.cluster.Lease()
+		config, _ := filepath.Abs(d.opts.ConfigDir)
+		state, _ := filepath.Abs(d.opts.StateDir)
+		reply(adminAnswer(&admin.Reply{ConfigDir: config, StateDir: state, Addresses: admin.Addresses(d.info.conf),
+			Version: cib.VersionOf(d.replica.Root()), Started: d.info.started, Ready: view.Quorum && lease.Valid}, nil))
+	case admin.Restart:
+		d.serveRestart(func(code int, text string) { go later(&client.Response{Code: code, Error: text}) })
+	case admin.EditHACF:
+		go func() { later(adminAnswer(d.editHACF(from, &r))) }()
+	case admin.MergeSecrets:
+		go func() { later(adminAnswer(nil, d.mergeSecrets(r.Sealed))) }()
+	default:
+		reply(&client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("%s does not know the action %q: it has another version", d.opts.Self, r.Action)})
+	}
+}
+
+func adminAnswer(r *admin.Reply, err error) *client.Response {
+	var data []byte
+	if err == nil && r != nil {
+		data, err = json.Marshal(r)
+	}
+	if err != nil {
+		return refusal(err)
+	}
+	return &client.Response{Data: data}
+}
+
+func (d *Daemon) recoverMajority(who caller, r *admin.Request) error {
+	node, ok := d.cluster.(*ccm.Node)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	err := node.Recover(r.Gone, r.DryRun)
+	switch {
+	case errors.Is(err, agree.ErrTooSoon):
+		return &cli.Exit{Code: cli.ExitTempFail, Err: err}
+	case err != nil:
+		return &cli.Exit{Code: cli.ExitUnsafe, Err: err}
+	case !r.DryRun:
+		d.log.Warn(fmt.Sprintf("%s (pid %d) recovered the cluster; declared gone: %v", who.user, who.pid, r.Gone), "component", "ccm")
+	}
+	return nil
+}
+
+// maxHistoryCopy bounds what the daemon, whose memory is locked, reads for a backup.
+const maxHistoryCopy = 32 << 20
+
+func (d *Daemon) copyHistory() (*admin.Reply, error) {
+	if d.memory.store == nil {
+		return nil, d.memory.err
+	}
+	d.memory.recorder.Flush()
+	if fi, err := os.Stat(filepath.Join(d.opts.StateDir, "crm", "history.db")); err == nil && fi.Size() > maxHistoryCopy {
+		return nil, fmt.Errorf("history.db is larger than %d MB", maxHistoryCopy>>20)
+	}
+	var b bytes.Buffer
+	_, err := d.memory.store.WriteTo(&b)
+	return &admin.Reply{History: b.Bytes()}, err
+}
+
+// editHACF writes voters and addresses into this node's ha.cf, unless the daemon
+// would refuse the result. The text before is kept as ha.cf.previous.
+func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
+	adminFiles.Lock()
+	defer adminFiles.Unlock()
+	path, err := filepath.EvalSymlinks(filepath.Join(d.opts.ConfigDir, "ha.cf"))
+	if err != nil {
+		return nil, err
+	}
+	fi, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	old, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	text, err := admin.Rewrite(string(old), r.Voters, r.Addresses)
+	if err != nil {
+		return nil, err
+	}
+	draft := path + ".new"
+	if err := os.WriteFile(draft, []byte(text), 0o600); err != nil {
+		return nil, err
+	}
+	defer os.Remove(draft)
+	conf, _, err := hacf.Load(draft, d.opts.Self, hacf.Options{Haresources: filepath.Join(d.opts.ConfigDir, "haresources")})
+	if err != nil {
+		return nil, cli.Exitf(cli.ExitConfig, "%s", strings.ReplaceAll(err.Error(), draft, path))
+	}
+	running := d.info.conf
+	reply := &admin.Reply{Stale: !slices.Equal(admin.Addresses(conf), admin.Addresses(running)) || r.Voters != nil && conf.Digest() != running.Digest()}
+	if r.DryRun || text == string(old) {
+		return reply, nil
+	}
+	d.log.Info(fmt.Sprintf("updating the nodes and links in %s, as root on %s asks", path, from))
+	if err := atomicfile.Durable(path+".previous", old, fi.Mode().Perm()); err != nil {
+		return nil, err
+	}
+	return reply, atomicfile.Durable(path, []byte(text), fi.Mode().Perm())
+}
