@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,6 +22,14 @@ var errNoRoute = errors.New("no route leads to the address: configure nic")
 
 // maxLabel is the longest label of an address the kernel takes (IFNAMSIZ less the end).
 const maxLabel = 15
+
+// maxAltName is the longest alternative name of an interface.
+const maxAltName = 127
+
+// hasName reports whether name is the interface's name or one of its alternative names.
+func hasName(l netlink.Link, name string) bool {
+	return l.Attrs().Name == name || slices.Contains(l.Attrs().AltNames, name)
+}
 
 // host is the kernel's table of addresses, seen through one netlink socket, so
 // that what follows in the background stays in the same network namespace.
@@ -87,7 +96,7 @@ func (k *host) place(s ipSpec) (netlink.Link, int, error) {
 				continue
 			}
 			if s.nic != "" {
-				if l, err := k.h.LinkByIndex(idx); err != nil || l.Attrs().Name != s.nic {
+				if l, err := k.h.LinkByIndex(idx); err != nil || !hasName(l, s.nic) {
 					continue
 				}
 			}
@@ -153,7 +162,8 @@ func (k *host) add(l netlink.Link, s ipSpec, bits int, broadcast netip.Addr, lab
 	}
 	if s.preferred >= 0 && ip.Is6() && (seconds == 0 || s.preferred < seconds) {
 		if a.PreferedLft = s.preferred; seconds == 0 {
-			a.ValidLft = forever
+			life := uint32(forever) // does not fit a 32-bit int as a constant
+			a.ValidLft = int(life)
 		}
 	}
 	if ip.Is4() {
@@ -175,7 +185,7 @@ func (k *host) add(l netlink.Link, s ipSpec, bits int, broadcast netip.Addr, lab
 	if err := k.h.AddrAdd(l, a); err != nil && !errors.Is(err, unix.EEXIST) {
 		return fmt.Errorf("adding %s/%d to %s: %w", ip, bits, l.Attrs().Name, err)
 	}
-	return nil
+	return keepPrefixRoutes([]kernelAddr{{index: l.Attrs().Index, bits: bits, flags: uint32(a.Flags), ip: ip}})
 }
 
 // remove deletes exactly this address. The kernel deletes the secondary

@@ -20,6 +20,9 @@ type kernelAddr struct {
 	// peer is the other end of a point-to-point address, else invalid.
 	peer  netip.Addr
 	label string
+	// broadcast is invalid if there is none.
+	broadcast netip.Addr
+	scope     uint8
 	// metric is the priority of the route that came with the address, 0: none.
 	metric uint32
 	// valid and preferred are for how many seconds the kernel keeps the address,
@@ -60,6 +63,7 @@ func parseAddr(msg []byte) (kernelAddr, bool) {
 		return a, false
 	}
 	a.bits, a.flags, a.valid, a.preferred = int(msg[1]), uint32(msg[2]), forever, forever
+	a.scope = msg[3]
 	a.index = int(binary.NativeEndian.Uint32(msg[4:]))
 	var local, address netip.Addr
 	for b := msg[unix.SizeofIfAddrmsg:]; len(b) >= unix.SizeofRtAttr; {
@@ -73,6 +77,8 @@ func parseAddr(msg []byte) (kernelAddr, bool) {
 			local, _ = netip.AddrFromSlice(v)
 		case unix.IFA_ADDRESS:
 			address, _ = netip.AddrFromSlice(v)
+		case unix.IFA_BROADCAST:
+			a.broadcast, _ = netip.AddrFromSlice(v)
 		case unix.IFA_LABEL:
 			a.label = string(bytes.TrimRight(v, "\x00"))
 		case unix.IFA_CACHEINFO:

@@ -102,7 +102,12 @@ func newNA(at *netlink.LinkAttrs, ip netip.Addr) (*announcer, error) {
 		return nil, fmt.Errorf("ICMPv6 socket: %w", err)
 	}
 	body := make([]byte, 4, 28)
-	body[0] = 0x20
+	const router, override = 0x80, 0x20
+	body[0] = override
+	// Hosts drop a default router that clears its flag (section 7.2.5).
+	if sysctlSet("/proc/sys/net/ipv6/conf", at.Name, "forwarding") {
+		body[0] |= router
+	}
 	a := ip.As16()
 	body = append(body, a[:]...)
 	body = append(body, 2, 1) // option: target link-layer address, 8 octets

@@ -38,7 +38,7 @@ func newIPaddr(name string) *ipaddr {
 			{name: "cidr_netmask", typ: "string", shortdesc: "Netmask", longdesc: "Prefix length or dotted netmask. If left empty, that of the route. The older name netmask is accepted."},
 			{name: "broadcast", typ: "string", shortdesc: "Broadcast address", longdesc: "If left empty, the highest address of the net."},
 			{name: "iflabel", typ: "string", shortdesc: "Interface label", longdesc: "What follows the interface's name and a colon in the label of an IPv4 address."},
-			{name: "lvs_support", typ: "boolean", def: "false", shortdesc: "Enable support for LVS DR", longdesc: "When stopped, the address moves to the loopback device instead of going away."},
+			{name: "lvs_support", typ: "boolean", def: "false", shortdesc: "Enable support for LVS DR", longdesc: "A start takes the address from the loopback device if it is there, and the stop puts it back."},
 			{name: "local_start_script", typ: "string", shortdesc: "Script called when the address is added"},
 			{name: "local_stop_script", typ: "string", shortdesc: "Script called when the address is released"},
 		},
@@ -196,7 +196,7 @@ func (a *ipaddr) state(k *host, s ipSpec) (here, elsewhere []kernelAddr, err err
 		}
 		loop := l.Attrs().Flags&net.FlagLoopback != 0
 		switch {
-		case s.nic == l.Attrs().Name, s.nic == "" && !loop:
+		case hasName(l, s.nic), s.nic == "" && !loop:
 			here = append(here, x)
 		case loop && (s.lvs || s.nic == ""):
 			// Parked there by lvs_support; it is not served to the network.
@@ -296,7 +296,7 @@ func (a *ipaddr) configure(k *host, s ipSpec, env *Env) (l netlink.Link, label s
 		}
 	}
 	if s.lvs {
-		if err := a.unpark(k, s.ip); err != nil {
+		if err := k.unpark(env, s.ip); err != nil {
 			return nil, "", false, err
 		}
 	}
@@ -342,22 +342,6 @@ func (a *ipaddr) unconfigure(k *host, s ipSpec) error {
 		err = errors.Join(err, k.remove(&here[i]))
 	}
 	return err
-}
-
-// unpark removes the address from the loopback device.
-func (a *ipaddr) unpark(k *host, ip netip.Addr) error {
-	found, err := k.find(ip)
-	if err != nil {
-		return err
-	}
-	for _, x := range found {
-		if l, err := k.h.LinkByIndex(x.index); err == nil && l.Attrs().Flags&net.FlagLoopback != 0 {
-			if err := k.remove(&x); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // announce sends the first announcement at once and the rest in the background.
@@ -423,6 +407,7 @@ func local(ctx context.Context, script string, env *Env) error {
 func (a *ipaddr) remove(k *host, s ipSpec, env *Env) (released bool, err error) {
 	stopAnnouncing(s.ip)
 	defer lockAddresses(env.runDir())()
+	releases[s.ip]++
 	for range 3 {
 		here, elsewhere, err := a.state(k, s)
 		if err != nil {
@@ -431,7 +416,10 @@ func (a *ipaddr) remove(k *host, s ipSpec, env *Env) (released bool, err error) 
 		// An address on a wrong interface is a failure the stop has to cure.
 		here = append(here, elsewhere...)
 		if len(here) == 0 {
-			return released, nil
+			if s.lvs {
+				err = k.park(env, s)
+			}
+			return released, err
 		}
 		for i := range here {
 			if here[i].label != "" {
@@ -442,22 +430,8 @@ func (a *ipaddr) remove(k *host, s ipSpec, env *Env) (released bool, err error) 
 			}
 			released = true
 		}
-		if s.lvs {
-			if err := a.park(k, s.ip); err != nil {
-				return released, err
-			}
-		}
 	}
 	return released, errors.New("the address comes back after each removal: something else configures it")
-}
-
-// park adds the address to the loopback device as a host address.
-func (a *ipaddr) park(k *host, ip netip.Addr) error {
-	lo, err := k.h.LinkByName("lo")
-	if err != nil {
-		return fmt.Errorf("lvs_support: loopback device: %w", err)
-	}
-	return k.add(lo, ipSpec{ip: ip, preferred: -1}, ip.BitLen(), netip.Addr{}, "", 0)
 }
 
 // Release implements [Releaser]: the address is removed wherever it is, whatever

@@ -393,35 +393,6 @@ func TestReleaseByForce(t *testing.T) {
 	must(t, a.(Releaser).Release(Env{Instance: "x", Params: p, RunDir: rundir(t)}))
 }
 
-func TestLVSSupportParksTheAddress(t *testing.T) {
-	near, _ := pair(t, "qagent-a", "qagent-b", "192.168.10.1/24")
-	lo, err := netlink.LinkByName("lo")
-	must(t, err)
-	p := map[string]string{"ip": "192.168.10.51", "nic": "qagent-a", "cidr_netmask": "24", "lvs_support": "yes", "ARP_REPEAT": "0"}
-	for _, s := range []struct {
-		action string
-		rc     int
-	}{{"start", 0}, {"monitor", 0}, {"stop", 0}, {"monitor", 7}} {
-		if rc, said := call(t, "IPaddr", s.action, p); rc != s.rc {
-			t.Fatalf("%s returned %d: %s", s.action, rc, said)
-		}
-	}
-	want(t, near, "192.168.10.1/24 qagent-a")
-	if got := strings.Join(has(t, lo), " "); !strings.Contains(got, "192.168.10.51/32") {
-		t.Errorf("the loopback device has %q", got)
-	}
-	if rc, said := call(t, "IPaddr", "start", p); rc != 0 {
-		t.Fatalf("start returned %d: %s", rc, said)
-	}
-	if got := strings.Join(has(t, lo), " "); strings.Contains(got, "192.168.10.51") {
-		t.Errorf("the loopback device has %q", got)
-	}
-	delete(p, "lvs_support")
-	if rc, _ := call(t, "IPaddr", "stop", p); rc != 0 {
-		t.Error("stop failed")
-	}
-}
-
 // Where the kernel cannot be told to keep the other addresses of a subnet, they
 // come back with labels and all.
 func TestStopRemovesNoOtherAddressWithoutSysctl(t *testing.T) {

@@ -2,6 +2,7 @@ package agents
 
 import (
 	"fmt"
+	"math"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -20,7 +21,7 @@ type ipSpec struct {
 	// iflabel is what follows "nic:"; "" means the lowest free number for IPaddr
 	// and no label for IPaddr2.
 	iflabel string
-	// lvs moves the address to the loopback device instead of removing it.
+	// lvs borrows the address from the loopback device if it is there.
 	lvs         bool
 	arpInterval time.Duration
 	arpCount    int
@@ -83,7 +84,7 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 	if base, label, ok := strings.Cut(s.nic, ":"); ok {
 		s.nic, s.iflabel = base, label
 	}
-	if strings.ContainsAny(s.nic, "/ \t\n") || len(s.nic) > 15 {
+	if strings.ContainsAny(s.nic, "/ \t\n") || len(s.nic) > maxAltName {
 		return s, badSpec("nic=%q is not the name of a network interface", p["nic"])
 	}
 	if l := p["iflabel"]; l != "" {
@@ -124,7 +125,7 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 		}
 	}
 	if v := p["preferred_lft"]; v != "" && v != "forever" {
-		if s.preferred, err = strconv.Atoi(v); err != nil || s.preferred < 0 || s.preferred >= 1<<31 {
+		if s.preferred, err = strconv.Atoi(v); err != nil || s.preferred < 0 || s.preferred > math.MaxInt32 {
 			return s, badSpec("preferred_lft=%q is neither a number of seconds nor forever", v)
 		}
 	}

@@ -35,7 +35,7 @@ func TestIPSpec(t *testing.T) {
 	for _, bad := range []string{
 		"", "ip=10.0.0", "ip=fe80::1%eth0", "ip=10.0.0.1 cidr_netmask=33", "ip=10.0.0.1 netmask=255.0.255.0", "ip=10.0.0.1 netmask=0.0.0.0",
 		"ip=10.0.0.1 cidr_netmask=0", "ip=fd00::1 netmask=255.255.255.0", "ip=10.0.0.1 nic=../eth0", "ip=10.0.0.1 broadcast=fd00::1",
-		"ip=10.0.0.1 nic=averylongnameofaninterface", "ip=10.0.0.1 ARP_REPEAT=-1", "ip=10.0.0.1 arp_interval=0",
+		"ip=10.0.0.1 nic=eth/0", "ip=10.0.0.1 ARP_REPEAT=-1", "ip=10.0.0.1 arp_interval=0",
 	} {
 		if got, err := parseIPSpec(paramsOf(bad)); err == nil {
 			t.Errorf("%q is taken as %+v", bad, got)

@@ -58,25 +58,31 @@ func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]
 			}
 			found[list[i].ip] = true
 		}
+		err = errors.Join(err, keepPrefixRoutes(list))
 	}
 	return found, err
 }
 
-// keptFlags are the flags of an IPv6 address that a change must repeat.
+// keptFlags are the flags of an address that a change must repeat.
 const keptFlags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE | unix.IFA_F_HOMEADDRESS | unix.IFA_F_MANAGETEMPADDR
 
-// setLifetime changes one address of the kernel (rtnetlink(7), RTM_NEWADDR).
+// setLifetime changes one address of the kernel.
 func setLifetime(a *kernelAddr, seconds int) error {
+	if seconds == 0 && a.valid == forever {
+		return nil
+	}
+	return putAddress(a, seconds)
+}
+
+// putAddress adds or replaces an address (rtnetlink(7), RTM_NEWADDR).
+func putAddress(a *kernelAddr, seconds int) error {
 	life := uint32(seconds)
 	if seconds == 0 {
 		life = forever
 	}
-	if life == forever && a.valid == forever {
-		return nil
-	}
-	req := nl.NewNetlinkRequest(unix.RTM_NEWADDR, unix.NLM_F_REPLACE|unix.NLM_F_ACK)
+	req := nl.NewNetlinkRequest(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_REPLACE|unix.NLM_F_ACK)
 	msg := nl.NewIfAddrmsg(family(a.ip))
-	msg.Index, msg.Prefixlen = uint32(a.index), uint8(a.bits)
+	msg.Index, msg.Prefixlen, msg.Scope = uint32(a.index), uint8(a.bits), a.scope
 	req.AddData(msg)
 	req.AddData(nl.NewRtAttr(unix.IFA_LOCAL, a.ip.AsSlice()))
 	far := a.ip
@@ -96,9 +102,13 @@ func setLifetime(a *kernelAddr, seconds int) error {
 	if a.metric != 0 {
 		req.AddData(nl.NewRtAttr(unix.IFA_RT_PRIORITY, nl.Uint32Attr(a.metric)))
 	}
-	if a.ip.Is6() {
-		req.AddData(nl.NewRtAttr(unix.IFA_FLAGS, nl.Uint32Attr(a.flags&keptFlags)))
+	if a.label != "" {
+		req.AddData(nl.NewRtAttr(unix.IFA_LABEL, nl.ZeroTerminated(a.label)))
 	}
+	if a.broadcast.IsValid() {
+		req.AddData(nl.NewRtAttr(unix.IFA_BROADCAST, a.broadcast.AsSlice()))
+	}
+	req.AddData(nl.NewRtAttr(unix.IFA_FLAGS, nl.Uint32Attr(a.flags&keptFlags)))
 	_, err := req.Execute(unix.NETLINK_ROUTE, 0)
 	return err
 }

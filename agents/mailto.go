@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"mime"
 	"net"
 	"net/mail"
 	"net/smtp"
@@ -11,6 +12,7 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // newMailTo makes the agent that sends a mail when a group comes or goes.
@@ -78,12 +80,15 @@ func sendMail(ctx context.Context, c *request, what string) error {
 	}
 	to := strings.Fields(c.str("email"))
 	subject := fmt.Sprintf("%s %s %s from %s", c.str("subject"), what, time.Now().Format("Mon Jan _2 15:04:05 MST 2006"), host)
+	subject = strings.Join(strings.FieldsFunc(subject, unicode.IsControl), " ")
 	body := fmt.Sprintf("%s.\n\nResource: %s\nNode: %s\n", subject, c.Instance, host)
+	header := mime.QEncoding.Encode("utf-8", subject)
 	if _, err := exec.LookPath("mail"); err == nil {
-		_, err = c.invoke(ctx, invocation{args: append([]string{"mail", "-s", subject}, to...), input: body})
+		_, err = c.invoke(ctx, invocation{args: append([]string{"mail", "-s", header}, to...), input: body})
 		return err
 	}
-	text := "To: " + strings.Join(to, ", ") + "\r\nSubject: " + subject + "\r\nDate: " + time.Now().Format(time.RFC1123Z) + "\r\n\r\n" + strings.ReplaceAll(body, "\n", "\r\n")
+	text := "To: " + strings.Join(to, ", ") + "\r\nSubject: " + strings.ReplaceAll(header, "?= =?", "?=\r\n =?") + "\r\nDate: " + time.Now().Format(time.RFC1123Z) +
+		"\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\n" + strings.ReplaceAll(body, "\n", "\r\n")
 	if _, err := exec.LookPath("sendmail"); err == nil {
 		_, err = c.invoke(ctx, invocation{args: append([]string{"sendmail", "-i"}, to...), input: strings.ReplaceAll(text, "\r\n", "\n")})
 		return err

@@ -1,0 +1,105 @@
+package agents
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// SavedAddress records how an address was configured, by whichever agent, so that
+// it can be restored after another program deleted it.
+type SavedAddress struct {
+	// Interface is the name of the interface that had the address.
+	Interface string
+
+	addr     kernelAddr
+	releases int
+}
+
+// ErrReleased indicates a saved address that this process has since stopped or
+// released, or has no right to hold.
+var ErrReleased = errors.New("the cluster has released the address")
+
+// releases counts the stops and forced releases of each address in this process.
+// addressMutex guards it.
+var releases = map[netip.Addr]int{}
+
+// SaveAddresses returns the addresses of this machine, except those on the loopback device.
+func SaveAddresses() (map[netip.Addr]SavedAddress, error) {
+	interfaces, err := net.Interfaces()
+	if err != nil {
+		return nil, err
+	}
+	names := map[int]string{}
+	for _, i := range interfaces {
+		if i.Flags&net.FlagLoopback == 0 {
+			names[i.Index] = i.Name
+		}
+	}
+	addressMutex.Lock()
+	defer addressMutex.Unlock()
+	saved := map[netip.Addr]SavedAddress{}
+	return saved, scanAddrs(netlink.FAMILY_ALL, func(a kernelAddr) {
+		if name := names[a.index]; name != "" {
+			saved[a.ip] = SavedAddress{Interface: name, addr: a, releases: releases[a.ip]}
+		}
+	})
+}
+
+// Prefix is the address with its prefix length.
+func (s SavedAddress) Prefix() netip.Prefix { return netip.PrefixFrom(s.addr.ip, s.addr.bits) }
+
+// Restore adds the address again as it was. The interface may have been recreated, but
+// must be up. For lifetime see [Env].
+func (s SavedAddress) Restore(lifetime func() (seconds int, may bool)) error {
+	k, err := openHost()
+	if err != nil {
+		return err
+	}
+	defer k.close()
+	l, err := k.h.LinkByName(s.Interface)
+	if err != nil {
+		return fmt.Errorf("interface %s: %w", s.Interface, err)
+	}
+	if l.Attrs().Flags&net.FlagUp == 0 {
+		return fmt.Errorf("interface %s is down", s.Interface)
+	}
+	a := s.addr
+	a.index = l.Attrs().Index
+	if a.ip.Is6() {
+		a.flags |= unix.IFA_F_NODAD
+	}
+	addressMutex.Lock()
+	defer addressMutex.Unlock()
+	seconds, may := lifetime()
+	if !may || releases[a.ip] != s.releases {
+		return ErrReleased
+	}
+	if err := putAddress(&a, seconds); err != nil {
+		return err
+	}
+	// This process may have been frozen between the check and the change.
+	if _, may := lifetime(); !may {
+		return errors.Join(ErrReleased, k.remove(&a))
+	}
+	if a.ip.Is6() {
+		return keepPrefixRoutes([]kernelAddr{a})
+	}
+	// After a flush this address is back first and becomes the primary one of its subnet.
+	// Its next stop must not take the node's own address along.
+	if now, _ := k.find(a.ip); len(now) > 0 && a.flags&^now[0].flags&unix.IFA_F_SECONDARY != 0 {
+		promoteSecondaries(s.Interface)
+	}
+	return nil
+}
+
+// InterfaceOf returns the interface that the parameters of an address resource name,
+// or "" if they leave it to the routing table.
+func InterfaceOf(params map[string]string) string {
+	s, _ := parseIPSpec(essential(params))
+	return s.nic
+}
