@@ -116,7 +116,7 @@ func (s *space) look(was DiskState) DiskState {
 	if os.Geteuid() == 0 {
 		free = st.Bfree
 	}
-	now.Free, now.Size = int64(free)*st.Bsize, int64(st.Blocks)*st.Bsize
+	now.Free, now.Size = int64(free)*int64(st.Bsize), int64(st.Blocks)*int64(st.Bsize)
 	if s.short.Load() {
 		s.reserve()
 	}

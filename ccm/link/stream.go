@@ -34,7 +34,7 @@ const (
 
 // chunkSize is the largest fragment that always fits a frame to the peer.
 func (t *Transport) chunkSize(p *peer) int {
-	return maxFrame - fixedHeader - 2 - len(t.cfg.Self) - len(p.name) - 32 - dataHeader
+	return pathFrame - fixedHeader - 2 - len(t.cfg.Self) - len(p.name) - 32 - dataHeader
 }
 
 // beginSession makes the session with the present life of a peer.

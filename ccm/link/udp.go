@@ -15,6 +15,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/vishvananda/netlink"
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
@@ -30,6 +31,14 @@ const (
 
 // Socket buffers: room for a window of data from several peers at once.
 const socketBuffer = 4 << 20
+
+// Frames are sized for the smallest MTU that IPv6 allows, because a path may drop larger
+// packets without any ICMP. udpChunk leaves room for the header and two node names.
+const (
+	pathMTU   = 1280
+	pathFrame = pathMTU - 40 - 8
+	udpChunk  = 1024
+)
 
 // groupOf is one multicast group on a medium.
 type groupOf struct {
@@ -108,7 +117,7 @@ func (s *udpSocket) close() {
 
 func (u *udp) link() string { return u.iface }
 
-func (u *udp) traits() traits { return traits{chunk: maxFrame, window: maxWindow} }
+func (u *udp) traits() traits { return traits{chunk: udpChunk, window: maxWindow} }
 
 // run implements medium.
 func (u *udp) run(ctx context.Context, s *sink) {
@@ -147,9 +156,19 @@ func (u *udp) run(ctx context.Context, s *sink) {
 	}
 }
 
+// findInterface looks an interface up by its name or an alternative name.
+func findInterface(name string) (*net.Interface, error) {
+	l, err := netlink.LinkByName(name)
+	if err != nil {
+		return nil, err
+	}
+	at := l.Attrs()
+	return &net.Interface{Index: at.Index, MTU: at.MTU, Name: at.Name, HardwareAddr: at.HardwareAddr, Flags: at.Flags}, nil
+}
+
 // open binds the socket to the interface.
 func (u *udp) open(ctx context.Context) (*udpSocket, error) {
-	ifi, err := net.InterfaceByName(u.iface)
+	ifi, err := findInterface(u.iface)
 	if err != nil {
 		return nil, fmt.Errorf("interface %s: no such interface", u.iface)
 	}
@@ -161,13 +180,14 @@ func (u *udp) open(ctx context.Context) (*udpSocket, error) {
 	lc := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		var bindErr error
 		if err := c.Control(func(fd uintptr) {
-			bindErr = unix.SetsockoptString(int(fd), unix.SOL_SOCKET, unix.SO_BINDTODEVICE, u.iface)
+			bindErr = unix.SetsockoptString(int(fd), unix.SOL_SOCKET, unix.SO_BINDTODEVICE, ifi.Name)
 			unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_BROADCAST, 1)
 			unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1)
 			// A frame that is too large for a tunnel is better cut up than lost.
 			unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_DONT)
 			if u.v6 {
 				unix.SetsockoptInt(int(fd), unix.IPPROTO_IPV6, unix.IPV6_MTU_DISCOVER, unix.IPV6_PMTUDISC_DONT)
+				unix.SetsockoptInt(int(fd), unix.IPPROTO_IPV6, unix.IPV6_MTU, pathMTU)
 			}
 			for opt, force := range map[int]int{unix.SO_RCVBUF: unix.SO_RCVBUFFORCE, unix.SO_SNDBUF: unix.SO_SNDBUFFORCE} {
 				if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, force, socketBuffer) != nil {
@@ -297,7 +317,7 @@ func (u *udp) read(ctx context.Context, s *udpSocket, r *reader) error {
 	pace := newPace(ccm.Boottime())
 	for ctx.Err() == nil {
 		if now := time.Now(); now.After(next) {
-			ifi, err := net.InterfaceByName(u.iface)
+			ifi, err := findInterface(u.iface)
 			switch {
 			case err != nil:
 				return fmt.Errorf("interface %s has vanished", u.iface)
