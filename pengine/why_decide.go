@@ -283,6 +283,9 @@ func (c *Contribution) name() string {
 		if c.ID == healthID {
 			return strings.TrimSuffix("health of the node, "+c.Option, ", ")
 		}
+		if strings.HasPrefix(c.ID, carrierID) {
+			return c.ID
+		}
 		return "location " + c.ID
 	case kindColocation, kindColocated:
 		if c.ID == containerColocation {

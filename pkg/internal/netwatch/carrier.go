@@ -1,0 +1,76 @@
+package netwatch
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// lostAfter is how long carrier must be absent before addresses move away. A node stops
+	// being a target at once, so when a switch fails all nodes have said so by then.
+	lostAfter = 500 * time.Millisecond
+	// stableAfter is how long a lost carrier must be back before the node is a target again.
+	// The ports of a switch do not all return at the same moment.
+	stableAfter = 2 * time.Second
+)
+
+// link is an interface with the resources that need it.
+type link struct {
+	carrier   bool
+	resources []string
+}
+
+// outage is the state of an interface that has no carrier, or only just has it again.
+type outage struct {
+	carrier bool
+	since   time.Time
+	lost    bool
+}
+
+// carriers debounces the carrier of interfaces. It is pure.
+type carriers map[string]*outage
+
+// update returns the value of pengine.NoCarrierAttribute, how long until it changes
+// by itself (0: never), and lines for the log.
+func (c carriers) update(now time.Time, links map[string]link) (value string, next time.Duration, news []string) {
+	maps.DeleteFunc(c, func(name string, _ *outage) bool { return links[name].resources == nil })
+	var words []string
+	for _, name := range slices.Sorted(maps.Keys(links)) {
+		l, o := links[name], c[name]
+		switch {
+		case l.carrier && (o == nil || !o.lost):
+			delete(c, name)
+			continue
+		case o == nil:
+			o = &outage{since: now}
+			c[name] = o
+		case o.carrier != l.carrier:
+			o.carrier, o.since = l.carrier, now
+		}
+		ids := strings.Join(slices.Sorted(slices.Values(l.resources)), ",")
+		state, wait := "unstable", lostAfter
+		if o.carrier {
+			wait = stableAfter
+		}
+		switch left := wait - now.Sub(o.since); {
+		case left > 0:
+			if next == 0 || left < next {
+				next = left
+			}
+		case o.carrier:
+			delete(c, name)
+			news = append(news, fmt.Sprintf("interface %s has carrier again", name))
+			continue
+		default:
+			if !o.lost {
+				news = append(news, fmt.Sprintf("interface %s has no carrier: nodes that have carrier are preferred for %s", name, ids))
+			}
+			state, o.lost = "lost", true
+		}
+		words = append(words, name+":"+state+":"+ids)
+	}
+	return strings.Join(words, " "), next, news
+}

@@ -1,0 +1,164 @@
+package netwatch
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm"
+)
+
+// An address is restored only if it was seen here during the current, unbroken lease. No
+// other node can have taken it over since, and the guard cannot have removed it. Removals
+// by this process are excluded by Before and by [agents.ErrReleased].
+
+// held is an address whose resource is active on this node.
+type held struct {
+	resource string
+	// saved is nil while the address must not be restored.
+	saved            *agents.SavedAddress
+	restored, logged time.Time
+}
+
+// logEvery limits the log lines about one address.
+const logEvery = 10 * time.Second
+
+// Before is [lrm.Config.Before]: the address now belongs to its agent.
+func (w *Watch) Before(op lrm.Op) {
+	if ip, ok := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params); ok {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		delete(w.held, ip)
+		w.busy[op.Resource] = ip
+	}
+}
+
+// After is [lrm.Config.After].
+func (w *Watch) After(r lrm.Result) {
+	ip, ok := agents.AddressOf(r.Op.Class, r.Op.Provider, r.Op.Type, r.Op.Params)
+	if !ok {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	monitor := r.Op.Name == "monitor"
+	if !monitor {
+		delete(w.busy, r.Op.Resource)
+	}
+	switch h := w.held[ip]; {
+	case h == nil && r.Succeeded() && (monitor || r.Op.Name == "start"):
+		for _, busy := range w.busy {
+			if busy == ip { // two resources share it, as during a rename
+				return
+			}
+		}
+		w.held[ip] = &held{resource: r.Op.Resource}
+		w.poke()
+	case h == nil:
+	case r.Op.Name == "stop":
+		delete(w.held, ip)
+	case monitor && h.resource == r.Op.Resource && r.Status == lrm.Done && r.RC == lrm.NotRunning:
+		delete(w.held, ip)
+		// The cluster now believes it stopped, and may start it elsewhere.
+		if h.restored.After(r.LastRun) {
+			if err := agents.RemoveAddress(ip); err != nil {
+				w.cfg.Log.Error(fmt.Sprintf("%s was restored while its monitor found it missing, and cannot be removed: %v", ip, err))
+			}
+		}
+	}
+}
+
+// followLease forgets the saved addresses if the lease may have lapsed since the last
+// call, and returns what is left of it. The lock is held.
+func (w *Watch) followLease() time.Duration {
+	end := w.cfg.LeaseEnd() // before the clock: it was granted no later than now
+	now := w.cfg.Now()
+	if now >= min(w.leaseEnd, end) {
+		for _, h := range w.held {
+			h.saved = nil
+		}
+	}
+	w.leaseEnd = end
+	return time.Duration(end - now)
+}
+
+// nextLeaseCheck returns when followLease must run again to see the lease unbroken; 0 is never.
+func (w *Watch) nextLeaseCheck() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch left := w.followLease(); {
+	case len(w.held) == 0:
+		return 0
+	case left <= 0:
+		return retry
+	default:
+		return max(left/2, settle)
+	}
+}
+
+// unsaved reports whether a watched address has yet to be seen under the current lease.
+func (w *Watch) unsaved() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.followLease() <= 0 {
+		return false
+	}
+	for _, h := range w.held {
+		if h.saved == nil && w.watches(h) {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *Watch) watches(h *held) bool {
+	id, _, _ := strings.Cut(h.resource, ":")
+	return w.resources.watched[id] != nil
+}
+
+// restore saves the held addresses that are present and restores those that are not.
+func (w *Watch) restore() (present, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	leased := w.followLease() > 0
+	all, err := agents.SaveAddresses()
+	if err != nil || !leased {
+		return all, err
+	}
+	for ip, h := range w.held {
+		switch saved, ok := all[ip]; {
+		case !w.watches(h):
+			h.saved = nil
+		case ok:
+			h.saved = &saved
+		case h.saved != nil && w.cfg.Managed(h.resource):
+			w.restoreOne(ip, h)
+		default:
+			h.saved = nil
+		}
+	}
+	return all, nil
+}
+
+func (w *Watch) restoreOne(ip netip.Addr, h *held) {
+	// Lifetime may take locks of its own, so it is not called from within Restore.
+	seconds, may := w.cfg.Lifetime()
+	err := h.saved.Restore(func() (int, bool) { return seconds, may && w.cfg.Now() < min(w.leaseEnd, w.cfg.LeaseEnd()) })
+	if errors.Is(err, agents.ErrReleased) {
+		h.saved = nil
+		return
+	}
+	h.restored = time.Now()
+	outcome := fmt.Sprintf("cannot be restored: %v", err)
+	if err == nil {
+		outcome = "has been restored; a network manager may have deleted it"
+		_ = agents.Announce(ip) // a recreated interface may have another MAC address
+	}
+	if time.Since(h.logged) >= logEvery {
+		h.logged = time.Now()
+		w.cfg.Log.Warn(fmt.Sprintf("address %s of %s disappeared from %s and %s", ip, h.resource, h.saved.Interface, outcome))
+	}
+}

@@ -1,0 +1,138 @@
+// Package netwatch follows the kernel's links and addresses for the floating addresses
+// of a node. It restores one that another program deleted, and reports interfaces without
+// carrier in a node attribute, on which the scheduler acts.
+package netwatch
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
+)
+
+// settle is the pause between an event and the scan. It merges bursts, lets "ip addr flush"
+// finish, and bounds the cost of a program that keeps deleting an address.
+const settle = 20 * time.Millisecond
+
+// retry is the pause after a failed scan or restore.
+const retry = time.Second
+
+// Config connects a Watch to its daemon. The functions are called from any goroutine.
+type Config struct {
+	// Self is the name of this node.
+	Self string
+	Log  *slog.Logger
+	// Now is the clock of the lease in nanoseconds, LeaseEnd when the lease ends.
+	Now, LeaseEnd func() int64
+	// Lifetime is that of an address added now; see [agents.Env].
+	Lifetime func() (seconds int, may bool)
+	// Managed reports whether the cluster may act on a resource on this node.
+	Managed func(resource string) bool
+	// Publish sets the attribute pengine.NoCarrierAttribute; "" deletes it.
+	Publish func(value string)
+	// Restarted says that an earlier daemon may have left that attribute set.
+	Restarted bool
+}
+
+// Watch is the watch of one node.
+type Watch struct {
+	cfg  Config
+	wake chan struct{}
+	root atomic.Pointer[cib.Element]
+
+	// Run owns these.
+	resources resources
+	carriers  carriers
+	published string
+
+	// mu is held during a restore, so none overlaps an operation of an agent.
+	mu   sync.Mutex
+	held map[netip.Addr]*held
+	// busy are the addresses that an agent is starting or stopping, by resource.
+	busy map[string]netip.Addr
+	// leaseEnd is the time up to which the lease is known to be unbroken.
+	leaseEnd int64
+}
+
+// New returns a watch that does nothing until Run is called.
+func New(cfg Config) *Watch {
+	return &Watch{cfg: cfg, wake: make(chan struct{}, 1), carriers: carriers{}, held: map[netip.Addr]*held{}, busy: map[string]netip.Addr{}}
+}
+
+// Configure hands over a new configuration. It returns at once.
+func (w *Watch) Configure(root *cib.Element) {
+	w.root.Store(root)
+	w.poke()
+}
+
+func (w *Watch) poke() {
+	select {
+	case w.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Run watches until ctx ends.
+func (w *Watch) Run(ctx context.Context) {
+	go w.listen(ctx)
+	var scanDue, leaseDue <-chan time.Time
+	for {
+		scan := true
+		select {
+		case <-ctx.Done():
+			return
+		case <-w.wake:
+			time.Sleep(settle)
+		case <-scanDue:
+		case <-leaseDue:
+			scan = w.unsaved()
+		}
+		if scan {
+			scanDue = after(w.scan())
+		}
+		leaseDue = after(w.nextLeaseCheck())
+	}
+}
+
+// after is time.After, with 0 for never.
+func after(d time.Duration) <-chan time.Time {
+	if d == 0 {
+		return nil
+	}
+	return time.After(d)
+}
+
+// scan compares the kernel's state with what it should be, and returns when to do so
+// again without an event; 0 is never.
+func (w *Watch) scan() time.Duration {
+	w.resources.read(w.root.Load(), w.cfg.Self)
+	var links map[string]link
+	if len(w.resources.watched) > 0 {
+		present, err := w.restore()
+		if err == nil {
+			links, err = w.resources.links(present)
+		}
+		if err != nil {
+			w.cfg.Log.Warn(fmt.Sprintf("cannot read the network configuration: %v", err))
+			return retry
+		}
+	}
+	value, next, news := w.carriers.update(time.Now(), links)
+	for _, line := range news {
+		w.cfg.Log.Warn(line)
+	}
+	if value != w.published || w.cfg.Restarted {
+		w.published, w.cfg.Restarted = value, false
+		w.cfg.Publish(value)
+	}
+	return next
+}
+
+// present are the addresses that the kernel has.
+type present = map[netip.Addr]agents.SavedAddress

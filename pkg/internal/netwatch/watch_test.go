@@ -1,0 +1,128 @@
+package netwatch
+
+import (
+	"log/slog"
+	"net/netip"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
+)
+
+func TestCarrierIsDebounced(t *testing.T) {
+	const unstable, lost = "eth0:unstable:a,b", "eth0:lost:a,b"
+	c := carriers{}
+	for _, step := range []struct {
+		ms      int64
+		carrier bool
+		value   string
+		nextMS  int64
+	}{
+		{0, true, "", 0},
+		{100, false, unstable, 500}, {400, true, "", 0}, // a flap
+		{1000, false, unstable, 500}, {1499, false, unstable, 1}, {1500, false, lost, 0},
+		{2000, true, unstable, 2000}, {2100, false, unstable, 500}, {2200, true, unstable, 2000}, {4200, true, "", 0},
+	} {
+		value, next, _ := c.update(time.UnixMilli(step.ms), map[string]link{"eth0": {step.carrier, []string{"b", "a"}}})
+		if value != step.value || next.Milliseconds() != step.nextMS {
+			t.Errorf("%+v: got %q, next in %v", step, value, next)
+		}
+	}
+}
+
+// rig is a watch that holds one address, in a network namespace of the test's thread.
+type rig struct {
+	*Watch
+	t             *testing.T
+	now, leaseEnd int64
+	unmanaged     bool
+	nic           netlink.Link
+}
+
+var vip = netip.MustParseAddr("192.0.2.9")
+
+func (r *rig) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rig) addInterface() {
+	r.nic = &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "front"}, PeerName: "back"}
+	r.must(netlink.LinkAdd(r.nic))
+	r.must(netlink.LinkSetUp(r.nic))
+}
+
+func (r *rig) address() *netlink.Addr { return &netlink.Addr{IPNet: netlink.NewIPNet(vip.AsSlice())} }
+
+func (r *rig) delete() { r.must(netlink.AddrDel(r.nic, r.address())) }
+
+func operation(resource, name string) lrm.Op {
+	return lrm.Op{Resource: resource, Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Name: name, Params: map[string]string{"ip": vip.String()}}
+}
+
+func newRig(t *testing.T) *rig {
+	runtime.LockOSThread() // the thread and its namespace end with the test
+	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+		t.Skipf("SKIPPED: no network namespace: %v", err)
+	}
+	r := &rig{t: t, leaseEnd: 10}
+	r.Watch = New(Config{Log: slog.New(slog.DiscardHandler), Now: func() int64 { return r.now }, LeaseEnd: func() int64 { return r.leaseEnd },
+		Lifetime: func() (int, bool) { return 0, true }, Managed: func(string) bool { return !r.unmanaged }, Publish: func(string) {}})
+	primitive := cib.New("primitive", "id", "vip", "class", "ocf", "provider", "heartbeat", "type", "IPaddr2").WithChild(
+		cib.New("instance_attributes", "id", "p").WithChild(cib.New("nvpair", "id", "ip", "name", "ip", "value", vip.String())))
+	r.Configure(cib.New("cib").WithChild(cib.New("configuration").WithChild(cib.New("resources").WithChild(primitive))))
+	r.addInterface()
+	r.must(netlink.AddrAdd(r.nic, r.address()))
+	r.After(lrm.Result{Op: operation("vip", "start")})
+	r.scan()
+	return r
+}
+
+func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		restored bool
+		events   func(*rig)
+	}{
+		{"deleted", true, (*rig).delete},
+		{"lease renewed in time", true, func(r *rig) { r.now, r.leaseEnd = 5, 20; r.nextLeaseCheck(); r.now = 15; r.delete() }},
+		{"interface recreated", true, func(r *rig) { r.must(netlink.LinkDel(r.nic)); r.scan(); r.addInterface() }},
+		{"seen again under a new lease", true, func(r *rig) { r.now, r.leaseEnd = 15, 25; r.scan(); r.delete() }},
+		{"lease over", false, func(r *rig) { r.now = 10; r.delete() }},
+		{"lease lapsed and came back", false, func(r *rig) { r.delete(); r.now, r.leaseEnd = 15, 25 }},
+		{"withdrawn by the cluster", false, func(r *rig) { r.must(agents.RemoveAddress(vip)) }},
+		{"stop under way", false, func(r *rig) { r.Before(operation("vip", "stop")); r.delete() }},
+		{"stop under its former name", false, func(r *rig) {
+			r.Before(operation("old", "stop"))
+			r.After(lrm.Result{Op: operation("vip", "monitor")})
+			r.scan()
+			r.delete()
+		}},
+		{"deleted during maintenance", false, func(r *rig) { r.unmanaged = true; r.delete(); r.scan(); r.unmanaged = false }},
+		{"a probe saw the gap", false, func(r *rig) {
+			began := time.Now()
+			r.delete()
+			r.scan()
+			r.After(lrm.Result{Op: operation("vip", "monitor"), RC: lrm.NotRunning, LastRun: began})
+		}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRig(t)
+			c.events(r)
+			r.scan()
+			all, err := agents.SaveAddresses()
+			r.must(err)
+			if _, present := all[vip]; present != c.restored {
+				t.Errorf("present: %v, want %v", present, c.restored)
+			}
+		})
+	}
+}
