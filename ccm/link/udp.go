@@ -60,6 +60,8 @@ type udp struct {
 	thread func()
 
 	sock atomic.Pointer[udpSocket]
+	// openErr is the outcome of the last attempt to open sock.
+	openErr atomic.Pointer[error]
 	// broadcast is where bcast frames go, local the machine's own addresses.
 	broadcast atomic.Pointer[netip.AddrPort]
 	local     atomic.Pointer[map[netip.Addr]bool]
@@ -128,6 +130,7 @@ func (u *udp) run(ctx context.Context, s *sink) {
 	said := ""
 	for ctx.Err() == nil {
 		sock, err := u.open(ctx)
+		u.openErr.Store(new(err))
 		if err != nil {
 			if err.Error() != said {
 				said = err.Error()
