@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/secrets"
 )
 
 // ErrUnknownTarget indicates a device that does not know the node.
@@ -25,6 +26,10 @@ const describeTimeout = 20 * time.Second
 // Perform carries an order out: it asks the device whether it knows the target if that
 // is not certain, and tries until the time is over.
 func Perform(ctx context.Context, o *Order) error {
+	o, missing := o.withSecrets()
+	if missing != nil {
+		return missing
+	}
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
 	can := describe(ctx, o.Agent)
@@ -48,6 +53,10 @@ func Perform(ctx context.Context, o *Order) error {
 // Knows has the device of an order say whether it could carry it out, and fences nothing.
 // The error is nil if it could, and wraps ErrUnknownTarget if its list lacks the target.
 func Knows(ctx context.Context, o *Order) error {
+	o, missing := o.withSecrets()
+	if missing != nil {
+		return missing
+	}
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
 	can := describe(ctx, o.Agent)
@@ -178,6 +187,7 @@ func secret(name string) bool {
 // as fence agents need it, the values of whatever parameters it repeats: some do that with
 // those that they do not know, or with the command line of the program that they run.
 func Hide(said string, params map[string]string, all bool) string {
+	said = secrets.Mask(said, params)
 	for _, k := range slices.Sorted(maps.Keys(params)) {
 		v := params[k]
 		if v == "" {
