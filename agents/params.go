@@ -1,0 +1,29 @@
+package agents
+
+// CheckParams returns the error with which a built-in agent would reject these
+// parameters on any node, or nil. It does not look at the machine.
+func CheckParams(a Agent, params map[string]string) error {
+	if c, ok := a.(interface{ vet(map[string]string) error }); ok {
+		return c.vet(params)
+	}
+	return nil
+}
+
+func (s *standard) vet(params map[string]string) error {
+	c := &request{Env: &Env{Params: named(params, s.args)}, agent: s}
+	if err := c.checkParams(); err != nil || s.check == nil {
+		return err
+	}
+	return s.check(c)
+}
+
+func (a *ipaddr) vet(params map[string]string) error {
+	s, err := parseIPSpec(params)
+	switch {
+	case err != nil:
+		return err
+	case a.name == "IPaddr" && !s.ip.Is4():
+		return badSpec("%s is not an IPv4 address: use IPaddr2", s.ip)
+	}
+	return refuse(params)
+}

@@ -1,0 +1,118 @@
+package configcheck
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli/standin"
+	"github.com/quorate/quorate/pkg/diag"
+)
+
+// options are the names of one kind of options.
+type options []string
+
+// published returns the options that a part of the cluster lists for clients.
+func published(programs ...string) options {
+	names := map[string]bool{}
+	for _, program := range programs {
+		for _, p := range standin.MetaData(program).First("parameters").All("parameter") {
+			names[p.Get("name")] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+var (
+	clusterOptions = sync.OnceValue(func() options {
+		return append(published("based", "controld", "schedulerd"), strings.Fields(`last-lrm-refresh haresources-digest expected-quorum-votes
+			node-pending-timeout fencing-enabled fencing-action fencing-timeout fencing-max-attempts fencing-watchdog-timeout
+			fencing-reaction stop-removed-resources cancel-removed-actions`)...)
+	})
+	deviceOptions = sync.OnceValue(func() options {
+		return append(published("fenced"), "provides", "priority", "stonith-timeout")
+	})
+	resourceOptions = options(strings.Fields(`target-role is-managed maintenance priority critical resource-stickiness requires provides
+		migration-threshold failure-timeout release-timeout multiple-active restart-type allow-migrate allow-unhealthy-nodes description
+		clone-max clone-min clone-node-max globally-unique interleave notify ordered collocated promotable
+		promoted-max promoted-node-max master-max master-node-max container container-attribute-target
+		remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate`))
+	operationOptions = options(strings.Fields(`timeout interval interval-origin start-delay on-fail enabled record-pending
+		role role_after_failure requires description depth OCF_CHECK_LEVEL`))
+)
+
+func (c *checker) clusterOptions() {
+	for _, set := range c.config.First("crm_config").All("cluster_property_set") {
+		for _, p := range c.pairs(set) {
+			// Agents keep their own data in other sets.
+			if set.ID() == "cib-bootstrap-options" || Suggest(p.name, clusterOptions()) != "" {
+				c.option(set, p, clusterOptions())
+			}
+		}
+	}
+}
+
+// meta checks the meta attributes of an object.
+func (c *checker) meta(object *cib.Element, known options) {
+	for _, p := range c.pairs(object.All("meta_attributes")...) {
+		if !strings.Contains(p.name, ".") { // a prefix such as "lvs." marks the data of a tool
+			c.option(object, p, known)
+		}
+	}
+}
+
+// option checks one option. Users may invent their own, so an unknown name counts as a
+// mistake only if it resembles a known one.
+func (c *checker) option(object *cib.Element, p pair, known options) {
+	if !slices.Contains(known, p.name) {
+		hint, severity := didYouMean(p.name, known), diag.Warning
+		if hint == "" && object.Name == "cluster_property_set" && slices.Contains(resourceOptions, strings.TrimPrefix(p.name, "default-")) {
+			hint = "; set " + strings.TrimPrefix(p.name, "default-") + " in rsc_defaults"
+		}
+		if hint == "" {
+			severity = diag.Info
+		}
+		c.add(severity, object, p.at, "unknown option %.60q has no effect%s", p.name, hint)
+		return
+	}
+	if text := cib.OptionProblem(p.name, p.value); text != "" {
+		c.add(diag.Warning, object, p.at, "%.200s", text)
+		return
+	}
+	c.duration(object, p)
+}
+
+// duration checks the times of operations, where a wrong unit is a common mistake.
+func (c *checker) duration(object *cib.Element, p pair) {
+	if p.value == "" || !slices.Contains([]string{"timeout", "interval", "start-delay", "release-timeout"}, p.name) {
+		return
+	}
+	switch d, err := cib.ParseInterval(p.value); {
+	case err != nil:
+		c.add(diag.Warning, object, p.at, "%s=%.60q is not a time such as 30s or 2min", p.name, p.value)
+	case d > 0 && (p.name == "timeout" && d < time.Second || p.name == "interval" && d < 100*time.Millisecond):
+		c.add(diag.Warning, object, p.at, "%s=%s is only %v; check the unit", p.name, p.value, d)
+	case d > 7*24*time.Hour:
+		c.add(diag.Warning, object, p.at, "%s=%s is more than a week; a number without a unit means seconds", p.name, p.value)
+	}
+}
+
+var standardActions = strings.Fields("start stop monitor status promote demote notify reload reload-agent restart migrate_to migrate_from validate-all meta-data")
+
+// operations checks the op elements of a resource.
+func (c *checker) operations(resource *cib.Element, advertised []string) {
+	for _, op := range resource.First("operations").All("op") {
+		if name := op.Get("name"); !slices.Contains(standardActions, name) && !slices.Contains(advertised, name) {
+			if hint := didYouMean(name, standardActions); hint != "" {
+				c.add(diag.Warning, resource, op, "unknown operation %.60q%s", name, hint)
+			}
+		}
+		for _, a := range op.Attrs {
+			c.duration(op, pair{a.Name, a.Value, op})
+		}
+		c.meta(op, operationOptions)
+	}
+}

@@ -1,0 +1,171 @@
+// Package limits holds the limits of docs/limits.md that a running cluster enforces.
+//
+// They apply where a change enters the cluster, never where it is replicated or read
+// from disk: stored state always opens, and members of different versions agree.
+package limits
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// Limits of a configuration.
+const (
+	Nodes          = 64
+	Resources      = 10_000
+	Instances      = 20_000 // primitives, with each copy in a clone
+	CloneInstances = 1024   // primitives in one clone
+	Elements       = 250_000
+	ValueBytes     = 64 << 10
+	ResourceBytes  = 128 << 10 // one primitive
+	DocumentBytes  = 16 << 20
+)
+
+// Limits of a daemon's clients.
+const (
+	RequestBytes      = 24 << 20 // holds DocumentBytes in base64
+	Clients           = 1024
+	ClientsPerProcess = 512
+)
+
+// Excess is a limit that is exceeded.
+type Excess struct {
+	// ID and Line are those of the element at fault, if there is one.
+	ID   string
+	Line int
+	// Subject has Count of Unit, where Limit are allowed.
+	Subject, Unit string
+	Count, Limit  int
+}
+
+func (x Excess) Error() string {
+	return fmt.Sprintf("%s has %d %s; the limit is %d", x.Subject, x.Count, x.Unit, x.Limit)
+}
+
+// Admit refuses a change that exceeds a limit, unless the configuration was at least
+// as far beyond it before: such a configuration can be repaired step by step.
+func Admit(before, after *cib.Element) error {
+	found := Exceeded(after)
+	if len(found) == 0 {
+		return nil
+	}
+	had := map[[2]string]int{}
+	for _, x := range Exceeded(before) {
+		had[[2]string{x.Subject, x.Unit}] = x.Count
+	}
+	for _, x := range found {
+		old := had[[2]string{x.Subject, x.Unit}]
+		if old > 0 && x.Subject == whole && (x.Unit == "bytes" || x.Unit == "elements") {
+			old += x.Limit / 100 // room for standby, bans and the like
+		}
+		if x.Count > old {
+			return x
+		}
+	}
+	return nil
+}
+
+const whole = "the configuration"
+
+// Exceeded returns the limits that the configuration of a document exceeds.
+func Exceeded(root *cib.Element) []Excess {
+	config := root.First("configuration")
+	if config == nil {
+		return nil
+	}
+	m := meter{defaults: config.First("rsc_defaults")}
+	for _, n := range config.First("nodes").All("node") {
+		if t := n.Get("type"); t != "remote" && t != "ping" {
+			m.nodes++
+		}
+	}
+	m.values(root)
+	m.walk(config)
+	m.limit(nil, "nodes", m.nodes, Nodes)
+	m.limit(nil, "resources", m.resources, Resources)
+	m.limit(nil, "resource instances", m.resources+m.copies, Instances)
+	m.limit(nil, "elements", m.elements, Elements)
+	m.limit(nil, "bytes", m.bytes, DocumentBytes)
+	return m.found
+}
+
+// meter adds up the parts of a configuration.
+type meter struct {
+	defaults                                  *cib.Element
+	nodes, resources, copies, elements, bytes int
+	found                                     []Excess
+}
+
+// limit compares a count of an element, or with nil of the whole configuration.
+func (m *meter) limit(e *cib.Element, unit string, count, limit int) {
+	if count <= limit {
+		return
+	}
+	x := Excess{Subject: whole, Unit: unit, Count: count, Limit: limit}
+	if e != nil {
+		x.ID, x.Line = fmt.Sprintf("%.100s", e.ID()), e.Line
+		x.Subject = e.Name + " " + x.ID
+	}
+	m.found = append(m.found, x)
+}
+
+func (m *meter) values(e *cib.Element) {
+	m.bytes += len(e.Name) + len("</>") + len(e.Text)
+	longest := 0
+	for _, a := range e.Attrs {
+		m.bytes += len(a.Name) + len(` =""`) + len(a.Value)
+		longest = max(longest, len(a.Value))
+	}
+	m.limit(e, "bytes in one value", longest, ValueBytes)
+}
+
+func (m *meter) walk(e *cib.Element) {
+	bytes, resources, found := m.bytes, m.resources, len(m.found)
+	m.elements++
+	m.values(e)
+	for _, c := range e.Children {
+		m.walk(c)
+	}
+	switch e.Name {
+	case "primitive":
+		m.resources++
+		if len(m.found) == found {
+			m.limit(e, "bytes", m.bytes-bytes, ResourceBytes)
+		}
+	case "clone", "master":
+		members := m.resources - resources
+		m.replicated(e, "instances (clone-max times its members)", members*cloneMax(e, cloneMax(m.defaults, m.nodes)), members)
+	case "bundle":
+		for _, c := range e.Children {
+			if n, err := cib.ParseScore(c.Get("replicas")); err == nil {
+				m.replicated(e, "replicas", n, 0)
+			}
+		}
+	}
+}
+
+// replicated counts the instances of a clone or bundle, some of which are counted already.
+func (m *meter) replicated(e *cib.Element, unit string, instances, counted int) {
+	m.limit(e, unit, instances, CloneInstances)
+	m.copies += max(0, min(instances, CloneInstances)-counted)
+}
+
+// cloneMax returns the largest clone-max among the meta attributes of an element.
+func cloneMax(e *cib.Element, unset int) int {
+	most := -1
+	for _, set := range e.All("meta_attributes") {
+		for _, nv := range set.All("nvpair") {
+			if nv.Get("name") != "clone-max" {
+				continue
+			}
+			if n, err := cib.ParseScore(nv.Get("value")); err == nil {
+				most = max(most, n)
+			}
+		}
+	}
+	if most < 0 {
+		return unset
+	}
+	return most
+}
