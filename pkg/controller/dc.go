@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/transition"
 )
 
@@ -413,7 +414,9 @@ func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 		n.attrs[name] = *value
 	}
 	m.touched(n)
-	m.want("attribute " + name + " of " + n.uname + " changed")
+	if !lvshealth.IsReport(name) {
+		m.want("attribute " + name + " of " + n.uname + " changed")
+	}
 }
 
 // setAttrOn makes the node itself remember attributes.
