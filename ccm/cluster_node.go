@@ -130,6 +130,7 @@ func (n *Node) Peers() []PeerStatus {
 	now := n.clock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	list = slices.DeleteFunc(list, func(p PeerStatus) bool { return n.peers[p.Name].Removed })
 	for i := range list {
 		p := &list[i]
 		if p.Type == "ping" {

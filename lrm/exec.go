@@ -59,6 +59,10 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			return r
 		}
 	}
+	missing := revealSecrets(ctx, &real)
+	if missing != nil && activates(op.Name) {
+		return secretMissing(r, missing)
+	}
 	agent, isBuiltin := l.builtin(&real)
 	var file string
 	var args []string
@@ -90,6 +94,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	if l.cfg.Before != nil && changesState(op) {
 		l.cfg.Before(*op)
 	}
+	r.Op.Params = real.Params
 	switch {
 	case isBuiltin && !separate:
 		r = l.runBuiltin(ctx, agent, r)
@@ -103,6 +108,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			l.devices.Store(op.Resource, true)
 		}
 	}
+	r = concealSecrets(r, op, missing)
 	r.ExecTime = time.Since(r.LastRun)
 	if learn, wait := wantsTraits(op); learn && r.Status == Done {
 		if !isBuiltin {
@@ -256,7 +262,9 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 			}
 			l.journal.write(line)
 			if l.cfg.Began != nil {
-				l.cfg.Began(*op, pgid)
+				began := *op
+				began.Params = t.op.Params // without secrets
+				l.cfg.Began(began, pgid)
 			}
 		}
 	}

@@ -30,7 +30,7 @@ func (m *Machine) bestOfAlone(best string) string {
 	}
 	for _, x := range r.members {
 		a, b := r.promises[best], r.promises[x.Name]
-		if b.Alone.IsZero() && b.Edits == 0 || b.Stamped.IsZero() || b.Alone == a.Alone {
+		if b.Alone.IsZero() && b.Edits == 0 || b.Stamped.IsZero() || b.Alone == a.Alone || b.Stamped.predates(r.ballot) {
 			continue
 		}
 		changed := func(p *Promise) int { return min(1, int(min(p.Edits, 1))) }
@@ -52,7 +52,7 @@ func (m *Machine) bestOfAlone(best string) string {
 // changes that the other lacks. alone is the other's [Meta].Alone before this round.
 func (m *Machine) keepConflict(alone Ballot, other *Meta) {
 	own := &m.rep.meta
-	if m.rep.diverged || m.cfg.Quorum.Meets(own.Voters) { // what a majority lacks was never acknowledged
+	if m.rep.diverged || m.cfg.Quorum.Meets(own.Voters) && !m.superseded() { // what a majority lacks was never acknowledged, unless it was recovered
 		return
 	}
 	edits, sure := own.lacking(other)

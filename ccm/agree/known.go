@@ -57,6 +57,7 @@ func (m *Machine) learnVoters() {
 	for _, n := range m.rep.meta.Voters.Names() {
 		m.learn(n)
 	}
+	m.learnRemoved()
 	for _, p := range m.order {
 		if p.alive && m.wasRemoved(p.name) {
 			m.dead(p, "removed from the cluster")

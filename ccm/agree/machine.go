@@ -440,6 +440,7 @@ func (m *Machine) spare() {
 // settle draws the conclusions from what has changed, in a fixed order.
 func (m *Machine) settle() {
 	m.nextTimer = m.now + m.t.k
+	m.settleGeneration()
 	m.detect()
 	m.renewLease()
 	if m.leaving != nil {

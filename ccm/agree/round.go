@@ -57,7 +57,7 @@ func (m *Machine) think() {
 		m.wantSet = false
 		return
 	}
-	if m.arriving(set) {
+	if m.arriving(set) || m.awaitsGone() {
 		return
 	}
 	if !m.wantSet {

@@ -76,7 +76,7 @@ func (m *Machine) findTarget() uint64 {
 			}
 		}
 	}
-	cand := mutual[bits.TrailingZeros64(m.self)]
+	cand := mutual[bits.TrailingZeros64(m.self)] & m.admissible()
 	full := func(set uint64) bool {
 		for x := set; x != 0; x &= x - 1 {
 			if set&^mutual[bits.TrailingZeros64(x)] != 0 {
@@ -192,6 +192,9 @@ func (m *Machine) quorate(set uint64) bool {
 	waited := m.now >= m.start+m.t.initdead
 	all, seen, blank := true, true, m.stampedHere().IsZero()
 	for _, p := range m.order {
+		if m.wasRemoved(p.name) {
+			continue
+		}
 		if p.bit&set == 0 {
 			all = false
 			seen = seen && p.ever

@@ -165,6 +165,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if w := timing.Warning(); w != "" {
 		log.Warn(w)
 	}
+	locateSecrets(o.StateDir)
 	again := takeHandover(log)
 	watch, dog, err := startGuard(o, s, again, prio, log.With("component", "guard"))
 	if err != nil {
@@ -258,6 +259,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	srv := &server{ln: ln, log: log, admits: admitted.admits, handle: d.serve}
 	go srv.serve(life)
+	go d.shareSecrets(life)
 	d.remote = newRemote(&o, log, srv.session)
 	go d.remote.run(life)
 	d.remote.set(rep.Root())
