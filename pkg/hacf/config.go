@@ -90,6 +90,8 @@ type Config struct {
 	// HopFudge is how many serial lines a frame may travel beyond the number of
 	// nodes (1 by default).
 	HopFudge int
+	// Netwatch restores deleted floating addresses and moves them on loss of carrier.
+	Netwatch bool
 	// Realtime asks for locked memory and a real-time class, with priority
 	// RTPrio (1 by default).
 	Realtime bool

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/vishvananda/netlink"
+
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/haresources"
 )
@@ -33,7 +35,7 @@ type Machine struct {
 // ThisMachine returns the machine the program runs on.
 func ThisMachine() *Machine {
 	m := &Machine{
-		Iface:   func(n string) bool { _, err := net.InterfaceByName(n); return err == nil },
+		Iface:   func(n string) bool { _, err := netlink.LinkByName(n); return err == nil },
 		Account: func(n string) bool { return accountExists(n) },
 		Stat:    os.Stat,
 	}
@@ -118,18 +120,25 @@ func (c *Config) checkMachine(m *Machine) (ds []Diagnostic) {
 	add := func(s diag.Severity, line int, remedy, format string, a ...any) {
 		ds = append(ds, diag.New(c.File, line, s, remedy, fmt.Sprintf(format, a...)))
 	}
+	// One link is enough to join; the others are opened when they appear.
+	missing := Error
+	for _, d := range c.Media {
+		if _, err := m.Stat(d.Device); d.Kind == Serial && err == nil || d.Kind != Serial && m.Iface(d.Iface) {
+			missing = Warning
+		}
+	}
 	for _, d := range c.Media {
 		switch d.Kind {
 		case Serial:
 			fi, err := m.Stat(d.Device)
 			if err != nil {
-				add(Error, d.Line, "correct the device or remove the line", "Illegal serial port [%s]: %v", d.Device, reason(err))
+				add(missing, d.Line, "correct the device or remove the line", "Illegal serial port [%s]: %v", d.Device, reason(err))
 			} else if fi.Mode()&fs.ModeCharDevice == 0 {
 				add(Error, d.Line, "correct the device", "Illegal serial port [%s]: it is not a character device", d.Device)
 			}
 		case Bcast, Mcast:
 			if !m.Iface(d.Iface) {
-				add(Error, d.Line, "ip link shows the interfaces", "Get broadcast for interface [%s] failed: there is no such interface", d.Iface)
+				add(missing, d.Line, "ip link shows the interfaces", "Get broadcast for interface [%s] failed: there is no such interface", d.Iface)
 			}
 		case Ucast:
 			if !m.Iface(d.Iface) {

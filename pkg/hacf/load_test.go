@@ -85,6 +85,7 @@ func TestLoadMachine(t *testing.T) {
 		refused    bool
 	}{
 		{"bcast eth9", "ha.cf:4: error: Get broadcast for interface [eth9] failed", true},
+		{"bcast eth0 eth9", "ha.cf:4: warning: Get broadcast for interface [eth9] failed", false},
 		{"ucast eth9 10.0.0.1", "ha.cf:4: warning: ucast eth9: there is no such interface now", false},
 		{"serial /dev/nonesuch", "ha.cf:4: error: Illegal serial port [/dev/nonesuch]: no such file", true},
 		{"serial /etc/passwd", "Illegal serial port [/etc/passwd]: it is not a character device", true},

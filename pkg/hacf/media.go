@@ -8,7 +8,7 @@ import (
 
 // validIface accepts what the kernel takes as the name of an interface.
 func validIface(s string) bool {
-	if s == "" || len(s) > 15 || s == "." || s == ".." || !isASCII(s) {
+	if s == "" || len(s) > 127 || s == "." || s == ".." || !isASCII(s) {
 		return false
 	}
 	return !strings.ContainsAny(s, "/"+blanks) && !strings.ContainsFunc(s, func(r rune) bool { return r < 0x21 || r == 0x7f })
