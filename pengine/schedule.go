@@ -45,11 +45,12 @@ func Schedule(root *cib.Element, now time.Time, opts Options) (*Result, error) {
 	if root == nil || root.Name != "cib" || root.First("configuration") == nil {
 		return nil, fmt.Errorf("schedule: %w", ErrNoConfiguration)
 	}
-	s := &scheduler{root: root, now: now, opts: opts, seenMsg: map[string]bool{}, nodeActions: map[string]*action{}}
+	s := newScheduler(root, now, opts)
 	s.unpack()
 	switch {
 	case !opts.StatusOnly:
 		s.plan()
+		s = s.followCarrier()
 	case opts.Constraints:
 		// What a lost ticket blocks counts as failed to nobody.
 		total, disabled, blocked := (&Result{s: s}).Counts()
