@@ -94,11 +94,28 @@ func (p *parser) errorf(remedy, format string, a ...any) {
 func (p *parser) oneLine(words []string) {
 	switch {
 	case len(words) == 0 || strings.HasPrefix(words[0], "#"):
-	case words[0] == "auth":
-		p.authLine(words[1:])
+	case strings.HasPrefix(words[0], "auth"):
+		p.authLine(splitNumber(strings.Join(words, " ")[len("auth"):]))
 	default:
-		p.keyLine(words)
+		p.keyLine(splitNumber(strings.Join(words, " ")))
 	}
+}
+
+// splitNumber splits a text into words. As in Heartbeat, a number at its start
+// needs no blank behind it.
+func splitNumber(text string) []string {
+	text = strings.TrimSpace(text)
+	rest := strings.TrimLeft(text, "0123456789")
+	return strings.Fields(text[:len(text)-len(rest)] + " " + rest)
+}
+
+// secret joins the words of a key, up to a remark. Heartbeat takes the first word
+// alone, which in the output of openssl is "(stdin)=" for everybody.
+func secret(words []string) []byte {
+	if i := slices.IndexFunc(words[1:], func(w string) bool { return w[0] == '#' }); i >= 0 {
+		words = words[:1+i]
+	}
+	return []byte(strings.Join(words, " "))
 }
 
 // number reads the number of a key.
@@ -120,23 +137,20 @@ func hide(s string) string {
 }
 
 func (p *parser) authLine(words []string) {
-	defer func() {
-		if p.auth == 0 {
-			p.auth = p.line
-		}
-	}()
-	if len(words) != 1 {
+	defer func() { p.auth = p.line }()
+	if len(words) == 0 {
 		p.errorf("write: auth N", "Auth line [auth] is invalid.")
 		return
 	}
 	n, ok := p.number(words[0])
 	switch {
 	case !ok:
-	case p.auth != 0:
-		p.errorf("keep one of the two lines", "The auth directive is given twice (first on line %d)", p.auth)
-	case p.lines[n] != 0:
+	case p.lines[n] != 0 && p.auth == 0:
 		p.errorf("put the auth line first", "The auth directive must come before key %d (line %d)", n, p.lines[n])
 	default:
+		if p.auth != 0 {
+			p.add(p.line, diag.Warning, "keep one of the two lines", "The auth directive is given twice (also on line %d); the last counts", p.auth)
+		}
 		p.keys.Sign = n
 	}
 }
@@ -160,19 +174,18 @@ func (p *parser) keyLine(words []string) {
 		p.errorf("methods are "+methods(), "Invalid authtype [%s]", hide(words[1]))
 		return
 	}
+	if p.lines[n] != 0 {
+		p.add(p.line, diag.Warning, "keep one of the two lines", "Auth Key [%d] is given twice (first on line %d); the last counts", n, p.lines[n])
+	}
 	switch {
-	case len(words) > 3:
-		p.errorf("a key is one word; a remark stands on a line of its own", "Auth line [%d %s] is invalid.", n, m)
-	case p.lines[n] != 0:
-		p.errorf("keep one of the two lines", "Auth Key [%d] is given twice (first on line %d)", n, p.lines[n])
 	case m.NeedsSecret() && len(words) < 3:
 		p.errorf("write: "+strconv.Itoa(n)+" "+string(m)+" KEY", "Auth Key [%d]: method %s requires a key", n, m)
 	case !m.NeedsSecret() && len(words) > 2:
 		p.errorf("remove the key", "Auth Key [%d]: method %s doesn't use a key", n, m)
 	default:
 		key := link.Key{Method: m}
-		if len(words) == 3 {
-			key.Secret = []byte(words[2])
+		if len(words) > 2 {
+			key.Secret = secret(words[2:])
 		}
 		p.keys.ByID[n] = key
 	}

@@ -42,13 +42,10 @@ func TestRefused(t *testing.T) {
 		{"auth\n1 crc", "k:1: error: Auth line [auth] is invalid."},
 		{"auth 1\n2 crc", "k:1: error: Auth Key [1] not found in keyfile"},
 		{"1 sha1 a\nauth 1", "k:2: error: The auth directive must come before key 1 (line 1)"},
-		{"auth 1\nauth 1\n1 crc", "k:2: error: The auth directive is given twice"},
 		{"auth 1\n1 rot13 a", "k:2: error: Invalid authtype [ro...]"},
 		{"auth 1\n1 crc key", "k:2: error: Auth Key [1]: method crc doesn't use a key"},
 		{"auth 1\n1 sha1", "k:2: error: Auth Key [1]: method sha1 requires a key"},
-		{"auth 1\n1 sha1 two words", "k:2: error: Auth line [1 sha1] is invalid."},
 		{"auth 1\n1", "k:2: error: Auth line [1] is invalid."},
-		{"auth 1\n1 crc\n1 crc", "k:3: error: Auth Key [1] is given twice"},
 	} {
 		keys, _, err := Parse(strings.NewReader(c.text), "k")
 		if err == nil || keys != nil || !strings.HasPrefix(err.Error(), c.want) || !errors.Is(err, ErrConfig) {
@@ -63,7 +60,7 @@ func TestRefused(t *testing.T) {
 
 // TestSecretsStaySecret sees that no message repeats what may be a key.
 func TestSecretsStaySecret(t *testing.T) {
-	for _, text := range []string{"auth 1\n1 hunter22 x", "auth hunter22", "hunter22", "auth 1\n1 sha1 hunter22 hunter22", "auth 1\n1 crc hunter22"} {
+	for _, text := range []string{"auth 1\n1 hunter22 x", "auth hunter22", "hunter22", "auth 1\n1 sha7 hunter22 hunter22", "auth 1\n1 crc hunter22"} {
 		if _, _, err := Parse(strings.NewReader(text), "k"); err == nil || strings.Contains(err.Error(), "hunter22") {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -153,4 +150,26 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 	})
+}
+
+// TestFormsOfHeartbeat3 reads files with which the daemon of Heartbeat 3.0.6 starts.
+func TestFormsOfHeartbeat3(t *testing.T) {
+	for text, want := range map[string]string{
+		"auth 1\n1 sha1 (stdin)= 0123abcd\n":   "(stdin)= 0123abcd",
+		"auth 1\n1 md5 0123abcd  -\n":          "0123abcd -",
+		"auth 1 # now\n1 sha1 a # since May\n": "a",
+		"auth 1#now\n1 sha1 #a#b\n":            "#a#b",
+		"auth1\n1sha1 a\n":                     "a",
+		"auth 1 2\n1 sha1 a":                   "a",
+		"auth 0\n0 sha1 a\n":                   "a",
+		"auth 1\n1 sha1 a\nauth 2\n2 md5 b\n":  "b",
+		"auth 1\n1 sha1 a\n1 md5 b\n":          "b",
+	} {
+		keys, _, err := Parse(strings.NewReader(text), "k")
+		if err != nil {
+			t.Errorf("%q: %v", text, err)
+		} else if got := string(keys.ByID[keys.Sign].Secret); got != want {
+			t.Errorf("%q signs with %q, want %q", text, got, want)
+		}
+	}
 }

@@ -44,6 +44,10 @@ func (p *parser) child(rest string, failfast bool) {
 		p.invalid(rest, "Client child [%s] is not full pathname", w[1])
 		return
 	}
+	if remedy := retiredRemedy(w[1]); remedy != "" {
+		p.warnf(remedy, "%s works with Heartbeat's own daemon only: the line starts nothing", path.Base(w[1]))
+		return
+	}
 	c := Child{User: w[0], Path: w[1], Args: w[2:], Builtin: Builtin(w[1]), Failfast: failfast, Line: p.line}
 	if note := builtins[c.Builtin]; c.Builtin != "" && note != "" {
 		p.warnf("", "%s %s", c.Builtin, note)

@@ -282,7 +282,7 @@ func (c *Config) Param(directive string) (string, bool) {
 }
 
 // toldWhenSet are the directives without a default whose values cl_status tells.
-var toldWhenSet = []string{"cluster", "logfacility", "logfile", "debugfile", "watchdog", "use_logd", "compression", "release_timeout", "metrics"}
+var toldWhenSet = []string{"cluster", "logfacility", "logfile", "debugfile", "watchdog", "use_logd", "compression", "release_timeout", "metrics", "pacemaker"}
 
 // Params returns the settings that are in force, for "cl_status hbparameter": as ha.cf
 // has them, or else by default.

@@ -83,6 +83,9 @@ func init() {
 		}},
 		{Name: "nice_failback", Syntax: "on|off", Summary: "old inverse of auto_failback", set: (*parser).niceFailback},
 		{Name: "crm", Syntax: "yes|no|respawn|manual", Default: "no", Summary: "whether the cluster resource manager replaces haresources", set: (*parser).crm},
+		{Name: "pacemaker", Syntax: "yes|no|respawn|manual", Summary: "Heartbeat 3's name of crm", set: (*parser).crm},
+		{Name: "crm_daemon_dir", Syntax: "DIRECTORY", Summary: "where Pacemaker's daemons are", Support: NoEffect, Note: "the resource manager is part of the daemon", set: ignore},
+		{Name: "crmd_spawns_pengine", Syntax: "on|off", Summary: "who starts the policy engine", Support: NoEffect, Note: "the policy engine is part of the daemon", set: boolean(nil)},
 		{Name: "autojoin", Syntax: "none|other|any", Default: "none", Summary: "who may join without a node line", set: (*parser).autojoin},
 		{Name: "uuidfrom", Syntax: "file|nodename", Default: "file", Summary: "where the node's UUID comes from", Support: NoEffect, Note: "nodes are known by their names", set: oneOf(func(c *Config) *string { return &c.UUIDFrom }, "file", "nodename")},
 		{Name: "hbgenmethod", Syntax: "file|time", Default: "file", Summary: "where the generation number comes from", Support: NoEffect, Note: "each start draws its own number", set: oneOf(func(c *Config) *string { return &c.HBGenMethod }, "file", "time")},
@@ -100,7 +103,7 @@ func init() {
 		{Name: "coredumps", Syntax: "on|off", Default: "on", Summary: "whether core files are written", Support: NotYet, Note: "the machine's own limit holds", set: boolean(func(c *Config) *bool { return &c.CoreDumps })},
 		{Name: "coreroot", Syntax: "DIRECTORY", Default: "/var/lib/heartbeat/cores", Summary: "where core files go", Support: NotYet, Note: "the machine's own setting holds", set: absolutePath(func(c *Config) *string { return &c.CoreRoot })},
 
-		{Name: "debug", Syntax: "LEVEL", Default: "0", Summary: "debug level: more than 0 logs the lines of debug", set: intIn(0, 255, func(c *Config) *int { return &c.Log.Debug })},
+		{Name: "debug", Syntax: "LEVEL", Default: "0", Summary: "debug level: more than 0 logs the lines of debug", set: (*parser).debug},
 		{Name: "debugfile", Syntax: "FILE", Summary: "file for debug messages", set: absolutePath(func(c *Config) *string { return &c.Log.DebugFile })},
 		{Name: "logfile", Syntax: "FILE", Summary: "file for messages", set: absolutePath(func(c *Config) *string { return &c.Log.File })},
 		{Name: "logfacility", Syntax: "FACILITY|none", Summary: "syslog facility", set: (*parser).logfacility},

@@ -161,6 +161,8 @@ func (c *Config) checkMachine(m *Machine) (ds []Diagnostic) {
 		}
 		fi, err := m.Stat(k.Path)
 		switch {
+		case err != nil && inTree(k.Path, "heartbeat"):
+			add(Error, k.Line, "remove the line; of Heartbeat's clients, ipfail and pingd are built in", "Client child [%s] is not executable: %v", k.Path, reason(err))
 		case err != nil:
 			add(Error, k.Line, "correct the path or remove the line", "Client child [%s] is not executable: %v", k.Path, reason(err))
 		case fi.IsDir() || fi.Mode()&0o111 == 0:

@@ -67,6 +67,10 @@ func (p *parser) udp(v string) {
 
 func (p *parser) ucast(rest string) {
 	w := fields(rest, blanks)
+	if len(w) > 2 && isASCII(rest) && validHost(w[2]) {
+		p.warnf("write one line for each peer", "%s takes one peer: [%s] is ignored", p.dir.Name, strings.Join(w[2:], " "))
+		w = w[:2]
+	}
 	switch {
 	case len(w) != 2:
 		p.invalid(rest, "%s [%s] is not an interface and a peer", p.dir.Name, rest)

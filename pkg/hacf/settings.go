@@ -138,6 +138,7 @@ func (p *parser) niceFailback(v string) {
 }
 
 func (p *parser) crm(v string) {
+	p.cfg.params["crm"], p.cfg.params["pacemaker"] = v, v
 	switch low := strings.ToLower(v); low {
 	case "respawn":
 		p.cfg.CRM = CRMRespawn
@@ -150,7 +151,7 @@ func (p *parser) crm(v string) {
 	default:
 		b, ok := parseBool(v)
 		if !ok {
-			p.invalid(v, "Invalid crm [%s]: it is none of yes, no, respawn, manual", v)
+			p.invalid(v, "Invalid %s [%s]: it is none of yes, no, respawn, manual", p.dir.Name, v)
 			return
 		}
 		p.cfg.CRM = CRMOff
@@ -197,6 +198,15 @@ func (p *parser) watchdog(v string) {
 	default:
 		p.cfg.Watchdog = v
 	}
+}
+
+func (p *parser) debug(v string) {
+	if on, ok := parseBool(v); ok {
+		if v = "0"; on {
+			v = "1"
+		}
+	}
+	intIn(0, 255, func(c *Config) *int { return &c.Log.Debug })(p, v)
 }
 
 func (p *parser) sysrqReset(v string) {

@@ -29,3 +29,24 @@ func TestResetReleaseAndMetrics(t *testing.T) {
 		}
 	}
 }
+
+func TestHeartbeat3(t *testing.T) {
+	old, _, _ := parsePair("crm respawn")
+	for line, warning := range map[string]string{
+		"":                                      "",
+		"debug on":                              "",
+		"crm_daemon_dir /usr/libexec/pacemaker": "no effect",
+		"crmd_spawns_pengine off":               "no effect",
+		"respawn hacluster /usr/lib64/heartbeat/dopd":   "crm-fence-peer.sh",
+		"respawn root /usr/libexec/heartbeat/hbagent":   "metrics",
+		"respawn hacluster /usr/libexec/pacemaker/crmd": "remove the line",
+	} {
+		c, ds, err := parsePair("pacemaker respawn\n" + line)
+		if err != nil || c.CRM != CRMRespawn || c.Digest() != old.Digest() || len(c.Children) != 0 || c.Params()["crm"] != "respawn" {
+			t.Errorf("%q: %+v, %v", line, c, err)
+		}
+		if (warning == "") != (len(ds) == 0) || len(ds) > 0 && !strings.Contains(ds[0].String(), warning) {
+			t.Errorf("%q: remarks %v, want %q", line, ds, warning)
+		}
+	}
+}
