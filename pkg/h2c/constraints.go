@@ -2,6 +2,7 @@ package h2c
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/diag"
@@ -108,6 +109,9 @@ func (c *converter) deviceParams(d hacf.StonithDevice) []param {
 				break
 			}
 			name = names[i]
+			if i == len(names)-1 && c.o.Dialect == Current { // as a rule a list of hosts
+				return append(out, param{i + 2, name, strings.Join(d.Params[i:], " ")})
+			}
 		}
 		out = append(out, param{i + 2, name, v})
 	}

@@ -34,7 +34,10 @@ func Convert(entries []haresources.Entry, o Options) (*cib.Element, []diag.Diagn
 	for _, d := range o.Stonith {
 		if d.Host != "" {
 			c.device(d)
+			continue
 		}
+		c.diags = append(c.diags, diag.New(o.HACF, d.Line, diag.Warning, "write it as stonith_host NODE "+d.Type+" PARAMETERS for each node, and convert again",
+			"This fence device is not converted: its file "+d.ConfigFile+" may differ from node to node"))
 	}
 	c.explicit(entries)
 	if o.Failback == hacf.FailbackOff && (o.Stickiness == "" || o.Stickiness == "0") {
@@ -162,7 +165,7 @@ func (c *converter) clone(id string, child *cib.Element) *cib.Element {
 // primitive converts one resource. Without an id of the user's it is named by
 // its address or by its type and number.
 func (c *converter) primitive(line int, r haresources.Resource, id string, number int) *cib.Element {
-	class := c.class(line, r.Script)
+	class := c.class(line, r)
 	switch {
 	case id != "":
 	case r.Script == "IPaddr" && len(r.Args) > 0:
@@ -173,13 +176,8 @@ func (c *converter) primitive(line int, r haresources.Resource, id string, numbe
 	}
 	id = c.unique(line, id)
 	p := c.element(id, class, r.Script)
-	interval, timeout := "120s", "60s"
-	if addressTypes[r.Script] {
-		interval, timeout = "5s", "5s"
-	}
 	if !c.o.NoMonitor {
-		p = p.WithChild(cib.New("operations").WithChild(
-			cib.New("op", "id", id+"_mon", "name", "monitor", "interval", interval, "timeout", timeout)))
+		p = p.WithChild(c.operations(id, r))
 	}
 	if ps := c.arguments(line, class, r); len(ps) > 0 {
 		p = p.WithChild(c.params(id, "instance_attributes", ps))
@@ -201,7 +199,11 @@ func (c *converter) element(id, class, typ string) *cib.Element {
 }
 
 // class chooses what executes a resource.
-func (c *converter) class(line int, typ string) string {
+func (c *converter) class(line int, r haresources.Resource) string {
+	if c.o.Dialect == Current {
+		return c.currentClass(line, r)
+	}
+	typ := r.Script
 	_, ocf := ocfParams[typ]
 	switch {
 	case ocf && !c.o.NoOCF:
@@ -209,11 +211,6 @@ func (c *converter) class(line int, typ string) string {
 	case has(c.o.HeartbeatScript, typ):
 		return "heartbeat"
 	case has(c.o.LSBScript, typ):
-		return "lsb"
-	case c.o.Dialect == Current && has(c.o.SystemdUnit, typ):
-		return "systemd"
-	case c.o.Dialect == Current:
-		c.warnf(line, "install it, or correct the name", typ+" is an unknown Resource Agent: neither an OCF agent nor a script of that name is here; class lsb is assumed")
 		return "lsb"
 	}
 	c.warnf(line, "install it, or correct the name", typ+" is an unknown Resource Agent")
@@ -228,8 +225,11 @@ type param struct {
 
 // arguments gives the words behind the type their names.
 func (c *converter) arguments(line int, class string, r haresources.Resource) []param {
-	if class == "ocf" && (r.Script == "IPaddr" || r.Script == "IPaddr2") && len(r.Args) > 0 {
+	if class == "ocf" && (r.Script == "IPaddr" || r.Script == "IPaddr2") && len(r.Args) > 0 && !strings.Contains(strings.Split(r.Args[0], "/")[0], ":") {
 		return c.address(line, r)
+	}
+	if class == "ocf" && c.o.Dialect == Current && r.Shipped() {
+		return c.shippedArguments(line, r)
 	}
 	names := ocfParams[r.Script]
 	if old, ok := ocfParamsHeartbeat[r.Script]; ok && c.o.Dialect == Heartbeat {

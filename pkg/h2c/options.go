@@ -1,6 +1,8 @@
 package h2c
 
 import (
+	"time"
+
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/hacf"
 )
@@ -42,6 +44,11 @@ type Options struct {
 	// HeartbeatScript, LSBScript and SystemdUnit report whether a script or unit
 	// of that name exists. nil means none.
 	HeartbeatScript, LSBScript, SystemdUnit func(name string) bool
+	// OwnScript reports whether the script of a name in resource.d is the
+	// administrator's own rather than the one that Heartbeat ships. nil means none.
+	OwnScript func(name string) bool
+	// StopTimeout is the timeout of stopping a service, or 0 for the default.
+	StopTimeout time.Duration
 	// File names haresources, HACF names ha.cf, in remarks.
 	File, HACF string
 }

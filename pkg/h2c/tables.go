@@ -1,6 +1,6 @@
 package h2c
 
-// ocfParams are the resource types that become OCF agents, with the names of
+// ocfParams are the resource types that Heartbeat 2 made OCF agents, with the names of
 // their parameters in the order in which haresources gives them. The last one
 // takes all remaining arguments.
 var ocfParams = map[string][]string{

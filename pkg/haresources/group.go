@@ -41,7 +41,18 @@ func newResource(word string) Resource {
 	if len(parts) == 1 && looksLikeIP(word) {
 		return Resource{Text: word, Script: "IPaddr", Args: []string{word}}
 	}
+	// An IPv6 address may hold the separator itself.
+	if arg := strings.Join(parts[1:], "::"); (parts[0] == "IPv6addr" || parts[0] == "IPaddr2") && isIPv6(arg) {
+		return Resource{Text: word, Script: parts[0], Args: []string{arg}}
+	}
 	return Resource{Text: word, Script: parts[0], Args: parts[1:]}
+}
+
+// isIPv6 reports whether an argument begins with an IPv6 address.
+func isIPv6(arg string) bool {
+	text, _, _ := strings.Cut(arg, "/")
+	addr, err := netip.ParseAddr(text)
+	return err == nil && addr.Is6() && addr.Zone() == ""
 }
 
 // looksLikeIP is the test of Heartbeat's shell: digits.digits.digits.digits.

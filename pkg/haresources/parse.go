@@ -3,6 +3,7 @@ package haresources
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/pkg/diag"
@@ -20,8 +21,8 @@ type logical struct {
 	open bool
 }
 
-// logicalLines splits text. strip removes remarks from each part, before the
-// backslash is looked for.
+// logicalLines splits text. A backslash counts before a remark, never in one.
+// Without strip, a remark that is a word of its own stays on the last part.
 func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 	raw, err := io.ReadAll(io.LimitReader(r, maxSize+1))
 	if err != nil {
@@ -33,10 +34,12 @@ func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 	var out []logical
 	var cur *logical
 	for i, part := range strings.Split(strings.TrimPrefix(string(raw), "\ufeff"), "\n") {
-		if strip {
-			part, _, _ = strings.Cut(part, "#")
+		code, _, _ := strings.Cut(part, "#")
+		remark := part[len(code):]
+		if strip || code != "" && code == strings.TrimRight(code, " \t") {
+			remark = ""
 		}
-		part = strings.TrimSpace(part)
+		part = strings.TrimSpace(code)
 		if cur == nil {
 			out = append(out, logical{line: i + 1})
 			cur = &out[len(out)-1]
@@ -45,6 +48,7 @@ func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 		cur.text = strings.TrimSpace(cur.text + " " + strings.TrimSuffix(part, "\\"))
 		cur.open = more
 		if !more {
+			cur.text = strings.TrimSpace(cur.text + " " + remark)
 			cur = nil
 		}
 	}
@@ -110,12 +114,38 @@ func (r Resource) check() error {
 	if !validScript(r.Script) {
 		return fmt.Errorf("[%s] is not the name of a script", r.Script)
 	}
-	if r.Script == "IPaddr" || r.Script == "IPaddr2" {
-		if len(r.Args) == 0 {
-			return fmt.Errorf("it has no address")
+	if r.Script != "IPaddr" && r.Script != "IPaddr2" && r.Script != "IPv6addr" {
+		return nil
+	}
+	if len(r.Args) == 0 {
+		return fmt.Errorf("it has no address")
+	}
+	parts := strings.Split(r.Args[0], "/")
+	if r.Script == "IPv6addr" || r.Script == "IPaddr2" && isIPv6(parts[0]) {
+		return checkIPv6(parts)
+	}
+	spec, err := ParseIPSpec(r.Args[0])
+	if err == nil && len(parts) > 1 && spec.Bits < 1 {
+		return noPrefix(parts[1])
+	}
+	return err
+}
+
+func noPrefix(part string) error {
+	return fmt.Errorf("[%s] is not a prefix length; the form is ADDRESS/BITS/INTERFACE", part)
+}
+
+// checkIPv6 checks the parts of ADDRESS[/BITS[/IFACE]].
+func checkIPv6(parts []string) error {
+	switch {
+	case !isIPv6(parts[0]):
+		return fmt.Errorf("[%s] is not an IPv6 address", parts[0])
+	case len(parts) > 3:
+		return fmt.Errorf("[%s] is one part too many", parts[3])
+	case len(parts) > 1:
+		if n, err := strconv.Atoi(parts[1]); err != nil || n < 1 || n > 128 {
+			return noPrefix(parts[1])
 		}
-		_, err := ParseIPSpec(r.Args[0])
-		return err
 	}
 	return nil
 }

@@ -210,3 +210,12 @@ func FuzzParseLoose(f *testing.F) {
 		}
 	})
 }
+
+// An address that its agent would refuse is refused with the file.
+func TestBadAddresses(t *testing.T) {
+	for _, word := range []string{"IPaddr::10.77.0.105/eth0", "10.0.0.1/0", "10.0.0.1/10.0.0.255", "IPv6addr", "IPv6addr::10.0.0.1", "IPv6addr::fd77::1/eth0", "IPaddr2::fd77::1/129"} {
+		if _, _, err := Parse(strings.NewReader("n1 10.0.0.9\nn1 "+word), "h"); err == nil || !strings.HasPrefix(err.Error(), "h:2: error: Invalid resource") {
+			t.Errorf("%s: %v", word, err)
+		}
+	}
+}

@@ -77,7 +77,7 @@ func run(env *cli.Env, o options, args []string, configGiven bool) error {
 	c := h2c.Options{
 		NoOCF: o.noOCF, NoMonitor: o.noMonitor,
 		HeartbeatScript: executableIn(o.resourceDirs), LSBScript: executableIn(o.initDirs), SystemdUnit: unitIn(unitDirs),
-		StonithParams: stonithParams, File: in, HACF: o.config,
+		OwnScript: ownScriptIn(o.resourceDirs), StonithParams: stonithParams, File: in, HACF: o.config,
 	}
 	switch o.dialect {
 	case "current":
@@ -140,6 +140,7 @@ func readConfig(c *h2c.Options, path string, given bool) ([]diag.Diagnostic, err
 		return nil, &cli.Exit{Code: cli.ExitNoInput, Err: err}
 	}
 	c.Nodes, c.Stonith, c.Failback = len(conf.Nodes), conf.Stonith, conf.AutoFailback
+	c.StopTimeout = conf.ReleaseTimeout
 	var ds []diag.Diagnostic
 	for _, d := range all {
 		// Only what a line says matters here, not whether a node could start.
@@ -166,6 +167,20 @@ func executableIn(dirs []string) func(string) bool {
 		for _, d := range dirs {
 			if fi, err := os.Stat(filepath.Join(d, name)); err == nil && fi.Mode().IsRegular() && fi.Mode()&0o111 != 0 {
 				return true
+			}
+		}
+		return false
+	}
+}
+
+// ownScriptIn reports whether the directories have a script of a name that is not
+// Heartbeat's: those all load its library hto-mapfuncs.
+func ownScriptIn(dirs []string) func(string) bool {
+	return func(name string) bool {
+		for _, d := range dirs {
+			if executableIn([]string{d})(name) {
+				text, err := os.ReadFile(filepath.Join(d, name))
+				return err != nil || !strings.Contains(string(text), "hto-mapfuncs")
 			}
 		}
 		return false
