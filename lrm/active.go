@@ -41,7 +41,7 @@ func (s *activeSet) begin(op *Op) bool {
 	}
 	s.clock++
 	if a := s.m[op.Resource]; a != nil {
-		a.op.Params = op.Params
+		a.op.Params, a.op.NeverRan = op.Params, false
 		a.promoted = a.promoted || op.Name == "promote"
 		return false
 	}
@@ -58,14 +58,20 @@ func (s *activeSet) asStarted(op *Op) {
 	if a == nil || a.op.Params == nil || op.Name != "stop" && (!probe(op) || a.doubtful || !sameAgent(&a.op, op)) {
 		return
 	}
+	op.inherit(&a.op)
+}
+
+// inherit takes over the parameters of the resource from an earlier operation.
+func (op *Op) inherit(started *Op) {
 	params := map[string]string{}
-	for k, v := range a.op.Params {
+	for k, v := range started.Params {
 		if !ofOperation(k) {
 			params[k] = v
 		}
 	}
 	for k, v := range op.Params {
-		if ofOperation(k) {
+		// What was put into a clone while it ran did not run as a clone.
+		if ofOperation(k) && (k != "CRM_meta_clone" || op.Name != "stop" || started.Params[k] != "") {
 			params[k] = v
 		}
 	}

@@ -52,6 +52,11 @@ type Op struct {
 	TransitionKey string
 	// Serial orders the commands of one view; OnDone gets it back.
 	Serial uint64
+	// NeverRan is set by the executor, in stops and in its journal: on this node the
+	// resource was neither started successfully nor found running. StartRC is the return
+	// code of the start that failed, 0 if none was tried.
+	NeverRan bool `json:",omitempty"`
+	StartRC  int  `json:",omitempty"`
 }
 
 // Key is RESOURCE_OPERATION_INTERVALms.

@@ -1,0 +1,136 @@
+package lrm
+
+import (
+	"maps"
+	"strconv"
+)
+
+// What never ran cannot fail to stop. An agent that is missing, or that rejects its
+// parameters, fails its stop too, and a failed stop means fencing. Such a stop counts as
+// successful only if all of this holds:
+//
+//   - the resource was neither started successfully nor found running on this node;
+//   - neither its start nor its stop was killed, which could leave anything behind;
+//   - a monitor after the stop finds it not running, or is rejected as the start and
+//     the stop were.
+
+// rejected reports whether an agent did nothing, because it cannot be executed or does
+// not accept its parameters.
+func rejected(r *Result) bool {
+	switch r.RC {
+	case ErrArgs, ErrUnimplemented, ErrInstalled, ErrConfigured:
+		return r.Status != Cancelled
+	case ErrPerm:
+		return r.Status == Failed
+	}
+	return false
+}
+
+// answered reports whether an operation came to its own end.
+func answered(r *Result) bool { return r.Status == Done || rejected(r) }
+
+// futile reports whether it is pointless to repeat a failed stop.
+func futile(stop *Result) bool { return stop.Op.NeverRan && rejected(stop) }
+
+// prepare completes an operation that is about to be executed. A stop is for the agent
+// and the parameters with which the resource became active, whatever was edited since.
+func (c *Core) prepare(op *Op) {
+	op.NeverRan, op.StartRC = false, 0
+	if op.Name != "stop" {
+		c.active.asStarted(op)
+		return
+	}
+	started, known := c.fallen[op.Resource]
+	fallen := known
+	if a := c.active.m[op.Resource]; a != nil {
+		started, known = a.op, true
+	}
+	op.NeverRan, op.StartRC = !known || started.NeverRan && !fallen, started.StartRC
+	if known {
+		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
+	}
+	if started.Params != nil {
+		op.inherit(&started)
+	}
+	if _, err := strconv.Atoi(levelOf(op)); err != nil && levelOf(op) != "" {
+		op.Params = maps.Clone(op.Params)
+		delete(op.Params, checkLevel)
+		delete(op.Params, "CRM_meta_"+checkLevel)
+	}
+}
+
+// witness notes what a result says about whether a resource has run here, and reports
+// whether that is news. first tells that nothing spoke for it before the operation.
+func (s *activeSet) witness(r *Result, first bool) bool {
+	a := s.m[r.Op.Resource]
+	if a == nil {
+		return false
+	}
+	was := a.op.NeverRan
+	switch seen := r.Status == Done && running(r.RC); {
+	case r.Op.Name == "monitor" && seen:
+		a.op.NeverRan = false
+	case first && probe(&r.Op):
+		a.op.NeverRan = true
+	case first && r.Op.Name == "start" && !seen && answered(r):
+		a.op.NeverRan, a.op.StartRC = true, r.RC
+	}
+	return a.op.NeverRan != was
+}
+
+// stopChecks are the monitors that decide about failed stops. Each runs in the slot of
+// its stop, so that nothing comes between the two.
+type stopChecks struct {
+	due   []*Execution
+	stops map[*Execution]checkedStop // by their monitors
+}
+
+type checkedStop struct {
+	exec   *Execution
+	result Result
+}
+
+// take returns the monitors that are to be executed now.
+func (s *stopChecks) take() []*Execution {
+	due := s.due
+	s.due = nil
+	return due
+}
+
+// finished returns the execution and result that count for one that has ended. The
+// execution is nil if a monitor has to run first.
+func (s *stopChecks) finished(c *Core, e *Execution, r Result) (*Execution, Result) {
+	if stop, ok := s.stops[e]; ok {
+		delete(s.stops, e)
+		if c.active.witness(&r, false) {
+			a := c.active.m[r.Op.Resource]
+			c.note(journalLine{Active: r.Op.Resource, Op: &a.op, Promoted: a.promoted})
+		}
+		return stop.exec, verdict(stop.result, &r)
+	}
+	op := e.task.op
+	if !op.NeverRan || r.Succeeded() || !answered(&r) {
+		return e, r
+	}
+	op.Name, op.Params = "monitor", maps.Clone(op.Params)
+	delete(op.Params, "CRM_meta_name")
+	monitor := &Execution{task: &task{op: op, callID: e.task.callID, queued: e.task.queued}}
+	if s.stops == nil {
+		s.stops = map[*Execution]checkedStop{}
+	}
+	s.stops[monitor], s.due = checkedStop{e, r}, append(s.due, monitor)
+	return nil, r
+}
+
+// verdict returns what counts for a failed stop, given the monitor after it.
+func verdict(stop Result, monitor *Result) Result {
+	startRC := stop.Op.StartRC
+	switch {
+	case monitor.Status == Done && running(monitor.RC):
+		stop.Op.NeverRan = false
+	case monitor.Status == Done && monitor.RC == NotRunning,
+		rejected(monitor) && rejected(&stop) && (startRC == 0 || startRC == stop.RC):
+		stop.RC, stop.Status, stop.ExitReason = OK, Done, "nothing to stop: it never ran on this node"
+	}
+	return stop
+}
