@@ -122,6 +122,10 @@ func (d *Daemon) expireAsks(now time.Time) {
 
 // answerTo answers a node's question, at once or later.
 func (d *Daemon) answerTo(from, what, name string, reply func(*client.Response)) {
+	if what == verbAdmin {
+		d.adminAsked(from, name, reply)
+		return
+	}
 	if what == askReport {
 		d.piece(from, name, reply)
 		return

@@ -93,6 +93,8 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 		})
 	case client.VerbReport:
 		return d.report(ctx, who, req, reply)
+	case verbAdmin:
+		return reply(d.serveAdmin(ctx, who, req))
 	case client.VerbReload:
 		return d.reloader.ask(ctx, reply)
 	case client.VerbRestart:
