@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/netwatch"
 	"github.com/quorate/quorate/pkg/member"
 	"github.com/quorate/quorate/pkg/peinput"
 )
@@ -57,6 +58,7 @@ type Daemon struct {
 
 	watchdog  *guard.Watchdog // nil: none
 	addrs     *addresses
+	netwatch  *netwatch.Watch
 	inherited int64 // end of the lease of the program before this one in the process, or 0
 	restarts  bool  // run has ended because this program is to be executed anew
 
@@ -154,6 +156,7 @@ func (d *Daemon) run(ctx context.Context) {
 			d.machine.Configuration(time.Now(), d.replica.Root())
 			d.instructGuard()
 			d.configureAlerts()
+			d.configureNetwatch()
 			d.remote.set(d.replica.Root())
 			d.setLimits()
 			if d.v1 == nil {

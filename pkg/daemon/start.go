@@ -222,6 +222,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		executor.Insist = newInsister(s.conf, plan.Load, script, func(resource string) { d.call(func() { d.v1.stopFailed(resource) }) }, log).stop
 	}
 	release.configure(&executor, rep.Root)
+	network := newNetwatch(&executor, watch.State, func(resource string) bool { return member.Managed(rep.Root(), resource) }, again.Stop != 0, log)
 	resources := lrm.New(executor)
 	for _, l := range resources.Leftovers() {
 		addrs.hold(l.Op)
@@ -252,6 +253,9 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	openForced(d)
 	d.takeCuts()
 	d.alerts = newAlerts(log.With("component", "crmd"))
+	d.netwatch = network
+	d.configureNetwatch()
+	go network.Run(life)
 	go d.file.run()
 	if s.conf.RecordInputs {
 		d.inputs = peinput.NewRecorder(filepath.Join(o.StateDir, "pengine"), log.With("component", "pengine"))

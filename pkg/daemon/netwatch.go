@@ -1,0 +1,31 @@
+package daemon
+
+import (
+	"log/slog"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/netwatch"
+)
+
+// newNetwatch makes the watch of addresses and carriers, and hooks it into the executor.
+func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource string) bool, restarted bool, log *slog.Logger) *netwatch.Watch {
+	before, after, set := executor.Before, executor.After, executor.SetAttribute
+	w := netwatch.New(netwatch.Config{
+		Self: executor.Self, Log: log.With("component", "netwatch"), Restarted: restarted,
+		Now: ccm.Boottime, LeaseEnd: lease.Stop, Lifetime: executor.Lifetime, Managed: managed,
+		Publish: func(value string) { set(pengine.NoCarrierAttribute, value) },
+	})
+	executor.Before = func(op lrm.Op) { w.Before(op); before(op) }
+	executor.After = func(r lrm.Result) { after(r); w.After(r) }
+	return w
+}
+
+// configureNetwatch hands the watch the configuration, unless ha.cf turns it off.
+func (d *Daemon) configureNetwatch() {
+	if d.info.conf.Netwatch {
+		d.netwatch.Configure(d.replica.Root())
+	}
+}
