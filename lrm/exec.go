@@ -49,6 +49,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	// another.
 	real := *op
 	l.resolve(&real)
+	l.resolveShipped(&real)
 	if op.Name == Pretended {
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, "Simulated failure"
 		return r
@@ -101,9 +102,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	case real.Class == "systemd":
 		r = l.runSystemd(ctx, r)
 	default:
-		r.Op.Class, r.Op.Provider = real.Class, real.Provider
+		r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params
 		r = l.runScript(ctx, t, r, file, args)
-		r.Op.Class, r.Op.Provider = op.Class, op.Provider
+		r.Op.Class, r.Op.Provider, r.Op.Params = op.Class, op.Provider, op.Params
 		if real.Class == "stonith" && op.Name == "start" && r.RC == OK && r.Status == Done {
 			l.devices.Store(op.Resource, true)
 		}
