@@ -18,6 +18,7 @@ type Core struct {
 	// by what made them so, until they are stopped or started: the history would
 	// tell of the failure for ever, also when this node has left and come back.
 	fallen map[string]Op
+	checks stopChecks
 	limit  int
 	// releases counts the releases of everything that are under way.
 	releases int
@@ -132,8 +133,9 @@ func (c *Core) Due() (time.Time, bool) { return c.sched.next() }
 // Tick returns what is to be executed now. Each execution ends with
 // [Core.Finished].
 func (c *Core) Tick(now time.Time) (out []*Execution) {
+	out = c.checks.take()
 	for _, t := range c.sched.tick(now) {
-		c.active.asStarted(&t.op)
+		c.prepare(&t.op)
 		e := &Execution{task: t}
 		if a := c.active.m[t.op.Resource]; a != nil {
 			e.promoted = a.promoted
@@ -152,6 +154,9 @@ func (c *Core) Tick(now time.Time) (out []*Execution) {
 
 // Finished takes the end of an execution in.
 func (c *Core) Finished(e *Execution, result Result, now time.Time) {
+	if e, result = c.checks.finished(c, e, result); e == nil {
+		return
+	}
 	t := e.task
 	if t.cut && t.op.Name == "monitor" && result.Status != Done { // nothing is known, so nothing is broken
 		result.Status, result.Refused = Cancelled, true
@@ -205,7 +210,9 @@ func (c *Core) believe(r *Result, e *Execution) {
 		return
 	}
 	was := c.active.m[name]
+	_, fallen := c.fallen[name]
 	changed := c.active.end(r)
+	changed = c.active.witness(r, (e.fresh || was == nil) && !fallen) || changed
 	switch {
 	case was != nil && c.active.m[name] == nil && r.Op.Interval > 0:
 		c.fallen[name] = was.op

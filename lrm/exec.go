@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/agents"
@@ -152,6 +153,10 @@ func notRunnable(r Result, err error) Result {
 	case errors.Is(err, ErrClass):
 		r.RC, r.Status, r.ExitReason = ErrUnimplemented, NotSupported, err.Error()
 		return r
+	case errors.Is(err, syscall.ENOEXEC), errors.Is(err, syscall.ENAMETOOLONG), errors.Is(err, syscall.ELOOP):
+		return failed(r, ErrInstalled, err.Error())
+	case errors.Is(err, syscall.E2BIG):
+		return failed(r, ErrConfigured, err.Error())
 	case errors.Is(err, os.ErrPermission):
 		return failed(r, ErrPerm, err.Error())
 	}

@@ -232,7 +232,7 @@ func (l *LRM) launch(e *Execution) {
 	waited := time.Since(e.Queued())
 	go func() {
 		r := l.execute(ctx, e.task)
-		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && ctx.Err() == nil {
+		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && !futile(&r) && ctx.Err() == nil {
 			r = l.insist(ctx, e.task, r)
 		}
 		r.QueueTime = waited

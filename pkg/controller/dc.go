@@ -369,6 +369,7 @@ func (m *Machine) addNodes() {
 			n.added = time.Time{} // an edit may take it out again
 		case n.online && (n.added.IsZero() || m.now.Sub(n.added) >= addRetry):
 			n.added = m.now
+			m.freeID(n)
 			m.do(AddNode{n.uname, n.id})
 		}
 	}

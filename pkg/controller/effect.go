@@ -2,6 +2,7 @@ package controller
 
 import (
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -48,6 +49,8 @@ type Schedule struct {
 	TransitionID int
 	// Before are the node_state elements of before the view, where [Decide] needs them.
 	Before []*cib.Element
+
+	cancel *atomic.Bool // set when the answer is no longer wanted
 }
 
 // Certify asks which of the lost nodes of the view have let go; the answer is

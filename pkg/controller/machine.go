@@ -77,6 +77,7 @@ type Machine struct {
 	// this node is the DC, so that no late answer or result fits a newer one.
 	peSerial   uint64
 	transition int
+	planner    planner
 
 	views int // views with quorum, for the log
 

@@ -51,6 +51,7 @@ type Daemon struct {
 	file       *cibFile
 	inputs     *peinput.Recorder // nil when ha.cf says record_pengine_inputs off
 	reloader   *reloader
+	checks     configChecks
 	forced     forced
 	remote     *remote
 	v1         *v1Mode // nil with "crm yes"

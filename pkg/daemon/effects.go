@@ -90,12 +90,7 @@ func (d *Daemon) schedule(e controller.Schedule) {
 	var decision controller.Decision
 	var err error
 	begun := time.Now()
-	work := func() {
-		defer caught(&err)
-		if res, err = runEngine(e.Root, now, e.TransitionID); err == nil {
-			decision = controller.Decide(e, res) // which may run the engine once more
-		}
-	}
+	work := func() { res, decision, err = e.Run() }
 	if large(e.Root) {
 		withAllProcessors(work)
 	} else {

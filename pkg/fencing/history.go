@@ -22,6 +22,8 @@ type History struct {
 	Seen map[string]uint64 `json:"seen,omitempty"`
 	// Leaving are the members that have asked to leave.
 	Leaving map[string]bool `json:"leaving,omitempty"`
+	// Stops are the failed stops for which nodes were fenced. The list is replaced, never modified.
+	Stops []FailedStop `json:"stops,omitempty"`
 }
 
 // Add remembers an event. It takes the place of one that was pending for the same
@@ -160,6 +162,7 @@ func (h *History) Merge(o *History) {
 			events[i] = e
 		}
 	}
+	h.Stops = withStops(h.Stops, o.Stops...)
 	h.Events, h.Forgotten = events, max(h.Forgotten, o.Forgotten)
 	h.order()
 	for node, number := range o.Down {
@@ -180,5 +183,5 @@ func (h *History) Merge(o *History) {
 
 // Clone returns a copy that shares nothing which is changed.
 func (h *History) Clone() *History {
-	return &History{Events: slices.Clone(h.Events), Forgotten: h.Forgotten, Down: maps.Clone(h.Down), Seen: maps.Clone(h.Seen), Leaving: maps.Clone(h.Leaving)}
+	return &History{Stops: h.Stops, Events: slices.Clone(h.Events), Forgotten: h.Forgotten, Down: maps.Clone(h.Down), Seen: maps.Clone(h.Seen), Leaving: maps.Clone(h.Leaving)}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -253,12 +252,7 @@ func (d *daemon) mail(to string, deliver func(to *daemon)) {
 // schedule runs the policy engine; the answer comes back later.
 func (d *daemon) schedule(e controller.Schedule) {
 	s := d.n.s
-	// By the clock of the controller, which stamps failures: the daemon has one for both.
-	res, err := pengine.Schedule(e.Root, d.now(), pengine.Options{TransitionID: e.TransitionID, LocalOnly: true})
-	var decision controller.Decision
-	if err == nil {
-		decision = controller.Decide(e, res)
-	}
+	_, decision, err := e.Run()
 	s.stats.Plans++
 	took := int64(15 * time.Millisecond)
 	if !s.sc.Steady {
