@@ -54,11 +54,20 @@ func (s *scheduler) rulesPass(e *cib.Element, d *ruleData) bool {
 
 // ruleTrue evaluates one rule; a rule without expressions fails.
 func (s *scheduler) ruleTrue(rule *cib.Element, d *ruleData) bool {
+	s.ruleWork = 0
 	return s.ruleTrueDepth(rule, d, 0)
 }
 
+// maxRuleWork bounds the nested rules evaluated for one rule: by id-ref a few lines can
+// stand for exponentially many.
+const maxRuleWork = 10000
+
 func (s *scheduler) ruleTrueDepth(rule *cib.Element, d *ruleData, depth int) bool {
 	rule = s.deref(rule)
+	if s.ruleWork++; s.ruleWork > maxRuleWork {
+		s.errorf("rule %s refers to itself or to more than %d rules: it is taken as false", rule.ID(), maxRuleWork)
+		return false
+	}
 	if depth > 256 {
 		s.errorf("rule %s is nested more than 256 deep: it is taken as false", rule.ID())
 		return false

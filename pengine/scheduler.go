@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sort"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -55,6 +56,7 @@ type scheduler struct {
 	digests     map[digestKey]digestBasis
 	stamp       uint32
 	updateDepth int
+	ruleWork    int // spent of maxRuleWork
 	mergeWork   int // spent of mergeBudget
 
 	haveQuorum, haveFenceDevice bool
@@ -123,6 +125,8 @@ type Options struct {
 	// Explain keeps the contributions behind every score and the cause of
 	// every action.
 	Explain bool
+	// Cancel, once set by any goroutine, makes Schedule give up with an error.
+	Cancel *atomic.Bool
 }
 
 func (s *scheduler) errorf(format string, a ...any) said {
