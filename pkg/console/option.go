@@ -39,7 +39,7 @@ func Options(root *cib.Element) (out []Option) {
 			if _, nv := optionIn(root, o.Name); nv != nil {
 				o.Value, o.Set = nv.Get("value"), true
 			}
-			if !slices.ContainsFunc(out, func(x Option) bool { return x.Name == o.Name }) {
+			if !slices.ContainsFunc(out, func(x Option) bool { return x.Name == cib.OptionName(o.Name) }) {
 				out = append(out, o)
 			}
 		}
@@ -73,15 +73,16 @@ func text(e *cib.Element) (s string) {
 func optionIn(root *cib.Element, name string) (set, nv *cib.Element) {
 	for _, s := range root.Path("configuration", "crm_config").All("cluster_property_set") {
 		for _, x := range s.All("nvpair") {
-			if x.Get("name") == name {
-				return s, x
+			// Of an option's two names, the newer one counts.
+			if cib.OptionName(x.Get("name")) == name && (nv == nil || x.Get("name") != name) {
+				set, nv = s, x
 			}
 		}
-		if s.ID() == optionSet || set == nil && s.First("rule") == nil {
+		if nv == nil && (s.ID() == optionSet || set == nil && s.First("rule") == nil) {
 			set = s
 		}
 	}
-	return set, nil
+	return set, nv
 }
 
 // option sets a cluster option or takes it back to its default. A value of which the
@@ -105,7 +106,7 @@ func (w Wish) option(c *Change) ([]cib.Op, error) {
 	}
 	id := cmp.Or(set.ID(), optionSet)
 	return []cib.Op{{Verb: cib.VerbModify, Scope: "crm_config", AllowCreate: true, XML: cib.New("cluster_property_set", "id", id).WithChild(
-		cib.New("nvpair", "id", cmp.Or(nv.ID(), id+"-"+w.Name), "name", w.Name, "value", w.Value))}}, nil
+		cib.New("nvpair", "id", cmp.Or(nv.ID(), id+"-"+w.Name), "name", cmp.Or(nv.Get("name"), w.Name), "value", w.Value))}}, nil
 }
 
 func (w Wish) valid(o Option) error {
