@@ -29,6 +29,9 @@ type drops struct {
 	all [11]struct {
 		n, said uint64
 		at      time.Time
+		// last is when the newest was dropped, sentence what the log last said.
+		last     time.Time
+		sentence string
 	}
 }
 
@@ -47,6 +50,7 @@ func (d *drops) addMany(cause error, link string, many uint64, detail func() str
 	c := &d.all[i]
 	c.n += many
 	now := time.Now()
+	c.last = now
 	due := c.at.IsZero() || now.Sub(c.at) >= dropLogInterval
 	n := c.n - c.said
 	if due {
@@ -60,7 +64,11 @@ func (d *drops) addMany(cause error, link string, many uint64, detail func() str
 	if n > 1 {
 		what = fmt.Sprintf("%d frames", n)
 	}
-	d.log.Warn(fmt.Sprintf("Dropped %s on link %s: %v: the last one %s", what, link, cause, detail()))
+	sentence := fmt.Sprintf("on link %s: %v: the last one %s", link, cause, detail())
+	d.mu.Lock()
+	c.sentence = sentence
+	d.mu.Unlock()
+	d.log.Warn(fmt.Sprintf("Dropped %s %s", what, sentence))
 }
 
 // counts returns the numbers by short name of the cause.

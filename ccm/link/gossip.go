@@ -3,6 +3,7 @@ package link
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -41,6 +42,7 @@ type gossip struct {
 	meta    []byte // ours
 	opinion map[string]Opinion
 	metas   map[string]map[string]string
+	clocks  map[string]clockOffset
 }
 
 // How often memberlist does things. It only has to be a second opinion, not a
@@ -69,7 +71,7 @@ func newGossip(t *Transport) (*gossip, error) {
 		return nil, err
 	}
 	return &gossip{t: t, wire: newGossipWire(t), kick: make(chan struct{}, 1), meta: meta,
-		opinion: map[string]Opinion{}, metas: map[string]map[string]string{}}, nil
+		opinion: map[string]Opinion{}, metas: map[string]map[string]string{}, clocks: map[string]clockOffset{}}, nil
 }
 
 // start starts memberlist; run must be running.
@@ -245,9 +247,20 @@ func (a gossipAlive) NotifyAlive(n *memberlist.Node) error {
 // gossipPing hears of answers to probes.
 type gossipPing struct{ g *gossip }
 
-func (gossipPing) AckPayload() []byte { return nil }
-func (p gossipPing) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []byte) {
+// AckPayload is this node's wall clock: nanoseconds since 1970, big-endian.
+func (gossipPing) AckPayload() []byte {
+	return binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixNano()))
+}
+
+func (p gossipPing) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, payload []byte) {
 	p.g.setOpinion(n.Name, OpinionAlive)
+	if len(payload) < 8 { // an older version
+		return
+	}
+	offset := time.Until(time.Unix(0, int64(binary.BigEndian.Uint64(payload)))) + rtt/2
+	p.g.mu.Lock()
+	defer p.g.mu.Unlock()
+	p.g.clocks[n.Name] = clockOffset{offset, p.g.clocks[n.Name].newest}
 }
 
 // gossipLog passes what memberlist says on, at level debug. Its suspicions are

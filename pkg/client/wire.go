@@ -223,6 +223,8 @@ type Status struct {
 	Holding string `json:"holding,omitempty"`
 	// Problems are conditions an operator should know, one sentence each.
 	Problems []string `json:"problems,omitempty"`
+	// Observed is nil from a daemon of an older version.
+	Observed *Observed `json:"observed,omitempty"`
 }
 
 // asPrefix has a daemon that does not know of As refuse the request, instead of answering

@@ -18,6 +18,11 @@ import (
 // Ask sends echo requests to a host, a name or an address, until one is answered or
 // all attempts are used up. Each answer may take as long as timeout.
 func Ask(ctx context.Context, host string, attempts int, timeout time.Duration) error {
+	return AskWith(ctx, host, []byte("quorate"), attempts, timeout)
+}
+
+// AskWith is [Ask] with a payload of the caller's, to find out which sizes get through.
+func AskWith(ctx context.Context, host string, payload []byte, attempts int, timeout time.Duration) error {
 	names, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var ip netip.Addr
@@ -44,7 +49,7 @@ func Ask(ctx context.Context, host string, attempts int, timeout time.Duration) 
 	id := os.Getpid() ^ rand.IntN(1<<16)
 	to := &net.IPAddr{IP: ip.WithZone("").AsSlice(), Zone: ip.Zone()}
 	for seq := 1; ; seq++ {
-		m := icmp.Message{Type: kind, Body: &icmp.Echo{ID: id & 0xffff, Seq: seq, Data: []byte("quorate")}}
+		m := icmp.Message{Type: kind, Body: &icmp.Echo{ID: id & 0xffff, Seq: seq, Data: payload}}
 		b, err := m.Marshal(nil)
 		if err != nil {
 			return err

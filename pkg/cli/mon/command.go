@@ -194,6 +194,9 @@ func (o *flags) once(ctx context.Context, env *cli.Env, b Backend) error {
 	}
 	if o.simple {
 		line, ok := Simple(root, o.Now)
+		if ok && source.Local() == "" {
+			line, ok = withOutages(line, root, o.Now)
+		}
 		o.t.Printf("%s\n", line)
 		switch {
 		case ok:

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 // flags are the options of one call.
@@ -104,21 +105,36 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 	if refused != "" {
 		waits = append(waits, refused)
 	}
+	failures := failuresOf(res, args[0], node)
 	out := &bytes.Buffer{}
 	if f.json {
 		enc := json.NewEncoder(out)
 		enc.SetIndent("", "  ")
 		if err := enc.Encode(struct {
 			*pengine.Why
-			Waits []string `json:"waits,omitempty"`
-		}{w, waits}); err != nil {
+			Waits    []string `json:"waits,omitempty"`
+			Failures []string `json:"failures,omitempty"`
+		}{w, waits, failures}); err != nil {
 			return err
 		}
 	} else {
-		(&text{out: out, node: node, not: f.not, waits: waits}).print(w)
+		(&text{out: out, node: node, not: f.not, waits: append(failures, waits...)}).print(w)
 	}
 	_, err = env.Stdout.Write(out.Bytes())
 	return err
+}
+
+// failuresOf returns what the agents of a resource said when they failed, on one node or all.
+func failuresOf(res *pengine.Result, id, node string) (texts []string) {
+	failures := health.Failures(res)
+	for _, instances := range health.Primitives(res) {
+		for _, f := range failures[instances[0].XMLID()] {
+			if (node == "" || f.Node == node) && health.Describe(instances).Within(id) {
+				texts = append(texts, f.Text)
+			}
+		}
+	}
+	return texts
 }
 
 // refused answers about what the running cluster does not execute.

@@ -1,0 +1,136 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/doctor"
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/paths"
+)
+
+// diagnosis is what "quorate doctor" prints.
+type diagnosis struct {
+	State    health.Level    `json:"state"`
+	Findings health.Findings `json:"findings"`
+	// Checked are the nodes that were inspected.
+	Checked    []string           `json:"checked"`
+	FenceTests []client.FenceTest `json:"fence_tests,omitempty"`
+}
+
+// NewDoctor returns "quorate doctor".
+func NewDoctor(env *cli.Env) *cobra.Command {
+	var host doctor.Host
+	c := &cobra.Command{Use: "doctor", Short: "find the cause of a problem, and say how to fix it", Args: cobra.NoArgs,
+		Long: `doctor reports what "quorate status" does, and also inspects every member: its
+files, interfaces, firewall, agents and boot settings. It tests the fence devices
+without fencing. If the daemon is down it inspects this node alone. It changes
+nothing, and needs root.
+
+Exit code: 0 nothing found, 1 warnings or degraded, 2 down.`}
+	f := c.Flags()
+	f.StringVar(&host.ConfigDir, "config-dir", paths.Config, "directory of ha.cf and authkeys, if the daemon is down")
+	f.StringVar(&host.StateDir, "state-dir", paths.State, "state directory, if the daemon is down")
+	forMember := f.Bool("for-member", false, "inspect this node for the daemon")
+	f.Lookup("for-member").Hidden = true
+	queryCommand(env, c, func(ctx context.Context, _ []string) (*diagnosis, error) { return diagnose(ctx, env, host) }, printDiagnosis,
+		func(d *diagnosis) int { return max(d.State.ExitCode(), min(len(d.Findings), 1)) })
+	forUser := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if !*forMember {
+			return forUser(c, args)
+		}
+		in, err := connected(c.Context(), env, func(ctx context.Context, c *client.Client) (_ *doctor.Inspection, err error) {
+			if host.Root, err = c.Document(ctx); err != nil {
+				return nil, err
+			}
+			if host.Status, err = c.Status(ctx); err != nil {
+				return nil, err
+			}
+			host.Name = host.Status.Node
+			return doctor.Inspect(ctx, host), nil
+		})
+		if err != nil {
+			return err
+		}
+		return json.NewEncoder(env.Stdout).Encode(in)
+	}
+	return c
+}
+
+func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, error) {
+	report, err := connected(ctx, env, health.Query)
+	if daemonDown(err) {
+		return diagnoseOffline(ctx, host, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if report.FencingEnabled && report.Quorum {
+		// The results reach the report through the daemons, and a node that does not
+		// answer is reported below.
+		_, _ = testFences(ctx, env, "")
+		if report, err = connected(ctx, env, health.Query); err != nil {
+			return nil, err
+		}
+	}
+	st, err := client.StatusAt(ctx, env.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	members := st.View.Members
+	if !st.View.Quorum { // those that it hears may not hear it
+		members = []ccm.Member{{Name: st.Node}}
+	}
+	answers, errs := queryMembers[*doctor.Inspection](ctx, env, members, client.Request{Verb: client.VerbInspect})
+	var inspections []*doctor.Inspection
+	for i, m := range members {
+		switch {
+		case errs[i] == nil:
+			inspections = append(inspections, answers[i])
+		case cli.ExitCode(errs[i]) == cli.ExitNoPerm:
+			return nil, errs[i]
+		default:
+			report.Findings.Add(health.Warning, "not-inspected", m.Name, fmt.Sprintf("%s could not be inspected: %v", m.Name, errs[i]), "run quorate doctor there")
+		}
+	}
+	return conclude(report, inspections), nil
+}
+
+func diagnoseOffline(ctx context.Context, host doctor.Host, cause error) (*diagnosis, error) {
+	name, err := os.Hostname()
+	if err != nil {
+		return nil, err
+	}
+	host.Name, host.Root = strings.ToLower(name), doctor.StoredConfiguration(host.StateDir)
+	report := health.Unreachable(cause)
+	report.Findings[0].Remedy = "fix what else is listed here, then: systemctl start quorate"
+	return conclude(report, []*doctor.Inspection{doctor.Inspect(ctx, host)}), nil
+}
+
+func conclude(report *health.Report, inspections []*doctor.Inspection) *diagnosis {
+	d := &diagnosis{Findings: report.Findings, FenceTests: report.FenceTests, Checked: []string{}}
+	doctor.Merge(&d.Findings, inspections)
+	for _, in := range inspections {
+		d.Checked = append(d.Checked, in.Node)
+	}
+	d.State = d.Findings.State()
+	return d
+}
+
+func printDiagnosis(w io.Writer, d *diagnosis) {
+	found := map[int]string{0: "no problems", 1: "1 problem"}[len(d.Findings)]
+	fmt.Fprintf(w, "Checked %s: %s found\n", cmp.Or(strings.Join(d.Checked, ", "), "no node"), cmp.Or(found, fmt.Sprintf("%d problems", len(d.Findings))))
+	printFindings(w, d.Findings)
+	printFenceTests(w, d.FenceTests)
+}

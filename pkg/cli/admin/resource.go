@@ -1,0 +1,141 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// NewResource returns "quorate resource".
+func NewResource(env *cli.Env) *cobra.Command {
+	simple := func(use, short string, action edit.Action, maxArgs int) *cobra.Command {
+		return editCommand(env, &cobra.Command{Use: use, Short: short, Args: cobra.RangeArgs(1, maxArgs)}, func(ctx context.Context, r *edit.Runner, args []string) error {
+			return do(ctx, r, edit.Request{Do: action, Resource: args[0], Node: optional(args, 1)})
+		})
+	}
+	c := &cobra.Command{Use: "resource", Short: "add, change, move and remove resources"}
+	c.AddCommand(newResourceAdd(env), newResourceSet(env), newRemove(env), newMove(env), newResourceList(env), newResourceShow(env), newAgents(env, "ocf", "systemd", "lsb"),
+		simple("start NAME", "let a stopped resource run again", edit.Start, 1),
+		simple("stop NAME", "stop a resource and what depends on it", edit.Stop, 1),
+		simple("clear NAME", "end the moves and bans of a resource", edit.Clear, 1),
+		simple("retry NAME [NODE]", "forget the failures of a resource and try it again", edit.Retry, 2))
+	return c
+}
+
+// definitionFlags are the options that "add" and "set" share.
+type definitionFlags struct {
+	edit.Definition
+	meta, ops []string
+}
+
+func bindDefinition(c *cobra.Command) *definitionFlags {
+	d, f := new(definitionFlags), c.Flags()
+	f.StringArrayVar(&d.meta, "meta", nil, "set a meta attribute, as `NAME=VALUE`")
+	f.StringArrayVar(&d.ops, "op", nil, "set a `SETTING` of an operation, such as monitor.interval=5s or start.timeout=2min")
+	f.StringSliceVar(&d.Prefer, "prefer", nil, "prefer a node, as `NODE[=SCORE]` (score 100)")
+	f.StringSliceVar(&d.Avoid, "avoid", nil, "never run on this `NODE`")
+	f.StringSliceVar(&d.With, "with", nil, "run only where this `RESOURCE` runs")
+	f.StringSliceVar(&d.Apart, "apart", nil, "never run where this `RESOURCE` runs")
+	f.StringSliceVar(&d.After, "after", nil, "start after this `RESOURCE`, and stop before it")
+	return d
+}
+
+// apply adds or changes a resource. A fence device is tested afterwards.
+func (d *definitionFlags) apply(ctx context.Context, r *edit.Runner, action edit.Action, id string, params []string) error {
+	for to, words := range map[*[]edit.Pair][]string{&d.Params: params, &d.Meta: d.meta, &d.Ops: d.ops} {
+		for _, word := range words {
+			name, value, ok := strings.Cut(word, "=")
+			if !ok || name == "" {
+				return cli.Exitf(cli.ExitUsage, "%q is not NAME=VALUE", word)
+			}
+			if slices.ContainsFunc(*to, func(p edit.Pair) bool { return p.Name == name }) {
+				return cli.Exitf(cli.ExitUsage, "%s is given twice", name)
+			}
+			*to = append(*to, edit.Pair{Name: name, Value: value})
+		}
+	}
+	report, err := r.Do(ctx, edit.Request{Do: action, Resource: id, Definition: d.Definition})
+	if err != nil || report == nil {
+		return err
+	}
+	if slices.ContainsFunc(report.Resources, func(x health.Resource) bool { return x.ID == id && strings.HasPrefix(x.Agent, "stonith:") }) {
+		return reportDevice(ctx, r.Env, id, report)
+	}
+	return nil
+}
+
+func newResourceAdd(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "add NAME AGENT [PARAMETER=VALUE...]", Short: "add a resource and wait until it runs", Args: cobra.MinimumNArgs(2),
+		Long: `add creates a resource with the monitor and timeouts that its agent suggests.
+
+AGENT is a type (IPaddr) or a full name (ocf:heartbeat:IPaddr, systemd:nginx).
+"quorate resource agents" lists the agents and their parameters.`,
+		Example: `  quorate resource add vip IPaddr ip=192.0.2.10 --group web --prefer n1
+  quorate resource add nginx systemd:nginx --group web
+  quorate resource add app systemd:app --with vip --after vip`}
+	d, f := bindDefinition(c), c.Flags()
+	f.StringVar(&d.Group, "group", "", "append it to this `GROUP`, which is created if needed")
+	f.BoolVar(&d.Clone, "clone", false, "run it on every node")
+	f.BoolVar(&d.Promotable, "promotable", false, "run it on every node, and promote one")
+	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+		d.Agent = args[1]
+		return d.apply(ctx, r, edit.Add, args[0], args[2:])
+	})
+}
+
+func newResourceSet(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "set NAME [PARAMETER=VALUE...]", Short: "change parameters, operations or placement", Args: cobra.MinimumNArgs(1),
+		Long:    "set changes a resource. An empty value removes a setting. A changed parameter\nusually restarts the resource; --dry-run tells.",
+		Example: "  quorate resource set vip cidr_netmask=24 --op monitor.interval=5s\n  quorate resource set db --meta resource-stickiness=200"}
+	d := bindDefinition(c)
+	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+		return d.apply(ctx, r, edit.Set, args[0], args[1:])
+	})
+}
+
+func newMove(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "move NAME NODE", Short: "move a resource to a node", Args: cobra.ExactArgs(2),
+		Long: "move pins a resource to a node until \"quorate resource clear\", or for a time.\nIt still fails over if that node fails."}
+	span := c.Flags().Duration("for", 0, "end the move after this time, such as 30m or 8h")
+	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+		req := edit.Request{Do: edit.Move, Resource: args[0], Node: args[1]}
+		if c.Flags().Changed("for") {
+			if *span < time.Second {
+				return cli.Exitf(cli.ExitUsage, "--for must be at least 1s")
+			}
+			req.Span = fmt.Sprintf("PT%.0fS", span.Seconds())
+		}
+		return do(ctx, r, req)
+	})
+}
+
+func newRemove(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "remove NAME", Short: "stop and remove it, with its constraints", Args: cobra.ExactArgs(1),
+		Long: `remove stops a resource while its order and timeouts still apply, and then removes
+it. It always waits for the stop. If that would stop other resources too, it needs
+--force; they start again afterwards.`}
+	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+		noWait := r.NoWait
+		r.NoWait = false
+		if _, err := r.Run(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.StopForRemoval(root, args[0]) }); err != nil {
+			if !r.Force || cli.ExitCode(err) == cli.ExitNoSuchObject {
+				return err
+			}
+			fmt.Fprintln(env.Stderr, "warning:", err)
+		}
+		if r.NoWait = noWait; r.DryRun {
+			fmt.Fprintf(env.Stdout, "Then %s and the constraints on it would be removed.\n", args[0])
+			return nil
+		}
+		return do(ctx, r, edit.Request{Do: edit.Remove, Resource: args[0]})
+	})
+}

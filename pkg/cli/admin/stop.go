@@ -1,0 +1,135 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+type stopper struct {
+	env                *cli.Env
+	all, force, dryRun bool
+	timeout            time.Duration
+}
+
+// NewStop returns "quorate stop".
+func NewStop(env *cli.Env) *cobra.Command {
+	s := stopper{env: env}
+	c := &cobra.Command{Use: "stop", Short: "stop the daemon of this node, or the whole cluster", Args: cobra.NoArgs,
+		Long: `stop moves the resources of this node away and ends its daemon. It refuses if the
+other nodes would lose quorum. With --all, every resource is stopped in order and
+every member's daemon ends; arbiters keep running.`,
+		RunE: func(c *cobra.Command, _ []string) error { return s.run(c.Context()) }}
+	f := c.Flags()
+	f.BoolVar(&s.all, "all", false, "stop all nodes")
+	f.BoolVar(&s.force, "force", false, "stop even if the others lose quorum")
+	f.BoolVarP(&s.dryRun, "dry-run", "n", false, "only say what would be stopped")
+	f.DurationVar(&s.timeout, "timeout", 20*time.Minute, "how long to wait")
+	return c
+}
+
+func (s stopper) run(ctx context.Context) error {
+	c, err := client.Dial(s.env.RunDir)
+	if errors.Is(err, client.ErrDown) && !s.all {
+		fmt.Fprintln(s.env.Stdout, "The daemon is not running.")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	in, err := health.Fetch(ctx, c)
+	if err != nil {
+		return err
+	}
+	others, err := s.others(in)
+	if err != nil {
+		return err
+	}
+	nodes := append([]string{in.Local.Node}, others...)
+	if s.dryRun {
+		fmt.Fprintf(s.env.Stdout, "Would stop %s (dry run)\n", strings.Join(nodes, ", "))
+		return nil
+	}
+	fmt.Fprintf(s.env.Stdout, "Stopping %s\n", strings.Join(nodes, ", "))
+	// A daemon without resources may be gone before its answer is written.
+	if _, err := c.Do(ctx, &client.Request{Verb: client.VerbStop, Others: others}); err != nil && !daemonDown(err) {
+		return err
+	}
+	return s.await(ctx, in.Local.Node, nodes)
+}
+
+// others returns the other nodes to stop, or why the stop is refused.
+func (s stopper) others(in health.Input) (names []string, err error) {
+	st := in.Local
+	if !s.all {
+		if costsQuorum(st) && !s.force {
+			return nil, cli.Exitf(cli.ExitUnsafe, "refused: without %s the other nodes would lose quorum and stop their resources; use --all, or --force", st.Node)
+		}
+		return nil, nil
+	}
+	for _, p := range st.Peers {
+		switch {
+		case p.Name == st.Node || !st.View.Has(p.Name):
+		case p.Slow || slices.ContainsFunc(in.Members, func(m *client.Status) bool { return m.Node == p.Name }):
+			names = append(names, p.Name)
+		default:
+			return nil, cli.Exitf(cli.ExitUnavailable, "nothing was stopped: %s does not answer, or runs an older version; stop it there first", p.Name)
+		}
+	}
+	if len(st.View.Lost) > 0 {
+		fmt.Fprintf(s.env.Stderr, "warning: out of reach, and not stopped from here: %s\n", strings.Join(st.View.Lost, ", "))
+	}
+	return names, nil
+}
+
+// costsQuorum reports whether the other members have a majority only with this node. One
+// of two voters carries on alone.
+func costsQuorum(st *client.Status) bool {
+	voters, total, left := 0, 0, 0
+	for _, e := range st.Electorate {
+		voters, total = voters+min(e.Votes, 1), total+e.Votes
+		present := st.View.Has(e.Name) || e.Arbiter && slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Name == e.Name && p.Status == "active" })
+		if present && e.Counts && e.Name != st.Node {
+			left += e.Votes
+		}
+	}
+	return st.View.Quorum && len(st.View.Members) > 1 && voters > 2 && 2*left <= total
+}
+
+// await prints what is still active on the nodes, until the local daemon has ended.
+func (s stopper) await(ctx context.Context, self string, nodes []string) error {
+	printed := map[string]bool{}
+	for begun := time.Now(); time.Since(begun) < s.timeout; time.Sleep(200 * time.Millisecond) {
+		root, err := connected(ctx, s.env, document)
+		if errors.Is(err, client.ErrDown) {
+			fmt.Fprintf(s.env.Stdout, "The daemon on %s has stopped.\n", self)
+			return nil
+		}
+		report, err := health.Assess(health.Input{Root: root, Now: time.Now()})
+		if err != nil {
+			continue // the daemon is closing
+		}
+		for _, r := range report.Resources {
+			line := fmt.Sprintf("  waiting for %s to stop", r.ID)
+			if r.State == health.Blocked || r.State == health.Failed {
+				line = fmt.Sprintf("  %s is %s; see quorate status", r.ID, r.Summary())
+			}
+			if !printed[line] && slices.ContainsFunc(r.Nodes, func(n string) bool { return slices.Contains(nodes, n) }) {
+				printed[line] = true
+				fmt.Fprintln(s.env.Stdout, line)
+			}
+		}
+	}
+	return cli.Exitf(cli.ExitTimeout, "the daemon is still stopping after %v; see quorate status", s.timeout)
+}

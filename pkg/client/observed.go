@@ -1,0 +1,62 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/ccm/link"
+)
+
+// Verbs for day-to-day operation. Their answer is JSON in Response.Data; see [Query].
+const (
+	// VerbMembers returns the Status of each other member that answers promptly.
+	VerbMembers = "members"
+	// VerbEvents returns the event log, oldest first.
+	VerbEvents = "events"
+	// VerbInspect runs the local checks of "quorate doctor" on Request.Node. For root
+	// and hacluster only.
+	VerbInspect = "inspect"
+	// VerbFenceTest has Request.Node test the fence devices that it is responsible for,
+	// or only Request.Resource, and returns the FenceTests.
+	VerbFenceTest = "fence-test"
+	// VerbStop begins an orderly stop of the daemon on Request.Node and of those on
+	// Request.Others. For root and hacluster only.
+	VerbStop = "stop"
+)
+
+// Observed is what one daemon measures about its surroundings.
+type Observed struct {
+	Links link.Diagnosis `json:"links"`
+	// ConfigDigest identifies the meaning of the ha.cf that the daemon runs with.
+	ConfigDigest string      `json:"config_digest"`
+	FenceTests   []FenceTest `json:"fence_tests,omitempty"`
+}
+
+// FenceTest is the latest harmless test of one fence device for one target.
+type FenceTest struct {
+	Device string `json:"device"`
+	Target string `json:"target"`
+	// From is the node that ran it.
+	From        string    `json:"from"`
+	At          time.Time `json:"at"`
+	LastSuccess time.Time `json:"last_success,omitzero"`
+	// Error is "" if the test passed.
+	Error string `json:"error,omitempty"`
+	// NotListed tells that the device is not meant for this target: the configuration
+	// leaves that to the device, and the device does not list it.
+	NotListed bool `json:"not_listed,omitempty"`
+}
+
+// Query sends a request and decodes the JSON in its answer's Data.
+func Query[T any](ctx context.Context, c *Client, req *Request) (answer T, err error) {
+	resp, err := c.Do(ctx, req)
+	if err != nil {
+		return answer, err
+	}
+	if err := json.Unmarshal(resp.Data, &answer); err != nil {
+		return answer, fmt.Errorf("answer of the cluster daemon to %q: %w", req.Verb, err)
+	}
+	return answer, nil
+}

@@ -1,0 +1,167 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/events"
+)
+
+// lookPause is the least time between two snapshots of a cluster that is changing.
+const lookPause = 25 * time.Millisecond
+
+// eventPush carries new entries to a member.
+type eventPush struct {
+	Entries []events.Entry `json:"entries,omitempty"`
+	// Rest tells that the DC has described everything up to now.
+	Rest bool `json:"rest,omitempty"`
+}
+
+// eventRecorder feeds the tracker of incidents, and keeps the event logs of the members alike.
+type eventRecorder struct {
+	d   *Daemon
+	log *events.Log
+
+	// These belong to the owner goroutine.
+	seen <-chan struct{}  // the daemon's news channel at the last snapshot
+	rest *events.Snapshot // when the DC last reported rest
+}
+
+func newEventRecorder(d *Daemon) *eventRecorder {
+	log, err := events.Open(d.opts.StateDir)
+	if err != nil {
+		d.log.Warn(fmt.Sprintf("earlier events cannot be read: %v", err))
+	}
+	return &eventRecorder{d: d, log: log}
+}
+
+// look takes a snapshot. Owner goroutine only.
+func (r *eventRecorder) look() events.Snapshot {
+	d := r.d
+	s := events.Snapshot{Time: time.Now(), Root: d.document(), View: d.view, Peers: d.cluster.Peers(), Fencing: d.machine.Fencing(),
+		Changed: r.seen != d.news, Idle: d.machine.State() == "S_IDLE"}
+	r.seen = d.news
+	return s
+}
+
+func (r *eventRecorder) run(ctx context.Context) {
+	type sight struct {
+		events.Snapshot
+		rest *events.Snapshot
+		news <-chan struct{}
+	}
+	tracker := events.Tracker{Self: r.d.opts.Self, Deadtime: r.d.info.conf.Deadtime}
+	var view ccm.View
+	for {
+		s, ok := snapshot(r.d, func() sight {
+			defer func() { r.rest = nil }()
+			return sight{r.look(), r.rest, r.d.news}
+		})
+		if !ok {
+			return
+		}
+		if s.rest != nil {
+			tracker.Rest(*s.rest)
+		}
+		var push eventPush
+		tracker.Compute = func(f func()) {
+			if err := compute(s.Root, func() error { f(); return nil }); err != nil {
+				r.d.log.Warn("an event cannot be described: " + err.Error())
+			}
+		}
+		if push.Entries, push.Rest = tracker.Observe(s.Snapshot); push.Rest || len(push.Entries) > 0 {
+			r.broadcast(push)
+			r.announce(r.store(push.Entries))
+		}
+		if s.View.Event != agree.EventNotPrimary {
+			r.catchUp(ctx, view, s.View)
+			view = s.View
+		}
+		var again <-chan time.Time
+		if tracker.Open() {
+			again = time.After(events.Quiet)
+		}
+		time.Sleep(lookPause)
+		select {
+		case <-s.news:
+		case <-again:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (r *eventRecorder) store(entries []events.Entry) []events.Entry {
+	added, err := r.log.Add(entries...)
+	if err != nil {
+		r.d.log.Warn(fmt.Sprintf("events are kept in memory for now: %v", err))
+	}
+	return added
+}
+
+func (r *eventRecorder) announce(entries []events.Entry) {
+	for _, e := range entries {
+		r.d.log.Info("event: "+e.String(), "component", "crmd")
+	}
+}
+
+func (r *eventRecorder) broadcast(push eventPush) {
+	d, text := r.d, string(jsonAnswer(push, nil).Data)
+	d.call(func() {
+		for _, m := range d.view.Members {
+			if m.Name != d.opts.Self {
+				d.ask(&client.Request{Node: m.Name}, askPushEvents, text, func(*client.Response) {})
+			}
+		}
+	})
+}
+
+// pushed takes an eventPush. Owner goroutine only: the document is then the one that the
+// DC had when it sent the message.
+func (r *eventRecorder) pushed(text string) *client.Response {
+	var push eventPush
+	if err := json.Unmarshal([]byte(text), &push); err != nil {
+		return refusal(err)
+	}
+	if push.Rest {
+		r.rest = new(r.look())
+	}
+	go func() {
+		if added := r.store(push.Entries); push.Rest {
+			r.announce(added)
+		}
+	}()
+	return &client.Response{}
+}
+
+// catchUp has the DC and each node that is new to it exchange what the other has missed.
+func (r *eventRecorder) catchUp(ctx context.Context, old, view ccm.View) {
+	self := r.d.opts.Self
+	for _, m := range view.Members {
+		known := old.DC == view.DC && slices.Contains(old.Members, m)
+		if known || m.Name == self || view.DC != self && view.DC != m.Name || r.d.slow(m.Name) {
+			continue
+		}
+		go func() {
+			have := jsonAnswer(events.RevisionsOf(r.log.Entries()), nil).Data
+			var missed []events.Entry
+			if json.Unmarshal(r.d.askNode(ctx, m.Name, askPullEvents, string(have)).Data, &missed) != nil {
+				return // an older version, or gone again
+			}
+			if added := r.store(missed); len(added) > 0 && view.DC == self {
+				r.broadcast(eventPush{Entries: added})
+			}
+		}()
+	}
+}
+
+func (r *eventRecorder) pulled(text string) *client.Response {
+	var have events.Revisions
+	err := json.Unmarshal([]byte(text), &have)
+	return jsonAnswer(have.Missing(r.log.Entries()), err)
+}

@@ -1,0 +1,62 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"golang.org/x/net/netutil"
+
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/metrics"
+)
+
+const (
+	metricsConnections = 32
+	metricsRetry       = 2 * time.Second
+)
+
+// serveMetrics serves the address of the metrics line. An address that cannot be opened
+// is a problem in the status, and never keeps the node out of the cluster.
+func (o *observer) serveMetrics(address string) {
+	d := o.d
+	server := &http.Server{Handler: metrics.Handler(o.sample), ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,
+		IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 8 << 10, ErrorLog: slog.NewLogLogger(d.log.Handler(), slog.LevelDebug)}
+	context.AfterFunc(o.life, func() { server.Close() })
+	for {
+		ln, err := net.Listen("tcp", address)
+		if err == nil {
+			d.call(func() { o.metricsErr = nil })
+			err = server.Serve(netutil.LimitListener(ln, metricsConnections))
+		}
+		d.call(func() {
+			o.metricsErr = fmt.Errorf("%s cannot serve metrics: %w; free the port or correct the metrics line in ha.cf", d.opts.Self, err)
+			if d.sayOnce(o.metricsErr.Error()) {
+				d.log.Error(o.metricsErr.Error())
+			}
+		})
+		select {
+		case <-o.life.Done():
+			return
+		case <-time.After(metricsRetry):
+		}
+	}
+}
+
+// sample judges the cluster from this node alone, so that it works in any partition.
+func (o *observer) sample() (*metrics.Sample, error) {
+	d := o.d
+	in, ok := snapshot(d, func() health.Input { return health.Input{Root: d.document(), Local: d.status(), Now: time.Now()} })
+	if !ok {
+		return nil, errors.New("the daemon is shutting down")
+	}
+	s := &metrics.Sample{Time: in.Now, Status: in.Local}
+	return s, compute(in.Root, func() (err error) {
+		s.Report, err = health.Assess(in)
+		return err
+	})
+}

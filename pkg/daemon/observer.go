@@ -1,0 +1,209 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/realtime"
+)
+
+// Questions between daemons that the observer answers. The answers are JSON in
+// Response.Data. Older daemons refuse them, and the asker does without.
+const (
+	askStatus     = "status"      // its client.Status
+	askInspect    = "inspect"     // its doctor.Inspection
+	askFenceTest  = "fence-test"  // test one device, or all with ""
+	askStop       = "stop"        // begin an orderly stop
+	askPushEvents = "push-events" // take an eventPush
+	askPullEvents = "pull-events" // the entries that these events.Revisions lack
+)
+
+const (
+	// memberPatience is how long a status waits for the other members.
+	memberPatience = 2 * time.Second
+	// workPatience bounds inspections and fence tests, so that they answer within askTimeout.
+	workPatience = 25 * time.Second
+)
+
+// observer is the part of the daemon that serves operators: events, metrics, fence tests
+// and diagnosis. It works from snapshots and takes no part in the cluster's decisions.
+type observer struct {
+	d            *Daemon
+	life         context.Context
+	shutdown     context.CancelFunc
+	configDigest string
+	events       *eventRecorder
+	fences       *fenceTester
+	metricsErr   error // owner goroutine only
+}
+
+// startObserver starts the observer, which ends with the daemon's loop. The context that
+// it returns ends with ctx, or when an administrator asks this node to stop.
+func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer) {
+	life, end := context.WithCancel(context.Background())
+	o := &observer{d: d, life: life, configDigest: d.info.conf.Digest(), events: newEventRecorder(d), fences: &fenceTester{d: d}}
+	ctx, o.shutdown = context.WithCancel(ctx)
+	go func() {
+		<-d.done
+		end()
+	}()
+	go o.events.run(life)
+	go o.fences.run(life)
+	if address := d.info.conf.Metrics; address != "" {
+		go o.serveMetrics(address)
+	}
+	return ctx, o
+}
+
+// snapshot runs f on the owner goroutine and waits; false means that the daemon has ended.
+func snapshot[T any](d *Daemon, f func() T) (value T, ok bool) {
+	ch := make(chan T, 1)
+	d.call(func() { ch <- f() })
+	select {
+	case value = <-ch:
+		return value, true
+	case <-d.done:
+		return value, false
+	}
+}
+
+// compute runs the policy engine for the observer: a large document must not delay
+// heartbeats, and a panic must not end the daemon.
+func compute(root *cib.Element, f func() error) (err error) {
+	work := func() {
+		defer caught(&err)
+		err = f()
+	}
+	if large(root) {
+		withAllProcessors(work)
+	} else {
+		work()
+	}
+	return err
+}
+
+func jsonAnswer[T any](value T, err error) *client.Response {
+	r := new(client.Response)
+	if err == nil {
+		r.Data, err = json.Marshal(value)
+	}
+	if err != nil {
+		return refusal(err)
+	}
+	return r
+}
+
+// askNode puts a question to a node and waits. Not for the owner goroutine.
+func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *client.Response {
+	answer := &client.Response{Code: cli.ExitTimeout, Error: node + " did not answer in time"}
+	_ = d.waitFor(ctx, func(r *client.Response) error { // the only error is the end of ctx
+		answer = r
+		return nil
+	}, func(done func(*client.Response)) { d.ask(&client.Request{Node: node}, what, argument, done) })
+	return answer
+}
+
+// addTo completes a status. Owner goroutine only.
+func (o *observer) addTo(s *client.Status) {
+	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
+	if o.metricsErr != nil {
+		s.Problems = append(s.Problems, o.metricsErr.Error())
+	}
+}
+
+// serve answers a client, on the connection's goroutine.
+func (o *observer) serve(ctx context.Context, who caller, req *client.Request) *client.Response {
+	switch req.Verb {
+	case client.VerbMembers:
+		return jsonAnswer(o.members(ctx), nil)
+	case client.VerbEvents:
+		return jsonAnswer(o.events.log.Entries(), nil)
+	case client.VerbFenceTest:
+		return o.d.askNode(ctx, req.Node, askFenceTest, req.Resource)
+	}
+	if !who.account().Unlimited() {
+		return &client.Response{Code: cli.ExitNoPerm, Error: fmt.Sprintf("permission denied: only root and %s may do this", cib.Owner)}
+	}
+	if req.Verb == client.VerbInspect {
+		return o.d.askNode(ctx, req.Node, askInspect, "")
+	}
+	// All are told in one step, so that nothing moves to a node that is about to stop.
+	o.d.call(func() {
+		for _, node := range append(req.Others, req.Node) {
+			o.d.ask(&client.Request{Node: node}, askStop, who.user, func(*client.Response) {})
+		}
+	})
+	return &client.Response{}
+}
+
+// members collects the statuses of the other members, but not over serial lines.
+func (o *observer) members(ctx context.Context) []json.RawMessage {
+	ctx, cancel := context.WithTimeout(ctx, memberPatience)
+	defer cancel()
+	view, _ := o.d.cluster.View()
+	answers := make([]json.RawMessage, len(view.Members))
+	var wg sync.WaitGroup
+	for i, m := range view.Members {
+		if m.Name != o.d.opts.Self && !o.d.slow(m.Name) {
+			wg.Go(func() { answers[i] = o.d.askNode(ctx, m.Name, askStatus, "").Data })
+		}
+	}
+	wg.Wait()
+	return slices.DeleteFunc(answers, func(a json.RawMessage) bool { return len(a) == 0 })
+}
+
+// answer takes a node's question and reports whether it was one for the observer. Owner
+// goroutine only; reply is called there too.
+func (o *observer) answer(from, what, argument string, reply func(*client.Response)) bool {
+	later := func(work func(context.Context) *client.Response) {
+		go func() {
+			ctx, cancel := context.WithTimeout(o.life, workPatience)
+			defer cancel()
+			r := work(ctx)
+			o.d.call(func() { reply(r) })
+		}()
+	}
+	switch what {
+	case askStatus:
+		s := o.d.status()
+		s.Fencing = nil // long, and the same on every member
+		reply(jsonAnswer(s, nil))
+	case askStop:
+		o.d.log.Info(fmt.Sprintf("%s on %s has asked this node to stop", argument, from))
+		reply(&client.Response{})
+		o.shutdown()
+	case askInspect:
+		later(o.inspect)
+	case askFenceTest:
+		later(func(ctx context.Context) *client.Response { return jsonAnswer(o.fences.testNow(ctx, argument)) })
+	case askPushEvents:
+		reply(o.events.pushed(argument))
+	case askPullEvents:
+		later(func(context.Context) *client.Response { return o.events.pulled(argument) })
+	default:
+		return false
+	}
+	return true
+}
+
+// inspect runs the doctor's checks in a process of their own, outside the real-time class.
+func (o *observer) inspect(ctx context.Context) *client.Response {
+	opts := o.d.opts
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", "doctor", "--for-member", "--config-dir", opts.ConfigDir, "--state-dir", opts.StateDir)
+	var out bytes.Buffer
+	cmd.Env, cmd.Stdout, cmd.WaitDelay = append(os.Environ(), "HA_RUNDIR="+opts.RunDir), &out, time.Second
+	if err := realtime.Run(cmd); err != nil {
+		return refusal(fmt.Errorf("its checks did not finish: %w", err))
+	}
+	return &client.Response{Data: out.Bytes()}
+}

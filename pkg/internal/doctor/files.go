@@ -1,0 +1,114 @@
+package doctor
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/pkg/authkeys"
+	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// fingerprint is short on purpose: enough to tell files apart, of little use for guessing a key.
+func fingerprint(text string) string { return fmt.Sprintf("%.2x", sha256.Sum256([]byte(text))) }
+
+// badFile reports a file with which the daemon would not start.
+func (in inspector) badFile(err error) {
+	const remedy = "correct the file; the daemon does not start with it"
+	var list diag.Errors
+	if !errors.As(err, &list) {
+		in.Findings.Add(health.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, strings.Join(strings.Fields(err.Error()), " ")), remedy)
+	}
+	for _, d := range list {
+		in.Findings.Add(health.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, d), remedy)
+	}
+}
+
+func (in inspector) hacf() *hacf.Config {
+	conf, _, err := hacf.Load(filepath.Join(in.ConfigDir, "ha.cf"), in.Name, hacf.Options{})
+	if err != nil {
+		in.badFile(err)
+		return nil
+	}
+	if _, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
+		in.badFile(fmt.Errorf("%s: %w", conf.File, err))
+	}
+	in.Files["ha.cf"] = fingerprint(conf.Digest())
+	if st := in.Status; st != nil && st.Observed != nil && st.Observed.ConfigDigest != conf.Digest() {
+		in.Findings.Add(health.Warning, "not-reloaded", in.Name, fmt.Sprintf("ha.cf on %s has changed since its daemon started", in.Name), "run quorate restart there, or undo the change")
+	}
+	if _, err := os.Stat(conf.Watchdog); conf.Watchdog != "" && err != nil {
+		in.Findings.Add(health.Degraded, "no-watchdog", in.Name, fmt.Sprintf("the watchdog %s of ha.cf does not exist on %s", conf.Watchdog, in.Name), "load its driver (without hardware: modprobe softdog)")
+	}
+	return conf
+}
+
+func (in inspector) authkeys() *link.Keys {
+	keys, _, err := authkeys.Load(filepath.Join(in.ConfigDir, "authkeys"))
+	if err != nil {
+		in.badFile(err)
+		return nil
+	}
+	in.Files["authkeys"] = fingerprint(fmt.Sprint(*keys))
+	const rotate = `change to an aes-gcm key: see "Rotate the cluster key" in docs/operations.md`
+	if m := keys.ByID[keys.Sign].Method; m != link.AESGCM {
+		in.Findings.Add(health.Warning, "not-encrypted", "authkeys", fmt.Sprintf("cluster traffic is not encrypted (authkeys uses %s): passwords in the configuration cross the wire in clear", m), rotate)
+	}
+	for _, k := range keys.ByID {
+		if k.Method == link.CRC {
+			in.Findings.Add(health.Warning, "not-authenticated", "authkeys", "authkeys accepts crc: any host on the link can join or command the cluster", "remove the crc line once another key is in use")
+		}
+	}
+	return keys
+}
+
+func (in inspector) haresources(conf *hacf.Config) {
+	if conf.CRM.Enabled() || conf.HasArbiter(in.Name) {
+		return
+	}
+	path := filepath.Join(in.ConfigDir, "haresources")
+	f, err := os.Open(path)
+	if err != nil {
+		in.badFile(err)
+		return
+	}
+	defer f.Close()
+	if _, _, err := haresources.Parse(f, path); err != nil {
+		in.badFile(err)
+	}
+	in.compareFile(path)
+}
+
+// compareFile fingerprints a file without its comment lines and spacing.
+func (in inspector) compareFile(path string) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		in.Files[path] = "missing"
+		return
+	}
+	var lines []string
+	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
+		if words := strings.Fields(line); len(words) > 0 && words[0][0] != '#' {
+			lines = append(lines, strings.Join(words, " "))
+		}
+	}
+	in.Files[path] = fingerprint(strings.Join(lines, "\n"))
+}
+
+// diskSpace is for a daemon that is down; one that runs watches its own disk.
+func (in inspector) diskSpace() {
+	var fs unix.Statfs_t
+	if in.Status == nil && unix.Statfs(in.StateDir, &fs) == nil && (fs.Blocks > 0 && fs.Bavail*uint64(fs.Bsize) < 1<<20 || fs.Flags&unix.ST_RDONLY != 0) {
+		in.Findings.Add(health.Degraded, "disk-full", in.Name, fmt.Sprintf("the file system of %s on %s is full or read-only", in.StateDir, in.Name), "free some space, or mount it read-write")
+	}
+}

@@ -1,0 +1,70 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// firewall looks for the rule that explains missing heartbeats.
+func (in inspector) firewall(ctx context.Context, port int) {
+	for _, argv := range [][]string{{"nft", "list", "ruleset"}, {"iptables-legacy-save"}, {"ip6tables-legacy-save"}} {
+		rules, err := exec.CommandContext(ctx, argv[0], argv[1:]...).Output()
+		if err != nil {
+			continue // not installed, so not in use
+		}
+		if rule := blockingRule(string(rules), port); rule != "" {
+			in.Findings.Add(health.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to block UDP port %d: %s", in.Name, port, rule),
+				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, strings.Join(argv, " ")))
+			return
+		}
+	}
+}
+
+// blockingRule returns the first rule about a UDP port if it drops or rejects, or, if no
+// rule names the port, one that drops all input. It does not follow chains or match
+// addresses, so it only serves to explain a link that is known not to work.
+func blockingRule(rules string, port int) (fallback string) {
+	input := false
+	for line := range strings.Lines(rules) {
+		words := strings.FieldsFunc(strings.ToLower(line), func(r rune) bool { return strings.ContainsRune(" \t\r\n,;{}", r) })
+		has := func(w string) bool { return slices.Contains(words, w) }
+		if has("chain") || has("hook") || has("-a") || strings.HasPrefix(line, ":") {
+			input = has("input") || has(":input")
+		}
+		blocks := has("drop") || has("reject")
+		switch named := has("udp") && namesPort(words, port); {
+		case named && blocks:
+			return strings.TrimSpace(line)
+		case named && has("accept"):
+			return ""
+		case input && blocks && (has("policy") || has(":input") || words[0] == "drop" || words[0] == "reject" || slices.Index(words, "-j") == 2):
+			fallback = strings.TrimSpace(line) + " (and no rule accepts the port)"
+		}
+	}
+	return fallback
+}
+
+// namesPort reports whether the destination ports of a rule include one.
+func namesPort(words []string, port int) bool {
+	i := slices.IndexFunc(words, func(w string) bool { return strings.Contains(w, "dport") })
+	if i < 0 {
+		return false
+	}
+	for _, w := range words[i+1:] {
+		from, to, isRange := strings.Cut(strings.ReplaceAll(w, ":", "-"), "-")
+		low, err := strconv.Atoi(from)
+		if err != nil {
+			return false
+		}
+		if high, _ := strconv.Atoi(to); low == port || isRange && low < port && port <= high {
+			return true
+		}
+	}
+	return false
+}

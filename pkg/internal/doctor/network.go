@@ -1,0 +1,151 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/pkg/echo"
+	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// largestFrame is the UDP payload of a full frame. The ICMP header is as long as UDP's.
+const largestFrame = 1400
+
+func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.Keys) {
+	var ports []int
+	var peers []string
+	for _, m := range conf.Media {
+		if m.Iface == "" {
+			continue
+		}
+		if ports = append(ports, m.Port); in.usable(m) && m.Address != "" {
+			peers = append(peers, m.Address)
+		}
+	}
+	slices.Sort(ports)
+	for _, port := range slices.Compact(ports) {
+		silent := in.missesPeer()
+		if !in.portTaken(port) && in.Status == nil && keys != nil {
+			silent = !in.listen(port, *keys, min(2*conf.Keepalive, 5*time.Second))
+		}
+		if silent {
+			in.firewall(ctx, port)
+		}
+	}
+	in.pathMTU(ctx, peers)
+}
+
+// missesPeer reports whether heartbeats may be getting lost, in either direction.
+func (in inspector) missesPeer() bool {
+	st := in.Status
+	return st == nil || !st.View.Quorum || slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool {
+		return p.Name != st.Node && p.Type != "ping" && slices.ContainsFunc(p.Links, func(l ccm.LinkStatus) bool { return !l.Up })
+	})
+}
+
+func (in inspector) usable(m hacf.Medium) bool {
+	ifi, err := net.InterfaceByName(m.Iface)
+	if err != nil {
+		in.Findings.Add(health.Degraded, "interface", in.Name, fmt.Sprintf("the interface %s of ha.cf does not exist on %s", m.Iface, in.Name), "correct ha.cf; ip -br link lists the interfaces")
+		return false
+	}
+	in.MTU[m.Iface] = strconv.Itoa(ifi.MTU)
+	if ifi.Flags&net.FlagRunning == 0 {
+		in.Findings.Add(health.Degraded, "interface", in.Name, fmt.Sprintf("the interface %s on %s is down or has no carrier", m.Iface, in.Name), "check the cable, and: ip link set "+m.Iface+" up")
+		return false
+	}
+	return true
+}
+
+// portTaken reports the processes that keep the daemon from opening its port.
+func (in inspector) portTaken(port int) (taken bool) {
+	if st := in.Status; st != nil && (st.Observed == nil || len(st.Observed.Links.Closed) == 0) {
+		return false
+	}
+	for _, pid := range portOwners(port) {
+		name, _ := os.ReadFile("/proc/" + pid + "/comm") // it may have ended
+		program := strings.TrimSpace(string(name))
+		if taken = true; program != "quorate" { // an arbiter, or the daemon on its other links
+			in.Findings.Add(health.Degraded, "port-in-use", in.Name, fmt.Sprintf("UDP port %d on %s is in use by %s (pid %s)", port, in.Name, program, pid), "stop that program, or change udpport in ha.cf on all nodes")
+		}
+	}
+	return taken
+}
+
+// portOwners returns the processes with a UDP socket on a port; see proc_net(5).
+func portOwners(port int) (pids []string) {
+	sockets := map[string]bool{}
+	for _, table := range []string{"/proc/net/udp", "/proc/net/udp6"} {
+		text, _ := os.ReadFile(table) // IPv6 may be off
+		for line := range strings.Lines(string(text)) {
+			if f := strings.Fields(line); len(f) > 9 && strings.HasSuffix(f[1], fmt.Sprintf(":%04X", port)) {
+				sockets["socket:["+f[9]+"]"] = true
+			}
+		}
+	}
+	if len(sockets) == 0 {
+		return nil
+	}
+	descriptors, _ := filepath.Glob("/proc/[0-9]*/fd/*")
+	for _, path := range descriptors {
+		if target, err := os.Readlink(path); err == nil && sockets[target] {
+			pids = append(pids, strings.Split(path, "/")[2])
+		}
+	}
+	return slices.Compact(pids)
+}
+
+// listen receives heartbeats in place of a daemon that is down, and checks their key. It
+// reports whether any arrived. A daemon that starts meanwhile retries until the port is free.
+func (in inspector) listen(port int, keys link.Keys, window time.Duration) (arrived bool) {
+	conn, err := net.ListenUDP("udp", &net.UDPAddr{Port: port})
+	if errors.Is(err, syscall.EADDRINUSE) {
+		in.Findings.Add(health.Degraded, "port-in-use", in.Name, fmt.Sprintf("UDP port %d on %s is in use", port, in.Name), "ss -ulpn shows by what")
+	}
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	_ = conn.SetReadDeadline(time.Now().Add(window)) // fails only on a closed socket
+	for buf := make([]byte, largestFrame); ; arrived = true {
+		n, from, err := conn.ReadFromUDPAddrPort(buf)
+		if err != nil {
+			return arrived
+		}
+		if keys.Rejects(buf[:n]) {
+			in.Findings.Add(health.Degraded, "wrong-key", in.Name, fmt.Sprintf("the key in authkeys on %s does not match the heartbeats from %s", in.Name, from.Addr().Unmap()), "copy authkeys from a working node")
+		}
+	}
+}
+
+// pathMTU finds peers that answer small packets only. Heartbeats are small, so such a
+// link looks fine until the configuration has to cross it.
+func (in inspector) pathMTU(ctx context.Context, peers []string) {
+	const attempts, patience = 3, 500 * time.Millisecond
+	narrow := make([]bool, len(peers))
+	var wg sync.WaitGroup
+	for i, host := range peers {
+		wg.Go(func() {
+			narrow[i] = echo.AskWith(ctx, host, make([]byte, largestFrame), attempts, patience) != nil && echo.Ask(ctx, host, 1, patience) == nil
+		})
+	}
+	wg.Wait()
+	for i, host := range peers {
+		if narrow[i] {
+			in.Findings.Add(health.Degraded, "mtu", in.Name, fmt.Sprintf("MTU problem between %s and %s: small packets pass, packets of %d bytes do not", in.Name, host, largestFrame), "set the same MTU on both ends and on every switch or tunnel between them")
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/secrets"
+)
+
+// resources checks whether this node is ready for the configured resources.
+func (in inspector) resources(ctx context.Context) {
+	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{StatusOnly: true, Constraints: true})
+	if err != nil {
+		in.badFile(err)
+		return
+	}
+	for _, f := range configcheck.Check(ctx, in.Root, &agentmeta.Catalog{HeartbeatDir: filepath.Join(in.ConfigDir, "resource.d")}) {
+		switch {
+		case f.Missing == agentmeta.Name{}:
+			if f.Severity != diag.Info {
+				in.Findings.Add(health.Warning, "config", f.ID, f.Text, "")
+			}
+		case !health.Banned(res.Find(f.ID), in.Name):
+			in.Findings.Add(health.Degraded, "agent-missing", f.ID, fmt.Sprintf("%s needs the agent %s, which is not installed on %s", f.ID, f.Missing, in.Name),
+				fmt.Sprintf("install it there, or: quorate resource set %s --avoid %s", f.ID, in.Name))
+		}
+	}
+	for _, instances := range health.Primitives(res) {
+		r := instances[0]
+		if r.Orphan() {
+			continue
+		}
+		params := r.Params(res.FindNode(in.Name))
+		in.startedAtBoot(r)
+		if _, err := secrets.Resolve(r.XMLID(), params); err != nil && !health.Banned(r, in.Name) {
+			in.Findings.Add(health.Degraded, "secret-missing", r.XMLID(), fmt.Sprintf("on %s: %v", in.Name, err), "")
+		}
+		if r.Type() == "Filesystem" && r.Instance() < 0 {
+			in.mountedAtBoot(r.XMLID(), params["directory"])
+		}
+		if file := params["configfile"]; r.Type() == "ldirectord" && filepath.IsAbs(file) && !health.Banned(r, in.Name) {
+			in.compareFile(file)
+		}
+	}
+}
+
+// startedAtBoot finds a service that the init system starts behind the cluster's back.
+func (in inspector) startedAtBoot(r pengine.Resource) {
+	if !slices.Contains([]string{"systemd", "service", "lsb", "heartbeat"}, r.Class()) {
+		return
+	}
+	wanted, _ := filepath.Glob("/etc/systemd/system/*.wants/*")
+	required, _ := filepath.Glob("/etc/systemd/system/*.requires/*")
+	for _, path := range append(wanted, required...) {
+		if unit := filepath.Base(path); unit == r.Type() || unit == r.Type()+".service" {
+			in.Findings.Add(health.Warning, "enabled-at-boot", r.XMLID(),
+				fmt.Sprintf("%s is managed by the cluster but also enabled in systemd on %s: after a reboot it would run twice", unit, in.Name), "on "+in.Name+": systemctl disable "+unit)
+		}
+	}
+}
+
+func (in inspector) mountedAtBoot(id, directory string) {
+	text, _ := os.ReadFile("/etc/fstab") // without one, nothing is mounted
+	if mounts(string(text), directory) {
+		in.Findings.Add(health.Warning, "enabled-at-boot", id,
+			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto")
+	}
+}
+
+// mounts reports whether an fstab mounts a directory at boot.
+func mounts(fstab, directory string) bool {
+	for line := range strings.Lines(fstab) {
+		f := append(strings.Fields(line), "defaults")
+		if len(f) > 3 && f[0][0] != '#' && filepath.Clean(strings.ReplaceAll(f[1], `\040`, " ")) == filepath.Clean(directory) && !slices.Contains(strings.Split(f[3], ","), "noauto") {
+			return true
+		}
+	}
+	return false
+}
+
+// StoredConfiguration returns the copy of the configuration on disk, or nil.
+func StoredConfiguration(stateDir string) *cib.Element {
+	path := filepath.Join(stateDir, "crm", "cib.xml")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil
+	}
+	root, err := cib.Parse(text, path)
+	if err == nil {
+		root, _, err = cib.Upgrade(root)
+	}
+	if err != nil {
+		return nil // the daemon's own copy is cluster.db
+	}
+	return root
+}

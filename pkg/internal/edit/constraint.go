@@ -1,0 +1,164 @@
+package edit
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// preferScore is finite, so that a move and stickiness can outweigh a preference.
+const preferScore = "100"
+
+// constrain adds the constraints of a definition.
+func (c *Change) constrain(id string, d Definition) error {
+	for _, rule := range []struct {
+		word    string
+		targets []string
+		make    func(own *cib.Element, word, target string) (*cib.Element, error)
+	}{
+		{"prefers", d.Prefer, c.location}, {"avoids", d.Avoid, c.location},
+		{"with", d.With, c.relation}, {"apart", d.Apart, c.relation}, {"after", d.After, c.relation},
+	} {
+		for _, target := range rule.targets {
+			e, err := rule.make(c.unit(id), rule.word, target)
+			if err != nil {
+				return err
+			}
+			if old, err := c.findConstraint(e.ID()); err == nil {
+				c.replace(old, e)
+			} else if err := c.appendTo("constraints", e); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// unit returns what a constraint on a resource must name: the clone around it, or itself.
+func (c *Change) unit(id string) *cib.Element {
+	chain := c.ancestors(id)
+	if chain[0].Name != "group" {
+		return chain[0]
+	}
+	return chain[len(chain)-1]
+}
+
+func (c *Change) location(own *cib.Element, word, target string) (*cib.Element, error) {
+	name, score, _ := strings.Cut(target, "=")
+	node, err := findNode(c.Want, name)
+	if err != nil {
+		return nil, err
+	}
+	if word == "avoids" {
+		score = "-" + cmp.Or(strings.TrimPrefix(score, "-"), "INFINITY")
+	}
+	name = node.Get("uname")
+	e := cib.New("rsc_location", "id", cib.AsID(own.ID()+"-"+word+"-"+name), "rsc", own.ID(), "node", name, "score", cmp.Or(score, preferScore))
+	if word == "prefers" && Promotable(own) {
+		e = e.WithAttr("role", "Promoted")
+	}
+	return e, nil
+}
+
+// relation colocates or orders two resources. A promotable clone stands for its promoted instance.
+func (c *Change) relation(own *cib.Element, word, target string) (*cib.Element, error) {
+	if _, err := Find(c.Want, target); err != nil {
+		return nil, err
+	}
+	other := c.unit(target)
+	if top := c.ancestors(target)[0]; top == c.ancestors(own.ID())[0] {
+		return nil, fmt.Errorf("%w: both ends of the constraint are in %s, whose members already run together and in order", ErrInvalid, top.ID())
+	}
+	id := own.ID() + "-" + word + "-" + other.ID()
+	if word == "after" {
+		e := cib.New("rsc_order", "id", id, "first", other.ID(), "then", own.ID())
+		if Promotable(other) {
+			e = e.WithAttr("first-action", "promote").WithAttr("then-action", "start")
+		}
+		return e, nil
+	}
+	e := cib.New("rsc_colocation", "id", id, "rsc", own.ID(), "with-rsc", other.ID(), "score", "INFINITY")
+	if word == "apart" {
+		e = e.WithAttr("score", "-INFINITY")
+	}
+	if Promotable(other) {
+		e = e.WithAttr("with-rsc-role", "Promoted")
+	}
+	if Promotable(own) {
+		e = e.WithAttr("rsc-role", "Promoted")
+	}
+	return e, nil
+}
+
+func constraints(root *cib.Element) []*cib.Element {
+	section := root.Path("configuration", "constraints")
+	if section == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(section.Children), func(e *cib.Element) bool { return !e.IsElement() })
+}
+
+func (c *Change) findConstraint(id string) (*cib.Element, error) {
+	return pick(constraints(c.Want), "constraint", "id", id)
+}
+
+func (c *Change) changeConstraint(r Request) error {
+	e, err := c.findConstraint(r.Name)
+	if err != nil {
+		return err
+	}
+	if c.Guarded = true; r.Do == Unconstrain {
+		c.Title = "Remove the constraint " + r.Name
+		c.replace(e, nil)
+		return nil
+	}
+	c.Title = fmt.Sprintf("Set the score of %s to %s", r.Name, r.Value)
+	c.replace(e, e.WithAttr("score", r.Value))
+	return nil
+}
+
+// Constraint is a constraint in words.
+type Constraint struct {
+	ID    string `json:"id"`
+	Text  string `json:"text"`
+	Score string `json:"score,omitempty"`
+}
+
+// Constraints describes the constraints of a document.
+func Constraints(root *cib.Element) []Constraint {
+	out := []Constraint{}
+	for _, e := range constraints(root) {
+		out = append(out, Constraint{e.ID(), describe(e), e.Get("score")})
+	}
+	return out
+}
+
+func describe(e *cib.Element) string {
+	rsc, negative := cmp.Or(e.Get("rsc"), e.Get("rsc-pattern")), strings.HasPrefix(e.Get("score"), "-")
+	switch {
+	case e.First("resource_set") != nil:
+		var ids []string
+		for _, set := range e.All("resource_set") {
+			for _, ref := range set.All("resource_ref") {
+				ids = append(ids, ref.ID())
+			}
+		}
+		return strings.TrimPrefix(e.Name, "rsc_") + " of " + strings.Join(ids, ", ")
+	case e.Name == "rsc_order":
+		return e.Get("then") + " comes after " + e.Get("first")
+	case e.Name == "rsc_ticket":
+		return rsc + " needs the ticket " + e.Get("ticket")
+	case e.Name == "rsc_colocation" && negative:
+		return rsc + " runs apart from " + e.Get("with-rsc")
+	case e.Name == "rsc_colocation":
+		return rsc + " runs with " + e.Get("with-rsc")
+	case e.Get("node") == "":
+		return rsc + " is placed by a rule"
+	case negative:
+		return rsc + " avoids " + e.Get("node")
+	}
+	return rsc + " prefers " + e.Get("node")
+}

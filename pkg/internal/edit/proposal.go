@@ -1,0 +1,110 @@
+package edit
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/google/uuid"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/cli/cibcmd"
+	"github.com/quorate/quorate/pkg/cli/report"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// Proposal is a change with what would come of it.
+type Proposal struct {
+	*Change
+	// Plan is nil if the configuration stays as it is.
+	Plan *cibcmd.Plan
+	// Steps are what the cluster would do.
+	Steps []pengine.Change
+}
+
+// Propose previews a change, and adds the mistakes that it brings to its Objections.
+// With partial, the document is only what an account may read.
+func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial bool) (*Proposal, error) {
+	plan, err := cibcmd.NewPlan(c.Live, c.Want, partial)
+	if err != nil || plan == nil {
+		return &Proposal{Change: c}, err
+	}
+	for _, f := range configcheck.Change(ctx, c.Live, c.Want, catalog) {
+		if f.Severity != diag.Info {
+			c.Objections = append(c.Objections, f.Text)
+		}
+	}
+	if c.Guarded && !partial {
+		for _, r := range casualties(plan.Result) {
+			if subject, _ := Find(c.Want, c.Subject); !r.Within(c.Subject) || !Disabled(subject) {
+				c.Objections = append(c.Objections, r.ID+" would be stopped and not started anywhere")
+			}
+		}
+	}
+	return &Proposal{Change: c, Plan: plan, Steps: plan.Result.Summary()}, nil
+}
+
+// casualties returns the running resources that a transition leaves running nowhere.
+func casualties(res *pengine.Result) (out []health.Resource) {
+	balance := map[string]int{}
+	for _, a := range res.Graph.Actions {
+		switch id := primitiveOf(a); a.Operation {
+		case "start", "migrate_from":
+			balance[id]++
+		case "stop":
+			balance[id]--
+		}
+	}
+	for _, instances := range health.Primitives(res) {
+		if r := health.Describe(instances); r.State == health.Running && len(r.Nodes)+balance[r.ID] <= 0 {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// primitiveOf returns the configured id of the resource that an action is for, or "".
+func primitiveOf(a *pengine.GraphAction) string {
+	if a.Kind != pengine.RscOp || a.Primitive == nil {
+		return ""
+	}
+	return configuredID(a.Primitive.ID)
+}
+
+// Empty tells that there is nothing to do.
+func (p *Proposal) Empty() bool { return p.Plan == nil && len(p.Requests) == 0 }
+
+// Diff returns the change as lines of XML.
+func (p *Proposal) Diff() []DiffLine { return Diff(p.Live, p.Want) }
+
+// Apply makes the change. The cluster refuses it if the configuration has changed since.
+func (p *Proposal) Apply(ctx context.Context, c *client.Client, why string) error {
+	if p.Plan != nil {
+		if _, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(p.Plan.Op(why)), RequestID: uuid.NewString()}); err != nil {
+			return err
+		}
+	}
+	for _, q := range p.Requests {
+		if _, err := c.Do(ctx, q); err != nil {
+			if p.Plan != nil {
+				return fmt.Errorf("the configuration is changed, but not all is done: %w", err)
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// Masker hides the values of parameters whose names suggest a secret.
+var Masker = sync.OnceValue(func() *report.Masker {
+	m, err := report.NewMasker([]string{"pass.*", "pw.*", "secret.*", "token.*", "key.*", "community.*", "credential.*"})
+	if err != nil {
+		panic(err)
+	}
+	return m
+})

@@ -1,0 +1,127 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// attempts is how often a command works its change out again when others change the
+// configuration at the same moment.
+const attempts = 10
+
+// Runner makes changes for a command: it checks, previews or applies, waits, and reports.
+type Runner struct {
+	Env                   *cli.Env
+	Catalog               agentmeta.Catalog
+	DryRun, Force, NoWait bool
+	Timeout               time.Duration
+	Why                   string
+}
+
+// Bind adds the options that every editing command has.
+func (r *Runner) Bind(f *pflag.FlagSet) {
+	f.BoolVarP(&r.DryRun, "dry-run", "n", false, "show the change and what the cluster would do; change nothing")
+	f.BoolVar(&r.Force, "force", false, "make the change even if it looks like a mistake")
+	f.BoolVar(&r.NoWait, "no-wait", false, "return once the change is stored")
+	f.DurationVar(&r.Timeout, "timeout", 10*time.Minute, "how long to wait for the outcome")
+	f.StringVar(&r.Why, "why", "", "the `REASON`, for quorate cib log")
+}
+
+// Do runs a request. See [Runner.Run].
+func (r *Runner) Do(ctx context.Context, req Request) (*health.Report, error) {
+	return r.Run(ctx, func(root *cib.Element) (*Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) })
+}
+
+// Run makes the change that work returns for the live document. The report describes the
+// cluster once it has reacted; it is nil with --dry-run and --no-wait.
+func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*Change, error)) (*health.Report, error) {
+	if source.Local() != "" {
+		return nil, cli.Exitf(cli.ExitUsage, "this command changes the running cluster; unset CIB_file and CIB_shadow")
+	}
+	c, err := client.Dial(r.Env.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	for try := 1; ; try++ {
+		p, err := r.propose(ctx, c, work)
+		if err != nil {
+			return nil, err
+		}
+		if r.DryRun {
+			r.preview(p)
+			return nil, nil
+		}
+		err = p.Apply(ctx, c, cmp.Or(r.Why, p.Title))
+		switch {
+		case cli.ExitCode(err) == cib.ExitCode(cib.ErrMoved) && try < attempts:
+			time.Sleep(time.Duration(try) * 20 * time.Millisecond)
+			continue
+		case err != nil:
+			return nil, err
+		case p.Empty():
+			fmt.Fprintf(r.Env.Stdout, "%s: already configured\n", p.Title)
+		default:
+			fmt.Fprintln(r.Env.Stdout, p.Title)
+		}
+		if r.NoWait {
+			return nil, nil
+		}
+		return r.await(ctx, c, p)
+	}
+}
+
+func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.Element) (*Change, error)) (*Proposal, error) {
+	root, err := c.Document(ctx)
+	if err != nil {
+		return nil, err
+	}
+	change, err := work(root)
+	switch {
+	case errors.Is(err, ErrUnknown):
+		return nil, &cli.Exit{Code: cli.ExitNoSuchObject, Err: err}
+	case errors.Is(err, ErrInvalid):
+		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+	case err != nil:
+		return nil, err
+	}
+	p, err := Propose(ctx, change, &r.Catalog, cib.ACLEnabled(root) && os.Geteuid() != 0)
+	if err != nil {
+		return nil, err
+	}
+	if len(p.Objections) > 0 && !r.Force {
+		return nil, cli.Exitf(cli.ExitConfig, "%s: refused\n  %s\nNothing was changed. If this is intended, add --force.", p.Title, strings.Join(p.Objections, "\n  "))
+	}
+	for _, text := range p.Objections {
+		fmt.Fprintln(r.Env.Stderr, "warning:", text)
+	}
+	return p, nil
+}
+
+func (r *Runner) preview(p *Proposal) {
+	out := r.Env.Stdout
+	fmt.Fprintf(out, "%s (dry run, nothing is changed)\n", p.Title)
+	for _, l := range p.Diff() {
+		fmt.Fprintln(out, l.Sign, l.Text)
+	}
+	if len(p.Steps) > 0 {
+		fmt.Fprintln(out, "The cluster would then:")
+		p.Plan.Result.SummaryText(out)
+	} else if len(p.Requests) == 0 {
+		fmt.Fprintln(out, "No resource would be started or stopped.")
+	}
+}

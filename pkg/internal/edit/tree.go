@@ -1,0 +1,169 @@
+package edit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
+)
+
+func isResource(e *cib.Element) bool {
+	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Name)
+}
+
+// resourcesIn returns the resources in an element, itself included.
+func resourcesIn(e *cib.Element) (list []*cib.Element) {
+	e.Walk(func(e *cib.Element) bool {
+		if isResource(e) {
+			list = append(list, e)
+		}
+		return true
+	})
+	return list
+}
+
+// Resources returns all resources of a document, parents first.
+func Resources(root *cib.Element) []*cib.Element {
+	return resourcesIn(root.Path("configuration", "resources"))
+}
+
+// Find returns the element of a resource.
+func Find(root *cib.Element, id string) (*cib.Element, error) {
+	return pick(Resources(root), "resource", "id", id)
+}
+
+func findNode(root *cib.Element, name string) (*cib.Element, error) {
+	return pick(root.Path("configuration", "nodes").All("node"), "node", "uname", name)
+}
+
+func pick(list []*cib.Element, kind, attribute, name string) (*cib.Element, error) {
+	var names []string
+	for _, e := range list {
+		if v := e.Get(attribute); v == name || kind == "node" && strings.EqualFold(v, name) {
+			return e, nil
+		}
+		names = append(names, e.Get(attribute))
+	}
+	return nil, NotFound(kind, name, names)
+}
+
+// NotFound is ErrUnknown with a suggestion from the known names.
+func NotFound(kind, name string, known []string) error {
+	if near := configcheck.Suggest(name, known); near != "" {
+		return fmt.Errorf("%s %q %w; did you mean %s?", kind, name, ErrUnknown, near)
+	}
+	return fmt.Errorf("%s %q %w", kind, name, ErrUnknown)
+}
+
+// ancestors returns the resources that contain one, outermost first, and then itself.
+func (c *Change) ancestors(id string) []*cib.Element {
+	return slices.DeleteFunc(Resources(c.Want), func(e *cib.Element) bool {
+		return !slices.ContainsFunc(resourcesIn(e), func(x *cib.Element) bool { return x.ID() == id })
+	})
+}
+
+// rewrite applies f to every element, children first. Where f returns nil the element
+// is removed. Unchanged elements keep their identity.
+func rewrite(e *cib.Element, f func(*cib.Element) *cib.Element) *cib.Element {
+	for _, child := range e.Children {
+		if changed := rewrite(child, f); changed != child {
+			e = e.WithReplaced(child, changed)
+		}
+	}
+	return f(e)
+}
+
+// replace exchanges an element of Want; nil removes it.
+func (c *Change) replace(old, by *cib.Element) {
+	c.Want = rewrite(c.Want, func(e *cib.Element) *cib.Element {
+		if e == old {
+			return by
+		}
+		return e
+	})
+}
+
+// appendTo adds an element to a section of the configuration.
+func (c *Change) appendTo(section string, e *cib.Element) error {
+	parent := c.Want.Path("configuration", section)
+	if parent == nil {
+		return fmt.Errorf("%w: this account cannot read the section %s", cib.ErrDenied, section)
+	}
+	c.replace(parent, parent.WithChild(e))
+	return nil
+}
+
+// freeID returns an unused id that resembles the one given.
+func (c *Change) freeID(id string) string {
+	id = cib.AsID(id)
+	free := id
+	for n := 2; !c.Want.First("configuration").Walk(func(e *cib.Element) bool { return e.ID() != free }); n++ {
+		free = fmt.Sprintf("%s-%d", id, n)
+	}
+	return free
+}
+
+// plainSets returns the attribute sets of an element that always apply and are its own.
+func plainSets(e *cib.Element, kind string) []*cib.Element {
+	return slices.DeleteFunc(e.All(kind), func(s *cib.Element) bool { return s.ID() == "" || s.First("rule") != nil })
+}
+
+// Pairs returns what an element sets unconditionally in attribute sets of one kind.
+func Pairs(e *cib.Element, kind string) (out []Pair) {
+	for _, set := range plainSets(e, kind) {
+		for _, nv := range set.All("nvpair") {
+			out = append(out, Pair{nv.Get("name"), nv.Get("value")})
+		}
+	}
+	return out
+}
+
+// Value returns one of those, or "".
+func Value(e *cib.Element, kind, name string) string {
+	for _, p := range Pairs(e, kind) {
+		if p.Name == name {
+			return p.Value
+		}
+	}
+	return ""
+}
+
+// withPairs returns an element with values set or removed. Sets with rules stay as they are.
+func (c *Change) withPairs(e *cib.Element, kind string, pairs ...Pair) *cib.Element {
+	for _, p := range pairs {
+		found := false
+		for _, set := range plainSets(e, kind) {
+			e = e.WithReplaced(set, rewrite(set, func(nv *cib.Element) *cib.Element {
+				if nv.Name != "nvpair" || nv.Get("name") != p.Name {
+					return nv
+				}
+				if found = true; p.Value == "" {
+					return nil
+				}
+				return nv.WithAttr("value", p.Value)
+			}))
+		}
+		if found || p.Value == "" {
+			continue
+		}
+		id := map[string]string{"node": "nodes-" + e.ID(), "crm_config": "cib-bootstrap-options"}[e.Name]
+		if id == "" {
+			id = e.ID() + "-" + kind
+		}
+		if len(plainSets(e, kind)) == 0 {
+			e = e.WithChild(cib.New(kind, "id", c.freeID(id)))
+		}
+		sets := plainSets(e, kind)
+		set := sets[max(0, slices.IndexFunc(sets, func(s *cib.Element) bool { return s.ID() == id }))]
+		e = e.WithReplaced(set, set.WithChild(cib.New("nvpair", "id", c.freeID(set.ID()+"-"+p.Name), "name", p.Name, "value", p.Value)))
+	}
+	return e
+}
+
+// Promotable reports whether an element is a promotable clone.
+func Promotable(e *cib.Element) bool {
+	yes, _ := cib.ParseBool(Value(e, "meta_attributes", "promotable"))
+	return yes || e.Name == "master"
+}

@@ -1,0 +1,173 @@
+package events
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// compare says what the cluster did between two snapshots, and why.
+func compare(before, after Snapshot, membership []string) (decisions, causes []string) {
+	causes = slices.Clone(membership)
+	was, err := pengine.Schedule(before.Root, before.Time, pengine.Options{StatusOnly: true})
+	if err != nil {
+		return nil, causes
+	}
+	is, err := pengine.Schedule(after.Root, after.Time, pengine.Options{StatusOnly: true, ShowPending: true})
+	if err != nil {
+		return nil, causes
+	}
+	if !before.View.Quorum {
+		// This node did not know what the others were running.
+		return placements(was, is, "running"), causes
+	}
+	decisions = append(fenced(before.Fencing, after.Fencing), placements(was, is, "started")...)
+	old, failures := health.Failures(was), health.Failures(is)
+	for _, id := range slices.Sorted(maps.Keys(failures)) {
+		for _, f := range failures[id] {
+			if !f.Unusable && !slices.Contains(old[id], f) {
+				causes = append(causes, f.Text)
+			}
+		}
+	}
+	modes, attributes := nodeChanges(was, is)
+	causes = append(causes, modes...)
+	version := cib.VersionOf(after.Root).Configuration()
+	switch {
+	case len(decisions) == 0 || len(causes) > 0:
+	case version != cib.VersionOf(before.Root).Configuration():
+		causes = []string{fmt.Sprintf("configuration changed to %s by %s on %s", version, cmp.Or(after.Root.Get("update-user"), "unknown"), cmp.Or(after.Root.Get("update-origin"), "unknown"))}
+	case len(attributes) > 0:
+		causes = attributes
+	case !maps.EqualFunc(old, failures, slices.Equal):
+		causes = []string{"failures were cleared or expired"}
+	default:
+		causes = []string{"placement was re-evaluated (a timer, rule, ticket or probe)"}
+	}
+	return decisions, causes
+}
+
+func fenced(before, after []fencing.Event) (out []string) {
+	next := fencing.Next(before)
+	for _, e := range slices.Backward(after) {
+		switch {
+		case e.Delegate == fencing.Lease:
+		case e.Status == fencing.Pending:
+			out = append(out, "waiting to fence "+e.Target)
+		case e.Index < next:
+		case e.Status == fencing.Failed:
+			out = append(out, "fencing of "+e.Target+" failed")
+		case e.Delegate == fencing.Human:
+			out = append(out, e.Target+" confirmed down by an administrator")
+		case e.Action == "on":
+			out = append(out, e.Target+" unfenced")
+		default:
+			out = append(out, fmt.Sprintf("%s fenced (%s) by %s", e.Target, e.Action, e.Delegate))
+		}
+	}
+	return slices.Compact(out)
+}
+
+// nodeChanges returns the changes of mode, and of attributes, of nodes that stayed online.
+func nodeChanges(was, is *pengine.Result) (modes, attributes []string) {
+	for _, n := range is.Nodes() {
+		old := was.FindNode(n.Name())
+		if !old.OK() || !old.Online() || !n.Online() {
+			continue
+		}
+		if state := health.StateOf(n); state != health.StateOf(old) && state != health.Unclean {
+			modes = append(modes, fmt.Sprintf("%s was set to %s", n.Name(), state))
+		}
+		for _, name := range slices.Sorted(maps.Keys(n.Attrs())) {
+			switch value := n.Attrs()[name]; {
+			case value == old.Attrs()[name], strings.HasPrefix(name, "#"):
+			case name == "shutdown":
+				attributes = append(attributes, n.Name()+" is shutting down")
+			default:
+				attributes = append(attributes, fmt.Sprintf("attribute %s of %s changed to %q", name, n.Name(), value))
+			}
+		}
+	}
+	return modes, attributes
+}
+
+// placements describes what moved. Resources that did the same share a sentence.
+func placements(was, is *pengine.Result, started string) (out []string) {
+	var order []string
+	ids := map[string][]string{}
+	note := func(id, verb string, nodes []string) {
+		if len(nodes) == 0 {
+			return
+		}
+		what := verb + " " + strings.Join(nodes, ", ")
+		if ids[what] == nil {
+			order = append(order, what)
+		}
+		ids[what] = append(ids[what], id)
+	}
+	old := map[string]health.Resource{}
+	for _, instances := range health.Primitives(was) {
+		old[instances[0].XMLID()] = health.Describe(instances)
+	}
+	startsBefore, starts := startKeys(was), startKeys(is)
+	for _, instances := range health.Primitives(is) {
+		r := health.Describe(instances)
+		o := old[r.ID]
+		delete(old, r.ID)
+		from, to := without(o.Nodes, r.Nodes), without(r.Nodes, o.Nodes)
+		switch {
+		case r.State == health.Pending, r.State != o.State && (r.State == health.Blocked || r.State == health.Failed):
+			note(r.ID, string(r.State)+" on", r.Nodes)
+			continue
+		case len(from) == 1 && len(to) == 1:
+			note(r.ID, "moved "+from[0]+" ->", to)
+		default:
+			note(r.ID, "stopped on", from)
+			note(r.ID, started+" on", to)
+		}
+		note(r.ID, "restarted on", slices.DeleteFunc(without(r.Nodes, to), func(node string) bool {
+			key := starts[[2]string{r.ID, node}]
+			return key == "" || key == startsBefore[[2]string{r.ID, node}]
+		}))
+		note(r.ID, "demoted on", without(without(o.Promoted, r.Promoted), from))
+		note(r.ID, "promoted on", without(r.Promoted, o.Promoted))
+	}
+	for _, id := range slices.Sorted(maps.Keys(old)) {
+		note(id, "stopped on", old[id].Nodes)
+	}
+	const most = 6
+	for _, what := range order {
+		names := strings.Join(ids[what][:min(len(ids[what]), most)], ", ")
+		if n := len(ids[what]) - most; n > 0 {
+			names += fmt.Sprintf(" and %d more", n)
+		}
+		out = append(out, names+" "+what)
+	}
+	return out
+}
+
+// startKeys identifies the last successful start of each resource on each node.
+func startKeys(res *pengine.Result) map[[2]string]string {
+	out := map[[2]string]string{}
+	for _, n := range res.Nodes() {
+		for _, r := range n.History().First("lrm_resources").All("lrm_resource") {
+			for _, op := range r.Children {
+				if op.Get("operation") == "start" && op.Get("rc-code") == "0" {
+					out[[2]string{r.ID(), n.Name()}] = op.Get("transition-key")
+				}
+			}
+		}
+	}
+	return out
+}
+
+func without(list, drop []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(s string) bool { return slices.Contains(drop, s) })
+}

@@ -1,0 +1,174 @@
+// Package events keeps one entry for each incident: what the cluster did, why, and how
+// long it took. A Tracker derives the entries from snapshots; a Log stores them.
+package events
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/pkg/atomicfile"
+)
+
+// FileName is the log in the state directory: one Entry a line, as JSON. A later line
+// replaces an earlier one with the same id.
+const FileName = "events.jsonl"
+
+// Limit is how many entries a log keeps.
+const Limit = 1000
+
+// Entry is one incident.
+type Entry struct {
+	ID string `json:"id"`
+	// Revision grows when the entry is updated.
+	Revision int `json:"revision"`
+	// Time is when the cluster noticed the cause, by the clock of Node.
+	Time      time.Time `json:"time"`
+	Node      string    `json:"node"`
+	Causes    []string  `json:"causes,omitempty"`
+	Decisions []string  `json:"decisions,omitempty"`
+	Seconds   float64   `json:"seconds"`
+	// Unfinished tells that the cluster was still working on it.
+	Unfinished bool `json:"unfinished,omitempty"`
+	// Repeats counts identical incidents directly before this one.
+	Repeats int `json:"repeats,omitempty"`
+}
+
+// String is the entry as one line, without its time.
+func (e Entry) String() string {
+	text := strings.Join(e.Decisions, "; ")
+	if text != "" && !e.Unfinished {
+		text += fmt.Sprintf(" in %.1f s", max(e.Seconds, 0.1))
+	}
+	if text != "" && len(e.Causes) > 0 {
+		text += ": "
+	}
+	text += strings.Join(e.Causes, "; ")
+	if e.Unfinished {
+		text += " (in progress)"
+	}
+	if e.Repeats > 0 {
+		text += fmt.Sprintf(" (%d times in a row)", e.Repeats+1)
+	}
+	return text
+}
+
+// Log is the bounded list of entries on one node. It is safe for concurrent use.
+type Log struct {
+	path    string
+	mu      sync.Mutex
+	entries []Entry // by time
+	lines   int     // in the file
+	damaged bool    // the file must be rewritten before anything is appended
+}
+
+// Open reads the log of a state directory, skipping damaged lines. The Log is usable
+// even if there is an error.
+func Open(stateDir string) (*Log, error) {
+	l := &Log{path: filepath.Join(stateDir, FileName)}
+	text, err := os.ReadFile(l.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return l, nil
+	}
+	for line := range bytes.Lines(text) {
+		var e Entry
+		if json.Unmarshal(line, &e) == nil && e.ID != "" {
+			l.merge(e)
+		}
+		l.lines, l.damaged = l.lines+1, !bytes.HasSuffix(line, []byte("\n"))
+	}
+	return l, err
+}
+
+// merge takes an entry and reports whether it was new.
+func (l *Log) merge(e Entry) bool {
+	if i := slices.IndexFunc(l.entries, func(x Entry) bool { return x.ID == e.ID }); i >= 0 {
+		if l.entries[i].Revision >= e.Revision {
+			return false
+		}
+		l.entries = slices.Delete(l.entries, i, i+1)
+	}
+	i := len(l.entries)
+	for i > 0 && l.entries[i-1].Time.After(e.Time) {
+		i--
+	}
+	if l.entries = slices.Insert(l.entries, i, e); len(l.entries) > Limit {
+		l.entries = slices.Delete(l.entries, 0, 1)
+		return i > 0
+	}
+	return true
+}
+
+// Add stores entries and returns those that were new. After an error they are in memory,
+// and the next Add writes them.
+func (l *Log) Add(entries ...Entry) (added []Entry, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range entries {
+		if l.merge(e) {
+			added = append(added, e)
+		}
+	}
+	if len(added) > 0 {
+		err = l.write(added)
+		l.damaged = err != nil
+	}
+	return added, err
+}
+
+func (l *Log) write(added []Entry) error {
+	rewrite := l.damaged || l.lines+len(added) > 2*Limit
+	if rewrite {
+		added, l.lines = l.entries, 0
+	}
+	l.lines += len(added)
+	var text bytes.Buffer
+	enc := json.NewEncoder(&text)
+	enc.SetEscapeHTML(false)
+	for _, e := range added {
+		if err := enc.Encode(e); err != nil {
+			return err
+		}
+	}
+	if rewrite {
+		return atomicfile.Durable(l.path, text.Bytes(), 0o600)
+	}
+	f, err := os.OpenFile(l.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = text.WriteTo(f)
+	return errors.Join(err, f.Close())
+}
+
+// Entries returns all entries, oldest first.
+func (l *Log) Entries() []Entry {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return append([]Entry{}, l.entries...)
+}
+
+// Revisions tells which entries somebody has, by id.
+type Revisions map[string]int
+
+// RevisionsOf returns the revisions of a list.
+func RevisionsOf(entries []Entry) Revisions {
+	out := make(Revisions, len(entries))
+	for _, e := range entries {
+		out[e.ID] = e.Revision
+	}
+	return out
+}
+
+// Missing returns the entries that are new to the holder of these revisions.
+func (r Revisions) Missing(entries []Entry) []Entry {
+	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return r[e.ID] >= e.Revision })
+}

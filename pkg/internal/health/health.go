@@ -1,0 +1,233 @@
+// Package health decides whether a cluster is healthy, degraded or down, and says why.
+// The status and doctor commands, the console and the metrics all use its verdict.
+package health
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
+)
+
+// Level is the severity of a finding, or the state of the cluster.
+type Level string
+
+// The levels, from best to worst.
+const (
+	Healthy Level = "healthy"
+	// Warning is a risk or a leftover. A cluster with only warnings is healthy.
+	Warning Level = "warning"
+	// Degraded means that services run, but redundancy is reduced.
+	Degraded Level = "degraded"
+	// Down means that something that should run does not.
+	Down Level = "down"
+)
+
+func (l Level) rank() int { return slices.Index([]Level{Healthy, Warning, Degraded, Down}, l) }
+
+// ExitCode is 0, 1 or 2, as monitoring plug-ins use them.
+func (l Level) ExitCode() int { return max(0, l.rank()-1) }
+
+// Finding is one thing that is wrong.
+type Finding struct {
+	Level Level `json:"level"`
+	// Code names the kind of finding, for programs; docs/troubleshooting.md lists them.
+	Code string `json:"code"`
+	// Subject is the node, resource or device concerned.
+	Subject string `json:"subject,omitempty"`
+	Text    string `json:"text"`
+	Remedy  string `json:"remedy,omitempty"`
+}
+
+// Findings is a list that checks append to.
+type Findings []Finding
+
+// Add appends a finding, unless one with the same text is there.
+func (fs *Findings) Add(level Level, code, subject, text, remedy string) {
+	if !slices.ContainsFunc(*fs, func(f Finding) bool { return f.Text == text }) {
+		*fs = append(*fs, Finding{level, code, subject, text, remedy})
+	}
+}
+
+// Sort puts the worst first.
+func (fs Findings) Sort() {
+	slices.SortStableFunc(fs, func(a, b Finding) int { return cmp.Compare(b.Level.rank(), a.Level.rank()) })
+}
+
+// State is the state of a cluster with these findings.
+func (fs Findings) State() Level {
+	state := Healthy
+	for _, f := range fs {
+		if f.Level.ExitCode() > state.ExitCode() {
+			state = f.Level
+		}
+	}
+	return state
+}
+
+// Report is the health of a cluster as one node sees it.
+type Report struct {
+	State    Level    `json:"state"`
+	Findings Findings `json:"findings"`
+	// Node is whose view this is.
+	Node           string             `json:"node,omitempty"`
+	DC             string             `json:"dc,omitempty"`
+	Quorum         bool               `json:"quorum"`
+	Exclusion      string             `json:"exclusion,omitempty"`
+	FencingEnabled bool               `json:"fencing_enabled"`
+	Nodes          []Node             `json:"nodes"`
+	Resources      []Resource         `json:"resources"`
+	FenceTests     []client.FenceTest `json:"fence_tests,omitempty"`
+	Directors      []lvshealth.Report `json:"directors,omitempty"`
+}
+
+// Input is what a verdict is based on.
+type Input struct {
+	Root *cib.Element
+	// Local is the status of this node's daemon; nil judges the document alone.
+	Local *client.Status
+	// Members are the statuses of the other members, as far as they are known.
+	Members []*client.Status
+	Now     time.Time
+	// Explain runs the whole policy engine, if needed, to say why a resource is stopped.
+	Explain bool
+}
+
+// Fetch asks a daemon for an Input.
+func Fetch(ctx context.Context, c *client.Client) (in Input, err error) {
+	in = Input{Members: FetchMembers(ctx, c), Explain: true}
+	if in.Root, err = c.Document(ctx); err != nil {
+		return in, err
+	}
+	in.Local, err = c.Status(ctx)
+	in.Now = time.Now()
+	return in, err
+}
+
+// Query asks a daemon and judges its answers.
+func Query(ctx context.Context, c *client.Client) (*Report, error) {
+	in, err := Fetch(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return Assess(in)
+}
+
+// FetchMembers returns the statuses of the other members. Older daemons and restricted
+// accounts get none; the verdict then rests on what this node sees.
+func FetchMembers(ctx context.Context, c *client.Client) []*client.Status {
+	members, _ := client.Query[[]*client.Status](ctx, c, &client.Request{Verb: client.VerbMembers})
+	return members
+}
+
+// Unreachable is the report when the local daemon cannot be asked.
+func Unreachable(err error) *Report {
+	return &Report{State: Down, Nodes: []Node{}, Resources: []Resource{},
+		Findings: Findings{{Level: Down, Code: "daemon-down", Text: err.Error(), Remedy: "quorate doctor checks what would keep it from starting or joining"}}}
+}
+
+// assessment is a report in the making.
+type assessment struct {
+	Input
+	*Report
+	res       *pengine.Result
+	explained *pengine.Result
+}
+
+// Assess judges a cluster. It is a pure function.
+func Assess(in Input) (*Report, error) {
+	res, err := pengine.Schedule(in.Root, in.Now, pengine.Options{StatusOnly: true, Constraints: true, ShowPending: true})
+	if err != nil {
+		return nil, err
+	}
+	a := &assessment{Input: in, res: res, Report: &Report{Findings: Findings{}, Nodes: []Node{}, Resources: []Resource{}}}
+	a.quorum()
+	for _, st := range a.statuses() {
+		a.Findings = append(a.Findings, Network(st)...)
+		if o := st.Observed; o != nil {
+			a.FenceTests = append(a.FenceTests, o.FenceTests...)
+		}
+	}
+	a.fencing()
+	a.nodes()
+	a.links()
+	a.resources()
+	a.leftoverBans()
+	a.realServers()
+	a.daemonProblems()
+	a.Findings.Sort()
+	a.State = a.Findings.State()
+	return a.Report, nil
+}
+
+// statuses returns the local status and then the members'.
+func (in Input) statuses() []*client.Status {
+	if in.Local == nil {
+		return nil
+	}
+	return append([]*client.Status{in.Local}, in.Members...)
+}
+
+func (a *assessment) quorum() {
+	a.Quorum, _ = cib.ParseBool(a.Root.Get("have-quorum"))
+	reason := "no quorum"
+	if st := a.Local; st != nil {
+		a.Node, a.DC, a.Quorum, a.Exclusion = st.Node, st.View.DC, st.View.Quorum, st.Lease.Exclusion
+		reason = st.Node + " has no quorum: " + strings.TrimPrefix(st.View.Reason, "no quorum: ")
+	}
+	if !a.Quorum {
+		a.Findings.Add(Down, "no-quorum", a.Node, reason, "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help")
+	}
+	if a.res.Maintenance() {
+		a.Findings.Add(Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
+	}
+}
+
+// daemonProblems passes on what the daemons report in their own words.
+func (a *assessment) daemonProblems() {
+	seen := map[string]bool{}
+	for _, st := range a.statuses() {
+		for _, text := range st.Problems {
+			// Exclusion has a field of its own, and every node compares every ha.cf.
+			if seen[text] || strings.HasPrefix(text, "exclusion ") || st != a.Local && strings.HasPrefix(text, "ha.cf of ") {
+				continue
+			}
+			seen[text] = true
+			if st != a.Local {
+				text = "on " + st.Node + ": " + text
+			}
+			a.Findings.Add(Degraded, "problem", st.Node, text, "")
+		}
+	}
+}
+
+func (a *assessment) realServers() {
+	a.Directors = lvshealth.Read(a.Root)
+	for _, f := range lvshealth.Findings(a.Directors) {
+		level := Degraded
+		if f.Outage {
+			level = Down
+		}
+		a.Findings.Add(level, "load-balancing", f.Service, f.Text, "crm_mon -1 shows each real server as each director sees it")
+	}
+}
+
+// Age formats a duration with one unit.
+func Age(d time.Duration) string {
+	switch d = max(d, 0); {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%.0f s", d.Seconds())
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%.0f h", d.Hours())
+	}
+	return fmt.Sprintf("%.0f days", d.Hours()/24)
+}

@@ -1,0 +1,109 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/pengine"
+)
+
+// NodeState is what a node is doing.
+type NodeState string
+
+// The states of a node. An unclean node is lost and may still run resources.
+const (
+	Online      NodeState = "online"
+	Standby     NodeState = "standby"
+	Maintenance NodeState = "maintenance"
+	Offline     NodeState = "offline"
+	Unclean     NodeState = "unclean"
+)
+
+// NodeStates lists them all.
+var NodeStates = []NodeState{Online, Standby, Maintenance, Offline, Unclean}
+
+// Node is a node or an arbiter.
+type Node struct {
+	Name    string    `json:"name"`
+	State   NodeState `json:"state"`
+	Arbiter bool      `json:"arbiter,omitempty"`
+}
+
+// StateOf returns the state of a node.
+func StateOf(n pengine.Node) NodeState {
+	switch {
+	case n.Unclean():
+		return Unclean
+	case !n.Online():
+		return Offline
+	case n.Maintenance():
+		return Maintenance
+	case n.Standby():
+		return Standby
+	}
+	return Online
+}
+
+// clusterNodes returns the nodes that run a daemon.
+func clusterNodes(res *pengine.Result) []pengine.Node {
+	return slices.DeleteFunc(slices.Clone(res.Nodes()), func(n pengine.Node) bool { return n.Kind() == "ping" || n.Kind() == "remote" })
+}
+
+func (a *assessment) nodes() {
+	for _, n := range clusterNodes(a.res) {
+		a.Nodes = append(a.Nodes, Node{Name: n.Name(), State: StateOf(n)})
+	}
+	if a.Local != nil {
+		// Arbiters, and voters that have never joined, are not in the configuration.
+		for _, e := range a.Local.Electorate {
+			if e.Votes == 0 || a.res.FindNode(e.Name).OK() {
+				continue
+			}
+			n := Node{Name: e.Name, State: Offline, Arbiter: e.Arbiter}
+			if a.Local.View.Has(e.Name) || e.Arbiter && heard(peerOf(a.Local, e.Name)) {
+				n.State = Online
+			}
+			a.Nodes = append(a.Nodes, n)
+		}
+	}
+	slices.SortFunc(a.Nodes, func(x, y Node) int { return strings.Compare(x.Name, y.Name) })
+	for _, n := range a.Nodes {
+		switch n.State {
+		case Standby:
+			a.Findings.Add(Warning, "standby", n.Name, n.Name+" is in standby and takes over nothing", "quorate node online "+n.Name)
+		case Maintenance:
+			a.Findings.Add(Degraded, "maintenance", n.Name, n.Name+" is in maintenance: its resources are not monitored or recovered", "quorate node online "+n.Name)
+		case Offline, Unclean:
+			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", n.Name))
+		}
+	}
+	if len(a.Nodes) == 2 && !a.FencingEnabled && (a.Local == nil || a.Exclusion != "guaranteed") {
+		a.Findings.Add(Warning, "unsafe-pair", "", "two nodes with neither arbiter nor fencing: neither can tell a dead peer from a failed link, so both may run the resources", "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)")
+	}
+	if len(a.Nodes) > 2 && a.res.Option("no-quorum-policy") == "ignore" {
+		a.Findings.Add(Warning, "quorum-ignored", "", "no-quorum-policy=ignore: a node that is cut off keeps its resources", "crm_attribute -n no-quorum-policy -D")
+	}
+}
+
+// absence tells a dead node from one that is only out of reach.
+func (a *assessment) absence(n Node) string {
+	text := n.Name + " is offline"
+	if n.State == Unclean {
+		text = n.Name + " is unclean (not fenced yet)"
+	}
+	if a.Local == nil || a.Local.View.Has(n.Name) {
+		return text
+	}
+	p, opinion := peerOf(a.Local, n.Name), diagnosis(a.Local).Gossip[n.Name].Opinion
+	switch {
+	case heard(p) || len(p.HeardBy) > 0:
+		return text + ": it is alive, but cannot talk to every member"
+	case !slices.ContainsFunc(peers(a.Local), heard):
+		return text + ": " + a.Node + " does not hear it"
+	case opinion == link.OpinionDead || opinion == link.OpinionSuspect:
+		return text + ": no member hears it and indirect probes fail, so it is dead or fully cut off"
+	}
+	return text + ": no member hears it"
+}

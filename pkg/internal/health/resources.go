@@ -1,0 +1,317 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+)
+
+// ResourceState is what a resource is doing.
+type ResourceState string
+
+// The states of a resource.
+const (
+	Running ResourceState = "running"
+	// Pending: it is being started or stopped.
+	Pending ResourceState = "pending"
+	// Stopped: it should run and does not.
+	Stopped ResourceState = "stopped"
+	// Disabled: it, or something that it needs, was stopped on purpose.
+	Disabled ResourceState = "disabled"
+	Failed   ResourceState = "failed"
+	// Blocked: the cluster cannot recover it without help.
+	Blocked   ResourceState = "blocked"
+	Unmanaged ResourceState = "unmanaged"
+	// Unknown: this node has no quorum and cannot tell.
+	Unknown ResourceState = "unknown"
+)
+
+// ResourceStates lists them all.
+var ResourceStates = []ResourceState{Running, Pending, Stopped, Disabled, Failed, Blocked, Unmanaged, Unknown}
+
+// recentFailure is how long a failure that was recovered keeps the cluster degraded.
+const recentFailure = 10 * time.Minute
+
+// Resource is one configured primitive, with all its instances if it is cloned.
+type Resource struct {
+	ID    string `json:"id"`
+	Agent string `json:"agent"`
+	// Parents are the group and the clone around it, innermost first.
+	Parents    []string       `json:"parents,omitempty"`
+	State      ResourceState  `json:"state"`
+	Nodes      []string       `json:"nodes"`
+	Promoted   []string       `json:"promoted,omitempty"`
+	FailCounts map[string]int `json:"fail_counts,omitempty"`
+}
+
+// Within reports whether the resource is the named one or part of it.
+func (r Resource) Within(id string) bool { return r.ID == id || slices.Contains(r.Parents, id) }
+
+// Summary is its state and place in a few words.
+func (r Resource) Summary() string {
+	text := string(r.State)
+	if len(r.Nodes) > 0 {
+		text += " on " + strings.Join(r.Nodes, ", ")
+	}
+	if len(r.Promoted) > 0 {
+		text += "; promoted on " + strings.Join(r.Promoted, ", ")
+	}
+	return text
+}
+
+// Primitives returns the instances of each configured primitive. Resources that were
+// removed from the configuration are included while they are active.
+func Primitives(res *pengine.Result) (all [][]pengine.Resource) {
+	index := map[string]int{}
+	var visit func([]pengine.Resource)
+	visit = func(list []pengine.Resource) {
+		for _, r := range list {
+			if r.Kind() != pengine.Primitive {
+				visit(r.Children())
+				continue
+			}
+			if r.Implicit() || r.Orphan() && len(r.Running()) == 0 {
+				continue
+			}
+			i, known := index[r.XMLID()]
+			if !known {
+				i, index[r.XMLID()], all = len(all), len(all), append(all, nil)
+			}
+			all[i] = append(all[i], r)
+		}
+	}
+	visit(res.Top())
+	return all
+}
+
+// Describe sums up the instances of one primitive.
+func Describe(instances []pengine.Resource) Resource {
+	first := instances[0]
+	out := Resource{ID: first.XMLID(), Agent: first.Agent(), Nodes: []string{}, State: Stopped}
+	for p := first.Parent(); p.OK(); p = p.Parent() {
+		out.Parents = append(out.Parents, p.XMLID())
+	}
+	// One working instance outweighs a failed one: the service is there.
+	precedence := []ResourceState{Stopped, Disabled, Pending, Failed, Blocked, Unmanaged, Running}
+	for _, r := range instances {
+		nodes := onlineNodes(r)
+		out.Nodes = append(out.Nodes, nodes...)
+		if r.Promoted() {
+			out.Promoted = append(out.Promoted, nodes...)
+		}
+		if s := instanceState(r, len(nodes)); slices.Index(precedence, s) > slices.Index(precedence, out.State) {
+			out.State = s
+		}
+	}
+	slices.Sort(out.Nodes)
+	slices.Sort(out.Promoted)
+	out.Nodes = slices.Compact(out.Nodes)
+	return out
+}
+
+func onlineNodes(r pengine.Resource) (names []string) {
+	for _, n := range r.Running() {
+		if n.Online() {
+			names = append(names, n.Name())
+		}
+	}
+	return names
+}
+
+func instanceState(r pengine.Resource, active int) ResourceState {
+	switch x := r.XML(); {
+	case x.Get("blocked") == "true":
+		return Blocked
+	case active > 0 && r.Failed():
+		return Failed
+	case x.Get("role") == "Starting" || x.Get("role") == "Stopping":
+		return Pending
+	case active == 0 && strings.EqualFold(r.Meta()["target-role"], "Stopped"):
+		return Disabled
+	case !r.Managed():
+		return Unmanaged
+	case active == 0:
+		return Stopped
+	}
+	return Running
+}
+
+func (a *assessment) resources() {
+	all, failures, nodes := Primitives(a.res), Failures(a.res), a.res.Nodes()
+	for _, instances := range all {
+		a.Resources = append(a.Resources, Describe(instances))
+	}
+	a.disableDependents()
+	for i, instances := range all {
+		r := &a.Resources[i]
+		if !a.Quorum {
+			if len(r.Nodes) == 0 && r.State != Disabled {
+				r.State = Unknown
+			}
+			continue
+		}
+		for _, n := range nodes {
+			if count, _ := instances[0].FailCount(n, true); count > 0 {
+				if r.FailCounts == nil {
+					r.FailCounts = map[string]int{}
+				}
+				r.FailCounts[n.Name()] = int(count)
+			}
+		}
+		a.judge(*r, instances, failures[r.ID])
+	}
+}
+
+// disableDependents marks what cannot run because something that it needs is disabled.
+func (a *assessment) disableDependents() {
+	dependents := dependents(a.Root.First("configuration"))
+	parts := map[string][]*Resource{}
+	var queue []*Resource
+	for i := range a.Resources {
+		r := &a.Resources[i]
+		for _, id := range append([]string{r.ID}, r.Parents...) {
+			parts[id] = append(parts[id], r)
+		}
+		if r.State == Disabled {
+			queue = append(queue, r)
+		}
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		for _, id := range append([]string{queue[0].ID}, queue[0].Parents...) {
+			for _, dependent := range dependents[id] {
+				for _, r := range parts[dependent] {
+					if r.State == Stopped {
+						r.State, queue = Disabled, append(queue, r)
+					}
+				}
+			}
+		}
+	}
+}
+
+// dependents maps a resource to those that groups and mandatory constraints make need it.
+func dependents(conf *cib.Element) map[string][]string {
+	out := map[string][]string{}
+	need := func(first, then string) { out[first] = append(out[first], then) }
+	chain := func(list []*cib.Element) {
+		for i := 1; i < len(list); i++ {
+			need(list[i-1].ID(), list[i].ID())
+		}
+	}
+	conf.Walk(func(e *cib.Element) bool {
+		switch {
+		case e.Name == "group":
+			chain(e.All("primitive"))
+		case e.Name == "rsc_colocation" && strings.TrimPrefix(e.Get("score"), "+") == "INFINITY":
+			need(e.Get("with-rsc"), e.Get("rsc"))
+		case e.Name == "rsc_order" && e.Get("score") != "0" && (e.Get("kind") == "" || e.Get("kind") == "Mandatory"):
+			need(e.Get("first"), e.Get("then"))
+		default:
+			return true
+		}
+		for _, set := range e.All("resource_set") {
+			if set.Get("sequential") != "false" {
+				chain(set.All("resource_ref"))
+			}
+		}
+		return true
+	})
+	return out
+}
+
+// judge adds the findings about one resource.
+func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []Failure) {
+	first, retry := instances[0], "fix the cause, then quorate resource retry "+r.ID
+	outage := Down
+	if first.Class() == "stonith" {
+		outage = Degraded
+	}
+	switch r.State {
+	case Disabled:
+		return
+	case Stopped, Failed, Blocked:
+		text, remedy := r.ID+" is "+r.Summary(), retry
+		if len(failures) > 0 {
+			text += ": " + failures[0].Text
+			if n := len(failures) - 1; n > 0 {
+				text += fmt.Sprintf(" (and %d more)", n)
+			}
+		} else {
+			text, remedy = text+a.whyStopped(r.ID), "quorate why "+r.ID
+		}
+		a.Findings.Add(outage, "resource-down", r.ID, text, remedy)
+		return
+	case Pending:
+		a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is being started or stopped", "wait; quorate events --follow shows the outcome")
+	case Unmanaged:
+		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
+			a.Findings.Add(Warning, "unmanaged", r.ID, r.ID+" is unmanaged: it is not recovered if it fails", "quorate resource set "+r.ID+" --meta is-managed= --meta maintenance=")
+		}
+	case Running:
+		if top := first.Outermost(); top.Promotable() && top.PromotedMax() > 0 && !top.Disabled() && !first.Disabled() && len(r.Promoted) == 0 {
+			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node", "quorate why "+top.ID())
+		}
+	}
+	for _, x := range instances {
+		if nodes := onlineNodes(x); len(nodes) > 1 {
+			a.Findings.Add(Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", "make sure that only the cluster starts it")
+		}
+	}
+	for _, f := range failures {
+		count, limit := r.FailCounts[f.Node], int(first.MigrationThreshold())
+		switch {
+		case f.Unusable && Banned(first, f.Node):
+		case f.Unusable, limit > 0 && count >= limit:
+			a.Findings.Add(Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: %s", r.ID, f.Node, f.Text), retry)
+		case a.Now.Sub(f.At) < recentFailure:
+			a.Findings.Add(Degraded, "resource-failed", r.ID, f.Text, retry)
+		default:
+			a.Findings.Add(Warning, "resource-failed", r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text, retry)
+		}
+	}
+}
+
+// Banned reports whether a location constraint keeps a resource off a node.
+func Banned(r pengine.Resource, node string) bool {
+	for ; r.OK(); r = r.Parent() {
+		for _, l := range r.Locations() {
+			if l.Node.Name() == node && l.Score <= -pengine.Infinity && l.Role != "Promoted" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// whyStopped returns the policy engine's reason after a colon, or "".
+func (a *assessment) whyStopped(id string) string {
+	if a.Explain && a.explained == nil {
+		// The first run has accepted the same document.
+		a.explained, _ = pengine.Schedule(a.Root, a.Now, pengine.Options{Explain: true, LocalOnly: true})
+	}
+	if a.explained != nil {
+		if w := a.explained.Why(id); w != nil {
+			return ": " + w.Sentence
+		}
+	}
+	return ""
+}
+
+// leftoverBans reports what "move" and "ban" have left behind without an end date.
+func (a *assessment) leftoverBans() {
+	for _, e := range a.Root.Path("configuration", "constraints").All("rsc_location") {
+		rsc, node := e.Get("rsc"), e.Get("node")
+		remedy := "quorate resource clear " + rsc
+		switch {
+		case node == "": // a rule, with a lifetime
+		case strings.HasPrefix(e.ID(), "cli-ban-"):
+			a.Findings.Add(Warning, "forgotten-ban", rsc, fmt.Sprintf("%s is banned from %s without an end (%s), even if no other node is left", rsc, node, e.ID()), remedy)
+		case strings.HasPrefix(e.ID(), "cli-prefer-"):
+			a.Findings.Add(Warning, "forgotten-move", rsc, fmt.Sprintf("%s is pinned to %s by a move (%s), and goes back whenever %[2]s returns", rsc, node, e.ID()), remedy)
+		}
+	}
+}
