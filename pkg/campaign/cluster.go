@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -47,6 +48,11 @@ type setting struct {
 	cib string
 	// crowd tells that many daemons share this computer.
 	crowd bool
+	// directives are more lines of ha.cf, files more files for every node.
+	directives string
+	files      map[string]string
+	// unstarted leaves it to the caller to start the daemons.
+	unstarted bool
 	// patience is how long a state may take.
 	patience time.Duration
 }
@@ -77,7 +83,7 @@ func (s setting) haCF() string {
 			fmt.Fprintf(&b, "ucast eth1 %s\n", beatIP(i).Addr())
 		}
 	}
-	b.WriteString("crm yes\n")
+	b.WriteString(s.directives + "crm yes\n")
 	return b.String()
 }
 
@@ -130,7 +136,9 @@ type cluster struct {
 
 // newCluster builds the lab and starts every daemon.
 func (c *campaign) newCluster(ctx context.Context, s setting) (*cluster, error) {
-	l, err := lab.New(lab.Options{Segments: []string{segPublic, segBeat}, Files: c.files(), TempDir: c.TempDir})
+	files := c.files()
+	maps.Copy(files, s.files)
+	l, err := lab.New(lab.Options{Segments: []string{segPublic, segBeat}, Files: files, TempDir: c.TempDir})
 	if err != nil {
 		return nil, err
 	}
@@ -203,6 +211,9 @@ func (k *cluster) build(ctx context.Context) error {
 		if k.wire, err = k.outside.NewWire("eth0", floating, 5*time.Millisecond); err != nil {
 			return err
 		}
+	}
+	if k.unstarted {
+		return ctx.Err()
 	}
 	for _, name := range k.names {
 		if err := k.start(name); err != nil {

@@ -17,7 +17,10 @@ import (
 type Options struct {
 	// Binary is the program under test.
 	Binary string
-	// Parts are names of [Parts]; empty means all.
+	// Baseline is the program that the part compare measures beside it; empty
+	// means the last release, built from git.
+	Baseline string
+	// Parts are names of [Parts]; empty means all but chaos and compare.
 	Parts []string
 	// Seed decides when faults come; 0 draws one.
 	Seed uint64
@@ -51,6 +54,10 @@ type Options struct {
 	Deaths              int
 	// Rate is the number of bad packets a second of flood.
 	Rate int
+	// Chaos is the number of faults of the part chaos, over all its set-ups.
+	// Setups and Kinds select set-ups and kinds of faults by name; empty means all.
+	Chaos         int
+	Setups, Kinds []string
 	// TempDir is where the labs lie; empty means the system's.
 	TempDir string
 	// Keep leaves the logs of the nodes behind although all went well.
@@ -61,7 +68,7 @@ type Options struct {
 
 // Default are the numbers of the full campaign.
 func Default() Options {
-	return Options{Crashes: 30, Cuts: 30, Rounds: 20, Faults: 5, Classic: true, Steady: 30 * time.Minute, Calm: 30 * time.Minute, Flood: time.Minute,
+	return Options{Chaos: 300, Crashes: 30, Cuts: 30, Rounds: 20, Faults: 5, Classic: true, Steady: 30 * time.Minute, Calm: 30 * time.Minute, Flood: time.Minute,
 		Idle: time.Minute, Hold: time.Minute, Nodes: 32, Keepalive: "1", Deadtime: "5", Deaths: 4, Rate: 100_000, Edits: 10 * time.Second, Commands: 100, Kills: 500, LargeEdits: 100, LargeSize: 5 << 20, LargePace: 400 * time.Millisecond, Addresses: 300, Dummies: 2000, Watch: time.Minute, Out: io.Discard}
 }
 
@@ -71,7 +78,7 @@ func Short() Options {
 	o.Crashes, o.Cuts, o.Rounds, o.Faults, o.Classic = 4, 4, 3, 1, false
 	o.Steady, o.Calm, o.Flood, o.Idle, o.Hold = time.Minute, 5*time.Second, 5*time.Second, 4*time.Second, 3*time.Second
 	o.Nodes, o.Keepalive, o.Deadtime, o.Deaths, o.Rate = 8, "200ms", "1", 1, 20_000
-	o.LargeEdits = 10
+	o.LargeEdits, o.Chaos = 10, 30
 	o.Edits, o.Commands, o.Kills = time.Second, 10, 30
 	o.Addresses, o.Dummies, o.Watch = 100, 150, 20*time.Second
 	return o
@@ -104,7 +111,12 @@ var parts = []part{
 	{"addresses", "how fast hundreds of addresses move from node to node", (*campaign).addresses},
 	{"dummies", "thousands of resources with monitors on three nodes", (*campaign).dummies},
 	{"idle", "what an idle cluster of three costs", (*campaign).idle},
+	{"chaos", "random faults and operator actions under PostgreSQL, a slow service and an address", (*campaign).chaos},
+	{"compare", "address failover of two binaries at 75 ms / 300 ms", (*campaign).compare},
 }
+
+// onRequest are the parts that run only when named: they need PostgreSQL or git.
+var onRequest = []string{"chaos", "compare"}
 
 // Parts returns the names of all parts with what they measure.
 func Parts() (out []string) {
@@ -132,7 +144,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	}
 	fmt.Fprintf(o.Out, "campaign: %s, seed %d, %d processors, load average %s\n", r.Version, r.Seed, r.CPUs, r.Load)
 	for _, p := range parts {
-		if len(o.Parts) > 0 && !slices.Contains(o.Parts, p.name) {
+		if (len(o.Parts) > 0 || slices.Contains(onRequest, p.name)) && !slices.Contains(o.Parts, p.name) {
 			continue
 		}
 		// Each part has chance of its own: one alone repeats as in the whole.

@@ -18,15 +18,7 @@ func TestShort(t *testing.T) {
 		t.Skip("SKIPPED: nft (nftables) is not installed; without it no packet gets lost")
 	}
 	o := Short()
-	o.Binary = filepath.Join(t.TempDir(), "quorate")
-	if err := os.Chmod(filepath.Dir(o.Binary), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	build := exec.Command("go", "build", "-o", o.Binary, "github.com/quorate/quorate/cmd/quorate")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
+	o.Binary = buildProgram(t)
 	o.Parts = []string{"failover", "standby", "steady", "flood", "nodes32", "edits", "kills", "addresses", "idle"}
 	o.Crashes, o.Cuts = 2, 2
 	text := new(strings.Builder)
@@ -56,4 +48,18 @@ func TestShort(t *testing.T) {
 			}
 		}
 	}
+}
+
+func buildProgram(t *testing.T) string {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "quorate")
+	if err := os.Chmod(filepath.Dir(binary), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	build := exec.Command("go", "build", "-o", binary, "github.com/quorate/quorate/cmd/quorate")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	return binary
 }

@@ -26,7 +26,7 @@ func main() {
 	}
 	flag.Bool("short", false, "small numbers, about two minutes in all; must be the first argument, others change it")
 	list := flag.Bool("list", false, "print the parts and exit")
-	names := flag.String("parts", "", "comma-separated parts; without it all")
+	names := flag.String("parts", "", "comma-separated parts; without it all but chaos and compare")
 	jsonFile := flag.String("json", "", "write the report to `FILE` as JSON")
 	flag.StringVar(&o.Binary, "binary", "bin/quorate", "the program under test")
 	flag.Uint64Var(&o.Seed, "seed", 0, "seed of the moments of the faults; 0 draws one")
@@ -51,6 +51,19 @@ func main() {
 	flag.StringVar(&o.Deadtime, "deadtime", o.Deadtime, "deadtime of nodes32")
 	flag.IntVar(&o.Deaths, "deaths", o.Deaths, "nodes that die in the large cluster of nodes32")
 	flag.IntVar(&o.Rate, "rate", o.Rate, "bad packets a second of flood")
+	flag.IntVar(&o.Chaos, "chaos", o.Chaos, "faults of chaos, over all set-ups")
+	flag.Func("setups", "comma-separated set-ups of chaos: device, watchdog, neither", func(s string) error {
+		o.Setups = strings.Split(s, ",")
+		return nil
+	})
+	flag.Func("kinds", "comma-separated kinds of faults of chaos (docs/chaos.md)", func(s string) error {
+		o.Kinds = strings.Split(s, ",")
+		return nil
+	})
+	flag.Func("baseline", "the `program` that compare measures beside -binary; without it the last release", func(s string) (err error) {
+		o.Baseline, err = filepath.Abs(s)
+		return err
+	})
 	flag.BoolVar(&o.Keep, "keep", false, "keep the logs of the nodes though all went well")
 	flag.Parse()
 	if *list {

@@ -1,0 +1,231 @@
+package campaign
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/lab"
+)
+
+const (
+	pafAgent = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
+	pgHome   = "/var/lib/pg"
+	pgData   = pgHome + "/data"
+	pgLog    = pgHome + "/postgresql.log"
+
+	// A commit needs one of the two standbys. fsync is off because the page cache
+	// of a lab survives a crash anyway.
+	pgSettings = `listen_addresses = '*'
+unix_socket_directories = '/tmp'
+hba_file = '` + pgHome + `/hba.conf'
+primary_conninfo = 'host=%s application_name=%s connect_timeout=2'
+synchronous_standby_names = 'ANY 1 (*)'
+wal_keep_size = 64MB
+wal_sender_timeout = 2s
+wal_receiver_timeout = 2s
+wal_retrieve_retry_interval = 300ms
+shared_buffers = 4MB
+fsync = off
+autovacuum = off
+logging_collector = on
+log_directory = '` + pgHome + `'
+log_filename = 'postgresql.log'
+`
+	// PAF requires that a server cannot replicate from itself.
+	pgAccess = `local all all trust
+host replication all %s/32 reject
+host replication all %s/32 reject
+host replication all samenet trust
+host all all samenet trust
+`
+	postgresConstraints = `<rsc_colocation id="ip-with-primary" score="INFINITY" rsc="pg-ip" with-rsc="pg-clone" with-rsc-role="Promoted"/>
+<rsc_order id="promote-then-ip" first="pg-clone" first-action="promote" then="pg-ip" then-action="start" symmetrical="false"/>
+<rsc_order id="demote-then-ip" first="pg-clone" first-action="demote" then="pg-ip" then-action="stop" symmetrical="false"/>`
+)
+
+var primaryIP = netip.MustParseAddr("10.71.1.251")
+
+func postgresXML(bin string, release time.Duration) string {
+	meta := ""
+	if release > 0 {
+		meta = `<nvpair id="pg-release" name="release-timeout" value="` + haTime(release) + `"/>`
+	}
+	return `<clone id="pg-clone"><meta_attributes id="pg-meta">
+<nvpair id="pg-promotable" name="promotable" value="true"/><nvpair id="pg-notifies" name="notify" value="true"/>` + meta + `</meta_attributes>
+<primitive id="pg" class="ocf" provider="heartbeat" type="pgsqlms"><instance_attributes id="pg-params">
+<nvpair id="pg-bindir" name="bindir" value="` + bin + `"/><nvpair id="pg-data" name="pgdata" value="` + pgData + `"/><nvpair id="pg-host" name="pghost" value="/tmp"/>
+</instance_attributes><operations>
+<op id="pg-start" name="start" interval="0" timeout="60s"/><op id="pg-stop" name="stop" interval="0" timeout="60s"/>
+<op id="pg-promote" name="promote" interval="0" timeout="30s"/><op id="pg-demote" name="demote" interval="0" timeout="120s"/>
+<op id="pg-notify" name="notify" interval="0" timeout="60s"/>
+<op id="pg-primary" name="monitor" interval="2s" timeout="30s" role="Promoted"/><op id="pg-standby" name="monitor" interval="15s" timeout="30s" role="Unpromoted"/>
+</operations></primitive></clone>` + addressXML("pg-ip", primaryIP)
+}
+
+// findPostgres returns the directory of PostgreSQL's programs.
+func findPostgres() (string, error) {
+	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb") // the pattern is valid
+	if _, err := os.Stat(pafAgent); err != nil || len(found) == 0 {
+		return "", errors.New("PostgreSQL or its agent is missing: apt-get install postgresql resource-agents-paf")
+	}
+	if err := exec.Command("setpriv", "--reuid", "postgres", "true").Run(); err != nil {
+		return "", fmt.Errorf("cannot switch to the account postgres (%w): run this as root", err)
+	}
+	return filepath.Dir(found[len(found)-1]), nil
+}
+
+// postgres does the work of the database's administrator.
+type postgres struct {
+	k        *cluster
+	bin      string
+	clients  *pgClients
+	rebuilds atomic.Int64
+}
+
+// script runs shell commands as postgres.
+func (p *postgres) script(ctx context.Context, node, text string) error {
+	return p.k.command(ctx, node, "setpriv", "--reuid", "postgres", "--regid", "postgres", "--clear-groups",
+		"sh", "-ec", "export PATH="+p.bin+":$PATH HOME="+pgHome+" PGDATA="+pgData+"; cd; "+text)
+}
+
+// install creates the database on the first node and copies it to the others.
+func (p *postgres) install(ctx context.Context) error {
+	for i, name := range p.k.names {
+		n := p.k.nodes[name]
+		// Each node's own settings are outside the data directory, which gets copied.
+		if err := errors.Join(
+			p.k.command(ctx, name, "install", "-d", "-o", "postgres", pgHome),
+			os.WriteFile(n.Disk(pgHome, "node.conf"), fmt.Appendf(nil, pgSettings, primaryIP, name), 0o644),
+			os.WriteFile(n.Disk(pgHome, "hba.conf"), fmt.Appendf(nil, pgAccess, primaryIP, publicIP(i).Addr()), 0o644),
+		); err != nil {
+			return err
+		}
+	}
+	first := p.k.names[0]
+	// Without the templates a rebuild copies a third as much.
+	if err := p.script(ctx, first, `initdb -N -A trust --wal-segsize=1 --no-locale
+printf '%s\n' 'create table ledger (id int)' 'update pg_database set datistemplate = false' 'drop database template0' 'drop database template1' |
+	postgres --single -F -c exit_on_error=on postgres
+echo "include '$HOME/node.conf'" >>data/postgresql.conf`); err != nil {
+		return err
+	}
+	for _, name := range p.k.others(first) {
+		if out, err := exec.CommandContext(ctx, "cp", "-a", p.k.nodes[first].Disk(pgData), p.k.nodes[name].Disk(pgData)).CombinedOutput(); err != nil {
+			return fmt.Errorf("copy the database to %s: %w: %s", name, err, out)
+		}
+		// PAF first promotes the server that was last shut down as a primary.
+		if err := p.script(ctx, name, "touch data/standby.signal; pg_ctl -l /dev/null -o --primary_conninfo= start; pg_ctl stop"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rebuild replaces the data of a stopped server with a copy of the primary's, as
+// soon as there is a primary.
+func (p *postgres) rebuild(ctx context.Context, node string) error {
+	err := p.script(ctx, node, `rm -rf copy
+until PGCONNECT_TIMEOUT=2 pg_basebackup -h `+primaryIP.String()+` -D copy -X fetch -c fast --no-sync --no-manifest 2>basebackup.log; do sleep 0.3; done
+touch copy/standby.signal; rm -rf data; mv copy data
+cat postgresql.log >>postgresql.old.log; : >postgresql.log`)
+	if err != nil {
+		return fmt.Errorf("rebuild the former primary: %w", err)
+	}
+	p.rebuilds.Add(1)
+	return nil
+}
+
+var crashedPrimary = regexp.MustCompile(`cluster state: +(in production|shutting down)`)
+
+// afterBoot rebuilds a server that went down as the primary. PAF can neither stop
+// nor demote such a server, so this must precede the start of the daemon.
+func (p *postgres) afterBoot(ctx context.Context, n *lab.Node) error {
+	// A node's few process IDs are reused at once after a boot.
+	if err := os.RemoveAll(n.Disk(pgData, "postmaster.pid")); err != nil {
+		return err
+	}
+	if _, err := os.Stat(n.Disk(pgData, "backup_label")); err == nil {
+		return nil // rebuilt and not yet started
+	}
+	res, err := n.Exec(ctx, p.bin+"/pg_controldata", pgData)
+	if err != nil || !crashedPrimary.Match(res.Stdout) {
+		return err
+	}
+	return p.rebuild(ctx, n.Name())
+}
+
+// rebuildDiverged rebuilds each former primary whose own log says that it cannot
+// follow the new one.
+func (p *postgres) rebuildDiverged(ctx context.Context) error {
+	for _, name := range p.k.names {
+		n := p.k.nodes[name]
+		log, err := os.ReadFile(n.Disk(pgLog))
+		if err != nil {
+			return err
+		}
+		if !bytes.Contains(log, []byte("forked off")) {
+			continue
+		}
+		if !bytes.Contains(log, []byte("selected new timeline")) {
+			return fmt.Errorf("the server on %s has diverged without having been the primary", name)
+		}
+		manage := func(verb string) func() error {
+			return func() error {
+				return p.k.command(ctx, name, program, "crm_resource", verb, "-r", "pg-clone", "-N", name)
+			}
+		}
+		stopped := func() error {
+			_, err := p.k.until(ctx, "the stop of the diverged server on "+name, chaosPoll, func() (bool, string) {
+				_, err := os.Stat(n.Disk(pgData, "postmaster.pid"))
+				return err != nil && p.k.atRest(ctx, p.k.names) == nil, "it runs, or the cluster is busy"
+			})
+			return err
+		}
+		if err := steps(manage("--ban"), stopped, func() error { return p.rebuild(ctx, name) }, manage("--cleanup"), manage("--clear")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// redundant checks that both standbys replicate and that PAF would promote either.
+func (p *postgres) redundant(ctx context.Context) error {
+	if n, err := p.clients.standbys(); err != nil || n != len(p.k.names)-1 {
+		return errors.Join(fmt.Errorf("%d standbys replicate", n), err)
+	}
+	c, err := p.k.ask(p.k.names[0])
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	doc, err := c.Document(ctx)
+	if err != nil {
+		return err
+	}
+	var scores []int
+	doc.Path("configuration", "nodes").Walk(func(e *cib.Element) bool {
+		if score, err := strconv.Atoi(e.Get("value")); err == nil && e.Get("name") == "master-pg" {
+			scores = append(scores, score)
+		}
+		return true
+	})
+	// PAF gives the primary 1001 and healthy standbys a little less.
+	if slices.Sort(scores); len(scores) != len(p.k.names) || scores[0] <= 1 || slices.Index(scores, 1001) != len(scores)-1 {
+		return fmt.Errorf("the promotion scores are %v", scores)
+	}
+	return nil
+}
