@@ -42,6 +42,18 @@ func (n *Node) Recover(gone []string, dryRun bool) error {
 	}
 }
 
+// Stamp returns the last ballot whose state this node took over.
+func (n *Node) Stamp() agree.Ballot {
+	ch := make(chan agree.Ballot, 1)
+	n.inbox.put(func() { ch <- n.m.Inspect().Stamped })
+	select {
+	case b := <-ch:
+		return b
+	case <-n.done:
+		return agree.Ballot{}
+	}
+}
+
 // Electorate lists the voters, and the nodes heard that are none.
 func (n *Node) Electorate() []Elector {
 	ch := make(chan []Elector, 1)
