@@ -71,12 +71,7 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 	later := func(a *client.Response) { d.call(func() { reply(a) }) }
 	switch r.Action {
 	case admin.Inspect:
-		view, _ := d.cluster.View()
-		lease, _ := d.cluster.Lease()
-		config, _ := filepath.Abs(d.opts.ConfigDir)
-		state, _ := filepath.Abs(d.opts.StateDir)
-		reply(adminAnswer(&admin.Reply{ConfigDir: config, StateDir: state, Addresses: admin.Addresses(d.info.conf),
-			Version: cib.VersionOf(d.replica.Root()), Started: d.info.started, Ready: view.Quorum && lease.Valid}, nil))
+		go func() { later(adminAnswer(d.describeNode(), nil)) }()
 	case admin.Restart:
 		d.serveRestart(func(code int, text string) { go later(&client.Response{Code: code, Error: text}) })
 	case admin.EditHACF:
@@ -86,6 +81,19 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 	default:
 		reply(&client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("%s does not know the action %q: it has another version", d.opts.Self, r.Action)})
 	}
+}
+
+func (d *Daemon) describeNode() *admin.Reply {
+	view, _ := d.cluster.View()
+	lease, _ := d.cluster.Lease()
+	r := &admin.Reply{Addresses: admin.Addresses(d.info.conf), Deadtime: d.info.conf.Deadtime,
+		Version: cib.VersionOf(d.replica.Root()), Started: d.info.started, Ready: view.Quorum && lease.Valid}
+	r.ConfigDir, _ = filepath.Abs(d.opts.ConfigDir)
+	r.StateDir, _ = filepath.Abs(d.opts.StateDir)
+	if node, ok := d.cluster.(*ccm.Node); ok {
+		r.Stamp = node.Stamp()
+	}
+	return r
 }
 
 func adminAnswer(r *admin.Reply, err error) *client.Response {

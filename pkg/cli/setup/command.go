@@ -1,6 +1,8 @@
 package setup
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -20,6 +23,7 @@ type options struct {
 	env          *cli.Env
 	dir, self    string
 	iface        string
+	arbiter      string
 	undo, dryRun bool
 }
 
@@ -33,23 +37,29 @@ func newOptions(env *cli.Env, c *cobra.Command) *options {
 	return o
 }
 
+// pairWarning is for a cluster of exactly two voters.
+const pairWarning = `Warning: two nodes cannot tell a dead peer from a broken link. With no arbiter and no
+fencing, both may run the same resources. Add an arbiter (quorate node add --arbiter)
+or a fence device (quorate fence add) before you trust this pair with data.`
+
 // NewInit returns "quorate init".
 func NewInit(env *cli.Env) *cobra.Command {
 	var o *options
 	c := &cobra.Command{
-		Use:   "init [--interface IF] NAME=ADDRESS NAME=ADDRESS...",
-		Short: "ha.cf and authkeys for a first cluster",
-		Long: `init writes ha.cf and authkeys (mode 600, with a new key) for a cluster of the nodes
-named, shows them, and prints the command that does the same on the other nodes.
-A name is what uname -n prints there, an address the one on the network of
-heartbeats. Files that exist are never overwritten.`,
-		Example: `  quorate init --interface eth1 alice=10.0.0.1 bob=10.0.0.2
+		Use:   "init NAME[=ADDRESS] NAME[=ADDRESS]...",
+		Short: "write ha.cf and authkeys for a new cluster",
+		Long: `init writes ha.cf and authkeys (mode 600, with a new key that encrypts all cluster
+traffic), shows them, and prints the command that does the same on the other nodes.
+NAME is what uname -n prints on a node. ADDRESS is its address or host name on the
+heartbeat network; without it NAME is resolved. Existing files are never overwritten.`,
+		Example: `  quorate init alice bob carol
+  quorate init alice=10.0.0.1 bob=10.0.0.2 --arbiter witness=10.0.0.9
   quorate init --undo`,
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.undo {
 				return o.remove()
 			}
-			p, err := NewPlan(args, o.iface)
+			p, err := o.plan(cmd.Context(), args)
 			if err != nil {
 				return cli.Exitf(cli.ExitUsage, "quorate init: %w", err)
 			}
@@ -57,33 +67,74 @@ heartbeats. Files that exist are never overwritten.`,
 				return err
 			}
 			if !o.dryRun {
-				fmt.Fprintf(env.Stdout, "\nOn each other node run this; it holds the key, so keep it to yourself:\n\n  quorate join %s\n\nThen start all nodes: quorate run, or systemctl start quorate.\n", p.Token())
+				fmt.Fprintf(env.Stdout, "\nRun this on each other node. The token contains the cluster key, so keep it private:\n\n  quorate join %s\n\nThen start all nodes: quorate run, or systemctl start quorate.\n", p.Token())
+				if p.arbiter != "" {
+					fmt.Fprintf(env.Stdout, "On %s start this instead: quorate arbiter\n", p.arbiter)
+				}
+			}
+			if len(p.Nodes) == 2 {
+				fmt.Fprintln(env.Stderr, pairWarning)
 			}
 			return nil
 		},
 	}
 	o = newOptions(env, c)
-	c.Flags().StringVarP(&o.iface, "interface", "i", "eth0", "network interface of the heartbeats, the same on all nodes")
+	c.Flags().StringVarP(&o.iface, "interface", "i", "", "network interface of the heartbeats, the same on all nodes (default: the one with this node's address, else eth0)")
+	c.Flags().StringVar(&o.arbiter, "arbiter", "", "a further machine, `NAME[=ADDRESS]`, that votes and runs no resources")
 	return c
+}
+
+// plan makes the plan that the arguments of init describe.
+func (o *options) plan(ctx context.Context, args []string) (*Plan, error) {
+	if len(args) < 2 {
+		return nil, fmt.Errorf("a cluster has two nodes or more: %v is not NAME=ADDRESS NAME=ADDRESS..., or a list of host names", args)
+	}
+	if o.arbiter != "" {
+		args = append(args, o.arbiter)
+	}
+	nodes, err := resolveNodes(ctx, args)
+	if err != nil {
+		return nil, err
+	}
+	p, err := NewPlan(nodes, cmp.Or(o.iface, "eth0"))
+	if err != nil {
+		return nil, err
+	}
+	if o.arbiter != "" {
+		p.arbiter = p.Nodes[len(p.Nodes)-1].Name
+	}
+	own := p.ownInterface()
+	if p.Interface = cmp.Or(o.iface, own, p.Interface); own != "" && own != p.Interface {
+		fmt.Fprintf(o.env.Stderr, "Warning: this node's address is on %s, not on %s; heartbeats may not arrive. Give the addresses on %[2]s as NAME=ADDRESS.\n", own, p.Interface)
+	}
+	return p, nil
 }
 
 // NewJoin returns "quorate join".
 func NewJoin(env *cli.Env) *cobra.Command {
 	var o *options
 	c := &cobra.Command{
-		Use:   "join WORD",
-		Short: "the files of quorate init on another node",
-		Long: `join writes the ha.cf and authkeys (mode 600) of a cluster that was made by quorate
-init on another node, and shows them. The word is what that printed.`,
-		Args: cobra.MaximumNArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
+		Use:   "join [TOKEN | -]",
+		Short: "write the files of an existing cluster on this node",
+		Long: `join writes and shows the ha.cf and authkeys (mode 600) of a cluster, from the token
+that quorate init or quorate node add printed. Without TOKEN it reads standard
+input, which keeps the key out of the shell's history and the process list.`,
+		Example: "  ssh alice quorate node add carol=10.0.0.3 | quorate join",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) (err error) {
 			if o.undo {
 				return o.remove()
 			}
-			if len(args) != 1 {
-				return cli.Exitf(cli.ExitUsage, "quorate join takes the word that quorate init printed")
+			text := strings.Join(args, "")
+			if text == "" || text == "-" {
+				if text, err = admin.ReadSecret(env, "Token: "); err != nil {
+					return err
+				}
 			}
-			p, err := ParseToken(args[0])
+			if text == "" {
+				return cli.Exitf(cli.ExitUsage, "quorate join needs the token that quorate init or quorate node add printed")
+			}
+			p, err := ParseToken(text)
 			if err != nil {
 				return cli.Exitf(cli.ExitDataErr, "quorate join: %w", err)
 			}
@@ -109,7 +160,7 @@ func (o *options) put(p *Plan) error {
 		for _, n := range p.Nodes {
 			names = append(names, n.Name)
 		}
-		return cli.Exitf(cli.ExitUsage, "this machine is %s (uname -n), which is none of the nodes %s", self, strings.Join(names, ", "))
+		return cli.Exitf(cli.ExitUsage, "this machine is %s (uname -n), which is none of the nodes %s; to add it to a running cluster, run on a member: quorate node add %[1]s=ADDRESS", self, strings.Join(names, ", "))
 	}
 	for _, f := range p.files() {
 		fmt.Fprintf(o.env.Stdout, "# %s\n%s\n", filepath.Join(o.dir, f.name), f.shown)

@@ -1,5 +1,4 @@
-// Package setup holds the commands for a first cluster: init writes ha.cf and
-// authkeys on its first node, join makes the same on the others from the word that
-// init printed. Each says what it is about to write, writes nothing over what is
-// there, and can be undone.
+// Package setup holds the commands that decide who is in a cluster. init and join
+// write ha.cf and authkeys, never over existing files, and can be undone. node add
+// and node remove change a running cluster, and recover one that lost its majority.
 package setup

@@ -18,7 +18,11 @@ const recordName = ".quorate-init"
 type file struct{ name, text, shown string }
 
 func (p *Plan) files() []file {
-	return []file{{"ha.cf", p.HACF(), p.HACF()}, {"authkeys", p.Authkeys(), p.shownAuthkeys()}}
+	files := []file{{"ha.cf", p.HACF(), p.HACF()}, {"authkeys", p.Authkeys(), p.shownAuthkeys()}}
+	if text, ok := p.copied["haresources"]; ok {
+		files = append(files, file{"haresources", string(text), string(text)})
+	}
+	return files
 }
 
 // write puts the files into the directory, all or none. One that is there is left,

@@ -3,7 +3,6 @@ package setup
 import (
 	"crypto/rand"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -21,13 +20,11 @@ type Plan struct {
 	Nodes     []Node `json:"nodes"`
 	Interface string `json:"if"`
 	Secret    string `json:"key"`
+
+	arbiter  string            // the one of Nodes that only votes, or ""
+	signOnly bool              // from an older release, whose key does not encrypt
+	copied   map[string][]byte // for a later node: the files of a member, by name
 }
-
-// ErrToken indicates a word that init did not print.
-var ErrToken = errors.New("this is not the word that quorate init printed")
-
-// tokenPrefix begins the word for join.
-const tokenPrefix = "quorate1-"
 
 // NewPlan makes a plan with a key of 32 random bytes. nodes are NAME=ADDRESS.
 func NewPlan(nodes []string, iface string) (*Plan, error) {
@@ -75,41 +72,19 @@ func (p *Plan) check() error {
 	return nil
 }
 
-// Token is the word from which join makes the same plan. It holds the key.
-func (p *Plan) Token() string {
-	b, err := json.Marshal(p)
-	if err != nil {
-		panic(err) // strings only
-	}
-	return tokenPrefix + base64.RawURLEncoding.EncodeToString(b)
-}
-
-// ParseToken reads what [Plan.Token] returned.
-func ParseToken(token string) (*Plan, error) {
-	rest, ok := strings.CutPrefix(strings.TrimSpace(token), tokenPrefix)
-	if !ok {
-		return nil, ErrToken
-	}
-	b, err := base64.RawURLEncoding.DecodeString(rest)
-	if err != nil {
-		return nil, ErrToken
-	}
-	p := new(Plan)
-	if json.Unmarshal(b, p) != nil {
-		return nil, ErrToken
-	}
-	if err := p.check(); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrToken, err)
-	}
-	return p, nil
-}
-
 // HACF is the text of ha.cf.
 func (p *Plan) HACF() string {
+	if p.copied != nil {
+		return string(p.copied["ha.cf"])
+	}
 	var b strings.Builder
 	b.WriteString(Marker + "\n# It is the same on all nodes.\n\n")
 	for _, n := range p.Nodes {
-		fmt.Fprintf(&b, "node\t%s\n", n.Name)
+		directive := "node"
+		if n.Name == p.arbiter {
+			directive = "arbiter"
+		}
+		fmt.Fprintf(&b, "%s\t%s\n", directive, n.Name)
 	}
 	b.WriteString("\nkeepalive\t1\nwarntime\t4\ndeadtime\t10\ninitdead\t60\n\n")
 	for _, n := range p.Nodes {
@@ -124,10 +99,23 @@ func (p *Plan) HACF() string {
 }
 
 // Authkeys is the text of authkeys.
-func (p *Plan) Authkeys() string { return Marker + "\nauth 1\n1 sha256 " + p.Secret + "\n" }
+func (p *Plan) Authkeys() string {
+	switch {
+	case p.copied != nil:
+		return string(p.copied["authkeys"])
+	case p.signOnly:
+		return Marker + "\nauth 1\n1 sha256 " + p.Secret + "\n"
+	}
+	return Marker + "\nauth 1\n1 aes-gcm " + p.Secret + "\n"
+}
 
 // shownAuthkeys is authkeys without the key.
-func (p *Plan) shownAuthkeys() string { return strings.Replace(p.Authkeys(), p.Secret, "(the key)", 1) }
+func (p *Plan) shownAuthkeys() string {
+	if p.copied != nil {
+		return "(the cluster's keys)\n"
+	}
+	return strings.Replace(p.Authkeys(), p.Secret, "(the key)", 1)
+}
 
 // Marker is the first line of what these commands write.
 const Marker = "# Made by quorate init. quorate init --undo removes it while it is unchanged."

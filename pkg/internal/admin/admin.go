@@ -55,12 +55,14 @@ type Request struct {
 type Reply struct {
 	// The answer to Inspect. Addresses are those of the ucast lines, Version is that
 	// of the configuration, and Ready tells that the node has quorum and a lease.
-	ConfigDir string      `json:"config_dir,omitempty"`
-	StateDir  string      `json:"state_dir,omitempty"`
-	Addresses []string    `json:"addresses,omitempty"`
-	Version   cib.Version `json:"version,omitzero"`
-	Started   time.Time   `json:"started,omitzero"`
-	Ready     bool        `json:"ready,omitempty"`
+	ConfigDir string        `json:"config_dir,omitempty"`
+	StateDir  string        `json:"state_dir,omitempty"`
+	Addresses []string      `json:"addresses,omitempty"`
+	Version   cib.Version   `json:"version,omitzero"`
+	Started   time.Time     `json:"started,omitzero"`
+	Stamp     agree.Ballot  `json:"stamp,omitzero"`
+	Deadtime  time.Duration `json:"deadtime,omitempty"`
+	Ready     bool          `json:"ready,omitempty"`
 	// Stale answers EditHACF: the daemon runs with other voters or links than the
 	// file now has.
 	Stale bool `json:"stale,omitempty"`

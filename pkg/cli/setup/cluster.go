@@ -1,0 +1,237 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/admin"
+)
+
+// stepTimeout bounds each wait for the cluster.
+const stepTimeout = 3 * time.Minute
+
+// cluster is the running cluster, as the commands that change its members use it.
+type cluster struct {
+	env    *cli.Env
+	dryRun bool
+	// status is the newest that look has read.
+	status *client.Status
+}
+
+func (c *cluster) say(format string, a ...any) { fmt.Fprintf(c.env.Stdout, format+"\n", a...) }
+
+func (c *cluster) look(ctx context.Context) error {
+	s, err := client.StatusAt(ctx, c.env.RunDir)
+	if err == nil {
+		c.status = s
+	}
+	return err
+}
+
+func (c *cluster) call(ctx context.Context, node string, req admin.Request) (*admin.Reply, error) {
+	r, err := admin.Call(ctx, c.env.RunDir, node, req)
+	if err != nil && node != "" {
+		err = fmt.Errorf("%s: %w", node, err)
+	}
+	return r, err
+}
+
+func (c *cluster) do(ctx context.Context, req client.Request) (*client.Response, error) {
+	conn, err := client.Dial(c.env.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	req.RequestID = uuid.NewString()
+	return conn.Do(ctx, &req)
+}
+
+func (c *cluster) document(ctx context.Context) (*cib.Element, error) {
+	resp, err := c.do(ctx, client.Request{Verb: client.VerbCIB})
+	if err != nil {
+		return nil, err
+	}
+	return cib.Parse([]byte(resp.XML), "live CIB")
+}
+
+// retry repeats a step while its error is one that passes, or any if again is nil.
+func retry(ctx context.Context, step func() error, again func(error) bool) error {
+	for deadline := time.Now().Add(stepTimeout); ; {
+		err := step()
+		if err == nil || again != nil && !again(err) || time.Now().After(deadline) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// await waits for quorum and for a condition on the status.
+func (c *cluster) await(ctx context.Context, what string, reached func() bool) error {
+	return retry(ctx, func() error {
+		if err := c.look(ctx); err != nil {
+			return err
+		}
+		if !c.status.View.Quorum || !reached() {
+			return cli.Exitf(cli.ExitTimeout, "timed out waiting for %s (%s)", what, c.status.View.Reason)
+		}
+		return nil
+	}, nil)
+}
+
+// needQuorum reads the status and refuses without quorum.
+func (c *cluster) needQuorum(ctx context.Context) error {
+	if err := c.look(ctx); err != nil {
+		return err
+	}
+	if v := c.status.View; !v.Quorum && v.Event != agree.EventNotPrimary {
+		return cli.Exitf(cli.ExitQuorum, "%s; start the other nodes, or if they are gone for good see: quorate recover --help", v.Reason)
+	}
+	return c.await(ctx, "the membership to settle", func() bool { return true })
+}
+
+// elector returns what the status says of a voter, or of a node that is heard.
+func (c *cluster) elector(name string) (ccm.Elector, bool) {
+	if i := slices.IndexFunc(c.status.Electorate, func(e ccm.Elector) bool { return e.Name == name }); i >= 0 {
+		return c.status.Electorate[i], true
+	}
+	return ccm.Elector{}, false
+}
+
+func (c *cluster) voters() agree.Voters {
+	v := agree.Voters{}
+	for _, e := range c.status.Electorate {
+		if e.Votes > 0 || e.Counts {
+			v[e.Name] = agree.Voter{Weight: e.Votes, Arbiter: e.Arbiter}
+		}
+	}
+	return v
+}
+
+// running reports whether a node or arbiter is heard.
+func (c *cluster) running(name string) bool {
+	return slices.ContainsFunc(c.status.Peers, func(p ccm.PeerStatus) bool { return p.Name == name && p.Status == "active" })
+}
+
+// changeVoter makes a change, and waits until this node has it.
+func (c *cluster) changeVoter(ctx context.Context, change ccm.VoterChange) error {
+	if err := retry(ctx, func() error {
+		_, err := c.do(ctx, client.Request{Verb: client.VerbVoter, Voter: &change})
+		return err
+	}, func(err error) bool { return cli.ExitCode(err) == cli.ExitTimeout }); err != nil {
+		return err
+	}
+	return c.await(ctx, "the new list of voters", func() bool {
+		_, votes := c.voters()[change.Name]
+		return votes != change.Remove
+	})
+}
+
+// editFiles sends an edit of ha.cf to every member, and returns those whose daemon
+// has to restart for it.
+func (c *cluster) editFiles(ctx context.Context, req admin.Request) (stale []string, err error) {
+	req.Action = admin.EditHACF
+	for _, m := range c.status.View.Members {
+		r, err := c.call(ctx, m.Name, req)
+		if err != nil {
+			return nil, fmt.Errorf("ha.cf cannot be updated on %w", err)
+		}
+		if r.Stale {
+			stale = append(stale, m.Name)
+		}
+	}
+	return stale, nil
+}
+
+// updateFiles edits ha.cf on every member and restarts their daemons in place, one
+// at a time. Where quorum rests on a broken tie it restarts none: that daemon would
+// wait initdead for its peer and lose its resources meanwhile.
+func (c *cluster) updateFiles(ctx context.Context, req admin.Request) error {
+	stale, err := c.editFiles(ctx, req)
+	if err != nil {
+		return err
+	}
+	for _, node := range stale {
+		if have, total := c.voters().Votes(c.running); 2*have <= total {
+			c.say("%s: ha.cf updated. Once the other node has joined, run here: quorate reload", node)
+			continue
+		}
+		if err := c.restart(ctx, node); err != nil {
+			return fmt.Errorf("%w; repeat this command to finish", err)
+		}
+		c.say("%s: ha.cf updated and loaded", node)
+	}
+	return nil
+}
+
+// restart restarts a member's daemon in place and waits until it has a lease again.
+func (c *cluster) restart(ctx context.Context, node string) error {
+	var before, now *admin.Reply
+	inspect := func() (err error) {
+		ctx, cancel := context.WithTimeout(ctx, time.Second) // a question to a restarting daemon is lost
+		defer cancel()
+		now, err = c.call(ctx, node, admin.Request{Action: admin.Inspect})
+		if err == nil && (!now.Ready || before != nil && now.Started.Equal(before.Started)) {
+			err = cli.Exitf(cli.ExitTimeout, "%s did not restart and rejoin; see its log", node)
+		}
+		return err
+	}
+	if err := retry(ctx, inspect, nil); err != nil {
+		return err
+	}
+	before = now
+	waiting, refused := context.WithCancelCause(ctx)
+	defer refused(nil)
+	go func() { // only a refusal is sure to be answered
+		if _, err := c.call(waiting, node, admin.Request{Action: admin.Restart}); cli.ExitCode(err) == cli.ExitConfig {
+			refused(err)
+		}
+	}()
+	if err := retry(waiting, inspect, nil); err != nil {
+		return err
+	}
+	return c.await(ctx, node+" to rejoin", func() bool { return c.status.View.Has(node) })
+}
+
+// nodeEntry returns the <node> of a name, or nil.
+func nodeEntry(root *cib.Element, name string) *cib.Element {
+	for _, e := range root.Path("configuration", "nodes").All("node") {
+		if strings.EqualFold(e.Get("uname"), name) {
+			return e
+		}
+	}
+	return nil
+}
+
+// deleteEntry takes a node out of the configuration, if it is there.
+func (c *cluster) deleteEntry(ctx context.Context, name, why string) error {
+	root, err := c.document(ctx)
+	if err != nil {
+		return err
+	}
+	entry := nodeEntry(root, name)
+	if entry == nil {
+		return nil
+	}
+	op := cib.Op{Verb: cib.VerbDelete, Scope: "nodes", XML: cib.New("node", "id", entry.ID()), Why: why}
+	if _, err := c.do(ctx, client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op)}); err != nil {
+		return err
+	}
+	if len(entry.Children) > 0 {
+		c.say("The node attributes of %s were deleted; to see them: quorate cib show %s", name, cib.VersionOf(root).Configuration())
+	}
+	return nil
+}

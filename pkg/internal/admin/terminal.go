@@ -1,0 +1,51 @@
+package admin
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/quorate/quorate/pkg/cli"
+)
+
+// terminal returns the descriptor of standard input if a person types there.
+func terminal(env *cli.Env) (fd int, ok bool) {
+	f, ok := env.Stdin.(*os.File)
+	if !ok {
+		return 0, false
+	}
+	return int(f.Fd()), term.IsTerminal(int(f.Fd()))
+}
+
+// Confirm asks a person at a terminal before a drastic step. Scripts are not asked.
+func Confirm(env *cli.Env, question string) error {
+	if _, ok := terminal(env); !ok {
+		return nil
+	}
+	fmt.Fprintf(env.Stderr, "%s [y/N] ", question)
+	line, _ := bufio.NewReader(env.Stdin).ReadString('\n')
+	if a := strings.ToLower(strings.TrimSpace(line)); a == "y" || a == "yes" {
+		return nil
+	}
+	return cli.Exitf(cli.ExitError, "Nothing was changed.")
+}
+
+// ReadSecret returns standard input without its last line ending. At a terminal it
+// prompts for one line and does not echo it.
+func ReadSecret(env *cli.Env, prompt string) (string, error) {
+	if fd, ok := terminal(env); ok {
+		fmt.Fprint(env.Stderr, prompt)
+		defer fmt.Fprintln(env.Stderr)
+		b, err := term.ReadPassword(fd)
+		return string(b), err
+	}
+	if env.Stdin == nil {
+		return "", nil
+	}
+	b, err := io.ReadAll(io.LimitReader(env.Stdin, 4<<20))
+	return strings.TrimRight(strings.TrimPrefix(string(b), "\ufeff"), "\r\n"), err
+}
