@@ -19,6 +19,7 @@ type memory struct {
 	recorder *history.Recorder
 	err      error
 	newest   *cib.Element // the configuration noted last
+	found    cib.Version  // the newest in the store when it was opened
 }
 
 func openMemory(stateDir string, log *slog.Logger) *memory {
@@ -28,7 +29,11 @@ func openMemory(stateDir string, log *slog.Logger) *memory {
 		log.Error(fmt.Sprintf("%v; old versions of the configuration cannot be shown", err))
 		return &memory{err: err}
 	}
-	return &memory{store: s, recorder: history.NewRecorder(s, func(err error) {
+	var found cib.Version
+	if list, _ := s.List(); len(list) > 0 {
+		found = list[len(list)-1].Version
+	}
+	return &memory{store: s, found: found, recorder: history.NewRecorder(s, func(err error) {
 		if err != nil {
 			log.Error(fmt.Sprintf("%v; the cluster's own copy is not affected", err))
 		} else {
@@ -39,6 +44,11 @@ func openMemory(stateDir string, log *slog.Logger) *memory {
 
 // record notes a configuration. Where only a ticket has changed there is none to note.
 func (m *memory) record(root *cib.Element, why string) {
+	// A node without cluster.db begins with an empty configuration. Recording that
+	// would erase the higher versions that a restore or an earlier life left here.
+	if r := root.Path("configuration", "resources"); m.newest == nil && (r == nil || len(r.Children) == 0) && cib.VersionOf(root).Compare(m.found) < 0 {
+		return
+	}
 	if c := root.First("configuration"); m.recorder != nil && c != m.newest {
 		m.newest = c
 		m.recorder.Record(history.Change{Root: root, Why: why})

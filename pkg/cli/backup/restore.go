@@ -1,0 +1,278 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/cibcmd"
+	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/secretstore"
+)
+
+// restore is one use of the command.
+type restore struct {
+	node
+	dryRun, yes bool
+	path        string
+	*archive
+}
+
+// NewRestore returns "quorate restore".
+func NewRestore(env *cli.Env) *cobra.Command {
+	r := &restore{node: node{env: env}}
+	cmd := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "bring a backup back, into the running cluster or onto a new machine",
+		Long: `restore reads a file from quorate backup, or a plain cib.xml; - is standard input.
+
+In a running cluster it shows what would change and makes the saved configuration
+the next version. The cluster keeps its present nodes.
+
+On a new machine, before the first start, it writes /etc/ha.d, the configuration,
+its history and the secrets. To rebuild a whole cluster do so on every node, then
+start them. A cluster that is still running keeps its newer configuration.
+
+Existing files and secrets are never overwritten; those that differ are listed.`,
+		Example: "  quorate restore --dry-run /root/cluster.tar.gz",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r.path = args[0]
+			return r.run(cmd.Context())
+		},
+	}
+	r.flags(cmd)
+	cmd.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "check the backup and show what would change")
+	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask at a terminal")
+	return cmd
+}
+
+func (r *restore) say(format string, a ...any) { fmt.Fprintf(r.env.Stdout, format+"\n", a...) }
+
+func (r *restore) run(ctx context.Context) (err error) {
+	in := r.env.Stdin
+	if r.path != "-" {
+		f, err := os.Open(r.path)
+		if err != nil {
+			return &cli.Exit{Code: cli.ExitNoInput, Err: err}
+		}
+		defer f.Close()
+		in = f
+	}
+	if r.archive, err = decode(in, r.path); err != nil {
+		return cli.Exitf(cli.ExitDataErr, "%w; nothing was changed", err)
+	}
+	if m := r.manifest; m.Format != 0 {
+		r.say("Backup of %s, %s: %s.", m.Node, m.Time.Format(time.RFC3339), r.summary())
+	}
+	if err := r.findDaemon(ctx); err != nil {
+		return err
+	}
+	if r.daemon != nil {
+		err = r.intoCluster(ctx)
+	} else {
+		err = r.ontoDisk()
+	}
+	if err == nil && r.dryRun {
+		r.say("Dry run: nothing was changed.")
+	}
+	return err
+}
+
+func (r *restore) intoCluster(ctx context.Context) error {
+	if !r.daemon.Ready {
+		return cli.Exitf(cli.ExitQuorum, "this node has no quorum; start the other nodes, or if they are gone for good see: quorate recover --help")
+	}
+	plan, err := r.plan(ctx)
+	if err != nil {
+		return err
+	}
+	if plan != nil && !r.dryRun && !r.yes {
+		if err := admin.Confirm(r.env, "Restore?"); err != nil {
+			return err
+		}
+	}
+	if err := r.configDirectory(); err != nil {
+		return err
+	}
+	missing, err := r.missingSecrets()
+	if err != nil || r.dryRun {
+		return err
+	}
+	if len(missing) > 0 {
+		if _, err := admin.Call(ctx, r.env.RunDir, "", admin.Request{Action: admin.SetSecrets, Secrets: missing}); err != nil {
+			return err
+		}
+	}
+	if plan == nil {
+		return nil
+	}
+	if err := source.Edit(ctx, r.env, plan.Op("restore of "+filepath.Base(r.path))); err != nil {
+		return err
+	}
+	r.say("Restored. To undo: quorate cib rollback %s", plan.For)
+	return nil
+}
+
+// plan works out and shows the change of the running cluster; nil if there is none.
+func (r *restore) plan(ctx context.Context) (*cibcmd.Plan, error) {
+	if r.root == nil {
+		return nil, nil
+	}
+	live, err := r.document(ctx)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := cibcmd.NewPlan(live, withNodesOf(r.root, live), false)
+	if err != nil {
+		return nil, err
+	}
+	if plan == nil {
+		r.say("The cluster has this configuration already.")
+		return nil, nil
+	}
+	r.say("Changes to configuration %s:", plan.For)
+	for _, d := range plan.Differences {
+		r.say("  %s", d)
+	}
+	if len(plan.Result.Summary()) > 0 {
+		r.say("The cluster would then:")
+		plan.Result.SummaryText(r.env.Stdout)
+	}
+	return plan, nil
+}
+
+// withNodesOf returns the saved document with the nodes of the live one, each with
+// its saved attributes. A reinstalled node has another id, and a node that no
+// longer exists would have to be fenced.
+func withNodesOf(saved, live *cib.Element) *cib.Element {
+	conf := saved.First("configuration")
+	old, nodes := conf.First("nodes"), live.Path("configuration", "nodes")
+	if old == nil {
+		return saved.WithReplaced(conf, conf.WithChild(nodes))
+	}
+	for _, n := range nodes.All("node") {
+		for _, o := range old.All("node") {
+			if strings.EqualFold(o.Get("uname"), n.Get("uname")) {
+				nodes = nodes.WithReplaced(n, n.WithChildren(o.Children...))
+				break
+			}
+		}
+	}
+	return saved.WithReplaced(conf, conf.WithReplaced(old, nodes))
+}
+
+// missingSecrets returns the saved secrets that the cluster has no value for. It
+// keeps the others: a password changed since then is the one that works.
+func (r *restore) missingSecrets() (missing []secretstore.Entry, err error) {
+	have, err := secretstore.Load(secretstore.File(r.stateDir))
+	if err != nil && !errors.Is(err, secretstore.ErrDamaged) {
+		return nil, err
+	}
+	for _, e := range r.secrets {
+		switch now := have.Get(e.Resource, e.Name).Value; {
+		case e.Value == "" || e.Value == now:
+		case now == "":
+			r.say("restore  secret %s of %s", e.Name, e.Resource)
+			missing = append(missing, e)
+		default:
+			r.say("keep     secret %s of %s, which differs from the backup", e.Name, e.Resource)
+		}
+	}
+	return missing, nil
+}
+
+func (r *restore) ontoDisk() error {
+	if r.root != nil {
+		for _, p := range cib.Check(r.root) {
+			if p.Severity == cib.Error {
+				return cli.Exitf(cli.ExitConfig, "%s: line %d of the CIB: %s; nothing was changed", r.path, p.Line, p.Sentence)
+			}
+		}
+	}
+	if err := r.configDirectory(); err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(r.stateDir, "cluster.db")); err == nil && r.root != nil {
+		return cli.Exitf(cli.ExitUnsafe, "the configuration was not restored: this node has its own in %s. Start the cluster and repeat the command", r.stateDir)
+	}
+	if len(r.secrets) > 0 {
+		if err := r.put(secretstore.File(r.stateDir), r.secrets.Encode(), 0o600); err != nil {
+			return err
+		}
+	}
+	if r.history != nil {
+		if err := r.put(r.crmFile(historyName), r.history, 0o600); err != nil {
+			return err
+		}
+	}
+	if r.root != nil {
+		if err := r.offerCIB(); err != nil {
+			return err
+		}
+	}
+	if !r.dryRun {
+		r.say("Restored. Check that the interfaces and addresses in ha.cf fit this node, then start it.")
+	}
+	return nil
+}
+
+// offerCIB writes cib.xml without a digest, which makes the daemon offer it to the
+// cluster. Another cib.xml is kept beside it.
+func (r *restore) offerCIB() error {
+	path, text := r.crmFile(cibName), cib.Print(r.root)
+	if r.dryRun {
+		r.say("restore  %s", path)
+		return nil
+	}
+	if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, text) {
+		aside := path + time.Now().UTC().Format(".before-restore-20060102T150405.000")
+		if err := os.Rename(path, aside); err != nil {
+			return err
+		}
+		r.say("keep     the present cib.xml as %s", aside)
+	}
+	if err := os.Remove(path + cib.SigSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return r.put(path, text, 0o600)
+}
+
+func (r *restore) configDirectory() error {
+	for _, f := range r.files {
+		if err := r.put(filepath.Join(r.configDir, f.name), f.data, f.mode); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// put writes a file unless it exists.
+func (r *restore) put(path string, data []byte, mode fs.FileMode) error {
+	old, err := os.ReadFile(path)
+	if err == nil && !bytes.Equal(old, data) {
+		r.say("keep     %s, which differs from the backup (move it away to restore it)", path)
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if r.say("restore  %s", path); r.dryRun {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	return atomicfile.Durable(path, data, mode)
+}
