@@ -95,6 +95,22 @@ type Call struct {
 	Input string
 }
 
+// Command is what the agent of a device with these parameters is told for an action.
+// The parameter action=off means pcmk_reboot_action=off. A query never switches the power.
+func Command(action string, params map[string]string) string {
+	switches := func(a string) bool {
+		return slices.Contains([]string{"reboot", "reset", "off", "on"}, strings.ToLower(a))
+	}
+	own := params["pcmk_"+action+"_action"]
+	if own == "" && action == "reboot" && strings.EqualFold(params["action"], "off") {
+		return "off"
+	}
+	if own == "" || strings.ContainsAny(own, "\r\n") || switches(own) && !switches(action) {
+		return action
+	}
+	return own
+}
+
 // NewCall says how an agent is asked for an action: metadata, monitor, status, list,
 // validate-all, reboot, off or on. The device's pcmk_ACTION_action replaces it, and
 // parameters that are for the cluster are left out. A plug-in takes the name of the
@@ -105,18 +121,22 @@ func NewCall(agent, action string, params map[string]string) (Call, error) {
 	if c.Path, err = find(agent); err != nil {
 		return c, err
 	}
-	if own := params["pcmk_"+action+"_action"]; own != "" && !strings.Contains(own, "\n") {
-		action = own
-	}
+	action = Command(action, params)
 	var list []string
 	for _, k := range slices.Sorted(maps.Keys(params)) {
 		v := params[k]
-		if strings.HasPrefix(k, "pcmk_") || strings.HasPrefix(k, "CRM_meta_") || k == "crm_feature_set" || strings.ContainsAny(k+v, "\n\x00") {
+		if strings.HasPrefix(k, "pcmk_") || strings.HasPrefix(k, "CRM_meta_") || k == "crm_feature_set" || strings.ContainsAny(k+v, "\r\n\x00") {
+			continue
+		}
+		// Of two actions an agent takes the last: a monitor would switch the power.
+		if name, _, _ := strings.Cut(k, "="); !isPlugin(agent) && strings.EqualFold(strings.TrimSpace(name), "action") {
 			continue
 		}
 		list = append(list, k+"="+v)
 	}
 	if !isPlugin(agent) {
+		// By this, agents turn their own timeouts off and leave them to the cluster.
+		c.Env = []string{"PCMK_service=pacemaker-fenced"}
 		c.Input = strings.Join(append([]string{"action=" + action}, list...), "\n") + "\n"
 		return c, nil
 	}

@@ -32,7 +32,7 @@ func TestInputIsForTheAgent(t *testing.T) {
 	agentIn(t, "fence_test", "")
 	params := map[string]string{"ip": "192.0.2.1", "login": "a b", "pcmk_host_list": "n1", "pcmk_monitor_action": "metadata", "CRM_meta_timeout": "20000", "crm_feature_set": "3", "evil": "x\naction=off"}
 	for action, want := range map[string]string{"monitor": "action=metadata\nip=192.0.2.1\nlogin=a b\n", "list": "action=list\nip=192.0.2.1\nlogin=a b\n"} {
-		if c, err := NewCall("fence_test", action, params); err != nil || c.Input != want || len(c.Args)+len(c.Env) > 0 {
+		if c, err := NewCall("fence_test", action, params); err != nil || c.Input != want || len(c.Args) > 0 {
 			t.Errorf("%s: %+v, %v; want the input %q", action, c, err, want)
 		}
 	}

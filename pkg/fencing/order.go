@@ -35,6 +35,8 @@ type Order struct {
 	// afterwards: it turns the target on again, if that is possible.
 	Final bool    `json:"final,omitempty"`
 	Then  []Order `json:"then,omitempty"`
+	// EndsReboot marks an order of Then. It is skipped where "on" would undo the fence.
+	EndsReboot bool `json:"ends_reboot,omitempty"`
 
 	// On are the nodes on which the device is active, Banned those that may not use it.
 	On     []string `json:"on,omitempty"`

@@ -33,6 +33,9 @@ func Perform(ctx context.Context, o *Order) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
 	can := describe(ctx, o.Agent)
+	if o.EndsReboot && can.unfences {
+		return nil
+	}
 	params := o.parameters(can)
 	if err := o.known(ctx, can, params); err != nil {
 		return err
@@ -66,28 +69,6 @@ func Knows(ctx context.Context, o *Order) error {
 	return o.known(ctx, can, o.parameters(can))
 }
 
-// parameters are those of the device, and the target as its agent wants it named.
-func (o *Order) parameters(can abilities) map[string]string {
-	params := maps.Clone(o.Params)
-	if params == nil {
-		params = map[string]string{}
-	}
-	argument := o.Argument
-	switch {
-	case isPlugin(o.Agent):
-		argument = "nodename"
-	case argument == "" && can.parameters["plug"]:
-		argument = "plug"
-	case argument == "":
-		argument = "port"
-	}
-	params["nodename"] = o.Target
-	if argument != "none" {
-		params[argument] = o.Port
-	}
-	return params
-}
-
 // known has the device say whether it knows the target, where its parameters do not.
 func (o *Order) known(ctx context.Context, can abilities, params map[string]string) error {
 	check := o.Check
@@ -108,7 +89,7 @@ func (o *Order) known(ctx context.Context, can abilities, params map[string]stri
 			return fmt.Errorf("%s: which nodes it knows: %w", o.Name(), err)
 		}
 		for _, t := range Targets(out) {
-			if strings.EqualFold(t, o.Port) {
+			if strings.EqualFold(t, o.port(can)) {
 				return nil
 			}
 		}
@@ -123,19 +104,14 @@ func (o *Order) known(ctx context.Context, can abilities, params map[string]stri
 	return nil
 }
 
-// Targets reads what an agent answers to list: a node a line, perhaps with more after
-// a comma.
-func Targets(out string) (names []string) {
-	for line := range strings.Lines(out) {
-		if n, _, _ := strings.Cut(strings.TrimSpace(line), ","); n != "" {
-			names = append(names, n)
-		}
-	}
-	return names
-}
-
 // abilities is what an agent says that it can do; nothing where it does not say.
-type abilities struct{ actions, parameters map[string]bool }
+type abilities struct {
+	actions, parameters map[string]bool
+	// unfences says that "on" lets a node back in, and is for that node to run.
+	unfences bool
+	// plugIsPort says that the two are names of one parameter.
+	plugIsPort bool
+}
 
 func describe(ctx context.Context, agent string) abilities {
 	if isPlugin(agent) {
@@ -143,13 +119,15 @@ func describe(ctx context.Context, agent string) abilities {
 	}
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
-	can := abilities{map[string]bool{}, map[string]bool{}}
+	can := abilities{actions: map[string]bool{}, parameters: map[string]bool{}}
 	out, err := Ask(ctx, agent, "metadata", nil)
 	if err != nil {
 		return can // it is asked as most are
 	}
 	type named struct {
-		Name string `xml:"name,attr"`
+		Name      string `xml:"name,attr"`
+		OnTarget  string `xml:"on_target,attr"`
+		Obsoletes string `xml:"obsoletes,attr"`
 	}
 	var doc struct {
 		Parameters []named `xml:"parameters>parameter"`
@@ -160,9 +138,11 @@ func describe(ctx context.Context, agent string) abilities {
 	}
 	for _, a := range doc.Actions {
 		can.actions[a.Name] = true
+		can.unfences = can.unfences || a.Name == "on" && (a.OnTarget == "1" || a.OnTarget == "true")
 	}
 	for _, p := range doc.Parameters {
 		can.parameters[p.Name] = true
+		can.plugIsPort = can.plugIsPort || p.Name == "plug" && p.Obsoletes == "port"
 	}
 	return can
 }
@@ -180,7 +160,9 @@ func (b *bounded) Write(p []byte) (int, error) {
 
 // secret reports whether a parameter is a password or the like, by its name.
 func secret(name string) bool {
-	return slices.ContainsFunc([]string{"passw", "secret", "token", "private", "community"}, func(s string) bool { return strings.Contains(strings.ToLower(name), s) })
+	name = strings.ToLower(name)
+	words := []string{"passw", "passphrase", "pwd", "secret", "token", "private", "community", "credential", "_kg"}
+	return strings.HasSuffix(name, "key") || slices.ContainsFunc(words, func(s string) bool { return strings.Contains(name, s) })
 }
 
 // Hide takes what nobody should read out of what an agent says: passwords, and with all,

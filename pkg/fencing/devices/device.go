@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // Reach tells whether a device can fence a node.
@@ -126,6 +127,15 @@ func device(r pengine.Resource, timeout time.Duration, wrong func(string, ...any
 		bad("pcmk_host_check", "is %q; write static-list, dynamic-list, status or none", d.Check)
 	}
 
+	if p["action"] != "" {
+		bad("action", "is not passed to the agent: remove it, and set pcmk_reboot_action=off if fenced nodes are to stay off")
+	}
+	for _, name := range []string{"plug", "port"} {
+		if p[name] != "" && strings.HasPrefix(d.Agent, "fence_") && d.Argument() == "" && fencing.SoleHost(p) == "" {
+			bad(name, "selects an outlet only if pcmk_host_list names exactly one node: set that, or write pcmk_host_map=NODE:%s", p[name])
+		}
+	}
+
 	d.most = span("pcmk_delay_max", 0)
 	if strings.ContainsAny(p["pcmk_delay_base"], ":=") {
 		d.delays = table("pcmk_delay_base")
@@ -141,9 +151,9 @@ func device(r pengine.Resource, timeout time.Duration, wrong func(string, ...any
 	}
 	d.Limit = number("pcmk_action_limit", 1, -1)
 	for _, a := range []string{"reboot", "off", "on", "list", "monitor", "status"} {
-		x := Action{Command: p["pcmk_"+a+"_action"], Timeout: span("pcmk_"+a+"_timeout", timeout), Tries: number("pcmk_"+a+"_retries", 2, 1)}
-		if x.Command == "" {
-			x.Command = a
+		x := Action{Command: fencing.Command(a, p), Timeout: span("pcmk_"+a+"_timeout", timeout), Tries: number("pcmk_"+a+"_retries", 2, 1)}
+		if own := p["pcmk_"+a+"_action"]; own != "" && own != x.Command {
+			bad("pcmk_"+a+"_action", "is ignored: %q cannot stand for %s", own, a)
 		}
 		d.actions[a] = x
 	}

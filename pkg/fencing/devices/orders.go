@@ -29,7 +29,11 @@ func (c *Config) Orders(node, action string) (steps [][]fencing.Order) {
 			phase := action
 			if action == "reboot" && len(s.Uses) > 1 {
 				phase = "off"
-				then = append(then, c.Order(c.Device(u.Device), node, "on"))
+				if d := c.Device(u.Device); !d.Unfences {
+					on := c.Order(d, node, "on")
+					on.EndsReboot = true
+					then = append(then, on)
+				}
 			}
 			step = append(step, c.Order(c.Device(u.Device), node, phase))
 		}
