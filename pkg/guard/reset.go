@@ -47,18 +47,16 @@ func WatchdogResets(w *Watchdog) []Reset {
 	return slices.DeleteFunc(Resets(w), func(r Reset) bool { _, is := r.(sysrqReset); return is })
 }
 
-// dogReset lets the watchdog fire as soon as it can.
+// dogReset lets the watchdog fire.
 type dogReset struct{ w *Watchdog }
 
 func (d dogReset) Name() string { return "watchdog " + d.w.Path }
 
 func (d dogReset) Within() time.Duration { return d.w.Timeout + time.Second }
 
-// Reset only cuts the time short; that nobody pets the device does the rest.
-func (d dogReset) Reset(string) error {
-	_ = d.w.setTimeout(1) // a driver that refuses fires when its time is over
-	return nil
-}
+// Reset leaves the device alone: it fires because nobody pets it. Setting a shorter
+// timeout would count as a pet, and could put the reset off until after the takeover.
+func (dogReset) Reset(string) error { return nil }
 
 // sysrqTrigger is the kernel's file for emergencies.
 const sysrqTrigger = "/proc/sysrq-trigger"

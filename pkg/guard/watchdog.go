@@ -20,6 +20,8 @@ import (
 // ErrWatchdog indicates a watchdog that was asked for and cannot be used.
 var ErrWatchdog = errors.New("the watchdog cannot be used")
 
+var errNoWatchdog = errors.New("it is no watchdog device")
+
 // StandIn is the variable of the environment that allows, for tests, a watchdog
 // that is no watchdog device: what is written to it is a pet, 'V' the magic close.
 const StandIn = "QUORATE_TEST_WATCHDOG"
@@ -74,10 +76,15 @@ func OpenWatchdog(path string, timeout time.Duration, log *slog.Logger) (*Watchd
 	}
 	w := &Watchdog{Path: path, Timeout: timeout, f: f, fd: int(f.Fd())}
 	if err := w.setup(log); err != nil {
-		w.Close()
+		// Opening has started the timer, and a refusal must not reset the machine.
+		if errors.Is(err, errNoWatchdog) {
+			w.Close()
+		} else if running := w.CloseInOrder(); running != nil {
+			log.Error(fmt.Sprintf("watchdog %s: %v", path, running))
+		}
 		return nil, fmt.Errorf("watchdog %s: %v%s: %w", path, err, remedy, ErrWatchdog)
 	}
-	log.Info("Using watchdog device: "+path, "timeout", timeout)
+	log.Info("Using watchdog device: "+path, "timeout", w.Timeout)
 	return w, nil
 }
 
@@ -94,27 +101,27 @@ func (w *Watchdog) setup(log *slog.Logger) error {
 	info, err := unix.IoctlGetWatchdogInfo(w.fd)
 	if err != nil {
 		if os.Getenv(StandIn) == "" {
-			return errors.New("it is no watchdog device")
+			return errNoWatchdog
 		}
 		w.Stands = true
 		log.Warn(w.Path + " is no watchdog: it stands in for one, as " + StandIn + " asks; nothing resets this node")
 		return nil
 	}
-	want := int(w.Timeout / time.Second)
-	if err := w.setTimeout(want); err != nil {
-		got, gerr := unix.IoctlGetInt(w.fd, unix.WDIOC_GETTIMEOUT)
-		if gerr != nil || got > want {
-			return fmt.Errorf("its timeout cannot be set to the %d s that keepalive and deadtime ask for (%v)", want, err)
-		}
+	got, err := fitTimeout(kernelDriver(w.fd), w.Timeout)
+	if err != nil {
+		return err
+	}
+	if got < w.Timeout {
+		log.Warn(fmt.Sprintf("%s fires after %v, not %v: without quorum it may reset this node before its resources have stopped", w.Path, got, w.Timeout))
+		w.Timeout = got
+	}
+	if kernelDriver(w.fd).noWayOut() {
+		log.Warn(w.Path + " cannot be stopped (nowayout): this machine resets when the daemon stays stopped; load the driver with nowayout=0 to avoid that")
 	}
 	if info.Options&unix.WDIOF_MAGICCLOSE == 0 {
 		log.Warn(w.Path + " does not know the magic close: it stops when both daemon and guard are gone, and fires only while one is there and hangs")
 	}
 	return nil
-}
-
-func (w *Watchdog) setTimeout(seconds int) error {
-	return unix.IoctlSetPointerInt(w.fd, unix.WDIOC_SETTIMEOUT, seconds)
 }
 
 // pet says that this node is in order.
@@ -130,6 +137,9 @@ func (w *Watchdog) petEvery() time.Duration { return w.Timeout / 3 }
 // active here any more.
 func (w *Watchdog) CloseInOrder() error {
 	_, err := unix.Write(w.fd, []byte{'V'})
+	if d := kernelDriver(w.fd); d.noWayOut() {
+		err = fmt.Errorf("it cannot be stopped (nowayout): this machine resets in %v unless the daemon is started again", postpone(d))
+	}
 	return errors.Join(err, w.f.Close())
 }
 
