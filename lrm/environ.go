@@ -96,6 +96,9 @@ func checkNames(op *Op) error {
 	if op.Class == "stonith" {
 		typ = strings.TrimPrefix(typ, "external/")
 	}
+	if (op.Class == "lsb" || op.Class == "service") && filepath.IsAbs(typ) { // an init script by its full path
+		typ = strings.ReplaceAll(typ, "/", "_")
+	}
 	for _, n := range []struct{ what, name string }{
 		{"resource", op.Resource}, {"class", op.Class}, {"provider", op.Provider}, {"type", typ}, {"operation", op.Name},
 	} {
@@ -126,7 +129,9 @@ func (l *LRM) script(op *Op) (file string, args []string, err error) {
 		file = filepath.Join(l.cfg.OCFRoot, "resource.d", op.Provider, op.Type)
 		return file, []string{action}, executable(file)
 	case "lsb":
-		file = filepath.Join(l.cfg.LSBDir, op.Type)
+		if file = op.Type; !filepath.IsAbs(file) {
+			file = filepath.Join(l.cfg.LSBDir, file)
+		}
 		return file, []string{status}, executable(file)
 	case "heartbeat":
 		file = filepath.Join(l.cfg.HeartbeatDir, op.Type)

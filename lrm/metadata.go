@@ -3,6 +3,7 @@ package lrm
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 )
@@ -61,7 +62,7 @@ func (l *LRM) systemdMetaData(ctx context.Context, typ string) (string, error) {
 // MetaData returns the OCF meta-data of an agent. It waits for the agent, and is
 // not queued with the operations.
 func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string, error) {
-	op := Op{Resource: typ, Class: class, Provider: provider, Type: typ, Name: "meta-data", Timeout: metaDataTimeout}
+	op := Op{Resource: filepath.Base(typ), Class: class, Provider: provider, Type: typ, Name: "meta-data", Timeout: metaDataTimeout}
 	if err := checkNames(&op); err != nil {
 		return "", err
 	}

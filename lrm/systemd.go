@@ -88,6 +88,12 @@ type unitState struct {
 	load, active, sub string
 }
 
+func (s unitState) running() bool {
+	return s.active == "active" || s.active == "reloading" || s.active == "refreshing"
+}
+
+func (s unitState) stopped() bool { return s.active == "inactive" || s.active == "failed" }
+
 // noUnit is the error of systemd for a unit that does not exist.
 const noUnit = systemdName + ".NoSuchUnit"
 
@@ -104,20 +110,28 @@ func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
 	return b.conn.Object(systemdName, path), nil
 }
 
-// state asks for the state of a unit.
-func (b *bus) state(ctx context.Context, unit string) (s unitState, err error) {
+// properties returns the properties of a unit that belong to one interface.
+func (b *bus) properties(ctx context.Context, unit, iface string) (all map[string]dbus.Variant, err error) {
 	obj, err := b.load(ctx, unit)
 	if err != nil {
-		return s, err
+		return nil, err
 	}
-	var all map[string]dbus.Variant
-	if err := obj.CallWithContext(ctx, "org.freedesktop.DBus.Properties.GetAll", 0, systemdUnit).Store(&all); err != nil {
-		return s, fmt.Errorf("%w: state of unit %s: %w", ErrSystemd, unit, err)
+	if err := obj.CallWithContext(ctx, "org.freedesktop.DBus.Properties.GetAll", 0, iface).Store(&all); err != nil {
+		return nil, fmt.Errorf("%w: state of unit %s: %w", ErrSystemd, unit, err)
+	}
+	return all, nil
+}
+
+// state asks for the state of a unit. One whose file was removed may still run.
+func (b *bus) state(ctx context.Context, unit string) (s unitState, err error) {
+	all, err := b.properties(ctx, unit, systemdUnit)
+	if err != nil {
+		return s, err
 	}
 	for name, to := range map[string]*string{"LoadState": &s.load, "ActiveState": &s.active, "SubState": &s.sub} {
 		*to, _ = all[name].Value().(string)
 	}
-	if s.load == "not-found" {
+	if s.load == "not-found" && s.stopped() {
 		return s, fmt.Errorf("systemd unit %s: %w", unit, ErrNotFound)
 	}
 	return s, nil
@@ -127,7 +141,7 @@ func (b *bus) state(ctx context.Context, unit string) (s unitState, err error) {
 func (b *bus) settled(ctx context.Context, unit string) (unitState, error) {
 	for {
 		s, err := b.state(ctx, unit)
-		if err != nil || s.active != "activating" && s.active != "deactivating" && s.active != "reloading" {
+		if err != nil || s.running() || s.stopped() {
 			return s, err
 		}
 		select {
@@ -139,7 +153,7 @@ func (b *bus) settled(ctx context.Context, unit string) (unitState, error) {
 }
 
 // job starts a job and waits for its result: done, failed, timeout, …
-func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
+func (b *bus) job(ctx context.Context, method, mode, unit string) (string, error) {
 	if err := b.conn.AddMatchSignalContext(ctx, dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember("JobRemoved")); err != nil {
 		return "", fmt.Errorf("%w: %w", ErrSystemd, err)
 	}
@@ -149,7 +163,7 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 	signals := make(chan *dbus.Signal, 64)
 	b.conn.Signal(signals)
 	var job dbus.ObjectPath
-	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, "replace").Store(&job); err != nil {
+	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, mode).Store(&job); err != nil {
 		var e dbus.Error
 		if errors.As(err, &e) && e.Name == noUnit {
 			return "", fmt.Errorf("systemd unit %s: %w", unit, ErrNotFound)
@@ -193,6 +207,9 @@ func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 		if b != nil {
 			if s, err := b.state(short, unit); err == nil {
 				last = fmt.Sprintf("unit %s is %s (%s)", unit, s.active, s.sub)
+				if left, _ := b.survivors(short, unit); s.stopped() {
+					last += left
+				}
 			}
 		}
 		return interrupted(r, context.Cause(ctx), "", last, "")
@@ -221,11 +238,17 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 	switch r.Op.Name {
 	case "monitor", "status":
 		s, err := b.settled(ctx, unit)
+		left := ""
+		if err == nil && s.stopped() {
+			left, err = b.survivors(ctx, unit)
+		}
 		switch {
 		case err != nil:
 			return r, err
-		case s.active == "active":
+		case s.running():
 			return done(OK, "")
+		case left != "":
+			return done(ErrGeneric, "unit %s is %s%s", unit, s.active, left)
 		case s.active == "failed":
 			return done(NotRunning, "unit %s has failed (%s)", unit, s.sub)
 		}
@@ -246,15 +269,11 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 		if err := l.takeUnit(ctx, b, unit); err != nil {
 			return r, err
 		}
-		return l.systemdJob(ctx, b, r, "StartUnit", unit, "active")
+		return l.systemdJob(ctx, b, r, "StartUnit", "replace", unit, "active")
 	case "stop":
-		r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
-		if err == nil && r.RC == OK {
-			err = l.returnUnit(ctx, b, unit)
-		}
-		return r, err
+		return l.stopUnit(ctx, b, r, unit)
 	case "reload", "reload-agent":
-		return l.systemdJob(ctx, b, r, "ReloadOrRestartUnit", unit, "active")
+		return l.systemdJob(ctx, b, r, "ReloadOrRestartUnit", "replace", unit, "active")
 	}
 	r.RC, r.Status = ErrUnimplemented, NotSupported
 	r.ExitReason = fmt.Sprintf("units of systemd have no operation %s", r.Op.Name)
@@ -262,8 +281,8 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 }
 
 // systemdJob runs a job and looks at what came of it.
-func (l *LRM) systemdJob(ctx context.Context, b *bus, r Result, method, unit, want string) (Result, error) {
-	result, err := b.job(ctx, method, unit)
+func (l *LRM) systemdJob(ctx context.Context, b *bus, r Result, method, mode, unit, want string) (Result, error) {
+	result, err := b.job(ctx, method, mode, unit)
 	if err != nil {
 		return r, err
 	}
@@ -271,58 +290,13 @@ func (l *LRM) systemdJob(ctx context.Context, b *bus, r Result, method, unit, wa
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return r, err
 	}
-	if err != nil && want == "inactive" || s.active == want || want == "inactive" && s.active == "failed" {
+	if want == "active" && s.running() || want == "inactive" && (err != nil || s.stopped()) {
 		r.RC, r.Status = OK, Done
 		return r, nil
 	}
 	r.RC, r.Status = ErrGeneric, Done
 	r.ExitReason = fmt.Sprintf("job %s of unit %s ended with %q and the unit is %s (%s)", method, unit, result, s.active, s.sub)
 	return r, nil
-}
-
-// override is what a unit under the cluster's control gets: systemd must not
-// restart it, and stops it before the cluster at shutdown only where it must.
-const override = `[Unit]
-Description=Cluster Controlled %[1]s
-Before=quorate.service heartbeat.service pacemaker.service
-
-[Service]
-Restart=no
-`
-
-func (l *LRM) overrideFile(unit string) string {
-	return filepath.Join(l.cfg.SystemdDir, unit+".d", "50-quorate.conf")
-}
-
-// takeUnit tells systemd that the cluster controls a service.
-func (l *LRM) takeUnit(ctx context.Context, b *bus, unit string) error {
-	if !strings.HasSuffix(unit, ".service") {
-		return nil
-	}
-	file := l.overrideFile(unit)
-	text := fmt.Sprintf(override, strings.TrimSuffix(unit, ".service"))
-	if old, err := os.ReadFile(file); err == nil && string(old) == text {
-		return nil
-	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return fmt.Errorf("unit %s: %w", unit, err)
-	}
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		return fmt.Errorf("unit %s: %w", unit, err)
-	}
-	return b.reload(ctx)
-}
-
-// returnUnit takes back what takeUnit did.
-func (l *LRM) returnUnit(ctx context.Context, b *bus, unit string) error {
-	file := l.overrideFile(unit)
-	if err := os.Remove(file); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return fmt.Errorf("unit %s: %w", unit, err)
-	}
-	_ = os.Remove(filepath.Dir(file)) // stays while the administrator has files in it
-	return b.reload(ctx)
 }
 
 // reload makes systemd read its files anew.
@@ -339,7 +313,7 @@ func (l *LRM) resolve(op *Op) {
 	if op.Class != "service" {
 		return
 	}
-	if executable(filepath.Join(l.cfg.LSBDir, op.Type)) == nil {
+	if filepath.IsAbs(op.Type) || executable(filepath.Join(l.cfg.LSBDir, op.Type)) == nil {
 		op.Class = "lsb"
 		return
 	}

@@ -183,7 +183,7 @@ func TestSystemdUnits(t *testing.T) {
 	unit := func(class, typ, name string) Op {
 		return Op{Resource: "u", Class: class, Type: typ, Name: name, Timeout: 10 * time.Second}
 	}
-	override := filepath.Join(units, "web.service.d", "50-quorate.conf")
+	override := filepath.Join(units, "web.service.d", dropInName)
 	for _, s := range []struct {
 		class, typ, name string
 		rc               int
@@ -227,8 +227,14 @@ func TestSystemdUnits(t *testing.T) {
 	if reloads == 0 {
 		t.Error("systemd was never told of the override")
 	}
-	// A unit that dies by itself.
 	r.do(unit("systemd", "web", "start"))
+	for _, state := range []string{"reloading", "refreshing"} {
+		f.set("web.service", state)
+		if res := r.do(unit("systemd", "web", "monitor")); res.RC != OK {
+			t.Errorf("%s: %+v", state, res)
+		}
+	}
+	// A unit that dies by itself.
 	f.set("web.service", "failed")
 	if res := r.do(unit("systemd", "web", "monitor")); res.RC != NotRunning {
 		t.Errorf("%+v", res)

@@ -1,0 +1,69 @@
+package lrm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// Drop-ins apply in the order of their names, and ours must come after the override.conf
+// of "systemctl edit". A unit that an earlier version started has the former name.
+const (
+	dropInName       = "zzz-quorate.conf"
+	formerDropInName = "50-quorate.conf"
+)
+
+// dropIn is what a unit under the cluster's control gets, or "" for nothing. At shutdown
+// systemd leaves its stop to the cluster, and it never restarts a service by itself.
+func dropIn(unit string) string {
+	text := fmt.Sprintf("[Unit]\nDescription=Cluster Controlled %s\nBefore=quorate.service heartbeat.service pacemaker.service\n", strings.TrimSuffix(unit, ".service"))
+	switch filepath.Ext(unit) {
+	case ".service":
+		return text + "\n[Service]\nRestart=no\nRestartForceExitStatus=\n"
+	case ".mount", ".socket", ".timer", ".path":
+		return text
+	}
+	return ""
+}
+
+// takeUnit tells systemd that the cluster controls a unit.
+func (l *LRM) takeUnit(ctx context.Context, b *bus, unit string) error {
+	file, text := filepath.Join(l.cfg.SystemdDir, unit+".d", dropInName), dropIn(unit)
+	if old, _ := os.ReadFile(file); string(old) == text {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return fmt.Errorf("unit %s: %w", unit, err)
+	}
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		return fmt.Errorf("unit %s: %w", unit, err)
+	}
+	if err := b.reload(ctx); err != nil {
+		return err
+	}
+	if s, err := b.service(ctx, unit); err == nil && s.restart != "" && s.restart != "no" {
+		l.cfg.Logger.Warn(fmt.Sprintf("a drop-in after %s gives %s Restart=%s, so systemd hides its failures from the cluster: see systemctl cat %[2]s", dropInName, unit, s.restart))
+	}
+	return nil
+}
+
+// returnUnit takes back what takeUnit did.
+func (l *LRM) returnUnit(ctx context.Context, b *bus, unit string) error {
+	dir, removed := filepath.Join(l.cfg.SystemdDir, unit+".d"), false
+	for _, name := range []string{dropInName, formerDropInName} {
+		err := os.Remove(filepath.Join(dir, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("unit %s: %w", unit, err)
+		}
+		removed = removed || err == nil
+	}
+	if !removed {
+		return nil
+	}
+	_ = os.Remove(dir) // stays while the administrator has files in it
+	return b.reload(ctx)
+}

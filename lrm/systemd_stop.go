@@ -1,0 +1,84 @@
+package lrm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+)
+
+// stopUnit stops a unit, and succeeds only when its processes are gone.
+func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
+	// At shutdown the drop-in orders this stop after the end of the daemon, which waits
+	// for this stop. The cluster has its own order, so systemd's is ignored then.
+	mode := "replace"
+	if state, err := b.manager.GetProperty(systemdManager + ".SystemState"); err == nil && state.Value() == "stopping" {
+		mode = "ignore-dependencies"
+	}
+	r, err := l.systemdJob(ctx, b, r, "StopUnit", mode, unit, "inactive")
+	if err != nil || r.RC != OK {
+		return r, err
+	}
+	for {
+		left, err := b.survivors(ctx, unit)
+		if err != nil {
+			return r, err
+		}
+		if left == "" {
+			break
+		}
+		time.Sleep(settlePause) // the next call fails when the time is over
+	}
+	if err := l.returnUnit(ctx, b, unit); err != nil {
+		l.cfg.Logger.Warn(fmt.Sprintf("%s has stopped, but keeps the cluster's settings: %v", unit, err))
+	}
+	return r, nil
+}
+
+// serviceState holds properties of a service unit.
+type serviceState struct {
+	restart, killMode, result string
+	sendsKill                 bool
+}
+
+func (b *bus) service(ctx context.Context, unit string) (s serviceState, err error) {
+	all, err := b.properties(ctx, unit, systemdName+".Service")
+	for name, to := range map[string]*string{"Restart": &s.restart, "KillMode": &s.killMode, "Result": &s.result} {
+		*to, _ = all[name].Value().(string)
+	}
+	s.sendsKill, _ = all["SendSIGKILL"].Value().(bool)
+	return s, err
+}
+
+// survivors describes the processes that a service should have ended and did not, or
+// returns "". systemd calls a service failed when it gives up on them (systemd.kill(5)).
+func (b *bus) survivors(ctx context.Context, unit string) (string, error) {
+	if !strings.HasSuffix(unit, ".service") {
+		return "", nil
+	}
+	var list []struct {
+		Group   string
+		PID     uint32
+		Command string
+	}
+	err := b.manager.CallWithContext(ctx, systemdManager+".GetUnitProcesses", 0, unit).Store(&list)
+	if e, ok := errors.AsType[dbus.Error](err); ok && (e.Name == noUnit || e.Name == "org.freedesktop.DBus.Error.UnknownMethod") {
+		return "", nil
+	} else if err != nil {
+		return "", fmt.Errorf("%w: processes of unit %s: %w", ErrSystemd, unit, err)
+	} else if len(list) == 0 {
+		return "", nil
+	}
+	s, err := b.service(ctx, unit)
+	if err != nil {
+		return "", err
+	}
+	// These modes leave processes behind on purpose, as sshd does its sessions.
+	if timedOut := s.result == "timeout"; s.killMode == "process" && (!timedOut || s.sendsKill) || s.killMode == "none" && !timedOut {
+		return "", nil
+	}
+	return fmt.Sprintf(", but %d of its processes still run (pid %d)", len(list), list[0].PID), nil
+}
