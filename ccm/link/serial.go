@@ -71,8 +71,7 @@ func (s *serial) run(ctx context.Context, sink *sink) {
 	r := newReader(sink)
 	said := ""
 	for ctx.Err() == nil {
-		// Modem lines are left alone: a pty has none.
-		port, err := bugst.Open(s.device, &bugst.Mode{BaudRate: s.baud, DataBits: 8, Parity: bugst.NoParity, StopBits: bugst.OneStopBit})
+		port, err := openSerial(s.device, s.baud)
 		if err == nil {
 			if said != "" {
 				s.log.Info(fmt.Sprintf("Link %s works now", s.device))

@@ -76,18 +76,22 @@ func (s *spawner) start(c *exec.Cmd) error {
 	if !s.traced {
 		return s.startReset(c)
 	}
+	unstarted := *c // a Cmd refuses a second Start, even after a failure
 	if err := s.startTraced(c); !errors.Is(err, unix.EPERM) || !again(c) {
 		return err
 	}
+	*c = unstarted
 	return s.startReset(c) // a policy may forbid to trace just this program
 }
 
 // again reports whether a command that was not started may be started once more:
-// its descriptors are its own.
+// the failure has closed none of its files, as it does those of StdoutPipe.
 func again(c *exec.Cmd) bool {
 	for _, f := range []any{c.Stdin, c.Stdout, c.Stderr} {
-		if _, file := f.(*os.File); f != nil && !file {
-			return false
+		if file, ok := f.(*os.File); ok {
+			if _, err := file.Stat(); err != nil {
+				return false
+			}
 		}
 	}
 	return c.Process == nil
