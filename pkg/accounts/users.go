@@ -25,10 +25,10 @@ import (
 // in base64 (PBKDF2 with SHA-256, RFC 8018).
 const File = "remoteusers"
 
-// passwordRounds makes a guess cost some 50 ms, passwordBytes is the length of
+// passwordRounds makes a guess cost some 150 ms, passwordBytes is the length of
 // salt and hash.
 const (
-	passwordRounds = 200_000
+	passwordRounds = 600_000
 	passwordBytes  = 32
 )
 
@@ -82,6 +82,8 @@ func check(path, user, password string) error {
 		return err
 	}
 	if want == nil || subtle.ConstantTimeCompare(got, want) != 1 {
+		// A line with fewer rounds must not give its user away by a quicker refusal.
+		_, _ = pbkdf2.Key(sha256.New, password, salt, max(passwordRounds-rounds, 1), passwordBytes)
 		return ErrWrong
 	}
 	return nil
