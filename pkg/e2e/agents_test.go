@@ -95,6 +95,8 @@ func TestDebianAgents(t *testing.T) {
 		c.owned(address, "litsha21")
 	})
 	c.sub("the address is removed", func(t *testing.T, c *cluster) {
+		c.ok("litsha21", "crm_resource", "-r", "app-ip", "--meta", "-p", "netwatch", "-v", "false")
+		c.ok("litsha21", "crm_resource", "--wait")
 		c.ok("litsha21", "ip", "addr", "del", "192.168.71.206/24", "dev", "eth0")
 		failed(c, "app-ip", "1")
 		c.owned(address, "litsha21")

@@ -71,6 +71,7 @@ func TestEveryDebianAgent(t *testing.T) {
 	c := newCluster(t, first, second)
 	for _, n := range []string{first, second} {
 		c.agents(n, nil)
+		c.write(n, "/etc/ha.d/ha.cf", hacf+"netwatch off\n", 0o600) // the monitors are to find the deleted addresses
 		c.ok(n, "sh", "-ec", `ip link set lo up; mkdir /usr/lib/ocf/resource.d/debian; cp /usr/lib/ocf/resource.d/heartbeat/IPaddr /usr/lib/ocf/resource.d/debian/
 mkdir -p /srv/tmpfs /srv/bind /srv/ext4 /var/lib/bound; touch /var/lib/bound/here
 for i in 0 1 2 3 4 5 6 7; do test -e /dev/loop$i || mknod /dev/loop$i b 7 $i || :; done; test -e /dev/loop-control || mknod /dev/loop-control c 10 237 || :

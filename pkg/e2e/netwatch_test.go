@@ -1,0 +1,72 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestNetwatch: without any monitor, a deleted address returns and an address follows carrier.
+func TestNetwatch(t *testing.T) {
+	t.Parallel()
+	const first, second = "litsha21", "litsha22"
+	const base = "node litsha21 litsha22\nkeepalive 500ms\ndeadtime 10\ninitdead 20\nbcast eth1\n"
+	for _, mode := range []string{"quorate", "heartbeat", "haresources"} {
+		t.Run(mode, func(t *testing.T) {
+			if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/IPaddr2"); mode == "heartbeat" && err != nil {
+				t.Skip("SKIPPED: resource-agents is not installed")
+			}
+			t.Parallel()
+			c := newCluster(t, first, second)
+			for _, n := range c.members() {
+				c.write(n, "/etc/ha.d/ha.cf", base+"crm yes\n", 0o600)
+				if mode == "haresources" {
+					c.write(n, "/etc/ha.d/ha.cf", base+"auto_failback on\n", 0o600)
+					c.write(n, "/etc/ha.d/haresources", fmt.Sprintf("%s %s/24/eth0\n", first, floating), 0o600)
+				}
+			}
+			c.form()
+			if mode != "haresources" {
+				c.replace(first, fmt.Sprintf(`<configuration>%s<resources><primitive id="vip" class="ocf" provider="%s" type="IPaddr2">
+<instance_attributes id="p"><nvpair id="ip" name="ip" value="%s"/></instance_attributes></primitive></resources>
+<constraints><rsc_location id="l" rsc="vip" node="%s" score="INFINITY"/></constraints></configuration>`, executorOptions, mode, floating, first))
+			}
+			c.says(second, []string{"crm_mon", "-1"}, "Started "+first)
+			c.beats(first, 2)
+			s := c.lab.NewSampler(floating, 2*time.Millisecond)
+			defer s.Stop()
+			do := func(err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			c.ok(first, "ip", "addr", "del", floating.String()+"/24", "dev", "eth0")
+			c.owned(floating, first)
+			c.logged(first, "has been restored")
+
+			pulled := time.Now()
+			do(c.nodes[first].Cut("eth0"))
+			c.owned(floating, second)
+			t.Logf("cable pulled at %v; owners: %v", pulled, s.History())
+			if mode != "haresources" {
+				c.says(second, []string{"quorate", "why", "vip"}, "no carrier on eth0")
+			}
+
+			do(c.nodes[second].Cut("eth0"))
+			c.says(first, []string{"crm_attribute", "-N", second, "-l", "reboot", "-n", "no-carrier", "-G"}, "eth0:lost")
+			c.ok(first, "crm_resource", "--wait")
+			c.owned(floating, second)
+
+			do(c.nodes[first].Mend("eth0"))
+			c.owned(floating, first)
+			if status := c.ok(first, "crm_mon", "-1", "-f"); strings.Contains(status, "fail-count") {
+				t.Error(status)
+			}
+			neverTwice(t, s)
+		})
+	}
+}
