@@ -47,7 +47,7 @@ func (m *Machine) Recover(now int64, gone []string, dryRun bool) error {
 	m.Tick(now)
 	next, err := m.survivors(gone)
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, ErrVoters)
+		return fmt.Errorf("%w (%w)", err, ErrVoters)
 	}
 	if wait := m.silenceNeeded(next); wait > 0 {
 		return fmt.Errorf("%w: a lost node may hold its lease for another %v", ErrTooSoon, time.Duration(wait).Round(100*time.Millisecond))
@@ -130,7 +130,7 @@ func (m *Machine) mayBeGone(name string) error {
 	case p == nil:
 		return nil
 	case p.alive || m.hearsRemoved(p):
-		return fmt.Errorf("%s is still heard, so it is not gone; power it off, or do not name it", name)
+		return fmt.Errorf("%s is still heard, so it is not gone; power it off and wait for deadtime, or do not name it", name)
 	}
 	for _, q := range m.order {
 		if q.alive && q.row&p.bit != 0 {

@@ -171,6 +171,9 @@ func (c *cluster) giveVote(ctx context.Context, name string, v agree.Voter, addr
 		if err := c.updateFiles(ctx, admin.Request{Addresses: addresses}); err != nil {
 			return err
 		}
+		if err := c.awaitPing(ctx); err != nil {
+			return err
+		}
 	}
 	c.say("Giving %s a vote.", name)
 	change := ccm.VoterChange{Name: name, Weight: v.Weight, Arbiter: v.Arbiter}
@@ -182,6 +185,27 @@ func (c *cluster) giveVote(ctx context.Context, name string, v agree.Voter, addr
 		err = c.changeVoter(ctx, change)
 	}
 	return err
+}
+
+// awaitPing waits until a single node could keep quorum as half of a pair. Where
+// there are ping nodes, one must have answered for a takeover time, which exceeds
+// deadtime by little more than a second.
+func (c *cluster) awaitPing(ctx context.Context) error {
+	if !slices.ContainsFunc(c.status.Peers, func(p ccm.PeerStatus) bool { return p.Type == "ping" }) {
+		return nil
+	}
+	local, err := c.call(ctx, "", admin.Request{Action: admin.Inspect})
+	if err != nil {
+		return err
+	}
+	needed, since := local.Deadtime+2*time.Second, time.Now()
+	c.say("Waiting until a ping node has answered for %v: quorum will depend on it.", needed)
+	return c.await(ctx, "a ping node to answer", func() bool {
+		if !slices.ContainsFunc(c.status.Peers, func(p ccm.PeerStatus) bool { return p.Status == "ping" }) {
+			since = time.Now()
+		}
+		return time.Since(since) > needed
+	})
 }
 
 // report ends a change of one node with what is left to do.
