@@ -9,8 +9,10 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/attr"
+	"github.com/quorate/quorate/pkg/cli/backup"
 	"github.com/quorate/quorate/pkg/cli/cibadmin"
 	"github.com/quorate/quorate/pkg/cli/cibcmd"
+	"github.com/quorate/quorate/pkg/cli/cibsecret"
 	"github.com/quorate/quorate/pkg/cli/codes"
 	"github.com/quorate/quorate/pkg/cli/diff"
 	"github.com/quorate/quorate/pkg/cli/h2ccmd"
@@ -50,6 +52,8 @@ func commands() []entry {
 		{name: "console", group: daily, new: console.NewCommand},
 
 		{name: "node", group: changes, new: nodeCommand},
+		{name: "node add", new: setup.NewNodeAdd},
+		{name: "node remove", new: setup.NewNodeRemove},
 		{name: "cib", group: changes, new: cibcmd.New},
 
 		{name: "init", group: lifecycle, new: setup.NewInit},
@@ -58,6 +62,9 @@ func commands() []entry {
 		{name: "arbiter", group: lifecycle, new: daemon.NewArbiterCommand},
 		{name: "reload", group: lifecycle, new: node.NewReload},
 		{name: "restart", group: lifecycle, new: node.NewRestart},
+		{name: "backup", group: lifecycle, new: backup.NewBackup},
+		{name: "restore", group: lifecycle, new: backup.NewRestore},
+		{name: "recover", group: lifecycle, new: setup.NewRecover},
 		{name: "remote", group: lifecycle, new: daemon.NewRemoteCommand},
 
 		{name: "demo", group: tools, new: demo.NewCommand},
@@ -80,6 +87,7 @@ func commands() []entry {
 		{name: "crm_report", group: pacemaker, new: newReport},
 		{name: "crm_resource", group: pacemaker, new: resource.New},
 		{name: "crm_rule", group: pacemaker, new: times.NewRule},
+		{name: "cibsecret", group: pacemaker, new: cibsecret.New},
 		{name: "crm_shadow", group: pacemaker, new: shadow.New},
 		{name: "crm_simulate", group: pacemaker, new: simulate.New, run: oneShot(simulate.Run)},
 		{name: "crm_standby", group: pacemaker, new: attr.NewCrmStandby},
