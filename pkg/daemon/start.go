@@ -204,6 +204,10 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	extra := []string{"HA_RUNDIR=" + o.RunDir}
 	if s.plan != nil {
 		extra = append(extra, v1Env(s.conf, o)...)
+	} else {
+		for _, v := range s.conf.Env {
+			extra = append(extra, "HA_"+v.Name+"="+v.Value)
+		}
 	}
 	release := new(releaseCache)
 	var d *Daemon
