@@ -54,6 +54,7 @@ type Daemon struct {
 	checks     configChecks
 	forced     forced
 	remote     *remote
+	observer   *observer
 	v1         *v1Mode // nil with "crm yes"
 	info       nodeInfo
 
