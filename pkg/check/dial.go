@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -15,7 +16,7 @@ func (r *run) dial(ctx context.Context) (*conn, error) {
 	if r.UDP {
 		network = "udp"
 	}
-	c, err := dialer.DialContext(ctx, network, r.Addr.String())
+	c, err := dialer.DialContext(ctx, network, cmp.Or(r.redirect, r.Addr.String()))
 	if err != nil {
 		return nil, err
 	}

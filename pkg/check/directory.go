@@ -25,7 +25,7 @@ func askLDAP(ctx context.Context, r *run) error {
 	if end, ok := ctx.Deadline(); ok {
 		l.SetTimeout(time.Until(end))
 	}
-	if r.Login == "" {
+	if r.Login == "" || r.Password == "" {
 		err = l.UnauthenticatedBind("")
 	} else {
 		err = l.Bind(r.Login, r.Password)

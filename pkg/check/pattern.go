@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"regexp"
+	"regexp/syntax"
 	"time"
 
 	"github.com/dlclark/regexp2"
@@ -25,7 +26,7 @@ func Compile(text string) (*Pattern, error) {
 	if text == "" {
 		return nil, nil
 	}
-	if r, err := regexp.Compile(text); err == nil {
+	if r, err := compileLinear(text); err == nil {
 		return &Pattern{text: text, fast: r}, nil
 	}
 	r, err := regexp2.Compile(text, regexp2.None)
@@ -34,6 +35,27 @@ func Compile(text string) (*Pattern, error) {
 	}
 	r.MatchTimeout = maxMatching
 	return &Pattern{text: text, full: r}, nil
+}
+
+// compileLinear compiles with Go's engine, giving $ the meaning it has in Perl: it also
+// matches before a final newline.
+func compileLinear(text string) (*regexp.Regexp, error) {
+	tree, err := syntax.Parse(text, syntax.Perl)
+	if err != nil {
+		return nil, err
+	}
+	var rewrite func(*syntax.Regexp)
+	rewrite = func(r *syntax.Regexp) {
+		for _, sub := range r.Sub {
+			rewrite(sub)
+		}
+		if r.Op == syntax.OpEndText && r.Flags&syntax.WasDollar != 0 {
+			end, _ := syntax.Parse(`\n?\z`, syntax.Perl)
+			*r = *end
+		}
+	}
+	rewrite(tree)
+	return regexp.Compile(tree.String())
 }
 
 // Match returns nil when the expression is found in the answer, and else what was

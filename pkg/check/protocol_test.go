@@ -103,7 +103,11 @@ func TestHTTP(t *testing.T) {
 		verdict(t, spec, `"nothing like it" is not in "Test Page of www.x by GET"`)
 		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/none"}, "GET /none is answered by 404")
 		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/moved"}, "")
-		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/moved", Receive: "Test"}, "leads to /index.html; ask for that page")
+		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/moved", Receive: "Test"}, "")
+		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/moved", Status: "200-299"}, "answered by 302")
+		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/none", Status: "200,400-404", Digest: "595e88012a6521aae3e12cbebe76eb9e"}, "")
+		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/index.html", Digest: "595e88012a6521aae3e12cbebe76eb9e"}, "MD5 sum")
+		verdict(t, Spec{Kind: Connect, Addr: addr, And: new(Spec{Kind: kind, Addr: addr, Request: "/none"})}, "answered by 404")
 		verdict(t, Spec{Kind: kind, Addr: addr, Request: "/index.html", Method: "HEAD"}, "")
 	}
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.RequestURI) }))
@@ -134,7 +138,7 @@ func TestLineProtocols(t *testing.T) {
 		{Spec{Kind: "imap", Login: "jo"}, imap, "a1 NO wrong"},
 		{Spec{Kind: "imap"}, pop, "not * OK"},
 		{Spec{Kind: "simpletcp", Request: `a\nb\n`, Receive: "two"}, talk("hi", "b", "one two three"), ""},
-		{Spec{Kind: "simpletcp", Request: `a\n`, Receive: "two", Timeout: 100 * time.Millisecond}, talk("hi"), "no answer within 100ms"},
+		{Spec{Kind: "simpletcp", Request: `a\n`, Receive: "two", Timeout: 100 * time.Millisecond}, func(net.Conn) { <-t.Context().Done() }, "no answer within 100ms"},
 		{Spec{Kind: "oracle"}, func(c net.Conn) {
 			_, _ = io.ReadFull(c, make([]byte, 58+29))
 			text := "\x00\x00\x00\x00(DESCRIPTION=(TMP=)(VSNNUM=0)(ERR=0)(ALIAS=LISTENER))"
@@ -307,7 +311,7 @@ func TestExternal(t *testing.T) {
 	verdict(t, Spec{Kind: External, Command: script("c", "#!/bin/sh\nexec sleep 100\n", 0o755), Args: args, Timeout: 50 * time.Millisecond}, "no answer within 50ms")
 }
 
-// Every fourth check asks in full, the others only connect.
+// A connect never brings back a server that has failed the full check.
 func TestEvery(t *testing.T) {
 	f, err := New(Spec{Kind: "smtp", Addr: serve(t, talk("500 no")), Every: 4, Timeout: time.Minute})
 	if err != nil {
@@ -321,7 +325,7 @@ func TestEvery(t *testing.T) {
 			got += "."
 		}
 	}
-	if got != "x...x...x" {
+	if got != "xxxxxxxxx" {
 		t.Error(got)
 	}
 }

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,8 @@ const (
 	Ping Kind = "ping"
 	// External executes a program with Spec.Args.
 	External Kind = "external"
+	// Datagram sends Spec.Request over UDP and fails if the port is reported unreachable.
+	Datagram Kind = "udp"
 )
 
 // Spec is one check. Fields that its kind does not use are empty, so that equal
@@ -41,8 +44,8 @@ type Spec struct {
 	Timeout time.Duration
 	// Tries is how many pings may stay unanswered; 0 is one.
 	Tries int
-	// Every makes only each Every-th check ask in full, the first one included;
-	// the others only connect. 0: all do.
+	// Every is how many checks only connect after a full one has passed. The first
+	// check, and each after a failure, asks in full.
 	Every int
 	// Request and Receive are what is asked for and a Perl regular expression for
 	// the answer.
@@ -54,6 +57,13 @@ type Spec struct {
 	// Command is the program of External and Args are its arguments.
 	Command string
 	Args    [4]string
+	// Shell has /bin/sh run Command, with Args as $1 to $4.
+	Shell bool
+	// Status lists the HTTP status codes that pass, as "200-299,401"; redirects are not
+	// followed then. Digest is the MD5 sum that the page must have, in hexadecimal.
+	Status, Digest string
+	// And is a further check that has to pass; nil is none.
+	And *Spec
 }
 
 // Outcome is what came of a check.
@@ -72,12 +82,15 @@ type Func func(ctx context.Context) Outcome
 type run struct {
 	*Spec
 	want     *Pattern
+	codes    statusRanges
 	certEnds time.Time
+	// redirect is the HOST:PORT to connect to instead of Addr.
+	redirect string
 }
 
 // protocols maps the kinds to their questions.
 var protocols = map[Kind]func(ctx context.Context, r *run) error{
-	Connect: connect, Ping: ping, External: external,
+	Connect: connect, Ping: ping, External: external, Datagram: datagram,
 	"http": askHTTP, "https": askHTTP, "http_proxy": askHTTP,
 	"dns": askDNS, "ftp": askFTP, "simpletcp": askSimple,
 	"smtp": askSMTP, "submission": askSMTP, "nntp": askNNTP,
@@ -93,6 +106,25 @@ func Known(k Kind) bool { return protocols[k] != nil }
 // New returns the function of a check. It fails for a kind that there is none of
 // ([ErrKind]) and for an expression that cannot be read.
 func New(s Spec) (Func, error) {
+	first, err := newSingle(s)
+	if err != nil || s.And == nil {
+		return first, err
+	}
+	rest, err := New(*s.And)
+	if err != nil {
+		return nil, err
+	}
+	return func(ctx context.Context) Outcome {
+		o := first(ctx)
+		if o.Err != nil {
+			return o
+		}
+		next := rest(ctx)
+		return Outcome{Err: next.Err, CertEnds: cmp.Or(o.CertEnds, next.CertEnds)}
+	}, nil
+}
+
+func newSingle(s Spec) (Func, error) {
 	ask := protocols[s.Kind]
 	if ask == nil {
 		return nil, fmt.Errorf("check %q: %w", s.Kind, ErrKind)
@@ -101,7 +133,11 @@ func New(s Spec) (Func, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := 0
+	codes, err := parseStatus(s.Status)
+	if err != nil {
+		return nil, err
+	}
+	connects := 0
 	return func(ctx context.Context) Outcome {
 		if s.Timeout > 0 {
 			var cancel context.CancelFunc
@@ -109,12 +145,16 @@ func New(s Spec) (Func, error) {
 			defer cancel()
 		}
 		f := ask
-		if s.Every > 1 && n%s.Every != 0 {
-			f = connect
+		if connects > 0 {
+			f, connects = connect, connects-1
+		} else {
+			connects = s.Every
 		}
-		n++
-		r := &run{Spec: &s, want: p}
+		r := &run{Spec: &s, want: p, codes: codes}
 		err := f(ctx, r)
+		if err != nil {
+			connects = 0
+		}
 		// A connection notices its deadline, which is the same, a moment before ctx does.
 		if err != nil && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)) {
 			err = fmt.Errorf("no answer within %s: %w", s.Timeout, err)

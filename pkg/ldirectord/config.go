@@ -1,6 +1,7 @@
 package ldirectord
 
 import (
+	"net/netip"
 	"time"
 
 	"github.com/quorate/quorate/pkg/check"
@@ -65,6 +66,8 @@ type Virtual struct {
 	MonitorFile string
 	// Name and Comment describe the service in mails.
 	Name, Comment string
+	// Drained servers get no new connections, whatever their checks find.
+	Drained map[netip.AddrPort]bool
 }
 
 // Real is one real server.

@@ -83,7 +83,7 @@ func checkType(v string) error {
 }
 
 func service(v string) error {
-	if v == "none" || check.Known(check.Kind(v)) && v != string(check.Connect) && v != string(check.Ping) && v != string(check.External) {
+	if v == "none" || check.Known(check.Kind(v)) && !slices.Contains([]check.Kind{check.Connect, check.Ping, check.External, check.Datagram}, check.Kind(v)) {
 		return nil
 	}
 	return fmt.Errorf("is not a service that can be asked")

@@ -43,7 +43,7 @@ func Parse(file, text string, lookup Lookup) (*Config, []diag.Diagnostic) {
 	head := &section{values: map[string]value{}}
 	var virtuals []*section
 	at := head
-	for i, line := range strings.Split(text, "\n") {
+	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
 		n := i + 1
 		indent := len(line) - len(strings.TrimLeft(line, " \t"))
 		deep := indent >= 4 || strings.HasPrefix(line, "\t")

@@ -102,7 +102,7 @@ func TestKindsOfChecks(t *testing.T) {
 		{"10.1.1.1:7000", "checktype=4", "connect 10.0.0.7:7000 5s"},
 		{"10.1.1.1:80", "checktype=ping\ncheckcount=3", "ping 10.0.0.7:80 15s"},
 		{"10.1.1.1:80", "checktype=external\ncheckcommand=/bin/x", "external /bin/x [10.1.1.1 80 10.0.0.7 80] 5s"},
-		{"7", "checktype=external-perl", "external /bin/true [7  10.0.0.7 0] 5s"},
+		{"7", "checktype=external-perl", "external /bin/true [7 0 10.0.0.7 0] 5s"},
 		{"7", "service=http\nreceive=ok", "http 10.0.0.7:80 30s"},
 		{"10.1.1.1:80", `request="https://web:444/x"`, "https 10.0.0.7:444 30s"},
 		{"10.1.1.1:7000", "", "on"},

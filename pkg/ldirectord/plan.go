@@ -56,6 +56,7 @@ func (p *parser) plan(s scope, v *Virtual) (plan, bool) {
 	}
 	soon := s.seconds(defaultConnectTimeout, "checktimeout", "negotiatetimeout")
 	return func(to netip.AddrPort, request, receive *string) (check.Spec, error) {
+		realPort := to.Port()
 		if n := s.num("checkport", 0); n > 0 {
 			to = netip.AddrPortFrom(to.Addr(), uint16(n))
 		}
@@ -63,9 +64,9 @@ func (p *parser) plan(s scope, v *Virtual) (plan, bool) {
 		switch typ {
 		case "external", "external-perl":
 			spec.Kind, spec.Command = check.External, cmp.Or(s.text("checkcommand"), "/bin/true")
-			spec.Args = [4]string{v.Service.Addr.Addr().String(), strconv.Itoa(int(port)), to.Addr().String(), strconv.Itoa(int(to.Port()))}
+			spec.Args = [4]string{v.Service.Addr.Addr().String(), strconv.Itoa(int(port)), to.Addr().String(), strconv.Itoa(int(realPort))}
 			if v.Service.Mark != 0 {
-				spec.Args[0], spec.Args[1] = strconv.Itoa(int(v.Service.Mark)), ""
+				spec.Args[0] = strconv.Itoa(int(v.Service.Mark))
 			}
 			return spec, nil
 		case "ping":
