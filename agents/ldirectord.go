@@ -27,7 +27,7 @@ func newLdirectord() *standard {
 			name: "ldirectord", shortdesc: "Checks the real servers of a director",
 			longdesc: "Runs ldirectord, which checks the real servers of a load-balancing director and keeps the kernel's table to those that work. As a clone it runs on all directors: one that takes the address over then knows the servers already.",
 			params: []metaParam{
-				{name: "configfile", typ: "string", def: "ldirectord.cf", unique: true, shortdesc: "Configuration", longdesc: "A path, or a name in /etc/ha.d/conf or /etc/ha.d."},
+				{name: "configfile", typ: "string", def: "ldirectord.cf", unique: true, shortdesc: "Configuration", longdesc: "A path, or a name in /etc/ha.d/conf or /etc/ha.d. @cluster stands for the virtual services that quorate lvs keeps in the CIB."},
 				{name: "ldirectord", typ: "string", shortdesc: "Path of another ldirectord", longdesc: "Path of another ldirectord than the built-in one."},
 			},
 			actions: usualActions("45s", "45s", "20s", "20s", metaAction{name: "reload", timeout: "20s"}),
@@ -42,7 +42,7 @@ func newLdirectord() *standard {
 				if exitCode(err) == 3 {
 					return errNotRunning
 				}
-				if name := c.str("configfile"); err != nil && !exists(name) && !exists("/etc/ha.d/"+name) && !exists("/etc/ha.d/conf/"+name) {
+				if name := c.str("configfile"); err != nil && name != "@cluster" && !exists(name) && !exists("/etc/ha.d/"+name) && !exists("/etc/ha.d/conf/"+name) {
 					return notInstalled("there is no configuration %s on this node", name)
 				}
 				return err

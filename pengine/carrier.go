@@ -18,7 +18,8 @@ const carrierID = "no carrier on "
 
 // carrierBan keeps an address off a node.
 type carrierBan struct {
-	resource, node, nic string
+	// id is that of the location, and names the reason.
+	resource, node, id string
 	// evicts says that the address is active there.
 	evicts bool
 }
@@ -31,7 +32,7 @@ func (s *scheduler) followCarrier() *scheduler {
 		trial := newScheduler(s.root, s.now, s.opts)
 		trial.unpack()
 		for _, b := range bans {
-			trial.addLocation(&location{id: carrierID + b.nic, rsc: trial.rscByID[b.resource], nodes: []nodeWeight{{trial.byName[b.node], -Infinity}}})
+			trial.addLocation(&location{id: b.id, rsc: trial.rscByID[b.resource], nodes: []nodeWeight{{trial.byName[b.node], -Infinity}}})
 		}
 		trial.plan()
 		harmed := s.harmedBy(trial)
@@ -53,6 +54,7 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 		if !n.canRun() {
 			continue
 		}
+		bans = append(bans, s.directorBans(n)...)
 		for word := range strings.FieldsSeq(n.attrs[NoCarrierAttribute]) {
 			nic, rest, _ := strings.Cut(word, ":")
 			state, ids, _ := strings.Cut(rest, ":")
@@ -62,7 +64,7 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 					continue
 				}
 				if active := slices.Contains(r.running, n); !active || state == "lost" {
-					bans = append(bans, carrierBan{id, n.uname, nic, active})
+					bans = append(bans, carrierBan{id, n.uname, carrierID + nic, active})
 				}
 			}
 		}

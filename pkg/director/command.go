@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/halog"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/ldirectord"
 	"github.com/quorate/quorate/pkg/pidfile"
@@ -55,7 +57,7 @@ func NewCommand(env *cli.Env) *cobra.Command {
 		Long: `ldirectord checks the real servers of ldirectord.cf and keeps the table of IPVS,
 or of nftables where the kernel has no IPVS, to those that work. The
 configuration is a path, or a name in /etc/ha.d/conf or /etc/ha.d; without one
-it is ldirectord.cf.
+it is ldirectord.cf. The name @cluster stands for the services of quorate lvs.
 
 restart takes the services over without a gap. status prints the servers and
 ends with 0 when the daemon runs, 3 when it does not, 1 when it died.`,
@@ -78,6 +80,9 @@ func (c *control) do(ctx context.Context, args []string) error {
 	}
 	c.run = filepath.Dir(c.env.RunDir)
 	path, err := ldirectord.Find(c.name)
+	if c.name == lvs.Source {
+		path, err = c.name, nil
+	}
 	if err != nil {
 		if action == "stop" && errors.Is(err, fs.ErrNotExist) {
 			return c.stop(ctx) // the daemon may be there although its file is gone
@@ -117,6 +122,8 @@ func (c *control) file(kind string) string {
 	return filepath.Join(c.run, "ldirectord."+filepath.Base(c.name)+"."+kind)
 }
 
+func (c *control) uplink() *uplink { return newUplink(c.env.RunDir, filepath.Base(c.name)) }
+
 func (c *control) running() int {
 	pid, _ := pidfile.Holder(c.file("pid"))
 	return pid
@@ -124,6 +131,9 @@ func (c *control) running() int {
 
 // check reads the configuration, so that what is wrong is said here and now.
 func (c *control) check(ctx context.Context) (*ldirectord.Config, error) {
+	if c.path == lvs.Source {
+		return &ldirectord.Config{LogFile: clusterLog}, nil
+	}
 	cfg, remarks, err := ldirectord.Load(ctx, c.path)
 	if err != nil {
 		return nil, cli.Exitf(1, "%w", err)
@@ -167,7 +177,11 @@ func (c *control) others(ctx context.Context, cfg *ldirectord.Config, action str
 }
 
 func (c *control) stop(ctx context.Context) error {
-	if c.running() == 0 {
+	if pid, died := pidfile.Holder(c.file("pid")); pid == 0 {
+		if died {
+			c.uplink().withdraw()
+			_ = os.Truncate(c.file("pid"), 0) // from now on it is stopped, not dead
+		}
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, actionTime)
@@ -240,8 +254,10 @@ func (c *control) serve(ctx context.Context) error {
 	if err != nil {
 		return cli.Exitf(1, "ldirectord: %w", err)
 	}
-	defer pid.Release()
+	release := sync.OnceFunc(pid.Release)
+	defer release()
 	log, end := c.log(cfg)
+	end = sync.OnceFunc(end)
 	defer end()
 	kernel, way, err := ipvs.Open(ctx)
 	if err != nil {
@@ -254,6 +270,17 @@ func (c *control) serve(ctx context.Context) error {
 	defer stop()
 	d := &Daemon{Path: c.path, Kernel: kernel, Way: way, Log: log, HealthFile: c.file("health"), StatusFile: c.file("status"), Reload: reload, Renew: renew}
 	log("Starting Linux Director as daemon")
+	d.cluster.link = c.uplink()
+	var linked sync.WaitGroup
+	linked.Go(func() { d.cluster.link.run(ctx) })
+	defer func() {
+		stop()
+		linked.Wait()
+		done := d.cluster.link.withdraw()
+		end()
+		release()
+		<-done
+	}()
 	err = d.Run(ctx, pid.Ready)
 	if errors.Is(err, errRenew) {
 		end()

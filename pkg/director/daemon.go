@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/check"
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/ldirectord"
 	"github.com/quorate/quorate/pkg/realtime"
@@ -52,6 +53,14 @@ type Daemon struct {
 	repairs int
 	// stale tells that health or status have changed since they were written.
 	stale bool
+
+	host host
+	// faults are the sentences on what keeps this director from working.
+	faults []string
+	// counted is the kernel's table with its connections, as read at countedAt.
+	counted   ipvs.Table
+	countedAt time.Time
+	cluster   membership
 }
 
 // errRenew indicates an end that is to be followed by a new beginning.
@@ -63,6 +72,12 @@ type outcome struct {
 	took    time.Duration
 	repairs int
 	actual  ipvs.Table
+	// cfg was applied; counted is the kernel's table afterwards, if it was read.
+	cfg     *ldirectord.Config
+	counted ipvs.Table
+	host    hostState
+	// undecided tells that a service still lacked servers for want of checks.
+	undecided bool
 }
 
 // Times of the shell.
@@ -98,6 +113,8 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 	}
 	d.cfg, d.m = cfg, New(cfg, saved.Health, time.Now())
 	d.Log(d.Way)
+	d.host = host{kernel: d.Kernel, log: d.Log, manage: d.managed()}
+	begun := time.Now()
 	if err := d.inherit(ctx, saved.Services); err != nil {
 		d.Log(fmt.Sprintf("Services of the last run may be left in the kernel: %v", err))
 	}
@@ -122,7 +139,12 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			d.m.Result(r.Key, r.Outcome, r.At)
 		case o := <-d.applied:
 			d.took(o)
-			if ready != nil && d.failed == "" {
+			d.publish(o, time.Now())
+			if ready != nil && d.managed() && o.undecided && time.Since(begun) < firstNews {
+				continue // the address waits for the start, and must not find an empty table
+			}
+			// One service that the kernel refuses must not cost the cluster all others.
+			if ready != nil && (d.failed == "" || d.managed()) {
 				if err := ready(); err != nil {
 					return err
 				}
@@ -130,6 +152,8 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			} else if ready != nil {
 				return errors.New(d.failed)
 			}
+		case state := <-d.cluster.news():
+			d.follow(ctx, state)
 		case <-d.Reload:
 			d.reload(ctx)
 		case now := <-tick.C:
@@ -164,6 +188,10 @@ func (d *Daemon) inherit(ctx context.Context, keys []string) error {
 
 // load reads the configuration and logs what is odd in it.
 func (d *Daemon) load(ctx context.Context) (*ldirectord.Config, []diag.Diagnostic, error) {
+	if d.managed() {
+		cfg, err := d.loadCluster(ctx)
+		return cfg, nil, err
+	}
 	if fi, err := os.Stat(d.Path); err == nil {
 		d.changed = fi.ModTime()
 	}
@@ -236,13 +264,27 @@ func (d *Daemon) carry(ctx context.Context) {
 func (d *Daemon) apply(ctx context.Context) {
 	d.dirty, d.busy = false, true
 	t, look := d.m.Table(), d.m.watchesRemoval()
+	o := outcome{cfg: d.cfg, undecided: d.m.undecided()}
+	count, setup, links := d.wantsCounts(time.Now()), d.cluster.setup, d.cluster.state.links
 	go func() {
 		begin := time.Now()
-		var o outcome
 		if look {
 			o.actual, _ = d.Kernel.Read(ctx)
 		}
 		o.err = d.Kernel.Apply(ctx, t)
+		o.host = d.host.inspect(o.cfg)
+		var err error
+		if o.host.sync, err = d.host.synchronise(ctx, setup, links); err != nil {
+			o.host.problems = append(o.host.problems, "connections are not synchronised: "+oneLine(err.Error()))
+		}
+		if count || o.err != nil {
+			o.counted, _ = d.Kernel.Read(ctx)
+		}
+		for _, s := range t {
+			if o.err != nil && !slices.ContainsFunc(o.counted, func(k ipvs.Service) bool { return k.Key() == s.Key() }) {
+				o.host.faults[s.Key()] = "the kernel refuses the service"
+			}
+		}
 		o.took, o.repairs = time.Since(begin), d.Kernel.Repairs()
 		d.applied <- o
 	}()
@@ -251,7 +293,7 @@ func (d *Daemon) apply(ctx context.Context) {
 // took takes the outcome of an Apply.
 func (d *Daemon) took(o outcome) {
 	d.busy = false
-	d.next = time.Now().Add(max(lookEvery, share*o.took))
+	d.next = time.Now().Add(max(lookEvery/2, share*o.took))
 	said := ""
 	if o.err != nil {
 		said = o.err.Error()
@@ -272,6 +314,27 @@ func (d *Daemon) took(o outcome) {
 	if o.actual != nil {
 		d.m.Present(o.actual)
 	}
+	if o.counted != nil {
+		d.counted, d.countedAt = o.counted, time.Now()
+	}
+	d.noteFaults(o.host)
+}
+
+// noteFaults logs new faults and keeps all for the status.
+func (d *Daemon) noteFaults(h hostState) {
+	faults := slices.Concat(d.cluster.refused, h.problems)
+	for _, s := range d.m.services {
+		if why := h.faults[s.key]; why != "" {
+			faults = append(faults, fmt.Sprintf("This director cannot forward %s: %s", s.name, why))
+		}
+	}
+	for _, f := range faults {
+		if !slices.Contains(d.faults, f) {
+			d.Log(f)
+		}
+	}
+	d.stale = d.stale || !slices.Equal(faults, d.faults)
+	d.faults = faults
 }
 
 // execute runs commands one after another.
@@ -329,6 +392,9 @@ func (d *Daemon) save(now time.Time) {
 	if d.failed != "" {
 		text += "The kernel does not have this table: " + d.failed + "\n"
 	}
+	for _, f := range d.faults {
+		text += f + "\n"
+	}
 	if err := atomicfile.Write(d.StatusFile, []byte(text)); err != nil {
 		d.Log(fmt.Sprintf("The status is not written: %v", err))
 	}
@@ -362,7 +428,8 @@ func (d *Daemon) end(clean bool) error {
 	for _, l := range r.Log {
 		d.Log(l)
 	}
-	var errs []error
+	_, err := d.host.synchronise(ctx, lvs.Setup{Sync: lvs.SyncOff}, nil)
+	errs := []error{err}
 	for _, m := range r.Mails {
 		errs = append(errs, m.Send(ctx))
 	}

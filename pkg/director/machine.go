@@ -24,7 +24,9 @@ type Machine struct {
 	unknown int
 	// forced are the names of servers in maintenance.
 	forced map[string]bool
-	out    Ready
+	// yieldAt is when, by service key, a lasting handicap makes this director give way.
+	yieldAt map[string]time.Time
+	out     Ready
 }
 
 // Ready is what the shell has to do.
@@ -69,12 +71,20 @@ type server struct {
 	mailed time.Time
 	// held tells that it is in maintenance.
 	held bool
+	// drained tells that it gets no new connections.
+	drained bool
 	// placed tells that the kernel had it, and removed that somebody took it away; see
 	// [Machine.Present].
 	placed, removed bool
 	// certEnds is when its certificate ends, and warned when the log last said so.
 	certEnds, warned time.Time
 }
+
+// serves reports whether the server takes new connections.
+func (r *server) serves() bool { return r.up && !r.drained }
+
+// hasCheck reports whether the server's state depends on a check.
+func (r *server) hasCheck() bool { return r.of.Mode == ldirectord.Checked && r.Check.Kind != "" }
 
 // New returns the machine of a configuration. Servers begin as they are in the saved
 // health; others as unknown, which serve nobody until their first check.
@@ -125,15 +135,15 @@ func (m *Machine) configure(cfg *ldirectord.Config, saved Health, now time.Time)
 		v := &cfg.Virtuals[i]
 		s := &service{Virtual: v, name: serviceName(&v.Service), key: v.Service.Key()}
 		for j := range v.Reals {
-			r := &server{Real: &v.Reals[j], of: s}
-			if v.Mode == ldirectord.Checked {
+			r := &server{Real: &v.Reals[j], of: s, drained: v.Drained[v.Reals[j].Addr]}
+			if r.hasCheck() {
 				m.byCheck[r.Check] = append(m.byCheck[r.Check], r)
 				if h, ok := saved[healthKey(s, r)]; ok {
 					r.known, r.up, r.since, r.failures, r.why, r.mailed = true, h.Up, h.Since, h.Failures, h.Why, h.Mailed
 					r.held, r.removed, r.placed = h.Held, h.Removed, h.Removed
 				}
 			} else {
-				r.known, r.up, r.since = true, v.Mode == ldirectord.On, now
+				r.known, r.up, r.since = true, v.Mode != ldirectord.Off, now
 			}
 			if o := before[healthKey(s, r)]; o != nil {
 				r.inherit(o)
@@ -178,7 +188,7 @@ func (m *Machine) Jobs() []Job {
 	seen := make(map[check.Spec]bool, len(m.byCheck))
 	for _, s := range m.services {
 		for _, r := range s.servers {
-			if s.Mode != ldirectord.Checked || seen[r.Check] {
+			if !r.hasCheck() || seen[r.Check] {
 				continue
 			}
 			seen[r.Check] = true
@@ -286,7 +296,7 @@ func (m *Machine) set(r *server, up bool, now time.Time) {
 // one serves.
 func (m *Machine) balance(s *service) {
 	want := s.Mode != ldirectord.Off && len(s.servers) > 0 &&
-		!slices.ContainsFunc(s.servers, func(r *server) bool { return r.up || !r.known })
+		!slices.ContainsFunc(s.servers, func(r *server) bool { return r.serves() || !r.known && !r.drained })
 	if want == s.fallback {
 		return
 	}
@@ -396,8 +406,8 @@ func (m *Machine) Table() ipvs.Table {
 		v.Destinations = make([]ipvs.Destination, 0, len(s.servers)+1)
 		for _, r := range s.servers {
 			d := r.Destination
-			if !r.up {
-				if !s.Quiescent || r.removed {
+			if !r.serves() {
+				if !r.up && (!s.Quiescent || r.removed) {
 					continue
 				}
 				d.Weight = 0

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
-
-	"github.com/quorate/quorate/pkg/ldirectord"
 )
 
 // monitorLine is the line of a check: [time|pid|server|status|message].
@@ -37,7 +35,10 @@ func (m *Machine) Status() string {
 				}
 				since = "since " + r.since.Local().Format(time.DateTime)
 			}
-			if s.Mode != ldirectord.Checked {
+			if r.drained {
+				word += ", drained"
+			}
+			if !r.hasCheck() {
 				since = "not checked"
 			}
 			note := r.why

@@ -129,8 +129,8 @@ func decode(value string) (r Report, err error) {
 	return r, err
 }
 
-// Attributes returns the transient attributes of the nodes that are online, by node.
-func Attributes(root *cib.Element) map[string]map[string]string {
+// attributes returns the transient attributes of the nodes that are online, by node.
+func attributes(root *cib.Element) map[string]map[string]string {
 	out := map[string]map[string]string{}
 	for _, n := range root.First("status").All("node_state") {
 		if n.Get("crmd") == "offline" {
@@ -150,7 +150,7 @@ func Attributes(root *cib.Element) map[string]map[string]string {
 // Read returns the reports of all directors that are online, sorted by node and source.
 func Read(root *cib.Element) []Report {
 	var out []Report
-	for node, attrs := range Attributes(root) {
+	for node, attrs := range attributes(root) {
 		for name, value := range attrs {
 			if !IsReport(name) {
 				continue

@@ -1,0 +1,179 @@
+package director
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/ldirectord"
+)
+
+// membership is the part of a [Daemon] that concerns the cluster.
+type membership struct {
+	link  *uplink
+	state clusterState
+	// setup is what the CIB defines, and refused what of it is not in force.
+	setup    lvs.Setup
+	revision string
+	refused  []string
+	// sent and unfit were published last, at sentAt; pause is the least time until the next.
+	sent   lvshealth.Report
+	unfit  map[string]string
+	sentAt time.Time
+	pause  time.Duration
+}
+
+const (
+	// clusterLog is the log of the director that runs the services of the CIB.
+	clusterLog = "/var/log/ldirectord.log"
+	// firstNews bounds the wait for the CIB, and for the first checks after it.
+	firstNews = 10 * time.Second
+	// countEvery is how often changed connection counts are published.
+	countEvery = 5 * time.Second
+	// pausePerByte limits reports to 20 kB/s.
+	pausePerByte = 50 * time.Microsecond
+)
+
+// managed reports whether the services come from the CIB rather than from a file.
+func (d *Daemon) managed() bool { return d.Path == lvs.Source }
+
+// loadCluster returns the services of the CIB.
+func (d *Daemon) loadCluster(ctx context.Context) (*ldirectord.Config, error) {
+	c := &d.cluster
+	if c.state.root == nil {
+		select {
+		case c.state = <-c.news():
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(firstNews):
+			return nil, errors.New("the cluster daemon of this node does not answer")
+		}
+	}
+	c.setup, _ = lvs.Read(c.state.root) // compileSetup finds the same, service by service
+	c.revision = c.setup.Revision()
+	cfg, refused := compileSetup(c.setup, d.cfg)
+	c.refused = refused
+	return cfg, nil
+}
+
+// compileSetup makes a configuration of the definitions. A service whose definition is
+// wrong stays as it is in old, and does not affect the others.
+func compileSetup(setup lvs.Setup, old *ldirectord.Config) (cfg *ldirectord.Config, refused []string) {
+	cfg = &ldirectord.Config{File: lvs.Source, LogFile: clusterLog}
+	taken := map[string]bool{}
+	for _, s := range setup.Services {
+		v, err := s.Compile()
+		if err != nil {
+			refused = append(refused, "a definition is not in force: "+oneLine(err.Error()))
+			if old == nil {
+				continue
+			}
+			i := slices.IndexFunc(old.Virtuals, func(o ldirectord.Virtual) bool { return o.Name == s.Name })
+			if i < 0 {
+				continue
+			}
+			v = old.Virtuals[i]
+		}
+		if taken[v.Service.Key()] {
+			refused = append(refused, fmt.Sprintf("virtual service %s is not in force: another has its address", s.Name))
+			continue
+		}
+		taken[v.Service.Key()], cfg.Virtuals = true, append(cfg.Virtuals, v)
+	}
+	return cfg, refused
+}
+
+func (c *membership) news() <-chan clusterState {
+	if c.link == nil {
+		return nil
+	}
+	return c.link.news
+}
+
+// follow takes a new state of the cluster. If the director resource is gone, the table
+// stays until the cluster stops this daemon.
+func (d *Daemon) follow(ctx context.Context, state clusterState) {
+	before, now := lvs.Director(d.cluster.state.root), lvs.Director(state.root)
+	d.cluster.state = state
+	if !d.managed() || now == nil || now == before {
+		return
+	}
+	if setup, _ := lvs.Read(state.root); setup.Revision() != d.cluster.revision {
+		d.reload(ctx)
+	}
+}
+
+// wantsCounts reports whether connections should be counted at the next comparison.
+func (d *Daemon) wantsCounts(now time.Time) bool {
+	draining := slices.ContainsFunc(d.m.services, func(s *service) bool {
+		return slices.ContainsFunc(s.servers, func(r *server) bool { return r.drained })
+	})
+	return d.cluster.state.root != nil && (draining || now.Sub(d.countedAt) >= countEvery)
+}
+
+// publish tells the cluster what this director sees, after the table was applied.
+func (d *Daemon) publish(o outcome, now time.Time) {
+	c := &d.cluster
+	if c.state.root == nil || o.cfg != d.cfg {
+		return
+	}
+	r := lvshealth.Report{Node: c.state.node, Source: c.link.source, Revision: c.revision, Backend: d.Kernel.Name(), Sync: o.host.sync,
+		Problems: slices.Concat(c.refused, o.host.problems), Services: d.m.report(d.counted)}
+	if d.failed != "" {
+		r.Problems = append(r.Problems, "the kernel refuses the table: "+oneLine(d.failed))
+	}
+	for i, s := range d.m.services {
+		r.Services[i].Fault, r.Services[i].Holder = o.host.faults[s.key], o.host.local[s.Service.Addr.Addr()]
+	}
+	var peers []lvshealth.Report
+	if slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return !s.Serves() }) {
+		peers = lvshealth.Read(c.state.root)
+	}
+	unfit := d.m.yield(&r, peers, now)
+	wait := max(c.pause, countEvery-lookEvery)
+	if slices.ContainsFunc(c.state.links, filepath.IsAbs) {
+		wait = time.Minute // a serial line may have to carry it
+	}
+	switch {
+	case !maps.Equal(unfit, c.unfit):
+		wait = 0
+		for _, s := range r.Services {
+			if s.Yields != "" && c.unfit[s.UnfitAttribute()] == "" {
+				d.Log(fmt.Sprintf("This director is unfit for the address of %s: %s", s.Name, s.Yields))
+			}
+		}
+	case reflect.DeepEqual(r, c.sent):
+		return
+	case !reflect.DeepEqual(verdicts(r), verdicts(c.sent)):
+		wait = c.pause
+	}
+	if now.Sub(c.sentAt) < wait {
+		return
+	}
+	attrs, value := maps.Clone(unfit), r.Encode()
+	attrs[lvshealth.Prefix+r.Source] = value
+	c.link.publish(attrs)
+	c.sent, c.unfit, c.sentAt, c.pause = r, unfit, now, time.Duration(len(value))*pausePerByte
+}
+
+// verdicts returns a report without the details that change all the time.
+func verdicts(r lvshealth.Report) lvshealth.Report {
+	r.Services = slices.Clone(r.Services)
+	for i := range r.Services {
+		list := slices.Clone(r.Services[i].Servers)
+		for j := range list {
+			if list[j].Reason, list[j].Inactive = "", 0; !list[j].Drained {
+				list[j].Active = 0
+			}
+		}
+		r.Services[i].Servers = list
+	}
+	return r
+}

@@ -1,0 +1,56 @@
+package director
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/check"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
+)
+
+func definitions(reals ...string) lvs.Setup {
+	return lvs.Setup{Services: []lvs.Service{{Name: "web", Reals: reals,
+		Settings: map[string]string{"address": "192.0.2.10:80", "fallback": "10.0.0.9", "on-failure": "remove", "failures": "1"}}}}
+}
+
+func TestDrainedServerStaysInTheTable(t *testing.T) {
+	cfg, _ := compileSetup(definitions("10.0.0.1 check=none drained=yes weight=5"), nil)
+	got := ""
+	for _, d := range New(cfg, nil, time.Now()).Table()[0].Destinations {
+		got += fmt.Sprintf("%s=%d ", d.Addr, d.Weight)
+	}
+	if got != "10.0.0.1:80=0 10.0.0.9:80=1 " {
+		t.Error(got)
+	}
+}
+
+func TestWrongDefinitionKeepsTheService(t *testing.T) {
+	good, _ := compileSetup(definitions("10.0.0.1"), nil)
+	cfg, refused := compileSetup(definitions("10.0.0.1 wieght=2"), good)
+	if len(refused) != 1 || len(cfg.Virtuals) != 1 || len(cfg.Virtuals[0].Reals) != 1 {
+		t.Errorf("%+v, refused %q", cfg.Virtuals, refused)
+	}
+}
+
+func TestYieldsOnlyToALastingAdvantage(t *testing.T) {
+	cfg, _ := compileSetup(definitions("10.0.0.1"), nil)
+	begin := time.Now()
+	m, spec := New(cfg, nil, begin), cfg.Virtuals[0].Reals[0].Check
+	m.Result(spec, check.Outcome{}, begin)
+	up := m.report(nil)
+	m.Result(spec, check.Outcome{Err: errors.New("refused")}, begin)
+	down := m.report(nil)
+	for _, step := range []struct {
+		second int
+		peer   []lvshealth.Service
+		want   int
+	}{{0, up, 0}, {4, up, 0}, {5, down, 0}, {60, up, 0}, {64, up, 0}, {65, up, 1}, {66, down, 0}} {
+		own := lvshealth.Report{Node: "n1", Services: m.report(nil)}
+		if got := m.yield(&own, []lvshealth.Report{{Node: "n2", Services: step.peer}}, begin.Add(time.Duration(step.second)*time.Second)); len(got) != step.want {
+			t.Errorf("at %d s: %v", step.second, got)
+		}
+	}
+}

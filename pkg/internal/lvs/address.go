@@ -1,0 +1,152 @@
+package lvs
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+)
+
+const (
+	// managed marks an address that was created for a service and goes with the last one.
+	managed = prefix + "managed"
+	// stickiness keeps an address where it is when a director returns.
+	stickiness = "100"
+)
+
+// Address returns a resource for a floating address.
+func Address(id string, ip netip.Addr, nic, netmask string) *cib.Element {
+	p := Primitive(id, "IPaddr2", "5s", "20s", "ip", ip.String(), "nic", nic, "cidr_netmask", netmask)
+	if ip.Is6() {
+		// Checks must not come from this address: real servers may have it too.
+		p = WithAttributes(p, "instance_attributes", "preferred_lft", "0")
+	}
+	return p
+}
+
+// addressOf returns the address that a primitive manages, if any.
+func addressOf(p *cib.Element) netip.Addr {
+	return pengine.AddressOf(p.Get("type"), func(name string) string { return attribute(p, "instance_attributes", name) })
+}
+
+// Holder returns the top-level resource that manages an address, or nil.
+func (e *Editor) Holder(ip netip.Addr) *cib.Element {
+	for _, top := range e.Resources.Children {
+		if ip.IsValid() && !top.Walk(func(p *cib.Element) bool { return addressOf(p) != ip }) {
+			return top
+		}
+	}
+	return nil
+}
+
+// Addresses returns all addresses that resources manage.
+func (e *Editor) Addresses() (out []netip.Addr) {
+	e.Resources.Walk(func(p *cib.Element) bool {
+		if a := addressOf(p); a.IsValid() {
+			out = append(out, a)
+		}
+		return true
+	})
+	return out
+}
+
+// Floating returns the addresses that the cluster moves for a service; either may be invalid.
+func (s Service) Floating() (virtual, gateway netip.Addr) {
+	if a, err := netip.ParseAddrPort(s.Get("address")); err == nil && strings.EqualFold(s.Get("floating"), "yes") {
+		virtual = a.Addr()
+	}
+	gateway, _ = netip.ParseAddr(s.Get("gateway"))
+	return virtual, gateway
+}
+
+// placeAddresses makes addresses and constraints match the services.
+func (e *Editor) placeAddresses(services []Service) {
+	e.removeUnused(services)
+	before, _ := Read(e.root)
+	wanted := map[string]bool{}
+	constrain := func(c *cib.Element) { e.Constraints, wanted[c.ID()] = put(e.Constraints, c), true }
+	colocate := func(id, with string) {
+		constrain(cib.New("rsc_colocation", "id", prefix+id+".with."+with, "rsc", id, "with-rsc", with, "score", "INFINITY"))
+	}
+	for _, s := range services {
+		virtual, gateway := s.Floating()
+		var ids []string
+		if virtual.IsValid() {
+			ids = append(ids, e.ensureAddress(s.Name, virtual, s.Get("nic"), s.Get("netmask")))
+			e.updateAddress(virtual, before.Find(s.Name), s)
+		}
+		if gateway.IsValid() {
+			ids = slices.Compact(append(ids, e.ensureAddress(s.Name+"-gateway", gateway, "", "")))
+		}
+		if len(ids) == 2 {
+			// A gateway that cannot start must not stop the address; but one that several
+			// addresses share must not stop with one of them.
+			if !slices.ContainsFunc(services, func(o Service) bool { v, g := o.Floating(); return g == gateway && v != virtual }) {
+				slices.Reverse(ids)
+			}
+			colocate(ids[0], ids[1])
+		}
+		for _, id := range ids {
+			colocate(id, CloneID)
+			// Optional: the table outlives a restart of the daemon, so the address can too.
+			constrain(cib.New("rsc_order", "id", prefix+id+".after."+CloneID, "first", CloneID, "then", id, "kind", "Optional"))
+		}
+	}
+	old := e.root.Path("configuration", "resources")
+	e.Constraints = without(e.Constraints, func(c *cib.Element) bool {
+		if strings.HasPrefix(c.ID(), prefix) {
+			return !wanted[c.ID()]
+		}
+		return c.Name == "rsc_location" && child(old, c.Get("rsc")) != nil && child(e.Resources, c.Get("rsc")) == nil
+	})
+}
+
+// removeUnused removes the addresses that were created for services which have gone,
+// unless other resources have been tied to them since.
+func (e *Editor) removeUnused(services []Service) {
+	used, tied := map[netip.Addr]bool{}, map[string]bool{}
+	for _, s := range services {
+		virtual, gateway := s.Floating()
+		used[virtual], used[gateway] = true, true
+	}
+	for _, c := range e.Constraints.Children {
+		if c.Name == "rsc_location" && c.Get("rsc") != "" || strings.HasPrefix(c.ID(), prefix) {
+			continue
+		}
+		c.Walk(func(x *cib.Element) bool {
+			for _, name := range []string{"id", "rsc", "with-rsc", "first", "then"} {
+				tied[x.Get(name)] = true
+			}
+			return true
+		})
+	}
+	e.Resources = without(e.Resources, func(p *cib.Element) bool {
+		return attribute(p, "meta_attributes", managed) != "" && !used[addressOf(p)] && !tied[p.ID()]
+	})
+}
+
+// ensureAddress returns the id of the resource that has an address, creating it if needed.
+func (e *Editor) ensureAddress(name string, ip netip.Addr, nic, netmask string) string {
+	if top := e.Holder(ip); top != nil {
+		return top.ID()
+	}
+	id := e.FreeID(name)
+	e.Resources = e.Resources.WithChild(WithAttributes(Address(id, ip, nic, netmask), "meta_attributes", managed, "true", "resource-stickiness", stickiness))
+	return id
+}
+
+// updateAddress passes changed settings on to an address that was created for a service.
+func (e *Editor) updateAddress(ip netip.Addr, before *Service, now Service) {
+	p := e.Holder(ip)
+	if before == nil || attribute(p, "meta_attributes", managed) == "" {
+		return
+	}
+	for _, x := range [][2]string{{"nic", "nic"}, {"netmask", "cidr_netmask"}} {
+		if before.Get(x[0]) != now.Get(x[0]) {
+			p = WithAttributes(p, "instance_attributes", x[1], now.Get(x[0]))
+		}
+	}
+	e.Resources = put(e.Resources, p)
+}
