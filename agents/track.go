@@ -1,0 +1,98 @@
+package agents
+
+import (
+	"context"
+	"fmt"
+	"net"
+
+	"github.com/vishvananda/netlink"
+
+	"github.com/quorate/quorate/pkg/check"
+)
+
+// newTrack makes the agent that keeps the result of a script, or the state of an
+// interface, in a node attribute.
+func newTrack() *standard {
+	return &standard{
+		separate: true,
+		meta: metaData{
+			name: "Track", shortdesc: "Tracks a script or an interface",
+			longdesc: "Every monitor runs a script or looks at an interface, and sets a node attribute to ok or failed for location rules to use. The resource itself does not fail. Run it as a clone.",
+			params: []metaParam{
+				{name: "name", typ: "string", required: true, unique: true, shortdesc: "Attribute name"},
+				{name: "script", typ: "string", shortdesc: "Shell command that has to exit with 0"},
+				{name: "interface", typ: "string", shortdesc: "Interface that has to be up and have carrier"},
+				{name: "script_timeout", typ: "time", def: "10s", shortdesc: "Time after which the script counts as failed"},
+				{name: "rise", typ: "integer", def: "1", shortdesc: "Successes in a row that change failed to ok"},
+				{name: "fall", typ: "integer", def: "1", shortdesc: "Failures in a row that change ok to failed"},
+			},
+			actions: usualActions("30s", "20s", "30s", "2s"),
+		},
+		check: func(c *request) error {
+			if (c.str("script") == "") == (c.str("interface") == "") {
+				return badSpec("either script or interface is needed")
+			}
+			return nil
+		},
+		actions: map[string]action{
+			"start": func(ctx context.Context, c *request) error { return track(ctx, c, "") },
+			"stop": func(_ context.Context, c *request) error {
+				c.setTracked("")
+				return dropState(stateFileIn(c, "Track"))
+			},
+			"monitor": func(ctx context.Context, c *request) error {
+				state, on, err := readState(stateFileIn(c, "Track"))
+				switch {
+				case err != nil:
+					return err
+				case !on:
+					return errNotRunning
+				}
+				return track(ctx, c, state)
+			},
+		},
+	}
+}
+
+func (c *request) setTracked(value string) {
+	if c.SetAttribute != nil {
+		c.SetAttribute(c.str("name"), value)
+	}
+}
+
+// track tests once. state is the attribute's value and the number of results in a row that
+// have contradicted it; it is empty at the start, when the first result decides.
+func track(ctx context.Context, c *request, state string) error {
+	value, against := "", 0
+	_, _ = fmt.Sscan(state, &value, &against)
+	result, needed := "ok", c.num("rise")
+	err := testTracked(ctx, c)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		result, needed = "failed", c.num("fall")
+	}
+	if err != nil && value != result {
+		c.info("%v", err)
+	}
+	if against++; value == "" || value == result || against >= needed {
+		value, against = result, 0
+	}
+	c.setTracked(value)
+	return writeState(stateFileIn(c, "Track"), fmt.Sprintf("%s %d", value, against))
+}
+
+func testTracked(ctx context.Context, c *request) error {
+	if name := c.str("interface"); name != "" {
+		if link, err := netlink.LinkByName(name); err != nil || link.Attrs().Flags&net.FlagRunning == 0 {
+			return fmt.Errorf("interface %s is missing, down or without carrier", name)
+		}
+		return nil
+	}
+	run, err := check.New(check.Spec{Kind: check.External, Shell: true, Command: c.str("script"), Timeout: c.seconds("script_timeout")})
+	if err != nil {
+		return err
+	}
+	return run(ctx).Err
+}

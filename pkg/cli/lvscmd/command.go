@@ -1,0 +1,97 @@
+// Package lvscmd is the command quorate lvs, and the importers that feed it.
+package lvscmd
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
+)
+
+// New returns the command lvs.
+func New(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "lvs COMMAND",
+		Short: "balance a virtual address over real servers",
+		Long: `A virtual service is an address and port whose connections are distributed over
+real servers. Its definition lives in the CIB. Every node is a director: it keeps
+the kernel's table and checks the real servers, and one of them has the address.`,
+		Args: cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			return cli.Exitf(cli.ExitUsage, "lvs: no command: one of add, set, remove, weight, drain, enable, status, show; see quorate lvs --help")
+		},
+	}
+	c.AddCommand(newAdd(env), newSet(env), newRemove(env), newWeight(env), newDrain(env), newEnable(env), newStatus(env), newShow(env))
+	return c
+}
+
+// changer changes the definitions in the running cluster.
+type changer struct {
+	edit.Runner
+	// setup is what the last change stored.
+	setup lvs.Setup
+}
+
+func newChanger(env *cli.Env, c *cobra.Command) *changer {
+	ch := &changer{Runner: edit.Runner{Env: env}}
+	ch.Bind(c.Flags())
+	return ch
+}
+
+// change edits the definitions. See [changer.store].
+func (c *changer) change(ctx context.Context, title string, f func(*lvs.Setup) error) ([]lvshealth.Report, error) {
+	return c.store(ctx, title, func(root *cib.Element) (*cib.Element, error) {
+		setup, _ := lvs.Read(root) // the edit may be the fix; Write validates the result
+		if err := f(&setup); err != nil {
+			return nil, err
+		}
+		return lvs.Write(root, setup)
+	})
+}
+
+// store makes a change and returns the directors' reports once all have it in force. There
+// are none with --dry-run and --no-wait.
+func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) (*cib.Element, error)) ([]lvshealth.Report, error) {
+	report, err := c.Run(ctx, func(root *cib.Element) (*edit.Change, error) {
+		want, err := f(root)
+		if err != nil {
+			code := cli.ExitCode(err)
+			if code == cli.ExitError {
+				code = cli.ExitDataErr
+			}
+			return nil, cli.Exitf(code, "%w\nNothing was changed.", err)
+		}
+		c.setup, _ = lvs.Read(want)
+		change := &edit.Change{Title: title, Live: root, Want: want, Objections: objections(ctx, root, want, !c.DryRun && !c.Force)}
+		before, _ := lvs.Read(root)
+		for _, s := range c.setup.Services {
+			if old := before.Find(s.Name); old == nil || old.Get("address") != s.Get("address") {
+				virtual, _ := s.Floating()
+				change.Subject = lvs.NewEditor(want).Holder(virtual).ID()
+			}
+		}
+		return change, nil
+	})
+	if err != nil || report == nil || len(c.setup.Services) == 0 {
+		return nil, err
+	}
+	return c.await(ctx, func([]lvshealth.Report) string { return "" })
+}
+
+func find(setup *lvs.Setup, name string) (*lvs.Service, error) {
+	if s := setup.Find(name); s != nil {
+		return s, nil
+	}
+	var names []string
+	for _, s := range setup.Services {
+		names = append(names, s.Name)
+	}
+	return nil, cli.Exitf(cli.ExitNoSuchObject, "there is no virtual service %q in the CIB; known: %s", name, cmp.Or(strings.Join(names, ", "), "none"))
+}

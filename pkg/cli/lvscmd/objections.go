@@ -1,0 +1,107 @@
+package lvscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/check"
+	"github.com/quorate/quorate/pkg/echo"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
+)
+
+// objections lists the harm that a valid change would do. Only with probe does it use the network.
+func objections(ctx context.Context, live, want *cib.Element, probe bool) (out []string) {
+	before, _ := lvs.Read(live)
+	after, _ := lvs.Read(want)
+	reports := lvshealth.Read(live)
+	for _, s := range after.Services {
+		old := before.Find(s.Name)
+		if old == nil || old.Get("address") != s.Get("address") {
+			out = append(out, rivals(reports, s)...)
+		}
+		serves := slices.ContainsFunc(only(s.Name, reports), func(r lvshealth.Report) bool { return slices.ContainsFunc(r.Services, lvshealth.Service.Serves) })
+		if probe && old != nil && serves && !reflect.DeepEqual(checksOf(*old, true), checksOf(s, true)) {
+			if err := anyPasses(ctx, checksOf(s, false)); err != nil {
+				out = append(out, fmt.Sprintf("no real server of %s would pass its check, as tried from this node: %v", s.Name, err))
+			}
+		}
+	}
+	known := lvs.NewEditor(live).Addresses()
+	for _, a := range lvs.NewEditor(want).Addresses() {
+		if probe && !slices.Contains(known, a) && inUse(ctx, a) {
+			out = append(out, fmt.Sprintf("%s answers a ping already; a floating address must be free (does keepalived still run?)", a))
+		}
+	}
+	return out
+}
+
+// rivals tells of an ldirectord that runs the same service from a file.
+func rivals(reports []lvshealth.Report, s lvs.Service) []string {
+	same := func(v lvshealth.Service) bool {
+		return v.Address == s.Get("address") && v.Protocol == s.Get("protocol")
+	}
+	for _, r := range reports {
+		if r.Source != lvs.Source && slices.ContainsFunc(r.Services, same) {
+			return []string{fmt.Sprintf("ldirectord on %s serves %s from %s; the two would overwrite each other's table until you stop that one", r.Node, s.Get("address"), r.Source)}
+		}
+	}
+	return nil
+}
+
+// checksOf returns the checks of all real servers, or of those that may get connections.
+func checksOf(s lvs.Service, all bool) (out []check.Spec) {
+	v, _ := s.Compile()
+	for _, r := range v.Reals {
+		if all || r.Weight > 0 && !v.Drained[r.Addr] {
+			out = append(out, r.Check)
+		}
+	}
+	return out
+}
+
+// anyPasses runs checks side by side, and returns the error of one unless any passes.
+func anyPasses(ctx context.Context, specs []check.Spec) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make(chan error, len(specs))
+	for _, spec := range specs {
+		run, err := check.New(spec)
+		if err != nil {
+			return nil // the server has no check, and so is always up
+		}
+		go func() { results <- run(ctx).Err }()
+	}
+	err := errors.New("all that remain are drained")
+	for range specs {
+		if err = <-results; err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// inUse reports whether an address in one of this node's networks belongs to a machine.
+func inUse(ctx context.Context, a netip.Addr) bool {
+	links, _ := net.Interfaces()
+	near := false
+	for _, l := range links {
+		addrs, _ := l.Addrs()
+		for _, own := range addrs {
+			if p, err := netip.ParsePrefix(own.String()); err == nil && p.Contains(a) {
+				if l.Flags&net.FlagLoopback != 0 {
+					return false // this node is also a real server of direct routing
+				}
+				near = true
+			}
+		}
+	}
+	return near && echo.Ask(ctx, a.String(), 1, 200*time.Millisecond) == nil
+}

@@ -1,0 +1,126 @@
+package lvscmd
+
+import (
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/ipvs"
+)
+
+func newShow(env *cli.Env) *cobra.Command {
+	return &cobra.Command{
+		Use:   "show [NAME]",
+		Short: "print the definitions as commands, and for one service what its real servers need",
+		Args:  cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			doc, err := source.Load(cmd.Context(), env, source.Source{})
+			if err != nil {
+				return err
+			}
+			setup, invalid := lvs.Read(doc.Root)
+			if len(args) == 0 {
+				for _, s := range setup.Services {
+					fmt.Fprintln(env.Stdout, commandOf(s))
+				}
+				return invalid
+			}
+			s, err := find(&setup, args[0])
+			if err != nil {
+				return err
+			}
+			fmt.Fprintln(env.Stdout, commandOf(*s))
+			printAdvice(env.Stdout, *s, lvshealth.Read(doc.Root))
+			return invalid
+		},
+	}
+}
+
+// commandOf returns the command that creates a service, with passwords masked.
+func commandOf(s lvs.Service) string {
+	text := "quorate lvs add " + lvs.ShellQuote(s.Name) + " " + lvs.ShellQuote(s.Get("address"))
+	for _, x := range lvs.Settings {
+		if value := s.Get(x.Name); value != x.Default && x.Name != "address" {
+			if strings.HasSuffix(x.Name, "password") {
+				value = "****"
+			}
+			text += " --" + x.Name + " " + lvs.ShellQuote(value)
+		}
+	}
+	for _, c := range s.Checks {
+		text += " \\\n    --check " + lvs.ShellQuote(c)
+	}
+	for _, r := range s.Reals {
+		text += " \\\n    --real " + lvs.ShellQuote(r)
+	}
+	return text
+}
+
+// printAdvice says what to set up on the real servers.
+func printAdvice(w io.Writer, s lvs.Service, reports []lvshealth.Report) {
+	v, err := s.Compile()
+	if err != nil {
+		return
+	}
+	if v.Service.Mark != 0 {
+		fmt.Fprintf(w, "\nEach director needs a firewall rule that sets mark %d, and the cluster a resource for the address.\n", v.Service.Mark)
+		return
+	}
+	if v.Fallback != nil && !v.Fallback.Addr.Addr().IsLoopback() {
+		v.Reals = append(v.Reals, *v.Fallback)
+	}
+	for _, method := range []ipvs.Forward{ipvs.Masq, ipvs.Route, ipvs.Tunnel} {
+		var hosts []string
+		for _, r := range v.Reals {
+			if r.Forward == method {
+				hosts, v.Service.Destinations = append(hosts, r.Host), append(v.Service.Destinations, r.Destination)
+			}
+		}
+		if len(hosts) == 0 {
+			continue
+		}
+		purpose, commands, note := needs(s, v.Service.Addr.Addr(), method)
+		fmt.Fprintf(w, "\nOn %s, %s (and make it permanent):\n    %s\n%s\n", strings.Join(hosts, ", "), purpose, strings.Join(commands, "\n    "), note)
+	}
+	if i := slices.IndexFunc(reports, func(r lvshealth.Report) bool { return r.Backend == "nftables" }); i >= 0 {
+		fmt.Fprintf(w, "\nThe kernel of %s has no IPVS, so nftables is used: connections do not survive a failover.\n", reports[i].Node)
+		for _, a := range (ipvs.Table{v.Service}).Approximations() {
+			fmt.Fprintln(w, " ", a)
+		}
+	}
+}
+
+// needs returns what a real server needs for a forwarding method.
+func needs(s lvs.Service, vip netip.Addr, method ipvs.Forward) (purpose string, commands []string, note string) {
+	if method == ipvs.Masq {
+		note = "Clients in the real servers' own network cannot use NAT."
+		_, router := s.Floating()
+		if !router.IsValid() {
+			router = vip
+			note += fmt.Sprintf("\nIf the real servers are not in the network of %s, give them a floating router in\ntheirs instead: quorate lvs set %s --gateway FREE-ADDRESS", vip, s.Name)
+		}
+		return "route the replies through the active director", []string{"ip route replace default via " + router.String()}, note
+	}
+	device, note := "lo", "The real servers must share a network segment with the directors."
+	if vip.Is4() {
+		commands = []string{"sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"}
+	}
+	if method == ipvs.Tunnel {
+		note = fmt.Sprintf("Their routers must let replies from %s pass.", vip)
+		if device = "tunl0"; vip.Is4() {
+			commands = append(commands, "modprobe ipip", "sysctl -w net.ipv4.conf.tunl0.rp_filter=0 net.ipv4.conf.all.rp_filter=0")
+		} else {
+			device, commands = "ip6tnl0", append(commands, "modprobe ip6_tunnel")
+		}
+		commands = append(commands, "ip link set "+device+" up")
+	}
+	return "accept the address without announcing it", append(commands, fmt.Sprintf("ip address add %s/%d dev %s", vip, vip.BitLen(), device)), note
+}
