@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/h2ccmd"
 	"github.com/quorate/quorate/pkg/cli/ipvsadm"
 	"github.com/quorate/quorate/pkg/cli/logd"
+	"github.com/quorate/quorate/pkg/cli/lvscmd"
 	"github.com/quorate/quorate/pkg/cli/node"
 	"github.com/quorate/quorate/pkg/cli/ocftest"
 	"github.com/quorate/quorate/pkg/cli/pages"
@@ -55,6 +56,8 @@ func commands() []entry {
 		{name: "node add", new: setup.NewNodeAdd},
 		{name: "node remove", new: setup.NewNodeRemove},
 		{name: "cib", group: changes, new: cibcmd.New},
+		{name: "lvs", group: changes, new: lvscmd.New},
+		{name: "import", group: changes, new: lvscmd.NewImport},
 
 		{name: "init", group: lifecycle, new: setup.NewInit},
 		{name: "join", group: lifecycle, new: setup.NewJoin},
