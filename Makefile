@@ -55,6 +55,10 @@ demo: build ## watch a floating address survive the death of its node
 campaign: build ## measure fail-over, false alarms and costs of a real cluster for over an hour (CAMPAIGN="-short" for minutes)
 	$(GO) run ./pkg/campaign/main $(CAMPAIGN)
 
+.PHONY: chaos
+chaos: build ## inject 300 random faults under PostgreSQL and judge by the data; needs root (CHAOS="-short" for two minutes)
+	$(GO) run ./pkg/campaign/main $(CHAOS) -parts chaos
+
 test: ## run all tests (real network namespaces where the kernel allows); the one that measures runs alone
 	$(GO) test -timeout 25m $$($(GO) list ./... | grep -v /pkg/campaign)
 	$(GO) test ./pkg/campaign/...
