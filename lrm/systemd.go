@@ -153,7 +153,7 @@ func (b *bus) settled(ctx context.Context, unit string) (unitState, error) {
 }
 
 // job starts a job and waits for its result: done, failed, timeout, …
-func (b *bus) job(ctx context.Context, method, mode, unit string) (string, error) {
+func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 	if err := b.conn.AddMatchSignalContext(ctx, dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember("JobRemoved")); err != nil {
 		return "", fmt.Errorf("%w: %w", ErrSystemd, err)
 	}
@@ -163,7 +163,7 @@ func (b *bus) job(ctx context.Context, method, mode, unit string) (string, error
 	signals := make(chan *dbus.Signal, 64)
 	b.conn.Signal(signals)
 	var job dbus.ObjectPath
-	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, mode).Store(&job); err != nil {
+	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, "replace").Store(&job); err != nil {
 		var e dbus.Error
 		if errors.As(err, &e) && e.Name == noUnit {
 			return "", fmt.Errorf("systemd unit %s: %w", unit, ErrNotFound)
@@ -269,11 +269,11 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 		if err := l.takeUnit(ctx, b, unit); err != nil {
 			return r, err
 		}
-		return l.systemdJob(ctx, b, r, "StartUnit", "replace", unit, "active")
+		return l.systemdJob(ctx, b, r, "StartUnit", unit, "active")
 	case "stop":
 		return l.stopUnit(ctx, b, r, unit)
 	case "reload", "reload-agent":
-		return l.systemdJob(ctx, b, r, "ReloadOrRestartUnit", "replace", unit, "active")
+		return l.systemdJob(ctx, b, r, "ReloadOrRestartUnit", unit, "active")
 	}
 	r.RC, r.Status = ErrUnimplemented, NotSupported
 	r.ExitReason = fmt.Sprintf("units of systemd have no operation %s", r.Op.Name)
@@ -281,8 +281,8 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 }
 
 // systemdJob runs a job and looks at what came of it.
-func (l *LRM) systemdJob(ctx context.Context, b *bus, r Result, method, mode, unit, want string) (Result, error) {
-	result, err := b.job(ctx, method, mode, unit)
+func (l *LRM) systemdJob(ctx context.Context, b *bus, r Result, method, unit, want string) (Result, error) {
+	result, err := b.job(ctx, method, unit)
 	if err != nil {
 		return r, err
 	}

@@ -12,30 +12,24 @@ import (
 
 // stopUnit stops a unit, and succeeds only when its processes are gone.
 func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	// At shutdown the drop-in orders this stop after the end of the daemon, which waits
-	// for this stop. The cluster has its own order, so systemd's is ignored then.
-	mode := "replace"
-	if state, err := b.manager.GetProperty(systemdManager + ".SystemState"); err == nil && state.Value() == "stopping" {
-		mode = "ignore-dependencies"
+	// While quorate.service is stopping, the drop-in orders this job after the end of the
+	// daemon, which waits for this job. It is queued first all the same, so that it loses
+	// no time and no Restart= applies; systemdJob joins it and reports any error.
+	b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+	if err := l.returnUnit(ctx, b, unit); err != nil {
+		l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
 	}
-	r, err := l.systemdJob(ctx, b, r, "StopUnit", mode, unit, "inactive")
+	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
 	if err != nil || r.RC != OK {
 		return r, err
 	}
 	for {
 		left, err := b.survivors(ctx, unit)
-		if err != nil {
+		if err != nil || left == "" {
 			return r, err
-		}
-		if left == "" {
-			break
 		}
 		time.Sleep(settlePause) // the next call fails when the time is over
 	}
-	if err := l.returnUnit(ctx, b, unit); err != nil {
-		l.cfg.Logger.Warn(fmt.Sprintf("%s has stopped, but keeps the cluster's settings: %v", unit, err))
-	}
-	return r, nil
 }
 
 // serviceState holds properties of a service unit.

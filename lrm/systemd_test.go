@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -79,7 +80,7 @@ func (f *fakeSystemd) job(unit, during, after string) (dbus.ObjectPath, *dbus.Er
 	}
 	f.jobs++
 	id := uint32(f.jobs)
-	job := systemdPath + dbus.ObjectPath("/job/"+string(rune('a'+f.jobs)))
+	job := systemdPath + dbus.ObjectPath("/job/"+strconv.Itoa(f.jobs))
 	f.units[unit] = during
 	if f.hang[unit] && after == "active" {
 		return job, nil
