@@ -531,6 +531,11 @@ func (s *scheduler) nodePriority(r *resource, n *node, failed bool) {
 		p++
 	}
 	n.priority += p
+	if n.isGuest() { // it is lost with its host
+		for _, host := range n.connection.container.running {
+			host.priority += p
+		}
+	}
 }
 
 // absent reports whether a probe failed because the resource cannot be there:
