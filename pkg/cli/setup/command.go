@@ -138,6 +138,10 @@ input, which keeps the key out of the shell's history and the process list.`,
 			if err != nil {
 				return cli.Exitf(cli.ExitDataErr, "quorate join: %w", err)
 			}
+			// State from another cluster could outrank that of the running one.
+			if _, err := os.Stat(filepath.Join(paths.State, "cluster.db")); err == nil && p.copied != nil && o.dir == paths.Config {
+				return cli.Exitf(cli.ExitUnsafe, "this machine has been in a cluster; if it was this one and ha.cf and authkeys are still there, just start it; otherwise move %s away first", paths.State)
+			}
 			return o.put(p)
 		},
 	}
