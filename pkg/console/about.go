@@ -6,14 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/report"
 	"github.com/quorate/quorate/pkg/cli/resource"
 	"github.com/quorate/quorate/pkg/cli/why"
+	"github.com/quorate/quorate/pkg/internal/edit"
 )
 
 // About is everything about one resource.
@@ -34,7 +33,7 @@ type About struct {
 
 // Tell explains a resource of the configuration.
 func Tell(root *cib.Element, id string, now time.Time) (*About, error) {
-	e, err := find(root, id)
+	e, err := edit.Find(root, id)
 	if err != nil {
 		return nil, err
 	}
@@ -46,9 +45,7 @@ func Tell(root *cib.Element, id string, now time.Time) (*About, error) {
 	if a.Why == nil {
 		a.Why = &pengine.Why{Resource: id, Sentence: cmp.Or(res.Refused[id], "the policy engine tells nothing of "+id)}
 	}
-	if _, nv := targetRole(e); nv != nil && nv.Get("value") == "Stopped" {
-		a.Stopped = true
-	}
+	a.Stopped = edit.Disabled(e)
 	r := res.Find(id)
 	if !r.OK() { // an anonymous clone has copies of it only
 		r = res.Find(id + ":0")
@@ -68,7 +65,7 @@ func Tell(root *cib.Element, id string, now time.Time) (*About, error) {
 		a.Agent = r.Agent()
 		params := r.Params(r.Current())
 		for _, name := range slices.Sorted(maps.Keys(params)) {
-			a.Parameters = append(a.Parameters, pengine.Param{Name: name, Value: masker().Value(name, params[name])})
+			a.Parameters = append(a.Parameters, pengine.Param{Name: name, Value: edit.Masker().Value(name, params[name])})
 		}
 	}
 	return a, nil
@@ -80,17 +77,8 @@ func movable(r pengine.Resource, e *cib.Element, n pengine.Node) bool {
 	if r.Kind() != pengine.Clone {
 		return !slices.Contains(r.Running(), n)
 	}
-	return promotable(e) && !slices.ContainsFunc(r.Children(), func(m pengine.Resource) bool { return m.Promoted() && slices.Contains(m.Running(), n) })
+	return edit.Promotable(e) && !slices.ContainsFunc(r.Children(), func(m pengine.Resource) bool { return m.Promoted() && slices.Contains(m.Running(), n) })
 }
-
-// masker hides what speaks of a secret: nobody needs one in a browser.
-var masker = sync.OnceValue(func() *report.Masker {
-	m, err := report.NewMasker([]string{"pass.*", "pw.*", "secret.*", "token.*", "key.*", "community.*", "credential.*"})
-	if err != nil {
-		panic(err)
-	}
-	return m
-})
 
 // question is a question on the configuration and its status, on an object in it if id
 // is not "". The answer is a template and what it shows.
@@ -114,7 +102,7 @@ func nodeAnswer(root *cib.Element, id string, now time.Time) (string, any, error
 	var attrs []pengine.Param
 	for _, name := range slices.Sorted(maps.Keys(n.Attrs())) {
 		if !strings.HasPrefix(name, "#") { // those are the engine's own
-			attrs = append(attrs, pengine.Param{Name: name, Value: masker().Value(name, n.Attrs()[name])})
+			attrs = append(attrs, pengine.Param{Name: name, Value: edit.Masker().Value(name, n.Attrs()[name])})
 		}
 	}
 	return "node", map[string]any{"Name": n.Name(), "Text": why.Node(root, res, n), "Attributes": attrs}, nil

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,13 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/cibcmd"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/edit"
 )
 
 // askTime bounds a question to the daemon, longer than an edit may take.
@@ -100,38 +98,23 @@ func (s *server) changes(w http.ResponseWriter, r *http.Request, v visitor) erro
 	return s.tmpl.ExecuteTemplate(w, "log", list)
 }
 
-// wish reads what a form asks for.
-func wish(r *http.Request) Wish {
-	return Wish{Do: r.PostFormValue("do"), Node: r.PostFormValue("node"), Resource: r.PostFormValue("resource"),
-		Name: r.PostFormValue("name"), Value: strings.TrimSpace(r.PostFormValue("value")), Span: r.PostFormValue("span")}
-}
-
-// proposal is a wish with what would come of it.
+// proposal is a request with what would come of it.
 type proposal struct {
-	Wish
-	*Change
-	// Plan is nil if the configuration stays as it is.
-	Plan *cibcmd.Plan
-	// Steps are what the cluster would do.
-	Steps []pengine.Change
+	*edit.Proposal
 	// Partial tells that all this is about what the account may read only.
 	Partial bool
 }
 
-// Empty tells that there is nothing to do.
-func (p *proposal) Empty() bool { return p.Plan == nil && len(p.Requests) == 0 }
-
-// propose works out what would come of a wish.
-func (s *server) propose(ctx context.Context, c *client.Client, v visitor, w Wish) (*proposal, error) {
-	p := &proposal{Wish: w}
-	return p, s.work(ctx, c, func(root *cib.Element) (err error) {
-		if p.Change, err = w.Work(root, time.Now()); err != nil {
+// propose works out what would come of a request.
+func (s *server) propose(ctx context.Context, c *client.Client, v visitor, r edit.Request) (*proposal, error) {
+	p := new(proposal)
+	return p, s.work(ctx, c, func(root *cib.Element) error {
+		wanted, err := change(ctx, r, root, &s.catalog, time.Now())
+		if err != nil {
 			return err
 		}
 		p.Partial = cib.ACLEnabled(root) && !cib.Account{Name: v.user}.Unlimited()
-		if p.Plan, err = cibcmd.NewPlan(p.Live, p.Want, p.Partial); err == nil && p.Plan != nil {
-			p.Steps = p.Plan.Result.Summary()
-		}
+		p.Proposal, err = edit.Propose(ctx, wanted, &s.catalog, p.Partial)
 		return err
 	})
 }
@@ -139,7 +122,7 @@ func (s *server) propose(ctx context.Context, c *client.Client, v visitor, w Wis
 // plan shows what would come of a wish.
 func (s *server) plan(w http.ResponseWriter, r *http.Request, v visitor) error {
 	return s.with(r, v, func(ctx context.Context, c *client.Client) error {
-		p, err := s.propose(ctx, c, v, wish(r))
+		p, err := s.propose(ctx, c, v, request(r.PostForm))
 		if err != nil {
 			return err
 		}
@@ -150,26 +133,18 @@ func (s *server) plan(w http.ResponseWriter, r *http.Request, v visitor) error {
 // apply does what was shown: if the configuration has moved since, nothing.
 func (s *server) apply(w http.ResponseWriter, r *http.Request, v visitor) error {
 	return s.with(r, v, func(ctx context.Context, c *client.Client) error {
-		p, err := s.propose(ctx, c, v, wish(r))
+		p, err := s.propose(ctx, c, v, request(r.PostForm))
 		if err != nil {
 			return err
 		}
 		if at := r.PostFormValue("for"); p.Plan != nil && at != p.Plan.For {
 			return fmt.Errorf("%w: what you saw was for %s, and it is %s now: look again", cib.ErrMoved, at, p.Plan.For)
 		}
-		if p.Plan != nil {
-			op := p.Plan.Op(r.PostFormValue("why"))
-			if _, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()}); err != nil {
-				return err
-			}
+		if len(p.Objections) > 0 && r.PostFormValue("force") == "" {
+			return fmt.Errorf("%w: %s", errInvalid, strings.Join(p.Objections, "; "))
 		}
-		for _, q := range p.Requests {
-			if _, err := c.Do(ctx, q); err != nil {
-				if p.Plan != nil {
-					return fmt.Errorf("the configuration is changed, but not all is done: %w", err)
-				}
-				return err
-			}
+		if err := p.Apply(ctx, c, cmp.Or(r.PostFormValue("why"), p.Title)); err != nil {
+			return err
 		}
 		s.log.Info(fmt.Sprintf("%s: %s", v.user, p.Title))
 		answer(w, p.Title)

@@ -13,16 +13,18 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 // How a feed keeps up: how often it asks for what is not in the CIB, how long it rests
 // after a failure, how often it looks for what only time changes, and how many times as
 // long as it has computed it rests.
 const (
-	statusEvery = time.Second
-	retryAfter  = time.Second
-	redrawEvery = 15 * time.Second
-	restFactor  = 4
+	statusEvery  = time.Second
+	membersEvery = 5 * time.Second
+	retryAfter   = time.Second
+	redrawEvery  = 15 * time.Second
+	restFactor   = 4
 )
 
 // feed follows the cluster for one account. Its goroutine owns what it knows; readers
@@ -31,6 +33,8 @@ type feed struct {
 	dial func() (*client.Client, error)
 	tmpl *template.Template
 	page atomic.Pointer[page]
+	// members are the statuses of the other nodes.
+	members atomic.Pointer[[]*client.Status]
 	// watchers and stop belong to feeds.
 	watchers int
 	stop     context.CancelFunc
@@ -68,6 +72,8 @@ func (f *feed) run(ctx context.Context) {
 			<-tick.C
 		}
 	})
+	f.members.Store(new([]*client.Status))
+	go f.followMembers(ctx)
 	var now sight
 	drawn, told := time.Time{}, ""
 	lost := map[bool]string{} // why there is no document, no status
@@ -91,7 +97,7 @@ func (f *feed) run(ctx context.Context) {
 			now.root, lost[true], draw = s.root, "", true
 		default:
 			now.status, lost[false] = s.status, ""
-			if word := beyond(s.status); word != told {
+			if word := beyond(append([]*client.Status{s.status}, *f.members.Load()...)); word != told {
 				told, draw = word, true
 			}
 		}
@@ -114,17 +120,32 @@ func (f *feed) run(ctx context.Context) {
 	}
 }
 
-// beyond is what of the status is shown.
-func beyond(st *client.Status) string {
-	peers := make([]string, 0, len(st.Peers))
-	for _, p := range st.Peers {
-		peers = append(peers, p.Name+p.Type+p.Status)
+func (f *feed) followMembers(ctx context.Context) {
+	for ; ctx.Err() == nil; rest(ctx, membersEvery) {
+		if c, err := f.dial(); err == nil { // the other connections report a daemon that is down
+			f.members.Store(new(health.FetchMembers(ctx, c)))
+			c.Close()
+		}
 	}
-	return fmt.Sprint(st.View.DC, st.View.Quorum, st.View.Reason, st.Problems, strings.Join(peers, " "))
+}
+
+// beyond is what of the statuses is shown.
+func beyond(statuses []*client.Status) string {
+	var b strings.Builder
+	for _, st := range statuses {
+		fmt.Fprint(&b, st.View.DC, st.View.Quorum, st.View.Reason, st.Problems, health.Network(st))
+		for _, p := range st.Peers {
+			fmt.Fprint(&b, p.Name, p.Type, p.Status)
+			for _, l := range p.Links {
+				fmt.Fprint(&b, l.Up)
+			}
+		}
+	}
+	return b.String()
 }
 
 func (f *feed) draw(p *page, now sight) (*page, error) {
-	pic, err := Draw(now.root, now.status, time.Now())
+	pic, err := drawWith(now.root, now.status, *f.members.Load(), time.Now())
 	if err != nil {
 		return nil, err
 	}

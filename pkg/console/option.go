@@ -10,9 +10,6 @@ import (
 	"github.com/quorate/quorate/pkg/cli/standin"
 )
 
-// optionSet is the set that gets options which are set nowhere yet.
-const optionSet = "cib-bootstrap-options"
-
 // Option is a cluster option.
 type Option struct {
 	Name, Type, Default, Meaning string
@@ -36,7 +33,7 @@ func Options(root *cib.Element) (out []Option) {
 				o.Allowed = append(o.Allowed, v.Get("value"))
 			}
 			o.Own = strings.HasSuffix(o.Meaning, "; the cluster writes it.")
-			if _, nv := optionIn(root, o.Name); nv != nil {
+			if nv := optionIn(root, o.Name); nv != nil {
 				o.Value, o.Set = nv.Get("value"), true
 			}
 			if !slices.ContainsFunc(out, func(x Option) bool { return x.Name == cib.OptionName(o.Name) }) {
@@ -69,44 +66,30 @@ func text(e *cib.Element) (s string) {
 	return s
 }
 
-// optionIn returns the nvpair of an option, and the set where one without is to go.
-func optionIn(root *cib.Element, name string) (set, nv *cib.Element) {
+// optionIn returns the nvpair of an option.
+func optionIn(root *cib.Element, name string) (nv *cib.Element) {
 	for _, s := range root.Path("configuration", "crm_config").All("cluster_property_set") {
 		for _, x := range s.All("nvpair") {
 			// Of an option's two names, the newer one counts.
 			if cib.OptionName(x.Get("name")) == name && (nv == nil || x.Get("name") != name) {
-				set, nv = s, x
+				nv = x
 			}
 		}
-		if nv == nil && (s.ID() == optionSet || set == nil && s.First("rule") == nil) {
-			set = s
-		}
 	}
-	return set, nv
+	return nv
 }
 
-// option sets a cluster option or takes it back to its default. A value of which the
-// checker of the configuration would say that it cannot be read is refused.
-func (w Wish) option(c *Change) ([]cib.Op, error) {
-	i := slices.IndexFunc(Options(c.Live), func(o Option) bool { return o.Name == w.Name && !o.Own })
-	if i < 0 {
-		return nil, fmt.Errorf("%w: cluster option %q", errUnknown, w.Name)
+// checkOption refuses an option that does not exist, and a value that it cannot have.
+func (w Wish) checkOption(root *cib.Element) error {
+	options := Options(root)
+	i := slices.IndexFunc(options, func(o Option) bool { return o.Name == w.Name && !o.Own })
+	switch {
+	case i < 0:
+		return fmt.Errorf("%w: cluster option %q", errUnknown, w.Name)
+	case w.Value == "":
+		return nil
 	}
-	set, nv := optionIn(c.Live, w.Name)
-	if w.Value == "" {
-		c.Title = "Back to the default of " + w.Name
-		if nv == nil {
-			return nil, nil
-		}
-		return []cib.Op{{Verb: cib.VerbDelete, Scope: "crm_config", XML: cib.New("nvpair", "id", nv.ID())}}, nil
-	}
-	c.Title = fmt.Sprintf("Set %s to %s", w.Name, w.Value)
-	if err := w.valid(Options(c.Live)[i]); err != nil {
-		return nil, err
-	}
-	id := cmp.Or(set.ID(), optionSet)
-	return []cib.Op{{Verb: cib.VerbModify, Scope: "crm_config", AllowCreate: true, XML: cib.New("cluster_property_set", "id", id).WithChild(
-		cib.New("nvpair", "id", cmp.Or(nv.ID(), id+"-"+w.Name), "name", cmp.Or(nv.Get("name"), w.Name), "value", w.Value))}}, nil
+	return w.valid(options[i])
 }
 
 func (w Wish) valid(o Option) error {

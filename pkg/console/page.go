@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/cli/why"
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
 // assets are the page, what it is made of, and the templates of its blocks.
@@ -36,6 +38,16 @@ type block struct {
 	changed int64
 }
 
+// headline is what the top of the page shows.
+type headline struct {
+	*Picture
+	Health *health.Report
+}
+
+func tone(l health.Level) Tone {
+	return map[health.Level]Tone{health.Healthy: Good, health.Warning: Idle, health.Degraded: Busy, health.Down: Bad}[l]
+}
+
 // news is what a browser gets: all blocks that are new to it, and the order if that is.
 type news struct {
 	Blocks map[string]string   `json:"blocks"`
@@ -62,9 +74,9 @@ func (p *page) draw(t *template.Template, pic *Picture) (*page, error) {
 	out := &page{number: p.number + 1, blocks: map[string]block{}, order: map[string][]string{}, ordered: p.ordered, at: p.at, trouble: p.trouble}
 	var buf bytes.Buffer
 	changed := false
-	add := func(list, id string, v any) error {
+	add := func(list, tmpl, id string, v any) error {
 		buf.Reset()
-		if err := t.ExecuteTemplate(&buf, list, v); err != nil {
+		if err := t.ExecuteTemplate(&buf, tmpl, v); err != nil {
 			return err
 		}
 		b := p.blocks[id]
@@ -74,16 +86,21 @@ func (p *page) draw(t *template.Template, pic *Picture) (*page, error) {
 		out.blocks[id], out.order[list] = b, append(out.order[list], id)
 		return nil
 	}
-	if err := add("cluster", "cluster", pic); err != nil {
+	if err := add("cluster", "cluster", "cluster", headline{pic, pic.health}); err != nil {
 		return nil, err
 	}
 	for _, n := range pic.Nodes {
-		if err := add("nodes", "node "+n.Name, n); err != nil {
+		if err := add("nodes", "nodes", "node "+n.Name, n); err != nil {
 			return nil, err
 		}
 	}
 	for _, r := range pic.Resources {
-		if err := add("resources", "resource "+r.ID, r); err != nil {
+		if err := add("resources", "resources", "resource "+r.ID, r); err != nil {
+			return nil, err
+		}
+	}
+	for _, views := range lvshealth.ByService(pic.health.Directors) {
+		if err := add("resources", "service", "service "+views[0].Key(), views); err != nil {
 			return nil, err
 		}
 	}
@@ -117,6 +134,7 @@ func templates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 		"clock": func(t time.Time) string { return t.Format("15:04:05") },
+		"tone":  tone,
 		"value": why.Value,
 		"label": why.Label,
 	}).ParseFS(assets, "assets/*.tmpl")

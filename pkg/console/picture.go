@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli/mon"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 // Tone is how a state is to be taken: the class of its element.
@@ -41,6 +42,8 @@ type Picture struct {
 	Problems  []string
 	Nodes     []Node
 	Resources []Resource
+
+	health *health.Report
 }
 
 // Node is a node or an arbiter.
@@ -94,6 +97,11 @@ type Note struct {
 // Draw works out the picture of a whole CIB. Without a status of the daemon what only
 // that knows is unknown.
 func Draw(root *cib.Element, st *client.Status, now time.Time) (*Picture, error) {
+	return drawWith(root, st, nil, now)
+}
+
+// drawWith also takes into account what the other members report.
+func drawWith(root *cib.Element, st *client.Status, members []*client.Status, now time.Time) (*Picture, error) {
 	res, err := pengine.Schedule(root, now, pengine.Options{StatusOnly: true, ShowPending: true})
 	if err != nil {
 		return nil, err
@@ -106,6 +114,9 @@ func Draw(root *cib.Element, st *client.Status, now time.Time) (*Picture, error)
 			p.Quorum = Good
 		}
 		p.Problems = st.Problems
+	}
+	if p.health, err = health.Assess(health.Input{Root: root, Local: st, Members: members, Now: now, Explain: true}); err != nil {
+		return nil, err
 	}
 	notes := map[string][]Note{}
 	for _, f := range mon.FailedActions(res) {

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/accounts"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
 )
 
 // Bounds of what browsers, and strangers, can cost.
@@ -57,6 +58,7 @@ type server struct {
 	gate              *accounts.Gate
 	sessions          *sessions
 	feeds             *feeds
+	catalog           agentmeta.Catalog
 	// compute lets one look at the whole configuration happen at a time, guests one
 	// question of those who come by a link.
 	compute, guests chan struct{}
@@ -96,7 +98,12 @@ func (s *server) handler() http.Handler {
 		mux.HandleFunc("GET "+base+"node", s.visit(answers(s.look(nodeAnswer))))
 		mux.HandleFunc("GET "+base+"options", s.visit(answers(s.look(optionsAnswer))))
 		mux.HandleFunc("GET "+base+"log", s.visit(answers(s.changes)))
+		mux.HandleFunc("GET "+base+"diff", s.visit(answers(s.diff)))
+		mux.HandleFunc("GET "+base+"timeline", s.visit(answers(s.timeline)))
+		mux.HandleFunc("GET "+base+"constraints", s.visit(answers(s.look(constraintsAnswer))))
 	}
+	mux.HandleFunc("GET /agents", s.visit(answers(s.agents)))
+	mux.HandleFunc("GET /form", s.visit(answers(s.form)))
 	mux.HandleFunc("GET /view/{link}", func(w http.ResponseWriter, r *http.Request) { // mail programs drop the last slash
 		http.Redirect(w, r, r.URL.Path+"/", http.StatusSeeOther)
 	})

@@ -114,7 +114,7 @@ func diagnoseOffline(ctx context.Context, host doctor.Host, cause error) (*diagn
 	}
 	host.Name, host.Root = strings.ToLower(name), doctor.StoredConfiguration(host.StateDir)
 	report := health.Unreachable(cause)
-	report.Findings[0].Remedy = "fix what else is listed here, then: systemctl start quorate"
+	report.Findings[0].Remedy = "correct any other finding, then run: systemctl start quorate"
 	return conclude(report, []*doctor.Inspection{doctor.Inspect(ctx, host)}), nil
 }
 

@@ -5,6 +5,7 @@
 const $ = (selector, root = document) => root.querySelector(selector);
 const side = $("#side"), ask = $("#ask"), stale = $("#stale");
 let source, heard = 0, looking = "", refresh = 0, opener = "";
+let previewed = {}, closes = false; // the request in the preview, and whether making it ends the side dialog
 
 // element makes the one element of a piece of HTML, which the server has escaped.
 function element(html) {
@@ -55,7 +56,7 @@ function draw({ blocks, order }) {
   // What is explained may have changed, too; it costs the cluster's node a computation.
   refresh ||= setTimeout(() => {
     refresh = 0;
-    if (side.open && looking !== "options") look(looking, true);
+    if (side.open && !$(".options, .editor", side)) look(looking, true);
   }, 2000);
 }
 
@@ -164,6 +165,7 @@ function fill(dialog, content) {
   }
   dialog.setAttribute("aria-label", $("h2", body)?.textContent ?? "Answer");
   if (!dialog.open) dialog.showModal();
+  $("[autofocus]", body)?.focus();
 }
 
 // look shows the answer to a question; again leaves the reader's choices as they are.
@@ -186,9 +188,17 @@ async function look(question, again) {
   }
 }
 
-async function wish(form) {
+// changed returns the fields of a form without the settings that the user left alone.
+function changed(form) {
+  const untouched = (name, value) => form.elements.namedItem(name).dataset.was?.replace(/[\r\n]/g, "") === value;
+  return Object.fromEntries([...new FormData(form)].filter(([name, value]) => !untouched(name, value)));
+}
+
+async function wish(form, last) {
   try {
     fill(ask, await (await call("/plan", form)).text());
+    previewed = form;
+    closes = last;
     $("[name=why], .main", ask)?.focus();
   } catch (e) {
     fill(ask, e);
@@ -199,8 +209,8 @@ document.addEventListener("click", (e) => {
   const b = e.target.closest("button");
   if (b && !b.closest("dialog")) opener = b.id;
   if (b?.dataset.look) look(b.dataset.look + (b.dataset.id ? "?" + new URLSearchParams({ id: b.dataset.id }) : ""));
-  else if (b?.dataset.do) wish({ ...b.dataset });
-  else if (e.target.matches("dialog")) e.target.close(); // beside it
+  else if (b?.dataset.do) wish({ ...b.dataset }, b.dataset.do === "remove");
+  else if (e.target.matches("dialog") && !$("[data-closes]", e.target)) e.target.close(); // beside it; not if input would be lost
 });
 
 // What opened a dialog has the focus again after it, even if it was drawn anew.
@@ -215,13 +225,18 @@ document.addEventListener("submit", async (e) => {
   const form = e.target;
   if (form.dataset.do) {
     e.preventDefault();
-    if (!document.body.classList.contains("only")) wish({ do: form.dataset.do, ...Object.fromEntries(new FormData(form)) });
+    if (!document.body.classList.contains("only")) wish({ do: form.dataset.do, ...changed(form) }, "closes" in form.dataset);
+  } else if (form.dataset.look) {
+    e.preventDefault();
+    look(form.dataset.look + "?" + new URLSearchParams(new FormData(form)));
   } else if (form.matches(".apply")) {
     e.preventDefault();
     $("button", form).disabled = true;
     try {
-      await call("/apply", new FormData(form));
+      await call("/apply", { ...previewed, ...changed(form) });
+      previewed = {};
       ask.close();
+      if (closes) side.close();
       if (side.open) look(looking, true);
     } catch (x) {
       fill(ask, x);

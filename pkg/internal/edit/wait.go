@@ -56,10 +56,26 @@ func outstanding(res *pengine.Result, ids map[string]bool) (ops []string) {
 			}
 		}
 	}
-	for _, a := range res.Graph.Actions {
+	unvisited := map[int]*pengine.GraphAction{}
+	var visit func(int)
+	visit = func(number int) { // after its inputs, which is the order of execution
+		a := unvisited[number]
+		if a == nil {
+			return
+		}
+		delete(unvisited, number)
+		for _, input := range a.Inputs {
+			visit(input)
+		}
 		if id := primitiveOf(a); ids[id] {
 			ops = append(ops, fmt.Sprintf("%s %s on %s", a.Operation, id, a.Node))
 		}
+	}
+	for _, a := range res.Graph.Actions {
+		unvisited[a.ID] = a
+	}
+	for _, a := range res.Graph.Actions {
+		visit(a.ID)
 	}
 	return ops
 }

@@ -42,6 +42,11 @@ type Entry struct {
 	Repeats int `json:"repeats,omitempty"`
 }
 
+// Note returns an entry for something that one node knows by itself.
+func Note(node string, at time.Time, causes ...string) Entry {
+	return Entry{ID: fmt.Sprintf("%s-%x-note", node, at.UnixMicro()), Revision: 1, Time: at, Node: node, Causes: shorten(causes)}
+}
+
 // String is the entry as one line, without its time.
 func (e Entry) String() string {
 	text := strings.Join(e.Decisions, "; ")

@@ -94,7 +94,7 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	t.membership(s)
 	switch {
 	case hadQuorum && !s.View.Quorum:
-		e := Entry{ID: t.id(s.Time) + "q", Revision: 1, Time: s.Time, Node: t.Self, Causes: append([]string{t.Self + " lost quorum"}, shorten(t.causes)...)}
+		e := Note(t.Self, s.Time, append([]string{t.Self + " lost quorum"}, t.causes...)...)
 		t.Rest(s)
 		return []Entry{e}, false
 	case !s.View.Quorum:

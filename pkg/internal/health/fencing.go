@@ -55,7 +55,7 @@ func (a *assessment) fencing() {
 	for _, t := range a.FenceTests {
 		if t.Error != "" {
 			a.Findings.Add(Degraded, "fence-test-failed", t.Device, fmt.Sprintf("fence device %s failed its test for %s from %s (%s): %s", t.Device, t.Target, t.From, LastSuccess(t, a.Now), t.Error),
-				"fix the device or its parameters, then quorate fence test "+t.Device)
+				"check the device and its parameters, then run: quorate fence test "+t.Device)
 		}
 	}
 }

@@ -225,7 +225,7 @@ func dependents(conf *cib.Element) map[string][]string {
 
 // judge adds the findings about one resource.
 func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []Failure) {
-	first, retry := instances[0], "fix the cause, then quorate resource retry "+r.ID
+	first, retry := instances[0], "remove the cause, then run: quorate resource retry "+r.ID
 	outage := Down
 	if first.Class() == "stonith" {
 		outage = Degraded

@@ -1,0 +1,160 @@
+package console
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/edit"
+)
+
+// field is one input of a form. The browser sends only those that the user has changed.
+type field struct {
+	Name, Label, Help, Value, Default string
+	Options                           []string
+	Required                          bool
+	// Secret values are never sent to the browser.
+	Secret bool
+}
+
+// choices are the names that a form offers.
+type choices struct{ Nodes, Resources, Groups []string }
+
+func choicesOf(root *cib.Element) (c choices) {
+	for _, n := range root.Path("configuration", "nodes").All("node") {
+		c.Nodes = append(c.Nodes, n.Get("uname"))
+	}
+	for _, e := range edit.Resources(root) {
+		if c.Resources = append(c.Resources, e.ID()); e.Name == "group" {
+			c.Groups = append(c.Groups, e.ID())
+		}
+	}
+	return c
+}
+
+// resourceForm creates a resource or fence device, or edits the one with ID.
+type resourceForm struct {
+	choices
+	ID, Agent, About string
+	Fence            bool
+	// Main are the parameters that are required or set; More are the others.
+	Main, More, Behaviour []field
+}
+
+// agents answers with the agents to choose from: fence agents, or all others.
+func (s *server) agents(w http.ResponseWriter, r *http.Request, _ visitor) error {
+	var data struct {
+		Fence  bool
+		Agents []agentmeta.Name
+	}
+	classes := []string{"ocf", "systemd", "lsb"}
+	if data.Fence = r.FormValue("id") == "stonith"; data.Fence {
+		classes = []string{"stonith"}
+	}
+	for _, class := range classes {
+		data.Agents = append(data.Agents, s.catalog.List(r.Context(), class)...)
+	}
+	return s.tmpl.ExecuteTemplate(w, "agents", data)
+}
+
+// form answers with the form for a resource (id), or for a new one (agent).
+func (s *server) form(w http.ResponseWriter, r *http.Request, v visitor) error {
+	var f *resourceForm
+	err := s.with(r, v, func(ctx context.Context, c *client.Client) error {
+		return s.work(ctx, c, func(root *cib.Element) (err error) {
+			f, err = newForm(ctx, &s.catalog, root, r.FormValue("id"), r.FormValue("agent"))
+			return err
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return s.tmpl.ExecuteTemplate(w, "form", f)
+}
+
+func newForm(ctx context.Context, catalog *agentmeta.Catalog, root *cib.Element, id, agentName string) (f *resourceForm, err error) {
+	f = &resourceForm{choices: choicesOf(root), ID: id}
+	var e *cib.Element
+	if id != "" {
+		if e, err = edit.Find(root, id); err != nil {
+			return nil, err
+		}
+		agentName = agentmeta.NameOf(e).String()
+	}
+	if e == nil || e.Name == "primitive" {
+		name, agent, err := edit.LoadAgent(ctx, catalog, agentName)
+		switch {
+		case err == nil:
+			f.Agent, f.About, f.Fence = name.String(), agent.Short, name.Class == "stonith"
+			f.parameters(e, agent.Params)
+		case e == nil:
+			return nil, err
+		default:
+			f.About = "Its agent gives no description on this node, so only what is set is shown."
+			f.parameters(e, nil)
+		}
+		f.settings("op.", edit.Operations(e), []edit.Pair{{Name: "monitor.interval", Value: "How often it is checked"}, {Name: "monitor.timeout"}, {Name: "start.timeout"}, {Name: "stop.timeout"}})
+	}
+	f.settings("meta.", edit.Pairs(e, "meta_attributes"), []edit.Pair{
+		{Name: "resource-stickiness", Value: "How strongly it stays where it runs"},
+		{Name: "migration-threshold", Value: "After how many failures it leaves a node"},
+		{Name: "failure-timeout", Value: "When failures are forgotten, such as 10min"}})
+	return f, nil
+}
+
+// settings adds a field for each name, with the help beside it.
+func (f *resourceForm) settings(prefix string, current, helps []edit.Pair) {
+	for _, h := range helps {
+		x := field{Name: prefix + h.Name, Label: h.Name, Help: h.Value}
+		if i := slices.IndexFunc(current, func(p edit.Pair) bool { return p.Name == h.Name }); i >= 0 {
+			x.Value = current[i].Value
+		}
+		f.Behaviour = append(f.Behaviour, x)
+	}
+}
+
+// usualForFencing are optional in the metadata of fence agents, but nearly always needed.
+var usualForFencing = []string{"ip", "username", "password"}
+
+func (f *resourceForm) parameters(e *cib.Element, described []agentmeta.Param) {
+	params := slices.Clone(described)
+	for _, p := range edit.Pairs(e, "instance_attributes") {
+		if !slices.ContainsFunc(params, func(x agentmeta.Param) bool { return x.Name == p.Name }) {
+			params = append(params, agentmeta.Param{Name: p.Name})
+		}
+	}
+	for _, p := range params {
+		value := edit.Value(e, "instance_attributes", p.Name)
+		x := field{Name: "param." + p.Name, Label: p.Name, Help: p.Short, Value: value, Default: p.Default, Options: slices.Clone(p.Options),
+			Required: p.Required && p.Default == "" && e == nil}
+		if p.Type == "boolean" {
+			x.Options = []string{"true", "false"}
+		}
+		if x.Options != nil && value != "" && !slices.Contains(x.Options, value) {
+			x.Options = append(x.Options, value)
+		}
+		if sample := value + "x"; p.Private || edit.Masker().Value(p.Name, sample) != sample {
+			if x.Secret, x.Value, x.Options = true, "", nil; value != "" {
+				x.Default = "set; type to replace"
+			}
+		}
+		switch {
+		case value == "" && (p.Deprecated || f.Fence && p.Name == "action"):
+		case value != "" || p.Required || f.Fence && slices.Contains(usualForFencing, p.Name):
+			f.Main = append(f.Main, x)
+		default:
+			f.More = append(f.More, x)
+		}
+	}
+}
+
+func constraintsAnswer(root *cib.Element, _ string, _ time.Time) (string, any, error) {
+	return "constraints", struct {
+		choices
+		List []edit.Constraint
+	}{choicesOf(root), edit.Constraints(root)}, nil
+}
