@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/cli/attr"
 	"github.com/quorate/quorate/pkg/cli/backup"
 	"github.com/quorate/quorate/pkg/cli/cibadmin"
@@ -47,14 +48,20 @@ import (
 // completion are all made from it. A name of two words adds a subcommand to the first.
 func commands() []entry {
 	return []entry{
+		{name: "status", group: daily, new: admin.NewStatus},
+		{name: "doctor", group: daily, new: admin.NewDoctor},
+		{name: "events", group: daily, new: admin.NewEvents},
 		{name: "why", group: daily, new: why.New},
 		{name: "why-not", group: daily, new: why.NewNot},
 		{name: "links", group: daily, new: node.NewLinks},
 		{name: "console", group: daily, new: console.NewCommand},
 
-		{name: "node", group: changes, new: nodeCommand},
 		{name: "node add", new: setup.NewNodeAdd},
 		{name: "node remove", new: setup.NewNodeRemove},
+		{name: "resource", group: changes, new: admin.NewResource},
+		{name: "constraint", group: changes, new: admin.NewConstraint},
+		{name: "fence", group: changes, new: admin.NewFence},
+		{name: "node", group: changes, new: admin.NewNode},
 		{name: "cib", group: changes, new: cibcmd.New},
 		{name: "lvs", group: changes, new: lvscmd.New},
 		{name: "import", group: changes, new: lvscmd.NewImport},
@@ -62,6 +69,7 @@ func commands() []entry {
 		{name: "init", group: lifecycle, new: setup.NewInit},
 		{name: "join", group: lifecycle, new: setup.NewJoin},
 		{name: "run", group: lifecycle, new: daemon.NewCommand},
+		{name: "stop", group: lifecycle, new: admin.NewStop},
 		{name: "arbiter", group: lifecycle, new: daemon.NewArbiterCommand},
 		{name: "reload", group: lifecycle, new: node.NewReload},
 		{name: "restart", group: lifecycle, new: node.NewRestart},
@@ -128,10 +136,6 @@ func commands() []entry {
 		{name: guard.Command, group: internal, run: runGuard},
 		{name: lab.InitArg, group: internal, run: func(_ *cli.Env, args []string) int { return lab.InitMain(args) }},
 	}
-}
-
-func nodeCommand(*cli.Env) *cobra.Command {
-	return &cobra.Command{Use: "node", Short: "add and remove nodes, or take one out of service"}
 }
 
 func newCompletion(env *cli.Env) *cobra.Command { return pages.NewCompletion(env, documented()) }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/cli/mon"
 	"github.com/quorate/quorate/pkg/client"
 )
@@ -59,8 +60,8 @@ func sections(st *client.Status) []mon.Section {
 	if len(links) > 0 {
 		out = append(out, mon.Section{Title: "Links", Lines: links})
 	}
-	if len(st.Problems) > 0 {
-		out = append(out, mon.Section{Title: "Problems", Lines: st.Problems})
+	if problems := admin.Problems(st); len(problems) > 0 {
+		out = append(out, mon.Section{Title: "Problems", Lines: problems})
 	}
 	return out
 }

@@ -125,8 +125,9 @@ func newRoot(env *cli.Env) *cobra.Command {
 		Short: "high-availability cluster manager",
 		Long: `Quorate keeps addresses and services running on a cluster of Linux machines, and
 moves them when a machine fails.`,
-		Args: unknownCommand,
-		RunE: func(c *cobra.Command, _ []string) error { return &cli.Exit{Code: cli.ExitUsage, Err: c.Help()} },
+		Example: "  quorate resource add vip IPaddr ip=192.0.2.10\n  quorate status",
+		Args:    unknownCommand,
+		RunE:    func(c *cobra.Command, _ []string) error { return &cli.Exit{Code: cli.ExitUsage, Err: c.Help()} },
 		// A misspelt command is the mistake to report, not the options after it.
 		FParseErrWhitelist: cobra.FParseErrWhitelist{UnknownFlags: true},
 	}

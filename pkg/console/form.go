@@ -28,6 +28,7 @@ func choicesOf(root *cib.Element) (c choices) {
 	for _, n := range root.Path("configuration", "nodes").All("node") {
 		c.Nodes = append(c.Nodes, n.Get("uname"))
 	}
+	slices.Sort(c.Nodes)
 	for _, e := range edit.Resources(root) {
 		if c.Resources = append(c.Resources, e.ID()); e.Name == "group" {
 			c.Groups = append(c.Groups, e.ID())

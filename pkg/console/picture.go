@@ -230,7 +230,7 @@ func drawResource(r pengine.Resource, nodes []pengine.Node, notes map[string][]N
 		switch {
 		case !ok:
 		case x.At.IsZero():
-			out.Notes = append(out.Notes, Note{Sentence: fmt.Sprintf("is not tried again on %s after %s: clean it up once the cause is mended", n.Name(), x.Failures())})
+			out.Notes = append(out.Notes, Note{Sentence: fmt.Sprintf("is not tried again on %s after %s: clean it up once the cause is fixed", n.Name(), x.Failures())})
 		case x.Banned:
 			out.Notes = append(out.Notes, Note{fmt.Sprintf("is tried again on %s after %s:", n.Name(), x.Failures()), x.At})
 		default:

@@ -154,8 +154,12 @@ func (d *Daemon) restrict(acc cib.Account, req *client.Request) (see func(*cib.E
 		return nil, nil
 	}
 	switch req.Verb {
-	case client.VerbVoter, client.VerbReload, client.VerbRestart, client.VerbConfirm, client.VerbFence, client.VerbForgetFencing, client.VerbFail:
+	case client.VerbVoter, client.VerbReload, client.VerbRestart, client.VerbConfirm, client.VerbFence, client.VerbForgetFencing, client.VerbFail, client.VerbFenceTest:
 		return nil, denied(fmt.Errorf("%w: with enable-acl only root and %s may do this", cib.ErrDenied, cib.Owner))
+	case client.VerbMembers, client.VerbEvents:
+		if acl.Readable(root) != root {
+			return nil, denied(fmt.Errorf("%w: this is for users who may read the whole configuration", cib.ErrDenied))
+		}
 	case client.VerbHistory:
 		if acl.Readable(root) != root {
 			return nil, denied(fmt.Errorf("%w: the memory of the configuration is for users who may read all of it", cib.ErrDenied))

@@ -130,6 +130,9 @@ func (d *Daemon) answerTo(from, what, name string, reply func(*client.Response))
 		d.piece(from, name, reply)
 		return
 	}
+	if d.observer.answer(from, what, name, reply) {
+		return
+	}
 	reply(d.tell(what, name))
 }
 

@@ -53,6 +53,7 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 		return d.answer(reply, func() *client.Response {
 			s := d.status()
 			if !all {
+				s.Observed = nil
 				s.Problems = nil // they name what this account may not see
 			}
 			return &client.Response{Status: s}
@@ -95,6 +96,8 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 		return d.report(ctx, who, req, reply)
 	case verbAdmin:
 		return reply(d.serveAdmin(ctx, who, req))
+	case client.VerbMembers, client.VerbEvents, client.VerbInspect, client.VerbFenceTest, client.VerbStop:
+		return reply(d.observer.serve(ctx, who, req))
 	case client.VerbReload:
 		return d.reloader.ask(ctx, reply)
 	case client.VerbRestart:
@@ -203,6 +206,7 @@ func (d *Daemon) status() *client.Status {
 		Beats: d.electorate.Beats(), Repeats: d.lrm.Repeats(), Dropped: d.reloader.links().Drops(),
 		Fencing: d.machine.Fencing(), Budget: d.info.budget, Started: d.info.started, Parameters: conf.Params(),
 	}
+	d.observer.addTo(s)
 	if d.v1 != nil {
 		s.Holding = d.v1.m.Holding()
 		s.Problems = append(s.Problems, d.v1.m.Problems()...)

@@ -1,0 +1,43 @@
+# Alert rules for Quorate. They expect the scrape job "quorate", and a label
+# "cluster" on its targets if there is more than one cluster.
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateDaemonDown
+        expr: up{job="quorate"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The daemon on {{ $labels.instance }} does not answer"}
+      - alert: QuorateNoQuorum
+        expr: max by (cluster) (quorate_quorum) == 0 or max by (cluster) (up{job="quorate"}) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "No node has quorum"}
+      - alert: QuorateResourceDown
+        expr: max by (cluster, resource) (quorate_resource_state{state=~"stopped|failed|blocked"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.resource }} should run and does not"}
+      - alert: QuorateServiceDown
+        expr: max by (cluster, code) (quorate_findings{level="down", code=~"not-promoted|load-balancing"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "A service is down ({{ $labels.code }}); run quorate status"}
+      - alert: QuorateDegraded
+        expr: max by (cluster, code) (quorate_findings{level="degraded"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The cluster is degraded ({{ $labels.code }}); run quorate doctor"}
+      - alert: QuorateLeaseMarginLow
+        expr: min_over_time(quorate_lease_margin_seconds[5m]) > 0 < quantile_over_time(0.5, quorate_lease_margin_seconds[1h]) / 3
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} came close to losing its lease; check load and links"}
+      - alert: QuorateNodeFenced
+        expr: time() - (max by (cluster, target) (quorate_fencing_last_timestamp_seconds) > 0) < 3600
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.target }} was fenced; run quorate events"}
+      - alert: QuorateFencingStuck
+        expr: max by (cluster, target) (quorate_fencing_operations{status="pending"}) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.target }} cannot be fenced, so nothing takes over"}
