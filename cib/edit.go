@@ -275,7 +275,7 @@ func (op *Op) put(root, at *Element) (*Element, error) {
 		case op.KeepStatus && fresh != nil:
 			by = by.WithReplaced(fresh, nil)
 		}
-		if _, ok := by.Lookup("validate-with"); !ok {
+		if _, ok := by.Lookup("validate-with"); !ok && root.Get("validate-with") != "" {
 			by = by.WithAttr("validate-with", root.Get("validate-with"))
 		}
 	}

@@ -71,3 +71,21 @@ func PresenceOf(state *Element, attribute string) Presence {
 	}
 	return Presence{Up: true, Unknown: true}
 }
+
+// UnknownStates returns those of the attributes in_ccm, crmd, join and expected of a
+// node_state whose values cannot be read.
+func UnknownStates(state *Element) (names []string) {
+	for _, name := range []string{"in_ccm", "crmd"} {
+		if PresenceOf(state, name).Unknown {
+			names = append(names, name)
+		}
+	}
+	for _, name := range []string{"join", "expected"} {
+		switch state.Get(name) {
+		case "", "down", "pending", "member", "banned":
+		default:
+			names = append(names, name)
+		}
+	}
+	return names
+}

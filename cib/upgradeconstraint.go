@@ -237,10 +237,7 @@ func (u *upgrader) rule(e *Element) *Element {
 		case "expression":
 			return u.expression(c, e.ID())
 		case "date_expression":
-			if _, ok := c.Lookup("operation"); !ok {
-				u.say(c, e.ID(), Added, "operation=\"in_range\" is written down: it was the default")
-				return c.WithAttr("operation", "in_range")
-			}
+			return u.dateExpression(c, e.ID())
 		}
 		return c
 	})

@@ -169,7 +169,11 @@ func (c *call) values(ctx context.Context, doc *source.Document, p place) (out [
 			return slices.DeleteFunc(all, func(a client.AttrValue) bool { return !c.means(a.Name) })
 		}
 	}
-	for _, v := range p.find(doc.Root, c.pick) {
+	found := p.find(doc.Root, c.pick)
+	for _, v := range found {
+		if c.name != "" && bothNames(found) && v.nvpair.Get("name") == cib.OptionName(c.name) {
+			continue // the new name overrides it
+		}
 		out = append(out, client.AttrValue{Name: v.nvpair.Get("name"), Value: v.nvpair.Get("value")})
 	}
 	return out

@@ -45,7 +45,11 @@ func (c *call) updateOne(ctx context.Context, doc *source.Document, p place, nam
 	}
 	which := pick{name: name, id: c.id, set: c.set}
 	found := p.find(doc.Root, which)
-	if len(found) > 1 {
+	if bothNames(found) {
+		if err := source.Edit(ctx, c.t.Env, p.update(found[1:], which, c.value)); err != nil {
+			return c.notSet(p, name, err)
+		}
+	} else if len(found) > 1 {
 		return c.ambiguous(name, found)
 	}
 	op := p.update(found, which, c.value)
@@ -56,6 +60,12 @@ func (c *call) updateOne(ctx context.Context, doc *source.Document, p place, nam
 		return c.notSet(p, name, err)
 	}
 	return nil
+}
+
+// bothNames reports whether what was found for one name is a cluster option under
+// its old and its new name.
+func bothNames(found []value) bool {
+	return len(found) == 2 && found[0].nvpair.Get("name") != found[1].nvpair.Get("name")
 }
 
 // editWords are the tool's for the exit codes of a change that failed: what it says
@@ -92,7 +102,7 @@ func (c *call) remove(ctx context.Context, doc *source.Document, p place) error 
 		return nil
 	}
 	found := p.find(doc.Root, c.pick)
-	if len(found) > 1 && c.pattern == nil {
+	if len(found) > 1 && c.pattern == nil && !bothNames(found) {
 		return c.ambiguous(c.name, found)
 	}
 	what, set := "attribute", ""

@@ -92,7 +92,8 @@ func (p place) find(root *cib.Element, which pick) []value {
 			continue
 		}
 		for _, nv := range set.All("nvpair") {
-			if which.means(nv.Get("name")) && (which.id == "" || nv.ID() == which.id) {
+			renamed := p.scope == "crm_config" && cib.OptionName(nv.Get("name")) == cib.OptionName(which.name)
+			if (renamed || which.means(nv.Get("name"))) && (which.id == "" || nv.ID() == which.id) {
 				out = append(out, value{set, nv})
 			}
 		}
@@ -110,6 +111,7 @@ func (p place) update(found []value, which pick, val string) cib.Op {
 	case len(found) > 0:
 		setID = found[0].set.ID()
 		nv = nv.WithAttr("id", found[0].nvpair.ID())
+		which.name = found[0].nvpair.Get("name") // an option with two names keeps the one it has
 	default:
 		if setID == "" {
 			setID = p.setID

@@ -3,7 +3,6 @@ package cibadmin
 import (
 	"context"
 	"encoding/xml"
-	"errors"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
@@ -19,7 +18,7 @@ func (f *flags) broken(ctx context.Context, env *cli.Env, op cib.Op, err error) 
 		return err
 	}
 	if op.XML = legible(f.text); op.XML == nil {
-		return cli.Explain(cli.ExitConfig, "Couldn't parse input from input string.", errors.New("the text of -X has no element"))
+		return err
 	}
 	root, unread := load(ctx, env)
 	if unread != nil {
@@ -27,7 +26,8 @@ func (f *flags) broken(ctx context.Context, env *cli.Env, op cib.Op, err error) 
 	}
 	if _, refused := cib.ApplyToFile(root, op); refused != nil {
 		source.ListRefused(env, refused)
-		return failed(refused)
+		refused = failed(refused)
+		return cli.Exitf(cli.ExitCode(refused), "%s\n%w", env.Words(refused), err)
 	}
 	return err
 }

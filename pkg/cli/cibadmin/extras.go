@@ -60,13 +60,13 @@ func (f *flags) xml(env *cli.Env) (*cib.Element, error) {
 	case err == nil:
 		return root, nil
 	case f.text != "":
-		return nil, failed(&cli.Exit{Code: cli.ExitConfig, Err: err})
+		return nil, cli.Exitf(cli.ExitConfig, "Couldn't parse input from input string.\n%w", err)
 	}
 	name := f.file
 	if name == "" {
 		name = "STDIN"
 	}
-	return nil, cli.Explain(cli.ExitConfig, "Couldn't parse input from "+name+".", err)
+	return nil, cli.Exitf(cli.ExitConfig, "Couldn't parse input from %s.\n%w", name, err)
 }
 
 // notCreated prints what a refused creation was about, as the tool does.

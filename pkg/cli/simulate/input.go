@@ -73,8 +73,8 @@ func (o *options) parse(text, name string) (*cib.Element, error) {
 // check refuses a document that the schema forbids, unless it says itself that
 // it is not to be checked.
 func (o *options) check(root *cib.Element, name string) error {
+	(&source.Document{Root: root}).Warn(o.env.Stderr)
 	if root.Get("validate-with") == "none" {
-		fmt.Fprintln(o.env.Stderr, "Schema validation of configuration is disabled (enabling is encouraged and prevents common misconfigurations)")
 		return nil
 	}
 	bad := 0

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/source"
 )
 
 // session is one simulation from the input to the revised status.
@@ -31,8 +32,11 @@ func (o *options) newSession() (*session, error) {
 	s := &session{o: o, clock: time.Now()}
 	s.now = s.clock
 	if o.inPlace {
+		if local := source.Local(); local != "" && o.file == "" && o.text == "" && !o.pipe {
+			o.file, o.live = local, false
+		}
 		if o.file == "" || o.file == "-" {
-			return nil, cli.Exitf(cli.ExitUsage, "%s: --in-place needs a file to write to: name it with --xml-file", o.name)
+			return nil, cli.Exitf(cli.ExitUsage, "%s: --in-place needs a file to write to: name it with --xml-file, CIB_shadow or CIB_file", o.name)
 		}
 		o.simulate = true
 		if o.saveOutput == "" {

@@ -48,7 +48,7 @@ func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib
 	if err != nil {
 		return err
 	}
-	root, err := apply(doc.Root, op)
+	root, err := apply(doc.Root, asTrialAccount(op))
 	if err != nil {
 		ListRefused(env, err)
 		return err

@@ -73,7 +73,7 @@ func Load(ctx context.Context, env *cli.Env, s Source) (*Document, error) {
 		return parse(env.Stdin, "standard input")
 	}
 	if path := Local(); path != "" {
-		return local(env, path)
+		return readableLocal(env, path)
 	}
 	c, err := client.Dial(env.RunDir)
 	if err != nil {
@@ -173,9 +173,15 @@ func parse(r io.Reader, name string) (*Document, error) {
 // Unchecked is what commands say of a document that names no schema.
 const Unchecked = "Schema validation of configuration is disabled (enabling is encouraged and prevents common misconfigurations)"
 
-// Warn tells that nothing checks the document, where it is so.
+// Warn tells that nothing checks the document, where it is so, and of states of
+// nodes that cannot be read.
 func (d *Document) Warn(w io.Writer) {
 	if d.Root.Get("validate-with") == "none" {
 		fmt.Fprintln(w, Unchecked)
+	}
+	for _, n := range d.Root.First("status").All("node_state") {
+		for _, name := range cib.UnknownStates(n) {
+			fmt.Fprintf(w, "warning: line %d: node %s has the unknown value %s=%q, so its state is uncertain\n", n.Line, n.Get("uname"), name, n.Get(name))
+		}
 	}
 }

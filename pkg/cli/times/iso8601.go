@@ -112,7 +112,7 @@ date and a duration, also when the duration ends.`,
 	p.StringVarP(&f.date, "date", "d", "", "a date and time")
 	p.StringVarP(&f.period, "period", "p", "", "a period: BEGIN/END, BEGIN/DURATION or DURATION/END")
 	p.StringVarP(&f.duration, "duration", "D", "", "a duration")
-	p.StringVarP(&f.expected, "expected", "E", "", "exit with 1 if the date is not this text")
+	p.StringVarP(&f.expected, "expected", "E", "", "exit with 1 unless the result is this text or this instant")
 	p.BoolVarP(&f.seconds, "seconds", "s", false, "as seconds since the year 1")
 	p.BoolVarP(&f.epoch, "epoch", "S", false, "as seconds since 1970")
 	p.BoolVarP(&f.local, "local", "L", false, "in the zone that was given")
@@ -159,8 +159,12 @@ func (f *isoFlags) run(t *tool.Tool) error {
 	if f.duration != "" && !at.IsZero() {
 		local := f.form
 		local.local = true
-		shown = local.text(span.After(at))
+		at = span.After(at)
+		shown = local.text(at)
 		print("Duration ends at", shown)
+	}
+	if want, err := cib.ParseTime(f.expected, now); err == nil && want.Equal(at) {
+		return nil
 	}
 	if f.expected != "" && shown != "" && f.expected != shown {
 		return &cli.Exit{Code: cli.ExitError}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pkg/cli"
+)
+
+const shopCIB = `<cib crm_feature_set="3.20.1" validate-with="pacemaker-3.9" admin_epoch="1" epoch="5" num_updates="0" have-quorum="1" dc-uuid="1"><configuration>
+<crm_config><cluster_property_set id="o"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="n1"/></nodes>
+<resources><primitive id="app" class="ocf" provider="pacemaker" type="Dummy"/></resources><constraints/></configuration>
+<status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
+
+// useShadow makes shopCIB, with some texts replaced, the shadow that commands work on.
+func useShadow(t *testing.T, oldnew ...string) (path string) {
+	t.Setenv("CIB_shadow_dir", t.TempDir())
+	t.Setenv("CIB_shadow", "trial")
+	path = filepath.Join(os.Getenv("CIB_shadow_dir"), "shadow.trial")
+	if err := os.WriteFile(path, []byte(strings.NewReplacer(oldnew...).Replace(shopCIB)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// answers runs a command and wants an exit code and a text in its output.
+func answers(t *testing.T, code int, text string, argv ...string) {
+	t.Helper()
+	var out strings.Builder
+	c, _ := find(argv[0])
+	if got := c.execute(&cli.Env{Stdout: &out, Stderr: &out, RunDir: t.TempDir()}, argv[1:]); got != code || !strings.Contains(out.String(), text) {
+		t.Errorf("%q: want %d and %q, got %d:\n%s", argv, code, text, got, &out)
+	}
+}
+
+func TestLaterPacemakers(t *testing.T) {
+	for name, oldnew := range map[string][]string{
+		"timestamps":      {`in_ccm="true" crmd="online"`, `in_ccm="1760000000" crmd="1760000001"`},
+		"schema 3.10":     {"pacemaker-3.9", "pacemaker-3.10"},
+		"schema 4.0":      {"pacemaker-3.9", "pacemaker-4.0"},
+		"no schema":       {`validate-with="pacemaker-3.9"`, ""},
+		"fencing-enabled": {"stonith-enabled", "fencing-enabled"},
+		"policy fence":    {`"stonith-enabled" value="false"`, `"no-quorum-policy" value="fence"`, "</resources>", `<primitive id="d" class="stonith" type="fence_dummy"/></resources>`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			path := useShadow(t, oldnew...)
+			answers(t, 0, "", "crm_verify", "-V", "-x", path)
+			answers(t, 0, "Online: [ n1 ]", "crm_mon", "-1")
+			answers(t, 0, "n1", "crm_node", "-p")
+			answers(t, 0, "", "cibadmin", "-R", "-x", path)
+			answers(t, 0, "", "cibadmin", "--upgrade", "--force")
+			answers(t, 0, "Start      app", "crm_simulate", "--live-check", "--in-place")
+			answers(t, 0, "running on: n1", "crm_resource", "--locate", "-r", "app")
+		})
+	}
+}
+
+func TestUnknownNodeState(t *testing.T) {
+	path := useShadow(t, `crmd="online"`, `crmd="soon"`)
+	answers(t, 0, `unknown value crmd="soon"`, "crm_mon", "-1")
+	answers(t, 0, `online="true"`, "crm_mon", "--output-as=xml")
+	answers(t, 0, `unknown value crmd="soon"`, "crm_simulate", "-R", "-x", path)
+	answers(t, cli.ExitConfig, `unknown value crmd="soon"`, "crm_verify", "-x", path)
+}
+
+func TestOptionUnderTwoNames(t *testing.T) {
+	useShadow(t, "</cluster_property_set>", `<nvpair id="g" name="fencing-enabled" value="yes"/></cluster_property_set>`)
+	answers(t, 0, "yes", "crm_attribute", "-n", "stonith-enabled", "-Gq")
+	answers(t, 0, "", "crm_attribute", "-n", "stonith-enabled", "-v", "off")
+	answers(t, 0, `stonith-enabled="false"`, "crm_mon", "--output-as=xml")
+	answers(t, 0, "", "crm_attribute", "-n", "fencing-enabled", "-D")
+	answers(t, 0, `stonith-enabled="true"`, "crm_mon", "--output-as=xml")
+}
+
+func TestTrialOfACLs(t *testing.T) {
+	useShadow(t, "</cluster_property_set>", `<nvpair id="a" name="enable-acl" value="true"/></cluster_property_set>`, "</configuration>",
+		`<acls><acl_target id="joe"><role id="r"/></acl_target><acl_role id="r"><acl_permission id="p" kind="write" object-type="resources"/></acl_role></acls></configuration>`)
+	t.Setenv("CIB_user", "stranger")
+	answers(t, cli.ExitPrivileges, "stranger", "cibadmin", "-Q")
+	t.Setenv("CIB_user", "joe")
+	answers(t, cli.ExitNoSuchObject, "", "cibadmin", "-Q", "-o", "nodes")
+	answers(t, cli.ExitPrivileges, "", "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+	answers(t, 0, "", "crm_resource", "-r", "app", "--meta", "-p", "priority", "-v", "77")
+	t.Setenv("CIB_user", "root")
+	answers(t, 0, `value="77"`, "cibadmin", "-Q")
+	answers(t, 0, `uname="n1"`, "cibadmin", "-Q", "-o", "nodes")
+}
+
+func TestScriptsGetTheLineOfAParseError(t *testing.T) {
+	broken := useShadow(t, "</nodes>", "</node>")
+	answers(t, cli.ExitDataErr, broken+":3:", "cibadmin", "-Q")
+	answers(t, cli.ExitDataErr, broken+":3:", "cibadmin", "-B")
+	useShadow(t)
+	answers(t, cli.ExitConfig, broken+":3:", "cibadmin", "-R", "-x", broken)
+	answers(t, cli.ExitConfig, "command line:2:", "cibadmin", "-M", "-X", "<nodes>\n</node>")
+}
+
+func TestExpectedInstant(t *testing.T) {
+	answers(t, 0, "", "iso8601", "-d", "2020-01-01 12:00:00 +01:00", "-D", "PT1H", "-E", "2020-01-01 12:00:00Z")
+	answers(t, 1, "", "iso8601", "-d", "2020-01-01 12:00:00 +01:00", "-E", "2020-01-01 12:00:00Z")
+}
+
+func TestDatesOfHeartbeat2(t *testing.T) {
+	for expression, want := range map[string][2]string{ // in June 2020 and 2022
+		`operation="gt" start="2021-01-01"><duration id="u" months="1"/>`:       {"0", "50"},
+		`operation="lt" start="2020-01-01"><duration id="u" years="1"/>`:        {"50", "0"},
+		`operation="date_spec" end="2021-01-01"><date_spec id="u" months="6"/>`: {"50", "0"},
+	} {
+		path := useShadow(t, "pacemaker-3.9", "pacemaker-0.6", "<constraints/>",
+			`<constraints><rsc_location id="l" rsc="app"><rule id="r" score="50"><date_expression id="d" `+expression+`</date_expression></rule></rsc_location></constraints>`)
+		for i, date := range []string{"2020-06-15", "2022-06-15"} {
+			answers(t, 0, "score on n1: "+want[i], "crm_simulate", "-s", "-t", date, "-x", path)
+		}
+	}
+}
