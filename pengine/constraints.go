@@ -302,6 +302,11 @@ func (s *scheduler) unpackColocation(e *cib.Element) {
 			s.influence(e, dep.rscs[0]))
 		return
 	}
+	if !plain1 && !plain2 {
+		s.errorf("colocation %s joins two templates or tags, and is ignored: put them into resource sets", e.ID()).
+			as(logError, "unpack_colocation_tags", "Ignoring constraint '%s' because two templates or tags cannot be colocated", e.ID())
+		return
+	}
 	s.colocateSets(e, dep, with, score)
 }
 

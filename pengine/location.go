@@ -150,9 +150,9 @@ func (s *scheduler) locateRule(e, rule *cib.Element, r *resource, discover disco
 		attr = expandMatches(attr, matches)
 	}
 	or := strings.EqualFold(rule.Get("boolean-op"), "or")
-	d := &ruleData{now: s.now, changes: &s.nextChange, hasNode: true, params: s.parameters(r, nil), meta: r.meta, matches: matches}
+	d := &ruleData{now: s.now, changes: &s.nextChange, hasNode: true, meta: r.meta, matches: matches}
 	for _, n := range s.nodes {
-		d.node = n
+		d.node, d.params = n, s.parameters(r, n)
 		if !s.ruleTrue(rule, d) {
 			continue
 		}

@@ -7,23 +7,15 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// joinStates are the values of join and expected in a node_state.
-var joinStates = []string{"", "down", "pending", "member", "banned"}
-
 // stateUnknown reports the values of a node_state that cannot be read. It returns
 // true if they leave open whether the node is up.
 func (s *scheduler) stateUnknown(n *node, e *cib.Element, member, peer cib.Presence) bool {
-	report := func(unknown bool, name string) bool {
-		if unknown {
-			s.errorf("node %s has the unknown value %s=%q in its status (line %d): it is not taken to mean down", n.uname, name, e.Get(name), e.Line)
-		}
-		return unknown
+	unknown := cib.UnknownStates(e)
+	for _, name := range unknown {
+		s.errorf("node %s has the unknown value %s=%q in its status: it is not taken to mean down", n.uname, name, e.Get(name))
 	}
-	report(member.Unknown, "in_ccm")
-	report(peer.Unknown, "crmd")
-	report(!slices.Contains(joinStates, e.Get("expected")), "expected")
 	// With fencing, a member in an unknown join state is fenced, which settles it.
-	join := report(!slices.Contains(joinStates, e.Get("join")), "join") && !s.cfg.fencing
+	join := slices.Contains(unknown, "join") && !s.cfg.fencing
 	return member.Up && peer.Up && (member.Unknown || peer.Unknown || join)
 }
 

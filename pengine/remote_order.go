@@ -168,7 +168,7 @@ func (s *scheduler) waitsForFencing(r *resource, h *opEntry) bool {
 // node has been fenced.
 func (s *scheduler) afterRemoteFencing(a *action, r *resource) {
 	n := s.byName[r.id]
-	if n == nil || !s.cfg.fencing || n.wasFenced {
+	if n == nil || !s.cfg.fencing {
 		return
 	}
 	s.orderActions(s.fenceOp(n, "", true, "", false), a, oRunnableLeft)

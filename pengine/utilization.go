@@ -268,6 +268,10 @@ func (s *scheduler) addNeeds(r *resource, list []*resource, sum amounts) {
 		if len(r.children) > 0 {
 			s.addNeeds(r.children[0], list, sum)
 		}
+	case bundleVariant: // its replicas are all alike
+		if containers := r.bundle.containers; len(containers) > 0 {
+			s.addNeeds(containers[0], list, sum)
+		}
 	default:
 		for k, v := range r.needs {
 			sum[k] += v

@@ -12,7 +12,7 @@ import (
 // More are the features of tickets, placement strategies, node health,
 // unfencing, shutdown locks and containers. They are apart, so that the
 // documents of seeds made without them stay what they are.
-var More = slices.Concat(ticketFeatures, capacityFeatures, healthFeatures, fencingFeatures, remoteFeatures)
+var More = slices.Concat(ticketFeatures, capacityFeatures, healthFeatures, fencingFeatures, remoteFeatures, combinedFeatures)
 
 // GenerateMore makes the document of a seed as Generate does, with one to three
 // of the features in More besides.
@@ -202,10 +202,7 @@ var fencingFeatures = []Feature{
 		n.inCCM, n.crmd = "false", "offline"
 	}, nv("priority-fencing-delay", "*")},
 	{"unfencing", phaseMeta, func(g *gen) {
-		g.props = set(g.props, "stonith-enabled", "true")
-		if len(g.fencers()) == 0 {
-			g.addPrimitive().fence()
-		}
+		g.fenced()
 		f := g.fencers()[0]
 		if g.chance(0.9) {
 			f.meta = set(f.meta, "provides", "unfencing")
