@@ -1,0 +1,141 @@
+package pcmkimport
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/authkeys"
+	"github.com/quorate/quorate/pkg/cli"
+)
+
+// conf writes corosync.conf from a text in which ";" ends a line.
+var conf = strings.NewReplacer("{", "{\n", "}", "\n}\n", ";", "\n").Replace
+
+const pair = `nodelist { node { name: N1; nodeid: 1; ring0_addr: 192.0.2.1; ring1_addr: 2001:db8::1 }
+node { nodeid: 2; ring0_addr: 192.0.2.2; ring1_addr: 2001:db8::2 } }`
+
+func document(resources string) string {
+	return `<cib validate-with="pacemaker-3.10" admin_epoch="0" epoch="9" num_updates="0"><configuration>
+<crm_config><cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="false"/><nvpair id="w" name="have-watchdog" value="true"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="N1"/><node id="2" uname="n2"/></nodes>
+<resources><primitive id="app" class="systemd" type="app"/>` + resources + `</resources>
+<constraints><rsc_location id="l" rsc="app" node="N1" score="5"/></constraints></configuration>
+<status><node_state id="2" uname="n2"><transient_attributes id="2"><instance_attributes id="s"><nvpair id="s1" name="site" value="it's"/></instance_attributes></transient_attributes></node_state></status></cib>`
+}
+
+// run imports into dir/out.
+func run(t *testing.T, dir, corosync, doc string, args ...string) (code int, said string) {
+	t.Helper()
+	path := filepath.Join(dir, "corosync.conf")
+	if err := os.WriteFile(path, []byte(conf(corosync)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	env := &cli.Env{Stdin: strings.NewReader(doc), Stdout: &out, Stderr: &out}
+	code = cli.Run(env, New(env), append([]string{"--corosync", path, "--cib", "-", "--config-dir", dir + "/out", "--state-dir", dir + "/out", "--interface", "eth1,eth2"}, args...))
+	return code, out.String()
+}
+
+func TestMembership(t *testing.T) {
+	for _, c := range []struct{ corosync, want, not string }{
+		{pair, "node n1\nnode n2\n|deadtime 10\n|ucast eth1 192.0.2.2\n|ucast6 eth2 2001:db8::1\n|env quorum=majority|watchdog /dev/watchdog\n", "weight"},
+		{pair, `not in maintenance mode|-N 'n2' -n 'site' -v 'it'\''s'|key is random`, "error"},
+		{pair + "quorum { two_node: 1 }", "wait_for_all has no equivalent", "quorum=majority"},
+		{pair + "quorum { auto_tie_breaker: 1; auto_tie_breaker_node: highest }", "weight n2 101\n|quorum=majority", "weight n1"},
+		{pair + "totem { token: 30000; cluster_name: my shop }", "deadtime 66\n|initdead 132\n|cluster my_shop\n", "error"},
+		{pair + "quorum { device { model: net; net { host: 192.0.2.9 } } }", "arbiter arbiter\n| 192.0.2.9\n|quorate arbiter --node arbiter", "quorum=majority"},
+		{"totem { interface { bindnetaddr: 192.0.2.0; mcastaddr: 239.1.1.1 } interface { ringnumber: 1; member { memberaddr: 192.0.2.7 } } }",
+			"node n2\n|mcast eth1 239.1.1.1 694 1 0\n|ucast eth2 192.0.2.7\n", "bcast"},
+	} {
+		dir := t.TempDir()
+		code, said := run(t, dir, c.corosync, document(""), "--dry-run")
+		for want := range strings.SplitSeq(c.want, "|") {
+			if code != 0 || !strings.Contains(said, want) || strings.Contains(said, c.not) || exists(dir+"/out") {
+				t.Fatalf("%s: want %q and no %q, got %d:\n%s", c.corosync, want, c.not, code, said)
+			}
+		}
+	}
+}
+
+func TestRefusalWritesNothing(t *testing.T) {
+	with := func(set, name, value string) string {
+		return `<primitive id="r" class="ocf" provider="heartbeat" type="X"><` + set + ` id="rs"><nvpair id="rn" name="` + name + `" value="` + value + `"/></` + set + `></primitive>`
+	}
+	for _, c := range []struct{ corosync, resources, want string }{
+		{pair, `<clone id="c"><primitive id="r" class="ocf" provider="pacemaker" type="controld"/></clone>`, ":4: error: resource r runs DLM"},
+		{pair, with("instance_attributes", "fstype", "gfs2"), "GFS2"},
+		{pair, with("instance_attributes", "password", "lrm://"), "cibsecret unstash r password"},
+		{pair, with("meta_attributes", "remote-node", "vm"), "guest node vm"},
+		{pair, `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/>`, "remote node"},
+		{pair, `<primitive id="r" class="stonith" type="external/sbd"/>`, "sbd disks"},
+		{pair, `<bundle id="b"><podman image="i"/></bundle>`, "b is a bundle"},
+		{pair, `<primitive id="r"/>`, ":4: error"},
+		{"", "", "no link"},
+		{"totem {", "", "corosync.conf:1: the section \"totem\" is not closed"},
+		{"totem { token: soon }" + pair, "", "corosync.conf:2: error: totem.token"},
+		{strings.Replace(pair, "N1", "n3", 1), "", "node n1 is in the CIB but not in"},
+		{strings.Replace(pair, "N1", "n1 #old", 1), "", "must be one word"},
+	} {
+		dir := t.TempDir()
+		if code, said := run(t, dir, c.corosync, document(c.resources)); code == 0 || !strings.Contains(said, c.want) || exists(dir+"/out") {
+			t.Errorf("want %q, got %d:\n%s", c.want, code, said)
+		}
+	}
+}
+
+func TestFiles(t *testing.T) {
+	key := func(dir, totem string) string {
+		if code, said := run(t, dir, pair+"totem {"+totem+"}", document("")); code != 0 {
+			t.Fatal(said)
+		}
+		keys, _, err := authkeys.Load(dir + "/out/authkeys")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m := keys.ByID[1].Method; (m == "aes-gcm") != strings.Contains(totem, "secauth") {
+			t.Errorf("%q: method %s", totem, m)
+		}
+		return string(keys.ByID[1].Secret)
+	}
+	shared := key(t.TempDir(), "secauth: on; key: a")
+	if shared != key(t.TempDir(), "crypto_hash: sha1; key: a") || shared == key(t.TempDir(), "secauth: on; key: b") {
+		t.Error("the key does not follow Corosync's")
+	}
+	dir := t.TempDir()
+	if random := key(dir, ""); random != key(dir, "") || random == key(t.TempDir(), "") {
+		t.Error("a random key must be kept, and differ from other clusters'")
+	}
+	root, _, err := cib.ReadFile(dir + "/out/crm/cib.xml")
+	if err != nil || cib.Check(root) != nil || pengine.ClusterOptions(root, time.Time{})["maintenance-mode"] != "true" || strings.Contains(string(cib.Print(root)), "N1") {
+		t.Errorf("%v\n%s", err, cib.Print(root))
+	}
+	if err := os.Remove(dir + "/out/ha.cf"); err != nil {
+		t.Fatal(err)
+	}
+	if code, said := run(t, dir, pair, document(`<primitive id="b" class="lsb" type="b"/>`)); code != cli.ExitExists || exists(dir+"/out/ha.cf") {
+		t.Errorf("over another cib.xml: %d\n%s", code, said)
+	}
+}
+
+func FuzzCorosync(f *testing.F) {
+	f.Add(conf(pair + "quorum { auto_tie_breaker: 1; device { net { host: q } } } totem { interface { linknumber: 9 } }"))
+	root, err := cib.ParseText(document(""), "cib")
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		s, err := parseCorosync(text, "f")
+		if err != nil {
+			return
+		}
+		c := convert(input{corosync: s, root: root, locate: func(string) (string, bool) { return "eth0", false }})
+		if got := c.hacf.String(); strings.Count(got, "\ncrm ") != 1 || strings.Contains(got, "\nrespawn") {
+			t.Errorf("the text has become directives:\n%s", got)
+		}
+	})
+}
