@@ -46,6 +46,7 @@ var builtins = sync.OnceValue(func() map[[3]string]Agent {
 	add(newDelay(), "Delay", ocf, v1)
 	add(newRoute(), "Route", ocf)
 	add(newIPsrcaddr(), "IPsrcaddr", ocf, v1)
+	add(newTrack(), "Track")
 	add(newLVS(), "LVS", v1)
 	add(newLVSSyncDaemonSwap(), "LVSSyncDaemonSwap", v1)
 	return m
