@@ -142,7 +142,7 @@ func (c *cluster) rejected() (n uint64) {
 // dismiss passes on the administrator's word that a node is off, so that nothing
 // waits for its fencing, and deletes it from the configuration.
 func (c *cluster) dismiss(ctx context.Context, name string) error {
-	return retry(ctx, func() error {
+	if err := retry(ctx, func() error { // until the new DC is ready
 		root, err := c.document(ctx)
 		if err != nil || nodeEntry(root, name) == nil {
 			return err
@@ -150,6 +150,9 @@ func (c *cluster) dismiss(ctx context.Context, name string) error {
 		if _, err := c.do(ctx, client.Request{Verb: client.VerbConfirm, Node: name}); err != nil && cli.ExitCode(err) != cli.ExitNoSuchObject {
 			return err
 		}
-		return c.deleteEntry(ctx, name, "recover: "+name+" is gone")
-	}, nil)
+		return nil
+	}, nil); err != nil {
+		return err
+	}
+	return c.deleteEntry(ctx, name, "recover: "+name+" is gone")
 }
