@@ -1,0 +1,20 @@
+package health
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/pengine"
+)
+
+// carriers reports the interfaces of floating addresses that have lost carrier.
+func (a *assessment) carriers() {
+	for _, n := range clusterNodes(a.res) {
+		for word := range strings.FieldsSeq(n.Attrs()[pengine.NoCarrierAttribute]) {
+			if nic, ids, lost := strings.Cut(word, ":lost:"); lost && n.Online() {
+				a.Findings.Add(Degraded, "no-carrier", n.Name(), fmt.Sprintf("%s on %s has no carrier, so clients cannot reach %s there", nic, n.Name(), ids),
+					"check the cable and the switch port; no cleanup is needed afterwards")
+			}
+		}
+	}
+}
