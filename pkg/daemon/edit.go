@@ -57,7 +57,7 @@ func (d *Daemon) clientEdit(who caller, req *client.Request, done func(*client.R
 		reply(cli.ExitDataErr, err.Error())
 		return
 	}
-	if d.v1 != nil {
+	if d.v1 != nil && (op.Verb != cib.VerbDelete || op.Scope != "nodes" || op.XPath != "") { // the nodes do not come from haresources
 		reply(cli.ExitUnavailable, errV1Edit)
 		return
 	}
