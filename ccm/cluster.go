@@ -69,6 +69,8 @@ type View struct {
 	// Apart: the lost nodes may have a quorum of their own (twonodes), so that their
 	// silence proves nothing.
 	Apart bool `json:",omitempty"`
+	// Older are the members and arbiters whose version does not publish its deadlines.
+	Older []string `json:",omitempty"`
 }
 
 // Has reports whether the node is a member.
@@ -123,6 +125,8 @@ type PeerStatus struct {
 	ConfigDigest string
 	// Slow: messages to it leave by a serial line now, which has no room for much.
 	Slow bool `json:",omitempty"`
+	// Twin: a second machine with its name is heard, and ignored.
+	Twin bool `json:",omitempty"`
 }
 
 // Replica is the state machine that the cluster replicates: the configuration

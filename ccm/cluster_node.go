@@ -141,7 +141,7 @@ func (n *Node) Peers() []PeerStatus {
 			p.Type = "arbiter"
 		}
 		p.Version = n.versions[p.Name]
-		p.Unfit, p.HeardBy = info.Alive && info.Unfit, info.HeardBy
+		p.Unfit, p.HeardBy, p.Twin = info.Alive && info.Unfit, info.HeardBy, info.Twin
 		if info.Ever {
 			p.ConfigDigest = fmt.Sprintf("%016x", info.Config)
 		}
@@ -159,14 +159,13 @@ func (n *Node) Peers() []PeerStatus {
 }
 
 // publish shows others the state after a round.
-func (n *Node) publish() {
+func (n *Node) publish(peers []agree.PeerInfo) {
 	now := n.clock()
 	l := n.m.Lease()
 	if n.cfg.OnLease != nil && l.Stop != n.toldStop {
 		n.toldStop = l.Stop
 		n.cfg.OnLease(l.Stop)
 	}
-	peers := n.m.Peers()
 	wall := time.Now()
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -204,7 +203,7 @@ func (n *Node) exclusion() string {
 // ViewOf turns the machine's view into the public one.
 func ViewOf(v agree.View) View {
 	arbiter := func(name string) bool { return slices.Contains(v.Arbiters, name) }
-	out := View{Instance: Instance(v.Ballot), Quorum: v.Quorum, DC: v.DC, Event: v.Event, Reason: v.Reason, Arbiters: v.Arbiters, Apart: v.Apart,
+	out := View{Instance: Instance(v.Ballot), Quorum: v.Quorum, DC: v.DC, Event: v.Event, Reason: v.Reason, Arbiters: v.Arbiters, Apart: v.Apart, Older: v.Older,
 		Lost: slices.DeleteFunc(slices.Clone(v.Lost), arbiter)}
 	for _, x := range v.Members {
 		if arbiter(x.Name) {
@@ -217,3 +216,33 @@ func ViewOf(v agree.View) View {
 
 // Beats tells how well this node beats.
 func (n *Node) Beats() BeatStats { return n.beater.stats() }
+
+// QuorumWithout reports whether the installed view keeps its quorum if these members leave.
+func (n *Node) QuorumWithout(names []string) bool {
+	ch := make(chan bool, 1)
+	n.inbox.put(func() { ch <- n.m.QuorumWithout(names) })
+	select {
+	case has := <-ch:
+		return has
+	case <-n.done:
+		return false
+	}
+}
+
+// pinner is a [Transport] that leaves it to the agreement which incarnation has a name.
+type pinner interface {
+	Pin(node string, incarnation uint64, deadtime time.Duration)
+}
+
+// pin tells the transport of new incarnations, before anything is sent to them.
+func (n *Node) pin(peers []agree.PeerInfo) {
+	t, ok := n.tr.(pinner)
+	if !ok {
+		return
+	}
+	for _, p := range peers {
+		if old := n.peers[p.Name]; p.Incarnation != old.Incarnation || p.Deadtime != old.Deadtime {
+			t.Pin(p.Name, p.Incarnation, time.Duration(p.Deadtime))
+		}
+	}
+}

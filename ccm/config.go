@@ -23,6 +23,8 @@ type Config struct {
 	// Ping tells that the transport watches ping nodes: unless one answers, half
 	// of the votes are no quorum.
 	Ping bool
+	// Machine is [agree.Config].Machine.
+	Machine uint32
 	// StateDir holds cluster.db; it is made if it does not exist.
 	StateDir string
 	// Replica is the state to be replicated.

@@ -137,7 +137,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 		return fail(fmt.Errorf("links of %s: %w", cfg.Node, err))
 	}
 	n.started = n.clock()
-	n.m, err = agree.New(agree.Config{Self: cfg.Node, Nodes: cfg.Nodes, Weights: cfg.Weights, Arbiters: cfg.Arbiters, Autojoin: cfg.Autojoin, Ping: cfg.Ping, Incarnation: incarnation, Disk: n.store.disk,
+	n.m, err = agree.New(agree.Config{Self: cfg.Node, Nodes: cfg.Nodes, Weights: cfg.Weights, Arbiters: cfg.Arbiters, Autojoin: cfg.Autojoin, Ping: cfg.Ping, Incarnation: incarnation, Machine: cfg.Machine, Disk: n.store.disk,
 		Quorum: quorum, Timing: cfg.Timing, ConfigDigest: cfg.ConfigDigest, Seed: uint64(n.started)}, st, cfg.Replica, n.started)
 	if err != nil {
 		return fail(errors.Join(err, n.tr.Close()))
@@ -311,6 +311,8 @@ func (n *Node) round(events <-chan TransportEvent) {
 // what relies on no write of this node: the renewal of the lease, which depends on
 // what the others confirm alone, and what [agree.Machine.Early] hands out.
 func (n *Node) pump() {
+	peers := n.m.Peers()
+	n.pin(peers)
 	for {
 		n.early()
 		if n.held != nil {
@@ -334,7 +336,7 @@ func (n *Node) pump() {
 		close(n.leftCh)
 		n.leftCh = nil
 	}
-	n.publish()
+	n.publish(peers)
 }
 
 // write sends what is held on its way to the disk.
@@ -476,7 +478,7 @@ func (n *Node) onMachine(e agree.Event) {
 		case n.clock() < e.Lease.Stop:
 			n.log.Info("The lease is given up: this node leaves")
 		default:
-			n.log.Warn(fmt.Sprintf("The lease is over: no quorum has confirmed this node for %v; everything must be released within %v", n.cfg.Timing.Lease, n.cfg.Timing.StopBound))
+			n.log.Warn(fmt.Sprintf("The lease is over: no quorum has confirmed this node for %v", n.cfg.Timing.Lease))
 			n.log.Warn(n.whyUnconfirmed())
 		}
 	case agree.ProposalEvent:

@@ -10,7 +10,7 @@ func (m *Machine) newLife(p *peer, inc uint64) {
 		m.dead(p, "restarted")
 	}
 	m.targetOK = false
-	p.inc = inc
+	p.inc, p.profile, p.beaten = inc, profile{}, false
 	p.sent, p.shunned = -1<<62, 0
 	p.row, p.open = 0, Ballot{}
 }
@@ -21,11 +21,11 @@ func (m *Machine) detect() {
 		if !p.alive {
 			continue
 		}
-		if m.now-p.heard >= m.t.d {
+		if m.now-p.heard >= m.deadtimeOf(p) && !m.handOver(p) {
 			m.dead(p, fmt.Sprintf("no beat for %d ms", (m.now-p.heard)/1e6))
 			continue
 		}
-		m.wake(p.heard + m.t.d)
+		m.wake(p.heard + m.deadtimeOf(p))
 	}
 }
 
@@ -41,14 +41,14 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	}
 	at = min(at, m.now)
 	if !p.alive {
-		if m.now-at >= m.t.d {
+		if m.now-at >= m.deadtimeOf(p) {
 			return
 		}
 		p.alive, p.since, m.targetOK = true, m.now, false
 		m.arrived()
 		m.event(PeerEvent{Name: p.name, Incarnation: p.inc, Alive: true, Reason: "beats"})
 	}
-	p.ever, p.extended = true, false
+	p.ever, p.beaten, p.extended = true, true, false
 	p.heard = max(p.heard, at)
 	p.sent = b.Sent
 	if m.stamped.Less(b.Stamped) {
@@ -74,7 +74,7 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	p.promised, p.stamped, p.open, p.disk, p.config, p.unfit = b.Promised, b.Stamped, b.Open, b.Disk, b.Config, b.Unfit
 	m.maxSeen = max(m.maxSeen, b.Promised.Number)
 	if hasMember(m.promisedM, p.name) { // rule 26
-		p.conf, p.released = m.now, false
+		m.confirm(p)
 		m.datagram(p.name, &Echo{Incarnation: p.inc, Sent: b.Sent, Promised: m.promised})
 	}
 	if m.planted(PlantHearLease) {
@@ -132,6 +132,7 @@ func (m *Machine) settleBeat() {
 		if m.leads() {
 			b.Open = m.round.ballot
 		}
+		m.attachProfile(b)
 		m.datagram("", b)
 	}
 	m.wake(m.nextBeat)

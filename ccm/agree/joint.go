@@ -19,7 +19,7 @@ func (m *Machine) settleVoters() {
 	if !r.joint {
 		r.joint, r.jointAt = true, m.now
 	}
-	if end := r.jointAt + m.t.t; m.now < end {
+	if end := r.jointAt + m.longestTakeover(); m.now < end {
 		m.wake(end)
 		return
 	}

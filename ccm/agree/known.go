@@ -44,7 +44,7 @@ func (m *Machine) learn(name string) bool {
 		return false
 	}
 	// It was given no echo in this life: what a promise says of it starts there.
-	m.peers[name] = &peer{name: name, conf: m.start}
+	m.peers[name] = m.newPeer(name)
 	m.names = append(m.names, name)
 	m.number()
 	m.event(KnownEvent{Name: name})

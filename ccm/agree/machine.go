@@ -48,6 +48,9 @@ type Config struct {
 	Ping bool
 	// Incarnation differs between two lives of the daemon, higher in the later.
 	Incarnation uint64
+	// Machine identifies the running system: it is the same after a restart of the daemon,
+	// and differs after a reboot or on a copy. With 0 the newest incarnation has the name.
+	Machine uint32
 	// Disk identifies the store below this machine, not empty.
 	Disk   string
 	Quorum Quorum
@@ -106,6 +109,10 @@ const (
 	PlantDirected
 	// PlantNoUniq: the number alone identifies a ballot, whoever proposed it (rule 1).
 	PlantNoUniq
+	// PlantOwnTimers: a node judges the others by its own timers (rule 32).
+	PlantOwnTimers
+	// PlantNewestName: the newest incarnation has the name, on whatever machine (rule 33).
+	PlantNewestName
 )
 
 func (m *Machine) planted(p Plant) bool { return m.cfg.Plant&p != 0 }
@@ -175,6 +182,12 @@ type peer struct {
 	// let go of everything since.
 	conf     int64
 	released bool
+	// until is when our echoes no longer keep resources on it.
+	until int64
+	// profile is that of incarnation inc; beaten tells that a heartbeat of it has come.
+	profile profile
+	beaten  bool
+	rivals  []*rival
 	// echo is our newest send time that it echoed, with its promise (rule 8).
 	hasEcho bool
 	echo    int64
@@ -202,7 +215,8 @@ type Machine struct {
 	promisedM []Member
 	stamped   Ballot
 	rep       replica
-	removed   Ballot // the state that told this node it was removed
+	takeovers map[string]int64 // of the peers that were given an echo
+	removed   Ballot           // the state that told this node it was removed
 
 	// In memory.
 	joined   Ballot // rule 6
@@ -277,11 +291,15 @@ func New(cfg Config, st Stored, app App, now int64) (*Machine, error) {
 		}
 	}
 	t := cfg.Timing
-	m.t = periods{k: int64(t.Beat), d: int64(t.Deadtime), l: int64(t.Lease), s: int64(t.StopBound), t: int64(t.Takeover), initdead: int64(t.Initdead)}
+	m.t = periods{k: int64(t.Beat), d: int64(t.Deadtime), l: int64(t.Lease), s: int64(t.StopBound), t: ceilMillisecond(int64(t.Takeover)), initdead: int64(t.Initdead)}
+	var err error
+	if m.takeovers, err = decodeTakeovers(st.Takeovers); err != nil {
+		return nil, fmt.Errorf("stored takeover times: %w", err)
+	}
 	m.rng = rand.New(rand.NewPCG(cfg.Seed, cfg.Incarnation))
 	for _, n := range m.names {
 		if n != cfg.Self {
-			m.peers[n] = &peer{name: n, conf: now}
+			m.peers[n] = m.newPeer(n)
 		}
 	}
 	m.number()
@@ -430,7 +448,7 @@ func (m *Machine) Late(now int64) {
 
 func (m *Machine) spare() {
 	for _, p := range m.order {
-		if grace := m.now - m.t.d + 5*m.t.k/2; p.alive && !p.extended && p.heard < grace {
+		if grace := m.now - m.deadtimeOf(p) + min(5*m.t.k, m.deadtimeOf(p))/2; p.alive && !p.extended && p.heard < grace {
 			p.heard, p.extended = grace, true
 		}
 	}
@@ -454,6 +472,7 @@ func (m *Machine) settle() {
 	m.settleChecks()
 	m.settleLease()
 	if m.leaving == nil {
+		m.probe()
 		m.settleBeat()
 	}
 }
@@ -496,6 +515,9 @@ func (m *Machine) handle(in Input) {
 		m.refuse(p, in)
 		return
 	}
+	if p != nil && m.contested(p, in) {
+		return
+	}
 	if p == nil || in.Incarnation < p.inc || in.Incarnation <= p.left {
 		if _, ok := in.Msg.(*Leaving); ok && p != nil && in.Incarnation == p.left {
 			m.datagram(p.name, &Left{Incarnation: p.left}) // our answer was lost
@@ -508,6 +530,10 @@ func (m *Machine) handle(in Input) {
 	}
 	if in.Incarnation > p.inc {
 		m.newLife(p, in.Incarnation)
+	}
+	if !p.profile.known() {
+		p.profile = profileOf(in.Msg)
+		m.viewOld = m.viewOld || p.beaten && p.profile.known()
 	}
 	if m.leaving != nil {
 		if _, ok := in.Msg.(*Left); !ok {
@@ -569,4 +595,9 @@ func (m *Machine) Exclusion() string {
 		return "the quorum plug-in twonodes gives quorum to each half of a partition"
 	}
 	return "guaranteed"
+}
+
+// QuorumWithout reports whether the installed view keeps its quorum if these members leave.
+func (m *Machine) QuorumWithout(names []string) bool {
+	return m.has(func(n string) bool { return hasMember(m.instM, n) && !slices.Contains(names, n) })
 }

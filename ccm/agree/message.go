@@ -40,7 +40,7 @@ type Beat struct {
 	// names are too long for a datagram.
 	Row []string
 	// Mask is the same as bits of the sender's sorted list of nodes, Seed the
-	// digest of that list.
+	// digest of that list. Beside a Row they carry the sender's timers instead.
 	Mask, Seed uint64
 	// Promised and Stamped are on the sender's disk.
 	Promised, Stamped Ballot

@@ -17,13 +17,17 @@ type PeerInfo struct {
 	// Heard is when its last beat came, Confirmed the send time of the newest of
 	// our beats that it has echoed; 0: never.
 	Heard, Confirmed int64
+	// Deadtime is the silence after which it is dead, in nanoseconds.
+	Deadtime int64
+	// Twin: a second machine with its name is heard, and ignored.
+	Twin bool
 }
 
 // Peers lists the other configured nodes, sorted.
 func (m *Machine) Peers() []PeerInfo {
 	out := make([]PeerInfo, len(m.order))
 	for i, p := range m.order {
-		out[i] = PeerInfo{Name: p.name, Incarnation: p.inc, Alive: p.alive, Ever: p.ever, Config: p.config, Removed: m.wasRemoved(p.name), Unfit: p.unfit}
+		out[i] = PeerInfo{Name: p.name, Incarnation: p.inc, Alive: p.alive, Ever: p.ever, Config: p.config, Removed: m.wasRemoved(p.name), Unfit: p.unfit, Deadtime: m.deadtimeOf(p), Twin: m.twinned(p)}
 		for _, q := range m.order {
 			if q != p && q.alive && q.row&p.bit != 0 {
 				out[i].HeardBy = append(out[i].HeardBy, q.name)

@@ -25,7 +25,7 @@ func (m *Machine) promise() *Promise {
 		case m.planted(PlantRestartAge) && x.conf == m.start:
 			p.Ages[x.name] = Never
 		default:
-			p.Ages[x.name] = max(0, m.now-x.conf)
+			p.Ages[x.name] = m.echoAge(x)
 		}
 	}
 	return p

@@ -276,6 +276,8 @@ type Stored struct {
 	// Meta, if not nil, replaces the protocol's part once the changes up to its
 	// Seq are applied.
 	Meta *MetaAt
+	// Takeovers is the newest [Write].Takeovers.
+	Takeovers []byte
 }
 
 // MetaAt is the protocol's part of the state after the change Seq, stored alone
@@ -300,6 +302,8 @@ type Write struct {
 	Meta *MetaAt
 	// Changes are appended, after Snapshot if there is one.
 	Changes []Change
+	// Takeovers are the takeover times of the other nodes, encoded.
+	Takeovers []byte
 }
 
 // PromiseWrite is a promise to be stored.
@@ -310,7 +314,7 @@ type PromiseWrite struct {
 
 // Empty reports whether there is nothing to write.
 func (w *Write) Empty() bool {
-	return w.Promise == nil && w.Stamp == nil && w.Removed == nil && w.Conflict == nil && w.Snapshot == nil && w.Meta == nil && len(w.Changes) == 0
+	return w.Promise == nil && w.Stamp == nil && w.Removed == nil && w.Conflict == nil && w.Snapshot == nil && w.Meta == nil && w.Takeovers == nil && len(w.Changes) == 0
 }
 
 // storedFormat is the form on disk of states and changes. Form 1 knew no

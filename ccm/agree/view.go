@@ -32,6 +32,8 @@ type View struct {
 	// Apart: the nodes outside may have a quorum of their own (twonodes), so that
 	// their silence proves nothing.
 	Apart bool
+	// Older are the members whose version does not publish its deadlines, sorted.
+	Older []string
 }
 
 // ViewMember is a member and the number of the view in which it joined.
@@ -42,7 +44,7 @@ type ViewMember struct {
 
 func (v *View) equal(w *View) bool {
 	return v.Ballot == w.Ballot && v.Quorum == w.Quorum && v.Event == w.Event && v.Reason == w.Reason && v.Apart == w.Apart &&
-		slices.Equal(v.Members, w.Members) && slices.Equal(v.Lost, w.Lost) && slices.Equal(v.Arbiters, w.Arbiters)
+		slices.Equal(v.Members, w.Members) && slices.Equal(v.Lost, w.Lost) && slices.Equal(v.Arbiters, w.Arbiters) && slices.Equal(v.Older, w.Older)
 }
 
 // View returns the present view.
@@ -64,7 +66,7 @@ func (m *Machine) settleView() {
 			return
 		}
 		m.viewOld, m.spoiled = false, Ballot{}
-		next = View{Ballot: m.inst, Members: m.viewMembers(m.instM), Quorum: true, DC: m.inst.Proposer, Event: EventNew}
+		next = View{Ballot: m.inst, Members: m.viewMembers(m.instM), Quorum: true, DC: m.inst.Proposer, Event: EventNew, Older: m.older(m.instM)}
 		if m.view.Quorum && m.view.Ballot == m.inst {
 			next.Event = m.view.Event
 		} else if m.view.Event == EventNotPrimary && slices.Equal(next.Members, m.view.Members) {

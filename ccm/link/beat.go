@@ -62,6 +62,9 @@ func (t *Transport) planBeats() {
 	// Nodes that came by themselves, or speak from an address that is not in the
 	// configuration, have no target of their own.
 	for _, p := range t.peers {
+		if f := p.rival; f != nil && f.src.IsValid() {
+			plan.ways = append(plan.ways, beatWay{target: t.reply(&path{medium: f.medium, src: f.src}), addr: f.src, to: p.name})
+		}
 		if !p.alive {
 			continue
 		}

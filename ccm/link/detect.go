@@ -16,7 +16,7 @@ func (t *Transport) hear(f *received) *peer {
 		p = t.addPeer(f.from, false)
 	}
 	if p.life != f.life {
-		if p.life != 0 && !newer(f.incarnation, f.life, p.incarnation, p.life) {
+		if p.life != 0 && (p.pinned == 0 || p.pinned == p.incarnation) && !newer(f.incarnation, f.life, p.incarnation, p.life) {
 			t.sink.drops.add(errStale, link, func() string {
 				return fmt.Sprintf("is of incarnation %d of %s, which is at %d", f.incarnation, p.name, p.incarnation)
 			})
@@ -100,10 +100,10 @@ func (t *Transport) hear(f *received) *peer {
 
 // beatIn measures the time between beats.
 func (t *Transport) beatIn(p *peer, x *path, at int64) {
-	if x.lastBeat != 0 && time.Duration(at-x.lastBeat) > t.cfg.Warntime {
+	if x.lastBeat != 0 && time.Duration(at-x.lastBeat) > t.warntimeOf(p) {
 		x.late.Add(1)
 	}
-	if gap := time.Duration(at - p.lastBeat); p.lastBeat != 0 && gap > t.cfg.Warntime {
+	if gap := time.Duration(at - p.lastBeat); p.lastBeat != 0 && gap > t.warntimeOf(p) {
 		t.log.Warn(fmt.Sprintf("Late heartbeat: Node %s: interval %d ms", p.name, gap.Milliseconds()))
 	}
 	x.lastBeat, p.lastBeat = at, max(p.lastBeat, at)
@@ -131,12 +131,15 @@ func (t *Transport) newLife(p *peer, f *received) {
 func (t *Transport) detect(now int64) {
 	changed := false
 	for _, p := range t.peers {
+		if p.rival != nil && now-p.rival.at > int64(t.deadtimeOf(p)) {
+			p.rival, changed = nil, true
+		}
 		var dead []*path
 		up := 0
 		for _, x := range p.paths {
 			switch {
 			case !x.up:
-			case now-x.heard.Load() > int64(t.cfg.Deadtime):
+			case now-x.heard.Load() > int64(t.deadtimeOf(p)):
 				dead = append(dead, x)
 			default:
 				up++
@@ -175,7 +178,7 @@ func (t *Transport) detect(now int64) {
 func (t *Transport) nextDeath() (first int64) {
 	for _, p := range t.peers {
 		for _, x := range p.paths {
-			if at := x.heard.Load() + int64(t.cfg.Deadtime) + 1; x.up && (first == 0 || at < first) {
+			if at := x.heard.Load() + int64(t.deadtimeOf(p)) + 1; x.up && (first == 0 || at < first) {
 				first = at
 			}
 		}

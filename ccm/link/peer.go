@@ -25,6 +25,12 @@ type peer struct {
 	lastBeat int64
 	paths    []*path // in the order of the media
 
+	// pinned and deadtime are what Pin said, 0 before; rival is the newest heartbeat of
+	// another incarnation.
+	pinned   uint64
+	deadtime time.Duration
+	rival    *received
+
 	// The session: streams counts those begun by this node.
 	streams uint32
 	out     *sender

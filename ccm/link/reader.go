@@ -1,10 +1,13 @@
 package link
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/quorate/quorate/ccm"
 )
@@ -45,20 +48,21 @@ type reader struct {
 	sink    *sink
 	policy  *policy
 	auth    *authenticator
-	senders map[string]*heard
+	senders map[string][]*heard
 }
 
-// heard is what a reader remembers of one node.
+// heard is what a reader remembers of one incarnation of a node.
 type heard struct {
 	life, incarnation uint64
 	flows             map[uint16]*window
+	first, last       int64 // when it was heard
 }
 
 // maxFlows bounds the memory for one sender: more targets than 64 media of 100
 // nodes can have.
 const maxFlows = 6400
 
-func newReader(s *sink) *reader { return &reader{sink: s, senders: map[string]*heard{}} }
+func newReader(s *sink) *reader { return &reader{sink: s, senders: map[string][]*heard{}} }
 
 // take handles one packet and reports whether it was a good one; b may be reused
 // afterwards.
@@ -89,13 +93,13 @@ func (r *reader) take(b []byte, m medium, src netip.AddrPort, at int64) bool {
 		})
 		return false
 	}
+	f.medium, f.src, f.at = m, src, at
 	if err := r.fresh(&f); err != nil {
 		r.sink.drops.add(err, m.link(), func() string {
 			return fmt.Sprintf("claims to be number %d of incarnation %d of %s, and came from %v", f.seq, f.incarnation, f.from, src)
 		})
 		return false
 	}
-	f.medium, f.src, f.at = m, src, at
 	f.payload = append(make([]byte, 0, len(f.payload)), f.payload...)
 	ch := r.sink.urgent
 	if f.kind == kindData || f.kind == kindAck {
@@ -111,12 +115,8 @@ func (r *reader) take(b []byte, m medium, src netip.AddrPort, at int64) bool {
 
 // fresh tells new frames from replayed ones.
 func (r *reader) fresh(f *received) error {
-	s := r.senders[f.from]
-	switch {
-	case s == nil || s.life != f.life && newer(f.incarnation, f.life, s.incarnation, s.life):
-		s = &heard{life: f.life, incarnation: f.incarnation, flows: map[uint16]*window{}}
-		r.senders[f.from] = s
-	case s.life != f.life:
+	s := r.sender(f)
+	if s == nil {
 		return errStale
 	}
 	w := s.flows[f.flow]
@@ -131,7 +131,7 @@ func (r *reader) fresh(f *received) error {
 	if !ok {
 		return errReplay
 	}
-	f.skipped, f.late = skipped, late
+	f.skipped, f.late, s.last = skipped, late, f.at
 	return nil
 }
 
@@ -162,4 +162,32 @@ func printable(s string) string {
 		}
 		return r
 	}, s)
+}
+
+// Two machines may use one name, so a reader keeps replay windows for up to maxLives
+// incarnations of it. An unknown one that is older than a known one is taken for a replay,
+// unless the name was first heard less than firstContact ago.
+const (
+	maxLives     = 4
+	firstContact = time.Minute
+)
+
+// sender returns the record of a frame's incarnation, nil if that is out of date.
+func (r *reader) sender(f *received) *heard {
+	lives := r.senders[f.from]
+	s, newest := heard{life: f.life, incarnation: f.incarnation, first: f.at}, true
+	for _, l := range lives {
+		if l.life == f.life {
+			return l
+		}
+		s.first, newest = l.first, newest && newer(f.incarnation, f.life, l.incarnation, l.life)
+	}
+	if !newest && f.at-s.first > int64(firstContact) {
+		return nil
+	}
+	s.flows = map[uint16]*window{}
+	slices.SortFunc(lives, func(a, b *heard) int { return cmp.Compare(b.last, a.last) })
+	lives = append(lives[:min(len(lives), maxLives-1)], new(s))
+	r.senders[f.from] = lives
+	return lives[len(lives)-1]
 }

@@ -103,6 +103,9 @@ var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c
 
 // handle takes one good frame.
 func (t *Transport) handle(f *received) {
+	if t.unpinned(f) {
+		return
+	}
 	p := t.hear(f)
 	if p == nil {
 		return

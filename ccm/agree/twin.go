@@ -1,0 +1,115 @@
+package agree
+
+import (
+	"slices"
+)
+
+// rival is another machine that uses the name of a peer (rule 33): the peer itself
+// after a reboot, or a copy of it.
+type rival struct {
+	inc          uint64
+	profile      profile
+	beat         *Beat // the newest
+	first, heard int64
+	// twin: it ran while the established machine was answering, so it is a copy.
+	twin bool
+}
+
+// maxRivals bounds how many are remembered for one name.
+const maxRivals = 4
+
+// contested reports whether a message comes from another machine than the one that
+// holds the name, and is therefore ignored. If the sender may take the name, it has it
+// afterwards.
+func (m *Machine) contested(p *peer, in Input) bool {
+	if in.Incarnation == p.inc || p.profile.machine == 0 || m.planted(PlantNewestName) {
+		return false
+	}
+	prof := profileOf(in.Msg)
+	beat, _ := in.Msg.(*Beat)
+	i := slices.IndexFunc(p.rivals, func(r *rival) bool { return r.inc == in.Incarnation })
+	switch {
+	case prof.machine == p.profile.machine:
+		return false // a machine runs one daemon at a time
+	case i < 0 && !prof.known():
+		// An older version does not identify its machine.
+		return beat == nil || len(beat.Row) == 0 && p.alive
+	case i < 0:
+		p.rivals = append(p.rivals[max(0, len(p.rivals)-maxRivals+1):], &rival{inc: in.Incarnation, profile: prof, first: m.now})
+		i = len(p.rivals) - 1
+	}
+	r := p.rivals[i]
+	if beat == nil || r.beat != nil && beat.Sent <= r.beat.Sent {
+		return true
+	}
+	r.beat, r.heard = beat, m.now
+	if m.outranks(p, r) || !p.alive && m.succeeds(p, r) && m.now >= m.vacantAt(p) {
+		m.replace(p, r)
+		return false
+	}
+	if !r.twin && p.hasEcho && p.echo > r.first {
+		r.twin = true
+		m.note(true, "a second machine uses the name %s: it is ignored and runs nothing; shut it down, or give it its own name and an empty state directory", p.name)
+	}
+	return true
+}
+
+// outranks reports whether the rival is the established machine, and this node merely
+// heard the other one first.
+func (m *Machine) outranks(p *peer, r *rival) bool {
+	if slices.Contains(m.promisedM, Member{p.name, p.inc}) {
+		return m.promised.Less(r.beat.Stamped) && p.stamped.Less(r.beat.Stamped)
+	}
+	if !p.alive {
+		return false
+	}
+	order := r.beat.Stamped.Compare(p.stamped)
+	return order > 0 || order == 0 && r.inc < p.inc && r.heard-r.first > r.profile.takeover
+}
+
+// succeeds reports whether the rival gets the name once its holder is gone. A copy does
+// not, because the original may only be partitioned; but one half of a pair that stayed
+// ignored would take quorum by itself.
+func (m *Machine) succeeds(p *peer, r *rival) bool {
+	return m.hears(r) && (!r.twin || p.released || r.inc < p.inc || !m.meets())
+}
+
+func (m *Machine) hears(r *rival) bool { return r.beat != nil && m.now-r.heard < r.profile.deadtime }
+
+// vacantAt is when the lease of the holder of a name, which is silent, has expired.
+func (m *Machine) vacantAt(p *peer) int64 {
+	if p.released || !m.meets() {
+		return -Never
+	}
+	return p.until
+}
+
+// handOver gives the name of a peer that has been silent for its deadtime to a machine
+// that waits for it, so that a quick reboot is a restart and not a loss. It reports
+// whether there is one.
+func (m *Machine) handOver(p *peer) bool {
+	for _, r := range slices.Backward(p.rivals) {
+		if !m.succeeds(p, r) {
+			continue
+		}
+		if at := m.vacantAt(p); m.now < at {
+			m.wake(at)
+			return true
+		}
+		m.replace(p, r)
+		m.onBeat(p, r.beat, r.heard)
+		return true
+	}
+	return false
+}
+
+func (m *Machine) replace(p *peer, r *rival) {
+	p.rivals = slices.DeleteFunc(p.rivals, func(x *rival) bool { return x == r })
+	m.newLife(p, r.inc)
+	p.profile, p.left = r.profile, 0
+}
+
+// twinned reports whether a copy of the peer is being heard.
+func (m *Machine) twinned(p *peer) bool {
+	return slices.ContainsFunc(p.rivals, func(r *rival) bool { return r.twin && m.hears(r) })
+}
