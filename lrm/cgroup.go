@@ -75,7 +75,7 @@ func ownCgroup(text string) (string, bool) {
 var cgroupCount atomic.Uint64
 
 // newCgroup makes a group, or one that does nothing.
-func newCgroup() *cgroup {
+func newCgroup(tag string) *cgroup {
 	root := cgroupRoot()
 	if root == "" {
 		return &cgroup{}
@@ -84,7 +84,7 @@ func newCgroup() *cgroup {
 	// groups in which resources live: they are none of this operation's.
 	dir, err := "", fs.ErrExist
 	for errors.Is(err, fs.ErrExist) {
-		dir = filepath.Join(root, strconv.FormatUint(cgroupCount.Add(1), 10))
+		dir = filepath.Join(root, strings.TrimSuffix(strconv.FormatUint(cgroupCount.Add(1), 10)+"-"+tag, "-"))
 		if err = os.Mkdir(dir, 0o755); errors.Is(err, fs.ErrNotExist) {
 			err = os.MkdirAll(dir, 0o755) // the root was given back
 		}
@@ -171,4 +171,19 @@ func removeCgroups() {
 		}
 	}
 	_ = os.Remove(root) // stays while a script's daemon lives in it
+}
+
+// serviceCgroups are the groups in which operations with this tag have left processes,
+// those of earlier daemons included.
+func serviceCgroups(tag string) (groups []*cgroup) {
+	root := cgroupRoot()
+	if root == "" {
+		return nil
+	}
+	parent := filepath.Dir(root)
+	dirs, _ := fs.Glob(os.DirFS(parent), "quorate-lrm-*/*-"+tag) // the pattern is valid
+	for _, dir := range dirs {
+		groups = append(groups, &cgroup{dir: filepath.Join(parent, dir)})
+	}
+	return groups
 }

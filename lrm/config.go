@@ -65,6 +65,8 @@ type Config struct {
 	// up.
 	Before func(op Op)
 	After  func(r Result)
+	// Forcing is called just before an address or a mount is taken away by force.
+	Forcing func(op Op)
 	// Began tells which process executes an operation that changes the state of a
 	// resource, once there is one: built-in agents may have none. It is called like
 	// Before.

@@ -26,7 +26,9 @@ type Core struct {
 	// force helped.
 	unstopped map[string]Result
 	// forced are resources that were taken away while such a stop still ran.
-	forced map[string]bool
+	forced   map[string]bool
+	seq      *sequence // nil while nothing is being stopped by a plan
+	outcomes []Released
 	// report takes results, in order; note takes lines for the journal.
 	report func(r Result, done func(Result))
 	note   func(journalLine)
@@ -67,7 +69,7 @@ func newCore(limit int, report func(Result, func(Result)), note func(journalLine
 // Submit queues an operation; done, which may be nil, gets its first result
 // besides.
 func (c *Core) Submit(op Op, now time.Time, done func(Result)) {
-	if c.releases > 0 && op.Name != "stop" && !ownDemotion(&op) {
+	if c.releases > 0 && op.Name != "stop" && !ownDemotion(&op) || c.seq.refuses(&op) {
 		c.sched.calls++
 		r := failed(Result{Op: op, CallID: c.sched.calls, LastRun: now, Refused: true}, ErrGeneric,
 			fmt.Sprintf("%s of %s refused: all resources of this node are being released", op.Name, op.Resource))
@@ -93,6 +95,9 @@ func (c *Core) lost(recs []*recurring) {
 func (c *Core) Cancel(resource, name string, interval time.Duration) {
 	gone := c.sched.cancel(resource, name, interval)
 	for _, t := range gone {
+		if it := c.seq.item(resource); it != nil && it.own == t {
+			it.own = nil
+		}
 		if interval > 0 {
 			c.hist.drop(&t.op)
 		}
@@ -116,7 +121,7 @@ func (c *Core) SetLimit(n int) {
 		return
 	}
 	c.limit = n
-	if c.releases == 0 {
+	if c.releases == 0 && c.seq == nil {
 		c.sched.limit = n
 	}
 }
@@ -128,13 +133,43 @@ func (c *Core) Active() []string { return c.active.names() }
 func (c *Core) InFlight() []Op { return c.sched.pending() }
 
 // Due is when [Core.Tick] is wanted next, if ever.
-func (c *Core) Due() (time.Time, bool) { return c.sched.next() }
+func (c *Core) Due() (time.Time, bool) {
+	due, ok := c.sched.next()
+	if s := c.seq; s != nil && !s.due.IsZero() && (!ok || s.due.Before(due)) {
+		return s.due, true
+	}
+	return due, ok
+}
+
+// Inherit takes a resource over that an earlier process left active.
+func (c *Core) Inherit(l Leftover) {
+	c.active.clock++
+	c.active.m[l.Op.Resource] = &activeResource{op: l.Op, began: c.active.clock, ended: c.active.clock, promoted: l.Promoted}
+}
+
+// Held returns the resources that another process would inherit now.
+func (c *Core) Held() (out []Leftover) {
+	for _, name := range c.active.names() {
+		a, t := c.active.m[name], c.current(name)
+		l := Leftover{Op: a.op, Active: true, Promoted: a.promoted, InFlight: t != nil && changesState(&t.op)}
+		if it := c.seq.item(name); it == nil || !it.withdrawn || l.InFlight && t.op.Name == "start" {
+			out = append(out, l)
+		}
+	}
+	return out
+}
 
 // Tick returns what is to be executed now. Each execution ends with
 // [Core.Finished].
 func (c *Core) Tick(now time.Time) (out []*Execution) {
 	out = c.checks.take()
-	for _, t := range c.sched.tick(now) {
+	for tasks := c.sched.tick(now); len(tasks) > 0; tasks = tasks[1:] {
+		t := tasks[0]
+		if c.seq.pauses(t) {
+			c.sched.skip(t, now)
+			tasks = append(tasks, c.sched.tick(now)...)
+			continue
+		}
 		c.prepare(&t.op)
 		e := &Execution{task: t}
 		if a := c.active.m[t.op.Resource]; a != nil {
@@ -158,6 +193,10 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 		return
 	}
 	t := e.task
+	if t.rec != nil && (t.cut || c.seq.pauses(t)) {
+		c.sched.skip(t, now)
+		return
+	}
 	if t.cut && t.op.Name == "monitor" && result.Status != Done { // nothing is known, so nothing is broken
 		result.Status, result.Refused = Cancelled, true
 		result.ExitReason = fmt.Sprintf("%s was ended before its answer: all resources of this node are being released", t.op.Name)
@@ -166,7 +205,16 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 	if changesState(&t.op) {
 		c.note(journalLine{End: t.callID})
 	}
+	if t.void {
+		if r.Refused = true; t.op.TransitionKey != "" {
+			c.report(r, t.done)
+		}
+		return
+	}
 	c.believe(&r, e)
+	if c.intercepts(t, r, now) {
+		return
+	}
 	if name := t.op.Resource; t.op.Name == "stop" && t.op.TransitionKey == "" && (c.releases > 0 || c.forced[name]) && (r.Status != Done || r.RC != OK) {
 		if !c.forced[name] {
 			c.unstopped[name] = r

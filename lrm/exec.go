@@ -254,6 +254,8 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 		}
 	}}
 	p := &process{file: file, args: args, env: l.environ(op), hide: op.hide}
+	p.tag = l.tagOf(op)
+	p.env = append(p.env, serviceVariable+"="+p.tag)
 	p.stdout, p.stderr = l.outputs(op, out, errs)
 	if op.Class == "stonith" {
 		if c, err := fencing.NewCall(op.Type, "monitor", op.Params); err == nil { // script has found it

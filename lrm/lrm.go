@@ -39,6 +39,9 @@ type LRM struct {
 	outbox []Result
 	flight map[int]*flight
 	load   throttle
+	// stopping are closed when the stop sequence has an outcome for everything.
+	stopping []chan struct{}
+	open     context.Context // ends with run
 }
 
 // flight is an execution under way.
@@ -79,9 +82,7 @@ func New(cfg Config) *LRM {
 func (l *LRM) takeOver(old journalState) {
 	l.leftovers = old.leftovers()
 	for _, n := range old.order {
-		l.core.active.clock++
-		a := old.active[n]
-		l.core.active.m[n] = &activeResource{op: *a.op, began: l.core.active.clock, ended: l.core.active.clock, promoted: a.promoted}
+		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})
 	}
 	for _, f := range old.flight {
 		if f.Op == nil || f.Group == 0 {
@@ -139,6 +140,12 @@ func (l *LRM) Active() (out []string) {
 	return out
 }
 
+// Held is [Core.Held].
+func (l *LRM) Held() (out []Leftover) {
+	l.ask(func() { out = l.core.Held() })
+	return out
+}
+
 // ToRelease returns what [LRM.StopAll] would stop or demote, sorted.
 func (l *LRM) ToRelease() (out []string) {
 	l.ask(func() { out = l.core.ToRelease(l.cfg.releaseRules()) })
@@ -188,7 +195,11 @@ func (l *LRM) run() {
 	defer close(l.results)
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+	var end context.CancelFunc
+	l.open, end = context.WithCancel(context.Background())
+	defer end()
 	for {
+		l.step()
 		l.core.SetLimit(l.load.allowed(time.Now()))
 		for _, e := range l.core.Tick(time.Now()) {
 			l.launch(e)

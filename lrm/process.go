@@ -40,6 +40,8 @@ type process struct {
 	credential     *syscall.Credential // nil: this process' own
 	stdout, stderr io.Writer
 	stdin          string
+	// tag names the service that it may leave running, or is "".
+	tag string
 	// hide takes secrets out of the command lines that are told after a timeout.
 	hide func(string) string
 	// began gets the process group once it exists.
@@ -68,7 +70,7 @@ func (p *process) run(ctx context.Context) (ended, error) {
 		c.Stdin = strings.NewReader(p.stdin)
 	}
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: p.credential}
-	cg := newCgroup()
+	cg := newCgroup(p.tag)
 	cg.attach(c.SysProcAttr)
 	err = realtime.Start(c)
 	cg.started()

@@ -129,7 +129,7 @@ func (c *Core) users(names []string, requires func(string) []string) map[string]
 			}
 			for _, used := range instances[r] {
 				// Start order breaks a circle that the configuration might hold.
-				if c.active.m[user].began > c.active.m[used].began {
+				if c.active.m[user].began > c.active.m[used].began || !dependsOn(r, base(user), requires, map[string]bool{}) {
 					users[used] = append(users[used], user)
 				}
 			}
@@ -173,3 +173,9 @@ func releaseOp(op Op) Op {
 
 // ownDemotion tells the demotion of a release: no DC asked for it.
 func ownDemotion(op *Op) bool { return op.Name == "demote" && op.TransitionKey == "" }
+
+// dependsOn reports whether a resource needs another one, directly or not.
+func dependsOn(user, used string, requires func(string) []string, seen map[string]bool) bool {
+	seen[user] = true
+	return slices.ContainsFunc(requires(user), func(r string) bool { return r == used || !seen[r] && dependsOn(r, used, requires, seen) })
+}

@@ -21,6 +21,8 @@ type task struct {
 	freed bool
 	// cut tells that a release of everything ends it.
 	cut bool
+	// void tells that its result no longer counts.
+	void bool
 	// done takes the result besides the channel of results; it may be nil.
 	done func(Result)
 }
@@ -198,13 +200,7 @@ func (s *schedule) free(t *task) {
 // be reported (a repeat only when it differs from the last), and the result with
 // the time of the last change.
 func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
-	l := s.lanes[t.op.Resource]
-	l.current = nil
-	s.free(t)
-	s.list(t.op.Resource, l)
-	if len(l.queue) == 0 {
-		delete(s.lanes, t.op.Resource)
-	}
+	s.vacate(t)
 	r.LastRCChange = r.LastRun
 	if t.rec == nil {
 		return r, true
@@ -229,6 +225,24 @@ func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
 	}
 	heap.Push(&s.timers, timer{due: due, task: &task{op: t.op, callID: t.callID, rec: t.rec}})
 	return r, changed
+}
+
+// vacate makes way for the next operation on the resource.
+func (s *schedule) vacate(t *task) {
+	l := s.lanes[t.op.Resource]
+	l.current = nil
+	s.free(t)
+	s.list(t.op.Resource, l)
+	if len(l.queue) == 0 {
+		delete(s.lanes, t.op.Resource)
+	}
+}
+
+// skip ends one run of a recurring operation without a result, and tries again soon.
+func (s *schedule) skip(t *task, now time.Time) {
+	if s.vacate(t); !t.rec.cancelled {
+		heap.Push(&s.timers, timer{due: now.Add(min(t.op.Interval, time.Second)), task: &task{op: t.op, callID: t.callID, rec: t.rec}})
+	}
 }
 
 // drop ends a recurring operation: its waiting repeat goes, and the result of

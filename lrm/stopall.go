@@ -2,19 +2,16 @@ package lrm
 
 import (
 	"context"
-	"fmt"
+	"slices"
 	"sort"
-	"sync"
 	"time"
-
-	"github.com/quorate/quorate/agents"
 )
 
 // How a release of everything ended for one resource.
 const (
 	// ReleasedByStop is a stop by its agent, in time.
 	ReleasedByStop = "stopped"
-	// ReleasedByForce is a release by the built-in agent after the deadline.
+	// ReleasedByForce is a release by killing its processes, unmounting it or removing the address.
 	ReleasedByForce = "released by force"
 	// ReleasedByDemote is a demotion in time: it runs on, unpromoted, as
 	// [Config.Demotes] allows.
@@ -30,101 +27,92 @@ type Released struct {
 	How string
 	// Reason says why it was not simply stopped.
 	Reason string
-	// Took counts from the call of StopAll.
+	// Took counts from the beginning of the stop sequence.
 	Took time.Duration
-	// forced tells that force was tried.
-	forced bool
 }
 
-// StopAll stops everything active and managed, for the end of the right to run
-// resources: in reverse order of the starts, and in parallel what is independent
-// (see [Config.Requires]). Operations under way other than stops are killed,
-// those that wait are withdrawn, and until it returns only stops are accepted.
-// At the deadline what is left of agents is killed, and each built-in agent
-// takes its resource away by force, whether or not a script stands in for it.
-// When ctx ends first, no further stop begins and nothing is forced.
+// StopAll stops everything active and managed by one deadline: dependants first, and in
+// parallel what is independent (see [Config.Requires]). Operations under way other than
+// stops are killed, those that wait are withdrawn, and until it returns only stops are
+// accepted. At the deadline force is used on what is left. When ctx ends first, no further
+// stop begins and nothing is forced.
 // The answer is sorted by resource; what it lists as [NotReleased] may be active.
-func (l *LRM) StopAll(ctx context.Context, deadline time.Time) []Released {
-	began := time.Now()
-	plan := l.beginRelease()
-	if plan == nil {
-		return nil
+func (l *LRM) StopAll(ctx context.Context, deadline time.Time) (out []Released) {
+	began, timeout := time.Now(), max(0, time.Until(deadline))+killWait
+	plan := StopPlan{Requires: l.cfg.Requires, final: true, Rule: func(op *Op, _ bool) StopRule {
+		return StopRule{Begin: began, Force: deadline, StopTimeout: timeout, DemoteTimeout: timeout,
+			Keep:   l.cfg.Managed != nil && !l.cfg.Managed(op.Resource),
+			Demote: l.cfg.Demotes != nil && l.cfg.Demotes(op.Resource)}
+	}}
+	over := make(chan struct{})
+	l.post(func() {
+		l.core.StopBy(plan, began)
+		l.stopping = append(l.stopping, over)
+	})
+	select {
+	case <-over:
+	case <-ctx.Done():
+	case <-l.gone:
 	}
-	defer l.post(l.core.EndRelease)
-	timed, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-
-	var wg sync.WaitGroup
-	answers := make([]Released, len(plan))
-	gone := map[string]chan struct{}{}
-	for i := range plan {
-		gone[plan[i].Op.Resource] = make(chan struct{})
-	}
-	for i := range plan {
-		p := &plan[i]
-		answers[i] = Released{Resource: p.Op.Resource, How: NotReleased}
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
-			defer close(gone[p.Op.Resource])
-			for _, user := range p.Users {
-				select {
-				case <-gone[user]:
-				case <-timed.Done():
-					answers[i].Reason = "its stop waited for " + user
-					return
-				}
-			}
-			if p.Demote && l.demoteOne(timed, p.Op, deadline) {
-				answers[i].How, answers[i].Took = ReleasedByDemote, time.Since(began)
-				return
-			}
-			how, reason := l.stopOne(timed, p.Op, deadline)
-			answers[i].How, answers[i].Reason = how, reason
-			if how == NotReleased && timed.Err() == nil {
-				// Its agent failed to stop it: no use in waiting for the deadline.
-				l.force(p.Op, &answers[i])
-			}
-			answers[i].Took = time.Since(began)
-		}()
-	}
-	wg.Wait()
-	if ctx.Err() == nil && !time.Now().Before(deadline) {
-		l.cut(plan)
-		// Addresses first: they cost no time and wait for nobody. Then what was
-		// started last, as it may need what was started before.
-		for _, addresses := range []bool{true, false} {
-			for i := len(plan) - 1; i >= 0; i-- {
-				op := &plan[i].Op
-				if answers[i].How == NotReleased && !answers[i].forced && addresses == agents.IsAddress(op.Class, op.Provider, op.Type) {
-					l.force(*op, &answers[i])
-					answers[i].Took = time.Since(began)
-				}
+	l.ask(func() {
+		out = l.core.Progress().Outcomes
+		for _, name := range l.core.ToRelease(l.cfg.releaseRules()) {
+			if !slices.ContainsFunc(out, func(r Released) bool { return r.Resource == name }) {
+				out = append(out, Released{Resource: name, How: NotReleased, Reason: "its stop did not end in time", Took: time.Since(began)})
 			}
 		}
+		l.core.Resume(AddressesWait)
+		l.step()
+	})
+	sort.Slice(out, func(i, j int) bool { return out[i].Resource < out[j].Resource })
+	return out
+}
+
+// StopBy is [Core.StopBy].
+func (l *LRM) StopBy(plan StopPlan) {
+	l.post(func() { l.core.StopBy(plan, time.Now()); l.step() })
+}
+
+// Resume is [Core.Resume].
+func (l *LRM) Resume(addresses AddressFate) {
+	l.post(func() { l.core.Resume(addresses); l.step() })
+}
+
+// Progress is [Core.Progress]. Results that nobody has read yet count as work that is
+// overdue.
+func (l *LRM) Progress() (p Progress) {
+	l.ask(func() {
+		if p = l.core.Progress(); len(l.outbox) > 0 {
+			p.Busy, p.Overdue = true, true
+		}
+	})
+	return p
+}
+
+// step carries out what the stop sequence wants.
+func (l *LRM) step() {
+	kill, force := l.core.Step(time.Now())
+	for _, id := range kill {
+		if f := l.flight[id]; f != nil {
+			f.cancel(errCut)
+		}
 	}
-	sort.Slice(answers, func(i, j int) bool { return answers[i].Resource < answers[j].Resource })
-	return answers
+	for _, op := range force {
+		go func() {
+			check := l.force(l.open, op)
+			l.post(func() { l.core.Forced(check, time.Now()) })
+		}()
+	}
+	if s := l.core.seq; len(l.stopping) > 0 && (s == nil || !slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done })) {
+		for _, over := range l.stopping {
+			close(over)
+		}
+		l.stopping = nil
+	}
 }
 
 // releaseParallel is how many stops run at one time when everything has to go.
 const releaseParallel = 32
-
-// beginRelease withdraws and kills what is not a stop, and plans the stops.
-func (l *LRM) beginRelease() (plan []Release) {
-	ok := l.ask(func() {
-		plan = l.core.BeginRelease(l.cfg.releaseRules())
-		for _, f := range l.flight {
-			if !l.core.Spares(plan, &f.exec.task.op) {
-				f.cancel(errCut)
-			}
-		}
-	})
-	if !ok {
-		return nil
-	}
-	return plan
-}
 
 // withoutTimes leaves out the meta attributes that belong to another operation.
 func withoutTimes(params map[string]string) map[string]string {
@@ -137,110 +125,4 @@ func withoutTimes(params map[string]string) map[string]string {
 		}
 	}
 	return p
-}
-
-// demoteOne demotes a resource, if it does so in two thirds of the time: the rest
-// is for a stop. It reports whether it did.
-func (l *LRM) demoteOne(ctx context.Context, op Op, deadline time.Time) bool {
-	still, promoted := false, false
-	l.ask(func() {
-		a := l.core.active.m[op.Resource]
-		still, promoted = a != nil, a != nil && a.promoted
-	})
-	if !still || !promoted {
-		return still
-	}
-	op.Name, op.Timeout = "demote", 2*time.Until(deadline)/3
-	if op.Timeout <= 0 || ctx.Err() != nil {
-		return false
-	}
-	got := make(chan Result, 1)
-	l.submit(op, func(r Result) { got <- r })
-	select {
-	case r := <-got:
-		if r.Status == Done && r.RC == OK {
-			return true
-		}
-		l.cfg.Logger.Warn(fmt.Sprintf("%s could not be demoted (rc=%d %s): it is stopped", op.Resource, r.RC, r.ExitReason))
-	case <-ctx.Done():
-	case <-l.gone:
-	}
-	return false
-}
-
-// stopOne stops a resource and waits for the result or for the end of ctx.
-func (l *LRM) stopOne(ctx context.Context, op Op, deadline time.Time) (how, reason string) {
-	var still, fallen bool
-	l.ask(func() {
-		still = l.core.active.m[op.Resource] != nil
-		_, fallen = l.core.fallen[op.Resource]
-	})
-	switch {
-	case still:
-	case fallen && time.Until(deadline) > 0:
-		// A check found it not running: its stop tidies up, and nothing depends on it.
-		op.Timeout = time.Until(deadline)
-		l.submit(op, nil)
-		return ReleasedByStop, ""
-	default:
-		return ReleasedByStop, ""
-	}
-	op.Timeout = time.Until(deadline)
-	if op.Timeout <= 0 || ctx.Err() != nil {
-		return NotReleased, "there was no time left to stop it"
-	}
-	got := make(chan Result, 1)
-	l.submit(op, func(r Result) { got <- r })
-	select {
-	case r := <-got:
-		if r.Status == Done && r.RC == OK {
-			return ReleasedByStop, ""
-		}
-		if reason = r.ExitReason; reason == "" {
-			reason = fmt.Sprintf("its stop returned %d", r.RC)
-		}
-		return NotReleased, reason
-	case <-ctx.Done():
-		return NotReleased, "its stop did not end in time"
-	case <-l.gone:
-		return NotReleased, ErrClosed.Error()
-	}
-}
-
-// cut kills every script under way but for the monitors of what stays.
-func (l *LRM) cut(plan []Release) {
-	l.ask(func() {
-		stays := l.core.unplanned(plan)
-		for _, f := range l.flight {
-			if op := &f.exec.task.op; op.Interval == 0 || !stays(op.Resource) {
-				f.cancel(errCut)
-			}
-		}
-	})
-}
-
-// force lets the built-in agent of that name, or who else knows how, take the
-// resource away.
-func (l *LRM) force(op Op, a *Released) {
-	a.forced = true
-	agent, ok := l.cfg.Registry(op.Class, op.Provider, op.Type)
-	rel, can := agent.(agents.Releaser)
-	if !ok || !can {
-		rel, can = agents.LookupReleaser(op.Class, op.Provider, op.Type)
-	}
-	if !can {
-		a.Reason += "; nothing built in can take it away by force"
-		return
-	}
-	env := l.agentEnv(&op)
-	out := &lines{each: func(line string) {
-		l.cfg.Logger.Warn(fmt.Sprintf("%s: forced release: %s", op.Resource, line))
-	}}
-	env.Stderr = out
-	if err := rel.Release(env); err != nil {
-		a.Reason += fmt.Sprintf("; taking it away by force: %v", err)
-		return
-	}
-	a.How = ReleasedByForce
-	l.post(func() { l.core.Released(op, time.Now()) })
 }

@@ -1,0 +1,64 @@
+package exclusion
+
+import (
+	"fmt"
+	"time"
+)
+
+// Explain says how one primitive is kept from running twice, if a node with this plan
+// holds it: the set-up, the deadline, the worst case for the node, and the guarantee. apart
+// tells that each half of a pair has quorum.
+func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
+	rule := r.Resources[id]
+	t := p.times(id, rule.Address, true)
+	after := func(d time.Duration) time.Duration { return (s.Timing.Lease + d).Round(time.Millisecond) }
+	deadline, worst, guarantee := "", "it never resets itself for this resource", "guaranteed"
+	switch {
+	case !rule.Exclusive(true):
+		deadline = "none is needed: it may run on every node"
+	case t.Keep:
+		deadline = "none: it keeps running without quorum, and moves only after fencing or stonith_admin --confirm"
+	case t.Deadline == 0:
+		deadline = fmt.Sprintf("none: its stop begins %v after the last contact with a quorum and has its full timeout; it moves only after fencing or stonith_admin --confirm", after(t.Begin))
+	case t.Address:
+		deadline = fmt.Sprintf("the address is removed within %v of the last contact with a quorum, and may move after %v", after(t.Deadline), s.Timing.Takeover)
+	default:
+		deadline = fmt.Sprintf("%v after the last contact with a quorum; its stop gets %v before force is used (%s gives it longer)", after(t.Deadline), t.Force.Round(time.Millisecond), ReleaseTimeout)
+		switch {
+		case s.Watchdog:
+			worst = "the watchdog resets it if force is not enough"
+		case s.Reset:
+			worst = "it resets itself by sysrq if force is not enough"
+		default:
+			guarantee = "not guaranteed: if force is not enough, nothing resets the node"
+		}
+	}
+	if r.Fencing && r.Device {
+		worst += "; a fence device may power it off"
+	}
+	switch {
+	case apart && !r.Fencing:
+		guarantee = "not guaranteed: each half of a partitioned pair has quorum; add an arbiter or a fence device"
+	case s.Mixed && t.Keep:
+		guarantee = "not guaranteed: a member runs an older version, which takes over by time alone"
+	}
+	return []string{"set-up: " + r.setup(s), "deadline: " + deadline, "worst case for the node: " + worst, "exclusion: " + guarantee}
+}
+
+func (r *Rules) setup(s Situation) string {
+	switch device := r.Fencing && r.Device; {
+	case device && s.Watchdog:
+		return "a watchdog behind a fence device"
+	case s.Watchdog:
+		return "a watchdog"
+	case device:
+		return "fencing on, with a fence device"
+	case r.Fencing:
+		return "fencing on, but neither a device for this node nor a watchdog"
+	}
+	return "fencing off, no watchdog"
+}
+
+// Allows is how long the stop of a service may take before force is used; 0 if there is
+// no limit.
+func (p *Plan) Allows(id string) time.Duration { return p.times(id, false, true).Force }

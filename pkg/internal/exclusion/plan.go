@@ -1,0 +1,141 @@
+package exclusion
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm"
+)
+
+// Plan says what a node does with each resource when its lease ends. The guard reads it
+// from a file, and a restarted daemon inherits it. It is never modified.
+type Plan struct {
+	// Terms are the deadlines in force.
+	Terms     Terms               `json:"terms"`
+	Resources map[string]Rule     `json:"resources,omitempty"`
+	Requires  map[string][]string `json:"requires"`
+	// KeepShared leaves running what no other node could take over; Demote is
+	// no-quorum-policy=demote.
+	KeepShared bool `json:"keep_shared,omitempty"`
+	Demote     bool `json:"demote,omitempty"`
+	// Bound is the stop bound. Patience is the time from the end of the lease until the
+	// node has been without quorum for deadtime. Grace is how long after a deadline a
+	// reset is still in time. Watchdog is its period, 0 without one.
+	Bound    time.Duration `json:"bound"`
+	Patience time.Duration `json:"patience"`
+	Grace    time.Duration `json:"grace"`
+	Watchdog time.Duration `json:"watchdog,omitempty"`
+}
+
+// Plan returns the plan of a node that has these terms in force.
+func (r *Rules) Plan(s Situation, t Terms) *Plan {
+	p := &Plan{Terms: Terms{Mode: t.Mode, Holds: t.Holds}, Resources: r.Resources, Requires: r.Requires, KeepShared: r.Keeps(s) != 0, Demote: r.Policy == "demote",
+		Bound: s.Timing.StopBound, Patience: s.Timing.Deadtime + s.Timing.Beat - s.Timing.Lease, Grace: s.Timing.Slack() / 2}
+	if s.Watchdog {
+		p.Watchdog = s.Timing.Watchdog
+	}
+	return p
+}
+
+// Times say what happens to one resource, counted from the end of the lease.
+type Times struct {
+	Keep, Address, Demote bool
+	// Begin is when its stop is due. Force is used at Force, so that it is gone by
+	// Deadline; both are 0 where it has no deadline.
+	Begin, Force, Deadline time.Duration
+}
+
+const (
+	// defaultTimeout is for operations of which the configuration says nothing.
+	defaultTimeout = 20 * time.Second
+	// maxReserve bounds the time before a deadline that is kept for force and its check.
+	maxReserve = 10 * time.Second
+)
+
+// Times returns the times of the resource that an operation has made active.
+func (p *Plan) Times(op *lrm.Op, promoted bool) Times {
+	return p.times(Base(op.Resource), agents.IsAddress(op.Class, op.Provider, op.Type), promoted)
+}
+
+func (p *Plan) times(id string, address, promoted bool) Times {
+	rule, hold := p.Resources[id], p.Terms.Hold(id, address)
+	t := Times{Address: address, Demote: p.Demote && rule.Shared && rule.Demote > 0}
+	if address || p.Terms.Mode == ByDevice {
+		t.Begin = p.Patience
+	}
+	switch {
+	case !rule.Exclusive(promoted):
+		t.Keep = p.KeepShared || rule.Unmanaged
+	case hold >= Unbounded:
+		t.Keep = hold > Unbounded
+	case address:
+		reserve := max(p.Bound/20, min(p.Bound/2, 100*time.Millisecond)) + time.Duration(len(p.Resources))*time.Millisecond
+		if p.Watchdog > 0 {
+			reserve = max(reserve, p.Bound/3)
+		}
+		t.Deadline, t.Force = p.Bound, max(0, p.Bound-reserve)
+	default:
+		t.Deadline = p.Bound + hold
+		t.Force = t.Deadline - min(max(t.Deadline/5, min(t.Deadline/3, 500*time.Millisecond)), maxReserve)
+	}
+	return t
+}
+
+// Keeps reports whether an address stays when the lease ends.
+func (p *Plan) Keeps(resource string) bool { return p.Terms.Hold(Base(resource), true) != 0 }
+
+// Occasion is why resources stop.
+type Occasion struct {
+	// LeaseEnd is when the lease ends or has ended; zero while it is being renewed.
+	LeaseEnd time.Time
+	// Leave, if not zero, is when the node began to stop for good: nothing waits for
+	// the lease to come back.
+	Leave time.Time
+	// Unmanaged, if set, tells all that stays, whatever no-quorum-policy says.
+	Unmanaged func(id string) bool
+}
+
+// StopPlan returns the plan for the stop sequence.
+func (p *Plan) StopPlan(o Occasion) lrm.StopPlan {
+	plan := lrm.StopPlan{Rule: func(op *lrm.Op, promoted bool) lrm.StopRule {
+		t, rule := p.Times(op, promoted), p.Resources[Base(op.Resource)]
+		r := lrm.StopRule{Keep: t.Keep, Address: t.Address, Demote: t.Demote, Begin: o.LeaseEnd.Add(t.Begin),
+			StopTimeout: cmp.Or(rule.Stop, max(t.Deadline, defaultTimeout)), DemoteTimeout: rule.Demote}
+		if t.Deadline > 0 && !o.LeaseEnd.IsZero() {
+			r.Force = o.LeaseEnd.Add(t.Force)
+		}
+		if !o.Leave.IsZero() {
+			r.Begin = o.Leave
+		}
+		if o.Unmanaged != nil {
+			r.Keep, r.Demote = r.Force.IsZero() && o.Unmanaged(Base(op.Resource)), false
+		}
+		return r
+	}}
+	if p.Requires != nil {
+		plan.Requires = func(id string) []string { return p.Requires[id] }
+	}
+	return plan
+}
+
+// Goes returns the resources that the end of the lease would stop or demote.
+func (p *Plan) Goes(held []lrm.Leftover) []lrm.Leftover {
+	return slices.DeleteFunc(slices.Clone(held), func(l lrm.Leftover) bool {
+		t := p.Times(&l.Op, l.Promoted)
+		return t.Keep || t.Demote && !l.Promoted && !l.InFlight
+	})
+}
+
+// Adopts reports whether a new daemon may keep what the one before it has left running:
+// the lease must hold, and no operation may have lost its result.
+func (p *Plan) Adopts(held []lrm.Leftover, leaseValid bool) bool {
+	goes := p.Goes(held)
+	return len(goes) == 0 || leaseValid && !slices.ContainsFunc(goes, func(l lrm.Leftover) bool { return l.InFlight })
+}
+
+// Pulse is how often a daemon that has no lease shows the guard that it is alive.
+func (p *Plan) Pulse() time.Duration {
+	return min(max(p.Bound/20, 5*time.Millisecond), 200*time.Millisecond)
+}

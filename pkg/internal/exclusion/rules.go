@@ -1,0 +1,150 @@
+package exclusion
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/fencing/devices"
+)
+
+// Rule is what the configuration says about one primitive.
+type Rule struct {
+	Address bool `json:"address,omitempty"`
+	// Shared: no other node could take it over unless it is promoted. That is true of
+	// fence devices, and of anonymous clones that may run on every node.
+	Shared bool `json:"shared,omitempty"`
+	// Unmanaged also covers the maintenance of the resource and of the cluster.
+	Unmanaged bool `json:"unmanaged,omitempty"`
+	// Stop and Demote are timeouts; Demote is 0 unless the resource is promotable.
+	Stop   time.Duration `json:"stop,omitempty"`
+	Demote time.Duration `json:"demote,omitempty"`
+	// Release is its release-timeout, 0 for none.
+	Release time.Duration `json:"release,omitempty"`
+}
+
+// Exclusive reports whether another node could take the resource over in this role.
+func (r Rule) Exclusive(promoted bool) bool { return !r.Shared || promoted && r.Demote > 0 }
+
+// Rules are what a configuration says about the resources of one node.
+type Rules struct {
+	Policy string
+	// Fencing is stonith-enabled; Device tells that a device may be able to fence the node.
+	Fencing, Device bool
+	// Maintenance is the node's permanent attribute.
+	Maintenance bool
+	// Release is stonith-watchdog-timeout, the release-timeout of all services.
+	Release   time.Duration
+	Resources map[string]Rule
+	// Requires are the primitives that must be active while one is, and With those that it
+	// has a mandatory colocation with.
+	Requires, With map[string][]string
+	// Varied tells that some resource is unmanaged or has a release-timeout.
+	Varied bool
+	// Problems are sentences about values that cannot be used.
+	Problems []string
+	// Expires is when a time-based rule may change all this, zero for never.
+	Expires time.Time
+}
+
+// ReleaseTimeout is the meta attribute that gives a resource longer to stop.
+const ReleaseTimeout = "release-timeout"
+
+// maxRelease bounds a release-timeout.
+const maxRelease = 24 * time.Hour
+
+// Read reads the rules with the policy engine, so that templates, defaults and rules mean
+// the same here as there.
+func Read(root *cib.Element, node string, requires map[string][]string, now time.Time) (r *Rules, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			r, err = nil, fmt.Errorf("the policy engine failed: %v", p)
+		}
+	}()
+	res, err := pengine.Schedule(root, now, pengine.Options{StatusOnly: true, Constraints: true, LocalOnly: true})
+	if err != nil {
+		return nil, err
+	}
+	fence := devices.Read(root, res)
+	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(fence.Orders(node, fence.Action)) > 0,
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Expires: res.NextChange}
+	if n := res.FindNode(node); n.OK() {
+		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
+	}
+	if v := res.Option("stonith-watchdog-timeout"); !strings.HasPrefix(v, "-") { // negative: derive it
+		r.Release = r.timeout("stonith-watchdog-timeout", v)
+	}
+	nodes := len(res.Nodes())
+	for _, top := range res.Top() {
+		everywhere := top.Kind() == pengine.Clone && !top.Unique() && len(top.Children()) >= nodes
+		for _, p := range primitives(top) {
+			r.add(p, everywhere)
+		}
+	}
+	return r, nil
+}
+
+// primitives returns the primitives of a resource; of a clone, those of one instance.
+func primitives(x pengine.Resource) (out []pengine.Resource) {
+	if x.Kind() == pengine.Primitive {
+		return []pengine.Resource{x}
+	}
+	for _, c := range x.Children() {
+		if out = append(out, primitives(c)...); x.Kind() == pengine.Clone {
+			break
+		}
+	}
+	return out
+}
+
+func (r *Rules) add(p pengine.Resource, everywhere bool) {
+	id := p.XMLID()
+	rule := Rule{Address: agents.IsAddress(p.Class(), p.Provider(), p.Type()), Unmanaged: !p.Managed(), Stop: p.Timeout("stop"),
+		Release: r.timeout(ReleaseTimeout+" of "+id, p.Meta()[ReleaseTimeout])}
+	rule.Shared = everywhere && !rule.Address || p.Class() == "stonith"
+	if p.Outermost().Promotable() {
+		rule.Demote = cmp.Or(p.Timeout("demote"), defaultTimeout)
+	}
+	r.Resources[id], r.Varied = rule, r.Varied || rule.Unmanaged || rule.Release > 0
+	for x := p; x.OK(); x = x.Parent() {
+		for _, with := range x.With() {
+			if with.Score < pengine.Infinity {
+				continue
+			}
+			for _, other := range primitives(with.Other) {
+				r.With[id] = append(r.With[id], other.XMLID())
+			}
+		}
+	}
+}
+
+func (r *Rules) timeout(what, value string) time.Duration {
+	if value == "" {
+		return 0
+	}
+	d, err := cib.ParseInterval(value)
+	if err != nil || d < 0 || d > maxRelease {
+		r.Problems = append(r.Problems, fmt.Sprintf("%s is %q and has no effect: write a time of up to 24h, such as 90s", what, value))
+		return 0
+	}
+	return d
+}
+
+// Tied reports whether a primitive, or one that it must run with, satisfies f.
+func (r *Rules) Tied(id string, f func(id string, rule Rule) bool) bool {
+	seen := map[string]bool{}
+	var visit func(id string) bool
+	visit = func(id string) bool {
+		if seen[id] {
+			return false
+		}
+		seen[id] = true
+		return f(id, r.Resources[id]) || slices.ContainsFunc(r.With[id], visit)
+	}
+	return visit(id)
+}

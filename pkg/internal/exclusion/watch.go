@@ -1,0 +1,131 @@
+package exclusion
+
+import (
+	"math"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+)
+
+// Sight is what the guard sees. Times are nanoseconds of one clock.
+type Sight struct {
+	Now int64
+	// LeaseEnd is the end of the lease, 0 if there has been none.
+	LeaseEnd int64
+	// Pulse is when the daemon last showed that it follows the plan.
+	Pulse int64
+	// Late tells that the guard itself was not running when it should have been.
+	Late bool
+	// Held is what the journal lists.
+	Held []lrm.Leftover
+}
+
+// Verdict is what the guard has to do.
+type Verdict struct {
+	// Withdraw are addresses to remove, and Kill services whose processes are killed, at
+	// once: their deadline has passed.
+	Withdraw, Kill []lrm.Op
+	// Hung tells that a live daemon is killed, and the guard stops the resources.
+	Hung bool
+	// Reset names the resources for which the machine is reset.
+	Reset []string
+	// PetUntil is the last moment at which the watchdog may be petted without a quorum.
+	PetUntil int64
+	// Next is when to look again at the latest.
+	Next int64
+}
+
+// Watch is the guard's memory. The zero value is ready to use.
+type Watch struct {
+	woke int64 // the last late look
+	// missed are the resources that were there at their deadline. A lease that comes back
+	// does not excuse them: another node may have taken over.
+	missed map[string]*miss
+}
+
+type miss struct {
+	key      string // of the operation that the journal had
+	leaseEnd int64
+	resetAt  int64 // Never once it is settled
+}
+
+// Never is a time that does not come.
+const Never = math.MaxInt64
+
+// addressGrace is how long a daemon that held only addresses may stay silent after they
+// were removed: on a busy machine it may just not get a processor.
+const addressGrace = 2 * time.Second
+
+// Pending reports whether a reset is yet to be decided.
+func (w *Watch) Pending() bool {
+	for _, m := range w.missed {
+		if m.resetAt != Never {
+			return true
+		}
+	}
+	return false
+}
+
+// Withdrawn notes that an address of a verdict was removed.
+func (w *Watch) Withdrawn(resource string) { w.missed[resource].resetAt = Never }
+
+// Look decides what the guard does now.
+func (w *Watch) Look(p *Plan, s Sight) Verdict {
+	v := Verdict{PetUntil: Never, Next: Never}
+	reached := func(t int64) bool {
+		if t > s.Now {
+			v.Next = min(v.Next, t)
+		}
+		return t <= s.Now
+	}
+	if s.Late {
+		w.woke = s.Now
+	}
+	expired := s.LeaseEnd != 0 && reached(s.LeaseEnd)
+	alive := max(s.LeaseEnd, s.Pulse, w.woke)
+	patience := int64(max(p.Bound/2, min(2*p.Bound/3, 250*time.Millisecond)))
+	before := w.missed
+	w.missed = map[string]*miss{}
+	for _, l := range p.Goes(s.Held) {
+		name, t := l.Op.Resource, p.Times(&l.Op, l.Promoted)
+		at := func(d time.Duration) int64 { return s.LeaseEnd + int64(d) }
+		switch {
+		case !expired:
+		case t.Address && !l.InFlight, t.Deadline == 0:
+			v.Hung = reached(max(alive, at(max(t.Begin, t.Deadline)))+int64(addressGrace)) || v.Hung
+		default:
+			v.Hung = reached(alive+patience) || alive < at(t.Force) && reached(at((t.Force+t.Deadline)/2)) || v.Hung
+		}
+		if t.Deadline == 0 || !l.Active {
+			continue
+		}
+		m := before[name]
+		if m != nil && m.leaseEnd != s.LeaseEnd && (m.resetAt == Never || m.key != l.Op.TransitionKey && l.Op.Name != "stop") {
+			m = nil // started anew under a later lease
+		}
+		if m == nil && expired && reached(at(t.Deadline)) {
+			m = &miss{key: l.Op.TransitionKey, leaseEnd: s.LeaseEnd, resetAt: at(t.Deadline + p.Grace)}
+			if t.Address {
+				v.Withdraw, m.resetAt = append(v.Withdraw, l.Op), max(m.resetAt, s.Now+1)
+			} else {
+				v.Kill = append(v.Kill, l.Op)
+			}
+			if w.woke > at(t.Force) { // force has had no chance yet
+				m.resetAt = max(m.resetAt, w.woke+int64(max(p.Bound, time.Second)))
+			}
+		}
+		if m != nil {
+			if w.missed[name] = m; reached(m.resetAt) {
+				v.Reset, m.resetAt = append(v.Reset, name), Never
+			}
+		}
+		switch {
+		case s.LeaseEnd == 0, t.Address && m != nil && m.resetAt == Never:
+		case m != nil:
+			v.PetUntil = 0
+		default:
+			v.PetUntil = min(v.PetUntil, at(t.Deadline-p.Watchdog))
+		}
+	}
+	return v
+}
