@@ -494,9 +494,10 @@ func (m *Machine) dcTick() {
 		d.stubborn = time.Time{}
 		m.withdrawAborted()
 	}
+	m.evidenceTick()
 	m.gateTick()
 	m.strikeTick()
-	if resting := d.engine == nil || len(d.gate.parked) > 0; resting && !d.peRunning {
+	if resting := d.engine == nil || len(d.gate.parked)+len(d.gate.blocked) > 0; resting && !d.peRunning {
 		recheck := m.interval("cluster-recheck-interval", recheckInterval)
 		switch {
 		case recheck > 0 && m.now.Sub(d.scheduled) >= recheck:

@@ -37,7 +37,7 @@ func (m *Machine) byDevices(a *pengine.GraphAction, action string) bool {
 		return false
 	default:
 		s = &strike{target: a.Node, action: action, client: fencingClient, origin: m.cfg.Self, limit: m.dc.devices.Attempts, cause: a, wanted: true}
-		if !m.strike(s, m.dc.devices.Orders(a.Node, action), metaMS(a, headStart, 0)*1000) {
+		if !m.strike(s, m.dc.devices.Orders(a.Node, action), max(metaMS(a, headStart, 0)*1000, m.reprieve(a.Node))) {
 			return false
 		}
 	}
@@ -51,14 +51,15 @@ func (m *Machine) byDevices(a *pengine.GraphAction, action string) bool {
 
 // unseen reports whether a lost node has not been a member since the cluster started.
 // It is not shot: it may be about to start, and where two halves may both have a
-// quorum, each would shoot the other at every start behind a cut cable.
+// quorum, each would shoot the other at every start behind a cut cable. Where quorums
+// intersect, it is fenced all the same if only that can show that its services have stopped.
 func (m *Machine) unseen(node string) bool {
-	return slices.Contains(m.view.Lost, node) && m.fences.Seen[node] == 0
+	return slices.Contains(m.view.Lost, node) && m.fences.Seen[node] == 0 && (m.view.Apart || !m.unbounded(node))
 }
 
 // provable reports whether the lease of a lost node will tell that it runs nothing.
 func (m *Machine) provable(node string) bool {
-	return !m.view.Apart && !m.view.Has(node) && m.dc.byName(node) != nil
+	return !m.view.Apart && !m.view.Has(node) && m.dc.byName(node) != nil && !m.unbounded(node)
 }
 
 // spare forgets the strikes that a new graph does not want any more, and which no device

@@ -70,6 +70,7 @@ func (m *Machine) ConfirmDown(now time.Time, node, client, origin string) error 
 // settleFencing ends the fencing operations on a node, whatever they wait for: it is
 // fenced.
 func (m *Machine) settleFencing(node string) {
+	m.evidenceTick()
 	if !m.settle(func(a *pengine.GraphAction) bool { return a.Node == node }) {
 		m.want(node + " is fenced")
 	}
@@ -79,7 +80,7 @@ func (m *Machine) settleFencing(node string) {
 // settle ends the fencing operations that are meant, and reports whether there are any.
 func (m *Machine) settle(meant func(*pengine.GraphAction) bool) (found bool) {
 	d := m.dc
-	for _, list := range []*[]*pengine.GraphAction{&d.gate.asking, &d.gate.held, &d.gate.parked} {
+	for _, list := range []*[]*pengine.GraphAction{&d.gate.asking, &d.gate.held, &d.gate.parked, &d.gate.blocked} {
 		*list = slices.DeleteFunc(*list, func(a *pengine.GraphAction) bool {
 			if !isFencing(a) || !meant(a) {
 				return false
@@ -121,6 +122,8 @@ func (m *Machine) fence(a *pengine.GraphAction) {
 		why = fmt.Sprintf("%s is no cluster node, so it has no lease that could run out, and %s; once it is off, confirm that with: stonith_admin --confirm %s", a.Node, can, a.Node)
 	case m.view.Apart:
 		why = fmt.Sprintf("%s is lost, but the quorum rule lets it go on by itself (twonodes), so that its silence proves nothing, and %s; once it is off, confirm that with: stonith_admin --confirm %s", a.Node, can, a.Node)
+	case m.unbounded(a.Node):
+		why = fmt.Sprintf("%s is lost and may run resources that have no deadline, and %s; once it is off, confirm that with: stonith_admin --confirm %s", a.Node, can, a.Node)
 	}
 	if why != "" {
 		m.warn("tengine", "fencing of %s (%s, action %d) waits: %s", a.Node, action, a.ID, why)
@@ -148,6 +151,7 @@ func (m *Machine) letGo(e fencing.Event) {
 	delete(m.strikes, e.Target)
 	m.fences.Add(e)
 	m.fences.SetDown(e.Target, m.view.Instance.Number)
+	m.dc.gate.fenced = append(m.dc.gate.fenced, e.Target)
 	if n := m.dc.byName(e.Target); n != nil {
 		n.leaving = true
 		n.hist = newHistory()
@@ -191,8 +195,10 @@ func (m *Machine) tellFencing() {
 // mergedFencing is what the DC does when all members have told what they know: lost
 // nodes that left in order, or were fenced, are not fenced again.
 func (m *Machine) mergedFencing() {
+	m.doubt(m.view)
 	for _, n := range m.dc.nodes {
-		if !n.member && m.fences.IsDown(n.uname) && !n.leaving {
+		left := m.terms[n.uname].Left && !m.view.Apart // half of a pair may have started alone since
+		if !n.member && (left || m.fences.IsDown(n.uname)) && !n.leaving {
 			n.leaving = true
 			n.dirty()
 		}
@@ -233,6 +239,7 @@ func (m *Machine) installed(v ccm.View) {
 		}
 		m.lives[x.Name] = x.Incarnation
 	}
+	m.doubt(v)
 	m.fences.Installed(v.Instance.Number, names)
 	m.fallen(v)
 }

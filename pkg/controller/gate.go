@@ -25,10 +25,16 @@ type gate struct {
 	parked []*pengine.GraphAction
 	retry  time.Time
 	said   bool
+	// blocked wait for more than the end of a lease: see [Machine.Unproven].
+	blocked []*pengine.GraphAction
+	// expired is when the leases of all lost nodes were first proven over in this view,
+	// fenced are the nodes fenced in it, and recordAt is when evidence may be recorded next.
+	expired, recordAt time.Time
+	fenced            []string
 }
 
 // waits reports whether an action waits for a certificate.
-func (g *gate) waits() bool { return len(g.held)+len(g.asking)+len(g.parked) > 0 }
+func (g *gate) waits() bool { return len(g.held)+len(g.asking)+len(g.parked)+len(g.blocked) > 0 }
 
 // certifyRetry is how long the gate waits before it asks again.
 const certifyRetry = 20 * time.Millisecond
@@ -52,10 +58,10 @@ func (m *Machine) gateTick() {
 // transition it belongs to is aborted.
 func (m *Machine) withdraw() {
 	g := &m.dc.gate
-	for _, a := range slices.Concat(g.asking, g.held, g.parked) {
+	for _, a := range slices.Concat(g.asking, g.held, g.parked, g.blocked) {
 		m.dc.engine.Confirm(a.ID, false)
 	}
-	g.asking, g.held, g.parked, g.said = nil, nil, nil, false
+	g.asking, g.held, g.parked, g.blocked, g.said = nil, nil, nil, nil, false
 	m.unwantStrikes()
 }
 
@@ -78,6 +84,9 @@ func (m *Machine) Certified(now time.Time, in ccm.Instance, expired []string) {
 			missing = n
 		}
 	}
+	if missing == "" && g.expired.IsZero() {
+		g.expired = now
+	}
 	batch, rest := g.asking, g.held
 	g.asking, g.held, g.outstanding = nil, nil, false
 	m.pass(batch, gone)
@@ -96,9 +105,13 @@ func (m *Machine) Certified(now time.Time, in ccm.Instance, expired []string) {
 func (m *Machine) pass(batch []*pengine.GraphAction, gone map[string]bool) {
 	holds := func(n string) bool { return slices.Contains(m.view.Lost, n) && !gone[n] }
 	all := !slices.ContainsFunc(m.view.Lost, holds)
+	blocker := m.blocker()
 	for _, a := range batch {
-		switch {
-		case a.Kind == pengine.CRMEvent && !holds(a.Node):
+		switch node := blocker(a); {
+		case all && node != "":
+			m.info("tengine", "%s waits: %s is lost, and the end of its lease does not prove that it has stopped", a.Key, node)
+			m.dc.gate.blocked = append(m.dc.gate.blocked, a)
+		case a.Kind == pengine.CRMEvent && !holds(a.Node) && node == "":
 			m.info("tengine", "tengine_stonith_callback: %s let go of everything: its lease has run out; fencing operation (%d) is complete", a.Node, a.ID)
 			m.letGo(fencing.Event{Target: a.Node, Action: a.Param("CRM_meta_stonith_action"), Delegate: fencing.Lease, Client: fencingClient, Origin: m.cfg.Self})
 			m.dc.engine.Confirm(a.ID, true)
@@ -122,6 +135,9 @@ func (m *Machine) NextTick() time.Duration {
 		if s.queued && m.now.Before(s.begin) {
 			next = min(next, s.begin.Sub(m.now))
 		}
+	}
+	if len(d.gate.blocked) > 0 {
+		next = min(next, 200*time.Millisecond)
 	}
 	switch {
 	case len(d.gate.held) > 0:

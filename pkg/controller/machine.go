@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // Config sets a machine up.
@@ -26,6 +27,8 @@ type Config struct {
 	Candidate string
 	// Deadtime is after how long a silent member is lost.
 	Deadtime time.Duration
+	// Initdead is how long nodes that are missing at the start have before they are fenced.
+	Initdead time.Duration
 	// Secretive leaves out of the reports to the DC what is in flight (rule 30). For
 	// tests of tests.
 	Secretive bool
@@ -100,6 +103,10 @@ type Machine struct {
 
 	candidate *cib.Element // Config.Candidate, until the cluster has gone past it
 
+	rules   *exclusion.Rules
+	terms   map[string]exclusion.Terms
+	absence absence
+
 	fx []Effect
 }
 
@@ -165,6 +172,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 	m.remember()
 	old := m.view
 	m.view = v
+	m.noteAbsence(v)
 	if v.Instance != old.Instance {
 		m.round = 0
 	}

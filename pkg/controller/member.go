@@ -184,7 +184,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	m.now = now
 	delete(m.flight, r.Op.TransitionKey)
 	own := r.Op.TransitionKey == ""
-	if own && (r.Op.Name == "stop" || r.Op.Name == "demote") {
+	if own && (r.Op.Name == "stop" || r.Op.Name == "demote" || r.Op.Name == "monitor") {
 		m.ownStops++
 	}
 	e := m.hist.inOrder(record(m.cfg.Self, r))

@@ -2,6 +2,7 @@ package exclusion
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"time"
 
@@ -138,4 +139,20 @@ func (p *Plan) Adopts(held []lrm.Leftover, leaseValid bool) bool {
 // Pulse is how often a daemon that has no lease shows the guard that it is alive.
 func (p *Plan) Pulse() time.Duration {
 	return min(max(p.Bound/20, 5*time.Millisecond), 200*time.Millisecond)
+}
+
+// Equal reports whether two plans say the same.
+func (p *Plan) Equal(o *Plan) bool {
+	a, b := *p, *o
+	a.Terms, b.Terms = Terms{}, Terms{}
+	return p.Terms.Same(o.Terms) && reflect.DeepEqual(&a, &b) // quick for maps that are shared
+}
+
+// Names returns the names of resources, sorted.
+func Names(held []lrm.Leftover) (names []string) {
+	for _, l := range held {
+		names = append(names, l.Op.Resource)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 )
@@ -21,6 +22,8 @@ type Rule struct {
 	Shared bool `json:"shared,omitempty"`
 	// Unmanaged also covers the maintenance of the resource and of the cluster.
 	Unmanaged bool `json:"unmanaged,omitempty"`
+	// Removed: it is no longer in the configuration.
+	Removed bool `json:"removed,omitempty"`
 	// Stop and Demote are timeouts; Demote is 0 unless the resource is promotable.
 	Stop   time.Duration `json:"stop,omitempty"`
 	Demote time.Duration `json:"demote,omitempty"`
@@ -36,7 +39,7 @@ type Rules struct {
 	Policy string
 	// Fencing is stonith-enabled; Device tells that a device may be able to fence the node.
 	Fencing, Device bool
-	// Maintenance is the node's permanent attribute.
+	// Maintenance is that of the cluster, or the node's permanent attribute.
 	Maintenance bool
 	// Release is stonith-watchdog-timeout, the release-timeout of all services.
 	Release   time.Duration
@@ -76,6 +79,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
+	r.Maintenance = r.Maintenance || res.Maintenance()
 	if v := res.Option("stonith-watchdog-timeout"); !strings.HasPrefix(v, "-") { // negative: derive it
 		r.Release = r.timeout("stonith-watchdog-timeout", v)
 	}
@@ -135,16 +139,52 @@ func (r *Rules) timeout(what, value string) time.Duration {
 	return d
 }
 
-// Tied reports whether a primitive, or one that it must run with, satisfies f.
-func (r *Rules) Tied(id string, f func(id string, rule Rule) bool) bool {
+// Waits reports whether the start or promotion of a primitive waits for a lost node that has
+// these terms: the node may still run it, or something that it must run with.
+func (r *Rules) Waits(t Terms, id string, promotion bool) bool {
 	seen := map[string]bool{}
-	var visit func(id string) bool
-	visit = func(id string) bool {
+	var held func(id string) bool
+	held = func(id string) bool {
 		if seen[id] {
 			return false
 		}
 		seen[id] = true
-		return f(id, r.Resources[id]) || slices.ContainsFunc(r.With[id], visit)
+		rule := r.Resources[id]
+		return rule.Exclusive(true) && t.Hold(id, rule.Address) > 0 || slices.ContainsFunc(r.With[id], held)
 	}
-	return visit(id)
+	return r.Resources[id].Exclusive(promotion) && held(id)
+}
+
+// Retain keeps the old rules of resources that were removed from the configuration and have
+// not stopped yet.
+func (r *Rules) Retain(old *Rules, held func() []lrm.Leftover) {
+	var active map[string]bool
+	for id, rule := range old.Resources {
+		if _, configured := r.Resources[id]; configured {
+			continue
+		}
+		if active == nil {
+			active = map[string]bool{}
+			for _, l := range held() {
+				active[Base(l.Op.Resource)] = true
+			}
+		}
+		if active[id] {
+			rule.Removed, rule.Unmanaged = true, r.Maintenance
+			r.Resources[id], r.Varied = rule, true
+		}
+	}
+}
+
+// Dependants returns a primitive and those that may lengthen its deadline.
+func (r *Rules) Dependants(id string) []string {
+	ids := []string{id}
+	if r.Varied {
+		for other, rule := range r.Resources {
+			if rule.Release > 0 && len(r.Requires[other]) > 0 {
+				ids = append(ids, other)
+			}
+		}
+	}
+	return ids
 }

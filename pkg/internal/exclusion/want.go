@@ -21,7 +21,7 @@ type Means struct {
 // Situation is what, beside the rules, decides which terms a node wants.
 type Situation struct {
 	Means
-	// Maintenance is the node's attribute, permanent or transient.
+	// Maintenance is that of the cluster or of the node, permanent or transient.
 	Maintenance bool
 	// Mixed: some member takes over at the takeover time, whatever is published.
 	Mixed bool

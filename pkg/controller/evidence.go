@@ -1,0 +1,185 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// Expire asks to replace the published terms of a lost node by what is left of them, so
+// that a later DC does not wait for the same evidence again.
+type Expire struct {
+	Node string
+	Rest exclusion.Terms
+}
+
+func (Expire) effect() {}
+
+// Exclusion takes the rules of the configuration and the terms that the nodes have
+// published. Neither is modified.
+func (m *Machine) Exclusion(rules *exclusion.Rules, terms map[string]exclusion.Terms) {
+	m.rules, m.terms = rules, terms
+}
+
+// Attributes returns the transient attributes of this node.
+func (m *Machine) Attributes() map[string]string { return maps.Clone(m.attrs) }
+
+// Unproven returns what a lost node may still be running, as far as this node knows.
+func (m *Machine) Unproven(node string) exclusion.Terms {
+	t := m.terms[node]
+	rest := exclusion.Terms{Serial: t.Serial, Incarnation: t.Incarnation, View: t.View, Left: t.Left}
+	// A node that left in order counts as down, but what it left running still runs.
+	down := m.fences.IsDown(node) && m.fences.Down[node] > t.View && !t.Left
+	if !t.Binding() || down || !slices.Contains(m.view.Lost, node) || m.dc != nil && slices.Contains(m.dc.gate.fenced, node) {
+		return rest
+	}
+	expiredFor := time.Duration(0)
+	if m.dc != nil && !m.dc.gate.expired.IsZero() {
+		expiredFor = m.now.Sub(m.dc.gate.expired)
+	}
+	rest.Mode, rest.Holds = t.Mode, maps.Clone(t.Holds)
+	maps.DeleteFunc(rest.Holds, func(_ string, hold time.Duration) bool {
+		// Each half of a pair has quorum, so "ignore" changes nothing there.
+		return exclusion.Passed(hold, expiredFor) || hold == exclusion.Ignored && m.view.Apart
+	})
+	return rest
+}
+
+// unbounded reports whether no passing of time shows that a lost node runs nothing.
+func (m *Machine) unbounded(node string) bool {
+	return m.Unproven(node).Longest() >= exclusion.Unbounded
+}
+
+// takesOver reports whether an action has to wait for lost nodes. Agents choose the
+// instance to promote when they are notified, so the old primary must be gone by then.
+func takesOver(a *pengine.GraphAction) bool {
+	return Gated(a.Operation) || a.Operation == "notify" && a.Param("CRM_meta_notify_type") == "pre" && a.Param("CRM_meta_notify_operation") == "promote"
+}
+
+// blocker returns a function that names the lost node for which an action waits although
+// its lease is over, or "".
+func (m *Machine) blocker() func(*pengine.GraphAction) string {
+	unproven := make([]exclusion.Terms, len(m.view.Lost))
+	for i, node := range m.view.Lost {
+		unproven[i] = m.Unproven(node)
+	}
+	return func(a *pengine.GraphAction) string {
+		for i, t := range unproven {
+			node := m.view.Lost[i]
+			switch {
+			case !t.Binding():
+			case isFencing(a):
+				if a.Node == node && t.Longest() > 0 {
+					return node
+				}
+			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), a.Operation == "promote" || a.Operation == "notify"):
+				return node
+			}
+		}
+		return ""
+	}
+}
+
+// expireRetry is how long the DC waits before it records the same evidence again.
+const expireRetry = 2 * time.Second
+
+// evidenceTick releases the actions whose evidence has come, and records that evidence.
+func (m *Machine) evidenceTick() {
+	g := &m.dc.gate
+	if len(g.blocked) > 0 {
+		blocker := m.blocker()
+		g.blocked = slices.DeleteFunc(g.blocked, func(a *pengine.GraphAction) bool {
+			free := blocker(a) == ""
+			if free {
+				g.held = append(g.held, a)
+			}
+			return free
+		})
+	}
+	due := !m.now.Before(g.recordAt) && !m.view.Apart // a change by one half of a pair would be a conflict
+	for _, node := range m.view.Lost {
+		t, rest := m.terms[node], m.Unproven(node)
+		if len(rest.Holds) > 0 && g.expired.IsZero() && !g.outstanding && len(g.held) == 0 {
+			g.outstanding = true // holds count from the first certificate
+			m.do(Certify{m.view.Instance})
+		}
+		if due && (rest.Mode != t.Mode || len(rest.Holds) != len(t.Holds)) {
+			g.recordAt = m.now.Add(expireRetry)
+			m.do(Expire{node, rest})
+		}
+	}
+}
+
+// relax frees actions from the fencing of a lost node where its published deadlines are
+// evidence enough. The gate still holds each until its own deadline.
+func (m *Machine) relax(g *pengine.Graph) {
+	modes := map[int]exclusion.Mode{}
+	for _, a := range g.Actions {
+		if isFencing(a) && slices.Contains(m.view.Lost, a.Node) && !m.view.Apart {
+			modes[a.ID] = m.terms[a.Node].Mode
+		}
+	}
+	if len(modes) == 0 {
+		return
+	}
+	for _, a := range g.Actions {
+		if a.Kind != pengine.RscOp || a.Primitive == nil || !Gated(a.Operation) {
+			continue
+		}
+		id := configuredName(a.Primitive.ID)
+		a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(input int) bool {
+			return modes[input] == exclusion.ByDeadline || modes[input] == exclusion.ByDevice && m.rules.Resources[id].Address
+		})
+	}
+}
+
+// doubt drops what is believed about lost nodes where their terms are newer. A node that
+// asked to leave and was lost before its stops were done is not down.
+func (m *Machine) doubt(v ccm.View) {
+	for _, node := range v.Lost {
+		t := m.terms[node]
+		if t.Binding() && !t.Left {
+			m.fences.Leaves(node, false)
+		}
+		if m.fences.Down[node] <= t.View {
+			delete(m.fences.Down, node)
+		}
+		if t.Incarnation > m.shot[node].life {
+			delete(m.shot, node)
+		}
+	}
+}
+
+// absence is the nodes that were missing when this node gained its quorum. They may be
+// booting, or behind the switch that has just come back, and are not fenced at once.
+type absence struct {
+	quorate bool
+	nodes   []string
+	until   time.Time
+}
+
+func (m *Machine) noteAbsence(v ccm.View) {
+	a := &m.absence
+	switch {
+	case !v.Quorum:
+		a.quorate = a.quorate && v.Event == eventFlux
+	case a.quorate:
+		a.nodes = slices.DeleteFunc(a.nodes, v.Has)
+	case a.until.IsZero():
+		*a = absence{true, slices.Clone(v.Lost), m.now.Add(m.cfg.Initdead)}
+	default:
+		*a = absence{true, slices.Clone(v.Lost), m.now.Add(min(m.cfg.Deadtime, m.cfg.Initdead))}
+	}
+}
+
+// reprieve is how long a lost node still has to turn up before a device fences it.
+func (m *Machine) reprieve(node string) time.Duration {
+	if m.view.Apart || !slices.Contains(m.absence.nodes, node) {
+		return 0
+	}
+	return m.absence.until.Sub(m.now)
+}

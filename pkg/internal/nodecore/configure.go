@@ -1,0 +1,95 @@
+package nodecore
+
+import (
+	"cmp"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/member"
+)
+
+// configure takes the newest configuration.
+func (n *Node) configure() {
+	n.version = n.state.versions.Load()
+	if root := n.state.Root(); root != n.root {
+		n.root = root
+		n.readRules()
+		n.host.SetLimits(member.ActionLimit(root), member.LoadThreshold(root))
+	}
+	n.Controller.Configuration(n.host.Now(), n.root)
+}
+
+// readRules reads what the configuration says about stops without quorum.
+func (n *Node) readRules() {
+	rules, err := exclusion.Read(n.root, n.self, member.Requirements(n.root), n.host.Now())
+	if err != nil {
+		n.logf(slog.LevelError, "crmd", "the deadlines of the resources stay as they were: %v", err)
+		rules = new(*n.rules)
+		rules.Expires = time.Time{}
+	} else {
+		rules.Retain(n.rules, n.host.Held)
+	}
+	n.rules, n.pub.dirty = rules, true
+	n.Controller.Exclusion(rules, n.state.Terms())
+	n.instruct(n.pub.inForce)
+}
+
+func (n *Node) situation() exclusion.Situation {
+	return exclusion.Situation{Means: n.cfg.Means, Maintenance: n.maintenance || n.rules.Maintenance, Mixed: len(n.pub.older) > 0}
+}
+
+// instruct puts terms in force, here and in the guard, and reports whether the guard has them.
+func (n *Node) instruct(terms exclusion.Terms) bool {
+	plan := n.rules.Plan(n.situation(), terms)
+	if old := n.cfg.Inherited.Plan; old != nil { // its lease is still the one that counts
+		plan.Bound, plan.Grace = min(plan.Bound, old.Bound), min(plan.Grace, old.Grace)
+	}
+	n.pub.inForce = terms
+	if n.pub.guardErr == nil && n.plan != nil && n.plan.Equal(plan) {
+		return true
+	}
+	err := n.host.Instruct(plan)
+	if err != nil && n.pub.guardErr == nil {
+		n.logf(slog.LevelError, "guard", "the guard does not know the deadlines of the resources: %v", err)
+	}
+	n.plan, n.pub.guardErr = plan, err
+	return err == nil
+}
+
+// reportUnprobed records as running what was inherited and what the DC may not probe for,
+// because it was removed from the configuration or resource-discovery forbids it.
+func (n *Node) reportUnprobed() {
+	restricted := slices.ContainsFunc(n.root.Path("configuration", "constraints").All("rsc_location"), func(e *cib.Element) bool {
+		return cmp.Or(e.Get("resource-discovery"), "always") != "always"
+	})
+	for _, l := range n.host.Held() {
+		rule, known := n.rules.Resources[exclusion.Base(l.Op.Resource)]
+		if known && !rule.Removed && !restricted || l.Op.Class == "stonith" {
+			continue
+		}
+		op, now := l.Op, n.host.Now()
+		if op.Name, op.Interval, op.TransitionKey = "start", 0, ""; l.Promoted && rule.Demote > 0 {
+			op.Name = "promote"
+		}
+		n.Controller.Result(now, &lrm.Result{Op: op, LastRun: now, LastRCChange: now})
+	}
+}
+
+// announceWatchdog sets have-watchdog where a watchdog is the only way to fence: the policy
+// engine starts nothing otherwise.
+func (n *Node) announceWatchdog(now time.Time) {
+	const option = "have-watchdog"
+	if r := n.rules; !n.cfg.Means.Watchdog || n.view.DC != n.self || !r.Fencing || r.Device || len(r.Resources) == 0 || now.Sub(n.watchdogAt) < 10*time.Second {
+		return
+	}
+	n.watchdogAt = now
+	if on, _ := cib.ParseBool(controller.Option(n.root, option)); !on { // unset is false
+		set := cib.New("cluster_property_set", "id", "cib-bootstrap-options").WithChild(cib.New("nvpair", "id", "cib-bootstrap-options-"+option, "name", option, "value", "true"))
+		n.OwnEdit("", "setting "+option, member.Identify(controller.Identify{Config: cib.New("crm_config").WithChild(set)}))
+	}
+}

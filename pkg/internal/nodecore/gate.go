@@ -1,0 +1,108 @@
+package nodecore
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/member"
+)
+
+// gate remembers which view commanded the operations that may activate a resource. The
+// goroutines of the local resource manager read it, hence the lock.
+type gate struct {
+	mu    sync.Mutex
+	views member.Gate
+	// restore is the view in which withdrawn addresses may be put back.
+	restore ccm.Instance
+}
+
+func (g *gate) allow(key string, in ccm.Instance) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if key == "" {
+		g.restore = in
+	} else {
+		g.views.Allow(key, in)
+	}
+}
+
+func (g *gate) prune(in ccm.Instance) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.views.Prune(in)
+}
+
+// Commanded returns the view that must still hold at the moment at which an operation is
+// executed (protocol rule 28). Any goroutine may call it, once for each operation.
+func (n *Node) Commanded(op *lrm.Op) ccm.Instance {
+	g := &n.gate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if op.TransitionKey == "" {
+		return g.restore
+	}
+	return g.views.Take(op.TransitionKey)
+}
+
+// command takes an operation from the DC. One that may activate a resource waits until the
+// resource's deadline is published.
+func (n *Node) command(e controller.Execute) {
+	if !controller.Gated(e.Op.Name) {
+		if e.Op.Name == "stop" || e.Op.Name == "demote" {
+			n.refuse(e.Op.Name+" was commanded after it", func(d controller.Execute) bool { return d.Op.Resource == e.Op.Resource })
+		}
+		n.host.Execute(e.Op)
+		return
+	}
+	if !n.departure.began.IsZero() {
+		n.Controller.Refused(n.host.Now(), &e.Op, "this node is leaving")
+		return
+	}
+	n.pub.starting[e.Op.TransitionKey] = e.Op
+	if n.covered(&e.Op) {
+		n.activate(e)
+		return
+	}
+	n.pub.deferred, n.pub.dirty = append(n.pub.deferred, e), true
+}
+
+func (n *Node) activate(e controller.Execute) {
+	n.gate.allow(e.Op.TransitionKey, e.Instance)
+	n.host.Execute(e.Op)
+}
+
+// covered reports whether the published terms say what they should about a resource.
+func (n *Node) covered(op *lrm.Op) bool {
+	id := exclusion.Base(op.Resource)
+	rule := n.rules.Resources[id]
+	want := n.rules.Want(n.situation(), func() []string { return []string{id} })
+	return n.pub.current && (!rule.Exclusive(op.Name == "promote") || n.pub.inForce.Hold(id, rule.Address) >= want.Hold(id, rule.Address))
+}
+
+// admit executes the operations that waited for a publication and satisfy ok.
+func (n *Node) admit(ok func(*lrm.Op) bool) {
+	n.pub.deferred = slices.DeleteFunc(n.pub.deferred, func(e controller.Execute) bool {
+		if !ok(&e.Op) {
+			return false
+		}
+		n.activate(e)
+		return true
+	})
+}
+
+// refuse gives up operations that wait for a publication.
+func (n *Node) refuse(why string, which func(controller.Execute) bool) {
+	n.pub.deferred = slices.DeleteFunc(n.pub.deferred, func(e controller.Execute) bool {
+		if !which(e) {
+			return false
+		}
+		delete(n.pub.starting, e.Op.TransitionKey)
+		n.pub.dirty = true
+		n.Controller.Refused(n.host.Now(), &e.Op, why)
+		return true
+	})
+}

@@ -1,0 +1,81 @@
+package nodecore
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// Host is the world around a node. No method calls the node back before it returns.
+type Host interface {
+	Membership
+	Executor
+	Guard
+	Observer
+
+	Now() time.Time
+	// NewID returns an id for a change that has not been used before.
+	NewID() string
+	// Later runs f on the goroutine of the node. Any goroutine may call it.
+	Later(f func())
+	// Schedule runs the policy engine; the answer is [controller.Machine.Scheduled].
+	Schedule(controller.Schedule)
+	// Fence runs a fence agent; the answer is [controller.Machine.Struck].
+	Fence(fencing.Order)
+	CancelFence(name string)
+	// Exit ends the daemon; suicide tells that no-quorum-policy asked for it.
+	Exit(suicide bool)
+}
+
+// Membership is the membership layer.
+type Membership interface {
+	Lease() ccm.LeaseState
+	QuorumWithout(names []string) bool
+	// Send and SendControl deliver to [Node.Message] of a member. A host may skip the
+	// encoding of the second by [Node.Control].
+	Send(to string, payload []byte)
+	SendControl(controller.Send)
+	// Propose replicates a change, this node being the DC. Any goroutine may call done.
+	Propose(id string, change []byte, done func(error))
+	// Certify asks which lost nodes have no lease; the answer is [Node.Certified].
+	Certify(ccm.Instance)
+	Shun(node string, d time.Duration)
+}
+
+// Executor is the local resource manager; results go to [Node.Result].
+type Executor interface {
+	Execute(lrm.Op)
+	Cancel(resource, name string, interval time.Duration)
+	Forget(resource string)
+	SetLimits(actions int, load float64)
+	Held() []lrm.Leftover
+	StopBy(lrm.StopPlan)
+	Resume(lrm.AddressFate)
+	Progress() lrm.Progress
+}
+
+// Guard is the process that follows the plan if the daemon does not.
+type Guard interface {
+	// Instruct returns when the guard can see the plan.
+	Instruct(*exclusion.Plan) error
+	// Pulse shows that this node is following the plan.
+	Pulse()
+	// Intervened returns, once, the end of a lease whose deadline the guard has enforced.
+	Intervened() (leaseEnd time.Time, ok bool)
+	// SelfFence has the watchdog reset the machine when the daemon has ended.
+	SelfFence()
+}
+
+// Observer is told what happens.
+type Observer interface {
+	Log(level slog.Level, component, text string)
+	StatusChanged()
+	Fenced(controller.Fenced)
+	AttributeWritten(name, value string)
+	Released(lrm.Released)
+}

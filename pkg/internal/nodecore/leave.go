@@ -1,0 +1,138 @@
+package nodecore
+
+import (
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/member"
+)
+
+// departure is the end of this incarnation.
+type departure struct {
+	asked bool
+	// began is when this node began to stop what the DC has left, stopped when that ended,
+	// and released tells that nothing managed remained.
+	began, stopped time.Time
+	released       bool
+	// hasty: it waits for no other node.
+	hasty, suicide bool
+	awaited        string
+	over           bool
+}
+
+// votingBound is how long a node whose own stops are done keeps voting for others.
+const votingBound = 20 * time.Minute
+
+// Shutdown asks that this node leave in order.
+func (n *Node) Shutdown() {
+	n.departure.asked, n.pub.dirty = true, true
+	n.Controller.Shutdown(n.host.Now())
+}
+
+// Hurry stops what runs here and leaves, without waiting for the DC or for other nodes.
+func (n *Node) Hurry() {
+	n.departure.hasty = true
+	n.stopForGood()
+}
+
+// Leaving reports whether this node has begun its last stops.
+func (n *Node) Leaving() bool { return !n.departure.began.IsZero() }
+
+func (n *Node) stopForGood() {
+	if !n.Leaving() {
+		n.departure.began = n.host.Now()
+		n.refuse("this node is leaving", func(controller.Execute) bool { return true })
+		n.CheckLease()
+	}
+}
+
+// suicide ends a node without a lease if no-quorum-policy asks for it.
+func (n *Node) suicide(now, leaseEnd time.Time) {
+	d := &n.departure
+	if n.rules.Policy != member.PolicySuicide || n.Leaving() || n.situation().Maintenance || n.plan.Terms.Mode == exclusion.ByDevice && now.Before(leaseEnd.Add(n.plan.Patience)) {
+		return
+	}
+	d.began, d.hasty, d.suicide = now, true, true
+	n.logf(slog.LevelError, "crmd", "no-quorum-policy=suicide: no quorum confirmed this node in time: it stops its resources and ends; start it again when the others can be reached")
+	if n.rules.Fencing {
+		n.host.SelfFence()
+	}
+}
+
+// stopsDone notes that the stop sequence has nothing more to do.
+func (n *Node) stopsDone(now time.Time) {
+	if d := &n.departure; n.Leaving() && d.stopped.IsZero() {
+		stays := n.unmanaged()
+		d.stopped, n.pub.dirty = now, true
+		d.released = !slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return !stays(exclusion.Base(l.Op.Resource)) })
+	}
+}
+
+// termsOf returns the terms of a member, unless an earlier incarnation published them.
+func (n *Node) termsOf(m ccm.Member) exclusion.Terms {
+	if t := n.state.Terms()[m.Name]; t.Incarnation == m.Incarnation {
+		return t
+	}
+	return exclusion.Terms{}
+}
+
+// quorumLeaves reports whether the members that are leaving take the quorum with them.
+func (n *Node) quorumLeaves() bool {
+	var leaving []string
+	for _, m := range n.view.Members {
+		if n.termsOf(m).Leaving {
+			leaving = append(leaving, m.Name)
+		}
+	}
+	return len(leaving) > 0 && !n.host.QuorumWithout(leaving)
+}
+
+// depart ends this node once its stops are done and nobody needs its vote.
+func (n *Node) depart() {
+	d := &n.departure
+	if d.stopped.IsZero() || d.over || d.released && n.needed(n.host.Now().Sub(d.stopped)) {
+		return
+	}
+	d.over = true
+	n.host.Exit(d.suicide)
+}
+
+// needed reports whether a node that has been done for so long stays a member: until the
+// others know that it is done and, if the quorum goes with it, until those that leave too
+// have stopped everything and those that stay have published the time for their stops.
+func (n *Node) needed(waited time.Duration) bool {
+	d := &n.departure
+	short := waited < 2*n.cfg.Means.Timing.Deadtime+5*time.Second
+	switch {
+	case waited >= votingBound, !n.view.Quorum && n.view.Event != agree.EventNotPrimary:
+		return false
+	case !n.pub.committed.Left:
+		return short
+	case d.hasty || len(n.pub.older) > 0:
+		return false
+	case !n.view.Quorum:
+		return true
+	case !n.quorumLeaves():
+		return false
+	}
+	for _, m := range n.view.Members {
+		switch t := n.termsOf(m); {
+		case m.Name == n.self || t.Left:
+		case t.Leaving:
+			if d.awaited != m.Name {
+				d.awaited = m.Name
+				n.logf(slog.LevelInfo, "crmd", "this node keeps voting until %s, which is leaving too, has stopped its resources", m.Name)
+			}
+			return true
+		case !t.Ready && short:
+			return true
+		}
+	}
+	return false
+}

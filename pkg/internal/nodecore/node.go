@@ -1,0 +1,239 @@
+package nodecore
+
+import (
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/attrd"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/member"
+)
+
+// Config is what stays the same for one incarnation of the daemon.
+type Config struct {
+	Controller  controller.Config
+	Incarnation uint64
+	Means       exclusion.Means
+	Inherited   Inheritance
+}
+
+// Inheritance is what the daemon before this one has left, on the same boot.
+type Inheritance struct {
+	// Plan was in force, and LeaseEnd is the end of its lease; nil and zero if nothing
+	// is active.
+	Plan       *exclusion.Plan
+	LeaseEnd   time.Time
+	Attributes Attributes
+}
+
+// Node is one incarnation of a cluster node.
+type Node struct {
+	// Controller and Edits take the requests of clients directly.
+	Controller *controller.Machine
+	Edits      *member.Edits
+
+	cfg     Config
+	self    string
+	host    Host
+	state   *State
+	started time.Time
+
+	view ccm.View
+	// joined is the number of the view since which this node has been in every view, and
+	// joinedAt when it learnt of that.
+	joined   uint64
+	joinedAt time.Time
+
+	version uint64 // of the state's configuration
+	root    *cib.Element
+	rules   *exclusion.Rules
+	terms   *map[string]exclusion.Terms
+	plan    *exclusion.Plan
+	// watchdogAt is when the option have-watchdog was last written.
+	watchdogAt time.Time
+
+	attrs       *attrd.Machine
+	maintenance bool // the transient attribute
+
+	gate      gate
+	pub       publisher
+	release   release
+	departure departure
+	slowStops map[string]time.Duration
+	twins     []string
+}
+
+// New returns a node that does nothing before [Node.Start].
+func New(cfg Config, state *State, host Host) *Node {
+	cfg.Controller.Deadtime, cfg.Controller.Initdead = cfg.Means.Timing.Deadtime, cfg.Means.Timing.Initdead
+	n := &Node{Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
+		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}}
+	n.Edits = member.NewEdits(n.self, editHost{host})
+	n.pub.starting = map[string]lrm.Op{}
+	return n
+}
+
+// Start takes over the inheritance and the first view.
+func (n *Node) Start(v ccm.View) {
+	n.started = n.host.Now()
+	if p := n.cfg.Inherited.Plan; p != nil {
+		n.pub.inForce, n.rules.Resources = p.Terms, p.Resources
+	}
+	n.restoreAttributes(n.cfg.Inherited.Attributes)
+	n.configure()
+	n.reportUnprobed()
+	n.View(v)
+}
+
+func (n *Node) logf(level slog.Level, component, format string, a ...any) {
+	n.host.Log(level, component, fmt.Sprintf(format, a...))
+}
+
+// Settle carries out everything that follows from the last input.
+func (n *Node) Settle() {
+	for {
+		if n.version != n.state.versions.Load() {
+			n.configure()
+		}
+		n.takeTerms()
+		n.publish()
+		n.depart()
+		fx := n.Controller.Effects()
+		if len(fx) == 0 {
+			return
+		}
+		for _, e := range fx {
+			n.effect(e)
+		}
+	}
+}
+
+func (n *Node) effect(e controller.Effect) {
+	switch e := e.(type) {
+	case controller.Send:
+		n.host.SendControl(e)
+	case controller.Execute:
+		n.command(e)
+	case controller.Cancel:
+		n.host.Cancel(e.Resource, e.Operation, e.Interval)
+	case controller.Forget:
+		n.host.Forget(e.Resource)
+		n.noteStop(e.Resource, 0)
+	case controller.Schedule:
+		n.host.Schedule(e)
+	case controller.Certify:
+		n.host.Certify(e.Instance)
+	case controller.AddNode:
+		n.OwnEdit("", "adding node "+e.Name+" to the configuration", member.AddNode(e))
+	case controller.Identify:
+		n.OwnEdit("", "writing the version of the DC into the configuration", member.Identify(e))
+	case controller.ForgetTicket:
+		n.OwnEdit("", "forgetting the ticket "+e.State.ID(), member.ForgetTicket(e))
+	case controller.Import:
+		id, op := member.Import(e, n.state.Root())
+		n.OwnEdit(id, "importing the configuration of "+e.From, op)
+	case controller.Expire:
+		n.host.Propose(n.host.NewID(), publication{e.Node, e.Rest, true}.encode(), func(error) {}) // the controller repeats it
+	case controller.Shun:
+		n.host.Shun(e.Node, e.For)
+	case controller.Fenced:
+		n.host.Fenced(e)
+	case controller.Strike:
+		n.host.Fence(e.Order)
+	case controller.Spare:
+		n.host.CancelFence(e.Name)
+	case controller.Leave:
+		n.stopForGood()
+	case controller.Reset:
+		n.host.SelfFence()
+	case controller.StatusChanged:
+		n.host.StatusChanged()
+	case controller.Log:
+		n.host.Log(e.Level, e.Component, e.Text)
+	default:
+		panic(fmt.Sprintf("the effect %T of the controller is not handled", e))
+	}
+}
+
+// OwnEdit replicates a change that the cluster itself makes; id may be "".
+func (n *Node) OwnEdit(id, what string, op cib.Op) {
+	if id == "" {
+		id = n.host.NewID()
+	}
+	n.Edits.Edit(n.host.Now(), id, member.Sign(op, n.host.Now(), n.self), func(code int, text string) {
+		if code != 0 {
+			n.logf(slog.LevelWarn, "cib", "%s: %s", what, text)
+		}
+	})
+}
+
+// View takes a newly installed view.
+func (n *Node) View(v ccm.View) {
+	now := n.host.Now()
+	n.takeTerms()
+	n.view = v
+	if v.Quorum {
+		n.rejoined(v, now)
+	}
+	n.gate.prune(v.Instance)
+	n.Controller.View(now, v)
+	n.Edits.View(now, v)
+	n.CheckLease()
+}
+
+// Certified takes the answer to [Membership.Certify].
+func (n *Node) Certified(in ccm.Instance, expired []string) {
+	n.takeTerms()
+	n.Controller.Certified(n.host.Now(), in, expired)
+}
+
+// Result takes a result of the local resource manager.
+func (n *Node) Result(r *lrm.Result) {
+	delete(n.pub.starting, r.Op.TransitionKey)
+	n.pub.dirty = n.pub.dirty || r.Op.Name != "monitor" || r.Op.Interval > 0 || r.RC != lrm.NotRunning
+	if r.Refused {
+		n.Controller.Refused(n.host.Now(), &r.Op, r.ExitReason)
+		return
+	}
+	if r.Op.Name == "stop" && r.Succeeded() && r.ExecTime > n.slowStops[exclusion.Base(r.Op.Resource)] {
+		n.noteStop(r.Op.Resource, r.ExecTime)
+	}
+	n.Controller.Result(n.host.Now(), r)
+}
+
+// Tick lets time pass.
+func (n *Node) Tick() {
+	now := n.host.Now()
+	n.CheckLease()
+	if at := n.rules.Expires; !at.IsZero() && now.After(at) {
+		n.readRules()
+	}
+	n.attributeEffects(n.attrs.Tick(now))
+	n.Controller.Tick(now)
+	n.Edits.Tick(now)
+	n.announceWatchdog(now)
+}
+
+// NextTick is how soon [Node.Tick] is wanted.
+func (n *Node) NextTick() time.Duration {
+	now, next := n.host.Now(), n.Controller.NextTick()
+	at := func(t time.Time) {
+		if t.After(now) {
+			next = min(next, t.Sub(now))
+		}
+	}
+	if due, ok := n.attrs.Next(); ok {
+		next = min(next, max(0, due.Sub(now)))
+	}
+	if n.release.busy {
+		next = min(next, n.plan.Pulse())
+	}
+	at(n.cfg.Inherited.LeaseEnd)
+	at(n.pub.retryAt)
+	return next
+}

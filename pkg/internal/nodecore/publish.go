@@ -1,0 +1,148 @@
+package nodecore
+
+import (
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// publisher keeps this node's terms in the replicated state. A shorter deadline is in
+// force before it is proposed, and a longer one only after it is committed.
+type publisher struct {
+	inForce exclusion.Terms
+	// committed are the last terms known to be in the state. current tells that they were
+	// published since this node joined: the DC may have expired earlier ones.
+	committed exclusion.Terms
+	current   bool
+	sent      *exclusion.Terms // on their way
+	acked     bool
+	serial    uint64
+	dirty     bool // other terms may be wanted
+	retryAt   time.Time
+	older     []string // of the last view with quorum
+	guardErr  error
+
+	// starting are the commands that may activate a resource and have no result, by
+	// transition key; deferred are those of them that wait for a publication.
+	starting map[string]lrm.Op
+	deferred []controller.Execute
+}
+
+// publishRetry is the pause after a publication that has failed.
+const publishRetry = 200 * time.Millisecond
+
+// takeTerms hands newly published terms to the controller.
+func (n *Node) takeTerms() {
+	if terms := n.state.terms.Load(); terms != n.terms {
+		n.terms, n.pub.dirty = terms, true
+		n.Controller.Exclusion(n.rules, *terms)
+	}
+}
+
+// rejoined takes a view with quorum.
+func (n *Node) rejoined(v ccm.View, now time.Time) {
+	p := &n.pub
+	i := slices.IndexFunc(v.Members, func(m ccm.Member) bool { return m.Name == n.self })
+	if i >= 0 && v.Members[i].BornOn != n.joined {
+		n.joined, n.joinedAt, p.current = v.Members[i].BornOn, now, false
+	}
+	// An older version has not kept the terms, and the outcome of a change may be lost with a view.
+	if !slices.Equal(p.older, v.Older) || p.sent != nil {
+		p.older, p.current, p.sent = v.Older, false, nil
+	}
+	p.dirty, p.retryAt = true, time.Time{}
+}
+
+// exclusive lists the primitives that are here, or are about to be, in a role that
+// another node could take over.
+func (n *Node) exclusive() (ids []string) {
+	add := func(resource string, promoted bool) {
+		if id := exclusion.Base(resource); n.rules.Resources[id].Exclusive(promoted) {
+			ids = append(ids, id)
+		}
+	}
+	for _, l := range n.host.Held() {
+		add(l.Op.Resource, l.Promoted)
+	}
+	for _, op := range n.pub.starting {
+		add(op.Resource, op.Name == "promote")
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// wanted returns the terms that this node should have now.
+func (n *Node) wanted() exclusion.Terms {
+	s := n.situation()
+	s.Unhurried = !s.Mixed && !n.departure.released && n.quorumLeaves()
+	t := n.rules.Want(s, n.exclusive)
+	t.Leaving, t.Left = n.departure.asked || n.departure.released, n.departure.released
+	t.Unhurried, t.Ready = s.Unhurried, s.Unhurried && n.pub.committed.Unhurried
+	if t.Warnings = n.warnings(); t.Left {
+		t.Mode = ""
+	}
+	return t
+}
+
+// publish takes the next step towards the wanted terms.
+func (n *Node) publish() {
+	p := &n.pub
+	if !p.dirty && p.sent == nil {
+		return
+	}
+	now, stored := n.host.Now(), n.state.Terms()[n.self]
+	if !n.view.Quorum || !n.host.Lease().Valid {
+		n.refuse("this node has no lease", func(controller.Execute) bool { return true })
+		return
+	}
+	if p.sent != nil {
+		if !p.acked || stored.Serial < p.sent.Serial {
+			return
+		}
+		if p.current = stored.Serial == p.sent.Serial && stored.Same(*p.sent); p.current {
+			p.committed = *p.sent
+			n.instruct(p.committed)
+			n.admit(n.covered)
+		}
+		p.sent, p.dirty = nil, true
+	}
+	if now.Before(p.retryAt) {
+		return
+	}
+	want := n.wanted()
+	unsaid := want.Same(exclusion.Terms{}) && p.serial <= stored.Serial
+	// Half of a pair has nobody to tell, and its change would conflict with the other's.
+	if n.view.Apart || stored.Same(want) && (unsaid || p.current && stored.Serial == p.committed.Serial) {
+		want.Serial = stored.Serial
+		p.committed, p.current, p.dirty = want, true, !n.instruct(want)
+		n.admit(func(*lrm.Op) bool { return true })
+		return
+	}
+	if !n.instruct(exclusion.Stricter(p.inForce, want)) {
+		p.retryAt = now.Add(publishRetry)
+		return
+	}
+	p.serial = max(p.serial, stored.Serial) + 1
+	want.Serial, want.Incarnation, want.View = p.serial, n.cfg.Incarnation, n.view.Instance.Number
+	p.sent, p.acked = &want, false
+	n.Edits.Edit(now, n.host.NewID(), publication{Node: n.self, Terms: want}.encode(), func(code int, text string) {
+		n.host.Later(func() { n.published(&want, code, text) })
+	})
+}
+
+// published takes the outcome of a publication.
+func (n *Node) published(terms *exclusion.Terms, code int, text string) {
+	p := &n.pub
+	if p.sent != terms {
+		return
+	}
+	if p.acked = code == 0; !p.acked {
+		n.logf(slog.LevelDebug, "crmd", "the deadlines of this node are not published yet: %s", text)
+		p.sent, p.current, p.dirty, p.retryAt = nil, false, true, n.host.Now().Add(publishRetry)
+	}
+}

@@ -1,0 +1,126 @@
+package nodecore
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/member"
+)
+
+// State is the replicated state: the configuration, and beside it the terms that the nodes
+// have published. Older versions can replicate it: to them a publication deletes an element
+// that does not exist, and the terms in a snapshot are a comment after the document. The
+// digest leaves the terms out for the same reason.
+type State struct {
+	*member.Replica
+	terms    atomic.Pointer[map[string]exclusion.Terms]
+	versions atomic.Uint64 // counts the configurations
+	news     func()
+}
+
+// NewState returns the state of a new cluster. configured and published are called after a
+// change of the configuration and of the terms, and must return at once.
+func NewState(configured, published func()) *State {
+	s := &State{news: published}
+	s.Replica = member.NewReplica(func() { s.versions.Add(1); configured() })
+	s.terms.Store(&map[string]exclusion.Terms{})
+	return s
+}
+
+// Terms returns the published terms by node. The caller must not modify them.
+func (s *State) Terms() map[string]exclusion.Terms { return *s.terms.Load() }
+
+// publication is a change of one node's terms.
+type publication struct {
+	Node  string          `json:"node"`
+	Terms exclusion.Terms `json:"terms"`
+	// Expired tells that the DC shortens the terms of this serial, having the evidence.
+	Expired bool `json:"expired,omitempty"`
+}
+
+// What encloses the terms in a change and in a snapshot. The changes of clients carry a
+// date, so none of them begins like this.
+var (
+	changeHead, changeTail, _ = bytes.Cut(cib.EncodeOp(cib.Op{Verb: cib.VerbDelete, Scope: "nodes", XML: cib.New("terms", "id", "terms", "value", "*")}), []byte("*"))
+	trailerHead, trailerTail  = []byte("<!--terms "), []byte("-->")
+)
+
+type packed interface {
+	publication | map[string]exclusion.Terms
+}
+
+func pack[T packed](head []byte, v T, tail []byte) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // only strings and numbers
+	}
+	return append(base64.StdEncoding.AppendEncode(slices.Clone(head), b), tail...)
+}
+
+func unpack[T packed](text []byte) (v T, err error) {
+	b, err := base64.StdEncoding.AppendDecode(nil, text)
+	if err == nil {
+		err = json.Unmarshal(b, &v)
+	}
+	if err != nil {
+		return v, fmt.Errorf("published deadlines: %w", err)
+	}
+	return v, nil
+}
+
+func (p publication) encode() []byte { return pack(changeHead, p, changeTail) }
+
+// Apply implements [agree.App].
+func (s *State) Apply(seq uint64, change []byte) error {
+	text, ok := bytes.CutPrefix(change, changeHead)
+	if !ok {
+		return s.Replica.Apply(seq, change)
+	}
+	p, err := unpack[publication](bytes.TrimSuffix(text, changeTail))
+	if err != nil {
+		return err
+	}
+	if serial := s.Terms()[p.Node].Serial; p.Expired && p.Terms.Serial != serial || !p.Expired && p.Terms.Serial <= serial {
+		return nil // overtaken
+	}
+	terms := map[string]exclusion.Terms{}
+	maps.Copy(terms, s.Terms())
+	terms[p.Node] = p.Terms
+	s.terms.Store(&terms)
+	s.news()
+	return nil
+}
+
+// Snapshot implements [agree.App].
+func (s *State) Snapshot() []byte {
+	b := s.Replica.Snapshot()
+	if terms := s.Terms(); len(terms) > 0 {
+		b = append(b, pack(trailerHead, terms, trailerTail)...)
+	}
+	return b
+}
+
+// Restore implements [agree.App].
+func (s *State) Restore(snapshot []byte) (err error) {
+	var terms map[string]exclusion.Terms
+	if text, ok := bytes.CutSuffix(snapshot, trailerTail); ok {
+		if i := bytes.LastIndex(text, trailerHead); i >= 0 {
+			terms, err = unpack[map[string]exclusion.Terms](text[i+len(trailerHead):])
+		}
+	}
+	if err == nil {
+		err = s.Replica.Restore(snapshot)
+	}
+	if err == nil {
+		s.terms.Store(&terms)
+		s.news()
+	}
+	return err
+}

@@ -1,0 +1,131 @@
+package nodecore
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// noteStop remembers the longest stop of a resource, if that may matter; 0 forgets it.
+func (n *Node) noteStop(resource string, took time.Duration) {
+	id := exclusion.Base(resource)
+	if took > n.cfg.Means.Timing.StopBound/2 {
+		n.slowStops[id], n.pub.dirty = took, true
+	} else if n.slowStops[id] > 0 {
+		delete(n.slowStops, id)
+		n.pub.dirty = true
+	}
+}
+
+// Twins names the nodes of which this one hears a second machine.
+func (n *Node) Twins(names []string) {
+	if !slices.Equal(names, n.twins) {
+		n.twins, n.pub.dirty = names, true
+	}
+}
+
+// planFor returns the plan that this node would have if it held a primitive.
+func (n *Node) planFor(id string) *exclusion.Plan {
+	s := n.situation()
+	return n.rules.Plan(s, n.rules.Want(s, func() []string { return n.rules.Dependants(id) }))
+}
+
+// maxWarnings bounds what one node publishes.
+const maxWarnings = 10
+
+// warnings are what only this node knows and every status should show.
+func (n *Node) warnings() (out []string) {
+	for _, name := range n.twins {
+		out = append(out, fmt.Sprintf("a second machine uses the name %s: it is ignored and runs nothing; shut it down, or give it its own name and an empty state directory", name))
+	}
+	for _, id := range slices.Sorted(maps.Keys(n.slowStops)) {
+		rule, known := n.rules.Resources[id]
+		if !known || rule.Address || len(out) >= maxWarnings {
+			continue
+		}
+		if took, allowed := n.slowStops[id], n.planFor(id).Allows(id); allowed > 0 && took > allowed {
+			out = append(out, fmt.Sprintf("a stop of %s took %v on %s, longer than its deadline allows: without quorum it is killed after %v; set its %s to %.0fs or more (release_timeout in ha.cf with \"crm no\")",
+				id, took.Round(10*time.Millisecond), n.self, allowed.Round(time.Millisecond), exclusion.ReleaseTimeout, math.Ceil(2*took.Seconds())))
+		}
+	}
+	return out
+}
+
+// Problems returns what the status says about exclusion.
+func (n *Node) Problems() []string {
+	out := slices.Concat(n.rules.Problems, n.warnings())
+	for _, m := range n.view.Members {
+		if m.Name != n.self {
+			out = append(out, n.termsOf(m).Warnings...)
+		}
+	}
+	if len(n.view.Older) > 0 {
+		out = append(out, fmt.Sprintf("an older version runs on %s: until it is upgraded, every resource has the same deadline, and the timers must be equal on all nodes", strings.Join(n.view.Older, ", ")))
+	}
+	if err := n.pub.guardErr; err != nil {
+		out = append(out, fmt.Sprintf("the guard of %s does not know the deadlines of the resources: %v", n.self, err))
+	}
+	if len(n.pub.deferred) > 0 && !n.pub.retryAt.IsZero() {
+		out = append(out, fmt.Sprintf("starts on %s wait: its deadlines cannot be written to the disks of a quorum", n.self))
+	}
+	if n.view.Quorum {
+		for _, node := range n.view.Lost {
+			out = append(out, n.awaited(node)...)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// awaited says what a lost node may still be running.
+func (n *Node) awaited(node string) (out []string) {
+	t := n.Controller.Unproven(node)
+	var bounded, unbounded []string
+	if t.Mode == exclusion.ByDevice {
+		unbounded = append(unbounded, "services")
+	}
+	for _, id := range slices.Sorted(maps.Keys(t.Holds)) {
+		if hold := t.Holds[id]; hold < exclusion.Unbounded {
+			bounded = append(bounded, fmt.Sprintf("%s (%v)", id, hold.Round(100*time.Millisecond)))
+		} else {
+			unbounded = append(unbounded, id)
+		}
+	}
+	if len(bounded) > 0 {
+		out = append(out, fmt.Sprintf("%s is lost and may still be stopping %s: the takeover waits that long after the end of its lease", node, brief(bounded)))
+	}
+	if len(unbounded) > 0 {
+		out = append(out, fmt.Sprintf("%[1]s is lost and may still be running %[2]s, without a deadline: the takeover waits until %[1]s is back or fenced; if it is off, run: stonith_admin --confirm %[1]s", node, brief(unbounded)))
+	}
+	return out
+}
+
+func brief(names []string) string {
+	if len(names) > maxWarnings {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxWarnings], ", "), len(names)-maxWarnings)
+	}
+	return strings.Join(names, ", ")
+}
+
+// Explain says how a primitive is kept from running twice while this node holds it, and
+// which lost nodes it waits for.
+func (n *Node) Explain(id string) []string {
+	if _, known := n.rules.Resources[id]; !known {
+		return nil
+	}
+	out := n.rules.Explain(n.planFor(id), n.situation(), id, n.host.Lease().Exclusion != "guaranteed")
+	for _, node := range n.view.Lost {
+		if n.view.Quorum && n.rules.Waits(n.Controller.Unproven(node), id, true) {
+			out = append(out, n.awaited(node)...)
+		}
+	}
+	return out
+}
+
+// Fencing reports whether fencing is on.
+func (n *Node) Fencing() bool { return n.rules.Fencing }
