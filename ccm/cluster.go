@@ -125,8 +125,8 @@ type PeerStatus struct {
 	ConfigDigest string
 	// Slow: messages to it leave by a serial line now, which has no room for much.
 	Slow bool `json:",omitempty"`
-	// Twin: a second machine with its name is heard, and ignored.
-	Twin bool `json:",omitempty"`
+	// Twin is the address of a second machine with its name, which is ignored.
+	Twin string `json:",omitempty"`
 }
 
 // Replica is the state machine that the cluster replicates: the configuration

@@ -1,6 +1,7 @@
 package ccm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -141,7 +142,10 @@ func (n *Node) Peers() []PeerStatus {
 			p.Type = "arbiter"
 		}
 		p.Version = n.versions[p.Name]
-		p.Unfit, p.HeardBy, p.Twin = info.Alive && info.Unfit, info.HeardBy, info.Twin
+		p.Unfit, p.HeardBy = info.Alive && info.Unfit, info.HeardBy
+		if p.Twin = cmp.Or(p.Twin, "an unknown address"); !info.Twin {
+			p.Twin = ""
+		}
 		if info.Ever {
 			p.ConfigDigest = fmt.Sprintf("%016x", info.Config)
 		}

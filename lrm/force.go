@@ -28,6 +28,9 @@ func (l *LRM) force(ctx context.Context, stop Op) Result {
 		rel, can = agents.LookupReleaser(op.Class, op.Provider, op.Type)
 	}
 	if can {
+		if l.cfg.Forcing != nil {
+			l.cfg.Forcing(stop)
+		}
 		return l.takeAway(rel, op)
 	}
 	killed := l.kill(ctx, op)
@@ -39,9 +42,6 @@ func (l *LRM) force(ctx context.Context, stop Op) Result {
 }
 
 func (l *LRM) takeAway(rel agents.Releaser, op Op) Result {
-	if l.cfg.Forcing != nil {
-		l.cfg.Forcing(op)
-	}
 	env := l.agentEnv(&op)
 	env.Stderr = &lines{each: func(line string) {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s: forced release: %s", op.Resource, line))

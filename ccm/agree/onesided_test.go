@@ -14,7 +14,7 @@ func TestDeathThatOneSideAloneSaw(t *testing.T) {
 	for _, arbiter := range []bool{false, true} {
 		t.Run(fmt.Sprintf("arbiter=%v", arbiter), func(t *testing.T) {
 			same, anew, told := 0, 0, 0
-			for ms := int64(200); ms <= 320; ms += 4 {
+			for ms := int64(200); ms <= 320; ms++ {
 				s := newSim(1, 3, 0, false)
 				s.manual = true
 				if arbiter {

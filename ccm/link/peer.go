@@ -149,6 +149,9 @@ func (t *Transport) publish() {
 	var all []published
 	for _, p := range t.peers {
 		s := ccm.PeerStatus{Name: p.name, Type: "normal", Status: p.statusWord()}
+		if p.rival != nil && p.rival.src.IsValid() {
+			s.Twin = p.rival.src.Addr().Unmap().String()
+		}
 		if p.life != 0 {
 			s.Version = ProtocolVersion
 		}

@@ -11,6 +11,7 @@ import (
 // deadtime. Of other incarnations only the heartbeats are delivered from then on; the
 // caller decides whether one of them is a restart or a second machine.
 func (t *Transport) Pin(node string, incarnation uint64, deadtime time.Duration) {
+	t.sink.pinning.Store(true)
 	t.do(func() {
 		p := t.peers[node]
 		if p == nil {
@@ -20,7 +21,7 @@ func (t *Transport) Pin(node string, incarnation uint64, deadtime time.Duration)
 		if f := p.rival; f != nil && f.incarnation == incarnation {
 			p.rival = nil
 			t.hear(f)
-			t.planBeats()
+			t.publish()
 		}
 	})
 }
@@ -37,7 +38,7 @@ func (t *Transport) unpinned(f *received) bool {
 	}
 	first := p.rival == nil || p.rival.incarnation != f.incarnation
 	if p.rival = new(*f); first {
-		t.planBeats()
+		t.publish()
 	}
 	t.emit(ccm.TransportEvent{Kind: ccm.DatagramReceived, From: p.name, Incarnation: f.incarnation, Payload: f.payload, Link: f.medium.link(), At: f.at})
 	return true

@@ -36,7 +36,9 @@ type policy struct {
 type sink struct {
 	policy atomic.Pointer[policy]
 	drops  *drops
-	late   *ccm.Lateness
+	// pinning tells that the caller chooses between incarnations, see [Transport.Pin].
+	pinning atomic.Bool
+	late    *ccm.Lateness
 	// urgent has beats, datagrams and gossip; data the fragments of messages and
 	// their acknowledgements. A full channel drops: waiting would make beats
 	// wait behind data.
@@ -175,6 +177,10 @@ const (
 // sender returns the record of a frame's incarnation, nil if that is out of date.
 func (r *reader) sender(f *received) *heard {
 	lives := r.senders[f.from]
+	keep := maxLives - 1
+	if !r.sink.pinning.Load() {
+		keep = 0
+	}
 	s, newest := heard{life: f.life, incarnation: f.incarnation, first: f.at}, true
 	for _, l := range lives {
 		if l.life == f.life {
@@ -182,12 +188,12 @@ func (r *reader) sender(f *received) *heard {
 		}
 		s.first, newest = l.first, newest && newer(f.incarnation, f.life, l.incarnation, l.life)
 	}
-	if !newest && f.at-s.first > int64(firstContact) {
+	if !newest && (keep == 0 || f.at-s.first > int64(firstContact)) {
 		return nil
 	}
 	s.flows = map[uint16]*window{}
 	slices.SortFunc(lives, func(a, b *heard) int { return cmp.Compare(b.last, a.last) })
-	lives = append(lives[:min(len(lives), maxLives-1)], new(s))
+	lives = append(lives[:min(len(lives), keep)], new(s))
 	r.senders[f.from] = lives
 	return lives[len(lives)-1]
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // addresses keeps the lifetimes that the kernel gives the floating addresses of
@@ -31,6 +32,7 @@ type addresses struct {
 	wake    chan struct{}
 	renewed atomic.Int64 // when, nanoseconds of CLOCK_BOOTTIME
 	any     atomic.Bool
+	plan    atomic.Pointer[exclusion.Plan]
 	// lost holds a token when lifetimes ended although the lease goes on.
 	lost chan struct{}
 
@@ -39,8 +41,9 @@ type addresses struct {
 	said string
 	// ends is when the lifetime ends that an address was given last.
 	ends map[netip.Addr]int64
-	// stays reports whether a resource keeps its address without a lease.
-	stays func(resource string) bool
+	// gone are the resources whose lifetimes have ended, which were all there at goneAfter.
+	gone      []string
+	goneAfter int64
 	// beside are the members of the last view with quorum.
 	beside map[string]bool
 }
@@ -50,29 +53,58 @@ type addresses struct {
 const kernelSlack = 270 * time.Millisecond
 
 func newAddresses(state *guard.State, timing agree.Timing, log *slog.Logger) *addresses {
-	return &addresses{state: state, timing: timing, log: log, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), held: map[string]netip.Addr{}, ends: map[netip.Addr]int64{},
-		stays: func(string) bool { return false }}
+	return &addresses{state: state, timing: timing, log: log, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), held: map[string]netip.Addr{}, ends: map[netip.Addr]int64{}}
 }
 
-// setStays is called once the configuration is there.
-func (a *addresses) setStays(stays func(resource string) bool) {
+// follow takes the plan that is in force.
+func (a *addresses) follow(plan *exclusion.Plan) {
+	a.plan.Store(plan)
+	a.poke()
+}
+
+// stays reports whether a resource keeps its address without a lease.
+func (a *addresses) stays(resource string) bool {
+	plan := a.plan.Load()
+	return plan != nil && plan.Keeps(resource)
+}
+
+// managed reports whether the cluster may act on a resource.
+func (a *addresses) managed(resource string) bool {
+	plan := a.plan.Load()
+	return plan != nil && !plan.Maintenance && !plan.Resources[exclusion.Base(resource)].Unmanaged
+}
+
+// takeExpired returns the resources whose lifetimes have ended, and when they were last
+// known to be there.
+func (a *addresses) takeExpired() (resources []string, renewed int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.stays = stays
+	resources, a.gone = a.gone, nil
+	return resources, a.goneAfter
+}
+
+// timerSlack is how late a kernel timer of that length may fire: its steps grow with the
+// distance, by up to an eighth.
+func timerSlack(d time.Duration) time.Duration {
+	if d < 13*time.Second {
+		return min(d/8, 600*time.Millisecond)
+	}
+	return d / 7
 }
 
 // addressLifetime is for how many seconds the kernel keeps an address that is
 // renewed when the base of the lease has the given age: until others may take
 // over, less what clocks and the kernel may be late, but a second at least.
 func addressLifetime(t agree.Timing, age time.Duration) int {
-	return max(1, int((t.Takeover-t.Margin-kernelSlack-age)/time.Second))
+	life := (t.Takeover - t.Margin - kernelSlack - age).Truncate(time.Second)
+	for life > time.Second && age+life+timerSlack(life)+kernelSlack+t.Drift() > t.Takeover {
+		life -= time.Second
+	}
+	return max(1, int(life/time.Second))
 }
 
 // lifetime is [lrm.Config.Lifetime].
 func (a *addresses) lifetime() (seconds int, may bool) {
-	if !a.state.Enforced() {
-		return 0, true
-	}
 	now, stop := ccm.Boottime(), a.state.Stop()
 	if now >= stop {
 		return 0, false
@@ -83,20 +115,15 @@ func (a *addresses) lifetime() (seconds int, may bool) {
 // confirmed is told that a quorum has confirmed the lease anew. It returns at
 // once.
 func (a *addresses) confirmed() {
-	// What is left of a lifetime always exceeds the lease.
-	rest := time.Duration(addressLifetime(a.timing, 0))*time.Second - a.timing.Lease - a.timing.EchoAge
+	// What is left of a lifetime reaches the deadline of an address, where whole seconds allow it.
+	rest := time.Duration(addressLifetime(a.timing, 0))*time.Second - a.timing.Lease - a.timing.StopBound
 	if a.any.Load() && ccm.Boottime()-a.renewed.Load() >= int64(rest) {
 		a.poke()
 	}
 }
 
 // poke asks for a renewal.
-func (a *addresses) poke() {
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
-}
+func (a *addresses) poke() { notice(a.wake) }
 
 // run renews until ctx ends.
 func (a *addresses) run(ctx context.Context) {
@@ -136,19 +163,18 @@ func (a *addresses) set(leased map[netip.Addr]bool) {
 		return
 	}
 	now := ccm.Boottime()
-	a.renewed.Store(now)
+	if last := a.renewed.Swap(now); len(a.gone) == 0 {
+		a.goneAfter = last
+	}
 	found, err := agents.SetLifetimes(leased, seconds)
 	a.complain(err)
 	if a.expired(leased, found, now, now+int64(seconds)*int64(time.Second)) && err == nil {
-		select {
-		case a.lost <- struct{}{}:
-		default:
-		}
+		notice(a.lost)
 	}
 	// This process may have been stopped in between, and an address that was
 	// gone may be back by this.
-	if _, may := a.lifetime(); !may {
-		a.log.Warn("the lease ended while the lifetimes of addresses were renewed: they are taken away")
+	if ccm.Boottime() >= a.state.Stop()+int64(a.timing.StopBound) {
+		a.log.Warn("the deadline passed while the lifetimes of addresses were renewed: they are taken away")
 		for ip := range leased {
 			a.complain(agents.RemoveAddress(ip))
 		}
@@ -167,6 +193,11 @@ func (a *addresses) expired(leased, found map[netip.Addr]bool, now, ends int64) 
 		}
 		if end, ours := a.ends[ip]; ours && now >= end-int64(kernelSlack) {
 			one = true
+			for resource, held := range a.held {
+				if held == ip {
+					a.gone = append(a.gone, resource)
+				}
+			}
 		}
 		delete(a.ends, ip)
 	}
@@ -238,9 +269,11 @@ func (a *addresses) hold(op lrm.Op) {
 	a.held[op.Resource] = ip
 	a.any.Store(true)
 	one := map[netip.Addr]bool{ip: true}
-	if _, may := a.lifetime(); may && !a.stays(op.Resource) {
+	if _, may := a.lifetime(); a.stays(op.Resource) {
+		a.poke()
+	} else if may {
 		a.set(one)
-	} else if !may && activating(op.Name) {
+	} else if activating(op.Name) {
 		// A script has added it although the lease is over: its stop follows.
 		_, err := agents.SetLifetimes(one, 1)
 		a.complain(err)

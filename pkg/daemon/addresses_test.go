@@ -26,6 +26,9 @@ func TestAddressLifetime(t *testing.T) {
 		if last := life - rest; d >= 5*time.Second && last < timing.Lease {
 			t.Errorf("deadtime %v: an address ends after %v, its lease after %v", d, last, timing.Lease)
 		}
+		if life >= 16*time.Second && life+2048*time.Millisecond+kernelSlack > timing.Takeover {
+			t.Errorf("deadtime %v: a lifetime of %v does not allow for timer steps of 2 s", d, life)
+		}
 		if timing.Slack() <= 0 {
 			t.Errorf("deadtime %v: rule 31 leaves %v", d, timing.Slack())
 		}
@@ -50,7 +53,7 @@ func TestAddressLifetime(t *testing.T) {
 // Between two renewals more is left of a lifetime than of a lease, or a renewal
 // is due: the confirmation asks for one.
 func TestRenewalIsAskedFor(t *testing.T) {
-	timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: 3 * time.Second, Deadtime: 10 * time.Second})
+	timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: 75 * time.Millisecond, Deadtime: 300 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +74,7 @@ func TestRenewalIsAskedFor(t *testing.T) {
 	for _, c := range []struct {
 		ago  time.Duration
 		want bool
-	}{{time.Second, false}, {2 * time.Second, false}, {2500 * time.Millisecond, true}} {
+	}{{100 * time.Millisecond, false}, {800 * time.Millisecond, true}} {
 		a.renewed.Store(ccm.Boottime() - int64(c.ago))
 		if got := asked(); got != c.want {
 			t.Errorf("renewed %v ago: asked %v", c.ago, got)

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -12,17 +13,15 @@ import (
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/internal/netwatch"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 	"github.com/quorate/quorate/pkg/peinput"
 )
 
-// Tags of the messages between daemons: the first byte.
+// Tags of the messages between daemons: the first byte. The node core has c, e and f.
 const (
-	tagController = 'c'
-	tagEdit       = 'e'
-	tagFlush      = 'f'
-	tagAsk        = 'q'
-	tagV1         = 'v'
+	tagAsk = 'q'
+	tagV1  = 'v'
 )
 
 // Daemon is one node. The goroutine of run owns every field that has no lock
@@ -36,15 +35,15 @@ type Daemon struct {
 	replica    *member.Replica
 	memory     *memory
 	lrm        *lrm.LRM
-	gate       *gate
 	guard      *guard.Guard
-	machine    *controller.Machine
+	node       *nodecore.Node
+	machine    *controller.Machine // the node's, like edits
+	agentSetup guard.Instructions  // how the guard runs agents
 	attrs      *attributes
 	refused    map[string]string // what this node does not execute as the DC, and why, by id
 	cutShort   map[string]string // resources that were not simply stopped when everything had to go, and why
 	notified   notified          // the configuration that the log has told of
 	fencing    bool              // this node ends itself, as no-quorum-policy=suicide says
-	release    *releaseCache
 	alerts     *alert.Runner
 	alerted    map[string]uint64 // the members that alerts have been told of, and their incarnations
 	edits      *member.Edits
@@ -61,7 +60,7 @@ type Daemon struct {
 	watchdog  *guard.Watchdog // nil: none
 	addrs     *addresses
 	netwatch  *netwatch.Watch
-	inherited int64 // end of the lease of the program before this one in the process, or 0
+	inherited int64 // end of the lease of the daemon before this one, or 0
 	restarts  bool  // run has ended because this program is to be executed anew
 
 	hurry  <-chan struct{} // closed by the second request to stop
@@ -70,12 +69,10 @@ type Daemon struct {
 	done   chan struct{}   // closed when run has returned
 
 	view       ccm.View
-	leaseEnd   member.LeaseEnd
 	configured <-chan struct{} // holds a token when the replica is new
-	instructed *instructions   // nil: the guard was told nothing yet
-	limits     limits
-	news       chan struct{} // closed and replaced when the document changes
-	leave      func()        // ends run
+	published  <-chan struct{} // holds a token when the terms of a node are new
+	news       chan struct{}   // closed and replaced when the document changes
+	leave      func()          // ends run
 	said       map[string]bool
 	strikes    map[string]context.CancelCauseFunc // the newest of each name
 	questions  questions
@@ -88,7 +85,6 @@ type Daemon struct {
 type electorate interface {
 	ChangeVoter(ctx context.Context, requestID string, c ccm.VoterChange) error
 	Electorate() []ccm.Elector
-	Shun(node string, d time.Duration)
 	Beats() ccm.BeatStats
 	Disk() ccm.DiskState
 }
@@ -107,7 +103,7 @@ func (d *Daemon) run(ctx context.Context) {
 	defer close(d.done)
 	left := make(chan struct{})
 	d.leave = sync.OnceFunc(func() { close(left) })
-	d.attrs.own()
+	d.node.Start()
 	view, viewChanged := d.cluster.View()
 	d.takeView(ctx, view)
 	_, leaseChanged := d.cluster.Lease()
@@ -117,10 +113,10 @@ func (d *Daemon) run(ctx context.Context) {
 	asked := ctx.Done()
 	for {
 		d.v1.effects(ctx)
-		d.effects(ctx)
+		d.node.Settle()
 		d.v1.effects(ctx)
 		now := time.Now()
-		if next := now.Add(min(d.machine.NextTick(), d.attrs.next(now), d.v1.next())); due.IsZero() || next.Before(due) {
+		if next := now.Add(min(d.node.NextTick(), d.attrs.next(), d.v1.next())); due.IsZero() || next.Before(due) {
 			due = next
 		}
 		tick.Reset(due.Sub(now))
@@ -128,26 +124,30 @@ func (d *Daemon) run(ctx context.Context) {
 		case <-asked:
 			asked = nil
 			d.v1.leaving()
-			d.machine.Shutdown(time.Now())
+			d.node.Shutdown()
 		case <-d.hurry:
 			d.log.Warn("asked to stop a second time: what still runs here is stopped now, without waiting for the DC")
 			d.hurry = nil
-			go d.releaseAll()
+			d.node.Hurry()
 		case <-left:
 			return
 		case <-d.failed: // its disk failed: nothing can be promised any more
-			d.stopAll(time.Now().Add(d.info.stopBound))
-			return
+			d.failed = nil
+			d.node.Hurry()
 		case <-viewChanged:
 			view, viewChanged = d.cluster.View()
 			d.takeView(ctx, view)
 		case <-leaseChanged:
 			_, leaseChanged = d.cluster.Lease()
-			d.checkLease()
+			d.node.CheckLease()
 		case <-d.guard.Cut:
-			d.stopCut("the guard has taken addresses away")
+			d.node.CheckLease()
 		case <-d.addrs.lost:
-			d.stopCut("the kernel has taken addresses away, whose lifetime was over")
+			if resources, renewed := d.addrs.takeExpired(); len(resources) > 0 {
+				d.log.Warn(fmt.Sprintf("the kernel has removed %v, whose lifetime was over", resources), "component", "crmd")
+				d.node.AddressesLost(resources, wallTime(renewed))
+			}
+		case <-d.published:
 		case msg := <-d.cluster.Receive():
 			viewChanged = d.newestView(ctx, viewChanged)
 			d.message(ctx, msg)
@@ -155,12 +155,9 @@ func (d *Daemon) run(ctx context.Context) {
 			d.result(&r)
 		case <-d.configured:
 			d.diffNotify(d.replica.Root())
-			d.machine.Configuration(time.Now(), d.replica.Root())
-			d.instructGuard()
 			d.configureAlerts()
 			d.configureNetwatch()
 			d.remote.set(d.replica.Root())
-			d.setLimits()
 			if d.v1 == nil {
 				d.file.save(d.replica.Root())
 			}
@@ -169,11 +166,12 @@ func (d *Daemon) run(ctx context.Context) {
 			f()
 		case <-tick.C:
 			now, due = time.Now(), time.Time{}
-			d.checkLease()
-			d.attrs.tick(now, d.cluster.Peers())
-			d.machine.Tick(now)
+			peers := d.cluster.Peers()
+			d.attrs.tick(peers)
+			d.node.Twins(twins(peers))
+			d.node.Tick()
+			d.saveAttributes()
 			d.v1.tick(now)
-			d.edits.Tick(now)
 			d.expireAsks(now)
 			d.remindDC(now)
 			d.warnOfForeignConfigs()

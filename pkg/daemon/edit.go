@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -19,30 +18,6 @@ func (d *Daemon) edit(id string, op []byte, reply member.Reply) {
 		id = uuid.NewString()
 	}
 	d.edits.Edit(time.Now(), id, op, reply)
-}
-
-// editHost is the daemon as [member.Edits] sees it.
-type editHost struct{ *Daemon }
-
-// SendEdit implements [member.EditHost].
-func (d editHost) SendEdit(to string, payload []byte) {
-	d.cluster.Send(to, append([]byte{tagEdit}, payload...))
-}
-
-// Propose implements [member.EditHost]; done is called by a goroutine of its own.
-func (d editHost) Propose(id string, op []byte, done func(error)) {
-	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), member.EditTimeout)
-		defer cancel()
-		if c, ok := decodeVoter(op); ok {
-			ctx, cancel := context.WithTimeout(context.Background(), d.voterBound())
-			defer cancel()
-			done(d.electorate.ChangeVoter(ctx, id, c))
-			return
-		}
-		_, err := d.cluster.Propose(ctx, id, op)
-		done(err)
-	}()
 }
 
 // clientEdit serves VerbEdit.

@@ -12,76 +12,8 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/member"
 	"github.com/quorate/quorate/pkg/peinput"
 )
-
-// effects carries out what the controller wants, in order, until it wants
-// nothing more.
-func (d *Daemon) effects(ctx context.Context) {
-	for {
-		fx := d.machine.Effects()
-		if len(fx) == 0 {
-			return
-		}
-		for _, e := range fx {
-			d.effect(ctx, e)
-		}
-	}
-}
-
-func (d *Daemon) effect(ctx context.Context, e controller.Effect) {
-	switch e := e.(type) {
-	case controller.Send:
-		d.cluster.Send(e.To, append([]byte{tagController}, e.Payload()...))
-	case controller.Execute:
-		if controller.Gated(e.Op.Name) {
-			d.gate.allow(e.Op.TransitionKey, e.Instance)
-		}
-		d.v1.executing(&e.Op)
-		d.lrm.Execute(e.Op)
-	case controller.Cancel:
-		d.lrm.Cancel(e.Resource, e.Operation, e.Interval)
-	case controller.Forget:
-		d.lrm.Forget(e.Resource)
-	case controller.Schedule:
-		go d.schedule(e)
-	case controller.Certify:
-		go d.certify(ctx, e.Instance)
-	case controller.AddNode:
-		d.ownEdit("", "adding node "+e.Name+" to the configuration", member.AddNode(e))
-	case controller.Identify:
-		d.ownEdit("", "writing the version of the DC into the configuration", member.Identify(e))
-	case controller.ForgetTicket:
-		d.ownEdit("", "forgetting the ticket "+e.State.ID(), member.ForgetTicket(e))
-	case controller.Import:
-		id, op := member.Import(e, d.replica.Root())
-		d.ownEdit(id, "importing the configuration of "+e.From, op)
-	case controller.Shun:
-		d.electorate.Shun(e.Node, e.For)
-	case controller.Fenced:
-		d.alertFenced(e)
-	case controller.Strike:
-		ctx, cancel := context.WithCancelCause(ctx)
-		d.strikes[e.Order.Name()] = cancel
-		go func() {
-			defer cancel(nil)
-			d.strike(ctx, e.Order)
-		}()
-	case controller.Spare:
-		if cancel := d.strikes[e.Name]; cancel != nil {
-			cancel(errReturned)
-		}
-	case controller.Leave:
-		go d.releaseAll()
-	case controller.Reset:
-		d.guard.State.Fence()
-	case controller.StatusChanged:
-		d.changed()
-	case controller.Log:
-		d.log.Log(ctx, e.Level, e.Text, "component", e.Component)
-	}
-}
 
 // schedule runs the policy engine; the answer comes back as a call.
 func (d *Daemon) schedule(e controller.Schedule) {
@@ -266,34 +198,13 @@ func runEngine(root *cib.Element, now time.Time, id int) (res *pengine.Result, e
 	return pengine.Schedule(root, now, pengine.Options{TransitionID: id, LocalOnly: true})
 }
 
-func (d *Daemon) certify(ctx context.Context, in ccm.Instance) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	expired, err := d.cluster.Certify(ctx, in)
-	if err != nil {
-		d.log.Debug(fmt.Sprintf("certificate for view %d: %v", in.Number, err))
-	}
-	d.call(func() { d.machine.Certified(time.Now(), in, expired) })
-}
-
-// ownEdit replicates a change of the DC's own.
-func (d *Daemon) ownEdit(id, what string, op cib.Op) {
-	d.edit(id, d.signed(op), func(code int, text string) {
-		if code != 0 {
-			d.log.Warn(fmt.Sprintf("%s: %s", what, text), "component", "cib")
-		}
-	})
-}
-
 // takeView gives the controller a newly installed view.
 func (d *Daemon) takeView(ctx context.Context, v ccm.View) {
 	d.alertView(v)
 	d.logRemoved(ctx)
 	d.view = v
 	d.addrs.view(v)
-	d.gate.prune(v.Instance)
-	d.machine.View(time.Now(), v)
-	d.edits.View(time.Now(), v)
+	d.node.View(v)
 	d.expireAsks(time.Now())
 	d.settleForced()
 	d.v1.view(v)
@@ -332,16 +243,6 @@ func (d *Daemon) message(ctx context.Context, msg ccm.Message) {
 		return
 	}
 	switch msg.Payload[0] {
-	case tagController:
-		if err := d.machine.Message(time.Now(), msg.From, msg.Payload[1:]); err != nil {
-			d.log.Warn(err.Error(), "component", "crmd")
-		}
-	case tagEdit:
-		if err := d.edits.Message(msg.From, msg.Payload[1:]); err != nil {
-			d.log.Warn(err.Error())
-		}
-	case tagFlush:
-		d.attrs.flush(string(msg.Payload[1:]))
 	case tagAsk:
 		if err := d.asked(msg.From, msg.Payload[1:]); err != nil {
 			d.log.Warn(err.Error())
@@ -349,18 +250,18 @@ func (d *Daemon) message(ctx context.Context, msg ccm.Message) {
 	case tagV1:
 		d.v1.message(msg.From, msg.Payload[1:])
 	default:
-		d.log.Warn(fmt.Sprintf("message of an unknown kind %q from %s dropped: another version of the program?", msg.Payload[0], msg.From))
+		if err := d.node.Message(msg.From, msg.Payload); err != nil {
+			d.log.Warn(err.Error())
+		}
 	}
 }
 
 // result takes a result of the local resource manager.
 func (d *Daemon) result(r *lrm.Result) {
 	d.v1.result(r)
-	if r.Refused {
-		d.machine.Refused(time.Now(), &r.Op, r.ExitReason)
-		return
+	if !r.Refused {
+		d.alertResult(r)
+		d.wellAgain(r)
 	}
-	d.alertResult(r)
-	d.wellAgain(r)
-	d.machine.Result(time.Now(), r)
+	d.node.Result(r)
 }

@@ -1,11 +1,12 @@
 package daemon
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"strings"
 
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -16,16 +17,51 @@ const guaranteed = "guaranteed"
 // exclusion is "guaranteed", or names every condition that is known to be
 // missing; layer is what the membership layer says.
 func (d *Daemon) exclusion(layer string) string {
-	if fencing, err := cib.ParseBool(controller.Option(d.replica.Root(), "stonith-enabled")); fencing || err != nil { // it is on unless said otherwise
-		layer = guaranteed // one half shoots the other, or waits for a human
+	if d.node.Fencing() && len(d.view.Older) == 0 { // what has no enforced deadline waits for a device or an administrator
+		return guarantee(guaranteed, "", d.guard.Missing(), "")
 	}
-	return exclusion(layer, d.policy(), d.guard.Missing(), notEnforced(d.info.conf.Watchdog, d.opts.NoWatchdog, d.watchdog))
+	policy := ""
+	if len(d.view.Older) > 0 { // it takes over by time alone
+		policy = member.Policy(d.replica.Root())
+	}
+	if d.node.Fencing() {
+		layer = guaranteed
+	}
+	noReset := notEnforced(d.info.conf.Watchdog, d.opts.NoWatchdog, d.watchdog)
+	if d.info.conf.NoSysrqReset && d.watchdog == nil {
+		noReset = "not enforced: no watchdog is in use and sysrq_reset is off, so what cannot be stopped in time stays"
+	}
+	return guarantee(layer, policy, d.guard.Missing(), noReset)
 }
 
-// exclusion joins what the membership layer says with the policy without quorum,
+// exclusionProblems are the sentences of the status about exclusion.
+func (d *Daemon) exclusionProblems() []string {
+	out := d.node.Problems()
+	if d.opts.NoWatchdog && d.info.conf.Watchdog != "" && d.node.Fencing() {
+		out = append(out, cmp.Or(notEnforced(d.info.conf.Watchdog, true, nil), "the watchdog "+d.info.conf.Watchdog+" is not used (--no-watchdog)"))
+	}
+	for _, hook := range []string{guard.ResetFile, guard.StandIn} {
+		if os.Getenv(hook) != "" {
+			out = append(out, fmt.Sprintf("the test hook %s is set for the daemon of %s, so the machine may not really be reset: unset it and restart the daemon", hook, d.opts.Self))
+		}
+	}
+	return out
+}
+
+// twins names the peers of which a second machine is heard.
+func twins(peers []ccm.PeerStatus) (names []string) {
+	for _, p := range peers {
+		if p.Twin != "" {
+			names = append(names, p.Name+" (from "+p.Twin+")")
+		}
+	}
+	return names
+}
+
+// guarantee joins what the membership layer says with the policy without quorum,
 // with why there is no guard, and with why nothing resets this node ("": there
 // is, something does).
-func exclusion(layer, policy, noGuard, noReset string) string {
+func guarantee(layer, policy, noGuard, noReset string) string {
 	var missing []string
 	if layer != guaranteed {
 		missing = append(missing, strings.TrimPrefix(layer, "not guaranteed: "))

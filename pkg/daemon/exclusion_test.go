@@ -21,7 +21,7 @@ func TestExclusionNamesWhatIsMissing(t *testing.T) {
 		{guaranteed, "stop", "the guard has ended (signal: killed)", "", "not guaranteed: the guard has ended (signal: killed), nobody lets go if the daemon dies"},
 		{twonodes, "stop", "", "not enforced: why", twonodes + "; not enforced: why"},
 	} {
-		if got := exclusion(c.layer, c.policy, c.noGuard, c.noReset); got != c.want {
+		if got := guarantee(c.layer, c.policy, c.noGuard, c.noReset); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

@@ -19,6 +19,8 @@ func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource
 		Publish: func(value string) { set(pengine.NoCarrierAttribute, value) },
 	})
 	executor.Before = func(op lrm.Op) { w.Before(op); before(op) }
+	forcing := executor.Forcing
+	executor.Forcing = func(op lrm.Op) { w.Before(op); forcing(op) }
 	executor.After = func(r lrm.Result) { after(r); w.After(r) }
 	return w
 }

@@ -26,6 +26,8 @@ type handover struct {
 	// Watchdog is the descriptor of the open device Path, 0: none.
 	Watchdog int    `json:"watchdog,omitempty"`
 	Path     string `json:"path,omitempty"`
+
+	inPlace bool // there was a handover
 }
 
 // takeHandover returns what the program before this one in the process has
@@ -40,6 +42,7 @@ func takeHandover(log *slog.Logger) (h handover) {
 		log.Error(fmt.Sprintf("%s is not understood: %v", handoverEnv, err))
 		return handover{}
 	}
+	h.inPlace = true
 	if left := time.Duration(h.Stop - ccm.Boottime()); left > 0 {
 		log.Info(fmt.Sprintf("Heartbeat restarted: what runs here stays if a quorum confirms this node within %v", left.Round(time.Millisecond)))
 	} else if h.Stop != 0 {
@@ -62,7 +65,9 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 	if err != nil {
 		return err
 	}
-	_ = s // only whether they can be read counts
+	if view, _ := d.cluster.View(); len(view.Older) > 0 && s.timing.Takeover != d.info.takeover {
+		return fmt.Errorf("%s: the timers cannot change while an older version runs on %s: upgrade that first", s.conf.File, strings.Join(view.Older, ", "))
+	}
 	// What is under way should end first: a program that is not there cannot
 	// learn its result.
 	tick := time.NewTicker(20 * time.Millisecond)

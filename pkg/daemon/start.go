@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,7 +26,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/peinput"
 	"github.com/quorate/quorate/pkg/v1"
 	"github.com/quorate/quorate/pkg/version"
@@ -36,8 +37,6 @@ type nodeInfo struct {
 	uuid   string
 	conf   *hacf.Config
 	budget string
-	// stopBound is how long stops may take when the right to run has ended.
-	stopBound time.Duration
 	// takeover is when a lost node has let go at the latest, lease the length of
 	// a lease.
 	takeover, lease time.Duration
@@ -135,7 +134,7 @@ func pingNodes(conf *hacf.Config) (out []link.PingNode) {
 // wait for the DC to move the resources away.
 func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	begun := time.Now()
-	ready := systemd(log)
+	ready := sync.OnceFunc(systemd(log))
 	s, err := readSettings(o, log)
 	if err != nil {
 		return err
@@ -167,20 +166,16 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	locateSecrets(o.StateDir)
 	again := takeHandover(log)
-	watch, dog, err := startGuard(o, s, again, prio, log.With("component", "guard"))
+	guarding, err := startGuard(o, s, again, prio, ready, log.With("component", "guard"))
 	if err != nil {
 		return err
 	}
+	watch := guarding.guard
 	defer watch.Stop()
 	addrs := newAddresses(watch.State, timing, log.With("component", "guard"))
 	go addrs.run(life)
-	configured := make(chan struct{}, 1)
-	rep := member.NewReplica(func() {
-		select {
-		case configured <- struct{}{}:
-		default:
-		}
-	})
+	configured, published := make(chan struct{}, 1), make(chan struct{}, 1)
+	rep := nodecore.NewState(func() { notice(configured) }, func() { notice(published) })
 	mem := openMemory(o.StateDir, log)
 	defer mem.close()
 	rep.Changed = mem.record
@@ -196,8 +191,9 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	g := newGate(node)
-	addrs.setStays(func(resource string) bool { return !watch.State.Enforced() || !member.Managed(rep.Root(), resource) })
+	if guarding.plan != nil {
+		addrs.follow(guarding.plan)
+	}
 	script := v1Script(o.ConfigDir)
 	plan := new(atomic.Pointer[v1.Plan])
 	plan.Store(s.plan)
@@ -209,11 +205,11 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 			extra = append(extra, "HA_"+v.Name+"="+v.Value)
 		}
 	}
-	release := new(releaseCache)
 	var d *Daemon
 	executor := lrm.Config{
 		Self: o.Self, OCFRoot: o.OCFRoot, RunDir: filepath.Join(o.RunDir, guard.ResourceDir),
-		FeatureSet: version.FeatureSet, Logger: log.With("component", "lrmd"), Gate: g.check,
+		FeatureSet: version.FeatureSet, Logger: log.With("component", "lrmd"), Forcing: addrs.before,
+		Gate:     func(op lrm.Op) error { return node.MayStart(d.node.Commanded(&op)) },
 		ToolsDir: toolsDir(o.RunDir, log), ExtraEnv: extra, HeartbeatDir: filepath.Join(o.ConfigDir, "resource.d"),
 		Before: func(op lrm.Op) {
 			running(log, plan.Load(), script, &op)
@@ -225,8 +221,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		executor.Began = func(op lrm.Op, pid int) { d.call(func() { d.v1.began(&op, pid) }) }
 		executor.Insist = newInsister(s.conf, plan.Load, script, func(resource string) { d.call(func() { d.v1.stopFailed(resource) }) }, log).stop
 	}
-	release.configure(&executor, rep.Root)
-	network := newNetwatch(&executor, watch.State, func(resource string) bool { return member.Managed(rep.Root(), resource) }, again.Stop != 0, log)
+	network := newNetwatch(&executor, watch.State, addrs.managed, guarding.leaseEnd != 0, log)
 	resources := lrm.New(executor)
 	for _, l := range resources.Leftovers() {
 		addrs.hold(l.Op)
@@ -236,24 +231,27 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		text = string(cib.PrintCompact(s.candidate))
 	}
 	d = &Daemon{
-		opts: o, log: log, cluster: node, electorate: node, replica: rep, memory: mem, lrm: resources, gate: g, guard: watch, watchdog: dog, addrs: addrs, inherited: again.Stop, release: release, cutShort: map[string]string{},
-		machine: controller.New(controller.Config{Self: o.Self, UUID: s.uuid,
-			TransitionerID: uuid.NewString(), Deadtime: s.conf.Deadtime, Version: version.Version, Stack: stackName, Candidate: text}),
-		leaseEnd: member.LeaseEnd{StopBound: timing.StopBound, Deadtime: s.conf.Deadtime, Started: begun}, configured: configured,
-		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(), stopBound: timing.StopBound,
+		opts: o, log: log, cluster: node, electorate: node, replica: rep.Replica, memory: mem, lrm: resources, guard: watch, watchdog: guarding.watchdog, addrs: addrs, inherited: guarding.leaseEnd, cutShort: map[string]string{},
+		configured: configured, published: published,
+		agentSetup: guard.Instructions{Scripts: executor.HeartbeatDir, Env: extra, Node: o.Self, OCFRoot: o.OCFRoot, Tools: executor.ToolsDir, CIB: filepath.Join(o.StateDir, "crm", "cib.xml")},
+		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(),
 			takeover: timing.Takeover, lease: timing.Lease, started: begun},
 		hurry: hurry.Done(), failed: node.Done(), said: map[string]bool{}, strikes: map[string]context.CancelCauseFunc{}, questions: questions{waiting: map[uint64]question{}}, outputs: map[string]*output{}, calls: make(chan func(), 64), done: make(chan struct{}), news: make(chan struct{}),
 		file: newCIBFile(o.StateDir, log), reloader: newReloader(o, s, log),
 	}
+	inherited, haresources := guarding.inheritance(o.RunDir, again, log)
+	d.node = nodecore.New(nodecore.Config{Incarnation: node.Incarnation(), Means: guarding.means, Inherited: inherited,
+		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.NewString(), Version: version.Version, Stack: stackName, Candidate: text}},
+		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
+	d.machine, d.edits = d.node.Controller, d.node.Edits
 	d.reloader.restart = func() { d.restartLogged(life, func() {}) }
 	d.reloader.setPlan = func(p *v1.Plan) { d.call(func() { d.v1.replan(p) }) }
 	go d.reloader.run(life, hup)
-	d.v1 = newV1(d, plan, again.Attributes)
+	d.v1 = newV1(d, plan, haresources)
 	if d.v1 != nil {
 		defer d.v1.harc.close()
 	}
-	d.edits = member.NewEdits(o.Self, editHost{d})
-	d.attrs = newAttributes(d)
+	d.attrs = &attributes{d: d}
 	openForced(d)
 	d.takeCuts()
 	d.alerts = newAlerts(log.With("component", "crmd"))
@@ -275,6 +273,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	stopClients := d.startClients(life)
 	ready()
 	d.run(ctx)
+	d.saveAttributes()
 	stopClients(!d.restarts) // a restart in place has no time: the lease runs
 
 	closing, cancel := context.WithTimeout(context.Background(), leaveBound)
@@ -325,30 +324,6 @@ func newTiming(conf *hacf.Config) (agree.Timing, error) {
 	return t, nil
 }
 
-// startGuard opens the watchdog and starts the guard. What an earlier daemon
-// left active was run by a right that is gone and is stopped, unless this
-// program replaces it in the same process and the lease holds.
-func startGuard(o Options, s *settings, again handover, prio int, log *slog.Logger) (*guard.Guard, *guard.Watchdog, error) {
-	var limit int64
-	if again.Stop == 0 {
-		var err error // that guard may have the watchdog, which only one process can open
-		if limit, err = guard.Retire(o.RunDir); err != nil {
-			return nil, nil, err
-		}
-	}
-	dog, err := openWatchdog(o, s, again, log)
-	if again.Stop == 0 {
-		guard.ReleaseLeftovers(o.RunDir, limit, s.timing.StopBound, log)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	opts := guard.Options{RunDir: o.RunDir, Lease: s.timing.Lease, Bound: s.timing.StopBound, Fresh: s.timing.EchoAge,
-		Watchdog: dog, Priority: prio, Stop: again.Stop, ErrOut: os.Stderr, Logger: log}
-	g, err := guard.Start(opts)
-	return g, dog, err
-}
-
 // openWatchdog opens the device of ha.cf, or takes it over.
 func openWatchdog(o Options, s *settings, again handover, log *slog.Logger) (*guard.Watchdog, error) {
 	path := s.conf.Watchdog
@@ -382,7 +357,7 @@ func ccmConfig(life context.Context, s *settings, o Options, rep ccm.Replica, ti
 		return ccm.Config{}, err
 	}
 	return ccm.Config{
-		Node: o.Self, Nodes: slices.Concat(s.conf.Nodes, s.conf.Arbiters), Arbiters: s.conf.Arbiters, Weights: s.conf.Weights,
+		Node: o.Self, Machine: machineID(), Nodes: slices.Concat(s.conf.Nodes, s.conf.Arbiters), Arbiters: s.conf.Arbiters, Weights: s.conf.Weights,
 		Autojoin: s.conf.Autojoin != "none", Ping: len(s.conf.PingNodes)+len(s.conf.PingGroups) > 0,
 		StateDir: o.StateDir, Replica: rep, Work: withAllProcessors, Timing: timing, Quorum: plugins, ClusterID: s.conf.Cluster,
 		ConfigDigest: digestNumber(s.conf), Logger: log.With("component", "ccm"),
@@ -499,4 +474,12 @@ func SelfName() (string, error) {
 		return "", fmt.Errorf("the name of this node (uname -n) is unknown: %w", err)
 	}
 	return strings.ToLower(h), nil
+}
+
+// notice leaves a token in a channel that holds one.
+func notice(ch chan<- struct{}) {
+	select {
+	case ch <- struct{}{}:
+	default:
+	}
 }

@@ -25,7 +25,7 @@ func (soundDisk) Disk() ccm.DiskState { return ccm.DiskState{} }
 func TestForcedTicket(t *testing.T) {
 	d := &Daemon{log: NewLogger(io.Discard, slog.LevelInfo), news: make(chan struct{}), electorate: soundDisk{},
 		machine: controller.New(controller.Config{Self: "n1", UUID: "u1"}), replica: member.NewReplica(func() {})}
-	d.edits = member.NewEdits("n1", editHost{d})
+	d.edits = member.NewEdits("n1", nil)
 	d.forced.path = filepath.Join(t.TempDir(), "forced.xml")
 	now := time.Now()
 	take := func(v ccm.View) {

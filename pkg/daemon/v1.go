@@ -261,19 +261,11 @@ func (x *v1Mode) impose() {
 		d.log.Warn(fmt.Sprintf("crm is off: haresources takes the place of the configuration %s that the cluster had; that is kept in %s", version, copyOf))
 	}
 	d.log.Info(fmt.Sprintf("haresources with %d resource group(s) becomes the configuration of the cluster", len(x.plan.Lines)))
-	d.ownEdit(uuid.NewString(), "putting haresources in force", cib.Op{Verb: cib.VerbReplace, Client: "haresources", Why: "haresources is in force",
+	d.node.OwnEdit(uuid.NewString(), "putting haresources in force", cib.Op{Verb: cib.VerbReplace, Client: "haresources", Why: "haresources is in force",
 		XML: cib.WithVersion(member.Bare(x.plan.Apply(root)), cib.VersionOf(root)), Expect: cib.VersionOf(root).Configuration()})
 }
 
 // What follows does nothing with "crm yes".
-
-// environ is what scripts have in their environment.
-func (x *v1Mode) environ() []string {
-	if x == nil {
-		return nil
-	}
-	return v1Env(x.d.info.conf, x.d.opts)
-}
 
 // attributes are what a program in this one's place is to set again.
 func (x *v1Mode) attributes() []string {
@@ -328,6 +320,7 @@ func (x *v1Mode) stopFailed(resource string) {
 
 // die ends this daemon at once, but for its log: the guard does the rest.
 func (d *Daemon) die() {
+	d.guard.State.Abandon()
 	go func() {
 		if o := d.opts.outlets; o != nil {
 			o.Turn(nil)

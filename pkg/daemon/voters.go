@@ -1,8 +1,6 @@
 package daemon
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -12,6 +10,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -28,29 +27,12 @@ func (d *Daemon) changeVoter(who caller, req *client.Request, reply member.Reply
 	if id == "" {
 		id = uuid.NewString()
 	}
-	d.edits.EditWithin(time.Now(), d.voterBound(), id, encodeVoter(c), reply)
+	d.edits.EditWithin(time.Now(), d.voterBound(), id, nodecore.EncodeVoter(c), reply)
 }
 
 // voterBound is how long a change of the electorate may take: it waits until no
 // lost node can hold a right to run any more.
 func (d *Daemon) voterBound() time.Duration { return member.EditTimeout + 2*d.info.takeover }
-
-// voterPrefix tells a change of the electorate from an encoded cib.Op, which
-// never begins like this.
-var voterPrefix = []byte("voter:")
-
-func encodeVoter(c ccm.VoterChange) []byte {
-	b, err := json.Marshal(c)
-	if err != nil {
-		panic(err) // only strings and numbers
-	}
-	return append(bytes.Clone(voterPrefix), b...)
-}
-
-func decodeVoter(op []byte) (c ccm.VoterChange, ok bool) {
-	text, ok := bytes.CutPrefix(op, voterPrefix)
-	return c, ok && json.Unmarshal(text, &c) == nil
-}
 
 // voterChange puts a change into words.
 func voterChange(c ccm.VoterChange) string {

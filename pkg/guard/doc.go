@@ -3,13 +3,10 @@
 //
 // The daemon writes the end of its right to run into a [State], a page shared
 // with the guard, whenever a quorum confirms it anew. While the daemon lives it
-// releases by itself what it holds; the guard looks only whether it has. When
-// the daemon is dead, the guard starts the stops at the end of the lease. When
-// the daemon lives but has not begun at half of the bound, or not let go at the
-// bound (it hangs, or is stopped), the guard kills it and takes everything away:
-// addresses, the process groups of agents, filesystems. A daemon that holds only
-// addresses loses them first and is killed later: it may just be late. What cannot
-// be taken away resets the machine by one of the ways of [Resets].
+// stops its resources itself. If it is dead, or hangs after the end of the lease, the
+// guard follows the daemon's plan in its place. At each deadline it removes addresses and
+// kills services that are still there, and resets the machine if that is not enough. The
+// decisions are those of [exclusion.Watch].
 //
 // The nouns: [Guard] is the daemon's hold on the process, [State] what the two
 // share, [Watchdog] the open device, [Reset] a way to reset the machine, [Main]

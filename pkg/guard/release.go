@@ -15,93 +15,95 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
-// leftovers returns what the journal says is active or in flight here and has to
-// go.
-func (p *process) leftovers() (out []lrm.Leftover) {
+// held returns what the journal says is active or in flight here.
+func (p *process) held() []lrm.Leftover {
+	if p.state != nil && !p.state.Enforced() {
+		return nil
+	}
 	found, err := lrm.ReadJournal(lrm.JournalFile(filepath.Join(p.runDir, ResourceDir)))
 	if err != nil {
 		p.log.Error(fmt.Sprintf("what is active here is not known: %v", err))
-		return nil
 	}
-	if len(found) == 0 {
-		return nil
-	}
-	in := p.instructions()
-	return slices.DeleteFunc(found, func(l lrm.Leftover) bool {
-		return !in.managed(l.Op.Resource) || !l.InFlight && !l.Promoted && in.demotes(l.Op.Resource)
-	})
+	return found
 }
 
-// left returns the names of the leftovers.
-func (p *process) left() (out []string) {
-	for _, l := range p.leftovers() {
-		if !slices.Contains(out, l.Op.Resource) {
-			out = append(out, l.Op.Resource)
-		}
-	}
-	return out
-}
+// left returns the names of the resources that go at the end of the lease.
+func (p *process) left() []string { return exclusion.Names(p.plan().Goes(p.held())) }
 
-// instructions returns what the daemon has said last. A torn list keeps nothing.
-func (p *process) instructions() (in Instructions) {
-	b, err := os.ReadFile(filepath.Join(p.runDir, keepName))
-	if err == nil && json.Unmarshal(b, &in) != nil {
+// instructions returns what the daemon has said last. A torn file keeps nothing.
+func (p *process) instructions() Instructions {
+	file := filepath.Join(p.runDir, keepName)
+	info, err := os.Stat(file)
+	if old := p.toldBy; err != nil || old != nil && os.SameFile(info, old) && info.ModTime().Equal(old.ModTime()) && info.Size() == old.Size() {
+		return p.told
+	}
+	var in Instructions
+	if b, err := os.ReadFile(file); err != nil || json.Unmarshal(b, &in) != nil {
 		return Instructions{}
+	}
+	if time.Since(info.ModTime()) > time.Second { // or the next version could have the same date
+		p.told, p.toldBy = in, info
 	}
 	return in
 }
 
-// managed reports whether the resource is not on the list of what stays.
-func (in *Instructions) managed(resource string) bool {
-	return !slices.Contains(in.Keep, base(resource))
-}
-
-func (in *Instructions) demotes(resource string) bool {
-	return slices.Contains(in.Demote, base(resource))
-}
-
-// requires is [lrm.Config.Requires]; nil where nothing is known.
-func (in *Instructions) requires() func(string) []string {
-	if in.Requires == nil {
-		return nil
+// plan returns the daemon's plan, or the one that its lists amount to.
+func (p *process) plan() *exclusion.Plan {
+	in := p.instructions()
+	if in.Plan != nil {
+		return in.Plan
 	}
-	return func(resource string) []string { return in.Requires[resource] }
-}
-
-// base is a resource without the number of its instance.
-func base(resource string) string {
-	if i := strings.LastIndexByte(resource, ':'); i > 0 {
-		return resource[:i]
+	plan := &exclusion.Plan{Terms: exclusion.Terms{Holds: map[string]time.Duration{}}, Resources: map[string]exclusion.Rule{}, Requires: in.Requires, Demote: true}
+	if p.state != nil {
+		plan.Bound = time.Duration(p.state.p.bound.Load())
 	}
-	return resource
+	for _, id := range in.Demote {
+		plan.Resources[id] = exclusion.Rule{Shared: true, Demote: time.Minute}
+	}
+	for _, id := range in.Keep {
+		plan.Terms.Holds[id], plan.Resources[id] = exclusion.Kept, exclusion.Rule{Unmanaged: true}
+	}
+	return plan
 }
 
-// cutAddresses removes the addresses among the leftovers, on this thread and
-// without asking anybody. It reports whether all are gone.
-func (p *process) cutAddresses() (gone bool) {
-	gone = true
-	var cuts []Cut
-	for _, l := range p.leftovers() {
-		op := l.Op
-		if !agents.IsAddress(op.Class, op.Provider, op.Type) {
-			continue
+// executor returns how agents are run without the daemon.
+func (p *process) executor(in Instructions) lrm.Config {
+	return lrm.Config{RunDir: filepath.Join(p.runDir, ResourceDir), Logger: p.log, HeartbeatDir: in.Scripts, ExtraEnv: in.Env,
+		Self: in.Node, OCFRoot: in.OCFRoot, ToolsDir: in.Tools}
+}
+
+// cutAddresses removes the addresses that go at the end of the lease.
+func (p *process) cutAddresses() {
+	var ops []lrm.Op
+	for _, l := range p.plan().Goes(p.held()) {
+		if agents.IsAddress(l.Op.Class, l.Op.Provider, l.Op.Type) {
+			ops = append(ops, l.Op)
 		}
+	}
+	var cuts []Cut
+	for _, name := range p.removeAddresses(ops) {
+		cuts = append(cuts, Cut{Resource: name, At: time.Now(), How: lrm.ReleasedByForce, By: "the guard", Reason: "this node, or its daemon, was not run in time"})
+	}
+	noteCuts(p.runDir, cuts, p.log)
+}
+
+// removeAddresses removes addresses on this thread, and returns those that are gone.
+func (p *process) removeAddresses(ops []lrm.Op) (gone []string) {
+	for _, op := range ops {
 		rel, ok := agents.LookupReleaser(op.Class, op.Provider, op.Type)
 		if !ok {
 			continue
 		}
-		cut := Cut{Resource: op.Resource, At: time.Now(), How: lrm.ReleasedByForce, By: "the guard", Reason: "this node, or its daemon, was not run in time"}
 		env := agents.Env{Instance: op.Resource, Params: op.Params, RunDir: filepath.Join(p.runDir, ResourceDir), Stdout: io.Discard, Stderr: io.Discard}
 		if err := rel.Release(env); err != nil {
-			gone = false
-			cut.How, cut.Reason = lrm.NotReleased, err.Error()
 			p.log.Error(fmt.Sprintf("%s: %v", op.Resource, err))
+			continue
 		}
-		cuts = append(cuts, cut)
+		gone = append(gone, op.Resource)
 	}
-	noteCuts(p.runDir, cuts, p.log) // after all are gone: a disk may hang
 	return gone
 }
 
@@ -109,7 +111,8 @@ func (p *process) cutAddresses() (gone bool) {
 // but for what its configuration kept out of the cluster's hands. Call it after
 // Retire and before this node asks for a right to run. bound is how long the stops
 // may take; addresses are taken away at limit, what Retire returned, if that is
-// sooner, for others may take over then.
+// sooner, for others may take over then. The daemon uses [Succeed], which keeps each
+// resource's own deadline.
 func ReleaseLeftovers(runDir string, limit int64, bound time.Duration, log *slog.Logger) {
 	p := &process{runDir: runDir, log: log}
 	left := p.left()
@@ -130,29 +133,51 @@ func ReleaseLeftovers(runDir string, limit int64, bound time.Duration, log *slog
 	p.stopAll(time.Now().Add(bound))
 }
 
-// release stops everything until the limit (CLOCK_BOOTTIME), by force what is
-// left then, and resets the machine if something remains.
-func (p *process) release(limit int64) int {
-	kept := p.stopAll(time.Now().Add(time.Duration(limit - ccm.Boottime())))
-	if len(kept) == 0 {
-		return p.done()
+// follow stops the resources of a dead daemon by its plan. It runs on its own goroutine.
+func (p *process) follow(plan *exclusion.Plan, in Instructions, leaseEnd time.Time) {
+	defer p.stopped.Store(true)
+	began, cfg := time.Now(), p.executor(in)
+	// Some agents read the configuration even to stop, and no daemon would answer them.
+	scratch := filepath.Join(p.runDir, "guard.cib")
+	if b, err := os.ReadFile(in.CIB); err == nil && os.WriteFile(scratch, b, 0o600) == nil {
+		defer os.Remove(scratch)
+		cfg.ExtraEnv = append(slices.Clone(cfg.ExtraEnv), "CIB_file="+scratch)
 	}
-	p.reset(strings.Join(kept, ", ") + " cannot be stopped and this node has no right to run it any more")
-	return 1
+	l := startExecutor(cfg)
+	defer l.Close()
+	l.StopBy(plan.StopPlan(exclusion.Occasion{LeaseEnd: leaseEnd, Leave: began}))
+	for busy := true; busy; time.Sleep(time.Duration(poll)) {
+		progress := l.Progress()
+		p.report(progress.Outcomes)
+		busy = progress.Busy
+	}
+	p.log.Info(fmt.Sprintf("the guard is done after %v", time.Since(began).Round(time.Millisecond)))
 }
 
-// stopAll returns what may still be active.
-func (p *process) stopAll(deadline time.Time) (kept []string) {
-	began := time.Now()
-	in := p.instructions()
-	l := lrm.New(lrm.Config{RunDir: filepath.Join(p.runDir, ResourceDir), Logger: p.log,
-		Managed: in.managed, Demotes: in.demotes, Requires: in.requires(), HeartbeatDir: in.Scripts, ExtraEnv: in.Env})
+func startExecutor(cfg lrm.Config) *lrm.LRM {
+	l := lrm.New(cfg)
 	go func() {
 		for range l.Results() { // nobody is left to hear them
 		}
 	}()
+	return l
+}
+
+// stopAll stops everything by one deadline, and returns what may still be active.
+func (p *process) stopAll(deadline time.Time) []string {
+	cfg, plan, left := p.executor(p.instructions()), p.plan(), p.left()
+	cfg.Requires = plan.StopPlan(exclusion.Occasion{}).Requires
+	cfg.Managed = func(resource string) bool { return slices.Contains(left, resource) }
+	cfg.Demotes = func(resource string) bool { return plan.Times(&lrm.Op{Resource: resource}, true).Demote }
+	l := startExecutor(cfg)
+	defer l.Close()
+	return p.report(l.StopAll(context.Background(), deadline))
+}
+
+// report logs outcomes, keeps them for the status, and returns what may still be active.
+func (p *process) report(outcomes []lrm.Released) (kept []string) {
 	var cuts []Cut
-	for _, r := range l.StopAll(context.Background(), deadline) {
+	for _, r := range outcomes {
 		if r.How == lrm.NotReleased || r.How == lrm.ReleasedByForce {
 			cuts = append(cuts, Cut{Resource: r.Resource, At: time.Now(), How: r.How, Reason: r.Reason, By: "the guard"})
 		}
@@ -163,9 +188,7 @@ func (p *process) stopAll(deadline time.Time) (kept []string) {
 		}
 		p.log.Warn(fmt.Sprintf("%s: %s after %v", r.Resource, r.How, r.Took.Round(time.Millisecond)))
 	}
-	l.Close()
 	noteCuts(p.runDir, cuts, p.log)
-	p.log.Info(fmt.Sprintf("the guard is done after %v", time.Since(began).Round(time.Millisecond)))
 	return kept
 }
 
@@ -173,6 +196,7 @@ func (p *process) stopAll(deadline time.Time) (kept []string) {
 // takes.
 func (p *process) reset(reason string) {
 	for _, r := range p.resets {
+		p.state.flag(flagReset, true)
 		p.log.Error(fmt.Sprintf("this node is reset (%s): %s", r.Name(), reason))
 		if err := r.Reset(reason); err != nil {
 			p.log.Error(fmt.Sprintf("reset by %s: %v", r.Name(), err))

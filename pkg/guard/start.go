@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -33,14 +34,27 @@ type Options struct {
 	Lease, Bound, Fresh time.Duration
 	// Watchdog is the open device, or nil.
 	Watchdog *Watchdog
+	// NoSysrq forbids a reset by sysrq.
+	NoSysrq bool
 	// Priority is the real-time priority of the guard, 0 for the normal class.
 	Priority int
 	// Stop is the end of a lease that holds at the start of this program, because
-	// it replaces one in the same process (nanoseconds of CLOCK_BOOTTIME), or 0.
+	// it takes over from an earlier daemon (nanoseconds of CLOCK_BOOTTIME), or 0.
 	Stop int64
 	// ErrOut takes what the guard says.
 	ErrOut io.Writer
 	Logger *slog.Logger
+}
+
+// Resets returns those of [Resets] that the options allow.
+func (o Options) Resets() []Reset {
+	switch {
+	case !o.NoSysrq:
+		return Resets(o.Watchdog)
+	case o.Watchdog != nil:
+		return WatchdogResets(o.Watchdog)
+	}
+	return nil
 }
 
 // settings are what the guard gets as its argument.
@@ -48,6 +62,7 @@ type settings struct {
 	Priority int           `json:"priority"`
 	Watchdog string        `json:"watchdog,omitempty"`
 	Timeout  time.Duration `json:"timeout,omitempty"`
+	NoSysrq  bool          `json:"no_sysrq,omitempty"`
 	Stands   bool          `json:"stands,omitempty"`
 }
 
@@ -94,7 +109,7 @@ func Retire(runDir string) (limit int64, err error) {
 	for unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
 		pid := lockHolder(runDir)
 		if pid > 1 {
-			limit = max(limit, limitOf(pid))
+			limit = max(limit, limitOf(runDir))
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		if time.Now().After(deadline) {
@@ -107,25 +122,13 @@ func Retire(runDir string) (limit int64, err error) {
 
 // limitOf reads in the page of a guard, which it keeps open, when it will have
 // everything released; 0 where that cannot be known.
-func limitOf(pid int) int64 {
-	file := fmt.Sprintf("/proc/%d/fd/%d", pid, pageFD)
-	if to, err := os.Readlink(file); err != nil || !strings.HasPrefix(to, "/memfd:"+pageName) {
-		return 0
-	}
-	f, err := os.OpenFile(file, os.O_RDWR, 0)
-	if err != nil {
-		return 0
-	}
-	defer f.Close()
-	if i, err := f.Stat(); err != nil || i.Size() < pageSize {
-		return 0
-	}
-	st, err := mapState(f)
-	if err != nil {
+func limitOf(runDir string) int64 {
+	st := previousState(runDir)
+	if st == nil {
 		return 0
 	}
 	defer st.close()
-	if st.checkLayout() != nil || st.Stop() == 0 || !st.Enforced() {
+	if st.Stop() == 0 || !st.Enforced() {
 		return 0
 	}
 	return st.release()
@@ -135,7 +138,7 @@ func limitOf(pid int) int64 {
 // before Stop, or does not look for long. With Options.Stop the guard of the
 // program before this one in the process is replaced, and what is active stays.
 func Start(o Options) (*Guard, error) {
-	st, page, err := newState()
+	st, page, err := newState(o.RunDir)
 	if err != nil {
 		return nil, fmt.Errorf("guard: %w", err)
 	}
@@ -147,13 +150,8 @@ func Start(o Options) (*Guard, error) {
 	st.SetEnforce(true)
 	g := &Guard{State: st, Cut: make(chan struct{}, 1), page: page, opts: o, log: o.Logger, quit: make(chan struct{}), ended: make(chan struct{})}
 	old := 0
-	if o.Stop == 0 {
-		err = g.Instruct(Instructions{})
-	} else {
+	if o.Stop != 0 && guarded(o.RunDir) {
 		old = lockHolder(o.RunDir)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("guard: %w", err)
 	}
 	cmd, err := g.spawn()
 	if err != nil {
@@ -227,7 +225,7 @@ func (g *Guard) spawn() (*exec.Cmd, error) {
 		return nil, err
 	}
 	defer r.Close()
-	set := settings{Priority: g.opts.Priority}
+	set := settings{Priority: g.opts.Priority, NoSysrq: g.opts.NoSysrq}
 	files := []*os.File{r, g.page} // pipeFD, pageFD
 	if d := g.opts.Watchdog; d != nil {
 		set.Watchdog, set.Timeout, set.Stands = d.Path, d.Timeout, d.Stands
@@ -366,6 +364,13 @@ type Instructions struct {
 	// Env what scripts have in their environment beside the usual.
 	Scripts string   `json:"scripts,omitempty"`
 	Env     []string `json:"env,omitempty"`
+	// Node, OCFRoot and Tools are those of [lrm.Config]; CIB is a file with the configuration.
+	Node    string `json:"node,omitempty"`
+	OCFRoot string `json:"ocf_root,omitempty"`
+	Tools   string `json:"tools,omitempty"`
+	CIB     string `json:"cib,omitempty"`
+	// Plan, which the daemon makes, takes the place of Keep, Demote and Requires.
+	Plan *exclusion.Plan `json:"plan,omitempty"`
 }
 
 // Instruct tells the guard what to release at the end of the lease.

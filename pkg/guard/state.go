@@ -3,6 +3,7 @@ package guard
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 	"unsafe"
@@ -16,6 +17,7 @@ import (
 const (
 	lockName = "guard.lock"
 	keepName = "guard.keep"
+	pageFile = "guard.page"
 )
 
 // layout identifies the meaning of the page: a guard of another version than
@@ -32,8 +34,8 @@ type page struct {
 	fresh  atomic.Int64 // how old a base may be for the watchdog to be petted
 	pid    atomic.Int64 // of the daemon
 	flags  atomic.Uint64
-	begun  atomic.Int64 // the end of the lease for which the daemon has begun to release, 0: none
-	cut    atomic.Int64 // the end of the lease for which the guard took addresses away under a live daemon
+	pulse  atomic.Int64 // when the daemon last showed that it is releasing
+	cut    atomic.Int64 // the end of the lease for which the guard enforced a deadline
 	seen   atomic.Int64 // when the guard last looked
 	ready  atomic.Int64 // the process id of the guard that has begun to look
 	want   atomic.Int64 // the guard wants a byte when a quorum confirms the lease next
@@ -44,6 +46,8 @@ const (
 	flagGoodbye             // the daemon has released everything and leaves
 	flagRestart             // the daemon is replaced in its process: its end is planned
 	flagFence               // this node ends itself: a watchdog is left to fire
+	flagRelease             // the resources stop, whether or not a new daemon comes
+	flagReset               // the guard is resetting the machine
 )
 
 // State is the page the daemon shares with its guard.
@@ -57,14 +61,31 @@ const (
 	pageName = "quorate-guard" // of its memory, below /proc
 )
 
-// newState makes the page. It is memory only: a store to a page of a file can
-// wait for the disk, and with it everything the daemon does.
-func newState() (*State, *os.File, error) {
+// pageMemory returns a file for the page. It must be memory only: a store to a page of a
+// disk can wait, and with it everything the daemon does. In a run directory on tmpfs it has a
+// name, so that the lease outlives both processes.
+func pageMemory(runDir string) (*os.File, error) {
+	var fs unix.Statfs_t
+	if unix.Statfs(runDir, &fs) == nil && fs.Type == unix.TMPFS_MAGIC {
+		file := filepath.Join(runDir, pageFile)
+		_ = os.Remove(file) // an earlier guard may still have it
+		if os.WriteFile(file, make([]byte, pageSize), 0o600) == nil {
+			return os.OpenFile(file, os.O_RDWR, 0)
+		}
+	}
 	fd, err := unix.MemfdCreate(pageName, unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, err
+	}
+	return os.NewFile(uintptr(fd), "guard state"), nil
+}
+
+// newState makes the page.
+func newState(runDir string) (*State, *os.File, error) {
+	f, err := pageMemory(runDir)
 	if err != nil {
 		return nil, nil, err
 	}
-	f := os.NewFile(uintptr(fd), "guard state")
 	if err := f.Truncate(pageSize); err != nil {
 		f.Close()
 		return nil, nil, err
@@ -109,9 +130,13 @@ func (s *State) base() int64 { return s.p.stop.Load() - s.p.lease.Load() }
 // release returns when everything must be released.
 func (s *State) release() int64 { return s.p.stop.Load() + s.p.bound.Load() }
 
-// Begun notes that the daemon has begun to release everything, because the
-// lease that ends at stop is over.
-func (s *State) Begun(stop int64) { s.p.begun.Store(stop) }
+// Begun notes that the daemon is releasing its resources, because the lease that ends at
+// stop is over. The daemon repeats it while that lasts; otherwise it counts as hung.
+func (s *State) Begun(stop int64) { s.p.pulse.Store(max(stop, ccm.Boottime())) }
+
+// Abandon has the guard stop the resources as soon as the daemon is dead. No later daemon
+// keeps them running.
+func (s *State) Abandon() { s.flag(flagRelease, true) }
 
 // Cut returns the end of the lease for which the guard has taken addresses away
 // although the daemon lives, because it did not in time; 0: never.

@@ -21,6 +21,8 @@ type Plan struct {
 	// no-quorum-policy=demote.
 	KeepShared bool `json:"keep_shared,omitempty"`
 	Demote     bool `json:"demote,omitempty"`
+	// Maintenance is that of the [Situation].
+	Maintenance bool `json:"maintenance,omitempty"`
 	// Bound is the stop bound. Patience is the time from the end of the lease until the
 	// node has been without quorum for deadtime. Grace is how long after a deadline a
 	// reset is still in time. Watchdog is its period, 0 without one.
@@ -33,7 +35,7 @@ type Plan struct {
 // Plan returns the plan of a node that has these terms in force.
 func (r *Rules) Plan(s Situation, t Terms) *Plan {
 	p := &Plan{Terms: Terms{Mode: t.Mode, Holds: t.Holds}, Resources: r.Resources, Requires: r.Requires, KeepShared: r.Keeps(s) != 0, Demote: r.Policy == "demote",
-		Bound: s.Timing.StopBound, Patience: s.Timing.Deadtime + s.Timing.Beat - s.Timing.Lease, Grace: s.Timing.Slack() / 2}
+		Maintenance: s.Maintenance, Bound: s.Timing.StopBound, Patience: s.Timing.Deadtime + s.Timing.Beat - s.Timing.Lease, Grace: s.Timing.Slack() / 2}
 	if s.Watchdog {
 		p.Watchdog = s.Timing.Watchdog
 	}

@@ -107,7 +107,8 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 			m = &miss{key: l.Op.TransitionKey, leaseEnd: s.LeaseEnd, resetAt: at(t.Deadline + p.Grace)}
 			if t.Address {
 				v.Withdraw, m.resetAt = append(v.Withdraw, l.Op), max(m.resetAt, s.Now+1)
-			} else {
+			}
+			if !t.Address || l.InFlight {
 				v.Kill = append(v.Kill, l.Op)
 			}
 			if w.woke > at(t.Force) { // force has had no chance yet

@@ -78,8 +78,8 @@ func New(cfg Config, state *State, host Host) *Node {
 	return n
 }
 
-// Start takes over the inheritance and the first view.
-func (n *Node) Start(v ccm.View) {
+// Start takes over the inheritance and the stored configuration.
+func (n *Node) Start() {
 	n.started = n.host.Now()
 	if p := n.cfg.Inherited.Plan; p != nil {
 		n.pub.inForce, n.rules.Resources = p.Terms, p.Resources
@@ -87,7 +87,6 @@ func (n *Node) Start(v ccm.View) {
 	n.restoreAttributes(n.cfg.Inherited.Attributes)
 	n.configure()
 	n.reportUnprobed()
-	n.View(v)
 }
 
 func (n *Node) logf(level slog.Level, component, format string, a ...any) {

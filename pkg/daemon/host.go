@@ -1,0 +1,135 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
+	"github.com/quorate/quorate/pkg/member"
+)
+
+// coreHost is the daemon as its node core sees it: a [nodecore.Host].
+type coreHost struct {
+	*Daemon
+	*lrm.LRM
+	layer *ccm.Node
+	life  context.Context
+	// intervened is the last intervention of the guard that the core was told of.
+	intervened int64
+}
+
+// wallTime converts a time of CLOCK_BOOTTIME.
+func wallTime(boot int64) time.Time { return time.Now().Add(time.Duration(boot - ccm.Boottime())) }
+
+func (h *coreHost) Now() time.Time { return time.Now() }
+func (h *coreHost) NewID() string  { return uuid.NewString() }
+
+// Later does not wait: the caller may be the owner goroutine itself.
+func (h *coreHost) Later(f func()) { go h.call(f) }
+
+func (h *coreHost) Schedule(e controller.Schedule) { go h.schedule(e) }
+
+func (h *coreHost) Fence(o fencing.Order) {
+	ctx, cancel := context.WithCancelCause(h.life)
+	h.strikes[o.Name()] = cancel
+	go func() {
+		defer cancel(nil)
+		h.strike(ctx, o)
+	}()
+}
+
+func (h *coreHost) CancelFence(name string) {
+	if cancel := h.strikes[name]; cancel != nil {
+		cancel(errReturned)
+	}
+}
+
+func (h *coreHost) Exit(suicide bool) {
+	h.fencing = suicide
+	h.leave()
+}
+
+func (h *coreHost) Lease() ccm.LeaseState {
+	lease, _ := h.layer.Lease()
+	return lease
+}
+
+func (h *coreHost) QuorumWithout(names []string) bool { return h.layer.QuorumWithout(names) }
+func (h *coreHost) Send(to string, payload []byte)    { h.layer.Send(to, payload) }
+func (h *coreHost) SendControl(e controller.Send)     { h.layer.Send(e.To, nodecore.ControlPayload(e)) }
+func (h *coreHost) Shun(node string, d time.Duration) { h.layer.Shun(node, d) }
+
+func (h *coreHost) Propose(id string, op []byte, done func(error)) {
+	go func() {
+		if c, ok := nodecore.DecodeVoter(op); ok {
+			ctx, cancel := context.WithTimeout(h.life, h.voterBound())
+			defer cancel()
+			done(h.layer.ChangeVoter(ctx, id, c))
+			return
+		}
+		ctx, cancel := context.WithTimeout(h.life, member.EditTimeout)
+		defer cancel()
+		_, err := h.layer.Propose(ctx, id, op)
+		done(err)
+	}()
+}
+
+func (h *coreHost) Certify(in ccm.Instance) {
+	go func() {
+		ctx, cancel := context.WithTimeout(h.life, time.Second)
+		defer cancel()
+		expired, err := h.layer.Certify(ctx, in)
+		if err != nil {
+			h.log.Debug(fmt.Sprintf("certificate for view %d: %v", in.Number, err))
+		}
+		h.call(func() { h.node.Certified(in, expired) })
+	}()
+}
+
+func (h *coreHost) Execute(op lrm.Op) {
+	h.v1.executing(&op)
+	h.LRM.Execute(op)
+}
+
+func (h *coreHost) Instruct(plan *exclusion.Plan) error {
+	h.addrs.follow(plan)
+	in := h.agentSetup
+	in.Plan = plan
+	return h.guard.Instruct(in)
+}
+
+func (h *coreHost) Pulse()     { h.guard.State.Begun(h.guard.State.Stop()) }
+func (h *coreHost) SelfFence() { h.guard.State.Fence() }
+
+func (h *coreHost) Intervened() (time.Time, bool) {
+	leaseEnd := h.guard.State.Cut()
+	if leaseEnd == h.intervened {
+		return time.Time{}, false
+	}
+	h.intervened = leaseEnd
+	return wallTime(leaseEnd), true
+}
+
+func (h *coreHost) Log(level slog.Level, component, text string) {
+	h.log.Log(h.life, level, text, "component", component)
+}
+
+func (h *coreHost) StatusChanged()                      { h.changed() }
+func (h *coreHost) Fenced(e controller.Fenced)          { h.alertFenced(e) }
+func (h *coreHost) AttributeWritten(name, value string) { h.alertAttribute(name, value) }
+
+func (h *coreHost) Released(r lrm.Released) {
+	if r.How == lrm.ReleasedByForce || r.How == lrm.NotReleased {
+		h.cut([]guard.Cut{{Resource: r.Resource, At: time.Now(), How: r.How, Reason: r.Reason}})
+	}
+}
