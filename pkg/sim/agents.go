@@ -6,9 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/controller"
 )
 
@@ -17,6 +18,9 @@ type resource struct {
 	name string
 	// cloned: it is a clone's or promotable. shared: it may be active on several nodes.
 	cloned, shared bool
+	// everywhere: its clone may have an instance on every node. multiPrimary: more than
+	// one may be promoted.
+	address, everywhere, promotable, multiPrimary bool
 	// startTime and stopTime are how long its operations take, at most.
 	start, stop time.Duration
 	// set is equal for resources that depend on one another.
@@ -60,7 +64,7 @@ type agentFault struct{ resource, kind, op string }
 
 // operation is an execution of an agent.
 type operation struct {
-	d     *daemon
+	x     *executor
 	exec  *lrm.Execution
 	inst  *instance
 	began int64
@@ -84,6 +88,7 @@ func (s *sim) readResources(root *cib.Element) error {
 			case "primitive":
 				// A fence device is nothing that two nodes could hurt.
 				r := &resource{name: c.ID(), cloned: shared, shared: shared || c.Get("class") == "stonith", start: defaultStart, stop: defaultStop, downAt: -1}
+				r.address = agents.IsAddress(c.Get("class"), c.Get("provider"), c.Get("type"))
 				if m, ok := s.sc.Models[r.name]; ok {
 					r.start, r.stop = m.Start, m.Stop
 				}
@@ -100,7 +105,11 @@ func (s *sim) readResources(root *cib.Element) error {
 					}
 				}
 			case "clone", "master":
+				first := len(s.order)
 				walk(c, true)
+				for _, name := range s.order[first:] {
+					s.rsc[name].readClone(c)
+				}
 			}
 		}
 	}
@@ -115,6 +124,22 @@ func (s *sim) readResources(root *cib.Element) error {
 		}
 	}
 	return nil
+}
+
+// readClone notes what the clone of a resource allows.
+func (r *resource) readClone(clone *cib.Element) {
+	r.everywhere, r.promotable = true, clone.Name == "master"
+	clone.Walk(func(e *cib.Element) bool {
+		switch value := e.Get("value"); e.Get("name") {
+		case "clone-max", "clone-node-max", "globally-unique":
+			r.everywhere = false
+		case "promotable":
+			r.promotable, _ = cib.ParseBool(value) // anything else is false
+		case "promoted-max", "master-max":
+			r.multiPrimary = value != "1"
+		}
+		return true
+	})
 }
 
 // ordered reports whether the members of a group start one after another.
@@ -160,63 +185,15 @@ func (n *node) instances() []*instance {
 	return append(out, n.copies...)
 }
 
-// dispatch starts what the queues let go, and asks to be called again.
-func (d *daemon) dispatch() {
-	for _, e := range d.core.Tick(d.now()) {
-		d.execute(e)
-	}
-	due, ok := d.core.Due()
-	if !ok || due.Equal(d.lrmAt) {
-		return
-	}
-	d.lrmAt = due
-	d.lrmGen++
-	gen := d.lrmGen
-	d.n.daemonAfter(d, d.n.clk.until(d.n.s.now, d.n.local()+int64(due.Sub(d.now()))), func() {
-		if d.lrmGen == gen {
-			d.lrmAt = time.Time{}
-			d.dispatch()
-		}
-	})
-}
-
-// execute begins an operation; what may bring a resource up asks the membership
-// layer first, at this very moment.
-func (d *daemon) execute(e *lrm.Execution) {
-	o := &operation{d: d, exec: e, began: d.n.s.now, inst: d.n.instance(e.Op().Resource)}
-	d.flight[e.CallID()] = o
-	if !activates(e.Op().Name) {
-		o.begin()
-		return
-	}
-	in := d.gate.Take(e.Op().TransitionKey)
-	d.run(func() {
-		err := d.m.MayStart(d.n.local(), agree.Ballot(in))
-		if d.n.s.opts.Plant.Has(PlantWake) && d.n.s.now == max(d.n.frozen, d.n.hung) {
-			err = nil
-		}
-		d.owner(func() {
-			switch {
-			case o.over: // cut meanwhile
-			case err != nil:
-				o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, Refused: true, ExitReason: err.Error()})
-			default:
-				d.n.s.checks.gated(d, e.Op(), in)
-				o.begin()
-			}
-		})
-	})
-}
-
 // begin lets the agent work.
 func (o *operation) begin() {
-	n, s, op := o.d.n, o.d.n.s, o.exec.Op()
+	n, s, op := o.x.n, o.x.n.s, o.exec.Op()
 	o.begun = true
 	if o.inst == nil { // an orphan of the configuration
-		n.daemonAfter(o.d, int64(monitorTime), func() { o.finish(lrm.Result{RC: missing(op.Name)}) })
+		o.x.after(int64(monitorTime), func() { o.finish(lrm.Result{RC: missing(op.Name)}) })
 		return
 	}
-	if old := o.inst.op; old != nil && old != o && !old.over && old.d == o.d && old.exec.Op().Name != "monitor" {
+	if old := o.inst.op; old != nil && old != o && !old.over && old.x == o.x && old.exec.Op().Name != "monitor" {
 		s.fail("I5", "%s of %s begins on %s while %s is under way", op.Name, op.Resource, n.name, old.exec.Op().Name)
 	}
 	if op.Name != "monitor" && op.Name != "notify" {
@@ -231,7 +208,8 @@ func (o *operation) begin() {
 	if activates(op.Name) {
 		s.checks.starting(o.inst, op.Name)
 		o.inst.released = false
-		n.guardCheck()
+	} else if op.TransitionKey == "" && op.Name != "monitor" {
+		s.checks.stopping(o.inst, op.Name)
 	}
 	n.expireFaults()
 	took := o.duration()
@@ -254,8 +232,8 @@ func missing(op string) int {
 
 // duration draws how long the agent takes.
 func (o *operation) duration() int64 {
-	r := o.d.n.r
-	if o.d.n.s.sc.Steady {
+	r := o.x.n.r
+	if o.x.n.s.sc.Steady {
 		switch o.exec.Op().Name {
 		case "start", "promote", "migrate_from":
 			return int64(o.inst.rsc.start) / 2
@@ -284,7 +262,7 @@ func (n *node) has(resource, kind, op string) bool {
 
 // done is the end of the agent's work, or its death at the timeout.
 func (o *operation) done(timeout bool) {
-	n, op, i := o.d.n, o.exec.Op(), o.inst
+	n, op, i := o.x.n, o.exec.Op(), o.inst
 	if o.over {
 		return
 	}
@@ -296,6 +274,7 @@ func (o *operation) done(timeout bool) {
 	lies := n.has(op.Resource, "lies", op.Name)
 	switch {
 	case timeout:
+		n.s.checks.broken = true
 		r.RC, r.Status, r.ExitReason = lrm.ErrGeneric, lrm.TimedOut, fmt.Sprintf("%s did not end within %s", op.Name, op.Timeout)
 		if activates(op.Name) && n.r.chance(2) {
 			i.set(true)
@@ -330,17 +309,17 @@ func (o *operation) finish(r lrm.Result) {
 		return
 	}
 	o.over = true
-	d, n := o.d, o.d.n
+	x, n := o.x, o.x.n
 	if o.inst != nil && o.inst.op == o {
 		o.inst.op = nil
 	}
 	ran := n.clk.steady(o.began)
-	n.daemonAfter(d, 0, func() {
-		delete(d.flight, o.exec.CallID())
+	x.after(0, func() {
+		delete(x.flight, o.exec.CallID())
 		r.Op, r.CallID = *o.exec.Op(), o.exec.CallID()
 		r.LastRun, r.ExecTime = ran, time.Duration(n.s.now-o.began)
-		d.core.Finished(o.exec, r, d.now())
-		d.dispatch()
+		x.core.Finished(o.exec, r, n.now())
+		x.dispatch()
 	})
 }
 
@@ -349,7 +328,7 @@ func (o *operation) cut() {
 	if o.over {
 		return
 	}
-	if o.inst != nil && o.inst.op == o && activates(o.exec.Op().Name) && o.begun && o.d.n.r.chance(2) {
+	if o.inst != nil && o.inst.op == o && activates(o.exec.Op().Name) && o.begun && o.x.n.r.chance(2) {
 		o.inst.set(true)
 	}
 	o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, ExitReason: o.exec.Op().Name + " was killed"})
@@ -357,12 +336,13 @@ func (o *operation) cut() {
 
 // result takes a result of the local resource manager's core.
 func (d *daemon) result(r lrm.Result) {
-	d.owner(func() {
-		if d.n.s.traced() {
+	d.unread++
+	deliver := func() {
+		if d.unread--; d.n.s.traced() {
 			d.n.s.logf(d.n, "lrmd: %s rc=%d status=%d refused=%v %s", r.Op.Key(), r.RC, int(r.Status), r.Refused, r.ExitReason)
 		}
 		if r.Refused {
-			d.ctl.Refused(d.now(), &r.Op, r.ExitReason)
+			d.node.Result(&r)
 			return
 		}
 		if r.Status != lrm.Cancelled && (r.Status != lrm.Done || r.Failure()) {
@@ -373,8 +353,15 @@ func (d *daemon) result(r lrm.Result) {
 		} else if r.Status == lrm.Done {
 			delete(d.doubtful, base(r.Op.Resource))
 		}
-		d.ctl.Result(d.now(), &r)
-	})
+		if i := d.n.instance(r.Op.Resource); i != nil && r.Succeeded() {
+			i.released = i.released || r.Op.Name == "stop" && r.Op.TransitionKey == ""
+			if i.rsc.promotable && r.Op.Name == "start" {
+				d.node.SetAttribute(attrd.Update{Name: "master-" + i.rsc.name, Value: "100"})
+			}
+		}
+		d.node.Result(&r)
+	}
+	d.n.daemonAfter(d, 0, func() { d.owner(deliver) })
 }
 
 // monitor is what an honest agent says.
@@ -397,8 +384,11 @@ func (i *instance) apply(op string) {
 		i.set(false)
 	case "promote":
 		i.promoted = i.active
+		i.n.s.tell(i.n, "%s is promoted", i.name)
+		i.n.s.checks.promoted(i.rsc)
 	case "demote":
 		i.promoted = false
+		i.n.s.tell(i.n, "%s is demoted", i.name)
 	}
 }
 
@@ -414,15 +404,16 @@ func (i *instance) set(active bool) {
 	i.n.s.checks.changed(i)
 }
 
-// takeAway ends the resource here and whatever its agent is doing.
+// takeAway kills the resource here, and an agent that is starting it.
 func (i *instance) takeAway(how string) {
-	if o := i.op; o != nil {
+	if o := i.op; o != nil && o.exec.Op().Name != "stop" {
 		o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, ExitReason: o.exec.Op().Name + " was killed"})
-		i.op = nil
 	}
-	if i.active {
-		i.n.s.tell(i.n, "%s is taken away %s", i.name, how)
+	if !i.active || !i.rsc.address && i.n.has(i.name, "fails", "force") {
+		return
 	}
+	i.n.s.tell(i.n, "%s is taken away %s", i.name, how)
+	i.n.s.checks.forcing(i)
 	i.set(false)
 }
 
@@ -444,6 +435,9 @@ func (d *daemon) checkCommand(e *controller.Execute) {
 	d.executed[key] = true
 	if e.Op.Name == "stop" || e.Op.Name == "migrate_to" {
 		s.checks.commanded(d, &e.Op)
+	}
+	if e.Op.Name == "demote" && s.sc.services != "" && s.checks.excuses[-1] < s.now && s.checks.stoppedUntil < s.now {
+		s.checks.needs("%s is demoted on %s", e.Op.Resource, d.n.name)
 	}
 }
 

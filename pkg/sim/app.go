@@ -5,14 +5,14 @@ import (
 	"errors"
 	"hash/fnv"
 
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
 // app is the replicated configuration with the list of the changes that made
 // it, which invariant I4 is about.
 type app struct {
 	s   *sim
-	rep *member.Replica
+	rep *nodecore.State
 	log []logged
 }
 

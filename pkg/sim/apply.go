@@ -19,7 +19,18 @@ func (s *sim) apply(e *Step) {
 		s.tell(nil, "%s", stepText(e))
 	}
 	ok := true
+	s.checks.noteStep(e)
 	switch e.Verb {
+	case "restart", "reload":
+		ok = n.restartInPlace(time.Duration(e.Amount))
+	case "maintenance":
+		s.during(e, func() { ok = s.maintain(n, true) }, func() { s.maintain(n, false) })
+	case "shutdown":
+		s.stopCluster(e.For)
+	case "twin":
+		ok = s.clone(n, e.lasts())
+	case "outage":
+		s.during(e, func() { s.eachPath(s.net.cut) }, func() { s.eachPath(s.net.mend) })
 	case "add", "remove", "votes":
 		ok = s.electorate(e, n)
 	case "crash", "boot", "kill", "freeze", "hang", "stop", "start":
@@ -63,6 +74,7 @@ func (s *sim) apply(e *Step) {
 	case "agent":
 		s.checks.excuse(e.Resource, e.lasts())
 		n.faults[agentFault{e.Resource, e.Kind, e.Op}] = s.now + int64(e.lasts())
+		n.faulty[e.Resource] = max(n.faulty[e.Resource], s.now+int64(e.lasts()+aftermath))
 	case "device":
 		s.checks.excuse("", e.lasts())
 		s.devices[deviceFault{e.Resource, e.Kind}] = s.now + int64(e.lasts())
@@ -367,7 +379,7 @@ func (s *sim) confirm(down *node) bool {
 // idInCIB is the node's id as the configuration has it.
 func (n *node) idInCIB() string {
 	if n.d != nil {
-		for _, e := range n.d.config.Path("configuration", "nodes").All("node") {
+		for _, e := range n.d.app.rep.Root().Path("configuration", "nodes").All("node") {
 			if e.Get("uname") == n.name {
 				return e.ID()
 			}

@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/member"
 )
 
 // checker watches over the invariants.
@@ -33,7 +32,10 @@ type checker struct {
 	doubled map[string]double
 	unsafe  bool // the quorum rule allows two owners
 	fenced  bool // but lost nodes are fenced, so that there are none
-	keeps   bool // no-quorum-policy leaves resources where they are without a quorum
+	// Until when faults, and planned stops of daemons, may have consequences; lastStep is
+	// when the last step was that is no fault.
+	faultUntil, stoppedUntil, lastStep int64
+	broken                             bool // a resource or an agent has failed, which may take a cleanup
 }
 
 // double is a time with two owners that no software can prevent: the quorum rule
@@ -56,9 +58,6 @@ func (c *checker) init(s *sim) {
 	c.unsafe = !s.quorum.Meets(v)
 	fencing, err := cib.ParseBool(controller.Option(s.sc.CIB, "stonith-enabled"))
 	c.fenced = fencing || err != nil // it is on unless said otherwise
-	c.keeps = member.KeepsResources(member.Policy(s.sc.CIB)) || slices.ContainsFunc(s.sc.Steps, func(e Step) bool {
-		return e.Verb == "set" && e.Name == "no-quorum-policy" && member.KeepsResources(e.Value)
-	})
 	if len(v) == 2 && slices.Contains(s.sc.quorumPlugins(), "twonodes") {
 		// Equal votes make a tie that twonodes breaks.
 		c.unsafe = c.unsafe || slices.ContainsFunc(s.sc.Steps, func(e Step) bool { return e.Verb == "votes" })
@@ -176,7 +175,7 @@ func (c *checker) starting(i *instance, op string) {
 		if n == i.n || !o.busy() || n.still || op == "migrate_from" {
 			continue
 		}
-		if c.excused(o) || c.unsafe || c.keeps {
+		if c.excused(o) || c.unsafe || n.spectre && !i.rsc.address {
 			continue
 		}
 		c.s.fail("I6", "%s begins to start on %s while %s runs it or has it in flight", i.rsc.name, i.n.name, n.name)
@@ -242,6 +241,7 @@ func (c *checker) weigh(r *resource) {
 		r.downAt = -1
 	}
 	if r.shared {
+		c.promoted(r)
 		return
 	}
 	old, there := c.doubled[r.name]
@@ -251,7 +251,7 @@ func (c *checker) weigh(r *resource) {
 		switch {
 		case rogue:
 			s.stats.Excused++
-		case c.keeps || c.unsafe && (!c.fenced || lied):
+		case lied && !r.address || c.unsafe && (!c.fenced || lied):
 			if lied {
 				s.stats.Lied++
 			} else {
@@ -290,7 +290,7 @@ func (c *checker) excuse(resource string, lasts time.Duration) {
 	if r := c.s.rsc[resource]; r != nil {
 		set = r.set
 	}
-	c.excuses[set] = max(c.excuses[set], c.s.now+int64(min(lasts, time.Hour)+excusedFor))
+	c.excuses[set] = max(c.excuses[set], c.s.now+int64(min(lasts, time.Hour)+excusedFor+c.s.sc.stopTimes()))
 }
 
 // commanded looks at a stop that the DC asks for: where the configuration has no
@@ -300,13 +300,13 @@ func (c *checker) excuse(resource string, lasts time.Duration) {
 func (c *checker) commanded(d *daemon, op *lrm.Op) {
 	s := c.s
 	i := d.n.instance(op.Resource)
-	if !s.sc.Sticky || s.sc.RandomViews || i == nil || i.rsc.shared || !i.active || c.excuses[i.rsc.set] > s.now || c.excuses[-1] > s.now || c.unsafe || c.keeps {
+	if !s.sc.Sticky || s.sc.RandomViews || i == nil || i.rsc.shared || !i.active || c.excuses[i.rsc.set] > s.now || c.excuses[-1] > s.now || c.unsafe {
 		return
 	}
 	if o, _ := c.owners(i.rsc); len(o) != 1 || d.ending || d.asked || d.n.stopped {
 		return
 	}
-	if standby(d.config, d.n.name) {
+	if standby(d.app.rep.Root(), d.n.name) {
 		return // the wish stands, however long a stop that failed has put it off
 	}
 	for _, r := range s.rsc {

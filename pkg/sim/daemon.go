@@ -6,14 +6,14 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 )
 
-// daemon is one life of the daemon of a node: the cores, and what package daemon
-// does to join them.
+// daemon is one life of the daemon of a node: the agreement with its runner, and the
+// node core.
 type daemon struct {
 	n   *node
 	inc uint64
@@ -37,19 +37,15 @@ type daemon struct {
 	silent                     bool // leaving
 
 	// The owner.
-	ctl      *controller.Machine
-	core     *lrm.Core
-	gate     member.Gate
+	node     *nodecore.Node      // nil on an arbiter
+	ctl      *controller.Machine // the node's, like edits
 	edits    *member.Edits
-	leaseEnd member.LeaseEnd
+	x        *executor
+	unread   int // results on their way to the node
 	view     ccm.View
-	config   *cib.Element
-	changed  bool // the replica is new
+	changed  bool // the state is new
 	tickGen  int
 	tickAt   int64
-	lrmGen   int
-	lrmAt    time.Time
-	flight   map[int]*operation // under way, by call
 	editNo   int
 	ending   bool
 	asked    bool     // to stop in order, which may have to wait for a quorum
@@ -61,44 +57,45 @@ type daemon struct {
 	spared   map[string]bool // strikes that are given up
 }
 
-func newDaemon(n *node, inc uint64) *daemon {
-	d := &daemon{n: n, inc: inc, waiting: map[uint64]func(outcome){}, flight: map[int]*operation{}, executed: map[string]bool{}, doubtful: map[string]bool{}, spared: map[string]bool{}}
-	d.app = &app{s: n.s, rep: member.NewReplica(func() { d.changed = true })}
-	d.core = lrm.NewCore(8, d.result)
+func newDaemon(n *node, inc uint64, inherited nodecore.Inheritance) *daemon {
+	d := &daemon{n: n, inc: inc, waiting: map[uint64]func(outcome){}, executed: map[string]bool{}, doubtful: map[string]bool{}, spared: map[string]bool{}}
+	d.app = &app{s: n.s, rep: nodecore.NewState(d.stateChanged, d.stateChanged)}
 	if n.arbiter {
 		return d
 	}
-	d.ctl = controller.New(controller.Config{Self: n.name, UUID: "id-" + n.name,
-		TransitionerID: fmt.Sprintf("%s-%d", n.name, inc), Candidate: n.s.config, Deadtime: n.s.sc.Deadtime, Version: "simulated", Stack: "quorate",
-		Secretive: n.s.opts.Plant.Has(PlantNoInFlight)})
-	d.edits = member.NewEdits(n.name, d)
-	d.leaseEnd = member.LeaseEnd{StopBound: n.s.timing.StopBound, Deadtime: n.s.timing.Deadtime, Started: n.clk.steady(n.s.now)}
+	d.x = n.newExecutor(d, d.result)
+	d.node = nodecore.New(nodecore.Config{Incarnation: inc, Inherited: inherited, Means: exclusion.Means{Timing: n.timing, Watchdog: n.s.sc.Watchdog, Reset: true},
+		Controller: controller.Config{Self: n.name, UUID: "id-" + n.name, TransitionerID: fmt.Sprintf("%s-%d", n.name, inc), Candidate: n.s.config,
+			Version: "simulated", Stack: "quorate", Secretive: n.s.opts.Plant.Has(PlantNoInFlight)}}, d.app.rep, d)
+	d.ctl, d.edits = d.node.Controller, d.node.Edits
 	return d
 }
 
+// stateChanged wakes the owner.
+func (d *daemon) stateChanged() {
+	if !d.changed {
+		d.changed = true
+		d.n.daemonAfter(d, 0, func() { d.owner(func() { d.changed = false }) })
+	}
+}
+
 // now is the time for what measures durations.
-func (d *daemon) now() time.Time { return d.n.clk.steady(d.n.s.now) }
+func (d *daemon) now() time.Time { return d.n.now() }
 
 func (d *daemon) start() {
 	d.view = ccm.ViewOf(d.m.View())
-	d.config = d.app.rep.Root()
-	if d.ctl == nil { // an arbiter
-		d.pump()
-		return
-	}
-	d.n.guard.serve(d)
-	d.pump()
 	d.owner(func() {
-		d.configure()
+		d.node.Start()
 		d.takeView(d.view)
 	})
+	d.pump()
 }
 
 // owner does something as the goroutine that owns the controller: now, or after
 // what that is at. Then it carries out what the controller wants, in order, until
 // that wants nothing more.
 func (d *daemon) owner(f func()) {
-	if d.ctl == nil {
+	if d.ctl == nil || d.ending {
 		return // an arbiter decides nothing
 	}
 	d.todo = append(d.todo, f)
@@ -112,33 +109,13 @@ func (d *daemon) owner(f func()) {
 			d.todo = nil
 		}
 		f()
-		d.effects()
+		d.node.Settle()
+		if d.n.s.opts.Plant.Has(plantTimeOnly) {
+			d.ctl.Exclusion(nil, nil)
+		}
 	}
 	d.owning = false
 	d.setTick()
-}
-
-func (d *daemon) effects() {
-	for d.n.d == d {
-		if d.changed {
-			d.configure()
-		}
-		fx := d.ctl.Effects()
-		if len(fx) == 0 {
-			return
-		}
-		for _, e := range fx {
-			d.effect(e)
-		}
-	}
-}
-
-// configure gives the newest configuration to who needs it.
-func (d *daemon) configure() {
-	d.changed = false
-	d.config = d.app.rep.Root()
-	d.ctl.Configuration(d.now(), d.config)
-	d.n.guard.instruct(d.config)
 }
 
 // setTick asks for a tick of the owner; events in between never put it off.
@@ -146,7 +123,7 @@ func (d *daemon) setTick() {
 	if d.n.d != d {
 		return
 	}
-	at := d.n.local() + int64(d.ctl.NextTick())
+	at := d.n.local() + int64(d.node.NextTick())
 	if d.tickAt != 0 && d.tickAt <= at {
 		return
 	}
@@ -156,79 +133,9 @@ func (d *daemon) setTick() {
 	d.n.atLocal(d, at, func() {
 		if d.tickGen == gen {
 			d.tickAt = 0
-			d.owner(d.tick)
+			d.owner(d.node.Tick)
 		}
 	})
-}
-
-func (d *daemon) tick() {
-	d.checkLease()
-	d.ctl.Tick(d.now())
-	d.edits.Tick(d.now())
-}
-
-func (d *daemon) effect(e controller.Effect) {
-	n, s := d.n, d.n.s
-	switch e := e.(type) {
-	case controller.Send:
-		if !s.opts.Verify {
-			d.mail(e.To, func(to *daemon) { to.ctl.Take(to.now(), n.name, e) })
-			return
-		}
-		payload := e.Payload()
-		d.mail(e.To, func(to *daemon) {
-			if err := to.ctl.Message(to.now(), n.name, payload); err != nil {
-				s.fail("message", "%s cannot read a message of %s: %v", to.n.name, n.name, err)
-			}
-		})
-	case controller.Execute:
-		if controller.Gated(e.Op.Name) {
-			d.gate.Allow(e.Op.TransitionKey, e.Instance)
-		}
-		d.checkCommand(&e)
-		d.core.Submit(e.Op, d.now(), nil)
-		d.dispatch()
-		if s.opts.Plant.Has(PlantDupCommand) && e.Op.Interval == 0 {
-			d.n.daemonAfter(d, int64(5*time.Second), func() {
-				d.owner(func() {
-					d.gate.Allow(e.Op.TransitionKey, e.Instance)
-					d.checkCommand(&e)
-					d.core.Submit(e.Op, d.now(), nil)
-					d.dispatch()
-				})
-			})
-		}
-	case controller.Cancel:
-		d.core.Cancel(e.Resource, e.Operation, e.Interval)
-		d.dispatch()
-	case controller.Forget:
-		d.core.Forget(e.Resource)
-	case controller.Schedule:
-		d.schedule(e)
-	case controller.Certify:
-		d.certify(e.Instance)
-	case controller.AddNode:
-		d.ownEdit("", member.AddNode(e))
-	case controller.Identify:
-		d.ownEdit("", member.Identify(e))
-	case controller.ForgetTicket:
-		d.ownEdit("", member.ForgetTicket(e))
-	case controller.Import:
-		id, op := member.Import(e, d.app.rep.Root())
-		d.ownEdit(id, op)
-	case controller.Shun:
-		d.m.Shun(d.n.local(), e.Node, int64(e.For))
-	case controller.Strike:
-		d.strike(e.Order)
-	case controller.Spare:
-		d.spared[e.Name] = true
-	case controller.Leave:
-		d.release()
-	case controller.Log:
-		if s.traced() {
-			s.logf(n, "%s: %s", e.Component, e.Text)
-		}
-	}
 }
 
 // mail sends a message to the owner of a member, this node included.
@@ -238,7 +145,7 @@ func (d *daemon) mail(to string, deliver func(to *daemon)) {
 		n.daemonAfter(d, 1000, func() { d.owner(func() { deliver(d) }) })
 		return
 	}
-	peer := s.byName[to]
+	peer := d.addressed(to)
 	if peer == nil || peer.d == nil {
 		return
 	}
@@ -270,7 +177,7 @@ func (d *daemon) certify(in ccm.Instance) {
 	finish := func(o outcome) {
 		if !done {
 			done = true
-			d.owner(func() { d.ctl.Certified(d.now(), in, o.expired) })
+			d.owner(func() { d.node.Certified(in, o.expired) })
 		}
 	}
 	token := d.ask(func(token uint64) { d.m.Certify(d.n.local(), token, agree.Ballot(in)) }, finish)
@@ -283,20 +190,7 @@ func (d *daemon) certify(in ccm.Instance) {
 	})
 }
 
-// ownEdit replicates a change of the DC's own.
-func (d *daemon) ownEdit(id string, op cib.Op) {
-	if id == "" {
-		d.editNo++
-		id = fmt.Sprintf("%s-%d-%d", d.n.name, d.inc, d.editNo)
-	}
-	d.edits.Edit(d.now(), id, member.Sign(op, d.n.clk.wall(d.n.s.now), d.n.name), func(code int, text string) {
-		if code != 0 {
-			d.n.s.logf(d.n, "a change of its own ended with %d: %s", code, text)
-		}
-	})
-}
-
-// Propose implements [member.EditHost].
+// Propose implements [nodecore.Membership].
 func (d *daemon) Propose(id string, op []byte, done func(error)) {
 	answered := false
 	once := func(err error) {
@@ -307,7 +201,7 @@ func (d *daemon) Propose(id string, op []byte, done func(error)) {
 	}
 	bound := member.EditTimeout
 	ask := func(token uint64) { d.m.Propose(d.n.local(), token, id, op) }
-	if c, ok := decodeVoter(op); ok {
+	if c, ok := nodecore.DecodeVoter(op); ok {
 		bound += 2 * d.n.s.timing.Takeover
 		ask = func(token uint64) { d.m.ChangeVoter(d.n.local(), token, id, c) }
 	}
@@ -321,19 +215,8 @@ func (d *daemon) Propose(id string, op []byte, done func(error)) {
 	})
 }
 
-// SendEdit implements [member.EditHost].
-func (d *daemon) SendEdit(to string, payload []byte) {
-	d.mail(to, func(x *daemon) {
-		if err := x.edits.Message(d.n.name, payload); err != nil {
-			d.n.s.fail("message", "%v", err)
-		}
-	})
-}
-
 // takeView gives the controller a newly installed view.
 func (d *daemon) takeView(v ccm.View) {
 	d.view = v
-	d.gate.Prune(v.Instance)
-	d.ctl.View(d.now(), v)
-	d.edits.View(d.now(), v)
+	d.node.View(v)
 }

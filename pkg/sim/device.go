@@ -54,10 +54,12 @@ func (d *daemon) struck(o *fencing.Order, hung bool) error {
 	case s.broken(o.Device, "lies"):
 		s.tell(n, "%s of %s by %s: it says that it is done, and did nothing", o.Action, o.Target, o.Device)
 		target.spectre = target.up && o.Action != "on"
+		s.checks.broken = true
 	case o.Action == "on":
 		target.boot()
 	default:
 		s.tell(n, "%s of %s by %s", o.Action, o.Target, o.Device)
+		s.checks.fencing(target)
 		target.crash()
 		if target.absent = true; o.Action == "reboot" || len(o.Then) > 0 {
 			target.bootAfter(20 * time.Second)

@@ -81,6 +81,9 @@ func (d *disk) write(w *agree.Write) {
 		}
 		d.st.Meta = &m
 	}
+	if w.Takeovers != nil {
+		d.st.Takeovers = w.Takeovers
+	}
 	if w.Removed != nil {
 		d.st.Removed = *w.Removed
 	}

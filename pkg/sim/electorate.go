@@ -1,41 +1,22 @@
 package sim
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
-
-// voterPrefix tells a change of the electorate from an encoded change of the
-// configuration, as package daemon does.
-var voterPrefix = []byte("voter:")
-
-func encodeVoter(c agree.VoterChange) []byte {
-	b, err := json.Marshal(c)
-	if err != nil {
-		panic(err) // only strings and numbers
-	}
-	return append(bytes.Clone(voterPrefix), b...)
-}
-
-func decodeVoter(op []byte) (c agree.VoterChange, ok bool) {
-	text, ok := bytes.CutPrefix(op, voterPrefix)
-	return c, ok && json.Unmarshal(text, &c) == nil
-}
 
 // shutdown is a planned stop of the daemon.
 func (d *daemon) shutdown() {
 	d.asked = true
 	if d.ctl == nil {
-		d.ending = true
-		d.leave()
+		d.Exit(false)
 		return
 	}
-	d.owner(func() { d.ctl.Shutdown(d.now()) })
+	d.owner(d.node.Shutdown)
 }
 
 // electorate does what the administrator does with hb_addnode and hb_delnode.
@@ -171,7 +152,7 @@ func (s *sim) askVoter(c agree.VoterChange, done func(ok bool)) bool {
 	d.editNo++
 	id := fmt.Sprintf("voter-%s-%d-%d", n.name, d.inc, d.editNo)
 	d.owner(func() {
-		d.edits.EditWithin(d.now(), 30*time.Second+2*s.timing.Takeover, id, encodeVoter(c), func(code int, text string) {
+		d.edits.EditWithin(d.now(), 30*time.Second+2*s.timing.Takeover, id, nodecore.EncodeVoter(c), func(code int, text string) {
 			s.tell(n, "the change of the electorate, %s, ends with %d %s", c.Name, code, text)
 			if done != nil {
 				done(code == 0)

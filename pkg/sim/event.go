@@ -98,6 +98,10 @@ func (e Step) String() string {
 		word(e.Resource)
 		word("on")
 		word(e.Node)
+	case "reload":
+		word(e.Node)
+		word("deadtime")
+		word(seconds(time.Duration(e.Amount)))
 	case "votes":
 		word(e.Node)
 		word(strconv.FormatInt(e.Amount, 10))

@@ -101,7 +101,7 @@ func (g *generator) whole(at time.Duration) {
 	g.add(Step{At: at, Verb: "propose", Node: n, Value: strings.Join(all, " ")})
 }
 
-var families = []family{
+var families = append([]family{
 	// One of the attacks of a swarm, a few times.
 	{"attack", 6, 3, func(g *generator) {
 		g.model(1, 12, 12)
@@ -299,4 +299,4 @@ var families = []family{
 		g.add(Step{At: at, Verb: "delay", Amount: int64(g.span(40, 90)), For: before})
 		g.add(Step{At: at + before, Verb: "isolate", Node: g.member(), For: g.span(150, 400)})
 	}},
-}
+}, serviceFamilies...)

@@ -60,7 +60,7 @@ func (g *generator) lasts(e *Step) {
 }
 
 // kinds are the faults by their names in --faults.
-var kinds = []kind{
+var kinds = slices.Concat([]kind{
 	{"crash", 8, func(g *generator, e *Step) { e.Verb, e.Node = "crash", g.node(); g.lasts(e) }},
 	{"restart", 8, func(g *generator, e *Step) { e.Verb, e.Node = "kill", g.node(); g.lasts(e) }},
 	{"freeze", 8, func(g *generator, e *Step) { e.Verb, e.Node = "freeze", g.node(); g.lasts(e) }},
@@ -141,7 +141,7 @@ var kinds = []kind{
 		g.lasts(e)
 	}},
 	{"cleanup", 2, func(g *generator, e *Step) { e.Verb, e.Resource = "cleanup", g.resource() }},
-}
+}, plannedKinds, serviceKinds)
 
 // possible reports whether a cluster has what the fault is about.
 func (k kind) possible(sc *Scenario) bool {
@@ -173,7 +173,7 @@ func (g *generator) resource() string {
 }
 
 // Vary makes clusters of one size differ by the seed: in votes, in an arbiter, in
-// nodes to be added, and in how views come about.
+// nodes to be added, in services and how they are fenced, and in how views come about.
 func Vary(sc *Scenario, seed uint64) {
 	r := newRNG(seed, 11)
 	switch seed % 6 {
@@ -188,6 +188,9 @@ func Vary(sc *Scenario, seed uint64) {
 		sc.Spares = []string{"spare1", "spare2"}
 	case 4:
 		sc.RandomViews = true
+	}
+	if len(sc.Nodes) <= 5 && r.chance(2) {
+		sc.drawServices(r, 120*time.Second)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
 // node is one machine: what is true of it whatever its daemon believes.
@@ -19,30 +20,37 @@ type node struct {
 	disk disk
 	lost []disk // those that were lost, as they were
 
-	up      bool
-	power   int   // counts its lives as a machine
-	frozen  int64 // the end of its last freeze
-	still   bool  // it is frozen: nothing runs on it, and on waking the guard is the first
-	hung    int64 // until then the daemon does not run
-	res     map[string]*instance
-	copies  []*instance // those of res that are copies of clones, by name
-	faults  map[agentFault]int64
-	guard   guard
-	rel     *release       // what is stopped without a daemon, nil: nothing
-	d       *daemon        // nil when none runs
-	life    int            // counts the daemons
-	absent  bool           // shall stay down until told otherwise
-	newest  uint64         // the highest incarnation it ever had
-	hacf    []string       // the voters that its ha.cf names
-	votes   map[string]int // their votes there, nil: those of the scenario
-	arbiter bool           // it votes and runs nothing
-	out     bool           // it is no part of the cluster: not added yet, or removed
-	stopped bool           // its daemon was stopped on request
-	spectre bool           // a fence device said that it is off, and it lives on apart from the others
+	up     bool
+	power  int   // counts its lives as a machine
+	frozen int64 // the end of its last freeze
+	still  bool  // it is frozen: nothing runs on it, and on waking the guard is the first
+	hung   int64 // until then the daemon does not run
+	res    map[string]*instance
+	copies []*instance // those of res that are copies of clones, by name
+	faults map[agentFault]int64
+	faulty map[string]int64 // until when a fault of an agent may have consequences, by resource
+	guard  *guard
+	exec   *executor // the newest; its core stands for the journal
+	timing agree.Timing
+	// attributes are those of its last daemon.
+	attributes nodecore.Attributes
+	d          *daemon        // nil when none runs
+	life       int            // counts the daemons
+	absent     bool           // shall stay down until told otherwise
+	newest     uint64         // the highest incarnation it ever had
+	hacf       []string       // the voters that its ha.cf names
+	votes      map[string]int // their votes there, nil: those of the scenario
+	arbiter    bool           // it votes and runs nothing
+	out        bool           // it is no part of the cluster: not added yet, or removed
+	stopped    bool           // its daemon was stopped on request
+	spectre    bool           // a fence device said that it is off, and it lives on apart from the others
 }
 
 // local is what its clock shows.
 func (n *node) local() int64 { return n.clk.local(n.s.now) }
+
+// now is the time for what measures durations.
+func (n *node) now() time.Time { return n.clk.steady(n.s.now) }
 
 // machineAfter runs f after a delay unless the machine loses power before, and
 // not while it is frozen.
@@ -111,7 +119,7 @@ func (n *node) crash() {
 	n.d = nil
 	n.life++
 	n.frozen, n.hung, n.still = 0, 0, false
-	n.guard, n.rel = guard{}, nil
+	n.guard, n.exec = &guard{}, nil
 	for _, i := range n.instances() {
 		i.reset()
 	}
@@ -137,10 +145,13 @@ func (n *node) kill(why string) {
 		return
 	}
 	n.s.tell(n, "%s%s", why, n.holding())
+	if n.d.node != nil {
+		n.attributes = n.d.node.Attributes()
+	}
 	n.d = nil
 	n.life++
 	n.hung = 0
-	n.daemonGone(false)
+	n.daemonGone()
 }
 
 // freeze stops the whole machine for a time; its clock goes on.
@@ -155,6 +166,13 @@ func (n *node) freeze(until int64) {
 	n.frozen, n.still = until, true
 	// The guard's timers are the first to run when it wakes up.
 	power := n.power
+	if fires := max(0, n.guard.stop-n.local()+int64(n.timing.Watchdog-n.timing.Lease)); n.s.sc.Watchdog && n.guard.on && n.s.now+fires < until {
+		n.s.at(fires, func() {
+			if n.power == power {
+				n.reset("nothing pets its watchdog")
+			}
+		})
+	}
 	n.s.at(until-n.s.now, func() {
 		if n.power == power && n.frozen == until {
 			n.wake()
@@ -166,47 +184,37 @@ func (n *node) freeze(until int64) {
 func (n *node) wake() {
 	n.still = false
 	n.s.tell(n, "wakes up%s", n.holding())
-	n.releaseOverdue()
-	n.guardCheck()
+	n.guardLook(true)
 	n.s.checks.resumed(n)
 }
 
-// startDaemon starts the daemon once what an earlier one left is released: within
-// a bound of now, and not later than the guard would have had it.
+// startDaemon starts the daemon.
 func (n *node) startDaemon() {
-	if n.out {
-		return
+	if !n.out {
+		n.launch(false)
 	}
-	deadline := n.s.now + int64(n.s.timing.StopBound)
-	if g := &n.guard; g.on && g.stop != 0 {
-		deadline = min(deadline, n.s.now+n.clk.until(n.s.now, g.stop+int64(n.s.timing.StopBound)))
-	}
-	n.rel = nil
-	n.guard.retire()
+}
+
+// launch starts a daemon as soon as it can take over from the one before.
+func (n *node) launch(inPlace bool) {
 	n.life++
 	life := n.life
 	n.stopped = false
-	start := func() {
-		if n.life == life && n.up && n.d == nil {
-			n.runDaemon()
+	var try func()
+	try = func() {
+		switch {
+		case n.life != life || n.d != nil:
+		case n.succeed():
+			n.runDaemon(inPlace)
+		default:
+			n.machineAfter(int64(n.timing.Beat), try)
 		}
 	}
-	var left []*instance
-	for _, i := range n.instances() {
-		if i.busy() && n.guard.releases(i.rsc.name) {
-			left = append(left, i)
-		}
-	}
-	if len(left) == 0 || n.s.opts.Plant.Has(PlantOrphan) {
-		n.machineAfter(n.r.between(0, int64(50*time.Millisecond)), start)
-		return
-	}
-	n.s.tell(n, "an earlier daemon left %s active: stopped before this node joins", instanceNames(left))
-	n.releaseAll(left, deadline, start)
+	n.machineAfter(n.r.between(0, int64(50*time.Millisecond)), try)
 }
 
 // runDaemon makes a new life of the daemon.
-func (n *node) runDaemon() {
+func (n *node) runDaemon(inPlace bool) {
 	s := n.s
 	if n.disk.full {
 		s.tell(n, "the daemon cannot start: the disk is full")
@@ -218,9 +226,9 @@ func (n *node) runDaemon() {
 		return
 	}
 	s.lives++
-	d := newDaemon(n, n.disk.nextLife())
+	d := newDaemon(n, n.disk.nextLife(), n.inheritance(inPlace))
 	m, err := agree.New(agree.Config{Self: n.name, Nodes: n.hacf, Weights: n.weights(), Arbiters: s.sc.Arbiters, Incarnation: d.inc, Disk: n.disk.id,
-		Quorum: s.quorum, Timing: s.timing, Seed: s.opts.Seed + uint64(n.id)<<32 + s.lives, Plant: s.plant()}, n.disk.st, d.app, n.local())
+		Quorum: s.quorum, Timing: n.timing, Machine: uint32(n.id<<20 + n.power), Seed: s.opts.Seed + uint64(n.id)<<32 + s.lives, Plant: s.plant()}, n.disk.st, d.app, n.local())
 	if err != nil {
 		s.fail("start", "%s cannot start from its own disk: %v", n.name, err)
 		return
@@ -260,13 +268,4 @@ func (s *sim) plant() agree.Plant {
 // expireFaults ends what is over of the agents' faults.
 func (n *node) expireFaults() {
 	maps.DeleteFunc(n.faults, func(_ agentFault, until int64) bool { return until <= n.s.now })
-}
-
-func instanceNames(list []*instance) string {
-	var names []string
-	for _, i := range list {
-		names = append(names, i.name)
-	}
-	slices.Sort(names)
-	return fmt.Sprint(names)
 }

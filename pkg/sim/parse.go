@@ -132,6 +132,11 @@ func (p *parser) statement(w []string) error {
 	case "steady":
 		sc.Steady = true
 		return none(w[1:])
+	case "watchdog":
+		sc.Watchdog = true
+		return none(w[1:])
+	case "services":
+		return p.services(w)
 	case "seed":
 		if len(w) != 2 {
 			return errors.New("seed: give one number")
@@ -149,7 +154,7 @@ func (p *parser) statement(w []string) error {
 	case "at":
 		return p.step(w)
 	}
-	return fmt.Errorf("%q is not known; a line begins with nodes, keepalive, deadtime, initdead, quorum, arbiter, spare, votes, views, sessions, steady, seed, cib, resources, resource, at, settle or end", w[0])
+	return fmt.Errorf("%q is not known; a line begins with nodes, keepalive, deadtime, initdead, quorum, arbiter, spare, votes, views, sessions, steady, seed, watchdog, cib, services, resources, resource, at, settle or end", w[0])
 }
 
 func (p *parser) nodes(w []string) error {

@@ -8,12 +8,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/controller"
 )
 
 // operations that a faulty agent may be faulty in.
-var agentOps = []string{"start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from"}
+var agentOps = []string{"start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from", "force"}
 
 // step reads a line "at TIME VERB …".
 func (p *parser) step(w []string) error {
@@ -72,7 +73,7 @@ func (p *parser) upon(e *Step, w []string) ([]string, error) {
 
 func (p *parser) verb(e *Step, w []string) (err error) {
 	switch e.Verb {
-	case "crash", "boot", "kill", "start", "stop", "standby", "online", "confirm", "edit", "isolate", "add", "remove":
+	case "crash", "boot", "kill", "start", "stop", "standby", "online", "confirm", "edit", "isolate", "add", "remove", "restart", "maintenance", "twin":
 		return p.node(&e.Node, w, 1)
 	case "propose":
 		return p.propose(e, w)
@@ -89,7 +90,16 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 			return err
 		}
 		return p.node(&e.Node, w[:1], 1)
-	case "mend":
+	case "reload":
+		if len(w) != 3 || w[1] != "deadtime" {
+			return errors.New("write \"reload NODE deadtime DURATION\"")
+		}
+		d, err := p.duration(w, 2)
+		if e.Amount = int64(d); err == nil {
+			_, err = agree.NewTiming(agree.TimingOptions{Keepalive: d / 5, Deadtime: d})
+		}
+		return cmp.Or(err, p.node(&e.Node, w[:1], 1))
+	case "mend", "outage", "shutdown":
 		return none(w)
 	case "cut":
 		w, err = p.pair(e, w)
@@ -148,7 +158,8 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 
 // verbs of steps.
 var verbs = []string{"crash", "boot", "kill", "start", "stop", "freeze", "hang", "cut", "isolate", "mend", "loss", "duplicate",
-	"delay", "disk", "clock", "agent", "device", "fail", "standby", "online", "set", "edit", "cleanup", "confirm", "add", "remove", "votes", "propose", "expect"}
+	"delay", "disk", "clock", "agent", "device", "fail", "standby", "online", "set", "edit", "cleanup", "confirm", "add", "remove", "votes", "propose", "expect",
+	"restart", "reload", "maintenance", "shutdown", "outage", "twin"}
 
 func (p *parser) node(to *string, w []string, want int) error {
 	if len(w) != want {

@@ -35,10 +35,18 @@ const (
 	PlantDupCommand
 	// PlantNoInFlight: operations in flight are not reported at the join.
 	PlantNoInFlight
-	// PlantOrphan: what a dead daemon left is not stopped by the next one.
+	// PlantOrphan: what a dead daemon left is forgotten by the next one.
 	PlantOrphan
 	// PlantNoGuard: nobody releases what a dead daemon left.
 	PlantNoGuard
+	// plantTimeOnly: the DC takes the end of a lease as evidence for everything.
+	plantTimeOnly
+	// plantOneBound: everything stops at the end of the lease, within one bound.
+	plantOneBound
+	// plantNoVoting: a node leaves although others need its vote for their stops.
+	plantNoVoting
+	// plantForgetAttributes: a restart loses the transient attributes.
+	plantForgetAttributes
 )
 
 // Has reports whether a fault of this package is planted.
@@ -68,6 +76,12 @@ var plants = map[string]Plant{
 	"dupcmd":         {bits: PlantDupCommand},
 	"noinflight":     {bits: PlantNoInFlight},
 	"orphan":         {bits: PlantOrphan},
+	"timeonly":       {bits: plantTimeOnly},
+	"onebound":       {bits: plantOneBound},
+	"novoting":       {bits: plantNoVoting},
+	"forgetattrs":    {bits: plantForgetAttributes},
+	"owntimers":      {Agree: agree.PlantOwnTimers},
+	"newestname":     {Agree: agree.PlantNewestName},
 	"noguard":        {bits: PlantNoGuard},
 }
 

@@ -91,7 +91,7 @@ func (s *sim) settle() {
 	s.tell(nil, "* the cluster is whole")
 	// What was lost just before is noticed a deadtime later, a result that got
 	// lost after a minute and the operation's timeout; failures expire.
-	calm := max(s.now, begun+int64(4*s.sc.Deadtime+2*time.Minute))
+	calm := max(s.now, begun+int64(6*s.sc.Deadtime+2*time.Minute+s.sc.stopTimes()))
 	s.run(calm)
 	if why := s.checks.whole(); why != "" && s.stats.Violation == nil {
 		s.fail("I8", "not whole any more although nothing fails: %s", why)
@@ -167,8 +167,8 @@ func (s *sim) repair() {
 	s.tidy(0)
 }
 
-// tidy is what an operator does when all is repaired: nodes leave standby, and
-// failures are forgotten. It waits until somebody answers.
+// tidy is what an operator does when all is repaired: nodes leave standby and
+// maintenance and, only if agents have failed, failures are forgotten. It waits until somebody answers.
 func (s *sim) tidy(tries int) {
 	s.at(int64(s.timing.Deadtime), func() {
 		s.reconcile()
@@ -180,7 +180,12 @@ func (s *sim) tidy(tries int) {
 			return
 		}
 		for _, x := range s.nodes {
-			s.operator(n, standbyOff(x))
+			if x != s.twin {
+				s.operator(n, standbyOff(x))
+			}
+			if slices.ContainsFunc(s.sc.Steps, func(e Step) bool { return e.Verb == "maintenance" && e.Node == x.name }) {
+				s.maintain(x, false)
+			}
 		}
 		set := s.sc.optionsSet()
 		for _, name := range sortedNames(set) {
@@ -191,7 +196,9 @@ func (s *sim) tidy(tries int) {
 			s.operator(n, option(name, set[name]))
 		}
 		for _, name := range s.order {
-			s.cleanup(name)
+			if s.checks.broken {
+				s.cleanup(name)
+			}
 		}
 		s.logf(n, "the operator tidies up")
 	})

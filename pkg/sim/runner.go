@@ -120,7 +120,7 @@ func (d *daemon) stored(rd agree.Ready, since int64) {
 			since = n.local()
 			s.tell(n, "its disk is full: nothing can be promised")
 		}
-		if n.local()-since >= int64(s.timing.Deadtime) && d.view.Quorum {
+		if n.local()-since >= int64(n.timing.Deadtime) && d.view.Quorum {
 			d.m.Shed()
 			v := d.view
 			v.Quorum, v.DC, v.Event, v.Reason = false, "", agree.EventInvalid, "the disk of this node is full"
@@ -170,11 +170,11 @@ func (d *daemon) send(list []agree.Envelope) {
 				}
 			}
 		case e.Datagram:
-			if to := n.s.byName[e.To]; to != nil {
+			if to := d.addressed(e.To); to != nil {
 				w.datagram(n, to, e.Msg)
 			}
 		default:
-			to := n.s.byName[e.To]
+			to := d.addressed(e.To)
 			if to == nil || to.d == nil {
 				continue
 			}
@@ -233,7 +233,7 @@ func (d *daemon) onMachine(e agree.Event) {
 			s.upon("lease", n)
 		}
 		d.publish()
-		d.owner(d.checkLease)
+		d.owner(func() { d.node.CheckLease() })
 	case agree.ProposalEvent:
 		d.answer(e.Token, outcome{err: e.Err})
 	case agree.CheckEvent:
@@ -299,7 +299,7 @@ func (d *daemon) vouch(beat *agree.Beat) {
 func (d *daemon) sendBeat() {
 	n, s := d.n, d.n.s
 	now := n.local()
-	if period := int64(s.timing.Beat); now >= d.beatDue {
+	if period := int64(n.timing.Beat); now >= d.beatDue {
 		if now-d.beatDue > period/2 {
 			d.run(func() { d.m.Late(n.local()) })
 		}
@@ -312,7 +312,7 @@ func (d *daemon) sendBeat() {
 			}
 		})
 	}
-	if now-d.vouched > max(int64(s.timing.Deadtime), int64(time.Second)) {
+	if now-d.vouched > max(int64(n.timing.Deadtime), int64(time.Second)) {
 		return
 	}
 	d.lastBeat = max(now, d.lastBeat+1)

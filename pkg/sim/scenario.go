@@ -43,6 +43,9 @@ type Scenario struct {
 	// StartDelay how long the cluster delays their start.
 	Resources  int
 	StartDelay time.Duration
+	// Watchdog gives every node one.
+	Watchdog bool
+	services string // the line that has made the configuration, or ""
 	// Models are how long operations of resources take, where not the usual.
 	Models map[string]Model
 	// Sticky tells that the configuration has no wishes about nodes: a healthy
@@ -89,7 +92,18 @@ func (sc *Scenario) length() time.Duration {
 // every node may have to be found dead and to join again, a takeover may have
 // to be waited for, twice, and the DC waits a minute and the timeout for
 // operations whose result was lost.
-func (sc *Scenario) bound() time.Duration { return 12*sc.Deadtime + 5*time.Minute }
+func (sc *Scenario) bound() time.Duration { return 12*sc.Deadtime + 5*time.Minute + sc.stopTimes() }
+
+// stopTimes is the time for slow stops, on two nodes one after the other.
+func (sc *Scenario) stopTimes() (d time.Duration) {
+	for _, m := range sc.Models {
+		d += 2 * m.Stop
+	}
+	if sc.services != "" {
+		d += 5 * time.Minute // two operations that hang
+	}
+	return d
+}
 
 // NodeNames returns n1 to nN.
 func NodeNames(n int) []string {
@@ -182,6 +196,12 @@ func (sc *Scenario) String() string {
 			fmt.Fprintf(&b, " start-delay %s", seconds(sc.StartDelay))
 		}
 		fmt.Fprintln(&b)
+	}
+	if sc.Watchdog {
+		fmt.Fprintln(&b, "watchdog")
+	}
+	if sc.services != "" && sc.Resources == 0 {
+		fmt.Fprintln(&b, sc.services)
 	}
 	if sc.CIBFile != "" {
 		fmt.Fprintf(&b, "cib %s\n", sc.CIBFile)

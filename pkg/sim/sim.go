@@ -17,6 +17,7 @@ type sim struct {
 	q      queue
 	nodes  []*node
 	byName map[string]*node
+	twin   *node // the machine for copies of nodes, if the scenario has any
 	net    network
 	timing agree.Timing
 	quorum agree.Quorum
@@ -60,7 +61,7 @@ type Options struct {
 func newSim(sc *Scenario, o Options) (*sim, error) {
 	s := &sim{sc: sc, opts: o, byName: map[string]*node{}, rsc: map[string]*resource{}, devices: map[deviceFault]int64{}, ops: newRNG(o.Seed, 1)}
 	var err error
-	s.timing, err = agree.NewTiming(agree.TimingOptions{Keepalive: sc.Keepalive, Deadtime: sc.Deadtime, Initdead: sc.Initdead})
+	s.timing, err = agree.NewTiming(agree.TimingOptions{Keepalive: sc.Keepalive, Deadtime: sc.Deadtime, Initdead: sc.Initdead, Watchdog: sc.Watchdog})
 	if err != nil {
 		return nil, fmt.Errorf("scenario: %w", err)
 	}
@@ -71,10 +72,14 @@ func newSim(sc *Scenario, o Options) (*sim, error) {
 	if err := s.readResources(sc.CIB); err != nil {
 		return nil, err
 	}
-	s.net.init(s, len(sc.all()))
+	names := sc.all()
+	if slices.ContainsFunc(sc.Steps, func(e Step) bool { return e.Verb == "twin" }) {
+		names = append(names, "")
+	}
+	s.net.init(s, len(names))
 	s.checks.init(s)
-	for i, name := range sc.all() {
-		n := &node{s: s, id: i, name: name, r: newRNG(o.Seed, 2, uint64(i)), res: map[string]*instance{}, faults: map[agentFault]int64{}}
+	for i, name := range names {
+		n := &node{s: s, id: i, name: name, r: newRNG(o.Seed, 2, uint64(i)), res: map[string]*instance{}, faults: map[agentFault]int64{}, faulty: map[string]int64{}, guard: &guard{}, timing: s.timing}
 		n.clk = clock{offset: n.r.below(1e15), ppm: n.r.between(-4000, 4000)}
 		n.disk = disk{n: n, id: s.newDisk()}
 		for _, name := range s.order {
@@ -83,6 +88,10 @@ func newSim(sc *Scenario, o Options) (*sim, error) {
 		n.hacf = slices.Concat(sc.Nodes, sc.Arbiters)
 		n.arbiter, n.out = slices.Contains(sc.Arbiters, name), slices.Contains(sc.Spares, name)
 		s.nodes = append(s.nodes, n)
+		if name == "" {
+			s.twin, n.out = n, true
+			continue
+		}
 		s.byName[name] = n
 	}
 	return s, nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // Where so many stores are lost that those which are left hold no quorum, nothing
@@ -96,8 +97,8 @@ func (s *sim) putBack() {
 // idle reports what is still active where the guard had to release it.
 func (s *sim) idle() string {
 	for _, n := range s.nodes {
-		if left := n.guardLeft(); len(left) > 0 && n.guard.enforce {
-			return fmt.Sprintf("%s still holds %s", n.name, instanceNames(left))
+		if plan := n.guard.plan; plan != nil && len(plan.Goes(n.held())) > 0 {
+			return fmt.Sprintf("%s still holds %v", n.name, exclusion.Names(plan.Goes(n.held())))
 		}
 	}
 	return ""

@@ -1,0 +1,101 @@
+package sim
+
+import (
+	"slices"
+	"time"
+)
+
+// aftermath is how long after its end a fault may still cost something.
+const aftermath = 10 * time.Minute
+
+// noteStep notes whether a step is a fault. Planned work is none, nor is a second machine
+// with the same name, nor an outage of all links that a cluster with a fence device rides out.
+func (c *checker) noteStep(e *Step) {
+	s := c.s
+	switch e.Verb {
+	case "expect":
+		return
+	case "edit", "standby", "online", "maintenance", "restart", "reload", "twin", "cleanup":
+		c.lastStep = s.now
+		return
+	case "stop", "shutdown":
+		c.lastStep, c.stoppedUntil = s.now, max(c.stoppedUntil, s.now+int64(e.lasts()+aftermath))
+		if n := s.byName[e.Node]; n == nil || !n.arbiter {
+			return
+		}
+	case "outage":
+		alone := s.now-c.lastStep > int64(2*s.sc.Deadtime) && !slices.ContainsFunc(s.sc.Steps, func(o Step) bool {
+			return o.Upon != "" || o.Verb != "expect" && o.At > e.At && o.At < e.At+2*s.sc.Deadtime
+		})
+		if c.lastStep = s.now; alone && c.stoppedUntil < s.now && !s.sc.Watchdog && c.fenced && len(FenceDevices(s.sc.CIB)) > 0 &&
+			!slices.ContainsFunc(s.nodes, func(n *node) bool { return e.lasts() > n.timing.Deadtime*7/10 }) {
+			return
+		}
+	case "agent", "fail":
+		c.broken = true
+	}
+	c.faultUntil = max(c.faultUntil, s.now+int64(e.lasts()+aftermath))
+}
+
+// troubled reports whether a fault may still have consequences.
+func (c *checker) troubled() bool {
+	sc := c.s.sc
+	return c.faultUntil > c.s.now || c.broken || sc.RandomViews || sc.DirectedViews || sc.Loose
+}
+
+// needs reports a violation if something drastic happens without a fault.
+func (c *checker) needs(format string, a ...any) {
+	if !c.troubled() {
+		c.s.fail("needless", format+", although nothing has failed", a...)
+	}
+}
+
+// fencing checks that a device has a reason. Nodes that were stopped may not have had
+// the quorum to say so.
+func (c *checker) fencing(target *node) {
+	if c.stoppedUntil < c.s.now || target.d != nil && target.d.view.Quorum {
+		c.needs("%s is fenced", target.name)
+	}
+}
+
+// stopping checks a stop or demotion that no DC has asked for.
+func (c *checker) stopping(i *instance, op string) {
+	c.excuse(i.rsc.name, i.rsc.stop)
+	if c.stoppedUntil < c.s.now {
+		c.needs("%s begins a %s of %s by itself", i.n.name, op, i.name)
+	}
+}
+
+// forcing checks that force is used only on what another node could take over.
+func (c *checker) forcing(i *instance) {
+	if i.rsc.address {
+		return
+	}
+	c.needs("%s is killed on %s", i.name, i.n.name)
+	if i.rsc.everywhere && !i.rsc.promotable {
+		c.s.fail("needless", "%s is killed on %s, although it runs on every node", i.name, i.n.name)
+	}
+}
+
+// resetting checks that force was not enough, or that no monitor could show it.
+func (c *checker) resetting(n *node, resources []string) {
+	if !slices.ContainsFunc(resources, func(name string) bool { return n.faulty[base(name)] > c.s.now }) {
+		c.s.fail("needless", "%s resets itself for %v, although force would have been enough", n.name, resources)
+	}
+}
+
+// promoted checks that a clone that may have one promoted instance has no more (I7).
+func (c *checker) promoted(r *resource) {
+	if !r.promotable || r.multiPrimary || c.unsafe && !c.fenced {
+		return
+	}
+	var on []*node
+	for _, n := range c.s.nodes {
+		if !n.still && !n.spectre && slices.ContainsFunc(n.instances(), func(i *instance) bool { return i.rsc == r && i.promoted && !i.rogue }) {
+			on = append(on, n)
+		}
+	}
+	if len(on) > 1 {
+		c.s.fail("I7", "%s is promoted on %s", r.name, nodeNames(on))
+	}
+}
