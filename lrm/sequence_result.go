@@ -26,6 +26,9 @@ func (c *Core) useForce(it *stopItem) {
 	}
 	it.racing = t != nil && t.op.Name != "stop" && t.op.Name != "monitor"
 	it.forcing, it.forced, it.stopOnly, it.begun = true, true, true, it.begun || !it.Address
+	for _, user := range it.users {
+		user.begun = user.begun || it.begun && user.Address // it must not be put back alone
+	}
 	op := it.op
 	op.Timeout = it.StopTimeout
 	s.force = append(s.force, op)

@@ -1,6 +1,9 @@
 package agree
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // newLife notes that a node has restarted: a death and a join, never a hiccup.
 // What it confirmed stays: its promise is on its disk, and its new life counts
@@ -10,6 +13,7 @@ func (m *Machine) newLife(p *peer, inc uint64) {
 		m.dead(p, "restarted")
 	}
 	m.targetOK = false
+	p.firstInc = cmp.Or(p.firstInc, inc)
 	p.inc, p.profile, p.beaten = inc, profile{}, false
 	p.sent, p.shunned = -1<<62, 0
 	p.row, p.open = 0, Ballot{}

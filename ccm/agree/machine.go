@@ -185,9 +185,10 @@ type peer struct {
 	// until is when our echoes no longer keep resources on it.
 	until int64
 	// profile is that of incarnation inc; beaten tells that a heartbeat of it has come.
-	profile profile
-	beaten  bool
-	rivals  []*rival
+	profile  profile
+	beaten   bool
+	rivals   []*rival
+	firstInc uint64 // the first incarnation that was heard from its machine
 	// echo is our newest send time that it echoed, with its promise (rule 8).
 	hasEcho bool
 	echo    int64
@@ -213,6 +214,7 @@ type Machine struct {
 	// On disk (rule 4).
 	promised  Ballot
 	promisedM []Member
+	storedM   []Member // promisedM as it was read from the disk
 	stamped   Ballot
 	rep       replica
 	takeovers map[string]int64 // of the peers that were given an echo
@@ -313,7 +315,7 @@ func New(cfg Config, st Stored, app App, now int64) (*Machine, error) {
 	}
 	m.ownList = m.seedVoters().list()
 	m.promised, m.promisedM, m.stamped, m.removed = st.Promised, st.PromisedMembers, st.Stamped, st.Removed
-	m.maxSeen = m.promised.Number
+	m.maxSeen, m.storedM = m.promised.Number, st.PromisedMembers
 	m.rep.app, m.rep.noJoint = app, m.planted(PlantNoJoint)
 	if err := m.load(st); err != nil {
 		return nil, err

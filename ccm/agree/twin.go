@@ -57,21 +57,25 @@ func (m *Machine) contested(p *peer, in Input) bool {
 // outranks reports whether the rival is the established machine, and this node merely
 // heard the other one first.
 func (m *Machine) outranks(p *peer, r *rival) bool {
-	if slices.Contains(m.promisedM, Member{p.name, p.inc}) {
-		return m.promised.Less(r.beat.Stamped) && p.stamped.Less(r.beat.Stamped)
-	}
-	if !p.alive {
-		return false
-	}
 	order := r.beat.Stamped.Compare(p.stamped)
-	return order > 0 || order == 0 && r.inc < p.inc && r.heard-r.first > r.profile.takeover
+	switch {
+	case order < 0 || r.beat.Stamped.Less(m.stamped):
+		return false
+	case slices.Contains(m.storedM, Member{p.name, r.inc}):
+		return true
+	case order == 0: // a copy has the stamp of its original, and started later
+		return p.alive && r.inc < p.firstInc && r.heard-r.first > r.profile.takeover
+	case slices.Contains(m.promisedM, Member{p.name, p.inc}):
+		return m.promised.Less(r.beat.Stamped)
+	}
+	return p.alive
 }
 
 // succeeds reports whether the rival gets the name once its holder is gone. A copy does
 // not, because the original may only be partitioned; but one half of a pair that stayed
 // ignored would take quorum by itself.
 func (m *Machine) succeeds(p *peer, r *rival) bool {
-	return m.hears(r) && (!r.twin || p.released || r.inc < p.inc || !m.meets())
+	return m.hears(r) && (!r.twin || p.released || r.inc < p.firstInc || !m.meets())
 }
 
 func (m *Machine) hears(r *rival) bool { return r.beat != nil && m.now-r.heard < r.profile.deadtime }
@@ -106,7 +110,7 @@ func (m *Machine) handOver(p *peer) bool {
 func (m *Machine) replace(p *peer, r *rival) {
 	p.rivals = slices.DeleteFunc(p.rivals, func(x *rival) bool { return x == r })
 	m.newLife(p, r.inc)
-	p.profile, p.left = r.profile, 0
+	p.profile, p.left, p.firstInc = r.profile, 0, r.inc
 }
 
 // twinned reports whether a copy of the peer is being heard.

@@ -3,6 +3,7 @@ package controller
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -117,6 +118,7 @@ func (m *Machine) evidenceTick() {
 // relax frees actions from the fencing of a lost node where its published deadlines are
 // evidence enough. The gate still holds each until its own deadline.
 func (m *Machine) relax(g *pengine.Graph) {
+	probeFirst(g)
 	modes := map[int]exclusion.Mode{}
 	for _, a := range g.Actions {
 		if isFencing(a) && slices.Contains(m.view.Lost, a.Node) && !m.view.Apart {
@@ -134,6 +136,37 @@ func (m *Machine) relax(g *pengine.Graph) {
 		a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(input int) bool {
 			return modes[input] == exclusion.ByDeadline || modes[input] == exclusion.ByDevice && m.rules.Resources[id].Address
 		})
+	}
+}
+
+// probeFirst orders a promotion after the probes of its resource on all nodes: a daemon
+// that has restarted may have kept a promoted instance.
+func probeFirst(g *pengine.Graph) {
+	probes, byID := map[string][]int{}, map[int]*pengine.GraphAction{}
+	for _, a := range g.Actions {
+		byID[a.ID] = a
+		if a.Kind == pengine.RscOp && a.Primitive != nil && strings.HasSuffix(a.Key, "_monitor_0") {
+			id := configuredName(a.Primitive.ID)
+			probes[id] = append(probes[id], a.ID)
+		}
+	}
+	var follows func(id, first int, seen map[int]bool) bool
+	follows = func(id, first int, seen map[int]bool) bool {
+		if seen[id] || byID[id] == nil {
+			return false
+		}
+		seen[id] = true
+		return id == first || slices.ContainsFunc(byID[id].Inputs, func(input int) bool { return follows(input, first, seen) })
+	}
+	for _, a := range g.Actions {
+		if a.Kind != pengine.RscOp || a.Primitive == nil || a.Operation != "promote" {
+			continue
+		}
+		for _, probe := range probes[configuredName(a.Primitive.ID)] {
+			if !slices.Contains(a.Inputs, probe) && !follows(probe, a.ID, map[int]bool{}) {
+				a.Inputs = append(slices.Clone(a.Inputs), probe)
+			}
+		}
 	}
 }
 

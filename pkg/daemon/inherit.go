@@ -36,17 +36,19 @@ func startGuard(o Options, s *settings, again handover, prio int, waiting func()
 	if err != nil {
 		return g, err
 	}
+	defer prev.Close()
 	if opts.Watchdog, err = openWatchdog(o, s, again, log); err != nil {
 		if again.Stop == 0 { // no guard is left
-			prev.LeaseEnd = 0
-			prev.Finish(opts)
+			prev.Abort(opts)
 		}
 		return g, err
 	}
 	g = guarding{watchdog: opts.Watchdog, plan: prev.Finish(opts), leaseEnd: prev.LeaseEnd,
 		means: exclusion.Means{Timing: s.timing, Watchdog: opts.Watchdog != nil, Reset: opts.Watchdog != nil || len(opts.Resets()) > 0, Release: s.conf.ReleaseTimeout}}
 	opts.Stop = prev.LeaseEnd
-	g.guard, err = guard.Start(opts)
+	if g.guard, err = guard.Start(opts); err != nil && again.Stop == 0 {
+		prev.Abort(opts)
+	}
 	return g, err
 }
 

@@ -61,7 +61,6 @@ func (prev *Predecessor) adopts() bool {
 // has stopped. It returns the plan that is in force for what remains, nil if nothing does.
 func (prev *Predecessor) Finish(o Options) *exclusion.Plan {
 	p := prev.p
-	defer p.state.close()
 	if prev.LeaseEnd == 0 && len(p.left()) > 0 {
 		p.state.flag(flagFence|flagGoodbye, false)
 		p.state.Abandon()
@@ -74,6 +73,15 @@ func (prev *Predecessor) Finish(o Options) *exclusion.Plan {
 	}
 	return p.plan()
 }
+
+// Abort stops what was adopted, because this daemon cannot start a guard for it.
+func (prev *Predecessor) Abort(o Options) {
+	prev.LeaseEnd = 0
+	prev.Finish(o)
+}
+
+// Close unmaps the page of the earlier daemon.
+func (prev *Predecessor) Close() { prev.p.state.close() }
 
 // guarded reports whether a guard runs.
 func guarded(runDir string) bool {
