@@ -31,6 +31,7 @@ var (
 	keySnapshot = []byte("snapshot")
 	keyMeta     = []byte("meta")
 	keyRemoved  = []byte("removed")
+	keyTakeover = []byte("takeovers")
 )
 
 // Compaction: the changes kept beside the snapshot, in bytes at least as much as
@@ -137,6 +138,7 @@ func (s *store) load() (agree.Stored, error) {
 			}
 			st.Promised, st.PromisedMembers = p.Ballot, p.Members
 		}
+		st.Takeovers = append([]byte(nil), b.Get(keyTakeover)...)
 		if v := b.Get(keyRemoved); v != nil {
 			x, err := agree.DecodeBallot(v)
 			if err != nil {
@@ -204,6 +206,9 @@ func (s *store) prepare(w *agree.Write) *batch {
 	}
 	if w.Stamp != nil {
 		put(keyStamped, agree.EncodeBallot(*w.Stamp))
+	}
+	if w.Takeovers != nil {
+		put(keyTakeover, w.Takeovers)
 	}
 	if w.Removed != nil {
 		put(keyRemoved, agree.EncodeBallot(*w.Removed))

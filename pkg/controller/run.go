@@ -174,6 +174,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	}
 	m.transition++
 	d.devices = answer.Devices
+	m.relax(g)
 	m.spare(g)
 	m.unwait(g)
 	limit, migrations := 0, 0
@@ -234,7 +235,7 @@ func (m *Machine) fire() {
 			case pengine.CRMEvent:
 				m.crmEvent(a)
 			default:
-				if Gated(a.Operation) && len(m.view.Lost) > 0 {
+				if takesOver(a) && len(m.view.Lost) > 0 {
 					m.hold(a)
 				} else {
 					m.initiate(a)

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/paths"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -45,7 +45,7 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 	}
 	life, end := context.WithCancel(context.Background())
 	defer end()
-	cc, err := ccmConfig(life, s, o, member.NewReplica(func() {}), timing, log)
+	cc, err := ccmConfig(life, s, o, nodecore.NewState(func() {}, func() {}), timing, log)
 	if err != nil {
 		return err
 	}
