@@ -27,6 +27,20 @@ func TestDrainedServerStaysInTheTable(t *testing.T) {
 	}
 }
 
+func TestAdoptedServerServesUntilItsFirstCheck(t *testing.T) {
+	other, _ := compileSetup(definitions("10.0.0.1 check=none"), nil)
+	cfg, _ := compileSetup(definitions("10.0.0.1", "10.0.0.2"), nil)
+	m := New(cfg, nil, time.Now())
+	m.adopt(New(other, nil, time.Now()).Table())
+	if got := m.Table()[0].Destinations; len(got) != 1 || got[0].Weight != 1 {
+		t.Errorf("before the check: %v", got)
+	}
+	m.Result(cfg.Virtuals[0].Reals[0].Check, check.Outcome{Err: errors.New("refused")}, time.Now())
+	if got := m.Table()[0].Destinations; len(got) != 0 {
+		t.Errorf("after it failed: %v", got)
+	}
+}
+
 func TestWrongDefinitionKeepsTheService(t *testing.T) {
 	good, _ := compileSetup(definitions("10.0.0.1"), nil)
 	cfg, refused := compileSetup(definitions("10.0.0.1 wieght=2"), good)

@@ -263,6 +263,10 @@ func (d *Daemon) carry(ctx context.Context) {
 // apply brings the table into the kernel, while checks go on.
 func (d *Daemon) apply(ctx context.Context) {
 	d.dirty, d.busy = false, true
+	if d.managed() && d.m.unknown > 0 && d.host.cfg != d.cfg {
+		actual, _ := d.Kernel.Read(ctx) // without it, servers wait for their first check
+		d.m.adopt(actual)
+	}
 	t, look := d.m.Table(), d.m.watchesRemoval()
 	o := outcome{cfg: d.cfg, undecided: d.m.undecided()}
 	count, setup, links := d.wantsCounts(time.Now()), d.cluster.setup, d.cluster.state.links

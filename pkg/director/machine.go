@@ -73,6 +73,8 @@ type server struct {
 	held bool
 	// drained tells that it gets no new connections.
 	drained bool
+	// adopted tells that it served before this daemon knew it; see [Machine.adopt].
+	adopted bool
 	// placed tells that the kernel had it, and removed that somebody took it away; see
 	// [Machine.Present].
 	placed, removed bool
@@ -81,7 +83,7 @@ type server struct {
 }
 
 // serves reports whether the server takes new connections.
-func (r *server) serves() bool { return r.up && !r.drained }
+func (r *server) serves() bool { return (r.up || r.adopted && !r.known) && !r.drained }
 
 // hasCheck reports whether the server's state depends on a check.
 func (r *server) hasCheck() bool { return r.of.Mode == ldirectord.Checked && r.Check.Kind != "" }

@@ -17,6 +17,22 @@ func (m *Machine) watchesRemoval() bool {
 	return false
 }
 
+// adopt lets servers that serve in the kernel's table go on until their first check, so
+// that taking a service over from another program interrupts nothing.
+func (m *Machine) adopt(actual ipvs.Table) {
+	serving := map[string]bool{}
+	for _, s := range actual {
+		for _, d := range s.Destinations {
+			serving[s.Key()+" "+d.Addr.String()] = d.Weight > 0
+		}
+	}
+	for _, s := range m.services {
+		for _, r := range s.servers {
+			r.adopted = serving[healthKey(s, r)]
+		}
+	}
+}
+
 // Present takes the table that the kernel had. A server that is down, was there with
 // weight 0 and has been removed by somebody stays away until it is up again, where the
 // configuration says so.

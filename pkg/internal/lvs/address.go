@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/ipvs"
 )
 
 const (
@@ -14,6 +15,8 @@ const (
 	managed = prefix + "managed"
 	// stickiness keeps an address where it is when a director returns.
 	stickiness = "100"
+	// together keeps addresses on one node, but lets each run without the other.
+	together = "100000"
 )
 
 // Address returns a resource for a floating address.
@@ -67,8 +70,8 @@ func (e *Editor) placeAddresses(services []Service) {
 	before, _ := Read(e.root)
 	wanted := map[string]bool{}
 	constrain := func(c *cib.Element) { e.Constraints, wanted[c.ID()] = put(e.Constraints, c), true }
-	colocate := func(id, with string) {
-		constrain(cib.New("rsc_colocation", "id", prefix+id+".with."+with, "rsc", id, "with-rsc", with, "score", "INFINITY"))
+	colocate := func(id, with, score string) {
+		constrain(cib.New("rsc_colocation", "id", prefix+id+".with."+with, "rsc", id, "with-rsc", with, "score", score))
 	}
 	for _, s := range services {
 		virtual, gateway := s.Floating()
@@ -86,13 +89,16 @@ func (e *Editor) placeAddresses(services []Service) {
 			if !slices.ContainsFunc(services, func(o Service) bool { v, g := o.Floating(); return g == gateway && v != virtual }) {
 				slices.Reverse(ids)
 			}
-			colocate(ids[0], ids[1])
+			colocate(ids[0], ids[1], "INFINITY")
 		}
 		for _, id := range ids {
-			colocate(id, CloneID)
+			colocate(id, CloneID, "INFINITY")
 			// Optional: the table outlives a restart of the daemon, so the address can too.
 			constrain(cib.New("rsc_order", "id", prefix+id+".after."+CloneID, "first", CloneID, "then", id, "kind", "Optional"))
 		}
+	}
+	for _, pair := range e.sharingReplies(services) {
+		colocate(pair[0], pair[1], together)
 	}
 	old := e.root.Path("configuration", "resources")
 	e.Constraints = without(e.Constraints, func(c *cib.Element) bool {
@@ -101,6 +107,33 @@ func (e *Editor) placeAddresses(services []Service) {
 		}
 		return c.Name == "rsc_location" && child(old, c.Get("rsc")) != nil && child(e.Resources, c.Get("rsc")) == nil
 	})
+}
+
+// sharingReplies returns the pairs of address resources that have a NAT real server in
+// common and no gateway to tie them. That server sends all its replies to one director.
+func (e *Editor) sharingReplies(services []Service) (pairs [][2]string) {
+	first := map[netip.Addr]Service{}
+	for _, s := range services {
+		virtual, gateway := s.Floating()
+		v, _ := s.Compile() // validated
+		for _, r := range v.Reals {
+			if r.Forward != ipvs.Masq || !virtual.IsValid() {
+				continue
+			}
+			other, ok := first[r.Addr.Addr()]
+			if !ok {
+				first[r.Addr.Addr()] = s
+				continue
+			}
+			otherVirtual, otherGateway := other.Floating()
+			a, b := e.Holder(virtual).ID(), e.Holder(otherVirtual).ID()
+			known := slices.Contains(pairs, [2]string{a, b}) || slices.Contains(pairs, [2]string{b, a})
+			if a != b && !known && !(gateway.IsValid() && otherGateway.IsValid()) && gateway != otherVirtual && otherGateway != virtual {
+				pairs = append(pairs, [2]string{a, b})
+			}
+		}
+	}
+	return pairs
 }
 
 // removeUnused removes the addresses that were created for services which have gone,
