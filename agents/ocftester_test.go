@@ -61,7 +61,7 @@ func TestDebiansTesterPassesOnBuiltInAgents(t *testing.T) {
 		"Dummy state=" + run + "/d", "Stateful state=" + run + "/s", "Delay startdelay=0", "Filesystem device=tmpfs directory=" + mnt + " fstype=tmpfs",
 		"IPaddr ip=192.168.10.51", "IPaddr2 ip=192.168.10.52 cidr_netmask=24", "IPaddr2 ip=fd00:a::52", "SendArp ip=192.168.10.51 nic=qagent-a",
 		"Route destination=10.7.0.0/16 gateway=192.168.10.9", "IPsrcaddr ipaddress=192.168.10.1", "anything binfile=/bin/sleep cmdline_options=77",
-		"ping host_list=127.0.0.1", "MailTo email=root", "portblock protocol=tcp portno=7 action=block", "portblock protocol=tcp portno=8 action=unblock",
+		"ping host_list=127.0.0.1", "Track name=a script=true", "MailTo email=root", "portblock protocol=tcp portno=7 action=block", "portblock protocol=tcp portno=8 action=unblock",
 		"LVM volgrpname=data", "LVS file=" + run + "/rules", "drbd drbd_resource=r0 wfc_timeout=0", "drbddisk resource=r0",
 		"sfex device=" + disk + " collision_timeout=0 monitor_interval=1 lock_timeout=3",
 	}

@@ -27,7 +27,7 @@
     </clone>
   </resources>
   <constraints>
-    <rsc_location id="web-ip-home" rsc="web-ip" node="litsha21" score="200"/>
+    <rsc_location id="web-ip-home" rsc="web-ip" node="n1" score="200"/>
     <!-- The address goes only where the servers are known. -->
     <rsc_colocation id="web-ip-with-checks" rsc="web-ip" with-rsc="checks" score="INFINITY"/>
   </constraints>

@@ -1,0 +1,109 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/lab"
+)
+
+// TestBesideKeepalived measures Debian's keepalived and Quorate in turn, on the same
+// network and with equal timers: a heartbeat each second, and a node dead after three. It
+// logs the longest gap in a client's pings, and how long two nodes had the address.
+func TestBesideKeepalived(t *testing.T) {
+	if _, err := os.Stat("/usr/sbin/keepalived"); err != nil || os.Getenv("QUORATE_LONG") == "" {
+		t.Skip("SKIPPED: a measurement of some minutes; it needs QUORATE_LONG=1 and keepalived")
+	}
+	const rounds = 5
+	for _, fault := range []string{"crash", "cable pull", "planned move", "partition"} {
+		outages, doubles := map[string][]time.Duration{}, map[string][]time.Duration{}
+		for round := range rounds {
+			for _, product := range []string{"keepalived", "quorate"} {
+				t.Run(fault+"/"+product, func(t *testing.T) {
+					g := newLVSLab(t)
+					if product == "quorate" {
+						g.startQuorate()
+					} else {
+						g.startKeepalived()
+					}
+					outage, double := g.measureFault(fault, time.Duration(round)*time.Second/rounds)
+					outages[product], doubles[product] = append(outages[product], outage), append(doubles[product], double)
+					if product == "quorate" && double > 0 {
+						t.Errorf("two nodes had the address for %v", double)
+					}
+				})
+			}
+		}
+		load, _ := os.ReadFile("/proc/loadavg")
+		for product, list := range outages {
+			slices.Sort(list)
+			t.Logf("%s, %s: outage %v, two owners %v (load %.4s)", fault, product, list, doubles[product], load)
+		}
+	}
+}
+
+func (g *guideLab) startQuorate() {
+	for _, name := range g.names {
+		g.write(name, "/etc/ha.d/ha.cf", "node n1 n2 n3\nucast eth2 10.0.1.1\nucast eth2 10.0.1.2\nucast eth2 10.0.1.3\nkeepalive 1\ndeadtime 3\ninitdead 6\ncrm yes\n", 0o600)
+		g.write(name, "/etc/ha.d/authkeys", authkeys, 0o600)
+	}
+	g.form()
+	g.quorate("fence disable", 0, "")
+	g.quorate("lvs add web 192.0.2.10:80 --real 10.0.0.11 --real 10.0.0.12", 0, "")
+}
+
+// startKeepalived uses high priorities, which make VRRP's skew time short.
+func (g *guideLab) startKeepalived() {
+	const conf = "vrrp_instance web {\ninterface eth2\nvirtual_router_id 1\npriority %d\nadvert_int 1\nnopreempt\nvirtual_ipaddress {\n192.0.2.10/24 dev eth0\n}\n}\n"
+	for i, name := range g.names {
+		g.write(name, "/var/lib/keepalived.conf", fmt.Sprintf(conf, 250-20*i), 0o644)
+		p, err := g.nodes[name].Start("/usr/sbin/keepalived", "--vrrp", "--dont-fork", "--log-console", "--no-syslog", "-f", "/var/lib/keepalived.conf")
+		if err != nil {
+			g.t.Fatal(err)
+		}
+		g.daemons[name] = p
+	}
+}
+
+// measureFault hits the owner of the address; phase spreads faults over the heartbeat interval.
+func (g *guideLab) measureFault(fault string, phase time.Duration) (outage, double time.Duration) {
+	const resolution, partitionTime = 2 * time.Millisecond, 10 * time.Second
+	g.ownedByOther(virtualAddress, "")
+	probe, err := g.nodes["client"].NewProbe(virtualAddress, resolution)
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	defer probe.Stop()
+	sampler := g.lab.NewSampler(virtualAddress, resolution)
+	defer sampler.Stop()
+	time.Sleep(2*time.Second + phase)
+	owner, begin := g.ownedByOther(virtualAddress, ""), time.Now()
+	switch fault {
+	case "crash":
+		err = g.nodes[owner].Crash()
+		delete(g.daemons, owner)
+	case "cable pull":
+		err = g.nodes[owner].Cut("eth0")
+	case "planned move":
+		g.signal(owner, syscall.SIGTERM)
+		g.ended(owner)
+	case "partition":
+		g.ok(owner, "nft", `add table inet split; add chain inet split in { type filter hook input priority 0; }; add rule inet split in iifname eth2 drop`)
+		err = g.nodes[owner].CutOneWay(lab.Outbound, "eth2")
+		time.Sleep(partitionTime)
+	}
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	g.until("another owner", func() (bool, string) {
+		return slices.ContainsFunc(sampler.Owners(), func(n string) bool { return n != owner }), ""
+	})
+	moved := time.Now()
+	g.until("an answer", func() (bool, string) { return probe.LastReply().After(moved), "" })
+	from, to, _ := probe.Outage(begin, moved)
+	return to.Sub(from).Round(time.Millisecond), sampler.Double(begin, moved).Round(time.Millisecond)
+}
