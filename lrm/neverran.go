@@ -14,6 +14,9 @@ import (
 //   - a monitor after the stop finds it not running, or is rejected as the start and
 //     the stop were.
 
+// startKilled is the [Op.StartRC] of a start that did not come to its own end.
+const startKilled = -1
+
 // rejected reports whether an agent did nothing, because it cannot be executed or does
 // not accept its parameters.
 func rejected(r *Result) bool {
@@ -30,7 +33,9 @@ func rejected(r *Result) bool {
 func answered(r *Result) bool { return r.Status == Done || rejected(r) }
 
 // futile reports whether it is pointless to repeat a failed stop.
-func futile(stop *Result) bool { return stop.Op.NeverRan && rejected(stop) }
+func futile(stop *Result) bool {
+	return stop.Op.NeverRan && stop.Op.StartRC != startKilled && rejected(stop)
+}
 
 // prepare completes an operation that is about to be executed. A stop is for the agent
 // and the parameters with which the resource became active, whatever was edited since.
@@ -72,8 +77,10 @@ func (s *activeSet) witness(r *Result, first bool) bool {
 		a.op.NeverRan = false
 	case first && probe(&r.Op):
 		a.op.NeverRan = true
-	case first && r.Op.Name == "start" && !seen && answered(r):
-		a.op.NeverRan, a.op.StartRC = true, r.RC
+	case first && r.Op.Name == "start" && !seen:
+		if a.op.NeverRan, a.op.StartRC = true, r.RC; !answered(r) {
+			a.op.StartRC = startKilled
+		}
 	}
 	return a.op.NeverRan != was
 }
@@ -102,14 +109,11 @@ func (s *stopChecks) take() []*Execution {
 func (s *stopChecks) finished(c *Core, e *Execution, r Result) (*Execution, Result) {
 	if stop, ok := s.stops[e]; ok {
 		delete(s.stops, e)
-		if c.active.witness(&r, false) {
-			a := c.active.m[r.Op.Resource]
-			c.note(journalLine{Active: r.Op.Resource, Op: &a.op, Promoted: a.promoted})
-		}
+		c.believe(&r, e)
 		return stop.exec, verdict(stop.result, &r)
 	}
 	op := e.task.op
-	if !op.NeverRan || r.Succeeded() || !answered(&r) {
+	if !op.NeverRan || op.StartRC == startKilled || r.Succeeded() || !answered(&r) {
 		return e, r
 	}
 	op.Name, op.Params = "monitor", maps.Clone(op.Params)

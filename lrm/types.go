@@ -54,7 +54,7 @@ type Op struct {
 	Serial uint64
 	// NeverRan is set by the executor, in stops and in its journal: on this node the
 	// resource was neither started successfully nor found running. StartRC is the return
-	// code of the start that failed, 0 if none was tried.
+	// code of the start that failed, 0 if none was tried, -1 if it was killed.
 	NeverRan bool `json:",omitempty"`
 	StartRC  int  `json:",omitempty"`
 }

@@ -9,6 +9,7 @@ func (s *scheduler) newAction(r *resource, task string, interval int64, n *node,
 }
 
 func (s *scheduler) newKeyed(r *resource, key, task string, interval int64, n *node, optional bool) *action {
+	s.checkpoint()
 	var a *action
 	if key == "" {
 		a = r.find(task, interval, n)
@@ -105,6 +106,9 @@ func (s *scheduler) actionRunnable(a *action, forGraph bool) {
 		if s.opts.Log {
 			s.logf(logWarning, notRunnable, "Action %s on %s is unrunnable (node is pending)", a.uuid(), a.node.uname)
 		}
+	case s.backsOff(a):
+		a.clear(aRunnable)
+		a.reason = "back-off after repeated failures"
 	case a.needs == needsNothing:
 		a.reason = ""
 		if a.node.isGuest() && !s.canFence(a.node) {

@@ -94,6 +94,7 @@ func lower(c byte) byte {
 
 // assign chooses a node for a resource of any kind.
 func (s *scheduler) assign(r *resource, prefer *node) *node {
+	s.checkpoint()
 	switch r.variant {
 	case groupVariant:
 		return s.assignGroup(r, prefer)

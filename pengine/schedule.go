@@ -41,7 +41,8 @@ type Result struct {
 // Schedule computes the transition that a CIB calls for at the given time. The
 // CIB is not changed. It never panics on bad input: what cannot be used is
 // reported in Result.Errors by id and left out.
-func Schedule(root *cib.Element, now time.Time, opts Options) (*Result, error) {
+func Schedule(root *cib.Element, now time.Time, opts Options) (_ *Result, err error) {
+	defer endCancelled(&err)
 	if root == nil || root.Name != "cib" || root.First("configuration") == nil {
 		return nil, fmt.Errorf("schedule: %w", ErrNoConfiguration)
 	}
@@ -83,6 +84,7 @@ func (s *scheduler) plan() {
 	s.unpackConstraints()
 	s.nodeCriteria()
 	for _, r := range s.resources {
+		s.checkpoint()
 		s.internalConstraints(r)
 	}
 	s.sortColocations()
@@ -114,6 +116,7 @@ func (s *scheduler) plan() {
 	s.breakLoadLoops()
 	s.logInvalidOrders()
 	mark := len(s.messages)
+	s.checkpoint()
 	s.buildGraph()
 	s.logActions(mark)
 	s.explainActions()

@@ -5,6 +5,10 @@ import "strconv"
 // maxInstances bounds what a clone-max of the CIB may make us allocate.
 const maxInstances = 5000
 
+// spareInstances is the clone-max beyond which a running cluster does not plan for
+// instances that have no room on its nodes.
+const spareInstances = 64
+
 func (s *scheduler) unpackGroup(r *resource, instance int) bool {
 	r.ordered, r.collocated = true, true
 	for _, name := range []string{"ordered", "collocated"} {
@@ -61,6 +65,13 @@ func (s *scheduler) unpackClone(r *resource) bool {
 	if r.cloneMax > maxInstances {
 		s.errorf("clone %s: clone-max %d is more than this program allows, %d is used", r.id, r.cloneMax, maxInstances)
 		r.cloneMax = maxInstances
+	}
+	if s.opts.LocalOnly && r.cloneMax > spareInstances {
+		perNode := 1
+		if r.is(rUnique) {
+			perNode = min(r.cloneNodeMax, maxInstances)
+		}
+		r.cloneMax = min(r.cloneMax, max(spareInstances, len(s.nodes)*perNode))
 	}
 	r.cloneMin = num("clone-min", "", 0)
 	r.ordered = isTrue(m["ordered"])

@@ -11,6 +11,7 @@ const maxUpdateDepth = 20000
 
 // updateAction lets everything ordered before an action change it.
 func (s *scheduler) updateAction(then *action) {
+	s.checkpoint()
 	if s.updateDepth > maxUpdateDepth {
 		s.errorf("the orderings of %s are too deep or form a loop", then.uuid())
 		return

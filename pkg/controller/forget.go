@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
 )
 
 // Cleanup asks every member, or only the one named, to forget the history and
@@ -73,7 +74,7 @@ func (m *Machine) Failures() map[string]string {
 // failureParts reads fail-count-RESOURCE#OPERATION_INTERVAL, or last-failure-…; the
 // resource of another name is "".
 func failureParts(attr string) (resource, operation string) {
-	for _, prefix := range []string{"fail-count-", "last-failure-"} {
+	for _, prefix := range []string{"fail-count-", "last-failure-", pengine.BackoffPrefix} {
 		if rest, ok := strings.CutPrefix(attr, prefix); ok {
 			resource, operation, _ = strings.Cut(rest, "#")
 		}

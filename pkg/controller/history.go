@@ -212,6 +212,9 @@ func record(node string, r *lrm.Result) *cib.Element {
 				op = op.WithAttr(name, v)
 			}
 		}
+		if o.NeverRan {
+			op = op.WithAttr(neverRanAttribute, "true")
+		}
 		op = withDigests(op, o, r.Traits)
 		rsc = rsc.WithChild(op)
 	}

@@ -156,8 +156,16 @@ func (m *Machine) failure(n *nodeStatus, msg *message) {
 		"fail-count-" + suffix:   &count,
 		"last-failure-" + suffix: ptr(itoa64(m.now.Unix())),
 	}
+	if !fatal {
+		m.backoff(n, suffix, attrs)
+	}
 	for k, v := range attrs {
-		n.attrs[k] = *v
+		if delete(n.attrs, k); v != nil {
+			n.attrs[k] = *v
+		}
+	}
+	if task == "stop" {
+		m.blockStops()
 	}
 	m.touched(n)
 	m.setAttrOn(n, attrs)

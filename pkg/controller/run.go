@@ -66,6 +66,9 @@ func (m *Machine) withdrawAborted() {
 // the policy engine, go idle.
 func (m *Machine) advance() {
 	d := m.dc
+	if d != nil && d.peRunning {
+		m.cancelSuperseded()
+	}
 	if d == nil || len(d.waiting) > 0 || d.peRunning {
 		return
 	}
@@ -109,7 +112,8 @@ func (m *Machine) schedule() {
 	reason := d.wanted
 	d.wanted = ""
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
-	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.Document(), TransitionID: m.transition}
+	m.blockStops()
+	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.Document(), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
 	if m.interval("priority-fencing-delay", 0) > 0 {
 		e.Before = m.before
 	}
@@ -149,9 +153,14 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	}
 	d.peRunning = false
 	d.nextChange = answer.Next
+	if err != nil && m.planner.cancel.Load() {
+		d.ignored++
+		m.advance()
+		return
+	}
 	if err != nil {
-		m.warn("pengine", "the configuration cannot be scheduled: %v; nothing is changed until it is", err)
-		d.notBefore = now.Add(10 * time.Second)
+		m.stalled("the configuration cannot be scheduled: " + err.Error() + "; nothing is changed or recovered until it is; quorate cib rollback undoes the last change")
+		d.notBefore = now.Add(time.Second)
 		m.to(TransitionEngine, "I_PE_SUCCESS", "C_IPC_MESSAGE", "route_message")
 		m.to(Idle, "I_TE_SUCCESS", "C_IPC_MESSAGE", "do_msg_route")
 		return
@@ -175,6 +184,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	m.transition++
 	d.devices = answer.Devices
 	m.relax(g)
+	m.noteFailedStops(g)
 	m.spare(g)
 	m.unwait(g)
 	limit, migrations := 0, 0
@@ -206,13 +216,15 @@ func (m *Machine) endTransition() {
 	if reason, aborted := d.engine.Aborted(); aborted && d.wanted == "" {
 		d.wanted = reason
 	}
-	if !d.engine.Complete() && d.wanted == "" {
+	stuck := d.engine.Stuck() // the same input would give the same graph again
+	if !d.engine.Complete() && len(stuck) == 0 && d.wanted == "" {
 		d.wanted = "transition " + strconv.Itoa(d.engine.Graph().TransitionID) + " is incomplete"
 		d.notBefore = m.now.Add(time.Second)
 	}
-	if _, aborted := d.engine.Aborted(); !aborted && d.engine.Complete() {
+	if _, aborted := d.engine.Aborted(); !aborted && d.engine.Complete() || len(stuck) > 0 {
+		m.stalled(stuckSentence(stuck))
 		m.probed()
-		m.forgetCleared()
+		m.forgetCleared(stuck)
 	}
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
@@ -256,7 +268,7 @@ func (m *Machine) patience(g *pengine.Graph, a *pengine.GraphAction) time.Durati
 			}
 		}
 	}
-	return total + metaMS(a, "CRM_meta_timeout", 20000) + m.startDelay(a)
+	return total + timeout(a) + m.startDelay(a)
 }
 
 func metaMS(a *pengine.GraphAction, name string, def int64) time.Duration {
@@ -264,7 +276,21 @@ func metaMS(a *pengine.GraphAction, name string, def int64) time.Duration {
 	if err != nil {
 		v = def
 	}
-	return time.Duration(v) * time.Millisecond
+	return time.Duration(min(v, longestTime.Milliseconds())) * time.Millisecond
+}
+
+// longestTime keeps the sums of configured times from overflowing.
+const longestTime = 50 * 365 * 24 * time.Hour
+
+// timeout is how long an action may take. Less than a second for a stop is taken for a
+// wrong unit, which must not get a node fenced.
+func timeout(a *pengine.GraphAction) time.Duration {
+	const usual = 20 * time.Second
+	t := metaMS(a, "CRM_meta_timeout", usual.Milliseconds())
+	if a.Operation == "stop" && t < time.Second {
+		return usual
+	}
+	return t
 }
 
 // key is the transition key of an action: action:transition:target-rc:uuid.
@@ -286,7 +312,7 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 	c := &Command{
 		Operation:    a.Operation,
 		IntervalMS:   metaMS(a, "CRM_meta_interval", 0).Milliseconds(),
-		TimeoutMS:    metaMS(a, "CRM_meta_timeout", 20000).Milliseconds(),
+		TimeoutMS:    timeout(a).Milliseconds(),
 		StartDelayMS: m.startDelay(a).Milliseconds(),
 		CancelOp:     a.Param("CRM_meta_operation"), TransitionKey: m.key(a),
 	}
@@ -373,12 +399,12 @@ type clearedFailure struct {
 // forgetCleared takes cleared failures out of the histories. Not before all that was planned
 // with them is done: until then nothing else may tell that the resource has to be recovered.
 // What they kept from running is planned for then.
-func (m *Machine) forgetCleared() {
+func (m *Machine) forgetCleared(stuck []*pengine.GraphAction) {
 	cleared := m.dc.cleared
 	m.dc.cleared = nil
 	for _, c := range cleared {
 		n := m.dc.byName(c.node)
-		if n == nil {
+		if n == nil || slices.ContainsFunc(stuck, func(a *pengine.GraphAction) bool { return a.Primitive != nil && a.Primitive.ID == c.resource }) {
 			continue
 		}
 		op := n.hist.failure(c.resource)
@@ -389,6 +415,12 @@ func (m *Machine) forgetCleared() {
 		m.touched(n)
 		if m.dc.wanted == "" {
 			m.dc.wanted = "a failure of " + c.resource + " is forgotten"
+		}
+		if lastOp(n.hist.rsc[c.resource]).Get(neverRanAttribute) != "" && op.Get("operation") == "monitor" {
+			// No agent has ever looked here: probe again before it starts anywhere.
+			n.hist.forget(c.resource)
+			m.send(n.uname, &message{Kind: msgForget, Resource: c.resource})
+			continue
 		}
 		m.send(n.uname, &message{Kind: msgForgetFailure, Resource: c.resource, TransitionKey: c.op.Get("transition-key")})
 	}

@@ -1,6 +1,9 @@
 package fencing
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // FailedStop remembers that a node was to be fenced because a resource did not stop.
 type FailedStop struct {
@@ -21,4 +24,26 @@ func withStops(list []FailedStop, more ...FailedStop) []FailedStop {
 		}
 	}
 	return list[max(0, len(list)-maxEvents):]
+}
+
+// StopsFailed notes the resources for whose stops a node is about to be fenced.
+func (h *History) StopsFailed(node string, resources []string) {
+	for _, r := range resources {
+		h.Stops = withStops(h.Stops, FailedStop{node, r, h.Next()})
+	}
+}
+
+// FencedFor returns when a node was fenced because a resource did not stop.
+func (h *History) FencedFor(node, resource string) (at time.Time, ok bool) {
+	for _, s := range h.Stops {
+		if s.Node != node || s.Resource != resource {
+			continue
+		}
+		for _, e := range slices.Backward(h.Events) {
+			if e.Ends(node, "reboot", s.Index) && e.Status == Success {
+				return e.Time(), true
+			}
+		}
+	}
+	return at, false
 }

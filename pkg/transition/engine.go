@@ -211,3 +211,17 @@ func (e *Engine) String() string {
 		e.graph.TransitionID, e.done, e.running, e.done+e.running+e.failed, skipped,
 		len(e.state)-e.done-e.running-skipped)
 }
+
+// Stuck returns the actions that can never be fired although nothing failed: they wait
+// for one another, or for actions that do.
+func (e *Engine) Stuck() (out []*pengine.GraphAction) {
+	if !e.Over() || e.aborted || e.failed > 0 {
+		return nil
+	}
+	for i, s := range e.state {
+		if s == waiting {
+			out = append(out, e.graph.Actions[i])
+		}
+	}
+	return out
+}

@@ -1,0 +1,115 @@
+package lrm
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOnlyWhatNeverRanIsExcusedFromStopping(t *testing.T) {
+	// A story is the answers of an agent, in order; T is a timeout. "check" is the monitor
+	// that the core adds by itself.
+	for story, stopped := range map[string]bool{
+		"probe=6 stop=6 check=6":                 true,
+		"probe=7 start=5 stop=5 check=5":         true,
+		"probe=7 start=1 stop=1 check=7":         true,
+		"start=0 stop=0 start=6 stop=6 check=6":  true,
+		"probe=1 stop=1 check=1":                 false,
+		"probe=6 stop=6 check=T":                 false,
+		"probe=1 stop=T":                         false,
+		"probe=0 stop=6":                         false,
+		"probe=1 probe=9 stop=6":                 false,
+		"start=0 stop=5":                         false,
+		"start=0 forget probe=6 stop=6":          false,
+		"start=0 start=6 stop=6":                 false,
+		"start=0 monitor=7 stop=1":               false,
+		"start=0 monitor=7 start=6 stop=6":       false,
+		"start=6 start=0 stop=6":                 false,
+		"start=T stop=6":                         false,
+		"migrate_from=6 stop=6":                  false,
+		"start=1 stop=5 check=5":                 false,
+		"start=6 stop=6 check=0 stop=6":          false,
+		"probe=6 stop=6 check=0 stop=6":          false,
+		"probe=7 start=6 probe=0 forget stop=6 ": false,
+	} {
+		var last Result
+		c, now := NewCore(4, func(r Result) { last = r }), time.Unix(1, 0)
+		for step := range strings.FieldsSeq(story) {
+			name, answer, _ := strings.Cut(step, "=")
+			switch name {
+			case "forget":
+				c.Forget("a")
+				continue
+			case "probe":
+				c.Submit(act("a", "monitor"), now, nil)
+			case "monitor":
+				c.Submit(every("a", name, time.Hour), now, nil)
+			case "check":
+			default:
+				c.Submit(act("a", name), now, nil)
+			}
+			due := c.Tick(now)
+			if len(due) != 1 {
+				t.Fatalf("%s: %d executions at %s", story, len(due), step)
+			}
+			r := Result{Op: *due[0].Op(), RC: ErrGeneric, Status: TimedOut}
+			if rc, err := strconv.Atoi(answer); err == nil {
+				r.RC, r.Status = rc, Done
+			}
+			c.Finished(due[0], r, now)
+		}
+		if last.Op.Name != "stop" || last.Succeeded() != stopped || (len(c.Active()) == 0) != stopped && !strings.HasSuffix(story, "monitor=7 stop=1") || len(c.Tick(now)) > 0 {
+			t.Errorf("%s: reported %s rc=%d, active %v", story, last.Op.Name, last.RC, c.Active())
+		}
+	}
+}
+
+func TestUnusableAgentsOfEveryClassStop(t *testing.T) {
+	_, bus := privateBus(t)
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = bus, t.TempDir() })
+	r.script("syntax", "if then\n")
+	for name, mode := range map[string]os.FileMode{"garbage": 0o755, "unexecutable": 0o644} {
+		if err := os.WriteFile(filepath.Join(r.root, "resource.d/test", name), []byte("text"), mode); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for agent := range strings.FieldsSeq("ocf:syntax ocf:garbage ocf:unexecutable ocf:none ocf:../x lsb:none heartbeat:none service:none systemd:none stonith:fence_none nagios:x upstart:x") {
+		for _, first := range []string{"monitor", "start"} {
+			o := op("", first)
+			o.Class, o.Type, _ = strings.Cut(agent, ":")
+			r.do(o)
+			if o.Name = "stop"; !new(r.do(o)).Succeeded() || len(r.Active()) > 0 {
+				t.Fatalf("%s after %s: %+v", agent, first, r.History())
+			}
+		}
+	}
+}
+
+// The knowledge that a resource never ran, or did, survives the daemon.
+func TestNeverRanSurvivesARestart(t *testing.T) {
+	for rc, stopped := range map[string]bool{"6": true, "0": false} {
+		r := newRig(t, nil)
+		r.script("x", `[ $1 = start ] && exit `+rc+"; exit 6")
+		r.do(op("x", "start"))
+		r.Close()
+		again := newRig(t, func(c *Config) { c.OCFRoot, c.RunDir = r.root, r.run })
+		if res := again.do(op("x", "stop")); res.Succeeded() != stopped {
+			t.Errorf("start returned %s: %+v", rc, res)
+		}
+	}
+}
+
+func TestStopUsesTheAgentAndParametersOfTheStart(t *testing.T) {
+	r := newRig(t, nil)
+	state := filepath.Join(r.run, "state")
+	if res := r.do(Op{Resource: "a", Class: "ocf", Provider: "quorate", Type: "Dummy", Name: "start", Params: map[string]string{"state": state}}); !res.Succeeded() {
+		t.Fatalf("%+v", res)
+	}
+	res := r.do(Op{Resource: "a", Class: "lsb", Type: "Dumy", Name: "stop", Params: map[string]string{"op_sleep": "x", checkLevel: "deep"}})
+	if _, err := os.Stat(state); !res.Succeeded() || err == nil {
+		t.Errorf("it still runs: %+v", res)
+	}
+}
