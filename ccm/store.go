@@ -15,6 +15,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/boltfile"
 )
 
 // Buckets and keys of cluster.db.
@@ -64,7 +65,7 @@ func openStore(dir string) (*store, error) {
 		return nil, fmt.Errorf("state directory %s: %w: %w", dir, ErrStore, err)
 	}
 	path := filepath.Join(dir, "cluster.db")
-	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: 2 * time.Second, NoFreelistSync: true, FreelistType: bolt.FreelistMapType})
+	db, err := boltfile.Open(path, &bolt.Options{Timeout: 2 * time.Second, NoFreelistSync: true, FreelistType: bolt.FreelistMapType})
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return nil, fmt.Errorf("%s is in use by another daemon on this state directory; stop it first: %w", path, ErrStore)
@@ -73,7 +74,10 @@ func openStore(dir string) (*store, error) {
 	}
 	s := &store{db: db, path: path}
 	s.space.path = path
-	err = db.Update(func(tx *bolt.Tx) error {
+	if _, err := s.sealed(); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w: %w", path, ErrStore, err), db.Close())
+	}
+	err = s.update(func(tx *bolt.Tx) error {
 		node, err := tx.CreateBucketIfNotExists(bucketNode)
 		if err != nil {
 			return err
@@ -112,7 +116,7 @@ func (s *store) close() error { return s.db.Close() }
 // calendar clock did not go back.
 func (s *store) nextLife(wall time.Time) (uint64, error) {
 	var life uint64
-	err := s.db.Update(func(tx *bolt.Tx) error {
+	err := s.update(func(tx *bolt.Tx) error {
 		b := tx.Bucket(bucketNode)
 		if old := b.Get(keyLife); len(old) == 8 {
 			life = binary.BigEndian.Uint64(old)
@@ -128,6 +132,15 @@ func (s *store) nextLife(wall time.Time) (uint64, error) {
 
 // load reads what the machine starts from.
 func (s *store) load() (agree.Stored, error) {
+	st, err := s.read()
+	if err != nil {
+		return st, fmt.Errorf("%s: %w: %w; move the file away: this node then takes the state over from the others", s.path, ErrStore, err)
+	}
+	return st, nil
+}
+
+// read is load with the error as it comes.
+func (s *store) read() (agree.Stored, error) {
 	var st agree.Stored
 	err := s.db.View(func(tx *bolt.Tx) error {
 		b := tx.Bucket(bucketNode)
@@ -153,7 +166,10 @@ func (s *store) load() (agree.Stored, error) {
 			}
 			st.Stamped = x
 			// The decoded values live longer than the transaction.
-			snap := append([]byte(nil), tx.Bucket(bucketState).Get(keySnapshot)...)
+			snap := append([]byte(nil), b.Get(keySnapshot)...) // until openStore has moved it
+			if state := tx.Bucket(bucketState); snap == nil && state != nil {
+				snap = append(snap, state.Get(keySnapshot)...)
+			}
 			s.space.snapshot.Store(int64(len(snap)))
 			if st.Snapshot, err = agree.DecodeSnapshot(snap); err != nil {
 				return fmt.Errorf("state: %w", err)
@@ -182,10 +198,7 @@ func (s *store) load() (agree.Stored, error) {
 			return nil
 		})
 	})
-	if err != nil {
-		return st, fmt.Errorf("%s: %w: %w; move the file away: this node then takes the state over from the others", s.path, ErrStore, err)
-	}
-	return st, nil
+	return st, err
 }
 
 // batch is a write as bytes, which nobody changes any more.
@@ -263,7 +276,7 @@ func (s *store) put(w *batch) error {
 			return err
 		}
 	}
-	return s.db.Update(func(tx *bolt.Tx) error {
+	return s.update(func(tx *bolt.Tx) error {
 		b := tx.Bucket(bucketNode)
 		for _, kv := range w.node {
 			if kv[1] == nil {

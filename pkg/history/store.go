@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/boltfile"
 )
 
 // ErrUnknown: the store does not have this version.
@@ -74,6 +76,8 @@ type Store struct {
 	last *cib.Element // the newest document, where it is known
 	// chain counts the patches since the last whole document.
 	chain chain
+	// damaged tells that the file was damaged while it was open.
+	damaged atomic.Bool
 }
 
 // chain is a whole document and the patches that follow it: their number, their
@@ -91,7 +95,7 @@ func Open(dir string) (*Store, error) {
 		return nil, fmt.Errorf("the memory of the configuration: %w", err)
 	}
 	path := filepath.Join(dir, "history.db")
-	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Second})
+	db, err := boltfile.Open(path, &bolt.Options{Timeout: time.Second})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; if the file is damaged, remove it: only the memory of old configurations is lost", path, err)
 	}
@@ -107,7 +111,12 @@ func Open(dir string) (*Store, error) {
 }
 
 // Close closes the store.
-func (s *Store) Close() error { return s.db.Close() }
+func (s *Store) Close() error {
+	if s.damaged.Load() {
+		return boltfile.ErrDamaged
+	}
+	return s.db.Close()
+}
 
 func key(v cib.Version) []byte {
 	var b []byte
@@ -128,7 +137,7 @@ type Change struct {
 // out never to have been agreed are forgotten.
 func (s *Store) Add(changes ...Change) error {
 	last, chain := s.last, s.chain
-	err := s.db.Update(func(tx *bolt.Tx) error {
+	err := s.update(func(tx *bolt.Tx) error {
 		b := tx.Bucket(bucket)
 		for _, c := range changes {
 			if c.Root == last {
@@ -138,7 +147,7 @@ func (s *Store) Add(changes ...Change) error {
 			if err := forgetAbove(b, r.Version); err != nil {
 				return err
 			}
-			if newest, data := b.Cursor().Last(); newest != nil && string(newest) == string(key(r.Version)) {
+			if newest, data := newestOf(b); newest != nil && string(newest) == string(key(r.Version)) {
 				if root, err := document(b, newest); err == nil && cib.Equal(root, c.Root) {
 					// Known from an earlier life.
 					last, chain = c.Root, chainOf(b)
@@ -161,7 +170,7 @@ func (s *Store) Add(changes ...Change) error {
 				}
 			}
 			if r.Patch == nil {
-				newest, _ := b.Cursor().Last()
+				newest, _ := newestOf(b)
 				text := cib.PrintCompact(c.Root)
 				if err := keepWhole(tx, key(r.Version), text); err != nil {
 					return err
@@ -198,10 +207,19 @@ func entryOf(c Change) Entry {
 	return e
 }
 
+// newestOf returns the last entry. bbolt's Last never returns once a transaction has
+// emptied a bucket of several pages.
+func newestOf(b *bolt.Bucket) (k, v []byte) {
+	c := b.Cursor()
+	if k, _ := c.First(); k == nil {
+		return nil, nil
+	}
+	return c.Last()
+}
+
 // forgetAbove deletes versions that are higher than the one that comes.
 func forgetAbove(b *bolt.Bucket, v cib.Version) error {
-	c := b.Cursor()
-	for k, _ := c.Last(); k != nil && string(k) > string(key(v)); k, _ = c.Last() {
+	for k, _ := newestOf(b); k != nil && string(k) > string(key(v)); k, _ = newestOf(b) {
 		if err := forget(b, k); err != nil {
 			return err
 		}
@@ -289,7 +307,7 @@ func chainOf(b *bolt.Bucket) (out chain) {
 // List returns the entries, oldest first.
 func (s *Store) List() ([]Entry, error) {
 	var out []Entry
-	err := s.db.View(func(tx *bolt.Tx) error {
+	err := s.view(func(tx *bolt.Tx) error {
 		return tx.Bucket(bucket).ForEach(func(_, v []byte) error {
 			var r record
 			if err := json.Unmarshal(v, &r); err != nil {
@@ -309,7 +327,7 @@ func (s *Store) List() ([]Entry, error) {
 // ErrUnknown where there is none.
 func (s *Store) Document(v cib.Version) (*cib.Element, error) {
 	var root *cib.Element
-	err := s.db.View(func(tx *bolt.Tx) (err error) {
+	err := s.view(func(tx *bolt.Tx) (err error) {
 		b := tx.Bucket(bucket)
 		if b.Get(key(v)) == nil {
 			return fmt.Errorf("%w: %v", ErrUnknown, v)
