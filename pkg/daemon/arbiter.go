@@ -43,6 +43,7 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	salvage(o.StateDir, log)
 	life, end := context.WithCancel(context.Background())
 	defer end()
 	cc, err := ccmConfig(life, s, o, nodecore.NewState(func() {}, func() {}), timing, log)

@@ -2,13 +2,19 @@ package daemon
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
+	limit "github.com/quorate/quorate/pkg/internal/limits"
 )
 
 const (
@@ -24,8 +30,10 @@ const (
 // configChecks checks the configuration when a client asks, away from the owner
 // goroutine and one run at a time. The zero value is ready.
 type configChecks struct {
-	mu      sync.Mutex
+	once    sync.Once
 	catalog *agentmeta.Catalog
+
+	mu      sync.Mutex
 	running chan struct{} // closed at the end of the run under way; nil if none
 	config  *cib.Element  // what the last run checked, when it ended, and what it found
 	at      time.Time
@@ -36,18 +44,20 @@ func newCatalog(o *Options) *agentmeta.Catalog {
 	return &agentmeta.Catalog{OCFRoot: o.OCFRoot, HeartbeatDir: filepath.Join(o.ConfigDir, "resource.d")}
 }
 
-// findings returns the mistakes in a document, or the last known ones if ctx ends first.
+func (c *configChecks) agents(o *Options) *agentmeta.Catalog {
+	c.once.Do(func() { c.catalog = newCatalog(o) })
+	return c.catalog
+}
+
+// findings returns the mistakes in a document, as far as they are known when ctx ends.
 func (c *configChecks) findings(ctx context.Context, o *Options, root *cib.Element) []configcheck.Finding {
 	config := root.First("configuration")
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.catalog == nil {
-		c.catalog = newCatalog(o)
-	}
 	for ctx.Err() == nil && (c.config != config || time.Since(c.at) > checkMaxAge) {
 		if c.running == nil {
 			c.running = make(chan struct{})
-			go c.run(root)
+			go c.run(o, root)
 		}
 		ended := c.running
 		c.mu.Unlock()
@@ -57,13 +67,102 @@ func (c *configChecks) findings(ctx context.Context, o *Options, root *cib.Eleme
 		}
 		c.mu.Lock()
 	}
+	if c.config != config {
+		return nil
+	}
 	return c.found
 }
 
-func (c *configChecks) run(root *cib.Element) {
-	found := configcheck.Check(context.Background(), root, c.catalog)
+func (c *configChecks) run(o *Options, root *cib.Element) {
+	found := configcheck.Check(context.Background(), root, c.agents(o))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	close(c.running)
 	c.config, c.at, c.found, c.running = root.First("configuration"), time.Now(), found, nil
+}
+
+// checkedEdit serves VerbEdit on the goroutine of the connection. It refuses what is
+// beyond the limits, and answers with the mistakes that an accepted change has brought.
+func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Request, see func(*cib.Element) *cib.Element, reply func(*client.Response) error) error {
+	before := d.replica.Root()
+	after, err := admitEdit(before, req.Edit, who.account())
+	if err != nil {
+		return reply(&client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"})
+	}
+	return d.waitFor(ctx, func(r *client.Response) error {
+		if r.Code == 0 && after != nil && see(after) == after { // findings may name anything
+			r.Text = strings.TrimSpace(r.Text + "\n" + strings.Join(d.newFindings(ctx, before, after), "\n"))
+		}
+		return reply(r)
+	}, func(done func(*client.Response)) { d.clientEdit(who, req, done) })
+}
+
+// admitEdit tries a change on this node's copy. The result is nil if it does not apply
+// there: whether it does, and what is wrong with it, is for the DC to say.
+func admitEdit(before *cib.Element, encoded []byte, acc cib.Account) (after *cib.Element, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			after, err = nil, fmt.Errorf("%w: the change cannot be applied: %v", cib.ErrBadData, p)
+		}
+	}()
+	if err := limit.AdmitEncoded(encoded); err != nil {
+		return nil, fmt.Errorf("%w: %w", cib.ErrBadData, err)
+	}
+	op, err := cib.DecodeOp(encoded)
+	if err != nil {
+		return nil, err
+	}
+	op.Unchecked, op.Restricted, op.User, op.Groups = acc.Unlimited(), !acc.Unlimited(), acc.Name, acc.Groups
+	if after, err = cib.ApplyOp(before, op); err != nil {
+		return nil, nil
+	}
+	return after, configcheck.Admit(before, after)
+}
+
+// newFindings logs and returns the mistakes that one document has and an earlier one has not.
+func (d *Daemon) newFindings(ctx context.Context, before, after *cib.Element) (lines []string) {
+	ctx, cancel := context.WithTimeout(ctx, editCheckWait)
+	defer cancel()
+	for i, f := range configcheck.Change(ctx, before, after, d.checks.agents(&d.opts)) {
+		if lines = append(lines, f.String()); f.Severity != diag.Info && i < maxFindings {
+			d.log.Warn(f.Text, "component", "cib")
+		}
+	}
+	return shortened(lines)
+}
+
+// mistakes returns the problems that follow from a document with its status.
+func (d *Daemon) mistakes(ctx context.Context, root *cib.Element) (lines []string) {
+	ctx, cancel := context.WithTimeout(ctx, statusCheckWait)
+	defer cancel()
+	installed := sync.OnceValue(func() map[agentmeta.Name]bool { return workingAgents(root, d.opts.Self) })
+	for _, f := range d.checks.findings(ctx, &d.opts, root) {
+		// Not every node has to be able to run everything.
+		if f.Severity != diag.Info && (f.Missing == agentmeta.Name{} || !installed()[f.Missing]) {
+			lines = append(lines, "configuration: "+f.Text)
+		}
+	}
+	return append(controller.Brakes(root, time.Now()), shortened(lines)...)
+}
+
+// workingAgents returns the agents that have started or monitored something on other nodes.
+func workingAgents(root *cib.Element, self string) map[agentmeta.Name]bool {
+	out := map[agentmeta.Name]bool{}
+	for _, state := range root.First("status").All("node_state") {
+		for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
+			for _, op := range rsc.Children {
+				if state.Get("uname") != self && op.Get("rc-code") == "0" && op.Get("operation") != "stop" {
+					out[agentmeta.NameOf(rsc)] = true
+				}
+			}
+		}
+	}
+	return out
+}
+
+func shortened(lines []string) []string {
+	if len(lines) <= maxFindings {
+		return lines
+	}
+	return append(lines[:maxFindings], fmt.Sprintf("configuration: %d more findings; crm_verify -L lists all", len(lines)-maxFindings))
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
 )
 
 // cibFile keeps crm/cib.xml, the copy of the configuration for people and old
@@ -69,11 +70,19 @@ func (f *cibFile) run() {
 		if again = nil; !more {
 			return
 		}
-		if fi, serr := os.Stat(f.path); serr == nil && !first {
+		var err error
+		switch fi, missing := os.Stat(f.path); {
+		case missing != nil:
+		case !first:
 			root = f.newest(root, patience(fi.Size()))
+		case cib.Equal(root.First("configuration"), cib.Empty("").First("configuration")): // this node has no configuration yet
+			continue
+		default:
+			err = keepPredecessor(f.path, root, f.log)
 		}
-		err := cib.WriteFile(f.path, root)
-		first = false
+		if err == nil {
+			err, first = cib.WriteFile(f.path, root), false
+		}
 		switch {
 		case err == nil:
 			said = false
@@ -161,7 +170,11 @@ func candidate(path string, hasState bool, log *slog.Logger) (*cib.Element, erro
 			log.Info(fmt.Sprintf("%s: %s", path, r.Sentence))
 		}
 	}
-	for _, p := range cib.Check(st.Root) {
+	problems := cib.Check(st.Root)
+	for _, f := range configcheck.NodeClashes(st.Root) {
+		problems = append(problems, cib.Problem{Line: f.Line, Sentence: f.Text, Severity: cib.Error})
+	}
+	for _, p := range problems {
 		if p.Severity == cib.Error {
 			err := fmt.Errorf("%s:%d: %s; correct it (crm_verify -x %s shows all) and start again", path, p.Line, p.Sentence, path)
 			if hasState {

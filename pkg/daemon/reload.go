@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"reflect"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/quorate/quorate/ccm/link"
@@ -26,6 +27,8 @@ type reloader struct {
 	log   *slog.Logger
 	links func() *link.Transport
 	keys  link.Keys
+	conf  *hacf.Config // what the daemon runs by
+	plan  atomic.Pointer[v1.Plan]
 	hacf  []byte // the text that the daemon was started with
 	lines []byte // that of haresources, with "crm no"
 	v1    bool   // whether there is one
@@ -38,7 +41,9 @@ type reloader struct {
 
 func newReloader(o Options, s *settings, log *slog.Logger) *reloader {
 	r := &reloader{opts: o, log: log.With("component", "heartbeat"), links: func() *link.Transport { return s.links },
-		keys: s.keys, asked: make(chan func(string, bool, error))}
+		keys: s.keys, conf: s.conf, asked: make(chan func(string, bool, error))}
+	r.plan.Store(s.plan)
+	warnOfPlan(&o, s.plan, r.log)
 	r.hacf, _ = os.ReadFile(filepath.Join(o.ConfigDir, "ha.cf"))
 	if r.v1 = s.plan != nil; r.v1 {
 		r.lines, _ = os.ReadFile(filepath.Join(o.ConfigDir, "haresources"))
@@ -107,30 +112,36 @@ func (r *reloader) compareConf() (text string, changed bool, err error) {
 	case err != nil:
 		return fmt.Sprintf("%v: the daemon goes on with what it read at its start", err), false, nil
 	case bytes.Equal(now, r.hacf) && r.newLines():
-		return r.replan(path)
+		return r.replan()
 	case bytes.Equal(now, r.hacf):
 		return path + " has not changed", false, nil
 	}
-	if _, _, err := hacf.Load(path, r.opts.Self, hacf.Options{}); err != nil {
-		return "", false, fmt.Errorf("%s would be refused at the next start: %w", path, err)
+	if _, err := r.load(); err != nil {
+		return "", false, err
 	}
 	return path + " has changed: the daemon restarts in place with it, resources stay", true, nil
 }
 
+// load reads and checks the files as a restart would.
+func (r *reloader) load() (*v1.Plan, error) {
+	s, err := readSettings(r.opts, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, fmt.Errorf("the files would be refused at the next start: %w", err)
+	}
+	return s.plan, r.admit(s.conf, s.plan)
+}
+
 // replan takes a changed haresources, which must be in order.
-func (r *reloader) replan(hacfPath string) (text string, changed bool, err error) {
+func (r *reloader) replan() (text string, changed bool, err error) {
 	lines, err := os.ReadFile(filepath.Join(r.opts.ConfigDir, "haresources"))
 	if err != nil {
 		return "", false, err
 	}
-	conf, _, err := hacf.Load(hacfPath, r.opts.Self, hacf.Options{})
-	if err != nil {
-		return "", false, fmt.Errorf("haresources would be refused at the next start: %w", err)
-	}
-	plan, err := loadPlan(conf, r.opts.ConfigDir)
+	plan, err := r.load()
 	if err != nil {
 		return "", false, err
 	}
+	r.plan.Store(plan)
 	r.lines = lines
 	r.setPlan(plan)
 	return "haresources has changed: it is in force when it is the same on all nodes", false, nil

@@ -9,17 +9,19 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pkg/client"
+	limit "github.com/quorate/quorate/pkg/internal/limits"
 )
 
 var (
-	errLongRequest = fmt.Errorf("the request is longer than %d MB, the most that is read", client.MaxLine>>20)
-	errNoJSON      = errors.New("the request is no JSON document: it does not begin with {")
+	errLongRequest  = fmt.Errorf("the request is longer than %d MB, the most that is read", client.MaxLine>>20)
+	errLargeRequest = fmt.Errorf("the request has more than %d MB; the limit of a configuration is %d MB", limit.RequestBytes>>20, limit.DocumentBytes>>20)
+	errNoJSON       = errors.New("the request is no JSON document: it does not begin with {")
 )
 
 // Sizes in bytes of what readRequest reads at once and keeps together.
 const (
 	lineBuffer = 32 << 10
-	linePiece  = 8 << 20
+	linePiece  = 1 << 20
 )
 
 // readRequest reads one line. What does not begin as a request is refused at
@@ -44,6 +46,12 @@ func readRequest(r *bufio.Reader) ([]byte, error) {
 		}
 		if total += len(part); total > client.MaxLine {
 			return nil, errLongRequest
+		}
+		if total > limit.RequestBytes { // read on without keeping it: the client listens after it has written
+			if pieces = nil; errors.Is(err, bufio.ErrBufferFull) {
+				continue
+			}
+			return nil, errLargeRequest
 		}
 		n := len(pieces) - 1
 		if n < 0 || len(pieces[n]) > linePiece {

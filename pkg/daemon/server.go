@@ -39,8 +39,9 @@ type server struct {
 	ln  net.Listener
 	log *slog.Logger
 	// admits says who may ask; nil lets everybody in whom the socket's mode lets in.
-	admits func(*caller) bool
-	handle func(context.Context, caller, *client.Request, func(*client.Response) error) error
+	admits  func(*caller) bool
+	handle  func(context.Context, caller, *client.Request, func(*client.Response) error) error
+	clients clientCount
 }
 
 // listen makes the socket: for root and, where it exists, the group haclient;
@@ -107,17 +108,26 @@ func (s *server) connection(ctx context.Context, c *net.UnixConn) {
 	who := peer(c)
 	if s.admits != nil && !s.admits(&who) {
 		s.log.Warn(fmt.Sprintf("%s (pid %d, %s) may not talk to the cluster: it is neither root nor in the group %s, and no apiauth line names it", who.user, who.pid, who.prog, adminGroup))
-		// The answer comes after the question, or the client would find a closed door.
-		c.SetDeadline(time.Now().Add(refusalBound))
-		bufio.NewReaderSize(c, 4096).ReadSlice('\n')
-		json.NewEncoder(c).Encode(&client.Response{Code: cli.ExitNoPerm, Error: fmt.Sprintf("permission denied: %s is neither root nor in the group %s, and no apiauth line of ha.cf names it", who.user, adminGroup)})
+		refuseClient(c, cli.ExitNoPerm, fmt.Sprintf("permission denied: %s is neither root nor in the group %s, and no apiauth line of ha.cf names it", who.user, adminGroup))
 		return
 	}
 	s.session(ctx, c, who)
 }
 
+// refuseClient answers after the question, or the client would find a closed door.
+func refuseClient(c net.Conn, code int, text string) {
+	c.SetDeadline(time.Now().Add(refusalBound))
+	bufio.NewReaderSize(c, 4096).ReadSlice('\n')
+	json.NewEncoder(c).Encode(&client.Response{Code: code, Error: text})
+}
+
 // session answers a caller until the connection ends.
 func (s *server) session(ctx context.Context, c net.Conn, who caller) {
+	if err := s.clients.enter(who.pid); err != nil {
+		refuseClient(c, cli.ExitTempFail, err.Error())
+		return
+	}
+	defer s.clients.leave(who.pid)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { c.Close() })
@@ -129,7 +139,7 @@ func (s *server) session(ctx context.Context, c net.Conn, who caller) {
 	for {
 		line, err := readRequest(r)
 		switch {
-		case errors.Is(err, errLongRequest):
+		case errors.Is(err, errLongRequest), errors.Is(err, errLargeRequest):
 			reply(&client.Response{Code: cli.ExitDataErr, Error: err.Error()})
 			return
 		case errors.Is(err, errNoJSON):

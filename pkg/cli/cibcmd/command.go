@@ -237,7 +237,7 @@ func newRollback(env *cli.Env) *cobra.Command {
 					fmt.Fprintf(env.Stdout, "The configuration is that of %s already.\n", args[0])
 					return nil
 				}
-				if err := edit(ctx, c, *op); err != nil {
+				if err := edit(ctx, env, c, *op); err != nil {
 					return err
 				}
 				tell(env, now, old)
@@ -263,9 +263,12 @@ func change(now, then *cib.Element, why string) (*cib.Op, error) {
 }
 
 // edit makes a change in the running cluster.
-func edit(ctx context.Context, c *client.Client, op cib.Op) error {
-	_, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()})
+func edit(ctx context.Context, env *cli.Env, c *client.Client, op cib.Op) error {
+	r, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()})
 	if err == nil {
+		if r.Text != "" {
+			fmt.Fprintln(env.Stderr, r.Text)
+		}
 		return nil
 	}
 	code := cib.ExitCode(err)

@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
 )
 
 // planTag is the root of a stored plan, and planFor its attribute that tells
@@ -69,6 +71,9 @@ func target(now, want *cib.Element) (*cib.Element, error) {
 	return now.WithChild(conf), nil
 }
 
+// agents keeps metadata between the plans of one process.
+var agents agentmeta.Catalog
+
 // Plan is a change of the configuration that has not been made, and what it would
 // lead to.
 type Plan struct {
@@ -78,7 +83,9 @@ type Plan struct {
 	Differences []cib.Difference
 	// Result is what the policy engine makes of the cluster with that change.
 	Result *pengine.Result
-	patch  *cib.Element
+	// Findings are the mistakes that the change would bring, one sentence each.
+	Findings []string
+	patch    *cib.Element
 }
 
 // NewPlan works out what would happen if the live document had the configuration of
@@ -97,6 +104,9 @@ func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
 	}
 	op.Unchecked = partial
 	after, err := cib.ApplyOp(live, *op)
+	if err == nil {
+		err = configcheck.Admit(live, after)
+	}
 	if err != nil {
 		return nil, &cli.Exit{Code: cib.ExitCode(err), Err: fmt.Errorf("the plan is refused: %w", err)}
 	}
@@ -104,7 +114,11 @@ func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitConfig, "cib: %w", err)
 	}
-	return &Plan{For: op.Expect, Differences: cib.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML}, nil
+	p := &Plan{For: op.Expect, Differences: cib.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML}
+	for _, f := range configcheck.Change(context.Background(), live, after, &agents) {
+		p.Findings = append(p.Findings, f.String())
+	}
+	return p, nil
 }
 
 // Op is the change itself, refused by the cluster if the configuration has moved.
@@ -135,6 +149,9 @@ func plan(env *cli.Env, live, want *cib.Element, out string) error {
 	for _, m := range append(p.Result.Errors, p.Result.Warnings...) {
 		fmt.Fprintf(env.Stderr, "note: %s\n", m)
 	}
+	for _, f := range p.Findings {
+		fmt.Fprintln(env.Stderr, f)
+	}
 	if out == "" {
 		return nil
 	}
@@ -160,7 +177,7 @@ func newApply(env *cli.Env) *cobra.Command {
 				return cli.Exitf(cli.ExitDataErr, "cib: %s is no plan: quorate cib plan FILE --out PLAN makes one", args[0])
 			}
 			return with(cmd, env, func(ctx context.Context, c *client.Client) error {
-				return edit(ctx, c, planned(patch, p.Get(planFor), why))
+				return edit(ctx, env, c, planned(patch, p.Get(planFor), why))
 			})
 		},
 	}

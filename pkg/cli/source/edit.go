@@ -27,6 +27,10 @@ func edit(ctx context.Context, env *cli.Env, op cib.Op, force bool) error {
 	if path := Local(); path != "" {
 		return EditFile(env, path, op, cib.ApplyOp)
 	}
+	op, err := sendable(op)
+	if err != nil {
+		return err
+	}
 	c, err := client.Dial(env.RunDir)
 	if err != nil {
 		return err
@@ -66,6 +70,7 @@ func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib
 	if err := cib.SaveFile(path, root); err != nil {
 		return cli.Exitf(cli.ExitIOErr, "%w", err)
 	}
+	tellMistakes(env, doc.Root, root)
 	return nil
 }
 

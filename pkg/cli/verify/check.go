@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -9,12 +10,16 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
+	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
 )
 
 // check collects what is wrong in one document.
 type check struct {
 	t                *tool.Tool
-	explain          bool
+	explain, strict  bool
 	errors, warnings int
 }
 
@@ -30,7 +35,7 @@ func (c *check) say(show bool, format string, a ...any) {
 }
 
 // document checks everything.
-func (c *check) document(doc *source.Document) {
+func (c *check) document(ctx context.Context, doc *source.Document) {
 	for _, r := range doc.Report {
 		if r.Kind == cib.Dropped {
 			c.warnings++
@@ -53,6 +58,7 @@ func (c *check) document(doc *source.Document) {
 		// What the schema forbids may mislead the policy engine.
 		return
 	}
+	c.mistakes(ctx, doc)
 	res, err := schedule(doc)
 	if err != nil {
 		c.errors++
@@ -76,13 +82,32 @@ func (c *check) document(doc *source.Document) {
 	}
 }
 
+// mistakes reports what Pacemaker's crm_verify lets pass. Clients refuse a configuration
+// by the exit code, so they count for that only with --strict.
+func (c *check) mistakes(ctx context.Context, doc *source.Document) {
+	if source.Local() != "" && !c.explain && !c.strict && !c.t.Env.Terminal() {
+		return // a client that works on a copy expects Pacemaker's words alone
+	}
+	for _, f := range configcheck.Check(ctx, doc.Root, new(agentmeta.Catalog)) {
+		if f.Severity != diag.Info && c.strict {
+			c.errors++
+		} else {
+			f.Severity = min(f.Severity, diag.Warning)
+		}
+		if doc.Live {
+			f.Line = 0
+		}
+		c.say(f.Severity != diag.Info || c.explain, "%s: %s", place(doc.Name, f.Line, f.ID), f)
+	}
+}
+
 // places says the same in sentences of our own, each with file, line and id.
 func (c *check) places(doc *source.Document, res *pengine.Result) {
 	at := index(doc.Root)
 	for _, l := range []struct {
 		kind string
 		said []string
-	}{{"error", res.Errors}, {"warning", res.Warnings}, {"warning", pengine.OrderLoops(doc.Root)}, {"note", res.Notes}} {
+	}{{"error", res.Errors}, {"warning", res.Warnings}, {"warning", devices.Read(doc.Root, res).Problems}, {"note", res.Notes}} {
 		for _, s := range l.said {
 			c.say(true, "%s: %s: %s", at.place(doc.Name, s), l.kind, s)
 		}

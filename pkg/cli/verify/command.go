@@ -23,6 +23,7 @@ type flags struct {
 	save    string
 	dtd     string
 	explain bool
+	strict  bool
 }
 
 // New returns the command.
@@ -44,13 +45,14 @@ The exit code is 0 for a good configuration, 78 for one with errors or warnings,
 	p.StringVarP(&f.save, "save-xml", "S", "", "write the checked configuration to a file")
 	p.StringVarP(&f.dtd, "dtd-file", "D", "", "of old: the schema is built in, the file is not read")
 	p.BoolVar(&f.explain, "explain", false, "say what is wrong, what is done about it, and in which line of the file it stands")
+	p.BoolVar(&f.strict, "strict", false, "count unknown agents, parameters and options, loops and exceeded limits as errors")
 	return c
 }
 
 // run checks. Findings and verdict are on standard error in every form, where clients
 // read them; JSON has the findings besides.
 func (f *flags) run(ctx context.Context, t *tool.Tool, _ []string) error {
-	err := f.check(ctx, &check{t: t, explain: f.explain})
+	err := f.check(ctx, &check{t: t, explain: f.explain, strict: f.strict})
 	if err == nil {
 		return nil
 	}
@@ -79,7 +81,7 @@ func (f *flags) check(ctx context.Context, c *check) error {
 			return cli.Exitf(cli.ExitCantCreate, "crm_verify: Could not save the configuration: %w", err)
 		}
 	}
-	c.document(doc)
+	c.document(ctx, doc)
 	return c.verdict()
 }
 

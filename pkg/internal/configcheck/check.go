@@ -6,6 +6,7 @@ package configcheck
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -40,7 +41,12 @@ func (f Finding) In(file string) diag.Diagnostic {
 
 // Check returns the mistakes in a cib element. Parameters are not checked where the
 // catalog is nil, or where an agent gives no metadata before ctx ends.
-func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) []Finding {
+func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) (found []Finding) {
+	defer func() { // every daemon checks the same document
+		if p := recover(); p != nil {
+			found = []Finding{{Severity: diag.Warning, Text: fmt.Sprintf("the check for mistakes failed: %v", p)}}
+		}
+	}()
 	c := newChecker(catalog)
 	if c.config = root.First("configuration"); c.config == nil {
 		return nil
@@ -48,7 +54,7 @@ func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) [
 	for _, x := range limits.Exceeded(root) {
 		c.found = append(c.found, Finding{ID: x.ID, Line: x.Line, Severity: diag.Error, Text: x.Error()})
 	}
-	c.found = append(c.found, nodeClashes(root)...)
+	c.found = append(c.found, NodeClashes(root)...)
 	c.clusterOptions()
 	c.meta(c.config.First("rsc_defaults"), resourceOptions)
 	c.meta(c.config.First("op_defaults"), operationOptions)
@@ -81,7 +87,7 @@ func Change(ctx context.Context, before, after *cib.Element, catalog *agentmeta.
 // Admit refuses the changes that would harm more than the object that they are about:
 // those that exceed a limit or make the identity of a node ambiguous.
 func Admit(before, after *cib.Element) error {
-	if clashes := Added(nodeClashes(before), nodeClashes(after)); len(clashes) > 0 {
+	if clashes := Added(NodeClashes(before), NodeClashes(after)); len(clashes) > 0 {
 		return fmt.Errorf("%w: %s", cib.ErrSchema, clashes[0].Text)
 	}
 	if err := limits.Admit(before, after); err != nil {
@@ -91,16 +97,17 @@ func Admit(before, after *cib.Element) error {
 }
 
 type checker struct {
-	catalog *agentmeta.Catalog
-	config  *cib.Element
-	agents  map[agentmeta.Name]loaded
-	lists   map[string][]agentmeta.Name // by class
-	ids     map[[2]string]*cib.Element  // by tag and id; built on first use
-	found   []Finding
+	catalog   *agentmeta.Catalog
+	config    *cib.Element
+	agents    map[agentmeta.Name]loaded
+	lists     map[string][]agentmeta.Name // by class
+	ids       map[[2]string]*cib.Element  // by tag and id; built on first use
+	addresses map[netip.Addr]*cib.Element
+	found     []Finding
 }
 
 func newChecker(catalog *agentmeta.Catalog) *checker {
-	return &checker{catalog: catalog, agents: map[agentmeta.Name]loaded{}, lists: map[string][]agentmeta.Name{}}
+	return &checker{catalog: catalog, addresses: map[netip.Addr]*cib.Element{}, agents: map[agentmeta.Name]loaded{}, lists: map[string][]agentmeta.Name{}}
 }
 
 // add notes a mistake of an object, at one of its elements.

@@ -76,6 +76,7 @@ func TestCheck(t *testing.T) {
 		{one("ocf:heartbeat:IPadr", ""), "did you mean ocf:heartbeat:IPaddr?"},
 		{one("ocf:heartbeat:db", ""), "did you mean ocf:site:db?"},
 		{one("ocf:heartbeat:Filesystem", "device=/dev/x directory=mnt fstype=ext4"), `directory="mnt"`},
+		{resources(strings.Repeat(primitive("ocf:heartbeat:IPaddr", "ip=192.0.2.1", ""), 2)), "also the address of r"},
 		{one("lsb:no-such-script", ""), "not installed"},
 		{one("stonith:fence_no_such_agent", ""), "not installed"},
 		{one("ocf:site:db", "addr=a port=5 wait=1min mode=SYNC trace_ra=1"), ""},

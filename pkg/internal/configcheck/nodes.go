@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 )
 
-// nodeClashes finds nodes that share an id or a name.
-func nodeClashes(root *cib.Element) []Finding {
+// NodeClashes finds nodes that share an id or a name.
+func NodeClashes(root *cib.Element) []Finding {
 	var c checker
 	byID, byName := map[string]*cib.Element{}, map[string]*cib.Element{}
 	for _, n := range root.Path("configuration", "nodes").All("node") {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -81,6 +82,23 @@ func (c *checker) primitive(ctx context.Context, e *cib.Element, inherited []pai
 	}
 	if complete && c.builtin(e, a, all) {
 		c.types(e, a, all)
+	}
+	if agents.IsAddress(name.Class, name.Provider, name.Type) {
+		c.address(e, all)
+	}
+}
+
+// address finds an address that two resources manage: the stop of one removes the other's.
+func (c *checker) address(e *cib.Element, given []pair) {
+	for _, p := range given {
+		ip, err := netip.ParseAddr(p.value)
+		if p.name != "ip" || err != nil || ip.IsLinkLocalUnicast() {
+			continue
+		}
+		if other := c.addresses[ip]; other != nil && other != e {
+			c.add(diag.Warning, e, p.at, "%s is also the address of %s", ip, other.ID())
+		}
+		c.addresses[ip] = e
 	}
 }
 
@@ -160,7 +178,7 @@ func (c *checker) required(e *cib.Element, a *agentmeta.Agent, given []pair) boo
 	for _, x := range a.Params {
 		sets := func(p pair) bool { return p.value != "" && (p.name == x.Name || p.name == x.Obsoletes) }
 		if x.Required && !x.Deprecated && x.Default == "" && !slices.ContainsFunc(given, sets) {
-			c.add(diag.Error, e, e, "required parameter %s is missing", strings.TrimSuffix(x.Name+" ("+x.Short+")", " ()"))
+			c.add(diag.Error, e, e, "required parameter %s is missing%s", x.Name, strings.TrimSuffix(" ("+x.Short+")", " ()"))
 		}
 	}
 	return len(c.found) == before

@@ -5,6 +5,7 @@
 package limits
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/quorate/quorate/cib"
@@ -64,6 +65,29 @@ func Admit(before, after *cib.Element) error {
 		}
 	}
 	return nil
+}
+
+// AdmitEncoded refuses an encoded change that would be expensive even to parse.
+func AdmitEncoded(change []byte) error {
+	// A document may come with its status, so there is room beyond Elements.
+	const most = 2 * Elements
+	if n := bytes.Count(change, []byte("<")) - bytes.Count(change, []byte("</")); n > most {
+		return Excess{Subject: "the change", Unit: "elements", Count: n, Limit: Elements}
+	}
+	return nil
+}
+
+// AdmitSize refuses the XML of a change that no configuration has room for.
+func AdmitSize(change *cib.Element) error {
+	var m meter
+	change.Walk(func(e *cib.Element) bool { m.values(e); return true })
+	switch {
+	case m.bytes <= DocumentBytes:
+		return nil
+	case len(m.found) > 0:
+		return m.found[0]
+	}
+	return Excess{Subject: "the change", Unit: "bytes", Count: m.bytes, Limit: DocumentBytes}
 }
 
 const whole = "the configuration"

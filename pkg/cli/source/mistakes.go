@@ -1,0 +1,38 @@
+package source
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/limits"
+)
+
+// sendable leaves out a status that the cluster would ignore, and refuses a change that
+// is too large for it.
+func sendable(op cib.Op) (cib.Op, error) {
+	if op.XML == nil {
+		return op, nil
+	}
+	if op.XML.Name == "cib" && op.Verb == cib.VerbReplace && op.KeepStatus && op.Scope+op.XPath == "" {
+		op.XML = cib.WithoutStatus(op.XML)
+	}
+	if err := limits.AdmitSize(op.XML); err != nil {
+		return op, cli.Exitf(cli.ExitDataErr, "%w; nothing was changed", err)
+	}
+	return op, nil
+}
+
+// tellMistakes shows a person the mistakes that an edit of a file has brought. Programs
+// edit files in many small steps, and get the findings when they send the result.
+func tellMistakes(env *cli.Env, before, after *cib.Element) {
+	if !env.Terminal() {
+		return
+	}
+	for _, f := range configcheck.Change(context.Background(), before, after, new(agentmeta.Catalog)) {
+		fmt.Fprintln(env.Stderr, f)
+	}
+}

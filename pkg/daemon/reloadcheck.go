@@ -1,0 +1,127 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/v1"
+)
+
+// admit refuses files that can be read, but with which a running daemon would not come
+// back, would lose its peers, or would get a resource that cannot run. Any goroutine may ask.
+func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
+	if _, err := quorumPlugins(conf); err != nil {
+		return err
+	}
+	ds := isolating(r.conf, conf, r.links().Peers())
+	if conf.Watchdog != r.conf.Watchdog && conf.Watchdog != "" && !r.opts.NoWatchdog {
+		if _, err := os.Stat(conf.Watchdog); err != nil {
+			ds = append(ds, diag.New(conf.File, lineOf(conf.File, "watchdog"), diag.Error, "correct the device or load its driver", err.Error()))
+		}
+	}
+	for _, f := range configcheck.Added(planFindings(&r.opts, r.plan.Load()), planFindings(&r.opts, plan)) {
+		ds = append(ds, f.In(filepath.Join(r.opts.ConfigDir, "haresources")))
+	}
+	return diag.Refusal(ds)
+}
+
+// planFindings returns the mistakes in haresources; the plan is nil with "crm yes".
+func planFindings(o *Options, plan *v1.Plan) []configcheck.Finding {
+	if plan == nil {
+		return nil
+	}
+	var groups []haresources.Group
+	for _, l := range plan.Lines {
+		groups = append(groups, l.Group)
+	}
+	return configcheck.Haresources(context.Background(), groups, newCatalog(o))
+}
+
+// warnOfPlan logs those mistakes at the start, which they do not prevent.
+func warnOfPlan(o *Options, plan *v1.Plan, log *slog.Logger) {
+	for _, f := range planFindings(o, plan) {
+		f.Severity = diag.Warning
+		log.Warn(f.In(filepath.Join(o.ConfigDir, "haresources")).String())
+	}
+}
+
+// isolating returns the changes of ha.cf that would separate this node from live peers.
+func isolating(old, conf *hacf.Config, peers []ccm.PeerStatus) (ds []diag.Diagnostic) {
+	refuse := func(line int, format string, a ...any) {
+		ds = append(ds, diag.New(conf.File, line, diag.Error, "if this is intended, stop the daemon and start it again", fmt.Sprintf(format, a...)))
+	}
+	live := 0
+	for _, p := range peers {
+		if p.Status == "dead" || p.Status == "init" || !old.HasNode(p.Name) && !old.HasArbiter(p.Name) {
+			continue
+		}
+		if live++; !conf.HasNode(p.Name) && !conf.HasArbiter(p.Name) && conf.Autojoin == "none" {
+			refuse(lineOf(conf.File, "node"), "%s is running and would no longer be a node", p.Name)
+		}
+	}
+	if live == 0 {
+		return nil
+	}
+	if conf.Cluster != old.Cluster {
+		refuse(lineOf(conf.File, "cluster"), "the running nodes call the cluster %q and would not talk to %q", old.Cluster, conf.Cluster)
+	}
+	if len(conf.Media) > 0 && !slices.ContainsFunc(old.Media, func(m hacf.Medium) bool { return keepsPath(old, conf, m, live) }) {
+		changed := slices.IndexFunc(conf.Media, func(m hacf.Medium) bool { return !slices.ContainsFunc(old.Media, sameMedium(m)) })
+		refuse(conf.Media[max(0, changed)].Line, "no link that reaches all running nodes would stay as it is (interface, address, port); add the new link on all nodes before you remove the old one")
+	}
+	return ds
+}
+
+func sameMedium(a hacf.Medium) func(hacf.Medium) bool {
+	return func(b hacf.Medium) bool { a.Line, a.TTL, a.Loop = b.Line, b.TTL, b.Loop; return a == b }
+}
+
+// keepsPath reports whether so many peers can still be reached on the network of a medium.
+func keepsPath(old, conf *hacf.Config, m hacf.Medium, peers int) bool {
+	if m.Kind != hacf.Ucast && slices.ContainsFunc(conf.Media, sameMedium(m)) {
+		return true
+	}
+	if m.Kind != hacf.Ucast && m.Kind != hacf.Bcast {
+		return false
+	}
+	reached := func(c *hacf.Config) (n int) {
+		for _, x := range c.Media {
+			switch {
+			case x.Iface != m.Iface || x.Port != m.Port:
+			case x.Kind == hacf.Bcast:
+				return peers
+			case x.Kind == hacf.Ucast && !ownAddress(x.Address) && (m.Kind == hacf.Bcast || slices.ContainsFunc(old.Media, sameMedium(x))):
+				n++
+			}
+		}
+		return min(n, peers)
+	}
+	return reached(conf) >= reached(old)
+}
+
+func ownAddress(address string) bool {
+	own, _ := net.InterfaceAddrs()
+	return slices.ContainsFunc(own, func(a net.Addr) bool { return strings.HasPrefix(a.String(), address+"/") })
+}
+
+// lineOf returns the last line of a file with a directive, or 0.
+func lineOf(file, directive string) (line int) {
+	text, _ := os.ReadFile(file)
+	for i, l := range strings.Split(string(text), "\n") {
+		if words := strings.Fields(l); len(words) > 0 && words[0] == directive {
+			line = i + 1
+		}
+	}
+	return line
+}
