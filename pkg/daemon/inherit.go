@@ -52,10 +52,7 @@ func startGuard(o Options, s *settings, again handover, prio int, waiting func()
 	return g, err
 }
 
-// savedName is the file in the run directory that keeps the attributes over a restart.
-const savedName = "attributes.json"
-
-// saved is its content.
+// saved is the content of [nodecore.AttributesFile].
 type saved struct {
 	nodecore.Attributes
 	// Haresources are those that the machine of haresources has set, with "crm no".
@@ -68,7 +65,7 @@ func (g guarding) inheritance(runDir string, again handover, log *slog.Logger) (
 	if in.Plan = g.plan; g.leaseEnd != 0 {
 		in.LeaseEnd = wallTime(g.leaseEnd)
 	}
-	file, s := filepath.Join(runDir, savedName), saved{Haresources: again.Attributes}
+	file, s := filepath.Join(runDir, nodecore.AttributesFile), saved{Haresources: again.Attributes}
 	if g.plan == nil && !again.inPlace {
 		_ = os.Remove(file) // it is written anew within a second
 		return in, nil
@@ -91,7 +88,7 @@ func (d *Daemon) saveAttributes() {
 		return
 	}
 	d.attrs.saved = b
-	file := filepath.Join(d.opts.RunDir, savedName)
+	file := filepath.Join(d.opts.RunDir, nodecore.AttributesFile)
 	if err == nil {
 		err = os.WriteFile(file+".new", b, 0o600) // not synced: it matters while this boot lasts
 	}

@@ -45,10 +45,15 @@ func restart(ctx context.Context, env *cli.Env) error {
 	if err != nil {
 		return err
 	}
+	discard, err := saveAttributes(ctx, c, env.RunDir, old.Node)
+	if err != nil {
+		fmt.Fprintf(env.Stderr, "warning: the transient attributes of %s may not survive the restart: %v\n", old.Node, err)
+	}
 	_, err = c.Do(ctx, &client.Request{Verb: client.VerbRestart})
 	c.Close()
 	// An answer that was lost may be that of a daemon that has begun.
 	if err != nil && cli.ExitCode(err) != cli.ExitDisconnect {
+		discard()
 		return err
 	}
 	s, err := restarted(ctx, env, old)

@@ -11,6 +11,9 @@ import (
 	"github.com/quorate/quorate/pkg/version"
 )
 
+// AttributesFile is the file in the run directory that keeps [Attributes] over a restart.
+const AttributesFile = "attributes.json"
+
 // Attributes are the transient attributes of a node, as a restart keeps them.
 type Attributes struct {
 	// Written are the values in the status, fail counts included.
