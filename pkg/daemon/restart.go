@@ -68,6 +68,9 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 	if view, _ := d.cluster.View(); len(view.Older) > 0 && s.timing.Takeover != d.info.takeover {
 		return fmt.Errorf("%s: the timers cannot change while an older version runs on %s: upgrade that first", s.conf.File, strings.Join(view.Older, ", "))
 	}
+	if err := d.reloader.admit(s.conf, s.plan); err != nil {
+		return err
+	}
 	// What is under way should end first: a program that is not there cannot
 	// learn its result.
 	tick := time.NewTicker(20 * time.Millisecond)

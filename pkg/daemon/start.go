@@ -135,6 +135,7 @@ func pingNodes(conf *hacf.Config) (out []link.PingNode) {
 func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	begun := time.Now()
 	ready := sync.OnceFunc(systemd(log))
+	salvage(o.StateDir, log)
 	s, err := readSettings(o, log)
 	if err != nil {
 		return err
