@@ -54,6 +54,9 @@ func (m *Machine) byDevices(a *pengine.GraphAction, action string) bool {
 // quorum, each would shoot the other at every start behind a cut cable. Where quorums
 // intersect, it is fenced all the same if only that can show that its services have stopped.
 func (m *Machine) unseen(node string) bool {
+	if m.fences.Seen[node] == 0 && m.dc.byName(node) != nil && !m.view.Has(node) && !slices.Contains(m.view.Lost, node) {
+		return true // only a name in the configuration, which a device may take for a member's
+	}
 	return slices.Contains(m.view.Lost, node) && m.fences.Seen[node] == 0 && (m.view.Apart || !m.unbounded(node))
 }
 
