@@ -80,6 +80,10 @@ type stopItem struct {
 	done      bool
 	notBefore time.Time
 
+	// refused: its agent does not stop a promoted instance; demoteNext: the demotion that
+	// this calls for has not begun.
+	refused, demoteNext bool
+
 	// forcing: force is under way; forced: it was used; racing: while an operation
 	// that may activate the resource was still running; repeated: a stop began after it.
 	forcing, forced, racing, repeated bool
@@ -255,7 +259,7 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 	case !s.urgent && it.withdrawn && (!it.begun || s.addresses == AddressesMoved):
 		c.settleAddress(it, now)
 	case it.own != nil:
-		if it.own.op.Name == "demote" && s.hurried(it) && s.reached(it.share(2, 3), now) {
+		if it.own.op.Name == "demote" && !it.refused && s.hurried(it) && s.reached(it.share(2, 3), now) {
 			c.interrupt(it) // the rest of the time is for a stop
 		}
 	case !it.begun && !s.reached(it.Begin, now), s.awaited(it, now) != nil:
@@ -263,7 +267,8 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		if op := &c.current(name).op; s.hurried(it) && op.Name != "stop" && op.Name != "demote" {
 			c.interrupt(it)
 		}
-	case a != nil && a.promoted && !it.stopOnly && (it.Demote || it.Force.IsZero() && it.DemoteTimeout > 0):
+	case it.demoteNext, a != nil && a.promoted && !it.stopOnly && (it.Demote || it.Force.IsZero() && it.DemoteTimeout > 0):
+		it.demoteNext = false
 		c.issue(it, "demote", it.DemoteTimeout, now)
 	default:
 		it.repeated = it.forced

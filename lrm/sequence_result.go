@@ -136,6 +136,8 @@ func (c *Core) intercepts(t *task, r Result, now time.Time) bool {
 		return false
 	case t.op.Name == "demote":
 		it.stopOnly = true
+	case r.RC == RunningPromoted && !it.refused && it.DemoteTimeout > 0:
+		it.refused, it.demoteNext = true, true
 	case !it.forced:
 		it.failure, it.reason = &r, cmp.Or(r.ExitReason, fmt.Sprintf("its stop returned %d", r.RC))
 	case it.repeated:
