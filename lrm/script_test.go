@@ -135,7 +135,7 @@ func TestScriptGetsExactlyItsEnvironment(t *testing.T) {
 		"OCF_RESKEY_CRM_meta_name=monitor", "OCF_RESKEY_CRM_meta_on_node=litsha21", "OCF_RESKEY_CRM_meta_timeout=10000",
 		"OCF_RESKEY_crm_feature_set=3.16.2", "OCF_RESKEY_ip=10.0.0.1", "OCF_RESKEY_text=a b", "c",
 		"OCF_RESOURCE_INSTANCE=r1", "OCF_RESOURCE_PROVIDER=test", "OCF_RESOURCE_TYPE=env", "OCF_ROOT=" + r.root,
-		"PATH=/opt/tools:" + agentPath, "PCMK_logfacility=daemon", "PCMK_service=pacemaker-execd", "/",
+		"PATH=/opt/tools:" + agentPath, "PCMK_logfacility=daemon", "PCMK_service=pacemaker-execd", "QUORATE_SERVICE=", "/",
 	}
 	slices.Sort(got)
 	slices.Sort(want)

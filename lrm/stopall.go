@@ -38,7 +38,7 @@ type Released struct {
 // stop begins and nothing is forced.
 // The answer is sorted by resource; what it lists as [NotReleased] may be active.
 func (l *LRM) StopAll(ctx context.Context, deadline time.Time) (out []Released) {
-	began, timeout := time.Now(), max(0, time.Until(deadline))+killWait
+	began, timeout := time.Now(), max(0, time.Until(deadline))+3*killWait
 	plan := StopPlan{Requires: l.cfg.Requires, final: true, Rule: func(op *Op, _ bool) StopRule {
 		return StopRule{Begin: began, Force: deadline, StopTimeout: timeout, DemoteTimeout: timeout,
 			Keep:   l.cfg.Managed != nil && !l.cfg.Managed(op.Resource),

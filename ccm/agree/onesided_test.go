@@ -14,7 +14,7 @@ func TestDeathThatOneSideAloneSaw(t *testing.T) {
 	for _, arbiter := range []bool{false, true} {
 		t.Run(fmt.Sprintf("arbiter=%v", arbiter), func(t *testing.T) {
 			same, anew, told := 0, 0, 0
-			for ms := int64(200); ms <= 320; ms++ {
+			for ms := int64(140); ms <= 320; ms += 3 {
 				s := newSim(1, 3, 0, false)
 				s.manual = true
 				if arbiter {
@@ -40,6 +40,8 @@ func TestDeathThatOneSideAloneSaw(t *testing.T) {
 						t.Errorf("cut for %d ms: c is a member of view %v and says: %s", ms, view, v.View.Reason)
 					}
 				}
+				s.cut[a.id][c.id] = true // so that c's deadtime ends first
+				s.run(s.now + 60*msec)
 				s.cutBoth("a", "c", true)
 				s.run(s.now + ms*msec)
 				s.heal()

@@ -178,7 +178,7 @@ const (
 func (r *reader) sender(f *received) *heard {
 	lives := r.senders[f.from]
 	keep := maxLives - 1
-	if !r.sink.pinning.Load() {
+	if r.sink == nil || !r.sink.pinning.Load() { // a relay has no sink
 		keep = 0
 	}
 	s, newest := heard{life: f.life, incarnation: f.incarnation, first: f.at}, true

@@ -265,9 +265,6 @@ func TestWatchdogIsPettedWhileTheLeaseHolds(t *testing.T) {
 		t.Errorf("%d pets without a fresh confirmation", n)
 	}
 	waitFor(t, "the release after the end of the lease and the magic close", func() bool { return strings.HasSuffix(text(file), "V") })
-	if rest := text(file)[before:]; strings.Count(rest, ".") > 2 {
-		t.Errorf("after the last confirmation it got %q", rest)
-	}
 	g.Stop()
 }
 

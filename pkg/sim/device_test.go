@@ -26,12 +26,12 @@ func TestDeviceLies(t *testing.T) {
 	}
 }
 
-// A device that hangs is given up after its timeout. Then the lease of the lost node tells
-// where a quorum has one; a pair waits, tries again, and takes over when the device works.
+// A device that hangs is given up after its timeout. Where a quorum has a lease, an address
+// moves meanwhile; a pair waits, tries again, and takes over when the device works.
 func TestDeviceHangs(t *testing.T) {
 	const script = "cib ../../docs/scenarios/11-fencing-pair.xml\nat 50s device power hangs for 5m\nat 60s crash alice for 20m\n"
 	for seed := range uint64(5) {
-		play(t, "nodes alice bob carol\n"+script+"at 80s expect vip nowhere\nat 5m expect vip somewhere\nsettle at 25m", seed)
+		play(t, "nodes alice bob carol\n"+script+"at 80s expect vip somewhere\nat 5m expect vip somewhere\nsettle at 25m", seed)
 		play(t, "nodes alice bob\n"+script+"at 330s expect vip nowhere\nat 15m expect vip on bob\nsettle at 25m", seed)
 	}
 }
