@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cmd/quorate/internal/pcmkimport"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/cli/attr"
@@ -65,6 +66,7 @@ func commands() []entry {
 		{name: "cib", group: changes, new: cibcmd.New},
 		{name: "lvs", group: changes, new: lvscmd.New},
 		{name: "import", group: changes, new: lvscmd.NewImport},
+		{name: "import pacemaker", new: pcmkimport.New},
 
 		{name: "init", group: lifecycle, new: setup.NewInit},
 		{name: "join", group: lifecycle, new: setup.NewJoin},
