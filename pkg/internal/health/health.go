@@ -158,6 +158,7 @@ func Assess(in Input) (*Report, error) {
 	a.fencing()
 	a.nodes()
 	a.links()
+	a.carriers()
 	a.resources()
 	a.leftoverBans()
 	a.realServers()
