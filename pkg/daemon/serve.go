@@ -220,6 +220,7 @@ func (d *Daemon) status() *client.Status {
 		s.Problems = append(s.Problems, slices.Compact(slices.Sorted(maps.Values(d.refused)))...)
 	}
 	s.Problems = append(s.Problems, d.conflicts()...)
+	s.Problems = append(s.Problems, d.exclusionProblems()...)
 	for _, rsc := range slices.Sorted(maps.Keys(d.cutShort)) {
 		s.Problems = append(s.Problems, d.cutShort[rsc])
 	}
