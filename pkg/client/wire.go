@@ -32,6 +32,9 @@ const (
 	// VerbAttrs returns the transient attributes of Request.Node, of this node if
 	// that is empty, as its attribute manager has them: Response.Attrs.
 	VerbAttrs = "attrs"
+	// VerbExclusion returns in Response.Text how Request.Node, or this node, keeps the
+	// primitive Request.Resource from running twice.
+	VerbExclusion = "exclusion"
 	// VerbHistory returns the versions of the configuration that this node
 	// remembers: Response.History.
 	VerbHistory = "history"

@@ -20,6 +20,7 @@ const (
 	askClient     = "client"     // whether a client is connected to it
 	askSetAttr    = "set-attr"   // change an attribute, a client.AttrUpdate
 	askAttrs      = "attrs"      // its transient attributes
+	askExclusion  = "exclusion"  // how it keeps a primitive from running twice
 	askConfirm    = "confirm"    // take the word that a node is down: node, client, origin
 	askFence      = "fence"      // have a node fenced, a fenceRequest
 	askFail       = "fail"       // pretend a failure of a resource: resource, class:provider:type
@@ -150,6 +151,8 @@ func (d *Daemon) tell(what, name string) *client.Response {
 		return d.attrs.change(name)
 	case askAttrs:
 		return d.attrs.list()
+	case askExclusion:
+		return &client.Response{Text: strings.Join(d.node.Explain(name), "\n")}
 	case askConfirm:
 		return d.confirmed(name)
 	case askFence:

@@ -31,7 +31,7 @@ const (
 
 // remoteVerbs are what a client on the network may ask for.
 var remoteVerbs = []string{client.VerbCIB, client.VerbEdit, client.VerbStatus, client.VerbWatch, client.VerbSubscribe, client.VerbHistory, client.VerbVersion,
-	client.VerbAttrs, client.VerbController}
+	client.VerbAttrs, client.VerbExclusion, client.VerbController}
 
 // remote lets clients in over the network, by TLS only. Its goroutine opens and
 // closes the port as the configuration says.

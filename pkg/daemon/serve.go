@@ -76,6 +76,11 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askSetAttr, string(b), done) })
 	case client.VerbAttrs:
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askAttrs, "", done) })
+	case client.VerbExclusion:
+		if root, _ := d.current(); see(root) != root {
+			return reply(&client.Response{}) // it names what this account may not see
+		}
+		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askExclusion, req.Resource, done) })
 	case client.VerbController:
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askController, "", done) })
 	case client.VerbClient:

@@ -106,19 +106,27 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 		waits = append(waits, refused)
 	}
 	failures := failuresOf(res, args[0], node)
+	var exclusions []exclusion
+	if doc.Live && node == "" {
+		exclusions = exclusionsOf(ctx, env, res, args[0])
+	}
 	out := &bytes.Buffer{}
 	if f.json {
 		enc := json.NewEncoder(out)
 		enc.SetIndent("", "  ")
 		if err := enc.Encode(struct {
 			*pengine.Why
-			Waits    []string `json:"waits,omitempty"`
-			Failures []string `json:"failures,omitempty"`
-		}{w, waits, failures}); err != nil {
+			Waits     []string    `json:"waits,omitempty"`
+			Failures  []string    `json:"failures,omitempty"`
+			Exclusion []exclusion `json:"exclusion,omitempty"`
+		}{w, waits, failures, exclusions}); err != nil {
 			return err
 		}
 	} else {
 		(&text{out: out, node: node, not: f.not, waits: append(failures, waits...)}).print(w)
+		for _, e := range exclusions {
+			e.print(out)
+		}
 	}
 	_, err = env.Stdout.Write(out.Bytes())
 	return err
