@@ -49,9 +49,10 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 		return reply(document(see(root)))
 	case client.VerbStatus:
 		root, _ := d.current()
-		all := see(root) == root
+		all, mistakes := see(root) == root, d.mistakes(ctx, root)
 		return d.answer(reply, func() *client.Response {
 			s := d.status()
+			s.Problems = append(s.Problems, mistakes...)
 			if !all {
 				s.Observed = nil
 				s.Problems = nil // they name what this account may not see
@@ -63,7 +64,7 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 	case client.VerbSubscribe:
 		return d.subscribe(ctx, see, reply)
 	case client.VerbEdit:
-		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.clientEdit(who, req, done) })
+		return d.checkedEdit(ctx, who, req, see, reply)
 	case client.VerbStandby, client.VerbTakeover:
 		return d.answer(reply, func() *client.Response { return d.serveV1(req) })
 	case client.VerbVoter:
