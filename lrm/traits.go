@@ -1,12 +1,15 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
-	"encoding/xml"
 	"fmt"
+	"io"
 	"os"
 	"sync"
 	"time"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/agents"
 )
@@ -23,31 +26,24 @@ type Traits struct {
 
 // parseTraits reads meta-data of an agent.
 func parseTraits(text string) (*Traits, error) {
-	var doc struct {
-		Parameters []struct {
-			Name       string `xml:"name,attr"`
-			Reloadable string `xml:"reloadable,attr"`
-			Private    string `xml:"private,attr"`
-		} `xml:"parameters>parameter"`
-		Actions []struct {
-			Name string `xml:"name,attr"`
-		} `xml:"actions>action"`
+	doc := etree.NewDocument()
+	if err := doc.ReadFromString(text); err != nil || doc.Root() == nil {
+		return nil, fmt.Errorf("meta-data cannot be read: %w", cmp.Or(err, io.EOF))
 	}
-	if err := xml.Unmarshal([]byte(text), &doc); err != nil {
-		return nil, fmt.Errorf("meta-data cannot be read: %w", err)
-	}
-	t, reloadable := new(Traits), false
-	for _, a := range doc.Actions {
-		t.Reloads = t.Reloads || a.Name == "reload-agent"
-	}
-	for _, p := range doc.Parameters {
-		if p.Reloadable == "1" || p.Reloadable == "true" {
+	t, reloadable := &Traits{Reloads: doc.FindElement("*/actions/action[@name='reload-agent']") != nil}, false
+	for _, p := range doc.FindElements("*/parameters/parameter") {
+		name := p.SelectAttrValue("name", "")
+		is := func(flag string) bool {
+			v := p.SelectAttrValue(flag, "")
+			return v == "1" || v == "true"
+		}
+		if is("reloadable") {
 			reloadable = true
 		} else {
-			t.Restart = append(t.Restart, p.Name)
+			t.Restart = append(t.Restart, name)
 		}
-		if p.Private == "1" || p.Private == "true" {
-			t.Private = append(t.Private, p.Name)
+		if is("private") {
+			t.Private = append(t.Private, name)
 		}
 	}
 	t.Reloads = t.Reloads && reloadable

@@ -129,7 +129,13 @@ func placements(was, is *pengine.Result, started string) (out []string) {
 		case len(from) == 1 && len(to) == 1:
 			note(r.ID, "moved "+from[0]+" ->", to)
 		default:
-			note(r.ID, "stopped on", from)
+			// Nobody has seen a resource stop on a node that is gone.
+			gone := slices.DeleteFunc(slices.Clone(from), func(name string) bool {
+				n := is.FindNode(name)
+				return n.OK() && n.Online()
+			})
+			note(r.ID, "went offline with", gone)
+			note(r.ID, "stopped on", without(from, gone))
 			note(r.ID, started+" on", to)
 		}
 		note(r.ID, "restarted on", slices.DeleteFunc(without(r.Nodes, to), func(node string) bool {

@@ -122,9 +122,11 @@ func (a *assessment) links() {
 }
 
 // expected reports whether a link should reach a peer. A point-to-point link reaches
-// only one, so a link that never did is a fault only if it reaches nobody.
+// only one, so a link that never did is a fault only if it never reached anybody.
 func expected(st *client.Status, l ccm.LinkStatus) bool {
-	return l.Silence >= 0 || !slices.ContainsFunc(peers(st), func(p ccm.PeerStatus) bool { return !heard(p) || linkUp(p, l.Name) })
+	return l.Silence >= 0 || !slices.ContainsFunc(peers(st), func(p ccm.PeerStatus) bool {
+		return !heard(p) || slices.ContainsFunc(p.Links, func(x ccm.LinkStatus) bool { return x.Name == l.Name && x.Silence >= 0 })
+	})
 }
 
 func linkUp(p ccm.PeerStatus, name string) bool {

@@ -1,0 +1,25 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
+)
+
+func TestStatusFitsOneScreen(t *testing.T) {
+	r := &health.Report{State: health.Down, Node: "a", Directors: []lvshealth.Report{{}}}
+	for i := range 500 {
+		r.Resources = append(r.Resources, health.Resource{ID: fmt.Sprint("r", i), State: health.Running})
+		r.Findings.Add(health.Down, "x", "", fmt.Sprint("\x1b[2J\n", i), "remedy")
+	}
+	r.Resources[499].State = health.Failed
+	var out strings.Builder
+	printStatus(&out, r, false, time.Now())
+	if text := out.String(); strings.Count(text, "\n") > 24 || !strings.Contains(text, "r499") || strings.Contains(text, "\x1b") {
+		t.Errorf("want at most 24 lines, the failed resource and no escape:\n%s", text)
+	}
+}

@@ -1,0 +1,80 @@
+package health
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/client"
+)
+
+// pair has db running on a.
+const pair = `<cib have-quorum="1" dc-uuid="1"><configuration>
+<crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
+<resources><primitive id="db" class="ocf" provider="heartbeat" type="Stateful"/></resources><constraints/></configuration><status>
+<node_state id="1" uname="a" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="heartbeat" type="Stateful">
+<lrm_rsc_op id="db_last_0" operation_key="db_start_0" operation="start" interval="0" call-id="5" rc-code="0" op-status="0" transition-key="1:1:0:x"/></lrm_resource></lrm_resources></lrm></node_state>
+<node_state id="2" uname="b" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
+
+func statusOf(self, peer string) *client.Status {
+	return &client.Status{Node: self, Version: "2", View: ccm.View{Quorum: true, Members: []ccm.Member{{Name: "a"}, {Name: "b"}}},
+		Electorate: []ccm.Elector{{Name: "w", Votes: 100, Arbiter: true}},
+		Observed:   &client.Observed{Links: link.Diagnosis{Gossip: map[string]link.Probed{}}},
+		Peers: []ccm.PeerStatus{{Name: peer, Status: "active", Links: []ccm.LinkStatus{{Name: "eth0", Up: true}, {Name: "eth1", Up: true}}},
+			{Name: "w", Type: "arbiter", Status: "active", Links: []ccm.LinkStatus{{Name: "eth0", Up: true}, {Name: "eth1", Silence: -1}}}}}
+}
+
+func TestAssess(t *testing.T) {
+	failedAt := func(sec string) []string {
+		return []string{"</lrm_resource>", `<lrm_rsc_op id="db_last_failure_0" operation_key="db_monitor_1000" operation="monitor" interval="1000" call-id="3" rc-code="7" op-status="0" transition-key="1:0:0:x" last-rc-change="` + sec + `"/></lrm_resource>`}
+	}
+	for _, c := range []struct {
+		name    string
+		replace []string
+		change  func(a, b *client.Status)
+		state   Level
+		code    string
+	}{
+		{name: "healthy, with a link that never reached the arbiter", state: Healthy},
+		{name: "clock skew", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{ClockOffset: -time.Minute} }, state: Healthy, code: "clock-skew"},
+		{name: "other version", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{Version: "1"} }, state: Healthy, code: "version-differs"},
+		{name: "a neighbour's packets", change: func(a, _ *client.Status) { a.Observed.Links.Rejected = map[string]string{"cluster": "x"} }, state: Healthy},
+		{name: "older daemon", change: func(a, _ *client.Status) { a.Observed = nil }, state: Healthy},
+		{name: "no arbiter", change: func(a, _ *client.Status) { a.Electorate = nil }, state: Healthy, code: "unsafe-pair"},
+		{name: "dead arbiter", change: func(a, _ *client.Status) { a.Peers[1].Status = "dead" }, state: Degraded, code: "node-down"},
+		{name: "second link one-way", change: func(a, b *client.Status) { b.Peers[0].Links[1].Up = false }, state: Degraded, code: "one-way"},
+		{name: "second link dead", change: func(a, b *client.Status) { a.Peers[0].Links[1].Up, b.Peers[0].Links[1].Up = false, false }, state: Degraded, code: "link-down"},
+		{name: "problem on another node", change: func(_, b *client.Status) { b.Problems = []string{"disk full"} }, state: Degraded, code: "problem"},
+		{name: "recent failure", replace: failedAt("9990"), state: Degraded, code: "resource-failed"},
+		{name: "old failure", replace: failedAt("10"), state: Healthy, code: "resource-failed"},
+		{name: "stopped", replace: []string{"start", "stop"}, state: Down, code: "resource-down"},
+		{name: "never promoted", replace: []string{"<resources>", `<resources><master id="m">`, "</resources>", "</master></resources>"}, state: Down, code: "not-promoted"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			root, err := cib.Parse([]byte(strings.NewReplacer(c.replace...).Replace(pair)), "test")
+			if err != nil {
+				t.Fatal(err)
+			}
+			a, b := statusOf("a", "b"), statusOf("b", "a")
+			if c.change != nil {
+				c.change(a, b)
+			}
+			r, err := Assess(Input{Root: root, Local: a, Members: []*client.Status{b}, Now: time.Unix(10000, 0)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var codes []string
+			for _, f := range r.Findings {
+				codes = append(codes, f.Code)
+			}
+			if r.State != c.state || !slices.Equal(codes, strings.Fields(c.code)) {
+				t.Errorf("%s with %+v, want %s with %q", r.State, r.Findings, c.state, c.code)
+			}
+		})
+	}
+}
