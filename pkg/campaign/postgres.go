@@ -26,11 +26,12 @@ const (
 	pgLog    = pgHome + "/postgresql.log"
 
 	// A commit needs one of the two standbys. fsync is off because the page cache
-	// of a lab survives a crash anyway.
+	// of a lab survives a crash anyway. Without tcp_user_timeout a standby would back
+	// off for many seconds while the address moves.
 	pgSettings = `listen_addresses = '*'
 unix_socket_directories = '/tmp'
 hba_file = '` + pgHome + `/hba.conf'
-primary_conninfo = 'host=%s application_name=%s connect_timeout=2'
+primary_conninfo = 'host=%s application_name=%s tcp_user_timeout=1000'
 synchronous_standby_names = 'ANY 1 (*)'
 wal_keep_size = 64MB
 wal_sender_timeout = 2s

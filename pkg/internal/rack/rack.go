@@ -26,7 +26,13 @@ const (
 	// unitPath has the program's name because the lab names the log after it.
 	unitPath = dir + "/quorate"
 	// Many real-time daemons share the computer: see docs/architecture.md on GOMAXPROCS.
-	unit = "#!/bin/sh\nexport GOMAXPROCS=1 " + guard.StandIn + "=1 " + guard.ResetFile + "=" + resetPath + "\nexec quorate run\n"
+	// ARP is sped up like the timers of a lab, or each loss of carrier would last up to
+	// a second longer.
+	unit = `#!/bin/sh
+for f in /proc/sys/net/ipv4/neigh/eth*/retrans_time_ms; do echo 100 >$f; done
+export GOMAXPROCS=1 ` + guard.StandIn + `=1 ` + guard.ResetFile + `=` + resetPath + `
+exec quorate run
+`
 
 	respawnDelay = 100 * time.Millisecond // systemd's default RestartSec
 	bootDelay    = time.Second
