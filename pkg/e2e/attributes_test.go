@@ -118,7 +118,7 @@ func TestAttributes(t *testing.T) {
 				return strings.Contains(cib.out, `value="of-`+name+`"`) && strings.Contains(r.out, `value="of-`+name+`"`), cib.String() + r.String()
 			})
 		}
-		c.until("no value of "+dc, func() (bool, string) { r := value(at, dc, "mark"); return r.code != 0, r.String() })
+		c.says(at, []string{"attrd_updater", "-n", "mark", "-Q", "-N", dc}, `value=""`)
 		c.start(dc)
 		c.formed(directors...)
 		if r := c.run(at, "cibadmin", "-Q", "-A", `//node_state[@uname="`+dc+`"]//nvpair[@name="mark"]`); r.code != 105 {
