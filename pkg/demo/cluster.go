@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/workload"
 	"github.com/quorate/quorate/pkg/lab"
 )
 
@@ -34,6 +35,7 @@ type cluster struct {
 	daemons map[string]*lab.Process
 	sampler *lab.Sampler
 	probe   *lab.Probe
+	disk    *workload.Disk
 }
 
 // newCluster builds the network; nothing runs in it yet.
@@ -46,15 +48,20 @@ func newCluster(o Options, s *story) (*cluster, error) {
 		}
 		binary = self
 	}
-	files := map[string]string{program: binary}
-	maps.Copy(files, o.files)
-	l, err := lab.New(lab.Options{Segments: []string{segPub, segBeat}, Files: files, TempDir: o.TempDir})
+	disk, err := workload.NewDisk(o.TempDir)
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{story: s, timers: o.timers(), lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}}
+	files := map[string]string{program: binary, workload.DiskPath: disk.Path()}
+	maps.Copy(files, o.files)
+	l, err := lab.New(lab.Options{Segments: []string{segPub, segBeat}, Files: files, TempDir: o.TempDir})
+	if err != nil {
+		disk.Close()
+		return nil, err
+	}
+	c := &cluster{story: s, timers: o.timers(), lab: l, disk: disk, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}}
 	if err := c.addNodes(); err != nil {
-		l.Close()
+		c.close()
 		return nil, err
 	}
 	return c, nil
@@ -202,6 +209,7 @@ func (c *cluster) close() error {
 	if c.sampler != nil {
 		c.sampler.Stop()
 	}
+	c.disk.Close()
 	return c.lab.Close()
 }
 

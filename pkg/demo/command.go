@@ -23,7 +23,8 @@ func NewCommand(env *cli.Env) *cobra.Command {
 		Short: "show a three-node cluster that fails over, on this computer",
 		Long: `Builds three directors, a router and a client in namespaces of this computer,
 starts a cluster with a floating address on them, lets nodes die and return, and
-measures what a client notices. Nothing outside is touched, and nothing is left.
+measures what a client notices. Then a partition isolates a service that takes
+seconds to stop. Nothing outside is touched, and nothing is left.
 
 It runs as root, or in a user namespace without root.`,
 		Args: cobra.NoArgs,
@@ -60,7 +61,7 @@ It runs as root, or in a user namespace without root.`,
 		},
 	}
 	cmd.Flags().StringVar(&jsonFile, "json", "", "write the result to `FILE` as JSON")
-	cmd.Flags().BoolVar(&o.SeedTimers, "seed-timers", false, "use the article's timers, keepalive 3 and deadtime 10, in place of 200ms and 1")
+	cmd.Flags().BoolVar(&o.SeedTimers, "seed-timers", false, "use Heartbeat's customary timers, keepalive 3 and deadtime 10, in place of 200ms and 1")
 	cmd.Flags().DurationVar(&o.Probe, "probe", 0, "`TIME` between two questions of the client (default 10ms)")
 	return cmd
 }

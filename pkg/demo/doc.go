@@ -2,10 +2,11 @@
 // client in a lab on this computer, from a haresources file to a running
 // cluster, through the death of nodes and back.
 //
-// [Run] builds the network of the well-known article on three LVS directors,
-// starts real daemons, and then makes six faults: the node with the floating
+// [Run] builds a network of three LVS directors,
+// starts real daemons, and then makes seven faults: the node with the floating
 // address dies, the next one dies and takes the quorum with it, one returns,
-// the preferred one returns, its daemon alone is killed, its daemon alone hangs.
+// the preferred one returns, its daemon alone is killed, its daemon alone hangs,
+// and a partition isolates it while it runs a service that stops slowly.
 // A client asks the address for an echo all along, and a sampler watches which
 // nodes hold it. The result is a [Report].
 //

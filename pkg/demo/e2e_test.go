@@ -37,6 +37,9 @@ func TestEndToEnd(t *testing.T) {
 		t.Errorf("deadtime %d ms", r.DeadtimeMS)
 	}
 	checkStates(t, &r)
+	if s := r.Service; s == nil || s.From != preferred || s.To == preferred || s.TwoWriters != 0 || s.Started <= s.Stopped {
+		t.Errorf("the slow service: %+v", s)
+	}
 	if t.Failed() {
 		t.Logf("the demo said:\n%s", out)
 	}

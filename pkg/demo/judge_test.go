@@ -63,7 +63,7 @@ func TestJudge(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out bytes.Buffer
-			r, err := Run(t.Context(), Options{Out: &out, TempDir: temp, Idle: 100 * time.Millisecond,
+			r, err := Run(t.Context(), Options{addressOnly: true, Out: &out, TempDir: temp, Idle: 100 * time.Millisecond,
 				files: map[string]string{"/lab/defect": file}, patience: 15 * time.Second})
 			if r.OK != (tc.sentence == "") {
 				t.Errorf("ok is %v: %v\n%s", r.OK, err, out.String())

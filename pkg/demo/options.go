@@ -11,7 +11,7 @@ type Options struct {
 	Out io.Writer
 	// Binary is the program under test; empty means the running one.
 	Binary string
-	// SeedTimers uses the article's timers in place of short ones.
+	// SeedTimers uses keepalive 3 and deadtime 10 in place of short ones.
 	SeedTimers bool
 	// Probe is the time between two questions of the client; 0 means 10 ms.
 	Probe time.Duration
@@ -27,6 +27,8 @@ type Options struct {
 	// take instead of the usual time; both are for tests.
 	files    map[string]string
 	patience time.Duration
+	// addressOnly leaves out the service, for tests whose daemon knows only the address.
+	addressOnly bool
 }
 
 func (o Options) withDefaults() Options {

@@ -13,6 +13,8 @@ type Report struct {
 	DeadtimeMS int64   `json:"deadtime_ms"`
 	Faults     []Fault `json:"faults"`
 	Idle       Idle    `json:"idle"`
+	// Service is nil if the demo did not play the partition.
+	Service *Service `json:"service,omitempty"`
 }
 
 // Fault is what one fault cost.

@@ -54,10 +54,14 @@ func (c *cluster) play(ctx context.Context, o Options, r *Report) error {
 	if c.probe, err = c.client.NewProbe(floating, o.Probe); err != nil {
 		return err
 	}
-	for _, step := range []func(context.Context, *Report) error{
+	steps := []func(context.Context, *Report) error{
 		c.form, func(ctx context.Context, r *Report) error { return c.idle(ctx, o.Idle, r) },
-		c.crashOwner, c.loseQuorum, c.regainQuorum, c.failback, c.killDaemon, c.stopDaemon, c.leave,
-	} {
+		c.crashOwner, c.loseQuorum, c.regainQuorum, c.failback, c.killDaemon, c.stopDaemon,
+	}
+	if !o.addressOnly {
+		steps = append(steps, c.partitionService)
+	}
+	for _, step := range append(steps, c.leave) {
 		if err := step(ctx, r); err != nil {
 			return err
 		}
