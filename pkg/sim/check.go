@@ -175,7 +175,7 @@ func (c *checker) starting(i *instance, op string) {
 		if n == i.n || !o.busy() || n.still || op == "migrate_from" {
 			continue
 		}
-		if c.excused(o) || c.unsafe || n.spectre && !i.rsc.address {
+		if c.excused(o) || c.unsafe || n.survivesALie(i.rsc) {
 			continue
 		}
 		c.s.fail("I6", "%s begins to start on %s while %s runs it or has it in flight", i.rsc.name, i.n.name, n.name)
@@ -251,7 +251,7 @@ func (c *checker) weigh(r *resource) {
 		switch {
 		case rogue:
 			s.stats.Excused++
-		case lied && !r.address || c.unsafe && (!c.fenced || lied):
+		case slices.ContainsFunc(owners, func(n *node) bool { return n.survivesALie(r) }) || c.unsafe && (!c.fenced || lied):
 			if lied {
 				s.stats.Lied++
 			} else {

@@ -67,3 +67,10 @@ func (d *daemon) struck(o *fencing.Order, hung bool) error {
 	}
 	return nil
 }
+
+
+// survivesALie reports whether a device has falsely reported this node as fenced, and nothing
+// else keeps the resource from running twice.
+func (n *node) survivesALie(r *resource) bool {
+	return n.spectre && (!r.address || n.guard.plan != nil && n.guard.plan.Keeps(r.name))
+}

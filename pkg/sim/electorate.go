@@ -88,6 +88,7 @@ func (s *sim) reconcile() {
 	for _, n := range s.nodes {
 		_, votes := best.Voters[n.name]
 		switch {
+		case n == s.twin:
 		case n.out && votes:
 			n.out = false
 			n.list(best.Voters)

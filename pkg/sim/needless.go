@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // aftermath is how long after its end a fault may still cost something.
@@ -72,6 +74,9 @@ func (c *checker) forcing(i *instance) {
 		return
 	}
 	c.needs("%s is killed on %s", i.name, i.n.name)
+	if p := i.n.guard.plan; p != nil && p.Terms.Mode == exclusion.ByDevice && !i.rogue {
+		c.s.fail("needless", "%s is killed on %s, although a device can fence that node", i.name, i.n.name)
+	}
 	if i.rsc.everywhere && !i.rsc.promotable {
 		c.s.fail("needless", "%s is killed on %s, although it runs on every node", i.name, i.n.name)
 	}

@@ -119,6 +119,9 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 			if w.missed[name] = m; reached(m.resetAt) {
 				v.Reset, m.resetAt = append(v.Reset, name), Never
 			}
+			if !expired && !t.Address && m.resetAt != Never { // only a check of the resource averts the reset
+				v.Hung = reached(max(s.Pulse, w.woke)+patience) || v.Hung
+			}
 		}
 		switch {
 		case s.LeaseEnd == 0, t.Address && m != nil && m.resetAt == Never:

@@ -70,6 +70,7 @@ func (n *Node) CheckLease() {
 	case r.running:
 		r.urgent, r.plan, r.leaseEnd = false, nil, time.Time{}
 		n.host.Resume(n.addressFate())
+		n.host.Pulse()
 	}
 	if r.running {
 		n.progress(now)
