@@ -362,12 +362,12 @@ func (m *Machine) addNodes() {
 		return
 	}
 	ids := m.read().ids
-	for _, mem := range m.view.Members {
-		n := m.dc.nodes[mem.Name]
+	for name := range m.toConfigure {
+		n := m.dc.nodes[name]
 		switch {
-		case ids[mem.Name] != "":
+		case ids[name] != "":
 			n.added = time.Time{} // an edit may take it out again
-		case n.online && (n.added.IsZero() || m.now.Sub(n.added) >= addRetry):
+		case (n.online || !n.member) && (n.added.IsZero() || m.now.Sub(n.added) >= addRetry):
 			n.added = m.now
 			m.freeID(n)
 			m.do(AddNode{n.uname, n.id})
@@ -379,9 +379,9 @@ func (m *Machine) addNodes() {
 // configuration; what is decided before knows nothing of them.
 func (m *Machine) addingNodes() bool {
 	ids := m.read().ids
-	for _, mem := range m.view.Members {
-		n := m.dc.nodes[mem.Name]
-		if ids[mem.Name] == "" && n != nil && m.now.Sub(n.added) < addRetry {
+	for name := range m.toConfigure {
+		n := m.dc.nodes[name]
+		if ids[name] == "" && n != nil && m.now.Sub(n.added) < addRetry {
 			return true
 		}
 	}

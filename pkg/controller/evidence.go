@@ -170,6 +170,19 @@ func probeFirst(g *pengine.Graph) {
 	}
 }
 
+// toConfigure yields the nodes that need an entry in the configuration: the members, and the
+// other half of a fenced pair even if it never joined, because it has a quorum of its own.
+func (m *Machine) toConfigure(yield func(name string) bool) {
+	for _, mem := range m.view.Members {
+		if !yield(mem.Name) {
+			return
+		}
+	}
+	if m.view.Apart && m.rules != nil && m.rules.Fencing && m.rules.Device {
+		slices.Values(m.view.Lost)(yield)
+	}
+}
+
 // doubt drops what is believed about lost nodes where their terms are newer. A node that
 // asked to leave and was lost before its stops were done is not down.
 func (m *Machine) doubt(v ccm.View) {

@@ -74,7 +74,8 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 		return 0, p.done()
 	case stopped && v.Next == exclusion.Never:
 		return 0, 1
-	case !p.stopping && (now >= stop || p.state.has(flagRelease)):
+	case !p.stopping && (now >= stop || p.state.has(flagRelease) || p.watch.Pending()):
+		p.state.Abandon()
 		p.stopping = true
 		go p.follow(plan, p.instructions(), time.Now().Add(time.Duration(stop-now)))
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -147,6 +148,7 @@ func TestEachInvariantIsChecked(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.at(int64(c.when), func() { c.do(t, s) })
+			s.checks.faultUntil = math.MaxInt64 // the fault is no step of the scenario
 			s.play()
 			v := s.stats.Violation
 			switch {
@@ -216,6 +218,7 @@ func TestExcuseIsExact(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		s.checks.faultUntil = math.MaxInt64 // these faults are no steps of the scenario
 		for at := 60 * time.Second; at < sc.Length; at += time.Duration(r.between(1e9, 40e9)) {
 			s.at(int64(at), func() {
 				n := s.nodes[r.below(int64(len(s.nodes)))]

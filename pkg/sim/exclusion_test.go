@@ -129,3 +129,20 @@ at 3m20s freeze n2 for 2m15s
 at 3m21s upon sync hang n2 for 35s
 end at 7m`, 1)
 }
+
+
+func TestFencedPairThatNeverMetWaits(t *testing.T) {
+	play(t, "nodes 2\nservices fencing device policy stop release-timeout 0s\nat 0s cut n1 n2 for 5m\nat 4m expect db nowhere\nsettle at 6m", 1)
+}
+
+func TestWokenNodeDoesNotDisturbTheNewOwner(t *testing.T) {
+	play(t, `nodes n1 n2
+keepalive 10s
+deadtime 50s
+arbiter arbiter
+seed 342748
+resources 1
+at 3m20s freeze n1 for 38s
+at 3m47s freeze n1 for 22s
+end at 5m`, 1)
+}

@@ -86,7 +86,7 @@ func (n *node) guardLook(late bool) {
 		if g.on = false; g.selfFence && n.s.sc.Watchdog {
 			n.reset("its daemon has asked for it")
 		}
-	case g.exec == nil && (now >= g.stop || g.abandoned):
+	case g.exec == nil && (now >= g.stop || g.abandoned || g.watch.Pending()):
 		n.s.tell(n, "the guard stops %v: the daemon is dead", exclusion.Names(g.plan.Goes(held)))
 		g.exec = n.newExecutor(nil, func(r lrm.Result) { n.s.checks.excuse(base(r.Op.Resource), 0) })
 		g.exec.core.StopBy(g.plan.StopPlan(exclusion.Occasion{LeaseEnd: epoch.Add(time.Duration(g.stop)), Leave: n.now()}), n.now())

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
@@ -100,6 +101,9 @@ func (d *daemon) SetLimits(actions int, _ float64) {
 func (d *daemon) Held() []lrm.Leftover { return d.x.core.Held() }
 
 func (d *daemon) StopBy(plan lrm.StopPlan) {
+	if d.n.s.opts.Plant.Agree&agree.PlantAnyBallot != 0 && len(d.Held()) == 0 {
+		return // withdrawing the starts that wait is a second defence, which would hide this bug
+	}
 	if now, rule := d.now(), plan.Rule; d.n.s.opts.Plant.Has(plantOneBound) && !d.m.Lease().Valid {
 		plan.Rule = func(op *lrm.Op, promoted bool) lrm.StopRule {
 			return lrm.StopRule{Begin: now, Force: now.Add(d.n.timing.StopBound * 4 / 5), StopTimeout: rule(op, promoted).StopTimeout}

@@ -167,7 +167,8 @@ func (n *Node) progress(now time.Time) {
 		r.failed = 0
 	}
 	r.busy = p.Busy || r.failed > 0 // the guard needs a pulse while anything is left
-	r.holdsJoin = p.Overdue && n.joinedAt.After(r.since) && now.Sub(n.joinedAt) < joinHold
+	// The offer to join may arrive before its view.
+	r.holdsJoin = p.Overdue && (!n.view.Quorum || n.joinedAt.After(r.since) && now.Sub(n.joinedAt) < joinHold)
 	if !r.holdsJoin {
 		messages := r.messages
 		r.messages = nil
