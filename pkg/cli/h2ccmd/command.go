@@ -106,6 +106,7 @@ func run(env *cli.Env, o options, args []string, configGiven bool) error {
 	}
 	ds = append(ds, more...)
 	root, more := h2c.Convert(entries, c)
+	more = append(more, mistakes(root, in)...)
 	for _, d := range append(ds, more...) {
 		fmt.Fprintln(env.Stderr, d)
 	}
