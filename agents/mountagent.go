@@ -71,6 +71,9 @@ func checkMount(c *request) error {
 	if !filepath.IsAbs(dir) || filepath.Clean(dir) == "/" {
 		return badSpec("directory=%q is not the mount point of a resource: give an absolute path below /", dir)
 	}
+	if slices.Contains(systemDirs, filepath.Clean(dir)) {
+		return badSpec("directory=%q belongs to the system, and the cluster itself needs it: mount below it or elsewhere", dir)
+	}
 	switch v := c.str("run_fsck"); v {
 	case "auto", "force", "no":
 	default:
@@ -84,6 +87,9 @@ func checkMount(c *request) error {
 	}
 	return nil
 }
+
+// systemDirs must be neither covered by a mount nor cleared of their users by a stop.
+var systemDirs = []string{"/bin", "/dev", "/etc", "/lib", "/proc", "/run", "/sbin", "/sys", "/usr", "/var", "/var/lib", "/var/run"}
 
 func mountValidate(context.Context, *request) error { return nil }
 
