@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // wantBrake fails unless the status on a node holds the text; "" wants no brake at all.
@@ -199,5 +200,15 @@ func TestMemberWhoseIDIsTakenGetsAnother(t *testing.T) {
 	w.pass(time.Second)
 	if w.want("ip", "n1"); len(w.starts) != 1 || nodeIDs(w.config)["n1"] != "1-n1" {
 		t.Errorf("starts %q, ids %v", w.starts, nodeIDs(w.config))
+	}
+}
+
+func TestMisspeltNodeIsNotFenced(t *testing.T) {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+	w.power = func(string, *fencing.Order) error { return nil }
+	w.configure(`</nodes>`, `<node id="4" uname="N1"/></nodes>`, `node="n1"`, `node="n3"`)
+	w.pass(3 * time.Second)
+	if w.want("ip", "n3"); len(w.strikes) > 0 {
+		t.Errorf("devices did %q", w.strikes)
 	}
 }
