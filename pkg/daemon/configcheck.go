@@ -86,6 +86,9 @@ func (c *configChecks) run(o *Options, root *cib.Element) {
 func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Request, see func(*cib.Element) *cib.Element, reply func(*client.Response) error) error {
 	before := d.replica.Root()
 	after, err := admitEdit(before, req.Edit, who.account())
+	if view, _ := d.cluster.View(); err == nil && after != nil {
+		err = configcheck.AdmitForOlder(before, after, view.Older)
+	}
 	if err != nil {
 		return reply(&client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"})
 	}

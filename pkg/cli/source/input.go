@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/limits"
 )
 
 // XML reads what a change is made of, in any dialect: the text itself, or else a
@@ -25,6 +26,9 @@ func XML(env *cli.Env, text, file string, stdin bool) (*cib.Element, error) {
 	}
 	if err != nil {
 		return nil, &cli.Exit{Code: NoInput(err), Err: err}
+	}
+	if err := limits.AdmitText(text); err != nil && Local() == "" {
+		return nil, cli.Exitf(cli.ExitDataErr, "%s: %w\nnothing was changed", name, err)
 	}
 	root, err := cib.ParseText(text, name)
 	if err != nil {

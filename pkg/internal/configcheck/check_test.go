@@ -77,6 +77,7 @@ func TestCheck(t *testing.T) {
 		{one("ocf:heartbeat:db", ""), "did you mean ocf:site:db?"},
 		{one("ocf:heartbeat:Filesystem", "device=/dev/x directory=mnt fstype=ext4"), `directory="mnt"`},
 		{resources(strings.Repeat(primitive("ocf:heartbeat:IPaddr", "ip=192.0.2.1", ""), 2)), "also the address of r"},
+		{one("ocf:heartbeat:Filesystem", "device=/dev/x directory=/var/lib/ fstype=ext4"), "belongs to the system"},
 		{one("lsb:no-such-script", ""), "not installed"},
 		{one("stonith:fence_no_such_agent", ""), "not installed"},
 		{one("ocf:site:db", "addr=a port=5 wait=1min mode=SYNC trace_ra=1"), ""},
@@ -138,6 +139,18 @@ func TestAdmit(t *testing.T) {
 	} {
 		if err := Admit(document(t, c.before), document(t, c.after)); (err == nil) != c.admitted {
 			t.Errorf("case %d: %v", i, err)
+		}
+	}
+}
+
+func TestAdmitForOlder(t *testing.T) {
+	option := func(p string) *cib.Element {
+		return document(t, "<crm_config>"+set("cluster_property_set", p)+"</crm_config>")
+	}
+	before, older := option("stonith-enabled=true"), []string{"n2"}
+	for i, after := range []*cib.Element{option("fencing-enabled=true"), option("no-quorum-policy=fence"), before.WithAttr("validate-with", "pacemaker-3.10")} {
+		if AdmitForOlder(before, after, older) == nil || AdmitForOlder(before, after, nil) != nil || AdmitForOlder(after, before, older) != nil {
+			t.Errorf("case %d", i)
 		}
 	}
 }

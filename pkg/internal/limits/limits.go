@@ -7,6 +7,7 @@ package limits
 import (
 	"bytes"
 	"fmt"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -69,9 +70,17 @@ func Admit(before, after *cib.Element) error {
 
 // AdmitEncoded refuses an encoded change that would be expensive even to parse.
 func AdmitEncoded(change []byte) error {
-	// A document may come with its status, so there is room beyond Elements.
-	const most = 2 * Elements
-	if n := bytes.Count(change, []byte("<")) - bytes.Count(change, []byte("</")); n > most {
+	return admitTags(bytes.Count(change, []byte("<")) - bytes.Count(change, []byte("</")))
+}
+
+// AdmitText is AdmitEncoded for the XML that a user gives; its status does not count.
+func AdmitText(xml string) error {
+	xml, _, _ = strings.Cut(xml, "<status")
+	return admitTags(strings.Count(xml, "<") - strings.Count(xml, "</"))
+}
+
+func admitTags(n int) error {
+	if n > 2*Elements { // a patch has more elements than it adds
 		return Excess{Subject: "the change", Unit: "elements", Count: n, Limit: Elements}
 	}
 	return nil
