@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -151,5 +152,11 @@ func (l *LRM) tagged(pid int, tag, resource string) bool {
 	if has(serviceVariable + "=") {
 		return has(serviceVariable + "=" + tag + "\x00")
 	}
-	return has("OCF_RESOURCE_INSTANCE="+resource+"\x00") && has("HA_RSCTMP="+l.cfg.RunDir+"\x00") && pidNamespace(strconv.Itoa(pid)) == pidNamespace("self")
+	stateDir := "HA_RSCTMP=" + l.cfg.RunDir
+	for _, v := range l.cfg.ExtraEnv { // "env RSCTMP=" in ha.cf replaces it
+		if strings.HasPrefix(v, "HA_RSCTMP=") {
+			stateDir = v
+		}
+	}
+	return has("OCF_RESOURCE_INSTANCE="+resource+"\x00") && has(stateDir+"\x00") && pidNamespace(strconv.Itoa(pid)) == pidNamespace("self")
 }
