@@ -155,7 +155,7 @@ func (m *Machine) silenceNeeded(next Voters) int64 {
 			last = max(last, p.heard)
 		}
 	}
-	return last + m.t.t - m.now
+	return last + m.longestTakeover() - m.now
 }
 
 // settleGeneration makes a superseded node give way.
@@ -191,7 +191,7 @@ func (m *Machine) awaitsGone() bool {
 	if slices.ContainsFunc(m.order, func(p *peer) bool {
 		return m.wasRemoved(p.name) && m.hearsRemoved(p) && p.promised.Number < first+ballotReleased
 	}) {
-		end = m.start + 2*m.t.t
+		end = m.start + 2*m.longestTakeover()
 	}
 	m.wake(end)
 	return m.now < end

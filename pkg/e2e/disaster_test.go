@@ -135,9 +135,12 @@ func TestNodeAddAndRemove(t *testing.T) {
 
 	c.refuses(a, d+" is running", "quorate", "node", "remove", d)
 	c.refuses(a, "there is no node litsha32", "quorate", "node", "remove", "litsha32")
-	c.stop(d)
+	c.kill(d)
 	c.refuses(d, "has been in a cluster", "sh", "-c", "quorate join </var/lib/token")
 	c.formed(a, b)
+	c.refuses(a, "power it off", "quorate", "node", "remove", d)
+	c.ok(a, "stonith_admin", "--confirm", d)
+	c.says(a, []string{"quorate", "node", "remove", "--dry-run", d}, "The voters would be")
 	c.ok(a, "quorate", "node", "remove", d)
 	if text := c.diskFile(b, "/etc/ha.d/ha.cf") + c.ok(b, "cibadmin", "-Q", "-o", "nodes"); strings.Contains(text, d) {
 		t.Errorf("%s is still listed:\n%s", d, text)

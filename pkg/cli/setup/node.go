@@ -327,8 +327,8 @@ func (c *cluster) removable(ctx context.Context, names []string) error {
 			return cli.Exitf(cli.ExitUnavailable, "%s is running; stop it first (quorate stop, on %s), then remove it from another node", name, name)
 		case !known && !n.OK() && !conf.HasNode(name) && !conf.HasArbiter(name):
 			return cli.Exitf(cli.ExitNoHost, "there is no node %s; the voters are: %s", name, c.voters().Sentence())
-		case n.OK() && n.Unclean():
-			return cli.Exitf(cli.ExitUnsafe, "%s has not been fenced and may still run resources; power it off, then run: stonith_admin --confirm %s", name, name)
+		case n.OK() && (n.Unclean() || n.State().Get("expected") == "member"): // without fencing too: it may have frozen
+			return cli.Exitf(cli.ExitUnsafe, "%s was neither stopped in order nor fenced, and may still run resources; power it off, then run: stonith_admin --confirm %s", name, name)
 		}
 	}
 	return nil
