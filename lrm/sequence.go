@@ -298,6 +298,13 @@ func (c *Core) current(resource string) *task {
 	return nil
 }
 
+// stopPending reports whether a stop of a resource waits or is being executed.
+func (c *Core) stopPending(resource string) bool {
+	l := c.sched.lanes[resource]
+	isStop := func(t *task) bool { return t != nil && t.op.Name == "stop" }
+	return l != nil && (isStop(l.current) || slices.ContainsFunc(l.queue, isStop))
+}
+
 // issue queues an operation of the sequence's own.
 func (c *Core) issue(it *stopItem, name string, timeout time.Duration, now time.Time) {
 	op := it.op
@@ -325,6 +332,7 @@ func (c *Core) settleAddress(it *stopItem, now time.Time) {
 	case it.own != nil && it.own.op.Name == "start":
 	case s.addresses == AddressesMoved:
 		c.vanished(it, now)
+	case c.stopPending(it.op.Resource): // the DC is moving it: a start would come after that stop
 	case s.addresses == AddressesReturn && s.reached(it.notBefore, now):
 		it.forced = false
 		c.issue(it, "start", it.StopTimeout, now)

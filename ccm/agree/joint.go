@@ -1,5 +1,9 @@
 package agree
 
+import (
+	"slices"
+)
+
 // settleVoters ends the joint rule of the former and the present voters, once
 // nobody goes by the former ones alone: all members have the change, no node
 // outside can hold a lease, and no member can still hold one that the former
@@ -16,6 +20,9 @@ func (m *Machine) settleVoters() {
 			return
 		}
 	}
+	if m.halfIsMissing() {
+		return
+	}
 	if !r.joint {
 		r.joint, r.jointAt = true, m.now
 	}
@@ -27,6 +34,22 @@ func (m *Machine) settleVoters() {
 		return
 	}
 	m.proposeChange(0, Change{Voters: m.rep.meta.Voters})
+}
+
+// halfIsMissing reports whether a node of a former twonodes pair is outside the view. It may
+// not know of the change and have quorum by itself, unless the administrator is removing it.
+func (m *Machine) halfIsMissing() bool {
+	if m.cfg.Quorum.Meets(m.rep.meta.Prior) {
+		return false
+	}
+	for name, old := range m.rep.meta.Prior {
+		_, votes := m.rep.meta.Voters[name]
+		removing := slices.ContainsFunc(m.electing, func(e electing) bool { return e.change.Remove && e.change.Name == name })
+		if votes && old.Disk != "" && !removing && !hasMember(m.round.members, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // has reports whether the nodes for which in is true make a quorum, of the

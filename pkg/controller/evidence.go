@@ -178,7 +178,7 @@ func (m *Machine) toConfigure(yield func(name string) bool) {
 			return
 		}
 	}
-	if m.view.Apart && m.rules != nil && m.rules.Fencing && m.rules.Device {
+	if m.view.Apart && m.rules != nil && m.rules.Fencing && (m.rules.Device || m.rules.Watchdog) {
 		slices.Values(m.view.Lost)(yield)
 	}
 }

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -82,67 +84,25 @@ func TestEachPolicyWithoutQuorum(t *testing.T) {
 	}
 }
 
-// A daemon that was restarted keeps its promoted instance, which only a probe shows.
-func TestPromotionWaitsForProbes(t *testing.T) {
-	play(t, `nodes n1 n2 n3
-keepalive 750ms
-deadtime 3s
-seed 179
-watchdog
-services fencing device policy demote release-timeout 0s
-resource cache start 600ms stop 8.62s
-resource db start 600ms stop 768ms
-resource db-ip start 150ms stop 150ms
-resource fs start 600ms stop 150ms
-resource ip start 150ms stop 150ms
-resource replica start 600ms stop 11.709s
-at 12s isolate n1 for 9s
-at 13s kill n3 for 2s
-at 27s maintenance n2 for 5s
-at 27s kill n2 for 390ms
-end at 40s`, 1)
-}
-
-func TestAddressIsNotPutBackWithoutItsService(t *testing.T) {
-	play(t, `nodes n1 n2 n3
-keepalive 10s
-deadtime 50s
-views random
-steady
-seed 682200
-services fencing off policy stop release-timeout 1.908s
-at 4m10s freeze n2 for 1m7s
-at 4m26s cut n1 n3 for 1m10s
-at 4m30s freeze n1 for 51s
-end at 6m`, 1)
-}
-
-// The guard has killed the service of a machine that was frozen, and checks it itself when the
-// daemon hangs with a new lease.
-func TestNoResetForAServiceThatWasKilled(t *testing.T) {
-	play(t, `nodes n1 n2
-keepalive 10s
-deadtime 50s
-steady
-seed 600313
-at 3m20s freeze n2 for 2m15s
-at 3m21s upon sync hang n2 for 35s
-end at 7m`, 1)
-}
-
-
 func TestFencedPairThatNeverMetWaits(t *testing.T) {
-	play(t, "nodes 2\nservices fencing device policy stop release-timeout 0s\nat 0s cut n1 n2 for 5m\nat 4m expect db nowhere\nsettle at 6m", 1)
+	for _, setup := range []string{"services fencing device", "watchdog\nservices fencing on"} {
+		play(t, "nodes 2\n"+setup+" policy stop release-timeout 0s\nat 0s cut n1 n2 for 5m\nat 4m expect db nowhere\nsettle at 6m", 1)
+	}
 }
 
-func TestWokenNodeDoesNotDisturbTheNewOwner(t *testing.T) {
-	play(t, `nodes n1 n2
-keepalive 10s
-deadtime 50s
-arbiter arbiter
-seed 342748
-resources 1
-at 3m20s freeze n1 for 38s
-at 3m47s freeze n1 for 22s
-end at 5m`, 1)
+// Rare interleavings; the first line of each file says what must hold.
+func TestRaces(t *testing.T) {
+	files, err := filepath.Glob("testdata/races/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%d scenarios: %v", len(files), err)
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			script, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			play(t, string(script), 1)
+		})
+	}
 }

@@ -101,8 +101,8 @@ func (d *daemon) SetLimits(actions int, _ float64) {
 func (d *daemon) Held() []lrm.Leftover { return d.x.core.Held() }
 
 func (d *daemon) StopBy(plan lrm.StopPlan) {
-	if d.n.s.opts.Plant.Agree&agree.PlantAnyBallot != 0 && len(d.Held()) == 0 {
-		return // withdrawing the starts that wait is a second defence, which would hide this bug
+	if d.acceptsStarts() {
+		return
 	}
 	if now, rule := d.now(), plan.Rule; d.n.s.opts.Plant.Has(plantOneBound) && !d.m.Lease().Valid {
 		plan.Rule = func(op *lrm.Op, promoted bool) lrm.StopRule {
@@ -118,7 +118,17 @@ func (d *daemon) Resume(addresses lrm.AddressFate) {
 	d.x.dispatch()
 }
 
+// acceptsStarts is part of the bugs that are planted in the check before a start. A node without
+// a lease also refuses starts beforehand, and that second defence would hide them.
+func (d *daemon) acceptsStarts() bool {
+	p := d.n.s.opts.Plant
+	return (p.Agree&agree.PlantAnyBallot != 0 || p.Has(PlantWake)) && len(d.Held()) == 0
+}
+
 func (d *daemon) Progress() lrm.Progress {
+	if d.acceptsStarts() {
+		d.Resume(lrm.AddressesWait)
+	}
 	p := d.x.core.Progress()
 	if d.unread > 0 {
 		p.Busy, p.Overdue = true, true

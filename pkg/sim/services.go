@@ -124,6 +124,20 @@ var serviceFamilies = []family{
 		}
 		g.add(e)
 	}},
+	// The whole cluster is stopped, and a stop outlasts the lease.
+	{"shutdown", 20, 1, func(g *generator) {
+		g.sc.drawServices(g.r, g.sc.Deadtime)
+		g.sc.Models["db"] = Model{g.span(1, 20), g.span(100, 600)}
+	}, func(g *generator, at time.Duration) {
+		g.add(Step{At: 2 * at, Verb: "shutdown", For: g.span(100, 900)})
+	}},
+	// Machines freeze while starts wait on them.
+	{"sleeper", 10, 1, func(g *generator) {
+		g.model(3, 6, 6)
+		g.sc.SetResources(3, g.span(500, 700))
+	}, func(g *generator, at time.Duration) {
+		g.add(Step{At: at, Verb: "freeze", Node: g.member(), For: g.span(100, 400)})
+	}},
 	// A node is lost just before or after its deadlines change.
 	{"deadlines", 10, 4, func(g *generator) {
 		g.sc.drawServices(g.r, 4*g.sc.Deadtime)

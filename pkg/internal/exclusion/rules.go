@@ -39,6 +39,8 @@ type Rules struct {
 	Policy string
 	// Fencing is stonith-enabled; Device tells that a device may be able to fence the node.
 	Fencing, Device bool
+	// Watchdog tells that the node has one. The caller of [Read] sets it.
+	Watchdog bool
 	// Maintenance is that of the cluster, or the node's permanent attribute.
 	Maintenance bool
 	// Release is stonith-watchdog-timeout, the release-timeout of all services.

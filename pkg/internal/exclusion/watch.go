@@ -47,7 +47,10 @@ type miss struct {
 	key      string // of the operation that the journal had
 	leaseEnd int64
 	resetAt  int64 // Never once it is settled
+	chances  int   // how often a freeze of the machine may still postpone the reset
 }
+
+const maxChances = 3
 
 // Never is a time that does not come.
 const Never = math.MaxInt64
@@ -112,8 +115,11 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 				v.Kill = append(v.Kill, l.Op)
 			}
 			if w.woke > at(t.Force) { // force has had no chance yet
-				m.resetAt = max(m.resetAt, w.woke+int64(max(p.Bound, time.Second)))
+				m.chances = maxChances
 			}
+		}
+		if chance := w.woke + int64(max(p.Bound, time.Second)); m != nil && m.chances > 0 && m.resetAt < chance {
+			m.resetAt, m.chances = chance, m.chances-1
 		}
 		if m != nil {
 			if w.missed[name] = m; reached(m.resetAt) {

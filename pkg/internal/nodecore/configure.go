@@ -32,6 +32,7 @@ func (n *Node) readRules() {
 		rules = new(*n.rules)
 		rules.Expires = time.Time{}
 	} else {
+		rules.Watchdog = n.cfg.Means.Watchdog
 		rules.Retain(n.rules, n.host.Held)
 	}
 	n.rules, n.pub.dirty = rules, true
