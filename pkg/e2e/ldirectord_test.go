@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"os"
 	"strings"
 	"testing"
 )
@@ -9,13 +8,12 @@ import (
 // TestLdirectordInHaresources has the address and the checks on one line, as a set-up of
 // Heartbeat 1 has them: the checks are where the address is.
 func TestLdirectordInHaresources(t *testing.T) {
-	if _, err := os.Stat("/etc/init.d/ldirectord"); err == nil {
-		t.Skip("SKIPPED: /etc/init.d/ldirectord goes before the built-in agent")
-	}
 	t.Parallel()
 	c := newCluster(t, "litsha21", "litsha22")
 	conf := strings.NewReplacer("node litsha23\n", "", "ucast eth1 192.168.68.203\n", "", "crm yes", "crm no\nauto_failback off").Replace(hacf)
 	for _, name := range c.members() {
+		// The node's link to the host's init scripts: Debian's ldirectord would go before the built-in agent.
+		c.ok(name, "rm", "-f", "/etc/init.d")
 		c.write(name, "/etc/ha.d/ha.cf", conf, 0o600)
 		c.write(name, "/etc/ha.d/haresources", "litsha21 192.168.71.205/24/eth0 ldirectord::ldirectord.cf\n", 0o644)
 		c.write(name, "/etc/ha.d/ldirectord.cf", "virtual = 192.168.71.205:80\n\treal = 192.168.71.1:80 masq\n\tchecktype = ping\n", 0o644)
