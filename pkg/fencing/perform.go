@@ -2,7 +2,6 @@ package fencing
 
 import (
 	"context"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/pkg/realtime"
 	"github.com/quorate/quorate/pkg/secrets"
@@ -124,25 +125,19 @@ func describe(ctx context.Context, agent string) abilities {
 	if err != nil {
 		return can // it is asked as most are
 	}
-	type named struct {
-		Name      string `xml:"name,attr"`
-		OnTarget  string `xml:"on_target,attr"`
-		Obsoletes string `xml:"obsoletes,attr"`
-	}
-	var doc struct {
-		Parameters []named `xml:"parameters>parameter"`
-		Actions    []named `xml:"actions>action"`
-	}
-	if xml.Unmarshal([]byte(out), &doc) != nil {
+	doc := etree.NewDocument()
+	if doc.ReadFromString(out) != nil {
 		return can
 	}
-	for _, a := range doc.Actions {
-		can.actions[a.Name] = true
-		can.unfences = can.unfences || a.Name == "on" && (a.OnTarget == "1" || a.OnTarget == "true")
+	for _, a := range doc.FindElements("*/actions/action") {
+		name, onTarget := a.SelectAttrValue("name", ""), a.SelectAttrValue("on_target", "")
+		can.actions[name] = true
+		can.unfences = can.unfences || name == "on" && (onTarget == "1" || onTarget == "true")
 	}
-	for _, p := range doc.Parameters {
-		can.parameters[p.Name] = true
-		can.plugIsPort = can.plugIsPort || p.Name == "plug" && p.Obsoletes == "port"
+	for _, p := range doc.FindElements("*/parameters/parameter") {
+		name := p.SelectAttrValue("name", "")
+		can.parameters[name] = true
+		can.plugIsPort = can.plugIsPort || name == "plug" && p.SelectAttrValue("obsoletes", "") == "port"
 	}
 	return can
 }
