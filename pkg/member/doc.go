@@ -1,16 +1,16 @@
 // Package member is what a node decides between its cores: the logic that joins
 // agreement, configuration, controller and local resource manager, without
-// clock, socket, disk or goroutine. Package daemon drives it on a real node,
-// package sim in virtual time, so that both decide by the same code.
+// clock, socket, disk or goroutine. The node core, which the daemon and the
+// simulator share, is built on it.
 //
 // The nouns:
 //
 //   - [Replica]: the replicated configuration.
 //   - [Edits]: where a change of the configuration goes, and how it ends.
 //   - [Gate]: which view commanded an operation that is about to be executed.
-//   - [LeaseEnd]: when everything here has to stop because the right to run it
-//     has ended.
-//   - [Managed]: what a node may stop by itself.
+//
+// [LeaseEnd] and [Managed] remain for programs that import them; the node core has its own
+// rules for each resource.
 //
 // None of it is safe for concurrent use but Replica's readers.
 package member
