@@ -121,3 +121,16 @@ func TestDoctorNetwork(t *testing.T) {
 		c.eventuallyPrints(faulty, "crm_mon -1", "cannot open link eth1", "in use")
 	})
 }
+
+func TestDoctorOnArbiter(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, "litsha21")
+	c.write("litsha21", "/etc/ha.d/ha.cf", "node litsha22 litsha23\narbiter litsha21\nkeepalive 200ms\nbcast eth1\ncrm yes\n", 0o600)
+	c.write("litsha21", "/etc/ha.d/authkeys", strings.Replace(authkeys, "sha1", "aes-gcm", 1), 0o600)
+	c.doctorNames("litsha21", "daemon-down", "the arbiter is not running")
+	if _, err := c.nodes["litsha21"].Start("/lab/bin/quorate", "arbiter"); err != nil {
+		t.Fatal(err)
+	}
+	c.eventuallyPrints("litsha21", "cat /proc/net/udp", ":02B6 ")
+	c.doctorFindsNothing()
+}

@@ -115,7 +115,11 @@ func diagnoseOffline(ctx context.Context, host doctor.Host, cause error) (*diagn
 	host.Name, host.Root = strings.ToLower(name), doctor.StoredConfiguration(host.StateDir)
 	report := health.Unreachable(cause)
 	report.Findings[0].Remedy = "correct any other finding, then run: systemctl start quorate"
-	return conclude(report, []*doctor.Inspection{doctor.Inspect(ctx, host)}), nil
+	in := doctor.Inspect(ctx, host)
+	if in.Arbiter {
+		report.Findings = health.Findings{}
+	}
+	return conclude(report, []*doctor.Inspection{in}), nil
 }
 
 func conclude(report *health.Report, inspections []*doctor.Inspection) *diagnosis {

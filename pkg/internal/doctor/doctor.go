@@ -30,6 +30,8 @@ type Inspection struct {
 	Files map[string]string `json:"files"`
 	// MTU is that of each heartbeat interface.
 	MTU map[string]string `json:"mtu"`
+	// Arbiter tells that ha.cf makes this host one. An arbiter has no socket to ask.
+	Arbiter bool `json:"-"`
 }
 
 type inspector struct {
@@ -42,6 +44,7 @@ func Inspect(ctx context.Context, h Host) *Inspection {
 	in := inspector{h, &Inspection{Node: h.Name, Files: map[string]string{}, MTU: map[string]string{}}}
 	conf, keys := in.hacf(), in.authkeys()
 	if conf != nil {
+		in.Arbiter = conf.HasArbiter(h.Name)
 		in.haresources(conf)
 		in.network(ctx, conf, keys)
 	}

@@ -37,8 +37,11 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 	}
 	slices.Sort(ports)
 	for _, port := range slices.Compact(ports) {
-		silent := in.missesPeer()
-		if !in.portTaken(port) && in.Status == nil && keys != nil {
+		silent, taken := in.missesPeer(), in.portTaken(port)
+		if in.Arbiter && !taken {
+			in.Findings.Add(health.Down, "daemon-down", in.Name, "the arbiter is not running on "+in.Name, "start it: quorate arbiter")
+		}
+		if !taken && in.Status == nil && keys != nil {
 			silent = !in.listen(port, *keys, min(2*conf.Keepalive, 5*time.Second))
 		}
 		if silent {
