@@ -1,4 +1,4 @@
-// Package seedrow ties tests to the rows of docs/seed-checklist.md, the list of
+// Package seedrow ties tests to the rows of pkg/seedrow/report.md, the list of
 // everything that the articles on Heartbeat mention.
 //
 // A test says with [Shows] which rows it shows. A row holds when a test that named

@@ -123,7 +123,7 @@ var articles = map[string]string{
 	"004": "Heartbeat 2.1.3 from source, two nodes with a database",
 }
 
-// Document makes docs/seed-checklist.md. remarks say why a row has no test.
+// Document makes pkg/seedrow/report.md. remarks say why a row has no test.
 func Document(rows []Row, passed map[string][]string, remarks map[string]string) string {
 	var b strings.Builder
 	holds := map[string]int{}

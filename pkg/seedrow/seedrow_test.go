@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const document = "../../docs/seed-checklist.md"
+const document = "report.md"
 
 // TestCurrent: the document tells of exactly the tests that name rows, and has
 // every row.

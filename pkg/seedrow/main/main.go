@@ -1,4 +1,4 @@
-// Command main makes docs/seed-checklist.md: from the list of the articles (its
+// Command main makes pkg/seedrow/report.md: from the list of the articles (its
 // first argument, or the present document when that is not here) and from what
 // tests wrote down (its second).
 package main
