@@ -16,7 +16,7 @@
 //   - A stream carries messages to one life of a peer in one class: fragments,
 //     numbers, acknowledgements, retransmission. The machines in sender.go and
 //     receiver.go have no clock and no socket.
-//   - Gossip is hashicorp/memberlist above all this: node metadata, discovery,
+//   - Gossip is hashicorp/memberlist above all this: node metadata
 //     and a second opinion on who is alive. It decides nothing.
 //
 // Goroutines: each socket has a reader, which checks and drops bad frames before
