@@ -2,8 +2,9 @@
 GO      ?= go
 PREFIX  ?= /usr/local
 DESTDIR ?=
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-LDFLAGS := -s -w -X github.com/quorate/quorate/pkg/version.Version=$(VERSION)
+COMMIT  := $(shell git describe --always --dirty=.dirty --exclude '*' 2>/dev/null)
+LDFLAGS := -s -w -X github.com/quorate/quorate/pkg/version.commit=$(COMMIT)$(if $(VERSION), -X github.com/quorate/quorate/pkg/version.Version=$(VERSION))
+PACKAGING := pkg/internal/packaging
 
 .PHONY: lab-vm accounts seed-checklist sim-campaign sim-plants help build install demo campaign test test-short check fmt-check vet bench bench-pengine fuzz fuzz-long fuzz-oracle fuzz-corpus session-oracle text-oracle text-random clean
 
@@ -14,34 +15,25 @@ build: ## build bin/quorate, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/quorate ./cmd/quorate
 
 BIN ?= bin/quorate
-install: build ## install the binary, the links of the commands and agents, the grammars, the unit, the documents, man pages, completion and the samples under PREFIX
-	install -D -m 0755 $(BIN) $(DESTDIR)$(PREFIX)/bin/quorate
-	for c in $$($(BIN) --list); do ln -sf quorate $(DESTDIR)$(PREFIX)/bin/$$c; done
-	install -d $(DESTDIR)$(PREFIX)/sbin $(DESTDIR)$(PREFIX)/lib/ocf/resource.d/quorate
-	# Scripts call many of them there, as /sbin/ipvsadm; what others have put there stays.
-	for c in $$($(BIN) --list); do [ -e $(DESTDIR)$(PREFIX)/sbin/$$c ] || ln -sf ../bin/quorate $(DESTDIR)$(PREFIX)/sbin/$$c; done
-	for a in $$($(BIN) --list-agents); do ln -sf ../../../../bin/quorate $(DESTDIR)$(PREFIX)/lib/ocf/resource.d/quorate/$$a; done
-	install -d $(DESTDIR)$(PREFIX)/share/heartbeat $(DESTDIR)$(PREFIX)/lib/heartbeat
-	for c in hb_standby hb_takeover hb_addnode hb_delnode; do ln -sf ../../bin/quorate $(DESTDIR)$(PREFIX)/share/heartbeat/$$c; done
-	for c in heartbeat haresources2cib.py; do ln -sf ../../bin/quorate $(DESTDIR)$(PREFIX)/lib/heartbeat/$$c; done
-	$(BIN) cib schemas $(DESTDIR)$(PREFIX)/share/pacemaker
-	install -d $(DESTDIR)$(PREFIX)/share/doc/quorate/examples $(DESTDIR)$(PREFIX)/lib/systemd/system
-	install -m 0644 README.md docs/*.md docs/*.png $(DESTDIR)$(PREFIX)/share/doc/quorate/
-	install -m 0644 docs/examples/ha.cf docs/examples/haresources docs/examples/*.xml docs/examples/ldirectord.cf docs/examples/mon.cf $(DESTDIR)$(PREFIX)/share/doc/quorate/examples/
-	install -m 0755 docs/examples/lvs.alert $(DESTDIR)$(PREFIX)/share/doc/quorate/examples/
-	sed 's,/usr/local/,$(PREFIX)/,g' docs/examples/heartbeat.init > $(DESTDIR)$(PREFIX)/share/doc/quorate/examples/heartbeat.init
-	chmod 0755 $(DESTDIR)$(PREFIX)/share/doc/quorate/examples/heartbeat.init
-	for u in quorate mon; do sed 's,/usr/local/,$(PREFIX)/,' docs/examples/$$u.service > $(DESTDIR)$(PREFIX)/share/doc/quorate/examples/$$u.service; done
-	install -m 0644 $(DESTDIR)$(PREFIX)/share/doc/quorate/examples/quorate.service $(DESTDIR)$(PREFIX)/lib/systemd/system/
-	install -m 0600 docs/examples/authkeys $(DESTDIR)$(PREFIX)/share/doc/quorate/examples/
-	$(BIN) man $(DESTDIR)$(PREFIX)/share/man/man8
-	install -d $(DESTDIR)$(PREFIX)/share/bash-completion/completions $(DESTDIR)$(PREFIX)/share/zsh/site-functions $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d
-	$(BIN) completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/quorate
-	$(BIN) completion zsh > $(DESTDIR)$(PREFIX)/share/zsh/site-functions/_quorate
-	$(BIN) completion fish > $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/quorate.fish
-	# Both look for a file with the name of the command that is completed.
-	for c in $$($(BIN) --list); do \
-	  ln -sf quorate $(DESTDIR)$(PREFIX)/share/bash-completion/completions/$$c; ln -sf quorate.fish $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/$$c.fish; done
+install: build ## install the binary, command and agent links, schemas, units, documents and completion under PREFIX; overwrites no foreign file
+	@$(PACKAGING)/install.sh install '$(DESTDIR)' '$(PREFIX)' $(BIN)
+
+uninstall: ## remove what install put under PREFIX; configuration and state stay
+	@$(PACKAGING)/install.sh uninstall '$(DESTDIR)' '$(PREFIX)'
+
+ARCH ?= amd64
+DIST ?= dist
+FORMATS ?= deb rpm tar
+.PHONY: uninstall package package-test cross
+package: build ## write debs, rpms, a tarball and SHA256SUMS to dist/ (ARCH="amd64 arm64 s390x ppc64le")
+	GO='$(GO)' LDFLAGS='$(LDFLAGS)' FORMATS='$(FORMATS)' $(PACKAGING)/package.sh $(BIN) $(DIST) $(ARCH)
+
+package-test: package ## check the packages: lintian, file conflicts, pcs and crmsh, the demo (needs root)
+	QUORATE_DIST=$(abspath $(DIST)) $(GO) test -count=1 ./$(PACKAGING)
+
+CROSS ?= arm64 s390x ppc64le arm
+cross: ## check that the program compiles and links for the other architectures (unoptimised, for speed)
+	for a in $(CROSS); do CGO_ENABLED=0 GOARCH=$$a $(GO) build -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' -o /dev/null ./cmd/quorate || exit 1; done
 
 HAGID ?=
 HAUID ?=
@@ -59,29 +51,55 @@ campaign: build ## measure fail-over, false alarms and costs of a real cluster f
 chaos: build ## inject 300 random faults under PostgreSQL and judge by the data; needs root (CHAOS="-short" for two minutes)
 	$(GO) run ./pkg/campaign/main $(CHAOS) -parts chaos
 
-test: ## run all tests (real network namespaces where the kernel allows); the one that measures runs alone
-	$(GO) test -timeout 25m $$($(GO) list ./... | grep -v /pkg/campaign)
-	$(GO) test ./pkg/campaign/...
+# Each test belongs to "test" or to one group of "test-all". A new package is in the group "rest".
+QUICK = ./pkg/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate \
+  $(addprefix ./pkg/,attrd authkeys controller hacf haresources member transition v1) \
+  $(addprefix ./pkg/internal/,configcheck exclusion health layers nodecore)
+THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/netwatch)
+# These measure time or memory, so they run alone and without the race detector.
+MEASURING = '^Test(BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall)$$'
+TEST_GROUPS ?= clusters rest threaded measuring
+# Clusters mostly wait, so more of them run at once than there are processors.
+CLUSTERS ?= 5
 
-check: fmt-check vet test ## what CI runs
+gotest = $(GO) test -json -count=1 -vet=off -timeout 20m $(1) || echo "go test: exit status $$?";
+report = $(GO) run ./pkg/internal/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))
+tests.clusters  = $(call gotest,-parallel $(CLUSTERS) ./pkg/e2e)
+tests.rest      = $(call gotest,-p 3 $$($(GO) list ./... | grep -vxF "$$($(GO) list $(QUICK) $(THREADED) ./pkg/e2e ./pkg/campaign)"))
+tests.threaded  = $(if $(RACE),CGO_ENABLED=1) $(call gotest,$(if $(RACE),-race) -skip $(MEASURING) $(THREADED))
+tests.measuring = $(call gotest,-p 1 -run $(MEASURING) ./ccm ./lrm ./pkg/guard) $(call gotest,./pkg/campaign)
+
+# With the flags of "build", also where a test builds the program, each package is compiled once.
+test test-all: export CGO_ENABLED = 0
+test test-all: export GOFLAGS := $(GOFLAGS) -trimpath
+.PHONY: test-all
+
+test: build ## run the quick tests, with a real failover, and list what was skipped
+	@echo 'Testing the cores and a failover; "make test-all" runs the other tests.'
+	@{ $(call gotest,-p 3 $(QUICK)) } | $(report)
+
+test-all: build ## run the other tests (TEST_GROUPS="clusters rest threaded measuring"; RACE=1 adds the race detector)
+	@{ $(foreach g,$(TEST_GROUPS),$(or $(tests.$(g)),$(error no test group $(g)))) } | $(report)
+
+check: fmt-check vet test test-all ## format, lint and both sets of tests; .ci/run does more
 
 VM_PACKAGES = qemu-system-x86 busybox-static e2fsprogs systemd
 VM_TESTS ?= .
 VM_FLAGS ?=
 lab-vm: ## run the tests that need a kernel of their own, in emulated machines (VM_TESTS=NAME for one, VM_FLAGS=-short for a short form); installs QEMU if it is missing
 	@dpkg -s $(VM_PACKAGES) >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(VM_PACKAGES) >/dev/null; }
-	QUORATE_VM=1 $(GO) test -count=1 -p 1 -timeout 25m -v -run '$(VM_TESTS)' $(VM_FLAGS) ./pkg/lab/vm ./pkg/e2e/machines
+	QUORATE_VM=1 $(GO) test -count=1 -p 1 -timeout 40m -v -run '$(VM_TESTS)' $(VM_FLAGS) ./pkg/lab/vm ./pkg/e2e/machines
 ifeq ($(VM_TESTS),.)
 	CGO_ENABLED=0 $(GO) test -count=1 -p 1 -v -run 'Kernel|LVS|Session' -exec "$(GO) run github.com/quorate/quorate/pkg/lab/vm/exec \
-		--modules ip_vs,veth,dummy --loadable 'ip_vs_*' --programs ip" ./pkg/ipvs ./pkg/cli/ipvsadm ./agents
+		--modules ip_vs,veth,dummy --loadable 'ip_vs_*,softdog' --programs ip" ./pkg/guard ./pkg/ipvs ./pkg/cli/ipvsadm ./agents
 endif
 
 SEED_LIST ?= ../shared/reference/seed-checklist.md
-seed-checklist: ## run all tests and make docs/seed-checklist.md of what they show
+seed-checklist: ## run all tests and write the report pkg/seedrow/report.md
 	rm -f bin/seed-rows && mkdir -p bin
-	QUORATE_SEED_ROWS=$(CURDIR)/bin/seed-rows $(GO) test -count=1 $$($(GO) list ./... | grep -v -e /pkg/campaign -e /pkg/seedrow)
+	QUORATE_SEED_ROWS=$(CURDIR)/bin/seed-rows $(GO) test -count=1 -timeout 40m $$($(GO) list ./... | grep -v -e /pkg/campaign -e /pkg/seedrow)
 	QUORATE_SEED_ROWS=$(CURDIR)/bin/seed-rows QUORATE_VM=1 $(GO) test -count=1 -timeout 25m ./pkg/e2e/machines
-	$(GO) run ./pkg/seedrow/main $(SEED_LIST) bin/seed-rows docs/seed-checklist.md
+	$(GO) run ./pkg/seedrow/main $(SEED_LIST) bin/seed-rows pkg/seedrow/report.md
 
 fmt-check:
 	@out=$$(gofmt -l $$(git ls-files '*.go')); test -z "$$out" || { echo "not gofmt-ed: $$out"; exit 1; }
@@ -137,4 +155,4 @@ text-random: ## the same on 1,000 random documents, from TEXT_SEED on, with rand
 	QUORATE_LINES=1000 QUORATE_SEED=$(TEXT_SEED) $(GO) test ./pkg/cli/oracle -run TestRandomTextEqualsDebian -v -timeout 3h
 
 clean: ## remove what was built
-	rm -rf bin
+	rm -rf bin dist

@@ -1,0 +1,43 @@
+#!/bin/sh
+# stage.sh BIN PREFIX CORE COMPAT, from the top of the source: lays out an installation for PREFIX.
+# CORE gets the files with names of our own, COMPAT those with names that other software uses too.
+set -eu
+umask 022
+bin=$1 prefix=$2 core=$3 compat=$4
+bash=share/bash-completion/completions fish=share/fish/vendor_completions.d man=share/man/man8
+doc=$core/share/doc/quorate
+
+for d in bin $bash $fish $man; do mkdir -p "$core/$d" "$compat/$d"; done
+mkdir -p "$doc/examples" "$core/lib/ocf/resource.d/quorate" "$core/lib/systemd/system" "$core/share/zsh/site-functions" \
+	"$compat/sbin" "$compat/share/heartbeat" "$compat/lib/heartbeat" "$compat/lib/pacemaker"
+
+install -m 0755 "$bin" "$core/bin/quorate"
+for a in $("$bin" --list-agents); do ln -s ../../../../bin/quorate "$core/lib/ocf/resource.d/quorate/$a"; done
+"$bin" man "$core/$man"
+"$bin" completion bash >"$core/$bash/quorate"
+"$bin" completion zsh >"$core/share/zsh/site-functions/_quorate"
+"$bin" completion fish >"$core/$fish/quorate.fish"
+install -m 0644 README.md docs/*.md docs/*.png "$doc"
+for f in docs/examples/*; do
+	[ -f "$f" ] || continue
+	to=$doc/examples/${f##*/}
+	sed "s,/usr/local/,$prefix/,g" "$f" >"$to"
+	[ "$(head -c 2 "$f")" != '#!' ] || chmod 0755 "$to"
+done
+chmod 0600 "$doc/examples/authkeys"
+cp "$doc"/examples/quorate*.service "$core/lib/systemd/system"
+
+"$bin" cib schemas "$compat/share/pacemaker"
+ln -s ../../bin/quorate "$compat/lib/heartbeat/haresources2cib.py"
+for c in $("$bin" --list); do
+	ln -s quorate "$compat/bin/$c"
+	ln -s ../bin/quorate "$compat/sbin/$c"
+	ln -s quorate "$compat/$bash/$c"
+	ln -s quorate.fish "$compat/$fish/$c.fish"
+	case $c in
+	hb_*) ln -s ../../bin/quorate "$compat/share/heartbeat/$c" ;;
+	heartbeat) ln -s ../../bin/quorate "$compat/lib/heartbeat/$c" ;;
+	pacemaker-*) ln -s ../../bin/quorate "$compat/lib/pacemaker/$c" ;;
+	esac
+done
+[ "$core" = "$compat" ] || find "$core/$man" -type f ! -name 'quorate*' -exec mv -t "$compat/$man" {} +
