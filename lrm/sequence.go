@@ -25,6 +25,9 @@ type StopPlan struct {
 	Rule func(op *Op, promoted bool) StopRule
 	// Requires is [Config.Requires].
 	Requires func(resource string) []string
+	// Moved tells that another node may have the withdrawn addresses by now: they are
+	// reported as stopped without waiting for [Core.Resume].
+	Moved bool
 	// final gives up on a resource when force at its deadline has failed.
 	final bool
 }
@@ -109,6 +112,9 @@ func (c *Core) StopBy(plan StopPlan, now time.Time) {
 		c.seq = &sequence{began: now}
 	}
 	c.seq.plan, c.seq.urgent, c.seq.addresses = plan, true, AddressesWait
+	if plan.Moved {
+		c.seq.addresses = AddressesMoved
+	}
 	c.sched.limit = max(c.limit, releaseParallel)
 	c.withdraw(c.sched.clear(func(string) bool { return true }))
 	c.replan()
@@ -256,7 +262,7 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		c.useForce(it)
 	case it.failure != nil && !it.forced:
 		c.giveUp(it, now)
-	case !s.urgent && it.withdrawn && (!it.begun || s.addresses == AddressesMoved):
+	case it.withdrawn && (!s.urgent && !it.begun || s.addresses == AddressesMoved):
 		c.settleAddress(it, now)
 	case it.own != nil:
 		if it.own.op.Name == "demote" && !it.refused && s.hurried(it) && s.reached(it.share(2, 3), now) {
@@ -298,6 +304,12 @@ func (c *Core) current(resource string) *task {
 	return nil
 }
 
+// knownToRun tells a resource that was started or found here from one that only may be active.
+func (c *Core) knownToRun(resource string) bool {
+	a := c.active.m[resource]
+	return a != nil && !a.doubtful && c.hist[resource] != nil
+}
+
 // stopPending reports whether a stop of a resource waits or is being executed.
 func (c *Core) stopPending(resource string) bool {
 	l := c.sched.lanes[resource]
@@ -330,7 +342,7 @@ func (c *Core) interrupt(it *stopItem) {
 func (c *Core) settleAddress(it *stopItem, now time.Time) {
 	switch s := c.seq; {
 	case it.own != nil && it.own.op.Name == "start":
-	case s.addresses == AddressesMoved:
+	case s.addresses == AddressesMoved, !c.knownToRun(it.op.Resource):
 		c.vanished(it, now)
 	case c.stopPending(it.op.Resource): // the DC is moving it: a start would come after that stop
 	case s.addresses == AddressesReturn && s.reached(it.notBefore, now):

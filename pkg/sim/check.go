@@ -85,7 +85,7 @@ func (c *checker) opened(d *daemon, e agree.OpenedEvent) {
 	c.views[e.Ballot] = e.Members
 	if len(e.Members) > 1 {
 		for _, m := range e.Members {
-			c.s.byName[m.Name].spectre = false // the others know that it lives
+			c.s.byName[m.Name].reappear() // the others know that it lives
 		}
 	}
 	log := upTo(d.app.log, e.Seq)

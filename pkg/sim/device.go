@@ -74,3 +74,15 @@ func (d *daemon) struck(o *fencing.Order, hung bool) error {
 func (n *node) survivesALie(r *resource) bool {
 	return n.spectre && (!r.address || n.guard.plan != nil && n.guard.plan.Keeps(r.name))
 }
+
+
+// reappear ends the belief that this node is off. What it has promoted meanwhile is still
+// due to the false report.
+func (n *node) reappear() {
+	if n.spectre {
+		for _, i := range n.instances() {
+			i.rogue = i.rogue || i.promoted
+		}
+	}
+	n.spectre = false
+}

@@ -268,6 +268,11 @@ func (c *cluster) remove(ctx context.Context, names []string) error {
 	if err := c.needQuorum(ctx); err != nil {
 		return err
 	}
+	if err := c.await(ctx, "a membership without the stopped nodes", func() bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return c.status.View.Has(name) && !c.running(name) })
+	}); err != nil {
+		return err
+	}
 	if err := c.removable(ctx, names); err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ type release struct {
 	// What the sequence was last given.
 	plan            *exclusion.Plan
 	leaseEnd, leave time.Time
+	moved           bool
 	// since is the last moment at which the resources were certainly this node's.
 	since time.Time
 	// began, stopped and failed are for the log.
@@ -80,7 +81,8 @@ func (n *Node) CheckLease() {
 // follow gives the stop sequence the present plan, if that is news.
 func (n *Node) follow(end, now time.Time) {
 	r, leave := &n.release, n.departure.began
-	if r.plan == n.plan && r.leave.Equal(leave) && r.leaseEnd.Sub(end).Abs() < time.Millisecond {
+	moved := r.running && n.joinedAt.After(r.since)
+	if r.plan == n.plan && r.moved == moved && r.leave.Equal(leave) && r.leaseEnd.Sub(end).Abs() < time.Millisecond {
 		return
 	}
 	if r.leaseEnd.IsZero() && !end.IsZero() {
@@ -92,8 +94,10 @@ func (n *Node) follow(end, now time.Time) {
 	if !leave.IsZero() {
 		o.Unmanaged = n.unmanaged()
 	}
-	n.stopBy(cmp.Or(end, now), n.plan.StopPlan(o))
-	r.plan, r.leaseEnd, r.leave = n.plan, end, leave
+	plan := n.plan.StopPlan(o)
+	plan.Moved = moved
+	n.stopBy(cmp.Or(end, now), plan)
+	r.plan, r.leaseEnd, r.leave, r.moved = n.plan, end, leave, moved
 }
 
 // unmanaged tells the primitives that stay when this node leaves. Any goroutine may ask.
