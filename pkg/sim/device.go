@@ -76,12 +76,12 @@ func (n *node) survivesALie(r *resource) bool {
 }
 
 
-// reappear ends the belief that this node is off. What it has promoted meanwhile is still
+// reappear ends the belief that this node is off. A second owner of what it still runs is
 // due to the false report.
 func (n *node) reappear() {
 	if n.spectre {
 		for _, i := range n.instances() {
-			i.rogue = i.rogue || i.promoted
+			i.rogue = i.rogue || i.active && n.survivesALie(i.rsc)
 		}
 	}
 	n.spectre = false
