@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
@@ -35,6 +36,8 @@ type reloader struct {
 	asked chan func(text string, restarts bool, err error)
 	// restart restarts the daemon in place, with a changed ha.cf.
 	restart func()
+	// peers are the nodes as the membership layer sees them.
+	peers func() []ccm.PeerStatus
 	// setPlan takes a changed haresources.
 	setPlan func(*v1.Plan)
 }

@@ -24,7 +24,7 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 	if _, err := quorumPlugins(conf); err != nil {
 		return err
 	}
-	ds := isolating(r.conf, conf, r.links().Peers())
+	ds := isolating(r.conf, conf, slices.DeleteFunc(r.links().Peers(), r.removed))
 	if conf.Watchdog != r.conf.Watchdog && conf.Watchdog != "" && !r.opts.NoWatchdog {
 		if _, err := os.Stat(conf.Watchdog); err != nil {
 			ds = append(ds, diag.New(conf.File, lineOf(conf.File, "watchdog"), diag.Error, "correct the device or load its driver", err.Error()))
@@ -34,6 +34,12 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 		ds = append(ds, f.In(filepath.Join(r.opts.ConfigDir, "haresources")))
 	}
 	return diag.Refusal(ds)
+}
+
+// removed reports whether a peer was taken out of the cluster. It may still be running,
+// but the membership layer no longer lists it.
+func (r *reloader) removed(p ccm.PeerStatus) bool {
+	return r.peers != nil && !slices.ContainsFunc(r.peers(), func(q ccm.PeerStatus) bool { return q.Name == p.Name })
 }
 
 // planFindings returns the mistakes in haresources; the plan is nil with "crm yes".
