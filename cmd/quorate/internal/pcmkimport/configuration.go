@@ -84,7 +84,7 @@ func (c *conversion) checkResource(r *cib.Element) {
 		case name == "remote-node":
 			refuse(nv, "holds the guest node "+value+", and Pacemaker Remote is not supported", stay)
 		case value == "lrm://":
-			refuse(nv, "keeps "+name+" in cibsecret, which is not supported", "run: cibsecret unstash "+r.ID()+" "+name)
+			c.inCIB(diag.Warning, nv.Line, "keep /var/lib/pacemaker/lrm/secrets, or set it again with cibsecret", "the secret %s of resource %s stays in Pacemaker's files", name, r.ID())
 		}
 		return true
 	})

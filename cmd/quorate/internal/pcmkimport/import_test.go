@@ -69,7 +69,6 @@ func TestRefusalWritesNothing(t *testing.T) {
 	for _, c := range []struct{ corosync, resources, want string }{
 		{pair, `<clone id="c"><primitive id="r" class="ocf" provider="pacemaker" type="controld"/></clone>`, ":4: error: resource r runs DLM"},
 		{pair, with("instance_attributes", "fstype", "gfs2"), "GFS2"},
-		{pair, with("instance_attributes", "password", "lrm://"), "cibsecret unstash r password"},
 		{pair, with("meta_attributes", "remote-node", "vm"), "guest node vm"},
 		{pair, `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/>`, "remote node"},
 		{pair, `<primitive id="r" class="stonith" type="external/sbd"/>`, "sbd disks"},
