@@ -32,7 +32,7 @@ func newDelay() *standard {
 			},
 			actions: usualActions("30s", "30s", "30s", "10s", metaAction{name: "status", timeout: "30s", interval: "10s", depth: "0"}),
 		},
-		args: []string{"startdelay", "mondelay", "stopdelay"},
+		args: []string{"startdelay", "stopdelay", "mondelay"},
 		actions: map[string]action{
 			"start": after("startdelay", start), "stop": after("stopdelay", stop), "monitor": after("mondelay", monitor),
 		},

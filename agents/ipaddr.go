@@ -198,8 +198,9 @@ func (a *ipaddr) state(k *host, s ipSpec) (here, elsewhere []kernelAddr, err err
 		switch {
 		case hasName(l, s.nic), s.nic == "" && !loop:
 			here = append(here, x)
-		case loop && (s.lvs || s.nic == ""):
-			// Parked there by lvs_support; it is not served to the network.
+		case loop && (s.lvs || s.nic == "" || a.name == "IPaddr2"):
+			// Parked there by lvs_support, or configured on a director that is a real
+			// server too; it is not served to the network.
 		default:
 			elsewhere = append(elsewhere, x)
 		}

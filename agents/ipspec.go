@@ -64,6 +64,9 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 	}
 	text := strings.TrimSpace(p["ip"])
 	if text == "" {
+		text = strings.TrimSpace(p["ipv6addr"])
+	}
+	if text == "" {
 		return s, badSpec("parameter ip is missing: give the address to manage")
 	}
 	ip, err := netip.ParseAddr(text)
@@ -139,7 +142,7 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 // not fail for what only a script understands.
 func essential(params map[string]string) map[string]string {
 	p := map[string]string{}
-	for _, n := range []string{"ip", "nic", "1"} {
+	for _, n := range []string{"ip", "ipv6addr", "nic", "1"} {
 		if v, ok := params[n]; ok {
 			p[n] = v
 		}

@@ -30,7 +30,7 @@ func newFilesystem() *mountAgent {
 			params: []metaParam{
 				{name: "device", typ: "string", required: true, shortdesc: "Block device", longdesc: "What to mount: a block device, LABEL=, UUID=, a server's export, or a word for filesystems without a device."},
 				{name: "directory", typ: "string", required: true, unique: true, shortdesc: "Mount point", longdesc: "Mount point. It is made when it does not exist."},
-				{name: "fstype", typ: "string", required: true, shortdesc: "Filesystem type"},
+				{name: "fstype", typ: "string", def: "auto", shortdesc: "Filesystem type", longdesc: "Filesystem type. With auto, mount finds it."},
 				{name: "options", typ: "string", shortdesc: "Options", longdesc: "Options of mount -o; bind and loop among them."},
 				{name: "statusfile_prefix", typ: "string", def: ".Filesystem_status/", shortdesc: "Status file prefix", longdesc: "Where below the mount point a monitor of level 20 writes its file."},
 				{name: "run_fsck", typ: "string", def: "auto", shortdesc: "Whether to check the filesystem", longdesc: "auto: before mounting, for types that keep no journal. force: before mounting, for every type. no: never."},
@@ -134,7 +134,7 @@ func mountStart(ctx context.Context, c *request) error {
 	// mount(8) rather than mount(2), as it finds labels, loop devices and the
 	// helpers of network filesystems.
 	args := []string{"mount"}
-	if t := c.str("fstype"); t != "none" && !bindOf(c) {
+	if t := c.str("fstype"); t != "none" && t != "auto" && !bindOf(c) {
 		args = append(args, "-t", t)
 	}
 	if o := c.str("options"); o != "" {
@@ -149,6 +149,12 @@ func mountStart(ctx context.Context, c *request) error {
 // fsck checks a filesystem before it is mounted.
 func fsck(ctx context.Context, c *request) error {
 	t := c.str("fstype")
+	if t == "auto" && !deviceless(c) {
+		out, _ := c.command(ctx, "blkid", "-p", "-s", "TYPE", "-o", "value", c.str("device"))
+		if t = strings.TrimSpace(out); t == "" {
+			return nil // mount says what is wrong with the device
+		}
+	}
 	if deviceless(c) || c.str("run_fsck") == "no" || c.str("run_fsck") == "auto" && slices.Contains(journals, t) {
 		return nil
 	}

@@ -58,7 +58,7 @@ func TestFilesystem(t *testing.T) {
 		rc          int
 		said        string
 	}{
-		{"directory", "/", 6, "not the mount point"}, {"directory", "data", 6, "absolute path"}, {"fstype", "", 6, "fstype is missing"},
+		{"directory", "/", 6, "not the mount point"}, {"directory", "data", 6, "absolute path"}, {"fstype", "", 1, "mount -o size=1m tmpfs"},
 		{"device", "/dev/quorate-none", 5, "there is no device"}, {"device", "/etc/passwd", 5, "neither a block device nor"},
 		{"run_fsck", "often", 6, "not auto, force or no"}, {"fstype", "nonsense", 1, "mounting tmpfs"},
 	} {

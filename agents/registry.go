@@ -24,6 +24,7 @@ var builtins = sync.OnceValue(func() map[[3]string]Agent {
 	ocf, v1, pcmk := [2]string{"ocf", "heartbeat"}, [2]string{"heartbeat", ""}, [2]string{"ocf", "pacemaker"}
 	add(newIPaddr("IPaddr"), "IPaddr", ocf, v1)
 	add(newIPaddr("IPaddr2"), "IPaddr2", ocf, v1)
+	add(newIPv6addr(), "IPv6addr", ocf, v1)
 	add(sendArp{}, "SendArp", ocf, v1)
 	add(dummy{}, "Dummy", ocf, pcmk)
 	add(stateful{}, "Stateful", ocf, pcmk)
@@ -40,6 +41,7 @@ var builtins = sync.OnceValue(func() map[[3]string]Agent {
 	add(newLVM(), "LVM", ocf, v1)
 	add(newDRBD(), "drbd", [2]string{"ocf", "linbit"}, ocf)
 	add(newDRBDDisk(), "drbddisk", ocf, v1)
+	add(newDRBDUpper(), "drbdupper", v1)
 	add(newNFSServer(), "nfsserver", ocf)
 	add(newPortblock(), "portblock", ocf, v1)
 	add(newSfex(), "sfex", ocf)
