@@ -69,6 +69,11 @@ var foundRules = []struct{ name, rule string }{
 	{"interleaved-after-notified", "an interleaved clone restarts its instances when those of a clone before it that is notified have to start"},
 	{"probe-before-shutdown", "a node that shuts down waits for the probe of what has to stop there although nothing runs"},
 	{"connection-became-another", "the history of a connection makes no node if its name is that of another resource now"},
+	{"guest-priority", "what runs on a guest node counts for the priority-fencing-delay of its host"},
+	{"remote-fenced-again", "the failure of a connection is cleared after the fencing of its node, even one that was fenced before"},
+	{"two-templates", "a colocation of one template with another is ignored"},
+	{"param-by-node", "value-source=param reads the parameter as it is on each node"},
+	{"bundle-capacity", "a bundle among colocated resources needs the capacity of one container"},
 }
 
 func TestFoundRules(t *testing.T) {
