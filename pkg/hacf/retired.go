@@ -8,7 +8,7 @@ var retired = map[string]string{
 	"dopd":    "remove the line, and in drbd.conf the fence-peer handler drbd-peer-outdater, which fails without dopd and can block a promotion; with crm yes use crm-fence-peer.sh, otherwise DRBD's quorum (docs/migration.md)",
 	"hbagent": "remove the line; the directive metrics and alert agents report the state of the cluster",
 	"quorumd": "remove the line; the directive arbiter adds a voter that runs no resources",
-	"cibmon":  "remove the line; quorate cib history lists the changes of the configuration",
+	"cibmon":  "remove the line; quorate cib log lists the changes of the configuration",
 }
 
 // inTree reports whether a program lies in the directory of a package's daemons,

@@ -23,15 +23,18 @@ type command struct {
 	input
 	env                 *cli.Env
 	configDir, stateDir string
-	dryRun              bool
+	dryRun, statusOnly  bool
 }
 
 const nextSteps = `
 Next, with UDP port 694 open between the nodes:
   1. Run this import on every node.
-  2. With Pacemaker in maintenance mode, stop and disable pacemaker and corosync on all nodes.
-  3. Start Quorate on all nodes. It starts in maintenance mode and finds what is running.
-  4. Check quorate crm_mon -1A, then: quorate crm_attribute -n maintenance-mode -v false
+  2. With Pacemaker in maintenance mode, on one node:
+     cibadmin -Q | quorate import pacemaker --cib - --status-script > status.sh
+  3. Stop and disable pacemaker, then corosync, on all nodes.
+  4. Start Quorate on all nodes. It starts in maintenance mode and finds what is running.
+  5. When all nodes are online: sh status.sh quorate
+  6. Check quorate crm_mon -1A, then: quorate crm_attribute -n maintenance-mode -v false
 `
 
 // New returns the command "import pacemaker".
@@ -59,11 +62,19 @@ with 78.`,
 	f.StringVar(&c.arbiter, "arbiter", "", "`NAME` of the arbiter that replaces a qdevice (default: its host)")
 	f.StringVar(&c.watchdog, "watchdog", "/dev/watchdog", "watchdog `DEVICE`, for a cluster that uses sbd")
 	f.BoolVarP(&c.dryRun, "dry-run", "n", false, "print ha.cf and the findings, and write nothing")
+	f.BoolVar(&c.statusOnly, "status-script", false, "print a script that restores transient attributes and tickets, and write nothing")
 	return cmd
 }
 
 func (c *command) run(ctx context.Context) error {
 	if err := c.read(ctx); err != nil {
+		return err
+	}
+	if c.statusOnly {
+		if !hasStatus(c.root) {
+			return cli.Exitf(cli.ExitDataErr, "%s has no status: pipe cibadmin -Q into --cib -", c.cibFile)
+		}
+		_, err := fmt.Fprint(c.env.Stdout, scriptHead, statusCommands(c.root))
 		return err
 	}
 	conv := convert(c.input)

@@ -98,38 +98,6 @@ func (c *conversion) selfFencing() {
 	}
 }
 
-// checkStatus lists what lives in Pacemaker's memory only and is not found again by probes.
-func (c *conversion) checkStatus() {
-	status := c.root.First("status")
-	if len(status.All("node_state")) == 0 {
-		c.inCIB(diag.Warning, 0, "to have them listed: cibadmin -Q | quorate import pacemaker --cib - --dry-run", "there is no status, so transient attributes and tickets, which are not carried over, are unknown")
-	}
-	for _, n := range status.All("node_state") {
-		for _, set := range n.First("transient_attributes").All("instance_attributes") {
-			for _, nv := range set.All("nvpair") {
-				if name := nv.Get("name"); !bookkeeping(name) {
-					c.inCIB(diag.Warning, nv.Line, "unless its agent does, set it again: crm_attribute -l reboot -N "+quote(strings.ToLower(n.Get("uname")))+" -n "+quote(name)+" -v "+quote(nv.Get("value")),
-						"the transient attribute %s is not carried over", name)
-				}
-			}
-		}
-	}
-	for _, t := range status.First("tickets").All("ticket_state") {
-		if t.Get("granted") == "true" {
-			c.inCIB(diag.Warning, t.Line, "grant it again: crm_ticket --force --grant -t "+quote(t.ID()), "the ticket %s is not carried over", t.ID())
-		}
-	}
-}
-
-// bookkeeping reports whether a transient attribute is the cluster manager's own.
-func bookkeeping(name string) bool {
-	return slices.ContainsFunc([]string{"#feature-set", "#digests-", "#node-unfenced", "fail-count-", "last-failure-", "shutdown", "terminate", "probe_complete"},
-		func(prefix string) bool { return strings.HasPrefix(name, prefix) })
-}
-
-// quote makes one word of a text for the shell.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-
 // document returns the configuration for the first start. It is in maintenance mode
 // whatever the original says, so that nothing moves before the administrator has looked.
 func (c *conversion) document() *cib.Element {

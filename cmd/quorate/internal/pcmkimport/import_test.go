@@ -44,7 +44,7 @@ func run(t *testing.T, dir, corosync, doc string, args ...string) (code int, sai
 func TestMembership(t *testing.T) {
 	for _, c := range []struct{ corosync, want, not string }{
 		{pair, "node n1\nnode n2\n|deadtime 10\n|ucast eth1 192.0.2.2\n|ucast6 eth2 2001:db8::1\n|env quorum=majority|watchdog /dev/watchdog\n", "weight"},
-		{pair, `not in maintenance mode|-N 'n2' -n 'site' -v 'it'\''s'|key is random`, "error"},
+		{pair, `not in maintenance mode|--status-script|key is random`, "error"},
 		{pair + "quorum { two_node: 1 }", "wait_for_all has no equivalent", "quorum=majority"},
 		{pair + "quorum { auto_tie_breaker: 1; auto_tie_breaker_node: highest }", "weight n2 101\n|quorum=majority", "weight n1"},
 		{pair + "totem { token: 30000; cluster_name: my shop }", "deadtime 66\n|initdead 132\n|cluster my_shop\n", "error"},
@@ -118,6 +118,13 @@ func TestFiles(t *testing.T) {
 	}
 	if code, said := run(t, dir, pair, document(`<primitive id="b" class="lsb" type="b"/>`)); code != cli.ExitExists || exists(dir+"/out/ha.cf") {
 		t.Errorf("over another cib.xml: %d\n%s", code, said)
+	}
+}
+
+func TestStatusScript(t *testing.T) {
+	dir := t.TempDir()
+	if code, said := run(t, dir, pair, document(""), "--status-script"); code != 0 || !strings.Contains(said, `-N 'n2' -n 'site' -v 'it'\''s'`) || exists(dir+"/out") {
+		t.Errorf("%d:\n%s", code, said)
 	}
 }
 
