@@ -77,7 +77,7 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 	case !p.stopping && (now >= stop || p.state.has(flagRelease) || p.watch.Pending()):
 		p.state.Abandon()
 		p.stopping = true
-		go p.follow(plan, p.instructions(), time.Now().Add(time.Duration(stop-now)))
+		go p.follow(plan, p.instructions(), time.Now().Add(time.Duration(p.watch.LeaseEnd(stop)-now)))
 	}
 	return min(v.Next, now+poll), 0
 }

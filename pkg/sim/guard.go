@@ -89,7 +89,7 @@ func (n *node) guardLook(late bool) {
 	case g.exec == nil && (now >= g.stop || g.abandoned || g.watch.Pending()):
 		n.s.tell(n, "the guard stops %v: the daemon is dead", exclusion.Names(g.plan.Goes(held)))
 		g.exec = n.newExecutor(nil, func(r lrm.Result) { n.s.checks.excuse(base(r.Op.Resource), 0) })
-		g.exec.core.StopBy(g.plan.StopPlan(exclusion.Occasion{LeaseEnd: epoch.Add(time.Duration(g.stop)), Leave: n.now()}), n.now())
+		g.exec.core.StopBy(g.plan.StopPlan(exclusion.Occasion{LeaseEnd: epoch.Add(time.Duration(g.watch.LeaseEnd(g.stop))), Leave: n.now()}), n.now())
 		g.exec.dispatch()
 	}
 }

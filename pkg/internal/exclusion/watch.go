@@ -69,6 +69,17 @@ func (w *Watch) Pending() bool {
 	return false
 }
 
+// LeaseEnd returns the end of the lease from which the guard's stops count: the given one,
+// or an earlier one whose deadline was missed.
+func (w *Watch) LeaseEnd(latest int64) int64 {
+	for _, m := range w.missed {
+		if m.resetAt != Never {
+			latest = min(latest, m.leaseEnd)
+		}
+	}
+	return latest
+}
+
 // Withdrawn notes that an address of a verdict was removed.
 func (w *Watch) Withdrawn(resource string) { w.missed[resource].resetAt = Never }
 

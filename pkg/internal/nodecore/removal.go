@@ -1,0 +1,24 @@
+package nodecore
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/ccm"
+)
+
+// votingHost refuses to remove a node that may still run resources: nothing would wait
+// for it afterwards.
+type votingHost struct {
+	editHost
+	node *Node
+}
+
+func (h votingHost) Propose(id string, op []byte, done func(error)) {
+	if c, ok := DecodeVoter(op); ok && c.Remove {
+		if h.node.takeTerms(); h.node.Controller.Unproven(c.Name).Longest() > 0 {
+			done(fmt.Errorf("%[1]s may still be running resources; power it off, then run stonith_admin --confirm %[1]s: %[2]w", c.Name, ccm.ErrVoters))
+			return
+		}
+	}
+	h.editHost.Propose(id, op, done)
+}
