@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// scheduler is the state of one computation. Nothing in it outlives Schedule.
+// scheduler is the state of one computation. The Result keeps it, to explain its decisions.
 type scheduler struct {
 	root *cib.Element
 	now  time.Time
