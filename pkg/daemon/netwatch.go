@@ -7,14 +7,19 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/netwatch"
 )
 
 // newNetwatch makes the watch of addresses and carriers, and hooks it into the executor.
-func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource string) bool, restarted bool, log *slog.Logger) *netwatch.Watch {
+func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource string) bool, media []hacf.Medium, restarted bool, log *slog.Logger) *netwatch.Watch {
 	before, after, set := executor.Before, executor.After, executor.SetAttribute
+	var heartbeats []string
+	for _, m := range media {
+		heartbeats = append(heartbeats, m.Iface)
+	}
 	w := netwatch.New(netwatch.Config{
-		Self: executor.Self, Log: log.With("component", "netwatch"), Restarted: restarted,
+		Self: executor.Self, Log: log.With("component", "netwatch"), Heartbeats: heartbeats, Restarted: restarted,
 		Now: ccm.Boottime, LeaseEnd: lease.Stop, Lifetime: executor.Lifetime, Managed: managed,
 		Publish: func(value string) { set(pengine.NoCarrierAttribute, value) },
 	})

@@ -222,7 +222,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		executor.Began = func(op lrm.Op, pid int) { d.call(func() { d.v1.began(&op, pid) }) }
 		executor.Insist = newInsister(s.conf, plan.Load, script, func(resource string) { d.call(func() { d.v1.stopFailed(resource) }) }, log).stop
 	}
-	network := newNetwatch(&executor, watch.State, addrs.managed, guarding.leaseEnd != 0, log)
+	network := newNetwatch(&executor, watch.State, addrs.managed, s.conf.Media, guarding.leaseEnd != 0, log)
 	resources := lrm.New(executor)
 	for _, l := range resources.Leftovers() {
 		addrs.hold(l.Op)

@@ -33,6 +33,16 @@ type outage struct {
 // carriers debounces the carrier of interfaces. It is pure.
 type carriers map[string]*outage
 
+// postpone keeps interfaces from counting as lost. An isolated node cannot learn that
+// the others have no carrier either, and would stop services for a move that cannot happen.
+func (c carriers) postpone(now time.Time) {
+	for _, o := range c {
+		if !o.lost {
+			o.since = now
+		}
+	}
+}
+
 // update returns the value of pengine.NoCarrierAttribute, how long until it changes
 // by itself (0: never), and lines for the log.
 func (c carriers) update(now time.Time, links map[string]link) (value string, next time.Duration, news []string) {

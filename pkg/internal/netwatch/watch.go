@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -36,6 +37,8 @@ type Config struct {
 	Managed func(resource string) bool
 	// Publish sets the attribute pengine.NoCarrierAttribute; "" deletes it.
 	Publish func(value string)
+	// Heartbeats are the interfaces of the heartbeat links; "" stands for a serial line.
+	Heartbeats []string
 	// Restarted says that an earlier daemon may have left that attribute set.
 	Restarted bool
 }
@@ -47,9 +50,10 @@ type Watch struct {
 	root atomic.Pointer[cib.Element]
 
 	// Run owns these.
-	resources resources
-	carriers  carriers
-	published string
+	resources   resources
+	carriers    carriers
+	published   string
+	wasIsolated bool
 
 	// mu is held during a restore, so none overlaps an operation of an agent.
 	mu   sync.Mutex
@@ -123,6 +127,11 @@ func (w *Watch) scan() time.Duration {
 			return retry
 		}
 	}
+	isolated := len(w.carriers) > 0 && w.isolated()
+	if isolated || w.wasIsolated { // the other ports of a switch may return a little later
+		w.carriers.postpone(time.Now())
+	}
+	w.wasIsolated = isolated
 	value, next, news := w.carriers.update(time.Now(), links)
 	for _, line := range news {
 		w.cfg.Log.Warn(line)
@@ -132,6 +141,16 @@ func (w *Watch) scan() time.Duration {
 		w.cfg.Publish(value)
 	}
 	return next
+}
+
+// isolated reports whether no heartbeat link has carrier.
+func (w *Watch) isolated() bool {
+	for _, name := range w.cfg.Heartbeats {
+		if i, err := net.InterfaceByName(name); name == "" || err == nil && i.Flags&net.FlagRunning != 0 {
+			return false
+		}
+	}
+	return len(w.cfg.Heartbeats) > 0
 }
 
 // present are the addresses that the kernel has.
