@@ -44,9 +44,10 @@ type Edits struct {
 }
 
 type waitingEdit struct {
-	to    string
-	until time.Time
-	reply Reply
+	to          string
+	incarnation uint64 // of to: a restarted DC knows nothing of the edit
+	until       time.Time
+	reply       Reply
 }
 
 type heldEdit struct {
@@ -96,9 +97,18 @@ func (e *Edits) EditWithin(now time.Time, bound time.Duration, id string, op []b
 				last(code, text)
 			}
 		}
-		e.waiting[id] = waitingEdit{v.DC, now.Add(bound), reply}
+		e.waiting[id] = waitingEdit{v.DC, e.dcIncarnation(), now.Add(bound), reply}
 		e.send(v.DC, &editMessage{ID: id, Op: op})
 	}
+}
+
+func (e *Edits) dcIncarnation() uint64 {
+	for _, m := range e.view.Members {
+		if m.Name == e.view.DC {
+			return m.Incarnation
+		}
+	}
+	return 0
 }
 
 // View takes a newly installed view: what waited for it goes on.
@@ -119,7 +129,7 @@ func (e *Edits) Tick(now time.Time) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(e.waiting)) {
 		w := e.waiting[id]
-		gone := w.to != e.view.DC && e.view.Event != agree.EventNotPrimary
+		gone := (w.to != e.view.DC || w.incarnation != e.dcIncarnation()) && e.view.Event != agree.EventNotPrimary
 		if gone || now.After(w.until) {
 			delete(e.waiting, id)
 			w.reply(EditOutcome(ccm.ErrUnknown))
