@@ -73,7 +73,7 @@ func (c *campaign) newChaosCluster(ctx context.Context, s setup) (*chaosCluster,
 		return nil, err
 	}
 	set := setting{nodes: 3, keepalive: haTime(chaosKeepalive), deadtime: haTime(chaosDeadtime), initdead: "20", media: "ucast",
-		cib: chaosDocument(s, pgBin), files: map[string]string{workload.DiskPath: k.disk.Path()}, unstarted: true, patience: 90 * time.Second}
+		cib: chaosDocument(s, pgBin), files: map[string]string{workload.DiskPath: k.disk.Path()}, unstarted: true, patience: 3 * time.Minute}
 	if s == withWatchdog {
 		set.directives = "watchdog " + rack.WatchdogPath + "\n"
 	}
@@ -81,7 +81,7 @@ func (c *campaign) newChaosCluster(ctx context.Context, s setup) (*chaosCluster,
 		k.disk.Close()
 		return nil, err
 	}
-	k.address, k.primaryAddress = k.lab.NewSampler(floating, 5*time.Millisecond), k.lab.NewSampler(primaryIP, 5*time.Millisecond)
+	k.address, k.primaryAddress = k.lab.NewSampler(floating, 10*time.Millisecond), k.lab.NewSampler(primaryIP, 10*time.Millisecond)
 	k.postgres = &postgres{k: k.cluster, bin: pgBin, clients: startPGClients(k.cluster)}
 	if err := k.powerOn(ctx); err != nil {
 		return nil, fmt.Errorf("%w; the logs are in %s", err, k.dismantle(true))

@@ -71,7 +71,7 @@ func postgresXML(bin string, release time.Duration) string {
 <op id="pg-start" name="start" interval="0" timeout="60s"/><op id="pg-stop" name="stop" interval="0" timeout="60s"/>
 <op id="pg-promote" name="promote" interval="0" timeout="30s"/><op id="pg-demote" name="demote" interval="0" timeout="120s"/>
 <op id="pg-notify" name="notify" interval="0" timeout="60s"/>
-<op id="pg-primary" name="monitor" interval="2s" timeout="30s" role="Promoted"/><op id="pg-standby" name="monitor" interval="15s" timeout="30s" role="Unpromoted"/>
+<op id="pg-primary" name="monitor" interval="3s" timeout="30s" role="Promoted"/><op id="pg-standby" name="monitor" interval="15s" timeout="30s" role="Unpromoted"/>
 </operations></primitive></clone>` + addressXML("pg-ip", primaryIP)
 }
 
