@@ -148,8 +148,13 @@ func (c *cluster) writeReleasedState() (check func(name string)) {
 // must have all state and see one another's changes.
 func (c *cluster) rollingUpgrade(order []string, upgrade, check func(name string)) {
 	c.t.Helper()
-	for _, name := range order {
+	for i, name := range order {
 		upgrade(name)
+		mixed := i < len(order)-1
+		c.until(fmt.Sprintf("a status that names an older version: %t", mixed), func() (bool, string) {
+			r := c.run(name, "crm_mon", "-1")
+			return r.code == 0 && strings.Contains(r.out, "older version") == mixed, r.String()
+		})
 		for _, n := range directors {
 			check(n)
 			c.ok(n, upgradable, "crm_attribute", "-n", "cluster-name", "-v", name+"-"+n)
@@ -165,10 +170,12 @@ func TestUpgradeInPlace(t *testing.T) {
 	owner := c.ownedByOther(floating, "")
 	s := c.lab.NewSampler(floating, 2*time.Millisecond)
 	defer s.Stop()
+	c.ok(owner, upgradable, "attrd_updater", "-n", "uplink", "-U", "7")
 	// The owner is second: it runs as an old node beside a new one, and the reverse.
 	first := c.other(owner)
 	c.rollingUpgrade([]string{first, owner, c.other(first, owner)}, c.upgradeInPlace, check)
 	c.undisturbed(s, owner)
+	c.says(first, []string{"crm_attribute", "-N", owner, "-l", "reboot", "-n", "uplink", "-G"}, "value=7")
 
 	// The guard that the release started, or its successor, still does its work.
 	c.kill(owner)
