@@ -68,13 +68,11 @@ func (d *daemon) struck(o *fencing.Order, hung bool) error {
 	return nil
 }
 
-
 // survivesALie reports whether a device has falsely reported this node as fenced, and nothing
 // else keeps the resource from running twice.
 func (n *node) survivesALie(r *resource) bool {
 	return n.spectre && (!r.address || n.guard.plan != nil && n.guard.plan.Keeps(r.name))
 }
-
 
 // reappear ends the belief that this node is off. A second owner of what it still runs is
 // due to the false report.
