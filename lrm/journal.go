@@ -40,16 +40,18 @@ type journalLine struct {
 	Op       *Op    `json:"op,omitempty"`
 }
 
-// journalLimit is the size at which a journal is written anew, in bytes.
+// journalLimit is the least size at which a journal is written anew, in bytes.
 const journalLimit = 1 << 20
 
 // journal is the file by which a restarted daemon knows what was active or in
 // flight. It is not synced: it matters while this boot lasts.
 type journal struct {
-	mu    sync.Mutex
-	file  string
-	f     *os.File
-	size  int64
+	mu   sync.Mutex
+	file string
+	f    *os.File
+	size int64
+	// base is the size after the last rewrite; the file may grow to twice that.
+	base  int64
 	state journalState
 	// err is the first failure to write; it is reported once.
 	err error
@@ -79,7 +81,7 @@ func (s *journalState) apply(l journalLine) {
 		delete(s.active, l.Inactive)
 		for i, n := range s.order {
 			if n == l.Inactive {
-				s.order = append(s.order[:i:i], s.order[i+1:]...)
+				s.order = append(s.order[:i], s.order[i+1:]...)
 				break
 			}
 		}
@@ -184,6 +186,7 @@ func (j *journal) rewrite() error {
 	for _, l := range j.state.flight {
 		j.put(l)
 	}
+	j.base = j.size
 	if err := os.Rename(j.file+".new", j.file); err != nil {
 		return fmt.Errorf("journal of the local resource manager: %w", err)
 	}
@@ -210,7 +213,7 @@ func (j *journal) write(l journalLine) {
 	}
 	j.state.apply(l)
 	j.put(l)
-	if j.size > journalLimit {
+	if j.size > max(journalLimit, 2*j.base) {
 		if err := j.rewrite(); err != nil && j.err == nil {
 			j.err = err
 		}

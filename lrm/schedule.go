@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -58,8 +59,12 @@ type schedule struct {
 	calls     int
 	lanes     map[string]*lane
 	recurring map[string]*recurring
-	timers    timerHeap
-	repeats   Repeats
+	// recurringOf has the same by resource.
+	recurringOf map[string][]*recurring
+	timers      timerHeap
+	// delayed are the resources for which a change of state may be among the timers.
+	delayed map[string]bool
+	repeats Repeats
 	// ready are the lanes with something to run, in order of arrival.
 	ready []string
 }
@@ -69,7 +74,8 @@ type schedule struct {
 const slotTime = 5 * time.Second
 
 func newSchedule(limit int) *schedule {
-	return &schedule{limit: limit, lanes: map[string]*lane{}, recurring: map[string]*recurring{}}
+	return &schedule{limit: limit, lanes: map[string]*lane{}, recurring: map[string]*recurring{},
+		recurringOf: map[string][]*recurring{}, delayed: map[string]bool{}}
 }
 
 // changesState tells operations after which recurring ones no longer apply.
@@ -98,7 +104,12 @@ func (s *schedule) submit(op Op, now time.Time, done func(Result)) (lost []*recu
 	t := &task{op: op, callID: s.calls, queued: now, done: done}
 	if changesState(&op) {
 		lost = s.endRecurring(op.Resource)
-		late = s.untime(func(t *task) bool { return t.op.Resource == op.Resource && changesState(&t.op) })
+		if s.delayed[op.Resource] {
+			late = s.untime(func(t *task) bool { return t.op.Resource == op.Resource && changesState(&t.op) })
+		}
+		if delete(s.delayed, op.Resource); op.StartDelay > 0 {
+			s.delayed[op.Resource] = true
+		}
 	}
 	if op.Interval > 0 {
 		if old := s.recurring[op.Key()]; old != nil {
@@ -112,6 +123,7 @@ func (s *schedule) submit(op Op, now time.Time, done func(Result)) (lost []*recu
 			t.rec.phase = now.Add(op.StartDelay)
 		}
 		s.recurring[op.Key()] = t.rec
+		s.recurringOf[op.Resource] = append(s.recurringOf[op.Resource], t.rec)
 	}
 	if op.StartDelay > 0 {
 		heap.Push(&s.timers, timer{due: now.Add(op.StartDelay), task: t})
@@ -252,21 +264,25 @@ func (s *schedule) drop(rec *recurring) {
 	if s.recurring[rec.op.Key()] == rec {
 		delete(s.recurring, rec.op.Key())
 	}
-	match := func(t *task) bool { return t.rec == rec }
-	s.unqueue(rec.op.Resource, match)
-	s.untime(match)
+	resource := rec.op.Resource
+	s.recurringOf[resource] = slices.DeleteFunc(s.recurringOf[resource], func(r *recurring) bool { return r == rec })
+	if len(s.recurringOf[resource]) == 0 {
+		delete(s.recurringOf, resource)
+	}
+	s.unqueue(resource, func(t *task) bool { return t.rec == rec })
+	if i := slices.IndexFunc(s.timers, func(t timer) bool { return t.task.rec == rec }); i >= 0 {
+		heap.Remove(&s.timers, i) // it has one at most
+	}
 }
 
 // endRecurring ends all recurring operations of a resource and returns those
 // without a first result.
 func (s *schedule) endRecurring(resource string) (lost []*recurring) {
-	for _, key := range slices.Sorted(maps.Keys(s.recurring)) {
-		rec := s.recurring[key]
-		if rec.op.Resource == resource {
-			s.drop(rec)
-			if !rec.reported {
-				lost = append(lost, rec)
-			}
+	byKey := func(a, b *recurring) int { return strings.Compare(a.op.Key(), b.op.Key()) }
+	for _, rec := range slices.SortedFunc(slices.Values(s.recurringOf[resource]), byKey) {
+		s.drop(rec)
+		if !rec.reported {
+			lost = append(lost, rec)
 		}
 	}
 	return lost
@@ -334,6 +350,7 @@ func (s *schedule) clear(stays func(resource string) bool) (gone []*task) {
 		if !stays(rec.op.Resource) {
 			rec.cancelled = true
 			delete(s.recurring, key)
+			delete(s.recurringOf, rec.op.Resource)
 		}
 	}
 	over := func(t *task) bool { return t.rec == nil || t.rec.cancelled }
