@@ -79,6 +79,9 @@ func (p *parser) parse() (root *Element, err error) {
 		}
 	}()
 	p.checkChars()
+	if len(p.src) <= shortText {
+		p.measureSlabs()
+	}
 	p.document()
 	return p.root, nil
 }

@@ -17,7 +17,7 @@ func (p *parser) startTag() {
 	p.pos++
 	name := p.name("an element", "")
 	first := len(p.attrs)
-	if cap(p.attrs)-first < 32 {
+	if cap(p.attrs)-first < 32 && len(p.src) > shortText {
 		// A fresh slab: attributes of one element must be contiguous, and an
 		// element with more than this just grows the slab by append.
 		p.attrs, first = make([]Attr, 0, p.slab(1024)+32), 0
@@ -297,6 +297,17 @@ func (p *parser) element() *Element {
 	e := &p.elements[len(p.elements)-1]
 	*e = Element{} // its place may have been taken back
 	return e
+}
+
+// shortText is the length up to which the slabs are made to measure. A cluster keeps
+// one such document for each resource and node.
+const shortText = 4096
+
+// measureSlabs allocates what a short text needs; too little only costs another slab.
+func (p *parser) measureSlabs() {
+	n := strings.Count(p.src, "<") - strings.Count(p.src, "</")
+	p.elements, p.ptrs = make([]Element, 0, n), make([]*Element, 0, n)
+	p.attrs = make([]Attr, 0, strings.Count(p.src, "="))
 }
 
 // slab returns how many items to allocate at once: few for a small input, so
