@@ -3,6 +3,7 @@ package cib
 import (
 	"bytes"
 	"compress/bzip2"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -27,7 +28,7 @@ const (
 const Owner = "hacluster"
 
 // ReadFile reads a document of either dialect from a file, which may be
-// compressed with bzip2 (by its name), and upgrades it. It looks at no digest
+// compressed with bzip2 or gzip (by its name), and upgrades it. It looks at no digest
 // and no owner: this is for files which a user names.
 func ReadFile(path string) (*Element, Report, error) {
 	f, err := os.Open(path)
@@ -38,6 +39,10 @@ func ReadFile(path string) (*Element, Report, error) {
 	var r io.Reader = f
 	if strings.HasSuffix(path, ".bz2") {
 		r = bzip2.NewReader(f)
+	} else if strings.HasSuffix(path, ".gz") {
+		if r, err = gzip.NewReader(f); err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", path, err)
+		}
 	}
 	return Read(r, path)
 }

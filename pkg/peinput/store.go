@@ -2,8 +2,10 @@ package peinput
 
 import (
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -71,19 +73,24 @@ func (s *Store) Save(series Series, root *cib.Element, now time.Time, limit int)
 	if limit > 0 && n >= limit {
 		n = 0
 	}
-	data, err := pack(root.WithAttr("execution-date", strconv.FormatInt(now.Unix(), 10)))
+	ext, other := extBzip2, extGzip
+	if large(root) {
+		ext, other = other, ext
+	}
+	data, err := pack(root.WithAttr("execution-date", strconv.FormatInt(now.Unix(), 10)), ext)
 	if err != nil {
 		return "", err
 	}
-	path := s.file(series, n)
+	path := s.file(series, n, ext)
 	if err := replace(path, data); err != nil {
 		return "", err
 	}
+	_ = os.Remove(s.file(series, n, other)) // from before the series wrapped around, if any
 	return path, replace(s.last(series), []byte(strconv.Itoa(n+1)+"\n"))
 }
 
-func (s *Store) file(series Series, n int) string {
-	return filepath.Join(s.dir, fmt.Sprintf("%s-%d.bz2", series, n))
+func (s *Store) file(series Series, n int, ext string) string {
+	return filepath.Join(s.dir, fmt.Sprintf("%s-%d%s", series, n, ext))
 }
 
 func (s *Store) last(series Series) string { return filepath.Join(s.dir, string(series)+".last") }
@@ -101,8 +108,8 @@ func (s *Store) next(series Series) int {
 	entries, _ := os.ReadDir(s.dir)
 	for _, e := range entries {
 		rest, ok := strings.CutPrefix(e.Name(), string(series)+"-")
-		if rest, isInput := strings.CutSuffix(rest, ".bz2"); ok && isInput {
-			if n, err := strconv.Atoi(rest); err == nil {
+		if ext := filepath.Ext(rest); ok && (ext == extBzip2 || ext == extGzip) {
+			if n, err := strconv.Atoi(strings.TrimSuffix(rest, ext)); err == nil {
 				next = max(next, n+1)
 			}
 		}
@@ -110,13 +117,29 @@ func (s *Store) next(series Series) int {
 	return next
 }
 
-func pack(root *cib.Element) ([]byte, error) {
+const (
+	extBzip2 = ".bz2"
+	extGzip  = ".gz"
+)
+
+// large reports whether bzip2 would cost the DC more than the transition itself.
+func large(root *cib.Element) bool {
+	left := 5000
+	return !root.Walk(func(*cib.Element) bool { left--; return left > 0 })
+}
+
+func pack(root *cib.Element, ext string) (_ []byte, err error) {
 	var b bytes.Buffer
-	w, err := bzip2.NewWriter(&b, &bzip2.WriterConfig{Level: bzip2.DefaultCompression})
+	var w io.WriteCloser
+	if ext == extGzip {
+		w, err = gzip.NewWriterLevel(&b, gzip.BestSpeed)
+	} else {
+		w, err = bzip2.NewWriter(&b, &bzip2.WriterConfig{Level: bzip2.BestSpeed})
+	}
 	if err != nil {
 		return nil, err
 	}
-	if _, err := w.Write(cib.Print(root)); err != nil {
+	if _, err := root.WriteTo(w); err != nil {
 		return nil, err
 	}
 	if err := w.Close(); err != nil {

@@ -326,13 +326,17 @@ func (c *collector) document(name, path string) error {
 
 // inputs takes the inputs of the policy engine that were kept in the period.
 func (c *collector) inputs() {
-	list, _ := filepath.Glob(escape(filepath.Join(c.stateDir, "pengine")) + "/pe-*.bz2")
+	list, _ := filepath.Glob(escape(filepath.Join(c.stateDir, "pengine")) + "/pe-*")
 	for _, path := range list {
+		ext := filepath.Ext(path)
+		if ext != ".bz2" && ext != ".gz" {
+			continue
+		}
 		st, err := os.Stat(path)
 		if err != nil || !c.period.has(st.ModTime()) {
 			continue
 		}
-		if err := c.document("pengine/"+filepath.Base(path), path); err != nil {
+		if err := c.document("pengine/"+strings.TrimSuffix(filepath.Base(path), ext)+".bz2", path); err != nil {
 			c.notef("An input of the policy engine is missing: %v", err)
 		}
 	}

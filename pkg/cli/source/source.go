@@ -4,6 +4,7 @@ package source
 
 import (
 	"compress/bzip2"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -42,7 +43,7 @@ func Reworded(err error, code int, words string) error {
 type Source struct {
 	// Text is the document itself.
 	Text string
-	// File is the name of a file, compressed with bzip2 if it ends in .bz2; "-"
+	// File is the name of a file, compressed if it ends in .bz2 or .gz; "-"
 	// is standard input.
 	File string
 	// Pipe reads standard input.
@@ -87,7 +88,7 @@ func Load(ctx context.Context, env *cli.Env, s Source) (*Document, error) {
 	return &Document{Root: root, Name: "live CIB", Live: true}, nil
 }
 
-// ReadFile returns the text of a file, decompressed if its name ends in .bz2. It
+// ReadFile returns the text of a file, decompressed if its name ends in .bz2 or .gz. It
 // reads no more than the largest document; see [cib.ReadText].
 func ReadFile(path string) (string, error) {
 	f, err := os.Open(path)
@@ -101,6 +102,11 @@ func ReadFile(path string) (string, error) {
 func read(r io.Reader, name string) (string, error) {
 	if strings.HasSuffix(name, ".bz2") {
 		r = bzip2.NewReader(r)
+	} else if strings.HasSuffix(name, ".gz") {
+		var err error
+		if r, err = gzip.NewReader(r); err != nil {
+			return "", fmt.Errorf("%s: %w", name, err)
+		}
 	}
 	return cib.ReadText(r, name)
 }
