@@ -79,7 +79,9 @@ func (op *Op) inherit(started *Op) {
 }
 
 // ofOperation tells parameters that belong to an operation, not to the resource.
-func ofOperation(name string) bool { return strings.HasPrefix(name, "CRM_meta_") || name == checkLevel }
+func ofOperation(name string) bool {
+	return strings.HasPrefix(name, "CRM_meta_") && name != PreferBuiltin || name == checkLevel
+}
 
 func sameAgent(a, b *Op) bool {
 	return a.Class == b.Class && a.Provider == b.Provider && a.Type == b.Type

@@ -17,7 +17,7 @@ import (
 
 // builtin returns the built-in agent that answers the operation: always for
 // ocf:quorate, for ocf:heartbeat:IPaddr, and for the addresses of haresources, whose
-// lifetimes and release depend on it; else where no script is installed.
+// lifetimes and release depend on it; else where no script is installed, or it is preferred.
 func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 	a, ok := l.cfg.Registry(op.Class, op.Provider, op.Type)
 	if !ok {
@@ -30,7 +30,7 @@ func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 		return a, true
 	}
 	_, _, err := l.script(op)
-	return a, errors.Is(err, ErrNotFound)
+	return a, errors.Is(err, ErrNotFound) || preferred(a, op)
 }
 
 // execute carries an operation out and returns its result; call id, queue time

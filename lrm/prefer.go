@@ -1,0 +1,32 @@
+package lrm
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// PreferBuiltin is the parameter that, set to "true", asks for the built-in agent
+// although a script is installed. It is part of the operation so that the guard, and a
+// stop after the option has changed, use the agent that started the resource.
+const PreferBuiltin = "CRM_meta_prefer_builtin_agents"
+
+// commonParams are the parameters of IPaddr2 that mean the same to the script and to the
+// built-in agent, and with which all state is in the kernel.
+var commonParams = strings.Fields(`ip nic cidr_netmask broadcast iflabel arp_interval arp_count arp_bg
+	arp_count_refresh noprefixroute preferred_lft crm_feature_set`)
+
+// preferred reports whether a built-in agent is asked for and can replace the script.
+// Other agents keep state files of their own, and could not take a running resource over.
+func preferred(a agents.Agent, op *Op) bool {
+	if op.Params[PreferBuiltin] != "true" || op.Type != "IPaddr2" || op.Params["CRM_meta_clone"] != "" {
+		return false
+	}
+	for name := range op.Params {
+		if !strings.HasPrefix(name, "CRM_meta_") && !slices.Contains(commonParams, name) {
+			return false
+		}
+	}
+	return agents.CheckParams(a, op.Params) == nil
+}

@@ -1,0 +1,27 @@
+package lrm
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/quorate/quorate/agents"
+)
+
+func TestPreferred(t *testing.T) {
+	agent, _ := agents.Lookup("ocf", "heartbeat", "IPaddr2")
+	start := Op{Type: "IPaddr2", Params: map[string]string{"ip": "10.0.0.1", "crm_feature_set": "3.16.2", PreferBuiltin: "true"}}
+	for param, want := range map[[2]string]bool{
+		{"nic", "eth0"}: true, {"CRM_meta_timeout", "20000"}: true,
+		{PreferBuiltin, ""}: false, {"lvs_support", "true"}: false, {"table", "7"}: false, {"ip", "www"}: false, {"CRM_meta_clone", "0"}: false,
+	} {
+		op := start
+		op.Params = maps.Clone(start.Params)
+		if op.Params[param[0]] = param[1]; preferred(agent, &op) != want {
+			t.Errorf("with %v: want %v", param, want)
+		}
+	}
+	stop := Op{Type: "IPaddr2", Name: "stop", Params: map[string]string{"ip": "10.0.0.1"}}
+	if stop.inherit(&start); !preferred(agent, &stop) {
+		t.Error("the script stops what the built-in agent has started")
+	}
+}
