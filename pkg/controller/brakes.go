@@ -94,12 +94,12 @@ func (m *Machine) blockStops() {
 			if why == stop.Get(pengine.BlockedAttribute) {
 				continue
 			}
-			n.hist.rsc[id] = rsc.WithChildren(mapElements(rsc.Children, func(op *cib.Element) *cib.Element {
+			n.hist.set(rsc.WithChildren(mapElements(rsc.Children, func(op *cib.Element) *cib.Element {
 				if failedStop(op) {
 					return op.WithAttr(pengine.BlockedAttribute, why)
 				}
 				return op
-			})...)
+			})...))
 			if m.touched(n); why != "" {
 				m.warn("tengine", "%s", blockedSentence(id, name, why))
 			}

@@ -33,6 +33,8 @@ type dc struct {
 	// identified is when the configuration was last asked to say who the DC is.
 	identified time.Time
 
+	usedAttributes func(name string) bool // nil until it is needed
+
 	peRunning bool
 	wanted    string // why the policy engine must run again, or ""
 	notBefore time.Time
@@ -43,17 +45,21 @@ type dc struct {
 	engine     *transition.Engine
 	// devices are those by which the newest graph can be carried out.
 	devices *devices.Config
+	locks   bool // that graph begins a shutdown lock
 	// striking tells which member is at which work of a fence device, since before this view,
 	// or has done it.
-	striking map[string]string
-	deadline map[int]time.Time // of fired actions
-	adopted  map[string]int    // actions by the key of an older command that is in flight
+	striking   map[string]string
+	deadline   map[int]time.Time // of fired actions
+	adopted    map[string]int    // actions by the key of an older command that is in flight
+	adoptedKey map[int]string    // the reverse of adopted
 	// cleared are the failures that transitions have cleared: the histories forget them
 	// when one is complete.
 	cleared []clearedFailure
 	// carried are the commands in flight that belong to no transition of now, by
 	// their keys: those of a transition that was given up, and of an older DC.
 	carried map[string]carriedOp
+	awaited []string // keys of those whose end must be known before anything is decided
+	refresh refresh
 	aborted time.Time // when the running transition was aborted
 	// ignored counts the answers of the policy engine in a row that were old when
 	// they came; stubborn is until when a decision made all the same holds.
@@ -73,6 +79,10 @@ type dc struct {
 	changed    map[string]bool // nodes whose status the members do not know yet
 	told       time.Time       // when the members were told last
 	pause      time.Duration   // until they are told again
+	// statusSerial numbers the status messages; resend makes the next one whole.
+	statusSerial uint64
+	resend       bool
+	noDeltas     bool // a member's version takes none
 }
 
 // candidate is a configuration found on a member's disk.
@@ -246,6 +256,10 @@ func (m *Machine) fromMember(from string, msg *message) {
 			m.dcAttr(n, k, v)
 		}
 		return
+	case msgStatusLost:
+		d.resend, d.changed[from] = true, true
+	case msgForgotten:
+		m.forgotten(n, msg)
 	case msgUnlock:
 		m.release(msg.Resource, msg.Node, from)
 	case msgResult:
@@ -265,13 +279,10 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 		m.info("cib", "sync_our_cib: Syncing CIB to %s", n.uname)
 	}
 	n.online, n.leaving, n.hist, n.attrs = true, msg.Leaving, newHistory(), map[string]string{}
-	for _, text := range msg.Resources {
-		if e, err := cib.Parse([]byte(text), "history of "+n.uname); err == nil {
-			n.hist.merge(e)
-		} else {
-			m.warn("crmd", "%v", err)
-		}
+	for _, e := range m.parseAll("history of "+n.uname, msg.Resources...) {
+		n.hist.merge(e)
 	}
+	d.noDeltas = d.noDeltas || !msg.TakesDeltas
 	m.inherit(n, msg.Timeouts)
 	m.fences.Merge(msg.Fencing)
 	m.ticketsOf(n.uname, msg.Tickets)
@@ -389,6 +400,7 @@ func (m *Machine) addingNodes() bool {
 }
 
 func (m *Machine) dcConfiguration() {
+	m.dc.usedAttributes = nil
 	maps.DeleteFunc(m.strikes, func(_ string, s *strike) bool { return s.failed() }) // the devices may be right now
 	m.refreshNodes()
 	m.dc.numUpdates = 0
@@ -415,9 +427,17 @@ func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 		n.attrs[name] = *value
 	}
 	m.touched(n)
-	if !lvshealth.IsReport(name) {
+	if !lvshealth.IsReport(name) && m.usesAttribute(name) {
 		m.want("attribute " + name + " of " + n.uname + " changed")
 	}
+}
+
+// usesAttribute reports whether a node attribute can influence the policy engine.
+func (m *Machine) usesAttribute(name string) bool {
+	if m.dc.usedAttributes == nil {
+		m.dc.usedAttributes = pengine.UsedAttributes(m.config)
+	}
+	return m.dc.usedAttributes(name)
 }
 
 // setAttrOn makes the node itself remember attributes.
@@ -430,44 +450,6 @@ func (m *Machine) touched(n *nodeStatus) {
 	m.dc.numUpdates++
 	m.dc.changed[n.uname] = true
 	m.do(StatusChanged{})
-}
-
-// How often the members are told what is new: whole node_state elements go out,
-// so that with thousands of results each would otherwise carry all before it.
-const (
-	tellPause    = 40 * time.Millisecond
-	tellPerByte  = time.Microsecond
-	tellPauseMax = 2 * time.Second
-)
-
-// broadcast tells the members what is new in the status.
-func (m *Machine) broadcast(whole bool) {
-	d := m.dc
-	if len(d.waiting) > 0 || !whole && (len(d.changed) == 0 || m.now.Sub(d.told) < d.pause) {
-		return
-	}
-	msg := &message{Kind: msgStatus, Whole: whole, Tickets: new(m.tickets), NoTickets: m.noTickets, NumUpdates: d.numUpdates, Config: versionOf(m.config)}
-	var names []string
-	for name := range d.nodes {
-		if whole || d.changed[name] {
-			names = append(names, name)
-		}
-	}
-	sort.Strings(names)
-	for _, name := range names {
-		msg.Nodes = append(msg.Nodes, compact(d.nodes[name].element()))
-	}
-	d.changed = map[string]bool{}
-	size := 0
-	for _, text := range msg.Nodes {
-		size += len(text)
-	}
-	d.told, d.pause = m.now, min(tellPause+time.Duration(size)*tellPerByte, tellPauseMax)
-	for _, mem := range m.view.Members {
-		if mem.Name != m.cfg.Self {
-			m.send(mem.Name, msg)
-		}
-	}
 }
 
 // minRecheck bounds how often time alone makes the policy engine run, and how

@@ -14,8 +14,6 @@ import (
 type carriedOp struct {
 	node, resource, key, name string
 	deadline                  time.Time
-	// awaited tells that nothing can be decided before its end is known.
-	awaited bool
 }
 
 // How long an aborted transition may finish what it has begun before the policy
@@ -32,7 +30,7 @@ const (
 // unrelated waits for a slow operation. It reports whether the transition can end.
 func (m *Machine) detach() bool {
 	d := m.dc
-	if _, aborted := d.engine.Aborted(); !aborted || d.wanted == "" || d.gate.waits() || m.now.Sub(d.aborted) < detachAfter {
+	if _, aborted := d.engine.Aborted(); !aborted || d.wanted == "" || d.gate.waits() || m.now.Sub(d.aborted) < detachAfter || d.refresh.flowing(m.now) {
 		return false
 	}
 	running := d.engine.Running()
@@ -53,8 +51,26 @@ func (m *Machine) carry(a *pengine.GraphAction) {
 	op := m.commanded(a)
 	m.dc.carried[op.TransitionKey] = carriedOp{node: a.Node, resource: op.Resource, key: op.Key(), name: op.Name, deadline: m.dc.deadline[a.ID]}
 	if n := m.dc.byName(a.Node); n != nil {
-		n.hist.merge(pendingRecord(n.uname, &op, pendingCall))
+		pending := pendingRecord(n.uname, &op, pendingCall)
+		if op.Name != "monitor" {
+			n.unanswered[op.Resource] = append(n.unanswered[op.Resource], pending)
+		}
+		n.hist.merge(pending)
 		m.touched(n)
+	}
+}
+
+// keepCarried restores the pending records of a resource whose history was replaced. The
+// member may have reported before the command reached it, and a start that the policy
+// engine does not see would be given to a second node.
+func (m *Machine) keepCarried(n *nodeStatus, resource string) {
+	records := n.unanswered[resource]
+	delete(n.unanswered, resource)
+	for _, pending := range records {
+		if _, carried := m.dc.carried[pending.Children[0].Get("transition-key")]; carried {
+			n.unanswered[resource] = append(n.unanswered[resource], pending)
+			n.hist.merge(pending)
+		}
 	}
 }
 
@@ -118,8 +134,8 @@ func (m *Machine) inherit(n *nodeStatus, timeouts map[string]int64) {
 // awaits names a command in flight whose end has to be known before the policy
 // engine can decide, or "".
 func (m *Machine) awaits() string {
-	for _, key := range slices.Sorted(maps.Keys(m.dc.carried)) {
-		if op := m.dc.carried[key]; op.awaited {
+	for d := m.dc; len(d.awaited) > 0; d.awaited = d.awaited[1:] {
+		if op, ok := d.carried[d.awaited[0]]; ok {
 			return op.key + " on " + op.node
 		}
 	}
@@ -161,8 +177,7 @@ func (m *Machine) unwanted(g *pengine.Graph) string {
 		}
 		a := planned[place{op.node, op.key}]
 		if a == nil || op.name == "stop" && slices.ContainsFunc(stops[instanceKey(a)], goesOn) {
-			op.awaited = true
-			m.dc.carried[key] = op
+			m.dc.awaited = append(m.dc.awaited, key)
 			found = op.key + " on " + op.node
 		}
 	}

@@ -204,7 +204,7 @@ func TestConstantChangesStarveNobody(t *testing.T) {
 	w.flood = 0
 	w.onSchedule = func() {
 		w.flood++
-		w.nodes["n3"].m.Attribute(w.now, "load", ptr(itoa64(int64(w.flood))))
+		w.nodes["n3"].m.Attribute(w.now, "site-name", ptr(itoa64(int64(w.flood))))
 	}
 	w.view("n2", "n3")
 	w.pass(time.Second)

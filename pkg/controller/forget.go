@@ -29,27 +29,30 @@ func (m *Machine) Cleanup(now time.Time, resource, node, operation string) {
 
 // forget cleans the history of a resource on this node and its failures.
 func (m *Machine) forget(resource, operation string) {
-	meant := func(attr string) bool {
-		_, of := failureParts(attr)
-		return failureOf(attr, resource) && (operation == "" || strings.HasPrefix(of+"_", operation+"_"))
-	}
 	for _, n := range m.hist.instances(resource) {
 		m.forgetOne(n)
 	}
 	m.forgetOne(resource)
+	if gone := m.forgetFailures(resource, operation); len(gone) > 0 {
+		m.send(m.view.DC, &message{Kind: msgAttr, Attrs: gone})
+	}
+}
+
+// forgetFailures deletes the attributes that count the failures of a resource, and returns them.
+func (m *Machine) forgetFailures(resource, operation string) map[string]*string {
+	meant := func(attr string) bool {
+		_, of := failureParts(attr)
+		return failureOf(attr, resource) && (operation == "" || strings.HasPrefix(of+"_", operation+"_"))
+	}
 	maps.DeleteFunc(m.uncounted, func(k string, _ *message) bool { return meant(k) })
 	gone := map[string]*string{}
 	for k := range m.attrs {
 		if meant(k) {
 			gone[k] = nil
-		}
-	}
-	if len(gone) > 0 {
-		for k := range gone {
 			delete(m.attrs, k)
 		}
-		m.send(m.view.DC, &message{Kind: msgAttr, Attrs: gone})
 	}
+	return gone
 }
 
 // forgetOne cleans the history of a resource under the very name it is kept.

@@ -315,7 +315,7 @@ func TestClearedFailureIsRecovered(t *testing.T) {
 	mark := len(w.log)
 	w.configure(`<op id="ip-m2" name="monitor" interval="60s" timeout="5s"/>`, ``)
 	w.pass(2 * time.Second)
-	w.nodes["n1"].m.Attribute(w.now, "x", ptr("1")) // the recovery is planned anew while db stops
+	w.nodes["n1"].m.Attribute(w.now, "site-name", ptr("1")) // the recovery is planned anew while db stops
 	w.pass(30 * time.Minute)
 	if w.owners("ip") == "" {
 		t.Errorf("ip is dead and nobody recovers it\n%s", strings.Join(w.log[mark:], "\n"))

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"maps"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -16,7 +17,11 @@ import (
 // resource the last start, stop or probe, the last failure, and each recurring
 // operation, as lrm_resource elements have it.
 type history struct {
-	rsc map[string]*cib.Element
+	rsc map[string]*cib.Element // changed by set and forget only
+	// sorted is what element returned last, and changes what has happened since. Both
+	// are nil until it is first called.
+	sorted  []*cib.Element
+	changes map[string]*cib.Element
 }
 
 func newHistory() *history { return &history{rsc: map[string]*cib.Element{}} }
@@ -26,7 +31,7 @@ func newHistory() *history { return &history{rsc: map[string]*cib.Element{}} }
 func (h *history) merge(add *cib.Element) {
 	old := h.rsc[add.ID()]
 	if old == nil {
-		h.rsc[add.ID()] = add
+		h.set(add)
 		return
 	}
 	children := append([]*cib.Element(nil), old.Children...)
@@ -40,7 +45,7 @@ next:
 		}
 		children = append(children, op)
 	}
-	h.rsc[add.ID()] = add.WithChildren(children...)
+	h.set(add.WithChildren(children...))
 }
 
 // inOrder moves the change of a repeated operation to the next second where
@@ -83,7 +88,7 @@ func (h *history) cancel(resource, key string) {
 	}
 	for _, op := range old.Children {
 		if op.ID() == key {
-			h.rsc[resource] = old.WithReplaced(op, nil)
+			h.set(old.WithReplaced(op, nil))
 			return
 		}
 	}
@@ -101,7 +106,19 @@ func (h *history) failure(resource string) *cib.Element {
 	return nil
 }
 
-func (h *history) forget(resource string) { delete(h.rsc, resource) }
+func (h *history) set(rsc *cib.Element) {
+	h.rsc[rsc.ID()] = rsc
+	if h.changes != nil {
+		h.changes[rsc.ID()] = rsc
+	}
+}
+
+func (h *history) forget(resource string) {
+	delete(h.rsc, resource)
+	if h.changes != nil {
+		h.changes[resource] = nil
+	}
+}
 
 // names returns the resources in order.
 func (h *history) names() []string {
@@ -113,11 +130,14 @@ func (h *history) names() []string {
 	return out
 }
 
-// instances returns the names RESOURCE:NUMBER in order.
-func (h *history) instances(resource string) (out []string) {
+// instances returns the names RESOURCE:NUMBER of some resources in order.
+func (h *history) instances(resources ...string) (out []string) {
+	resources = slices.Sorted(slices.Values(resources))
 	for n := range h.rsc {
-		if len(n) > len(resource) && configuredName(n) == resource {
-			out = append(out, n)
+		if base := configuredName(n); base != n {
+			if _, found := slices.BinarySearch(resources, base); found {
+				out = append(out, n)
+			}
 		}
 	}
 	sort.Strings(out)
@@ -126,11 +146,13 @@ func (h *history) instances(resource string) (out []string) {
 
 // element returns the lrm element of a node.
 func (h *history) element(nodeID string) *cib.Element {
-	list := cib.New("lrm_resources")
-	for _, n := range h.names() {
-		list.Children = append(list.Children, h.rsc[n])
+	if h.changes == nil {
+		h.sorted = patchResources(nil, h.rsc)
+	} else if len(h.changes) > 0 {
+		h.sorted = patchResources(h.sorted, h.changes)
 	}
-	return cib.New("lrm", "id", nodeID).WithChild(list)
+	h.changes = map[string]*cib.Element{}
+	return cib.New("lrm", "id", nodeID).WithChild(cib.New("lrm_resources").WithChildren(h.sorted...))
 }
 
 // failed reports whether a result is not what the transition expected.

@@ -13,6 +13,9 @@ const (
 	optionVersion = "dc-version"
 )
 
+// optionBuiltin is off by default; the first DC of an empty cluster turns it on.
+const optionBuiltin = "prefer-builtin-agents"
+
 // bootstrap is the set in which tools expect the options of the cluster itself.
 const bootstrap = "cib-bootstrap-options"
 
@@ -29,7 +32,11 @@ func (m *Machine) identify() {
 	}
 	sets := map[string]*cib.Element{}
 	var order []string
-	for _, o := range [][2]string{{optionStack, m.cfg.Stack}, {optionVersion, m.cfg.Version}} {
+	options := [][2]string{{optionStack, m.cfg.Stack}, {optionVersion, m.cfg.Version}}
+	if m.option(optionVersion) == "" && isEmpty(m.config) && len(m.view.Older) == 0 {
+		options = append(options, [2]string{optionBuiltin, "true"})
+	}
+	for _, o := range options {
 		set, id, value := findOption(m.config, o[0])
 		if value == o[1] {
 			continue
@@ -60,10 +67,13 @@ func findOption(root *cib.Element, name string) (set, id, value string) {
 			}
 		}
 	}
+	if name == optionBuiltin { // crmsh rejects a bootstrap set with an option that it does not know
+		return "quorate-options", "quorate-options-" + name, ""
+	}
 	return bootstrap, bootstrap + "-" + name, ""
 }
 
 // ownOption reports whether an option is one that the DC writes by itself.
 func ownOption(nv *cib.Element) bool {
-	return nv.Get("name") == optionStack || nv.Get("name") == optionVersion
+	return nv.Get("name") == optionStack || nv.Get("name") == optionVersion || nv.Get("name") == optionBuiltin && nv.Get("value") == "true"
 }

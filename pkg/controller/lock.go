@@ -39,7 +39,7 @@ func (m *Machine) lock(n *nodeStatus, msg *message, id int) {
 			m.touched(n)
 		}
 	case "stop":
-		if id < 0 {
+		if id < 0 || !m.dc.locks {
 			return
 		}
 		i := slices.IndexFunc(m.dc.engine.Graph().Actions, func(a *pengine.GraphAction) bool { return a.ID == id })

@@ -46,12 +46,13 @@ type Machine struct {
 	// lastDC is the DC of the last view with quorum, "" once it has left.
 	lastDC string
 
-	config   *cib.Element // newest configuration, without status
-	settings settings
-	hist     *history // what was run on this node
-	attrs    map[string]string
-	calendar calendar          // of the DC, beside this node's, by which hist and attrs are dated
-	flight   map[string]lrm.Op // in flight here, by transition key
+	config     *cib.Element // newest configuration, without status
+	settings   settings
+	hist       *history // what was run on this node
+	attrs      map[string]string
+	calendar   calendar            // of the DC, beside this node's, by which hist and attrs are dated
+	flight     map[string]lrm.Op   // in flight here, by transition key
+	flightKeys map[string][]string // the keys of flight by resource, sorted
 	// ownStops counts the stops that were reported and that no DC asked for: those
 	// at the end of the lease.
 	ownStops  uint64
@@ -67,7 +68,7 @@ type Machine struct {
 	dc    *dc                     // set while this node is the DC
 	shown map[string]*cib.Element // node_state by name, as the DC told
 	// unread are those that came since anybody looked, as text.
-	unread []string
+	unread []*message
 	future []heldMessage // messages of a view not installed here yet
 	// round is the newest round of the DC that this node knows, rounds counts its own.
 	round, rounds uint64
@@ -75,6 +76,7 @@ type Machine struct {
 	// of the version shownConfig.
 	shownUpdates uint64
 	shownConfig  string
+	shownSerial  uint64 // of the last status message
 
 	// peSerial and transition number the runs and transitions of all the times
 	// this node is the DC, so that no late answer or result fits a newer one.
@@ -120,7 +122,7 @@ func New(cfg Config) *Machine {
 	m := &Machine{
 		cfg: cfg, state: Starting,
 		config: cib.New("cib").WithChild(cib.New("configuration")),
-		hist:   newHistory(), attrs: map[string]string{}, flight: map[string]lrm.Op{},
+		hist:   newHistory(), attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
 		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{},
 		strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{},
 	}
@@ -279,6 +281,8 @@ func (m *Machine) handle(from string, msg *message) {
 		m.obey(msg)
 	case msgForget:
 		m.forget(msg.Resource, msg.Operation)
+	case msgForgetMany:
+		m.forgetMany(msg.Names, msg.Operation)
 	default:
 		if m.dc != nil {
 			m.fromMember(from, msg)

@@ -20,6 +20,7 @@ func (m *Machine) obey(msg *message) {
 	m.round = msg.Round
 	switch msg.Kind {
 	case msgJoinOffer:
+		m.shownSerial = 0 // the DC starts again with a whole status
 		m.send(m.view.DC, m.joinRequest())
 	case msgJoinAck:
 		m.offered = true
@@ -78,7 +79,7 @@ func (m *Machine) obey(msg *message) {
 func (m *Machine) refreshed() { m.info("attrd", "attrd_local_callback: Sending full refresh") }
 
 func (m *Machine) joinRequest() *message {
-	req := &message{Kind: msgJoinRequest, Round: m.round, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended()}
+	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended()}
 	if m.candidate != nil {
 		req.Candidate = m.cfg.Candidate
 	}
@@ -130,9 +131,26 @@ func (m *Machine) command(c *Command) {
 		m.Refused(m.now, &op, "the command was given before the DC knew of all stops at the end of this node's lease")
 		return
 	}
-	m.flight[c.TransitionKey] = op
+	m.addFlight(op)
 	m.info("crmd", "do_lrm_rsc_op: Performing op=%s key=%s", op.Key(), c.TransitionKey)
 	m.do(Execute{op, m.view.Instance})
+}
+
+func (m *Machine) addFlight(op lrm.Op) {
+	m.endFlight(op.TransitionKey)
+	m.flight[op.TransitionKey] = op
+	m.flightKeys[op.Resource] = append(m.flightKeys[op.Resource], op.TransitionKey)
+	slices.Sort(m.flightKeys[op.Resource])
+}
+
+func (m *Machine) endFlight(key string) {
+	resource := m.flight[key].Resource
+	delete(m.flight, key)
+	if rest := slices.DeleteFunc(m.flightKeys[resource], func(k string) bool { return k == key }); len(rest) > 0 {
+		m.flightKeys[resource] = rest
+	} else {
+		delete(m.flightKeys, resource)
+	}
 }
 
 // tellOwnStops makes sure that the DC knows what has been stopped here: a report
@@ -155,8 +173,8 @@ func (m *Machine) resourceText(resource string) []string {
 	if e := m.hist.rsc[resource]; e != nil {
 		all.merge(e)
 	}
-	for _, key := range slices.Sorted(maps.Keys(m.flight)) {
-		if o := m.flight[key]; o.Resource == resource && remembered(&o) && !m.cfg.Secretive {
+	for _, key := range m.flightKeys[resource] {
+		if o := m.flight[key]; remembered(&o) && !m.cfg.Secretive {
 			all.merge(pendingRecord(m.cfg.Self, &o, pendingCall))
 		}
 	}
@@ -182,7 +200,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		return
 	}
 	m.now = now
-	delete(m.flight, r.Op.TransitionKey)
+	m.endFlight(r.Op.TransitionKey)
 	own := r.Op.TransitionKey == ""
 	if own && (r.Op.Name == "stop" || r.Op.Name == "demote" || r.Op.Name == "monitor") {
 		m.ownStops++
@@ -229,14 +247,14 @@ func (m *Machine) dropRecurring(resource string) {
 			kept = append(kept, c)
 		}
 	}
-	m.hist.rsc[resource] = old.WithChildren(kept...)
+	m.hist.set(old.WithChildren(kept...))
 }
 
 // Refused takes the news that an operation was not executed because this node
 // may not run resources now. Nothing was done, so nothing is recorded.
 func (m *Machine) Refused(now time.Time, op *lrm.Op, reason string) {
 	m.now = now
-	delete(m.flight, op.TransitionKey)
+	m.endFlight(op.TransitionKey)
 	m.warn("crmd", "%s refused: %s", op.Key(), reason)
 	if m.view.Quorum {
 		m.send(m.view.DC, &message{Kind: msgResult, TransitionKey: op.TransitionKey,
@@ -264,42 +282,4 @@ func (m *Machine) setAttr(name string, value *string) {
 	} else {
 		m.attrs[name] = *value
 	}
-}
-
-func (m *Machine) takeStatus(msg *message) {
-	if m.dc != nil {
-		return // our own broadcast
-	}
-	if msg.Whole {
-		m.shown, m.unread = map[string]*cib.Element{}, nil
-	}
-	if m.noTickets = msg.NoTickets; msg.Tickets != nil {
-		m.tickets = *msg.Tickets
-	} else { // they count on, for when another is the DC
-		m.noTickets = []string{m.view.DC}
-	}
-	m.unread = append(m.unread, msg.Nodes...)
-	if len(m.unread) > unreadMax {
-		m.shownNodes()
-	}
-	m.shownUpdates, m.shownConfig = msg.NumUpdates, msg.Config
-	m.do(StatusChanged{})
-}
-
-// unreadMax bounds what is kept of a status that nobody looks at.
-const unreadMax = 200
-
-// shownNodes is the status as the DC told it. It is read when somebody looks: on
-// most nodes nobody does.
-func (m *Machine) shownNodes() map[string]*cib.Element {
-	for _, text := range m.unread {
-		e, err := cib.Parse([]byte(text), "status from the DC")
-		if err != nil {
-			m.warn("crmd", "%v", err)
-			continue
-		}
-		m.shown[e.Get("uname")] = e
-	}
-	m.unread = nil
-	return m.shown
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 
@@ -28,6 +29,10 @@ const (
 	msgFencing       = "fencing"   // DC to member: what is known of fencing
 	msgFence         = "st_fence"  // DC to member: fence a node by a device
 	msgFenced        = "st_notify" // member to DC: how that ended
+
+	msgStatusLost = "status_lost"     // member to DC: a delta is missing, send the whole status
+	msgForgetMany = "lrm_forget_many" // anyone to member: lrm_forget for several resources
+	msgForgotten  = "lrm_forgotten"   // member to DC: the answer to that
 )
 
 // message is one message between controllers. Every message carries the view
@@ -98,12 +103,22 @@ type message struct {
 	Order *fencing.Order `json:"order,omitempty"`
 	// Nodes are node_state elements as text, one a node (status).
 	Nodes []string `json:"nodes,omitempty"`
-	// Whole tells that Nodes is the whole status (status).
+	// Deltas replace Nodes if every member has said TakesDeltas (join_request). They
+	// apply to the status with the previous Serial (status).
+	Deltas      []nodeDelta `json:"deltas,omitempty"`
+	TakesDeltas bool        `json:"takes_deltas,omitempty"`
+	Serial      uint64      `json:"serial,omitempty"`
+	// Names are resources (lrm_forget_many, lrm_forgotten).
+	Names []string `json:"names,omitempty"`
+	// Whole tells that this is the whole status (status).
 	Whole bool `json:"whole,omitempty"`
 	// NumUpdates is the version of the status beside the configuration whose
 	// version is Config (status).
 	NumUpdates uint64 `json:"num_updates,omitempty"`
 	Config     string `json:"config,omitempty"`
+
+	// encoded, if not nil, is shared by the copies that go to several members.
+	encoded *[]byte
 }
 
 // Command is an operation that the DC asks a member to execute.
@@ -149,11 +164,19 @@ func presumes(op *lrm.Op) bool {
 }
 
 func (m *message) encode() []byte {
-	b, err := json.Marshal(m)
-	if err != nil { // only strings, numbers and maps: cannot fail
+	if m.encoded != nil && *m.encoded != nil {
+		return *m.encoded
+	}
+	var buf bytes.Buffer
+	enc := json.NewEncoder(&buf)
+	enc.SetEscapeHTML(false)              // most of the text is XML
+	if err := enc.Encode(m); err != nil { // only strings, numbers and maps: cannot fail
 		panic(err)
 	}
-	return b
+	if m.encoded != nil {
+		*m.encoded = buf.Bytes()
+	}
+	return buf.Bytes()
 }
 
 func decodeMessage(b []byte) (*message, error) {

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,7 +13,14 @@ import (
 // expireActions gives up actions whose result is overdue.
 func (m *Machine) expireActions() {
 	d := m.dc
-	for _, key := range slices.Sorted(maps.Keys(d.carried)) {
+	var overdue []string
+	for key, op := range d.carried {
+		if !m.now.Before(op.deadline) {
+			overdue = append(overdue, key)
+		}
+	}
+	slices.Sort(overdue)
+	for _, key := range overdue {
 		op := d.carried[key]
 		if _, adopted := d.adopted[key]; !adopted && !m.now.Before(op.deadline) {
 			m.warn("tengine", "%s on %s timed out: no result came back; what became of it is unknown until %s reports", op.key, op.node, op.node)
@@ -63,10 +69,8 @@ func (m *Machine) commanded(a *pengine.GraphAction) lrm.Op {
 	p := a.Primitive
 	op := lrm.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type,
 		Name: a.Operation, Interval: metaMS(a, "CRM_meta_interval", 0), TransitionKey: m.key(a), Params: params(a)}
-	for key, id := range m.dc.adopted {
-		if id == a.ID {
-			op.TransitionKey = key
-		}
+	if key, ok := m.dc.adoptedKey[a.ID]; ok {
+		op.TransitionKey = key
 	}
 	return op
 }
@@ -80,6 +84,7 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	if mine, ok := d.adopted[msg.TransitionKey]; ok && d.engine != nil {
 		id = mine
 		delete(d.adopted, msg.TransitionKey)
+		delete(d.adoptedKey, id)
 	} else if len(parts) == 4 && d.engine != nil && parts[3] == m.cfg.TransitionerID &&
 		parts[1] == strconv.Itoa(d.engine.Graph().TransitionID) {
 		id, _ = strconv.Atoi(parts[0])
@@ -109,6 +114,7 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	}
 	if id >= 0 && d.engine.Confirm(id, ok) {
 		delete(d.deadline, id)
+		d.refresh.heard = m.now
 		if ok {
 			d.patience = 0
 			at := versionOf(m.config)
@@ -119,7 +125,9 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 			return
 		}
 	}
-	if id < 0 || !ok {
+	if d.refresh.active && msg.cleanProbe() {
+		m.want(refreshReason)
+	} else if id < 0 || !ok {
 		m.want(msg.OpKey + " on " + n.uname + " ended with rc " + strconv.Itoa(msg.RC))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
@@ -17,6 +18,7 @@ import (
 // the running transition, if any, has come to rest.
 func (m *Machine) want(reason string) {
 	d := m.dc
+	d.refresh.active = d.refresh.active && reason == refreshReason
 	if d.wanted == "" {
 		d.wanted = reason
 		if delay := m.interval("transition-delay", 0); delay > 0 {
@@ -84,11 +86,12 @@ func (m *Machine) advance() {
 	switch {
 	case d.wanted != "" && m.awaits() != "":
 	case d.wanted == "":
+		d.refresh.active = false
 		m.to(Idle, "I_TE_SUCCESS", "C_IPC_MESSAGE", "do_msg_route")
 		if !d.importing && !m.addingNodes() {
 			m.identify()
 		}
-	case m.now.Before(d.notBefore):
+	case m.now.Before(d.notBefore), d.refresh.flowing(m.now):
 	case d.importing || m.addingNodes():
 	default:
 		m.schedule()
@@ -183,6 +186,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	}
 	m.transition++
 	d.devices = answer.Devices
+	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
 	m.noteFailedStops(g)
 	m.spare(g)
@@ -201,7 +205,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		g.TransitionID, len(g.Actions), len(g.Actions))
 	d.engine = transition.New(g, limit)
 	d.engine.LimitMigrations(migrations)
-	d.deadline, d.adopted = map[int]time.Time{}, map[string]int{}
+	d.deadline, d.adopted, d.adoptedKey = map[int]time.Time{}, map[string]int{}, map[int]string{}
 	if d.wanted != "" {
 		d.stubborn = m.now.Add(stubbornFor)
 		m.fire()
@@ -229,7 +233,7 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}
-	d.engine = nil
+	d.engine, d.refresh.heard = nil, time.Time{}
 }
 
 // fire starts every action that may start.
@@ -320,6 +324,11 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 		c.Resource, c.Class, c.Provider, c.Type = p.ID, p.Class, p.Provider, p.Type
 	}
 	c.Params = params(a)
+	if agents.IsAddress(c.Class, c.Provider, c.Type) {
+		if on, _ := cib.ParseBool(m.option(optionBuiltin)); on { // unset is false
+			c.Params[lrm.PreferBuiltin] = "true"
+		}
+	}
 	c.known(m.dc, a.Node)
 	if old := m.dc.inFlight(a.Node, c.Resource, lrm.OpKey(c.Resource, c.Operation, time.Duration(c.IntervalMS)*time.Millisecond)); old != "" {
 		if postponed(c) {
@@ -327,7 +336,7 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 			return
 		}
 		m.info("tengine", "send_rsc_command: action %d: %s on %s is in flight already: its result is waited for", a.ID, a.Key, a.Node)
-		m.dc.adopted[old] = a.ID
+		m.dc.adopted[old], m.dc.adoptedKey[a.ID] = a.ID, old
 		if op, ok := m.dc.carried[old]; ok {
 			m.dc.deadline[a.ID] = op.deadline
 		}
@@ -419,6 +428,7 @@ func (m *Machine) forgetCleared(stuck []*pengine.GraphAction) {
 		if lastOp(n.hist.rsc[c.resource]).Get(neverRanAttribute) != "" && op.Get("operation") == "monitor" {
 			// No agent has ever looked here: probe again before it starts anywhere.
 			n.hist.forget(c.resource)
+			m.keepCarried(n, c.resource)
 			m.send(n.uname, &message{Kind: msgForget, Resource: c.resource})
 			continue
 		}

@@ -19,10 +19,13 @@ type nodeStatus struct {
 	ownStops  uint64 // of the member's own stops, so many are in hist
 	locks     map[string]*cib.Element
 	cached    *cib.Element
+	told      []*cib.Element // its resources as the members have them
+	// unanswered are the pending records of carried commands, by resource.
+	unanswered map[string][]*cib.Element
 }
 
 func newNodeStatus(uname, id string) *nodeStatus {
-	return &nodeStatus{uname: uname, id: id, attrs: map[string]string{}, hist: newHistory()}
+	return &nodeStatus{uname: uname, id: id, attrs: map[string]string{}, hist: newHistory(), unanswered: map[string][]*cib.Element{}}
 }
 
 func word(b bool, yes, no string) string {
@@ -72,14 +75,10 @@ func (n *nodeStatus) dirty() { n.cached = nil }
 // that was known of it.
 func (n *nodeStatus) setResource(m *Machine, msg *message) {
 	n.hist.forget(msg.Resource)
-	for _, text := range msg.Resources {
-		e, err := cib.Parse([]byte(text), "result from "+n.uname)
-		if err != nil {
-			m.warn("crmd", "%v", err)
-			continue
-		}
+	for _, e := range m.parseAll("result from "+n.uname, msg.Resources...) {
 		n.hist.merge(e)
 	}
+	m.keepCarried(n, msg.Resource)
 	m.touched(n)
 }
 

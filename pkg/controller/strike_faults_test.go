@@ -41,7 +41,7 @@ func TestDeviceRecovers(t *testing.T) {
 		w.power = w.powerOff
 		w.onSchedule = func() {}
 		for i := range 100 { // each change gives up the transition
-			w.nodes["n2"].m.Attribute(w.now, "x", ptr(itoa64(int64(i))))
+			w.nodes["n2"].m.Attribute(w.now, "site-name", ptr(itoa64(int64(i))))
 			w.pass(10 * time.Millisecond)
 		}
 		w.onSchedule = nil

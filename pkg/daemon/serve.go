@@ -292,18 +292,6 @@ func (d *Daemon) cleanup(req *client.Request, done func(int, string)) {
 		done(cli.ExitNoHost, fmt.Sprintf("%s is not a member of this partition: it cannot forget anything", req.Node))
 		return
 	}
-	for _, resource := range req.Resources() {
-		d.machine.Cleanup(time.Now(), resource, node, req.Action)
-	}
+	d.machine.CleanupAll(time.Now(), req.Resources(), node, req.Action)
 	done(0, "")
-}
-
-// nodeID returns the id of this node as the configuration has it.
-func (d *Daemon) nodeID() string {
-	for _, n := range d.replica.Root().Path("configuration", "nodes").All("node") {
-		if n.Get("uname") == d.opts.Self {
-			return n.ID()
-		}
-	}
-	return d.info.uuid
 }

@@ -28,7 +28,7 @@ func published(programs ...string) options {
 
 var (
 	clusterOptions = sync.OnceValue(func() options {
-		return append(published("based", "controld", "schedulerd"), strings.Fields(`last-lrm-refresh haresources-digest expected-quorum-votes
+		return append(published("based", "controld", "schedulerd"), strings.Fields(`last-lrm-refresh haresources-digest prefer-builtin-agents expected-quorum-votes
 			node-pending-timeout fencing-enabled fencing-action fencing-timeout fencing-max-attempts fencing-watchdog-timeout
 			fencing-reaction stop-removed-resources cancel-removed-actions`)...)
 	})

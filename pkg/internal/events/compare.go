@@ -16,6 +16,9 @@ import (
 // compare says what the cluster did between two snapshots, and why.
 func compare(before, after Snapshot, membership []string) (decisions, causes []string) {
 	causes = slices.Clone(membership)
+	if uneventful(before, after) {
+		return nil, causes
+	}
 	was, err := pengine.Schedule(before.Root, before.Time, pengine.Options{StatusOnly: true})
 	if err != nil {
 		return nil, causes
@@ -52,6 +55,20 @@ func compare(before, after Snapshot, membership []string) (decisions, causes []s
 		causes = []string{"placement was re-evaluated (a timer, rule, ticket or probe)"}
 	}
 	return decisions, causes
+}
+
+// uneventful reports, without the policy engine, that nothing has changed except for
+// node attributes that have no meaning of their own.
+func uneventful(before, after Snapshot) bool {
+	reserved := pengine.UsedAttributes(nil)
+	attributes := func(state *cib.Element) []*cib.Element {
+		return slices.DeleteFunc(state.Path("transient_attributes", "instance_attributes").All("nvpair"), func(nv *cib.Element) bool { return !reserved(nv.Get("name")) })
+	}
+	same := func(a, b *cib.Element) bool {
+		return slices.Equal(a.Attrs, b.Attrs) && cib.Equal(a.First("lrm"), b.First("lrm")) && slices.EqualFunc(attributes(a), attributes(b), cib.Equal)
+	}
+	return before.Root.First("configuration") == after.Root.First("configuration") && len(fenced(before.Fencing, after.Fencing)) == 0 &&
+		slices.EqualFunc(before.Root.First("status").All("node_state"), after.Root.First("status").All("node_state"), same)
 }
 
 func fenced(before, after []fencing.Event) (out []string) {

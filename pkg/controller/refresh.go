@@ -1,0 +1,85 @@
+package controller
+
+import (
+	"maps"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+)
+
+// refresh is the cleanup of many resources in a cluster that was idle. Every forgotten
+// history and every probe that finds its resource asks for a new decision, so the DC
+// waits while they keep arriving. Any other reason for a decision ends the wait for good.
+type refresh struct {
+	active bool
+	heard  time.Time // the last report
+}
+
+const (
+	refreshReason = "resources are being probed again"
+	// refreshLeast is the number of resources from which the wait pays.
+	refreshLeast = 200
+	// refreshQuiet is the silence after which the DC decides.
+	refreshQuiet = 300 * time.Millisecond
+)
+
+func (r refresh) flowing(now time.Time) bool { return r.active && now.Sub(r.heard) < refreshQuiet }
+
+// cleanProbe reports whether a result is that of a probe which found nothing wrong.
+func (msg *message) cleanProbe() bool {
+	return msg.Operation == "monitor" && msg.IntervalMS == 0 && msg.Status == int(lrm.Done) &&
+		(msg.RC == lrm.OK || msg.RC == lrm.NotRunning || msg.RC == lrm.RunningPromoted)
+}
+
+// CleanupAll is [Machine.Cleanup] for several resources, in one message to each member.
+func (m *Machine) CleanupAll(now time.Time, resources []string, node, operation string) {
+	m.now = now
+	if len(resources) == 1 || len(m.view.Older) > 0 || node != "" && !m.view.Has(node) {
+		for _, resource := range resources {
+			m.Cleanup(now, resource, node, operation)
+		}
+		return
+	}
+	for _, mem := range m.view.Members {
+		if node == "" || node == mem.Name {
+			m.send(mem.Name, &message{Kind: msgForgetMany, Names: resources, Operation: operation})
+		}
+	}
+}
+
+// forgetMany cleans the histories and failures of resources on this node.
+func (m *Machine) forgetMany(resources []string, operation string) {
+	report := &message{Kind: msgForgotten, Names: append(m.hist.instances(resources...), resources...), Attrs: map[string]*string{}}
+	for _, name := range report.Names {
+		m.hist.forget(name)
+		m.do(Forget{name})
+		report.Resources = append(report.Resources, m.resourceText(name)...) // what is in flight
+	}
+	for _, resource := range resources {
+		maps.Copy(report.Attrs, m.forgetFailures(resource, operation))
+	}
+	m.send(m.view.DC, report)
+}
+
+// forgotten takes the report of forgetMany on the DC.
+func (m *Machine) forgotten(n *nodeStatus, msg *message) {
+	for _, name := range msg.Names {
+		n.hist.forget(name)
+	}
+	for _, e := range m.parseAll("history of "+n.uname, msg.Resources...) {
+		n.hist.merge(e)
+	}
+	for _, name := range msg.Names {
+		m.keepCarried(n, name)
+	}
+	for name := range msg.Attrs {
+		delete(n.attrs, name)
+	}
+	m.touched(n)
+	d := m.dc
+	d.refresh = refresh{d.refresh.active || m.state == Idle && d.wanted == "" && len(msg.Names) >= refreshLeast, m.now}
+	if d.refresh.active && m.state == Idle { // who waits for S_IDLE must wait for the probes
+		m.to(PolicyEngine, "I_PE_CALC", "C_FSA_INTERNAL", "do_pe_invoke")
+	}
+	m.want(refreshReason)
+}
