@@ -86,7 +86,7 @@ func (d *Daemon) sendAsk(to string, m *askMessage) {
 	if err != nil { // strings and numbers always can be
 		panic(err)
 	}
-	d.cluster.Send(to, append([]byte{tagAsk}, b...))
+	d.outbox.Send(to, append([]byte{tagAsk}, b...))
 }
 
 // asked takes a question of a member, or the answer to one of ours.

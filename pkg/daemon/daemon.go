@@ -20,8 +20,9 @@ import (
 
 // Tags of the messages between daemons: the first byte. The node core has c, e and f.
 const (
-	tagAsk = 'q'
-	tagV1  = 'v'
+	tagAsk   = 'q'
+	tagV1    = 'v'
+	tagBatch = 'b'
 )
 
 // Daemon is one node. The goroutine of run owns every field that has no lock
@@ -30,6 +31,7 @@ type Daemon struct {
 	opts    Options
 	log     *slog.Logger
 	cluster ccm.Cluster
+	outbox  outbox
 	// electorate is the same as cluster.
 	electorate electorate
 	replica    *member.Replica
@@ -101,6 +103,8 @@ func (d *Daemon) call(f func()) {
 // end of ctx asks for an orderly leave; it returns when that is done.
 func (d *Daemon) run(ctx context.Context) {
 	defer close(d.done)
+	d.outbox.self, d.outbox.send = d.opts.Self, d.cluster.Send
+	defer d.outbox.view(ccm.View{})
 	left := make(chan struct{})
 	d.leave = sync.OnceFunc(func() { close(left) })
 	d.node.Start()
@@ -149,8 +153,13 @@ func (d *Daemon) run(ctx context.Context) {
 			}
 		case <-d.published:
 		case msg := <-d.cluster.Receive():
-			viewChanged = d.newestView(ctx, viewChanged)
-			d.message(ctx, msg)
+			for i, payload := range d.unbatch(msg) {
+				if i > 0 {
+					d.node.Settle()
+				}
+				viewChanged = d.newestView(ctx, viewChanged)
+				d.message(ctx, ccm.Message{From: msg.From, Payload: payload})
+			}
 		case r := <-d.lrm.Results():
 			d.result(&r)
 		case <-d.configured:

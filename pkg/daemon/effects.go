@@ -203,6 +203,7 @@ func (d *Daemon) takeView(ctx context.Context, v ccm.View) {
 	d.alertView(v)
 	d.logRemoved(ctx)
 	d.view = v
+	d.outbox.view(v)
 	d.addrs.view(v)
 	d.node.View(v)
 	d.expireAsks(time.Now())
@@ -236,6 +237,18 @@ func (d *Daemon) newestView(ctx context.Context, changed <-chan struct{}) <-chan
 	default:
 		return changed
 	}
+}
+
+// unbatch returns the payloads that a message carries.
+func (d *Daemon) unbatch(msg ccm.Message) [][]byte {
+	if len(msg.Payload) == 0 || msg.Payload[0] != tagBatch {
+		return [][]byte{msg.Payload}
+	}
+	payloads, err := unpackBatch(msg.Payload[1:])
+	if err != nil {
+		d.log.Warn(fmt.Sprintf("a batch of messages from %s is dropped: %v", msg.From, err))
+	}
+	return payloads
 }
 
 func (d *Daemon) message(ctx context.Context, msg ccm.Message) {

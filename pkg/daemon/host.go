@@ -65,8 +65,8 @@ func (h *coreHost) Lease() ccm.LeaseState {
 }
 
 func (h *coreHost) QuorumWithout(names []string) bool { return h.layer.QuorumWithout(names) }
-func (h *coreHost) Send(to string, payload []byte)    { h.layer.Send(to, payload) }
-func (h *coreHost) SendControl(e controller.Send)     { h.layer.Send(e.To, nodecore.ControlPayload(e)) }
+func (h *coreHost) Send(to string, payload []byte)    { h.outbox.Send(to, payload) }
+func (h *coreHost) SendControl(e controller.Send)     { h.outbox.Send(e.To, nodecore.ControlPayload(e)) }
 func (h *coreHost) Shun(node string, d time.Duration) { h.layer.Shun(node, d) }
 
 func (h *coreHost) Propose(id string, op []byte, done func(error)) {

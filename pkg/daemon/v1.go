@@ -209,7 +209,7 @@ func (x *v1Mode) effects(ctx context.Context) {
 					x.d.machine.Attribute(time.Now(), e.Name, &e.Value)
 				}
 			case v1.Send:
-				x.d.cluster.Send(e.To, append([]byte{tagV1}, e.Payload()...))
+				x.d.outbox.Send(e.To, append([]byte{tagV1}, e.Payload()...))
 			case v1.Handle:
 				x.harc.call(e.Name, e.Fields)
 			case v1.Forget:
