@@ -12,18 +12,26 @@ import (
 // waits while they keep arriving. Any other reason for a decision ends the wait for good.
 type refresh struct {
 	active bool
-	heard  time.Time // the last report
+	until  time.Time // when the DC decides if nothing more is reported
 }
 
 const (
 	refreshReason = "resources are being probed again"
 	// refreshLeast is the number of resources from which the wait pays.
 	refreshLeast = 200
-	// refreshQuiet is the silence after which the DC decides.
-	refreshQuiet = 300 * time.Millisecond
+	// How long the DC waits for the next part of a cleanup, and for the next probe that is in flight.
+	cleanupWait = 500 * time.Millisecond
+	probeWait   = 5 * time.Second
 )
 
-func (r refresh) flowing(now time.Time) bool { return r.active && now.Sub(r.heard) < refreshQuiet }
+func (r refresh) flowing(now time.Time) bool { return r.active && now.Before(r.until) }
+
+// progress notes that a report has arrived.
+func (d *dc) progress(now time.Time) {
+	if d.refresh.until = now.Add(probeWait); d.engine == nil && len(d.carried) < refreshLeast {
+		d.refresh.until = now.Add(cleanupWait)
+	}
+}
 
 // cleanProbe reports whether a result is that of a probe which found nothing wrong.
 func (msg *message) cleanProbe() bool {
@@ -77,7 +85,8 @@ func (m *Machine) forgotten(n *nodeStatus, msg *message) {
 	}
 	m.touched(n)
 	d := m.dc
-	d.refresh = refresh{d.refresh.active || m.state == Idle && d.wanted == "" && len(msg.Names) >= refreshLeast, m.now}
+	d.refresh.active = d.refresh.active || m.state == Idle && d.wanted == "" && len(msg.Names) >= refreshLeast
+	d.progress(m.now)
 	if d.refresh.active && m.state == Idle { // who waits for S_IDLE must wait for the probes
 		m.to(PolicyEngine, "I_PE_CALC", "C_FSA_INTERNAL", "do_pe_invoke")
 	}

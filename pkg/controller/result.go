@@ -81,6 +81,7 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	parts := strings.SplitN(msg.TransitionKey, ":", 4)
 	id := -1
 	delete(d.carried, msg.TransitionKey)
+	d.progress(m.now)
 	if mine, ok := d.adopted[msg.TransitionKey]; ok && d.engine != nil {
 		id = mine
 		delete(d.adopted, msg.TransitionKey)
@@ -114,7 +115,6 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	}
 	if id >= 0 && d.engine.Confirm(id, ok) {
 		delete(d.deadline, id)
-		d.refresh.heard = m.now
 		if ok {
 			d.patience = 0
 			at := versionOf(m.config)

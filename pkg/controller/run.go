@@ -233,7 +233,7 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}
-	d.engine, d.refresh.heard = nil, time.Time{}
+	d.engine, d.refresh.until = nil, time.Time{}
 }
 
 // fire starts every action that may start.
