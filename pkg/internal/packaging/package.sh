@@ -1,6 +1,6 @@
 #!/bin/bash
 # package.sh BIN DIST ARCH..., from the top of the source. BIN is the program for this machine.
-# The Makefile sets GO, LDFLAGS and FORMATS; NFPM and PACKAGE_VERSION may be overridden.
+# The Makefile sets GO, LDFLAGS and FORMATS; NFPM, DEB_COMPRESSION and PACKAGE_VERSION may be overridden.
 set -euo pipefail
 umask 022
 bin=$1 here=$(realpath "$(dirname "$0")")
@@ -63,6 +63,13 @@ stage() {
 	gzip -9n <CHANGELOG.md >"$core/share/doc/quorate/changelog.gz"
 }
 
+# pack NAME FORMAT
+pack() (
+	cd "$work/$2"
+	cat "$here/$1.yaml" - >nfpm.yaml <<<"deb: {compression: ${DEB_COMPRESSION:-gzip}}"
+	"$NFPM" package -p "$2" -t "$dist"
+)
+
 for ARCH; do
 	export ARCH
 	program=$bin
@@ -81,10 +88,10 @@ for ARCH; do
 		fi
 		if [[ ! -d $work/$format ]]; then
 			stage "$format"
-			(cd "$work/$format" && "$NFPM" package -f "$here/quorate-compat.yaml" -p "$format" -t "$dist")
+			pack quorate-compat "$format"
 		fi
 		install "$program" "$work/$format/quorate.root/usr/bin/quorate"
-		(cd "$work/$format" && "$NFPM" package -f "$here/quorate.yaml" -p "$format" -t "$dist")
+		pack quorate "$format"
 	done
 done
 cd "$dist"

@@ -95,9 +95,11 @@ func TestClients(t *testing.T) {
 	out := onScratchSystem(t, `
 dpkg -i "$1"
 apt-get install -y -qq --no-install-recommends "$2"
-quorate init -i eth0 n1=192.0.2.1
-quorate run 2>log &
+printf 'node n1\nbcast eth0\nkeepalive 500ms\ndeadtime 5\ninitdead 10\ncrm yes\n' >/etc/ha.d/ha.cf
+printf 'auth 1\n1 sha256 lab-only-key-0123456789\n' | install -m 0600 /dev/stdin /etc/ha.d/authkeys
+QUORATE_TEST_RESET=/dev/null quorate run &
 timeout 60 sh -c 'until crm_mon -1 | grep -q Online; do sleep 0.2; done'
+crm_mon -1 | grep 'test hook QUORATE_TEST_RESET'
 pcs status
 crm status`)
 	if strings.Count(out, "Online: [ n1 ]") != 2 {
