@@ -82,7 +82,6 @@ func (s *site) step(what string, do func()) {
 func (s *site) machine(spec vm.Spec) *vm.Machine {
 	s.t.Helper()
 	bin, commands := program(s.t)
-	spec.Lab, spec.Dir = s.lab, filepath.Join(s.lab.Dir(), spec.Name)
 	if spec.Files == nil {
 		spec.Files = map[string]string{}
 	}
@@ -93,6 +92,13 @@ func (s *site) machine(spec vm.Spec) *vm.Machine {
 	for _, name := range commands {
 		spec.Symlinks["/lab/bin/"+name] = "quorate"
 	}
+	return s.boot(spec)
+}
+
+// boot boots a machine as it is specified.
+func (s *site) boot(spec vm.Spec) *vm.Machine {
+	s.t.Helper()
+	spec.Lab, spec.Dir = s.lab, filepath.Join(s.lab.Dir(), spec.Name)
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(s.t.Context(), firstBoot)
 	defer cancel()
