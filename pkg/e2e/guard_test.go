@@ -98,6 +98,7 @@ func TestDaemonAndGuardGone(t *testing.T) {
 			}
 			l.form()
 			l.ok("litsha22", "cibadmin", "-M", "-c", "-o", "crm_config", "-X", noFencing)
+			l.ok("litsha22", "crm_attribute", "-n", "prefer-builtin-agents", "-v", "false")
 			l.ok("litsha22", "cibadmin", "-C", "-o", "resources", "-X", `<group id="vips">`+guarded+scripted+`</group>`)
 			owner := l.ownedByOther(second, "")
 			l.owned(floating, owner)
