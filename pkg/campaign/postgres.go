@@ -148,8 +148,6 @@ cat postgresql.log >>postgresql.old.log; : >postgresql.log`)
 	return nil
 }
 
-var crashedPrimary = regexp.MustCompile(`cluster state: +(in production|shutting down)`)
-
 // afterBoot rebuilds a server that went down as the primary. PAF can neither stop
 // nor demote such a server, so this must precede the start of the daemon.
 func (p *postgres) afterBoot(ctx context.Context, n *lab.Node) error {
@@ -160,6 +158,7 @@ func (p *postgres) afterBoot(ctx context.Context, n *lab.Node) error {
 	if _, err := os.Stat(n.Disk(pgData, "backup_label")); err == nil {
 		return nil // rebuilt and not yet started
 	}
+	crashedPrimary := regexp.MustCompile(`cluster state: +(in production|shutting down)`)
 	res, err := n.Exec(ctx, p.bin+"/pg_controldata", pgData)
 	if err != nil || !crashedPrimary.Match(res.Stdout) {
 		return err

@@ -94,8 +94,6 @@ func (m *Machine) serveWatchdog(f *os.File) {
 	}
 }
 
-var watchdogLine = regexp.MustCompile(`(?m)^watchdog +W +(\S+)`)
-
 // readWatchdogTimeout asks which timeout the daemon would set on a real device;
 // a FIFO does not get the ioctl. The caller holds m.mu.
 func (m *Machine) readWatchdogTimeout() error {
@@ -107,7 +105,7 @@ func (m *Machine) readWatchdogTimeout() error {
 	if err != nil {
 		return err
 	}
-	match := watchdogLine.FindSubmatch(res.Stdout)
+	match := regexp.MustCompile(`(?m)^watchdog +W +(\S+)`).FindSubmatch(res.Stdout)
 	if match == nil {
 		return fmt.Errorf("quorate timing names no watchdog timeout:\n%s%s", res.Stdout, res.Stderr)
 	}
