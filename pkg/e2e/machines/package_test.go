@@ -118,7 +118,8 @@ func TestPackage(t *testing.T) {
 		healthy()
 		// A node that rejoins has lost its history, so its log is the witness.
 		log, _, complete := strings.Cut(s.ok("n1", "cat", "/var/log/ha-log"), "shutdown complete")
-		if !complete || strings.Contains(log, "ERROR") {
+		_, log, _ = strings.Cut(log, "shutdown in progress")
+		if !complete || strings.Count(log, "rc=0, status=0) complete") != 2 || strings.Contains(log, "ERROR") {
 			t.Error(log)
 		}
 	})
