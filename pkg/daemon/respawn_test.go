@@ -90,14 +90,12 @@ func TestRespawningTooFast(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	script := filepath.Join(t.TempDir(), "client")
-	if err := os.WriteFile(script, []byte("#!/bin/sh\nkill -9 $$\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	// Not a script file: while parallel tests fork, executing one that was just written can fail with ETXTBSY.
+	const client = "/bin/sh -c kill -9 $$"
 	var out bytes.Buffer
 	var running sync.Map
-	respawn(t.Context(), NewLogger(&out, slog.LevelInfo), &running, me.Username, script, nil, os.Environ())
-	if n := strings.Count(out.String(), "killed by signal 9."); n != tooFastDeaths+1 || !strings.Contains(out.String(), "Client "+script+` "respawning too fast": given up`) {
+	respawn(t.Context(), NewLogger(&out, slog.LevelInfo), &running, me.Username, "/bin/sh", []string{"-c", "kill -9 $$"}, os.Environ())
+	if n := strings.Count(out.String(), "killed by signal 9."); n != tooFastDeaths+1 || !strings.Contains(out.String(), "Client "+client+` "respawning too fast": given up`) {
 		t.Errorf("killed %d times:\n%s", n, out.String())
 	}
 }

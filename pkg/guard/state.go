@@ -22,7 +22,7 @@ const (
 
 // layout identifies the meaning of the page: a guard of another version than
 // its daemon's must not guess.
-const layout = 0x71_67_75_61_72_64_04 // "qguard" and a number
+const layout uint64 = 0x71_67_75_61_72_64_04 // "qguard" and a number
 
 // page is what both processes see. Each field is one word, written whole.
 // Times are nanoseconds of CLOCK_BOOTTIME.

@@ -20,7 +20,7 @@ func TestPattern(t *testing.T) {
 }
 
 // apart are packages that are no part of the program.
-var apart = []string{"../../pengine/oraclefuzz", "../../pkg/seedrow", "../../pkg/lab/vm"}
+var apart = []string{"../../pengine/oraclefuzz", "../../pkg/seedrow", "../../pkg/lab/vm", "../../pkg/internal/testreport"}
 
 // TestNothingIsCompiledAtStart sees that no package of the program compiles a regular
 // expression when the program begins.

@@ -16,7 +16,7 @@ import (
 func TestNobodyElseStarts(t *testing.T) {
 	root := filepath.Join("..", "..")
 	// Programs of their own: none of them is real-time.
-	apart := []string{"pkg/realtime", "pkg/lab", "pkg/labrun", "pkg/campaign", "pkg/demo", "pkg/e2e", "pkg/cli", "pengine/oraclefuzz", "cmd"}
+	apart := []string{"pkg/realtime", "pkg/lab", "pkg/labrun", "pkg/campaign", "pkg/demo", "pkg/e2e", "pkg/cli", "pengine/oraclefuzz", "cmd", "pkg/internal/released"}
 	// An agent that is executed as a script.
 	scripts := map[string]bool{"agents/main.go": true}
 	users := 0

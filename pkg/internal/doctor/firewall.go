@@ -9,12 +9,13 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // firewall looks for the rule that explains missing heartbeats.
 func (in inspector) firewall(ctx context.Context, port int) {
 	for _, argv := range [][]string{{"nft", "list", "ruleset"}, {"iptables-legacy-save"}, {"ip6tables-legacy-save"}} {
-		rules, err := exec.CommandContext(ctx, argv[0], argv[1:]...).Output()
+		rules, err := realtime.CombinedOutput(exec.CommandContext(ctx, argv[0], argv[1:]...))
 		if err != nil {
 			continue // not installed, so not in use
 		}

@@ -30,7 +30,7 @@ var cores = map[string]string{
 	"pkg/attrd":              "",
 	"pkg/transition":         "pengine",
 	"pkg/internal/exclusion": "agents ccm/agree cib lrm pengine pkg/fencing/devices",
-	"pkg/controller":         "ccm cib lrm pengine pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/internal/lvshealth pkg/transition pkg/version",
+	"pkg/controller":         "agents ccm cib lrm pengine pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/internal/lvshealth pkg/transition pkg/version",
 	"pkg/internal/nodecore":  "ccm ccm/agree cib lrm pkg/attrd pkg/controller pkg/fencing pkg/internal/exclusion pkg/member pkg/version",
 }
 
