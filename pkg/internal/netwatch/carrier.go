@@ -1,6 +1,7 @@
 package netwatch
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,15 +10,25 @@ import (
 )
 
 const (
-	// lostAfter is how long carrier must be absent before addresses move away. A node stops
+	// defaultHold is how long carrier must be absent before addresses move away. A node stops
 	// being a target at once, so when a switch fails all nodes have said so by then.
-	lostAfter = 500 * time.Millisecond
+	defaultHold = 500 * time.Millisecond
 	// stableAfter is how long a lost carrier must be back before the node is a target again.
 	// The ports of a switch do not all return at the same moment.
 	stableAfter = 2 * time.Second
 )
 
-// link is an interface with the resources that need it.
+// watched is an interface and a hold time. Addresses on one interface may differ in the latter.
+type watched struct {
+	name string
+	hold time.Duration
+}
+
+func (w watched) compare(o watched) int {
+	return cmp.Or(cmp.Compare(w.name, o.name), cmp.Compare(w.hold, o.hold))
+}
+
+// link is the state of an interface with the resources that need it.
 type link struct {
 	carrier   bool
 	resources []string
@@ -31,7 +42,7 @@ type outage struct {
 }
 
 // carriers debounces the carrier of interfaces. It is pure.
-type carriers map[string]*outage
+type carriers map[watched]*outage
 
 // postpone keeps interfaces from counting as lost. An isolated node cannot learn that
 // the others have no carrier either, and would stop services for a move that cannot happen.
@@ -45,23 +56,23 @@ func (c carriers) postpone(now time.Time) {
 
 // update returns the value of pengine.NoCarrierAttribute, how long until it changes
 // by itself (0: never), and lines for the log.
-func (c carriers) update(now time.Time, links map[string]link) (value string, next time.Duration, news []string) {
-	maps.DeleteFunc(c, func(name string, _ *outage) bool { return links[name].resources == nil })
+func (c carriers) update(now time.Time, links map[watched]link) (value string, next time.Duration, news []string) {
+	maps.DeleteFunc(c, func(key watched, _ *outage) bool { return links[key].resources == nil })
 	var words []string
-	for _, name := range slices.Sorted(maps.Keys(links)) {
-		l, o := links[name], c[name]
+	for _, key := range slices.SortedFunc(maps.Keys(links), watched.compare) {
+		l, o, name := links[key], c[key], key.name
 		switch {
 		case l.carrier && (o == nil || !o.lost):
-			delete(c, name)
+			delete(c, key)
 			continue
 		case o == nil:
 			o = &outage{since: now}
-			c[name] = o
+			c[key] = o
 		case o.carrier != l.carrier:
 			o.carrier, o.since = l.carrier, now
 		}
 		ids := strings.Join(slices.Sorted(slices.Values(l.resources)), ",")
-		state, wait := "unstable", lostAfter
+		state, wait := "unstable", key.hold
 		if o.carrier {
 			wait = stableAfter
 		}
@@ -71,7 +82,7 @@ func (c carriers) update(now time.Time, links map[string]link) (value string, ne
 				next = left
 			}
 		case o.carrier:
-			delete(c, name)
+			delete(c, key)
 			news = append(news, fmt.Sprintf("interface %s has carrier again", name))
 			continue
 		default:

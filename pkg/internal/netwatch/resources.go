@@ -13,14 +13,20 @@ import (
 	"github.com/quorate/quorate/pengine"
 )
 
-// metaAttribute set to false exempts a resource from the watch.
-const metaAttribute = "netwatch"
+const (
+	// metaAttribute set to false exempts a resource from the watch.
+	metaAttribute = "netwatch"
+	// holdAttribute is the meta attribute that replaces defaultHold.
+	holdAttribute = "carrier-hold"
+)
 
 // address is a configured floating address, active on this node or not.
 type address struct {
 	ip netip.Addr
 	// nic is the configured interface, or "".
 	nic string
+	// hold is how long its interface may be without carrier.
+	hold time.Duration
 	// last is where it last belonged. Network managers remove the addresses and routes
 	// of an interface without carrier, and then nothing else tells.
 	last string
@@ -56,6 +62,12 @@ func (rs *resources) read(root *cib.Element, self string) {
 			if old := before[r.XMLID()]; old != nil && old.ip == a.ip && old.nic == a.nic {
 				a = old
 			}
+			a.hold = defaultHold
+			if text := r.Meta()[holdAttribute]; text != "" {
+				if d, err := cib.ParseInterval(text); err == nil { // the configuration check reports others
+					a.hold = d
+				}
+			}
 			rs.watched[r.XMLID()] = a
 		}
 	}
@@ -85,8 +97,8 @@ func contains(e *cib.Element, match func(*cib.Element) bool) bool {
 	return match(e) || slices.ContainsFunc(e.Children, func(c *cib.Element) bool { return contains(c, match) })
 }
 
-// links returns the interfaces that the addresses use, or would use, by name.
-func (rs *resources) links(have present) (map[string]link, error) {
+// links returns the interfaces that the addresses use, or would use.
+func (rs *resources) links(have present) (map[watched]link, error) {
 	list, err := netlink.LinkList()
 	if err != nil {
 		return nil, err
@@ -107,14 +119,14 @@ func (rs *resources) links(have present) (map[string]link, error) {
 		}
 		subnets[p] = s.Interface
 	}
-	links := map[string]link{}
+	links := map[watched]link{}
 	for id, a := range rs.watched {
 		// An interface that was never up has not failed: the agent brings it up.
 		if name := a.place(have, subnets, names); flags[name]&unix.IFF_UP != 0 {
 			a.last = name
 		}
-		if a.last != "" {
-			links[a.last] = link{carrier: flags[a.last]&unix.IFF_LOWER_UP != 0, resources: append(links[a.last].resources, id)}
+		if key := (watched{a.last, a.hold}); a.last != "" {
+			links[key] = link{carrier: flags[a.last]&unix.IFF_LOWER_UP != 0, resources: append(links[key].resources, id)}
 		}
 	}
 	return links, nil

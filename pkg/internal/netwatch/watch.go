@@ -116,7 +116,7 @@ func after(d time.Duration) <-chan time.Time {
 // again without an event; 0 is never.
 func (w *Watch) scan() time.Duration {
 	w.resources.read(w.root.Load(), w.cfg.Self)
-	var links map[string]link
+	var links map[watched]link
 	if len(w.resources.watched) > 0 {
 		present, err := w.restore()
 		if err == nil {

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"runtime"
+	"strconv"
 	"testing"
 	"time"
 
@@ -29,7 +30,7 @@ func TestCarrierIsDebounced(t *testing.T) {
 		{1000, false, unstable, 500}, {1499, false, unstable, 1}, {1500, false, lost, 0},
 		{2000, true, unstable, 2000}, {2100, false, unstable, 500}, {2200, true, unstable, 2000}, {4200, true, "", 0},
 	} {
-		value, next, _ := c.update(time.UnixMilli(step.ms), map[string]link{"eth0": {step.carrier, []string{"b", "a"}}})
+		value, next, _ := c.update(time.UnixMilli(step.ms), map[watched]link{{"eth0", defaultHold}: {step.carrier, []string{"b", "a"}}})
 		if value != step.value || next.Milliseconds() != step.nextMS {
 			t.Errorf("%+v: got %q, next in %v", step, value, next)
 		}
@@ -84,6 +85,25 @@ func newRig(t *testing.T) *rig {
 	r.After(lrm.Result{Op: operation("vip", "start")})
 	r.scan()
 	return r
+}
+
+func TestHoldTimeIsPerResource(t *testing.T) {
+	r := newRig(t) // its interface has no carrier
+	list := cib.New("resources")
+	for i, hold := range []string{"0", "1h", "nonsense"} {
+		id, n := "hold-"+hold, strconv.Itoa(i+1)
+		pair := func(tag, name, value string) *cib.Element {
+			return cib.New(tag, "id", id+name).WithChild(cib.New("nvpair", "id", id+name+n, "name", name, "value", value))
+		}
+		list = list.WithChild(cib.New("primitive", "id", id, "class", "ocf", "provider", "quorate", "type", "IPaddr2").WithChildren(
+			pair("instance_attributes", "ip", "192.0.2."+n), pair("instance_attributes", "nic", "front"), pair("meta_attributes", holdAttribute, hold)))
+	}
+	clear(r.carriers)
+	r.Configure(cib.New("cib").WithChild(cib.New("configuration").WithChild(list)))
+	const want = "front:lost:hold-0 front:unstable:hold-nonsense front:unstable:hold-1h"
+	if next := r.scan(); r.published != want || next != defaultHold {
+		t.Errorf("published %q, next scan in %v", r.published, next)
+	}
 }
 
 func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
