@@ -433,7 +433,7 @@ func (d *Daemon) end(clean bool) error {
 		d.Log(l)
 	}
 	_, err := d.host.synchronise(ctx, lvs.Setup{Sync: lvs.SyncOff}, nil)
-	errs := []error{err}
+	errs := []error{err, d.host.dropRedirects(false)}
 	for _, m := range r.Mails {
 		errs = append(errs, m.Send(ctx))
 	}

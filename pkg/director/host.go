@@ -2,7 +2,6 @@ package director
 
 import (
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
-	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/ldirectord"
@@ -32,14 +30,8 @@ type host struct {
 	settings []ipvs.Setting
 	// syncing is the sync daemon that this director runs, without its role.
 	syncing ipvs.SyncDaemon
-}
-
-// path is how packets reach some real servers of a service.
-type path struct {
-	// link is the index of the interface; 0 for this machine or no route.
-	link int
-	// family is "ipv4" or "ipv6" if the packets need forwarding.
-	family string
+	// dropping tells that it drops ICMPv6 redirects.
+	dropping bool
 }
 
 // hostState is what [host.inspect] found.
@@ -69,7 +61,7 @@ func (h *host) survey(cfg *ldirectord.Config) (err error) {
 		key := v.Service.Key()
 		for _, r := range v.Reals {
 			v.Service.Destinations = append(v.Service.Destinations, r.Destination)
-			if p := pathTo(r.Addr.Addr(), !isIPVS || r.Forward == ipvs.Masq); !slices.Contains(h.paths[key], p) {
+			if p := pathTo(v.Service.Addr.Addr(), r.Destination, isIPVS); !slices.Contains(h.paths[key], p) {
 				h.paths[key] = append(h.paths[key], p)
 			}
 		}
@@ -82,28 +74,23 @@ func (h *host) survey(cfg *ldirectord.Config) (err error) {
 		if h.settings, err = ipvs.Settings(h.kernel, table); isIPVS {
 			h.settings = append(h.settings, ipvsSettings...)
 		}
+		for _, paths := range h.paths {
+			for _, p := range paths {
+				for _, s := range p.forwarding() {
+					if !slices.Contains(h.settings, s) {
+						h.settings = append(h.settings, s)
+					}
+				}
+			}
+		}
 	}
 	return err
-}
-
-func pathTo(a netip.Addr, forwarded bool) (p path) {
-	if routes, err := netlink.RouteGet(a.AsSlice()); err == nil && len(routes) > 0 {
-		if routes[0].Type == unix.RTN_LOCAL {
-			return p
-		}
-		p.link = routes[0].LinkIndex
-	}
-	if forwarded {
-		if p.family = "ipv4"; a.Is6() {
-			p.family = "ipv6"
-		}
-	}
-	return p
 }
 
 // inspect restores the kernel settings and finds what keeps services from working.
 func (h *host) inspect(cfg *ldirectord.Config) hostState {
 	out := hostState{faults: map[string]string{}, local: map[netip.Addr]bool{}}
+	redirects := h.dropping && cfg == h.cfg // the rule outlasts an interface that is down
 	if cfg != h.cfg || time.Since(h.surveyed) > surveyEvery {
 		if err := h.survey(cfg); err != nil {
 			h.cfg, out.problems = nil, append(out.problems, err.Error())
@@ -118,12 +105,15 @@ func (h *host) inspect(cfg *ldirectord.Config) hostState {
 	for key, paths := range h.paths {
 		for _, p := range paths {
 			if _, ok := blocked[p]; !ok {
-				blocked[p] = p.obstacle()
+				blocked[p], redirects = p.obstacle(), redirects || p.causesRedirects()
 			}
 		}
 		if !slices.ContainsFunc(paths, func(p path) bool { return blocked[p] == "" }) {
 			out.faults[key] = blocked[paths[0]]
 		}
+	}
+	if err := h.dropRedirects(redirects && h.manage); err != nil {
+		out.problems = append(out.problems, err.Error())
 	}
 	const loopback = 1 // a real server of direct routing has the address there
 	addrs, _ := netlink.AddrList(nil, netlink.FAMILY_ALL)
@@ -133,6 +123,17 @@ func (h *host) inspect(cfg *ldirectord.Config) hostState {
 		}
 	}
 	return out
+}
+
+func (h *host) dropRedirects(on bool) error {
+	if !on && !h.dropping {
+		return nil // the kernel may have no nftables
+	}
+	h.dropping = on
+	if err := ipvs.DropRedirects(on); err != nil {
+		return fmt.Errorf("the rule against ICMPv6 redirects cannot be changed (%w); set accept_redirects=0 on the real servers", err)
+	}
+	return nil
 }
 
 func (h *host) ensure(s ipvs.Setting) error {
@@ -163,18 +164,4 @@ func enabled(pattern string) (names []string) {
 		}
 	}
 	return names
-}
-
-// obstacle says why packets cannot take the path, or returns "".
-func (p path) obstacle() string {
-	switch {
-	case p.family == "ipv4" && enabled("net/ipv4/ip_forward") == nil && enabled("net/ipv4/conf/*/forwarding") == nil:
-		return "IP forwarding is off (sysctl -w net.ipv4.ip_forward=1)"
-	case p.family == "ipv6" && enabled("net/ipv6/conf/all/forwarding") == nil:
-		return "IPv6 forwarding is off (sysctl -w net.ipv6.conf.all.forwarding=1)"
-	}
-	if link, err := net.InterfaceByIndex(p.link); err == nil && link.Flags&net.FlagRunning == 0 {
-		return link.Name + ", which leads to the real servers, has no carrier"
-	}
-	return ""
 }

@@ -1,6 +1,7 @@
 package ipvs
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/google/nftables"
@@ -14,7 +15,9 @@ import (
 // changes do.
 type nftBatch struct {
 	table *nftTable
-	msgs  []message
+	// name is that of the table, if it is not the one of the services.
+	name string
+	msgs []message
 	// maps counts the maps without a name, which have a number within the batch.
 	maps uint32
 	err  error
@@ -31,7 +34,7 @@ func nftMessage(typ int, fam byte, flags uint16, data []byte) message {
 // add adds a message about the table, whose name is attribute 1 of all of them.
 func (b *nftBatch) add(typ int, flags uint16, f func(a *attrs)) {
 	a := make(attrs, 0, 256)
-	a.text(1, tableName)
+	a.text(1, cmp.Or(b.name, tableName))
 	if f != nil {
 		f(&a)
 	}
@@ -43,13 +46,18 @@ func (b *nftBatch) chain(name string) {
 	b.add(unix.NFT_MSG_NEWCHAIN, unix.NLM_F_CREATE, func(a *attrs) {
 		a.text(unix.NFTA_CHAIN_NAME, name)
 		if h, ok := hooks[name]; ok {
-			a.nest(unix.NFTA_CHAIN_HOOK, func() {
-				a.number(unix.NFTA_HOOK_HOOKNUM, uint32(h[0]))
-				a.number(unix.NFTA_HOOK_PRIORITY, uint32(h[1]))
-			})
-			a.text(unix.NFTA_CHAIN_TYPE, "nat")
+			a.hook(uint32(h[0]), uint32(h[1]), "nat")
 		}
 	})
+}
+
+// hook makes a chain a base chain.
+func (a *attrs) hook(number, priority uint32, kind string) {
+	a.nest(unix.NFTA_CHAIN_HOOK, func() {
+		a.number(unix.NFTA_HOOK_HOOKNUM, number)
+		a.number(unix.NFTA_HOOK_PRIORITY, priority)
+	})
+	a.text(unix.NFTA_CHAIN_TYPE, kind)
 }
 
 // flush removes the rules of a chain.
