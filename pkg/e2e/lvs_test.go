@@ -48,6 +48,9 @@ func TestVirtualService(t *testing.T) {
 	g.quorate("lvs drain web 10.0.0.13", 105, "not a real server")
 	g.quorate("lvs set web --check http:/helth", 78, "404")
 	g.quorate("lvs set web --gateway 10.0.0.3", 78, "must be free")
+	g.quorate("lvs set web --nic eth9", 78, "cannot start on this node: 192.0.2.10: interface eth9")
+	g.quorate("lvs add far 203.0.113.1:80 --real 10.0.0.11", 78, "no route")
+	g.quorate("lvs add all 192.0.2.255:80 --real 10.0.0.11", 78, "broadcast")
 	g.quorate("lvs set web --interval 200ms", 0, "")
 	g.quorate("lvs weight web 10.0.0.11 2", 0, "weight 2")
 	g.answeredBy("web1", "web1", "web2")
@@ -71,6 +74,7 @@ func TestVirtualService(t *testing.T) {
 
 	// A second address with the same NAT server has to stay with the first.
 	g.quorate("lvs add shop 192.0.2.11:80 --real 10.0.0.12", 0, "shop is running on "+first)
+	g.quorate("lvs status shop", 0, "192.0.2.11:80 on "+first)
 
 	// A director that alone reaches no server gives up the address; a drain outlasts that.
 	g.quorate("lvs drain 10.0.0.11 --wait", 0, "no connections left")

@@ -4,7 +4,9 @@ package lvscmd
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -59,6 +61,7 @@ func (c *changer) change(ctx context.Context, title string, f func(*lvs.Setup) e
 // store makes a change and returns the directors' reports once all have it in force. There
 // are none with --dry-run and --no-wait.
 func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) (*cib.Element, error)) ([]lvshealth.Report, error) {
+	var placed []string // services whose address is new or changed
 	report, err := c.Run(ctx, func(root *cib.Element) (*edit.Change, error) {
 		want, err := f(root)
 		if err != nil {
@@ -71,10 +74,12 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 		c.setup, _ = lvs.Read(want)
 		change := &edit.Change{Title: title, Live: root, Want: want, Objections: objections(ctx, root, want, !c.DryRun && !c.Force)}
 		before, _ := lvs.Read(root)
+		placed = nil
 		for _, s := range c.setup.Services {
-			if old := before.Find(s.Name); old == nil || old.Get("address") != s.Get("address") {
-				virtual, _ := s.Floating()
-				change.Subject = lvs.NewEditor(want).Holder(virtual).ID()
+			old := before.Find(s.Name)
+			changed := func(setting string) bool { return old == nil || old.Get(setting) != s.Get(setting) }
+			if virtual, _ := s.Floating(); virtual.IsValid() && slices.ContainsFunc([]string{"address", "nic", "netmask", "floating"}, changed) {
+				change.Subject, placed = lvs.NewEditor(want).Holder(virtual).ID(), append(placed, s.Name)
 			}
 		}
 		return change, nil
@@ -82,7 +87,15 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 	if err != nil || report == nil || len(c.setup.Services) == 0 {
 		return nil, err
 	}
-	return c.await(ctx, func([]lvshealth.Report) string { return "" })
+	begun := time.Now()
+	return c.await(ctx, func(reports []lvshealth.Report) string {
+		for _, views := range lvshealth.ByService(reports) {
+			if slices.Contains(placed, views[0].Name) && holders(views) == "" && time.Since(begun) < holderNews {
+				return "the director that has the address"
+			}
+		}
+		return ""
+	})
 }
 
 func find(setup *lvs.Setup, name string) (*lvs.Service, error) {

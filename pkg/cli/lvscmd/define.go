@@ -107,7 +107,7 @@ connection sync and the kernel settings. It prints what the real servers need.
 			return err
 		}
 		ch.summarise(args[0], reports)
-		printAdvice(env.Stdout, *ch.setup.Find(args[0]), reports)
+		printAdvice(env.Stdout, ch.setup, args[0], reports)
 		return nil
 	}
 	return c
@@ -140,7 +140,7 @@ redefines it, --check replaces all checks, and an empty value restores a default
 		}
 		ch.summarise(args[0], reports)
 		if slices.ContainsFunc([]string{"real", "method", "address", "gateway"}, c.Flags().Changed) {
-			printAdvice(env.Stdout, *ch.setup.Find(args[0]), reports)
+			printAdvice(env.Stdout, ch.setup, args[0], reports)
 		}
 		return nil
 	}

@@ -4,15 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/check"
-	"github.com/quorate/quorate/pkg/echo"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
@@ -34,11 +30,8 @@ func objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 			}
 		}
 	}
-	known := lvs.NewEditor(live).Addresses()
-	for _, a := range lvs.NewEditor(want).Addresses() {
-		if probe && !slices.Contains(known, a) && inUse(ctx, a) {
-			out = append(out, fmt.Sprintf("%s answers a ping already; a floating address must be free (does keepalived still run?)", a))
-		}
+	if probe {
+		out = append(out, addressObjections(ctx, live, want)...)
 	}
 	return out
 }
@@ -86,22 +79,4 @@ func anyPasses(ctx context.Context, specs []check.Spec) error {
 		}
 	}
 	return err
-}
-
-// inUse reports whether an address in one of this node's networks belongs to a machine.
-func inUse(ctx context.Context, a netip.Addr) bool {
-	links, _ := net.Interfaces()
-	near := false
-	for _, l := range links {
-		addrs, _ := l.Addrs()
-		for _, own := range addrs {
-			if p, err := netip.ParsePrefix(own.String()); err == nil && p.Contains(a) {
-				if l.Flags&net.FlagLoopback != 0 {
-					return false // this node is also a real server of direct routing
-				}
-				near = true
-			}
-		}
-	}
-	return near && echo.Ask(ctx, a.String(), 1, 200*time.Millisecond) == nil
 }

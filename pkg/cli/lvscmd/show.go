@@ -38,7 +38,7 @@ func newShow(env *cli.Env) *cobra.Command {
 				return err
 			}
 			fmt.Fprintln(env.Stdout, commandOf(*s))
-			printAdvice(env.Stdout, *s, lvshealth.Read(doc.Root))
+			printAdvice(env.Stdout, setup, s.Name, lvshealth.Read(doc.Root))
 			return invalid
 		},
 	}
@@ -65,7 +65,8 @@ func commandOf(s lvs.Service) string {
 }
 
 // printAdvice says what to set up on the real servers.
-func printAdvice(w io.Writer, s lvs.Service, reports []lvshealth.Report) {
+func printAdvice(w io.Writer, setup lvs.Setup, name string, reports []lvshealth.Report) {
+	s := *setup.Find(name)
 	v, err := s.Compile()
 	if err != nil {
 		return
@@ -79,15 +80,20 @@ func printAdvice(w io.Writer, s lvs.Service, reports []lvshealth.Report) {
 	}
 	for _, method := range []ipvs.Forward{ipvs.Masq, ipvs.Route, ipvs.Tunnel} {
 		var hosts []string
+		var addresses []netip.Addr
 		for _, r := range v.Reals {
 			if r.Forward == method {
 				hosts, v.Service.Destinations = append(hosts, r.Host), append(v.Service.Destinations, r.Destination)
+				addresses = append(addresses, r.Addr.Addr())
 			}
 		}
 		if len(hosts) == 0 {
 			continue
 		}
-		purpose, commands, note := needs(s, v.Service.Addr.Addr(), method)
+		purpose, commands, note := needs(v.Service.Addr.Addr(), method)
+		if method == ipvs.Masq {
+			purpose, commands, note = natNeeds(setup, name, addresses, localNetworks())
+		}
 		fmt.Fprintf(w, "\nOn %s, %s (and make it permanent):\n    %s\n%s\n", strings.Join(hosts, ", "), purpose, strings.Join(commands, "\n    "), note)
 	}
 	if i := slices.IndexFunc(reports, func(r lvshealth.Report) bool { return r.Backend == "nftables" }); i >= 0 {
@@ -98,17 +104,34 @@ func printAdvice(w io.Writer, s lvs.Service, reports []lvshealth.Report) {
 	}
 }
 
-// needs returns what a real server needs for a forwarding method.
-func needs(s lvs.Service, vip netip.Addr, method ipvs.Forward) (purpose string, commands []string, note string) {
-	if method == ipvs.Masq {
-		note = "Clients in the real servers' own network cannot use NAT."
-		_, router := s.Floating()
-		if !router.IsValid() {
-			router = vip
-			note += fmt.Sprintf("\nIf the real servers are not in the network of %s, give them a floating router in\ntheirs instead: quorate lvs set %s --gateway FREE-ADDRESS", vip, s.Name)
-		}
-		return "route the replies through the active director", []string{"ip route replace default via " + router.String()}, note
+// natNeeds returns what the real servers of a NAT service need: a floating router in their
+// own network. That is the gateway of any service on the same address, or the address itself.
+func natNeeds(setup lvs.Setup, name string, servers []netip.Addr, nets networks) (purpose string, commands []string, note string) {
+	const route = "ip route replace default via "
+	purpose, note = "route the replies through the active director", "Clients in the real servers' own network cannot use NAT."
+	virtualOf := func(s lvs.Service) netip.Addr {
+		a, _ := netip.ParseAddrPort(s.Get("address"))
+		return a.Addr()
 	}
+	own := *setup.Find(name)
+	vip := virtualOf(own)
+	for _, s := range append([]lvs.Service{own}, setup.Services...) {
+		if _, gateway := s.Floating(); gateway.IsValid() && virtualOf(s) == vip {
+			return purpose, []string{route + gateway.String()}, note
+		}
+	}
+	remedy := fmt.Sprintf("quorate lvs set %s --gateway FREE-ADDRESS", name)
+	switch subnet, known := nets.around(vip); {
+	case !known:
+		note += fmt.Sprintf("\nIf the real servers are not in the network of %s, give them a floating router in\ntheirs instead: %s", vip, remedy)
+	case slices.ContainsFunc(servers, func(a netip.Addr) bool { return !subnet.Contains(a) }):
+		return purpose, []string{route + "FREE-ADDRESS"}, fmt.Sprintf("They are not in %s, so first give them a floating router in their own network:\n    %s\n%s", subnet, remedy, note)
+	}
+	return purpose, []string{route + vip.String()}, note
+}
+
+// needs returns what a real server needs for direct routing or a tunnel.
+func needs(vip netip.Addr, method ipvs.Forward) (purpose string, commands []string, note string) {
 	device, note := "lo", "The real servers must share a network segment with the directors."
 	if vip.Is4() {
 		commands = []string{"sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"}

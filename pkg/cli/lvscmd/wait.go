@@ -18,6 +18,8 @@ import (
 
 const (
 	pollEvery = 200 * time.Millisecond
+	// holderNews bounds the wait for a director to report an address that has started.
+	holderNews = 3 * time.Second
 	// progressEvery is the least time between two lines of progress.
 	progressEvery = 3 * time.Second
 )

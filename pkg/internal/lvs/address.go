@@ -55,6 +55,17 @@ func (e *Editor) Addresses() (out []netip.Addr) {
 	return out
 }
 
+// Interface returns the parameter nic of the resource that manages an address.
+func (e *Editor) Interface(ip netip.Addr) (nic string) {
+	e.Holder(ip).Walk(func(p *cib.Element) bool {
+		if addressOf(p) == ip {
+			nic = attribute(p, "instance_attributes", "nic")
+		}
+		return true
+	})
+	return nic
+}
+
 // Floating returns the addresses that the cluster moves for a service; either may be invalid.
 func (s Service) Floating() (virtual, gateway netip.Addr) {
 	if a, err := netip.ParseAddrPort(s.Get("address")); err == nil && strings.EqualFold(s.Get("floating"), "yes") {

@@ -28,10 +28,11 @@ func service(name, address string, settings ...string) Service {
 func TestMistakes(t *testing.T) {
 	for _, c := range [][3]string{
 		{"address", "192.0.2.10", "with a port"}, {"address", "0.0.0.0:80", "with a port"}, {"address", "192.0.2.10:0", "persistent"},
+		{"address", "127.0.0.1:80", "can move"}, {"gateway", "127.0.0.1", "second address"},
 		{"method", "direct", "nat, dr, tunnel"}, {"scheduler", "random", "one of rr"}, {"interval", "0", "at least 100ms"},
 		{"netmask", "33", "1 to 32"}, {"gateway", "2001:db8::1", "same family"}, {"sheduler", "rr", "no setting"},
 		{"real", "web1", "not an IP address"}, {"real", "2001:db8::1", "family"}, {"real", "192.0.2.10", "floating address"},
-		{"real", "10.0.0.1 weight=-1", "0 to 65535"}, {"real", "10.0.0.1:81 method=dr", "another port"}, {"fallback", "x", "fallback"},
+		{"real", "10.0.0.1 weight=-1", "0 to 65535"}, {"real", "10.0.0.1:81 method=dr", "use the method nat"}, {"fallback", "x", "fallback"},
 		{"check", "htp:/", "no kind"}, {"check", "http://host/x", "not a URL"}, {"check", "tcp:8080", "port=NUMBER"},
 		{"check", "http:/ expect=(", "regular expression"}, {"check", "http:/ expect=all well", "quote text"},
 		{"check", "http:/ status=2xx", "status codes"}, {"check", "http:'/\r\nX: y'", "control character"}, {"check", "external", "command is missing"},

@@ -181,8 +181,13 @@ func (s Service) compileSettings() (ldirectord.Virtual, error) {
 	action := v.oneOf("on-failure", "quiesce", "remove")
 	out.Quiescent = action == "quiesce" || action == "" && protocol != ipvs.UDP && k.Scheduler != "dh"
 	v.number("netmask", 1, k.Addr.Addr().BitLen())
-	v.yes("floating")
-	if g := v.host("gateway"); g.IsValid() && (g == k.Addr.Addr() || g.Is6() != (k.V6 || k.Addr.Addr().Is6())) {
+	if v.yes("floating") && k.Addr.Addr().IsLoopback() {
+		v.bad("address", "one that can move between directors")
+	}
+	if k.Mark == 0 && k.Addr.IsValid() && k.Addr.Port() == 0 && k.Persistent == 0 {
+		v.bad("address", "possible without --persistent TIME: port 0 stands for every port")
+	}
+	if g := v.host("gateway"); g.IsValid() && (g == k.Addr.Addr() || g.IsLoopback() || g.Is6() != (k.V6 || k.Addr.Addr().Is6())) {
 		v.bad("gateway", "a second address of the same family as the virtual one")
 	}
 	return out, v.err
@@ -205,8 +210,13 @@ func (s Service) compileServers(out *ldirectord.Virtual) error {
 		}
 		server := ldirectord.Real{Host: r.Addr.Addr().String(), Destination: r.destination(&out.Service, method)}
 		out.Drained[server.Addr] = r.Drained
-		if server.Addr == out.Service.Addr || server.Host == s.Get("gateway") {
+		switch k := out.Service; {
+		case server.Addr == k.Addr || server.Host == s.Get("gateway"):
 			return fmt.Errorf("real server %s has the floating address; give the server's own", server.Host)
+		case server.Addr.Addr().Is6() != (k.V6 || k.Addr.Addr().Is6()) && server.Forward != ipvs.Tunnel:
+			return fmt.Errorf("real server %s is not of the virtual address's family; only the method tunnel can mix IPv4 and IPv6", server.Host)
+		case server.Forward != ipvs.Masq && k.Mark == 0 && server.Addr.Port() != k.Addr.Port():
+			return fmt.Errorf("real server %s has another port than the service; leave the port out, or use the method nat", server.Addr)
 		}
 		checks := r.Checks
 		if len(checks) == 0 {

@@ -1,0 +1,84 @@
+package lvscmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/echo"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+)
+
+// addressObjections tries new and changed floating addresses on this node. One that cannot
+// start would drag the addresses that are tied to it from director to director.
+func addressObjections(ctx context.Context, live, want *cib.Element) (out []string) {
+	before, after := lvs.NewEditor(live), lvs.NewEditor(want)
+	nets := localNetworks()
+	for _, a := range after.Addresses() {
+		isNew, nic := before.Holder(a) == nil, after.Interface(a)
+		if !isNew && nic == before.Interface(a) {
+			continue
+		}
+		own, near := nets.around(a)
+		switch err := placeable(ctx, a, nic); {
+		case err != "":
+			out = append(out, fmt.Sprintf("the address cannot start on this node: %s; check the address and --nic", err))
+		case !isNew || !near:
+		case a.Is4() && own.Bits() < 31 && (a == own.Addr() || !own.Contains(a.Next())):
+			out = append(out, fmt.Sprintf("%s is the network or broadcast address of %s; choose another", a, own))
+		case !slices.Contains(nets.loopback, a) && echo.Ask(ctx, a.String(), 1, 200*time.Millisecond) == nil:
+			out = append(out, fmt.Sprintf("%s answers a ping already; a floating address must be free (does keepalived still run?)", a))
+		}
+	}
+	return out
+}
+
+// placeable returns the agent's reason why it finds no interface for an address, or "".
+func placeable(ctx context.Context, a netip.Addr, nic string) string {
+	var said strings.Builder
+	agent, _ := agents.Lookup("ocf", "quorate", "IPaddr2")
+	if agent.Run(ctx, "validate-all", agents.Env{Params: map[string]string{"ip": a.String(), "nic": nic}, Stdout: io.Discard, Stderr: &said}) == 0 {
+		return ""
+	}
+	reason, _, _ := strings.Cut(said.String(), "\n")
+	return strings.TrimPrefix(reason, "ocf-exit-reason:")
+}
+
+// networks are those of this node.
+type networks struct {
+	subnets []netip.Prefix
+	// loopback holds the virtual address if this node is also a real server of direct routing.
+	loopback []netip.Addr
+}
+
+func localNetworks() (n networks) {
+	links, _ := net.Interfaces()
+	for _, l := range links {
+		addrs, _ := l.Addrs()
+		for _, own := range addrs {
+			switch p, err := netip.ParsePrefix(own.String()); {
+			case err != nil:
+			case l.Flags&net.FlagLoopback != 0:
+				n.loopback = append(n.loopback, p.Addr())
+			case !p.IsSingleIP():
+				n.subnets = append(n.subnets, p.Masked())
+			}
+		}
+	}
+	return n
+}
+
+// around returns the subnet that contains an address.
+func (n networks) around(a netip.Addr) (netip.Prefix, bool) {
+	if i := slices.IndexFunc(n.subnets, func(p netip.Prefix) bool { return p.Contains(a) }); i >= 0 {
+		return n.subnets[i], true
+	}
+	return netip.Prefix{}, false
+}
