@@ -63,7 +63,8 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 				if r == nil || !r.is(rManaged) || r.top().isClone() {
 					continue
 				}
-				if active := slices.Contains(r.running, n); !active || state == "lost" {
+				// A failed address has to restart anyway, and its start could fail here.
+				if active := slices.Contains(r.running, n); !active || state == "lost" || r.is(rFailed) {
 					bans = append(bans, carrierBan{id, n.uname, carrierID + nic, active})
 				}
 			}
