@@ -4,6 +4,7 @@
 //	CGO_ENABLED=0 go test -exec "go run github.com/quorate/quorate/pkg/lab/vm/exec --modules ip_vs --loadable 'ip_vs_*'" ./pkg/ipvs
 //
 // The folder testdata comes along, and so do variables whose names begin with QUORATE_.
+// QUORATE_IN_VM tells a test that it may use the devices of its machine.
 package main
 
 import (
@@ -59,7 +60,7 @@ func run(args []string) (int, error) {
 	if err != nil && !os.IsNotExist(err) {
 		return 1, err
 	}
-	var env []string
+	env := []string{"QUORATE_IN_VM=1"}
 	for _, e := range os.Environ() {
 		if strings.HasPrefix(e, "QUORATE_") {
 			env = append(env, e)
