@@ -87,6 +87,7 @@ func TestCheck(t *testing.T) {
 		{resources(`<template id="t" class="ocf" provider="site" type="db"/><primitive id="r" template="t"/>`), "required parameter host"},
 		{dummy(set("meta_attributes", "target_role=Stopped owner=me")), "did you mean target-role?|info: "},
 		{dummy(`<operations><op id="o" name="montior" interval="often" timeout="20ms"/></operations>`), "did you mean monitor?|not a time|check the unit"},
+		{dummy(set("meta_attributes", "netwatch=false carrier-hold=short")), "not a time"},
 		{option("stonith-enable=false"), "did you mean stonith-enabled?"},
 		{option("stonith-enabled=flase"), "true or false"},
 		{option("fencing-enabled=false node-pending-timeout=2h last-lrm-refresh=1"), ""},

@@ -39,7 +39,7 @@ var (
 		migration-threshold failure-timeout release-timeout multiple-active restart-type allow-migrate allow-unhealthy-nodes description
 		clone-max clone-min clone-node-max globally-unique interleave notify ordered collocated promotable
 		promoted-max promoted-node-max master-max master-node-max container container-attribute-target
-		remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate`))
+		remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate netwatch carrier-hold`))
 	operationOptions = options(strings.Fields(`timeout interval interval-origin start-delay on-fail enabled record-pending
 		role role_after_failure requires description depth OCF_CHECK_LEVEL`))
 )
@@ -87,7 +87,7 @@ func (c *checker) option(object *cib.Element, p pair, known options) {
 
 // duration checks the times of operations, where a wrong unit is a common mistake.
 func (c *checker) duration(object *cib.Element, p pair) {
-	if p.value == "" || !slices.Contains([]string{"timeout", "interval", "start-delay", "release-timeout"}, p.name) {
+	if p.value == "" || !slices.Contains([]string{"timeout", "interval", "start-delay", "release-timeout", "carrier-hold"}, p.name) {
 		return
 	}
 	switch d, err := cib.ParseInterval(p.value); {
