@@ -46,6 +46,10 @@ func ResolveOptions(root *Element, options map[string]string) {
 // which is so for schema 4.0 only.
 func IsPacemaker3(root *Element) bool { return root.Get("validate-with") == "pacemaker-4.0" }
 
+// UtilizationPrefix turns the name of a transient capacity into that of a node
+// attribute, which is how a running cluster keeps it.
+const UtilizationPrefix = "#utilization-"
+
 // Presence is what the attribute in_ccm or crmd of a node_state says.
 type Presence struct {
 	Up bool

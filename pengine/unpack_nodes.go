@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -96,7 +97,16 @@ func (s *scheduler) nodeAttrs(e *cib.Element, n *node, overwrite bool) {
 		n.attrs["#site-name"] = s.clusterName
 	}
 	// Transient capacities come second, and replace the configured ones.
-	if more := s.unpackAmounts(e, d, nil); n.capacity == nil {
+	var more amounts
+	for k, v := range got {
+		if name, ok := strings.CutPrefix(k, cib.UtilizationPrefix); ok {
+			if more == nil {
+				more = amounts{}
+			}
+			more[name] = int(clampScore(parseInt(v)))
+		}
+	}
+	if more = s.unpackAmounts(e, d, more); n.capacity == nil {
 		n.capacity = more
 	} else {
 		maps.Copy(n.capacity, more)

@@ -116,3 +116,14 @@ func TestDatesOfHeartbeat2(t *testing.T) {
 		}
 	}
 }
+
+func TestTransientUtilization(t *testing.T) {
+	path := useShadow(t)
+	answers(t, 0, "", "crm_attribute", "-N", "n1", "-z", "-n", "cpu", "-v", "2")
+	answers(t, 0, "", "crm_attribute", "-N", "n1", "-z", "-l", "reboot", "-n", "cpu", "-v", "4")
+	answers(t, 0, "value=2", "crm_attribute", "-N", "n1", "-z", "-n", "cpu", "-G")
+	answers(t, 0, "value=4", "crm_attribute", "-N", "n1", "-z", "-t", "status", "-n", "cpu", "-G")
+	answers(t, 0, "n1 capacity: cpu=4", "crm_simulate", "-U", "-x", path)
+	answers(t, 0, "", "crm_attribute", "-N", "n1", "-z", "-l", "reboot", "-n", "cpu", "-D")
+	answers(t, 0, "n1 capacity: cpu=2", "crm_simulate", "-U", "-x", path)
+}

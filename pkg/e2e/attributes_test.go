@@ -72,6 +72,13 @@ func TestAttributes(t *testing.T) {
 			t.Errorf("crm_master -G: %q", got)
 		}
 	})
+	c.sub("transient utilization", func(t *testing.T, c *cluster) {
+		c.ok("litsha23", "attrd_updater", "-z", "-n", "cpu", "-U", "4", "-N", "litsha21")
+		c.says("litsha22", []string{"crm_simulate", "-LU"}, "litsha21 capacity: cpu=4")
+		c.says("litsha22", []string{"crm_attribute", "-z", "-l", "reboot", "-N", "litsha21", "-n", "cpu", "-G"}, "name=cpu value=4")
+		c.ok("litsha22", "crm_attribute", "-z", "-l", "reboot", "-N", "litsha21", "-n", "cpu", "-D")
+		c.says("litsha22", []string{"crm_simulate", "-LU"}, "Original: litsha21 capacity:\n")
+	})
 	c.sub("attributes of any node from any node", func(t *testing.T, c *cluster) {
 		c.ok("litsha23", "attrd_updater", "-n", "probe", "-U", "7", "-N", "litsha21")
 		c.ok("litsha22", "attrd_updater", "-n", "probe", "-B", "8", "-d", "100ms")

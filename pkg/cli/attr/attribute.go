@@ -95,7 +95,7 @@ what agents use. With CIB_file in the environment it works on that file.`,
 	cli.Optional(f, "promotion", ownInstance)
 	f.FuncP("default", "d", "with -G: the `VALUE` to print if it is not set", func(v string) error { c.fallback = &v; return nil })
 	f.StringVarP(&c.section, "type", "t", "", "`SECTION`: crm_config, rsc_defaults, op_defaults, tickets, nodes, status")
-	f.BoolVarP(&c.utilization, "utilization", "z", false, "a utilization attribute of the node")
+	f.BoolVarP(&c.utilization, "utilization", "z", false, "a utilization attribute of the node; transient with -l reboot")
 	return cmd
 }
 
@@ -155,8 +155,8 @@ func (c *call) place(ctx context.Context, doc *source.Document) (place, error) {
 		return place{}, c.t.Refuse(cli.ExitNoSuchObject, "crm_attribute: Could not map name=%s to a UUID", name)
 	case options:
 		return p, nil
-	case section == "status" && !c.utilization:
-		return statusPlace(doc.Root, id, uname), nil
+	case section == "status":
+		return statusPlace(doc.Root, id, uname, c.utilization), nil
 	}
 	return nodePlace(id, uname, c.utilization), nil
 }
@@ -165,7 +165,7 @@ func (c *call) place(ctx context.Context, doc *source.Document) (place, error) {
 // document, which follows it a moment later.
 func (c *call) values(ctx context.Context, doc *source.Document, p place) (out []client.AttrValue) {
 	if managed(doc, p) && c.id == "" && c.set == "" {
-		if all, err := attrsOf(ctx, c.t.Env, p.node); err == nil {
+		if all, err := attrsOf(ctx, c.t.Env, p.node, c.utilization); err == nil {
 			return slices.DeleteFunc(all, func(a client.AttrValue) bool { return !c.means(a.Name) })
 		}
 	}

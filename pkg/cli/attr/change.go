@@ -38,7 +38,7 @@ func (c *call) update(ctx context.Context, doc *source.Document, p place) error 
 
 func (c *call) updateOne(ctx context.Context, doc *source.Document, p place, name string) error {
 	if managed(doc, p) {
-		return updateManaged(ctx, c.t.Env, p.node, &client.AttrUpdate{Name: name, Value: &c.value, Set: c.set})
+		return updateManaged(ctx, c.t.Env, p.node, &client.AttrUpdate{Name: managedName(name, c.utilization), Value: &c.value, Set: c.set})
 	}
 	if p.scope == "status" && stateOf(doc.Root, p) == nil {
 		return c.notSet(p, name, fmt.Errorf("%w: there is no state of node %s", cib.ErrNoSuchObject, p.node))
@@ -95,7 +95,7 @@ func (c *call) remove(ctx context.Context, doc *source.Document, p place) error 
 	}
 	if managed(doc, p) {
 		for _, name := range c.names(ctx, doc, p) {
-			if err := updateManaged(ctx, c.t.Env, p.node, &client.AttrUpdate{Name: name, Set: c.set}); err != nil {
+			if err := updateManaged(ctx, c.t.Env, p.node, &client.AttrUpdate{Name: managedName(name, c.utilization), Set: c.set}); err != nil {
 				return err
 			}
 		}

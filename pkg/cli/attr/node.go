@@ -66,8 +66,16 @@ func updateManaged(ctx context.Context, env *cli.Env, node string, u *client.Att
 	return err
 }
 
-// attrsOf returns what the attribute manager of a node has.
-func attrsOf(ctx context.Context, env *cli.Env, node string) ([]client.AttrValue, error) {
+// managedName returns the name under which the attribute manager keeps a value.
+func managedName(name string, utilization bool) string {
+	if utilization {
+		return cib.UtilizationPrefix + name
+	}
+	return name
+}
+
+// attrsOf returns the attributes or the capacities that the attribute manager of a node has.
+func attrsOf(ctx context.Context, env *cli.Env, node string, utilization bool) ([]client.AttrValue, error) {
 	c, err := client.Dial(env.RunDir)
 	if err != nil {
 		return nil, err
@@ -77,5 +85,12 @@ func attrsOf(ctx context.Context, env *cli.Env, node string) ([]client.AttrValue
 	if err != nil {
 		return nil, err
 	}
-	return r.Attrs, nil
+	var out []client.AttrValue
+	for _, a := range r.Attrs {
+		var capacity bool
+		if a.Name, capacity = strings.CutPrefix(a.Name, cib.UtilizationPrefix); capacity == utilization {
+			out = append(out, a)
+		}
+	}
+	return out, nil
 }

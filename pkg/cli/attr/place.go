@@ -47,8 +47,11 @@ func nodePlace(id, name string, utilization bool) place {
 }
 
 // statusPlace returns where a document shows a node's transient attributes.
-func statusPlace(root *cib.Element, id, name string) place {
+func statusPlace(root *cib.Element, id, name string, utilization bool) place {
 	p := place{"status", [][2]string{{"status", ""}, {"node_state", id}}, "instance_attributes", "status-" + id, name, false}
+	if utilization {
+		p.setTag, p.setID = "utilization", p.setID+"-utilization"
+	}
 	// Old documents have other ids than the node's there.
 	p.path = append(p.path, [2]string{"transient_attributes", cmp.Or(p.parent(root).First("transient_attributes").ID(), id)})
 	return p

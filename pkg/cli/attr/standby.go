@@ -42,7 +42,7 @@ func (c *call) standby(ctx context.Context) error {
 		return err
 	}
 	id, name := nodeID(doc.Root, permanent.node)
-	transient := statusPlace(doc.Root, id, name)
+	transient := statusPlace(doc.Root, id, name, false)
 	switch c.verb {
 	case update:
 		return c.update(ctx, doc, permanent)

@@ -20,7 +20,7 @@ type updater struct {
 	// command is the one given last, as its short option.
 	command                       byte
 	name, value, delay, set, node string
-	all, private                  bool
+	all, private, utilization     bool
 }
 
 // NewAttrdUpdater returns the command attrd_updater.
@@ -54,6 +54,7 @@ that long, and then those of all nodes together.`,
 	f.StringVarP(&u.node, "node", "N", "", "`NAME` of the node")
 	f.BoolVarP(&u.all, "all", "A", false, "with -Q: of all nodes")
 	f.BoolVarP(&u.private, "private", "p", false, "never write a new attribute to the CIB")
+	f.BoolVarP(&u.utilization, "utilization", "z", false, "a capacity of the node instead of an attribute")
 	f.StringP("lifetime", "l", "", "accepted and ignored: they vanish when the node leaves")
 	cli.Alias(f, "lifetime", "section", "S")
 	f.BoolP("quiet", "q", false, "accepted and ignored")
@@ -71,7 +72,7 @@ func (u *updater) run(ctx context.Context) error {
 	case u.command == 'Q':
 		return u.print(ctx)
 	}
-	req := &client.AttrUpdate{Name: u.name, Keep: u.command == 'Y', Private: u.private, Set: u.set, Refresh: u.command == 'R'}
+	req := &client.AttrUpdate{Name: managedName(u.name, u.utilization), Keep: u.command == 'Y', Private: u.private, Set: u.set, Refresh: u.command == 'R'}
 	if u.command == 'U' {
 		req.Value = &u.value
 	}
@@ -114,7 +115,7 @@ func (u *updater) print(ctx context.Context) error {
 	}
 	found := false
 	for _, n := range nodes {
-		attrs, err := attrsOf(ctx, u.t.Env, n)
+		attrs, err := attrsOf(ctx, u.t.Env, n, u.utilization)
 		if err != nil && (one == "" || strings.EqualFold(n, one)) {
 			return err
 		}

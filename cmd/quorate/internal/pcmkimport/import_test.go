@@ -25,7 +25,8 @@ func document(resources string) string {
 <nodes><node id="1" uname="N1"/><node id="2" uname="n2"/></nodes>
 <resources><primitive id="app" class="systemd" type="app"/>` + resources + `</resources>
 <constraints><rsc_location id="l" rsc="app" node="N1" score="5"/></constraints></configuration>
-<status><node_state id="2" uname="n2"><transient_attributes id="2"><instance_attributes id="s"><nvpair id="s1" name="site" value="it's"/></instance_attributes></transient_attributes></node_state></status></cib>`
+<status><node_state id="2" uname="n2"><transient_attributes id="2"><instance_attributes id="s"><nvpair id="s1" name="site" value="it's"/><nvpair id="s2" name="shutdown_mode" value="fast"/><nvpair id="s3" name="shutdown" value="0"/><nvpair id="s4" name="#utilization-ram" value="8"/></instance_attributes>
+<utilization id="u"><nvpair id="u1" name="cpu" value="4"/></utilization></transient_attributes></node_state></status></cib>`
 }
 
 // run imports into dir/out.
@@ -123,8 +124,11 @@ func TestFiles(t *testing.T) {
 
 func TestStatusScript(t *testing.T) {
 	dir := t.TempDir()
-	if code, said := run(t, dir, pair, document(""), "--status-script"); code != 0 || !strings.Contains(said, `-N 'n2' -n 'site' -v 'it'\''s'`) || exists(dir+"/out") {
-		t.Errorf("%d:\n%s", code, said)
+	code, said := run(t, dir, pair, document(""), "--status-script")
+	for _, want := range []string{`-N 'n2' -n 'site' -v 'it'\''s'`, `'shutdown_mode' -v 'fast'`, `-n 'cpu' -z -v '4'`, `-n 'ram' -z -v '8'`} {
+		if code != 0 || !strings.Contains(said, want) || strings.Contains(said, "'shutdown'") || exists(dir+"/out") {
+			t.Fatalf("want %s, got %d:\n%s", want, code, said)
+		}
 	}
 }
 

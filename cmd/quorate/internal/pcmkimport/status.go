@@ -23,12 +23,17 @@ func statusCommands(root *cib.Element) string {
 	var b strings.Builder
 	status := root.First("status")
 	for _, n := range status.All("node_state") {
-		for _, set := range n.First("transient_attributes").All("instance_attributes") {
+		transient := n.First("transient_attributes")
+		for _, set := range slices.Concat(transient.All("instance_attributes"), transient.All("utilization")) {
 			for _, nv := range set.All("nvpair") {
-				if name := nv.Get("name"); !bookkeeping(name) {
-					attribute := `"$@" crm_attribute -l reboot -N ` + quote(strings.ToLower(n.Get("uname"))) + " -n " + quote(name)
-					fmt.Fprintf(&b, "%s -G >/dev/null 2>&1 ||\n\t%[1]s -v %s\n", attribute, quote(nv.Get("value")))
+				name, capacity := strings.CutPrefix(nv.Get("name"), cib.UtilizationPrefix)
+				attribute := `"$@" crm_attribute -l reboot -N ` + quote(strings.ToLower(n.Get("uname"))) + " -n " + quote(name)
+				if capacity || set.Name == "utilization" {
+					attribute += " -z"
+				} else if bookkeeping(name) {
+					continue
 				}
+				fmt.Fprintf(&b, "%s -G >/dev/null 2>&1 ||\n\t%[1]s -v %s\n", attribute, quote(nv.Get("value")))
 			}
 		}
 	}
@@ -50,8 +55,8 @@ func (c *conversion) checkStatus() {
 
 // bookkeeping reports whether a transient attribute is the cluster manager's own.
 func bookkeeping(name string) bool {
-	return slices.ContainsFunc([]string{"#feature-set", "#digests-", "#node-unfenced", "fail-count-", "last-failure-", "shutdown", "terminate", "probe_complete"},
-		func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	return slices.Contains([]string{"#feature-set", "#node-unfenced", "shutdown", "terminate", "probe_complete"}, name) ||
+		slices.ContainsFunc([]string{"#digests-", "fail-count-", "last-failure-"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 // quote makes one word of a text for the shell.
