@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -408,6 +409,8 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	m.told(l, place, r)
 	switch name := r.Op.Name; {
 	case r.Refused:
+	case r.RC == lrm.ErrInstalled && name != "stop" && r.ExitReason != "" && !strings.HasSuffix(r.ExitReason, lrm.ErrNotFound.Error()):
+		m.log(slog.LevelError, "ResourceManager", "%s cannot run on this node: %s", l.Resources[place].Script, r.ExitReason)
 	case r.RC == lrm.ErrInstalled && name != "stop":
 		m.log(slog.LevelError, "ResourceManager", "Cannot locate resource script %s (neither resource.d nor init.d has it, and it is not built in)", l.Resources[place].Script)
 	case name == "start" && ok:

@@ -315,10 +315,11 @@ func TestScripts(t *testing.T) {
 	op := lrm.Op{Resource: "web_10_0_0_1", Name: "monitor"}
 	n.Result(n.now, &lrm.Result{Op: op, RC: lrm.ErrInstalled, Status: lrm.Done})
 	op.Name = "start"
+	n.Result(n.now, &lrm.Result{Op: op, RC: lrm.ErrInstalled, Status: lrm.Done, ExitReason: "no such device"})
 	n.Executing(n.now, &op)
 	n.Result(n.now, &lrm.Result{Op: op, Output: "Starting web\n\nready\n", Status: lrm.Done})
 	n.take()
-	n.inOrder(t, "Cannot locate resource script web", "/etc/ha.d/resource.d/web: Starting web", "/etc/ha.d/resource.d/web: ready")
+	n.inOrder(t, "Cannot locate resource script web", "web cannot run on this node: no such device", "/etc/ha.d/resource.d/web: Starting web", "/etc/ha.d/resource.d/web: ready")
 }
 
 // TestManual: a lost node's lines raise the alarm, and hb_takeover takes them.
