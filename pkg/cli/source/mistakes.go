@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/limits"
@@ -24,6 +25,24 @@ func sendable(op cib.Op) (cib.Op, error) {
 		return op, cli.Exitf(cli.ExitDataErr, "%w; nothing was changed", err)
 	}
 	return op, nil
+}
+
+// Mistakes returns what a cluster would say about the configuration in a file. Only an
+// exceeded limit is an error: an agent may well be installed only on the nodes that use it.
+func Mistakes(ctx context.Context, root *cib.Element, file string) (ds []diag.Diagnostic) {
+	for _, x := range limits.Exceeded(root) {
+		ds = append(ds, diag.New(file, x.Line, diag.Error, "", x.Error()))
+	}
+	if ds != nil {
+		return ds
+	}
+	for _, f := range configcheck.Check(ctx, root, new(agentmeta.Catalog)) {
+		if f.Severity != diag.Info {
+			f.Severity = diag.Warning
+			ds = append(ds, f.In(file))
+		}
+	}
+	return ds
 }
 
 // tellMistakes shows a person the mistakes that an edit of a file has brought. Programs

@@ -78,6 +78,9 @@ func (c *command) run(ctx context.Context) error {
 		return err
 	}
 	conv := convert(c.input)
+	if diag.Refusal(conv.findings) == nil {
+		conv.findings = append(conv.findings, source.Mistakes(ctx, c.root, c.cibFile)...)
+	}
 	key := conv.authkeys(filepath.Join(c.configDir, "authkeys"))
 	for _, d := range conv.findings {
 		fmt.Fprintln(c.env.Stderr, d)

@@ -16,16 +16,19 @@ const (
 
 // unsupportedAgents says why resources of a type cannot be taken over, and what to do.
 var unsupportedAgents = map[string][2]string{
-	"controld":     {"runs DLM, which needs Corosync", stay},
-	"dlm":          {"runs DLM, which needs Corosync", stay},
-	"lvmlockd":     {needsDLM, stay},
-	"clvm":         {needsDLM, stay},
-	"clvmd":        {needsDLM, stay},
-	"cmirrord":     {needsDLM, stay},
-	"o2cb":         {needsDLM, stay},
-	"remote":       {"is a remote node, and Pacemaker Remote is not supported", stay},
-	"fence_sbd":    {"fences through sbd disks, which are not supported", "replace it by a power fence device or by watchdog-only sbd first"},
-	"external/sbd": {"fences through sbd disks, which are not supported", "replace it by a power fence device or by watchdog-only sbd first"},
+	"controld":         {"runs DLM, which needs Corosync", stay},
+	"dlm":              {"runs DLM, which needs Corosync", stay},
+	"lvmlockd":         {needsDLM, stay},
+	"clvm":             {needsDLM, stay},
+	"clvmd":            {needsDLM, stay},
+	"cmirrord":         {needsDLM, stay},
+	"o2cb":             {needsDLM, stay},
+	"remote":           {"is a remote node, and Pacemaker Remote is not supported", stay},
+	"fence_watchdog":   {"is Pacemaker's stand-in for the watchdog", "remove it and its fencing levels first; stonith-watchdog-timeout then applies to every node"},
+	"corosync-notifyd": {"needs Corosync", "remove it first; alert agents report the same events"},
+	"fence_scsi":       {"uses fence_scsi, which asks Corosync for the keys of the nodes", "replace it by fence_mpath or a power fence device first"},
+	"fence_sbd":        {"fences through sbd disks, which are not supported", "replace it by a power fence device or by watchdog-only sbd first"},
+	"external/sbd":     {"fences through sbd disks, which are not supported", "replace it by a power fence device or by watchdog-only sbd first"},
 }
 
 // checkConfiguration finds what this program cannot run.
@@ -65,14 +68,11 @@ func (c *conversion) checkResource(r *cib.Element) {
 	refuse := func(e *cib.Element, why, remedy string) {
 		c.inCIB(diag.Error, e.Line, remedy, "resource %s %s", r.ID(), why)
 	}
-	if u, ok := unsupportedAgents[r.Get("type")]; ok {
+	if u, ok := unsupportedAgents[strings.TrimSuffix(r.Get("type"), ".service")]; ok {
 		refuse(r, u[0], u[1])
 	}
 	if class := r.Get("class"); class == "nagios" || class == "upstart" {
 		refuse(r, "has the class "+class+", which is not supported", "use an OCF agent or a systemd unit")
-	}
-	if r.Get("type") == "fence_scsi" {
-		refuse(r, "uses fence_scsi, which asks Corosync for the keys of the nodes", "replace it by fence_mpath or a power fence device first")
 	}
 	r.Walk(func(nv *cib.Element) bool {
 		switch name, value := nv.Get("name"), nv.Get("value"); {

@@ -4,6 +4,7 @@ package pcmkimport
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -74,11 +75,25 @@ func (c *conversion) directive(name string, words ...string) {
 }
 
 func (c *conversion) inCorosync(s diag.Severity, line int, remedy, format string, a ...any) {
-	c.findings = append(c.findings, diag.New(c.corosyncFile, line, s, remedy, fmt.Sprintf(format, a...)))
+	if d := diag.New(c.corosyncFile, line, s, remedy, fmt.Sprintf(format, a...)); !slices.Contains(c.findings, d) {
+		c.findings = append(c.findings, d)
+	}
 }
 
 func (c *conversion) inCIB(s diag.Severity, line int, remedy, format string, a ...any) {
 	c.findings = append(c.findings, diag.New(c.cibFile, line, s, remedy, fmt.Sprintf(format, a...)))
+}
+
+// on reads a switch of corosync.conf, which is off unless it is set.
+func (c *conversion) on(s *section, path string) bool {
+	switch v := s.get(path); v.text {
+	case "1", "yes", "on":
+		return true
+	case "", "0", "no", "off":
+	default:
+		c.inCorosync(diag.Error, v.line, "correct it; a comment needs a line of its own", "%s is %q, which is neither on nor off", path, v.text)
+	}
+	return false
 }
 
 // number reads a setting of corosync.conf that has a default.

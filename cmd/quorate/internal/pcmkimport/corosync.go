@@ -19,8 +19,6 @@ type setting struct {
 	line int
 }
 
-func (s setting) on() bool { return s.text == "1" || s.text == "yes" || s.text == "on" }
-
 // parseCorosync reads the syntax of corosync.conf(5). Errors never quote a line,
 // which may hold the key.
 func parseCorosync(text, file string) (*section, error) {

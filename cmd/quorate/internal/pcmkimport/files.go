@@ -53,7 +53,7 @@ func (c *conversion) authkeys(path string) file {
 // protects reports whether crypto_hash or crypto_cipher is in use; secauth implies both.
 func (c *conversion) protects(path string) bool {
 	v := c.corosync.get(path).text
-	return v != "none" && (v != "" || c.corosync.get("totem.secauth").on())
+	return v != "none" && (v != "" || c.on(c.corosync, "totem.secauth"))
 }
 
 // corosyncKey returns the key that all nodes share, or nil. One that is not in use

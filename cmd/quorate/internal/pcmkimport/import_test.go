@@ -46,6 +46,7 @@ func TestMembership(t *testing.T) {
 	for _, c := range []struct{ corosync, want, not string }{
 		{pair, "node n1\nnode n2\n|deadtime 10\n|ucast eth1 192.0.2.2\n|ucast6 eth2 2001:db8::1\n|env quorum=majority|watchdog /dev/watchdog\n", "weight"},
 		{pair, `not in maintenance mode|--status-script|key is random`, "error"},
+		{pair + "quorum { expected_votes: 3; device { net { host: 192.0.2.9 } } }", "arbiter arbiter", "expected_votes"},
 		{pair + "quorum { two_node: 1 }", "wait_for_all has no equivalent", "quorum=majority"},
 		{pair + "quorum { auto_tie_breaker: 1; auto_tie_breaker_node: highest }", "weight n2 101\n|quorum=majority", "weight n1"},
 		{pair + "totem { token: 30000; cluster_name: my shop }", "deadtime 66\n|initdead 132\n|cluster my_shop\n", "error"},
@@ -63,6 +64,23 @@ func TestMembership(t *testing.T) {
 	}
 }
 
+func TestNodesWithoutNameAndID(t *testing.T) {
+	const list = "nodelist { node { ring0_addr: 192.0.2.1 } node { ring0_addr: 192.0.2.2 } }"
+	for totem, ids := range map[string][2]string{"": {"3221225985", "3221225986"}, "clear_node_high_bit: yes": {"1073742337", "1073742338"}} {
+		doc := strings.NewReplacer(`node id="1"`, `node id="`+ids[0]+`"`, `node id="2"`, `node id="`+ids[1]+`"`).Replace(document(""))
+		if code, said := run(t, t.TempDir(), list+"totem {"+totem+"}", doc, "--dry-run"); code != 0 || !strings.Contains(said, "node n1\nnode n2\n") {
+			t.Errorf("%q: %d\n%s", totem, code, said)
+		}
+	}
+}
+
+func TestMissingAgentIsNamed(t *testing.T) {
+	code, said := run(t, t.TempDir(), pair, document(`<primitive id="r" class="ocf" provider="shop" type="Till"/>`))
+	if code != 0 || !strings.Contains(said, ":4: warning: resource r: agent ocf:shop:Till is not installed") {
+		t.Errorf("%d:\n%s", code, said)
+	}
+}
+
 func TestRefusalWritesNothing(t *testing.T) {
 	with := func(set, name, value string) string {
 		return `<primitive id="r" class="ocf" provider="heartbeat" type="X"><` + set + ` id="rs"><nvpair id="rn" name="` + name + `" value="` + value + `"/></` + set + `></primitive>`
@@ -73,6 +91,10 @@ func TestRefusalWritesNothing(t *testing.T) {
 		{pair, with("meta_attributes", "remote-node", "vm"), "guest node vm"},
 		{pair, `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/>`, "remote node"},
 		{pair, `<primitive id="r" class="stonith" type="external/sbd"/>`, "sbd disks"},
+		{pair, `<primitive id="r" class="systemd" type="dlm.service"/>`, "runs DLM"},
+		{pair, `<primitive id="watchdog" class="stonith" type="fence_watchdog"/>`, "stonith-watchdog-timeout"},
+		{pair, with("instance_attributes", "big", strings.Repeat("x", 70_000)), ":4: error"},
+		{"quorum { two_node: 1 # a pair }" + pair, "", "corosync.conf:2: error: quorum.two_node"},
 		{pair, `<bundle id="b"><podman image="i"/></bundle>`, "b is a bundle"},
 		{pair, `<primitive id="r"/>`, ":4: error"},
 		{"", "", "no link"},

@@ -2,6 +2,7 @@ package pcmkimport
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -44,6 +45,9 @@ func (c *conversion) readNodes() {
 		for i := range n.addrs {
 			n.addrs[i] = s.get(fmt.Sprintf("ring%d_addr", i)).text
 		}
+		if n.id == "" {
+			n.id = c.automaticID(n.addrs[0])
+		}
 		if i := slices.IndexFunc(configured, func(e *cib.Element) bool { return e.ID() == n.id }); i >= 0 {
 			n.name = cmp.Or(n.name, configured[i].Get("uname"))
 		}
@@ -74,10 +78,25 @@ func (c *conversion) readNodes() {
 	}
 	for _, n := range c.nodes {
 		c.directive("node", n.name)
-		if _, own := c.locate(n.addrs[0]); own && n.name != c.hostname {
-			c.inCorosync(diag.Warning, n.line, "start the daemon with: quorate run --node "+n.name, "this machine is node %s, but uname -n says %s", n.name, c.hostname)
+		if _, own := c.locate(n.addrs[0]); own && n.name != "" && n.name != c.hostname {
+			c.inCorosync(diag.Warning, n.line, "Quorate does not start until you change the host name, or add --node "+n.name+" to ExecStart with: systemctl edit --full quorate",
+				"this machine is node %s, but uname -n says %s", n.name, c.hostname)
 		}
 	}
+}
+
+// automaticID returns the id that Corosync gives a node without nodeid: its IPv4
+// address as a number.
+func (c *conversion) automaticID(host string) string {
+	addr, err := netip.ParseAddr(host)
+	if err != nil || !addr.Is4() {
+		return ""
+	}
+	id := binary.BigEndian.Uint32(addr.AsSlice())
+	if c.on(c.corosync, "totem.clear_node_high_bit") {
+		id &^= 1 << 31
+	}
+	return fmt.Sprint(id)
 }
 
 func (c *conversion) hasNode(name string) bool {
@@ -112,7 +131,7 @@ func (c *conversion) links() (first string) {
 		}
 		switch group := s.get("mcastaddr").text; {
 		case len(peers) > 0:
-		case group != "" && !s.get("broadcast").on():
+		case group != "" && !c.on(s, "broadcast"):
 			c.directive(byFamily("mcast", group), iface, group, strconv.Itoa(hacf.DefaultPort), strconv.Itoa(c.number(s, "ttl", 1)), "0")
 		default:
 			c.directive("bcast", iface)
@@ -168,8 +187,10 @@ func (c *conversion) interfaceOf(n int, hosts []string) (found string) {
 // quorum carries over who has quorum in a partition.
 func (c *conversion) quorum(iface string) {
 	device := len(c.corosync.all("quorum", "device")) > 0
-	favoured := c.tieBreaker()
+	favoured, pair := c.tieBreaker(), c.on(c.corosync, "quorum.two_node")
+	votes := 0
 	for _, n := range c.nodes {
+		votes += n.votes
 		weight := n.votes * voteWeight
 		if n.name == favoured {
 			weight++
@@ -180,30 +201,31 @@ func (c *conversion) quorum(iface string) {
 	}
 	if device {
 		c.quorumDevice(iface)
-	} else if len(c.nodes) == 2 && (favoured != "" || !c.corosync.get("quorum.two_node").on() && c.options["no-quorum-policy"] != "ignore") {
+		votes++
+	} else if len(c.nodes) == 2 && (favoured != "" || !pair && c.options["no-quorum-policy"] != "ignore") {
 		c.directive("env", "quorum=majority")
 	}
 	for _, o := range [][2]string{
 		{"wait_for_all", "a node that starts waits for the others for initdead; with fencing, one of a pair then waits for stonith_admin --confirm"},
-		{"last_man_standing", "remove lost nodes from the voters with hb_delnode"},
-		{"allow_downscale", "remove nodes from the voters with hb_delnode"},
+		{"last_man_standing", "remove a lost node with quorate node remove"},
+		{"allow_downscale", "remove a node with quorate node remove"},
 	} {
-		v := c.corosync.get("quorum." + o[0])
-		if o[0] == "wait_for_all" && v.line == 0 {
-			v = c.corosync.get("quorum.two_node") // which implies it
+		path := "quorum." + o[0]
+		if o[0] == "wait_for_all" && c.corosync.get(path).line == 0 {
+			path = "quorum.two_node" // which implies it
 		}
-		if v.on() {
-			c.inCorosync(diag.Warning, v.line, o[1], "%s has no equivalent", o[0])
+		if c.on(c.corosync, path) {
+			c.inCorosync(diag.Warning, c.corosync.get(path).line, o[1], "%s has no equivalent", o[0])
 		}
 	}
-	if v := c.corosync.get("quorum.expected_votes"); v.line != 0 && v.text != strconv.Itoa(len(c.nodes)) {
+	if v := c.corosync.get("quorum.expected_votes"); v.line != 0 && v.text != strconv.Itoa(votes) {
 		c.inCorosync(diag.Warning, v.line, "check the node and weight lines", "expected_votes is not carried over: quorum is a majority of the voters in ha.cf")
 	}
 }
 
 // tieBreaker returns the node whose half wins an even split, or "".
 func (c *conversion) tieBreaker() string {
-	if !c.corosync.get("quorum.auto_tie_breaker").on() || len(c.nodes) == 0 {
+	if !c.on(c.corosync, "quorum.auto_tie_breaker") || len(c.nodes) == 0 {
 		return ""
 	}
 	byID := func(a, b node) int { return cmp.Or(len(a.id)-len(b.id), strings.Compare(a.id, b.id)) }
