@@ -62,7 +62,7 @@ func Parse(r io.Reader, file string) (*link.Keys, []diag.Diagnostic, error) {
 		return nil, nil, fmt.Errorf("%s has more than %d bytes: this is no authkeys. %w", file, maxSize, ErrConfig)
 	}
 	p := &parser{file: file, keys: &link.Keys{Sign: -1, ByID: make(map[int]link.Key)}, lines: make(map[int]int)}
-	for i, l := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+	for i, l := range diag.Lines(string(text)) {
 		p.line = i + 1
 		p.oneLine(strings.Fields(l))
 	}

@@ -49,7 +49,7 @@ func init() {
 	directives = []Directive{
 		{Name: "node", Syntax: "NAME...", Summary: "members of the cluster, as uname -n has them", many: true, set: (*parser).node},
 		{Name: "arbiter", Syntax: "NAME...", Summary: "voters that run nothing: started there by quorate arbiter", many: true, set: (*parser).arbiter},
-		{Name: "weight", Syntax: "NAME VOTES", Default: "100", Summary: "votes of a node or arbiter in the first electorate", whole: true, many: true, set: (*parser).weight},
+		{Name: "weight", Syntax: "NAME VOTES", Default: "100", Summary: "votes of a node or arbiter when the cluster first forms", whole: true, many: true, set: (*parser).weight},
 		{Name: "cluster", Syntax: "NAME", Default: DefaultCluster, Summary: "name of the cluster", set: func(p *parser, v string) { p.cfg.Cluster = v }},
 		{Name: "keepalive", Syntax: "TIME", Default: "1", Summary: "interval of heartbeats", set: positiveTime(func(c *Config) *dur { return &c.Keepalive })},
 		{Name: "deadtime", Syntax: "TIME", Default: "30", Summary: "silence after which a node is dead", set: anyTime(func(c *Config) *dur { return &c.Deadtime })},
@@ -91,10 +91,10 @@ func init() {
 		{Name: "hbgenmethod", Syntax: "file|time", Default: "file", Summary: "where the generation number comes from", Support: NoEffect, Note: "each start draws its own number", set: oneOf(func(c *Config) *string { return &c.HBGenMethod }, "file", "time")},
 
 		{Name: "compression", Syntax: "zlib|bz2", Summary: "compression of large messages", Support: NoEffect, Note: "the frames are this program's own", set: oneOf(nil, "zlib", "bz2")},
-		{Name: "compression_threshold", Syntax: "KB", Default: "2", Summary: "size from which messages are compressed", Support: NoEffect, Note: "the frames are this program's own", set: intIn(1, 1<<30, nil)},
+		{Name: "compression_threshold", Syntax: "KB", Default: "2", Summary: "size from which messages are compressed", Support: NoEffect, Note: "the frames are this program's own", set: ignore},
 		{Name: "traditional_compression", Syntax: "on|off", Default: "off", Summary: "compress whole packets", Support: NoEffect, Note: "the frames are this program's own", set: boolean(nil)},
 		{Name: "msgfmt", Syntax: "classic|netstring", Default: "classic", Summary: "wire format", Support: NoEffect, Note: "the frames are this program's own", set: oneOf(nil, "classic", "netstring")},
-		{Name: "max_rexmit_delay", Syntax: "MS", Default: "250", Summary: "upper bound of the delay of a retransmit request", Support: NoEffect, Note: "the links pace retransmissions themselves", set: intIn(1, 1<<30, nil)},
+		{Name: "max_rexmit_delay", Syntax: "MS", Default: "250", Summary: "upper bound of the delay of a retransmit request", Support: NoEffect, Note: "the links pace retransmissions themselves", set: ignore},
 
 		{Name: "netwatch", Syntax: "on|off", Default: "on", Summary: "restore floating addresses that another program deleted, and move them on loss of carrier", set: boolean(func(c *Config) *bool { return &c.Netwatch })},
 		{Name: "realtime", Syntax: "on|off", Default: "on", Summary: "locked memory and a real-time class for the daemon and its guard; agents never have it", set: boolean(func(c *Config) *bool { return &c.Realtime })},

@@ -1,7 +1,6 @@
 package hacf
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -29,10 +28,9 @@ func parse(r io.Reader, file string, port int) (*Config, []Diagnostic, error) {
 		return nil, nil, fmt.Errorf("%s has more than %d bytes: this is no ha.cf", file, maxSize)
 	}
 	p := newParser(file, port)
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
-	for i, l := range bytes.Split(text, []byte("\n")) {
+	for i, l := range diag.Lines(string(text)) {
 		p.line = i + 1
-		p.oneLine(string(l))
+		p.oneLine(l)
 	}
 	p.line = 0
 	p.finish()

@@ -36,6 +36,8 @@ func TestHeartbeat3(t *testing.T) {
 		"":                                      "",
 		"debug on":                              "",
 		"crm_daemon_dir /usr/libexec/pacemaker": "no effect",
+		"compression_threshold 2KB":             "no effect",
+		"max_rexmit_delay 250ms":                "no effect",
 		"crmd_spawns_pengine off":               "no effect",
 		"respawn hacluster /usr/lib64/heartbeat/dopd":   "crm-fence-peer.sh",
 		"respawn root /usr/libexec/heartbeat/hbagent":   "metrics",

@@ -33,7 +33,7 @@ func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 	}
 	var out []logical
 	var cur *logical
-	for i, part := range strings.Split(strings.TrimPrefix(string(raw), "\ufeff"), "\n") {
+	for i, part := range diag.Lines(string(raw)) {
 		code, _, _ := strings.Cut(part, "#")
 		remark := part[len(code):]
 		if strip || code != "" && code == strings.TrimRight(code, " \t") {
@@ -94,6 +94,9 @@ func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 				fail(diag.Error, "a resource is an address or a script with arguments behind ::", "Invalid resource [%s]: %v", w, err)
 				bad = true
 			}
+			if _, extra := res.OCFParams(); res.isAddress() && len(extra) > 0 {
+				fail(diag.Warning, "write ADDRESS/BITS/INTERFACE", "%s takes one argument: [%s] is ignored", res.Script, strings.Join(extra, "::"))
+			}
 			g.Resources = append(g.Resources, res)
 		}
 		if bad {
@@ -110,11 +113,15 @@ func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 	return groups, ds, diag.Refusal(ds)
 }
 
+func (r Resource) isAddress() bool {
+	return r.Script == "IPaddr" || r.Script == "IPaddr2" || r.Script == "IPv6addr"
+}
+
 func (r Resource) check() error {
 	if !validScript(r.Script) {
 		return fmt.Errorf("[%s] is not the name of a script", r.Script)
 	}
-	if r.Script != "IPaddr" && r.Script != "IPaddr2" && r.Script != "IPv6addr" {
+	if !r.isAddress() {
 		return nil
 	}
 	if len(r.Args) == 0 {

@@ -131,6 +131,19 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
+func TestLinesThatEndInCarriageReturns(t *testing.T) {
+	if g := parse(t, "# shop\rn1 10.0.0.1 \\\r web\rn2 10.0.0.2\r"); len(g) != 2 || len(g[0].Resources) != 2 || g[1].Line != 4 {
+		t.Errorf("%+v", g)
+	}
+}
+
+func TestAddressWithSeveralArguments(t *testing.T) {
+	_, ds, err := Parse(strings.NewReader("n1 IPaddr::10.0.0.1::24::eth0 IPv6addr::fd77::1/64\n"), "h")
+	if err != nil || len(ds) != 1 || !strings.Contains(ds[0].String(), "h:1: warning: IPaddr takes one argument: [24::eth0] is ignored") {
+		t.Errorf("%v, %v", ds, err)
+	}
+}
+
 // FuzzParse looks for panics, and for accepted files that break the rules: a
 // group has a node, a resource, and a script that is a plain file name.
 func FuzzParse(f *testing.F) {

@@ -3,6 +3,8 @@ package pcmkimport
 import (
 	"fmt"
 	"strings"
+
+	"github.com/quorate/quorate/pkg/diag"
 )
 
 // section is a block of corosync.conf, or the whole file.
@@ -23,7 +25,7 @@ type setting struct {
 // which may hold the key.
 func parseCorosync(text, file string) (*section, error) {
 	open := []*section{{values: map[string]setting{}}}
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for i, line := range diag.Lines(text) {
 		at := open[len(open)-1]
 		line = strings.TrimSpace(line)
 		key, value, isSetting := strings.Cut(line, ":")
