@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -18,21 +19,28 @@ func TestBesideKeepalived(t *testing.T) {
 	if _, err := os.Stat("/usr/sbin/keepalived"); err != nil || os.Getenv("QUORATE_LONG") == "" {
 		t.Skip("SKIPPED: a measurement of some minutes; it needs QUORATE_LONG=1 and keepalived")
 	}
-	const rounds = 5
+	const rounds, shortHold = 5, "carrier-hold=50ms"
 	for _, fault := range []string{"crash", "cable pull", "planned move", "partition"} {
 		outages, doubles := map[string][]time.Duration{}, map[string][]time.Duration{}
 		for round := range rounds {
-			for _, product := range []string{"keepalived", "quorate"} {
+			products := []string{"keepalived", "quorate"}
+			if fault == "cable pull" {
+				products = append(products, "quorate "+shortHold)
+			}
+			for _, product := range products {
 				t.Run(fault+"/"+product, func(t *testing.T) {
 					g := newLVSLab(t)
-					if product == "quorate" {
-						g.startQuorate()
-					} else {
+					if product == "keepalived" {
 						g.startKeepalived()
+					} else {
+						g.startQuorate()
+					}
+					if strings.HasSuffix(product, shortHold) {
+						g.quorate("resource set web --meta "+shortHold, 0, "")
 					}
 					outage, double := g.measureFault(fault, time.Duration(round)*time.Second/rounds)
 					outages[product], doubles[product] = append(outages[product], outage), append(doubles[product], double)
-					if product == "quorate" && double > 0 {
+					if product != "keepalived" && double > 0 {
 						t.Errorf("two nodes had the address for %v", double)
 					}
 				})

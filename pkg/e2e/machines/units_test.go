@@ -47,7 +47,8 @@ func TestUnitsAndDevices(t *testing.T) {
 	s.ok("n1", "systemctl", "start", "dbus")
 	do := func(action, unit string, want int, more ...string) {
 		t.Helper()
-		argv := []string{"quorate", "crm_resource", "--force-" + action, "--class", "systemd", "--agent", unit}
+		// Under emulation on a busy host, systemd's reload alone can outlast the default timeout.
+		argv := []string{"quorate", "crm_resource", "--force-" + action, "--class", "systemd", "--agent", unit, "--timeout=2min"}
 		if out, code := s.run("n1", append(argv, more...)...); code != want {
 			t.Errorf("%s of %s returns %d, want %d:\n%s", action, unit, code, want, out)
 		}
