@@ -47,10 +47,28 @@ func TestKeepalived(t *testing.T) {
 		"never runs where interface eth2 fails", `never runs where script "test ! -e /run/maintenance" fails`, "prefers n1",
 		`10.0.0.11:80 weight=2 check='http:/health status=200-299 expect="\A(?![\s\S]*?(?:out of order))" timeout=5s' check="tcp timeout=3s"`,
 		"10.0.0.12:80 check=none", "eth2", "192.0.2.10:80", "10.0.0.99:8080 method=nat", "1s", "yes",
-		"13 notify_master", "18 @^n1", "20 authentication", "21 auth_pass", "23 192.0.2.10/24", "34 10.2.0.0/16", "40 lb_kind", "54 wieght",
+		"13 notify_master", "18 @^n1", "20 authentication", "21 auth_pass", "23 192.0.2.10/24", "34 10.2.0.0/16", "37 virtual_server", "40 lb_kind", "54 wieght",
 	}
 	if diff := cmp.Diff(want, got); diff != "" || strings.Contains(fmt.Sprint(p.Notes), "hunter2") {
 		t.Error(diff, p.Notes)
+	}
+}
+
+func TestKeepalivedSurprisesAreNoted(t *testing.T) {
+	for _, c := range []struct{ body, protocol, note string }{
+		{"protocol TCP\nreal_server 10.0.0.1 53", "tcp", ""},
+		{"real_server 10.0.0.1 53", "udp", "so UDP is used"},
+		{"real_server 10.0.0.1 53 {\nTCP_CHECK\n}", "tcp", "TCP is assumed"},
+	} {
+		p, err := fromText("vrrp_instance a {\nvirtual_ipaddress {\n192.0.2.1\n2001:db8::1\n}\n}\nvirtual_server 192.0.2.1 53 {\n" + c.body + "\n}")
+		mustApply(t, p, err)
+		notes := fmt.Sprint(p.Notes)
+		if got := p.Services[0].Get("protocol"); got != c.protocol || !strings.Contains(notes, c.note) || strings.Contains(notes, "protocol") != (c.note != "") {
+			t.Errorf("%q: %s, %s", c.body, got, notes)
+		}
+		if !strings.Contains(notes, "k.conf:4: 2001:db8::1: it is imported, whereas") {
+			t.Error(notes)
+		}
 	}
 }
 

@@ -41,8 +41,26 @@ func (k *keepalived) virtualServer(s *statement) {
 			set["fallback"] = server.String()
 		}
 	}
+	if set["protocol"] == "" && s.arg(0) != "fwmark" {
+		set["protocol"] = assumeProtocol(s, reals)
+	}
 	family := s.value("ip_family")
 	k.addServices(s, set, reals, family == "inet6" || family == "" && len(reals) > 0 && reals[0].Addr.Addr().Is6())
+}
+
+// assumeProtocol returns the protocol of a virtual server that names none. keepalived 2.2
+// takes UDP, which cannot be meant where the servers are checked over TCP.
+func assumeProtocol(s *statement, reals []lvs.Real) string {
+	for _, r := range reals {
+		for _, c := range r.Checks {
+			if kind, _, _ := strings.Cut(strings.Fields(c)[0], ":"); slices.Contains([]string{"tcp", "http", "https", "smtp"}, kind) {
+				s.remark(Changed, "it names no protocol; TCP is assumed from its checks, whereas keepalived 2.2 takes UDP; add a protocol line")
+				return "tcp"
+			}
+		}
+	}
+	s.remark(Changed, "it names no protocol, so UDP is used, as keepalived 2.2 does; add a protocol line")
+	return "udp"
 }
 
 // addServices adds a service for each address of a virtual server.

@@ -88,6 +88,12 @@ func (k *keepalived) instance(s *statement, g *Group, weighted bool) {
 	for _, a := range s.entries("virtual_ipaddress", "virtual_ipaddress_excluded") {
 		k.address(a, g, nic)
 	}
+	advertised := s.entries("virtual_ipaddress")
+	for _, a := range advertised {
+		if strings.Contains(a.keyword, ":") != strings.Contains(advertised[0].keyword, ":") {
+			a.remark(Changed, "it is imported, whereas keepalived ignores an address of the other family here")
+		}
+	}
 	for _, r := range s.entries("virtual_routes") {
 		route(r, g)
 	}
