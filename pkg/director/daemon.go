@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -55,6 +56,8 @@ type Daemon struct {
 	stale bool
 
 	host host
+	// local are the addresses of which [addressNews] has told.
+	local map[netip.Addr]bool
 	// faults are the sentences on what keeps this director from working.
 	faults []string
 	// counted is the kernel's table with its connections, as read at countedAt.
@@ -128,6 +131,8 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 	d.schedule(ctx)
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
+	addresses := addressNews(pool)
+	d.local = map[netip.Addr]bool{}
 	for {
 		d.carry(ctx)
 		select {
@@ -154,6 +159,12 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			}
 		case state := <-d.cluster.news():
 			d.follow(ctx, state)
+		case u, ok := <-addresses:
+			if !ok {
+				addresses = nil
+			} else if d.changesHolder(u) {
+				d.dirty = true
+			}
 		case <-d.Reload:
 			d.reload(ctx)
 		case now := <-tick.C:

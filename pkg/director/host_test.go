@@ -1,10 +1,12 @@
 package director
 
 import (
+	"net/netip"
 	"os/exec"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -75,6 +77,25 @@ func TestIPv6RedirectsAreDroppedOnlyWhereTheyWouldBypassNAT(t *testing.T) {
 		fault := inspect("[2001:db8:1::10]:80", c.server)
 		if rules := sh("nft list ruleset"); fault != "" || strings.Contains(rules, "icmpv6 type nd-redirect drop") != c.dropped {
 			t.Errorf("%+v: fault %q, rules:\n%s", c, fault, rules)
+		}
+	}
+}
+
+func TestHolderFollowsTheKernel(t *testing.T) {
+	sh, _ := isolatedHost(t, &host{})
+	cfg, _ := compileSetup(definitions("10.0.0.1"), nil)
+	d, news := &Daemon{m: New(cfg, nil, time.Now()), local: map[netip.Addr]bool{}}, addressNews(t.Context())
+	for _, step := range []struct {
+		command string
+		changes bool
+	}{{"add 192.0.2.10/24", true}, {"change 192.0.2.10/24 valid_lft 99 preferred_lft 99", false}, {"add 192.0.2.11/24", false}, {"del 192.0.2.10/24", true}} {
+		sh("ip address " + step.command + " dev front")
+		u := <-news
+		for u.LinkAddress.IP.To4() == nil { // link-local addresses appear at any time
+			u = <-news
+		}
+		if d.changesHolder(u) != step.changes {
+			t.Errorf("%+v", step)
 		}
 	}
 }
