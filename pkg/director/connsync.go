@@ -3,8 +3,10 @@ package director
 import (
 	"context"
 	"errors"
-	"net"
+	"fmt"
 	"slices"
+
+	"github.com/vishvananda/netlink"
 
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/ipvs"
@@ -17,12 +19,15 @@ func syncDaemon(setup lvs.Setup, links []string) (ipvs.SyncDaemon, error) {
 		return ipvs.SyncDaemon{}, nil
 	}
 	if setup.Sync != "" {
-		return ipvs.SyncDaemon{Interface: setup.Sync, SyncID: setup.SyncID}, nil
+		links = []string{setup.Sync}
 	}
 	for _, name := range links {
-		if _, err := net.InterfaceByName(name); err == nil {
-			return ipvs.SyncDaemon{Interface: name, SyncID: setup.SyncID}, nil
+		if l, err := netlink.LinkByName(name); err == nil { // which may be an alternative one
+			return ipvs.SyncDaemon{Interface: l.Attrs().Name, SyncID: setup.SyncID}, nil
 		}
+	}
+	if setup.Sync != "" {
+		return ipvs.SyncDaemon{}, fmt.Errorf("there is no interface %s; name another with quorate lvs set --sync", setup.Sync)
 	}
 	return ipvs.SyncDaemon{}, errors.New("no cluster link is a network interface; name one with quorate lvs set --sync")
 }

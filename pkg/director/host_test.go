@@ -99,3 +99,15 @@ func TestHolderFollowsTheKernel(t *testing.T) {
 		}
 	}
 }
+
+func TestSyncInterface(t *testing.T) {
+	sh, _ := isolatedHost(t, &host{})
+	const altname = "enp175s0f1npf1vf12"
+	sh("ip link property add dev front altname " + altname)
+	for sync, want := range map[string]string{"": "front", altname: "front", "back.7": "back.7", lvs.SyncOff: "", "eth9": ""} {
+		got, err := syncDaemon(lvs.Setup{Sync: sync}, []string{"/dev/ttyS0", altname})
+		if got.Interface != want || (err != nil) != (sync == "eth9") {
+			t.Errorf("--sync %q: %+v, %v", sync, got, err)
+		}
+	}
+}

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/vishvananda/netlink"
+
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 )
@@ -146,7 +148,8 @@ func (w *Watch) scan() time.Duration {
 // isolated reports whether no heartbeat link has carrier.
 func (w *Watch) isolated() bool {
 	for _, name := range w.cfg.Heartbeats {
-		if i, err := net.InterfaceByName(name); name == "" || err == nil && i.Flags&net.FlagRunning != 0 {
+		// Unlike package net, netlink knows alternative names.
+		if l, err := netlink.LinkByName(name); name == "" || err == nil && l.Attrs().Flags&net.FlagRunning != 0 {
 			return false
 		}
 	}

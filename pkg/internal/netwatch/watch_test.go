@@ -106,6 +106,21 @@ func TestHoldTimeIsPerResource(t *testing.T) {
 	}
 }
 
+func TestHeartbeatLinkUnderAnAlternativeName(t *testing.T) {
+	r := newRig(t)
+	r.cfg.Heartbeats = []string{"enp175s0f1npf1vf12"}
+	r.must(netlink.LinkAddAltName(r.nic, r.cfg.Heartbeats[0]))
+	if !r.isolated() {
+		t.Error("not isolated without carrier")
+	}
+	r.must(netlink.LinkSetUp(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "back"}}))
+	for end := time.Now().Add(10 * time.Second); r.isolated(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("isolated with carrier, so no address would ever move")
+		}
+	}
+}
+
 func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 	for _, c := range []struct {
 		name     string
