@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/vishvananda/netlink"
+
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/echo"
@@ -60,11 +62,12 @@ func (in inspector) missesPeer() bool {
 }
 
 func (in inspector) usable(m hacf.Medium) bool {
-	ifi, err := net.InterfaceByName(m.Iface)
+	found, err := netlink.LinkByName(m.Iface) // also by an alternative name
 	if err != nil {
 		in.Findings.Add(health.Degraded, "interface", in.Name, fmt.Sprintf("the interface %s of ha.cf does not exist on %s", m.Iface, in.Name), "correct ha.cf; ip -br link lists the interfaces")
 		return false
 	}
+	ifi := found.Attrs()
 	in.MTU[m.Iface] = strconv.Itoa(ifi.MTU)
 	if ifi.Flags&net.FlagRunning == 0 {
 		in.Findings.Add(health.Degraded, "interface", in.Name, fmt.Sprintf("the interface %s on %s is down or has no carrier", m.Iface, in.Name), "check the cable, and: ip link set "+m.Iface+" up")
