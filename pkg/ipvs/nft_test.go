@@ -97,6 +97,10 @@ func TestNFTDistributes(t *testing.T) {
 	if got := w.ask(6, "http://10.88.9.1:80/"); len(got) != 1 {
 		t.Errorf("persistent: %v", got)
 	}
+	// A fallback on the director itself.
+	w.listen(w.director, "sorry", vip.String())
+	s.Destinations = []Destination{dest("127.0.0.1:80", Route, 1)}
+	expect(1, "map[sorry 10.88.0.2:1]")
 	// Direct routing: the servers see the director.
 	s.Persistent, s.Destinations = 0, []Destination{dest("10.88.1.2:80", Route, 1), dest("10.88.2.2:80", Tunnel, 1)}
 	expect(4, "map[s1 10.88.1.1:2 s2 10.88.2.1:2]")

@@ -155,6 +155,13 @@ func (s *Service) weighted() bool {
 	return true
 }
 
+// deliversLocally reports whether a destination stands for the director itself, as the usual
+// fallback 127.0.0.1 does. Its packets keep the virtual address, as with IPVS: the kernel
+// drops those that NAT sends from the network to a loopback address.
+func (s *Service) deliversLocally(d Destination) bool {
+	return d.Forward != Masq && d.Addr.Addr().IsLoopback() && s.Mark == 0 && !s.Addr.Addr().IsLoopback()
+}
+
 // slots are the destinations by turns, each as often as its weight wants and spread
 // as evenly as that allows. Those of another family cannot be reached by NAT.
 func (s *Service) slots() []netip.AddrPort {
@@ -170,7 +177,11 @@ func (s *Service) slots() []netip.AddrPort {
 		if !s.weighted() {
 			w = 1
 		}
-		to, shares, sum, div = append(to, d.in(s).Addr), append(shares, share{weight: w}), sum+w, gcd(div, w)
+		at := d.in(s).Addr
+		if s.deliversLocally(d) {
+			at = s.Addr
+		}
+		to, shares, sum, div = append(to, at), append(shares, share{weight: w}), sum+w, gcd(div, w)
 	}
 	if len(to) == 0 {
 		return nil
@@ -231,7 +242,7 @@ func (t Table) Approximations() (out []string) {
 		for _, d := range s.Destinations {
 			if d.Addr.Addr().Is6() != s.is6() {
 				say("destination %s is not of its family, and gets no connections", d.Addr.Addr())
-			} else if d.Forward != Masq {
+			} else if d.Forward != Masq && !s.deliversLocally(d) {
 				say("destination %s is reached by NAT, and sees the director as client", d.Addr.Addr())
 			}
 			if d.Upper != 0 {
