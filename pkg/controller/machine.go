@@ -48,7 +48,8 @@ type Machine struct {
 
 	config     *cib.Element // newest configuration, without status
 	settings   settings
-	hist       *history // what was run on this node
+	hist       *history        // what was run on this node
+	promoted   map[string]bool // resources that may be promoted here
 	attrs      map[string]string
 	calendar   calendar            // of the DC, beside this node's, by which hist and attrs are dated
 	flight     map[string]lrm.Op   // in flight here, by transition key
@@ -122,7 +123,7 @@ func New(cfg Config) *Machine {
 	m := &Machine{
 		cfg: cfg, state: Starting,
 		config: cib.New("cib").WithChild(cib.New("configuration")),
-		hist:   newHistory(), attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
+		hist:   newHistory(), promoted: map[string]bool{}, attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
 		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{},
 		strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{},
 	}

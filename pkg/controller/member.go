@@ -213,6 +213,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	if remembered(&r.Op) {
 		m.hist.merge(e)
 	}
+	m.noteRole(r)
 	m.info("crmd", "process_lrm_event: LRM operation %s (call=%d, rc=%d, status=%d) complete",
 		r.Op.Key(), r.CallID, r.RC, int(r.Status))
 	if failed(r.Op.Name, r.RC, int(r.Status), targetRC(r.Op.TransitionKey)) {
