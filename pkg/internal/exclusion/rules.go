@@ -3,6 +3,8 @@ package exclusion
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -175,6 +177,17 @@ func (r *Rules) Retain(old *Rules, held func() []lrm.Leftover) {
 			rule.Removed, rule.Unmanaged = true, r.Maintenance
 			r.Resources[id], r.Varied = rule, true
 		}
+	}
+}
+
+// Share takes over the tables of the old rules that are unchanged, so that [Plan.Equal]
+// need not look into them.
+func (r *Rules) Share(old *Rules) {
+	if maps.Equal(r.Resources, old.Resources) && old.Resources != nil {
+		r.Resources = old.Resources
+	}
+	if reflect.DeepEqual(r.Requires, old.Requires) {
+		r.Requires = old.Requires
 	}
 }
 

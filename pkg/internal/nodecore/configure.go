@@ -34,6 +34,7 @@ func (n *Node) readRules() {
 	} else {
 		rules.Watchdog = n.cfg.Means.Watchdog
 		rules.Retain(n.rules, n.host.Held)
+		rules.Share(n.rules)
 	}
 	n.rules, n.pub.dirty = rules, true
 	n.Controller.Exclusion(rules, n.state.Terms())
