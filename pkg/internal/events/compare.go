@@ -13,26 +13,22 @@ import (
 	"github.com/quorate/quorate/pkg/internal/health"
 )
 
-// compare says what the cluster did between two snapshots, and why.
-func compare(before, after Snapshot, membership []string) (decisions, causes []string) {
+// compare says what the cluster did between two snapshots, and why. It leaves their summaries in them.
+func compare(before, after *Snapshot, membership []string) (decisions, causes []string) {
 	causes = slices.Clone(membership)
 	if uneventful(before, after) {
 		return nil, causes
 	}
-	was, err := pengine.Schedule(before.Root, before.Time, pengine.Options{StatusOnly: true})
-	if err != nil {
+	if before.summarize(false) != nil || after.summarize(true) != nil {
 		return nil, causes
 	}
-	is, err := pengine.Schedule(after.Root, after.Time, pengine.Options{StatusOnly: true, ShowPending: true})
-	if err != nil {
-		return nil, causes
-	}
+	was, is := before.summary, after.summary
 	if !before.View.Quorum {
 		// This node did not know what the others were running.
 		return placements(was, is, "running"), causes
 	}
 	decisions = append(fenced(before.Fencing, after.Fencing), placements(was, is, "started")...)
-	old, failures := health.Failures(was), health.Failures(is)
+	old, failures := was.failures, is.failures
 	for _, id := range slices.Sorted(maps.Keys(failures)) {
 		for _, f := range failures[id] {
 			if !f.Unusable && !slices.Contains(old[id], f) {
@@ -59,7 +55,7 @@ func compare(before, after Snapshot, membership []string) (decisions, causes []s
 
 // uneventful reports, without the policy engine, that nothing has changed except for
 // node attributes that have no meaning of their own.
-func uneventful(before, after Snapshot) bool {
+func uneventful(before, after *Snapshot) bool {
 	reserved := pengine.UsedAttributes(nil)
 	attributes := func(state *cib.Element) []*cib.Element {
 		return slices.DeleteFunc(state.Path("transient_attributes", "instance_attributes").All("nvpair"), func(nv *cib.Element) bool { return !reserved(nv.Get("name")) })
@@ -93,22 +89,22 @@ func fenced(before, after []fencing.Event) (out []string) {
 }
 
 // nodeChanges returns the changes of mode, and of attributes, of nodes that stayed online.
-func nodeChanges(was, is *pengine.Result) (modes, attributes []string) {
-	for _, n := range is.Nodes() {
-		old := was.FindNode(n.Name())
-		if !old.OK() || !old.Online() || !n.Online() {
+func nodeChanges(was, is *summary) (modes, attributes []string) {
+	for _, n := range is.online {
+		old := was.node(n.name)
+		if old == nil {
 			continue
 		}
-		if state := health.StateOf(n); state != health.StateOf(old) && state != health.Unclean {
-			modes = append(modes, fmt.Sprintf("%s was set to %s", n.Name(), state))
+		if n.state != old.state && n.state != health.Unclean {
+			modes = append(modes, fmt.Sprintf("%s was set to %s", n.name, n.state))
 		}
-		for _, name := range slices.Sorted(maps.Keys(n.Attrs())) {
-			switch value := n.Attrs()[name]; {
-			case value == old.Attrs()[name], strings.HasPrefix(name, "#"):
+		for _, name := range slices.Sorted(maps.Keys(n.attrs)) {
+			switch value := n.attrs[name]; {
+			case value == old.attrs[name], strings.HasPrefix(name, "#"):
 			case name == "shutdown":
-				attributes = append(attributes, n.Name()+" is shutting down")
+				attributes = append(attributes, n.name+" is shutting down")
 			default:
-				attributes = append(attributes, fmt.Sprintf("attribute %s of %s changed to %q", name, n.Name(), value))
+				attributes = append(attributes, fmt.Sprintf("attribute %s of %s changed to %q", name, n.name, value))
 			}
 		}
 	}
@@ -116,7 +112,7 @@ func nodeChanges(was, is *pengine.Result) (modes, attributes []string) {
 }
 
 // placements describes what moved. Resources that did the same share a sentence.
-func placements(was, is *pengine.Result, started string) (out []string) {
+func placements(was, is *summary, started string) (out []string) {
 	var order []string
 	ids := map[string][]string{}
 	note := func(id, verb string, nodes []string) {
@@ -130,12 +126,10 @@ func placements(was, is *pengine.Result, started string) (out []string) {
 		ids[what] = append(ids[what], id)
 	}
 	old := map[string]health.Resource{}
-	for _, instances := range health.Primitives(was) {
-		old[instances[0].XMLID()] = health.Describe(instances)
+	for _, r := range was.resources {
+		old[r.ID] = r
 	}
-	startsBefore, starts := startKeys(was), startKeys(is)
-	for _, instances := range health.Primitives(is) {
-		r := health.Describe(instances)
+	for _, r := range is.resources {
 		o := old[r.ID]
 		delete(old, r.ID)
 		from, to := without(o.Nodes, r.Nodes), without(r.Nodes, o.Nodes)
@@ -147,17 +141,14 @@ func placements(was, is *pengine.Result, started string) (out []string) {
 			note(r.ID, "moved "+from[0]+" ->", to)
 		default:
 			// Nobody has seen a resource stop on a node that is gone.
-			gone := slices.DeleteFunc(slices.Clone(from), func(name string) bool {
-				n := is.FindNode(name)
-				return n.OK() && n.Online()
-			})
+			gone := slices.DeleteFunc(slices.Clone(from), func(name string) bool { return is.node(name) != nil })
 			note(r.ID, "went offline with", gone)
 			note(r.ID, "stopped on", without(from, gone))
 			note(r.ID, started+" on", to)
 		}
 		note(r.ID, "restarted on", slices.DeleteFunc(without(r.Nodes, to), func(node string) bool {
-			key := starts[[2]string{r.ID, node}]
-			return key == "" || key == startsBefore[[2]string{r.ID, node}]
+			key := is.starts[[2]string{r.ID, node}]
+			return key == "" || key == was.starts[[2]string{r.ID, node}]
 		}))
 		note(r.ID, "demoted on", without(without(o.Promoted, r.Promoted), from))
 		note(r.ID, "promoted on", without(r.Promoted, o.Promoted))
@@ -172,21 +163,6 @@ func placements(was, is *pengine.Result, started string) (out []string) {
 			names += fmt.Sprintf(" and %d more", n)
 		}
 		out = append(out, names+" "+what)
-	}
-	return out
-}
-
-// startKeys identifies the last successful start of each resource on each node.
-func startKeys(res *pengine.Result) map[[2]string]string {
-	out := map[[2]string]string{}
-	for _, n := range res.Nodes() {
-		for _, r := range n.History().First("lrm_resources").All("lrm_resource") {
-			for _, op := range r.Children {
-				if op.Get("operation") == "start" && op.Get("rc-code") == "0" {
-					out[[2]string{r.ID(), n.Name()}] = op.Get("transition-key")
-				}
-			}
-		}
 	}
 	return out
 }

@@ -34,6 +34,8 @@ type Snapshot struct {
 	Changed bool
 	// Idle tells that this node is the DC and has nothing to do.
 	Idle bool
+
+	summary *summary
 }
 
 // Tracker turns snapshots into entries. It is a pure state machine.
@@ -102,9 +104,9 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	case !t.Open():
 	case atRest(s) && s.Time.Sub(t.changed) >= Quiet, s.Time.Sub(t.begun) > longest:
 		return t.finish(s), true
-	case s.Time.Sub(t.drafted) >= max(announceAfter, t.drafted.Sub(t.begun)):
+	case s.Time.Sub(t.drafted) >= max(t.patience(s), t.drafted.Sub(t.begun)):
 		t.drafted = s.Time
-		e := t.describe(s)
+		e := t.describe(&s)
 		if e.Unfinished = true; len(e.Causes)+len(e.Decisions) > 0 && e.String() != t.draft.String() {
 			t.draft = e
 			return []Entry{e}, false
@@ -113,15 +115,25 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	return nil, false
 }
 
+// patience is when an unfinished incident gets its first entry. Planned work on thousands
+// of resources is expected to take a while, and describing it slows it down.
+func (t *Tracker) patience(s Snapshot) time.Duration {
+	resources := s.Root.Path("configuration", "resources")
+	if len(t.causes) > 0 || resources == nil {
+		return announceAfter
+	}
+	return max(announceAfter, time.Duration(len(resources.Children))*10*time.Millisecond)
+}
+
 func atRest(s Snapshot) bool {
 	return s.Idle && !slices.ContainsFunc(s.Fencing, func(e fencing.Event) bool { return e.Status == fencing.Pending })
 }
 
 func (t *Tracker) id(at time.Time) string { return fmt.Sprintf("%s-%x", t.Self, at.UnixMicro()) }
 
-func (t *Tracker) describe(s Snapshot) Entry {
+func (t *Tracker) describe(s *Snapshot) Entry {
 	var decisions, causes []string
-	if work := func() { decisions, causes = compare(t.before, s, t.causes) }; t.Compute != nil {
+	if work := func() { decisions, causes = compare(&t.before, s, t.causes) }; t.Compute != nil {
 		t.Compute(work)
 	} else {
 		work()
@@ -131,7 +143,8 @@ func (t *Tracker) describe(s Snapshot) Entry {
 }
 
 func (t *Tracker) finish(s Snapshot) []Entry {
-	e, draft := t.describe(s), t.draft
+	draft := t.draft
+	e := t.describe(&s)
 	t.Rest(s)
 	if len(e.Causes)+len(e.Decisions) == 0 {
 		if draft.ID == "" {
