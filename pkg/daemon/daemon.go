@@ -54,6 +54,7 @@ type Daemon struct {
 	reloader   *reloader
 	checks     configChecks
 	forced     forced
+	heap       heapPacer
 	remote     *remote
 	observer   *observer
 	v1         *v1Mode // nil with "crm yes"
@@ -184,6 +185,7 @@ func (d *Daemon) run(ctx context.Context) {
 			d.expireAsks(now)
 			d.remindDC(now)
 			d.warnOfForeignConfigs()
+			d.heap.tick(now)
 		}
 	}
 }

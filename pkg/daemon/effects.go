@@ -200,6 +200,7 @@ func runEngine(root *cib.Element, now time.Time, id int) (res *pengine.Result, e
 
 // takeView gives the controller a newly installed view.
 func (d *Daemon) takeView(ctx context.Context, v ccm.View) {
+	d.heap.busy(time.Now())
 	d.alertView(v)
 	d.logRemoved(ctx)
 	d.view = v

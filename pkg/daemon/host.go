@@ -121,7 +121,11 @@ func (h *coreHost) Intervened() (time.Time, bool) {
 }
 
 func (h *coreHost) Log(level slog.Level, component, text string) {
-	h.log.Log(h.life, level, text, "component", component)
+	if h.log.Enabled(h.life, level) { // Logger.Log would also look up the caller
+		r := slog.NewRecord(time.Now(), level, text, 0)
+		r.AddAttrs(slog.String("component", component))
+		_ = h.log.Handler().Handle(h.life, r) // as Logger.Log does
+	}
 }
 
 func (h *coreHost) StatusChanged()                      { h.changed() }

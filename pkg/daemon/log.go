@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -20,6 +21,7 @@ type handler struct {
 	mu    *sync.Mutex
 	w     io.Writer
 	level slog.Leveler
+	pid   int
 	attrs []slog.Attr
 	out   *outlets // nil: none
 }
@@ -62,7 +64,7 @@ const processKey = "process"
 func NewLogger(w io.Writer, level slog.Leveler) *slog.Logger { return newLogger(w, level, nil) }
 
 func newLogger(w io.Writer, level slog.Leveler, out *outlets) *slog.Logger {
-	return slog.New(&handler{mu: new(sync.Mutex), w: w, level: level, out: out})
+	return slog.New(&handler{mu: new(sync.Mutex), w: w, level: level, pid: os.Getpid(), out: out})
 }
 
 func (h *handler) Enabled(_ context.Context, l slog.Level) bool {
@@ -78,7 +80,7 @@ func (h *handler) WithAttrs(as []slog.Attr) slog.Handler {
 func (h *handler) WithGroup(string) slog.Handler { return h }
 
 func (h *handler) Handle(_ context.Context, r slog.Record) error {
-	entity, pid := "heartbeat", os.Getpid()
+	entity, pid := "heartbeat", h.pid
 	var rest strings.Builder
 	add := func(a slog.Attr) bool {
 		switch a.Key {
@@ -101,8 +103,7 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	if r.Level < h.level.Level() {
 		return nil
 	}
-	line := fmt.Sprintf("%s[%d]: %s %s: %s%s\n", entity, pid,
-		r.Time.Format("2006/01/02_15:04:05.000"), halog.LevelName(r.Level), r.Message, rest.String())
+	line := entity + "[" + strconv.Itoa(pid) + "]: " + r.Time.Format("2006/01/02_15:04:05.000") + " " + halog.LevelName(r.Level) + ": " + r.Message + rest.String() + "\n"
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	_, err := io.WriteString(h.w, line)

@@ -90,6 +90,11 @@ func (s *Sink) run() {
 			s.say(level, said)
 			s.mu.Lock()
 		}
+		if err != nil && !s.closed { // trying again for each line of a burst is expensive
+			s.mu.Unlock()
+			time.Sleep(20 * time.Millisecond)
+			s.mu.Lock()
+		}
 	}
 }
 
