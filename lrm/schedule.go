@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/agents"
 )
 
 // task is one execution that is waiting or under way.
@@ -65,8 +67,10 @@ type schedule struct {
 	// delayed are the resources for which a change of state may be among the timers.
 	delayed map[string]bool
 	repeats Repeats
-	// ready are the lanes with something to run, in order of arrival.
-	ready []string
+	// ready are the lanes with something to run, in order of arrival, but the first
+	// urgent of them are addresses, which do not wait behind services.
+	ready  []string
+	urgent int
 }
 
 // slotTime is how long an execution holds its slot at most: one that takes longer
@@ -146,7 +150,12 @@ func (s *schedule) enqueue(t *task) {
 func (s *schedule) list(resource string, l *lane) {
 	if l.current == nil && len(l.queue) > 0 && !l.listed {
 		l.listed = true
-		s.ready = append(s.ready, resource)
+		at := len(s.ready)
+		if op := &l.queue[0].op; op.Interval == 0 && agents.IsAddress(op.Class, op.Provider, op.Type) {
+			at = s.urgent
+			s.urgent++
+		}
+		s.ready = slices.Insert(s.ready, at, resource)
 	}
 }
 
@@ -164,7 +173,7 @@ func (s *schedule) tick(now time.Time) []*task {
 	var out []*task
 	for s.running < s.limit && len(s.ready) > 0 {
 		l := s.lanes[s.ready[0]]
-		s.ready = s.ready[1:]
+		s.ready, s.urgent = s.ready[1:], max(0, s.urgent-1)
 		l.listed = false
 		if len(l.queue) == 0 {
 			continue

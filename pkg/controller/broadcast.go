@@ -28,6 +28,26 @@ const (
 	tellPauseMax = 2 * time.Second
 )
 
+// A status of at least bulkyStatus lrm_resource elements takes long enough to send that it
+// would delay a failover, so it follows a join only after bulkyDelay.
+const (
+	bulkyStatus = 1000
+	bulkyDelay  = time.Second
+)
+
+// broadcastJoin tells the members the whole status after a join.
+func (m *Machine) broadcastJoin() {
+	d, size := m.dc, 0
+	for _, n := range d.nodes {
+		size += len(n.hist.rsc)
+	}
+	if size < bulkyStatus || len(m.view.Lost) == 0 {
+		m.broadcast(true)
+		return
+	}
+	d.resend, d.told, d.pause = true, m.now, bulkyDelay
+}
+
 // broadcast tells the members what is new in the status.
 func (m *Machine) broadcast(whole bool) {
 	d := m.dc
@@ -77,7 +97,7 @@ func (m *Machine) takeStatus(msg *message) {
 		return // our own broadcast
 	}
 	if msg.Whole {
-		m.shown, m.unread = map[string]*cib.Element{}, nil
+		m.shown, m.unread, m.lastStatus = map[string]*cib.Element{}, nil, nil
 	} else if len(msg.Deltas) > 0 && msg.Serial != m.shownSerial+1 {
 		m.send(m.view.DC, &message{Kind: msgStatusLost})
 		return
@@ -112,15 +132,14 @@ func (m *Machine) shownNodes() map[string]*cib.Element {
 }
 
 func (m *Machine) applyDelta(delta nodeDelta) {
-	changes := map[string]*cib.Element{}
-	for _, id := range delta.Removed {
-		changes[id] = nil
-	}
-	for _, e := range m.parseAll(statusSource, delta.Changed...) {
-		changes[e.ID()] = e
-	}
 	for _, state := range m.parseAll(statusSource, delta.State) {
-		list := resourcesOf(m.shown[state.Get("uname")])
+		list, changes := resourcesOf(m.shown[state.Get("uname")]), map[string]*cib.Element{}
+		for _, id := range delta.Removed {
+			changes[id] = nil
+		}
+		for _, e := range m.parseResources(state.Get("uname"), len(list)+len(delta.Changed), delta.Changed) {
+			changes[e.ID()] = e
+		}
 		if len(changes) > 0 {
 			list = patchResources(list, changes)
 		}

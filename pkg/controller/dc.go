@@ -17,12 +17,13 @@ import (
 
 // dc is what only the DC knows. It is made anew with each view.
 type dc struct {
-	view    ccm.View
-	nodes   map[string]*nodeStatus
-	round   uint64          // of the join
-	waiting map[string]bool // members that have not answered the join offer
-	offered time.Time
-	began   time.Time // when members began not to answer
+	view     ccm.View
+	nodes    map[string]*nodeStatus
+	round    uint64          // of the join
+	waiting  map[string]bool // members that have not answered the join offer
+	offered  time.Time
+	recalled map[string]recollection // of those members
+	began    time.Time               // when members began not to answer
 	// silent are those that do not, and how long each is to be left out of the view.
 	silent map[string]time.Duration
 	best   candidate
@@ -133,7 +134,7 @@ func (m *Machine) becomeDC() {
 	m.rounds++
 	d := &dc{round: m.rounds, view: m.view, nodes: map[string]*nodeStatus{}, waiting: map[string]bool{}, silent: map[string]time.Duration{},
 		deadline: map[int]time.Time{}, adopted: map[string]int{}, carried: map[string]carriedOp{}, changed: map[string]bool{}, striking: map[string]string{}}
-	m.dc = d
+	m.dc, d.recalled = d, m.recollections()
 	m.refreshNodes()
 	m.restoreLocks()
 	for _, mem := range m.view.Members {
@@ -150,7 +151,7 @@ func (m *Machine) offer() {
 	m.dc.offered = m.now
 	for _, mem := range m.view.Members {
 		if m.dc.waiting[mem.Name] {
-			m.send(mem.Name, &message{Kind: msgJoinOffer})
+			m.send(mem.Name, &message{Kind: msgJoinOffer, Digests: m.dc.recalled[mem.Name].list})
 		}
 	}
 }
@@ -273,15 +274,16 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 	if !d.waiting[n.uname] || msg.Round != 0 && msg.Round != d.round {
 		return
 	}
+	hist := m.reported(n.uname, msg)
+	if hist == nil {
+		return
+	}
 	delete(d.waiting, n.uname)
 	delete(m.shunned, n.uname)
 	if n.uname != m.cfg.Self && m.newcomer(n.uname) {
 		m.info("cib", "sync_our_cib: Syncing CIB to %s", n.uname)
 	}
-	n.online, n.leaving, n.hist, n.attrs = true, msg.Leaving, newHistory(), map[string]string{}
-	for _, e := range m.parseAll("history of "+n.uname, msg.Resources...) {
-		n.hist.merge(e)
-	}
+	n.online, n.leaving, n.hist, n.attrs = true, msg.Leaving, hist, map[string]string{}
 	d.noDeltas = d.noDeltas || !msg.TakesDeltas
 	m.inherit(n, msg.Timeouts)
 	m.fences.Merge(msg.Fencing)
@@ -329,7 +331,8 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 	m.refreshed()
 	m.tickets, m.noTickets = m.tickets || d.tickets, d.noTickets
 	m.forgetTickets()
-	m.broadcast(true)
+	m.lastStatus = nil
+	m.broadcastJoin()
 	m.want("members joined")
 }
 

@@ -28,11 +28,11 @@ func newHistory() *history { return &history{rsc: map[string]*cib.Element{}} }
 
 // merge takes over the operations of an lrm_resource element; an operation of
 // the same id is replaced.
-func (h *history) merge(add *cib.Element) {
-	old := h.rsc[add.ID()]
+func (h *history) merge(add *cib.Element) { h.set(merged(h.rsc[add.ID()], add)) }
+
+func merged(old, add *cib.Element) *cib.Element {
 	if old == nil {
-		h.set(add)
-		return
+		return add
 	}
 	children := append([]*cib.Element(nil), old.Children...)
 next:
@@ -45,7 +45,7 @@ next:
 		}
 		children = append(children, op)
 	}
-	h.set(add.WithChildren(children...))
+	return add.WithChildren(children...)
 }
 
 // inOrder moves the change of a repeated operation to the next second where
@@ -216,7 +216,7 @@ func record(node string, r *lrm.Result) *cib.Element {
 	rsc = rsc.WithAttr("type", o.Type)
 	itoa := strconv.Itoa
 	for _, id := range ids {
-		op := cib.New("lrm_rsc_op", "id", id,
+		attrs := append(make([]string, 0, 48), "id", id,
 			"operation_key", o.Key(), "operation", o.Name,
 			"crm-debug-origin", "quorate", "crm_feature_set", featureSet,
 			"transition-key", o.TransitionKey,
@@ -225,30 +225,29 @@ func record(node string, r *lrm.Result) *cib.Element {
 			"call-id", itoa(r.CallID), "rc-code", itoa(r.RC), "op-status", itoa(int(r.Status)),
 			"interval", strconv.FormatInt(interval, 10))
 		if !r.LastRCChange.IsZero() {
-			op = op.WithAttr("last-rc-change", strconv.FormatInt(r.LastRCChange.Unix(), 10))
+			attrs = append(attrs, "last-rc-change", strconv.FormatInt(r.LastRCChange.Unix(), 10))
 		}
-		op = op.WithAttr("exec-time", strconv.FormatInt(r.ExecTime.Milliseconds(), 10)).
-			WithAttr("queue-time", strconv.FormatInt(r.QueueTime.Milliseconds(), 10))
+		attrs = append(attrs, "exec-time", strconv.FormatInt(r.ExecTime.Milliseconds(), 10),
+			"queue-time", strconv.FormatInt(r.QueueTime.Milliseconds(), 10))
 		for _, name := range []string{"migrate_source", "migrate_target"} {
 			if v := o.Params["CRM_meta_"+name]; v != "" {
-				op = op.WithAttr(name, v)
+				attrs = append(attrs, name, v)
 			}
 		}
 		if o.NeverRan {
-			op = op.WithAttr(neverRanAttribute, "true")
+			attrs = append(attrs, neverRanAttribute, "true")
 		}
-		op = withDigests(op, o, r.Traits)
-		rsc = rsc.WithChild(op)
+		rsc = rsc.WithChild(cib.New("lrm_rsc_op", withDigests(attrs, o, r.Traits)...))
 	}
 	return rsc
 }
 
 // withDigests adds what tells a later run of the policy engine whether a changed
 // configuration needs a restart.
-func withDigests(op *cib.Element, o *lrm.Op, t *lrm.Traits) *cib.Element {
-	op = op.WithAttr("op-digest", pengine.OpDigest(o.Params, o.Interval > 0))
+func withDigests(attrs []string, o *lrm.Op, t *lrm.Traits) []string {
+	attrs = append(attrs, "op-digest", pengine.OpDigest(o.Params, o.Interval > 0))
 	if t == nil || o.Interval > 0 {
-		return op
+		return attrs
 	}
 	list := func(names []string) string { return "  " + strings.Join(names, " ") + "  " }
 	if t.Reloads {
@@ -258,18 +257,16 @@ func withDigests(op *cib.Element, o *lrm.Op, t *lrm.Traits) *cib.Element {
 				restart[n] = v
 			}
 		}
-		op = op.WithAttr("op-force-restart", list(t.Restart)).
-			WithAttr("op-restart-digest", pengine.OpDigest(restart, false))
+		attrs = append(attrs, "op-force-restart", list(t.Restart), "op-restart-digest", pengine.OpDigest(restart, false))
 	}
 	if len(t.Private) > 0 {
 		open := maps.Clone(o.Params)
 		for _, n := range t.Private {
 			delete(open, n)
 		}
-		op = op.WithAttr("op-secure-params", list(t.Private)).
-			WithAttr("op-secure-digest", pengine.OpDigest(open, false))
+		attrs = append(attrs, "op-secure-params", list(t.Private), "op-secure-digest", pengine.OpDigest(open, false))
 	}
-	return op
+	return attrs
 }
 
 // pendingRecord makes the entry of an operation that has begun and not ended. It

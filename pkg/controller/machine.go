@@ -68,6 +68,9 @@ type Machine struct {
 
 	dc    *dc                     // set while this node is the DC
 	shown map[string]*cib.Element // node_state by name, as the DC told
+	// lastStatus is the same as this node last had it as the DC; nil once it knows a newer one.
+	lastStatus map[string]*cib.Element
+	digests    map[string]digestCache // by node
 	// unread are those that came since anybody looked, as text.
 	unread []*message
 	future []heldMessage // messages of a view not installed here yet
@@ -125,7 +128,7 @@ func New(cfg Config) *Machine {
 		config: cib.New("cib").WithChild(cib.New("configuration")),
 		hist:   newHistory(), promoted: map[string]bool{}, attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
 		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{},
-		strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{},
+		digests: map[string]digestCache{}, strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{},
 	}
 	if cfg.Candidate != "" {
 		root, err := cib.Parse([]byte(cfg.Candidate), "configuration of "+cfg.Self)
@@ -173,6 +176,7 @@ const eventFlux = "OC_EV_MS_NOT_PRIMARY"
 func (m *Machine) View(now time.Time, v ccm.View) {
 	m.now = now
 	m.remember()
+	m.keepStatus()
 	old := m.view
 	m.view = v
 	m.noteAbsence(v)

@@ -21,7 +21,7 @@ func (m *Machine) obey(msg *message) {
 	switch msg.Kind {
 	case msgJoinOffer:
 		m.shownSerial = 0 // the DC starts again with a whole status
-		m.send(m.view.DC, m.joinRequest())
+		m.send(m.view.DC, m.joinRequest(msg.Digests))
 	case msgJoinAck:
 		m.offered = true
 		m.takeFencing(msg.Fencing)
@@ -78,7 +78,7 @@ func (m *Machine) obey(msg *message) {
 // request.
 func (m *Machine) refreshed() { m.info("attrd", "attrd_local_callback: Sending full refresh") }
 
-func (m *Machine) joinRequest() *message {
+func (m *Machine) joinRequest(offered []byte) *message {
 	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended()}
 	if m.candidate != nil {
 		req.Candidate = m.cfg.Candidate
@@ -94,9 +94,7 @@ func (m *Machine) joinRequest() *message {
 		}
 		req.Timeouts[key] = (o.Timeout + o.StartDelay).Milliseconds()
 	}
-	for _, n := range slices.Sorted(maps.Keys(all)) {
-		req.Resources = append(req.Resources, m.resourceText(n)...)
-	}
+	m.report(req, slices.Sorted(maps.Keys(all)), offered)
 	for k, v := range m.attrs {
 		req.Attrs[k] = ptr(m.calendar.toDC(k, v))
 	}
@@ -169,19 +167,26 @@ func (m *Machine) tellOwnStops() {
 // resourceText returns what this node knows of a resource as an lrm_resource
 // element, what is in flight included, or nothing.
 func (m *Machine) resourceText(resource string) []string {
-	all := newHistory()
-	if e := m.hist.rsc[resource]; e != nil {
-		all.merge(e)
+	e := m.resourceElement(resource)
+	if e == nil {
+		return nil
 	}
+	text := compact(e)
+	m.digestsOf(ownHistory, len(m.hist.rsc)).note(e, digestOf(text))
+	return []string{text}
+}
+
+func (m *Machine) resourceElement(resource string) *cib.Element {
+	e := m.hist.rsc[resource]
 	for _, key := range m.flightKeys[resource] {
 		if o := m.flight[key]; remembered(&o) && !m.cfg.Secretive {
-			all.merge(pendingRecord(m.cfg.Self, &o, pendingCall))
+			e = merged(e, pendingRecord(m.cfg.Self, &o, pendingCall))
 		}
 	}
-	if e := all.rsc[resource]; e != nil {
-		return []string{compact(m.calendar.history(e))}
+	if e == nil {
+		return nil
 	}
-	return nil
+	return m.calendar.history(e)
 }
 
 // remembered tells whether an operation belongs to the history: a notification

@@ -55,6 +55,9 @@ type message struct {
 	// Resources are lrm_resource elements as text: all of the node
 	// (join_request), or the whole of the resource named (result).
 	Resources []string `json:"resources,omitempty"`
+	// Digests stand for lrm_resource elements: those that the DC has of the node
+	// (join_offer), and those of them that are still right (join_request).
+	Digests []byte `json:"digests,omitempty"`
 	// Attrs are transient attributes (join_request, attr, attr_set); a nil
 	// value deletes.
 	Attrs map[string]*string `json:"attrs,omitempty"`

@@ -244,7 +244,7 @@ func (m *Machine) fire() {
 		if len(actions) == 0 {
 			return
 		}
-		for _, a := range actions {
+		for _, a := range addressesFirst(actions) {
 			switch a.Kind {
 			case pengine.PseudoEvent:
 				m.info("tengine", "te_pseudo_action: Pseudo action %d fired and confirmed", a.ID)
@@ -259,6 +259,20 @@ func (m *Machine) fire() {
 			}
 		}
 	}
+}
+
+// addressesFirst puts the operations of addresses, which take a millisecond and which
+// clients are waiting for, before the others.
+func addressesFirst(actions []*pengine.GraphAction) []*pengine.GraphAction {
+	var first, rest []*pengine.GraphAction
+	for _, a := range actions {
+		if p := a.Primitive; a.Kind == pengine.PseudoEvent || p != nil && agents.IsAddress(p.Class, p.Provider, p.Type) {
+			first = append(first, a)
+		} else {
+			rest = append(rest, a)
+		}
+	}
+	return append(first, rest...)
 }
 
 // patience is how long a result may take: the action's own timeout and delay

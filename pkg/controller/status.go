@@ -75,7 +75,7 @@ func (n *nodeStatus) dirty() { n.cached = nil }
 // that was known of it.
 func (n *nodeStatus) setResource(m *Machine, msg *message) {
 	n.hist.forget(msg.Resource)
-	for _, e := range m.parseAll("result from "+n.uname, msg.Resources...) {
+	for _, e := range m.parseResources(n.uname, len(n.hist.rsc), msg.Resources) {
 		n.hist.merge(e)
 	}
 	m.keepCarried(n, msg.Resource)
