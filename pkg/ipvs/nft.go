@@ -115,6 +115,7 @@ func (c content) store(w *wire, t Table) (content, error) {
 	if err := commit(w, batches...); err != nil {
 		return c, fmt.Errorf("nftables did not take the services: %w", err)
 	}
+	strayFlows(c.table, t).end()
 	return now, nil
 }
 

@@ -332,3 +332,50 @@ func TestNoIPVSIsSaid(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A client that keeps its port is not stuck with a removed server, nor with none.
+func TestNFTMovesUDPFlows(t *testing.T) {
+	w := newWorld(t)
+	for name, prefix := range map[string]string{"s1": "10.88.1", "s2": "10.88.2"} {
+		in(t, w.server(name, prefix, 80), func() error {
+			c, err := net.ListenPacket("udp4", ":53")
+			if err != nil {
+				return err
+			}
+			t.Cleanup(func() { c.Close() })
+			go func() {
+				for {
+					_, from, err := c.ReadFrom(make([]byte, 1))
+					if err != nil {
+						return
+					}
+					_, _ = c.WriteTo([]byte(name), from)
+				}
+			}()
+			return nil
+		})
+	}
+	s := Service{Protocol: UDP, Addr: netip.MustParseAddrPort("10.88.9.1:53"), Scheduler: "rr"}
+	var client net.Conn
+	in(t, w.client, func() (err error) { client, err = net.Dial("udp", s.Addr.String()); return err })
+	defer client.Close()
+	var n NFT
+	for _, step := range []struct {
+		to   []Destination
+		want string
+	}{
+		{[]Destination{dest("10.88.1.2:53", Masq, 0)}, ""},
+		{[]Destination{dest("10.88.1.2:53", Masq, 1)}, "s1"},
+		{[]Destination{dest("10.88.1.2:53", Masq, 0), dest("10.88.2.2:53", Masq, 1)}, "s1"}, // drained
+		{[]Destination{dest("10.88.2.2:53", Masq, 1)}, "s2"},
+	} {
+		s.Destinations = step.to
+		w.apply(&n, Table{s})
+		answer := make([]byte, 2)
+		_ = client.SetDeadline(time.Now().Add(30 * time.Second))
+		_, _ = client.Write([]byte{0})
+		if size, err := client.Read(answer); string(answer[:size]) != step.want {
+			t.Fatalf("%v: answered by %q (%v), want %q", step.to, answer[:size], err, step.want)
+		}
+	}
+}

@@ -66,6 +66,46 @@ func (t Table) of(c *Connection) (service, destination int, ok bool) {
 	return 0, 0, false
 }
 
+// strays selects the UDP flows of some services that go to none of their destinations.
+// Connection tracking would keep such a flow there for as long as its client sends.
+type strays Table
+
+// strayFlows returns those of the services whose destinations differ between two tables.
+func strayFlows(before, after Table) (out strays) {
+	old := map[string][]Destination{}
+	for _, s := range before {
+		if s.Protocol == UDP {
+			old[s.Key()] = s.Destinations
+		}
+	}
+	same := func(a, b Destination) bool { return a.Addr == b.Addr && (a.Weight > 0) == (b.Weight > 0) }
+	for _, s := range after {
+		if s.Protocol == UDP && s.Mark == 0 && !slices.EqualFunc(old[s.Key()], s.Destinations, same) {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// MatchConntrackFlow implements [netlink.CustomConntrackFilter].
+func (t strays) MatchConntrackFlow(f *netlink.ConntrackFlow) bool {
+	c := Connection{Protocol: string(UDP), Virtual: end(f.Forward.DstIP, f.Forward.DstPort), Destination: end(f.Reverse.SrcIP, f.Reverse.SrcPort)}
+	if f.Forward.Protocol != unix.IPPROTO_UDP || !slices.ContainsFunc(t, func(s Service) bool { return s.Addr == c.Virtual }) {
+		return false
+	}
+	_, _, served := Table(t).of(&c)
+	return !served
+}
+
+// end has the next datagram of each flow scheduled anew. A failure leaves the table valid.
+func (t strays) end() {
+	for _, fam := range []netlink.InetFamily{unix.AF_INET, unix.AF_INET6} {
+		if slices.ContainsFunc(t, func(s Service) bool { return s.is6() == (fam == unix.AF_INET6) }) {
+			_, _ = netlink.ConntrackDeleteFilters(netlink.ConntrackTable, fam, t)
+		}
+	}
+}
+
 // Connections implements [Backend].
 func (n *NFT) Connections(ctx context.Context) ([]Connection, error) {
 	t, err := n.Read(ctx)
