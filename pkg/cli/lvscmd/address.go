@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,11 +15,15 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/echo"
 	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
 // addressObjections tries new and changed floating addresses on this node. One that cannot
-// start would drag the addresses that are tied to it from director to director.
-func addressObjections(ctx context.Context, live, want *cib.Element) (out []string) {
+// start would drag the addresses that are tied to it from director to director. A node
+// that is no director need not have their networks.
+func addressObjections(ctx context.Context, live, want *cib.Element, reports []lvshealth.Report) (out []string) {
+	self, _ := os.Hostname()
+	directs := slices.ContainsFunc(reports, func(r lvshealth.Report) bool { return strings.EqualFold(r.Node, self) })
 	before, after := lvs.NewEditor(live), lvs.NewEditor(want)
 	nets := localNetworks()
 	for _, a := range after.Addresses() {
@@ -28,7 +33,7 @@ func addressObjections(ctx context.Context, live, want *cib.Element) (out []stri
 		}
 		own, near := nets.around(a)
 		switch err := placeable(ctx, a, nic); {
-		case err != "":
+		case err != "" && directs:
 			out = append(out, fmt.Sprintf("the address cannot start on this node: %s; check the address and --nic", err))
 		case !isNew || !near:
 		case a.Is4() && own.Bits() < 31 && (a == own.Addr() || !own.Contains(a.Next())):

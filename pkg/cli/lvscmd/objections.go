@@ -31,7 +31,7 @@ func objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 		}
 	}
 	if probe {
-		out = append(out, addressObjections(ctx, live, want)...)
+		out = append(out, addressObjections(ctx, live, want, reports)...)
 	}
 	return out
 }
