@@ -110,6 +110,7 @@ func (c *Core) Cancel(resource, name string, interval time.Duration) {
 
 // Forget is [LRM.Forget].
 func (c *Core) Forget(resource string) {
+	c.dismiss(resource)
 	delete(c.hist, resource)
 	delete(c.fallen, resource)
 	c.lost(c.sched.endRecurring(resource))

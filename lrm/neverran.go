@@ -85,6 +85,20 @@ func (s *activeSet) witness(r *Result, first bool) bool {
 	return a.op.NeverRan != was
 }
 
+// dismiss drops a resource that never ran here, at the cleanup of its failed stop. If it
+// is still configured, a probe follows. If not, nothing else would ever end the need to
+// stop it, and that stop would fail at every shutdown and loss of quorum.
+func (c *Core) dismiss(resource string) {
+	a, past := c.active.m[resource], c.hist[resource]
+	if a == nil || !a.op.NeverRan || a.op.StartRC == startKilled || past == nil || c.current(resource) != nil {
+		return
+	}
+	if past.failed != nil && past.failed.Op.Name == "stop" {
+		delete(c.active.m, resource)
+		c.note(journalLine{Inactive: resource})
+	}
+}
+
 // stopChecks are the monitors that decide about failed stops. Each runs in the slot of
 // its stop, so that nothing comes between the two.
 type stopChecks struct {

@@ -34,6 +34,8 @@ func TestOnlyWhatNeverRanIsExcusedFromStopping(t *testing.T) {
 		"start=6 stop=6 check=0 stop=6":          false,
 		"probe=6 stop=6 check=0 stop=6":          false,
 		"probe=7 start=6 probe=0 forget stop=6 ": false,
+		"start=0 stop=1 forget":                  false,
+		"start=T stop=1 forget":                  false,
 	} {
 		var last Result
 		c, now := NewCore(4, func(r Result) { last = r }), time.Unix(1, 0)
@@ -63,6 +65,22 @@ func TestOnlyWhatNeverRanIsExcusedFromStopping(t *testing.T) {
 		}
 		if last.Op.Name != "stop" || last.Succeeded() != stopped || (len(c.Active()) == 0) != stopped && !strings.HasSuffix(story, "monitor=7 stop=1") || len(c.Tick(now)) > 0 {
 			t.Errorf("%s: reported %s rc=%d, active %v", story, last.Op.Name, last.RC, c.Active())
+		}
+	}
+}
+
+// A broken resource that was deleted and cleaned up is not stopped again at a shutdown.
+func TestCleanupDismissesWhatNeverRan(t *testing.T) {
+	for _, first := range []string{"monitor", "start"} {
+		r := newRig(t, nil)
+		r.script("x", "exit 1")
+		r.do(op("x", first))
+		if stop := r.do(op("x", "stop")); stop.Succeeded() || len(r.Active()) != 1 {
+			t.Fatalf("after %s: %+v, active %v", first, stop, r.Active())
+		}
+		r.Forget(r.Active()[0])
+		if active := r.Active(); len(active) > 0 {
+			t.Errorf("after %s and a cleanup: active %v", first, active)
 		}
 	}
 }
