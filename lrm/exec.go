@@ -303,6 +303,9 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 		return failed(r, ErrGeneric, fmt.Sprintf("%s of %s was ended by signal %d (%s)", op.Name, op.Resource, int(e.signal), e.signal))
 	}
 	r.RC, r.Status, r.ExitReason, r.Output = mapCode(op, e.rc, out.text()), Done, reason, out.text()
+	if reason == "" && r.RC != OK && (op.Name != "monitor" || r.RC != NotRunning && !running(r.RC)) {
+		r.ExitReason = complaint(op.hide(r.Output))
+	}
 	if r.RC == ErrUnimplemented {
 		r.Status = NotSupported
 	}

@@ -68,7 +68,7 @@ type Result struct {
 	CallID int
 	RC     int
 	Status Status
-	// ExitReason is the agent's own sentence (ocf-exit-reason), Output the end
+	// ExitReason is the agent's own sentence (ocf-exit-reason, or a line of its output), Output the end
 	// of what it printed (bounded).
 	ExitReason, Output string
 	// LastRun is when it began, LastRCChange when this RC was first seen.
