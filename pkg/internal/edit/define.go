@@ -267,8 +267,15 @@ func can(agent *agentmeta.Agent, action string) bool {
 
 // fenceTargets returns the parameters that tie a fence device to its nodes.
 func (c *Change) fenceTargets(targets []string) ([]Pair, error) {
-	var names, plugs []string
+	var names, plugs, single []string
 	for _, target := range targets {
+		if strings.Count(target, "=") == 1 { // n1=3,4 is one node with two plugs
+			single = append(single, target)
+		} else {
+			single = append(single, strings.Split(target, ",")...)
+		}
+	}
+	for _, target := range single {
 		name, plug, mapped := strings.Cut(target, "=")
 		node, err := findNode(c.Want, name)
 		if err != nil {

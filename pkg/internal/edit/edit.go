@@ -110,6 +110,9 @@ func (r Request) Change(ctx context.Context, root *cib.Element, catalog *agentme
 		return c, fmt.Errorf("%w: there is no action %q", ErrInvalid, r.Do)
 	}
 	e, err := Find(root, r.Resource)
+	if err != nil && r.Do == Retry && hasHistory(root, r.Resource) { // removed, but its stop has failed
+		e, err = cib.New("primitive", "id", r.Resource), nil
+	}
 	if err != nil {
 		return c, err
 	}

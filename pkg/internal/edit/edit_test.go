@@ -22,7 +22,8 @@ const configuration = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates=
 </resources>
 <constraints><rsc_order id="both"><resource_set id="set"><resource_ref id="ms"/><resource_ref id="g"/></resource_set></rsc_order>
 <rsc_location id="by-tag" rsc="tag" node="a" score="5"/></constraints>
-<tags><tag id="tag"><obj_ref id="web"/></tag></tags></configuration><status/></cib>`
+<tags><tag id="tag"><obj_ref id="web"/></tag></tags></configuration>
+<status><node_state id="1" uname="a"><lrm id="1"><lrm_resources><lrm_resource id="removed" class="lsb" type="x"/></lrm_resources></lrm></node_state></status></cib>`
 
 // TestRequests looks at the diff of each request, which must also pass the schema.
 func TestRequests(t *testing.T) {
@@ -48,6 +49,11 @@ func TestRequests(t *testing.T) {
 		"rules stay, text stays text":   {set("web", Definition{Params: []Pair{{"state", `/<"b`}}}), []string{`value="/&lt;&quot;b"`}, "ruled"},
 		"passwords are masked":          {set("web", Definition{Params: []Pair{{"password", "hush"}}}), []string{"****"}, "hush"},
 		"clone options go to the clone": {set("db", Definition{Meta: []Pair{{"clone-max", "1"}}}), []string{`+ <nvpair id="p-clone-max"`}, "primitive"},
+		"list of fence targets":         {set("web", Definition{Targets: []string{"a,b"}}), []string{`value="a b"`}, "error"},
+		"list of plugs":                 {set("web", Definition{Targets: []string{"a=1,b=2"}}), []string{`value="a:1;b:2"`}, "error"},
+		"two plugs of one node":         {set("web", Definition{Targets: []string{"a=1,2"}}), []string{`value="a:1,2"`}, "error"},
+		"retry of a removed resource":   {Request{Do: Retry, Resource: "removed"}, []string{"[] []"}, "error"},
+		"retry of an unknown resource":  {Request{Do: Retry, Resource: "never"}, []string{"not found"}, "[]"},
 		"stop overrides members":        {Request{Do: Stop, Resource: "g"}, []string{`- <nvpair id="m1"`, `value="Stopped"`}, "error"},
 		"remove leaves nothing behind":  {Request{Do: Remove, Resource: "web"}, []string{`- <group id="g"`, `- <resource_ref id="g"`, `- <tag `, `- <rsc_location id="by-tag"`}, `id="ms"`},
 	} {

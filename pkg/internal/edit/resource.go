@@ -68,6 +68,13 @@ func (c *Change) retry(e *cib.Element, node string) error {
 	return nil
 }
 
+// hasHistory reports whether any node has results of a primitive on record.
+func hasHistory(root *cib.Element, id string) bool {
+	return slices.ContainsFunc(root.First("status").All("node_state"), func(state *cib.Element) bool {
+		return slices.ContainsFunc(state.Path("lrm", "lrm_resources").All("lrm_resource"), func(r *cib.Element) bool { return configuredID(r.ID()) == id })
+	})
+}
+
 // dropMoves removes earlier moves of a resource and of what moves with it, and their
 // bans from one node, or from all with "".
 func (c *Change) dropMoves(e *cib.Element, node string) {
