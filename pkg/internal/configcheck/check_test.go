@@ -24,12 +24,15 @@ echo '<resource-agent name="db"><longdesc>R & D</longdesc><parameters>
 
 func catalog(t *testing.T) *agentmeta.Catalog {
 	dir := t.TempDir()
-	file := filepath.Join(dir, "resource.d/site/db")
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
+	const address = "#!/bin/sh\necho '<resource-agent><parameters><parameter name=\"ip\"/></parameters></resource-agent>'"
+	for name, text := range map[string]string{"site/db": script, "heartbeat/IPaddr2": address} {
+		file := filepath.Join(dir, "resource.d", name)
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return &agentmeta.Catalog{OCFRoot: dir, HeartbeatDir: dir}
 }
@@ -73,6 +76,9 @@ func TestCheck(t *testing.T) {
 		{one("ocf:heartbeat:IPaddr", "ip=lrm://"), ""},
 		{one("ocf:heartbeat:IPaddr", "ipp=192.0.2.1"), `no parameter "ipp"; did you mean ip?|error: resource r: required parameter ip`},
 		{one("ocf:heartbeat:IPaddr", "ip=192.0.2.300"), `error: resource r: ip="192.0.2.300"`},
+		{one("ocf:heartbeat:IPaddr2", "ip=192.0.2.300"), "is not an IP address"},
+		{one("ocf:heartbeat:IPaddr2", "ip=2001:db8::1/64"), "belongs in cidr_netmask"},
+		{one("ocf:heartbeat:IPaddr2", "ip=www.example.com"), ""},
 		{one("ocf:heartbeat:IPadr", ""), "did you mean ocf:heartbeat:IPaddr?"},
 		{one("ocf:heartbeat:db", ""), "did you mean ocf:site:db?"},
 		{one("ocf:heartbeat:Filesystem", "device=/dev/x directory=mnt fstype=ext4"), `directory="mnt"`},

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
@@ -84,15 +85,26 @@ func (c *checker) primitive(ctx context.Context, e *cib.Element, inherited []pai
 		c.types(e, a, all)
 	}
 	if agents.IsAddress(name.Class, name.Provider, name.Type) {
-		c.address(e, all)
+		c.address(e, a, all)
 	}
 }
 
 // address finds an address that two resources manage: the stop of one removes the other's.
-func (c *checker) address(e *cib.Element, given []pair) {
+// It also finds what is no address, where no built-in agent has judged it.
+func (c *checker) address(e *cib.Element, a *agentmeta.Agent, given []pair) {
 	for _, p := range given {
+		if p.name != "ip" && p.name != "ipv6addr" {
+			continue
+		}
 		ip, err := netip.ParseAddr(p.value)
-		if p.name != "ip" || err != nil || ip.IsLinkLocalUnicast() {
+		if mayBeName := strings.ContainsFunc(p.value, unicode.IsLetter) && !strings.Contains(p.value, "::"); err != nil && a.Builtin == nil && p.value != "" && !mayBeName {
+			hint := ""
+			if strings.Contains(p.value, "/") {
+				hint = "; the prefix length belongs in cidr_netmask"
+			}
+			c.add(diag.Warning, e, p.at, "%s=%.60q is not an IP address%s", p.name, p.value, hint)
+		}
+		if err != nil || ip.IsLinkLocalUnicast() {
 			continue
 		}
 		if other := c.addresses[ip]; other != nil && other != e {
