@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/controller"
+	limit "github.com/quorate/quorate/pkg/internal/limits"
 )
 
 // attributes serves the clients and agents that change attributes of this node. Owner
@@ -107,6 +108,9 @@ func (a *attributes) change(encoded string) *client.Response {
 	u := attrd.Update{Name: r.Name, Delete: r.Value == nil && !r.Keep, Keep: r.Keep, Private: r.Private, Set: r.Set}
 	if r.Value != nil {
 		u.Value = *r.Value
+	}
+	if err := limit.AdmitAttribute(u.Name, u.Value); err != nil && !u.Delete {
+		return &client.Response{Code: cli.ExitDataErr, Error: err.Error() + "; nothing was changed"}
 	}
 	if r.DampenMS != nil {
 		u.Dampen, u.SetDampen = time.Duration(*r.DampenMS)*time.Millisecond, true

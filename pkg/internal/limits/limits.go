@@ -70,18 +70,31 @@ func Admit(before, after *cib.Element) error {
 
 // AdmitEncoded refuses an encoded change that would be expensive even to parse.
 func AdmitEncoded(change []byte) error {
-	return admitTags(bytes.Count(change, []byte("<")) - bytes.Count(change, []byte("</")))
+	return admitTags(bytes.Count(change, []byte("<"))-bytes.Count(change, []byte("</")), bytes.Count(change, []byte("<primitive ")))
 }
 
 // AdmitText is AdmitEncoded for the XML that a user gives; its status does not count.
 func AdmitText(xml string) error {
 	xml, _, _ = strings.Cut(xml, "<status")
-	return admitTags(strings.Count(xml, "<") - strings.Count(xml, "</"))
+	return admitTags(strings.Count(xml, "<")-strings.Count(xml, "</"), strings.Count(xml, "<primitive "))
 }
 
-func admitTags(n int) error {
-	if n > 2*Elements { // a patch has more elements than it adds
-		return Excess{Subject: "the change", Unit: "elements", Count: n, Limit: Elements}
+// admitTags leaves a margin: a patch has more elements than it adds, and a configuration
+// that is too large already may be replaced by a smaller one.
+func admitTags(elements, primitives int) error {
+	switch {
+	case elements > 2*Elements:
+		return Excess{Subject: "the change", Unit: "elements", Count: elements, Limit: Elements}
+	case primitives > 4*Resources:
+		return Excess{Subject: "the change", Unit: "resources", Count: primitives, Limit: Resources}
+	}
+	return nil
+}
+
+// AdmitAttribute refuses a transient attribute that the configuration would have no room for.
+func AdmitAttribute(name, value string) error {
+	if n := max(len(name), len(value)); n > ValueBytes {
+		return Excess{Subject: fmt.Sprintf("attribute %.100s", name), Unit: "bytes in one value", Count: n, Limit: ValueBytes}
 	}
 	return nil
 }
