@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
-// salvage sets damaged databases aside before they are opened. Whatever else is wrong
+// salvage sets damaged state files aside before they are opened. Whatever else is wrong
 // with them is reported when they are.
 func salvage(stateDir string, log *slog.Logger) {
 	crm := filepath.Join(stateDir, "crm")
@@ -30,6 +30,10 @@ func salvage(stateDir string, log *slog.Logger) {
 	}
 	if err := history.Verify(crm); errors.Is(err, boltfile.ErrDamaged) {
 		setAside(filepath.Join(crm, "history.db"), err, "this node begins a new history of the configuration", log)
+	}
+	id := filepath.Join(stateDir, "hb_uuid")
+	if b, err := os.ReadFile(id); err == nil && len(b) != 16 {
+		setAside(id, fmt.Errorf("the file is damaged (it has %d bytes, not 16)", len(b)), "this node gets a new id", log)
 	}
 }
 

@@ -308,7 +308,7 @@ func TestDamagedState(t *testing.T) {
 	for _, damaged := range [][]string{{"litsha21"}, directors} {
 		for _, n := range damaged {
 			c.stop(n)
-			c.ok(n, "truncate", "-s", "10000", "/var/lib/heartbeat/cluster.db", "/var/lib/heartbeat/crm/history.db")
+			c.ok(n, "truncate", "-s", "10000", "/var/lib/heartbeat/cluster.db", "/var/lib/heartbeat/crm/history.db", "/var/lib/heartbeat/hb_uuid")
 		}
 		c.start(damaged...)
 		c.formed(directors...)
@@ -316,4 +316,5 @@ func TestDamagedState(t *testing.T) {
 	}
 	c.logged("litsha22", "cluster.db: the file is damaged", "cluster.db.damaged-")
 	c.logged("litsha22", "history.db: the file is damaged", "history.db.damaged-")
+	c.logged("litsha22", "hb_uuid: the file is damaged", "hb_uuid.damaged-")
 }
