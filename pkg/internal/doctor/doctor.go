@@ -6,11 +6,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
 
@@ -45,14 +47,21 @@ func Inspect(ctx context.Context, h Host) *Inspection {
 	conf, keys := in.hacf(), in.authkeys()
 	if conf != nil {
 		in.Arbiter = conf.HasArbiter(h.Name)
-		in.haresources(conf)
+		in.haresources(ctx, conf)
 		in.network(ctx, conf, keys)
 	}
 	in.diskSpace()
+	if conf != nil && conf.CRM.Enabled() {
+		in.firstConfiguration()
+	}
 	if h.Root != nil {
-		in.resources(ctx)
+		in.resources(ctx, conf == nil || conf.CRM.Enabled())
 	}
 	return in.Inspection
+}
+
+func (in inspector) catalog() *agentmeta.Catalog {
+	return &agentmeta.Catalog{HeartbeatDir: filepath.Join(in.ConfigDir, "resource.d")}
 }
 
 // Merge adds the findings of all nodes, and the differences between them.

@@ -1,6 +1,10 @@
 package doctor
 
 import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -40,6 +44,29 @@ func TestMounts(t *testing.T) {
 	} {
 		if mounts(fstab, "/srv/my data") != want {
 			t.Errorf("%q: want %v", fstab, want)
+		}
+	}
+}
+
+// The files are judged without a daemon.
+func TestInspectStoppedNode(t *testing.T) {
+	for want, files := range map[string]map[string]string{
+		"haresources:2: resource no-such-script: agent": {"ha.cf": "crm no", "haresources": "a 192.0.2.1\na 192.0.2.2 no-such-script\n"},
+		"cib.xml:2: ": {"ha.cf": "crm yes", "crm/cib.xml": "<cib>\n</bic>"},
+		"":            {"ha.cf": "crm yes", "crm/cib.xml": "<cib>\n</bic>", "cluster.db": ""},
+	} {
+		dir := t.TempDir()
+		files["ha.cf"] += "\nnode a b\nserial /dev/null\n"
+		files["authkeys"] = "auth 1\n1 aes-gcm 0123456789abcdef0123456789abcdef\n"
+		for name, text := range files {
+			path := filepath.Join(dir, name)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := Inspect(t.Context(), Host{Name: "a", ConfigDir: dir, StateDir: dir}).Findings
+		if len(got) != min(len(want), 1) || !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("want %q, got %v", want, got)
 		}
 	}
 }

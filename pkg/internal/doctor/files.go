@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -12,10 +13,13 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
 
@@ -72,7 +76,7 @@ func (in inspector) authkeys() *link.Keys {
 	return keys
 }
 
-func (in inspector) haresources(conf *hacf.Config) {
+func (in inspector) haresources(ctx context.Context, conf *hacf.Config) {
 	if conf.CRM.Enabled() || conf.HasArbiter(in.Name) {
 		return
 	}
@@ -83,10 +87,28 @@ func (in inspector) haresources(conf *hacf.Config) {
 		return
 	}
 	defer f.Close()
-	if _, _, err := haresources.Parse(f, path); err != nil {
+	groups, _, err := haresources.Parse(f, path)
+	if err != nil {
 		in.badFile(err)
 	}
+	for _, mistake := range configcheck.Haresources(ctx, groups, in.catalog()) {
+		code := "config"
+		if mistake.Missing != (agentmeta.Name{}) {
+			code = "agent-missing"
+		}
+		in.Findings.Add(health.Degraded, code, in.Name, fmt.Sprintf("on %s: %s:%d: %s", in.Name, path, mistake.Line, mistake.Text), "correct the line on all nodes, or install the script; then: quorate reload")
+	}
 	in.compareFile(path)
+}
+
+// firstConfiguration reports a cib.xml that keeps a node without a state of its own from starting.
+func (in inspector) firstConfiguration() {
+	if _, err := os.Stat(filepath.Join(in.StateDir, "cluster.db")); !errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	if _, err := cib.LoadFile(filepath.Join(in.StateDir, "crm", "cib.xml")); err != nil && !errors.Is(err, os.ErrNotExist) {
+		in.badFile(err)
+	}
 }
 
 // compareFile fingerprints a file without its comment lines and spacing.

@@ -18,20 +18,21 @@ import (
 	"github.com/quorate/quorate/pkg/secrets"
 )
 
-// resources checks whether this node is ready for the configured resources.
-func (in inspector) resources(ctx context.Context) {
+// resources checks whether this node is ready for the configured resources. Without crm,
+// the check of haresources has found the missing agents.
+func (in inspector) resources(ctx context.Context, crm bool) {
 	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{StatusOnly: true, Constraints: true})
 	if err != nil {
 		in.badFile(err)
 		return
 	}
-	for _, f := range configcheck.Check(ctx, in.Root, &agentmeta.Catalog{HeartbeatDir: filepath.Join(in.ConfigDir, "resource.d")}) {
+	for _, f := range configcheck.Check(ctx, in.Root, in.catalog()) {
 		switch {
 		case f.Missing == agentmeta.Name{}:
 			if f.Severity != diag.Info {
 				in.Findings.Add(health.Warning, "config", f.ID, f.Text, "")
 			}
-		case !health.Banned(res.Find(f.ID), in.Name):
+		case crm && !health.Banned(res.Find(f.ID), in.Name):
 			in.Findings.Add(health.Degraded, "agent-missing", f.ID, fmt.Sprintf("%s needs the agent %s, which is not installed on %s", f.ID, f.Missing, in.Name),
 				fmt.Sprintf("install it there, or: quorate resource set %s --avoid %s", f.ID, in.Name))
 		}
