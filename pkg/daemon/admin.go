@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -120,6 +121,7 @@ func (d *Daemon) recoverMajority(who caller, r *admin.Request) error {
 		return &cli.Exit{Code: cli.ExitUnsafe, Err: err}
 	case !r.DryRun:
 		d.log.Warn(fmt.Sprintf("%s (pid %d) recovered the cluster; declared gone: %v", who.user, who.pid, r.Gone), "component", "ccm")
+		d.observer.events.note(fmt.Sprintf("%s on %s recovered the cluster; declared gone: %s", who.user, d.opts.Self, cmp.Or(strings.Join(r.Gone, ", "), "none")))
 	}
 	return nil
 }

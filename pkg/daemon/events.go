@@ -110,6 +110,13 @@ func (r *eventRecorder) announce(entries []events.Entry) {
 	}
 }
 
+// note records what an administrator has done. Not for the owner goroutine.
+func (r *eventRecorder) note(text string) {
+	entries := []events.Entry{events.Note(r.d.opts.Self, time.Now(), text)}
+	r.broadcast(eventPush{Entries: entries})
+	r.announce(r.store(entries))
+}
+
 func (r *eventRecorder) broadcast(push eventPush) {
 	d, text := r.d, string(jsonAnswer(push, nil).Data)
 	d.call(func() {

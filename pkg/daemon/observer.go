@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/events"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -139,9 +138,7 @@ func (o *observer) serve(ctx context.Context, who caller, req *client.Request) *
 		return o.d.askNode(ctx, req.Node, askInspect, "")
 	}
 	if len(req.Others) > 0 { // no DC will be left to describe it
-		note := []events.Entry{events.Note(o.d.opts.Self, time.Now(), fmt.Sprintf("%s on %s stopped the cluster", who.user, o.d.opts.Self))}
-		o.events.broadcast(eventPush{Entries: note})
-		o.events.announce(o.events.store(note))
+		o.events.note(fmt.Sprintf("%s on %s stopped the cluster", who.user, o.d.opts.Self))
 	}
 	// All are told in one step, so that nothing moves to a node that is about to stop.
 	o.d.call(func() {

@@ -80,11 +80,13 @@ func TestRecoverLostMajority(t *testing.T) {
 	c.ok(a, "quorate", "recover", b, d)
 	c.owned(floating, a)
 	c.says(a, []string{"quorate", "cib", "log"}, history, "recover: "+b+" is gone")
+	c.says(a, []string{"quorate", "events"}, "recovered the cluster; declared gone: "+b+", "+d)
 
 	keptOut := func(c *cluster) {
 		c.start(b, d)
 		for _, name := range []string{b, d} {
 			c.says(name, []string{"crm_mon", "-1"}, "the cluster was recovered without this node")
+			c.expectExit(name, 0, "! quorate status --all | grep -e 'quorate recover' -e 'is offline'")
 		}
 		c.beats(b, 5)
 		c.want(b, 0, "0\n", "crm_node", "-q")

@@ -183,12 +183,21 @@ func (a *assessment) quorum() {
 		a.Node, a.DC, a.Quorum, a.Exclusion = st.Node, st.View.DC, st.View.Quorum, st.Lease.Exclusion
 		reason = st.Node + " has no quorum: " + strings.TrimPrefix(st.View.Reason, "no quorum: ")
 	}
-	if !a.Quorum {
+	switch {
+	case a.removed():
+		a.Findings.Add(Down, "no-quorum", a.Node, reason, "on a member: quorate node add "+a.Node+"; or here: systemctl disable --now quorate")
+	case !a.Quorum:
 		a.Findings.Add(Down, "no-quorum", a.Node, reason, "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help")
 	}
 	if a.res.Maintenance() {
 		a.Findings.Add(Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
 	}
+}
+
+// removed reports whether the cluster has gone on without this node. The others are then
+// not down, and advice to recover from their loss would start the resources a second time.
+func (in Input) removed() bool {
+	return in.Local != nil && !in.Local.View.Quorum && strings.HasSuffix(in.Local.View.Reason, "takes it back")
 }
 
 // daemonProblems passes on what the daemons report in their own words.

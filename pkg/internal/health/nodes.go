@@ -76,6 +76,9 @@ func (a *assessment) nodes() {
 		case Maintenance:
 			a.Findings.Add(Degraded, "maintenance", n.Name, n.Name+" is in maintenance: its resources are not monitored or recovered", "quorate node online "+n.Name)
 		case Offline, Unclean:
+			if a.removed() {
+				continue
+			}
 			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", n.Name))
 		}
 	}
