@@ -74,7 +74,7 @@ func TestEditCommands(t *testing.T) {
 	run(78, "fence enable", "no fence device")
 	run(105, "resource add x IPadr", "did you mean IPaddr?")
 	run(105, "resource move vpi litsha22", "did you mean vip?")
-	run(65, "attrd_updater -n big -U "+strings.Repeat("x", 64<<10+1), "the limit is 65536")
+	run(65, "attrd_updater -n big -U $(printf %070000d 1)", "the limit is 65536")
 	run(0, "node standby litsha21 --dry-run", "Move", `name="standby"`)
 	run(0, "resource remove vip --dry-run", "would be removed")
 	if after := c.ok("litsha23", "cibadmin", "-Q", "-o", "configuration"); after != before {
