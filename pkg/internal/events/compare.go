@@ -30,11 +30,8 @@ func compare(before, after *Snapshot, membership []string) (decisions, causes []
 	decisions = append(fenced(before.Fencing, after.Fencing), placements(was, is, "started")...)
 	old, failures := was.failures, is.failures
 	for _, id := range slices.Sorted(maps.Keys(failures)) {
-		for _, f := range failures[id] {
-			if !f.Unusable && !slices.Contains(old[id], f) {
-				causes = append(causes, f.Text)
-			}
-		}
+		fresh := slices.DeleteFunc(slices.Clone(failures[id]), func(f health.Failure) bool { return f.Unusable || slices.Contains(old[id], f) })
+		causes = append(causes, health.Sentences(fresh)...)
 	}
 	modes, attributes := nodeChanges(was, is)
 	causes = append(causes, modes...)

@@ -55,3 +55,23 @@ func Failures(res *pengine.Result) map[string][]Failure {
 	}
 	return out
 }
+
+// Sentences returns the texts of failures. Those that differ only in the node share one.
+func Sentences(failures []Failure) (out []string) {
+	var order [][2]string
+	nodes := map[[2]string][]string{}
+	for _, f := range failures {
+		before, after, _ := strings.Cut(f.Text, " failed on "+f.Node)
+		key := [2]string{before, after}
+		if nodes[key] == nil {
+			order = append(order, key)
+		}
+		if !slices.Contains(nodes[key], f.Node) {
+			nodes[key] = append(nodes[key], f.Node)
+		}
+	}
+	for _, key := range order {
+		out = append(out, key[0]+" failed on "+strings.Join(nodes[key], ", ")+key[1])
+	}
+	return out
+}

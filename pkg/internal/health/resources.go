@@ -235,9 +235,9 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		return
 	case Stopped, Failed, Blocked:
 		text, remedy := r.ID+" is "+r.Summary(), retry
-		if len(failures) > 0 {
-			text += ": " + failures[0].Text
-			if n := len(failures) - 1; n > 0 {
+		if sentences := Sentences(failures); len(sentences) > 0 {
+			text += ": " + sentences[0]
+			if n := len(sentences) - 1; n > 0 {
 				text += fmt.Sprintf(" (and %d more)", n)
 			}
 		} else {
