@@ -71,6 +71,7 @@ func TestDoctorConfiguration(t *testing.T) {
 		{name: "misspelt option", plant: "crm_attribute -n no-qourum-policy -v stop", undo: "crm_attribute -n no-qourum-policy -D", text: "did you mean no-quorum-policy?"},
 		{name: "ordering loop", plant: "quorate resource set vip --after shop --force --no-wait", undo: "quorate constraint remove vip-after-shop", text: "vip-after-shop"},
 		{name: "address in no network", plant: "! quorate resource add far IPaddr ip=198.51.100.1", undo: "quorate resource remove far", code: "resource-down", text: "198.51.100.1"},
+		{name: "misspelt node", plant: `cibadmin -C -o constraints -X '<rsc_location id="typo" rsc="vip" node="litsah21" score="5"/>'`, undo: "quorate constraint remove typo", code: "config", text: "did you mean litsha21?"},
 		{name: "forgotten ban", plant: "crm_resource --ban -r vip -N litsha22", undo: "quorate resource clear vip", code: "forgotten-ban", text: "vip is banned from litsha22"},
 		{name: "forgotten standby", plant: "crm_standby -l reboot -v on", undo: "quorate node online", code: "standby", text: "litsha23"},
 		{name: "forgotten maintenance", plant: "quorate node maintenance", undo: "quorate node online", code: "maintenance", text: "litsha23"},

@@ -104,6 +104,7 @@ func TestEditCommands(t *testing.T) {
 	run(0, "fence add pdu "+switchAgent+" switch="+switchDir, "pdu for litsha21", ": ok", "quorate fence enable")
 	run(0, "fence enable")
 	run(0, "doctor", "no problems found", "pdu for litsha23", "last success")
+	run(78, "resource set pdu pcmk_host_list=litsha21,litsha22,litsha32", "no fence device can fence litsha23")
 	run(78, "fence remove pdu", "no fence device")
 	run(0, "stop --all", "has stopped")
 	for _, n := range directors {

@@ -29,6 +29,8 @@ type Finding struct {
 	Text string
 	// Missing is the agent, if the mistake is that this node lacks it.
 	Missing agentmeta.Name
+	// UnknownNode is the name, if the mistake is that no configured node has it.
+	UnknownNode string
 }
 
 // String returns "SEVERITY: TEXT".
@@ -51,6 +53,7 @@ func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) (
 	if c.config = root.First("configuration"); c.config == nil {
 		return nil
 	}
+	c.nodes = c.nodeNames()
 	for _, x := range limits.Exceeded(root) {
 		c.found = append(c.found, Finding{ID: x.ID, Line: x.Line, Severity: diag.Error, Text: x.Error()})
 	}
@@ -62,7 +65,9 @@ func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) (
 		c.resources(ctx, resources, nil)
 		c.loops(root)
 	}
+	c.nodeModes()
 	c.locations()
+	c.fencingLevels()
 	return c.found
 }
 
@@ -99,6 +104,7 @@ func Admit(before, after *cib.Element) error {
 type checker struct {
 	catalog   *agentmeta.Catalog
 	config    *cib.Element
+	nodes     []string
 	agents    map[agentmeta.Name]loaded
 	lists     map[string][]agentmeta.Name // by class
 	ids       map[[2]string]*cib.Element  // by tag and id; built on first use

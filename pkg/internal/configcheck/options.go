@@ -15,18 +15,23 @@ import (
 // options are the names of one kind of options.
 type options []string
 
-// published returns the options that a part of the cluster lists for clients.
-func published(programs ...string) options {
-	names := map[string]bool{}
+// publishedTypes returns the options that parts of the cluster list for clients, with their types.
+func publishedTypes(programs ...string) map[string]string {
+	types := map[string]string{}
 	for _, program := range programs {
 		for _, p := range standin.MetaData(program).First("parameters").All("parameter") {
-			names[p.Get("name")] = true
+			types[p.Get("name")] = p.First("content").Get("type")
 		}
 	}
-	return slices.Sorted(maps.Keys(names))
+	return types
+}
+
+func published(programs ...string) options {
+	return slices.Sorted(maps.Keys(publishedTypes(programs...)))
 }
 
 var (
+	optionTypes    = sync.OnceValue(func() map[string]string { return publishedTypes("based", "controld", "schedulerd", "fenced") })
 	clusterOptions = sync.OnceValue(func() options {
 		return append(published("based", "controld", "schedulerd"), strings.Fields(`last-lrm-refresh haresources-digest prefer-builtin-agents expected-quorum-votes
 			node-pending-timeout fencing-enabled fencing-action fencing-timeout fencing-max-attempts fencing-watchdog-timeout
@@ -83,6 +88,32 @@ func (c *checker) option(object *cib.Element, p pair, known options) {
 		return
 	}
 	c.duration(object, p)
+	c.number(object, p)
+}
+
+// longestTransitionDelay is where a pause before every recovery stops being plausible.
+const longestTransitionDelay = time.Minute
+
+// number checks the numbers and times among the options of the cluster and of fence devices.
+func (c *checker) number(object *cib.Element, p pair) {
+	if p.value == "" {
+		return
+	}
+	switch optionTypes()[p.name] {
+	case "integer":
+		if _, err := cib.ParseScore(p.value); err != nil {
+			c.add(diag.Warning, object, p.at, "%s=%.60q is not a whole number", p.name, p.value)
+		}
+	case "time":
+		switch d, err := cib.ParseInterval(strings.TrimPrefix(p.value, "-")); { // a negative watchdog timeout is automatic
+		case err != nil:
+			c.add(diag.Warning, object, p.at, "%s=%.60q is not a time such as 30s or 2min", p.name, p.value)
+		case p.name == "transition-delay" && d > longestTransitionDelay:
+			c.add(diag.Warning, object, p.at, "%s=%s delays every recovery by %v; a number without a unit means seconds", p.name, p.value, d)
+		case d > 0 && d < time.Second && (strings.HasSuffix(p.name, "timeout") || p.name == "cluster-recheck-interval" || p.name == "cluster-delay"):
+			c.add(diag.Warning, object, p.at, "%s=%s is only %v; check the unit", p.name, p.value, d)
+		}
+	}
 }
 
 // duration checks the times of operations, where a wrong unit is a common mistake.

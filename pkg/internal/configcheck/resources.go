@@ -84,8 +84,25 @@ func (c *checker) primitive(ctx context.Context, e *cib.Element, inherited []pai
 	if complete && c.builtin(e, a, all) {
 		c.types(e, a, all)
 	}
+	if name.Class == "stonith" {
+		c.device(e, own)
+	}
 	if agents.IsAddress(name.Class, name.Provider, name.Type) {
 		c.address(e, a, all)
+	}
+}
+
+// device checks the parameters of a fence device that the cluster reads itself.
+func (c *checker) device(e *cib.Element, given []pair) {
+	for _, p := range given {
+		switch {
+		case p.name == "pcmk_host_list":
+			for node := range strings.FieldsFuncSeq(p.value, func(r rune) bool { return strings.ContainsRune(" \t,;", r) }) {
+				c.nodeName(e, p.at, node)
+			}
+		case strings.HasPrefix(p.name, "pcmk_"):
+			c.number(e, p)
+		}
 	}
 }
 

@@ -55,7 +55,7 @@ func Inspect(ctx context.Context, h Host) *Inspection {
 		in.firstConfiguration()
 	}
 	if h.Root != nil {
-		in.resources(ctx, conf == nil || conf.CRM.Enabled())
+		in.resources(ctx, conf)
 	}
 	return in.Inspection
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/health"
@@ -19,8 +20,9 @@ import (
 )
 
 // resources checks whether this node is ready for the configured resources. Without crm,
-// the check of haresources has found the missing agents.
-func (in inspector) resources(ctx context.Context, crm bool) {
+// the check of haresources has found the missing agents. conf is nil if ha.cf is unusable.
+func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
+	crm := conf == nil || conf.CRM.Enabled()
 	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{StatusOnly: true, Constraints: true})
 	if err != nil {
 		in.badFile(err)
@@ -28,6 +30,10 @@ func (in inspector) resources(ctx context.Context, crm bool) {
 	}
 	for _, f := range configcheck.Check(ctx, in.Root, in.catalog()) {
 		switch {
+		case f.UnknownNode != "":
+			if conf != nil && !conf.HasNode(f.UnknownNode) { // or it has yet to join
+				in.Findings.Add(health.Warning, "config", f.ID, f.Text, "correct the name, or remove what refers to it")
+			}
 		case f.Missing == agentmeta.Name{}:
 			if f.Severity != diag.Info {
 				in.Findings.Add(health.Warning, "config", f.ID, f.Text, "")

@@ -98,7 +98,12 @@ func (r Request) Change(ctx context.Context, root *cib.Element, catalog *agentme
 		return c, c.add(ctx, r, catalog)
 	}
 	change := map[Action]func(*cib.Element) error{
-		Set:    func(e *cib.Element) error { return c.set(e, r.Definition) },
+		Set: func(e *cib.Element) error {
+			if e.Get("class") == "stonith" {
+				defer c.keepFenceable()
+			}
+			return c.set(e, r.Definition)
+		},
 		Remove: c.remove,
 		Start:  c.start,
 		Stop:   c.stop,
