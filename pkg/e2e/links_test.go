@@ -62,6 +62,7 @@ func TestMedia(t *testing.T) {
 				words := strings.Join(strings.Fields(r.out), " ")
 				return strings.Contains(words, "litsha23 eth0 up") && strings.Contains(words, "litsha23 eth1 dead"), r.String()
 			})
+			c.expectExit("litsha21", 0, `quorate links --json | tr -d ' \n'`, `{"node":"litsha23","link":"eth1","up":false,`)
 			if n := len(matching(c.log("litsha21"), "mem_handle_event: Got an event")); n != views {
 				t.Error("one cut of two links changed the view")
 			}

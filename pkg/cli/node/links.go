@@ -1,6 +1,7 @@
 package node
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -17,7 +18,8 @@ import (
 
 // NewLinks returns "quorate links".
 func NewLinks(env *cli.Env) *cobra.Command {
-	return &cobra.Command{
+	var asJSON bool
+	c := &cobra.Command{
 		Use:   "links",
 		Short: "the links of this node with their losses, delays and late heartbeats",
 		Long: `links shows each link of this node to each other node as this node sees it: its
@@ -31,9 +33,47 @@ a frame in the kernel and a confirmation sent was here, and what it has dropped.
 			if err != nil {
 				return err
 			}
+			if asJSON {
+				out := json.NewEncoder(env.Stdout)
+				out.SetIndent("", "  ")
+				return out.Encode(linkRows(s))
+			}
 			return printLinks(env.Stdout, s)
 		},
 	}
+	c.Flags().BoolVar(&asJSON, "json", false, "print the table of links as JSON")
+	return c
+}
+
+// linkRow is one link to one peer. Silence is absent if the peer was never heard on it.
+type linkRow struct {
+	Node       string   `json:"node"`
+	Link       string   `json:"link"`
+	Up         bool     `json:"up"`
+	RTT        float64  `json:"rtt_seconds"`
+	Received   uint64   `json:"received"`
+	Lost       uint64   `json:"lost"`
+	Late       uint64   `json:"late"`
+	Sent       uint64   `json:"sent"`
+	SendErrors uint64   `json:"send_errors"`
+	Silence    *float64 `json:"silence_seconds,omitempty"`
+}
+
+func linkRows(s *client.Status) []linkRow {
+	rows := []linkRow{}
+	for _, p := range s.Peers {
+		if p.Name == s.Node {
+			continue
+		}
+		for _, l := range p.Links {
+			row := linkRow{p.Name, l.Name, l.Up, l.RTT.Seconds(), l.Received, l.Lost, l.Late, l.Sent, l.SendErrors, nil}
+			if l.Silence >= 0 && p.Type != "ping" {
+				row.Silence = new(l.Silence.Seconds())
+			}
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 func printLinks(out io.Writer, s *client.Status) error {
