@@ -125,7 +125,7 @@ func (c *checker) address(e *cib.Element, a *agentmeta.Agent, given []pair) {
 			continue
 		}
 		if other := c.addresses[ip]; other != nil && other != e {
-			c.add(diag.Warning, e, p.at, "%s is also the address of %s", ip, other.ID())
+			c.add(diag.Warning, e, p.at, "%s is also the address of %s: it can end up on two nodes, and stopping one removes it from the other", ip, other.ID())
 		}
 		c.addresses[ip] = e
 	}
