@@ -28,6 +28,7 @@ func compare(before, after *Snapshot, membership []string) (decisions, causes []
 		return placements(was, is, "running"), causes
 	}
 	decisions = append(fenced(before.Fencing, after.Fencing), placements(was, is, "started")...)
+	causes = append(fencingCauses(before.Fencing, after.Fencing), causes...)
 	old, failures := was.failures, is.failures
 	for _, id := range slices.Sorted(maps.Keys(failures)) {
 		fresh := slices.DeleteFunc(slices.Clone(failures[id]), func(f health.Failure) bool { return f.Unusable || slices.Contains(old[id], f) })
@@ -80,6 +81,23 @@ func fenced(before, after []fencing.Event) (out []string) {
 			out = append(out, e.Target+" unfenced")
 		default:
 			out = append(out, fmt.Sprintf("%s fenced (%s) by %s", e.Target, e.Action, e.Delegate))
+		}
+	}
+	return slices.Compact(out)
+}
+
+// fencingCauses says who asked for fencing that the cluster did not decide on, and why fencing failed.
+func fencingCauses(before, after []fencing.Event) (out []string) {
+	next := fencing.Next(before)
+	for _, e := range slices.Backward(after) {
+		if e.Index < next || e.Status == fencing.Pending || e.Delegate == fencing.Human {
+			continue
+		}
+		if program, _, _ := strings.Cut(e.Client, "."); program != "" && program != "crmd" {
+			out = append(out, fmt.Sprintf("%s on %s asked to fence %s", program, e.Origin, e.Target))
+		}
+		if e.Status == fencing.Failed && e.Reason != "" {
+			out = append(out, e.Reason)
 		}
 	}
 	return slices.Compact(out)

@@ -67,6 +67,14 @@ func TestSlowFailoverIsOneEntry(t *testing.T) {
 	}
 }
 
+func TestFencingByHandNamesWhoAsked(t *testing.T) {
+	s := cluster(t, 1, "a", "a", "b")
+	s.Fencing = []fencing.Event{{Target: "b", Status: fencing.Failed, Action: "reboot", Client: "stonith_admin.17", Origin: "a", Reason: "login refused"}}
+	if got, want := watcher(t, "a")(s, Quiet), "[fencing of b failed in 0.1 s: stonith_admin on a asked to fence b; login refused]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
+
 func TestFlappingSharesAnEntry(t *testing.T) {
 	see, got := watcher(t, "a"), ""
 	for i := range int64(5) {
