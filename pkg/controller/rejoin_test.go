@@ -45,15 +45,14 @@ func TestJoinSendsOnlyWhatTheDCLacks(t *testing.T) {
 }
 
 func TestJoinWithoutDigests(t *testing.T) {
-	for _, older := range []string{"n1", "n2"} {
-		w, ids := largeWorld(t, 5, map[string][]string{older: {"digests"}})
-		starts := len(w.starts)
-		if n := w.joinTexts("n2", "n1", "n3"); n < len(ids) {
-			t.Errorf("%s knows no digests, but only %d resources came as text", older, n)
-		}
-		if w.wantSameStatus(); len(w.starts) != starts {
-			t.Errorf("started again: %v", w.starts[starts:])
-		}
+	// To a member, an older DC is the same as its own older version: it sees no digests.
+	w, ids := largeWorld(t, 5, map[string][]string{"n2": {"digests"}})
+	starts := len(w.starts)
+	if n := w.joinTexts("n2", "n1", "n3"); n < 2*len(ids) {
+		t.Errorf("only %d resources came as text", n)
+	}
+	if w.wantSameStatus(); len(w.starts) != starts {
+		t.Errorf("started again: %v", w.starts[starts:])
 	}
 }
 
