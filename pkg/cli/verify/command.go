@@ -90,10 +90,12 @@ func (f *flags) unread(c *check, err error) error {
 	if f.live {
 		return source.Reworded(fmt.Errorf("crm_verify: CIB query failed: %w", err), cli.ExitNoInput, "crm_verify: CIB query failed: Input file not available")
 	}
-	if f.explain || c.t.Verbose > 0 || c.t.Env.Terminal() {
+	partial := errors.Is(err, source.ErrNoCIB)
+	malformed := !partial && cli.ExitCode(err) == cli.ExitDataErr
+	if malformed || f.explain || c.t.Verbose > 0 || c.t.Env.Terminal() {
 		fmt.Fprintln(c.t.Env.Stderr, err)
 	}
-	if errors.Is(err, source.ErrNoCIB) {
+	if partial {
 		return cli.Exitf(cli.ExitProtocol, "crm_verify: This tool can only check complete configurations (i.e. those starting with <cib>).")
 	}
 	what := "input file: " + f.File
