@@ -93,6 +93,8 @@ func TestScriptsGetTheLineOfAParseError(t *testing.T) {
 	broken := useShadow(t, "</nodes>", "</node>")
 	answers(t, cli.ExitDataErr, broken+":3:", "cibadmin", "-Q")
 	answers(t, cli.ExitDataErr, broken+":3:", "cibadmin", "-B")
+	answers(t, cli.ExitError, broken+":3:", "crm_verify", "-x", broken)
+	answers(t, cli.ExitError, ":3:", "crm_verify", "--output-as=xml", "-X", strings.Replace(shopCIB, "</nodes>", "</node>", 1))
 	useShadow(t)
 	answers(t, cli.ExitConfig, broken+":3:", "cibadmin", "-R", "-x", broken)
 	answers(t, cli.ExitConfig, "command line:2:", "cibadmin", "-M", "-X", "<nodes>\n</node>")
@@ -100,6 +102,8 @@ func TestScriptsGetTheLineOfAParseError(t *testing.T) {
 
 func TestExpectedInstant(t *testing.T) {
 	answers(t, 0, "", "iso8601", "-d", "2020-01-01 12:00:00 +01:00", "-D", "PT1H", "-E", "2020-01-01 12:00:00Z")
+	answers(t, 0, "", "iso8601", "-d", "2020-01-01 12:00:00Z", "-E", "2020-01-01T13:00:00+01:00")
+	answers(t, 1, "", "iso8601", "-d", "2020-01-01 12:00:00Z", "-E", "2020-01-01T12:00:00+01:00")
 	answers(t, 1, "", "iso8601", "-d", "2020-01-01 12:00:00 +01:00", "-E", "2020-01-01 12:00:00Z")
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/tool"
+	"github.com/quorate/quorate/pkg/lazyre"
 )
 
 // exitInvalid is the exit code for a time that is none.
@@ -121,6 +122,10 @@ date and a duration, also when the duration ends.`,
 	return c
 }
 
+// attachedOffset matches a time with its offset directly behind it, which cib.ParseTime
+// ignores as Pacemaker does.
+var attachedOffset = lazyre.Pattern{Expr: `([T ][\d:.,]+)([+-][\d:]+)$`}
+
 func (f *isoFlags) run(t *tool.Tool) error {
 	now := time.Now().Truncate(time.Second)
 	var at time.Time
@@ -163,7 +168,7 @@ func (f *isoFlags) run(t *tool.Tool) error {
 		shown = local.text(at)
 		print("Duration ends at", shown)
 	}
-	if want, err := cib.ParseTime(f.expected, now); err == nil && want.Equal(at) {
+	if want, err := cib.ParseTime(attachedOffset.Get().ReplaceAllString(f.expected, "$1 $2"), now); err == nil && want.Equal(at) {
 		return nil
 	}
 	if f.expected != "" && shown != "" && f.expected != shown {
