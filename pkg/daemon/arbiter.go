@@ -84,8 +84,8 @@ func NewArbiterCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "arbiter",
 		Short: "a third voter for two nodes, which runs nothing, in the foreground",
-		Long: `arbiter is the third voter of a cluster of two nodes: with it either node, or
-either side of a cut, has a majority or has none, and exclusion is guaranteed
+		Long: `arbiter is the third voter of a cluster of two nodes: with it only one side of
+a partition can have a majority, so the other side stops its resources even
 without fencing. It votes, keeps a copy of the configuration, and runs nothing.
 
 Run it on a third machine with the nodes' ha.cf and authkeys: the line

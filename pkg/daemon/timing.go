@@ -24,7 +24,7 @@ func NewTimingCommand(env *cli.Env) *cobra.Command {
 		Use:   "timing [--keepalive TIME --deadtime TIME [--watchdog]]",
 		Short: "the time budget that keepalive and deadtime leave",
 		Long: `timing prints the periods that follow from keepalive and deadtime, of ha.cf or as
-given: how long a right to run lasts, how much of deadtime is left to stop
+given: how long a node's lease lasts, how much of deadtime is left to stop
 resources, and when another node takes over. Values that cannot work are refused.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

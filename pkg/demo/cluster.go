@@ -89,7 +89,7 @@ func (c *cluster) addNodes() error {
 	return err
 }
 
-// configure writes the files of the article to each director, converts
+// configure writes the configuration files to each director, converts
 // haresources on one and puts the edited result where the daemons look for it.
 func (c *cluster) configure(ctx context.Context) (rsc string, err error) {
 	for _, name := range directors {

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The network of the article: heartbeats on 192.168.68.0/24 over eth1, clients
+// The network of the demo: heartbeats on 192.168.68.0/24 over eth1, clients
 // and the floating address on 192.168.71.0/24 over eth0.
 const (
 	router  = "litrout71"
@@ -34,8 +34,8 @@ func beatIP(i int) netip.Prefix {
 	return netip.MustParsePrefix(fmt.Sprintf("192.168.68.%d/24", 201+i))
 }
 
-// haCF is the article's file: the same directives with the same values in the
-// same order, and the timers given.
+// haCF is the ha.cf of a published Heartbeat 2 cluster of three directors, with the
+// timers given.
 func haCF(t timers) string {
 	initdead := ""
 	if t.initdead != "" {
@@ -75,13 +75,13 @@ crm yes
 `
 }
 
-// haresources and authkeys are the article's, too.
+// haresources and authkeys are from the same cluster.
 const (
 	haresources = "litsha21 192.168.71.205/24/eth0/192.168.71.255\n"
 	authkeys    = "auth 1\n\n1 sha1 ca0e08148801f55794b23461eb4106db\n"
 )
 
-// editCIB does to the converter's document what the article does by hand: the
+// editCIB does to the converter's document what an administrator would do by hand: the
 // preferred node gets the score 200, and a second location adds each node's
 // attribute pingd. It returns the document and the resource's id.
 func editCIB(converted []byte) (*cib.Element, string, error) {

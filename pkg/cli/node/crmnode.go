@@ -62,7 +62,7 @@ member, 102 no daemon runs here.`,
 	}
 	for _, x := range []struct{ short, name, usage string }{
 		{"N", "name-for-id", "name of the node with this `ID`"},
-		{"R", "remove", "take the stopped node of this `NAME` out of the configuration and out of the electorate (needs --force)"},
+		{"R", "remove", "take the stopped node of this `NAME` out of the configuration and the voters (needs --force)"},
 	} {
 		f.FuncP(x.name, x.short, x.usage, func(v string) error {
 			n.command, n.arg = x.short[0], v

@@ -23,8 +23,8 @@ func NewRestart(env *cli.Env) *cobra.Command {
 		Long: `restart restarts the daemon of this node in place: ha.cf and authkeys are read anew, a new version of the program takes over, and resources
 stay where they are. Files that cannot be used are refused and nothing changes.
 
-The right to run resources is a lease. If the new daemon is not confirmed by a
-quorum before it ends, the resources are released.`,
+If a quorum does not confirm the new daemon before the node's lease ends, the
+resources are stopped.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait)
