@@ -46,12 +46,12 @@ func NewCommand(env *cli.Env) *cobra.Command {
 		Long: `sim runs a whole cluster in virtual time: the code of the daemon on a modelled
 network, disks, clocks and agents. Years of faults take minutes, and the same
 seed gives the same run. Invariants are checked all along; on a violation the
-run is shrunk, told as a story, and the exit code is 1.
+run is shrunk and printed as a scenario, and the exit code is 1.
 
   quorate sim                             10 hours of faults on three nodes
   quorate sim --nodes 5 --seed 7 --hours 100
   quorate sim --cib cib.xml               your configuration
-  quorate sim --scenario cable-cut.txt    your story; docs/simulator.md has ten
+  quorate sim --scenario cable-cut.txt    your scenario; docs/simulator.md has the format
 
 Kinds of faults for --faults: ` + strings.Join(FaultNames(), ", ") + ".",
 		Args: cobra.NoArgs,
