@@ -131,3 +131,11 @@ func TestTransientUtilization(t *testing.T) {
 	answers(t, 0, "", "crm_attribute", "-N", "n1", "-z", "-l", "reboot", "-n", "cpu", "-D")
 	answers(t, 0, "n1 capacity: cpu=2", "crm_simulate", "-U", "-x", path)
 }
+
+func TestTimingShowsWarningsOfHaCf(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/ha.cf", []byte("node n1 n2\nbcast eth1\npacemaker respawn\nrespawn hacluster /usr/lib/heartbeat/dopd\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	answers(t, 0, "ha.cf:4: warning: dopd", "timing", "--config-dir", dir)
+}

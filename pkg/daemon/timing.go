@@ -33,7 +33,7 @@ resources, and when another node takes over. Values that cannot work are refused
 			if cmd.Flags().Changed("deadtime") || cmd.Flags().Changed("keepalive") {
 				t, err = agree.NewTiming(agree.TimingOptions{Keepalive: keepalive, Deadtime: deadtime, Watchdog: watchdog})
 			} else {
-				t, err = timingOf(dir)
+				t, err = timingOf(dir, env.Stderr)
 			}
 			if err != nil {
 				return &cli.Exit{Code: cli.ExitConfig, Err: err}
@@ -50,16 +50,22 @@ resources, and when another node takes over. Values that cannot work are refused
 }
 
 // timingOf reads the timers of an ha.cf; which node reads it does not matter.
-func timingOf(dir string) (agree.Timing, error) {
+// It prints the file's warnings, which otherwise only a starting daemon logs.
+func timingOf(dir string, warnings io.Writer) (agree.Timing, error) {
 	file := filepath.Join(dir, "ha.cf")
 	f, err := os.Open(file)
 	if err != nil {
 		return agree.Timing{}, hacf.OpenError("config", file, hacf.Sample, err)
 	}
 	defer f.Close()
-	conf, _, err := hacf.Parse(f, file)
+	conf, remarks, err := hacf.Parse(f, file)
 	if err != nil {
 		return agree.Timing{}, err
+	}
+	for _, r := range remarks {
+		if r.Severity == hacf.Warning {
+			fmt.Fprintln(warnings, r)
+		}
 	}
 	return newTiming(conf)
 }
@@ -72,14 +78,14 @@ func printTiming(w io.Writer, t agree.Timing) error {
 	}
 	row("keepalive", "", t.Keepalive, "as configured")
 	row("deadtime", "", t.Deadtime, "as configured: silence after which a node is dead")
-	row("beat", "k", t.Beat, "between two beats")
-	row("echo age", "a", t.EchoAge, "how late an echo may be")
-	row("lease", "L", t.Lease, "right to run, from the send time of the newest beat that a quorum has echoed")
+	row("beat", "k", t.Beat, "interval between heartbeats")
+	row("echo age", "a", t.EchoAge, "how late the acknowledgement of a heartbeat may be")
+	row("lease", "L", t.Lease, "how long resources may run after the last heartbeat that a quorum acknowledged")
 	row("stop bound", "S", t.StopBound, "from the end of the lease until everything is released")
 	if t.Watchdog > 0 {
 		row("watchdog", "W", t.Watchdog, "from its last pet until it fires")
 	}
-	row("takeover", "T", t.Takeover, "from its last echo until another node takes over")
+	row("takeover", "T", t.Takeover, "from the last acknowledgement until another node takes over")
 	row("drift", "", t.Drift(), fmt.Sprintf("of it for clocks that differ in their rates by %g %%", agree.MaxDrift*100))
 	row("left", "", t.Slack(), "T - (L + S)(1 + drift): for timers that fire late")
 	row("lifetime", "", time.Duration(addressLifetime(t, 0))*time.Second, "of an address in the kernel, should daemon and guard both be gone")

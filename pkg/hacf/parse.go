@@ -133,7 +133,7 @@ func (p *parser) oneLine(text string) {
 
 // illegal reports an unknown first word, with the likely cause.
 func (p *parser) illegal(name string) {
-	remedy := "the man page ha.cf lists the directives"
+	remedy := "docs/ha.cf.md lists the directives"
 	low := strings.ToLower(name)
 	switch {
 	case p.broken != 0 && p.broken == p.line-1:
