@@ -114,6 +114,9 @@ func (m *Machine) command(c *Command) {
 	case "delete":
 		m.hist.forget(c.Resource)
 		m.do(Forget{c.Resource})
+		if gone := m.forgetFailures(c.Resource, ""); len(gone) > 0 { // they were another agent's
+			m.send(m.view.DC, &message{Kind: msgAttr, Attrs: gone})
+		}
 		m.send(m.view.DC, &message{Kind: msgResult, TransitionKey: c.TransitionKey,
 			OpKey: c.Resource + "_delete_0", Resource: c.Resource})
 		return

@@ -230,6 +230,11 @@ func (m *Machine) endTransition() {
 		m.probed()
 		m.forgetCleared(stuck)
 	}
+	// The results of a former agent may have been all that kept a resource from starting.
+	if deletes := func(a *pengine.GraphAction) bool { return a.Operation == "delete" }; d.wanted == "" &&
+		slices.ContainsFunc(d.engine.Graph().Actions, deletes) && !slices.ContainsFunc(stuck, deletes) {
+		d.wanted = "the history of a resource was deleted"
+	}
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}
