@@ -93,6 +93,13 @@ func TestEditCommands(t *testing.T) {
 	run(78, "resource move vip litsha22", "standby")
 	run(0, "node online litsha22", "vip is running on litsha22")
 
+	// Resources that are stuck in a loop do not hold up the edit of another.
+	run(0, "resource add egg Dummy --meta target-role=Stopped")
+	run(0, "resource add hen Dummy --after egg")
+	run(0, "resource set egg --after hen --meta target-role= --force --no-wait")
+	run(0, "resource set vip --op monitor.interval=4s --timeout 1m", "vip is running")
+	run(0, "resource remove hen --force", "egg is running")
+
 	run(1, "resource add far IPaddr ip=198.51.100.1", "198.51.100.1: ")
 	run(2, "status", "DOWN", "far is stopped")
 	run(0, "why far", "start of far failed on litsha21", "198.51.100.1: ")

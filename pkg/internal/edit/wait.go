@@ -30,15 +30,22 @@ func configuredID(id string) string {
 }
 
 // concerned returns the primitives that a proposal is about or makes the cluster touch.
-func (p *Proposal) concerned() map[string]bool {
+// What was due already, and may be stuck for a reason of its own, does not count.
+func (p *Proposal) concerned(before *pengine.Result) map[string]bool {
 	ids := map[string]bool{}
 	subject, _ := Find(p.Want, p.Subject) // there may be none
 	for _, e := range resourcesIn(subject) {
 		ids[e.ID()] = true
 	}
+	due := map[[2]string]bool{}
+	for _, a := range before.Graph.Actions {
+		due[[2]string{primitiveOf(a), a.Operation}] = true
+	}
 	if p.Plan != nil {
 		for _, a := range p.Plan.Result.Graph.Actions {
-			ids[primitiveOf(a)] = true
+			if id := primitiveOf(a); !due[[2]string{id, a.Operation}] {
+				ids[id] = true
+			}
 		}
 	}
 	delete(ids, "")
@@ -94,11 +101,12 @@ func (p *Proposal) arrived(root *cib.Element, before, now map[string][]health.Fa
 
 // await prints progress until the cluster has reacted to a change, and then the outcome.
 func (r *Runner) await(ctx context.Context, c *client.Client, p *Proposal) (*health.Report, error) {
-	begun, ids := time.Now(), p.concerned()
-	initial, err := pengine.Schedule(p.Live, begun, pengine.Options{StatusOnly: true})
+	begun := time.Now()
+	initial, err := pengine.Schedule(p.Live, begun, pengine.Options{LocalOnly: true})
 	if err != nil {
 		return nil, err
 	}
+	ids := p.concerned(initial)
 	before, printed, lastPrint := health.Failures(initial), map[string]bool{}, begun
 	progress := func(text string) {
 		if !printed[text] {
