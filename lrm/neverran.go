@@ -39,8 +39,13 @@ func futile(stop *Result) bool {
 
 // prepare completes an operation that is about to be executed. A stop is for the agent
 // and the parameters with which the resource became active, whatever was edited since.
+// So are the demotion and notifications before it: many agents refuse to stop a promoted instance.
 func (c *Core) prepare(op *Op) {
 	op.NeverRan, op.StartRC = false, 0
+	if a := c.active.m[op.Resource]; a != nil && a.op.Params != nil && (op.Name == "demote" || op.Name == "notify") {
+		op.Class, op.Provider, op.Type = a.op.Class, a.op.Provider, a.op.Type
+		op.inherit(&a.op)
+	}
 	if op.Name != "stop" {
 		c.active.asStarted(op)
 		return

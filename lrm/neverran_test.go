@@ -131,3 +131,18 @@ func TestStopUsesTheAgentAndParametersOfTheStart(t *testing.T) {
 		t.Errorf("it still runs: %+v", res)
 	}
 }
+
+func TestDemoteUsesTheAgentAndParametersOfTheStart(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("x", `[ "$OCF_RESKEY_data" = good ] && [ "$OCF_RESKEY_CRM_meta_step" = $1 ] || exit 6`)
+	for _, name := range []string{"start", "promote", "notify", "demote", "stop"} {
+		o := op("x", name)
+		o.Params = map[string]string{"data": "good", "CRM_meta_step": name}
+		if !activates(name) {
+			o.Type, o.Params["data"] = "typo", "nonsense"
+		}
+		if res := r.do(o); !res.Succeeded() {
+			t.Errorf("%s: %+v", name, res)
+		}
+	}
+}
