@@ -1,6 +1,7 @@
 package health
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -86,5 +87,22 @@ func TestSentences(t *testing.T) {
 	got := Sentences([]Failure{on("a", " (error): no disk"), on("b", " (timed out)"), on("c", " (error): no disk")})
 	if want := []string{"start of db failed on a, c (error): no disk", "start of db failed on b (timed out)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestBlockedResourceNamesItsOwnFailure(t *testing.T) {
+	state := func(id, node, operation, rc, target string) string {
+		return fmt.Sprintf(`<node_state id=%q uname=%q in_ccm="true" crmd="online" join="member" expected="member"><lrm><lrm_resources>
+<lrm_resource id="db" class="ocf" provider="heartbeat" type="Stateful"><lrm_rsc_op id="db_last_0" operation=%q interval="0" call-id="1" rc-code=%q op-status="0" transition-key="1:1:%s:x"/>
+</lrm_resource></lrm_resources></lrm></node_state>`, id, node, operation, rc, target)
+	}
+	configuration, _, _ := strings.Cut(pair, "<status>")
+	root, err := cib.Parse([]byte(configuration+"<status>"+state("1", "a", "monitor", "5", "7")+state("2", "b", "stop", "1", "0")+"</status></cib>"), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Assess(Input{Root: root, Now: time.Unix(10000, 0)})
+	if want := "db is blocked on b: stop of db failed on b (error)"; err != nil || r.Findings[0].Text != want {
+		t.Errorf("got %+v, %v; want %q", r, err, want)
 	}
 }

@@ -235,6 +235,10 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		return
 	case Stopped, Failed, Blocked:
 		text, remedy := r.ID+" is "+r.Summary(), retry
+		// A failure where it is still active is the one that matters.
+		if own := slices.DeleteFunc(slices.Clone(failures), func(f Failure) bool { return !slices.Contains(r.Nodes, f.Node) }); len(own) > 0 {
+			failures = own
+		}
 		if sentences := Sentences(failures); len(sentences) > 0 {
 			text += ": " + sentences[0]
 			if n := len(sentences) - 1; n > 0 {
