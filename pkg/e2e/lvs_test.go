@@ -63,7 +63,7 @@ func TestVirtualService(t *testing.T) {
 		g.ok(name, "rm", "/var/www/html/health")
 	}
 	g.says("n1", mon, "NO REAL SERVER", "10.0.0.11:80: down [ n1 n2 n3 ]", "10.0.0.12:80: down [ n1 n2 n3 ]", "404")
-	g.quorate("lvs status --json", 0, `"outage": true`)
+	g.says("n3", []string{"quorate", "lvs", "status", "--json"}, `"outage": true`)
 	for _, name := range g.servers {
 		g.ok(name, "touch", "/var/www/html/health")
 	}
