@@ -27,14 +27,15 @@ func TestMemory(t *testing.T) {
 	v1 := version()
 	c.ok("litsha23", "crm_attribute", "-n", "no-quorum-policy", "-v", "ignore")
 	c.ok("litsha23", "cibadmin", "-D", "-o", "resources", "-X", `<primitive id="one"/>`)
+	c.ok("litsha23", "cibadmin", "-M", "-X", `<cib validate-with="pacemaker-4.0"/>`)
 	c.says("litsha22", []string{"quorate", "cib", "diff", v1}, `/primitive[@id='one']: is gone`, `no-quorum-policy`)
 	c.says("litsha22", []string{"quorate", "cib", "show", v1}, `<primitive id="one"`)
 
 	// What another node missed is there when it has caught up.
 	c.kill("litsha23")
 	c.ok("litsha22", "quorate", "cib", "rollback", v1, "--why", "back to the first")
-	out := c.ok("litsha22", "cibadmin", "-Q", "-o", "configuration")
-	if !strings.Contains(out, `<primitive id="one"`) || strings.Contains(out, "no-quorum-policy") {
+	out := c.ok("litsha22", "cibadmin", "-Q")
+	if !strings.Contains(out, `<primitive id="one"`) || strings.Contains(out, "no-quorum-policy") || strings.Contains(out, "pacemaker-4.0") {
 		t.Errorf("after the rollback:\n%s", out)
 	}
 	c.says("litsha21", []string{"quorate", "cib", "log", "-n", "1"}, "back to the first")

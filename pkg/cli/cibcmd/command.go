@@ -251,7 +251,8 @@ func newRollback(env *cli.Env) *cobra.Command {
 
 // change returns the change that makes now like then, or nil if it is.
 func change(now, then *cib.Element, why string) (*cib.Op, error) {
-	p, err := cib.MakePatch(now, then, false)
+	// A patch that changes any attribute of the root carries them all, the version too.
+	p, err := cib.MakePatch(now, cib.WithVersion(then, cib.VersionOf(now)), false)
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitDataErr, "cib: %w", err)
 	}
