@@ -18,8 +18,8 @@ var builtins = map[string]string{
 	"stonithd": "is part of the daemon: the line starts nothing",
 	"pengine":  "is part of the daemon: the line starts nothing",
 	"tengine":  "is part of the daemon: the line starts nothing",
-	"mgmtd":    "is not implemented yet: the line starts nothing",
-	"apphbd":   "is not implemented yet: the line starts nothing",
+	"mgmtd":    "is replaced by quorate console: the line starts nothing",
+	"apphbd":   "is replaced by monitor operations and the directive watchdog: the line starts nothing",
 	"ha_logd":  "is started by itself, not by respawn: the line starts nothing",
 }
 
@@ -50,7 +50,7 @@ func (p *parser) child(rest string, failfast bool) {
 	}
 	c := Child{User: w[0], Path: w[1], Args: w[2:], Builtin: Builtin(w[1]), Failfast: failfast, Line: p.line}
 	if note := builtins[c.Builtin]; c.Builtin != "" && note != "" {
-		p.warnf("", "%s %s", c.Builtin, note)
+		p.warnf("remove the line", "%s %s", c.Builtin, note)
 	}
 	if failfast && c.Builtin == "" && !p.noticed["failfast"] {
 		p.noticed["failfast"] = true

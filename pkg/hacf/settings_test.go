@@ -30,6 +30,15 @@ func TestResetReleaseAndMetrics(t *testing.T) {
 	}
 }
 
+func TestAbsentClientsHaveARemedy(t *testing.T) {
+	for _, name := range []string{"mgmtd", "apphbd", "ccm"} {
+		_, ds, err := parsePair("respawn root /usr/lib/heartbeat/" + name)
+		if err != nil || len(ds) != 1 || !strings.Contains(ds[0].String(), "remove the line") {
+			t.Errorf("%s: %v, %v", name, ds, err)
+		}
+	}
+}
+
 func TestHeartbeat3(t *testing.T) {
 	old, _, _ := parsePair("crm respawn")
 	for line, warning := range map[string]string{
