@@ -28,6 +28,13 @@ func OptionName(name string) string {
 // names and values, and adds the defaults that depend on the document's schema.
 // Where an option is set under both its names, the newer name wins.
 func ResolveOptions(root *Element, options map[string]string) {
+	if beforeThree(root) {
+		for old, name := range renamedOptions {
+			if v := options[old]; v != "" && options[name] == "" {
+				options[name] = v
+			}
+		}
+	}
 	for name, old := range olderNames {
 		if v, ok := options[name]; ok {
 			options[old] = v

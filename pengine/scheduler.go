@@ -188,8 +188,8 @@ func (s *scheduler) msOption(name, def string) int64 {
 
 func (s *scheduler) unpackConfig() {
 	s.unpackOptions()
-	s.rscDefaults = s.root.Path("configuration", "rsc_defaults")
-	s.opDefaults = s.root.Path("configuration", "op_defaults")
+	s.rscDefaults = cib.Defaults(s.root, "rsc_defaults", s.options)
+	s.opDefaults = cib.Defaults(s.root, "op_defaults", s.options)
 	s.haveQuorum = isTrue(s.root.Get("have-quorum"))
 	s.clusterName = s.options["cluster-name"]
 	s.featureSet = s.root.Get("crm_feature_set")
