@@ -139,3 +139,21 @@ func TestTimingShowsWarningsOfHaCf(t *testing.T) {
 	}
 	answers(t, 0, "ha.cf:4: warning: dopd", "timing", "--config-dir", dir)
 }
+
+// Pacemaker on Heartbeat wrote such documents.
+func TestOptionsOfPacemaker1(t *testing.T) {
+	options := []string{`"stonith-enabled" value="false"/>`, `"stonith_enabled" value="false"/><nvpair id="s" name="default-resource-stickiness" value="70"/>
+<nvpair id="t" name="default-action-timeout" value="300s"/>`}
+	graph := filepath.Join(t.TempDir(), "graph")
+	path := useShadow(t, append(options, "pacemaker-3.9", "pacemaker-1.2")...)
+	answers(t, 0, "", "crm_verify", "--strict", "-x", path)
+	answers(t, 0, "70", "crm_resource", "-r", "app", "--meta", "-g", "resource-stickiness")
+	answers(t, 0, "Start      app", "crm_simulate", "-R", "-x", path, "-G", graph)
+	if text, err := os.ReadFile(graph); !strings.Contains(string(text), `CRM_meta_timeout="300000"`) {
+		t.Errorf("%v\n%s", err, text)
+	}
+	answers(t, 0, "", "crm_attribute", "-t", "rsc_defaults", "-N", "n1", "-n", "resource-stickiness", "-v", "5")
+	answers(t, 0, "5", "crm_resource", "-r", "app", "--meta", "-g", "resource-stickiness")
+	useShadow(t, append(options, "pacemaker-3.9", "none")...)
+	answers(t, 0, "not found", "crm_resource", "-r", "app", "--meta", "-g", "resource-stickiness")
+}

@@ -49,9 +49,12 @@ var (
 		role role_after_failure requires description depth OCF_CHECK_LEVEL`))
 )
 
-func (c *checker) clusterOptions() {
+func (c *checker) clusterOptions(root *cib.Element) {
 	for _, set := range c.config.First("crm_config").All("cluster_property_set") {
 		for _, p := range c.pairs(set) {
+			if cib.IsEarlierOption(root, p.name) {
+				continue
+			}
 			// Agents keep their own data in other sets.
 			if set.ID() == "cib-bootstrap-options" || Suggest(p.name, clusterOptions()) != "" {
 				c.option(set, p, clusterOptions())
