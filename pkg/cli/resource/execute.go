@@ -181,7 +181,10 @@ func (c *call) tellResult(op lrm.Op, replaced []string, res lrm.Result, stdout, 
 	}
 	word, ended, reason := pengine.ResultText(res.RC), pengine.StatusText(int(res.Status)), ""
 	status := cib.New("agent-status", "code", strconv.Itoa(res.RC), "message", word, "execution_code", strconv.Itoa(int(res.Status)), "execution_message", ended)
-	if res.ExitReason != "" {
+	// A reason that only quotes the output, which follows in full, is not the agent's own.
+	output := stdout + stderr
+	quotes := strings.Contains(output, res.ExitReason) && !strings.Contains(output, "ocf-exit-reason:")
+	if res.ExitReason != "" && !quotes {
 		status, reason = status.WithAttr("reason", res.ExitReason), ": "+res.ExitReason
 	}
 	c.t.Add(e.WithChildren(append([]*cib.Element{overrides, status}, result.Command(res.RC, stdout, stderr)...)...))
