@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/internal/rack"
 	"github.com/quorate/quorate/pkg/internal/workload"
 )
@@ -45,6 +46,7 @@ func TestExclusion(t *testing.T) {
 		{"node maintenance", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).nodeMaintenance},
 		{"restart keeps attributes", rackedSetup{writers: db(0, 0)}, (*racked).restartKeepsAttributes},
 		{"edit outlives the DC", rackedSetup{}, (*racked).editOutlivesDC},
+		{"a monitor's score outlives an outage", rackedSetup{}, (*racked).scoreOutlivesOutage},
 		{"stop needs a demotion", rackedSetup{}, (*racked).stopNeedsDemotion},
 		{"v1 force", rackedSetup{v1: true, timers: "keepalive 200ms\ndeadtime 6\n", writers: db(hanging, 0)}, (*racked).forceKills},
 		{"v1 reset", rackedSetup{v1: true, writers: db(0, 0)}, (*racked).forceFails},
@@ -253,6 +255,20 @@ func (c *racked) editOutlivesDC() {
 	c.disconnect(dc)
 	c.ok(c.other(dc), "crm_attribute", "-N", dc, "-n", "score", "-v", "7")
 	c.says(c.other(dc), []string{"crm_attribute", "-N", dc, "-n", "score", "-G"}, "value=7")
+}
+
+func (c *racked) scoreOutlivesOutage() {
+	reconnect := c.disconnect(holder)
+	c.says(holder, []string{"crm_mon", "-1"}, "nothing is decided here without quorum")
+	const set = "OCF_RESKEY_CRM_meta_timeout=120000 crm_attribute -N " + holder + " -l forever -n master-pg -v 1000"
+	if r := c.run(holder, "sh", "-c", set); r.code != cli.ExitQuorum {
+		c.t.Fatalf("only a monitor waits for quorum: %v", r)
+	}
+	_, err := c.nodes[holder].Start("sh", "-c", "OCF_RESKEY_CRM_meta_interval=3000 "+set)
+	c.check(err)
+	c.says(holder, []string{"pgrep", "-af", "^crm_attribute"}, "master-pg")
+	reconnect()
+	c.says(bystander, []string{"crm_attribute", "-N", holder, "-n", "master-pg", "-G"}, "value=1000")
 }
 
 // Debian's Stateful refuses to stop a promoted instance.

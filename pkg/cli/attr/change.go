@@ -56,7 +56,7 @@ func (c *call) updateOne(ctx context.Context, doc *source.Document, p place, nam
 	if n := op.XML.Path("configuration", "nodes", "node"); n != nil && p.parent(doc.Root) == nil {
 		n.Attrs = cib.New("node", "type", "remote", "id", n.ID(), "uname", p.node).Attrs // it gets its entry now
 	}
-	if err := source.Edit(ctx, c.t.Env, op); err != nil {
+	if err := c.store(ctx, name, op); err != nil {
 		return c.notSet(p, name, err)
 	}
 	return nil
