@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/ccm/internal/rawsys"
 )
 
 // alarm is how the beater waits.
@@ -37,9 +39,7 @@ func (a *threadAlarm) wait(ns int64) {
 	if ns <= 0 {
 		return
 	}
-	ts := unix.NsecToTimespec(ns)
-	fds := [1]unix.PollFd{{Fd: int32(a.fd), Events: unix.POLLIN}}
-	if n, _ := unix.Ppoll(fds[:], &ts, nil); n > 0 {
+	if rawsys.Readable(a.fd, time.Duration(ns)) {
 		var b [8]byte
 		unix.Read(a.fd, b[:])
 	}

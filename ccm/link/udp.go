@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/internal/rawsys"
 )
 
 // How often an interface is looked at, and opened again when it is missing.
@@ -69,7 +70,8 @@ type udp struct {
 
 type udpSocket struct {
 	conn  *net.UDPConn
-	index int // of the interface
+	index int    // of the interface
+	zone  string // its primary name
 	bound bool
 
 	// out is a second descriptor of the socket, for sending: one sender does not
@@ -175,7 +177,7 @@ func (u *udp) open(ctx context.Context) (*udpSocket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("interface %s: no such interface", u.iface)
 	}
-	sock := &udpSocket{index: ifi.Index, out: -1}
+	sock := &udpSocket{index: ifi.Index, zone: ifi.Name, out: -1}
 	network, host := "udp4", ""
 	if u.v6 {
 		network = "udp6"
@@ -303,18 +305,7 @@ func (u *udp) isLocal(a netip.Addr) bool {
 // read hands packets to r until the socket or its interface is gone.
 func (u *udp) read(ctx context.Context, s *udpSocket, r *reader) error {
 	const batch = 32
-	bufs := make([]byte, batch*(maxFrame+1))
-	msgs := make([]ipv4.Message, batch) // the same type as ipv6.Message
-	for i := range msgs {
-		msgs[i].Buffers = [][]byte{bufs[i*(maxFrame+1) : (i+1)*(maxFrame+1)]}
-	}
-	msgs[0].OOB = make([]byte, unix.CmsgSpace(stampSize)) // the first has waited longest
-	var pc interface {
-		ReadBatch([]ipv4.Message, int) (int, error)
-	} = ipv4.NewPacketConn(s.conn)
-	if u.v6 {
-		pc = ipv6.NewPacketConn(s.conn)
-	}
+	msgs := rawsys.NewBatch(batch, maxFrame+1, unix.CmsgSpace(stampSize)) // the first has waited longest
 	var next time.Time
 	var lost uint32
 	pace := newPace(ccm.Boottime())
@@ -338,7 +329,7 @@ func (u *udp) read(ctx context.Context, s *udpSocket, r *reader) error {
 				return nil
 			}
 		}
-		n, err := pc.ReadBatch(msgs, 0)
+		n, err := msgs.Read(s.conn)
 		at := ccm.Boottime()
 		if err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -350,18 +341,13 @@ func (u *udp) read(ctx context.Context, s *udpSocket, r *reader) error {
 			}
 			return fmt.Errorf("reading from %s: %w", u.iface, err)
 		}
-		if waited, ok := waited(msgs[0].OOB[:msgs[0].NN]); ok {
+		if waited, ok := waited(msgs.Control()); ok {
 			r.sink.late.Note(ccm.StageRead, at, waited)
 		}
 		bad := 0
-		for i := range msgs[:n] {
-			a, ok := msgs[i].Addr.(*net.UDPAddr)
-			if !ok {
-				continue
-			}
-			src := a.AddrPort()
-			src = netip.AddrPortFrom(src.Addr().Unmap(), src.Port())
-			if !r.take(msgs[i].Buffers[0][:msgs[i].N], u, src, at) {
+		for i := range n {
+			data, src := msgs.Datagram(i, s.zone)
+			if !r.take(data, u, src, at) {
 				bad++
 			}
 		}
@@ -418,12 +404,9 @@ func (u *udp) send(t *target, to netip.AddrPort, b []byte) error {
 	if s.out < 0 {
 		return errNoSocket
 	}
-	if to.Addr().Is4() {
-		return unix.Sendto(s.out, b, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL, &unix.SockaddrInet4{Port: int(to.Port()), Addr: to.Addr().As4()})
-	}
-	sa := &unix.SockaddrInet6{Port: int(to.Port()), Addr: to.Addr().As16()}
+	scope := 0
 	if to.Addr().IsLinkLocalUnicast() || to.Addr().IsMulticast() {
-		sa.ZoneId = uint32(s.index)
+		scope = s.index
 	}
-	return unix.Sendto(s.out, b, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL, sa)
+	return rawsys.SendTo(s.out, b, to, scope)
 }
