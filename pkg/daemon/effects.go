@@ -23,24 +23,36 @@ func (d *Daemon) schedule(e controller.Schedule) {
 	var err error
 	begun := time.Now()
 	work := func() { res, decision, err = e.Run() }
-	if large(e.Root) {
+	big := large(e.Root)
+	if big {
 		withAllProcessors(work)
 	} else {
 		work()
 	}
-	if err == nil {
+	if err == nil && big {
+		time.AfterFunc(reportDelay, func() {
+			d.record(e, res, now)
+			d.logPlan(e, res)
+		})
+	} else if err == nil {
 		d.record(e, res, now)
 	}
 	d.call(func() {
 		if err == nil {
 			d.remarks(res)
 			d.refused = res.Refused
-			d.logPlan(e, res)
+			if !big {
+				d.logPlan(e, res)
+			}
 			d.log.Debug(fmt.Sprintf("policy engine: %d actions in %v", len(res.Graph.Actions), time.Since(begun)), "component", "pengine")
 		}
 		d.machine.Scheduled(time.Now(), e.Serial, decision, err)
 	})
 }
+
+// reportDelay lets the first actions of a large transition begin before its input is
+// stored and its plan, which may be thousands of lines, is logged.
+const reportDelay = 250 * time.Millisecond
 
 // record keeps the input of a transition that does something.
 func (d *Daemon) record(e controller.Schedule, res *pengine.Result, now time.Time) {
