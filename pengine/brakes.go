@@ -14,6 +14,9 @@ const (
 	// BlockedAttribute of a failed stop says why it blocks its resource, where it would
 	// otherwise have the node fenced.
 	BlockedAttribute = "quorate-blocked"
+	// RejectedAttribute of a failed start or probe tells that its agent did nothing. The
+	// resource is stopped, where on-fail would have the node fenced.
+	RejectedAttribute = "quorate-rejected"
 )
 
 // backsOff reports whether an action would recover a resource too early.
@@ -43,6 +46,9 @@ func (s *scheduler) backsOff(a *action) bool {
 func (h *opEntry) braked(configured onFail) onFail {
 	if configured == failFence && h.task == tStop && h.xml.Get(BlockedAttribute) != "" {
 		return failBlock
+	}
+	if configured == failFence && h.xml.Get(RejectedAttribute) != "" {
+		return failRecover
 	}
 	return configured
 }

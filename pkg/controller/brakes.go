@@ -58,6 +58,13 @@ func failedStop(op *cib.Element) bool {
 	return op.Get("operation") == "stop" && op.Get("rc-code") != "0" && op.Get("op-status") != "-1"
 }
 
+// rejectedUnderFence tells a start or probe with on-fail=fence whose agent is missing or
+// refuses its parameters. Every node in turn would be fenced for that mistake.
+func rejectedUnderFence(o *lrm.Op, rc int) bool {
+	return strings.EqualFold(o.Params["CRM_meta_on_fail"], "fence") && o.Interval == 0 && (o.Name == "start" || o.Name == "monitor") &&
+		slices.Contains([]int{lrm.ErrArgs, lrm.ErrUnimplemented, lrm.ErrPerm, lrm.ErrInstalled, lrm.ErrConfigured}, rc)
+}
+
 // lastOp returns the newest start, stop, probe or the like of an lrm_resource, or nil.
 func lastOp(rsc *cib.Element) *cib.Element {
 	for _, op := range rsc.Children {

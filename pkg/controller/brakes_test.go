@@ -212,3 +212,20 @@ func TestMisspeltNodeIsNotFenced(t *testing.T) {
 		t.Errorf("devices did %q", w.strikes)
 	}
 }
+
+func TestRejectedStartFencesNobody(t *testing.T) {
+	for _, key := range []string{"x_start_0", "x_monitor_0"} {
+		for rc, fences := range map[int]bool{lrm.ErrConfigured: false, lrm.ErrInstalled: false, lrm.ErrArgs: false, lrm.ErrGeneric: true} {
+			w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+			w.power = w.powerOff
+			for _, n := range w.nodes {
+				n.fail[key] = rc
+			}
+			w.configure(`</resources>`, `<primitive id="x" class="lsb" type="x"/></resources>`, `</configuration>`,
+				`<op_defaults><meta_attributes id="od"><nvpair id="od-f" name="on-fail" value="fence"/></meta_attributes></op_defaults></configuration>`)
+			if w.pass(2 * time.Second); len(w.strikes) > 0 != fences {
+				t.Errorf("%s returns %d: devices did %q", key, rc, w.strikes)
+			}
+		}
+	}
+}

@@ -237,6 +237,9 @@ func record(node string, r *lrm.Result) *cib.Element {
 		if o.NeverRan {
 			attrs = append(attrs, neverRanAttribute, "true")
 		}
+		if rejectedUnderFence(o, r.RC) {
+			attrs = append(attrs, pengine.RejectedAttribute, "true")
+		}
 		rsc = rsc.WithChild(cib.New("lrm_rsc_op", withDigests(attrs, o, r.Traits)...))
 	}
 	return rsc
