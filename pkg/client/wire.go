@@ -103,6 +103,9 @@ type Request struct {
 	Force bool `json:"force,omitempty"`
 	// RequestID makes a retry of an edit safe: the same id is applied once.
 	RequestID string `json:"request_id,omitempty"`
+	// NoHistory lets the answer to VerbCIB leave out the operation histories, which are
+	// most of a large document.
+	NoHistory bool `json:"no_history,omitempty"`
 	// Attr is for VerbAttr.
 	Attr *AttrUpdate `json:"attr,omitempty"`
 	// Version is for VerbVersion, as cib.Version prints it.

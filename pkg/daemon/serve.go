@@ -46,7 +46,10 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 		if root == nil {
 			return reply(shuttingDown())
 		}
-		return reply(document(see(root)))
+		if root = see(root); req.NoHistory {
+			root = withoutHistories(root)
+		}
+		return reply(document(root))
 	case client.VerbStatus:
 		root, _ := d.current()
 		all, mistakes := see(root) == root, d.mistakes(ctx, root)
@@ -140,6 +143,17 @@ func document(root *cib.Element) *client.Response {
 		return &client.Response{Code: cli.ExitNoPerm, Error: cib.ErrDenied.Error() + ": no role lets this user read anything of the configuration"}
 	}
 	return &client.Response{XML: string(cib.PrintCompact(root))}
+}
+
+// withoutHistories drops the lrm elements of a document, which may be nil.
+func withoutHistories(root *cib.Element) *cib.Element {
+	for _, state := range root.First("status").All("node_state") {
+		if history := state.First("lrm"); history != nil {
+			status := root.First("status")
+			root = root.WithReplaced(status, status.WithReplaced(state, state.WithReplaced(history, nil)))
+		}
+	}
+	return root
 }
 
 // refusal puts an error into an answer.

@@ -101,7 +101,7 @@ what agents use. With CIB_file in the environment it works on that file.`,
 
 // run does what is asked.
 func (c *call) run(ctx context.Context) error {
-	doc, err := source.Load(ctx, c.t.Env, source.Source{})
+	doc, err := source.Load(ctx, c.t.Env, source.Source{NoHistory: true})
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (c *call) standby(ctx context.Context) error {
 	if c.section != "" {
 		return c.run(ctx)
 	}
-	doc, err := source.Load(ctx, c.t.Env, source.Source{})
+	doc, err := source.Load(ctx, c.t.Env, source.Source{NoHistory: true})
 	if err != nil {
 		return err
 	}

@@ -48,6 +48,8 @@ type Source struct {
 	File string
 	// Pipe reads standard input.
 	Pipe bool
+	// NoHistory tells that a running cluster need not send the operation histories.
+	NoHistory bool
 }
 
 // Document is what was read.
@@ -81,7 +83,11 @@ func Load(ctx context.Context, env *cli.Env, s Source) (*Document, error) {
 		return nil, err
 	}
 	defer c.Close()
-	root, err := c.Document(ctx)
+	resp, err := c.Do(ctx, &client.Request{Verb: client.VerbCIB, NoHistory: s.NoHistory})
+	if err != nil {
+		return nil, err
+	}
+	root, err := cib.ParseText(resp.XML, "live CIB")
 	if err != nil {
 		return nil, err
 	}
