@@ -289,8 +289,9 @@ func (o *operation) done(timeout bool) {
 			i.rogue = true // nobody knows any more that it is active
 		case fails:
 			r.RC = lrm.ErrGeneric
-		default:
-			i.rogue = false
+		case i.rogue: // a second owner that the lie has caused is excused until one of them stops
+			owners, _ := n.s.checks.owners(i.rsc)
+			i.rogue = len(owners) > 1 && !i.rsc.shared
 		}
 	case fails:
 		r.RC = lrm.ErrGeneric
