@@ -109,7 +109,11 @@ func (c *contender) work(n int) {
 	}
 	c.write(directors[0], "/var/lib/resources.xml", resources+"</resources>", 0o644)
 	c.measure("load", func() { c.do("cibadmin", "-R", "-o", "resources", "-x", "/var/lib/resources.xml") })
-	c.measure("refresh", func() { c.do("crm_resource", "--refresh") })
+	c.measure("refresh", func() {
+		if r := c.runWithin(15*patience, directors[0], c.dir+"/crm_resource", "--refresh"); r.code != 0 {
+			c.t.Log(r) // Pacemaker's can lose its connection at 1,000 resources
+		}
+	})
 	c.measure("move the address", func() { c.do("crm_resource", "-M", "-r", "ip", "-N", victim) })
 	c.measure("standby", func() { c.do("crm_attribute", "-N", directors[1], "-n", "standby", "-v", "on") })
 
