@@ -92,6 +92,9 @@ type stopItem struct {
 	forcing, forced, racing, repeated bool
 	check                             Result  // of the monitor after force
 	failure                           *Result // of a stop that force had not disturbed
+	// unfinished: force has raced with an operation. It is repeated even if the lease is back,
+	// because the guard may be waiting for its check.
+	unfinished bool
 	// interrupted are operations of the DC that the sequence killed. They stay pending
 	// for the DC until the outcome is known.
 	interrupted []Result
@@ -258,7 +261,7 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		c.conclude(it, ReleasedByDemote, now)
 	case !s.urgent && !it.committed():
 		it.done = true
-	case a != nil && !it.forced && s.hurried(it) && (it.failure != nil || s.reached(it.Force, now)):
+	case a != nil && !it.forced && (it.unfinished || s.hurried(it) && (it.failure != nil || s.reached(it.Force, now))):
 		c.useForce(it)
 	case it.failure != nil && !it.forced:
 		c.giveUp(it, now)

@@ -25,6 +25,7 @@ func (c *Core) useForce(it *stopItem) {
 		c.interrupt(it)
 	}
 	it.racing = t != nil && t.op.Name != "stop" && t.op.Name != "monitor"
+	it.unfinished = it.racing
 	it.forcing, it.forced, it.stopOnly, it.begun = true, true, true, it.begun || !it.Address
 	for _, user := range it.users {
 		user.begun = user.begun || it.begun && user.Address // it must not be put back alone
