@@ -52,7 +52,6 @@ func TestMounts(t *testing.T) {
 func TestInspectStoppedNode(t *testing.T) {
 	for want, files := range map[string]map[string]string{
 		"haresources:2: resource no-such-script: agent": {"ha.cf": "crm no", "haresources": "a 192.0.2.1\na 192.0.2.2 no-such-script\n"},
-		"ha.cf:2: ":   {"ha.cf": "crm yes\nrespawn root /usr/lib/heartbeat/dopd"},
 		"cib.xml:2: ": {"ha.cf": "crm yes", "crm/cib.xml": "<cib>\n</bic>"},
 		"":            {"ha.cf": "crm yes", "crm/cib.xml": "<cib>\n</bic>", "cluster.db": ""},
 	} {

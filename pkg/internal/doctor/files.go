@@ -39,15 +39,10 @@ func (in inspector) badFile(err error) {
 }
 
 func (in inspector) hacf() *hacf.Config {
-	conf, remarks, err := hacf.Load(filepath.Join(in.ConfigDir, "ha.cf"), in.Name, hacf.Options{})
+	conf, _, err := hacf.Load(filepath.Join(in.ConfigDir, "ha.cf"), in.Name, hacf.Options{})
 	if err != nil {
 		in.badFile(err)
 		return nil
-	}
-	for _, d := range remarks {
-		if d.Severity == diag.Warning && d.Line > 0 {
-			in.Findings.Add(health.Warning, "file-warning", in.Name, fmt.Sprintf("on %s: %s:%d: %s", in.Name, d.File, d.Line, d.Text), d.Remedy)
-		}
 	}
 	if _, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
 		in.badFile(fmt.Errorf("%s: %w", conf.File, err))
