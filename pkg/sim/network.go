@@ -75,9 +75,9 @@ func (w *network) datagram(from, to *node, msg agree.Message) {
 	if p.r.permille(w.dup) {
 		copies = 2
 	}
-	d := from.d
+	d := from.d // nil: it has ended in this very step
 	for i := range copies {
-		if p.cuts > 0 || p.r.permille(w.loss) || p.r.permille(p.loss) {
+		if d == nil || p.cuts > 0 || p.r.permille(w.loss) || p.r.permille(p.loss) {
 			continue
 		}
 		wait := p.latency() + p.r.below(w.delay)
