@@ -240,15 +240,16 @@ func TestSeed000(t *testing.T) {
 	p.sub("the daemon alone is killed", func(t *testing.T, p *v1Pair) {
 		p.holds(slave6, "all")
 		s := p.lab.NewSampler(first51, pollEvery/20)
+		before := len(p.calls(slave6, "mark"))
 		p.kill(slave6)
 		p.owned(first51, slave5)
 		s.Stop()
 		neverTwice(t, s)
 		// The guard called the scripts, with their environment.
-		// Lines are independent: which of them is stopped last does not matter.
-		if calls := p.calls(slave6, "mark"); !slices.Contains(calls[max(0, len(calls)-2):], "slave6 left right stop") {
-			t.Errorf("calls of mark: %q", calls)
-		}
+		p.until("the stop of mark", func() (bool, string) {
+			calls := p.calls(slave6, "mark")[before:]
+			return slices.Contains(calls, "slave6 left right stop"), strings.Join(calls, "\n")
+		})
 		p.start(slave6)
 		p.formed(slave5, slave6)
 		p.ok(slave6, "hb_takeover", "local")
