@@ -2,15 +2,15 @@ package lrm
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// At the deadline addresses are taken away first, for others wait for them; then what was
-// started last, which may need what was started before.
-func TestForcedReleaseTakesAddressesFirst(t *testing.T) {
+// At the deadline force is used on everything at once, so that no address waits for a service.
+func TestForceWaitsForNoOtherResource(t *testing.T) {
 	a := &actor{act: func(action, _ string) (time.Duration, int) {
 		if action == "stop" {
 			return time.Hour, 0
@@ -30,10 +30,11 @@ func TestForcedReleaseTakesAddressesFirst(t *testing.T) {
 		var freed []string
 		for _, s := range a.story() {
 			if strings.HasSuffix(s, " is released") {
-				freed = append(freed, strings.Fields(s)[1])
+				freed = append(freed, s)
 			}
 		}
-		same(t, "released by force", freed, []string{"ip", "fs", "disk"})
+		slices.Sort(freed)
+		same(t, "released by force", freed, []string{"1s disk is released", "1s fs is released", "1s ip is released"})
 	})
 }
 
