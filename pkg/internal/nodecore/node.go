@@ -202,7 +202,12 @@ func (n *Node) Result(r *lrm.Result) {
 	if r.Op.Name == "stop" && r.Succeeded() && r.ExecTime > n.slowStops[exclusion.Base(r.Op.Resource)] {
 		n.noteStop(r.Op.Resource, r.ExecTime)
 	}
-	n.Controller.Result(n.host.Now(), r)
+	ownStop := r.Op.TransitionKey == "" && (r.Op.Name == "stop" || r.Op.Name == "demote")
+	n.Controller.Result(n.host.Now(), r) // gives it a key
+	if ownStop {
+		// What waits for a publication may need this resource.
+		n.refuse("this node has stopped "+r.Op.Resource+" since the command was given", func(controller.Execute) bool { return true })
+	}
 }
 
 // Tick lets time pass.
