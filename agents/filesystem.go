@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,29 +32,62 @@ func (filesystem) Release(env Env) error {
 	if !filepath.IsAbs(dir) || dir == "/" {
 		return fmt.Errorf("directory=%q is not the mount point of a resource", name)
 	}
+	// The literal name comes first: resolving links would wait for a server that does not answer.
+	if mounted, err := isMounted(dir); err == nil && !mounted {
+		if real, err := filepath.EvalSymlinks(dir); err == nil && real != "/" {
+			dir = real
+		}
+	}
+	return forceUnmount(&env, dir)
+}
+
+// forceUnmount unmounts a directory and what is mounted below it, and kills their users.
+func forceUnmount(env *Env, dir string) error {
 	deadline := time.Now().Add(unmountWait)
 	for flags := 0; ; {
-		mounted, err := isMounted(dir)
-		if err != nil {
+		if mounted, err := isMounted(dir); err != nil || !mounted {
 			return err
 		}
-		if !mounted {
-			return nil
+		below, err := mountsBelow(dir)
+		if err != nil || len(below) == 0 {
+			return err
 		}
-		err = unix.Unmount(dir, flags)
-		if err == nil {
-			continue // there may be another one below
+		if err = unix.Unmount(below[0], flags); err == nil {
+			continue
 		}
-		if !errors.Is(err, unix.EBUSY) || time.Now().After(deadline) {
-			return fmt.Errorf("unmounting %s: %w", dir, err)
+		// EINVAL: the agent's stop was faster.
+		if !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.EINVAL) || time.Now().After(deadline) {
+			return fmt.Errorf("unmounting %s: %w", below[0], err)
 		}
 		for _, u := range usersOf(dir) {
-			env.info("%s uses %s and is killed", u.name, dir)
-			_ = unix.Kill(u.pid, unix.SIGKILL)
+			if !partOfStop(u.pid) {
+				env.info("%s uses %s and is killed", u.name, dir)
+				_ = unix.Kill(u.pid, unix.SIGKILL)
+			}
 		}
 		flags = unix.MNT_FORCE // a server that does not answer holds nobody up
 		time.Sleep(5 * time.Millisecond)
 	}
+}
+
+// StopVariable is in the environment of every stop. Force spares such processes and their
+// descendants, because the success of a stop is what proves a release.
+const StopVariable = "QUORATE_STOP=1"
+
+func partOfStop(pid int) bool {
+	for depth := 0; pid > 1 && depth < 64; depth++ {
+		proc := "/proc/" + strconv.Itoa(pid)
+		env, _ := os.ReadFile(proc + "/environ") // it may have ended
+		if slices.Contains(strings.Split(string(env), "\x00"), StopVariable) {
+			return true
+		}
+		status, _ := os.ReadFile(proc + "/status")
+		_, parent, _ := strings.Cut(string(status), "\nPPid:")
+		if _, err := fmt.Sscan(parent, &pid); err != nil {
+			break
+		}
+	}
+	return false
 }
 
 // mount is one line of the table of mounts.

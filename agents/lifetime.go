@@ -15,7 +15,7 @@ import (
 // AddressOf returns the floating address of a resource with these parameters,
 // whether its agent is built in or a script.
 func AddressOf(class, provider, typ string, params map[string]string) (netip.Addr, bool) {
-	if !IsAddress(class, provider, typ) {
+	if !IsAddress(class, provider, typ) || elsewhere(params) {
 		return netip.Addr{}, false
 	}
 	s, err := parseIPSpec(essential(params))

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"sort"
 	"strings"
 )
@@ -24,13 +25,17 @@ type activeResource struct {
 	// doubtful tells that a start, a stop or a probe has failed since it was last
 	// known to run: its parameters may be at fault.
 	doubtful bool
+	// missing tells that a monitor has not found it, which proves no release.
+	missing bool
+	// confirmed tells that an administrator has cleaned up its failed stop.
+	confirmed bool
 }
 
 func newActiveSet() *activeSet { return &activeSet{m: map[string]*activeResource{}} }
 
 // activates tells operations that make a resource active.
 func activates(name string) bool {
-	return name == "start" || name == "promote" || name == "migrate_from"
+	return name == "start" || name == "promote" || name == "migrate_from" || name == Incoming
 }
 
 // begin notes that an operation is about to be executed. It reports whether the
@@ -41,11 +46,12 @@ func (s *activeSet) begin(op *Op) bool {
 	}
 	s.clock++
 	if a := s.m[op.Resource]; a != nil {
-		a.op.Params, a.op.NeverRan = op.Params, false
+		a.op.Params, a.op.NeverRan, a.op.Incoming, a.confirmed = op.Params, false, op.Name == Incoming, false
 		a.promoted = a.promoted || op.Name == "promote"
 		return false
 	}
 	s.m[op.Resource] = &activeResource{op: *op, began: s.clock, promoted: op.Name == "promote"}
+	s.m[op.Resource].op.Incoming = op.Name == Incoming
 	return true
 }
 
@@ -99,17 +105,18 @@ func (s *activeSet) end(r *Result) bool {
 	if a != nil && r.Status != Cancelled && (fine || r.Op.Interval == 0) {
 		a.doubtful = !fine
 	}
+	changed := a != nil && fine && a.seenRunning(&r.Op)
 	switch {
-	case r.Op.Name == "stop" && known && r.RC == OK,
-		r.Op.Name == "migrate_to" && known && r.RC == OK,
-		r.Op.Name == "monitor" && known && r.RC == NotRunning:
+	case r.Op.Name == "stop" && r.Succeeded(): // see Core.judge
 		delete(s.m, name)
 		return a != nil
+	case a != nil && known && r.Op.Name == "monitor" && r.RC == NotRunning:
+		a.missing, a.doubtful = true, true
 	case r.Op.Name == "monitor" && a == nil && !absent(r):
 		s.m[name] = &activeResource{op: r.Op, began: s.clock, ended: s.clock, promoted: promoted(r.RC) || !fine, doubtful: !fine}
 		return true
 	case a != nil && known && r.Op.Name == "demote" && r.RC == OK,
-		a != nil && known && r.Op.Name == "monitor" && running(r.RC) && promoted(r.RC) != a.promoted:
+		a != nil && known && r.Op.Name == "monitor" && running(r.RC) && promoted(r.RC) != a.promoted && (!a.promoted || r.Op.Interval == 0):
 		a.promoted = r.Op.Name == "monitor" && promoted(r.RC)
 		return true
 	case a != nil && strings.HasPrefix(r.Op.Name, "reload") && known && r.RC == OK:
@@ -118,7 +125,21 @@ func (s *activeSet) end(r *Result) bool {
 	case a != nil && a.ended == 0:
 		a.ended = s.clock
 	}
-	return false
+	return changed
+}
+
+// seenRunning takes an operation that has succeeded, or found the resource running. It reports
+// whether the journal has to change.
+func (a *activeResource) seenRunning(op *Op) bool {
+	if op.Name != "start" && op.Name != "migrate_from" && op.Name != "monitor" {
+		return false
+	}
+	was := a.op
+	a.missing, a.confirmed, a.op.StopKilled, a.op.Incoming = false, false, false, false
+	if op.Interval == 0 {
+		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
+	}
+	return was.StopKilled || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

@@ -71,9 +71,9 @@ type Config struct {
 	// resource, once there is one: built-in agents may have none. It is called like
 	// Before.
 	Began func(op Op, pid int)
-	// Insist is given the result of each stop that has failed, and returns the one that
-	// counts; it may have more operations executed before, each with its own time
-	// limit. The slot of the stop stays taken. nil: what failed has failed.
+	// Insist is given the result of each stop that has failed and was not killed. It may have
+	// more operations executed, each with its own time limit; the last stop among them counts,
+	// whatever it returns. The slot of the stop stays taken. nil: what failed has failed.
 	Insist func(ctx context.Context, r Result, execute func(op Op) Result) Result
 	// Lifetime is what built-in agents are told of how long an address may last
 	// without this process; see [agents.Env].

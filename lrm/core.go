@@ -14,10 +14,6 @@ type Core struct {
 	sched  *schedule
 	hist   history
 	active *activeSet
-	// fallen are resources that a check found not running where they were active,
-	// by what made them so, until they are stopped or started: the history would
-	// tell of the failure for ever, also when this node has left and come back.
-	fallen map[string]Op
 	checks stopChecks
 	limit  int
 	// releases counts the releases of everything that are under way.
@@ -32,6 +28,8 @@ type Core struct {
 	// report takes results, in order; note takes lines for the journal.
 	report func(r Result, done func(Result))
 	note   func(journalLine)
+	// recorded says why the journal lacks something that it was given; nil: it never does.
+	recorded func() error
 }
 
 // Execution is one operation to be executed now.
@@ -63,7 +61,7 @@ func NewCore(limit int, report func(Result)) *Core {
 }
 
 func newCore(limit int, report func(Result, func(Result)), note func(journalLine)) *Core {
-	return &Core{sched: newSchedule(limit), hist: history{}, active: newActiveSet(), fallen: map[string]Op{}, unstopped: map[string]Result{}, forced: map[string]bool{}, limit: limit, report: report, note: note}
+	return &Core{sched: newSchedule(limit), hist: history{}, active: newActiveSet(), unstopped: map[string]Result{}, forced: map[string]bool{}, limit: limit, report: report, note: note}
 }
 
 // Submit queues an operation; done, which may be nil, gets its first result
@@ -112,7 +110,6 @@ func (c *Core) Cancel(resource, name string, interval time.Duration) {
 func (c *Core) Forget(resource string) {
 	c.dismiss(resource)
 	delete(c.hist, resource)
-	delete(c.fallen, resource)
 	c.lost(c.sched.endRecurring(resource))
 }
 
@@ -172,20 +169,66 @@ func (c *Core) Tick(now time.Time) (out []*Execution) {
 			continue
 		}
 		c.prepare(&t.op)
+		if a := c.active.m[t.op.Resource]; a != nil && a.op.Incoming && t.op.Name == "stop" && t.op.TransitionKey != "" {
+			a.op.Incoming = false // the DC orders this stop after the end of the migration
+		}
 		e := &Execution{task: t}
 		if a := c.active.m[t.op.Resource]; a != nil {
 			e.promoted = a.promoted
 		}
 		e.fresh = c.active.begin(&t.op)
-		if changesState(&t.op) {
-			if activates(t.op.Name) {
-				c.note(journalLine{Active: t.op.Resource, Op: &t.op, Promoted: c.active.m[t.op.Resource].promoted})
+		if activates(t.op.Name) {
+			// The guard tells one activation from the next by the transition key.
+			a, op := c.active.m[t.op.Resource], t.op
+			op.StopKilled, op.Incoming, op.Unit, op.Unreachable = a.op.StopKilled, a.op.Incoming, a.op.Unit, a.op.Unreachable
+			c.note(journalLine{Active: op.Resource, Op: &op, Promoted: a.promoted})
+			if err := c.unrecorded(&t.op); err != nil {
+				c.failUnrecorded(e, err, now)
+				tasks = append(tasks, c.sched.tick(now)...)
+				continue
 			}
-			c.note(journalLine{Begin: t.callID, Op: &t.op})
+		}
+		if changesState(&t.op) {
+			c.note(journalLine{Begin: t.callID, Op: new(t.op)})
 		}
 		out = append(out, e)
 	}
 	return out
+}
+
+// RecordWith gives the core a journal to ask before each operation that can make a resource
+// active. An error fails the operation.
+func (c *Core) RecordWith(recorded func() error) { c.recorded = recorded }
+
+// unrecorded says why the guard would not know of an operation. Putting a withdrawn address
+// back is no exception.
+func (c *Core) unrecorded(op *Op) error {
+	if op.Unrecorded != nil || c.recorded == nil {
+		return op.Unrecorded
+	}
+	return c.recorded()
+}
+
+// failUnrecorded ends an operation that must not begin. It fails like one whose agent is
+// missing, so that the policy engine chooses another node and fences none.
+func (c *Core) failUnrecorded(e *Execution, err error, now time.Time) {
+	op := e.task.op
+	r := failed(Result{Op: op, CallID: e.task.callID, LastRun: now}, ErrInstalled,
+		fmt.Sprintf("%s of %s was not tried, because this node cannot record it for its guard: %v", op.Name, op.Resource, err))
+	if a := c.active.m[op.Resource]; !e.fresh {
+		a.promoted = e.promoted
+	}
+	c.Finished(e, r, now)
+	if e.fresh {
+		delete(c.active.m, op.Resource)
+		c.note(journalLine{Inactive: op.Resource})
+	}
+}
+
+// noteActive writes the present state of an active resource to the journal.
+func (c *Core) noteActive(resource string) {
+	a := c.active.m[resource]
+	c.note(journalLine{Active: resource, Op: new(a.op), Promoted: a.promoted})
 }
 
 // Finished takes the end of an execution in.
@@ -194,6 +237,12 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 		return
 	}
 	t := e.task
+	c.judge(&result)
+	if t.probed != nil {
+		result = c.answerProbe(e, &result)
+	} else if c.reviewProbe(t, &result, e) {
+		return
+	}
 	if t.rec != nil && (t.cut || c.seq.pauses(t)) {
 		c.sched.skip(t, now)
 		return
@@ -254,23 +303,15 @@ func (c *Core) believe(r *Result, e *Execution) {
 			c.note(journalLine{Inactive: name})
 		case a != nil && a.promoted != e.promoted:
 			a.promoted = e.promoted
-			c.note(journalLine{Active: name, Op: &a.op, Promoted: a.promoted})
+			c.noteActive(name)
 		}
 		return
 	}
 	was := c.active.m[name]
-	_, fallen := c.fallen[name]
 	changed := c.active.end(r)
-	changed = c.active.witness(r, (e.fresh || was == nil) && !fallen) || changed
-	switch {
-	case was != nil && c.active.m[name] == nil && r.Op.Interval > 0:
-		c.fallen[name] = was.op
-	case c.active.m[name] != nil, r.Op.Name == "stop" && r.Status == Done && r.RC == OK:
-		delete(c.fallen, name)
-	}
-	if changed {
-		if a := c.active.m[name]; a != nil {
-			c.note(journalLine{Active: name, Op: &a.op, Promoted: a.promoted})
+	if changed = c.active.witness(r, e.fresh || was == nil) || changed; changed {
+		if c.active.m[name] != nil {
+			c.noteActive(name)
 		} else {
 			c.note(journalLine{Inactive: name})
 		}

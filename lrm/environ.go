@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"sort"
@@ -31,7 +32,7 @@ func (l *LRM) params(op *Op) map[string]string {
 	p["crm_feature_set"] = l.cfg.FeatureSet
 	p["CRM_meta_interval"] = fmt.Sprint(op.Interval.Milliseconds())
 	if op.Timeout > 0 {
-		p["CRM_meta_timeout"] = fmt.Sprint(op.Timeout.Milliseconds())
+		p["CRM_meta_timeout"] = fmt.Sprint(cmp.Or(op.told, op.Timeout).Milliseconds())
 	}
 	if p["CRM_meta_name"] == "" {
 		p["CRM_meta_name"] = op.Name

@@ -55,6 +55,10 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, "Simulated failure"
 		return r
 	}
+	if op.Name == Incoming {
+		r, _ = l.gated(r)
+		return r
+	}
 	if real.Class == "stonith" {
 		if rc, answered := l.device(op); answered {
 			r.RC, r.Status = rc, Done
@@ -81,17 +85,17 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			return notRunnable(r, err)
 		}
 	}
-	// The right to start is asked for last, at the moment it is used.
-	if activates(op.Name) && l.cfg.Gate != nil {
-		if err := l.cfg.Gate(*op); err != nil {
-			r.Refused = true
-			return failed(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err))
-		}
-	}
 	if op.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, op.Timeout, errTimeout)
 		defer cancel()
+	}
+	if op.Name != "meta-data" && !l.awaitOrphan(ctx, op) {
+		return interrupted(r, context.Cause(ctx), "", "the stop that an earlier daemon began has not ended", "")
+	}
+	// The right to start is asked for last, at the moment it is used.
+	if r, ok := l.gated(r); !ok {
+		return r
 	}
 	if l.cfg.Before != nil && changesState(op) {
 		l.cfg.Before(*op)
@@ -111,6 +115,12 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		}
 	}
 	r = concealSecrets(r, op, missing)
+	switch {
+	case op.Name == "stop":
+		l.checkStop(ctx, &r)
+	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):
+		l.noteReach(ctx, &r.Op)
+	}
 	r.ExecTime = time.Since(r.LastRun)
 	if learn, wait := wantsTraits(op); learn && r.Status == Done {
 		if !isBuiltin {
@@ -125,6 +135,17 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.cfg.After(r)
 	}
 	return r
+}
+
+// gated returns a refusal, and false, if an operation would activate a resource and may not.
+func (l *LRM) gated(r Result) (Result, bool) {
+	if op := r.Op; activates(op.Name) && l.cfg.Gate != nil {
+		if err := l.cfg.Gate(op); err != nil {
+			r.Refused = true
+			return failed(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
+		}
+	}
+	return r, true
 }
 
 // selfExe is this program, also when its file was replaced meanwhile.
@@ -256,6 +277,9 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	p := &process{file: file, args: args, env: l.environ(op), hide: op.hide}
 	p.tag = l.tagOf(op)
 	p.env = append(p.env, serviceVariable+"="+p.tag)
+	if p.outlives = op.Name == "stop"; p.outlives {
+		p.env = append(p.env, agents.StopVariable)
+	}
 	p.stdout, p.stderr = l.outputs(op, out, errs)
 	if op.Class == "stonith" {
 		if c, err := fencing.NewCall(op.Type, "monitor", op.Params); err == nil { // script has found it
@@ -362,6 +386,12 @@ func mapCode(op *Op, rc int, output string) int {
 		return v1Status(output)
 	}
 	return rc
+}
+
+// hasStatus reports whether the output of a v1 script answers "status" at all.
+func hasStatus(output string) bool {
+	s := strings.ToLower(output)
+	return strings.Contains(s, "running") || strings.Contains(s, "stopped") || strings.Contains(output, "OK")
 }
 
 // v1Status decides by the words of a v1 script, as its exit code says nothing.

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,84 +13,117 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/quorate/quorate/agents"
 )
 
-// force takes a resource away without its agent, and returns a monitor result that says
-// whether it is gone. Addresses and mounts are facts of the kernel. A service may live
-// outside all known processes, so its own monitor is asked.
-func (l *LRM) force(ctx context.Context, stop Op) Result {
-	op := stop
-	op.Name = "monitor"
-	agent, _ := l.cfg.Registry(op.Class, op.Provider, op.Type)
-	rel, can := agent.(agents.Releaser)
-	if !can {
-		rel, can = agents.LookupReleaser(op.Class, op.Provider, op.Type)
+// force takes a resource away without its agent, and returns what can be observed afterwards.
+// For most services that is nothing: their stop has to succeed.
+func (l *LRM) force(ctx context.Context, op Op) Result {
+	r := Result{Op: op, LastRun: time.Now()}
+	rel, can := l.releaser(&op)
+	if can && l.cfg.Forcing != nil {
+		l.cfg.Forcing(op)
 	}
-	if can {
-		if l.cfg.Forcing != nil {
-			l.cfg.Forcing(stop)
+	switch _, located := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params); {
+	case !can:
+		l.kill(ctx, &r.Op)
+	case isMount(&op):
+		err := rel.Release(l.forceEnv(&op))
+		if dev, ok := l.deviceOf(&op); ok && err == nil {
+			err = dev.Unmount(l.forceEnv(&op))
 		}
-		return l.takeAway(rel, op)
+		if err != nil {
+			r.Seen, r.ExitReason = Present, fmt.Sprintf("taking it away by force: %v", err)
+			return r
+		}
+	case located:
+		if r.Seen, r.ExitReason = l.removeAddress(&op); r.Seen == AddressGone && !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
+			r.Seen = Unobserved
+		}
+		return r
 	}
-	killed := l.kill(ctx, op)
-	r := l.execute(ctx, &task{op: op})
-	if r.ExitReason = "nothing built in can take it away by force"; killed {
-		r.ExitReason = fmt.Sprintf("its processes were killed, but its monitor returns %d", r.RC)
-	}
+	ctx, cancel := context.WithTimeout(ctx, 4*proofPause)
+	defer cancel()
+	r.Seen, r.ExitReason = l.awaitGone(ctx, &r.Op)
 	return r
 }
 
-func (l *LRM) takeAway(rel agents.Releaser, op Op) Result {
-	env := l.agentEnv(&op)
+func (l *LRM) releaser(op *Op) (agents.Releaser, bool) {
+	agent, _ := l.cfg.Registry(op.Class, op.Provider, op.Type)
+	if rel, can := agent.(agents.Releaser); can {
+		return rel, true
+	}
+	return agents.LookupReleaser(op.Class, op.Provider, op.Type)
+}
+
+// removeAddress takes an address off its interface.
+func (l *LRM) removeAddress(op *Op) (Observation, string) {
+	rel, _ := l.releaser(op) // every address has one
+	if err := rel.Release(l.forceEnv(op)); err != nil {
+		return Present, fmt.Sprintf("taking it away by force: %v", err)
+	}
+	return AddressGone, ""
+}
+
+func (l *LRM) forceEnv(op *Op) agents.Env {
+	env := l.agentEnv(op)
 	env.Stderr = &lines{each: func(line string) {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s: forced release: %s", op.Resource, line))
 	}}
-	r := Result{Op: op, RC: NotRunning, LastRun: time.Now()}
-	if err := rel.Release(env); err != nil {
-		return failed(r, ErrGeneric, fmt.Sprintf("taking it away by force: %v", err))
+	return env
+}
+
+// Force takes a resource away that a manager with this configuration has started. It returns nil
+// if that alone proves the release. It changes no journal.
+func Force(ctx context.Context, cfg Config, op Op) error {
+	if r := bare(cfg).force(ctx, op); !proves(&Result{Seen: r.Seen}, false) {
+		return errors.New(cmp.Or(r.ExitReason, "only its stop can prove its release"))
 	}
-	return r
+	return nil
 }
 
 // Kill kills the processes of a resource that a manager with this configuration has
 // started. It changes no journal.
-func Kill(ctx context.Context, cfg Config, op Op) { bare(cfg).kill(ctx, op) }
+func Kill(ctx context.Context, cfg Config, op Op) { bare(cfg).kill(ctx, &op) }
 
-// kill kills the processes of a resource, waits briefly until they are gone, and reports
-// whether there were any.
-func (l *LRM) kill(ctx context.Context, op Op) (killed bool) {
-	if l.resolve(&op); op.Class == "systemd" {
-		return l.killUnit(ctx, unitName(op.Type))
-	}
-	tag := l.serviceTag(op.Resource)
-	var pids []string
-	groups := serviceCgroups(tag)
-	for _, g := range groups {
-		pids = append(pids, g.members()...)
-	}
-	find := func() []procStat {
-		found := family(0, func(p *procStat) bool {
-			return slices.Contains(pids, strconv.Itoa(p.pid)) || l.tagged(p.pid, tag, op.Resource)
-		})
-		return slices.DeleteFunc(found, func(p procStat) bool { return p.state == "Z" || p.pid == os.Getpid() })
+// kill kills the processes of a resource, and waits briefly until they are gone.
+func (l *LRM) kill(ctx context.Context, op *Op) {
+	short, cancel := context.WithTimeout(ctx, killWait)
+	l.findUnit(short, op)
+	cancel()
+	if unit := l.unitOf(op); unit != "" {
+		l.killUnit(ctx, op.Resource, unit)
 	}
 	for end := time.Now().Add(killWait); ctx.Err() == nil && time.Now().Before(end); {
-		found := find()
+		found := l.processesOf(op.Resource)
 		if len(found) == 0 {
 			break
 		}
-		kill(found)
-		for _, g := range groups {
+		for _, g := range serviceCgroups(l.serviceTag(op.Resource)) {
 			g.kill()
 		}
-		l.cfg.Logger.Warn(fmt.Sprintf("%s: killed %d process(es), among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))
-		killed = true
+		l.killFound(op.Resource, found)
 		awaitReaped(found)
 	}
-	return killed
+}
+
+func (l *LRM) killFound(resource string, found []procStat) {
+	if kill(found); len(found) > 0 {
+		l.cfg.Logger.Warn(fmt.Sprintf("%s: killed %d process(es), among them %s [%d]", resource, len(found), clean(found[0].name), found[0].pid))
+	}
+}
+
+// processesOf returns the live processes that operations of a resource have left running.
+func (l *LRM) processesOf(resource string) []procStat {
+	tag := l.serviceTag(resource)
+	var pids []string
+	for _, g := range serviceCgroups(tag) {
+		pids = append(pids, g.members()...)
+	}
+	found := family(0, func(p *procStat) bool {
+		return slices.Contains(pids, strconv.Itoa(p.pid)) || l.tagged(p.pid, tag, resource)
+	})
+	return slices.DeleteFunc(found, func(p procStat) bool { return p.state == "Z" || p.pid == os.Getpid() })
 }
 
 // awaitReaped gives killed processes a moment to disappear: to an agent that looks at a
@@ -99,22 +133,6 @@ func awaitReaped(ps []procStat) {
 	for end := time.Now().Add(killWait / 10); slices.ContainsFunc(ps, exists) && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
-}
-
-// killUnit kills all processes of a unit that systemd was told to stop.
-func (l *LRM) killUnit(ctx context.Context, unit string) bool {
-	ctx, cancel := context.WithTimeout(ctx, killWait)
-	defer cancel()
-	b, err := l.dialSystemd(ctx)
-	if err == nil {
-		defer b.close()
-		err = errors.Join(b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace").Err,
-			b.manager.CallWithContext(ctx, systemdManager+".KillUnit", 0, unit, "all", int32(unix.SIGKILL)).Err)
-	}
-	if err != nil {
-		l.cfg.Logger.Warn(fmt.Sprintf("killing the unit %s: %v", unit, err))
-	}
-	return err == nil
 }
 
 // serviceVariable is in the environment of every agent. Its value, which the processes

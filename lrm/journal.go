@@ -2,14 +2,18 @@ package lrm
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+
+	"golang.org/x/sys/unix"
 )
 
 // Leftover is what an earlier daemon of this boot left on this node.
@@ -17,7 +21,7 @@ type Leftover struct {
 	// Op made the resource active, or was being executed.
 	Op Op
 	// InFlight tells that the operation's end is not known. Its script, if it
-	// still ran, was killed, as nobody would learn its result.
+	// still ran and was no stop, was killed, as nobody would learn its result.
 	InFlight bool
 	// Active tells that the resource was believed active, Promoted that it was, or
 	// may have been, in the promoted role.
@@ -55,6 +59,14 @@ type journal struct {
 	state journalState
 	// err is the first failure to write; it is reported once.
 	err error
+	// behind is why the file does not say what state does, or nil.
+	behind error
+	// reserved is how much room the file system has set aside for the file.
+	reserved int64
+	// live is the size of the lines of all active resources, and lines that of each.
+	live   int64
+	lines  map[string]int64
+	closed bool
 }
 
 // journalState is what the lines add up to.
@@ -150,57 +162,107 @@ func (s *journalState) leftovers() []Leftover {
 }
 
 // openJournal takes over the file of an earlier daemon and begins a new one with
-// what still holds.
+// what still holds. After an error the journal is still usable, and catches up when it can.
 func openJournal(file string) (*journal, journalState, error) {
 	old, err := readJournal(file)
-	if err != nil {
-		return nil, old, err
-	}
-	j := &journal{file: file, state: journalState{active: map[string]activeLine{}, flight: map[int]journalLine{}}}
+	j := &journal{file: file, lines: map[string]int64{}, state: journalState{active: map[string]activeLine{}, flight: map[int]journalLine{}}}
 	for _, n := range old.order {
 		j.state.apply(journalLine{Active: n, Op: old.active[n].op, Promoted: old.active[n].promoted})
 	}
-	if err := j.rewrite(); err != nil {
-		return nil, old, err
+	if j.behind = j.rewrite(); j.behind != nil && len(old.order)+len(old.flight) > 0 {
+		j.resume(old)
 	}
-	return j, old, nil
+	return j, old, cmp.Or(err, j.behind)
 }
 
-// rewrite replaces the file by one that says the present state.
+// resume appends to the file of an earlier daemon, which has reserved room for that.
+func (j *journal) resume(old journalState) {
+	f, err := os.OpenFile(j.file, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return
+	}
+	j.f, j.behind = f, nil
+	j.size, _ = f.Seek(0, io.SeekEnd) // a regular file
+	for id := range old.flight {
+		j.put(journalLine{End: id})
+	}
+}
+
+// rewrite replaces the file by one that says the present state. If that fails, the old one stays.
 func (j *journal) rewrite() error {
 	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
 		return fmt.Errorf("journal of the local resource manager: %w", err)
+	}
+	text := j.encode(journalLine{Boot: bootID()})
+	for _, n := range j.state.order {
+		text = append(text, j.encode(journalLine{Active: n, Op: j.state.active[n].op, Promoted: j.state.active[n].promoted})...)
+	}
+	for _, l := range j.state.flight {
+		text = append(text, j.encode(l)...)
 	}
 	f, err := os.OpenFile(j.file+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("journal of the local resource manager: %w", err)
 	}
+	size := int64(len(text))
+	if _, err = f.Write(text); err == nil {
+		err = allocate(f, size+j.room())
+	}
+	if err == nil {
+		err = os.Rename(j.file+".new", j.file)
+	}
+	if err != nil {
+		_, _ = f.Close(), os.Remove(j.file+".new")
+		return fmt.Errorf("journal of the local resource manager: %w", err)
+	}
 	if j.f != nil {
 		_ = j.f.Close()
 	}
-	j.f, j.size = f, 0
-	j.put(journalLine{Boot: bootID()})
-	for _, n := range j.state.order {
-		j.put(journalLine{Active: n, Op: j.state.active[n].op, Promoted: j.state.active[n].promoted})
-	}
-	for _, l := range j.state.flight {
-		j.put(l)
-	}
-	j.base = j.size
-	if err := os.Rename(j.file+".new", j.file); err != nil {
-		return fmt.Errorf("journal of the local resource manager: %w", err)
+	j.f, j.size, j.base, j.reserved = f, size, size, size+j.room()
+	return nil
+}
+
+// room is what the file needs to record the stops of all that is active, a few times over.
+// Without those lines the guard would reset the node for resources that have stopped.
+func (j *journal) room() int64 { return 16<<10 + 4*j.live }
+
+// allocate sets room aside for a file, where its file system can.
+func allocate(f *os.File, size int64) error {
+	if err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, size); err != nil && !errors.Is(err, unix.EOPNOTSUPP) && !errors.Is(err, unix.EINTR) {
+		return &fs.PathError{Op: "reserve room for", Path: strings.TrimSuffix(f.Name(), ".new"), Err: err}
 	}
 	return nil
 }
 
-func (j *journal) put(l journalLine) {
+// encode returns the text of a line, and keeps count of the room that is needed.
+func (j *journal) encode(l journalLine) []byte {
 	b, err := json.Marshal(l)
-	if err == nil {
-		_, err = j.f.Write(append(b, '\n'))
-		j.size += int64(len(b)) + 1
+	if err != nil {
+		panic(err) // only strings and numbers
 	}
-	if err != nil && j.err == nil {
-		j.err = err
+	if name := cmp.Or(l.Active, l.Inactive); name != "" {
+		j.live -= j.lines[name]
+		if delete(j.lines, name); l.Active != "" {
+			j.lines[name] = int64(len(b))
+			j.live += int64(len(b))
+		}
+	}
+	return append(b, '\n')
+}
+
+func (j *journal) put(l journalLine) {
+	b := j.encode(l)
+	if j.f == nil {
+		return
+	}
+	n, err := j.f.Write(b)
+	if err == nil {
+		j.size += int64(n)
+		return
+	}
+	if j.behind, j.err = err, cmp.Or(j.err, err); n > 0 {
+		_ = j.f.Truncate(j.size) // readers stop at a torn line
+		j.reserved = 0
 	}
 }
 
@@ -208,22 +270,51 @@ func (j *journal) put(l journalLine) {
 func (j *journal) write(l journalLine) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.f == nil {
+	if j.file == "" || j.closed {
 		return
 	}
 	j.state.apply(l)
 	j.put(l)
-	if j.size > max(journalLimit, 2*j.base) {
-		if err := j.rewrite(); err != nil && j.err == nil {
-			j.err = err
-		}
+	if (j.behind != nil || j.size > max(journalLimit, 2*j.base)) && j.rewrite() == nil {
+		j.behind = nil
 	}
+}
+
+// ready returns nil if the file says all that the journal was given, and has room for the stops.
+func (j *journal) ready() error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.file == "" || j.closed {
+		return nil
+	}
+	var st unix.Stat_t
+	if j.behind != nil || unix.Fstat(int(j.f.Fd()), &st) != nil || st.Nlink == 0 { // somebody has emptied the directory
+		j.behind = j.rewrite()
+		return j.behind
+	}
+	if need := j.size + j.room(); need > j.reserved {
+		if err := allocate(j.f, need); err != nil {
+			return err
+		}
+		j.reserved = need
+	}
+	return nil
+}
+
+// activeOps returns the operations that have made resources active.
+func (j *journal) activeOps() (ops []*Op) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, a := range j.state.active {
+		ops = append(ops, a.op)
+	}
+	return ops
 }
 
 func (j *journal) close() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.f != nil {
+	if j.closed = true; j.f != nil {
 		_ = j.f.Close()
 		j.f = nil
 	}

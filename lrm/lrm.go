@@ -29,6 +29,8 @@ type LRM struct {
 	stdout, stderr *tail
 	// devices are the fencing devices that are active here, by resource.
 	devices sync.Map
+	// orphans are the stops that an earlier daemon left running, by resource; it is not changed after New.
+	orphans map[string]orphanStop
 
 	mu   sync.Mutex
 	mail []func()
@@ -57,22 +59,22 @@ type finish struct {
 }
 
 // New starts a local resource manager. What an earlier daemon of this boot left
-// active is believed active until a probe says otherwise; scripts it left in
-// flight are killed. A journal that cannot be written is logged and done without.
+// active is believed active until it is stopped; scripts it left in flight are
+// killed, except stops. While the journal cannot be written, nothing is started.
 func New(cfg Config) *LRM {
 	l := &LRM{
 		cfg: cfg.withDefaults(), results: make(chan Result), ended: make(chan *finish),
 		quit: make(chan struct{}), gone: make(chan struct{}), wake: make(chan struct{}, 1),
-		flight: map[int]*flight{}, known: newTraitsCache(),
+		flight: map[int]*flight{}, orphans: map[string]orphanStop{}, known: newTraitsCache(),
 	}
 	l.load = throttle{limit: l.cfg.MaxParallel, threshold: l.cfg.LoadThreshold, cpus: runtime.NumCPU(), read: loadAverage}
 	l.core = newCore(l.cfg.MaxParallel, l.report, func(line journalLine) { l.journal.write(line) })
 	j, old, err := openJournal(JournalFile(l.cfg.RunDir))
 	if err != nil {
-		l.cfg.Logger.Error(fmt.Sprintf("%v: a restarted daemon will not know what is active", err))
-		j = &journal{}
+		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", err))
 	}
 	l.journal = j
+	l.core.RecordWith(j.ready)
 	l.takeOver(old)
 	go l.run()
 	return l
@@ -88,7 +90,12 @@ func (l *LRM) takeOver(old journalState) {
 		if f.Op == nil || f.Group == 0 {
 			continue
 		}
-		if st, err := readStat(f.Group); err == nil && st.startTime == f.Started {
+		st, err := readStat(f.Group)
+		if alive := err == nil && st.startTime == f.Started; f.Op.Name == "stop" {
+			if alive {
+				l.adoptStop(f, st)
+			}
+		} else if alive {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed %s", f.Op.Name, f.Op.Resource, killAll(f.Group, &cgroup{}, nil, f.Op.hide)))
 		} else if unix.Kill(-f.Group, unix.SIGKILL) == nil {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed the rest of process group %d", f.Op.Name, f.Op.Resource, f.Group))
@@ -98,6 +105,9 @@ func (l *LRM) takeOver(old journalState) {
 
 // Leftovers returns what an earlier daemon of this boot left active or in flight.
 func (l *LRM) Leftovers() []Leftover { return l.leftovers }
+
+// Recording says why the guard may not know all that is active here, or returns nil.
+func (l *LRM) Recording() error { return l.journal.ready() }
 
 // Execute queues an operation. Its result comes from [LRM.Results]. The map of
 // parameters must not be changed afterwards.
@@ -128,7 +138,7 @@ func (l *LRM) History() (out []Result) {
 }
 
 // Forget drops the history and the recurring operations of a resource. That it
-// may be active is not forgotten: only a stop or a probe tells.
+// may be active is not forgotten: only a stop tells.
 func (l *LRM) Forget(resource string) {
 	l.post(func() { l.core.Forget(resource) })
 }
@@ -159,8 +169,8 @@ func (l *LRM) InFlight() (out []Op) {
 	return out
 }
 
-// Close ends the executor: scripts under way are killed, resources stay as they
-// are, and the channel of results is closed. The journal stays.
+// Close ends the executor: scripts under way are killed, except stops, resources stay as
+// they are, and the channel of results is closed. The journal stays.
 func (l *LRM) Close() {
 	l.closeOnce.Do(func() { close(l.quit) })
 	<-l.gone
@@ -243,7 +253,7 @@ func (l *LRM) launch(e *Execution) {
 	waited := time.Since(e.Queued())
 	go func() {
 		r := l.execute(ctx, e.task)
-		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && !futile(&r) && ctx.Err() == nil {
+		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && answered(&r) && !futile(&r) && ctx.Err() == nil {
 			r = l.insist(ctx, e.task, r)
 		}
 		r.QueueTime = waited
@@ -255,13 +265,20 @@ func (l *LRM) launch(e *Execution) {
 	}()
 }
 
-// insist asks what is to count for a stop that has failed.
+// insist has a failed stop repeated. The last stop counts.
 func (l *LRM) insist(ctx context.Context, t *task, r Result) Result {
-	last := l.cfg.Insist(ctx, r, func(op Op) Result {
-		next := *t
-		next.op = op
-		return l.execute(ctx, &next)
+	newest := r
+	l.cfg.Insist(ctx, r, func(op Op) Result {
+		if !answered(&newest) {
+			return newest // after a killed stop, the success of another proves nothing
+		}
+		result := l.execute(ctx, &task{op: op, callID: t.callID})
+		if op.Name == "stop" {
+			newest = result
+		}
+		return result
 	})
+	last := newest
 	last.Op, last.LastRun = r.Op, r.LastRun
 	last.ExecTime = time.Since(r.LastRun)
 	return last
@@ -272,7 +289,7 @@ func (l *LRM) finished(f *finish) {
 	delete(l.flight, f.exec.CallID())
 	l.core.Finished(f.exec, f.result, time.Now())
 	if err := l.journal.takeError(); err != nil {
-		l.cfg.Logger.Error(fmt.Sprintf("journal of the local resource manager: %v: a restarted daemon may not know what is active", err))
+		l.cfg.Logger.Error(fmt.Sprintf("journal of the local resource manager: %v: nothing is started on this node until it can be written", err))
 	}
 }
 
@@ -286,8 +303,12 @@ func (l *LRM) report(r Result, done func(Result)) {
 
 // shutdown ends what is under way.
 func (l *LRM) shutdown() {
-	for _, f := range l.flight {
-		f.cancel(ErrClosed)
+	for id, f := range l.flight {
+		if f.exec.Op().Name == "stop" { // the next executor waits for it
+			delete(l.flight, id)
+		} else {
+			f.cancel(ErrClosed)
+		}
 	}
 	late := time.NewTimer(2 * killWait)
 	defer late.Stop()

@@ -10,7 +10,8 @@ import (
 // successful only if all of this holds:
 //
 //   - the resource was neither started successfully nor found running on this node;
-//   - neither its start nor its stop was killed, which could leave anything behind;
+//   - neither its start nor its stop was killed, which could leave anything behind,
+//     and no process of its start is left;
 //   - a monitor after the stop finds it not running, or is rejected as the start and
 //     the stop were.
 
@@ -50,12 +51,13 @@ func (c *Core) prepare(op *Op) {
 		c.active.asStarted(op)
 		return
 	}
-	started, known := c.fallen[op.Resource]
-	fallen := known
-	if a := c.active.m[op.Resource]; a != nil {
-		started, known = a.op, true
+	var started Op
+	a := c.active.m[op.Resource]
+	known := a != nil
+	if known {
+		started = a.op
 	}
-	op.NeverRan, op.StartRC = !known || started.NeverRan && !fallen, started.StartRC
+	op.NeverRan, op.StartRC, op.StopKilled, op.Unit = !known || started.NeverRan, started.StartRC, started.StopKilled, started.Unit
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}
@@ -90,18 +92,22 @@ func (s *activeSet) witness(r *Result, first bool) bool {
 	return a.op.NeverRan != was
 }
 
-// dismiss drops a resource that never ran here, at the cleanup of its failed stop. If it
-// is still configured, a probe follows. If not, nothing else would ever end the need to
-// stop it, and that stop would fail at every shutdown and loss of quorum.
+// dismiss takes the cleanup of a failed stop as the administrator's word that the resource has
+// ended, so the probe that follows is believed. One that never ran here is dropped at once: if
+// it is no longer configured, nothing else would ever end the need to stop it, and that stop
+// would fail at every shutdown and loss of quorum.
 func (c *Core) dismiss(resource string) {
 	a, past := c.active.m[resource], c.hist[resource]
-	if a == nil || !a.op.NeverRan || a.op.StartRC == startKilled || past == nil || c.current(resource) != nil {
+	if a == nil || c.current(resource) != nil || !a.op.StopKilled && (past == nil || past.failed == nil || past.failed.Op.Name != "stop") {
 		return
 	}
-	if past.failed != nil && past.failed.Op.Name == "stop" {
+	if a.op.NeverRan && a.op.StartRC != startKilled {
 		delete(c.active.m, resource)
 		c.note(journalLine{Inactive: resource})
+		return
 	}
+	a.confirmed, a.op.StopKilled = true, false
+	c.noteActive(resource)
 }
 
 // stopChecks are the monitors that decide about failed stops. Each runs in the slot of
@@ -132,7 +138,7 @@ func (s *stopChecks) finished(c *Core, e *Execution, r Result) (*Execution, Resu
 		return stop.exec, verdict(stop.result, &r)
 	}
 	op := e.task.op
-	if !op.NeverRan || op.StartRC == startKilled || r.Succeeded() || !answered(&r) {
+	if !op.NeverRan || !r.Op.NeverRan || op.StartRC == startKilled || r.Succeeded() || !answered(&r) {
 		return e, r
 	}
 	op.Name, op.Params = "monitor", maps.Clone(op.Params)

@@ -42,6 +42,8 @@ type process struct {
 	stdin          string
 	// tag names the service that it may leave running, or is "".
 	tag string
+	// outlives tells a script that has to go on if this process dies.
+	outlives bool
 	// hide takes secrets out of the command lines that are told after a timeout.
 	hide func(string) string
 	// began gets the process group once it exists.
@@ -63,6 +65,9 @@ func (p *process) run(ctx context.Context) (ended, error) {
 	if err != nil {
 		_, _ = outR.Close(), outW.Close()
 		return ended{}, err
+	}
+	if p.outlives {
+		outW, errW = withReader(outW), withReader(errW)
 	}
 	c.Stdout, c.Stderr = outW, errW
 	pipes := []string{pipeName(outR), pipeName(errR)}
@@ -121,6 +126,17 @@ func (p *process) run(ctx context.Context) (ended, error) {
 		return e, werr
 	}
 	return e, nil
+}
+
+// withReader reopens the end of a pipe for reading too, so that its writer gets no SIGPIPE
+// when this process is gone.
+func withReader(w *os.File) *os.File {
+	fd, err := unix.Open("/proc/self/fd/"+strconv.Itoa(int(w.Fd())), unix.O_RDWR|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return w
+	}
+	_ = w.Close()
+	return os.NewFile(uintptr(fd), w.Name())
 }
 
 // killAll kills a process group with all its descendants and who else writes to its

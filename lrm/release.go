@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"maps"
 	"slices"
 )
 
@@ -23,7 +22,7 @@ type Release struct {
 }
 
 // BeginRelease withdraws what waits, accepts nothing but stops from now on, and
-// plans the stops of what is active or has fallen, and is managed; the caller kills what is under
+// plans the stops of what is active and managed; the caller kills what is under
 // way and [Core.Spares] does not name. What stays is monitored on.
 func (c *Core) BeginRelease(rules ReleaseRules) []Release {
 	c.releases++
@@ -75,11 +74,6 @@ func (c *Core) plan(rules ReleaseRules) []Release {
 		}
 	}
 	users := c.users(names, rules.Requires)
-	for _, n := range slices.Sorted(maps.Keys(c.fallen)) {
-		if c.active.m[n] == nil && (rules.Managed == nil || rules.Managed(n)) {
-			out = append(out, Release{Op: releaseOp(c.fallen[n])})
-		}
-	}
 	stays := c.stays(names, users, rules.Demotes)
 	for _, n := range names {
 		a := c.active.m[n]
@@ -147,7 +141,7 @@ func (c *Core) stays(names []string, users map[string][]string, demotes func(str
 	}
 	var going []string
 	for _, n := range names {
-		if stays[n] = demotes(n); !stays[n] {
+		if stays[n] = demotes(n) && !c.active.m[n].missing; !stays[n] {
 			going = append(going, n)
 		}
 	}
@@ -168,6 +162,7 @@ func (c *Core) stays(names []string, users map[string][]string, demotes func(str
 func releaseOp(op Op) Op {
 	op.Params = withoutTimes(op.Params)
 	op.Name, op.Interval, op.StartDelay, op.TransitionKey, op.Serial = "stop", 0, 0, "", 0
+	op.Unrecorded = nil
 	return op
 }
 

@@ -26,6 +26,8 @@ type task struct {
 	cut bool
 	// void tells that its result no longer counts.
 	void bool
+	// probed is the result of the probe that this task was, while it goes on as a stop.
+	probed *Result
 	// done takes the result besides the channel of results; it may be nil.
 	done func(Result)
 }

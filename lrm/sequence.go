@@ -54,7 +54,8 @@ type Progress struct {
 	Outcomes []Released
 }
 
-// sequence stops resources, dependants first: demote, stop, force, check.
+// sequence stops resources, dependants first: demote, stop, force. Each
+// ends with a proof of its release, or is reported as not released.
 type sequence struct {
 	plan StopPlan
 	// urgent is false once the lease is back: only what has begun goes on.
@@ -90,10 +91,14 @@ type stopItem struct {
 	// forcing: force is under way; forced: it was used; racing: while an operation
 	// that may activate the resource was still running; repeated: a stop began after it.
 	forcing, forced, racing, repeated bool
-	check                             Result  // of the monitor after force
 	failure                           *Result // of a stop that force had not disturbed
+	// forceAgain is when force is repeated on what is still present, zero for never.
+	forceAgain time.Time
+	// early: its last stop began before its dependants had ended. patient: the next one waits
+	// for them. exhausted: no further stop is tried.
+	early, patient, exhausted bool
 	// unfinished: force has raced with an operation. It is repeated even if the lease is back,
-	// because the guard may be waiting for its check.
+	// because the guard may be waiting for the proof.
 	unfinished bool
 	// interrupted are operations of the DC that the sequence killed. They stay pending
 	// for the DC until the outcome is known.
@@ -106,6 +111,15 @@ type stopItem struct {
 const (
 	stopRetry    = 10 * time.Second
 	restoreRetry = 20 * time.Millisecond
+)
+
+const (
+	// proofPause is the time between two attempts to get a proof, and proofWait how long after
+	// force they go on. No deadline is further from its force than that.
+	proofPause = 50 * time.Millisecond
+	proofWait  = 15 * time.Second
+	// leastStopTimeout is for a stop whose configured timeout is not known.
+	leastStopTimeout = 20 * time.Second
 )
 
 // StopBy begins a stop sequence, or gives the one under way a new plan. Operations that
@@ -139,10 +153,8 @@ func (c *Core) withdraw(tasks []*task) {
 func (c *Core) replan() {
 	s := c.seq
 	rule := func(name string) StopRule {
-		if a := c.active.m[name]; a != nil {
-			return s.plan.Rule(&a.op, a.promoted)
-		}
-		return s.plan.Rule(new(c.fallen[name]), false)
+		a := c.active.m[name]
+		return s.plan.Rule(&a.op, a.promoted)
 	}
 	planned := c.plan(ReleaseRules{Requires: s.plan.Requires,
 		Managed: func(name string) bool { return !rule(name).Keep },
@@ -250,19 +262,27 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		*it = stopItem{StopRule: it.StopRule, op: it.op, users: it.users, stopOnly: true}
 	}
 	a := c.active.m[name]
-	_, fallen := c.fallen[name]
 	switch {
 	case it.forcing:
-	case a == nil && !fallen && it.own == nil && it.forced && !it.withdrawn:
+	case a == nil && it.own == nil && it.forced && !it.withdrawn:
 		c.conclude(it, ReleasedByForce, now)
-	case a == nil && !fallen && it.own == nil:
+	case a == nil && it.own == nil:
 		c.conclude(it, ReleasedByStop, now)
 	case a != nil && it.Demote && !a.promoted && !it.stopOnly:
 		c.conclude(it, ReleasedByDemote, now)
 	case !s.urgent && !it.committed():
 		it.done = true
-	case a != nil && !it.forced && (it.unfinished || s.hurried(it) && (it.failure != nil || s.reached(it.Force, now))):
+	case a != nil && !it.forced && (it.unfinished || s.hurried(it) && (it.failure != nil || s.reached(it.Force, now) || s.overran(it, now))):
 		c.useForce(it)
+	case it.forced && s.plan.final && s.reached(it.Force.Add(2*killWait), now):
+		c.abandonOperations(it, false)
+		c.giveUp(it, now)
+	case !it.forceAgain.IsZero() && s.hurried(it) && s.reached(it.forceAgain, now):
+		c.askForce(it)
+	case it.exhausted:
+		if it.forceAgain.IsZero() || !s.hurried(it) {
+			c.giveUp(it, now)
+		}
 	case it.failure != nil && !it.forced:
 		c.giveUp(it, now)
 	case it.withdrawn && (!s.urgent && !it.begun || s.addresses == AddressesMoved):
@@ -270,27 +290,42 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 	case it.own != nil:
 		if it.own.op.Name == "demote" && !it.refused && s.hurried(it) && s.reached(it.share(2, 3), now) {
 			c.interrupt(it) // the rest of the time is for a stop
+		} else if !s.hurried(it) && s.overran(it, now) {
+			c.interrupt(it)
 		}
 	case !it.begun && !s.reached(it.Begin, now), s.awaited(it, now) != nil:
 	case c.current(name) != nil:
 		if op := &c.current(name).op; s.hurried(it) && op.Name != "stop" && op.Name != "demote" {
 			c.interrupt(it)
 		}
+	case a != nil && a.op.Incoming: // a stop would succeed before the resource has arrived
+		if s.reached(it.notBefore, now) {
+			c.issue(it, "monitor", it.StopTimeout, now)
+		}
 	case it.demoteNext, a != nil && a.promoted && !it.stopOnly && (it.Demote || it.Force.IsZero() && it.DemoteTimeout > 0):
 		it.demoteNext = false
 		c.issue(it, "demote", it.DemoteTimeout, now)
 	default:
-		it.repeated = it.forced
+		it.repeated, it.early = it.forced, slices.ContainsFunc(it.users, func(user *stopItem) bool { return !user.done })
 		c.issue(it, "stop", it.StopTimeout, now)
 	}
 }
 
+// overran reports whether the sequence's own stop has had its configured timeout, and runs on
+// only because [Core.issue] gave it longer.
+func (s *sequence) overran(it *stopItem, now time.Time) bool {
+	t := it.own
+	return t != nil && t.op.told != 0 && !t.began.IsZero() && s.reached(t.began.Add(t.op.told), now)
+}
+
 // awaited returns a dependant that has to stop first. One without a deadline gets half
-// of the time of a resource that has one.
+// of the time of a resource that has one. After force there is no time for one stop after the
+// other; only a file system still waits, because its agent would kill the stops of its users.
 func (s *sequence) awaited(it *stopItem, now time.Time) *stopItem {
 	for _, user := range it.users {
 		switch {
 		case user.done:
+		case s.hurried(it) && it.forced && !it.patient && !isMount(&it.op) && user.forced && !user.forcing:
 		case s.hurried(it) && !it.Address && user.Force.IsZero() && s.reached(it.share(1, 2), now):
 		default:
 			return user
@@ -324,7 +359,11 @@ func (c *Core) stopPending(resource string) bool {
 func (c *Core) issue(it *stopItem, name string, timeout time.Duration, now time.Time) {
 	op := it.op
 	op.Name, op.Timeout = name, timeout
-	if name != "start" { // an address that is put back keeps its monitors
+	// A stop that is killed can prove nothing, so force takes the place of its timeout.
+	if rest := it.Force.Add(proofWait).Sub(now); name == "stop" && c.seq.hurried(it) && !c.seq.plan.final && timeout > 0 && rest > timeout {
+		op.Timeout, op.told = rest, timeout
+	}
+	if name != "start" && name != "monitor" { // an address that is put back keeps its monitors
 		it.begun = true
 		c.lost(c.sched.endRecurring(op.Resource))
 	}
@@ -385,6 +424,14 @@ func (s *sequence) item(resource string) *stopItem {
 	}
 	if it := s.byName[resource]; it != nil && !it.done {
 		return it
+	}
+	return nil
+}
+
+// ownTask returns the sequence's operation on a resource, or nil.
+func (s *sequence) ownTask(resource string) *task {
+	if it := s.item(resource); it != nil {
+		return it.own
 	}
 	return nil
 }

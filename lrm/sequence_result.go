@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
 // useForce asks for force on a resource. A stop under way goes on: it usually ends as soon
 // as the processes are gone.
 func (c *Core) useForce(it *stopItem) {
-	s, t := c.seq, c.current(it.op.Resource)
+	t := c.current(it.op.Resource)
 	waited := slices.IndexFunc(it.users, func(user *stopItem) bool { return !user.done })
 	switch {
 	case it.failure != nil:
@@ -26,38 +27,51 @@ func (c *Core) useForce(it *stopItem) {
 	}
 	it.racing = t != nil && t.op.Name != "stop" && t.op.Name != "monitor"
 	it.unfinished = it.racing
-	it.forcing, it.forced, it.stopOnly, it.begun = true, true, true, it.begun || !it.Address
+	it.forced, it.stopOnly, it.begun = true, true, it.begun || !it.Address
 	for _, user := range it.users {
 		user.begun = user.begun || it.begun && user.Address // it must not be put back alone
 	}
-	op := it.op
-	op.Timeout = it.StopTimeout
-	s.force = append(s.force, op)
+	c.askForce(it)
 }
 
-// Forced takes the monitor that followed force on a resource. Only [NotRunning] shows
-// that force was enough.
+func (c *Core) askForce(it *stopItem) {
+	op := it.op
+	if a := c.active.m[op.Resource]; a != nil {
+		op.Unit, op.NeverRan = a.op.Unit, a.op.NeverRan
+	}
+	op.Timeout, it.forcing, it.forceAgain = it.StopTimeout, true, time.Time{}
+	c.seq.force = append(c.seq.force, op)
+}
+
+// Forced takes what was observed after force on a resource, in [Result.Seen]. Unless that
+// proves the release, a stop of the agent has to.
 func (c *Core) Forced(check Result, now time.Time) {
 	it := c.seq.item(check.Op.Resource)
 	if it == nil || !it.forcing {
 		return
 	}
-	it.forcing, it.check = false, check
-	gone := check.Status == Done && check.RC == NotRunning
+	it.forcing = false
+	a := c.active.m[it.op.Resource]
+	if a != nil {
+		a.op.Unit = cmp.Or(a.op.Unit, check.Op.Unit)
+	}
+	gone := proves(&Result{Seen: check.Seen}, false)
 	switch {
-	case c.active.m[it.op.Resource] == nil:
+	case a == nil:
 	case it.racing: // force again when that operation has ended
 		it.forced = c.current(it.op.Resource) != nil
+	case a.op.Incoming:
 	case gone && it.Address && !it.begun:
 		it.withdrawn = true
 		c.note(journalLine{Inactive: it.op.Resource})
 	case gone:
 		c.vanished(it, now)
 	default:
-		it.begun, it.reason = true, it.reason+"; "+check.ExitReason
-		if c.seq.plan.final {
-			c.abandonOperations(it, false)
-			c.giveUp(it, now)
+		if it.begun = true; check.ExitReason != "" && !strings.HasSuffix(it.reason, check.ExitReason) {
+			it.reason += "; " + check.ExitReason
+		}
+		if check.Seen == Present && !c.seq.plan.final && now.Before(it.Force.Add(proofWait)) {
+			it.forceAgain = now.Add(proofPause)
 		}
 	}
 }
@@ -88,18 +102,19 @@ func (c *Core) abandonOperations(it *stopItem, gone bool) {
 }
 
 // giveUp reports a resource that could not be stopped. If force broke it, that is no
-// failed stop: the DC is told what the monitor found, and recovers it in the usual way.
+// failed stop: the DC is told of a failed service, and recovers it in the usual way.
 func (c *Core) giveUp(it *stopItem, now time.Time) {
-	r := it.check
-	if it.failure != nil {
-		r = *it.failure
-	} else {
+	r := it.failure
+	if r == nil {
 		c.sched.calls++
-		r.CallID, r.LastRCChange = c.sched.calls, now
+		r = &Result{Op: it.op, CallID: c.sched.calls, RC: ErrGeneric, LastRun: now, LastRCChange: now, ExitReason: "force was used when its node had no quorum: " + it.reason}
+		if a := c.active.m[it.op.Resource]; a != nil && a.promoted && it.DemoteTimeout > 0 {
+			r.RC = FailedPromoted
+		}
+		r.Op.Name = "monitor"
 	}
-	c.hist.record(r)
-	c.report(r, nil)
-	delete(c.fallen, it.op.Resource)
+	c.hist.record(*r)
+	c.report(*r, nil)
 	c.conclude(it, NotReleased, now)
 	it.notBefore = now.Add(stopRetry)
 }
@@ -132,6 +147,8 @@ func (c *Core) intercepts(t *task, r Result, now time.Time) bool {
 	switch {
 	case t.op.Name == "start":
 		c.restored(it, r, now)
+	case t.op.Name == "monitor":
+		c.awaitArrival(it, now)
 	case r.Succeeded():
 		it.begun = t.op.Name == "stop" || len(it.interrupted) > 0 || it.forced
 		return false
@@ -141,13 +158,26 @@ func (c *Core) intercepts(t *task, r Result, now time.Time) bool {
 		it.refused, it.demoteNext = true, true
 	case !it.forced:
 		it.failure, it.reason = &r, cmp.Or(r.ExitReason, fmt.Sprintf("its stop returned %d", r.RC))
+	case it.repeated && it.early:
+		it.patient = true
 	case it.repeated:
-		if rc := it.check.RC; it.withdrawn || it.check.Status != Done || rc != ErrGeneric && rc != FailedPromoted {
+		if it.exhausted = true; it.withdrawn || c.active.m[t.op.Resource] != nil && c.active.m[t.op.Resource].op.StopKilled {
 			it.failure = &r
 		}
-		c.giveUp(it, now)
+		it.reason += "; " + cmp.Or(r.ExitReason, fmt.Sprintf("after force its stop returned %d", r.RC))
 	}
 	return true
+}
+
+// awaitArrival takes the end of a monitor that looks for a resource which is migrating here.
+func (c *Core) awaitArrival(it *stopItem, now time.Time) {
+	a := c.active.m[it.op.Resource]
+	if it.notBefore = now.Add(4 * proofPause); a == nil || !a.op.Incoming || c.seq.hurried(it) && now.Before(it.Force.Add(proofWait)) {
+		return
+	}
+	it.reason = "a migration may still bring it here"
+	c.conclude(it, NotReleased, now)
+	it.notBefore = now.Add(stopRetry)
 }
 
 // restored takes the end of a start that puts an address back.

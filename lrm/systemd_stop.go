@@ -10,7 +10,7 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
-// stopUnit stops a unit, and succeeds only when its processes are gone.
+// stopUnit stops a unit, and succeeds only when its processes and its parts are gone.
 func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
 	// While quorate.service is stopping, the drop-in orders this job after the end of the
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
@@ -23,13 +23,16 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	if err != nil || r.RC != OK {
 		return r, err
 	}
-	for {
-		left, err := b.survivors(ctx, unit)
-		if err != nil || left == "" {
-			return r, err
+	units, err := b.withParts(ctx, unit)
+	for err == nil && len(units) > 0 {
+		var left string
+		if left, err = b.unstopped(ctx, units[0]); left == "" {
+			units = units[1:]
+		} else {
+			time.Sleep(settlePause) // the next call fails when the time is over
 		}
-		time.Sleep(settlePause) // the next call fails when the time is over
 	}
+	return r, err
 }
 
 // serviceState holds properties of a service unit.
@@ -53,18 +56,11 @@ func (b *bus) survivors(ctx context.Context, unit string) (string, error) {
 	if !strings.HasSuffix(unit, ".service") {
 		return "", nil
 	}
-	var list []struct {
-		Group   string
-		PID     uint32
-		Command string
-	}
-	err := b.manager.CallWithContext(ctx, systemdManager+".GetUnitProcesses", 0, unit).Store(&list)
-	if e, ok := errors.AsType[dbus.Error](err); ok && (e.Name == noUnit || e.Name == "org.freedesktop.DBus.Error.UnknownMethod") {
+	list, err := b.processes(ctx, unit)
+	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == "org.freedesktop.DBus.Error.UnknownMethod" {
 		return "", nil
-	} else if err != nil {
-		return "", fmt.Errorf("%w: processes of unit %s: %w", ErrSystemd, unit, err)
-	} else if len(list) == 0 {
-		return "", nil
+	} else if err != nil || len(list) == 0 {
+		return "", err
 	}
 	s, err := b.service(ctx, unit)
 	if err != nil {
@@ -74,5 +70,5 @@ func (b *bus) survivors(ctx context.Context, unit string) (string, error) {
 	if timedOut := s.result == "timeout"; s.killMode == "process" && (!timedOut || s.sendsKill) || s.killMode == "none" && !timedOut {
 		return "", nil
 	}
-	return fmt.Sprintf(", but %d of its processes still run (pid %d)", len(list), list[0].PID), nil
+	return fmt.Sprintf(", but %d of its processes still run (pid %d)", len(list), list[0]), nil
 }

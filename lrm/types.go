@@ -35,6 +35,10 @@ const (
 // see what becomes of a failure (crm_resource --fail).
 const Pretended = "asyncmon"
 
+// Incoming is the operation that announces a migration to its target, which holds the
+// resource from then on. No agent is called.
+const Incoming = "migrate_expect"
+
 // Op is one operation to execute.
 type Op struct {
 	// Resource is the name under which the history is kept.
@@ -57,6 +61,22 @@ type Op struct {
 	// code of the start that failed, 0 if none was tried, -1 if it was killed.
 	NeverRan bool `json:",omitempty"`
 	StartRC  int  `json:",omitempty"`
+	// StopKilled, Incoming, Unit and Unreachable are the executor's too. StopKilled: a stop was
+	// killed, so the success of the next one proves nothing. Incoming: a migration may still
+	// bring the resource here. Unit is the unit of systemd behind an init script. Unreachable:
+	// force would find none of its processes.
+	StopKilled  bool   `json:",omitempty"`
+	Incoming    bool   `json:",omitempty"`
+	Unit        string `json:",omitempty"`
+	Unreachable bool   `json:",omitempty"`
+	// Unmanaged tells a probe that the resource must not be stopped.
+	Unmanaged bool `json:"-"`
+	// Unrecorded, if set, is why the guard cannot learn of an operation that would make the
+	// resource active. That operation then fails without its agent.
+	Unrecorded error `json:"-"`
+
+	// told, if not zero, is the timeout that the agent is told in place of Timeout.
+	told time.Duration
 }
 
 // Key is RESOURCE_OPERATION_INTERVALms.
@@ -82,6 +102,8 @@ type Result struct {
 	// Refused tells that the gate or a release of everything kept the operation
 	// from being executed: nothing was tried, so nothing is known to be broken.
 	Refused bool
+	// Seen is what was observed after force, or after a stop.
+	Seen Observation
 }
 
 // Succeeded tells whether an operation was carried out and ended with [OK].

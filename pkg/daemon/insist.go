@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/v1"
+	v1 "github.com/quorate/quorate/pkg/v1"
 )
 
 // stopTries is how often a failed stop of haresources is repeated, stopPause the time
@@ -42,8 +42,8 @@ func newInsister(conf *hacf.Config, plan func() *v1.Plan, script func(string) st
 	return x
 }
 
-// stop is [lrm.Config.Insist]. A script that fails although its status says stopped does
-// not hold anything up.
+// stop is [lrm.Config.Insist]. A status of "stopped" does not excuse a stop that keeps
+// failing, because a script without "status" always says so.
 func (x *insister) stop(ctx context.Context, r lrm.Result, execute func(lrm.Op) lrm.Result) lrm.Result {
 	plan := x.plan()
 	if plan == nil {
@@ -68,15 +68,9 @@ func (x *insister) stop(ctx context.Context, r lrm.Result, execute func(lrm.Op) 
 			return r
 		}
 	}
-	status := r.Op
-	status.Name = "monitor"
-	if s := execute(status); s.Status == lrm.Done && s.RC == lrm.NotRunning {
-		x.log.Error(fmt.Sprintf("Resource script for %s probably not LSB-compliant.", word))
-		x.log.Warn(fmt.Sprintf("it (%s) MUST succeed on a stop when already stopped", word))
-		r.RC, r.Status, r.ExitReason = lrm.OK, lrm.Done, ""
-		return r
-	}
-	if ctx.Err() == nil {
+	x.log.Error(fmt.Sprintf("Resource script for %s probably not LSB-compliant.", word))
+	x.log.Warn(fmt.Sprintf("it (%s) MUST succeed on a stop when already stopped", word))
+	if ctx.Err() == nil && !r.Op.NeverRan { // the executor decides about what never ran
 		x.failed(r.Op.Resource)
 	}
 	return r

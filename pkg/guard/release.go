@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -93,12 +92,7 @@ func (p *process) cutAddresses() {
 // removeAddresses removes addresses on this thread, and returns those that are gone.
 func (p *process) removeAddresses(ops []lrm.Op) (gone []string) {
 	for _, op := range ops {
-		rel, ok := agents.LookupReleaser(op.Class, op.Provider, op.Type)
-		if !ok {
-			continue
-		}
-		env := agents.Env{Instance: op.Resource, Params: op.Params, RunDir: filepath.Join(p.runDir, ResourceDir), Stdout: io.Discard, Stderr: io.Discard}
-		if err := rel.Release(env); err != nil {
+		if err := lrm.Force(context.Background(), lrm.Config{RunDir: filepath.Join(p.runDir, ResourceDir)}, op); err != nil {
 			p.log.Error(fmt.Sprintf("%s: %v", op.Resource, err))
 			continue
 		}

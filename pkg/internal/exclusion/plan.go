@@ -53,13 +53,25 @@ type Times struct {
 const (
 	// defaultTimeout is for operations of which the configuration says nothing.
 	defaultTimeout = 20 * time.Second
-	// maxReserve bounds the time before a deadline that is kept for force and its check.
+	// maxReserve bounds the time before a deadline that is kept for force and the proof.
 	maxReserve = 10 * time.Second
 )
 
 // Times returns the times of the resource that an operation has made active.
 func (p *Plan) Times(op *lrm.Op, promoted bool) Times {
-	return p.times(Base(op.Resource), agents.IsAddress(op.Class, op.Provider, op.Type), promoted)
+	address := agents.IsAddress(op.Class, op.Provider, op.Type)
+	t := p.times(Base(op.Resource), address, promoted)
+	if address && t.Deadline > 0 && !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
+		// Only its stop can prove the release, and others wait no longer than for any address.
+		t.Address, t.Begin, t.Force = false, 0, forceTime(t.Deadline)
+	}
+	return t
+}
+
+// forceTime is when force is used on a service. The rest of the time is for its stop to notice
+// that the processes are gone, and many agents look once a second.
+func forceTime(deadline time.Duration) time.Duration {
+	return deadline - min(max(deadline/5, min(deadline/3, time.Second)), maxReserve)
 }
 
 func (p *Plan) times(id string, address, promoted bool) Times {
@@ -81,7 +93,7 @@ func (p *Plan) times(id string, address, promoted bool) Times {
 		t.Deadline, t.Force = p.Bound, max(0, p.Bound-reserve)
 	default:
 		t.Deadline = p.Bound + hold
-		t.Force = t.Deadline - min(max(t.Deadline/5, min(t.Deadline/3, 500*time.Millisecond)), maxReserve)
+		t.Force = forceTime(t.Deadline)
 	}
 	return t
 }

@@ -1,0 +1,134 @@
+package agents
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// ErrDeviceBusy indicates a block device that is mounted somewhere, or still being unmounted.
+var ErrDeviceBusy = errors.New("is still in use")
+
+// Device is the block device of a Filesystem resource, or the file behind its loop device.
+// Values for the same device are equal.
+type Device struct{ path string }
+
+// deviceDirs are where udev links the devices that mount(8) finds by a tag.
+var deviceDirs = [][2]string{{"LABEL=", "by-label"}, {"-L", "by-label"}, {"UUID=", "by-uuid"}, {"-U", "by-uuid"}, {"PARTUUID=", "by-partuuid"}, {"PARTLABEL=", "by-partlabel"}}
+
+// DeviceOf returns the device of a Filesystem resource with these parameters. There is none for a
+// bind mount, a network file system, a clone, or a device that also holds the system.
+func DeviceOf(params map[string]string) (Device, bool) {
+	name, options := params["device"], strings.Split(params["options"], ",")
+	if name == "" { // of class heartbeat
+		name, options = params["1"], strings.Split(params["4"], ",")
+	}
+	for _, d := range deviceDirs {
+		if tag, ok := strings.CutPrefix(name, d[0]); ok {
+			name = filepath.Join("/dev/disk", d[1], strings.Trim(tag, ` "`))
+		}
+	}
+	if !filepath.IsAbs(name) || params["CRM_meta_clone"] != "" || slices.Contains(options, "bind") || slices.Contains(options, "rbind") {
+		return Device{}, false
+	}
+	path, err := filepath.EvalSymlinks(name)
+	if err != nil {
+		return Device{}, false
+	}
+	d := Device{path}
+	nodes, err := d.nodes()
+	return d, err == nil && !slices.ContainsFunc(mountsOf(nodes), func(dir string) bool { return dir == "/" || slices.Contains(systemDirs, dir) })
+}
+
+// nodes returns the block devices: the device itself, or the loop devices of a file.
+func (d Device) nodes() (nodes []string, err error) {
+	var file unix.Stat_t
+	if err := unix.Stat(d.path, &file); err != nil {
+		return nil, err
+	}
+	switch file.Mode & unix.S_IFMT {
+	case unix.S_IFBLK:
+		return []string{d.path}, nil
+	case unix.S_IFREG:
+	default:
+		return nil, unix.ENOTBLK
+	}
+	devices, err := os.ReadDir("/sys/block")
+	if err != nil {
+		return nil, err
+	}
+	for _, dev := range devices {
+		backing, err := os.ReadFile("/sys/block/" + dev.Name() + "/loop/backing_file")
+		if err != nil || filepath.Base(strings.TrimSpace(string(backing))) != filepath.Base(d.path) {
+			continue
+		}
+		// The path in sysfs is that of another mount namespace, so the inode decides.
+		node := "/dev/" + dev.Name()
+		info, err := loopStatus(node)
+		switch {
+		case errors.Is(err, unix.ENXIO): // detached meanwhile
+		case err != nil:
+			return nil, err
+		case info.Device == uint64(file.Dev) && info.Inode == file.Ino:
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes, nil
+}
+
+func loopStatus(node string) (*unix.LoopInfo64, error) {
+	fd, err := unix.Open(node, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer unix.Close(fd)
+	return unix.IoctlLoopGetStatus64(fd)
+}
+
+// Free returns nil if the device can be opened exclusively, which the kernel refuses until the
+// last mount in any namespace is gone and written out. Then the error is [ErrDeviceBusy].
+func (d Device) Free() error {
+	nodes, err := d.nodes()
+	if err != nil {
+		return err
+	}
+	for _, node := range nodes {
+		fd, err := unix.Open(node, unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC, 0)
+		if errors.Is(err, unix.EBUSY) {
+			where := "it is being unmounted, or is mounted in another mount namespace"
+			if dirs := mountsOf(nodes); len(dirs) > 0 {
+				where = "it is mounted on " + strings.Join(dirs, ", ")
+			}
+			return fmt.Errorf("%s %w: %s", d.path, ErrDeviceBusy, where)
+		} else if err != nil {
+			return err
+		}
+		_ = unix.Close(fd)
+	}
+	return nil
+}
+
+// Unmount takes away by force all mounts of the device that this process can see.
+func (d Device) Unmount(env Env) error {
+	nodes, err := d.nodes()
+	for _, dir := range slices.Backward(mountsOf(nodes)) {
+		err = errors.Join(err, forceUnmount(&env, dir))
+	}
+	return err
+}
+
+// mountsOf returns where block devices are mounted, the oldest mount first.
+func mountsOf(nodes []string) (dirs []string) {
+	_ = eachMount(func(m mount) bool { // an unreadable table names none
+		if strings.HasPrefix(m.source, "/dev/") && slices.ContainsFunc(nodes, func(node string) bool { return sameDevice(node, m.source) }) {
+			dirs = append(dirs, m.dir)
+		}
+		return true
+	})
+	return dirs
+}

@@ -1,0 +1,119 @@
+package lrm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// observePause is the time between two observations of a resource that is still present.
+const observePause = 20 * time.Millisecond
+
+func isMount(op *Op) bool {
+	_, forcible := agents.LookupReleaser(op.Class, op.Provider, op.Type)
+	return forcible && !agents.IsAddress(op.Class, op.Provider, op.Type)
+}
+
+// observe asks the kernel or systemd about a file system or a unit. If it is present, the
+// text says in what way.
+func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
+	if unit := l.unitOf(op); unit != "" {
+		return l.observeUnit(ctx, unit)
+	}
+	dev, ok := l.deviceOf(op)
+	if !ok {
+		return Unobserved, ""
+	}
+	answer := make(chan error, 1)
+	go func() { answer <- dev.Free() }() // an open may hang on stalled storage
+	select {
+	case err := <-answer:
+		switch {
+		case err == nil:
+			return DeviceFree, ""
+		case errors.Is(err, agents.ErrDeviceBusy):
+			return Present, err.Error()
+		}
+		return Unobserved, ""
+	case <-ctx.Done():
+		return Present, "its device does not answer"
+	}
+}
+
+// deviceOf returns the block device of a file system that has run here, unless another
+// resource of this node is on it too.
+func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
+	if !isMount(op) || op.NeverRan {
+		return agents.Device{}, false
+	}
+	dev, ok := agents.DeviceOf(op.Params)
+	return dev, ok && !slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
+		if other.Resource == op.Resource || !isMount(other) {
+			return false
+		}
+		theirs, ok := agents.DeviceOf(other.Params)
+		return ok && theirs == dev
+	})
+}
+
+// awaitGone observes a resource until it is no longer present, or ctx ends.
+func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how string) {
+	for {
+		next, text := l.observe(ctx, op)
+		if seen == Present && ctx.Err() != nil && next <= Present {
+			return seen, how // an observation that was interrupted says less than the one before
+		}
+		if seen, how = next, text; seen != Present {
+			return seen, how
+		}
+		select {
+		case <-ctx.Done():
+			return seen, how
+		case <-time.After(observePause):
+		}
+	}
+}
+
+// checkStop compares the result of a stop with what can be observed. An agent's umount
+// succeeds although a bind mount remains, and systemctl although processes do.
+func (l *LRM) checkStop(ctx context.Context, r *Result) {
+	op := &r.Op
+	switch {
+	case !r.Succeeded():
+		if op.NeverRan && op.StartRC != 0 && len(l.processesOf(op.Resource)) > 0 {
+			op.NeverRan = false // its failed start has left something running
+		}
+	case agents.Understood(op.Class, op.Provider, op.Type, op.Params):
+		if op.StopKilled {
+			r.Seen, r.ExitReason = l.removeAddress(op)
+		}
+	case op.StopKilled || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
+		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
+			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
+		}
+	}
+}
+
+// withProcesses are the built-in agents, and the scripts of the same names, that start a
+// daemon. The others only change settings of the kernel or files.
+var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql"}
+
+// noteReach notes in the result of a start or probe how force can reach the service.
+func (l *LRM) noteReach(ctx context.Context, op *Op) {
+	_, builtin := agents.Lookup("ocf", "quorate", op.Type)
+	if op.Class == "stonith" || op.Provider == "pacemaker" || builtin && op.Class != "systemd" && !slices.Contains(withProcesses, op.Type) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*killWait)
+	defer cancel()
+	l.findUnit(ctx, op)
+	if unit := l.unitOf(op); unit != "" {
+		op.Unreachable = !l.unitHasProcesses(ctx, unit)
+	} else {
+		op.Unreachable = len(l.processesOf(op.Resource)) == 0
+	}
+}

@@ -1,0 +1,101 @@
+package lrm
+
+import "fmt"
+
+// Observation is what the kernel or systemd shows of a resource, whatever its agent says.
+type Observation int
+
+// Values of Observation.
+const (
+	// Unobserved: only the agent can tell.
+	Unobserved Observation = iota
+	// Present: the address, the file system or the unit is still there.
+	Present
+	// AddressGone: the kernel does not have the address.
+	AddressGone
+	// DeviceFree: the block device of a file system could be opened exclusively.
+	DeviceFree
+	// UnitEmpty: the unit is inactive or failed, and none of its processes is left.
+	UnitEmpty
+)
+
+// proves reports whether a result proves that its resource has left this node. The list is
+// closed. A monitor proves nothing, because agents say "not running" while a service is still
+// stopping. A stop that was disturbed may succeed for the same reason.
+func proves(r *Result, disturbed bool) bool {
+	switch r.Seen {
+	case AddressGone, DeviceFree, UnitEmpty:
+		return true
+	case Unobserved:
+		return r.Op.Name == "stop" && r.Succeeded() && !disturbed
+	}
+	return false
+}
+
+// judge turns a successful stop that proves nothing into a failure, and remembers a stop that
+// was killed. After it, a successful stop is a release.
+func (c *Core) judge(r *Result) {
+	name := r.Op.Resource
+	a := c.active.m[name]
+	if r.Op.Name != "stop" || a == nil || r.Refused {
+		return
+	}
+	if !answered(r) && !a.op.StopKilled {
+		a.op.StopKilled = true
+		c.noteActive(name)
+	}
+	// A forced unmount leaves the table of mounts before it has written everything.
+	it := c.seq.item(name)
+	unmounting := it != nil && it.forcing && isMount(&it.op)
+	if !r.Succeeded() || proves(r, a.op.StopKilled || unmounting) {
+		return
+	}
+	switch r.RC = ErrGeneric; {
+	case r.Seen == Present:
+	case unmounting:
+		r.ExitReason = "a forced unmount is still under way"
+	default:
+		r.ExitReason = fmt.Sprintf("an earlier stop of %[1]s was killed, so it may still be stopping; make sure that it has ended, then run: crm_resource --cleanup --resource %[1]s", name)
+	}
+}
+
+// reviewProbe deals with a probe that does not find a resource which is active here without a
+// proof of its release. It reports whether the execution goes on with a stop, whose outcome
+// then answers the probe.
+func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
+	name := t.op.Resource
+	a := c.active.m[name]
+	switch {
+	case a == nil || a.op.Incoming || t.void || t.cut || !probe(&t.op) || r.Status != Done || r.RC != NotRunning:
+	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged:
+		// Only a failed probe spoke for it, or the administrator answers for it.
+		delete(c.active.m, name)
+		c.note(journalLine{Inactive: name})
+	case t.op.Class == "heartbeat" && !a.doubtful && !hasStatus(r.Output):
+		r.RC = OK // a script without "status" runs from its start to its stop
+	case t != c.seq.ownTask(name):
+		t.probed = new(*r)
+		t.op = releaseOp(t.op)
+		t.op.Timeout = max(t.op.Timeout, leastStopTimeout)
+		c.prepare(&t.op)
+		c.note(journalLine{Begin: t.callID, Op: &t.op})
+		c.checks.due = append(c.checks.due, &Execution{task: t, promoted: e.promoted})
+		return true
+	}
+	return false
+}
+
+// answerProbe takes the end of the stop that [Core.reviewProbe] has begun, and returns the
+// result of the probe.
+func (c *Core) answerProbe(e *Execution, stop *Result) Result {
+	t := e.task
+	r := *t.probed
+	c.note(journalLine{End: t.callID})
+	if !t.void {
+		c.believe(stop, e)
+	}
+	if t.op, t.probed = r.Op, nil; !stop.Succeeded() {
+		r.RC, r.ExitReason = ErrGeneric, "it was started here and is not found, but its stop fails: "+stop.ExitReason
+	}
+	return r
+}

@@ -1,0 +1,201 @@
+package lrm
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/godbus/dbus/v5"
+)
+
+// initLibraries are the shell libraries by which distributions hand the actions of an init
+// script to systemd.
+var initLibraries = []string{"/lib/lsb/init-functions", "/lib/init/init-d-script", "init.d/functions", "/etc/rc.status"}
+
+// resolved returns the operation with the class that executes it here.
+func (l *LRM) resolved(op *Op) *Op {
+	real := *op
+	l.resolve(&real)
+	return &real
+}
+
+// unitOf returns the unit that runs a resource, or "".
+func (l *LRM) unitOf(op *Op) string {
+	if l.resolved(op).Class == "systemd" {
+		return unitName(op.Type)
+	}
+	return op.Unit
+}
+
+// findUnit sets [Op.Unit] if the resource is an init script that systemd is running as a unit.
+// The unit must be seen at work: systemd also knows one for a script that bypasses it.
+func (l *LRM) findUnit(ctx context.Context, op *Op) {
+	real := l.resolved(op)
+	if op.Unit != "" || real.Class != "lsb" && real.Class != "heartbeat" {
+		return
+	}
+	file, _, _ := l.script(real) // a missing one fails below
+	file, err := filepath.EvalSymlinks(file)
+	if dir, _ := filepath.EvalSymlinks(l.cfg.LSBDir); err != nil || filepath.Dir(file) != dir {
+		return
+	}
+	text, _ := os.ReadFile(file) // unreadable is as empty
+	if !slices.ContainsFunc(initLibraries, func(lib string) bool { return bytes.Contains(text, []byte(lib)) }) {
+		return
+	}
+	b, err := l.dialSystemd(ctx)
+	if err != nil {
+		return
+	}
+	defer b.close()
+	unit := strings.TrimSuffix(filepath.Base(file), ".sh") + ".service"
+	if s, err := b.state(ctx, unit); err == nil && !s.stopped() {
+		op.Unit = unit
+	}
+}
+
+// withParts returns a unit and those that stop with it (PartOf=). The service of a unit such as
+// Debian's postgresql.service lives in its parts, which stop after it.
+func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
+	units := []string{unit}
+	for i := 0; i < len(units); i++ {
+		all, err := b.properties(ctx, units[i], systemdUnit)
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return nil, err
+		}
+		parts, _ := all["ConsistsOf"].Value().([]string)
+		for _, part := range parts {
+			if !slices.Contains(units, part) {
+				units = append(units, part)
+			}
+		}
+	}
+	return units, nil
+}
+
+// processes returns the members of a unit's cgroup.
+func (b *bus) processes(ctx context.Context, unit string) (pids []int, err error) {
+	var list []struct {
+		Group   string
+		PID     uint32
+		Command string
+	}
+	err = b.manager.CallWithContext(ctx, systemdManager+".GetUnitProcesses", 0, unit).Store(&list)
+	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == noUnit {
+		return nil, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: processes of unit %s: %w", ErrSystemd, unit, err)
+	}
+	for _, p := range list {
+		pids = append(pids, int(p.PID))
+	}
+	return pids, nil
+}
+
+// eachUnit calls f for a unit and its parts until it fails.
+func (l *LRM) eachUnit(ctx context.Context, unit string, f func(b *bus, unit string) error) error {
+	b, err := l.dialSystemd(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close()
+	units, err := b.withParts(ctx, unit)
+	for i := 0; err == nil && i < len(units); i++ {
+		err = f(b, units[i])
+	}
+	return err
+}
+
+// observeUnit reports whether a unit and its parts are stopped and empty. Processes that
+// KillMode= leaves behind on purpose allow no conclusion.
+func (l *LRM) observeUnit(ctx context.Context, unit string) (seen Observation, how string) {
+	seen = UnitEmpty
+	err := l.eachUnit(ctx, unit, func(b *bus, unit string) error {
+		left, err := b.unstopped(ctx, unit)
+		if err != nil || left != "" {
+			seen, how = Present, left
+			return err
+		}
+		pids, err := b.processes(ctx, unit)
+		if len(pids) > 0 && seen != Present {
+			seen = Unobserved
+		}
+		return err
+	})
+	if err != nil && how == "" {
+		return Unobserved, ""
+	}
+	return seen, how
+}
+
+// unstopped says what is left of a unit, or returns "".
+func (b *bus) unstopped(ctx context.Context, unit string) (string, error) {
+	s, err := b.state(ctx, unit)
+	if errors.Is(err, ErrNotFound) {
+		return "", nil
+	} else if err != nil {
+		return "", err
+	}
+	left := ""
+	if s.stopped() {
+		if left, err = b.survivors(ctx, unit); left == "" {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("unit %s is %s (%s)%s", unit, s.active, s.sub, left), nil
+}
+
+// unitHasProcesses reports whether there is anything in a unit for force to kill. Other units
+// than services are settings of the kernel.
+func (l *LRM) unitHasProcesses(ctx context.Context, unit string) bool {
+	found := !strings.HasSuffix(unit, ".service")
+	_ = l.eachUnit(ctx, unit, func(b *bus, unit string) error { // unknown counts as none
+		pids, err := b.processes(ctx, unit)
+		found = found || len(pids) > 0
+		return err
+	})
+	return found
+}
+
+// killUnit tells systemd to stop a unit, and kills its processes except a running ExecStop=.
+// That may be all that can end a container, or undo what a oneshot service did.
+func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
+	ctx, cancel := context.WithTimeout(ctx, killWait)
+	defer cancel()
+	err := l.eachUnit(ctx, unit, func(b *bus, unit string) error {
+		// Without this job, Restart= would bring the service back.
+		if err := b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace").Err; err != nil || !strings.HasSuffix(unit, ".service") {
+			return nil // a unit that is not loaded has no processes
+		}
+		pids, err := b.processes(ctx, unit)
+		if err != nil {
+			return err
+		}
+		// Asked after the list, so that a stop command in the list is known.
+		all, err := b.properties(ctx, unit, systemdName+".Service")
+		if err != nil {
+			return err
+		}
+		control, _ := all["ControlPID"].Value().(uint32)
+		var stop []procStat
+		if s, err := b.state(ctx, unit); err == nil && (s.sub == "stop" || s.sub == "stop-post") {
+			stop = family(0, func(p *procStat) bool { return p.pid == int(control) })
+		}
+		var found []procStat
+		for _, pid := range pids {
+			if p, err := readStat(pid); err == nil && !slices.ContainsFunc(stop, p.same) {
+				found = append(found, p)
+			}
+		}
+		l.killFound(resource, found)
+		return nil
+	})
+	if err != nil {
+		l.cfg.Logger.Warn(fmt.Sprintf("killing the unit %s: %v", unit, err))
+	}
+}
