@@ -60,9 +60,6 @@ func (p *parser) finish() {
 	if !c.CRM.Enabled() && at("auto_failback") == 0 && at("nice_failback") == 0 {
 		p.add(Warning, 0, "write auto_failback on or off", "Deprecated 'legacy' auto_failback option selected.")
 	}
-	if c.CRM.Enabled() && c.ReleaseTimeout != 0 {
-		p.add(Warning, at("release_timeout"), "with crm, set it in the CIB", "release_timeout is ignored: it applies to haresources only")
-	}
 	p.checkVoters()
 	p.checkSerial()
 	p.checkLog()

@@ -76,7 +76,8 @@ type Config struct {
 	// NoSysrqReset forbids the node to reset itself through /proc/sysrq-trigger.
 	NoSysrqReset bool
 	// ReleaseTimeout is how long services may take to stop after the loss of
-	// quorum, or 0 when ha.cf does not say. It matters for haresources only.
+	// quorum, or 0 when ha.cf does not say. With crm, the CIB's
+	// stonith-watchdog-timeout and release-timeout override it.
 	ReleaseTimeout time.Duration
 	// Metrics is the ADDRESS:PORT on which metrics are served, or "".
 	Metrics string

@@ -91,7 +91,7 @@ func (c *Config) Digest() string {
 		b.WriteString(hex.EncodeToString(sum[:])[:digestPart])
 	}
 	// A suffix, so that a file without the directive has the digest that older
-	// daemons compute.
+	// daemons compute. With crm it is a default of this node and may differ.
 	if c.ReleaseTimeout != 0 && !c.CRM.Enabled() {
 		fmt.Fprintf(&b, "+%d", c.ReleaseTimeout.Milliseconds())
 	}

@@ -118,7 +118,7 @@ func init() {
 
 		{Name: "watchdog", Syntax: "DEVICE", Summary: "watchdog device, petted while this node may run resources", set: (*parser).watchdog},
 		{Name: "sysrq_reset", Syntax: "on|off", Default: "on", Summary: "whether a node that cannot stop its resources in time resets itself by sysrq", set: (*parser).sysrqReset},
-		{Name: "release_timeout", Syntax: "TIME", Summary: "how long services may take to stop after the loss of quorum (haresources only)", set: positiveTime(func(c *Config) *dur { return &c.ReleaseTimeout })},
+		{Name: "release_timeout", Syntax: "TIME", Summary: "how long services may take to stop after the loss of quorum, unless the CIB says otherwise", set: positiveTime(func(c *Config) *dur { return &c.ReleaseTimeout })},
 		{Name: "metrics", Syntax: "ADDRESS:PORT", Summary: "where Prometheus metrics are served", set: (*parser).metrics},
 		{Name: "use_apphbd", Syntax: "on|off", Default: "off", Summary: "register with apphbd", Support: NotYet, set: boolean(nil)},
 		{Name: "apiauth", Syntax: "CLIENT [uid=LIST] [gid=LIST]", Summary: "who may use the client interface, besides root and the group haclient: the lines of cib, crmd, anon and default open the socket of commands to more", whole: true, many: true, set: (*parser).apiauth},

@@ -30,6 +30,17 @@ func TestResetReleaseAndMetrics(t *testing.T) {
 	}
 }
 
+func TestReleaseTimeoutWithCRM(t *testing.T) {
+	plain, _, _ := parsePair("crm yes")
+	c, ds, err := parsePair("crm yes\nrelease_timeout 90")
+	if err != nil || len(ds) > 0 || c.ReleaseTimeout != 90*time.Second {
+		t.Fatalf("%+v, %v, %v", c, ds, err)
+	}
+	if c.Digest() != plain.Digest() {
+		t.Errorf("the digest is %s, and 0.2.0 computes %s", c.Digest(), plain.Digest())
+	}
+}
+
 func TestAbsentClientsHaveARemedy(t *testing.T) {
 	for _, name := range []string{"mgmtd", "apphbd", "ccm"} {
 		_, ds, err := parsePair("respawn root /usr/lib/heartbeat/" + name)
