@@ -3,6 +3,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -77,6 +78,11 @@ func TestEditCommands(t *testing.T) {
 	run(65, "attrd_updater -n big -U $(printf %070000d 1)", "the limit is 65536")
 	run(0, "node standby litsha21 --dry-run", "Move", `name="standby"`)
 	run(0, "resource remove vip --dry-run", "would be removed")
+	if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/podman"); err == nil {
+		run(0, "resource add box podman image=box --dry-run", `name="release-timeout" value="100s"`, "the takeover waits")
+	} else {
+		t.Log("SKIPPED: resource-agents is not installed")
+	}
 	if after := c.ok("litsha23", "cibadmin", "-Q", "-o", "configuration"); after != before {
 		t.Fatalf("refusals and dry runs changed the configuration:\n%s", after)
 	}

@@ -78,7 +78,12 @@ func newResourceAdd(env *cli.Env) *cobra.Command {
 		Long: `add creates a resource with the monitor and timeouts that its agent suggests.
 
 AGENT is a type (IPaddr) or a full name (ocf:heartbeat:IPaddr, systemd:nginx).
-"quorate resource agents" lists the agents and their parameters.`,
+"quorate resource agents" lists the agents and their parameters.
+
+A container or virtual machine cannot be stopped by force when its node loses
+quorum. It gets a release-timeout that fits its stop timeout, unless --meta or
+the configuration gives it one. After a crash its takeover waits that long,
+unless a fence device is faster.`,
 		Example: `  quorate resource add vip IPaddr ip=192.0.2.10 --group web --prefer n1
   quorate resource add nginx systemd:nginx --group web
   quorate resource add app systemd:app --with vip --after vip`}

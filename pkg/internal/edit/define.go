@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // LoadAgent finds an agent by its full name or its type. A type is looked up among OCF
@@ -53,7 +54,7 @@ func (c *Change) checkNewID(id string) error {
 	return nil
 }
 
-func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog) error {
+func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog, now time.Time) error {
 	if err := c.checkNewID(r.Resource); err != nil {
 		return err
 	}
@@ -86,7 +87,18 @@ func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog)
 	}
 	err = c.set(e, r.Definition)
 	c.Title = fmt.Sprintf("Add %s (%s)", r.Resource, name)
-	return err
+	if err != nil || !exclusion.OutOfReach(name.Class, name.Provider, name.Type) {
+		return err
+	}
+	want, fitted, err := exclusion.Fit(c.Want, now, r.Resource)
+	if err != nil {
+		return fmt.Errorf("the release-timeout of %s: %w", r.Resource, err)
+	}
+	c.Want = want
+	for _, f := range fitted {
+		c.Notes = append(c.Notes, f.Text+" ("+f.Remedy+").")
+	}
+	return nil
 }
 
 // defaultOperations are the monitor and the timeouts that the agent suggests.

@@ -82,6 +82,8 @@ type Change struct {
 	Guarded bool
 	// Objections are reasons not to make the change, which the user may override.
 	Objections []string
+	// Notes explain settings that the user did not ask for.
+	Notes []string
 }
 
 // Change works a request out for a document. Only Add needs the catalog.
@@ -95,7 +97,7 @@ func (r Request) Change(ctx context.Context, root *cib.Element, catalog *agentme
 	case Score, Unconstrain:
 		return c, c.changeConstraint(r)
 	case Add:
-		return c, c.add(ctx, r, catalog)
+		return c, c.add(ctx, r, catalog, now)
 	}
 	change := map[Action]func(*cib.Element) error{
 		Set: func(e *cib.Element) error {

@@ -2,6 +2,7 @@ package edit
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -74,5 +75,39 @@ func TestRequests(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestContainerGetsTimeToStop(t *testing.T) {
+	if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/podman"); err != nil {
+		t.Skip("SKIPPED: resource-agents is not installed")
+	}
+	// The container that is there already must stay as it is.
+	root, err := cib.Parse([]byte(strings.Replace(configuration, `type="Dummy"`, `type="podman"`, 1)), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	catalog := new(agentmeta.Catalog)
+	for name, c := range map[string]struct {
+		Definition
+		want  string
+		notes int
+	}{
+		"the agent's timeout": {Definition{Agent: "podman", Group: "g"}, "100s", 1},
+		"the user's timeout":  {Definition{Agent: "podman", Ops: []Pair{{"stop.timeout", "20s"}}}, "25s", 1},
+		"the user's value":    {Definition{Agent: "podman", Meta: []Pair{{"release-timeout", "8s"}}}, "8s", 0},
+		"no container":        {Definition{Agent: "Dummy"}, "", 0},
+	} {
+		change, err := Request{Do: Add, Resource: "x", Definition: c.Definition}.Change(t.Context(), root, catalog, time.Now())
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		release := map[string]string{}
+		for _, e := range Resources(change.Want) {
+			release[e.ID()] = Value(e, "meta_attributes", "release-timeout")
+		}
+		if release["x"] != c.want || release["web"] != "" || len(change.Notes) != c.notes {
+			t.Errorf("%s: want %q for x alone, got %v and %q", name, c.want, release, change.Notes)
+		}
 	}
 }

@@ -78,6 +78,7 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*Change,
 		default:
 			fmt.Fprintln(r.Env.Stdout, p.Title)
 		}
+		r.printNotes(p)
 		if r.NoWait {
 			return nil, nil
 		}
@@ -112,12 +113,19 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	return p, nil
 }
 
+func (r *Runner) printNotes(p *Proposal) {
+	for _, text := range p.Notes {
+		fmt.Fprintln(r.Env.Stdout, text)
+	}
+}
+
 func (r *Runner) preview(p *Proposal) {
 	out := r.Env.Stdout
 	fmt.Fprintf(out, "%s (dry run, nothing is changed)\n", p.Title)
 	for _, l := range p.Diff() {
 		fmt.Fprintln(out, l.Sign, l.Text)
 	}
+	r.printNotes(p)
 	if len(p.Steps) > 0 {
 		fmt.Fprintln(out, "The cluster would then:")
 		p.Plan.Result.SummaryText(out)

@@ -47,7 +47,10 @@ func New(env *cli.Env) *cobra.Command {
 cib.xml for this node, and lists what has no equivalent. It touches nothing of
 Pacemaker's and replaces no file. If the cluster needs something that Quorate
 lacks (DLM, GFS2, sbd disks, remote nodes, bundles), it writes nothing and exits
-with 78.`,
+with 78.
+
+Containers and virtual machines get a release-timeout that fits their stop
+timeout, unless the CIB gives them one.`,
 		Example: `  quorate import pacemaker --dry-run
   cibadmin -Q | quorate import pacemaker --cib -`,
 		Args: cobra.NoArgs,
@@ -80,6 +83,8 @@ func (c *command) run(ctx context.Context) error {
 	conv := convert(c.input)
 	if diag.Refusal(conv.findings) == nil {
 		conv.findings = append(conv.findings, source.Mistakes(ctx, c.root, c.cibFile)...)
+		root, remarks := source.WithReleaseTimeouts(c.root, c.cibFile)
+		conv.root, conv.findings = root, append(conv.findings, remarks...)
 	}
 	key := conv.authkeys(filepath.Join(c.configDir, "authkeys"))
 	for _, d := range conv.findings {

@@ -1,6 +1,7 @@
 package pcmkimport
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -170,4 +171,39 @@ func FuzzCorosync(f *testing.F) {
 			t.Errorf("the text has become directives:\n%s", got)
 		}
 	})
+}
+
+func TestVirtualMachineGetsTimeToStop(t *testing.T) {
+	dir := t.TempDir()
+	original := document(`<primitive id="vm" class="ocf" provider="heartbeat" type="VirtualDomain">
+<instance_attributes id="p"><nvpair id="p1" name="config" value="/etc/vm.xml"/></instance_attributes>
+<operations><op id="stop" name="stop" interval="0" timeout="90s"/><op id="mon" name="monitor" interval="10s" timeout="30s"/></operations></primitive>`)
+	code, said := run(t, dir, pair, original)
+	for _, want := range []string{":4: ", "vm gets release-timeout=100s", "the takeover waits", "quorate resource set vm --meta release-timeout="} {
+		if code != 0 || !strings.Contains(said, want) || strings.Contains(said, "app gets") {
+			t.Fatalf("want %q, got %d:\n%s", want, code, said)
+		}
+	}
+	before, err := cib.ParseText(original, "cib")
+	if err != nil {
+		t.Fatal(err)
+	}
+	after, _, err := cib.ReadFile(dir + "/out/crm/cib.xml")
+	if err != nil || cib.Check(after) != nil {
+		t.Fatal(err, cib.Check(after))
+	}
+	// A changed digest would restart the resource or its monitor.
+	look := func(root *cib.Element) (release, digests string) {
+		res, err := pengine.Schedule(root, time.Now(), pengine.Options{StatusOnly: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		vm, node := res.Top()[1], res.FindNode("n2")
+		monitor := []pengine.Param{{Name: "CRM_meta_interval", Value: "10000"}}
+		return vm.Meta()["release-timeout"], fmt.Sprint(vm.Digests(node, nil), vm.Digests(node, monitor))
+	}
+	_, want := look(before)
+	if release, got := look(after); release != "100s" || got != want {
+		t.Errorf("release-timeout %q; digests %s, want %s", release, got, want)
+	}
 }
