@@ -16,7 +16,7 @@ const compareLimit = 1.05
 func (c *campaign) compare(ctx context.Context, p *Part) (err error) {
 	baseline := *c
 	if baseline.Binary = c.Baseline; baseline.Binary == "" {
-		if baseline.Binary, err = released.Binary(ctx); err != nil {
+		if baseline.Binary, err = released.Last.Binary(ctx); err != nil {
 			return err
 		}
 	}

@@ -41,7 +41,7 @@ func bothSides(b *testing.B, s setting, measure func(l *live)) {
 	}
 	baseline, err := *benchBaseline, error(nil)
 	if baseline == "" {
-		if baseline, err = released.Binary(b.Context()); err != nil {
+		if baseline, err = released.Last.Binary(b.Context()); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -18,20 +19,31 @@ const upgradable = "/var/lib/bin/quorate"
 // upgradeHaCf leaves a restart enough time on a busy machine.
 const upgradeHaCf = "node litsha21 litsha22 litsha23\nkeepalive 200ms\ndeadtime 6\ninitdead 12\nbcast eth1\n"
 
-// countedService notes each start and stop.
+// countedService notes each start and stop, under the name by which it is called.
 const countedService = `#!/bin/sh
 case $1 in
-start) echo start >>/var/log/counted; touch /run/counted ;;
-stop) echo stop >>/var/log/counted; rm -f /run/counted ;;
-status) [ -e /run/counted ] && echo running || { echo stopped; exit 3; } ;;
+start) echo start >>/var/log/${0##*/}; touch /run/${0##*/} ;;
+stop) echo stop >>/var/log/${0##*/}; rm -f /run/${0##*/} ;;
+status) [ -e /run/${0##*/} ] && echo running || { echo stopped; exit 3; } ;;
 esac
 `
 
-// releasedCluster starts three nodes of the last release with these files in /etc/ha.d.
-func releasedCluster(t *testing.T, files map[string]string) *cluster {
+// fromEachRelease runs a test once for each release.
+func fromEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
+	t.Parallel()
+	for _, r := range released.All {
+		t.Run(r.Name, func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
+
+// releasedCluster starts three nodes of a release with these files in /etc/ha.d.
+func releasedCluster(t *testing.T, from released.Release, files map[string]string) *cluster {
 	t.Helper()
 	c := newCluster(t)
-	old, err := released.Binary(t.Context())
+	old, err := from.Binary(t.Context())
 	if errors.Is(err, released.ErrNoHistory) && os.Getenv("CI") == "" {
 		t.Skip("SKIPPED:", err)
 	}
@@ -43,6 +55,7 @@ func releasedCluster(t *testing.T, files map[string]string) *cluster {
 			c.write(n, "/etc/ha.d/"+name, text, 0o600)
 		}
 		c.write(n, "/etc/ha.d/resource.d/counted", countedService, 0o755)
+		c.write(n, "/etc/ha.d/resource.d/slow", countedService, 0o755)
 		c.installBinary(n, old)
 	}
 	c.startUpgradable(directors...)
@@ -100,8 +113,30 @@ func (c *cluster) undisturbed(s *lab.Sampler, owner string) {
 	if h := s.History(); len(h) != 1 {
 		c.t.Errorf("the address did not stay on %s: %v", owner, h)
 	}
-	if _, later, _ := strings.Cut(c.ok(owner, "cat", "/var/log/counted"), "start\n"); later != "" {
-		c.t.Errorf("the service was interrupted: %q", later)
+	c.startedOnce(owner, "counted")
+}
+
+func (c *cluster) startedOnce(owner, service string) {
+	c.t.Helper()
+	if _, later, started := strings.Cut(c.ok(owner, "cat", "/var/log/"+service), "start\n"); !started || later != "" {
+		c.t.Errorf("%s was interrupted: %q", service, later)
+	}
+}
+
+// addSlow has the released commands start a service with a release-timeout on a node. The
+// function it returns checks that a node still gives it the same deadline.
+func (c *cluster) addSlow(owner string) (check func(name string)) {
+	c.t.Helper()
+	c.ok(owner, upgradable, "resource", "add", "slow", "heartbeat:slow", "--meta", "release-timeout=20s", "--prefer", owner)
+	why := []string{upgradable, "why", "slow"}
+	c.says(owner, why, "its stop gets 16s")
+	deadline := regexp.MustCompile(`deadline: \S+ `).FindString(c.ok(owner, why...))
+	if deadline == "" {
+		c.t.Fatal("quorate why names no deadline")
+	}
+	return func(name string) {
+		c.t.Helper()
+		c.says(name, why, deadline)
 	}
 }
 
@@ -146,11 +181,12 @@ func (c *cluster) writeReleasedState() (check func(name string)) {
 
 // rollingUpgrade upgrades one node after the other. After each, old and new nodes
 // must have all state and see one another's changes.
-func (c *cluster) rollingUpgrade(order []string, upgrade, check func(name string)) {
+func (c *cluster) rollingUpgrade(from released.Release, order []string, upgrade, check func(name string)) {
 	c.t.Helper()
 	for i, name := range order {
 		upgrade(name)
-		mixed := i < len(order)-1
+		// Only the first release publishes no deadlines.
+		mixed := from == released.First && i < len(order)-1
 		c.until(fmt.Sprintf("a status that names an older version: %t", mixed), func() (bool, string) {
 			r := c.run(name, "crm_mon", "-1")
 			return r.code == 0 && strings.Contains(r.out, "older version") == mixed, r.String()
@@ -163,9 +199,10 @@ func (c *cluster) rollingUpgrade(order []string, upgrade, check func(name string
 	}
 }
 
-func TestUpgradeInPlace(t *testing.T) {
-	t.Parallel()
-	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
+func TestUpgradeInPlace(t *testing.T) { fromEachRelease(t, testUpgradeInPlace) }
+
+func testUpgradeInPlace(t *testing.T, from released.Release) {
+	c := releasedCluster(t, from, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
 	check := c.writeReleasedState()
 	owner := c.ownedByOther(floating, "")
 	s := c.lab.NewSampler(floating, 2*time.Millisecond)
@@ -173,24 +210,37 @@ func TestUpgradeInPlace(t *testing.T) {
 	c.ok(owner, upgradable, "attrd_updater", "-n", "uplink", "-U", "7")
 	// The owner is second: it runs as an old node beside a new one, and the reverse.
 	first := c.other(owner)
-	c.rollingUpgrade([]string{first, owner, c.other(first, owner)}, c.upgradeInPlace, check)
+	services, checkSlow := []string{"counted"}, func(string) {}
+	if from != released.First {
+		services, checkSlow = append(services, "slow"), c.addSlow(owner)
+	}
+	c.rollingUpgrade(from, []string{first, owner, c.other(first, owner)}, c.upgradeInPlace, func(name string) {
+		check(name)
+		checkSlow(name)
+	})
 	c.undisturbed(s, owner)
+	for _, service := range services[1:] {
+		c.startedOnce(owner, service)
+	}
 	c.says(first, []string{"crm_attribute", "-N", owner, "-l", "reboot", "-n", "uplink", "-G"}, "value=7")
 
 	// The guard that the release started, or its successor, still does its work.
 	c.kill(owner)
 	c.ownedByOther(floating, owner)
-	c.says(owner, []string{"cat", "/var/log/counted"}, "start\nstop\n")
+	for _, service := range services {
+		c.says(owner, []string{"cat", "/var/log/" + service}, "start\nstop\n")
+	}
 	neverTwice(t, s)
 }
 
-func TestUpgradeByStopAndStart(t *testing.T) {
-	t.Parallel()
-	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
+func TestUpgradeByStopAndStart(t *testing.T) { fromEachRelease(t, testUpgradeByStopAndStart) }
+
+func testUpgradeByStopAndStart(t *testing.T, from released.Release) {
+	c := releasedCluster(t, from, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
 	check := c.writeReleasedState()
 	s := c.lab.NewSampler(floating, 2*time.Millisecond)
 	defer s.Stop()
-	c.rollingUpgrade(directors, func(name string) {
+	c.rollingUpgrade(from, directors, func(name string) {
 		owner, before := c.ownedByOther(floating, ""), len(s.History())
 		c.upgradeStopped(name)
 		if changes := s.History()[before:]; owner != name && len(changes) > 0 {
@@ -200,9 +250,10 @@ func TestUpgradeByStopAndStart(t *testing.T) {
 	neverTwice(t, s)
 }
 
-func TestUpgradeInPlaceV1(t *testing.T) {
-	t.Parallel()
-	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm no\nauto_failback on\n", "haresources": "litsha22 192.168.71.205/24/eth0 counted\n"})
+func TestUpgradeInPlaceV1(t *testing.T) { fromEachRelease(t, testUpgradeInPlaceV1) }
+
+func testUpgradeInPlaceV1(t *testing.T, from released.Release) {
+	c := releasedCluster(t, from, map[string]string{"ha.cf": upgradeHaCf + "crm no\nauto_failback on\n", "haresources": "litsha22 192.168.71.205/24/eth0 counted\n"})
 	c.owned(floating, "litsha22")
 	c.says("litsha22", []string{"cat", "/var/log/counted"}, "start")
 	s := c.lab.NewSampler(floating, 2*time.Millisecond)

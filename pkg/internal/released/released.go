@@ -1,5 +1,5 @@
-// Package released provides the source and the binary of the last release, taken
-// from the git history, to the tests that keep the current code compatible with it.
+// Package released provides the source and the binary of each release, taken
+// from the git history, to the tests that keep the current code compatible with them.
 package released
 
 import (
@@ -12,36 +12,43 @@ import (
 	"strings"
 )
 
-// Commit is the last release.
-const Commit = "1391311d7e8014253bf1e895039786f97b7da768"
+// Release is a version that users may run.
+type Release struct{ Name, Commit string }
 
-// ErrNoHistory means that the working directory is not in a clone that has Commit.
+// The releases.
+var (
+	First = Release{"first", "1391311d7e8014253bf1e895039786f97b7da768"}
+	Last  = Release{"0.2.0", "91603ee1cc09117750086d409e3870f540a09619"}
+	All   = []Release{First, Last}
+)
+
+// ErrNoHistory means that the working directory is not in a clone that has the release.
 var ErrNoHistory = errors.New("the released commit is not in the git history (in a shallow clone, run git fetch --unshallow)")
 
 // Binary returns the path of the released program, which it builds on first use.
-func Binary(ctx context.Context) (string, error) {
-	src, err := source(ctx)
+func (r Release) Binary(ctx context.Context) (string, error) {
+	src, err := r.source(ctx)
 	if err != nil {
 		return "", err
 	}
-	return cached("quorate", func(path string) error {
+	return r.cached("quorate", func(path string) error {
 		_, err := run(ctx, src, "go", "build", "-trimpath", "-buildvcs=false", "-o", path,
-			"-ldflags", "-s -w -X github.com/quorate/quorate/pkg/version.Version="+Commit[:7], "./cmd/quorate")
+			"-ldflags", "-s -w -X github.com/quorate/quorate/pkg/version.Version="+r.Commit[:7], "./cmd/quorate")
 		return err
 	})
 }
 
 // source returns a directory with the released source tree.
-func source(ctx context.Context) (string, error) {
-	return cached("src", func(path string) error {
+func (r Release) source(ctx context.Context) (string, error) {
+	return r.cached("src", func(path string) error {
 		top, err := run(ctx, ".", "git", "rev-parse", "--show-toplevel")
 		if err == nil {
-			_, err = run(ctx, top, "git", "cat-file", "-e", Commit)
+			_, err = run(ctx, top, "git", "cat-file", "-e", r.Commit)
 		}
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrNoHistory, err)
 		}
-		if _, err := run(ctx, top, "git", "archive", "--prefix=src/", "-o", path+".tar", Commit); err != nil {
+		if _, err := run(ctx, top, "git", "archive", "--prefix=src/", "-o", path+".tar", r.Commit); err != nil {
 			return err
 		}
 		_, err = run(ctx, filepath.Dir(path), "tar", "--no-same-owner", "-xf", path+".tar")
@@ -51,12 +58,12 @@ func source(ctx context.Context) (string, error) {
 
 // cached returns the path of an entry in the user's cache and creates the entry
 // if it is missing. Test binaries run in parallel, so it appears by a rename.
-func cached(name string, create func(path string) error) (string, error) {
+func (r Release) cached(name string, create func(path string) error) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
 	}
-	dir := filepath.Join(cache, "quorate", Commit)
+	dir := filepath.Join(cache, "quorate", r.Commit)
 	path := filepath.Join(dir, name)
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
