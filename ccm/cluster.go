@@ -71,6 +71,8 @@ type View struct {
 	Apart bool `json:",omitempty"`
 	// Older are the members and arbiters whose version does not publish its deadlines.
 	Older []string `json:",omitempty"`
+	// ExpiredFor is that of [agree.View].
+	ExpiredFor map[string]time.Duration `json:"-"`
 }
 
 // Has reports whether the node is a member.

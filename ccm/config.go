@@ -55,4 +55,6 @@ type Config struct {
 	// Clock gives nanoseconds; nil means [Boottime]. The arrival times of the
 	// transport must come from the same clock. For tests.
 	Clock func() int64
+	// Resumed is that of [agree.Config].
+	Resumed bool
 }

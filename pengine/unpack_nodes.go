@@ -176,8 +176,12 @@ func (s *scheduler) readHistory(n *node, e *cib.Element) {
 // historyCounts tells that a node's history says something: without fencing,
 // what a lost node ran is of no interest but for the locks that it holds.
 func (s *scheduler) historyCounts(n *node) bool {
-	return n.online || s.cfg.fencing || s.cfg.shutdownLock
+	return n.online || s.cfg.fencing || s.cfg.shutdownLock || n.state.Get(UnreleasedAttribute) != ""
 }
+
+// UnreleasedAttribute marks the state of a lost node that may still run what its history
+// lists. Unless it has left in order, it is unclean even without fencing.
+const UnreleasedAttribute = "quorate-unreleased"
 
 func (s *scheduler) unpackNodeState(e *cib.Element) {
 	id, uname := e.ID(), e.Get("uname")
@@ -217,6 +221,7 @@ func (s *scheduler) unpackNodeState(e *cib.Element) {
 			as(logWarning, "unpack_transient_attributes", "Ignoring resource-discovery-enabled attribute for %s because disabling resource discovery is not allowed for cluster nodes", n.uname).aside()
 	}
 	s.nodeOnline(n, e)
+	n.unclean = n.unclean || e.Get(UnreleasedAttribute) != "" && n.expectedUp
 	if n.unclean {
 		s.logf(logWarning, "determine_online_status", "%s is unclean", n.uname)
 	}

@@ -61,6 +61,9 @@ type Config struct {
 	Seed uint64
 	// Plant leaves rules out. For tests of tests.
 	Plant Plant
+	// Resumed tells that the incarnation before this one had quorum until a moment ago. A tie
+	// is then broken without waiting for the nodes that were outside its view.
+	Resumed bool
 }
 
 // Plant is a set of rules to leave out, so that a simulator can show that it
@@ -193,6 +196,8 @@ type peer struct {
 	hasEcho bool
 	echo    int64
 	echoB   Ballot
+	// absent tells that the incarnation before this one was going on without it.
+	absent bool
 }
 
 // Machine is the protocol on one node. See the package comment.
@@ -316,6 +321,9 @@ func New(cfg Config, st Stored, app App, now int64) (*Machine, error) {
 	m.ownList = m.seedVoters().list()
 	m.promised, m.promisedM, m.stamped, m.removed = st.Promised, st.PromisedMembers, st.Stamped, st.Removed
 	m.maxSeen, m.storedM = m.promised.Number, st.PromisedMembers
+	for _, p := range m.order {
+		p.absent = cfg.Resumed && !hasMember(st.PromisedMembers, p.name)
+	}
 	m.rep.app, m.rep.noJoint = app, m.planted(PlantNoJoint)
 	if err := m.load(st); err != nil {
 		return nil, err
@@ -474,6 +482,7 @@ func (m *Machine) settle() {
 	m.settleChecks()
 	m.settleLease()
 	if m.leaving == nil {
+		m.noteAbsence()
 		m.probe()
 		m.settleBeat()
 	}

@@ -197,7 +197,7 @@ func (m *Machine) quorate(set uint64) bool {
 		}
 		if p.bit&set == 0 {
 			all = false
-			seen = seen && p.ever
+			seen = seen && (p.ever || p.absent)
 		} else if !p.stamped.IsZero() {
 			blank = false
 		}

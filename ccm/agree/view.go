@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Names of membership events, as users know them.
@@ -34,6 +35,9 @@ type View struct {
 	Apart bool
 	// Older are the members whose version does not publish its deadlines, sorted.
 	Older []string
+	// ExpiredFor is, on the DC, for how long the leases of lost nodes had been over when the view
+	// was installed. It counts once the node is certified in this view.
+	ExpiredFor map[string]time.Duration
 }
 
 // ViewMember is a member and the number of the view in which it joined.
@@ -117,6 +121,9 @@ func (m *Machine) settleView() {
 	}
 	if next.equal(&m.view) {
 		return
+	}
+	if next.ExpiredFor = nil; next.Quorum {
+		next.ExpiredFor = m.expiredFor(next.Lost)
 	}
 	m.view = next
 	m.event(ViewEvent{View: next})

@@ -116,7 +116,10 @@ func (m *Machine) blockStops() {
 
 func (m *Machine) whyNotFence(n *nodeStatus, rsc, stop *cib.Element) string {
 	failedAt := time.Unix(number(stop.Get("last-rc-change")), 0)
-	if at, ok := m.fences.FencedFor(n.uname, rsc.ID()); ok && failedAt.Sub(at) < refenceWindow {
+	if s, fenced := m.shot[n.uname]; fenced && s.life == m.lives[n.uname] {
+		return "" // this is the failure for which it has just been fenced, and it is about to be lost
+	}
+	if at, ok := m.fences.FencedFor(n.uname, rsc.ID()); ok && !failedAt.Before(at) && failedAt.Sub(at) < refenceWindow {
 		return "it was already fenced for this"
 	}
 	if stop.Get(neverRanAttribute) != "" && !m.worksSomewhere(rsc, stop.Get("op-digest")) {

@@ -53,6 +53,10 @@ type dc struct {
 	deadline   map[int]time.Time // of fired actions
 	adopted    map[string]int    // actions by the key of an older command that is in flight
 	adoptedKey map[int]string    // the reverse of adopted
+	// announced are the migrations whose target has been told, by their actions.
+	announced map[int]*pengine.GraphAction
+	// unstopped are the removed resources that have failed to stop, by member.
+	unstopped map[string][]string
 	// cleared are the failures that transitions have cleared: the histories forget them
 	// when one is complete.
 	cleared []clearedFailure
@@ -137,6 +141,11 @@ func (m *Machine) becomeDC() {
 	m.dc, d.recalled = d, m.recollections()
 	m.refreshNodes()
 	m.restoreLocks()
+	d.gate.since = map[string]time.Time{}
+	for node, span := range m.view.ExpiredFor {
+		d.gate.since[node] = m.now.Add(-span)
+	}
+	m.recallLost()
 	for _, mem := range m.view.Members {
 		d.waiting[mem.Name] = true
 	}
@@ -284,6 +293,7 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 		m.info("cib", "sync_our_cib: Syncing CIB to %s", n.uname)
 	}
 	n.online, n.leaving, n.hist, n.attrs = true, msg.Leaving, hist, map[string]string{}
+	n.expects = msg.Expects
 	d.noDeltas = d.noDeltas || !msg.TakesDeltas
 	m.inherit(n, msg.Timeouts)
 	m.fences.Merge(msg.Fencing)
@@ -430,7 +440,7 @@ func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 		n.attrs[name] = *value
 	}
 	m.touched(n)
-	if !lvshealth.IsReport(name) && m.usesAttribute(name) {
+	if !lvshealth.IsReport(name) && !strings.HasPrefix(name, incomingPrefix) && m.usesAttribute(name) {
 		m.want("attribute " + name + " of " + n.uname + " changed")
 	}
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ func (m *Machine) Unproven(node string) exclusion.Terms {
 	}
 	expiredFor := time.Duration(0)
 	if m.dc != nil && !m.dc.gate.expired.IsZero() {
-		expiredFor = m.now.Sub(m.dc.gate.expired)
+		expiredFor = m.now.Sub(cmp.Or(m.dc.gate.since[node], m.dc.gate.expired))
 	}
 	rest.Mode, rest.Holds = t.Mode, maps.Clone(t.Holds)
 	maps.DeleteFunc(rest.Holds, func(_ string, hold time.Duration) bool {
@@ -61,12 +62,18 @@ func takesOver(a *pengine.GraphAction) bool {
 	return Gated(a.Operation) || a.Operation == "notify" && a.Param("CRM_meta_notify_type") == "pre" && a.Param("CRM_meta_notify_operation") == "promote"
 }
 
-// blocker returns a function that names the lost node for which an action waits although
-// its lease is over, or "".
+// waitsAtGate reports whether an operation needs evidence about other nodes first.
+func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
+	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0)
+}
+
+// blocker returns a function that names the node for which an action waits although all lost
+// leases are over, or "".
 func (m *Machine) blocker() func(*pengine.GraphAction) string {
-	unproven := make([]exclusion.Terms, len(m.view.Lost))
+	unproven, removed := make([]exclusion.Terms, len(m.view.Lost)), make([]bool, len(m.view.Lost))
 	for i, node := range m.view.Lost {
 		unproven[i] = m.Unproven(node)
+		removed[i] = m.holdsRemoved(unproven[i])
 	}
 	return func(a *pengine.GraphAction) string {
 		for i, t := range unproven {
@@ -79,9 +86,17 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 				}
 			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), a.Operation == "promote" || a.Operation == "notify"):
 				return node
+			case removed[i] && a.Primitive != nil && m.mayBeRenamed(a, m.dc.byName(node)):
+				return node
 			}
 		}
-		return ""
+		switch {
+		case a.Primitive == nil:
+			return ""
+		case m.incomingAt(a):
+			return m.migratingFrom(a.Primitive.ID)
+		}
+		return m.unstoppedNamesake(a)
 	}
 }
 
@@ -91,6 +106,7 @@ const expireRetry = 2 * time.Second
 // evidenceTick releases the actions whose evidence has come, and records that evidence.
 func (m *Machine) evidenceTick() {
 	g := &m.dc.gate
+	m.dropReleased()
 	if len(g.blocked) > 0 {
 		blocker := m.blocker()
 		g.blocked = slices.DeleteFunc(g.blocked, func(a *pengine.GraphAction) bool {
@@ -104,7 +120,7 @@ func (m *Machine) evidenceTick() {
 	due := !m.now.Before(g.recordAt) && !m.view.Apart // a change by one half of a pair would be a conflict
 	for _, node := range m.view.Lost {
 		t, rest := m.terms[node], m.Unproven(node)
-		if len(rest.Holds) > 0 && g.expired.IsZero() && !g.outstanding && len(g.held) == 0 {
+		if n := m.dc.byName(node); (len(rest.Holds) > 0 || n != nil && len(n.unreleased) > 0) && g.expired.IsZero() && !g.outstanding && len(g.held) == 0 {
 			g.outstanding = true // holds count from the first certificate
 			m.do(Certify{m.view.Instance})
 		}

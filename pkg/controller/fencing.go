@@ -154,7 +154,7 @@ func (m *Machine) letGo(e fencing.Event) {
 	m.dc.gate.fenced = append(m.dc.gate.fenced, e.Target)
 	if n := m.dc.byName(e.Target); n != nil {
 		n.leaving = true
-		n.hist = newHistory()
+		n.hist, n.unreleased = newHistory(), nil
 		m.touched(n)
 	}
 	m.tellFencing()
@@ -197,12 +197,12 @@ func (m *Machine) tellFencing() {
 func (m *Machine) mergedFencing() {
 	m.doubt(m.view)
 	for _, n := range m.dc.nodes {
-		left := m.terms[n.uname].Left && !m.view.Apart // half of a pair may have started alone since
-		if !n.member && (left || m.fences.IsDown(n.uname)) && !n.leaving {
+		if !n.member && m.isDown(n.uname) && !n.leaving {
 			n.leaving = true
 			n.dirty()
 		}
 	}
+	m.dropReleased()
 }
 
 // takeFencing believes what the DC knows of fencing.

@@ -31,6 +31,8 @@ type gate struct {
 	// fenced are the nodes fenced in it, and recordAt is when evidence may be recorded next.
 	expired, recordAt time.Time
 	fenced            []string
+	// since is when the lease of a lost node ended, where that was before this view.
+	since map[string]time.Time
 }
 
 // waits reports whether an action waits for a certificate.
@@ -86,6 +88,7 @@ func (m *Machine) Certified(now time.Time, in ccm.Instance, expired []string) {
 	}
 	if missing == "" && g.expired.IsZero() {
 		g.expired = now
+		m.dropReleased()
 	}
 	batch, rest := g.asking, g.held
 	g.asking, g.held, g.outstanding = nil, nil, false
@@ -109,7 +112,7 @@ func (m *Machine) pass(batch []*pengine.GraphAction, gone map[string]bool) {
 	for _, a := range batch {
 		switch node := blocker(a); {
 		case all && node != "":
-			m.info("tengine", "%s waits: %s is lost, and the end of its lease does not prove that it has stopped", a.Key, node)
+			m.info("tengine", "%s waits: %s may still be running it, and the end of a lease does not prove that it has stopped", a.Key, node)
 			m.dc.gate.blocked = append(m.dc.gate.blocked, a)
 		case a.Kind == pengine.CRMEvent && !holds(a.Node) && node == "":
 			m.info("tengine", "tengine_stonith_callback: %s let go of everything: its lease has run out; fencing operation (%d) is complete", a.Node, a.ID)

@@ -32,6 +32,8 @@ type Config struct {
 	// Secretive leaves out of the reports to the DC what is in flight (rule 30). For
 	// tests of tests.
 	Secretive bool
+	// Evidence is what the daemon before this one knew of lost nodes, or nil.
+	Evidence *fencing.History
 }
 
 // Machine is the controller of one node. It is not safe for concurrent use.
@@ -49,7 +51,7 @@ type Machine struct {
 	config     *cib.Element // newest configuration, without status
 	settings   settings
 	hist       *history        // what was run on this node
-	promoted   map[string]bool // resources that may be promoted here
+	promoted   map[string]bool // resources that may be promoted here; true if they have worked in that role
 	attrs      map[string]string
 	calendar   calendar            // of the DC, beside this node's, by which hist and attrs are dated
 	flight     map[string]lrm.Op   // in flight here, by transition key
@@ -130,6 +132,7 @@ func New(cfg Config) *Machine {
 		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{},
 		digests: map[string]digestCache{}, strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{},
 	}
+	m.fences.Merge(cfg.Evidence)
 	if cfg.Candidate != "" {
 		root, err := cib.Parse([]byte(cfg.Candidate), "configuration of "+cfg.Self)
 		if err != nil {
@@ -369,16 +372,17 @@ func (m *Machine) Document() *cib.Element {
 			WithAttr("num_updates", fmt.Sprint(m.dc.numUpdates))
 	}
 	names := make([]string, 0, len(m.shown))
-	for n := range m.shownNodes() {
+	known := m.knownStatus()
+	for n := range known {
 		names = append(names, n)
 	}
-	if m.shown[m.cfg.Self] == nil {
+	if known[m.cfg.Self] == nil {
 		names = append(names, m.cfg.Self)
 	}
 	sort.Strings(names)
 	var nodes []*cib.Element
 	for _, n := range names {
-		e := m.shown[n]
+		e := known[n]
 		switch {
 		case n == m.cfg.Self && !m.view.Quorum:
 			s := newNodeStatus(n, idOr(ids, n, m.cfg.UUID))
@@ -388,7 +392,7 @@ func (m *Machine) Document() *cib.Element {
 		case e == nil:
 			continue
 		case !m.view.Has(n):
-			e = newNodeStatus(n, e.ID()).element()
+			e = m.absentState(n, e)
 		}
 		nodes = append(nodes, e)
 	}

@@ -79,7 +79,7 @@ func (m *Machine) obey(msg *message) {
 func (m *Machine) refreshed() { m.info("attrd", "attrd_local_callback: Sending full refresh") }
 
 func (m *Machine) joinRequest(offered []byte) *message {
-	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended()}
+	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, Expects: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended()}
 	if m.candidate != nil {
 		req.Candidate = m.cfg.Candidate
 	}
@@ -193,8 +193,8 @@ func (m *Machine) resourceElement(resource string) *cib.Element {
 }
 
 // remembered tells whether an operation belongs to the history: a notification
-// says nothing about the state of the resource.
-func remembered(o *lrm.Op) bool { return o.Name != "notify" }
+// or announcement says nothing about the state of the resource.
+func remembered(o *lrm.Op) bool { return o.Name != "notify" && o.Name != lrm.Incoming }
 
 // pendingCall is the call-id of what is in flight: after everything that ended.
 const pendingCall = 1 << 30

@@ -111,6 +111,8 @@ type message struct {
 	Deltas      []nodeDelta `json:"deltas,omitempty"`
 	TakesDeltas bool        `json:"takes_deltas,omitempty"`
 	Serial      uint64      `json:"serial,omitempty"`
+	// Expects tells that the sender takes [lrm.Incoming] (join_request).
+	Expects bool `json:"expects,omitempty"`
 	// Names are resources (lrm_forget_many, lrm_forgotten).
 	Names []string `json:"names,omitempty"`
 	// Whole tells that this is the whole status (status).
@@ -147,7 +149,7 @@ type Command struct {
 // certificate of the lost nodes and a confirmed lease.
 func Gated(operation string) bool {
 	switch operation {
-	case "start", "promote", "migrate_to", "migrate_from":
+	case "start", "promote", "migrate_to", "migrate_from", lrm.Incoming:
 		return true
 	}
 	return false

@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 )
 
@@ -14,15 +15,70 @@ func (m *Machine) noteRole(r *lrm.Result) {
 	is := func(name string, codes ...int) bool { return done && r.Op.Name == name && slices.Contains(codes, r.RC) }
 	entry := resource + "_promote_0"
 	switch {
-	case r.Op.Name == "promote", is("monitor", lrm.RunningPromoted, lrm.FailedPromoted, lrm.DegradedPromoted):
+	case r.Op.Name == "promote", is("monitor", lrm.RunningPromoted, lrm.DegradedPromoted):
 		m.promoted[resource] = true
+	case is("monitor", lrm.FailedPromoted):
+		if _, known := m.promoted[resource]; !known {
+			m.promoted[resource] = false
+		}
 	case is("stop", lrm.OK), is("demote", lrm.OK, lrm.NotRunning), is("monitor", lrm.OK, lrm.Degraded, lrm.NotRunning):
 		delete(m.promoted, resource)
 		m.hist.cancel(resource, entry)
-	case r.Op.Name == "stop" && m.promoted[resource]:
+	case r.Op.Name == "stop":
+		working, may := m.promoted[resource]
+		if !may {
+			return
+		}
 		promotion := lrm.Result{Op: r.Op, CallID: r.CallID - 1, Status: lrm.Done, LastRCChange: r.LastRCChange}
 		promotion.Op.Name, promotion.Op.TransitionKey = "promote", ownKey
 		e := record(m.cfg.Self, &promotion)
-		m.hist.merge(e.WithChildren(e.Children[0].WithAttr("id", entry)))
+		op := e.Children[0].WithAttr("id", entry)
+		if !working {
+			op = op.WithAttr(crashedAttribute, "true")
+		}
+		m.hist.merge(e.WithChildren(op))
 	}
+}
+
+// crashedAttribute marks the promotion of an instance that was only ever found failed in that
+// role, as a former primary is when its node returns from a crash.
+const crashedAttribute = "quorate-crashed"
+
+// sparePrimaries returns a document in which such an instance does not count as promoted while
+// another one works in that role. Demoting that one would be an outage and stop no writer. If
+// it fails, the mark counts again and no third one is promoted.
+func (m *Machine) sparePrimaries(root *cib.Element) *cib.Element {
+	status := root.First("status")
+	states := mapElements(status.Children, func(state *cib.Element) *cib.Element {
+		list := resourcesOf(state)
+		for i, rsc := range list {
+			at := slices.IndexFunc(rsc.Children, func(op *cib.Element) bool { return op.Get(crashedAttribute) != "" })
+			if at >= 0 && m.hasPrimary(rsc.ID()) {
+				list = slices.Clone(list)
+				list[i] = rsc.WithReplaced(rsc.Children[at], nil)
+				state = withResources(state, list)
+			}
+		}
+		return state
+	})
+	if slices.Equal(states, status.Children) {
+		return root
+	}
+	return root.WithReplaced(status, status.WithChildren(states...))
+}
+
+// hasPrimary reports whether a resource is promoted on a member and has not failed since.
+func (m *Machine) hasPrimary(resource string) bool {
+	for _, n := range m.dc.nodes {
+		rsc := n.hist.rsc[resource]
+		if rsc == nil {
+			continue
+		}
+		last, failure := lastOp(rsc), n.hist.failure(resource)
+		promoted := last.Get("operation") == "promote" && last.Get("rc-code") == "0" || last.Get("operation") == "monitor" && number(last.Get("rc-code")) == lrm.RunningPromoted
+		if promoted && (failure == nil || number(failure.Get("call-id")) <= number(last.Get("call-id"))) {
+			return true
+		}
+	}
+	return false
 }

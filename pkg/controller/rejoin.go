@@ -106,6 +106,7 @@ func (m *Machine) keepStatus() {
 	if m.dc == nil || len(m.dc.waiting) > 0 {
 		return
 	}
+	m.keepPending()
 	m.lastStatus = map[string]*cib.Element{}
 	for name, n := range m.dc.nodes {
 		m.lastStatus[name] = n.element()
@@ -114,11 +115,7 @@ func (m *Machine) keepStatus() {
 
 // recollections returns what this node has of the members' histories, as a former DC or member.
 func (m *Machine) recollections() map[string]recollection {
-	status := m.lastStatus
-	if status == nil {
-		status = m.shownNodes()
-	}
-	all := map[string]recollection{}
+	status, all := m.knownStatus(), map[string]recollection{}
 	for _, mem := range m.view.Members {
 		all[mem.Name] = m.recollect(mem.Name, resourcesOf(status[mem.Name]))
 	}

@@ -113,6 +113,10 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	if ok {
 		m.lock(n, msg, id)
 	}
+	if a := d.announced[id]; a != nil && ok && msg.Operation == lrm.Incoming {
+		m.initiate(a)
+		return
+	}
 	if id >= 0 && d.engine.Confirm(id, ok) {
 		delete(d.deadline, id)
 		if ok {
@@ -150,7 +154,7 @@ func (m *Machine) failure(n *nodeStatus, msg *message) {
 	}
 	task := msg.Operation
 	count := "1"
-	fatal := task == "stop" || task == "start" && m.option("start-failure-is-fatal") != "false"
+	fatal := task == "stop" || task == lrm.Incoming || task == "start" && m.option("start-failure-is-fatal") != "false"
 	if fatal {
 		count = "INFINITY"
 	} else if old := n.attrs["fail-count-"+suffix]; old == "INFINITY" {

@@ -116,7 +116,7 @@ func (m *Machine) schedule() {
 	d.wanted = ""
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
 	m.blockStops()
-	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.Document(), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
+	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.sparePrimaries(forPlanning(m.Document())), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
 	if m.interval("priority-fencing-delay", 0) > 0 {
 		e.Before = m.before
 	}
@@ -188,6 +188,11 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	d.devices = answer.Devices
 	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
+	if m.rules != nil {
+		m.noteUnstopped()
+		m.endMigrations(g)
+		m.afterRemovals(g)
+	}
 	m.noteFailedStops(g)
 	m.spare(g)
 	m.unwait(g)
@@ -205,7 +210,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		g.TransitionID, len(g.Actions), len(g.Actions))
 	d.engine = transition.New(g, limit)
 	d.engine.LimitMigrations(migrations)
-	d.deadline, d.adopted, d.adoptedKey = map[int]time.Time{}, map[string]int{}, map[int]string{}
+	d.deadline, d.adopted, d.adoptedKey, d.announced = map[int]time.Time{}, map[string]int{}, map[int]string{}, map[int]*pengine.GraphAction{}
 	if d.wanted != "" {
 		d.stubborn = m.now.Add(stubbornFor)
 		m.fire()
@@ -256,7 +261,7 @@ func (m *Machine) fire() {
 			case pengine.CRMEvent:
 				m.crmEvent(a)
 			default:
-				if takesOver(a) && len(m.view.Lost) > 0 {
+				if m.waitsAtGate(a) {
 					m.hold(a)
 				} else {
 					m.initiate(a)
@@ -330,6 +335,17 @@ func params(a *pengine.GraphAction) map[string]string {
 	return out
 }
 
+// commandParams are the parameters that the node of an action gets.
+func (m *Machine) commandParams(a *pengine.GraphAction) map[string]string {
+	out := params(a)
+	if p := a.Primitive; p != nil && agents.IsAddress(p.Class, p.Provider, p.Type) {
+		if on, _ := cib.ParseBool(m.option(optionBuiltin)); on { // unset is false
+			out[lrm.PreferBuiltin] = "true"
+		}
+	}
+	return out
+}
+
 func (m *Machine) initiate(a *pengine.GraphAction) {
 	m.dc.deadline[a.ID] = m.now.Add(m.patience(m.dc.engine.Graph(), a))
 	c := &Command{
@@ -342,12 +358,7 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 	if p := a.Primitive; p != nil {
 		c.Resource, c.Class, c.Provider, c.Type = p.ID, p.Class, p.Provider, p.Type
 	}
-	c.Params = params(a)
-	if agents.IsAddress(c.Class, c.Provider, c.Type) {
-		if on, _ := cib.ParseBool(m.option(optionBuiltin)); on { // unset is false
-			c.Params[lrm.PreferBuiltin] = "true"
-		}
-	}
+	c.Params = m.commandParams(a)
 	c.known(m.dc, a.Node)
 	if old := m.dc.inFlight(a.Node, c.Resource, lrm.OpKey(c.Resource, c.Operation, time.Duration(c.IntervalMS)*time.Millisecond)); old != "" {
 		if postponed(c) {
@@ -359,6 +370,9 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 		if op, ok := m.dc.carried[old]; ok {
 			m.dc.deadline[a.ID] = op.deadline
 		}
+		return
+	}
+	if m.announce(a, c) {
 		return
 	}
 	m.info("tengine", "send_rsc_command: Initiating action %d: %s on %s", a.ID, a.Key, a.Node)

@@ -1,10 +1,12 @@
 package controller
 
 import (
+	"maps"
 	"sort"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 )
 
 // nodeStatus is what the DC knows of one node; it becomes a node_state element.
@@ -22,6 +24,11 @@ type nodeStatus struct {
 	told      []*cib.Element // its resources as the members have them
 	// unanswered are the pending records of carried commands, by resource.
 	unanswered map[string][]*cib.Element
+	// expects tells that its version takes the announcement of a migration.
+	expects bool
+	// last is the history that a lost node had, and unreleased what of it may still run.
+	last       map[string]*cib.Element
+	unreleased []*cib.Element
 }
 
 func newNodeStatus(uname, id string) *nodeStatus {
@@ -47,7 +54,15 @@ func (n *nodeStatus) element() *cib.Element {
 		"join", word(n.online, "member", "down"),
 		"expected", word(n.leaving, "down", "member"))
 	hist := n.lockedHistory()
-	if !n.online && len(n.locks) > 0 {
+	if !n.online && len(n.unreleased) > 0 {
+		e, hist = e.WithAttr(pengine.UnreleasedAttribute, "true"), &history{rsc: maps.Clone(hist.rsc)}
+		for _, rsc := range n.unreleased {
+			if hist.rsc[rsc.ID()] == nil {
+				hist.set(rsc)
+			}
+		}
+	}
+	if !n.online && len(n.locks)+len(n.unreleased) > 0 {
 		e.Children = append(e.Children, hist.element(n.id))
 	}
 	if n.online {

@@ -82,6 +82,7 @@ type Daemon struct {
 	outputs    map[string]*output // that nodes fetch, by node and name
 	demands    []*demand
 	children   sync.Map // the programs of ha.cf that run, by path
+	noEvidence bool     // evidenceFile is known not to exist
 }
 
 // electorate is what the daemon asks of who votes; *ccm.Node is one.
@@ -181,6 +182,7 @@ func (d *Daemon) run(ctx context.Context) {
 			d.node.Twins(twins(peers))
 			d.node.Tick()
 			d.saveAttributes()
+			d.saveEvidence()
 			d.v1.tick(now)
 			d.expireAsks(now)
 			d.remindDC(now)

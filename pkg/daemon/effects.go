@@ -219,6 +219,7 @@ func (d *Daemon) takeView(ctx context.Context, v ccm.View) {
 	d.outbox.view(v)
 	d.addrs.view(v)
 	d.node.View(v)
+	d.saveEvidence()
 	d.expireAsks(time.Now())
 	d.settleForced()
 	d.v1.view(v)
@@ -285,7 +286,7 @@ func (d *Daemon) message(ctx context.Context, msg ccm.Message) {
 // result takes a result of the local resource manager.
 func (d *Daemon) result(r *lrm.Result) {
 	d.v1.result(r)
-	if !r.Refused {
+	if !r.Refused && r.Op.Name != lrm.Incoming {
 		d.alertResult(r)
 		d.wellAgain(r)
 	}

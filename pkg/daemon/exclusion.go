@@ -17,6 +17,19 @@ const guaranteed = "guaranteed"
 // exclusion is "guaranteed", or names every condition that is known to be
 // missing; layer is what the membership layer says.
 func (d *Daemon) exclusion(layer string) string {
+	text := d.setUpExclusion(layer)
+	for _, why := range d.node.Unguarded() {
+		if text == guaranteed {
+			text = "not guaranteed: " + why
+		} else {
+			text += "; " + why
+		}
+	}
+	return text
+}
+
+// setUpExclusion is what the set-up and the guard of this node allow to say.
+func (d *Daemon) setUpExclusion(layer string) string {
 	if d.node.Fencing() && len(d.view.Older) == 0 { // what has no enforced deadline waits for a device or an administrator
 		return guarantee(guaranteed, "", d.guard.Missing(), "")
 	}

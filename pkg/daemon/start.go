@@ -28,7 +28,7 @@ import (
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/peinput"
-	"github.com/quorate/quorate/pkg/v1"
+	v1 "github.com/quorate/quorate/pkg/v1"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -184,6 +184,8 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	evidence := readEvidence(o.RunDir, timing.Deadtime)
+	cc.Resumed = evidence != nil
 	cc.OnLease = func(stop int64) {
 		watch.SetLease(stop)
 		addrs.confirmed()
@@ -241,6 +243,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		file: newCIBFile(o.StateDir, log), reloader: newReloader(o, s, log),
 	}
 	inherited, haresources := guarding.inheritance(o.RunDir, again, log)
+	inherited.Evidence = evidence
 	d.node = nodecore.New(nodecore.Config{Incarnation: node.Incarnation(), Means: guarding.means, Inherited: inherited,
 		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.NewString(), Version: version.Version, Stack: stackName, Candidate: text}},
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
@@ -276,6 +279,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	ready()
 	d.run(ctx)
 	d.saveAttributes()
+	d.saveEvidence()
 	stopClients(!d.restarts) // a restart in place has no time: the lease runs
 
 	closing, cancel := context.WithTimeout(context.Background(), leaveBound)

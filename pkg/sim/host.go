@@ -165,3 +165,6 @@ func (d *daemon) Released(r lrm.Released) {
 	d.n.s.checks.excuse(base(r.Resource), 0)
 	d.n.s.logf(d.n, "%s: %s", r.Resource, r.How)
 }
+
+// Recording finds no fault: the journal of a simulated machine is in memory.
+func (d *daemon) Recording() error { return nil }

@@ -59,6 +59,9 @@ func (r *Rules) setup(s Situation) string {
 	return "fencing off, no watchdog"
 }
 
+// Deadline is how long after the end of the lease a service has to be gone; 0 if there is no limit.
+func (p *Plan) Deadline(id string) time.Duration { return p.times(id, false, true).Deadline }
+
 // Allows is how long the stop of a service may take before force is used; 0 if there is
 // no limit.
 func (p *Plan) Allows(id string) time.Duration { return p.times(id, false, true).Force }

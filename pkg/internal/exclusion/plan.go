@@ -82,7 +82,7 @@ func (p *Plan) times(id string, address, promoted bool) Times {
 	}
 	switch {
 	case !rule.Exclusive(promoted):
-		t.Keep = p.KeepShared || rule.Unmanaged
+		t.Keep = p.KeepShared || rule.Unmanaged || rule.Needed
 	case hold >= Unbounded:
 		t.Keep = hold > Unbounded
 	case address:

@@ -24,6 +24,8 @@ type Rule struct {
 	Shared bool `json:"shared,omitempty"`
 	// Unmanaged also covers the maintenance of the resource and of the cluster.
 	Unmanaged bool `json:"unmanaged,omitempty"`
+	// Needed: an unmanaged primitive requires it, directly or not.
+	Needed bool `json:"needed,omitempty"`
 	// Removed: it is no longer in the configuration.
 	Removed bool `json:"removed,omitempty"`
 	// Stop and Demote are timeouts; Demote is 0 unless the resource is promotable.
@@ -57,6 +59,8 @@ type Rules struct {
 	Problems []string
 	// Expires is when a time-based rule may change all this, zero for never.
 	Expires time.Time
+
+	unmanaged []string
 }
 
 // ReleaseTimeout is the meta attribute that gives a resource longer to stop.
@@ -94,7 +98,29 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 			r.add(p, everywhere)
 		}
 	}
+	r.eachNeeded(func(string) bool { return true }, func(id string) {
+		if rule, known := r.Resources[id]; known {
+			rule.Needed = true
+			r.Resources[id] = rule
+		}
+	})
 	return r, nil
+}
+
+// eachNeeded calls f for all that the running unmanaged primitives require, directly or not.
+func (r *Rules) eachNeeded(running func(id string) bool, f func(id string)) {
+	var work []string
+	for _, id := range r.unmanaged {
+		if len(r.Requires[id]) > 0 && running(id) {
+			work = append(work, r.Requires[id]...)
+		}
+	}
+	for seen := map[string]bool{}; len(work) > 0; work = work[1:] {
+		if id := work[0]; !seen[id] {
+			seen[id], work = true, append(work, r.Requires[id]...)
+			f(id)
+		}
+	}
 }
 
 // primitives returns the primitives of a resource; of a clone, those of one instance.
@@ -119,6 +145,9 @@ func (r *Rules) add(p pengine.Resource, everywhere bool) {
 		rule.Demote = cmp.Or(p.Timeout("demote"), defaultTimeout)
 	}
 	r.Resources[id], r.Varied = rule, r.Varied || rule.Unmanaged || rule.Release > 0
+	if rule.Unmanaged {
+		r.unmanaged = append(r.unmanaged, id)
+	}
 	for x := p; x.OK(); x = x.Parent() {
 		for _, with := range x.With() {
 			if with.Score < pengine.Infinity {

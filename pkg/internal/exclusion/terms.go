@@ -53,12 +53,14 @@ type Terms struct {
 
 	// Warnings are shown in the status of every node.
 	Warnings []string `json:"warnings,omitempty"`
+	// Unguarded, if not empty, is why the node could not keep these terms if its daemon died.
+	Unguarded string `json:"unguarded,omitempty"`
 }
 
 // Same reports whether two terms say the same, whenever they were made.
 func (t Terms) Same(o Terms) bool {
 	return t.Mode == o.Mode && maps.Equal(t.Holds, o.Holds) && t.Leaving == o.Leaving && t.Left == o.Left &&
-		t.Unhurried == o.Unhurried && t.Ready == o.Ready && slices.Equal(t.Warnings, o.Warnings)
+		t.Unhurried == o.Unhurried && t.Ready == o.Ready && t.Unguarded == o.Unguarded && slices.Equal(t.Warnings, o.Warnings)
 }
 
 // Binding reports whether a takeover depends on the terms.

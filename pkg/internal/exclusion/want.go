@@ -27,6 +27,8 @@ type Situation struct {
 	Mixed bool
 	// Unhurried asks for enough time for all stop timeouts.
 	Unhurried bool
+	// Running tells the primitives that are active on the node; nil stands for all.
+	Running func(id string) bool
 }
 
 // Keeps is the hold of all resources, if none of them stops without quorum, else 0.
@@ -58,9 +60,10 @@ func (r *Rules) Want(s Situation, held func() []string) Terms {
 	ids := held()
 	times := r.releaseTimes(s, ids)
 	t.Holds = map[string]time.Duration{}
+	needed := r.KeptFor(s)
 	for _, id := range ids {
 		switch rule := r.Resources[id]; {
-		case rule.Unmanaged:
+		case rule.Unmanaged, needed[id]:
 			t.Holds[id] = Kept
 		case keeps != 0:
 			t.Holds[id] = keeps
@@ -75,6 +78,13 @@ func (r *Rules) Want(s Situation, held func() []string) Terms {
 		space(t.Holds, s.Timing.Watchdog)
 	}
 	return t
+}
+
+// KeptFor returns the primitives that stay because an unmanaged one on the node needs them.
+func (r *Rules) KeptFor(s Situation) map[string]bool {
+	needed := map[string]bool{}
+	r.eachNeeded(func(id string) bool { return s.Running == nil || s.Running(id) }, func(id string) { needed[id] = true })
+	return needed
 }
 
 // releaseTimes returns how long each primitive has from the end of the lease. What a

@@ -42,12 +42,22 @@ func (n *Node) readRules() {
 }
 
 func (n *Node) situation() exclusion.Situation {
-	return exclusion.Situation{Means: n.cfg.Means, Maintenance: n.maintenance || n.rules.Maintenance, Mixed: len(n.pub.older) > 0}
+	var held map[string]bool
+	running := func(id string) bool {
+		if held == nil {
+			held = map[string]bool{}
+			for _, l := range n.host.Held() {
+				held[exclusion.Base(l.Op.Resource)] = true
+			}
+		}
+		return held[id]
+	}
+	return exclusion.Situation{Means: n.cfg.Means, Maintenance: n.maintenance || n.rules.Maintenance, Mixed: len(n.pub.older) > 0, Running: running}
 }
 
 // instruct puts terms in force, here and in the guard, and reports whether the guard has them.
 func (n *Node) instruct(terms exclusion.Terms) bool {
-	plan := n.rules.Plan(n.situation(), terms)
+	plan := n.rules.Plan(n.situation(), n.withFound(terms))
 	if old := n.cfg.Inherited.Plan; old != nil { // its lease is still the one that counts
 		plan.Bound, plan.Grace = min(plan.Bound, old.Bound), min(plan.Grace, old.Grace)
 	}
@@ -71,7 +81,7 @@ func (n *Node) reportUnprobed() {
 	})
 	for _, l := range n.host.Held() {
 		rule, known := n.rules.Resources[exclusion.Base(l.Op.Resource)]
-		if known && !rule.Removed && !restricted || l.Op.Class == "stonith" {
+		if known && !rule.Removed && !restricted || l.Op.Class == "stonith" || l.Op.Incoming {
 			continue
 		}
 		op, now := l.Op, n.host.Now()

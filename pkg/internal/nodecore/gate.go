@@ -55,7 +55,7 @@ func (n *Node) command(e controller.Execute) {
 		if e.Op.Name == "stop" || e.Op.Name == "demote" {
 			n.refuse(e.Op.Name+" was commanded after it", func(d controller.Execute) bool { return d.Op.Resource == e.Op.Resource })
 		}
-		n.host.Execute(e.Op)
+		n.execute(e.Op)
 		return
 	}
 	if !n.departure.began.IsZero() {
@@ -63,7 +63,7 @@ func (n *Node) command(e controller.Execute) {
 		return
 	}
 	n.pub.starting[e.Op.TransitionKey] = e.Op
-	if n.covered(&e.Op) {
+	if n.covered(&e.Op) || n.pub.guardErr != nil && e.Op.Name != "migrate_to" { // it fails at once
 		n.activate(e)
 		return
 	}
@@ -72,7 +72,14 @@ func (n *Node) command(e controller.Execute) {
 
 func (n *Node) activate(e controller.Execute) {
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
+	e.Op.Unrecorded = n.pub.guardErr
 	n.host.Execute(e.Op)
+}
+
+// execute hands over an operation that activates nothing.
+func (n *Node) execute(op lrm.Op) {
+	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
+	n.host.Execute(op)
 }
 
 // covered reports whether the published terms say what they should about a resource.

@@ -57,6 +57,8 @@ type Executor interface {
 	StopBy(lrm.StopPlan)
 	Resume(lrm.AddressFate)
 	Progress() lrm.Progress
+	// Recording says why the guard may not know all that is active, or returns nil.
+	Recording() error
 }
 
 // Guard is the process that follows the plan if the daemon does not.

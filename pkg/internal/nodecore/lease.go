@@ -37,14 +37,16 @@ const joinHold = 3 * time.Second
 func (n *Node) leaseEnd(now time.Time) (end time.Time, had bool) {
 	lease := n.host.Lease()
 	switch end, had = lease.Stop, true; {
-	case !end.IsZero() && n.cfg.Inherited.Plan != nil:
-		n.cfg.Inherited = Inheritance{}
+	case !end.IsZero() && (n.cfg.Inherited.Plan != nil || len(n.search.found) > 0):
+		n.cfg.Inherited, n.search.found = Inheritance{}, nil
 		n.instruct(n.pub.inForce)
 	case !end.IsZero():
 	case !n.cfg.Inherited.LeaseEnd.IsZero():
 		end, had = n.cfg.Inherited.LeaseEnd, n.cfg.Inherited.LeaseEnd.After(n.started)
+	case !n.search.begun || len(n.search.waiting) > 0:
+		return time.Time{}, false
 	default:
-		end, had = n.started.Add(n.cfg.Means.Timing.Deadtime), false
+		end, had = n.search.ended, false
 	}
 	if now.Before(end) && (lease.Valid || lease.Stop.IsZero()) {
 		return time.Time{}, had
@@ -60,6 +62,7 @@ func (n *Node) CheckLease() {
 		n.logf(slog.LevelWarn, "crmd", "this daemon was not run in time: the guard has enforced the end of its lease")
 		n.stopBy(missed, n.plan.StopPlan(exclusion.Occasion{LeaseEnd: missed}))
 	}
+	n.probeAlone(now)
 	end, had := n.leaseEnd(now)
 	if had && !end.IsZero() {
 		n.suicide(now, end)
@@ -102,8 +105,9 @@ func (n *Node) follow(end, now time.Time) {
 
 // unmanaged tells the primitives that stay when this node leaves. Any goroutine may ask.
 func (n *Node) unmanaged() func(id string) bool {
-	rules, all := n.rules, n.situation().Maintenance
-	return func(id string) bool { return all || rules.Resources[id].Unmanaged }
+	rules, s := n.rules, n.situation()
+	needed := rules.KeptFor(s)
+	return func(id string) bool { return s.Maintenance || rules.Resources[id].Unmanaged || needed[id] }
 }
 
 func (n *Node) stopBy(since time.Time, plan lrm.StopPlan) {

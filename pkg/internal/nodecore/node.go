@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -29,6 +30,22 @@ type Inheritance struct {
 	Plan       *exclusion.Plan
 	LeaseEnd   time.Time
 	Attributes Attributes
+	// Evidence is that of [Node.Evidence], if [EvidenceLasts].
+	Evidence *fencing.History
+}
+
+// EvidenceLasts reports whether what a daemon knew of lost nodes holds for one that starts so much
+// later. After a longer pause the other half of a pair may have been started in its place.
+func EvidenceLasts(pause, deadtime time.Duration) bool {
+	return pause >= 0 && pause <= max(deadtime, 5*time.Second)
+}
+
+// Evidence returns what a daemon that replaces this one should know of lost nodes, or nil.
+func (n *Node) Evidence() *fencing.History {
+	if !n.goesOnWithout {
+		return nil
+	}
+	return n.Controller.Evidence()
 }
 
 // Node is one incarnation of a cluster node.
@@ -63,15 +80,22 @@ type Node struct {
 	gate      gate
 	pub       publisher
 	release   release
+	search    search
 	departure departure
 	slowStops map[string]time.Duration
 	twins     []string
+	// goesOnWithout tells that this node has quorum, or had it when it began to leave, and some node is lost.
+	goesOnWithout bool
+	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
+	unreachable map[string]bool
+	unrecorded  error
 }
 
 // New returns a node that does nothing before [Node.Start].
 func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Deadtime, cfg.Controller.Initdead = cfg.Means.Timing.Deadtime, cfg.Means.Timing.Initdead
-	n := &Node{Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
+	cfg.Controller.Evidence = cfg.Inherited.Evidence
+	n := &Node{goesOnWithout: cfg.Inherited.Evidence != nil, unreachable: map[string]bool{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting = map[string]lrm.Op{}
@@ -87,6 +111,18 @@ func (n *Node) Start() {
 	n.restoreAttributes(n.cfg.Inherited.Attributes)
 	n.configure()
 	n.reportUnprobed()
+	n.reportIncoming()
+}
+
+// reportIncoming tells the controller what a migration may still bring here.
+func (n *Node) reportIncoming() {
+	var ops []lrm.Op
+	for _, l := range n.host.Held() {
+		if l.Op.Incoming {
+			ops = append(ops, l.Op)
+		}
+	}
+	n.Controller.Expects(n.host.Now(), ops)
 }
 
 func (n *Node) logf(level slog.Level, component, format string, a ...any) {
@@ -178,6 +214,7 @@ func (n *Node) View(v ccm.View) {
 	n.view = v
 	if v.Quorum {
 		n.rejoined(v, now)
+		n.goesOnWithout = len(v.Lost) > 0
 	}
 	n.gate.prune(v.Instance)
 	n.Controller.View(now, v)
@@ -195,6 +232,15 @@ func (n *Node) Certified(in ccm.Instance, expired []string) {
 func (n *Node) Result(r *lrm.Result) {
 	delete(n.pub.starting, r.Op.TransitionKey)
 	n.pub.dirty = n.pub.dirty || r.Op.Name != "monitor" || r.Op.Interval > 0 || r.RC != lrm.NotRunning
+	// The DC hears of an announcement before its result, and of its end after the result that ends it.
+	if r.Op.Name == lrm.Incoming {
+		n.reportIncoming()
+	} else if n.Controller.Expected(r.Op.Resource) {
+		defer n.reportIncoming()
+	}
+	if n.noteReach(r); n.searched(r) {
+		return
+	}
 	if r.Refused {
 		n.Controller.Refused(n.host.Now(), &r.Op, r.ExitReason)
 		return
@@ -214,6 +260,10 @@ func (n *Node) Result(r *lrm.Result) {
 func (n *Node) Tick() {
 	now := n.host.Now()
 	n.CheckLease()
+	n.checkRecording()
+	if !n.view.Quorum && !n.Leaving() && !n.host.Lease().Valid && now.After(n.started.Add(n.cfg.Means.Timing.Deadtime)) {
+		n.goesOnWithout = false
+	}
 	if at := n.rules.Expires; !at.IsZero() && now.After(at) {
 		n.readRules()
 	}

@@ -83,6 +83,7 @@ func (n *Node) wanted() exclusion.Terms {
 	t := n.rules.Want(s, n.exclusive)
 	t.Leaving, t.Left = n.departure.asked || n.departure.released, n.departure.released
 	t.Unhurried, t.Ready = s.Unhurried, s.Unhurried && n.pub.committed.Unhurried
+	t.Unguarded = n.unguarded()
 	if t.Warnings = n.warnings(); t.Left {
 		t.Mode = ""
 	}
@@ -125,6 +126,7 @@ func (n *Node) publish() {
 	}
 	if !n.instruct(exclusion.Stricter(p.inForce, want)) {
 		p.retryAt = now.Add(publishRetry)
+		n.admit(func(op *lrm.Op) bool { return op.Name != "migrate_to" }) // they fail, and the DC chooses another node
 		return
 	}
 	p.serial = max(p.serial, stored.Serial) + 1

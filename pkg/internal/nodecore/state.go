@@ -37,6 +37,16 @@ func NewState(configured, published func()) *State {
 // Terms returns the published terms by node. The caller must not modify them.
 func (s *State) Terms() map[string]exclusion.Terms { return *s.terms.Load() }
 
+// Awaits implements [agree.Awaiter]: a node matters while it has a hold that time ends.
+func (s *State) Awaits(node string) bool {
+	for _, hold := range s.Terms()[node].Holds {
+		if hold < exclusion.Unbounded {
+			return true
+		}
+	}
+	return false
+}
+
 // publication is a change of one node's terms.
 type publication struct {
 	Node  string          `json:"node"`

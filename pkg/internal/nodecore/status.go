@@ -1,6 +1,7 @@
 package nodecore
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -8,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -22,6 +25,64 @@ func (n *Node) noteStop(resource string, took time.Duration) {
 	}
 }
 
+// noteReach follows which services force would not reach.
+func (n *Node) noteReach(r *lrm.Result) {
+	op := &r.Op
+	switch id := exclusion.Base(op.Resource); {
+	case r.Refused || op.Interval > 0:
+	case op.Name == "stop" && r.Succeeded():
+		delete(n.unreachable, id)
+	case op.Unreachable && op.Name != "stop", exclusion.OutOfReach(op.Class, op.Provider, op.Type) && r.Succeeded():
+		n.unreachable[id] = true
+	}
+}
+
+// checkRecording notices when the journal or the plan stops, or resumes, reaching the guard.
+func (n *Node) checkRecording() {
+	err := n.host.Recording()
+	n.pub.dirty, n.unrecorded = n.pub.dirty || (err == nil) != (n.unrecorded == nil), err
+	if n.pub.guardErr != nil {
+		n.instruct(n.pub.inForce)
+	}
+}
+
+// unguarded says why the guard of this node may not stop all that it should, or returns "".
+func (n *Node) unguarded() string {
+	if err := cmp.Or(n.unrecorded, n.pub.guardErr); err != nil {
+		return fmt.Sprintf("%s cannot record its resources for its guard, and starts none (%v); make room there, then run crm_resource --cleanup", n.self, err)
+	}
+	return ""
+}
+
+// Unguarded returns the members' reasons why exclusion is not guaranteed at present.
+func (n *Node) Unguarded() (out []string) {
+	for _, m := range n.view.Members {
+		why := n.termsOf(m).Unguarded
+		if m.Name == n.self {
+			why = n.unguarded()
+		}
+		if why != "" {
+			out = append(out, why)
+		}
+	}
+	return out
+}
+
+// resetRisk says that a primitive, which force cannot reach, has less time than its stop may
+// take, or returns "".
+func (n *Node) resetRisk(id string) string {
+	rule := n.rules.Resources[id]
+	needs := rule.Stop + rule.Demote
+	if deadline := n.planFor(id).Deadline(id); !n.cfg.Means.Reset || deadline == 0 || deadline >= needs {
+		return ""
+	}
+	remedy := fmt.Sprintf("crm_resource --resource %s --meta --set-parameter %s --parameter-value %.0fs", id, exclusion.ReleaseTimeout, exclusion.ReleaseFor(needs).Seconds())
+	if controller.Option(n.root, controller.OptionHaresources) != "" {
+		remedy = "a release_timeout in ha.cf that fits its stop"
+	}
+	return fmt.Sprintf("a loss of quorum may reset %s: force cannot reach %s, whose stop may take %v, longer than its deadline; prevent that with: %s", n.self, id, needs, remedy)
+}
+
 // Twins names the nodes of which this one hears a second machine.
 func (n *Node) Twins(names []string) {
 	if !slices.Equal(names, n.twins) {
@@ -32,6 +93,7 @@ func (n *Node) Twins(names []string) {
 // planFor returns the plan that this node would have if it held a primitive.
 func (n *Node) planFor(id string) *exclusion.Plan {
 	s := n.situation()
+	s.Running = nil
 	return n.rules.Plan(s, n.rules.Want(s, func() []string { return n.rules.Dependants(id) }))
 }
 
@@ -53,6 +115,14 @@ func (n *Node) warnings() (out []string) {
 				id, took.Round(10*time.Millisecond), n.self, allowed.Round(time.Millisecond), exclusion.ReleaseTimeout, math.Ceil(2*took.Seconds())))
 		}
 	}
+	for _, id := range slices.Sorted(maps.Keys(n.unreachable)) {
+		if len(out) >= maxWarnings {
+			break
+		}
+		if risk := n.resetRisk(id); risk != "" {
+			out = append(out, risk)
+		}
+	}
 	return out
 }
 
@@ -66,9 +136,6 @@ func (n *Node) Problems() []string {
 	}
 	if len(n.view.Older) > 0 {
 		out = append(out, fmt.Sprintf("an older version runs on %s: until it is upgraded, every resource has the same deadline, and the timers must be equal on all nodes", strings.Join(n.view.Older, ", ")))
-	}
-	if err := n.pub.guardErr; err != nil {
-		out = append(out, fmt.Sprintf("the guard of %s does not know the deadlines of the resources: %v", n.self, err))
 	}
 	if len(n.pub.deferred) > 0 && !n.pub.retryAt.IsZero() {
 		out = append(out, fmt.Sprintf("starts on %s wait: its deadlines cannot be written to the disks of a quorum", n.self))
@@ -119,6 +186,12 @@ func (n *Node) Explain(id string) []string {
 		return nil
 	}
 	out := n.rules.Explain(n.planFor(id), n.situation(), id, n.host.Lease().Exclusion != "guaranteed")
+	if why := n.Unguarded(); len(why) > 0 {
+		out[len(out)-1] = "exclusion: not guaranteed: " + strings.Join(why, "; ")
+	}
+	if risk := n.resetRisk(id); risk != "" && n.unreachable[id] {
+		out = append(out, risk)
+	}
 	for _, node := range n.view.Lost {
 		if n.view.Quorum && n.rules.Waits(n.Controller.Unproven(node), id, true) {
 			out = append(out, n.awaited(node)...)

@@ -1,0 +1,124 @@
+package controller
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
+)
+
+// A live migration makes a resource active on its target before any operation runs there. So the
+// DC announces it first, and the target holds the resource from then on. If the migration does
+// not end in the usual way, the resource is stopped there before it starts anywhere else.
+
+// incomingPrefix and a resource name the transient attribute of a target. Its value is the agent.
+const incomingPrefix = "#incoming-"
+
+// Expects takes the resources that a migration may still bring to this node.
+func (m *Machine) Expects(now time.Time, ops []lrm.Op) {
+	want := map[string]string{}
+	for _, op := range ops {
+		want[incomingPrefix+op.Resource] = op.Class + ":" + op.Provider + ":" + op.Type
+	}
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		if m.attrs[name] != want[name] {
+			m.Attribute(now, name, new(want[name]))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.attrs)) {
+		if strings.HasPrefix(name, incomingPrefix) && want[name] == "" {
+			m.Attribute(now, name, nil)
+		}
+	}
+}
+
+// Expected reports whether [Machine.Expects] has named a resource.
+func (m *Machine) Expected(resource string) bool { return m.attrs[incomingPrefix+resource] != "" }
+
+// announce tells the target of a migration about it, unless that is done or its version cannot
+// take it. It reports whether the action has to wait for the answer.
+func (m *Machine) announce(a *pengine.GraphAction, c *Command) bool {
+	target := m.dc.byName(a.Param("CRM_meta_migrate_target"))
+	if a.Operation != "migrate_to" || target == nil || !target.expects || m.dc.announced[a.ID] != nil {
+		return false
+	}
+	m.dc.announced[a.ID] = a
+	notice := *c
+	notice.Operation, notice.StartDelayMS = lrm.Incoming, 0
+	for _, b := range m.dc.engine.Graph().Actions {
+		if b.Operation == "migrate_from" && b.Primitive != nil && b.Primitive.ID == c.Resource && b.Node == target.uname {
+			notice.Params = params(b) // they may depend on the node
+		}
+	}
+	notice.known(m.dc, target.uname)
+	m.send(target.uname, &message{Kind: msgCommand, Command: &notice})
+	return true
+}
+
+// incomingAt reports whether an action is for a node to which its resource may be migrating.
+func (m *Machine) incomingAt(a *pengine.GraphAction) bool {
+	n := m.dc.byName(a.Node)
+	return n != nil && a.Kind == pengine.RscOp && a.Primitive != nil && n.attrs[incomingPrefix+a.Primitive.ID] != "" &&
+		(a.Operation == "stop" || a.Operation == "start" || a.Operation == "migrate_from")
+}
+
+// migratingFrom returns the member on which the migration of a resource is under way, or "".
+func (m *Machine) migratingFrom(resource string) string {
+	for _, mem := range m.view.Members {
+		if m.dc.inFlight(mem.Name, resource, lrm.OpKey(resource, "migrate_to", 0)) != "" {
+			return mem.Name
+		}
+	}
+	return ""
+}
+
+// endMigrations adds a stop on the target of each migration that the graph does not finish.
+func (m *Machine) endMigrations(g *pengine.Graph) {
+	for _, mem := range m.view.Members {
+		n := m.dc.nodes[mem.Name]
+		for _, name := range slices.Sorted(maps.Keys(n.attrs)) {
+			if resource, ok := strings.CutPrefix(name, incomingPrefix); ok && !m.rules.Resources[configuredName(resource)].Unmanaged {
+				m.endMigration(g, n, resource, n.attrs[name])
+			}
+		}
+	}
+}
+
+func (m *Machine) endMigration(g *pengine.Graph, target *nodeStatus, resource, agent string) {
+	class, rest, _ := strings.Cut(agent, ":")
+	provider, typ, _ := strings.Cut(rest, ":")
+	timeout := cmp.Or(m.rules.Resources[configuredName(resource)].Stop, 20*time.Second)
+	stop := &pengine.GraphAction{ID: nextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrm.OpKey(resource, "stop", 0), Node: target.uname, NodeID: target.id,
+		Primitive: &pengine.PrimitiveRef{ID: resource, Class: class, Provider: provider, Type: typ},
+		Params:    []pengine.Param{{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout.Milliseconds(), 10)}},
+		Cause:     "a migration to this node did not end"}
+	planned := false
+	var elsewhere []*pengine.GraphAction
+	for _, a := range g.Actions {
+		switch {
+		case isFencing(a) && m.view.Apart:
+			stop.Inputs = append(stop.Inputs, a.ID)
+		case a.Kind != pengine.RscOp || a.Primitive == nil || a.Primitive.ID != resource:
+		case a.Node != target.uname:
+			if Gated(a.Operation) {
+				elsewhere = append(elsewhere, a)
+			}
+		case a.Operation == "monitor" && metaMS(a, "CRM_meta_interval", 0) == 0:
+			stop.Inputs = append(stop.Inputs, a.ID) // if it has arrived, the policy engine decides anew
+		case m.incomingAt(a):
+			planned = true
+		}
+	}
+	if planned {
+		return
+	}
+	for _, a := range elsewhere {
+		a.Inputs = append(slices.Clone(a.Inputs), stop.ID)
+	}
+	g.Actions = append(g.Actions, stop)
+}

@@ -1,0 +1,121 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// A resource that was removed from the configuration may be back under another name, and
+// nothing in the configuration says so. Until it has stopped, whatever has not run before waits.
+
+// removed reports whether a primitive is not in the configuration.
+func (m *Machine) removed(id string) bool {
+	rule, known := m.rules.Resources[configuredName(id)]
+	return !known || rule.Removed
+}
+
+// holdsRemoved reports whether terms cover a primitive that is no longer in the configuration.
+func (m *Machine) holdsRemoved(t exclusion.Terms) bool {
+	for id := range t.Holds {
+		if m.removed(id) {
+			return true
+		}
+	}
+	return false
+}
+
+func hasRun(rsc *cib.Element) bool {
+	return rsc != nil && slices.ContainsFunc(rsc.Children, showsActivity)
+}
+
+// mayBeRenamed reports whether an action could activate, under a new name, what a node still
+// runs under an old one. The start of an instance elsewhere does not excuse its promotion.
+func (m *Machine) mayBeRenamed(a *pengine.GraphAction, holder *nodeStatus) bool {
+	id, promotion := a.Primitive.ID, a.Operation == "promote" || a.Operation == "notify"
+	if !m.rules.Resources[configuredName(id)].Exclusive(promotion) || holder != nil && (hasRun(holder.last[id]) || hasRun(holder.hist.rsc[id])) {
+		return false
+	}
+	for _, n := range m.dc.nodes {
+		if !promotion && (hasRun(n.hist.rsc[id]) || hasRun(n.last[id])) {
+			return false
+		}
+	}
+	return true
+}
+
+// afterRemovals orders the first starts of resources after the stops of removed ones.
+func (m *Machine) afterRemovals(g *pengine.Graph) {
+	barrier := &pengine.GraphAction{ID: nextID(g), Kind: pengine.PseudoEvent, Operation: "stopped", Key: "removed_resources_stopped"}
+	var holder *nodeStatus
+	for _, a := range g.Actions {
+		if a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil && m.removed(a.Primitive.ID) {
+			if len(barrier.Inputs) > 0 && holder != m.dc.byName(a.Node) {
+				holder = nil
+			} else {
+				holder = m.dc.byName(a.Node)
+			}
+			barrier.Inputs = append(barrier.Inputs, a.ID)
+		}
+	}
+	if len(barrier.Inputs) == 0 {
+		return
+	}
+	before, needed := ancestors(g, barrier.Inputs), false
+	for _, a := range g.Actions {
+		if a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) && !before[a.ID] && m.mayBeRenamed(a, holder) {
+			a.Inputs, needed = append(slices.Clone(a.Inputs), barrier.ID), true
+		}
+	}
+	if needed {
+		g.Actions = append(g.Actions, barrier)
+	}
+}
+
+// unstoppedNamesake returns a member on which a removed resource with the same agent has failed
+// to stop, or "".
+func (m *Machine) unstoppedNamesake(a *pengine.GraphAction) string {
+	for _, mem := range m.view.Members {
+		n := m.dc.nodes[mem.Name]
+		for _, id := range m.dc.unstopped[mem.Name] {
+			if rsc := n.hist.rsc[id]; rsc != nil && rsc.Get("type") == a.Primitive.Type && mayBeActive(rsc) && m.mayBeRenamed(a, n) {
+				return mem.Name
+			}
+		}
+	}
+	return ""
+}
+
+// noteUnstopped lists the removed resources whose stop has failed, for [Machine.unstoppedNamesake].
+func (m *Machine) noteUnstopped() {
+	m.dc.unstopped = map[string][]string{}
+	for name, n := range m.dc.nodes {
+		if ids := slices.DeleteFunc(n.hist.failedStops(), func(id string) bool { return !m.removed(id) || !hasRun(n.hist.rsc[id]) }); len(ids) > 0 {
+			m.dc.unstopped[name] = ids
+		}
+	}
+}
+
+func nextID(g *pengine.Graph) (id int) {
+	for _, a := range g.Actions {
+		id = max(id, a.ID+1)
+	}
+	return id
+}
+
+// ancestors returns some actions and all that must end before one of them begins.
+func ancestors(g *pengine.Graph, ids []int) map[int]bool {
+	inputs, found := map[int][]int{}, map[int]bool{}
+	for _, a := range g.Actions {
+		inputs[a.ID] = a.Inputs
+	}
+	for work := slices.Clone(ids); len(work) > 0; work = work[1:] {
+		if !found[work[0]] {
+			found[work[0]] = true
+			work = append(work, inputs[work[0]]...)
+		}
+	}
+	return found
+}
