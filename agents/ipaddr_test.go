@@ -384,7 +384,7 @@ func TestReleaseByForce(t *testing.T) {
 	}
 	a, _ := Lookup("ocf", "heartbeat", "IPaddr2")
 	// Whatever else is configured, if only for a script, the address goes.
-	p["unique_clone_address"], p["arp_count"], p["cidr_netmask"] = "true", "many", "wide"
+	p["clusterip_hash"], p["arp_count"], p["cidr_netmask"] = "sourceip", "many", "wide"
 	if ip, ok := AddressOf("ocf", "heartbeat", "IPaddr2", p); !ok || ip.String() != "192.168.10.51" {
 		t.Errorf("the address of the resource is %v, %v", ip, ok)
 	}

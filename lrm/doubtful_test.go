@@ -111,6 +111,7 @@ func TestProbeAsksForWhatRuns(t *testing.T) {
 	}
 	// Where it failed, wrong parameters may be why, and new ones the cure.
 	b.does(Op{Resource: "r", Type: "IPaddr", Name: "stop"}, Done, ErrGeneric)
+	b.c.Forget("r")
 	if got := b.does(probe, Done, NotRunning); got["ip"] != "10.0.0.2" {
 		t.Errorf("after a failed stop the probe asks for %v", got)
 	}

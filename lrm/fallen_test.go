@@ -26,7 +26,7 @@ func TestFallenResourceIsStoppedAtRelease(t *testing.T) {
 	c.Submit(Op{Resource: "r", Name: "monitor", Interval: 10 * time.Second}, now, nil)
 	done(OK)
 	done(NotRunning)
-	if a := c.Active(); len(a) != 0 {
+	if a := c.Active(); len(a) != 1 {
 		t.Fatalf("active: %v", a)
 	}
 	plan := c.BeginRelease(ReleaseRules{})

@@ -36,10 +36,11 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 			r.Seen, r.ExitReason = Present, fmt.Sprintf("taking it away by force: %v", err)
 			return r
 		}
-	case located:
-		if r.Seen, r.ExitReason = l.removeAddress(&op); r.Seen == AddressGone && !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
-			r.Seen = Unobserved
-		}
+	case !agents.IsAddress(op.Class, op.Provider, op.Type) || agents.Understood(op.Class, op.Provider, op.Type, op.Params):
+		r.Seen, r.ExitReason = l.removeAddress(&op)
+		return r
+	case located: // that helps, but there may be more to the resource
+		_, r.ExitReason = l.removeAddress(&op)
 		return r
 	}
 	ctx, cancel := context.WithTimeout(ctx, 4*proofPause)
@@ -56,9 +57,9 @@ func (l *LRM) releaser(op *Op) (agents.Releaser, bool) {
 	return agents.LookupReleaser(op.Class, op.Provider, op.Type)
 }
 
-// removeAddress takes an address off its interface.
+// removeAddress takes an address off its interface, or calls the Releaser of a program's own agent.
 func (l *LRM) removeAddress(op *Op) (Observation, string) {
-	rel, _ := l.releaser(op) // every address has one
+	rel, _ := l.releaser(op) // the caller knows that there is one
 	if err := rel.Release(l.forceEnv(op)); err != nil {
 		return Present, fmt.Sprintf("taking it away by force: %v", err)
 	}

@@ -1,26 +1,136 @@
 package lrm
 
 import (
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-// Force finds a service that has left the session of its agent, and believes only the monitor.
+// lockHolder starts a service that has left the session of its agent and holds a lock.
+const lockHolder = `exec 9>"$HA_RSCTMP/lock"; flock 9; setsid sleep 600 >/dev/null 2>&1 &`
+
+// Force finds a detached service and spares its stop, whose success is the proof. The monitor,
+// which never finds anything, is not.
 func TestForceKillsADetachedService(t *testing.T) {
-	for monitor, want := range map[string]string{`flock -n "$HA_RSCTMP/lock" true && exit 7`: ReleasedByForce, "true": NotReleased} {
+	for stop, want := range map[string]string{`flock "$HA_RSCTMP/lock" true`: ReleasedByForce, "sleep 5": NotReleased} {
 		r := newRig(t, nil)
-		r.script("slow", `case $1 in
-start) exec 9>"$HA_RSCTMP/lock"; flock 9; setsid sleep 600 >/dev/null 2>&1 & ;;
-stop) sleep 600 ;;
-monitor) `+monitor+` ;;
-esac; exit 0`)
-		if res := r.do(op("slow", "start")); !res.Succeeded() {
+		r.script("slow", "case $1 in\nstart) "+lockHolder+" ;;\nstop) "+stop+" ;;\nmonitor) exit 7 ;;\nesac; exit 0")
+		if res := r.do(op("slow", "start")); !res.Succeeded() || res.Op.Unreachable {
 			t.Fatalf("%+v", res)
 		}
-		got := r.StopAll(t.Context(), time.Now().Add(100*time.Millisecond))
-		if len(got) != 1 || got[0].How != want || want == NotReleased && !strings.Contains(got[0].Reason, "its processes were killed") {
+		if got := r.StopAll(t.Context(), time.Now().Add(100*time.Millisecond)); len(got) != 1 || got[0].How != want {
 			t.Errorf("want %q: %+v", want, got)
+		}
+	}
+}
+
+func TestStartSaysThatForceCannotReachTheService(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("guest", "exit 0")
+	if res := r.do(op("guest", "start")); !res.Succeeded() || !res.Op.Unreachable {
+		t.Errorf("%+v", res)
+	}
+}
+
+// The stop of a dead daemon goes on, also when it prints, and the successor's begins after it.
+func TestSuccessorWaitsForAStop(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("svc", `cd "$HA_RSCTMP"; [ $1 = stop ] || exit 0
+[ -e there ] && { [ -e ended ] && exit 0 || exit 1; }
+touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended`)
+	r.do(op("svc", "start"))
+	r.Execute(op("svc", "stop"))
+	eventually(t, "the stop runs", r.made)
+	r.Close()
+	next := New(Config{OCFRoot: r.root, RunDir: r.run})
+	defer next.Close()
+	next.Execute(op("svc", "stop"))
+	eventually(t, "the second stop is under way", func() bool { return len(next.InFlight()) == 1 })
+	r.write(filepath.Join(r.run, "go"), "")
+	if res := <-next.Results(); !res.Succeeded() || len(next.Active()) > 0 {
+		t.Errorf("%+v", res)
+	}
+}
+
+// mountedImage starts a Filesystem on a loop device, with a symbolic link as its directory.
+func mountedImage(t *testing.T, r *rig) (fs Op, dir string) {
+	t.Helper()
+	image, dir, link := filepath.Join(r.root, "image"), filepath.Join(r.root, "real"), filepath.Join(r.root, "link")
+	if out, err := exec.Command("sh", "-c", `truncate -s 8M "$1" && mkfs.ext4 -q "$1" && mkdir "$2" && ln -s "$2" "$3" && mount -o loop "$1" "$2"`, "sh", image, dir, link).CombinedOutput(); err != nil {
+		t.Skipf("SKIPPED: no image can be mounted: %v: %s", err, out)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+	fs = Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
+		Params: map[string]string{"device": image, "directory": link, "options": "loop", "fstype": "ext4"}}
+	r.write(filepath.Join(r.root, "resource.d", "heartbeat", "Filesystem"), `[ $1 != stop ] || umount "$OCF_RESKEY_directory" || true`)
+	if res := r.do(fs); !res.Succeeded() {
+		t.Fatalf("%+v", res)
+	}
+	return fs, dir
+}
+
+// A file system is released when its device is free, not when its directory is.
+func TestBindMountKeepsAFileSystemActive(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	bind := t.TempDir()
+	if err := unix.Mount(dir, bind, "", unix.MS_BIND, ""); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(bind, unix.MNT_DETACH) })
+	fs.Name = "stop"
+	if res := r.do(fs); res.Succeeded() || !strings.Contains(res.ExitReason, "mounted on "+bind) || len(r.Active()) != 1 {
+		t.Errorf("the stop: %+v", res)
+	}
+	if err := Force(t.Context(), r.cfg, fs); err != nil {
+		t.Errorf("force: %v", err)
+	}
+	if _, err := os.Stat(filepath.Join(bind, "lost+found")); err == nil {
+		t.Error("the bind mount is still there")
+	}
+}
+
+// A mount that force cannot see, as in another namespace or after a lazy unmount, allows no proof.
+func TestHiddenMountIsNotReleased(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	open, err := os.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer open.Close()
+	if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
+		t.Fatal(err)
+	}
+	if err := Force(t.Context(), r.cfg, fs); err == nil {
+		t.Error("force has proved a release")
+	}
+	open.Close()
+	eventually(t, "the device is free", func() bool { return Force(t.Context(), r.cfg, fs) == nil })
+}
+
+func TestForceFollowsASymbolicLink(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	fs.Params["device"] = "server:/export" // so only the directory tells where it is
+	if err := Force(t.Context(), r.cfg, fs); err == nil {
+		t.Error("force has proved a release without a device")
+	}
+	if _, err := os.Stat(filepath.Join(dir, "lost+found")); err == nil {
+		t.Error("it is still mounted")
+	}
+}
+
+func TestForceProvesNothingForAnAddressWithUnknownParameters(t *testing.T) {
+	for _, name := range []string{"unique_clone_address", "network_namespace", "local_stop_script", "CRM_meta_globally_unique"} {
+		o := Op{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Params: map[string]string{"ip": "192.0.2.77", name: "true"}}
+		if Force(t.Context(), Config{RunDir: t.TempDir()}, o) == nil {
+			t.Errorf("with %s force has proved a release", name)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -9,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestRestartedDaemonKnowsWhatIsLeft(t *testing.T) {
@@ -60,6 +63,7 @@ esac; exit 0`)
 		{Op: mk("one", "start"), Active: true},
 		{Op: mk("three", "start"), Active: true},
 	}
+	want[1].Op.Unreachable, want[2].Op.Unreachable = true, true // they have left no process
 	if got := next.Leftovers(); !reflect.DeepEqual(got, want) {
 		t.Errorf("leftovers:\n%+v\nwant:\n%+v", got, want)
 	}
@@ -67,9 +71,9 @@ esac; exit 0`)
 		t.Errorf("active: %v", got)
 	}
 	eventually(t, "the start in flight is killed", func() bool { return !alive(pid) })
-	// A probe that finds nothing ends the belief, for the next restart as well.
+	// A probe that finds nothing, and the stop after it, end the belief, for the next restart as well.
 	probe := mk("slow", "monitor")
-	r.script("svc", "exit 7")
+	r.script("svc", `[ $1 = stop ] || exit 7`)
 	next.Execute(probe)
 	<-next.Results()
 	left, err := ReadJournal(JournalFile(crashed))
@@ -117,11 +121,62 @@ func TestJournalStaysSmall(t *testing.T) {
 	}
 }
 
-func TestWithoutAJournalItWorks(t *testing.T) {
+func TestWithoutAJournalNothingStarts(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.RunDir = "/proc/nowhere" })
-	r.script("svc", "exit 0")
-	if res := r.do(op("svc", "start")); res.RC != 0 {
+	r.script("svc", "touch "+r.run+"/there")
+	if res := r.do(op("svc", "start")); res.RC != ErrInstalled || !strings.Contains(res.ExitReason, "/proc/nowhere") || r.made() || len(r.Active()) > 0 || r.Recording() == nil {
 		t.Errorf("%+v", res)
+	}
+}
+
+// On a full file system every start is either recorded or not tried, and the stops of all that was
+// started are recorded too, also by a successor.
+func TestJournalOnAFullFileSystem(t *testing.T) {
+	run := t.TempDir()
+	if err := unix.Mount("tmpfs", run, "tmpfs", 0, "size=256k"); err != nil {
+		t.Skipf("SKIPPED: no file system can be mounted: %v", err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(run, unix.MNT_DETACH) })
+	r := newRig(t, func(c *Config) { c.RunDir = run })
+	r.script("svc", "exit 0")
+	start := func(i int) Result {
+		o := op("svc", "start")
+		o.Resource = "r" + strconv.Itoa(i)
+		return r.do(o)
+	}
+	start(0)
+	filler := filepath.Join(run, "filler")
+	if os.WriteFile(filler, make([]byte, 1<<20), 0o600) == nil {
+		t.Fatal("the file system is not full")
+	}
+	started := 1
+	for res := start(started); res.Succeeded(); res = start(started) {
+		started++
+	}
+	if left, err := ReadJournal(JournalFile(run)); err != nil || len(left) != started || r.Recording() == nil && len(r.Active()) != started {
+		t.Fatalf("%d were started, and the journal has %d: %v", started, len(left), err)
+	}
+	r.Close()
+	next := New(Config{OCFRoot: r.root, RunDir: run})
+	defer next.Close()
+	next.StopAll(t.Context(), time.Now().Add(time.Minute))
+	if left, err := ReadJournal(JournalFile(run)); err != nil || len(left) > 0 {
+		t.Errorf("after their stops the journal has %+v: %v", left, err)
+	}
+	if err := errors.Join(os.Remove(filler), next.Recording()); err != nil {
+		t.Errorf("with room again: %v", err)
+	}
+}
+
+func TestRemovedJournalIsWrittenAgain(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("svc", "exit 0")
+	r.do(op("svc", "start"))
+	if err := errors.Join(os.RemoveAll(r.run), r.Recording()); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := ReadJournal(JournalFile(r.run)); err != nil || len(left) != 1 {
+		t.Errorf("%+v, %v", left, err)
 	}
 }
 

@@ -11,7 +11,8 @@ const (
 	Unobserved Observation = iota
 	// Present: the address, the file system or the unit is still there.
 	Present
-	// AddressGone: the kernel does not have the address.
+	// AddressGone: the kernel does not have the address, or an [agents.Releaser] of Config.Registry
+	// vouches for as much.
 	AddressGone
 	// DeviceFree: the block device of a file system could be opened exclusively.
 	DeviceFree

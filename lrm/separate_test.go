@@ -70,7 +70,7 @@ func TestBuiltInAgentsApart(t *testing.T) {
 	if res := run("ocf", "heartbeat", "start", p); res.RC != 42 {
 		t.Errorf("an installed script did not go before: %+v", res)
 	}
-	if res := run("ocf", "quorate", "monitor", p); res.RC != NotRunning {
+	if res := r.do(Op{Resource: "r3", Class: "ocf", Provider: "quorate", Type: "anything", Name: "monitor", Params: p}); res.RC != NotRunning {
 		t.Errorf("ocf:quorate: %+v", res)
 	}
 }

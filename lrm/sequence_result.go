@@ -67,12 +67,18 @@ func (c *Core) Forced(check Result, now time.Time) {
 	case gone:
 		c.vanished(it, now)
 	default:
-		if it.begun = true; check.ExitReason != "" && !strings.HasSuffix(it.reason, check.ExitReason) {
-			it.reason += "; " + check.ExitReason
-		}
+		it.begun = true
+		it.explain(check.ExitReason)
 		if check.Seen == Present && !c.seq.plan.final && now.Before(it.Force.Add(proofWait)) {
 			it.forceAgain = now.Add(proofPause)
 		}
+	}
+}
+
+// explain adds to the reason for the outcome what it does not say yet.
+func (it *stopItem) explain(more string) {
+	if !strings.Contains(it.reason, more) {
+		it.reason += "; " + more
 	}
 }
 
@@ -164,7 +170,7 @@ func (c *Core) intercepts(t *task, r Result, now time.Time) bool {
 		if it.exhausted = true; it.withdrawn || c.active.m[t.op.Resource] != nil && c.active.m[t.op.Resource].op.StopKilled {
 			it.failure = &r
 		}
-		it.reason += "; " + cmp.Or(r.ExitReason, fmt.Sprintf("after force its stop returned %d", r.RC))
+		it.explain(cmp.Or(r.ExitReason, fmt.Sprintf("after force its stop returned %d", r.RC)))
 	}
 	return true
 }

@@ -132,7 +132,7 @@ func TestResetWhatCannotBeStopped(t *testing.T) {
 	g.Stop()
 	// The next daemon tells what was cut and why, once.
 	cuts := TakeCuts(run)
-	if len(cuts) == 0 || !strings.HasPrefix(cuts[0].String(), "stubborn was not released in time by the guard at ") || !strings.Contains(cuts[0].Reason, "nothing built in can take it away by force") {
+	if len(cuts) == 0 || !strings.HasPrefix(cuts[0].String(), "stubborn was not released in time by the guard at ") || !strings.Contains(cuts[0].Reason, "agent is not installed") {
 		t.Errorf("the next daemon is told %v", cuts)
 	}
 	if cuts := TakeCuts(run); cuts != nil {
