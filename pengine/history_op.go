@@ -491,7 +491,7 @@ func (s *scheduler) addRunning(r *resource, n *node, failed bool) {
 	}
 	if !r.is(rManaged) {
 		s.locationScore(r, n, Infinity, "not_managed_default")
-		if n.online {
+		if n.online || n.state.Get(UnreleasedAttribute) != "" {
 			for p := r.parent; p != nil; p = p.parent {
 				p.running = append(p.running, n)
 			}

@@ -316,7 +316,7 @@ exec /lab/bin/quorate run
 		r := c.sh(owner, "cat /var/lib/reset")
 		return strings.HasPrefix(r.out, "reset: "), r.String() + c.log(owner)
 	})
-	if r := c.sh(owner, "cat /var/lib/reset"); r.out != "reset: stuck cannot be stopped and this node has no right to run it any more\n" {
+	if r := c.sh(owner, "cat /var/lib/reset"); r.out != "reset: stuck, data cannot be stopped and this node has no right to run it any more\n" { // data has no block device to prove its release
 		t.Error(r)
 	}
 	if r := c.sh(owner, "mountpoint /srv/data"); r.code == 0 {

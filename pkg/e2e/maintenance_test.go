@@ -28,10 +28,11 @@ func TestMaintenanceOverARestart(t *testing.T) {
 	s := c.lab.NewSampler(floating, time.Millisecond)
 	defer s.Stop()
 	before := len(c.log(owner))
-	for _, end := range []func(string){c.stop, func(n string) { c.kill(n) }} {
+	shown := []string{"OFFLINE: [ " + owner + " ]", owner + ": UNCLEAN (offline)"}
+	for i, end := range []func(string){c.stop, func(n string) { c.kill(n) }} {
 		end(owner)
 		other := c.other(owner)
-		c.says(other, []string{"crm_mon", "-1"}, "OFFLINE: [ "+owner+" ]")
+		c.says(other, []string{"crm_mon", "-1"}, shown[i], "vip\t(ocf:heartbeat:IPaddr):\t Started "+owner)
 		// Longer than a lease, a lifetime and a takeover.
 		begun := time.Now()
 		c.until("time to pass", func() (bool, string) { return time.Since(begun) > 2*time.Second, "" })

@@ -24,9 +24,8 @@ status) [ -e /run/stubborn ] && echo running || { echo stopped; exit 3; } ;;
 esac
 `
 
-// TestStopsAreRepeated: a stop of haresources that fails is tried again; a script that
-// lies holds nothing up; what never stops costs the node its life, and the other one takes
-// over.
+// TestStopsAreRepeated: a stop of haresources that fails is tried again. One that never
+// succeeds resets the node, whatever the script's status says, and the other node takes over.
 func TestStopsAreRepeated(t *testing.T) {
 	seedrow.Shows(t, "001-027")
 	t.Parallel()
@@ -60,24 +59,17 @@ func TestStopsAreRepeated(t *testing.T) {
 			t.Errorf("processes of these lines:\n%s%s%s", own, given, done)
 		}
 	})
-	p.sub("it says that it failed, and has stopped", func(t *testing.T, p *v1Pair) {
+	p.sub("its stop never succeeds", func(t *testing.T, p *v1Pair) {
 		p.ok(slave6, "hb_takeover", "local")
 		p.owned(first51, slave6)
 		p.write(slave6, "/var/lib/lie", "", 0o644)
-		p.ok(slave6, "hb_standby", "local")
-		p.owned(first51, slave5)
-		p.logged(slave6, "ERROR: Resource script for stubborn probably not LSB-compliant.")
-		p.logged(slave6, "WARN: it (stubborn) MUST succeed on a stop when already stopped")
-	})
-	p.sub("it never stops", func(t *testing.T, p *v1Pair) {
-		p.ok(slave6, "hb_takeover", "local")
-		p.owned(first51, slave6)
-		p.write(slave6, "/var/lib/fail", "1000\n", 0o644)
 		s := p.lab.NewSampler(first51, pollEvery/20)
 		p.ok(slave6, "hb_standby", "local")
 		p.owned(first51, slave5)
 		s.Stop()
 		neverTwice(t, s)
+		p.logged(slave6, "ERROR: Resource script for stubborn probably not LSB-compliant.")
+		p.logged(slave6, "WARN: it (stubborn) MUST succeed on a stop when already stopped")
 		p.logged(slave6, "CRIT: Resource STOP failure. Reboot required!")
 		p.until("the guard resets the node", func() (bool, string) {
 			r := p.run(slave6, "cat", reset)
