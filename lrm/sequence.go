@@ -439,7 +439,7 @@ func (s *sequence) ownTask(resource string) *task {
 // refuses reports whether an operation has to wait for the end of the sequence.
 func (s *sequence) refuses(op *Op) bool {
 	switch {
-	case s == nil || op.Name == "stop":
+	case s == nil || op.Name == "stop" || op.WithoutLease && probe(op):
 		return false
 	case s.urgent || s.item(op.Resource) != nil:
 		return true

@@ -71,6 +71,8 @@ type Op struct {
 	Unreachable bool   `json:",omitempty"`
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
+	// WithoutLease lets a probe pass while everything is being stopped.
+	WithoutLease bool `json:"-"`
 	// Unrecorded, if set, is why the guard cannot learn of an operation that would make the
 	// resource active. That operation then fails without its agent.
 	Unrecorded error `json:"-"`

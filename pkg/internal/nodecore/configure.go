@@ -57,7 +57,7 @@ func (n *Node) situation() exclusion.Situation {
 
 // instruct puts terms in force, here and in the guard, and reports whether the guard has them.
 func (n *Node) instruct(terms exclusion.Terms) bool {
-	plan := n.rules.Plan(n.situation(), n.withFound(terms))
+	plan := n.rules.Plan(n.situation(), n.withSearch(terms))
 	if old := n.cfg.Inherited.Plan; old != nil { // its lease is still the one that counts
 		plan.Bound, plan.Grace = min(plan.Bound, old.Bound), min(plan.Grace, old.Grace)
 	}

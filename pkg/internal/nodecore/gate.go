@@ -71,6 +71,7 @@ func (n *Node) command(e controller.Execute) {
 }
 
 func (n *Node) activate(e controller.Execute) {
+	n.endSearch()
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
 	e.Op.Unrecorded = n.pub.guardErr
 	n.host.Execute(e.Op)

@@ -36,9 +36,12 @@ const joinHold = 3 * time.Second
 // never had one.
 func (n *Node) leaseEnd(now time.Time) (end time.Time, had bool) {
 	lease := n.host.Lease()
+	if lease.Valid {
+		n.endSearch()
+	}
 	switch end, had = lease.Stop, true; {
-	case !end.IsZero() && (n.cfg.Inherited.Plan != nil || len(n.search.found) > 0):
-		n.cfg.Inherited, n.search.found = Inheritance{}, nil
+	case !end.IsZero() && n.cfg.Inherited.Plan != nil:
+		n.cfg.Inherited = Inheritance{}
 		n.instruct(n.pub.inForce)
 	case !end.IsZero():
 	case !n.cfg.Inherited.LeaseEnd.IsZero():
@@ -62,7 +65,6 @@ func (n *Node) CheckLease() {
 		n.logf(slog.LevelWarn, "crmd", "this daemon was not run in time: the guard has enforced the end of its lease")
 		n.stopBy(missed, n.plan.StopPlan(exclusion.Occasion{LeaseEnd: missed}))
 	}
-	n.probeAlone(now)
 	end, had := n.leaseEnd(now)
 	if had && !end.IsZero() {
 		n.suicide(now, end)

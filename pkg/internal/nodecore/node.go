@@ -260,6 +260,7 @@ func (n *Node) Result(r *lrm.Result) {
 func (n *Node) Tick() {
 	now := n.host.Now()
 	n.CheckLease()
+	n.probeAlone(now)
 	n.checkRecording()
 	if !n.view.Quorum && !n.Leaving() && !n.host.Lease().Valid && now.After(n.started.Add(n.cfg.Means.Timing.Deadtime)) {
 		n.goesOnWithout = false
