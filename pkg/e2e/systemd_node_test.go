@@ -29,8 +29,12 @@ const (
 )
 
 // daemonDropIn adapts the shipped unit to the lab. A new daemon would keep the
-// resources of one that has failed, so none is started.
-const daemonDropIn = `[Service]
+// resources of one that has failed, so none is started. With logind, as on a real
+// machine, a server that an agent starts by su leaves the agent's cgroup for a session.
+const daemonDropIn = `[Unit]
+Wants=systemd-logind.service
+After=systemd-logind.service
+[Service]
 ExecStart=
 ExecStart=` + rack.Launcher + `
 Environment=PATH=/lab/bin:/usr/sbin:/usr/bin:/sbin:/bin

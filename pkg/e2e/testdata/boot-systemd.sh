@@ -27,6 +27,7 @@ if [ $$ != 1 ]; then
 	for dir in /dev /run; do mount --rbind $dir $dir; done
 
 	echo $$ >/lab/cgroup.procs
+	umount /lab/cgroup.procs # the daemon would take it for the mount of the hierarchy
 	exec unshare --cgroup --mount --pid --fork --mount-proc "$0"
 fi
 
