@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/cib"
@@ -71,9 +72,36 @@ func (m *Machine) recallLost() {
 				n.unreleased = append(n.unreleased, rsc)
 			}
 		}
+		n.unreleased = append(n.unreleased, m.heldWithoutHistory(n)...)
 		n.dirty()
 	}
 }
+
+// heldWithoutHistory stands in for the history of what only the terms of a lost node tell of: its
+// start had no result yet, or this daemon has started since.
+func (m *Machine) heldWithoutHistory(n *nodeStatus) (out []*cib.Element) {
+	holds := maps.Clone(m.terms[n.uname].Holds)
+	for _, rsc := range n.unreleased {
+		delete(holds, configuredName(rsc.ID()))
+	}
+	if len(holds) == 0 || m.rules == nil {
+		return nil
+	}
+	m.config.Path("configuration", "resources").Walk(func(e *cib.Element) bool {
+		if e.Name == "primitive" && holds[e.ID()] > 0 {
+			op := lrm.Op{Resource: e.ID(), Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type"), Name: "start"}
+			if !m.rules.Resources[e.ID()].Exclusive(false) {
+				op.Name = "promote"
+			}
+			out = append(out, record(n.uname, &lrm.Result{Op: op, CallID: 1}).WithAttr(assumedAttribute, "true"))
+		}
+		return true
+	})
+	return out
+}
+
+// assumedAttribute marks such a history. It does not show that the resource has ever run.
+const assumedAttribute = "quorate-assumed"
 
 // dropReleased removes from the status what lost nodes have provably released.
 func (m *Machine) dropReleased() {

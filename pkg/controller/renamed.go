@@ -28,7 +28,7 @@ func (m *Machine) holdsRemoved(t exclusion.Terms) bool {
 }
 
 func hasRun(rsc *cib.Element) bool {
-	return rsc != nil && slices.ContainsFunc(rsc.Children, showsActivity)
+	return rsc != nil && rsc.Get(assumedAttribute) == "" && slices.ContainsFunc(rsc.Children, showsActivity)
 }
 
 // mayBeRenamed reports whether an action could activate, under a new name, what a node still

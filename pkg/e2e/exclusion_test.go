@@ -49,7 +49,7 @@ func TestExclusion(t *testing.T) {
 		{"a monitor's score outlives an outage", rackedSetup{}, (*racked).scoreOutlivesOutage},
 		{"stop needs a demotion", rackedSetup{}, (*racked).stopNeedsDemotion},
 		{"renamed during a partition", rackedSetup{writers: db(9, 14*time.Second)}, (*racked).renamedDuringAPartition},
-		{"restarts postpone no takeover", rackedSetup{writers: db(0, 8*time.Second)}, (*racked).restartsPostponeNothing},
+		{"restarts postpone no takeover", rackedSetup{writers: db(0, 15*time.Second)}, (*racked).restartsPostponeNothing},
 		{"unmanaged keeps what it needs", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).unmanagedKeepsWhatItNeeds},
 		{"started at boot without quorum", rackedSetup{writers: db(0, 0)}, (*racked).startedAtBoot},
 		{"members agree on a node that left", rackedSetup{device: true}, (*racked).membersAgreeOnANodeThatLeft},

@@ -27,6 +27,11 @@ func (c *racked) renamedDuringAPartition() {
 func (c *racked) restartsPostponeNothing() {
 	c.check(c.nodes[holder].Crash())
 	c.says(bystander, []string{"crm_mon", "-1"}, "is lost and may still be stopping db")
+	for _, name := range directors[1:] { // no daemon is left that has seen the history
+		c.says(name, []string{"quorate", "restart"})
+		c.formed(directors[1:]...)
+	}
+	c.says(bystander, []string{"crm_mon", "-1"}, "Started "+holder+" (UNCLEAN)")
 	last := time.Now()
 	c.until("a takeover between restarts", func() (bool, string) {
 		if time.Since(last) > rackedDeadtime {
