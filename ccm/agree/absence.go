@@ -1,6 +1,7 @@
 package agree
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -10,18 +11,18 @@ type Awaiter interface {
 	Awaits(node string) bool
 }
 
-// noteAbsence writes to disk for how long an echo of this node has been unable to keep
-// resources on a peer, as a negative takeover time (rule 34). A restart then does not begin
-// the count anew. [Machine.confirm] replaces the entry before the next echo leaves.
+// noteAbsence writes to disk what is left of a peer's takeover time since the last echo of this
+// node, which is negative once it is over (rule 34). A restart then does not begin the count
+// anew. [Machine.confirm] replaces the entry before the next echo leaves.
 func (m *Machine) noteAbsence() {
 	app, ok := m.rep.app.(Awaiter)
 	if !ok || len(m.promisedM) > len(m.order) {
 		return
 	}
 	for _, p := range m.order {
-		absent, stored := m.now-p.until, max(0, -m.takeovers[p.name])
-		if absent >= stored+max(int64(time.Second), stored/16) && !hasMember(m.promisedM, p.name) && app.Awaits(p.name) {
-			m.takeovers[p.name] = -absent
+		left, stored := p.until-m.now, cmp.Or(m.takeovers[p.name], m.t.t)
+		if left != 0 && stored-left >= max(int64(time.Second), -stored/16) && !hasMember(m.promisedM, p.name) && app.Awaits(p.name) {
+			m.takeovers[p.name] = left
 			m.out.Write.Takeovers = encodeTakeovers(m.takeovers)
 		}
 	}

@@ -97,8 +97,7 @@ func (m *Machine) endMigration(g *pengine.Graph, target *nodeStatus, resource, a
 		Primitive: &pengine.PrimitiveRef{ID: resource, Class: class, Provider: provider, Type: typ},
 		Params:    []pengine.Param{{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout.Milliseconds(), 10)}},
 		Cause:     "a migration to this node did not end"}
-	planned := false
-	var elsewhere []*pengine.GraphAction
+	var planned, elsewhere, sourceStops []*pengine.GraphAction
 	for _, a := range g.Actions {
 		switch {
 		case isFencing(a) && m.view.Apart:
@@ -107,14 +106,24 @@ func (m *Machine) endMigration(g *pengine.Graph, target *nodeStatus, resource, a
 		case a.Node != target.uname:
 			if Gated(a.Operation) {
 				elsewhere = append(elsewhere, a)
+			} else if a.Operation == "stop" {
+				sourceStops = append(sourceStops, a)
 			}
 		case a.Operation == "monitor" && metaMS(a, "CRM_meta_interval", 0) == 0:
 			stop.Inputs = append(stop.Inputs, a.ID) // if it has arrived, the policy engine decides anew
 		case m.incomingAt(a):
-			planned = true
+			planned = append(planned, a)
 		}
 	}
-	if planned {
+	// A hypervisor may go on with a migration whose agent was killed, until the source has stopped.
+	for _, a := range append(planned, stop) {
+		for _, source := range sourceStops {
+			if a.Operation == "stop" && !ancestors(g, []int{source.ID})[a.ID] {
+				a.Inputs = append(slices.Clone(a.Inputs), source.ID)
+			}
+		}
+	}
+	if len(planned) > 0 {
 		return
 	}
 	for _, a := range elsewhere {

@@ -167,6 +167,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	locateSecrets(o.StateDir)
 	again := takeHandover(log)
+	evidence := readEvidence(o.RunDir, timing.Deadtime) // before the wait for the stops of an earlier daemon
 	guarding, err := startGuard(o, s, again, prio, ready, log.With("component", "guard"))
 	if err != nil {
 		return err
@@ -184,7 +185,6 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	evidence := readEvidence(o.RunDir, timing.Deadtime)
 	cc.Resumed = evidence != nil
 	cc.OnLease = func(stop int64) {
 		watch.SetLease(stop)

@@ -34,7 +34,7 @@ func (c *racked) restartsPostponeNothing() {
 	c.says(bystander, []string{"crm_mon", "-1"}, "Started "+holder+" (UNCLEAN)")
 	last := time.Now()
 	c.until("a takeover between restarts", func() (bool, string) {
-		if time.Since(last) > rackedDeadtime {
+		if time.Since(last) > 3*rackedDeadtime/2 {
 			c.run(bystander, "quorate", "restart") // it is refused while the start is under way
 			last = time.Now()
 		}

@@ -1,0 +1,35 @@
+package controller
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// After a migration that did not end, the order is: stop on the source, stop on the target, start.
+func TestUnfinishedMigrationIsStoppedInOrder(t *testing.T) {
+	action := func(id int, operation, node string) *pengine.GraphAction {
+		return &pengine.GraphAction{ID: id, Kind: pengine.RscOp, Operation: operation, Node: node, Primitive: &pengine.PrimitiveRef{ID: "vm"}}
+	}
+	for _, planned := range []bool{false, true} {
+		w := newWorld(t, "n1", "n2", "n3")
+		w.view("n1", "n2", "n3")
+		m := w.nodes["n1"].m
+		m.Exclusion(&exclusion.Rules{}, nil)
+		m.dc.nodes["n3"].attrs[incomingPrefix+"vm"] = "ocf:test:vm"
+		source, start := action(0, "stop", "n2"), action(1, "start", "n1")
+		g := &pengine.Graph{Actions: []*pengine.GraphAction{source, start}}
+		if planned {
+			g.Actions, start.Inputs = append(g.Actions, action(2, "stop", "n3")), []int{2}
+		}
+		m.endMigrations(g)
+		if len(g.Actions) != 3 {
+			t.Fatalf("planned %t: %d actions", planned, len(g.Actions))
+		}
+		if target := g.Actions[2]; target.Node != "n3" || !slices.Contains(target.Inputs, source.ID) || !slices.Contains(start.Inputs, target.ID) {
+			t.Errorf("planned %t: the target's stop is %+v, and the start waits for %v", planned, target, start.Inputs)
+		}
+	}
+}
