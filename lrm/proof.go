@@ -68,12 +68,12 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 	a := c.active.m[name]
 	switch {
 	case a == nil || a.op.Incoming || t.void || t.cut || !probe(&t.op) || r.Status != Done || r.RC != NotRunning:
+	case t.op.Class == "heartbeat" && !a.doubtful && !hasStatus(r.Output):
+		r.RC = OK // a script without "status" runs from its start to its stop
 	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged:
 		// Only a failed probe spoke for it, or the administrator answers for it.
 		delete(c.active.m, name)
 		c.note(journalLine{Inactive: name})
-	case t.op.Class == "heartbeat" && !a.doubtful && !hasStatus(r.Output):
-		r.RC = OK // a script without "status" runs from its start to its stop
 	case t != c.seq.ownTask(name):
 		t.probed = new(*r)
 		t.op = releaseOp(t.op)

@@ -66,6 +66,7 @@ func TestOnlyAProofReleases(t *testing.T) {
 		"start=0 cleanup probe=7 +stop=1":       {true, ErrGeneric},
 		"start=0 cleanup unmanaged=7":           {false, NotRunning},
 		"start=0 cleanup probe=U":               {true, OK},
+		"start=0 cleanup unmanaged=U":           {true, OK},
 		"probe=U":                               {false, NotRunning},
 		"probe=1 probe=7":                       {false, NotRunning},
 		"migrate_expect=0 probe=7":              {true, NotRunning},
