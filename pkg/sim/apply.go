@@ -324,7 +324,10 @@ func unset(name string) cib.Op {
 }
 
 // operator makes a change through a node; its id is new each time.
-func (s *sim) operator(n *node, op cib.Op) bool {
+func (s *sim) operator(n *node, op cib.Op) bool { return s.change(n, op, func(int) {}) }
+
+// change is operator for one who looks at the exit code.
+func (s *sim) change(n *node, op cib.Op, done func(code int)) bool {
 	if n == nil || n.d == nil || n.d.ctl == nil || n.still || n.hung > s.now {
 		return false
 	}
@@ -338,6 +341,7 @@ func (s *sim) operator(n *node, op cib.Op) bool {
 			if code == 0 {
 				s.checks.acked[changeID(change)] = true
 			}
+			done(code)
 		})
 	})
 	return true

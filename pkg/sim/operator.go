@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -33,7 +34,11 @@ func (n *node) restartInPlace(deadtime time.Duration) bool {
 // maintain puts a node into maintenance, or ends that.
 func (s *sim) maintain(n *node, on bool) bool {
 	s.checks.excuse("", 0)
-	return s.operator(s.anyDaemon(), member.NodeAttribute(n.idInCIB(), "", "maintenance", strconv.FormatBool(on), false))
+	return s.operator(s.anyDaemon(), maintenance(n, on))
+}
+
+func maintenance(n *node, on bool) cib.Op {
+	return member.NodeAttribute(n.idInCIB(), "", "maintenance", strconv.FormatBool(on), false)
 }
 
 // stopCluster stops all daemons at about the same time, and starts them after a pause.

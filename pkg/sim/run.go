@@ -5,6 +5,9 @@ import (
 	"runtime/debug"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
 )
 
 // Run plays a scenario. An error tells that it cannot be played; what went wrong
@@ -168,32 +171,27 @@ func (s *sim) repair() {
 }
 
 // tidy is what an operator does when all is repaired: nodes leave standby and
-// maintenance and, only if agents have failed, failures are forgotten. It waits until somebody answers.
+// maintenance and, only if agents have failed, failures are forgotten. It waits until somebody
+// answers, and begins again if a change is refused: a view may outlive its DC for a deadtime.
 func (s *sim) tidy(tries int) {
+	if tries > 100 {
+		return
+	}
 	s.at(int64(s.timing.Deadtime), func() {
 		s.reconcile()
 		n := s.anyDaemon()
 		if n == nil || s.checks.members(n) < s.present() {
-			if tries < 100 {
-				s.tidy(tries + 1)
-			}
+			s.tidy(tries + 1)
 			return
 		}
-		for _, x := range s.nodes {
-			if x != s.twin {
-				s.operator(n, standbyOff(x))
-			}
-			if slices.ContainsFunc(s.sc.Steps, func(e Step) bool { return e.Verb == "maintenance" && e.Node == x.name }) {
-				s.maintain(x, false)
-			}
-		}
-		set := s.sc.optionsSet()
-		for _, name := range sortedNames(set) {
-			if set[name] == "" {
-				s.operator(n, unset(name))
-				continue
-			}
-			s.operator(n, option(name, set[name]))
+		refused := false
+		for _, op := range s.undo() {
+			s.change(n, op, func(code int) {
+				if code == cli.ExitTimeout && !refused {
+					refused = true
+					s.tidy(tries + 1)
+				}
+			})
 		}
 		for _, name := range s.order {
 			if s.checks.broken {
@@ -202,6 +200,27 @@ func (s *sim) tidy(tries int) {
 		}
 		s.logf(n, "the operator tidies up")
 	})
+}
+
+// undo returns the changes that take back those of the scenario.
+func (s *sim) undo() (ops []cib.Op) {
+	for _, x := range s.nodes {
+		if x != s.twin {
+			ops = append(ops, standbyOff(x))
+		}
+		if slices.ContainsFunc(s.sc.Steps, func(e Step) bool { return e.Verb == "maintenance" && e.Node == x.name }) {
+			ops = append(ops, maintenance(x, false))
+		}
+	}
+	set := s.sc.optionsSet()
+	for _, name := range sortedNames(set) {
+		if set[name] == "" {
+			ops = append(ops, unset(name))
+		} else {
+			ops = append(ops, option(name, set[name]))
+		}
+	}
+	return ops
 }
 
 // end closes what is counted.
