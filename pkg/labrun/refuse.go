@@ -26,6 +26,9 @@ func Refuse(sc *sim.Scenario) error {
 	if sc.Steady {
 		bad = append(bad, "steady")
 	}
+	if sc.NoReset {
+		bad = append(bad, "noreset")
+	}
 	if len(sc.Models) > 0 {
 		bad = append(bad, "resource (real agents take the time they take)")
 	}
@@ -35,6 +38,8 @@ func Refuse(sc *sim.Scenario) error {
 	for i := range sc.Steps {
 		if e := &sc.Steps[i]; e.Upon != "" {
 			bad = append(bad, fmt.Sprintf("line %d: upon %s", e.Line, e.Upon))
+		} else if e.Verb == "expect" && e.Name == "promoted" {
+			bad = append(bad, fmt.Sprintf("line %d: expect promoted", e.Line))
 		} else if !verbs[e.Verb] {
 			bad = append(bad, fmt.Sprintf("line %d: %s", e.Line, strings.TrimSpace(e.Verb+" "+e.Kind)))
 		}

@@ -23,6 +23,7 @@ type resource struct {
 	address, everywhere, promotable, multiPrimary bool
 	// startTime and stopTime are how long its operations take, at most.
 	start, stop time.Duration
+	traits      traits
 	// set is equal for resources that depend on one another.
 	set int
 	// after is the member before it in its ordered group.
@@ -47,6 +48,22 @@ type instance struct {
 	rogue bool
 	// released: it was stopped at the end of the lease, and not begun since.
 	released bool
+	// stray: it was started at boot, and the cluster has not yet had the time to deal with it.
+	// overdue: it has outlived its deadline on a machine that nothing could reset.
+	stray, overdue bool
+	// closing: its shutdown has begun. forced: force was used, and stopKilled: a stop was
+	// killed, since it was last started.
+	closing, forced, stopKilled bool
+	closed                      int64 // when the shutdown will be over
+	// stopFailed: its last stop did not succeed.
+	stopFailed bool
+	// expected: this node was told that it migrates here, and has not stopped it since.
+	expected bool
+	// damaged is the state that a [fragile] service is left in.
+	damaged bool
+	// life counts how often it has ended, and ended is when it last did.
+	life  int
+	ended int64
 	// op is what its agent is doing.
 	op *operation
 }
@@ -70,6 +87,10 @@ type operation struct {
 	began int64
 	begun bool // it has passed the gate
 	over  bool
+	idle  bool // a stop that finds the shutdown begun, and does nothing
+	// then is what waits for its end.
+	then  func()
+	moved bool // a migration whose guest has arrived
 }
 
 // Default durations of operations.
@@ -89,6 +110,7 @@ func (s *sim) readResources(root *cib.Element) error {
 				// A fence device is nothing that two nodes could hurt.
 				r := &resource{name: c.ID(), cloned: shared, shared: shared || c.Get("class") == "stonith", start: defaultStart, stop: defaultStop, downAt: -1}
 				r.address = agents.IsAddress(c.Get("class"), c.Get("provider"), c.Get("type"))
+				r.traits = s.sc.traits[r.name]
 				if m, ok := s.sc.Models[r.name]; ok {
 					r.start, r.stop = m.Start, m.Stop
 				}
@@ -158,14 +180,15 @@ func ordered(group *cib.Element) bool {
 // base is the configured name of a resource's instance.
 func base(name string) string {
 	if i := strings.LastIndexByte(name, ':'); i > 0 {
-		return name[:i]
+		name = name[:i]
 	}
-	return name
+	return original(name)
 }
 
 // instance finds what is true of a resource, or of one copy of a clone, here; nil if it is
 // not known.
 func (n *node) instance(name string) *instance {
+	name = original(name)
 	i := n.res[name]
 	if of := n.res[base(name)]; i == nil && of != nil {
 		i = &instance{n: n, rsc: of.rsc, name: name}
@@ -193,7 +216,12 @@ func (o *operation) begin() {
 		o.x.after(int64(monitorTime), func() { o.finish(lrm.Result{RC: missing(op.Name)}) })
 		return
 	}
-	if old := o.inst.op; old != nil && old != o && !old.over && old.x == o.x && old.exec.Op().Name != "monitor" {
+	if op.Name == lrm.Incoming {
+		o.inst.expected = true
+		o.finish(lrm.Result{})
+		return
+	}
+	if old := o.inst.op; old != nil && old != o && !old.over && old.x == o.x && old.exec.Op().Resource == op.Resource && old.exec.Op().Name != "monitor" {
 		s.fail("I5", "%s of %s begins on %s while %s is under way", op.Name, op.Resource, n.name, old.exec.Op().Name)
 	}
 	if op.Name != "monitor" && op.Name != "notify" {
@@ -207,14 +235,27 @@ func (o *operation) begin() {
 	}
 	if activates(op.Name) {
 		s.checks.starting(o.inst, op.Name)
-		o.inst.released = false
+		o.inst.released, o.inst.forced, o.inst.stopKilled = false, false, false
 	} else if op.TransitionKey == "" && op.Name != "monitor" {
 		s.checks.stopping(o.inst, op.Name)
 	}
 	n.expireFaults()
 	took := o.duration()
+	switch op.Name {
+	case "stop":
+		took = o.stopTakes(took)
+	case "migrate_to":
+		o.migrate(took * 2 / 3)
+	}
 	hangs := n.has(op.Resource, "hangs", op.Name)
 	if limit := int64(op.Timeout); limit > 0 && (hangs || took > limit) {
+		if op.Name == "stop" { // nobody kills it if its daemon is gone
+			o.x.after(limit, func() { o.done(true) })
+			if !hangs {
+				n.machineAfter(took, func() { o.done(false) })
+			}
+			return
+		}
 		n.machineAfter(limit, func() { o.done(true) })
 		return
 	}
@@ -270,36 +311,43 @@ func (o *operation) done(timeout bool) {
 		i.op = nil
 	}
 	r := lrm.Result{Status: lrm.Done}
-	fails := n.has(op.Resource, "fails", op.Name)
+	fails := n.has(op.Resource, "fails", op.Name) || i.damaged && op.Name != "monitor"
 	lies := n.has(op.Resource, "lies", op.Name)
 	switch {
 	case timeout:
 		n.s.checks.broken = true
 		r.RC, r.Status, r.ExitReason = lrm.ErrGeneric, lrm.TimedOut, fmt.Sprintf("%s did not end within %s", op.Name, op.Timeout)
-		if activates(op.Name) && n.r.chance(2) {
-			i.set(true)
-		}
+		o.killed()
 	case op.Name == "monitor":
 		r.RC = i.monitor()
 		switch {
+		case i.rsc.traits.has(statusless):
+			r.Output = "Usage: " + op.Type + " {start|stop}"
 		case lies && r.RC == lrm.NotRunning:
 			r.RC = lrm.NotRunning // it never invents what is not there: two would be active
 		case lies:
 			r.RC = lrm.NotRunning
-			i.rogue = true // nobody knows any more that it is active
+			i.rogue = i.rogue || op.Interval == 0 // a probe is all that finds what the node has not started
 		case fails:
 			r.RC = lrm.ErrGeneric
 		case i.rogue: // a second owner that the lie has caused is excused until one of them stops
 			owners, _ := n.s.checks.owners(i.rsc)
 			i.rogue = len(owners) > 1 && !i.rsc.shared
 		}
-	case fails:
+	case fails, op.Name == "migrate_to" && !o.moved, op.Name == "migrate_from" && !i.active:
 		r.RC = lrm.ErrGeneric
+	case o.idle, op.Name == "start" && i.closing: // neither waits for the shutdown
 	case lies && activates(op.Name): // says that it is active, and is not
 	case lies && op.Name == "stop": // says that it is stopped, and is not
 		i.rogue = i.active
 	default:
 		i.apply(op.Name)
+	}
+	switch op.Name {
+	case "stop":
+		i.checkStop(op, &r)
+	case "migrate_from":
+		i.expected = i.expected && !r.Succeeded()
 	}
 	o.finish(r)
 }
@@ -313,6 +361,9 @@ func (o *operation) finish(r lrm.Result) {
 	x, n := o.x, o.x.n
 	if o.inst != nil && o.inst.op == o {
 		o.inst.op = nil
+	}
+	if o.then != nil {
+		o.then()
 	}
 	ran := n.clk.steady(o.began)
 	x.after(0, func() {
@@ -329,10 +380,20 @@ func (o *operation) cut() {
 	if o.over {
 		return
 	}
-	if o.inst != nil && o.inst.op == o && activates(o.exec.Op().Name) && o.begun && o.x.n.r.chance(2) {
-		o.inst.set(true)
+	if o.inst != nil && o.inst.op == o && o.begun {
+		o.killed()
 	}
 	o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, ExitReason: o.exec.Op().Name + " was killed"})
+}
+
+// killed is what an agent leaves behind that does not come to its end.
+func (o *operation) killed() {
+	switch name := o.exec.Op().Name; {
+	case name == "stop":
+		o.inst.stopKilled = true
+	case activates(name) && name != "migrate_from" && o.x.n.r.chance(2):
+		o.inst.set(true)
+	}
 }
 
 // result takes a result of the local resource manager's core.
@@ -365,23 +426,12 @@ func (d *daemon) result(r lrm.Result) {
 	d.n.daemonAfter(d, 0, func() { d.owner(deliver) })
 }
 
-// monitor is what an honest agent says.
-func (i *instance) monitor() int {
-	switch {
-	case i.promoted:
-		return lrm.RunningPromoted
-	case i.active:
-		return lrm.OK
-	}
-	return lrm.NotRunning
-}
-
 // apply makes an operation's effect true.
 func (i *instance) apply(op string) {
 	switch op {
-	case "start", "migrate_from":
+	case "start":
 		i.set(true)
-	case "stop", "migrate_to":
+	case "stop":
 		i.set(false)
 	case "promote":
 		i.promoted = i.active
@@ -400,37 +450,19 @@ func (i *instance) set(active bool) {
 	}
 	i.active = active
 	if !active {
-		i.promoted, i.rogue = false, false
+		i.promoted, i.rogue, i.stray, i.overdue, i.closing = false, false, false, false, false
+		i.life, i.ended = i.life+1, i.n.s.now
+		if i.forced {
+			i.endStop()
+		}
 	}
 	i.n.s.checks.changed(i)
-}
-
-// takeAway kills the resource here, and an agent that is starting it.
-func (i *instance) takeAway(how string) {
-	if o := i.op; o != nil && o.exec.Op().Name != "stop" {
-		o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, ExitReason: o.exec.Op().Name + " was killed"})
-	}
-	if !i.active || !i.rsc.address && i.n.has(i.name, "fails", "force") {
-		return
-	}
-	i.n.s.tell(i.n, "%s is taken away %s", i.name, how)
-	i.n.s.checks.forcing(i)
-	i.set(false)
-}
-
-// reset is what a loss of power does.
-func (i *instance) reset() {
-	if i.op != nil {
-		i.op.over = true
-		i.op = nil
-	}
-	i.set(false)
 }
 
 // checkCommand notes a command of the DC for invariant I5.
 func (d *daemon) checkCommand(e *controller.Execute) {
 	s, key := d.n.s, e.Op.TransitionKey
-	if d.executed[key] {
+	if d.executed[key] && !e.Op.WithoutLease { // the node repeats its own probes
 		s.fail("I5", "%s executes %s (%s) twice", d.n.name, e.Op.Key(), key)
 	}
 	d.executed[key] = true

@@ -71,6 +71,9 @@ func (a *app) Apply(seq uint64, change []byte) error {
 // Digest implements [agree.App].
 func (a *app) Digest() string { return a.rep.Digest() }
 
+// Awaits implements [agree.Awaiter].
+func (a *app) Awaits(node string) bool { return a.rep.Awaits(node) }
+
 // upTo is the part of the log with numbers up to seq.
 func upTo(log []logged, seq uint64) []logged {
 	for len(log) > 0 && log[len(log)-1].seq > seq {

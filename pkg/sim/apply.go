@@ -2,11 +2,13 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -75,6 +77,17 @@ func (s *sim) apply(e *Step) {
 		s.checks.excuse(e.Resource, e.lasts())
 		n.faults[agentFault{e.Resource, e.Kind, e.Op}] = s.now + int64(e.lasts())
 		n.faulty[e.Resource] = max(n.faulty[e.Resource], s.now+int64(e.lasts()+aftermath))
+	case "enable":
+		n.faults[agentFault{e.Resource, "enabled", ""}] = s.now + int64(e.lasts())
+	case "journal":
+		s.checks.excuse("", e.lasts())
+		n.failJournal(s.now + int64(e.lasts()))
+	case "unmanage":
+		s.during(e, func() { ok = s.manage(e.Resource, false) }, func() { s.manage(e.Resource, true) })
+	case "rename":
+		ok = s.rename(e.Resource)
+	case "recover":
+		ok = s.recoverOn(n)
 	case "device":
 		s.checks.excuse("", e.lasts())
 		s.devices[deviceFault{e.Resource, e.Kind}] = s.now + int64(e.lasts())
@@ -363,6 +376,15 @@ func (s *sim) cleanup(resource string) bool {
 	if n == nil {
 		return false
 	}
+	// The cleanup of a failed stop is the operator's word that what no probe can find has ended.
+	for _, x := range s.nodes {
+		if i := x.res[resource]; (i.stopFailed || i.stopKilled) && i.monitor() == lrm.NotRunning {
+			i.set(false)
+		}
+	}
+	if p := n.primitive(resource); p != nil {
+		resource = p.ID()
+	}
 	n.d.owner(func() { n.d.ctl.Cleanup(n.d.now(), resource, "", "") })
 	return true
 }
@@ -410,6 +432,10 @@ func (s *sim) expect(e *Step) {
 			if n == nil {
 				bad = "no node is the DC"
 			}
+		}
+	case e.Name == "promoted":
+		if !slices.ContainsFunc(s.byName[e.Node].instances(), func(i *instance) bool { return i.rsc.name == e.Resource && i.promoted }) {
+			bad = "it is not"
 		}
 	default: // a resource
 		owners, _ := s.checks.owners(s.rsc[e.Resource])

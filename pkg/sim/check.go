@@ -175,7 +175,7 @@ func (c *checker) starting(i *instance, op string) {
 		if n == i.n || !o.busy() || n.still || op == "migrate_from" {
 			continue
 		}
-		if c.excused(o) || c.unsafe || n.survivesALie(i.rsc) {
+		if c.excused(o) || c.excused(i) || c.unsafe || n.survivesALie(i.rsc) {
 			continue
 		}
 		c.s.fail("I6", "%s begins to start on %s while %s runs it or has it in flight", i.rsc.name, i.n.name, n.name)
@@ -183,7 +183,7 @@ func (c *checker) starting(i *instance, op string) {
 }
 
 // excused reports whether the cluster could not know that it is active there.
-func (c *checker) excused(i *instance) bool { return i.rogue }
+func (c *checker) excused(i *instance) bool { return i.rogue || i.stray || i.overdue }
 
 // owners are the nodes where a resource is active and running: one that is
 // frozen does nothing.

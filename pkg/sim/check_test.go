@@ -46,6 +46,10 @@ func TestEachInvariantIsChecked(t *testing.T) {
 		do               func(t *testing.T, s *sim)
 	}{
 		{"nothing", "", "", at, func(*testing.T, *sim) {}},
+		{"a reset for a service that stops", "needless", "although a proof", at, func(t *testing.T, s *sim) {
+			on, _ := onlyOn(t, s, "db")
+			s.checks.resetting(on, []string{"db"})
+		}},
 		{"a ballot opens with two sets", "I1", "ballot 1/n1 opened with", at, func(t *testing.T, s *sim) {
 			d := s.nodes[1].d
 			s.checks.opened(d, agree.OpenedEvent{Ballot: d.m.Inspect().Installed, Members: []agree.Member{{Name: "n2", Incarnation: d.inc}}})

@@ -64,7 +64,7 @@ func newDaemon(n *node, inc uint64, inherited nodecore.Inheritance) *daemon {
 		return d
 	}
 	d.x = n.newExecutor(d, d.result)
-	d.node = nodecore.New(nodecore.Config{Incarnation: inc, Inherited: inherited, Means: exclusion.Means{Timing: n.timing, Watchdog: n.s.sc.Watchdog, Reset: true},
+	d.node = nodecore.New(nodecore.Config{Incarnation: inc, Inherited: inherited, Means: exclusion.Means{Timing: n.timing, Watchdog: n.s.sc.Watchdog, Reset: !n.s.sc.NoReset},
 		Controller: controller.Config{Self: n.name, UUID: "id-" + n.name, TransitionerID: fmt.Sprintf("%s-%d", n.name, inc), Candidate: n.s.config,
 			Version: "simulated", Stack: "quorate", Secretive: n.s.opts.Plant.Has(PlantNoInFlight)}}, d.app.rep, d)
 	d.ctl, d.edits = d.node.Controller, d.node.Edits
@@ -102,7 +102,7 @@ func (d *daemon) owner(f func()) {
 	if d.owning {
 		return
 	}
-	d.owning = true
+	d.owning, d.n.lastRun = true, d.n.local()
 	for len(d.todo) > 0 && d.n.d == d && d.n.s.stats.Violation == nil {
 		f := d.todo[0]
 		if d.todo = d.todo[1:]; len(d.todo) == 0 {

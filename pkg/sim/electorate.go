@@ -90,7 +90,7 @@ func (s *sim) reconcile() {
 		switch {
 		case n == s.twin:
 		case n.out && votes:
-			n.out = false
+			n.out, n.gone = false, false
 			n.list(best.Voters)
 			s.tell(n, "votes, and is started")
 			n.boot()
@@ -123,7 +123,10 @@ func (n *node) join() {
 	if from == nil {
 		return
 	}
-	n.out = false
+	if n.gone {
+		n.disk.lose()
+	}
+	n.out, n.gone = false, false
 	n.list(from.d.m.Inspect().Voters)
 	n.s.tell(n, "is added: its ha.cf names %v", n.hacf)
 	n.boot()

@@ -94,10 +94,13 @@ func (e Step) String() string {
 	case "device":
 		word(e.Resource)
 		word(e.Kind)
-	case "fail":
+	case "fail", "enable":
 		word(e.Resource)
 		word("on")
 		word(e.Node)
+	case "journal":
+		word(e.Node)
+		word("fails")
 	case "reload":
 		word(e.Node)
 		word("deadtime")
@@ -113,7 +116,9 @@ func (e Step) String() string {
 		word(e.Value)
 	case "expect":
 		word(e.Resource)
-		word(e.Name)
+		if word(e.Name); e.Name == "promoted" {
+			word("on")
+		}
 		word(e.Node)
 		word(e.Value)
 	default:

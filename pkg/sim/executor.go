@@ -1,10 +1,13 @@
 package sim
 
 import (
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // executor is the local resource manager of a daemon or of a guard: its core, with models
@@ -19,7 +22,7 @@ type executor struct {
 }
 
 // newExecutor takes over the journal of the machine, and kills the agents that the
-// executor before it has left.
+// executor before it has left, except stops.
 func (n *node) newExecutor(d *daemon, report func(lrm.Result)) *executor {
 	x := &executor{n: n, d: d, core: lrm.NewCore(defaultActions, report), flight: map[int]*operation{}}
 	for _, l := range n.held() {
@@ -27,8 +30,15 @@ func (n *node) newExecutor(d *daemon, report func(lrm.Result)) *executor {
 	}
 	if old := n.exec; old != nil {
 		for _, id := range sortedCalls(old.flight) {
-			old.flight[id].cut()
+			if o := old.flight[id]; o.begun && o.inst != nil && o.exec.Op().Name == "stop" && !n.s.opts.Plant.Has(plantKillStop) {
+				n.orphans[o.exec.Op().Resource] = o
+			} else {
+				o.cut()
+			}
 		}
+	}
+	if !n.s.opts.Plant.Has(plantNoRecord) {
+		x.core.RecordWith(n.recording)
 	}
 	n.exec = x
 	return x
@@ -42,7 +52,27 @@ func (n *node) held() []lrm.Leftover {
 	if n.exec == nil {
 		return nil
 	}
-	return n.exec.core.Held()
+	held := n.exec.core.Held()
+	if n.recording() != nil {
+		held = slices.DeleteFunc(held, func(l lrm.Leftover) bool { return !slices.Contains(n.recorded, l.Op.Resource) })
+	}
+	return held
+}
+
+var errJournal = errors.New("no space left on device")
+
+// recording says why the journal cannot be written, or is nil.
+func (n *node) recording() error {
+	if n.unwritable > n.s.now {
+		return errJournal
+	}
+	return nil
+}
+
+// failJournal lets writes to the journal fail until a time: it lists nothing new.
+func (n *node) failJournal(until int64) {
+	n.recorded = exclusion.Names(n.held())
+	n.unwritable = max(n.unwritable, until)
 }
 
 // after runs f after a delay, when the executor's process runs.
@@ -89,13 +119,41 @@ func (x *executor) dispatch() {
 	})
 }
 
-// execute begins an operation; what may bring a resource up asks the membership
-// layer first, at this very moment.
+// execute begins an operation, after the stop that an earlier executor has left running.
 func (x *executor) execute(e *lrm.Execution) {
-	n, d := x.n, x.d
+	n := x.n
 	o := &operation{x: x, exec: e, began: n.s.now, inst: n.instance(e.Op().Resource)}
 	x.flight[e.CallID()] = o
-	if !activates(e.Op().Name) {
+	orphan := n.orphans[e.Op().Resource]
+	if orphan == nil || orphan.over || e.Op().Name == lrm.Incoming {
+		o.pass()
+		return
+	}
+	orphan.then = func() {
+		x.after(0, func() {
+			if !o.over {
+				o.pass()
+			}
+		})
+	}
+	if limit := int64(e.Op().Timeout); limit > 0 {
+		x.after(limit, func() {
+			if o.over || orphan.over {
+				return
+			}
+			o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.TimedOut, ExitReason: "the stop that an earlier daemon began has not ended"})
+			if n.s.checks.broken = true; e.Op().Name == "stop" {
+				orphan.cut()
+			}
+		})
+	}
+}
+
+// pass takes an operation through the gate: what may bring a resource up asks the membership
+// layer first, at this very moment.
+func (o *operation) pass() {
+	n, d, e := o.x.n, o.x.d, o.exec
+	if !activates(e.Op().Name) && e.Op().Name != lrm.Incoming {
 		o.begin()
 		return
 	}
@@ -118,25 +176,33 @@ func (x *executor) execute(e *lrm.Execution) {
 	})
 }
 
-// force kills a resource and asks its monitor.
+// observeFor is how long force waits for a file system or a unit to be gone.
+const observeFor = 200 * time.Millisecond
+
+// force takes a resource away, and tells the core what the kernel shows of it then.
 func (x *executor) force(op lrm.Op) {
 	n, i := x.n, x.n.instance(op.Resource)
-	op.Name = "monitor"
-	check, took := lrm.Result{Op: op, RC: lrm.NotRunning, LastRun: n.now(), ExitReason: "its monitor does not find it stopped"}, int64(n.timing.StopBound/200)
-	if i != nil {
-		i.takeAway("by force")
-	}
-	switch {
-	case i == nil || i.rsc.address:
-	case n.has(op.Resource, "hangs", "monitor"):
-		check.RC, check.Status, took = lrm.ErrGeneric, lrm.TimedOut, int64(op.Timeout)
-	case n.has(op.Resource, "fails", "monitor"):
-		check.RC = lrm.ErrGeneric
-	default:
-		check.RC = i.monitor()
-	}
-	x.after(took, func() {
+	check := lrm.Result{Op: op, LastRun: n.now()}
+	answer := func() {
 		x.core.Forced(check, n.now())
 		x.dispatch()
+	}
+	if i == nil {
+		x.after(n.moment(), answer)
+		return
+	}
+	i.takeAway("by force")
+	x.after(n.moment(), func() {
+		if check.Seen = i.observe(&op); n.s.opts.Plant.Has(plantMonitorProof) && i.monitor() == lrm.NotRunning && !i.rsc.address {
+			check.Seen = lrm.UnitEmpty
+		}
+		if check.Seen != lrm.Present {
+			answer()
+			return
+		}
+		x.after(min(int64(observeFor), i.closesIn()), func() {
+			check.Seen = i.observe(&op)
+			answer()
+		})
 	})
 }

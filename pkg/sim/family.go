@@ -299,4 +299,4 @@ var families = append([]family{
 		g.add(Step{At: at, Verb: "delay", Amount: int64(g.span(40, 90)), For: before})
 		g.add(Step{At: at + before, Verb: "isolate", Node: g.member(), For: g.span(150, 400)})
 	}},
-}, serviceFamilies...)
+}, slices.Concat(serviceFamilies, awkwardFamilies)...)

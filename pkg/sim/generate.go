@@ -141,13 +141,15 @@ var kinds = slices.Concat([]kind{
 		g.lasts(e)
 	}},
 	{"cleanup", 2, func(g *generator, e *Step) { e.Verb, e.Resource = "cleanup", g.resource() }},
-}, plannedKinds, serviceKinds)
+}, plannedKinds, serviceKinds, awkwardKinds)
 
 // possible reports whether a cluster has what the fault is about.
 func (k kind) possible(sc *Scenario) bool {
 	switch k.name {
 	case "cut", "oneway", "loss":
 		return len(sc.Nodes) > 1
+	case "recover":
+		return len(sc.Nodes) > 2 && len(sc.Nodes) <= 5
 	case "device":
 		return len(FenceDevices(sc.CIB)) > 0
 	}
@@ -191,6 +193,9 @@ func Vary(sc *Scenario, seed uint64) {
 	}
 	if len(sc.Nodes) <= 5 && r.chance(2) {
 		sc.drawServices(r, 120*time.Second)
+		if !r.chance(4) {
+			sc.drawTraits(r)
+		}
 	}
 }
 
@@ -247,7 +252,7 @@ func (g *generator) fill(use []kind, total int64, every time.Duration) {
 				break
 			}
 		}
-		if (e.Verb == "agent" || e.Verb == "fail" || e.Verb == "cleanup") && e.Resource == "" {
+		if slices.Contains([]string{"agent", "fail", "cleanup", "unmanage", "rename", "enable"}, e.Verb) && e.Resource == "" {
 			continue
 		}
 		if g.moments > 0 && g.r.chance(g.moments) {

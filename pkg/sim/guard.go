@@ -65,16 +65,24 @@ func (n *node) guardLook(late bool) {
 		if g.intervened = g.stop; n.instance(op.Resource) != nil {
 			i := n.instance(op.Resource)
 			i.takeAway("by the guard")
-			i.rogue = i.rogue || late && i.active // only a watchdog could have prevented that
+			i.overdue = i.overdue || late && i.active // only a watchdog could have prevented that
 		}
 	}
 	for _, op := range v.Withdraw {
 		g.watch.Withdrawn(op.Resource)
 	}
 	n.guardAt(v.Next)
-	switch {
-	case len(v.Reset) > 0:
+	if len(v.Reset) > 0 {
 		n.s.checks.resetting(n, v.Reset)
+	}
+	for _, name := range v.Reset {
+		if i := n.instance(name); i != nil && n.s.sc.NoReset {
+			n.s.tell(n, "cannot reset itself for %s", name)
+			i.overdue = i.active || i.expected
+		}
+	}
+	switch {
+	case len(v.Reset) > 0 && !n.s.sc.NoReset:
 		n.reset(fmt.Sprintf("%v cannot be stopped", v.Reset))
 	case n.d != nil && v.Hung:
 		n.s.checks.needs("the guard of %s kills its daemon", n.name)
@@ -129,6 +137,9 @@ func (n *node) inheritance(inPlace bool) (in nodecore.Inheritance) {
 	}
 	if (inPlace || in.Plan != nil) && !n.s.opts.Plant.Has(plantForgetAttributes) {
 		in.Attributes = n.attributes
+	}
+	if nodecore.EvidenceLasts(time.Duration(n.local()-n.lastRun), n.timing.Deadtime) && !n.s.opts.Plant.Has(plantForgetEvidence) {
+		in.Evidence = n.evidence
 	}
 	return in
 }

@@ -79,6 +79,14 @@ func (d *daemon) SendControl(e controller.Send) {
 }
 
 func (d *daemon) Execute(op lrm.Op) {
+	switch p := d.n.s.opts.Plant; {
+	case p.Has(plantNoProbe) && op.WithoutLease:
+		d.result(lrm.Result{Op: op, RC: lrm.NotRunning})
+		return
+	case p.Has(plantNoIncoming) && op.Name == lrm.Incoming:
+		d.result(lrm.Result{Op: op})
+		return
+	}
 	submit := func() {
 		d.checkCommand(&controller.Execute{Op: op})
 		d.x.core.Submit(op, d.now(), nil)
@@ -98,6 +106,7 @@ func (d *daemon) Forget(resource string) { d.x.core.Forget(resource) }
 func (d *daemon) SetLimits(actions int, _ float64) {
 	d.x.core.SetLimit(cmp.Or(actions, defaultActions))
 }
+func (d *daemon) Recording() error     { return d.n.recording() }
 func (d *daemon) Held() []lrm.Leftover { return d.x.core.Held() }
 
 func (d *daemon) StopBy(plan lrm.StopPlan) {
@@ -165,6 +174,3 @@ func (d *daemon) Released(r lrm.Released) {
 	d.n.s.checks.excuse(base(r.Resource), 0)
 	d.n.s.logf(d.n, "%s: %s", r.Resource, r.How)
 }
-
-// Recording finds no fault: the journal of a simulated machine is in memory.
-func (d *daemon) Recording() error { return nil }

@@ -17,7 +17,7 @@ func (c *checker) noteStep(e *Step) {
 	switch e.Verb {
 	case "expect":
 		return
-	case "edit", "standby", "online", "maintenance", "restart", "reload", "twin", "cleanup":
+	case "edit", "standby", "online", "maintenance", "restart", "reload", "twin", "cleanup", "unmanage":
 		c.lastStep = s.now
 		return
 	case "stop", "shutdown":
@@ -33,8 +33,13 @@ func (c *checker) noteStep(e *Step) {
 			!slices.ContainsFunc(s.nodes, func(n *node) bool { return e.lasts() > n.timing.Deadtime*7/10 }) {
 			return
 		}
-	case "agent", "fail":
+	case "agent", "fail", "journal", "rename":
 		c.broken = true
+	case "crash", "set":
+		if e.For == 0 && (e.Verb == "crash" || e.Name == "stonith-action") { // the cluster gets over it
+			c.faultUntil = max(c.faultUntil, s.now+int64(aftermath))
+			return
+		}
 	}
 	c.faultUntil = max(c.faultUntil, s.now+int64(e.lasts()+aftermath))
 }
@@ -63,6 +68,7 @@ func (c *checker) fencing(target *node) {
 // stopping checks a stop or demotion that no DC has asked for.
 func (c *checker) stopping(i *instance, op string) {
 	c.excuse(i.rsc.name, i.rsc.stop)
+	c.kept(i)
 	if c.stoppedUntil < c.s.now {
 		c.needs("%s begins a %s of %s by itself", i.n.name, op, i.name)
 	}
@@ -74,7 +80,8 @@ func (c *checker) forcing(i *instance) {
 		return
 	}
 	c.needs("%s is killed on %s", i.name, i.n.name)
-	if p := i.n.guard.plan; p != nil && p.Terms.Mode == exclusion.ByDevice && !i.rogue {
+	c.kept(i)
+	if p := i.n.guard.plan; p != nil && p.Terms.Mode == exclusion.ByDevice && !c.excused(i) {
 		c.s.fail("needless", "%s is killed on %s, although a device can fence that node", i.name, i.n.name)
 	}
 	if i.rsc.everywhere && !i.rsc.promotable {
@@ -82,11 +89,42 @@ func (c *checker) forcing(i *instance) {
 	}
 }
 
-// resetting checks that force was not enough, or that no monitor could show it.
-func (c *checker) resetting(n *node, resources []string) {
-	if !slices.ContainsFunc(resources, func(name string) bool { return n.faulty[base(name)] > c.s.now }) {
-		c.s.fail("needless", "%s resets itself for %v, although force would have been enough", n.name, resources)
+// kept checks that a node does not by itself stop what a resource needs that it keeps running.
+func (c *checker) kept(needed *instance) {
+	n := needed.n
+	if n.guard.plan == nil || !needed.active {
+		return
 	}
+	for _, l := range n.held() {
+		i := n.instance(l.Op.Resource)
+		if i == nil || !i.active || i.op != nil || !n.guard.plan.Resources[l.Op.Resource].Unmanaged || !n.guard.plan.Times(&l.Op, l.Promoted).Keep {
+			continue
+		}
+		for r := c.s.rsc[i.rsc.after]; r != nil; r = c.s.rsc[r.after] {
+			if r == needed.rsc {
+				c.s.fail("kept", "%s stops %s, which the unmanaged %s needs", n.name, needed.name, i.name)
+			}
+		}
+	}
+}
+
+// resetting checks that no proof of a release could arrive by the deadline.
+func (c *checker) resetting(n *node, resources []string) {
+	if !slices.ContainsFunc(resources, func(name string) bool { i := n.instance(name); return i != nil && i.unprovable() }) {
+		c.s.fail("needless", "%s resets itself for %v, although a proof of their release could have arrived", n.name, resources)
+	}
+}
+
+// unprovable reports whether nothing that the node could do would show by now that it is stopped.
+func (i *instance) unprovable() bool {
+	n, t := i.n, i.rsc.traits
+	switch {
+	case n.faulty[i.rsc.name] > n.s.now, i.expected:
+		return true
+	case t.has(detached|filesystem) && (i.active || n.s.now-i.ended < int64(n.timing.StopBound/10)):
+		return true // force does not shorten its end, and a proof takes a moment
+	}
+	return i.stopKilled && !i.rsc.address && !t.has(filesystem|unit)
 }
 
 // promoted checks that a clone that may have one promoted instance has no more (I7).
@@ -96,7 +134,7 @@ func (c *checker) promoted(r *resource) {
 	}
 	var on []*node
 	for _, n := range c.s.nodes {
-		if !n.still && !n.spectre && slices.ContainsFunc(n.instances(), func(i *instance) bool { return i.rsc == r && i.promoted && !i.rogue }) {
+		if !n.still && !n.spectre && slices.ContainsFunc(n.instances(), func(i *instance) bool { return i.rsc == r && i.promoted && !c.excused(i) }) {
 			on = append(on, n)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
@@ -31,19 +32,28 @@ type node struct {
 	faulty map[string]int64 // until when a fault of an agent may have consequences, by resource
 	guard  *guard
 	exec   *executor // the newest; its core stands for the journal
-	timing agree.Timing
+	// orphans are the stops that executors have left running, by the id of the resource.
+	orphans map[string]*operation
+	// unwritable is until when writes to the journal fail, and recorded what it listed before.
+	unwritable int64
+	recorded   []string
+	timing     agree.Timing
 	// attributes are those of its last daemon.
 	attributes nodecore.Attributes
-	d          *daemon        // nil when none runs
-	life       int            // counts the daemons
-	absent     bool           // shall stay down until told otherwise
-	newest     uint64         // the highest incarnation it ever had
-	hacf       []string       // the voters that its ha.cf names
-	votes      map[string]int // their votes there, nil: those of the scenario
-	arbiter    bool           // it votes and runs nothing
-	out        bool           // it is no part of the cluster: not added yet, or removed
-	stopped    bool           // its daemon was stopped on request
-	spectre    bool           // a fence device said that it is off, and it lives on apart from the others
+	// evidence is what that one knew of lost nodes, and lastRun when it last ran, by the node's clock.
+	evidence *fencing.History
+	lastRun  int64
+	d        *daemon        // nil when none runs
+	life     int            // counts the daemons
+	absent   bool           // shall stay down until told otherwise
+	newest   uint64         // the highest incarnation it ever had
+	hacf     []string       // the voters that its ha.cf names
+	votes    map[string]int // their votes there, nil: those of the scenario
+	arbiter  bool           // it votes and runs nothing
+	out      bool           // it is no part of the cluster: not added yet, or removed
+	gone     bool           // a recovery has taken it out
+	stopped  bool           // its daemon was stopped on request
+	spectre  bool           // a fence device said that it is off, and it lives on apart from the others
 }
 
 // local is what its clock shows.
@@ -105,6 +115,9 @@ func (n *node) boot() {
 	n.up, n.absent = true, false
 	n.power++
 	n.s.tell(n, "boots")
+	if !n.out {
+		n.autostart()
+	}
 	n.startDaemon()
 }
 
@@ -119,7 +132,8 @@ func (n *node) crash() {
 	n.d = nil
 	n.life++
 	n.frozen, n.hung, n.still = 0, 0, false
-	n.guard, n.exec = &guard{}, nil
+	clear(n.orphans)
+	n.guard, n.exec, n.recorded, n.evidence = &guard{}, nil, nil, nil
 	for _, i := range n.instances() {
 		i.reset()
 	}
@@ -146,7 +160,7 @@ func (n *node) kill(why string) {
 	}
 	n.s.tell(n, "%s%s", why, n.holding())
 	if n.d.node != nil {
-		n.attributes = n.d.node.Attributes()
+		n.attributes, n.evidence = n.d.node.Attributes(), n.d.node.Evidence()
 	}
 	n.d = nil
 	n.life++
@@ -226,9 +240,10 @@ func (n *node) runDaemon(inPlace bool) {
 		return
 	}
 	s.lives++
-	d := newDaemon(n, n.disk.nextLife(), n.inheritance(inPlace))
+	inherited := n.inheritance(inPlace)
+	d := newDaemon(n, n.disk.nextLife(), inherited)
 	m, err := agree.New(agree.Config{Self: n.name, Nodes: n.hacf, Weights: n.weights(), Arbiters: s.sc.Arbiters, Incarnation: d.inc, Disk: n.disk.id,
-		Quorum: s.quorum, Timing: n.timing, Machine: uint32(n.id<<20 + n.power), Seed: s.opts.Seed + uint64(n.id)<<32 + s.lives, Plant: s.plant()}, n.disk.st, d.app, n.local())
+		Quorum: s.quorum, Timing: n.timing, Machine: uint32(n.id<<20 + n.power), Resumed: inherited.Evidence != nil, Seed: s.opts.Seed + uint64(n.id)<<32 + s.lives, Plant: s.plant()}, n.disk.st, d.app, n.local())
 	if err != nil {
 		s.fail("start", "%s cannot start from its own disk: %v", n.name, err)
 		return

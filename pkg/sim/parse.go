@@ -135,6 +135,9 @@ func (p *parser) statement(w []string) error {
 	case "watchdog":
 		sc.Watchdog = true
 		return none(w[1:])
+	case "noreset":
+		sc.NoReset = true
+		return none(w[1:])
 	case "services":
 		return p.services(w)
 	case "seed":
@@ -154,7 +157,7 @@ func (p *parser) statement(w []string) error {
 	case "at":
 		return p.step(w)
 	}
-	return fmt.Errorf("%q is not known; a line begins with nodes, keepalive, deadtime, initdead, quorum, arbiter, spare, votes, views, sessions, steady, seed, watchdog, cib, services, resources, resource, at, settle or end", w[0])
+	return fmt.Errorf("%q is not known; a line begins with nodes, keepalive, deadtime, initdead, quorum, arbiter, spare, votes, views, sessions, steady, seed, watchdog, noreset, cib, services, resources, resource, at, settle or end", w[0])
 }
 
 func (p *parser) nodes(w []string) error {
@@ -279,8 +282,11 @@ func (p *parser) resources(w []string) error {
 }
 
 func (p *parser) resource(w []string) error {
+	if len(w) > 3 && w[2] == "is" {
+		return p.traits(w)
+	}
 	if len(w) < 4 || len(w)%2 != 0 {
-		return errors.New("resource: write \"resource NAME start DURATION stop DURATION\"")
+		return errors.New("resource: write \"resource NAME start DURATION stop DURATION\" or \"resource NAME is TRAIT\"")
 	}
 	m := Model{Start: defaultStart, Stop: defaultStop}
 	for i := 2; i < len(w); i += 2 {
@@ -324,6 +330,9 @@ func (p *parser) finish() error {
 	sc := p.sc
 	if !p.ends {
 		return errors.New("the last line is missing: \"settle at DURATION\" repairs everything then and checks that the cluster recovers, \"end at DURATION\" just ends")
+	}
+	if sc.NoReset && sc.Watchdog {
+		return errors.New("noreset: a node with a watchdog can reset itself")
 	}
 	for i := range sc.Steps {
 		if e := &sc.Steps[i]; e.At > sc.Length {

@@ -73,7 +73,7 @@ func (p *parser) upon(e *Step, w []string) ([]string, error) {
 
 func (p *parser) verb(e *Step, w []string) (err error) {
 	switch e.Verb {
-	case "crash", "boot", "kill", "start", "stop", "standby", "online", "confirm", "edit", "isolate", "add", "remove", "restart", "maintenance", "twin":
+	case "crash", "boot", "kill", "start", "stop", "standby", "online", "confirm", "edit", "isolate", "add", "remove", "restart", "maintenance", "twin", "recover":
 		return p.node(&e.Node, w, 1)
 	case "propose":
 		return p.propose(e, w)
@@ -131,19 +131,27 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 		return p.agent(e, w)
 	case "device":
 		return p.device(e, w)
-	case "fail":
+	case "journal":
+		if len(w) != 2 || w[1] != "fails" {
+			return errors.New("write \"journal NODE fails\"")
+		}
+		return p.node(&e.Node, w[:1], 1)
+	case "fail", "enable":
 		if len(w) != 3 || w[1] != "on" {
-			return errors.New("write \"fail RESOURCE on NODE\"")
+			return fmt.Errorf("write \"%s RESOURCE on NODE\"", e.Verb)
 		}
 		if err := p.primitive(&e.Resource, w[0]); err != nil {
 			return err
 		}
 		return p.node(&e.Node, w[2:], 1)
-	case "cleanup":
+	case "cleanup", "unmanage", "rename":
 		if len(w) != 1 {
 			return errors.New("name one resource")
 		}
-		return p.primitive(&e.Resource, w[0])
+		if err = p.primitive(&e.Resource, w[0]); err == nil && e.Verb == "rename" {
+			err = renamable(p.sc.CIB, w[0])
+		}
+		return err
 	case "set":
 		if len(w) != 2 {
 			return errors.New("write \"set OPTION VALUE\"")
@@ -159,7 +167,7 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 // verbs of steps.
 var verbs = []string{"crash", "boot", "kill", "start", "stop", "freeze", "hang", "cut", "isolate", "mend", "loss", "duplicate",
 	"delay", "disk", "clock", "agent", "device", "fail", "standby", "online", "set", "edit", "cleanup", "confirm", "add", "remove", "votes", "propose", "expect",
-	"restart", "reload", "maintenance", "shutdown", "outage", "twin"}
+	"restart", "reload", "maintenance", "shutdown", "outage", "twin", "journal", "enable", "unmanage", "rename", "recover"}
 
 func (p *parser) node(to *string, w []string, want int) error {
 	if len(w) != want {
@@ -310,7 +318,7 @@ func (p *parser) device(e *Step, w []string) error {
 }
 
 // expect reads what is expected: whole; quorum NODE; no-quorum NODE; dc NODE;
-// RESOURCE on NODE, somewhere or nowhere.
+// RESOURCE on NODE, promoted on NODE, somewhere or nowhere.
 func (p *parser) expect(e *Step, w []string) error {
 	if e.For > 0 {
 		return errors.New("it looks at one moment, and has no \"for\"")
@@ -336,6 +344,9 @@ func (p *parser) expect(e *Step, w []string) error {
 	case len(w) == 3 && w[1] == "on":
 		e.Name = "on"
 		return p.node(&e.Node, w[2:], 1)
+	case len(w) == 4 && w[1] == "promoted" && w[2] == "on":
+		e.Name = "promoted"
+		return p.node(&e.Node, w[3:], 1)
 	}
 	return fmt.Errorf("write \"%s on NODE\", \"%s somewhere\" or \"%s nowhere\"", w[0], w[0], w[0])
 }

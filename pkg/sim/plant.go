@@ -47,6 +47,18 @@ const (
 	plantNoVoting
 	// plantForgetAttributes: a restart loses the transient attributes.
 	plantForgetAttributes
+	// plantMonitorProof: after force, a monitor that says "not running" proves the release.
+	plantMonitorProof
+	// plantKillStop: the successor of a daemon kills its stops, and believes the next one.
+	plantKillStop
+	// plantNoRecord: a resource starts although the journal cannot be written.
+	plantNoRecord
+	// plantNoIncoming: the target of a migration does not hold the resource beforehand.
+	plantNoIncoming
+	// plantNoProbe: a node without a lease does not look for what runs on it.
+	plantNoProbe
+	// plantForgetEvidence: a restart loses what is known of lost nodes.
+	plantForgetEvidence
 )
 
 // Has reports whether a fault of this package is planted.
@@ -80,6 +92,12 @@ var plants = map[string]Plant{
 	"onebound":       {bits: plantOneBound},
 	"novoting":       {bits: plantNoVoting},
 	"forgetattrs":    {bits: plantForgetAttributes},
+	"monitorproof":   {bits: plantMonitorProof},
+	"killstop":       {bits: plantKillStop},
+	"norecord":       {bits: plantNoRecord},
+	"noincoming":     {bits: plantNoIncoming},
+	"noprobe":        {bits: plantNoProbe},
+	"forgetevidence": {bits: plantForgetEvidence},
 	"owntimers":      {Agree: agree.PlantOwnTimers},
 	"newestname":     {Agree: agree.PlantNewestName},
 	"noguard":        {bits: PlantNoGuard},

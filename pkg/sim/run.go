@@ -51,6 +51,7 @@ func (s *sim) play() {
 			}
 		})
 	}
+	s.checks.watchAgreement("", 0)
 	s.run(int64(sc.Length))
 	if sc.Settle && !sc.RandomViews && !sc.DirectedViews && s.stats.Violation == nil && !s.stats.Stopped {
 		s.settle()
@@ -143,9 +144,9 @@ func (s *sim) repair() {
 	for _, n := range s.nodes {
 		clear(n.faults)
 		n.fill(false)
-		n.disk.slow, n.disk.torn = 0, 0
+		n.disk.slow, n.disk.torn, n.unwritable = 0, 0, 0
 		for _, i := range n.instances() {
-			if i.rogue {
+			if i.damaged = false; i.rogue || i.stray && n.out { // a removed machine is the operator's
 				i.set(false)
 			}
 			if o := i.op; o != nil && !o.over && o.exec.Op().Timeout == 0 {
@@ -185,7 +186,7 @@ func (s *sim) tidy(tries int) {
 			return
 		}
 		refused := false
-		for _, op := range s.undo() {
+		for _, op := range s.undo(n) {
 			s.change(n, op, func(code int) {
 				if code == cli.ExitTimeout && !refused {
 					refused = true
@@ -202,8 +203,13 @@ func (s *sim) tidy(tries int) {
 	})
 }
 
-// undo returns the changes that take back those of the scenario.
-func (s *sim) undo() (ops []cib.Op) {
+// undo returns the changes, to be made through a node, that take back those of the scenario.
+func (s *sim) undo(n *node) (ops []cib.Op) {
+	for _, name := range s.order {
+		if slices.ContainsFunc(s.sc.Steps, func(e Step) bool { return e.Verb == "unmanage" && e.Resource == name }) && n.primitive(name) != nil {
+			ops = append(ops, managed(n.primitive(name), true))
+		}
+	}
 	for _, x := range s.nodes {
 		if x != s.twin {
 			ops = append(ops, standbyOff(x))

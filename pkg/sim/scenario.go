@@ -45,7 +45,10 @@ type Scenario struct {
 	StartDelay time.Duration
 	// Watchdog gives every node one.
 	Watchdog bool
-	services string // the line that has made the configuration, or ""
+	// NoReset denies the nodes sysrq, as in a container.
+	NoReset  bool
+	traits   map[string]traits // by resource
+	services string            // the line that has made the configuration, or ""
 	// Models are how long operations of resources take, where not the usual.
 	Models map[string]Model
 	// Sticky tells that the configuration has no wishes about nodes: a healthy
@@ -200,6 +203,9 @@ func (sc *Scenario) String() string {
 	if sc.Watchdog {
 		fmt.Fprintln(&b, "watchdog")
 	}
+	if sc.NoReset {
+		fmt.Fprintln(&b, "noreset")
+	}
 	if sc.services != "" && sc.Resources == 0 {
 		fmt.Fprintln(&b, sc.services)
 	}
@@ -209,6 +215,9 @@ func (sc *Scenario) String() string {
 	for _, name := range sortedNames(sc.Models) {
 		m := sc.Models[name]
 		fmt.Fprintf(&b, "resource %s start %s stop %s\n", name, seconds(m.Start), seconds(m.Stop))
+		if t := sc.traits[name]; t != 0 {
+			fmt.Fprintf(&b, "resource %s is %v\n", name, t)
+		}
 	}
 	for _, e := range sc.Steps {
 		fmt.Fprintln(&b, e)

@@ -63,14 +63,39 @@ func (sc *Scenario) setServices(fencing, policy string, release time.Duration) {
 	sc.services = fmt.Sprintf("services fencing %s policy %s release-timeout %s", fencing, policy, seconds(release))
 }
 
+// guest is the primitive that migrates.
+const guest = "vm"
+
+// addGuest adds it to servicesCIB, with the release-timeout of the database.
+func (sc *Scenario) addGuest() {
+	config := sc.CIB.First("configuration")
+	all := config.First("resources")
+	if all.First("primitive").ID() == guest {
+		return
+	}
+	release := all.First("clone").First("meta_attributes").All("nvpair")[1].WithAttr("id", "vm-release")
+	vm := cib.New("primitive", "id", guest, "class", "ocf", "provider", "heartbeat", "type", "Dummy").WithChildren(
+		cib.New("meta_attributes", "id", "vm-meta").WithChildren(release, cib.New("nvpair", "id", "vm-migrate", "name", "allow-migrate", "value", "true")),
+		cib.New("operations").WithChild(cib.New("op", "id", "vm-monitor", "name", "monitor", "interval", "60s")))
+	sc.CIB = sc.CIB.WithReplaced(config, config.WithReplaced(all, all.WithChildren(append([]*cib.Element{vm}, all.Children...)...)))
+	sc.services += " guest"
+}
+
 // services reads the line that [Scenario.setServices] makes.
 func (p *parser) services(w []string) error {
+	hasGuest := w[len(w)-1] == "guest"
+	if hasGuest {
+		w = w[:len(w)-1]
+	}
 	if len(w) != 7 || w[1] != "fencing" || !slices.Contains(fencings, w[2]) || w[3] != "policy" || !slices.Contains(policies, w[4]) || w[5] != "release-timeout" {
-		return fmt.Errorf("services: write \"services fencing %s policy %s release-timeout DURATION\"", strings.Join(fencings, "|"), strings.Join(policies, "|"))
+		return fmt.Errorf("services: write \"services fencing %s policy %s release-timeout DURATION [guest]\"", strings.Join(fencings, "|"), strings.Join(policies, "|"))
 	}
 	release, err := p.duration(w, 6)
 	if err == nil {
 		p.sc.setServices(w[2], w[4], max(0, release))
+	}
+	if err == nil && hasGuest {
+		p.sc.addGuest()
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -211,7 +212,8 @@ func (s *shrinker) plainCluster() {
 		func(c *Scenario) bool { was := c.Loose; c.Loose = false; return was },
 		func(c *Scenario) bool { was := c.Steady; c.Steady = true; return !was },
 		func(c *Scenario) bool { was := len(c.Weights) > 0; c.Weights = nil; return was },
-		func(c *Scenario) bool { was := len(c.Models) > 0; c.Models = nil; return was },
+		func(c *Scenario) bool { was := len(c.Models) > 0; c.Models, c.traits = nil, nil; return was },
+		func(c *Scenario) bool { was := c.NoReset; c.NoReset = false; return was },
 		func(c *Scenario) bool { was := c.StartDelay > 0; c.SetResources(max(1, c.Resources), 0); return was },
 		func(c *Scenario) bool {
 			was := c.CIBFile == "" && c.Resources != 1 && !slices.ContainsFunc(c.Steps, func(e Step) bool { return e.Resource != "" })
@@ -222,6 +224,12 @@ func (s *shrinker) plainCluster() {
 		if c := s.with(s.best.Steps); !s.over() && f(c) {
 			s.keep(c)
 		}
+	}
+	for _, name := range sortedNames(s.best.traits) {
+		c := s.with(s.best.Steps)
+		c.traits = maps.Clone(c.traits)
+		delete(c.traits, name)
+		s.keep(c)
 	}
 }
 

@@ -33,11 +33,12 @@ type sim struct {
 	// armed are the steps that wait for a moment.
 	armed []*Step
 	// quiet: all faults are over.
-	quiet  bool
-	lives  uint64
-	disks  int
-	checks checker
-	stats  Result
+	quiet   bool
+	lives   uint64
+	disks   int
+	renames int
+	checks  checker
+	stats   Result
 }
 
 // Options say how a scenario is run.
@@ -68,7 +69,7 @@ func newSim(sc *Scenario, o Options) (*sim, error) {
 	if s.quorum, err = agree.NewQuorum(sc.quorumPlugins()...); err != nil {
 		return nil, fmt.Errorf("scenario: %w", err)
 	}
-	s.config = string(cib.PrintCompact(sc.CIB))
+	s.config = string(cib.PrintCompact(sc.configuration()))
 	if err := s.readResources(sc.CIB); err != nil {
 		return nil, err
 	}
@@ -79,7 +80,7 @@ func newSim(sc *Scenario, o Options) (*sim, error) {
 	s.net.init(s, len(names))
 	s.checks.init(s)
 	for i, name := range names {
-		n := &node{s: s, id: i, name: name, r: newRNG(o.Seed, 2, uint64(i)), res: map[string]*instance{}, faults: map[agentFault]int64{}, faulty: map[string]int64{}, guard: &guard{}, timing: s.timing}
+		n := &node{s: s, id: i, name: name, r: newRNG(o.Seed, 2, uint64(i)), res: map[string]*instance{}, faults: map[agentFault]int64{}, faulty: map[string]int64{}, orphans: map[string]*operation{}, guard: &guard{}, timing: s.timing}
 		n.clk = clock{offset: n.r.below(1e15), ppm: n.r.between(-4000, 4000)}
 		n.disk = disk{n: n, id: s.newDisk()}
 		for _, name := range s.order {

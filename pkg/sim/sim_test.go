@@ -140,7 +140,7 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 // The runs of the hunt without any plant are clean.
 func TestSwarmIsClean(t *testing.T) {
 	kinds := map[string]bool{}
-	for seed := *seedFlag; seed < *seedFlag+uint64(max(12, *runsFlag)); seed++ {
+	for seed := *seedFlag; seed < *seedFlag+uint64(max(50, *runsFlag)); seed++ {
 		sc, err := Swarm(seed)
 		if err != nil {
 			t.Fatal(err)
@@ -149,7 +149,9 @@ func TestSwarmIsClean(t *testing.T) {
 			kinds[e.Verb+" "+e.Kind] = true
 			kinds["upon "+e.Upon] = true
 		}
-		isClean(t, sc, seed)
+		if seed < *seedFlag+uint64(max(12, *runsFlag)) { // the others only show what is drawn
+			isClean(t, sc, seed)
+		}
 	}
 	for _, want := range []string{"crash ", "cut ", "disk torn", "disk lost", "clock jump", "agent hangs", "votes ", "upon sync", "upon write", "edit "} {
 		if !kinds[want] {

@@ -46,6 +46,9 @@ func Swarm(seed uint64) (*Scenario, error) {
 	for _, name := range primitives(sc.CIB) {
 		sc.Models[name] = Model{Start: long, Stop: d / 8}
 	}
+	if t := []traits{early, early | detached, filesystem, unit, 0, 0, 0, 0}[newRNG(seed, 23).below(8)]; t != 0 {
+		sc.setTraits(primitives(sc.CIB)[0], t)
+	}
 	sc.Length = d * time.Duration(r.between(60, 200))
 	sc.Settle = r.chance(8)
 	every := d / 2 << r.below(4)

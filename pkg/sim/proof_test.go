@@ -1,0 +1,84 @@
+package sim
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Each scenario holds; its first line says what. Where the simulator can plant the bug that a
+// scenario is about, it violates an invariant with it.
+func TestReleaseOnlyOnProof(t *testing.T) {
+	bugs := map[string]string{
+		"init-script": "monitorproof", "flushing": "monitorproof", "no-status": "monitorproof", "killed-stop": "killstop",
+		"migration": "noincoming", "migration-target": "noincoming", "full-run": "norecord", "started-at-boot": "noprobe",
+		"survivor": "forgetevidence",
+	}
+	files, err := filepath.Glob("testdata/proof/*.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		name := strings.TrimSuffix(filepath.Base(file), ".txt")
+		bug := bugs[name]
+		delete(bugs, name)
+		t.Run(name, func(t *testing.T) {
+			sc, err := Load(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			play(t, sc.String(), 1)
+			if bug == "" {
+				return
+			}
+			if r, err := Run(sc, Options{Seed: 1, Plant: plants[bug]}); err != nil || r.Violation == nil {
+				t.Errorf("it also holds with the planted bug %s: %v", bug, err)
+			}
+		})
+	}
+	if len(bugs) > 0 {
+		t.Errorf("no scenarios for %v", bugs)
+	}
+}
+
+func TestResetOnlyWithoutProof(t *testing.T) {
+	for _, c := range []struct {
+		service string
+		resets  bool
+	}{
+		{"db start 1s stop 40s\nresource db is early", false},
+		{"db start 1s stop 40s\nresource db is unit early", false},
+		{"db start 1s stop 2s\nresource db is detached early", false},
+		{"db start 1s stop 40s\nresource db is detached", true},
+		{"fs start 1s stop 1s\nresource fs is filesystem", false},
+		{"fs start 1s stop 40s\nresource fs is filesystem", true},
+	} {
+		sc, err := Parse([]byte("steady\nservices fencing off policy stop release-timeout 0s\nresource "+c.service+"\nat 60s isolate n1\nat 90s expect db somewhere\nend at 2m"), "x", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resets := false
+		r, err := Run(sc, Options{Seed: 1, Tell: func(line string) { resets = resets || strings.Contains(line, "resets itself") }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Violation != nil || resets != c.resets {
+			t.Errorf("%q: reset %t, violation %v", c.service, resets, r.Violation)
+		}
+	}
+}
+
+func TestAwkwardStatementsAreChecked(t *testing.T) {
+	for script, says := range map[string]string{
+		"resource db is slow":          `"slow" is none of early, detached`,
+		"resource db is unit detached": "of no other kind",
+		"noreset\nwatchdog":            "can reset itself",
+		"at 1s journal n1":             "journal NODE fails",
+		"at 1s enable db":              "enable RESOURCE on NODE",
+		"services fencing off policy stop release-timeout 0s\nat 1s rename cache": "cache is in a clone",
+	} {
+		if _, err := Parse([]byte(script+"\nend at 1m"), "x", nil); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%q: %v, want %q", script, err, says)
+		}
+	}
+}
