@@ -36,7 +36,7 @@ func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 // execute carries an operation out and returns its result; call id, queue time
 // and history are the caller's.
 func (l *LRM) execute(ctx context.Context, t *task) Result {
-	op := &t.op
+	op := new(t.op) // what asks for the traits outlives this execution, and the task may go on as a stop
 	r := Result{Op: *op, CallID: t.callID, LastRun: time.Now()}
 	if err := checkNames(op); err != nil {
 		return failed(r, ErrConfigured, err.Error())
