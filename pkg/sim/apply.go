@@ -93,7 +93,7 @@ func (s *sim) apply(e *Step) {
 		s.devices[deviceFault{e.Resource, e.Kind}] = s.now + int64(e.lasts())
 	case "fail":
 		i := n.res[e.Resource]
-		if ok = i.active && !n.still; ok {
+		if ok = i.active && !n.still && !i.rsc.traits.has(statusless); ok { // nothing could notice the death of that one
 			s.checks.excuse(e.Resource, 0)
 			i.set(false)
 		}
