@@ -163,7 +163,7 @@ func (c *checker) gated(d *daemon, op *lrm.Op, in ccm.Instance) {
 // starting checks I6: nobody else runs it or is about to.
 func (c *checker) starting(i *instance, op string) {
 	c.s.logf(i.n, "%s of %s begins", op, i.name)
-	if p := i.n.res[i.rsc.after]; p != nil && p.released && !p.active {
+	if p := i.n.res[i.rsc.after]; p != nil && p.released && !p.active && !p.takenAsActive() {
 		c.s.fail("order", "%s begins to start on %s, where %s, which it needs, was stopped at the end of the lease", i.rsc.name, i.n.name, p.rsc.name)
 		return
 	}
@@ -180,6 +180,13 @@ func (c *checker) starting(i *instance, op string) {
 		}
 		c.s.fail("I6", "%s begins to start on %s while %s runs it or has it in flight", i.rsc.name, i.n.name, n.name)
 	}
+}
+
+// takenAsActive reports whether a resource is unmanaged and its probe has failed. The policy
+// engine may neither stop it nor rule out that it runs.
+func (i *instance) takenAsActive() bool {
+	n := i.n
+	return n.d != nil && n.d.doubtful[i.rsc.name] && n.guard.plan != nil && n.guard.plan.Resources[i.rsc.name].Unmanaged
 }
 
 // excused reports whether the cluster could not know that it is active there.
