@@ -186,7 +186,11 @@ func (c *checker) starting(i *instance, op string) {
 // engine may neither stop it nor rule out that it runs.
 func (i *instance) takenAsActive() bool {
 	n := i.n
-	return n.d != nil && n.d.doubtful[i.rsc.name] && n.guard.plan != nil && n.guard.plan.Resources[i.rsc.name].Unmanaged
+	if n.d == nil || n.guard.plan == nil {
+		return false
+	}
+	id := n.primitive(i.rsc.name).ID() // it may have been renamed
+	return (n.d.doubtful[id] || n.d.doubtful[i.rsc.name]) && n.guard.plan.Resources[id].Unmanaged
 }
 
 // excused reports whether the cluster could not know that it is active there.
