@@ -43,7 +43,7 @@ func (m *Machine) Unproven(node string) exclusion.Terms {
 	if m.dc != nil && !m.dc.gate.expired.IsZero() {
 		expiredFor = m.now.Sub(cmp.Or(m.dc.gate.since[node], m.dc.gate.expired))
 	}
-	rest.Mode, rest.Holds = t.Mode, maps.Clone(t.Holds)
+	rest.Mode, rest.Holds, rest.ByStop = t.Mode, maps.Clone(t.Holds), t.ByStop
 	maps.DeleteFunc(rest.Holds, func(_ string, hold time.Duration) bool {
 		// Each half of a pair has quorum, so "ignore" changes nothing there.
 		return exclusion.Passed(hold, expiredFor) || hold == exclusion.Ignored && m.view.Apart
@@ -150,7 +150,7 @@ func (m *Machine) relax(g *pengine.Graph) {
 		}
 		id := configuredName(a.Primitive.ID)
 		a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(input int) bool {
-			return modes[input] == exclusion.ByDeadline || modes[input] == exclusion.ByDevice && m.rules.Resources[id].Address
+			return modes[input] == exclusion.ByDeadline || modes[input] == exclusion.ByDevice && m.rules.Resources[id].Plain()
 		})
 	}
 }

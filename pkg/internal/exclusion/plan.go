@@ -34,7 +34,7 @@ type Plan struct {
 
 // Plan returns the plan of a node that has these terms in force.
 func (r *Rules) Plan(s Situation, t Terms) *Plan {
-	p := &Plan{Terms: Terms{Mode: t.Mode, Holds: t.Holds}, Resources: r.Resources, Requires: r.Requires, KeepShared: r.Keeps(s) != 0, Demote: r.Policy == "demote",
+	p := &Plan{Terms: Terms{Mode: t.Mode, Holds: t.Holds, ByStop: t.ByStop}, Resources: r.Resources, Requires: r.Requires, KeepShared: r.Keeps(s) != 0, Demote: r.Policy == "demote",
 		Maintenance: s.Maintenance, Bound: s.Timing.StopBound, Patience: s.Timing.Deadtime + s.Timing.Beat - s.Timing.Lease, Grace: s.Timing.Slack() / 2}
 	if s.Watchdog {
 		p.Watchdog = s.Timing.Watchdog
@@ -61,8 +61,8 @@ const (
 func (p *Plan) Times(op *lrm.Op, promoted bool) Times {
 	address := agents.IsAddress(op.Class, op.Provider, op.Type)
 	t := p.times(Base(op.Resource), address, promoted)
-	if address && t.Deadline > 0 && !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
-		// Only its stop can prove the release, and others wait no longer than for any address.
+	if t.Address && t.Deadline > 0 && !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
+		// Only its stop can prove the release, but the terms do not make others wait longer for it.
 		t.Address, t.Begin, t.Force = false, 0, forceTime(t.Deadline)
 	}
 	return t
@@ -75,6 +75,7 @@ func forceTime(deadline time.Duration) time.Duration {
 }
 
 func (p *Plan) times(id string, address, promoted bool) Times {
+	address = address && !p.Terms.ByStop[id]
 	rule, hold := p.Resources[id], p.Terms.Hold(id, address)
 	t := Times{Address: address, Demote: p.Demote && rule.Shared && rule.Demote > 0}
 	if address || p.Terms.Mode == ByDevice {

@@ -19,6 +19,8 @@ import (
 // Rule is what the configuration says about one primitive.
 type Rule struct {
 	Address bool `json:"address,omitempty"`
+	// ByStop: it is an address whose parameters make it more than that, so only its stop releases it.
+	ByStop bool `json:"by_stop,omitempty"`
 	// Shared: no other node could take it over unless it is promoted. That is true of
 	// fence devices, and of anonymous clones that may run on every node.
 	Shared bool `json:"shared,omitempty"`
@@ -38,6 +40,9 @@ type Rule struct {
 // Exclusive reports whether another node could take the resource over in this role.
 func (r Rule) Exclusive(promoted bool) bool { return !r.Shared || promoted && r.Demote > 0 }
 
+// Plain reports whether the resource is an address that the kernel can prove to be gone.
+func (r Rule) Plain() bool { return r.Address && !r.ByStop }
+
 // Rules are what a configuration says about the resources of one node.
 type Rules struct {
 	Policy string
@@ -53,7 +58,7 @@ type Rules struct {
 	// Requires are the primitives that must be active while one is, and With those that it
 	// has a mandatory colocation with.
 	Requires, With map[string][]string
-	// Varied tells that some resource is unmanaged or has a release-timeout.
+	// Varied tells that some resource is unmanaged, is [Rule.ByStop] or has a release-timeout.
 	Varied bool
 	// Problems are sentences about values that cannot be used.
 	Problems []string
@@ -91,11 +96,11 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	if v := res.Option("stonith-watchdog-timeout"); !strings.HasPrefix(v, "-") { // negative: derive it
 		r.Release = r.timeout("stonith-watchdog-timeout", v)
 	}
-	nodes := len(res.Nodes())
+	nodes, here := len(res.Nodes()), res.FindNode(node)
 	for _, top := range res.Top() {
 		everywhere := top.Kind() == pengine.Clone && !top.Unique() && len(top.Children()) >= nodes
 		for _, p := range primitives(top) {
-			r.add(p, everywhere)
+			r.add(p, here, everywhere)
 		}
 	}
 	r.eachNeeded(func(string) bool { return true }, func(id string) {
@@ -136,15 +141,18 @@ func primitives(x pengine.Resource) (out []pengine.Resource) {
 	return out
 }
 
-func (r *Rules) add(p pengine.Resource, everywhere bool) {
+func (r *Rules) add(p pengine.Resource, here pengine.Node, everywhere bool) {
 	id := p.XMLID()
 	rule := Rule{Address: agents.IsAddress(p.Class(), p.Provider(), p.Type()), Unmanaged: !p.Managed(), Stop: p.Timeout("stop"),
 		Release: r.timeout(ReleaseTimeout+" of "+id, p.Meta()[ReleaseTimeout])}
 	rule.Shared = everywhere && !rule.Address || p.Class() == "stonith"
+	if top := p.Outermost(); rule.Address {
+		rule.ByStop = top.Kind() == pengine.Clone && top.Unique() || !agents.Understood(p.Class(), p.Provider(), p.Type(), p.Params(here))
+	}
 	if p.Outermost().Promotable() {
 		rule.Demote = cmp.Or(p.Timeout("demote"), defaultTimeout)
 	}
-	r.Resources[id], r.Varied = rule, r.Varied || rule.Unmanaged || rule.Release > 0
+	r.Resources[id], r.Varied = rule, r.Varied || rule.Unmanaged || rule.ByStop || rule.Release > 0
 	if rule.Unmanaged {
 		r.unmanaged = append(r.unmanaged, id)
 	}

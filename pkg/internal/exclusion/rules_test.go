@@ -86,7 +86,8 @@ func TestStricterSatisfiesBoth(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	holds, modes := []time.Duration{0, time.Second, time.Minute, Unbounded, Ignored, Kept}, []Mode{"", ByDevice, ByDeadline}
 	draw := func() Terms {
-		return Terms{Mode: modes[rng.IntN(len(modes))], Holds: map[string]time.Duration{exclusive()[rng.IntN(2)]: holds[rng.IntN(len(holds))]}}
+		return Terms{Mode: modes[rng.IntN(len(modes))], Holds: map[string]time.Duration{exclusive()[rng.IntN(2)]: holds[rng.IntN(len(holds))]},
+			ByStop: []map[string]bool{nil, {"fs": true}, {"fs": true, "web": true}}[rng.IntN(3)]}
 	}
 	for range 2000 {
 		a, b, id, address := draw(), draw(), exclusive()[rng.IntN(3)], rng.IntN(2) == 0

@@ -42,6 +42,8 @@ type Terms struct {
 	Mode Mode `json:"mode,omitempty"`
 	// Holds are the primitives that may stay beyond the takeover time, and for how long.
 	Holds map[string]time.Duration `json:"holds,omitempty"`
+	// ByStop are the addresses that count as services, because only their stop releases them.
+	ByStop map[string]bool `json:"-"`
 
 	// Leaving: the node is shutting down. Left: its stops are done.
 	Leaving bool `json:"leaving,omitempty"`
@@ -59,21 +61,21 @@ type Terms struct {
 
 // Same reports whether two terms say the same, whenever they were made.
 func (t Terms) Same(o Terms) bool {
-	return t.Mode == o.Mode && maps.Equal(t.Holds, o.Holds) && t.Leaving == o.Leaving && t.Left == o.Left &&
+	return t.Mode == o.Mode && maps.Equal(t.Holds, o.Holds) && maps.Equal(t.ByStop, o.ByStop) && t.Leaving == o.Leaving && t.Left == o.Left &&
 		t.Unhurried == o.Unhurried && t.Ready == o.Ready && t.Unguarded == o.Unguarded && slices.Equal(t.Warnings, o.Warnings)
 }
 
 // Binding reports whether a takeover depends on the terms.
 func (t Terms) Binding() bool { return t.Mode != "" || len(t.Holds) > 0 }
 
-// Hold is how long beyond the takeover time a primitive may stay. An address has no hold
+// Hold is how long beyond the takeover time a primitive may stay. A plain address has no hold
 // unless it keeps running.
 func (t Terms) Hold(id string, address bool) time.Duration {
 	hold := t.Holds[id]
 	switch {
 	case hold > Unbounded:
 		return hold
-	case address:
+	case address && !t.ByStop[id]:
 		return 0
 	case t.Mode == ByDevice:
 		return Unbounded
@@ -103,7 +105,21 @@ func Stricter(a, b Terms) Terms {
 			}
 		}
 	}
+	for _, ids := range []map[string]bool{a.ByStop, b.ByStop} {
+		for id := range ids {
+			if min(a.Hold(id, true), b.Hold(id, true)) > 0 || a.ByStop[id] && b.ByStop[id] {
+				out.markByStop(id)
+			}
+		}
+	}
 	return out
+}
+
+func (t *Terms) markByStop(id string) {
+	if t.ByStop == nil {
+		t.ByStop = map[string]bool{}
+	}
+	t.ByStop[id] = true
 }
 
 // Passed reports whether a hold is over when the lease of its node has been proven

@@ -62,12 +62,16 @@ func (r *Rules) Want(s Situation, held func() []string) Terms {
 	t.Holds = map[string]time.Duration{}
 	needed := r.KeptFor(s)
 	for _, id := range ids {
-		switch rule := r.Resources[id]; {
+		rule := r.Resources[id]
+		if rule.ByStop {
+			t.markByStop(id)
+		}
+		switch {
 		case rule.Unmanaged, needed[id]:
 			t.Holds[id] = Kept
 		case keeps != 0:
 			t.Holds[id] = keeps
-		case rule.Address || s.Mixed || t.Mode == ByDevice:
+		case rule.Plain() || s.Mixed || t.Mode == ByDevice:
 		case unenforced:
 			t.Holds[id] = Unbounded
 		case times[id] > s.Timing.StopBound:
@@ -105,7 +109,7 @@ func (r *Rules) releaseTimes(s Situation, ids []string) map[string]time.Duration
 		}
 	}
 	for _, id := range ids {
-		if rule := r.Resources[id]; !rule.Address {
+		if rule := r.Resources[id]; !rule.Plain() {
 			raise(id, max(least, cmp.Or(rule.Release, r.Release, s.Release)))
 		}
 	}

@@ -110,6 +110,9 @@ func (n *Node) withSearch(t exclusion.Terms) exclusion.Terms {
 		}
 	}
 	maps.Copy(holds, t.Holds)
-	want.Holds = holds
+	byStop := map[string]bool{}
+	maps.Copy(byStop, want.ByStop)
+	maps.Copy(byStop, t.ByStop)
+	want.Holds, want.ByStop = holds, byStop
 	return want
 }

@@ -32,7 +32,7 @@ func (n *Node) noteReach(r *lrm.Result) {
 	case r.Refused || op.Interval > 0:
 	case op.Name == "stop" && r.Succeeded():
 		delete(n.unreachable, id)
-	case op.Unreachable && op.Name != "stop", exclusion.OutOfReach(op.Class, op.Provider, op.Type) && r.Succeeded():
+	case op.Unreachable && op.Name != "stop", r.Succeeded() && (exclusion.OutOfReach(op.Class, op.Provider, op.Type) || n.rules.Resources[id].ByStop):
 		n.unreachable[id] = true
 	}
 }
@@ -107,7 +107,7 @@ func (n *Node) warnings() (out []string) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.slowStops)) {
 		rule, known := n.rules.Resources[id]
-		if !known || rule.Address || len(out) >= maxWarnings {
+		if !known || rule.Plain() || len(out) >= maxWarnings {
 			continue
 		}
 		if took, allowed := n.slowStops[id], n.planFor(id).Allows(id); allowed > 0 && took > allowed {
