@@ -109,8 +109,8 @@ func (s *sim) readResources(root *cib.Element) error {
 			case "primitive":
 				// A fence device is nothing that two nodes could hurt.
 				r := &resource{name: c.ID(), cloned: shared, shared: shared || c.Get("class") == "stonith", start: defaultStart, stop: defaultStop, downAt: -1}
-				r.address = agents.IsAddress(c.Get("class"), c.Get("provider"), c.Get("type"))
 				r.traits = s.sc.traits[r.name]
+				r.address = agents.IsAddress(c.Get("class"), c.Get("provider"), c.Get("type")) && !r.traits.has(scripted)
 				if m, ok := s.sc.Models[r.name]; ok {
 					r.start, r.stop = m.Start, m.Stop
 				}

@@ -24,6 +24,9 @@ func (sc *Scenario) drawTraits(r *rng) {
 		sc.Models[guest] = Model{sc.Models["db"].Start, sc.Models["replica"].Stop}
 		pick(guest, 0, detached, detached, detached|early)
 	}
+	if pick("db-ip", 0, 0, scripted, scripted|detached); sc.traits["db-ip"] != 0 {
+		sc.Models["db-ip"] = Model{sc.Models["db-ip"].Start, sc.Models["cache"].Stop}
+	}
 }
 
 // service draws a primitive that runs on one node and has a monitor to find it, or is "".

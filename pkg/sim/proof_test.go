@@ -52,6 +52,7 @@ func TestResetOnlyWithoutProof(t *testing.T) {
 		{"db start 1s stop 40s\nresource db is detached", true},
 		{"fs start 1s stop 1s\nresource fs is filesystem", false},
 		{"fs start 1s stop 40s\nresource fs is filesystem", true},
+		{"db-ip start 1s stop 40s\nresource db-ip is scripted detached", true},
 	} {
 		sc, err := Parse([]byte("steady\nservices fencing off policy stop release-timeout 0s\nresource "+c.service+"\nat 60s isolate n1\nat 90s expect db somewhere\nend at 2m"), "x", nil)
 		if err != nil {

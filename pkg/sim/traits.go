@@ -28,10 +28,12 @@ const (
 	// fragile: after a loss of power in the promoted role, its monitor says "failed promoted"
 	// and it can be neither demoted nor stopped until the faults are over.
 	fragile
+	// scripted: an address with a stop script, which makes it a service that only its stop releases.
+	scripted
 )
 
 // traitNames are in the order of the bits.
-var traitNames = []string{"early", "detached", "filesystem", "unit", "statusless", "fragile"}
+var traitNames = []string{"early", "detached", "filesystem", "unit", "statusless", "fragile", "scripted"}
 
 func (t traits) has(any traits) bool { return t&any != 0 }
 
@@ -84,6 +86,9 @@ func (sc *Scenario) configuration() *cib.Element {
 			return p.WithAttr("class", "heartbeat").WithoutAttr("provider").WithAttr("type", p.ID())
 		case t.has(filesystem):
 			return p.WithAttr("class", "ocf").WithAttr("provider", "heartbeat").WithAttr("type", "Filesystem")
+		case t.has(scripted):
+			return p.WithChild(cib.New("instance_attributes", "id", p.ID()+"-script").
+				WithChild(cib.New("nvpair", "id", p.ID()+"-script-stop", "name", "local_stop_script", "value", "/bin/true")))
 		case t.has(unit):
 			return p.WithAttr("class", "systemd").WithoutAttr("provider").WithAttr("type", p.ID())
 		}
