@@ -150,6 +150,9 @@ func (c *Core) Held() (out []Leftover) {
 	for _, name := range c.active.names() {
 		a, t := c.active.m[name], c.current(name)
 		l := Leftover{Op: a.op, Active: true, Promoted: a.promoted, InFlight: t != nil && changesState(&t.op)}
+		if l.InFlight {
+			l.Op.Name = t.op.Name
+		}
 		if it := c.seq.item(name); it == nil || !it.withdrawn || l.InFlight && t.op.Name == "start" {
 			out = append(out, l)
 		}

@@ -66,6 +66,8 @@ type instance struct {
 	ended int64
 	// op is what its agent is doing.
 	op *operation
+	// stops are all that have begun and may be under way: after a rename, one for each name.
+	stops []*operation
 }
 
 // busy reports whether the resource is active here, or may be about to.
@@ -231,6 +233,7 @@ func (o *operation) begin() {
 	case activates(op.Name):
 		s.upon("start", n)
 	case op.Name == "stop":
+		o.inst.stops = append(slices.DeleteFunc(o.inst.stops, func(old *operation) bool { return old.over }), o)
 		s.upon("stop", n)
 	}
 	if activates(op.Name) {

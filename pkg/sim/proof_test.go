@@ -42,19 +42,27 @@ func TestReleaseOnlyOnProof(t *testing.T) {
 }
 
 func TestResetOnlyWithoutProof(t *testing.T) {
+	const (
+		lost    = "\nat 60s isolate n1\nat 90s expect db somewhere"
+		slowDB  = "db start 20s stop 40s\nresource db is detached"
+		address = "db-ip start 1s stop 40s\nresource db-ip is scripted detached"
+	)
 	for _, c := range []struct {
 		service string
 		resets  bool
 	}{
-		{"db start 1s stop 40s\nresource db is early", false},
-		{"db start 1s stop 40s\nresource db is unit early", false},
-		{"db start 1s stop 2s\nresource db is detached early", false},
-		{"db start 1s stop 40s\nresource db is detached", true},
-		{"fs start 1s stop 1s\nresource fs is filesystem", false},
-		{"fs start 1s stop 40s\nresource fs is filesystem", true},
-		{"db-ip start 1s stop 40s\nresource db-ip is scripted detached", true},
+		{"db start 1s stop 40s\nresource db is early" + lost, false},
+		{"db start 1s stop 40s\nresource db is unit early" + lost, false},
+		{"db start 1s stop 2s\nresource db is detached early" + lost, false},
+		{"db start 1s stop 40s\nresource db is detached" + lost, true},
+		{"fs start 1s stop 1s\nresource fs is filesystem" + lost, false},
+		{"fs start 1s stop 40s\nresource fs is filesystem" + lost, true},
+		{address + lost, true},
+		{address + "\nservices fencing device policy stop release-timeout 0s" + lost, false},
+		{slowDB + "\nat 60s standby n1\nat 65s kill n1 for 1s\nat 119s expect db somewhere", false},
+		{slowDB + "\nat 8s kill n1 for 1s\nat 119s expect db somewhere", false},
 	} {
-		sc, err := Parse([]byte("steady\nservices fencing off policy stop release-timeout 0s\nresource "+c.service+"\nat 60s isolate n1\nat 90s expect db somewhere\nend at 2m"), "x", nil)
+		sc, err := Parse([]byte("steady\nservices fencing off policy stop release-timeout 0s\nresource "+c.service+"\nend at 2m"), "x", nil)
 		if err != nil {
 			t.Fatal(err)
 		}

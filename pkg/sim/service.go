@@ -109,8 +109,10 @@ func (i *instance) takeAway(how string) {
 
 // endStop lets a stop that is under way notice that the service is gone.
 func (i *instance) endStop() {
-	if o := i.op; o != nil && o.exec.Op().Name == "stop" && !i.n.has(i.name, "hangs", "stop") {
-		i.n.machineAfter(i.n.moment(), func() { o.done(false) })
+	for _, o := range i.stops {
+		if !o.over && !i.n.has(i.name, "hangs", "stop") {
+			i.n.machineAfter(i.n.moment(), func() { o.done(false) })
+		}
 	}
 }
 
@@ -135,6 +137,7 @@ func (i *instance) reset() {
 		i.op.over = true
 		i.op = nil
 	}
+	i.stops = nil
 	if i.promoted && i.rsc.traits.has(fragile) && !i.n.s.quiet {
 		i.damaged, i.n.s.checks.broken = true, true
 		i.n.faulty[i.rsc.name] = int64(i.n.s.sc.Length + aftermath)
