@@ -67,14 +67,18 @@ func (s *sim) needsAdmin() string {
 }
 
 // putBack is what the administrator does then: the disks that were lost and are
-// recorded come back, each as it was.
+// recorded come back, each as it was. A disk that the newest state records stays in its machine.
 func (s *sim) putBack() {
 	recorded := map[string]bool{}
+	var newest agree.Inspection
 	for _, n := range s.nodes {
 		if n.d == nil {
 			continue
 		}
 		x := n.d.m.Inspect()
+		if newest.Stamped.Less(x.Stamped) {
+			newest = x
+		}
 		for _, v := range []agree.Voters{x.Voters, x.Prior} {
 			for _, voter := range v {
 				recorded[voter.Disk] = true
@@ -83,7 +87,7 @@ func (s *sim) putBack() {
 	}
 	for _, n := range s.nodes {
 		for _, old := range n.lost {
-			if !n.out && recorded[old.id] && old.id != n.disk.id {
+			if !n.out && recorded[old.id] && old.id != n.disk.id && newest.Voters[n.name].Disk != n.disk.id {
 				n.crash()
 				n.disk = old
 				s.tell(n, "its lost disk is put back: promised %v, state %v", old.st.Promised, old.st.Stamped)
