@@ -95,6 +95,11 @@ func (m *Machine) joinRequest(offered []byte) *message {
 		req.Timeouts[key] = (o.Timeout + o.StartDelay).Milliseconds()
 	}
 	m.report(req, slices.Sorted(maps.Keys(all)), offered)
+	// Without the attribute the policy engine takes a leaving node for one that has not joined yet.
+	// It would not probe there, and could promote a second instance.
+	if m.leaving && m.attrs["shutdown"] == "" {
+		m.attrs["shutdown"] = itoa64(m.now.Unix())
+	}
 	for k, v := range m.attrs {
 		req.Attrs[k] = ptr(m.calendar.toDC(k, v))
 	}

@@ -40,6 +40,9 @@ func (m *Machine) noteRole(r *lrm.Result) {
 	}
 }
 
+// InheritsPromoted tells that an earlier daemon has left a resource that may be promoted.
+func (m *Machine) InheritsPromoted(resource string) { m.promoted[resource] = true }
+
 // crashedAttribute marks the promotion of an instance that was only ever found failed in that
 // role, as a former primary is when its node returns from a crash.
 const crashedAttribute = "quorate-crashed"

@@ -81,6 +81,9 @@ func (n *Node) reportUnprobed() {
 	})
 	for _, l := range n.host.Held() {
 		rule, known := n.rules.Resources[exclusion.Base(l.Op.Resource)]
+		if l.Promoted && rule.Demote > 0 { // its stop may fail before any probe
+			n.Controller.InheritsPromoted(l.Op.Resource)
+		}
 		if known && !rule.Removed && !restricted || l.Op.Class == "stonith" || l.Op.Incoming {
 			continue
 		}
