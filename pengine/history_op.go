@@ -127,6 +127,10 @@ func (s *scheduler) pendingOp(r *resource, n *node, h *opEntry) {
 		setActive(r)
 	case tPromote:
 		r.role = rolePromoted
+	case tMigrateFrom:
+		if n.state.Get(UnreleasedAttribute) != "" {
+			setActive(r)
+		}
 	case tMigrateTo:
 		if n.unclean {
 			// What a pending migration left on its target must be stopped.

@@ -111,7 +111,7 @@ func (l *lister) lists(r *resource) bool { return r.listed() || l.o.Detail && r.
 // shows reports whether the options want a resource of the top level.
 func (l *lister) shows(r *resource) bool {
 	switch {
-	case !l.matches(r), !l.o.Inactive && !r.active(false):
+	case !l.matches(r), !l.o.Inactive && l.inactive(r):
 		return false
 	case l.o.OnlyInactive && r.variant == primitiveVariant:
 		return !r.active(false)

@@ -176,7 +176,7 @@ func (l *lister) group(g *resource, indent string) bool {
 		if l.o.Resource == nil || g.parent != nil || l.named(m) {
 			counted = append(counted, m)
 		}
-		off := !l.o.Inactive && !m.active(false)
+		off := !l.o.Inactive && l.inactive(m)
 		if off {
 			inactive++
 		}
@@ -277,6 +277,8 @@ func (s *scheduler) primitiveLine(r *resource, name string, n *node, where bool)
 		if role > roleUnpromoted {
 			b.WriteString(" " + role.String())
 		}
+	} else if on := s.unknownNodes(r); on != nil {
+		b.WriteString(" " + roleUnknown.String() + " (may run on " + strings.Join(on, ", ") + ")")
 	} else {
 		st := pendingStates[r.pendingTask]
 		if st == "" || !s.opts.ShowPending {
@@ -437,7 +439,7 @@ func (l *lister) clone(r *resource, indent string) bool {
 		full := false
 		switch {
 		case r.is(rUnique):
-			full = l.o.Inactive || partly || c.variant == primitiveVariant
+			full = l.o.Inactive || !s.inactive(c) || c.variant == primitiveVariant
 		case l.o.Detail:
 			full = true
 		case !partly && c.is(rOrphan) && (!s.opts.ShowPending || c.pendingTask == "" || c.pendingTask == tMonitor):
@@ -490,6 +492,9 @@ func (l *lister) clone(r *resource, indent string) bool {
 	} else {
 		list("Started", started)
 	}
+	if !r.is(rUnique) && !l.o.Detail {
+		list(roleUnknown.String(), s.unknownNodes(r))
+	}
 	if r.is(rUnique) || r.cloneMax <= active || !l.o.Inactive || l.o.Detail {
 		return true
 	}
@@ -505,7 +510,7 @@ func (l *lister) clone(r *resource, indent string) bool {
 	var order []string
 	for _, n := range s.nodes {
 		// Without candidates (asymmetric cluster) those that answered count.
-		if !r.allowed[n.idx].present && !(known && r.known[n.idx]) || slices.Contains(r.running, n) {
+		if !r.allowed[n.idx].present && !(known && r.known[n.idx]) || slices.Contains(r.running, n) || s.mayRunOn(r, n) {
 			continue
 		}
 		label := name

@@ -115,6 +115,8 @@ func (s *scheduler) primitiveXML(r *resource) *cib.Element {
 	role := r.displayRole().String()
 	if st := pendingStates[r.pendingTask]; st != "" && s.opts.ShowPending {
 		role = st
+	} else if s.unknownNodes(r) != nil {
+		role = roleUnknown.String()
 	}
 	e := cib.New("resource", "id", r.displayName(), "resource_agent", agent, "role", role)
 	if t, ok := r.meta["target-role"]; ok {

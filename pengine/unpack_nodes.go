@@ -180,7 +180,8 @@ func (s *scheduler) historyCounts(n *node) bool {
 }
 
 // UnreleasedAttribute marks the state of a lost node that may still run what its history
-// lists. Unless it has left in order, it is unclean even without fencing.
+// lists. Unless it has left in order, it is unclean even without fencing. On an entry of that
+// history without operations, it says that nobody knows whether the node runs the resource.
 const UnreleasedAttribute = "quorate-unreleased"
 
 func (s *scheduler) unpackNodeState(e *cib.Element) {

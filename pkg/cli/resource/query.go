@@ -76,8 +76,18 @@ func (c *call) locate(context.Context) error {
 			c.t.Item("node", "resource %s is running on: %s%s", c.id, p.node, role)
 		}
 	}
-	if len(found) == 0 && !c.t.Structured() && !c.t.Quiet {
-		c.t.Say("resource %s is NOT running", c.id)
+	// Scripts take each node of the list for one that runs it, so these stay out of it.
+	var unknown []string
+	for _, r := range c.meant() {
+		unknown = append(unknown, r.UnknownOn()...)
+	}
+	if !c.t.Structured() && !c.t.Quiet {
+		for _, node := range slices.Compact(slices.Sorted(slices.Values(unknown))) {
+			c.t.Say("resource %s may be running on: %s", c.id, node)
+		}
+		if len(found)+len(unknown) == 0 {
+			c.t.Say("resource %s is NOT running", c.id)
+		}
 	}
 	c.t.Add(list)
 	return nil
@@ -89,16 +99,19 @@ type place struct {
 	promoted bool
 }
 
-// places are the nodes of the resource; the id of what an anonymous clone copies
-// means all its instances.
-func (c *call) places() (out []place) {
-	of := []pengine.Resource{c.rsc}
+// meant is the resource; the id of what an anonymous clone copies means all its instances.
+func (c *call) meant() []pengine.Resource {
 	// Of a cloned group that is where any member of an instance runs.
 	if top := c.rsc.Outermost(); top != c.rsc && top.Kind() == pengine.Clone && !top.Unique() &&
 		c.id != c.rsc.ID() && c.id == c.rsc.HistoryID() {
-		of = top.Children()
+		return top.Children()
 	}
-	for _, r := range slices.Backward(of) {
+	return []pengine.Resource{c.rsc}
+}
+
+// places are the nodes of the resource.
+func (c *call) places() (out []place) {
+	for _, r := range slices.Backward(c.meant()) {
 		out = append(out, placesOf(r)...)
 	}
 	return out

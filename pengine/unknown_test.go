@@ -1,0 +1,51 @@
+package pengine
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+)
+
+func TestUnknownResourcesAreListed(t *testing.T) {
+	const agent = ` class="ocf" provider="test" type="x"`
+	meta := func(name, value string) string {
+		return `<meta_attributes id="m-` + name + `"><nvpair id="v-` + name + `" name="` + name + `" value="` + value + `"/></meta_attributes>`
+	}
+	entries := ""
+	for _, id := range []string{"member", "off", "unique", "grouped"} {
+		entries += `<lrm_resource id="` + id + `" ` + UnreleasedAttribute + `="true"/>`
+	}
+	root, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes><resources>
+<group id="g"><primitive id="member"`+agent+`/><primitive id="released"`+agent+`/></group>
+<primitive id="off"`+agent+`>`+meta("target-role", "Stopped")+`</primitive>
+<clone id="u">`+meta("globally-unique", "true")+`<primitive id="unique"`+agent+`/></clone>
+<clone id="c"><group id="cg"><primitive id="grouped"`+agent+`/></group></clone>
+</resources><constraints/></configuration><status>
+<node_state id="1" uname="n1" in_ccm="false" crmd="offline" join="down" expected="member" `+UnreleasedAttribute+`="true">
+<lrm id="1"><lrm_resources>`+entries+`</lrm_resources></lrm></node_state></status></cib>`), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := Schedule(root, time.Unix(1_000_000, 0), Options{StatusOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, inactive := range []bool{false, true} {
+		var b strings.Builder
+		res.ResourceList(&b, ListOptions{Inactive: inactive})
+		for line, want := range map[string]bool{
+			"member\t(ocf:test:x):\t Unknown (may run on n1)\n":   true,
+			"unique:0\t(ocf:test:x):\t Unknown (may run on n1)\n": true,
+			"Unknown: [ n1 ]\n":                         true,
+			"Stopped: [ n1 ]\n":                         false,
+			"released\t(ocf:test:x):\t Stopped\n":       inactive,
+			"off\t(ocf:test:x):\t Stopped (disabled)\n": inactive,
+		} {
+			if strings.Contains(b.String(), line) != want {
+				t.Errorf("with inactive ones: %t; want %q: %t\n%s", inactive, line, want, &b)
+			}
+		}
+	}
+}
