@@ -26,7 +26,7 @@ const (
 	// Blocked: the cluster cannot recover it without help.
 	Blocked   ResourceState = "blocked"
 	Unmanaged ResourceState = "unmanaged"
-	// Unknown: this node has no quorum and cannot tell.
+	// Unknown: this node has no quorum and cannot tell, or only a lost node may run it.
 	Unknown ResourceState = "unknown"
 )
 
@@ -46,6 +46,9 @@ type Resource struct {
 	Nodes      []string       `json:"nodes"`
 	Promoted   []string       `json:"promoted,omitempty"`
 	FailCounts map[string]int `json:"fail_counts,omitempty"`
+	// Unreleased are the lost nodes that may still run it, and UnreleasedPromoted those that may have it promoted.
+	Unreleased         []string `json:"unreleased,omitempty"`
+	UnreleasedPromoted []string `json:"unreleased_promoted,omitempty"`
 }
 
 // Within reports whether the resource is the named one or part of it.
@@ -59,6 +62,12 @@ func (r Resource) Summary() string {
 	}
 	if len(r.Promoted) > 0 {
 		text += "; promoted on " + strings.Join(r.Promoted, ", ")
+	}
+	if len(r.Unreleased) > 0 {
+		text += "; may still run on " + strings.Join(r.Unreleased, ", ")
+	}
+	if len(r.UnreleasedPromoted) > 0 {
+		text += "; may be promoted on " + strings.Join(r.UnreleasedPromoted, ", ")
 	}
 	return text
 }
@@ -100,8 +109,11 @@ func Describe(instances []pengine.Resource) Resource {
 	for _, r := range instances {
 		nodes := onlineNodes(r)
 		out.Nodes = append(out.Nodes, nodes...)
+		lost := lostNodes(r)
+		out.Unreleased = append(out.Unreleased, lost...)
 		if r.Promoted() {
 			out.Promoted = append(out.Promoted, nodes...)
+			out.UnreleasedPromoted = append(out.UnreleasedPromoted, lost...)
 		}
 		if s := instanceState(r, len(nodes)); slices.Index(precedence, s) > slices.Index(precedence, out.State) {
 			out.State = s
@@ -109,8 +121,24 @@ func Describe(instances []pengine.Resource) Resource {
 	}
 	slices.Sort(out.Nodes)
 	slices.Sort(out.Promoted)
-	out.Nodes = slices.Compact(out.Nodes)
+	slices.Sort(out.Unreleased)
+	slices.Sort(out.UnreleasedPromoted)
+	out.Nodes, out.Unreleased = slices.Compact(out.Nodes), slices.Compact(out.Unreleased)
+	if out.State == Stopped && len(out.Unreleased) > 0 {
+		out.State = Unknown
+	}
 	return out
+}
+
+// lostNodes are the nodes that are not online and may still run an instance.
+func lostNodes(r pengine.Resource) []string {
+	names := r.UnknownOn()
+	for _, n := range r.Running() {
+		if !n.Online() && r.ActiveOn(n) {
+			names = append(names, n.Name())
+		}
+	}
+	return names
 }
 
 func onlineNodes(r pengine.Resource) (names []string) {
@@ -184,7 +212,7 @@ func (a *assessment) disableDependents() {
 		for _, id := range append([]string{queue[0].ID}, queue[0].Parents...) {
 			for _, dependent := range dependents[id] {
 				for _, r := range parts[dependent] {
-					if r.State == Stopped {
+					if r.State == Stopped || r.State == Unknown {
 						r.State, queue = Disabled, append(queue, r)
 					}
 				}
@@ -233,7 +261,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 	switch r.State {
 	case Disabled:
 		return
-	case Stopped, Failed, Blocked:
+	case Stopped, Unknown, Failed, Blocked:
 		text, remedy := r.ID+" is "+r.Summary(), retry
 		// A failure where it is still active is the one that matters.
 		if own := slices.DeleteFunc(slices.Clone(failures), func(f Failure) bool { return !slices.Contains(r.Nodes, f.Node) }); len(own) > 0 {
