@@ -3,6 +3,7 @@ package controller
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
@@ -68,24 +69,46 @@ func (m *Machine) recallLost() {
 		n := m.dc.nodes[node]
 		n.last = map[string]*cib.Element{}
 		for _, rsc := range resourcesOf(status[node]) {
-			if n.last[rsc.ID()] = rsc; mayBeActive(rsc) {
-				n.unreleased = append(n.unreleased, rsc)
-			}
+			n.last[rsc.ID()] = rsc
 		}
-		n.unreleased = append(n.unreleased, m.heldWithoutHistory(n)...)
+		n.unreleased = unreleasedOf(status[node])
+		if m.rules != nil {
+			m.addHeld(n)
+			m.addUntold(n, status)
+		}
 		n.dirty()
 	}
 }
 
-// heldWithoutHistory stands in for the history of what only the terms of a lost node tell of: its
-// start had no result yet, or this daemon has started since.
-func (m *Machine) heldWithoutHistory(n *nodeStatus) (out []*cib.Element) {
-	holds := maps.Clone(m.terms[n.uname].Holds)
-	for _, rsc := range n.unreleased {
-		delete(holds, configuredName(rsc.ID()))
+// unreleasedOf returns what a node may still run, given its last state. That includes what was
+// migrating to it, which no operation there has to show.
+func unreleasedOf(state *cib.Element) []*cib.Element {
+	out := slices.DeleteFunc(slices.Clone(resourcesOf(state)), func(rsc *cib.Element) bool { return !mayBeActive(rsc) && !isUnknown(rsc) })
+	for _, nv := range state.Path("transient_attributes", "instance_attributes").All("nvpair") {
+		id, incoming := strings.CutPrefix(nv.Get("name"), incomingPrefix)
+		if incoming && !slices.ContainsFunc(out, func(rsc *cib.Element) bool { return rsc.ID() == id }) {
+			class, rest, _ := strings.Cut(nv.Get("value"), ":")
+			provider, typ, _ := strings.Cut(rest, ":")
+			out = append(out, assumed(state.Get("uname"), lrm.Op{Resource: id, Class: class, Provider: provider, Type: typ, Name: "start"}))
+		}
 	}
-	if len(holds) == 0 || m.rules == nil {
-		return nil
+	return out
+}
+
+// addHeld enters what only the terms of a lost node tell of: its start or promotion had no result
+// yet, or this daemon has started since.
+func (m *Machine) addHeld(n *nodeStatus) {
+	holds := maps.Clone(m.terms[n.uname].Holds)
+	n.unreleased = slices.DeleteFunc(n.unreleased, func(rsc *cib.Element) bool { return isUnknown(rsc) && holds[rsc.ID()] > 0 })
+	for i, rsc := range n.unreleased {
+		id := configuredName(rsc.ID())
+		if rule := m.rules.Resources[id]; holds[id] > 0 && rule.Exclusive(true) && !rule.Exclusive(false) {
+			n.unreleased[i] = promoting(n.uname, rsc, false) // it has a hold in no other role
+		}
+		delete(holds, id)
+	}
+	if len(holds) == 0 {
+		return
 	}
 	m.config.Path("configuration", "resources").Walk(func(e *cib.Element) bool {
 		if e.Name == "primitive" && holds[e.ID()] > 0 {
@@ -93,11 +116,86 @@ func (m *Machine) heldWithoutHistory(n *nodeStatus) (out []*cib.Element) {
 			if !m.rules.Resources[e.ID()].Exclusive(false) {
 				op.Name = "promote"
 			}
-			out = append(out, record(n.uname, &lrm.Result{Op: op, CallID: 1}).WithAttr(assumedAttribute, "true"))
+			n.unreleased = append(n.unreleased, assumed(n.uname, op))
 		}
 		return true
 	})
-	return out
+}
+
+// addUntold enters what a lost node may have done without this node being told. Only a DC knows
+// the operations under way, and a node that has just started or returned knows nothing recent.
+func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
+	state, t := status[n.uname], m.terms[n.uname]
+	outdated := state == nil || m.newcomer(m.cfg.Self)
+	switch {
+	case !outdated && (m.lastStatus != nil || state.Get("in_ccm") == "false"):
+		return // this node was the DC, or an earlier one has dealt with the loss
+	case m.isDown(n.uname), m.rules.Fencing && t.Serial == 0: // with fencing, a node publishes terms before its first start
+		return
+	}
+	active, promoted := map[string]bool{}, map[string]bool{}
+	if !outdated {
+		for _, other := range status {
+			for _, rsc := range resourcesOf(other) {
+				if id := configuredName(rsc.ID()); mayBeActive(rsc) {
+					active[id], promoted[id] = true, promoted[id] || mayBePromoted(rsc)
+				}
+			}
+		}
+	}
+	for i, rsc := range n.unreleased {
+		id := configuredName(rsc.ID())
+		if active[id] = true; m.rules.Resources[id].Demote > 0 && !promoted[id] && !isUnknown(rsc) {
+			n.unreleased[i] = promoting(n.uname, rsc, true)
+		}
+	}
+	_, expired := m.view.ExpiredFor[n.uname]
+	expired = expired && !(m.view.Apart && m.rules.Fencing)
+	for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
+		if !active[id] && (!expired || t.Hold(id, m.rules.Resources[id].Address) > 0) {
+			n.unreleased = append(n.unreleased, cib.New("lrm_resource", "id", id, pengine.UnreleasedAttribute, "true"))
+		}
+	}
+}
+
+// isUnknown reports whether an entry only says that its node may or may not run the resource.
+func isUnknown(rsc *cib.Element) bool { return rsc.Get(pengine.UnreleasedAttribute) != "" }
+
+// mayBePromoted reports whether a history ends in the promoted role, or on the way to it.
+func mayBePromoted(rsc *cib.Element) bool {
+	last := lastOp(rsc)
+	return last.Get("operation") == "promote" ||
+		slices.Contains([]int64{lrm.RunningPromoted, lrm.FailedPromoted, lrm.DegradedPromoted}, number(last.Get("rc-code"))) ||
+		slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool { return op.Get("operation") == "promote" && op.Get("op-status") == "-1" })
+}
+
+// promoting returns a history with a pending promotion, unless it shows that role already.
+// A guess lasts until [Machine.dropGuesses] finds it wrong.
+func promoting(node string, rsc *cib.Element, guess bool) *cib.Element {
+	if mayBePromoted(rsc) {
+		return rsc
+	}
+	op := pendingRecord(node, &lrm.Op{Resource: rsc.ID(), Name: "promote"}, pendingCall).Children[0]
+	if guess {
+		op = op.WithAttr(assumedAttribute, "true")
+	}
+	return rsc.WithChild(op)
+}
+
+// dropGuesses takes back the guess that a lost node has the primary where a member turns out to have it.
+func (m *Machine) dropGuesses(n *nodeStatus) {
+	for i, rsc := range n.unreleased {
+		at := slices.IndexFunc(rsc.Children, func(op *cib.Element) bool { return op.Get(assumedAttribute) != "" })
+		if at >= 0 && m.hasPrimary(rsc.ID()) {
+			n.unreleased[i] = rsc.WithReplaced(rsc.Children[at], nil)
+			m.touched(n)
+		}
+	}
+}
+
+// assumed stands in for the history of a resource that a lost node may have activated.
+func assumed(node string, op lrm.Op) *cib.Element {
+	return record(node, &lrm.Result{Op: op, CallID: 1}).WithAttr(assumedAttribute, "true")
 }
 
 // assumedAttribute marks such a history. It does not show that the resource has ever run.
@@ -110,6 +208,7 @@ func (m *Machine) dropReleased() {
 		if n == nil || len(n.unreleased) == 0 || m.rules == nil {
 			continue
 		}
+		m.dropGuesses(n)
 		down := m.isDown(node)
 		if !down && (m.dc.gate.expired.IsZero() || m.view.Apart && m.rules.Fencing) {
 			continue
@@ -138,7 +237,7 @@ func (m *Machine) absentState(name string, last *cib.Element) *cib.Element {
 	}
 	s := newNodeStatus(name, last.ID())
 	if s.leaving = m.isDown(name); !s.leaving {
-		s.unreleased = slices.DeleteFunc(slices.Clone(resourcesOf(last)), func(rsc *cib.Element) bool { return !mayBeActive(rsc) })
+		s.unreleased = unreleasedOf(last)
 	}
 	return s.element()
 }

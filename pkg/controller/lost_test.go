@@ -1,0 +1,293 @@
+package controller
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/mon"
+	"github.com/quorate/quorate/pkg/cli/resource"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+// publish gives all nodes the rules of the configuration, and the terms of n1.
+func (w *world) publish(terms exclusion.Terms) {
+	w.t.Helper()
+	terms.Serial = 1
+	for name, n := range w.nodes {
+		rules, err := exclusion.Read(w.config, name, nil, w.now)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		n.m.Exclusion(rules, map[string]exclusion.Terms{"n1": terms})
+	}
+}
+
+// await lets time pass until something is so.
+func (w *world) await(what string, is func() bool) {
+	w.t.Helper()
+	for end := w.now.Add(5 * time.Minute); !is(); w.pass(100 * time.Millisecond) {
+		if w.now.After(end) {
+			w.t.Fatalf("never: %s\n%s", what, strings.Join(w.log[max(0, len(w.log)-40):], "\n"))
+		}
+	}
+}
+
+func (w *world) awaitOwners(rsc, owners string) {
+	w.t.Helper()
+	w.await(rsc+" runs on "+owners, func() bool { return w.owners(rsc) == owners })
+}
+
+// awaitStatus waits until the DC has told the members all that it knows.
+func (w *world) awaitStatus(dc string) {
+	w.t.Helper()
+	w.await("the members have the status", func() bool {
+		d := w.nodes[dc].m.dc
+		return len(d.waiting)+len(d.changed) == 0 && !d.peRunning && w.flying == 0
+	})
+}
+
+// shown is what the tools say of one resource.
+type shown struct{ text, xml, locate, status string }
+
+func (w *world) shown(node, rsc string) (s shown) {
+	w.t.Helper()
+	root, file := w.nodes[node].m.Document(), filepath.Join(w.t.TempDir(), "cib.xml")
+	if err := os.WriteFile(file, cib.Print(root), 0o600); err != nil {
+		w.t.Fatal(err)
+	}
+	w.t.Setenv("CIB_file", file)
+	var out bytes.Buffer
+	env := &cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out}
+	text := func(code int) string {
+		if code != 0 {
+			w.t.Fatalf("exit %d: %s", code, &out)
+		}
+		defer out.Reset()
+		return out.String()
+	}
+	s.text = text(cli.Run(env, mon.New(env, mon.Backend{}), []string{"-1"}))
+	s.xml = text(cli.Run(env, mon.New(env, mon.Backend{}), []string{"--output-as", "xml"}))
+	s.locate = text(cli.Run(env, resource.New(env), []string{"--locate", "-r", rsc}))
+	report, err := health.Assess(health.Input{Root: root, Now: w.now})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	s.status = report.Resources[slices.IndexFunc(report.Resources, func(r health.Resource) bool { return r.ID == rsc })].Summary()
+	return s
+}
+
+// wantShown looks for a part of each output, on the DC and on another member.
+func (w *world) wantShown(rsc string, want shown) {
+	w.t.Helper()
+	w.awaitStatus(w.nodes["n2"].m.view.DC)
+	for _, node := range []string{"n2", "n3"} {
+		got := w.shown(node, rsc)
+		for _, c := range [][2]string{{got.text, want.text}, {got.xml, want.xml}, {got.locate, want.locate}, {got.status, want.status}} {
+			if !strings.Contains(c[0], c[1]) {
+				w.t.Errorf("on %s, %q is not in\n%s", node, c[1], c[0])
+			}
+		}
+	}
+}
+
+// wantReleased checks that no tool has anything of a resource on n1.
+func (w *world) wantReleased(rsc string) {
+	w.t.Helper()
+	w.awaitStatus("n2")
+	if got := w.shown("n3", rsc); strings.Contains(got.text, "UNCLEAN") || strings.Contains(got.text, "Unknown") || strings.Contains(got.locate+got.status, "n1") {
+		w.t.Errorf("not released:\n%s%s%s", got.text, got.locate, got.status)
+	}
+}
+
+const promotable = `<clone id="dbs"><meta_attributes id="dbs-m"><nvpair id="dbs-p" name="promotable" value="true"/></meta_attributes>
+<primitive id="db" class="ocf" provider="test" type="db"/></clone></resources>`
+
+func TestLostDuringPromotion(t *testing.T) {
+	for name, c := range map[string]struct {
+		dc    string
+		holds map[string]time.Duration
+	}{
+		"a member":                 {"n2", nil},
+		"the DC":                   {"n1", nil},
+		"the DC, with a deadline":  {"n1", map[string]time.Duration{"db": time.Minute}},
+		"a member, with deadline":  {"n2", map[string]time.Duration{"db": time.Minute}},
+		"a member, and another DC": {"n3", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "n1", "n2", "n3")
+			w.shared = map[string]bool{"db": true}
+			w.configure(`</resources>`, promotable)
+			w.publish(exclusion.Terms{Holds: c.holds})
+			w.view(append([]string{c.dc}, slices.DeleteFunc(w.names(), func(n string) bool { return n == c.dc })...)...)
+			w.awaitOwners("db", "n1 n2 n3")
+			w.awaitStatus(c.dc)
+			w.nodes["n1"].hang["db_promote_0"] = true
+			w.nodes["n1"].m.Attribute(w.now, "master-db", new("100"))
+			w.await("the promotion begins", func() bool { return w.nodes["n1"].stuck["db"] })
+			w.crash("n1", "n2", "n3")
+			for range 2 {
+				w.wantShown("db", shown{"Promoting n1 (UNCLEAN)", `role="Promoting"`, "running on: n1 Promoted", "may be promoted on n1"})
+				w.view("n2", "n3")
+			}
+			w.expired["n1"] = true
+			w.await("the release", func() bool { return len(w.nodes["n2"].m.dc.nodes["n1"].unreleased) == 0 })
+			w.wantReleased("db")
+		})
+	}
+}
+
+func TestLostStandbyIsNotShownAsPromoted(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.shared = map[string]bool{"db": true}
+	w.configure(`</resources>`, promotable)
+	w.publish(exclusion.Terms{})
+	w.view("n1", "n2", "n3")
+	w.nodes["n3"].m.Attribute(w.now, "master-db", new("100"))
+	w.awaitOwners("db promoted", "n3")
+	w.awaitStatus("n1")
+	w.crash("n1", "n2", "n3")
+	w.wantShown("db", shown{"Unpromoted n1 (UNCLEAN)", `role="Unpromoted"`, "running on: n1\n", "promoted on n3; may still run on n1"})
+}
+
+func TestPromotionTurnsOutToBeOnAMember(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.shared = map[string]bool{"db": true}
+	w.configure(`</resources>`, promotable)
+	w.publish(exclusion.Terms{})
+	w.view("n1", "n2", "n3")
+	w.awaitOwners("db", "n1 n2 n3")
+	w.awaitStatus("n1")
+	w.nodes["n3"].slow["db_promote_0"] = 5 * time.Second
+	w.nodes["n3"].m.Attribute(w.now, "master-db", new("100"))
+	w.await("the promotion begins", func() bool { return w.nodes["n3"].ops["db_promote_0"].Name != "" })
+	w.crash("n1", "n2", "n3")
+	w.awaitOwners("db promoted", "n3")
+	w.wantShown("db", shown{"Unpromoted n1 (UNCLEAN)", `role="Unpromoted"`, "running on: n1\n", "promoted on n3; may still run on n1"})
+}
+
+func TestLostTargetOfMigration(t *testing.T) {
+	for _, c := range []struct{ dc, node, operation string }{
+		{"n2", "n3", "migrate_to"}, {"n1", "n3", "migrate_to"}, {"n2", "n1", "migrate_from"}, {"n1", "n1", "migrate_from"},
+	} {
+		t.Run(c.operation+" under "+c.dc, func(t *testing.T) {
+			w := newWorld(t, "n1", "n2", "n3")
+			w.configure(`<operations>`, `<meta_attributes id="ip-meta"><nvpair id="ip-a" name="allow-migrate" value="true"/></meta_attributes><operations>`,
+				`node="n1" score`, `node="n3" score`)
+			w.publish(exclusion.Terms{})
+			w.view(append([]string{c.dc}, slices.DeleteFunc(w.names(), func(n string) bool { return n == c.dc })...)...)
+			w.awaitOwners("ip", "n3")
+			w.nodes[c.node].hang["ip_"+c.operation+"_0"] = true
+			w.configure(`node="n3" score`, `node="n1" score`)
+			w.await("the announcement", func() bool { return w.nodes["n1"].ops["ip_"+lrm.Incoming+"_0"].Name != "" })
+			w.nodes["n1"].m.Expects(w.now, []lrm.Op{w.nodes["n1"].ops["ip_"+lrm.Incoming+"_0"]})
+			w.await(c.operation, func() bool { return w.nodes[c.node].stuck["ip"] })
+			w.awaitStatus(c.dc)
+			w.crash("n1", "n2", "n3")
+			for range 2 {
+				w.wantShown("ip", shown{" n1 ", `<node name="n1" id="1" cached="false"/>`, "running on: n1\n", "may still run on n1"})
+				w.view("n2", "n3")
+			}
+			w.expired["n1"] = true
+			w.await("the release", func() bool { return len(w.nodes["n2"].m.dc.nodes["n1"].unreleased) == 0 })
+			w.wantReleased("ip")
+		})
+	}
+}
+
+var unknownOnN1 = shown{"Unknown (may run on n1)", `role="Unknown"`, "resource ip may be running on: n1\n", "unknown; may still run on n1"}
+
+func TestNewDCSaysWhatItDoesNotKnow(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.shared = map[string]bool{"db": true}
+	w.configure(`</resources>`, `<primitive id="other" class="ocf" provider="test" type="other"/>`+promotable,
+		`</constraints>`, `<rsc_location id="l2" rsc="other" node="n3" score="200"/></constraints>`)
+	w.publish(exclusion.Terms{})
+	w.view("n1", "n2", "n3")
+	w.awaitOwners("ip", "n1")
+	w.awaitOwners("other", "n3")
+	w.awaitStatus("n1")
+	w.boot("n2")
+	w.publish(exclusion.Terms{})
+	w.crash("n1", "n2", "n3")
+	for range 2 {
+		w.wantShown("ip", unknownOnN1)
+		w.wantShown("db", shown{"Unknown: [ n1 ]", `role="Unknown"`, "resource db may be running on: n1\n", "may still run on n1"})
+		if got := w.shown("n3", "other"); got.status != "running on n3" || got.locate != "resource other is running on: n3\n" {
+			t.Errorf("what runs on a member is in doubt: %q, %q", got.status, got.locate)
+		}
+		w.view("n2", "n3")
+	}
+	w.expired["n1"] = true
+	w.awaitOwners("ip", "n2")
+	w.wantReleased("ip")
+}
+
+// A service waits for the fence device, and an address does not.
+func TestUnknownLastsAsLongAsTheTakeoverWaits(t *testing.T) {
+	w := fencingWorld(t, "n1", "n2", "n3")
+	w.configure(`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"/></resources>`,
+		`</constraints>`, `<rsc_location id="l2" rsc="db" node="n1" score="200"/></constraints>`)
+	w.awaitOwners("db", "n1")
+	w.boot("n2")
+	w.publish(exclusion.Terms{Mode: exclusion.ByDevice})
+	w.crash("n1", "n2", "n3")
+	w.expired["n1"] = true
+	w.await("the address moves", func() bool { return w.owners("ip") != "" })
+	w.wantShown("db", shown{unknownOnN1.text, unknownOnN1.xml, "resource db may be running on: n1\n", unknownOnN1.status})
+	if err := w.confirm("n2", "n1"); err != nil {
+		t.Fatal(err)
+	}
+	w.await("the service moves", func() bool { return w.owners("db") != "" })
+	w.wantReleased("db")
+}
+
+// Members hear of a start only when it has ended.
+func TestDCIsLostDuringAStart(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.publish(exclusion.Terms{})
+	w.nodes["n1"].hang["ip_start_0"] = true
+	w.view("n1", "n2", "n3")
+	w.await("the start begins", func() bool { return w.nodes["n1"].stuck["ip"] })
+	w.awaitStatus("n1")
+	w.crash("n1", "n2", "n3")
+	w.wantShown("ip", unknownOnN1)
+}
+
+func TestReturningDCDoubtsItsOldStatus(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.configure(`</constraints>`, `<rsc_location id="l2" rsc="ip" node="n2" score="500"/></constraints>`)
+	w.publish(exclusion.Terms{})
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("ip", "n2")
+	w.awaitStatus("n2")
+	w.view("n2")
+	delete(w.nodes["n2"].running, "ip")
+	w.nodes["n2"].m.hist.forget("ip")
+	w.expired["n2"] = true
+	w.view("n1", "n3")
+	w.awaitOwners("ip", "n1")
+	w.nodes["n1"].up = false
+	w.number++
+	for _, name := range []string{"n2", "n3"} {
+		w.nodes[name].m.View(w.now, ccm.View{Quorum: true, DC: "n2", Instance: ccm.Instance{Number: w.number, Proposer: "n2"}, Lost: []string{"n1"},
+			Members: []ccm.Member{{Name: "n2", Incarnation: 1, BornOn: w.number}, {Name: "n3", Incarnation: 1, BornOn: 1}}})
+	}
+	w.wantShown("ip", unknownOnN1)
+}
+
+func TestNothingIsUnknownOfANodeThatLeftInOrder(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.publish(exclusion.Terms{Left: true})
+	w.view("n2", "n3")
+	w.wantReleased("ip")
+}
