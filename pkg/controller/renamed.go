@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/cib"
@@ -48,6 +49,7 @@ func (m *Machine) mayBeRenamed(a *pengine.GraphAction, holder *nodeStatus) bool 
 
 // afterRemovals orders the first starts of resources after the stops of removed ones.
 func (m *Machine) afterRemovals(g *pengine.Graph) {
+	m.explainUnstopped(g)
 	barrier := &pengine.GraphAction{ID: nextID(g), Kind: pengine.PseudoEvent, Operation: "stopped", Key: "removed_resources_stopped"}
 	var holder *nodeStatus
 	for _, a := range g.Actions {
@@ -77,24 +79,52 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 // unstoppedNamesake returns a member on which a removed resource with the same agent has failed
 // to stop, or "".
 func (m *Machine) unstoppedNamesake(a *pengine.GraphAction) string {
+	node, _ := m.namesake(a)
+	return node
+}
+
+// namesake is [Machine.unstoppedNamesake] with the name of the removed resource.
+func (m *Machine) namesake(a *pengine.GraphAction) (node, resource string) {
 	for _, mem := range m.view.Members {
 		n := m.dc.nodes[mem.Name]
 		for _, id := range m.dc.unstopped[mem.Name] {
 			if rsc := n.hist.rsc[id]; rsc != nil && rsc.Get("type") == a.Primitive.Type && mayBeActive(rsc) && m.mayBeRenamed(a, n) {
-				return mem.Name
+				return mem.Name, id
 			}
 		}
 	}
-	return ""
+	return "", ""
+}
+
+// explainUnstopped has the status say why the first action that waits for such a resource does.
+func (m *Machine) explainUnstopped(g *pengine.Graph) {
+	if len(m.dc.unstopped) == 0 {
+		return
+	}
+	for _, a := range g.Actions {
+		if a.Kind != pengine.RscOp || a.Primitive == nil || !takesOver(a) {
+			continue
+		}
+		if node, id := m.namesake(a); node != "" {
+			m.stalled(fmt.Sprintf("%[1]s waits: %[2]s was removed, has failed to stop on %[3]s, and may be the same service; "+
+				"stop it there by hand, then run: crm_resource --cleanup --resource %[2]s --node %[3]s", a.Primitive.ID, id, node))
+			return
+		}
+	}
+	m.stalled("")
 }
 
 // noteUnstopped lists the removed resources whose stop has failed, for [Machine.unstoppedNamesake].
 func (m *Machine) noteUnstopped() {
+	had := len(m.dc.unstopped) > 0
 	m.dc.unstopped = map[string][]string{}
 	for name, n := range m.dc.nodes {
-		if ids := slices.DeleteFunc(n.hist.failedStops(), func(id string) bool { return !m.removed(id) || !hasRun(n.hist.rsc[id]) }); len(ids) > 0 {
+		if ids := slices.DeleteFunc(n.hist.failedStops(), func(id string) bool { return !m.removed(id) || !hasRun(n.hist.rsc[id]) || !mayBeActive(n.hist.rsc[id]) }); len(ids) > 0 {
 			m.dc.unstopped[name] = ids
 		}
+	}
+	if had && len(m.dc.unstopped) == 0 {
+		m.stalled("")
 	}
 }
 
