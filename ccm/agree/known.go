@@ -25,11 +25,13 @@ func (m *Machine) number() {
 	m.seedDigest = SeedDigest(m.names)
 }
 
-// everyone is the set of all known nodes that were not removed.
+// everyone is the set of all known nodes that were not removed, or have been taken back.
 func (m *Machine) everyone() uint64 {
 	all := uint64(1)<<len(m.names) - 1
 	for _, n := range m.rep.meta.Removed {
-		all &^= m.bits[n]
+		if p := m.peers[n]; p == nil || !p.alive {
+			all &^= m.bits[n]
+		}
 	}
 	return all
 }

@@ -522,7 +522,7 @@ func (m *Machine) handle(in Input) {
 	if p == nil && m.cfg.Autojoin && in.From != m.cfg.Self && m.learn(in.From) {
 		p = m.peers[in.From]
 	}
-	if _, ok := in.Msg.(*Refuse); p != nil && !ok && m.wasRemoved(in.From) {
+	if _, ok := in.Msg.(*Refuse); p != nil && !ok && m.wasRemoved(in.From) && !m.takenBack(p, in) {
 		m.refuse(p, in)
 		return
 	}

@@ -23,6 +23,16 @@ func (m *Machine) isRemoved() bool {
 	return m.stamped.Less(m.removed) || m.wasRemoved(m.cfg.Self) || m.superseded()
 }
 
+// takenBack reports whether a node that this one's state has as removed was added again while
+// this one was away: it shares a newer state with a node that is heard. Refusing it would keep
+// this node out of every view, and so from ever learning that.
+func (m *Machine) takenBack(p *peer, in Input) bool {
+	b, ok := in.Msg.(*Beat)
+	return p.alive || ok && m.stamped.Less(b.Stamped) && slices.ContainsFunc(m.order, func(other *peer) bool {
+		return other.alive && other.stamped == b.Stamped && !m.wasRemoved(other.name)
+	})
+}
+
 // refuse tells a removed node so, once a beat.
 func (m *Machine) refuse(p *peer, in Input) {
 	b, ok := in.Msg.(*Beat)

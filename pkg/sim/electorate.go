@@ -29,7 +29,7 @@ func (s *sim) electorate(e *Step, n *node) bool {
 		if !n.out {
 			return false
 		}
-		return s.askVoter(agree.VoterChange{Name: n.name, Weight: agree.DefaultWeight}, func(ok bool) {
+		return s.askVoter(agree.VoterChange{Name: n.name, Weight: agree.DefaultWeight, Arbiter: n.arbiter}, func(ok bool) {
 			if ok && n.out {
 				n.join()
 			}

@@ -94,6 +94,8 @@ func (n *node) guardLook(late bool) {
 		if g.on = false; g.selfFence && n.s.sc.Watchdog {
 			n.reset("its daemon has asked for it")
 		}
+	case g.exec != nil && !g.exec.core.Progress().Busy && v.Next == exclusion.Never: // it could neither stop nor reset
+		g.on = false
 	case g.exec == nil && (now >= g.stop || g.abandoned || g.watch.Pending()):
 		n.s.tell(n, "the guard stops %v: the daemon is dead", exclusion.Names(g.plan.Goes(held)))
 		g.exec = n.newExecutor(nil, func(r lrm.Result) { n.s.checks.excuse(base(r.Op.Resource), 0) })

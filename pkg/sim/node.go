@@ -242,7 +242,8 @@ func (n *node) runDaemon(inPlace bool) {
 	s.lives++
 	inherited := n.inheritance(inPlace)
 	d := newDaemon(n, n.disk.nextLife(), inherited)
-	m, err := agree.New(agree.Config{Self: n.name, Nodes: n.hacf, Weights: n.weights(), Arbiters: s.sc.Arbiters, Incarnation: d.inc, Disk: n.disk.id,
+	arbiters := slices.DeleteFunc(slices.Clone(s.sc.Arbiters), func(name string) bool { return !slices.Contains(n.hacf, name) })
+	m, err := agree.New(agree.Config{Self: n.name, Nodes: n.hacf, Weights: n.weights(), Arbiters: arbiters, Incarnation: d.inc, Disk: n.disk.id,
 		Quorum: s.quorum, Timing: n.timing, Machine: uint32(n.id<<20 + n.power), Resumed: inherited.Evidence != nil, Seed: s.opts.Seed + uint64(n.id)<<32 + s.lives, Plant: s.plant()}, n.disk.st, d.app, n.local())
 	if err != nil {
 		s.fail("start", "%s cannot start from its own disk: %v", n.name, err)
