@@ -74,6 +74,8 @@ type journalState struct {
 	order  []string
 	active map[string]activeLine
 	flight map[int]journalLine
+	// torn is the length of a last line that a crash has left incomplete.
+	torn int64
 }
 
 // activeLine is what the journal says of an active resource.
@@ -107,40 +109,65 @@ func (s *journalState) apply(l journalLine) {
 	}
 }
 
+// errDamaged indicates a journal that holds something else than its writer has written.
+var errDamaged = errors.New("is damaged")
+
 // ReadJournal returns what the journal of an earlier daemon of this boot says is
 // active, in the order of the starts, and what was in flight. That there is no
-// journal is no error; a line torn by a crash is the end.
+// journal is no error, nor is a last line torn by a crash. With an error it returns
+// what could be read, and more may be active.
 func ReadJournal(file string) ([]Leftover, error) {
 	s, err := readJournal(file)
-	if err != nil {
-		return nil, err
-	}
-	return s.leftovers(), nil
+	return s.leftovers(), err
+}
+
+func newJournalState() journalState {
+	return journalState{active: map[string]activeLine{}, flight: map[int]journalLine{}}
 }
 
 func readJournal(file string) (journalState, error) {
-	s := journalState{active: map[string]activeLine{}, flight: map[int]journalLine{}}
+	s := newJournalState()
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
+	if err == nil {
+		defer f.Close()
+		err = s.read(bufio.NewReader(f))
+	}
+	if errors.Is(err, errDamaged) {
+		err = fmt.Errorf("%s: %w", file, err)
+	}
 	if err != nil {
 		return s, fmt.Errorf("journal of the local resource manager: %w", err)
 	}
-	defer f.Close()
-	sc := bufio.NewScanner(f)
-	sc.Buffer(nil, 1<<20)
-	for n := 1; sc.Scan(); n++ {
-		var l journalLine
-		if json.Unmarshal(sc.Bytes(), &l) != nil {
-			return s, nil
-		}
-		if n == 1 && l.Boot != bootID() {
-			return s, nil
-		}
-		s.apply(l)
-	}
 	return s, nil
+}
+
+// read applies all lines that can be read.
+func (s *journalState) read(r *bufio.Reader) (damage error) {
+	for n := 1; ; n++ {
+		text, err := r.ReadBytes('\n')
+		if err != nil && err != io.EOF {
+			return err
+		}
+		var l journalLine
+		switch parsed := json.Unmarshal(text, &l) == nil; {
+		case n == 1 && (!parsed || l.Boot == ""): // no crash tears it: the file gets its name after this line
+			return fmt.Errorf("line 1 %w", errDamaged)
+		case n == 1 && l.Boot != bootID():
+			return nil
+		case parsed:
+			s.apply(l)
+		case err == io.EOF:
+			s.torn = int64(len(text))
+		case damage == nil:
+			damage = fmt.Errorf("line %d %w", n, errDamaged)
+		}
+		if err != nil {
+			return damage
+		}
+	}
 }
 
 func (s *journalState) leftovers() []Leftover {
@@ -162,17 +189,18 @@ func (s *journalState) leftovers() []Leftover {
 }
 
 // openJournal takes over the file of an earlier daemon and begins a new one with
-// what still holds. After an error the journal is still usable, and catches up when it can.
+// what still holds. The error is that of reading. A journal that cannot be written is still
+// usable, and catches up when it can.
 func openJournal(file string) (*journal, journalState, error) {
 	old, err := readJournal(file)
-	j := &journal{file: file, lines: map[string]int64{}, state: journalState{active: map[string]activeLine{}, flight: map[int]journalLine{}}}
+	j := &journal{file: file, lines: map[string]int64{}, state: newJournalState()}
 	for _, n := range old.order {
 		j.state.apply(journalLine{Active: n, Op: old.active[n].op, Promoted: old.active[n].promoted})
 	}
-	if j.behind = j.rewrite(); j.behind != nil && len(old.order)+len(old.flight) > 0 {
+	if j.behind = j.rewrite(); j.behind != nil && err == nil && len(old.order)+len(old.flight) > 0 {
 		j.resume(old)
 	}
-	return j, old, cmp.Or(err, j.behind)
+	return j, old, err
 }
 
 // resume appends to the file of an earlier daemon, which has reserved room for that.
@@ -180,6 +208,10 @@ func (j *journal) resume(old journalState) {
 	f, err := os.OpenFile(j.file, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return
+	}
+	if old.torn > 0 { // it would make the next line unreadable
+		end, _ := f.Seek(0, io.SeekEnd) // a regular file
+		_ = f.Truncate(end - old.torn)
 	}
 	j.f, j.behind = f, nil
 	j.size, _ = f.Seek(0, io.SeekEnd) // a regular file
@@ -261,7 +293,7 @@ func (j *journal) put(l journalLine) {
 		return
 	}
 	if j.behind, j.err = err, cmp.Or(j.err, err); n > 0 {
-		_ = j.f.Truncate(j.size) // readers stop at a torn line
+		_ = j.f.Truncate(j.size) // or the next line would be unreadable too
 		j.reserved = 0
 	}
 }
@@ -275,7 +307,7 @@ func (j *journal) write(l journalLine) {
 	}
 	j.state.apply(l)
 	j.put(l)
-	if (j.behind != nil || j.size > max(journalLimit, 2*j.base)) && j.rewrite() == nil {
+	if (j.behind != nil || j.size > max(journalLimit, 2*j.base) || !j.intact()) && j.rewrite() == nil {
 		j.behind = nil
 	}
 }
@@ -287,8 +319,7 @@ func (j *journal) ready() error {
 	if j.file == "" || j.closed {
 		return nil
 	}
-	var st unix.Stat_t
-	if j.behind != nil || unix.Fstat(int(j.f.Fd()), &st) != nil || st.Nlink == 0 { // somebody has emptied the directory
+	if j.behind != nil || !j.intact() {
 		j.behind = j.rewrite()
 		return j.behind
 	}
@@ -299,6 +330,13 @@ func (j *journal) ready() error {
 		j.reserved = need
 	}
 	return nil
+}
+
+// intact reports whether nobody has removed, replaced or cut the file.
+func (j *journal) intact() bool {
+	open, err1 := j.f.Stat()
+	named, err2 := os.Stat(j.file)
+	return err1 == nil && err2 == nil && os.SameFile(open, named) && open.Size() == j.size
 }
 
 // activeOps returns the operations that have made resources active.

@@ -188,7 +188,7 @@ func FuzzReadJournal(f *testing.F) {
 		if err := os.WriteFile(file, append([]byte(`{"boot":"`+bootID()+`"}`+"\n"), b...), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ReadJournal(file); err != nil {
+		if _, err := ReadJournal(file); err != nil && !errors.Is(err, errDamaged) {
 			t.Fatal(err)
 		}
 	})
@@ -243,5 +243,51 @@ func TestCgroupFilesAreUnderstood(t *testing.T) {
 	}
 	if g, ok := ownCgroup("5:cpu:/a\n0::/system.slice/quorate.service\n"); !ok || g != "/system.slice/quorate.service" {
 		t.Errorf("%q %v", g, ok)
+	}
+}
+
+// A line that cannot be read hides none after it, however long they are.
+func TestDamagedJournalSaysSo(t *testing.T) {
+	file := JournalFile(t.TempDir())
+	long := `{"active":"b","op":{"Resource":"b","Params":{"p":"` + strings.Repeat("x", 2<<20) + `"}}}`
+	if err := os.WriteFile(file, []byte(`{"boot":"`+bootID()+`"}`+"\n?\n"+long+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := ReadJournal(file); err == nil || len(left) != 1 {
+		t.Errorf("%d are active: %v", len(left), err)
+	}
+}
+
+func TestDamagedJournalIsWrittenAgain(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("svc", "exit 0")
+	r.do(op("svc", "start"))
+	file := JournalFile(r.run)
+	for name, damage := range map[string]func() error{
+		"emptied": func() error { return os.Truncate(file, 0) },
+		"renamed": func() error { return os.Rename(file, file+".old") },
+	} {
+		if err := errors.Join(damage(), r.Recording()); err != nil {
+			t.Fatal(err)
+		}
+		if left, err := ReadJournal(file); err != nil || len(left) != 1 {
+			t.Errorf("%s: %+v, %v", name, left, err)
+		}
+	}
+}
+
+// The guard remembers a removed journal, and would reset the node for a stop that it never sees.
+func TestStopIsRecordedInARemovedJournal(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("svc", "exit 0")
+	r.do(op("svc", "start"))
+	reader := NewJournalReader(JournalFile(r.run))
+	reader.Accept()
+	if err := os.Remove(JournalFile(r.run)); err != nil {
+		t.Fatal(err)
+	}
+	r.do(op("svc", "stop"))
+	if left, err := reader.Read(); err != nil || len(left) > 0 {
+		t.Errorf("%+v, %v", left, err)
 	}
 }

@@ -71,7 +71,10 @@ func New(cfg Config) *LRM {
 	l.core = newCore(l.cfg.MaxParallel, l.report, func(line journalLine) { l.journal.write(line) })
 	j, old, err := openJournal(JournalFile(l.cfg.RunDir))
 	if err != nil {
-		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", err))
+		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
+	}
+	if j.behind != nil {
+		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", j.behind))
 	}
 	l.journal = j
 	l.core.RecordWith(j.ready)

@@ -22,6 +22,9 @@ func (p *process) run() int {
 		p.timer = fd
 		defer unix.Close(fd)
 	}
+	if p.state.Stop() == 0 { // this daemon has started nothing yet, and has dealt with the one before
+		p.journal().Accept()
+	}
 	p.state.p.seen.Store(ccm.Boottime())
 	p.state.p.ready.Store(int64(os.Getpid()))
 	for due := int64(0); ; {
@@ -49,6 +52,7 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 	stop := p.state.Stop()
 	if now < stop && !p.watch.Pending() {
 		if p.petConfirmed(now); !p.orphaned {
+			p.held() // to have something to go by if the journal is lost
 			return stop, 0
 		}
 	}
@@ -76,7 +80,7 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 		return 0, 1
 	case !p.stopping && (now >= stop || p.state.has(flagRelease) || p.watch.Pending()):
 		p.state.Abandon()
-		p.stopping = true
+		p.stopping, p.blind = true, !p.restoreJournal()
 		go p.follow(plan, p.instructions(), time.Now().Add(time.Duration(p.watch.LeaseEnd(stop)-now)))
 	}
 	return min(v.Next, now+poll), 0
@@ -181,6 +185,7 @@ func (p *process) killDaemon(left []string) {
 func (p *process) daemonDied() {
 	p.orphaned = true
 	p.state.p.stop.CompareAndSwap(0, ccm.Boottime())
+	p.restoreJournal()
 	names := strings.Join(p.left(), ", ")
 	switch wait := max(0, time.Duration(p.state.Stop()-ccm.Boottime())).Round(time.Millisecond); {
 	case names == "":

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/memlock"
 	"github.com/quorate/quorate/pkg/realtime"
@@ -47,6 +48,11 @@ type process struct {
 	// begun, and has ended.
 	orphaned, stopping bool
 	stopped            atomic.Bool
+
+	reader *lrm.JournalReader
+	// complained: the log says that the journal cannot be read. blind: the stop sequence began
+	// with such a journal, and has replaced it by one that may lack resources.
+	complained, blind bool
 
 	told   Instructions // as read from the file toldBy
 	toldBy os.FileInfo
@@ -116,6 +122,7 @@ func (p *process) fence() int {
 
 // done is the end of a guard whose node holds nothing any more.
 func (p *process) done() int {
+	p.state.flag(flagDone, true)
 	if p.state.has(flagFence) {
 		return p.fence()
 	}

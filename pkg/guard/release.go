@@ -17,16 +17,58 @@ import (
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
+// unknown stands for whatever a journal that cannot be read may list. No stop releases it, and it
+// has the earliest deadline of any service.
+var unknown = lrm.Leftover{Op: lrm.Op{Resource: "an unknown resource"}, Active: true, InFlight: true, Promoted: true}
+
 // held returns what the journal says is active or in flight here.
 func (p *process) held() []lrm.Leftover {
 	if p.state != nil && !p.state.Enforced() {
 		return nil
 	}
-	found, err := lrm.ReadJournal(lrm.JournalFile(filepath.Join(p.runDir, ResourceDir)))
-	if err != nil {
+	found, err := p.journal().Read()
+	if err != nil && !p.complained {
 		p.log.Error(fmt.Sprintf("what is active here is not known: %v", err))
 	}
+	if p.complained = err != nil; (err != nil || p.blind) && p.mayHold() {
+		found = append(found, unknown)
+	}
 	return found
+}
+
+func (p *process) journal() *lrm.JournalReader {
+	if p.reader == nil {
+		p.reader = lrm.NewJournalReader(lrm.JournalFile(filepath.Join(p.runDir, ResourceDir)))
+	}
+	return p.reader
+}
+
+// mayHold reports whether anything but the journal speaks for a resource that has to go. No page
+// outlasts a boot, so a reset for an unreadable journal does not repeat.
+func (p *process) mayHold() bool {
+	if p.state == nil || p.state.Stop() == 0 || p.state.has(flagGoodbye|flagDone) {
+		return false
+	}
+	plan := p.plan()
+	for id := range plan.Resources {
+		if !plan.Times(&lrm.Op{Resource: id}, true).Keep {
+			return true
+		}
+	}
+	return len(plan.Resources) == 0
+}
+
+// restoreJournal repairs the journal of a dead daemon for whoever reads it next, and reports
+// whether it then lists all that may be active.
+func (p *process) restoreJournal() bool {
+	damage, err := p.journal().Restore()
+	switch {
+	case err != nil:
+		p.log.Error(fmt.Sprintf("the journal cannot be repaired: %v", err))
+	case damage != nil:
+		p.log.Error(fmt.Sprintf("%v: replaced by what the guard read last", damage))
+	}
+	return err == nil
 }
 
 // left returns the names of the resources that go at the end of the lease.

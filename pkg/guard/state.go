@@ -48,6 +48,7 @@ const (
 	flagFence               // this node ends itself: a watchdog is left to fire
 	flagRelease             // the resources stop, whether or not a new daemon comes
 	flagReset               // the guard is resetting the machine
+	flagDone                // the guard has found nothing left that has a deadline
 )
 
 // State is the page the daemon shares with its guard.
