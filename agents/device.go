@@ -41,12 +41,14 @@ func DeviceOf(params map[string]string) (Device, bool) {
 		return Device{}, false
 	}
 	d := Device{path}
-	nodes, err := d.nodes()
+	nodes, err := d.nodes(false)
 	return d, err == nil && !slices.ContainsFunc(mountsOf(nodes), func(dir string) bool { return dir == "/" || slices.Contains(systemDirs, dir) })
 }
 
-// nodes returns the block devices: the device itself, or the loop devices of a file.
-func (d Device) nodes() (nodes []string, err error) {
+// nodes returns the block devices: the device itself, or the loop devices of a file. Without
+// anyName it asks only loop devices whose file has the same name, because one on stalled
+// storage does not answer.
+func (d Device) nodes(anyName bool) (nodes []string, err error) {
 	var file unix.Stat_t
 	if err := unix.Stat(d.path, &file); err != nil {
 		return nil, err
@@ -64,11 +66,17 @@ func (d Device) nodes() (nodes []string, err error) {
 	}
 	for _, dev := range devices {
 		backing, err := os.ReadFile("/sys/block/" + dev.Name() + "/loop/backing_file")
-		if err != nil || filepath.Base(strings.TrimSpace(string(backing))) != filepath.Base(d.path) {
+		name, node := strings.TrimSuffix(string(backing), "\n"), "/dev/"+dev.Name()
+		switch {
+		case errors.Is(err, os.ErrNotExist): // no loop device, or not attached
+			continue
+		case name == d.path+" (deleted)": // the file was replaced under its mount
+			nodes = append(nodes, node)
+			continue
+		case !anyName && filepath.Base(name) != filepath.Base(d.path):
 			continue
 		}
 		// The path in sysfs is that of another mount namespace, so the inode decides.
-		node := "/dev/" + dev.Name()
 		info, err := loopStatus(node)
 		switch {
 		case errors.Is(err, unix.ENXIO): // detached meanwhile
@@ -90,12 +98,34 @@ func loopStatus(node string) (*unix.LoopInfo64, error) {
 	return unix.IoctlLoopGetStatus64(fd)
 }
 
-// Free returns nil if the device can be opened exclusively, which the kernel refuses until the
-// last mount in any namespace is gone and written out. Then the error is [ErrDeviceBusy].
-func (d Device) Free() error {
-	nodes, err := d.nodes()
+// unwritten returns nil unless the device is a file that may be open for writing. The kernel
+// grants a read lease only if it is not, by a loop device or by a process, under any name.
+func (d Device) unwritten() error {
+	if info, err := os.Stat(d.path); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	f, err := os.Open(d.path)
 	if err != nil {
 		return err
+	}
+	defer f.Close()
+	if _, err := unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK); err != nil {
+		return fmt.Errorf("%s may be open for writing: %w", d.path, err)
+	}
+	_, _ = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_UNLCK) // a child that is being started shares the descriptor
+	return nil
+}
+
+// Free returns nil if the device can be opened exclusively, which the kernel refuses until the
+// last mount in any namespace is gone and written out. Then the error is [ErrDeviceBusy].
+// Any other error means that it is not known.
+func (d Device) Free() error {
+	nodes, err := d.nodes(d.unwritten() != nil)
+	if err != nil {
+		return err
+	}
+	if len(nodes) == 0 {
+		return d.unwritten() // asked again, because a loop device may have been detached meanwhile
 	}
 	for _, node := range nodes {
 		fd, err := unix.Open(node, unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC, 0)
@@ -115,7 +145,7 @@ func (d Device) Free() error {
 
 // Unmount takes away by force all mounts of the device that this process can see.
 func (d Device) Unmount(env Env) error {
-	nodes, err := d.nodes()
+	nodes, err := d.nodes(false)
 	for _, dir := range slices.Backward(mountsOf(nodes)) {
 		err = errors.Join(err, forceUnmount(&env, dir))
 	}

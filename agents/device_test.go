@@ -1,0 +1,63 @@
+package agents
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// free reports whether the device of that name proves a release.
+func free(name string) bool {
+	dev, ok := DeviceOf(map[string]string{"device": name})
+	return ok && dev.Free() == nil
+}
+
+func TestMountedImageIsNeverFree(t *testing.T) {
+	ownMounts(t)
+	for name, hide := range map[string]func(t *testing.T, image, other string) (string, error){
+		"symbolic link": func(_ *testing.T, image, other string) (string, error) { return other, os.Symlink(image, other) },
+		"hard link":     func(_ *testing.T, image, other string) (string, error) { return other, os.Link(image, other) },
+		"deleted":       func(_ *testing.T, image, _ string) (string, error) { return image, os.Remove(image) },
+		"renamed":       func(_ *testing.T, image, _ string) (string, error) { return image, os.Rename(image, image+".old") },
+		"new name":      func(_ *testing.T, image, other string) (string, error) { return other, os.Rename(image, other) },
+		"replaced": func(_ *testing.T, image, other string) (string, error) {
+			return image, errors.Join(os.WriteFile(other, nil, 0o600), os.Rename(other, image))
+		},
+		"empty sysfs": func(t *testing.T, image, _ string) (string, error) {
+			t.Cleanup(func() { _ = unix.Unmount("/sys/block", unix.MNT_DETACH) })
+			return image, unix.Mount("tmpfs", "/sys/block", "tmpfs", 0, "")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files, dir := t.TempDir(), t.TempDir()
+			image := filepath.Join(files, "image")
+			if out, err := exec.Command("sh", "-c", `truncate -s 4M "$1" && mkfs.ext4 -q "$1" && mount -o loop "$1" "$2"`, "sh", image, dir).CombinedOutput(); err != nil {
+				t.Skipf("SKIPPED: no image can be mounted: %v: %s", err, out)
+			}
+			t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+			device, err := hide(t, image, filepath.Join(files, "other"))
+			must(t, err)
+			if free(device) {
+				t.Error("it is free")
+			}
+		})
+	}
+}
+
+// A FUSE driver mounts an image without a loop device.
+func TestImageWithAWriterIsNotFree(t *testing.T) {
+	image := filepath.Join(t.TempDir(), "image")
+	writer, err := os.Create(image)
+	must(t, err)
+	if free(image) {
+		t.Error("it is free while it is open for writing")
+	}
+	must(t, writer.Close())
+	if !free(image) {
+		t.Error("it is not free without a writer")
+	}
+}
