@@ -134,3 +134,12 @@ func TestForceProvesNothingForAnAddressWithUnknownParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestStartSaysThatForceBreaksTheStop(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("pgsqlms", lockHolder)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	if res := r.do(op("pgsqlms", "start")); !res.Succeeded() || !res.Op.Unreachable {
+		t.Errorf("%+v", res)
+	}
+}

@@ -90,11 +90,12 @@ func (l *LRM) takeOver(old journalState) {
 		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})
 	}
 	for _, f := range old.flight {
-		if f.Op == nil || f.Group == 0 {
+		if f.Op == nil || f.Group == 0 && f.Op.Name != "stop" {
 			continue
 		}
 		st, err := readStat(f.Group)
 		if alive := err == nil && st.startTime == f.Started; f.Op.Name == "stop" {
+			l.core.loseStop(f.Op.Resource, l.cfg.StopsKilled && (!alive || st.state == "Z"))
 			if alive {
 				l.adoptStop(f, st)
 			}

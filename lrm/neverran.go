@@ -58,6 +58,7 @@ func (c *Core) prepare(op *Op) {
 		started = a.op
 	}
 	op.NeverRan, op.StartRC, op.StopKilled, op.Unit = !known || started.NeverRan, started.StartRC, started.StopKilled, started.Unit
+	op.StopLost = started.StopLost
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}
@@ -106,7 +107,7 @@ func (c *Core) dismiss(resource string) {
 		c.note(journalLine{Inactive: resource})
 		return
 	}
-	a.confirmed, a.op.StopKilled = true, false
+	a.confirmed, a.op.StopKilled, a.op.StopLost = true, false, false
 	c.noteActive(resource)
 }
 

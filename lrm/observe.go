@@ -94,6 +94,8 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	case op.StopKilled || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
 		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
+		} else if r.Seen == Unobserved && op.StopLost {
+			l.awaitProcesses(ctx, r)
 		}
 	}
 }
@@ -101,6 +103,10 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 // withProcesses are the built-in agents, and the scripts of the same names, that start a
 // daemon. The others only change settings of the kernel or files.
 var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql"}
+
+// stopNeedsService are the OCF agents whose stop fails for a service that was killed. pgsqlms
+// recovers a crashed server only by starting it, which a node without a lease must not do.
+var stopNeedsService = []string{"pgsqlms"}
 
 // noteReach notes in the result of a start or probe how force can reach the service.
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
@@ -114,6 +120,6 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	if unit := l.unitOf(op); unit != "" {
 		op.Unreachable = !l.unitHasProcesses(ctx, unit)
 	} else {
-		op.Unreachable = len(l.processesOf(op.Resource)) == 0
+		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(l.processesOf(op.Resource)) == 0
 	}
 }

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"context"
+	"fmt"
 	"time"
 )
 
@@ -10,6 +11,34 @@ import (
 type orphanStop struct {
 	leader procStat
 	ended  chan struct{}
+}
+
+// loseStop notes a stop whose result died with its daemon. Only a parent learns how a process
+// ends, so the processes of the service have to show that it is not still stopping. Where they
+// are not known, a stop that was probably killed counts as killed.
+func (c *Core) loseStop(resource string, probablyKilled bool) {
+	if a := c.active.m[resource]; a != nil {
+		a.op.StopLost, a.op.StopKilled = true, a.op.StopKilled || probablyKilled && a.op.Unreachable
+		c.noteActive(resource)
+	}
+}
+
+// awaitProcesses fails a successful stop if processes of its service outlast ctx. Force ends
+// the wait by killing them.
+func (l *LRM) awaitProcesses(ctx context.Context, r *Result) {
+	for {
+		left := l.processesOf(r.Op.Resource)
+		if len(left) == 0 {
+			return
+		}
+		select {
+		case <-time.After(proofPause):
+		case <-ctx.Done():
+			r.RC, r.Seen = ErrGeneric, Present
+			r.ExitReason = fmt.Sprintf("the stop of %s has succeeded, but an earlier one may have been killed with its daemon, and these still run: %s", r.Op.Resource, describe(left, r.Op.hide))
+			return
+		}
+	}
 }
 
 // adoptStop keeps a stop in the journal until it has ended.

@@ -64,11 +64,14 @@ type Op struct {
 	// StopKilled, Incoming, Unit and Unreachable are the executor's too. StopKilled: a stop was
 	// killed, so the success of the next one proves nothing. Incoming: a migration may still
 	// bring the resource here. Unit is the unit of systemd behind an init script. Unreachable:
-	// force would find none of its processes.
+	// force would find none of its processes, or its agent cannot stop it after they were killed.
 	StopKilled  bool   `json:",omitempty"`
 	Incoming    bool   `json:",omitempty"`
 	Unit        string `json:",omitempty"`
 	Unreachable bool   `json:",omitempty"`
+	// StopLost is the executor's too: nobody saw how a stop of an earlier daemon ended, so the
+	// success of the next one counts only when the processes of the service are gone.
+	StopLost bool `json:",omitempty"`
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
 	// WithoutLease lets a probe pass while everything is being stopped.

@@ -34,6 +34,7 @@ func Succeed(o Options, waiting func()) (*Predecessor, error) {
 	if o.Stop != 0 {
 		return prev, nil
 	}
+	prev.p.unguarded = !guarded(o.RunDir)
 	if !prev.adopts() {
 		o.Logger.Warn(fmt.Sprintf("an earlier daemon left %s active: stopped before this node joins", strings.Join(prev.p.left(), ", ")))
 		st.Abandon()

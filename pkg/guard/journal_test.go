@@ -169,3 +169,20 @@ func succeed(t *testing.T, run string, bound time.Duration) {
 	defer prev.Close()
 	prev.Finish(o)
 }
+
+// What kills daemon and guard together, such as a kill of their cgroup, kills their stops too.
+func TestStopThatDiedWithTheGuardIsNoProof(t *testing.T) {
+	run, reset := memoryDir(t), filepath.Join(t.TempDir(), "reset")
+	t.Setenv(ResetFile, reset)
+	guest := dummyOp("guest")
+	guest.Unreachable = true
+	journal(t, run, guest)
+	damage(t, run, func(file string) error {
+		return os.WriteFile(file, []byte(text(file)+`{"begin":1,"group":1073741824,"op":{"Resource":"guest","Name":"stop"}}`+"\n"), 0o600)
+	})
+	earlierDaemon(t, run, func(s *State) { s.p.stop.Store(ccm.Boottime() + int64(time.Second)) })
+	succeed(t, run, testBound)
+	if got := text(reset); !strings.Contains(got, "guest cannot be stopped") {
+		t.Errorf("reset: %q", got)
+	}
+}

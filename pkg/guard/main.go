@@ -42,6 +42,8 @@ type process struct {
 	timer  int   // descriptor of a timer on CLOCK_BOOTTIME, 0: none
 	// borrowed: this is a starting daemon, which keeps the watchdog afterwards.
 	borrowed bool
+	// unguarded: the guard of the earlier daemon has died too.
+	unguarded bool
 
 	watch exclusion.Watch
 	// orphaned: the daemon is dead. stopping and stopped: the guard's own stop sequence has

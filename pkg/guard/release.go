@@ -113,7 +113,7 @@ func (p *process) plan() *exclusion.Plan {
 // executor returns how agents are run without the daemon.
 func (p *process) executor(in Instructions) lrm.Config {
 	return lrm.Config{RunDir: filepath.Join(p.runDir, ResourceDir), Logger: p.log, HeartbeatDir: in.Scripts, ExtraEnv: in.Env,
-		Self: in.Node, OCFRoot: in.OCFRoot, ToolsDir: in.Tools}
+		Self: in.Node, OCFRoot: in.OCFRoot, ToolsDir: in.Tools, StopsKilled: p.unguarded}
 }
 
 // cutAddresses removes the addresses that go at the end of the lease.

@@ -1,0 +1,85 @@
+package lrm
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// lostStop starts a service and leaves its stop to no executor. Every further stop says
+// "already stopped". It returns the process of the first.
+func lostStop(t *testing.T, start string) (*rig, int) {
+	r := newRig(t, nil)
+	r.script("svc", `cd "$HA_RSCTMP"; case $1 in
+start) `+start+`
+;;
+stop) [ -e there ] && exit 0; echo $$ >pid; touch there; until [ -e go ]; do sleep 0.01; done ;;
+esac; exit 0`)
+	r.do(op("svc", "start"))
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	r.Execute(op("svc", "stop"))
+	eventually(t, "the stop runs", r.made)
+	r.Close()
+	return r, r.pid()
+}
+
+func killStop(t *testing.T, pid int) {
+	t.Helper()
+	if err := unix.Kill(-pid, unix.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the stop is gone", func() bool { return !alive(pid) })
+}
+
+func (r *rig) successor(stopsKilled bool) *rig {
+	return newRig(r.t, func(c *Config) { c.OCFRoot, c.RunDir, c.StopsKilled = r.root, r.run, stopsKilled })
+}
+
+func TestStopAfterALostOneNeedsTheProcessesGone(t *testing.T) {
+	for _, adopted := range []bool{false, true} {
+		r, pid := lostStop(t, lockHolder)
+		if !adopted {
+			killStop(t, pid)
+			r.successor(false).Close() // the doubt outlasts this one too
+		}
+		next := r.successor(false)
+		if adopted {
+			killStop(t, pid)
+		}
+		stop := op("svc", "stop")
+		stop.Timeout = time.Second
+		if res := next.do(stop); res.Succeeded() || len(next.Active()) != 1 {
+			t.Fatalf("adopted %t: released while the service runs: %+v", adopted, res)
+		}
+		if got := next.StopAll(t.Context(), time.Now().Add(100*time.Millisecond)); len(got) != 1 || got[0].How != ReleasedByForce {
+			t.Errorf("adopted %t: with force: %+v", adopted, got)
+		}
+	}
+}
+
+func TestLostStopThatEndedCostsNothing(t *testing.T) {
+	for _, c := range []struct {
+		start       string
+		stopsKilled bool
+	}{{`until [ -e go ]; do sleep 0.01; done >/dev/null 2>&1 &`, true}, {"true", false}} {
+		r, pid := lostStop(t, c.start)
+		r.write(filepath.Join(r.run, "go"), "")
+		eventually(t, "the stop has ended", func() bool { return !alive(pid) })
+		next := r.successor(c.stopsKilled)
+		if res := next.do(op("svc", "stop")); !res.Succeeded() || len(next.Active()) > 0 {
+			t.Errorf("%+v: %+v", c, res)
+		}
+	}
+}
+
+// Nothing shows whether a service without known processes is still stopping.
+func TestStopKilledWithDaemonAndGuard(t *testing.T) {
+	r, pid := lostStop(t, "true")
+	killStop(t, pid)
+	next := r.successor(true)
+	if res := next.do(op("svc", "stop")); res.Succeeded() || len(next.Active()) != 1 {
+		t.Errorf("%+v", res)
+	}
+}
