@@ -38,6 +38,8 @@ type tableService struct {
 	hinder func() (lift func())
 	// address tells that it is removed at the end of the lease, however slow its agent.
 	address bool
+	// warned tells that force does not release it, so the status must announce the reset.
+	warned bool
 }
 
 // tableCluster is three nodes under systemd, without fencing, whose holder runs some
@@ -145,7 +147,10 @@ func (c *tableCluster) servedBy(id string, names ...string) {
 // try lets the fault happen, waits for the takeover and judges each row.
 func (c *tableCluster) try(fault holderFault, table *agentTable) {
 	var lifts []func()
-	for _, s := range c.services {
+	for id, s := range c.services {
+		if s.warned && c.stop == slowStop {
+			c.says(bystander, []string{"crm_mon", "-1"}, "a loss of quorum may reset "+holder, "crm_resource --resource "+id+" --meta --set-parameter release-timeout")
+		}
 		if s.hinder != nil {
 			lifts = append(lifts, s.hinder())
 		}

@@ -81,6 +81,7 @@ echo "include '$PWD/node.conf'" >>data/postgresql.conf`)
 			return true, ""
 		},
 		hinder: c.suspending("postgres"),
+		warned: true,
 	}
 }
 
