@@ -71,7 +71,10 @@ func New(cfg Config) *LRM {
 	l.core = newCore(l.cfg.MaxParallel, l.report, func(line journalLine) { l.journal.write(line) })
 	j, old, err := openJournal(JournalFile(l.cfg.RunDir))
 	if err != nil {
-		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", err))
+		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
+	}
+	if j.behind != nil {
+		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", j.behind))
 	}
 	l.journal = j
 	l.core.RecordWith(j.ready)
@@ -87,11 +90,12 @@ func (l *LRM) takeOver(old journalState) {
 		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})
 	}
 	for _, f := range old.flight {
-		if f.Op == nil || f.Group == 0 {
+		if f.Op == nil || f.Group == 0 && f.Op.Name != "stop" {
 			continue
 		}
 		st, err := readStat(f.Group)
 		if alive := err == nil && st.startTime == f.Started; f.Op.Name == "stop" {
+			l.core.loseStop(f.Op.Resource, l.cfg.StopsKilled && (!alive || st.state == "Z"))
 			if alive {
 				l.adoptStop(f, st)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/memlock"
 	"github.com/quorate/quorate/pkg/realtime"
@@ -41,12 +42,19 @@ type process struct {
 	timer  int   // descriptor of a timer on CLOCK_BOOTTIME, 0: none
 	// borrowed: this is a starting daemon, which keeps the watchdog afterwards.
 	borrowed bool
+	// unguarded: the guard of the earlier daemon has died too.
+	unguarded bool
 
 	watch exclusion.Watch
 	// orphaned: the daemon is dead. stopping and stopped: the guard's own stop sequence has
 	// begun, and has ended.
 	orphaned, stopping bool
 	stopped            atomic.Bool
+
+	reader *lrm.JournalReader
+	// complained: the log says that the journal cannot be read. blind: the stop sequence began
+	// with such a journal, and has replaced it by one that may lack resources.
+	complained, blind bool
 
 	told   Instructions // as read from the file toldBy
 	toldBy os.FileInfo
@@ -116,6 +124,7 @@ func (p *process) fence() int {
 
 // done is the end of a guard whose node holds nothing any more.
 func (p *process) done() int {
+	p.state.flag(flagDone, true)
 	if p.state.has(flagFence) {
 		return p.fence()
 	}
