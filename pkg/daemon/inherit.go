@@ -25,6 +25,8 @@ type guarding struct {
 	// leaseEnd the lease that goes on, or 0.
 	plan     *exclusion.Plan
 	leaseEnd int64
+	// unguarded is [guard.Predecessor.Unguarded].
+	unguarded bool
 }
 
 // startGuard takes over from an earlier daemon, opens the watchdog and starts the guard.
@@ -43,7 +45,7 @@ func startGuard(o Options, s *settings, again handover, prio int, waiting func()
 		}
 		return g, err
 	}
-	g = guarding{watchdog: opts.Watchdog, plan: prev.Finish(opts), leaseEnd: prev.LeaseEnd,
+	g = guarding{watchdog: opts.Watchdog, plan: prev.Finish(opts), leaseEnd: prev.LeaseEnd, unguarded: prev.Unguarded,
 		means: exclusion.Means{Timing: s.timing, Watchdog: opts.Watchdog != nil, Reset: opts.Watchdog != nil || len(opts.Resets()) > 0, Release: s.conf.ReleaseTimeout}}
 	opts.Stop = prev.LeaseEnd
 	if g.guard, err = guard.Start(opts); err != nil && again.Stop == 0 {

@@ -217,7 +217,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		Before: func(op lrm.Op) {
 			running(log, plan.Load(), script, &op)
 			addrs.before(op)
-		}, After: addrs.after, Lifetime: addrs.lifetime, Insist: addrs.stopAgain,
+		}, After: addrs.after, Lifetime: addrs.lifetime, Insist: addrs.stopAgain, StopsKilled: guarding.unguarded,
 		SetAttribute: func(name, value string) { d.setAttribute(name, value) },
 	}
 	if s.plan != nil {

@@ -53,6 +53,7 @@ func TestExclusion(t *testing.T) {
 		{"unmanaged keeps what it needs", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).unmanagedKeepsWhatItNeeds},
 		{"started at boot without quorum", rackedSetup{writers: db(0, 0)}, (*racked).startedAtBoot},
 		{"members agree on a node that left", rackedSetup{device: true}, (*racked).membersAgreeOnANodeThatLeft},
+		{"daemon killed during a long stop", rackedSetup{writers: db(9, 0)}, (*racked).killedDuringAStop},
 		{"the risk of a reset is shown", rackedSetup{}, (*racked).resetRiskIsShown},
 		{"v1 force", rackedSetup{v1: true, timers: "keepalive 200ms\ndeadtime 6\n", writers: db(hanging, 0)}, (*racked).forceKills},
 		{"v1 reset", rackedSetup{v1: true, writers: db(0, 0)}, (*racked).forceFails},

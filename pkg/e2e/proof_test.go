@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -76,13 +77,23 @@ func (c *racked) membersAgreeOnANodeThatLeft() {
 	}
 }
 
+// The stop is longer than the deadline, which does not apply if the new daemon gets a lease.
+func (c *racked) killedDuringAStop() {
+	c.ok(bystander, "crm_resource", "--ban", "-r", "db", "-N", holder)
+	c.firstRunIs("db", workload.Stopping)
+	c.signal(holder, syscall.SIGKILL) // the rack starts it again
+	c.takenOver("db")
+	c.stoppedCleanly("db")
+	c.addressStayed()
+}
+
 // The agent leaves no process, like one that hands a guest to a hypervisor.
 func (c *racked) resetRiskIsShown() {
 	for _, name := range directors {
 		c.write(name, "/etc/ha.d/resource.d/guest", "#!/bin/sh\ncase $1 in start) touch /run/guest;; stop) rm -f /run/guest;; status) [ -e /run/guest ] && echo running || echo stopped;; esac\n", 0o755)
 	}
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="guest" class="heartbeat" type="guest"/>`)
-	const risk, remedy = "a loss of quorum may reset " + holder + ": force cannot reach guest", "crm_resource --resource guest --meta --set-parameter release-timeout --parameter-value 25s"
+	const risk, remedy = "a loss of quorum may reset " + holder + ": force cannot release guest", "crm_resource --resource guest --meta --set-parameter release-timeout --parameter-value 25s"
 	c.says(bystander, []string{"crm_mon", "-1"}, risk, remedy)
 	c.ok(bystander, strings.Fields(remedy)...)
 	c.until("the warning ends", func() (bool, string) {

@@ -18,6 +18,8 @@ type Predecessor struct {
 	p *process
 	// LeaseEnd is the end of its lease if this daemon goes on with it, else 0.
 	LeaseEnd int64
+	// Unguarded tells that its guard has died too, so its stops may have been killed.
+	Unguarded bool
 }
 
 // Succeed takes over from an earlier daemon and its guard. Its resources keep running if its
@@ -34,7 +36,8 @@ func Succeed(o Options, waiting func()) (*Predecessor, error) {
 	if o.Stop != 0 {
 		return prev, nil
 	}
-	prev.p.unguarded = !guarded(o.RunDir)
+	prev.Unguarded = !guarded(o.RunDir)
+	prev.p.unguarded = prev.Unguarded
 	if !prev.adopts() {
 		o.Logger.Warn(fmt.Sprintf("an earlier daemon left %s active: stopped before this node joins", strings.Join(prev.p.left(), ", ")))
 		st.Abandon()

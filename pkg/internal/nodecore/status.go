@@ -68,7 +68,7 @@ func (n *Node) Unguarded() (out []string) {
 	return out
 }
 
-// resetRisk says that a primitive, which force cannot reach, has less time than its stop may
+// resetRisk says that a primitive, which force cannot release, has less time than its stop may
 // take, or returns "".
 func (n *Node) resetRisk(id string) string {
 	rule := n.rules.Resources[id]
@@ -80,7 +80,7 @@ func (n *Node) resetRisk(id string) string {
 	if controller.Option(n.root, controller.OptionHaresources) != "" {
 		remedy = "a release_timeout in ha.cf that fits its stop"
 	}
-	return fmt.Sprintf("a loss of quorum may reset %s: force cannot reach %s, whose stop may take %v, longer than its deadline; prevent that with: %s", n.self, id, needs, remedy)
+	return fmt.Sprintf("a loss of quorum may reset %s: force cannot release %s, whose stop may take %v, longer than its deadline; prevent that with: %s", n.self, id, needs, remedy)
 }
 
 // Twins names the nodes of which this one hears a second machine.
