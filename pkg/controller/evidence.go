@@ -155,13 +155,17 @@ func (m *Machine) relax(g *pengine.Graph) {
 	}
 }
 
+func isProbe(a *pengine.GraphAction) bool {
+	return a.Kind == pengine.RscOp && a.Primitive != nil && strings.HasSuffix(a.Key, "_monitor_0")
+}
+
 // probeFirst orders a promotion after the probes of its resource on all nodes: a daemon
 // that has restarted may have kept a promoted instance.
 func probeFirst(g *pengine.Graph) {
 	probes, byID := map[string][]int{}, map[int]*pengine.GraphAction{}
 	for _, a := range g.Actions {
 		byID[a.ID] = a
-		if a.Kind == pengine.RscOp && a.Primitive != nil && strings.HasSuffix(a.Key, "_monitor_0") {
+		if isProbe(a) {
 			id := configuredName(a.Primitive.ID)
 			probes[id] = append(probes[id], a.ID)
 		}

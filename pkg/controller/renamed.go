@@ -47,11 +47,13 @@ func (m *Machine) mayBeRenamed(a *pengine.GraphAction, holder *nodeStatus) bool 
 	return true
 }
 
-// afterRemovals orders the first starts of resources after the stops of removed ones.
+// afterRemovals orders the probes and first starts of resources after the stops of removed ones.
 func (m *Machine) afterRemovals(g *pengine.Graph) {
 	m.explainUnstopped(g)
 	barrier := &pengine.GraphAction{ID: nextID(g), Kind: pengine.PseudoEvent, Operation: "stopped", Key: "removed_resources_stopped"}
 	var holder *nodeStatus
+	type agentOn struct{ node, agent string }
+	stops := map[agentOn][]int{}
 	for _, a := range g.Actions {
 		if a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil && m.removed(a.Primitive.ID) {
 			if len(barrier.Inputs) > 0 && holder != m.dc.byName(a.Node) {
@@ -60,6 +62,8 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 				holder = m.dc.byName(a.Node)
 			}
 			barrier.Inputs = append(barrier.Inputs, a.ID)
+			place := agentOn{a.Node, a.Primitive.Type}
+			stops[place] = append(stops[place], a.ID)
 		}
 	}
 	if len(barrier.Inputs) == 0 {
@@ -67,8 +71,12 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 	}
 	before, needed := ancestors(g, barrier.Inputs), false
 	for _, a := range g.Actions {
-		if a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) && !before[a.ID] && m.mayBeRenamed(a, holder) {
+		switch {
+		case a.Kind != pengine.RscOp || a.Primitive == nil || before[a.ID]:
+		case takesOver(a) && m.mayBeRenamed(a, holder):
 			a.Inputs, needed = append(slices.Clone(a.Inputs), barrier.ID), true
+		case isProbe(a): // it could find the service just before the stop under its old name
+			a.Inputs = slices.Concat(a.Inputs, stops[agentOn{a.Node, a.Primitive.Type}])
 		}
 	}
 	if needed {

@@ -142,7 +142,7 @@ func (c *checker) stored(d *daemon, w *agree.Write) {
 		return
 	}
 	x := d.m.Inspect()
-	if x.Stamped.IsZero() || x.Diverged {
+	if x.Stamped.IsZero() || x.Diverged || x.Stamped != d.n.disk.st.Stamped { // a ballot that no disk has may be used again
 		return
 	}
 	key := x.Stamped.String() + " " + strconv.FormatUint(x.Seq, 10)
