@@ -61,3 +61,23 @@ func TestImageWithAWriterIsNotFree(t *testing.T) {
 		t.Error("it is not free without a writer")
 	}
 }
+
+func TestUserOfAPropagatedMountIsFound(t *testing.T) {
+	ownMounts(t)
+	top := t.TempDir()
+	if out, err := exec.Command("sh", "-ec", `mount -t tmpfs top "$1"; mount --make-shared "$1"; cd "$1"; mkdir -p a/data b other
+mount --bind a b; mount -t tmpfs data b/data; mount --bind b/data other`, "sh", top).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(top, unix.MNT_DETACH) })
+	for dir, want := range map[string]bool{"a/data": true, "other": false, "a": false} {
+		idle := exec.Command("sleep", "100")
+		idle.Dir = filepath.Join(top, dir)
+		must(t, idle.Start())
+		if users := usersOf(filepath.Join(top, "b/data")); len(users) > 0 != want {
+			t.Errorf("with a process in %s the users are %v", dir, users)
+		}
+		must(t, idle.Process.Kill())
+		_ = idle.Wait() // it was killed
+	}
+}

@@ -91,7 +91,13 @@ func partOfStop(pid int) bool {
 }
 
 // mount is one line of the table of mounts.
-type mount struct{ dir, fstype, source string }
+type mount struct {
+	dir, fstype, source string
+	// id and parent number the mounts. what is the device and the directory of it that is
+	// mounted, and tags say how mounts propagate.
+	id, parent, what string
+	tags             []string
+}
 
 // eachMount hands over the mounts of this process (proc_pid_mountinfo(5)), the
 // oldest first, until each says no; it asks no server.
@@ -109,7 +115,8 @@ func eachMount(each func(mount) bool) error {
 		if len(l) < 5 || len(r) < 2 {
 			continue
 		}
-		if !each(mount{dir: unescapeMount(l[4]), fstype: r[0], source: unescapeMount(r[1])}) {
+		if !each(mount{dir: unescapeMount(l[4]), fstype: r[0], source: unescapeMount(r[1]),
+			id: l[0], parent: l[1], what: l[2] + l[3], tags: l[min(6, len(l)):]}) {
 			return nil
 		}
 	}
@@ -166,19 +173,44 @@ func usersOf(dir string) (out []user) {
 	if err != nil {
 		return nil
 	}
+	dirs := append(propagatedFrom(dir), dir)
 	procs, _ := filepath.Glob("/proc/[0-9]*")
 	for _, p := range procs {
 		pid, err := strconv.Atoi(filepath.Base(p))
 		if err != nil || pid <= 1 || pid == os.Getpid() {
 			continue
 		}
-		if ns, err := os.Readlink(p + "/ns/mnt"); err != nil || ns != own || !uses(p, dir) {
+		if ns, err := os.Readlink(p + "/ns/mnt"); err != nil || ns != own || !slices.ContainsFunc(dirs, func(dir string) bool { return uses(p, dir) }) {
 			continue
 		}
 		name, _ := os.ReadFile(p + "/comm") // it may have ended
 		out = append(out, user{pid, fmt.Sprintf("%s [%d]", strings.TrimSpace(string(name)), pid)})
 	}
 	return out
+}
+
+// propagatedFrom returns the other mount points that an unmount of a directory takes with it,
+// because their parents are peers (mount_namespaces(7)). Their users keep it busy too.
+func propagatedFrom(dir string) (dirs []string) {
+	var own mount
+	byID := map[string]mount{}
+	_ = eachMount(func(m mount) bool { // an unreadable table names none
+		if byID[m.id] = m; m.dir == dir {
+			own = m
+		}
+		return true
+	})
+	for _, tag := range byID[own.parent].tags {
+		group, shared := strings.CutPrefix(tag, "shared:")
+		for _, m := range byID {
+			tags := byID[m.parent].tags
+			if shared && m.parent != own.parent && m.what == own.what && filepath.Base(m.dir) == filepath.Base(dir) &&
+				(slices.Contains(tags, tag) || slices.Contains(tags, "master:"+group)) {
+				dirs = append(dirs, m.dir)
+			}
+		}
+	}
+	return dirs
 }
 
 // uses reports whether the process with this folder of /proc uses the directory.

@@ -383,9 +383,13 @@ func (a *ipaddr) stop(ctx context.Context, k *host, s ipSpec, env *Env) int {
 	}
 	if released {
 		env.info("IP Address %s released", s.ip)
-		if err := local(ctx, s.stopScript, env); err != nil {
-			env.info("local_stop_script %v", err)
-		}
+	}
+	// The script is due even if force, or the end of its lifetime, has removed the address.
+	err = local(ctx, s.stopScript, env)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && !exit.Exited() {
+		return env.fail(ocfErrGeneric, "local_stop_script %v", err)
+	} else if err != nil {
+		env.info("local_stop_script %v", err)
 	}
 	return ocfSuccess
 }

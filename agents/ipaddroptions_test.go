@@ -29,6 +29,8 @@ func TestLocalScripts(t *testing.T) {
 		t.Errorf("a start whose script fails returned %d: %s", rc, said)
 	}
 	life(t, "IPaddr", p, step{"stop", 0}, step{"monitor", 7})
+	must(t, os.WriteFile(script, []byte("#!/bin/sh\nkill -9 $$\n"), 0o755))
+	life(t, "IPaddr", p, step{"stop", 1}) // it runs without the address too, and has not come to its end
 	want(t, near, "192.168.10.1/24 qagent-a")
 }
 

@@ -142,7 +142,8 @@ func (c *Core) Due() (time.Time, bool) {
 // Inherit takes a resource over that an earlier process left active.
 func (c *Core) Inherit(l Leftover) {
 	c.active.clock++
-	c.active.m[l.Op.Resource] = &activeResource{op: l.Op, began: c.active.clock, ended: c.active.clock, promoted: l.Promoted}
+	c.active.m[l.Op.Resource] = &activeResource{op: l.Op, began: c.active.clock, ended: c.active.clock, promoted: l.Promoted,
+		doubtful: l.InFlight || l.Op.StopLost}
 }
 
 // Held returns the resources that another process would inherit now.

@@ -72,7 +72,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	agent, isBuiltin := l.builtin(&real)
 	var file string
 	var args []string
-	separate := isBuiltin && agents.Separate(agent)
+	separate := isBuiltin && (agents.Separate(agent) || callsScript(&real))
 	switch {
 	case separate:
 		// As a script is; what waits for programs can be killed only there.
@@ -118,6 +118,8 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	switch {
 	case op.Name == "stop":
 		l.checkStop(ctx, &r)
+	case op.Name == "start" && !answered(&r):
+		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):
 		l.noteReach(ctx, &r.Op)
 	}
@@ -135,6 +137,12 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.cfg.After(r)
 	}
 	return r
+}
+
+// callsScript tells the start or stop of an address that runs a script of the administrator. Only
+// in a process of its own is that script recorded, spared by force, or killed like any other agent.
+func callsScript(op *Op) bool {
+	return changesState(op) && agents.IsAddress(op.Class, op.Provider, op.Type) && op.Params["local_"+op.Name+"_script"] != ""
 }
 
 // gated returns a refusal, and false, if an operation would activate a resource and may not.

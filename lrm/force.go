@@ -41,6 +41,9 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		return r
 	case located: // that helps, but there may be more to the resource
 		_, r.ExitReason = l.removeAddress(&op)
+		fallthrough
+	default:
+		l.kill(ctx, &r.Op)
 		return r
 	}
 	ctx, cancel := context.WithTimeout(ctx, 4*proofPause)
@@ -95,15 +98,23 @@ func (l *LRM) kill(ctx context.Context, op *Op) {
 	if unit := l.unitOf(op); unit != "" {
 		l.killUnit(ctx, op.Resource, unit)
 	}
+	l.killProcesses(ctx, op.Resource)
+}
+
+// killStarted kills what a start has launched before it was killed itself. Such a server may have
+// no pid file yet, so its agent would report it as stopped.
+func (l *LRM) killStarted(resource string) { l.killProcesses(context.Background(), resource) }
+
+func (l *LRM) killProcesses(ctx context.Context, resource string) {
 	for end := time.Now().Add(killWait); ctx.Err() == nil && time.Now().Before(end); {
-		found := l.processesOf(op.Resource)
+		found := l.processesOf(resource)
 		if len(found) == 0 {
 			break
 		}
-		for _, g := range serviceCgroups(l.serviceTag(op.Resource)) {
+		for _, g := range serviceCgroups(l.serviceTag(resource)) {
 			g.kill()
 		}
-		l.killFound(op.Resource, found)
+		l.killFound(resource, found)
 		awaitReaped(found)
 	}
 }

@@ -104,6 +104,14 @@ func (l *LRM) takeOver(old journalState) {
 		} else if unix.Kill(-f.Group, unix.SIGKILL) == nil {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed the rest of process group %d", f.Op.Name, f.Op.Resource, f.Group))
 		}
+		if f.Op.Name == "start" {
+			l.killStarted(f.Op.Resource)
+		}
+	}
+	for _, left := range l.leftovers {
+		if left.InFlight && left.Op.Name == "start" {
+			l.core.loseStop(left.Op.Resource, false) // its stop has to see the processes gone as well
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/agents"
@@ -97,6 +98,26 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 		} else if r.Seen == Unobserved && op.StopLost {
 			l.awaitProcesses(ctx, r)
 		}
+	}
+	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
+		l.awaitSpared(ctx, op, unit)
+	}
+}
+
+// awaitSpared gives the processes that KillMode= has spared most of the rest of the stop's time.
+// They may be a server that is still flushing, as in every unit generated from an init script.
+// Those that stay are taken for left on purpose.
+func (l *LRM) awaitSpared(ctx context.Context, op *Op, unit string) {
+	end := time.Now().Add(leastStopTimeout)
+	if deadline, ok := ctx.Deadline(); ok {
+		end = deadline.Add(-time.Until(deadline) / 10)
+	}
+	for l.unitHasProcesses(ctx, unit) {
+		if time.Now().After(end) {
+			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although the KillMode of %s has left processes running", op.Resource, unit))
+			return
+		}
+		time.Sleep(proofPause)
 	}
 }
 

@@ -18,6 +18,7 @@ type orphanStop struct {
 // are not known, a stop that was probably killed counts as killed.
 func (c *Core) loseStop(resource string, probablyKilled bool) {
 	if a := c.active.m[resource]; a != nil {
+		a.doubtful = true
 		a.op.StopLost, a.op.StopKilled = true, a.op.StopKilled || probablyKilled && a.op.Unreachable
 		c.noteActive(resource)
 	}

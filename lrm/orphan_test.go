@@ -83,3 +83,23 @@ func TestStopKilledWithDaemonAndGuard(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 }
+
+// The server has left the agent's session and pipes, and the agent cannot find it yet.
+func TestKilledStartLeavesNoServer(t *testing.T) {
+	for _, daemonDies := range []bool{false, true} {
+		r := newRig(t, nil)
+		r.script("svc", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
+setsid -f sh -c 'echo $$ >pid; touch there; exec sleep 100' </dev/null >/dev/null 2>&1; sleep 100`)
+		t.Cleanup(func() { kill(r.processesOf("r1")) })
+		start := op("svc", "start")
+		if !daemonDies {
+			start.Timeout = 2 * time.Second
+		}
+		r.Execute(start)
+		eventually(t, "the server runs", r.made)
+		if daemonDies {
+			r.successor(false)
+		}
+		eventually(t, "the server is gone", func() bool { return !alive(r.pid()) })
+	}
+}

@@ -69,8 +69,8 @@ type Op struct {
 	Incoming    bool   `json:",omitempty"`
 	Unit        string `json:",omitempty"`
 	Unreachable bool   `json:",omitempty"`
-	// StopLost is the executor's too: nobody saw how a stop of an earlier daemon ended, so the
-	// success of the next one counts only when the processes of the service are gone.
+	// StopLost is the executor's too: nobody saw how a start or stop of an earlier daemon ended, so the
+	// success of the next stop counts only when the processes of the service are gone.
 	StopLost bool `json:",omitempty"`
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`

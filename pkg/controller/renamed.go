@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/cib"
@@ -52,7 +53,6 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 	m.explainUnstopped(g)
 	barrier := &pengine.GraphAction{ID: nextID(g), Kind: pengine.PseudoEvent, Operation: "stopped", Key: "removed_resources_stopped"}
 	var holder *nodeStatus
-	type agentOn struct{ node, agent string }
 	stops := map[agentOn][]int{}
 	for _, a := range g.Actions {
 		if a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil && m.removed(a.Primitive.ID) {
@@ -69,18 +69,70 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 	if len(barrier.Inputs) == 0 {
 		return
 	}
+	m.keepStopOrder(g)
+	probeAfter(g, stops, barrier.Inputs)
 	before, needed := ancestors(g, barrier.Inputs), false
 	for _, a := range g.Actions {
-		switch {
-		case a.Kind != pengine.RscOp || a.Primitive == nil || before[a.ID]:
-		case takesOver(a) && m.mayBeRenamed(a, holder):
+		if a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) && !before[a.ID] && m.mayBeRenamed(a, holder) {
 			a.Inputs, needed = append(slices.Clone(a.Inputs), barrier.ID), true
-		case isProbe(a): // it could find the service just before the stop under its old name
-			a.Inputs = slices.Concat(a.Inputs, stops[agentOn{a.Node, a.Primitive.Type}])
 		}
 	}
 	if needed {
 		g.Actions = append(g.Actions, barrier)
+	}
+}
+
+// agentOn is an agent's type on a node.
+type agentOn struct{ node, agent string }
+
+// probeAfter orders probes after the stops of removed resources with the same agent on their
+// node; all lists all those stops. A probe would find the service just before it stops under its
+// old name. The policy engine has the stops of dependants wait for the probe, which is undone.
+func probeAfter(g *pengine.Graph, stops map[agentOn][]int, all []int) {
+	late := map[int][]int{}
+	for _, a := range g.Actions {
+		if isProbe(a) && len(stops[agentOn{a.Node, a.Primitive.Type}]) > 0 {
+			late[a.ID] = stops[agentOn{a.Node, a.Primitive.Type}]
+		}
+	}
+	before := ancestors(g, all)
+	for _, a := range g.Actions {
+		if before[a.ID] && !takesOver(a) {
+			a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(id int) bool { return late[id] != nil })
+		}
+	}
+	before = ancestors(g, all)
+	for _, a := range g.Actions {
+		if late[a.ID] != nil && !before[a.ID] {
+			a.Inputs = slices.Concat(a.Inputs, late[a.ID])
+		}
+	}
+}
+
+// keepStopOrder orders stops as the configuration did before a resource was removed from it.
+// The policy engine would stop a removed file system at once, under its running database.
+func (m *Machine) keepStopOrder(g *pengine.Graph) {
+	stops := map[string][]*pengine.GraphAction{}
+	for _, a := range g.Actions {
+		if a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil {
+			id := configuredName(a.Primitive.ID)
+			stops[id] = append(stops[id], a)
+		}
+	}
+	for _, user := range slices.Sorted(maps.Keys(stops)) {
+		for _, needed := range m.rules.Requires[user] {
+			if len(stops[needed]) == 0 || !m.removed(user) && !m.removed(needed) {
+				continue
+			}
+			for _, first := range stops[user] {
+				before := ancestors(g, []int{first.ID})
+				for _, then := range stops[needed] {
+					if !before[then.ID] {
+						then.Inputs = append(slices.Clone(then.Inputs), first.ID)
+					}
+				}
+			}
+		}
 	}
 }
 

@@ -238,7 +238,7 @@ func (o *operation) begin() {
 	}
 	if activates(op.Name) {
 		s.checks.starting(o.inst, op.Name)
-		o.inst.released, o.inst.forced, o.inst.stopKilled = false, false, false
+		o.inst.released, o.inst.forced, o.inst.stopKilled, o.inst.stopFailed = false, false, false, false
 	} else if op.TransitionKey == "" && op.Name != "monitor" {
 		s.checks.stopping(o.inst, op.Name)
 	}
@@ -334,8 +334,7 @@ func (o *operation) done(timeout bool) {
 		case fails:
 			r.RC = lrm.ErrGeneric
 		case i.rogue: // a second owner that the lie has caused is excused until one of them stops
-			owners, _ := n.s.checks.owners(i.rsc)
-			i.rogue = len(owners) > 1 && !i.rsc.shared
+			i.rogue = !i.rsc.shared && slices.ContainsFunc(n.s.nodes, func(x *node) bool { return x != n && x.res[i.rsc.name].busy() })
 		}
 	case fails, op.Name == "migrate_to" && !o.moved, op.Name == "migrate_from" && !i.active:
 		r.RC = lrm.ErrGeneric

@@ -86,7 +86,11 @@ func (s *sim) putBack() {
 		}
 	}
 	for _, n := range s.nodes {
-		for _, old := range n.lost {
+		lost := n.lost
+		if i := slices.IndexFunc(lost, func(d disk) bool { return d.id == newest.Voters[n.name].Disk }); i >= 0 {
+			lost = lost[i:]
+		}
+		for _, old := range lost {
 			if !n.out && recorded[old.id] && old.id != n.disk.id && newest.Voters[n.name].Disk != n.disk.id {
 				n.crash()
 				n.disk = old

@@ -217,6 +217,22 @@ func (r *Rules) Retain(old *Rules, held func() []lrm.Leftover) {
 	}
 }
 
+// RetainOrder keeps the old requirements to and from removed resources that may still be active
+// somewhere, so that they stop in their order. Call it before [Rules.Retain].
+func (r *Rules) RetainOrder(old *Rules, active func(id string) bool) {
+	lingers := func(id string) bool {
+		_, configured := r.Resources[id]
+		return !configured && active(id)
+	}
+	for user, needs := range old.Requires {
+		for _, needed := range needs {
+			if (lingers(user) || lingers(needed)) && !slices.Contains(r.Requires[user], needed) {
+				r.Requires[user] = append(r.Requires[user], needed)
+			}
+		}
+	}
+}
+
 // Share takes over the tables of the old rules that are unchanged, so that [Plan.Equal]
 // need not look into them.
 func (r *Rules) Share(old *Rules) {

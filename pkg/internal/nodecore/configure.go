@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -33,12 +34,32 @@ func (n *Node) readRules() {
 		rules.Expires = time.Time{}
 	} else {
 		rules.Watchdog = n.cfg.Means.Watchdog
+		rules.RetainOrder(n.rules, n.recorded())
 		rules.Retain(n.rules, n.host.Held)
 		rules.Share(n.rules)
 	}
 	n.rules, n.pub.dirty = rules, true
 	n.Controller.Exclusion(rules, n.state.Terms())
 	n.instruct(n.pub.inForce)
+}
+
+// recorded returns a function that tells the primitives which are active here or have a history on any node.
+func (n *Node) recorded() func(id string) bool {
+	ids := sync.OnceValue(func() map[string]bool {
+		ids := map[string]bool{}
+		for _, l := range n.host.Held() {
+			ids[exclusion.Base(l.Op.Resource)] = true
+		}
+		if n.view.Quorum {
+			for _, state := range n.Controller.Document().First("status").All("node_state") {
+				for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
+					ids[exclusion.Base(rsc.ID())] = true
+				}
+			}
+		}
+		return ids
+	})
+	return func(id string) bool { return ids()[id] }
 }
 
 func (n *Node) situation() exclusion.Situation {

@@ -106,7 +106,7 @@ func New(cfg Config, state *State, host Host) *Node {
 func (n *Node) Start() {
 	n.started = n.host.Now()
 	if p := n.cfg.Inherited.Plan; p != nil {
-		n.pub.inForce, n.rules.Resources = p.Terms, p.Resources
+		n.pub.inForce, n.rules.Resources, n.rules.Requires = p.Terms, p.Resources, p.Requires
 	}
 	n.restoreAttributes(n.cfg.Inherited.Attributes)
 	n.configure()
