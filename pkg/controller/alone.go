@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
@@ -12,7 +13,13 @@ import (
 // Probes returns the probes that a DC would ask of this node, which has none.
 func (m *Machine) Probes(now time.Time) (ops []lrm.Op, err error) {
 	m.now = now
-	_, d, err := Schedule{At: now, Root: forPlanning(m.Document())}.Run()
+	root := forPlanning(m.Document())
+	if m.read().ids[m.cfg.Self] == "" { // no DC has entered it yet, and the policy engine plans only for such nodes
+		config := root.First("configuration")
+		nodes := config.First("nodes")
+		root = root.WithReplaced(config, config.WithReplaced(nodes, nodes.WithChild(cib.New("node", "id", m.cfg.UUID, "uname", m.cfg.Self))))
+	}
+	_, d, err := Schedule{At: now, Root: root}.Run()
 	if err != nil {
 		return nil, err
 	}

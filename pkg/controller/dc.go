@@ -485,6 +485,7 @@ func (m *Machine) dcTick() {
 	m.addNodes()
 	m.forgetTickets()
 	m.expireActions()
+	m.showPending()
 	if !d.stubborn.IsZero() && !m.now.Before(d.stubborn) {
 		d.stubborn = time.Time{}
 		m.withdrawAborted()

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
@@ -44,6 +45,27 @@ func (m *Machine) knownStatus() map[string]*cib.Element {
 		return m.lastStatus
 	}
 	return m.shownNodes()
+}
+
+// showPendingAfter is how long a transition runs before the status shows its starts under way.
+// Most end sooner, and would only double the updates of the status.
+const showPendingAfter = time.Second
+
+// showPending enters the starts and promotions that take a while: their service may be active already.
+func (m *Machine) showPending() {
+	d := m.dc
+	if d.engine == nil || m.now.Sub(d.scheduled) < showPendingAfter {
+		return
+	}
+	for _, a := range d.engine.Running() {
+		_, sent := d.deadline[a.ID]
+		if n := d.byName(a.Node); sent && n != nil && a.Primitive != nil && (a.Operation == "start" || a.Operation == "promote") {
+			if op := m.commanded(a); d.inFlight(a.Node, op.Resource, op.Key()) == "" {
+				n.hist.merge(pendingRecord(n.uname, &op, pendingCall))
+				m.touched(n)
+			}
+		}
+	}
 }
 
 // keepPending enters the starts and the like that have no result yet, because their node may

@@ -146,6 +146,19 @@ func TestLostDuringPromotion(t *testing.T) {
 	}
 }
 
+func TestSlowStartIsNotShownAsStopped(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.shared = map[string]bool{"db": true}
+	w.configure(`</resources>`, promotable)
+	w.nodes["n2"].hang["db_start_0"] = true
+	w.view("n1", "n2", "n3")
+	w.await("a member shows the start under way", func() bool {
+		return !w.nodes["n3"].m.Document().Walk(func(e *cib.Element) bool {
+			return e.Get("operation_key") != "db_start_0" || e.Get("op-status") != "-1" || e.Get("on_node") != "n2"
+		})
+	})
+}
+
 func TestLostStandbyIsNotShownAsPromoted(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
 	w.shared = map[string]bool{"db": true}

@@ -93,7 +93,7 @@ func (c *checker) watchStray(i *instance) {
 		if n.d != nil && n.d.m.Lease().Valid {
 			now.leased, now.view = true, n.d.view.Instance
 		}
-		if now != before || !n.responds() || n.faulty[i.rsc.name] > s.now || c.mayStay(i) || now.leased && c.faultUntil-int64(aftermath) > s.now {
+		if now != before || !n.responds() || n.faulty[i.rsc.name] > s.now || c.mayStay(i) || now.leased && (c.faultUntil-int64(aftermath) > s.now || s.sc.RandomViews) {
 			before, since = now, s.now
 		}
 		owners, _ := c.owners(i.rsc)
