@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // resource is a primitive of the configuration, as its agent behaves.
@@ -73,6 +74,11 @@ type instance struct {
 // busy reports whether the resource is active here, or may be about to.
 func (i *instance) busy() bool {
 	return i.active || i.op != nil && activates(i.op.exec.Op().Name) && i.op.begun
+}
+
+// elsewhere reports whether the resource is also active on another node, or about to be, and must not.
+func (i *instance) elsewhere() bool {
+	return !i.rsc.shared && slices.ContainsFunc(i.n.s.nodes, func(x *node) bool { return x != i.n && x.res[i.rsc.name].busy() })
 }
 
 // activates tells operations that make a resource active.
@@ -326,6 +332,7 @@ func (o *operation) done(timeout bool) {
 		switch {
 		case i.rsc.traits.has(statusless):
 			r.Output = "Usage: " + op.Type + " {start|stop}"
+			i.rogue = i.rogue && (i.elsewhere() || !slices.Contains(exclusion.Names(n.held()), op.Resource))
 		case lies && r.RC == lrm.NotRunning:
 			r.RC = lrm.NotRunning // it never invents what is not there: two would be active
 		case lies:
@@ -334,7 +341,7 @@ func (o *operation) done(timeout bool) {
 		case fails:
 			r.RC = lrm.ErrGeneric
 		case i.rogue: // a second owner that the lie has caused is excused until one of them stops
-			i.rogue = !i.rsc.shared && slices.ContainsFunc(n.s.nodes, func(x *node) bool { return x != n && x.res[i.rsc.name].busy() })
+			i.rogue = i.elsewhere()
 		}
 	case fails, op.Name == "migrate_to" && !o.moved, op.Name == "migrate_from" && !i.active:
 		r.RC = lrm.ErrGeneric

@@ -22,6 +22,7 @@ func (n *Node) configure() {
 		n.readRules()
 		n.host.SetLimits(member.ActionLimit(root), member.LoadThreshold(root))
 	}
+	n.reportUnprobed()
 	n.Controller.Configuration(n.host.Now(), n.root)
 }
 
@@ -94,20 +95,34 @@ func (n *Node) instruct(terms exclusion.Terms) bool {
 	return err == nil
 }
 
+// inherit notes what an earlier daemon has left active.
+func (n *Node) inherit() {
+	n.unprobed = map[string]bool{}
+	for _, l := range n.host.Held() {
+		n.unprobed[l.Op.Resource] = true
+		if l.Promoted && n.rules.Resources[exclusion.Base(l.Op.Resource)].Demote > 0 { // its stop may fail before any probe
+			n.Controller.InheritsPromoted(l.Op.Resource)
+		}
+	}
+	n.reportUnprobed()
+}
+
 // reportUnprobed records as running what was inherited and what the DC may not probe for,
-// because it was removed from the configuration or resource-discovery forbids it.
+// because it was removed from the configuration or resource-discovery forbids it. The node may
+// learn of that only when it joins.
 func (n *Node) reportUnprobed() {
+	if len(n.unprobed) == 0 {
+		return
+	}
 	restricted := slices.ContainsFunc(n.root.Path("configuration", "constraints").All("rsc_location"), func(e *cib.Element) bool {
 		return cmp.Or(e.Get("resource-discovery"), "always") != "always"
 	})
 	for _, l := range n.host.Held() {
 		rule, known := n.rules.Resources[exclusion.Base(l.Op.Resource)]
-		if l.Promoted && rule.Demote > 0 { // its stop may fail before any probe
-			n.Controller.InheritsPromoted(l.Op.Resource)
-		}
-		if known && !rule.Removed && !restricted || l.Op.Class == "stonith" || l.Op.Incoming {
+		if !n.unprobed[l.Op.Resource] || known && !rule.Removed && !restricted || l.Op.Class == "stonith" || l.Op.Incoming {
 			continue
 		}
+		delete(n.unprobed, l.Op.Resource)
 		op, now := l.Op, n.host.Now()
 		if op.Name, op.Interval, op.TransitionKey = "start", 0, ""; l.Promoted && rule.Demote > 0 {
 			op.Name = "promote"

@@ -89,6 +89,8 @@ type Node struct {
 	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
 	unreachable map[string]bool
 	unrecorded  error
+	// unprobed are the inherited resources of which the controller has no result yet.
+	unprobed map[string]bool
 }
 
 // New returns a node that does nothing before [Node.Start].
@@ -110,7 +112,7 @@ func (n *Node) Start() {
 	}
 	n.restoreAttributes(n.cfg.Inherited.Attributes)
 	n.configure()
-	n.reportUnprobed()
+	n.inherit()
 	n.reportIncoming()
 }
 
@@ -248,6 +250,7 @@ func (n *Node) Result(r *lrm.Result) {
 	if r.Op.Name == "stop" && r.Succeeded() && r.ExecTime > n.slowStops[exclusion.Base(r.Op.Resource)] {
 		n.noteStop(r.Op.Resource, r.ExecTime)
 	}
+	delete(n.unprobed, r.Op.Resource)
 	ownStop := r.Op.TransitionKey == "" && (r.Op.Name == "stop" || r.Op.Name == "demote")
 	n.Controller.Result(n.host.Now(), r) // gives it a key
 	if ownStop {
