@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"golang.org/x/sys/unix"
 )
 
 // observePause is the time between two observations of a resource that is still present.
@@ -99,20 +100,43 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 			l.awaitProcesses(ctx, r)
 		}
 	}
+	if r.Succeeded() && op.Class == "ocf" && op.Type == "anything" {
+		l.endChildren(ctx, r)
+	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
 		l.awaitSpared(ctx, op, unit)
 	}
+}
+
+// endChildren ends the processes that the program of "anything" has started. That agent signals one
+// process, which may be only a wrapper of the server.
+func (l *LRM) endChildren(ctx context.Context, r *Result) {
+	for _, p := range l.processesOf(r.Op.Resource) {
+		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
+	}
+	for end := mostOf(ctx); len(l.processesOf(r.Op.Resource)) > 0 && ctx.Err() == nil; time.Sleep(proofPause) {
+		if time.Now().After(end) {
+			l.killProcesses(ctx, r.Op.Resource)
+		}
+	}
+	if left := l.processesOf(r.Op.Resource); len(left) > 0 {
+		r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, "these processes of its program do not end: "+describe(left, r.Op.hide)
+	}
+}
+
+// mostOf is when nine tenths of the time that a stop has left are over.
+func mostOf(ctx context.Context) time.Time {
+	if deadline, ok := ctx.Deadline(); ok {
+		return deadline.Add(-time.Until(deadline) / 10)
+	}
+	return time.Now().Add(leastStopTimeout)
 }
 
 // awaitSpared gives the processes that KillMode= has spared most of the rest of the stop's time.
 // They may be a server that is still flushing, as in every unit generated from an init script.
 // Those that stay are taken for left on purpose.
 func (l *LRM) awaitSpared(ctx context.Context, op *Op, unit string) {
-	end := time.Now().Add(leastStopTimeout)
-	if deadline, ok := ctx.Deadline(); ok {
-		end = deadline.Add(-time.Until(deadline) / 10)
-	}
-	for l.unitHasProcesses(ctx, unit) {
+	for end := mostOf(ctx); l.unitHasProcesses(ctx, unit); {
 		if time.Now().After(end) {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although the KillMode of %s has left processes running", op.Resource, unit))
 			return

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -101,5 +102,36 @@ setsid -f sh -c 'echo $$ >pid; touch there; exec sleep 100' </dev/null >/dev/nul
 			r.successor(false)
 		}
 		eventually(t, "the server is gone", func() bool { return !alive(r.pid()) })
+	}
+}
+
+func TestRejectedProbeOfWhatHasRunIsAFailure(t *testing.T) {
+	for role, want := range map[string]int{"start": ErrGeneric, "promote": FailedPromoted} {
+		for _, rejection := range []string{"exit 2", "exit 5", ""} {
+			r := newRig(t, nil)
+			r.script("svc", "exit 0")
+			r.do(op("svc", role))
+			probe := op("missing", "monitor")
+			if rejection != "" {
+				r.script("svc", rejection)
+				probe = op("svc", "monitor")
+			}
+			if res := r.do(probe); res.RC != want || res.Status != Done || len(r.Active()) != 1 {
+				t.Errorf("%q after a %s: %+v", rejection, role, res)
+			}
+		}
+	}
+}
+
+func TestStopOfAnythingEndsTheChildrenOfAWrapper(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("anything", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
+sh -c 'trap "touch flushed; exit" TERM; echo $$ >pid; touch there; while :; do sleep 0.01; done' >/dev/null 2>&1 &`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	r.do(op("anything", "start"))
+	eventually(t, "the child runs", r.made)
+	res := r.do(op("anything", "stop"))
+	if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() || len(r.processesOf("r1")) > 0 {
+		t.Errorf("%+v; its orderly end: %v", res, err)
 	}
 }

@@ -67,7 +67,14 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 	name := t.op.Resource
 	a := c.active.m[name]
 	switch {
-	case a == nil || a.op.Incoming || t.void || t.cut || !probe(&t.op) || r.Status != Done || r.RC != NotRunning:
+	case a == nil || a.op.Incoming || t.void || t.cut || !probe(&t.op) || r.Status == Cancelled || !absent(r):
+	case r.Status != Done || r.RC != NotRunning:
+		if !a.op.NeverRan && !a.confirmed { // the policy engine would take such an answer for "stopped"
+			r.ExitReason = fmt.Sprintf("it has run here, and its agent cannot be asked (code %d): %s", r.RC, r.ExitReason)
+			if r.RC, r.Status = ErrGeneric, Done; a.promoted {
+				r.RC = FailedPromoted
+			}
+		}
 	case t.op.Class == "heartbeat" && !a.doubtful && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
 	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged:

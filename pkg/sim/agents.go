@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // resource is a primitive of the configuration, as its agent behaves.
@@ -332,7 +331,6 @@ func (o *operation) done(timeout bool) {
 		switch {
 		case i.rsc.traits.has(statusless):
 			r.Output = "Usage: " + op.Type + " {start|stop}"
-			i.rogue = i.rogue && (i.elsewhere() || !slices.Contains(exclusion.Names(n.held()), op.Resource))
 		case lies && r.RC == lrm.NotRunning:
 			r.RC = lrm.NotRunning // it never invents what is not there: two would be active
 		case lies:

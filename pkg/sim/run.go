@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // Run plays a scenario. An error tells that it cannot be played; what went wrong
@@ -146,6 +147,9 @@ func (s *sim) repair() {
 		n.fill(false)
 		n.disk.slow, n.disk.torn, n.unwritable = 0, 0, 0
 		for _, i := range n.instances() {
+			if i.rsc.traits.has(statusless) && !i.elsewhere() && slices.Contains(exclusion.Names(n.held()), i.name) {
+				i.rogue = false // it is the cluster's only copy, and no monitor would miss it
+			}
 			if i.damaged = false; i.rogue || i.stray && n.out { // a removed machine is the operator's
 				i.set(false)
 			}
