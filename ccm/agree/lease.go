@@ -55,7 +55,8 @@ func (m *Machine) renewLease() {
 	}
 	slices.Sort(times)
 	for _, t := range slices.Backward(times) {
-		if m.hasBase && t <= m.base {
+		// A first lease that is over already would give the guard deadlines in the past.
+		if m.hasBase && t <= m.base || !m.hasBase && t+m.t.l <= m.now {
 			return
 		}
 		if m.has(func(n string) bool { return n == m.cfg.Self || m.echoed(n, t) }) {
