@@ -117,6 +117,8 @@ type Options struct {
 	// LocalOnly tells that nothing can be executed over connections to remote
 	// nodes and in bundles: they are left as they are, with a warning by id.
 	LocalOnly bool
+	// AlwaysProbe overrides enable-startup-probes.
+	AlwaysProbe bool
 	// Sanitized tells that secrets in the CIB may have been hidden: parameters
 	// that a history calls private are not compared with it.
 	Sanitized bool
@@ -212,7 +214,7 @@ func (s *scheduler) unpackConfig() {
 	c.removeAfterStop = s.boolOption("remove-after-stop", false)
 	c.maintenance = s.boolOption("maintenance-mode", false)
 	c.startFatal = s.boolOption("start-failure-is-fatal", true)
-	c.probes = s.boolOption("enable-startup-probes", true)
+	c.probes = s.boolOption("enable-startup-probes", true) || s.opts.AlwaysProbe
 	c.watchdog = s.boolOption("have-watchdog", false)
 	c.shutdownLock = s.boolOption("shutdown-lock", false)
 	c.placement = s.placementStrategy()

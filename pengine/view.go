@@ -370,6 +370,9 @@ func (r Resource) Timeout(operation string) time.Duration {
 	return time.Duration(parseInt(r.s.operation(r.r, operation, 0).meta["timeout"])) * time.Millisecond
 }
 
+// IgnoresFailedStop reports whether on-fail makes a failed stop count as a successful one.
+func (r Resource) IgnoresFailedStop() bool { return r.s.operation(r.r, tStop, 0).onFail == failIgnore }
+
 // FailCount is how often it failed on a node, expired failures included or not,
 // and when it did so last; the zero time means that this is not known.
 func (r Resource) FailCount(n Node, effective bool) (count Score, last time.Time) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
@@ -191,7 +192,8 @@ func probeFirst(g *pengine.Graph) {
 }
 
 // toConfigure yields the nodes that need an entry in the configuration: the members, and the
-// other half of a fenced pair even if it never joined, because it has a quorum of its own.
+// other half of a fenced pair even if it never joined, because it has a quorum of its own. So does
+// a lost node that may still run something: without an entry it is neither shown nor fenced.
 func (m *Machine) toConfigure(yield func(name string) bool) {
 	for _, mem := range m.view.Members {
 		if !yield(mem.Name) {
@@ -200,7 +202,19 @@ func (m *Machine) toConfigure(yield func(name string) bool) {
 	}
 	if m.view.Apart && m.rules != nil && m.rules.Fencing && (m.rules.Device || m.rules.Watchdog) {
 		slices.Values(m.view.Lost)(yield)
+		return
 	}
+	for _, node := range m.view.Lost {
+		if m.read().ids[node] == "" && m.mayStillRun(node) && !yield(node) {
+			return
+		}
+	}
+}
+
+// mayStillRun reports whether a lost node is known to have had something that it has not released.
+func (m *Machine) mayStillRun(node string) bool {
+	n := m.dc.byName(node)
+	return n != nil && (m.Unproven(node).Longest() > 0 || slices.ContainsFunc(n.unreleased, func(rsc *cib.Element) bool { return !isUnknown(rsc) }))
 }
 
 // doubt drops what is believed about lost nodes where their terms are newer. A node that

@@ -26,7 +26,8 @@ func (e Schedule) Run() (res *pengine.Result, d Decision, err error) {
 			res, d, err = nil, Decision{}, fmt.Errorf("the policy engine failed: %v", p)
 		}
 	}()
-	res, err = pengine.Schedule(e.Root, e.At, pengine.Options{TransitionID: e.TransitionID, LocalOnly: true, Cancel: e.cancel})
+	// Only probes tell a DC what a daemon has kept over its restart, or over a cleanup.
+	res, err = pengine.Schedule(e.Root, e.At, pengine.Options{TransitionID: e.TransitionID, LocalOnly: true, AlwaysProbe: true, Cancel: e.cancel})
 	if err != nil {
 		return nil, d, err
 	}

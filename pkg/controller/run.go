@@ -240,6 +240,9 @@ func (m *Machine) endTransition() {
 		slices.ContainsFunc(d.engine.Graph().Actions, deletes) && !slices.ContainsFunc(stuck, deletes) {
 		d.wanted = "the history of a resource was deleted"
 	}
+	if d.wanted == "" && len(stuck) == 0 {
+		m.dismissBlocked(d.engine.Graph())
+	}
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}

@@ -19,6 +19,8 @@ type guard struct {
 	// What it shares with the daemon, by the node's clock; 0: none.
 	stop, pulse, intervened int64
 	abandoned, selfFence    bool
+	// woke is when its machine last woke from a freeze.
+	woke int64
 
 	watch exclusion.Watch
 	exec  *executor // its own, once it stops resources
@@ -55,6 +57,9 @@ func (n *node) guardLook(late bool) {
 	if !g.on || g.plan == nil {
 		return
 	}
+	if late {
+		g.woke = now
+	}
 	if now < g.stop && n.d != nil && !g.watch.Pending() {
 		n.guardAt(g.stop)
 		return
@@ -65,7 +70,7 @@ func (n *node) guardLook(late bool) {
 		if g.intervened = g.stop; n.instance(op.Resource) != nil {
 			i := n.instance(op.Resource)
 			i.takeAway("by the guard")
-			i.overdue = i.overdue || late && i.active // only a watchdog could have prevented that
+			i.overdue = i.overdue || g.woke > g.stop && i.active // only a watchdog could have prevented that
 		}
 	}
 	for _, op := range v.Withdraw {

@@ -62,6 +62,8 @@ type Rules struct {
 	Varied bool
 	// Problems are sentences about values that cannot be used.
 	Problems []string
+	// Waived are the primitives that start elsewhere although their stop has failed.
+	Waived []string
 	// Expires is when a time-based rule may change all this, zero for never.
 	Expires time.Time
 
@@ -153,6 +155,9 @@ func (r *Rules) add(p pengine.Resource, here pengine.Node, everywhere bool) {
 		rule.Demote = cmp.Or(p.Timeout("demote"), defaultTimeout)
 	}
 	r.Resources[id], r.Varied = rule, r.Varied || rule.Unmanaged || rule.ByStop || rule.Release > 0
+	if rule.Exclusive(true) && p.IgnoresFailedStop() {
+		r.Waived = append(r.Waived, id)
+	}
 	if rule.Unmanaged {
 		r.unmanaged = append(r.unmanaged, id)
 	}

@@ -102,3 +102,15 @@ func TestPassedAllowsForClockDrift(t *testing.T) {
 		t.Error("a hold must end after its time plus the drift, and an unbounded one never")
 	}
 }
+
+func TestIgnoredStopFailureWaivesExclusion(t *testing.T) {
+	text := strings.Replace(fmt.Sprintf(sample, "1s"), `<meta_attributes id="m">`,
+		`<operations><op id="s" name="stop" interval="0" on-fail="ignore"/></operations><meta_attributes id="m">`, 1)
+	root, err := cib.Parse([]byte(text), "sample")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r, err := Read(root, "n1", nil, time.Unix(0, 0)); err != nil || strings.Join(r.Waived, " ") != "db" {
+		t.Errorf("%+v, %v", r, err)
+	}
+}

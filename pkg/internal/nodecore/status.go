@@ -54,8 +54,12 @@ func (n *Node) unguarded() string {
 	return ""
 }
 
-// Unguarded returns the members' reasons why exclusion is not guaranteed at present.
+// Unguarded returns the reasons, of the configuration and of the members, why exclusion is not
+// guaranteed at present.
 func (n *Node) Unguarded() (out []string) {
+	if ids := n.rules.Waived; len(ids) > 0 {
+		out = append(out, fmt.Sprintf("%s would start elsewhere after a failed stop; remove on-fail=ignore from the stop operation or the defaults", brief(ids)))
+	}
 	for _, m := range n.view.Members {
 		why := n.termsOf(m).Unguarded
 		if m.Name == n.self {
