@@ -115,10 +115,9 @@ type Options struct {
 	// ShowPending lets the status text name operations that are under way.
 	ShowPending bool
 	// LocalOnly tells that nothing can be executed over connections to remote
-	// nodes and in bundles: they are left as they are, with a warning by id.
+	// nodes and in bundles: they are left as they are, with a warning by id. It also overrides
+	// enable-startup-probes: only probes tell a DC what a daemon has kept over its restart.
 	LocalOnly bool
-	// AlwaysProbe overrides enable-startup-probes.
-	AlwaysProbe bool
 	// Sanitized tells that secrets in the CIB may have been hidden: parameters
 	// that a history calls private are not compared with it.
 	Sanitized bool
@@ -214,7 +213,7 @@ func (s *scheduler) unpackConfig() {
 	c.removeAfterStop = s.boolOption("remove-after-stop", false)
 	c.maintenance = s.boolOption("maintenance-mode", false)
 	c.startFatal = s.boolOption("start-failure-is-fatal", true)
-	c.probes = s.boolOption("enable-startup-probes", true) || s.opts.AlwaysProbe
+	c.probes = s.boolOption("enable-startup-probes", true) || s.opts.LocalOnly
 	c.watchdog = s.boolOption("have-watchdog", false)
 	c.shutdownLock = s.boolOption("shutdown-lock", false)
 	c.placement = s.placementStrategy()

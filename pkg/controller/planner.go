@@ -26,8 +26,7 @@ func (e Schedule) Run() (res *pengine.Result, d Decision, err error) {
 			res, d, err = nil, Decision{}, fmt.Errorf("the policy engine failed: %v", p)
 		}
 	}()
-	// Only probes tell a DC what a daemon has kept over its restart, or over a cleanup.
-	res, err = pengine.Schedule(e.Root, e.At, pengine.Options{TransitionID: e.TransitionID, LocalOnly: true, AlwaysProbe: true, Cancel: e.cancel})
+	res, err = pengine.Schedule(e.Root, e.At, pengine.Options{TransitionID: e.TransitionID, LocalOnly: true, Cancel: e.cancel})
 	if err != nil {
 		return nil, d, err
 	}

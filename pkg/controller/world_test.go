@@ -214,7 +214,7 @@ func (w *world) effect(n *worldNode, e Effect) {
 	case Execute:
 		w.execute(n, e)
 	case Schedule:
-		res, err := pengine.Schedule(e.Root, w.clock(n), pengine.Options{TransitionID: e.TransitionID})
+		res, err := pengine.Schedule(e.Root, w.clock(n), pengine.Options{TransitionID: e.TransitionID, LocalOnly: true})
 		answer := func() {
 			var d Decision
 			if err == nil {
