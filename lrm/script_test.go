@@ -165,7 +165,7 @@ func TestScriptResults(t *testing.T) {
 		{"nul", "start", 0, Done, "", "ab[1mc"},
 		{"suicide", "start", 1, Failed, "ended by signal 11", ""},
 		{"suicidal", "start", 0, Done, "", ""},
-		{"suicidal", "monitor", 5, Done, "agent is not installed", ""},
+		{"suicidal", "monitor", 1, Done, "agent is not installed", ""}, // it was started, so it may still run
 	} {
 		res := r.do(op(c.typ, c.name))
 		if res.RC != c.rc || res.Status != c.status || !strings.Contains(res.ExitReason, c.reason) || c.reason == "" && res.ExitReason != "" {

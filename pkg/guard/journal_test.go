@@ -180,7 +180,10 @@ func TestStopThatDiedWithTheGuardIsNoProof(t *testing.T) {
 	damage(t, run, func(file string) error {
 		return os.WriteFile(file, []byte(text(file)+`{"begin":1,"group":1073741824,"op":{"Resource":"guest","Name":"stop"}}`+"\n"), 0o600)
 	})
-	earlierDaemon(t, run, func(s *State) { s.p.stop.Store(ccm.Boottime() + int64(time.Second)) })
+	earlierDaemon(t, run, func(s *State) {
+		s.p.stop.Store(ccm.Boottime() + int64(time.Second))
+		s.Abandon() // or the new daemon would keep it and join
+	})
 	succeed(t, run, testBound)
 	if got := text(reset); !strings.Contains(got, "guest cannot be stopped") {
 		t.Errorf("reset: %q", got)

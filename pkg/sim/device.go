@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/fencing"
@@ -74,12 +75,18 @@ func (n *node) survivesALie(r *resource) bool {
 	return n.spectre && (!r.address || n.guard.plan != nil && n.guard.plan.Keeps(r.name))
 }
 
+// putsBack reports whether an address is off its interface but not stopped. Half of a pair that
+// believes it never lost its quorum puts that back.
+func (n *node) putsBack(i *instance) bool {
+	return n.s.checks.unsafe && n.d != nil && n.d.x != nil && slices.Contains(n.d.x.core.Active(), i.name)
+}
+
 // reappear ends the belief that this node is off. A second owner of what it still runs is
 // due to the false report.
 func (n *node) reappear() {
 	if n.spectre {
 		for _, i := range n.instances() {
-			i.rogue = i.rogue || i.active && n.survivesALie(i.rsc)
+			i.rogue = i.rogue || i.active && n.survivesALie(i.rsc) || i.rsc.address && i.elsewhere() && n.putsBack(i)
 		}
 	}
 	n.spectre = false
