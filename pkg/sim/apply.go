@@ -385,7 +385,15 @@ func (s *sim) cleanup(resource string) bool {
 	if p := n.primitive(resource); p != nil {
 		resource = p.ID()
 	}
-	n.d.owner(func() { n.d.ctl.Cleanup(n.d.now(), resource, "", "") })
+	names := []string{resource}
+	for _, x := range s.nodes { // the status asks for the name under which a stop was killed
+		if i := x.instance(resource); i.stopKilled && !i.rsc.cloned && !slices.Contains(names, i.killedAs) {
+			names = append(names, i.killedAs)
+		}
+	}
+	for _, name := range names {
+		n.d.owner(func() { n.d.ctl.Cleanup(n.d.now(), name, "", "") })
+	}
 	return true
 }
 
