@@ -136,8 +136,8 @@ func (m *Machine) keepStopOrder(g *pengine.Graph) {
 	}
 }
 
-// unstoppedNamesake returns a member on which a removed resource with the same agent has failed
-// to stop, or "".
+// unstoppedNamesake returns a member on which a removed resource with the same agent is not
+// going to stop, or "".
 func (m *Machine) unstoppedNamesake(a *pengine.GraphAction) string {
 	node, _ := m.namesake(a)
 	return node
@@ -166,7 +166,7 @@ func (m *Machine) explainUnstopped(g *pengine.Graph) {
 			continue
 		}
 		if node, id := m.namesake(a); node != "" {
-			m.stalled(fmt.Sprintf("%[1]s waits: %[2]s was removed, has failed to stop on %[3]s, and may be the same service; "+
+			m.stalled(fmt.Sprintf("%[1]s waits: %[2]s was removed, has not stopped on %[3]s, and may be the same service; "+
 				"stop it there by hand, then run: crm_resource --cleanup --resource %[2]s --node %[3]s", a.Primitive.ID, id, node))
 			return
 		}
@@ -174,14 +174,21 @@ func (m *Machine) explainUnstopped(g *pengine.Graph) {
 	m.stalled("")
 }
 
-// noteUnstopped lists the removed resources whose stop has failed, for [Machine.unstoppedNamesake].
-func (m *Machine) noteUnstopped() {
+// noteUnstopped lists, for [Machine.unstoppedNamesake], the removed resources that may be active
+// and that a graph does not stop, as on a node in maintenance, or whose stop has failed.
+func (m *Machine) noteUnstopped(g *pengine.Graph) {
 	had := len(m.dc.unstopped) > 0
 	m.dc.unstopped = map[string][]string{}
 	for name, n := range m.dc.nodes {
-		if ids := slices.DeleteFunc(n.hist.failedStops(), func(id string) bool { return !m.removed(id) || !hasRun(n.hist.rsc[id]) || !mayBeActive(n.hist.rsc[id]) }); len(ids) > 0 {
-			m.dc.unstopped[name] = ids
+		for id, rsc := range n.hist.rsc {
+			stops := func(a *pengine.GraphAction) bool {
+				return a.Kind == pengine.RscOp && a.Operation == "stop" && a.Node == name && a.Primitive != nil && a.Primitive.ID == id
+			}
+			if m.removed(id) && hasRun(rsc) && mayBeActive(rsc) && (slices.ContainsFunc(rsc.Children, failedStop) || !slices.ContainsFunc(g.Actions, stops)) {
+				m.dc.unstopped[name] = append(m.dc.unstopped[name], id)
+			}
 		}
+		slices.Sort(m.dc.unstopped[name])
 	}
 	if had && len(m.dc.unstopped) == 0 {
 		m.stalled("")

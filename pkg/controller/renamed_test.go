@@ -8,7 +8,7 @@ import (
 )
 
 func TestFailedStopOfRemovedResourceHoldsItsNamesake(t *testing.T) {
-	const why = "vip waits: ip was removed, has failed to stop on n1"
+	const why = "vip waits: ip was removed, has not stopped on n1"
 	for name, end := range map[string]func(w *world){
 		"cleanup": func(w *world) { w.nodes["n3"].m.Cleanup(w.now, "ip", "", "") },
 		"later stop": func(w *world) {

@@ -189,7 +189,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
 	if m.rules != nil {
-		m.noteUnstopped()
+		m.noteUnstopped(g)
 		m.endMigrations(g)
 		m.afterRemovals(g)
 	}

@@ -458,7 +458,7 @@ func (i *instance) set(active bool) {
 	if i.active == active {
 		return
 	}
-	i.active = active
+	i.active, i.released = active, i.released && !active
 	if !active {
 		i.promoted, i.rogue, i.stray, i.overdue, i.closing = false, false, false, false, false
 		i.life, i.ended = i.life+1, i.n.s.now

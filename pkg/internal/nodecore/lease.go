@@ -36,6 +36,10 @@ const joinHold = 3 * time.Second
 // never had one.
 func (n *Node) leaseEnd(now time.Time) (end time.Time, had bool) {
 	lease := n.host.Lease()
+	if n.joinedAt.IsZero() && !n.inheritsLease {
+		// A quorum can confirm this node and yet form no view. No DC has then approved of what runs here.
+		lease.Valid, lease.Stop = false, time.Time{}
+	}
 	if lease.Valid {
 		n.endSearch()
 	}

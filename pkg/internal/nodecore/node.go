@@ -65,6 +65,8 @@ type Node struct {
 	// joinedAt when it learnt of that.
 	joined   uint64
 	joinedAt time.Time
+	// inheritsLease: the daemon before this one had a lease.
+	inheritsLease bool
 
 	version uint64 // of the state's configuration
 	root    *cib.Element
@@ -97,7 +99,8 @@ type Node struct {
 func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Deadtime, cfg.Controller.Initdead = cfg.Means.Timing.Deadtime, cfg.Means.Timing.Initdead
 	cfg.Controller.Evidence = cfg.Inherited.Evidence
-	n := &Node{goesOnWithout: cfg.Inherited.Evidence != nil, unreachable: map[string]bool{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
+	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
+		unreachable: map[string]bool{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting = map[string]lrm.Op{}
