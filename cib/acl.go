@@ -103,6 +103,12 @@ func ACLOf(root *Element, account Account) *ACL {
 			a.roles(acls, e)
 		}
 	}
+	for _, e := range acls.All("acl_user") {
+		if e.ID() == account.Name {
+			a.roles(acls, e)
+			a.grant(e)
+		}
+	}
 	for _, e := range acls.All("acl_group") {
 		if slices.Contains(account.Groups, name(e)) {
 			a.roles(acls, e)
@@ -115,18 +121,36 @@ func ACLOf(root *Element, account Account) *ACL {
 func (a *ACL) Unlimited() bool { return a.unlimited }
 
 func (a *ACL) roles(acls, holder *Element) {
-	for _, ref := range holder.All("role") {
+	for _, ref := range slices.Concat(holder.All("role"), holder.All("role_ref")) {
 		for _, role := range acls.All("acl_role") {
-			if role.ID() != ref.ID() {
-				continue
-			}
-			for _, p := range role.All("acl_permission") {
-				a.permissions = append(a.permissions, permission{
-					kind: kindOf(p.Get("kind")), id: p.ID(), role: role.ID(),
-					xpath: p.Get("xpath"), reference: p.Get("reference"), object: p.Get("object-type"), attrs: p.Get("attribute")})
+			if role.ID() == ref.ID() {
+				a.grant(role)
 			}
 		}
 	}
+}
+
+// grant adds the permissions in a role, or in an acl_user of Pacemaker 1.1.
+func (a *ACL) grant(role *Element) {
+	for _, e := range role.Children {
+		p := permission{id: e.ID(), role: role.ID(), xpath: e.Get("xpath"), attrs: e.Get("attribute")}
+		switch e.Name {
+		case "acl_permission":
+			p.kind, p.reference, p.object = kindOf(e.Get("kind")), e.Get("reference"), e.Get("object-type")
+		case "read", "write", "deny":
+			p.kind, p.reference, p.object = kindOf(e.Name), e.Get("ref"), e.Get("tag")
+		default:
+			continue
+		}
+		a.permissions = append(a.permissions, p)
+	}
+}
+
+// ReadsAll tells whether nothing is hidden from the user, whatever the document has held or
+// will hold. What quotes former versions or free text is for such users only.
+func (a *ACL) ReadsAll(root *Element) bool {
+	denies := slices.ContainsFunc(a.permissions, func(p permission) bool { return p.kind == AccessDeny })
+	return a.unlimited || !denies && a.marks(root)[root].below(AccessDeny) != AccessDeny
 }
 
 // kindOf reads a kind; what is none of the three denies.
@@ -149,9 +173,13 @@ type mark struct {
 // marks finds the elements that permissions name. A permission whose XPath
 // cannot be evaluated denies everything: nobody knows what it was to protect.
 func (a *ACL) marks(root *Element) map[*Element]mark {
+	return a.marksWhere(root, func(*Element, *permission) bool { return true })
+}
+
+func (a *ACL) marksWhere(root *Element, counts func(*Element, *permission) bool) map[*Element]mark {
 	out := map[*Element]mark{}
 	set := func(e *Element, kind Access, p *permission) {
-		if kind > out[e].kind {
+		if kind > out[e].kind && counts(e, p) {
 			out[e] = mark{kind, p}
 		}
 	}
@@ -160,10 +188,12 @@ func (a *ACL) marks(root *Element) map[*Element]mark {
 		if p.xpath != "" {
 			found, err := Find(root, p.xpath)
 			if err != nil {
-				set(root, AccessDeny, p)
+				return map[*Element]mark{root: {AccessDeny, p}}
 			}
 			for _, e := range found {
-				set(e, p.kind, p)
+				if _, has := e.Lookup(p.attrs); has || p.attrs == "" {
+					set(e, p.kind, p)
+				}
 			}
 			continue
 		}
@@ -206,22 +236,26 @@ func (a *ACL) Readable(root *Element) *Element {
 	if a.unlimited || root == nil {
 		return root
 	}
-	return readable(root, AccessDeny, a.marks(root))
+	return readable(root, AccessDeny, a.marks(root), map[*Element]*Element{})
 }
 
-func readable(e *Element, parent Access, marks map[*Element]mark) *Element {
+// readable notes in origin what each element that it has to copy is a copy of.
+func readable(e *Element, parent Access, marks map[*Element]mark, origin map[*Element]*Element) *Element {
 	access := marks[e].below(parent)
 	var kept []*Element
 	same := access != AccessDeny
 	for _, c := range e.Children {
 		k := c
 		if c.IsElement() {
-			k = readable(c, access, marks)
+			k = readable(c, access, marks, origin)
 		} else if access == AccessDeny {
 			k = nil
 		}
 		if k != nil {
 			kept = append(kept, k)
+		}
+		if k != nil && k != c {
+			origin[k] = c
 		}
 		same = same && k == c
 	}

@@ -57,7 +57,8 @@ type Op struct {
 	// program and account.
 	LastWritten, Origin, Client, User string
 	// Restricted tells that access control applies: User, a member of Groups, may
-	// do what the permissions of the document allow (see ACL).
+	// do what the permissions of the document allow (see ACL), and the change finds
+	// only what User may read.
 	Restricted bool
 	Groups     []string
 	// Why is the reason that was given; it is remembered, not part of the document.
@@ -164,8 +165,19 @@ func ReasonOf(encoded []byte) string {
 // that a configuration with several faults can be repaired one by one.
 func ApplyOp(root *Element, op Op) (*Element, error) { return applyOp(root, op, (*Op).apply) }
 
+// editFunc makes the edit of an op without touching versions.
+type editFunc func(*Op, *Element) (*Element, error)
+
+// expecting adds the check of Op.Expect to an edit.
+func (edit editFunc) expecting(op *Op, root *Element) (*Element, error) {
+	if at := VersionOf(root).Configuration(); op.Expect != "" && op.Expect != at {
+		return nil, fmt.Errorf("%w: the change was made for version %s, and the configuration has version %s", ErrMoved, op.Expect, at)
+	}
+	return edit(op, root)
+}
+
 // applyOp is ApplyOp with the edit itself given.
-func applyOp(root *Element, op Op, edit func(*Op, *Element) (*Element, error)) (*Element, error) {
+func applyOp(root *Element, op Op, edit editFunc) (out *Element, err error) {
 	if root == nil {
 		return nil, ErrNoDocument
 	}
@@ -176,18 +188,18 @@ func applyOp(root *Element, op Op, edit func(*Op, *Element) (*Element, error)) (
 		}
 		op.XML = up
 	}
-	if at := VersionOf(root).Configuration(); op.Expect != "" && op.Expect != at {
-		return nil, fmt.Errorf("%w: the change was made for version %s, and the configuration has version %s", ErrMoved, op.Expect, at)
+	acl, check := &ACL{unlimited: true}, checkChange
+	if op.Restricted && !op.Unchecked {
+		acl = ACLOf(root, Account{op.User, op.Groups})
 	}
-	out, err := edit(&op, root)
+	if acl.unlimited {
+		out, err = edit.expecting(&op, root)
+	} else {
+		out, err = acl.applyToView(root, &op, edit.expecting)
+		check = acl.checkChange
+	}
 	if err != nil {
 		return nil, err
-	}
-	if op.Restricted && !op.Unchecked {
-		acl := ACLOf(root, Account{op.User, op.Groups})
-		if err := acl.mayApply(root, out, op.Verb); err != nil {
-			return nil, err
-		}
 	}
 	if Equal(root, out) {
 		return root, nil
@@ -202,9 +214,9 @@ func applyOp(root *Element, op Op, edit func(*Op, *Element) (*Element, error)) (
 	named := op.Verb == VerbPatch && after != before // the patch says which version the result has
 	if changed := !sameConfiguration(root, out); changed || op.Verb == VerbBump {
 		if changed && !op.Unchecked {
-			if err := checkChange(root, out); err != nil {
+			if err := check(root, out); err != nil {
 				after.Epoch, after.NumUpdates = after.Epoch+1, 0
-				return nil, &RefusedError{err, WithVersion(out, after)}
+				return nil, &RefusedError{err, acl.Readable(WithVersion(out, after))}
 			}
 		}
 		if !named {
@@ -277,23 +289,23 @@ func sameConfiguration(a, b *Element) bool {
 
 // checkChange refuses a document that has errors which the old one had not.
 func checkChange(before, after *Element) error {
-	var fresh []Problem
-	for _, p := range Check(after) {
-		if p.Severity == Error {
-			fresh = append(fresh, p)
-		}
+	if fresh := freshErrors(before, after); len(fresh) > 0 {
+		return fmt.Errorf("%w: %s", ErrSchema, fresh[0])
 	}
-	if len(fresh) == 0 {
+	return nil
+}
+
+func freshErrors(before, after *Element) []Problem {
+	found := slices.DeleteFunc(Check(after), func(p Problem) bool { return p.Severity != Error })
+	if len(found) == 0 {
 		return nil
 	}
 	old := map[string]int{}
 	for _, p := range Check(before) {
 		old[p.key()]++
 	}
-	for _, p := range fresh {
-		if old[p.key()]--; old[p.key()] < 0 {
-			return fmt.Errorf("%w: %s", ErrSchema, p)
-		}
-	}
-	return nil
+	return slices.DeleteFunc(found, func(p Problem) bool {
+		old[p.key()]--
+		return old[p.key()] >= 0
+	})
 }
