@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/edit"
 )
 
@@ -24,13 +24,13 @@ const askTime = 45 * time.Second
 func (s *server) with(r *http.Request, v visitor, f func(context.Context, *client.Client) error) error {
 	ctx, cancel := context.WithTimeout(r.Context(), askTime)
 	defer cancel()
-	if v.only {
+	if v.ReadOnly {
 		if err := take(ctx, s.guests); err != nil {
 			return err
 		}
 		defer func() { <-s.guests }()
 	}
-	c, err := s.dial(v.user)
+	c, err := s.dial(v.ticket)
 	if err != nil {
 		return err
 	}
@@ -109,12 +109,12 @@ type proposal struct {
 func (s *server) propose(ctx context.Context, c *client.Client, v visitor, r edit.Request) (*proposal, error) {
 	p := new(proposal)
 	return p, s.work(ctx, c, func(root *cib.Element) error {
-		wanted, err := change(ctx, r, root, &s.catalog, time.Now())
+		wanted, err := change(ctx, r, root, catalogOf(c), time.Now())
 		if err != nil {
 			return err
 		}
-		p.Partial = cib.ACLEnabled(root) && !cib.Account{Name: v.user}.Unlimited()
-		p.Proposal, err = edit.Propose(ctx, wanted, &s.catalog, p.Partial)
+		p.Partial = cib.ACLEnabled(root) && !cib.Account{Name: v.User}.Unlimited()
+		p.Proposal, err = edit.Propose(ctx, wanted, catalogOf(c), p.Partial)
 		return err
 	})
 }
@@ -146,25 +146,20 @@ func (s *server) apply(w http.ResponseWriter, r *http.Request, v visitor) error 
 		if err := p.Apply(ctx, c, cmp.Or(r.PostFormValue("why"), p.Title)); err != nil {
 			return err
 		}
-		s.log.Info(fmt.Sprintf("%s: %s", v.user, p.Title))
+		s.log.Info(fmt.Sprintf("%s: %s", v.User, p.Title))
 		answer(w, p.Title)
 		return nil
 	})
 }
 
-// longestLink is how long a link may hold that is made in the console.
-const longestLink = 31 * 24 * time.Hour
-
 // link makes a link by which anybody may look, as its maker sees things.
 func (s *server) link(w http.ResponseWriter, r *http.Request, v visitor) error {
-	d, err := time.ParseDuration(r.PostFormValue("for"))
-	if err != nil || d <= 0 || d > longestLink {
-		return fmt.Errorf("%w: a link holds for up to %v", errInvalid, longestLink)
-	}
-	secret, err := newLink(s.stateDir, visitor{user: v.user, until: time.Now().Add(d), stamp: v.stamp})
-	if err != nil {
-		return errors.Join(errors.New("the link cannot be made"), err)
-	}
-	answer(w, "view/"+secret+"/")
-	return nil
+	length, _ := time.ParseDuration(r.PostFormValue("for")) // the daemon refuses the zero of a mistake
+	return s.with(r, v, func(ctx context.Context, c *client.Client) error {
+		ticket, err := ask(ctx, c, access.VerbLink, length)
+		if err == nil {
+			answer(w, "view/"+ticket.Text+"/")
+		}
+		return err
+	})
 }

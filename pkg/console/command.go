@@ -13,8 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/accounts"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/visit"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -46,7 +48,7 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 			if err != nil {
 				return cli.Exitf(cli.ExitIOErr, "console: %w", err)
 			}
-			s, err := newServer(ctx, conf, state, env.RunDir, log)
+			s, err := newServer(ctx, env.RunDir, log)
 			if err != nil {
 				return err
 			}
@@ -54,11 +56,14 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 			if err != nil {
 				return cli.Exitf(cli.ExitUnavailable, "console: %w; another address is chosen with --listen", err)
 			}
+			if err := dropPrivileges(log); err != nil {
+				return cli.Exitf(cli.ExitNoPerm, "console: %w", err)
+			}
 			log.Info(fmt.Sprintf("the console is at https://%s; the SHA-256 of its certificate is %s", address(ln.Addr().String()), print))
 			return s.serve(ctx, ln, cert)
 		},
 	}
-	c.PersistentFlags().StringVar(&conf, "config-dir", conf, "directory of "+accounts.File)
+	c.PersistentFlags().StringVar(&conf, "config-dir", conf, "no effect: the daemon checks passwords, with its own "+accounts.File)
 	c.PersistentFlags().StringVar(&state, "state-dir", state, "directory of the certificate and of the key of links")
 	c.PersistentFlags().StringVar(&listen, "listen", listen, "where browsers come")
 	hours := 8
@@ -70,7 +75,7 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 			if hours < 1 {
 				return cli.Exitf(cli.ExitUsage, "console: --hours %d: a link holds for an hour or more", hours)
 			}
-			secret, err := newLink(state, visitor{user: "hacluster", until: time.Now().Add(time.Duration(hours) * time.Hour)})
+			secret, err := visit.Visit{User: cib.Owner, ReadOnly: true, Until: time.Now().Add(time.Duration(hours) * time.Hour)}.Ticket(state)
 			if err != nil {
 				return cli.Exitf(cli.ExitIOErr, "console: %w", err)
 			}

@@ -6,6 +6,7 @@
 // and the daemon's word without a clock or socket. A [Wish] is a change that a user
 // asks for, worked out the same way. A feed follows the cluster for one account and
 // keeps the newest page, cut into blocks of HTML, each with the number of the change
-// that made it: a browser that comes back gets what is new since. The server judges who
-// may come in; what an account may see and do is judged by the daemon.
+// that made it: a browser that comes back gets what is new since. The console is not
+// root and runs no program: the daemon checks passwords, tells of agents, and judges what
+// an account may see and do.
 package console

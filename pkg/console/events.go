@@ -55,14 +55,14 @@ func (s *server) events(w http.ResponseWriter, r *http.Request, v visitor) {
 		return err == nil && out.Flush() == nil
 	}
 	fmt.Fprintf(w, "retry: %d\n\n", retryAfter.Milliseconds()) // how soon a browser comes back
-	leave := s.pages.enter(r.RemoteAddr)
+	leave := s.pages.Enter(r.RemoteAddr)
 	if leave == nil {
 		send(0, "beat", beat{Age: -1, Trouble: "too many pages of this console are open at your address; close some"})
 		return
 	}
 	defer leave()
-	f := s.feeds.join(v.user)
-	defer s.feeds.leave(v.user, f)
+	f := s.feeds.join(v)
+	defer s.feeds.leave(v.User, f)
 	from, _ := strconv.ParseInt(r.Header.Get("Last-Event-ID"), 10, 64)
 	tick := time.NewTicker(beatEvery)
 	defer tick.Stop()
@@ -86,9 +86,10 @@ func (s *server) events(w http.ResponseWriter, r *http.Request, v visitor) {
 		case <-r.Context().Done():
 			return
 		}
-		if _, ok := s.visitorOf(r); !ok {
+		if _, err := s.visitorOf(r); err != nil {
 			send(0, "end", "the visit is over")
 			return
 		}
+		f.ticket.Store(&v.ticket)
 	}
 }

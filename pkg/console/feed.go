@@ -31,8 +31,10 @@ const (
 // take the page.
 type feed struct {
 	dial func() (*client.Client, error)
-	tmpl *template.Template
-	page atomic.Pointer[page]
+	// ticket is that of the reader who was verified last.
+	ticket atomic.Pointer[string]
+	tmpl   *template.Template
+	page   atomic.Pointer[page]
 	// members are the statuses of the other nodes.
 	members atomic.Pointer[[]*client.Status]
 	// watchers and stop belong to feeds.
@@ -197,26 +199,29 @@ const linger = time.Minute
 // feeds are the feeds that are read or were read lately, by account.
 type feeds struct {
 	ctx  context.Context
-	dial func(user string) (*client.Client, error)
+	dial func(ticket string) (*client.Client, error)
 	tmpl *template.Template
 	mu   sync.Mutex
 	open map[string]*feed
 }
 
 // join returns the feed of an account; leave must follow.
-func (x *feeds) join(user string) *feed {
+func (x *feeds) join(v visitor) *feed {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	f := x.open[user]
+	f := x.open[v.User]
 	if f == nil {
-		f = &feed{dial: func() (*client.Client, error) { return x.dial(user) }, tmpl: x.tmpl}
+		f = &feed{tmpl: x.tmpl}
+		f.dial = func() (*client.Client, error) { return x.dial(*f.ticket.Load()) }
+		f.ticket.Store(&v.ticket)
 		// Numbers begin with the time: a page of an earlier feed is never taken for one of this.
 		f.page.Store(&page{number: time.Now().UnixMicro(), next: make(chan struct{})})
 		var ctx context.Context
 		ctx, f.stop = context.WithCancel(x.ctx)
-		x.open[user] = f
+		x.open[v.User] = f
 		go f.run(ctx)
 	}
+	f.ticket.Store(&v.ticket)
 	f.watchers++
 	return f
 }

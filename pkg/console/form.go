@@ -47,7 +47,7 @@ type resourceForm struct {
 }
 
 // agents answers with the agents to choose from: fence agents, or all others.
-func (s *server) agents(w http.ResponseWriter, r *http.Request, _ visitor) error {
+func (s *server) agents(w http.ResponseWriter, r *http.Request, v visitor) error {
 	var data struct {
 		Fence  bool
 		Agents []agentmeta.Name
@@ -56,8 +56,18 @@ func (s *server) agents(w http.ResponseWriter, r *http.Request, _ visitor) error
 	if data.Fence = r.FormValue("id") == "stonith"; data.Fence {
 		classes = []string{"stonith"}
 	}
-	for _, class := range classes {
-		data.Agents = append(data.Agents, s.catalog.List(r.Context(), class)...)
+	err := s.with(r, v, func(ctx context.Context, c *client.Client) error {
+		for _, class := range classes {
+			names, err := daemonAgents{c}.list(ctx, class)
+			if err != nil {
+				return err
+			}
+			data.Agents = append(data.Agents, names...)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	return s.tmpl.ExecuteTemplate(w, "agents", data)
 }
@@ -67,7 +77,7 @@ func (s *server) form(w http.ResponseWriter, r *http.Request, v visitor) error {
 	var f *resourceForm
 	err := s.with(r, v, func(ctx context.Context, c *client.Client) error {
 		return s.work(ctx, c, func(root *cib.Element) (err error) {
-			f, err = newForm(ctx, &s.catalog, root, r.FormValue("id"), r.FormValue("agent"))
+			f, err = newForm(ctx, catalogOf(c), root, r.FormValue("id"), r.FormValue("agent"))
 			return err
 		})
 	})

@@ -15,13 +15,13 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/net/netutil"
-
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/accounts"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/access"
+	"github.com/quorate/quorate/pkg/internal/crowd"
+	"github.com/quorate/quorate/pkg/internal/visit"
 )
 
 // Bounds of what browsers, and strangers, can cost.
@@ -51,40 +51,63 @@ const keyHeader = "Quorate-Key"
 
 // server is the console. Its parts are safe for concurrent use.
 type server struct {
-	confDir, stateDir string
-	log               *slog.Logger
-	dial              func(user string) (*client.Client, error)
-	tmpl              *template.Template
-	gate              *accounts.Gate
-	sessions          *sessions
-	feeds             *feeds
-	catalog           agentmeta.Catalog
+	log             *slog.Logger
+	dial            func(ticket string) (*client.Client, error)
+	tmpl            *template.Template
+	sessions, links *sessions
+	feeds           *feeds
 	// compute lets one look at the whole configuration happen at a time, guests one
 	// question of those who come by a link.
 	compute, guests chan struct{}
 	// pages and logins are the live pages and the logins that wait.
-	pages, logins *crowd
+	pages, logins *crowd.Crowd
 }
 
-func newServer(ctx context.Context, confDir, stateDir, runDir string, log *slog.Logger) (*server, error) {
+func newServer(ctx context.Context, runDir string, log *slog.Logger) (*server, error) {
 	t, err := templates()
 	if err != nil {
 		return nil, err
 	}
-	dial := func(user string) (*client.Client, error) {
-		c, err := client.Dial(runDir)
+	dial := func(ticket string) (*client.Client, error) {
+		c, err := client.Dial(visit.Dir(runDir))
 		if err == nil {
-			c.As = user
+			c.As = ticket
 		}
 		return c, err
 	}
-	return &server{confDir: confDir, stateDir: stateDir, log: log, dial: dial, tmpl: t, gate: &accounts.Gate{Dir: confDir},
+	return &server{log: log, dial: dial, tmpl: t, links: &sessions{open: map[string]visitor{}},
 		sessions: &sessions{open: map[string]visitor{}}, feeds: &feeds{ctx: ctx, dial: dial, tmpl: t, open: map[string]*feed{}},
-		compute: make(chan struct{}, 1), guests: make(chan struct{}, 1), pages: newCrowd(perPlace), logins: newCrowd(loginsThere)}, nil
+		compute: make(chan struct{}, 1), guests: make(chan struct{}, 1), pages: crowd.New(connections*streams, perPlace), logins: crowd.New(connections, loginsThere)}, nil
 }
 
-// handler returns everything that is served. What shows something is there twice: for
-// sessions, and below /view/LINK/ for those who may only look.
+// route is a page or action that needs a visitor. The daemon judges what that visitor may see
+// and do. Those for guests are below /view/LINK/ too.
+type route struct {
+	pattern string
+	guests  bool
+	serve   func(http.ResponseWriter, *http.Request, visitor)
+}
+
+func (s *server) routes() []route {
+	return []route{
+		{"GET /visitor", true, s.who},
+		{"GET /events", true, s.events},
+		{"GET /about", true, answers(s.look(resourceAnswer))},
+		{"GET /node", true, answers(s.look(nodeAnswer))},
+		{"GET /options", true, answers(s.look(optionsAnswer))},
+		{"GET /log", true, answers(s.changes)},
+		{"GET /diff", true, answers(s.diff)},
+		{"GET /timeline", true, answers(s.timeline)},
+		{"GET /constraints", true, answers(s.look(constraintsAnswer))},
+		{"GET /agents", false, answers(s.agents)},
+		{"GET /form", false, answers(s.form)},
+		{"POST /plan", false, answers(s.plan)},
+		{"POST /apply", false, answers(s.apply)},
+		{"POST /link", false, answers(s.link)},
+	}
+}
+
+// handler returns everything that is served.
 func (s *server) handler() http.Handler {
 	mux := http.NewServeMux()
 	for name, kind := range map[string]string{"console.css": "text/css", "console.js": "text/javascript", "icon.svg": "image/svg+xml"} {
@@ -92,26 +115,18 @@ func (s *server) handler() http.Handler {
 	}
 	for _, base := range []string{"/", "/view/{link}/"} {
 		mux.HandleFunc("GET "+base+"{$}", file("index.html", "text/html; charset=utf-8"))
-		mux.HandleFunc("GET "+base+"visitor", s.visit(s.who))
-		mux.HandleFunc("GET "+base+"events", s.visit(s.events))
-		mux.HandleFunc("GET "+base+"about", s.visit(answers(s.look(resourceAnswer))))
-		mux.HandleFunc("GET "+base+"node", s.visit(answers(s.look(nodeAnswer))))
-		mux.HandleFunc("GET "+base+"options", s.visit(answers(s.look(optionsAnswer))))
-		mux.HandleFunc("GET "+base+"log", s.visit(answers(s.changes)))
-		mux.HandleFunc("GET "+base+"diff", s.visit(answers(s.diff)))
-		mux.HandleFunc("GET "+base+"timeline", s.visit(answers(s.timeline)))
-		mux.HandleFunc("GET "+base+"constraints", s.visit(answers(s.look(constraintsAnswer))))
 	}
-	mux.HandleFunc("GET /agents", s.visit(answers(s.agents)))
-	mux.HandleFunc("GET /form", s.visit(answers(s.form)))
+	for _, r := range s.routes() {
+		mux.HandleFunc(r.pattern, s.visit(r.serve))
+		if r.guests {
+			mux.HandleFunc(strings.Replace(r.pattern, "/", "/view/{link}/", 1), s.visit(r.serve))
+		}
+	}
 	mux.HandleFunc("GET /view/{link}", func(w http.ResponseWriter, r *http.Request) { // mail programs drop the last slash
 		http.Redirect(w, r, r.URL.Path+"/", http.StatusSeeOther)
 	})
 	mux.HandleFunc("POST /login", s.login)
 	mux.HandleFunc("POST /logout", s.logout)
-	mux.HandleFunc("POST /plan", s.visit(answers(s.plan)))
-	mux.HandleFunc("POST /apply", s.visit(answers(s.apply)))
-	mux.HandleFunc("POST /link", s.visit(answers(s.link)))
 	same := http.NewCrossOriginProtection()
 	return same.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -140,7 +155,7 @@ func (s *server) serve(ctx context.Context, ln net.Listener, cert tls.Certificat
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), BaseContext: func(net.Listener) context.Context { return ctx }}
 	stop := context.AfterFunc(ctx, func() { h.Close() })
 	defer stop()
-	if err := h.ServeTLS(netutil.LimitListener(&listener{ln, newCrowd(perPlace)}, connections), "", ""); !errors.Is(err, http.ErrServerClosed) {
+	if err := h.ServeTLS(crowd.New(connections, perPlace).Listener(ln), "", ""); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil
@@ -158,33 +173,43 @@ func file(name, kind string) http.HandlerFunc {
 	}
 }
 
+// errUnknownVisitor is the error of a request without a session or link that holds.
+var errUnknownVisitor = errors.New("log in first")
+
 // visitorOf returns who asks, by link or session.
-func (s *server) visitorOf(r *http.Request) (v visitor, ok bool) {
+func (s *server) visitorOf(r *http.Request) (v visitor, err error) {
+	known := false
 	if link := r.PathValue("link"); link != "" {
-		var err error
-		v, err = readLink(s.stateDir, link)
-		return v, err == nil && v.holds(s.confDir, time.Now())
+		if v, known = s.links.find(link); !known {
+			if v, err = s.verify(r.Context(), link); denied(err) || err == nil && !v.ReadOnly {
+				return v, errUnknownVisitor
+			} else if err == nil {
+				s.links.begin(link, v)
+			}
+			return v, err
+		}
+	} else if c, err := r.Cookie(cookie(r)); err == nil {
+		v, known = s.sessions.find(c.Value)
 	}
-	if c, err := r.Cookie(cookie(r)); err == nil {
-		v, ok = s.sessions.find(c.Value)
+	if !known || r.Method == http.MethodPost && subtle.ConstantTimeCompare([]byte(r.Header.Get(keyHeader)), []byte(v.key)) != 1 || !s.holds(r.Context(), v) {
+		return v, errUnknownVisitor
 	}
-	if r.Method == http.MethodPost && subtle.ConstantTimeCompare([]byte(r.Header.Get(keyHeader)), []byte(v.key)) != 1 {
-		return v, false
-	}
-	return v, ok && v.holds(s.confDir, time.Now())
+	return v, nil
 }
 
 // visit lets those in who may look.
 func (s *server) visit(f func(http.ResponseWriter, *http.Request, visitor)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		v, ok := s.visitorOf(r)
+		v, err := s.visitorOf(r)
 		switch {
-		case ok:
+		case err == nil:
 			f(w, r, v)
+		case !errors.Is(err, errUnknownVisitor):
+			refuse(w, err)
 		case r.PathValue("link") != "":
 			http.Error(w, errLink.Error(), http.StatusUnauthorized)
 		default:
-			http.Error(w, "log in first", http.StatusUnauthorized)
+			http.Error(w, err.Error(), http.StatusUnauthorized)
 		}
 	}
 }
@@ -227,32 +252,50 @@ func answer(w http.ResponseWriter, v any) {
 
 // who tells a browser whom it stands for.
 func (s *server) who(w http.ResponseWriter, _ *http.Request, v visitor) {
-	answer(w, map[string]any{"user": v.user, "only": v.only, "until": v.until})
+	answer(w, map[string]any{"user": v.User, "only": v.ReadOnly, "until": v.Until})
+}
+
+// signIn has the daemon check a password.
+func (s *server) signIn(r *http.Request, login client.Login) (visitor, error) {
+	leave := s.logins.Enter(r.RemoteAddr)
+	if leave == nil {
+		return visitor{}, &cli.Exit{Code: cli.ExitUnavailable, Err: accounts.ErrBusy}
+	}
+	defer leave()
+	c, err := s.dial("")
+	if err != nil {
+		return visitor{}, err
+	}
+	defer c.Close()
+	// A guesser who hangs up keeps the place until the daemon is done with the guess.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), askTime)
+	defer cancel()
+	answer, err := ask(ctx, c, access.VerbLogin, login)
+	if err != nil {
+		return visitor{}, err
+	}
+	return s.verify(ctx, answer.Text)
 }
 
 func (s *server) login(w http.ResponseWriter, r *http.Request) {
 	user := r.PostFormValue("user")
-	err := accounts.ErrBusy
-	if leave := s.logins.enter(r.RemoteAddr); leave != nil {
-		defer leave()
-		err = s.gate.Check(user, r.PostFormValue("password"))
-	}
-	stamp := accounts.Stamp(s.confDir, user)
-	if err == nil && stamp == "" { // removed this very moment
-		err = accounts.ErrWrong
-	}
+	v, err := s.signIn(r, client.Login{User: user, Password: r.PostFormValue("password")})
 	switch {
-	case errors.Is(err, accounts.ErrBusy):
+	case cli.ExitCode(err) == cli.ExitUnavailable:
 		http.Error(w, err.Error(), http.StatusTooManyRequests)
 		return
-	case err != nil:
-		s.log.Warn(fmt.Sprintf("login from %s as %q: %v", r.RemoteAddr, user, err))
+	case denied(err):
+		s.log.Warn(fmt.Sprintf("login from %s as %.64q: %v", r.RemoteAddr, user, err))
 		http.Error(w, accounts.ErrWrong.Error(), http.StatusForbidden)
 		return
+	case err != nil:
+		refuse(w, err)
+		return
 	}
-	key := rand.Text()
-	secret := s.sessions.begin(visitor{user: user, until: time.Now().Add(sessionEnds), stamp: stamp, key: key})
-	http.SetCookie(w, &http.Cookie{Name: cookie(r), Value: secret, Path: "/", Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode, MaxAge: int(sessionEnds / time.Second)})
+	key, secret := rand.Text(), rand.Text()
+	v.key = key
+	s.sessions.begin(secret, v)
+	http.SetCookie(w, &http.Cookie{Name: cookie(r), Value: secret, Path: "/", Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode, MaxAge: int(visit.SessionLength / time.Second)})
 	s.log.Info(fmt.Sprintf("%s has logged in from %s", user, r.RemoteAddr))
 	answer(w, key)
 }

@@ -55,7 +55,7 @@ type dc struct {
 	adoptedKey map[int]string    // the reverse of adopted
 	// announced are the migrations whose target has been told, by their actions.
 	announced map[int]*pengine.GraphAction
-	// unstopped are the removed resources that may be active and are not going to stop, by member.
+	// unstopped are the removed or changed resources that may be active and are not going to stop, by member.
 	unstopped map[string][]string
 	// cleared are the failures that transitions have cleared: the histories forget them
 	// when one is complete.

@@ -72,9 +72,10 @@ func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
 // leases are over, or "".
 func (m *Machine) blocker() func(*pengine.GraphAction) string {
 	unproven, removed := make([]exclusion.Terms, len(m.view.Lost)), make([]bool, len(m.view.Lost))
+	former := make([][]*cib.Element, len(m.view.Lost))
 	for i, node := range m.view.Lost {
 		unproven[i] = m.Unproven(node)
-		removed[i] = m.holdsRemoved(unproven[i])
+		removed[i], former[i] = m.holdsRemoved(unproven[i]), m.heldWithFormer(node, unproven[i])
 	}
 	return func(a *pengine.GraphAction) string {
 		for i, t := range unproven {
@@ -87,7 +88,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 				}
 			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), a.Operation == "promote" || a.Operation == "notify"):
 				return node
-			case removed[i] && a.Primitive != nil && m.mayBeRenamed(a, m.dc.byName(node)):
+			case removed[i] && a.Primitive != nil && m.mayBeRenamed(a, m.dc.byName(node)), m.mayInherit(a, former[i]):
 				return node
 			}
 		}

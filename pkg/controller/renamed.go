@@ -136,7 +136,7 @@ func (m *Machine) keepStopOrder(g *pengine.Graph) {
 	}
 }
 
-// unstoppedNamesake returns a member on which a removed resource with the same agent is not
+// unstoppedNamesake returns a member on which a removed or changed resource with the same agent is not
 // going to stop, or "".
 func (m *Machine) unstoppedNamesake(a *pengine.GraphAction) string {
 	node, _ := m.namesake(a)
@@ -148,7 +148,8 @@ func (m *Machine) namesake(a *pengine.GraphAction) (node, resource string) {
 	for _, mem := range m.view.Members {
 		n := m.dc.nodes[mem.Name]
 		for _, id := range m.dc.unstopped[mem.Name] {
-			if rsc := n.hist.rsc[id]; rsc != nil && rsc.Get("type") == a.Primitive.Type && mayBeActive(rsc) && m.mayBeRenamed(a, n) {
+			if rsc := n.hist.rsc[id]; rsc != nil && id != a.Primitive.ID && rsc.Get("type") == a.Primitive.Type && mayBeActive(rsc) &&
+				(m.removed(id) && m.mayBeRenamed(a, n) || (m.removed(id) || m.outdatedByRules(rsc)) && m.changedSince(a)) {
 				return mem.Name, id
 			}
 		}
@@ -166,15 +167,19 @@ func (m *Machine) explainUnstopped(g *pengine.Graph) {
 			continue
 		}
 		if node, id := m.namesake(a); node != "" {
-			m.stalled(fmt.Sprintf("%[1]s waits: %[2]s was removed, has not stopped on %[3]s, and may be the same service; "+
-				"stop it there by hand, then run: crm_resource --cleanup --resource %[2]s --node %[3]s", a.Primitive.ID, id, node))
+			what := "changed"
+			if m.removed(id) {
+				what = "removed"
+			}
+			m.stalled(fmt.Sprintf("%[1]s waits: %[2]s was %[4]s, has not stopped on %[3]s, and may be the same service; "+
+				"stop it there by hand, then run: crm_resource --cleanup --resource %[2]s --node %[3]s", a.Primitive.ID, id, node, what))
 			return
 		}
 	}
 	m.stalled("")
 }
 
-// noteUnstopped lists, for [Machine.unstoppedNamesake], the removed resources that may be active
+// noteUnstopped lists, for [Machine.unstoppedNamesake], the removed or changed resources that may be active
 // and that a graph does not stop, as on a node in maintenance, or whose stop has failed.
 func (m *Machine) noteUnstopped(g *pengine.Graph) {
 	had := len(m.dc.unstopped) > 0
@@ -184,7 +189,7 @@ func (m *Machine) noteUnstopped(g *pengine.Graph) {
 			stops := func(a *pengine.GraphAction) bool {
 				return a.Kind == pengine.RscOp && a.Operation == "stop" && a.Node == name && a.Primitive != nil && a.Primitive.ID == id
 			}
-			if m.removed(id) && hasRun(rsc) && mayBeActive(rsc) && (slices.ContainsFunc(rsc.Children, failedStop) || !slices.ContainsFunc(g.Actions, stops)) {
+			if (m.removed(id) && hasRun(rsc) && mayBeActive(rsc) || m.outdatedByRules(rsc)) && (slices.ContainsFunc(rsc.Children, failedStop) || !slices.ContainsFunc(g.Actions, stops)) {
 				m.dc.unstopped[name] = append(m.dc.unstopped[name], id)
 			}
 		}

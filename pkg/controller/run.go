@@ -192,6 +192,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.noteUnstopped(g)
 		m.endMigrations(g)
 		m.afterRemovals(g)
+		m.afterChanges(g)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)

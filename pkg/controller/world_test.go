@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"sort"
 	"strings"
 	"testing"
@@ -303,6 +304,14 @@ func (w *world) execute(n *worldNode, e Execute) {
 		return
 	}
 	n.ops[op.Key()], n.at[op.Key()] = op, w.now
+	if started, ok := n.ops[op.Resource+"_start_0"]; ok && op.Name == "stop" && n.running[op.Resource] { // as the executor does
+		op.Params = maps.Clone(op.Params)
+		for name, value := range started.Params {
+			if !strings.HasPrefix(name, "CRM_meta_") {
+				op.Params[name] = value
+			}
+		}
+	}
 	n.calls++
 	call := n.calls
 	took := n.slow[op.Key()]

@@ -32,9 +32,6 @@ var adminFiles sync.Mutex
 
 // serveAdmin serves admin.Verb, on the connection's goroutine.
 func (d *Daemon) serveAdmin(ctx context.Context, who caller, req *client.Request) *client.Response {
-	if who.remote || !who.known || who.uid != 0 && who.uid != uint32(os.Getuid()) {
-		return &client.Response{Code: cli.ExitNoPerm, Error: "permission denied: only root on a node may do this"}
-	}
 	var r admin.Request
 	if json.Unmarshal(req.Edit, &r) != nil {
 		return &client.Response{Code: cli.ExitUsage, Error: "the request cannot be read"}

@@ -7,33 +7,53 @@ import (
 	limit "github.com/quorate/quorate/pkg/internal/limits"
 )
 
-// clientCount counts the open connections. One process that leaks them leaves room for
-// agents and administrators; all remote clients count as the process 0.
+// clientCount counts the open connections. Whatever other accounts and the network do, and one
+// process that leaks connections too, there is room for agents and administrators.
 type clientCount struct {
-	mu    sync.Mutex
-	all   int
-	byPID map[int]int
+	mu   sync.Mutex
+	open map[share]int
 }
 
-func (c *clientCount) enter(pid int) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.all >= limit.Clients || c.byPID[pid] >= limit.ClientsPerProcess {
-		return fmt.Errorf("too many connections to the cluster daemon: the limit is %d, and %d for one process; close some and try again", limit.Clients, limit.ClientsPerProcess)
-	}
-	if c.byPID == nil {
-		c.byPID = map[int]int{}
-	}
-	c.all++
-	c.byPID[pid]++
-	return nil
+// share is a part of the connections that has a limit.
+type share struct {
+	limit int
+	who   string
 }
 
-func (c *clientCount) leave(pid int) {
+func sharesOf(who caller) []share {
+	shares := []share{{limit.Clients, "all clients"}}
+	switch {
+	case who.console:
+		return append(shares, share{limit.ConsoleClients, "the console"})
+	case who.privileged():
+		return append(shares, share{limit.ClientsPerProcess, fmt.Sprintf("process %d", who.pid)})
+	}
+	return append(shares, share{limit.UnprivilegedClients, "all accounts but root"}, share{limit.ClientsPerAccount, "the account " + who.user})
+}
+
+// enter counts a connection until leave is called.
+func (c *clientCount) enter(who caller) (leave func(), err error) {
+	shares := sharesOf(who)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.all--
-	if c.byPID[pid]--; c.byPID[pid] == 0 {
-		delete(c.byPID, pid)
+	for _, s := range shares {
+		if c.open[s] >= s.limit {
+			return nil, fmt.Errorf("too many connections to the cluster daemon: the limit is %d for %s; close some and try again", s.limit, s.who)
+		}
 	}
+	if c.open == nil {
+		c.open = map[share]int{}
+	}
+	for _, s := range shares {
+		c.open[s]++
+	}
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, s := range shares {
+			if c.open[s]--; c.open[s] == 0 {
+				delete(c.open, s)
+			}
+		}
+	}, nil
 }

@@ -19,7 +19,7 @@ func TestLimitsOfClients(t *testing.T) {
 	s := &server{ln: ln, log: slog.New(slog.DiscardHandler), handle: func(_ context.Context, _ caller, _ *client.Request, reply func(*client.Response) error) error {
 		return reply(&client.Response{})
 	}}
-	go s.serve(t.Context())
+	go s.accept(t.Context(), s.ln)
 	var first *client.Client
 	for i := range limit.ClientsPerProcess + 1 {
 		c, err := client.Dial(dir)
@@ -34,7 +34,7 @@ func TestLimitsOfClients(t *testing.T) {
 			t.Fatalf("connection %d: %v", i, err)
 		}
 	}
-	if err := s.clients.enter(-1); err != nil {
+	if _, err := s.clients.enter(caller{known: true, pid: -1}); err != nil {
 		t.Errorf("another process: %v", err)
 	}
 	_, err = first.Do(t.Context(), &client.Request{Verb: client.VerbEdit, Edit: make([]byte, limit.RequestBytes)})

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -12,9 +13,11 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	limit "github.com/quorate/quorate/pkg/internal/limits"
+	"github.com/quorate/quorate/pkg/member"
 )
 
 const (
@@ -81,45 +84,87 @@ func (c *configChecks) run(o *Options, root *cib.Element) {
 	c.config, c.at, c.found, c.running = root.First("configuration"), time.Now(), found, nil
 }
 
-// checkedEdit serves VerbEdit on the goroutine of the connection. It refuses what is
-// beyond the limits, and answers with the mistakes that an accepted change has brought.
-func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Request, see func(*cib.Element) *cib.Element, reply func(*client.Response) error) error {
-	before := d.replica.Root()
-	after, err := admitEdit(before, req.Edit, who.account())
-	if view, _ := d.cluster.View(); err == nil && after != nil {
-		err = configcheck.AdmitForOlder(before, after, view.Older)
-	}
-	if err != nil {
-		return reply(&client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"})
-	}
-	return d.waitFor(ctx, func(r *client.Response) error {
-		if r.Code == 0 && after != nil && see(after) == after { // findings may name anything
-			r.Text = strings.TrimSpace(r.Text + "\n" + strings.Join(d.newFindings(ctx, before, after), "\n"))
+// checkedEdit serves VerbEdit on the goroutine of the connection. It refuses what is beyond the
+// caller's roles or the limits, and answers with the mistakes that an accepted change has brought.
+func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Request, reply func(*client.Response) error) error {
+	for deadline := time.Now().Add(member.EditTimeout); ; time.Sleep(rand.N(editRetry)) {
+		before := d.replica.Root()
+		e, err := admitEdit(before, req.Edit, who)
+		if view, _ := d.cluster.View(); err == nil && e.after != nil {
+			err = configcheck.AdmitForOlder(e.acl.Readable(before), e.acl.Readable(e.after), view.Older)
+		}
+		switch {
+		case err != nil:
+			return reply(&client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"})
+		case !e.acl.Unlimited() && e.after != nil && e.patch == nil:
+			return reply(&client.Response{})
+		}
+		var r *client.Response
+		if err := d.waitFor(ctx, func(a *client.Response) error { r = a; return nil }, func(done func(*client.Response)) { d.clientEdit(e, req, done) }); err != nil {
+			return err
+		}
+		if e.patch != nil && r.Code == cib.ExitCode(cib.ErrOld) { // it was judged on a version that has been replaced
+			if time.Now().Before(deadline) {
+				continue
+			}
+			r.Error = "others kept changing the configuration; nothing was changed; try again"
+		}
+		if r.Code == 0 && e.after != nil && e.acl.ReadsAll(e.after) { // findings may name anything
+			r.Text = strings.TrimSpace(r.Text + "\n" + strings.Join(d.newFindings(ctx, before, e.after), "\n"))
 		}
 		return reply(r)
-	}, func(done func(*client.Response)) { d.clientEdit(who, req, done) })
+	}
 }
 
-// admitEdit tries a change on this node's copy. The result is nil if it does not apply
-// there: whether it does, and what is wrong with it, is for the DC to say.
-func admitEdit(before *cib.Element, encoded []byte, acc cib.Account) (after *cib.Element, err error) {
+// admitted is an edit that was tried on this node's copy.
+type admitted struct {
+	op  cib.Op
+	acl *cib.ACL
+	// after is nil if the edit does not apply here. Without roles, whether it does and what is
+	// wrong with it is for the DC to say.
+	after *cib.Element
+	// patch is replicated in place of op where roles apply.
+	patch *cib.Op
+}
+
+func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			after, err = nil, fmt.Errorf("%w: the change cannot be applied: %v", cib.ErrBadData, p)
+			err = fmt.Errorf("%w: the change cannot be applied: %v", cib.ErrBadData, p)
 		}
 	}()
 	if err := limit.AdmitEncoded(encoded); err != nil {
-		return nil, fmt.Errorf("%w: %w", cib.ErrBadData, err)
+		return e, fmt.Errorf("%w: %w", cib.ErrBadData, err)
 	}
-	op, err := cib.DecodeOp(encoded)
-	if err != nil {
-		return nil, err
+	if e.op, err = cib.DecodeOp(encoded); err != nil {
+		return e, err
 	}
-	op.Unchecked, op.Restricted, op.User, op.Groups = acc.Unlimited(), !acc.Unlimited(), acc.Name, acc.Groups
-	if after, err = cib.ApplyOp(before, op); err != nil {
-		return nil, nil
+	op, acc := &e.op, who.account()
+	if !acc.Unlimited() || !op.Restricted { // root may act as somebody else
+		op.Restricted, op.User, op.Groups = !acc.Unlimited(), who.user, acc.Groups
+	} else {
+		acc = cib.Account{Name: op.User, Groups: op.Groups}
 	}
-	return after, configcheck.Admit(before, after)
+	op.Client, op.Unchecked, op.LastWritten, op.Origin = who.prog, false, "", ""
+	switch e.acl = cib.ACLOf(before, acc); {
+	case e.acl.Unlimited():
+		trial := *op
+		trial.Unchecked = !op.Restricted
+		if e.after, err = cib.ApplyOp(before, trial); err != nil {
+			return e, nil
+		}
+	case onNodeStatus(op):
+		return e, nil
+	default:
+		if e.after, e.patch, err = access.Resolve(before, *op); err != nil {
+			return e, err
+		}
+	}
+	seen := e.acl.Readable(e.after)
+	if seen == nil { // the account has removed all that it could read
+		return e, nil
+	}
+	return e, configcheck.Admit(e.acl.Readable(before), seen)
 }
 
 // newFindings logs and returns the mistakes that one document has and an earlier one has not.

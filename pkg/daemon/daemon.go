@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/accounts"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/guard"
@@ -28,10 +29,12 @@ const (
 // Daemon is one node. The goroutine of run owns every field that has no lock
 // of its own; others reach it through calls.
 type Daemon struct {
-	opts    Options
-	log     *slog.Logger
-	cluster ccm.Cluster
-	outbox  outbox
+	admission *admission
+	logins    accounts.Gate
+	opts      Options
+	log       *slog.Logger
+	cluster   ccm.Cluster
+	outbox    outbox
 	// electorate is the same as cluster.
 	electorate electorate
 	replica    *member.Replica

@@ -40,24 +40,23 @@ func (d *Daemon) edit(id string, op []byte, reply member.Reply) {
 	try(false)
 }
 
+// onNodeStatus reports whether an edit is aimed at what the nodes report of themselves.
+func onNodeStatus(op *cib.Op) bool { return op.Scope == "status" && !member.OnTickets(op) }
+
 // clientEdit serves VerbEdit.
-func (d *Daemon) clientEdit(who caller, req *client.Request, done func(*client.Response)) {
+func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.Response)) {
 	reply := func(code int, text string) { done(&client.Response{Code: code, Error: text}) }
 	if s := d.electorate.Disk().Sentence(); s != "" {
 		reply(cli.ExitIOErr, "the configuration cannot be changed through this node: "+s+", or run the command on another node; nothing was changed")
 		return
 	}
-	op, err := cib.DecodeOp(req.Edit)
-	if err != nil {
-		reply(cli.ExitDataErr, err.Error())
-		return
-	}
+	op := e.op
 	if d.v1 != nil && (op.Verb != cib.VerbDelete || op.Scope != "nodes" || op.XPath != "") { // the nodes do not come from haresources
 		reply(cli.ExitUnavailable, errV1Edit)
 		return
 	}
 	onTickets := member.OnTickets(&op)
-	if op.Scope == "status" && op.Verb == cib.VerbDelete && !onTickets {
+	if onNodeStatus(&op) && op.Verb == cib.VerbDelete && (op.XPath == "" || e.acl.Unlimited()) {
 		// What is not there is deleted: crmsh ends the removal of a node with its status.
 		doc := d.document()
 		if after, err := cib.ApplyOp(doc, op); err == nil && cib.Equal(doc.First("status"), after.First("status")) {
@@ -65,7 +64,7 @@ func (d *Daemon) clientEdit(who caller, req *client.Request, done func(*client.R
 			return
 		}
 	}
-	if op.Scope == "status" && !onTickets {
+	if onNodeStatus(&op) {
 		reply(cli.ExitUsage, "the section status is written by the cluster itself; to make it look again at a resource use crm_resource --cleanup")
 		return
 	}
@@ -78,11 +77,10 @@ func (d *Daemon) clientEdit(who caller, req *client.Request, done func(*client.R
 			return
 		}
 	}
-	acc := who.account()
-	if !acc.Unlimited() || !op.Restricted { // root may act as somebody else
-		op.Restricted, op.User, op.Groups = !acc.Unlimited(), who.user, acc.Groups
+	if e.patch != nil { // never by force: the draft could later replace what others have changed
+		d.edit(req.RequestID, d.signed(*e.patch), reply)
+		return
 	}
-	op.Client, op.Unchecked = who.prog, false
 	if req.Force && !d.view.Quorum && !onTickets { // which nobody may be granted here alone
 		d.force(op, done)
 		return

@@ -51,7 +51,7 @@ func TestServerOutlivesItsClients(t *testing.T) {
 		}}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	go s.serve(ctx)
+	go s.accept(ctx, s.ln)
 	c, err := net.Dial("unix", ln.Addr().String())
 	if err != nil {
 		t.Fatal(err)

@@ -61,9 +61,8 @@ func (m *memory) close() {
 	}
 }
 
-// remembered serves VerbHistory and VerbVersion, from any goroutine; see is what
-// the caller may see of a document.
-func (d *Daemon) remembered(req *client.Request, see func(*cib.Element) *cib.Element) *client.Response {
+// remembered serves VerbHistory and VerbVersion, from any goroutine.
+func (d *Daemon) remembered(req *client.Request) *client.Response {
 	if d.memory.store == nil {
 		return &client.Response{Code: cli.ExitUnavailable, Error: d.memory.err.Error()}
 	}
@@ -86,5 +85,5 @@ func (d *Daemon) remembered(req *client.Request, see func(*cib.Element) *cib.Ele
 	case err != nil:
 		return &client.Response{Code: cli.ExitIOErr, Error: err.Error()}
 	}
-	return document(see(root))
+	return printed(root)
 }

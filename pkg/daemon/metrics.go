@@ -9,14 +9,14 @@ import (
 	"net/http"
 	"time"
 
-	"golang.org/x/net/netutil"
-
+	"github.com/quorate/quorate/pkg/internal/crowd"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/metrics"
 )
 
 const (
 	metricsConnections = 32
+	metricsPerPlace    = 8
 	metricsRetry       = 2 * time.Second
 )
 
@@ -31,7 +31,7 @@ func (o *observer) serveMetrics(address string) {
 		ln, err := net.Listen("tcp", address)
 		if err == nil {
 			d.call(func() { o.metricsErr = nil })
-			err = server.Serve(netutil.LimitListener(ln, metricsConnections))
+			err = server.Serve(crowd.New(metricsConnections, metricsPerPlace).Listener(ln))
 		}
 		d.call(func() {
 			o.metricsErr = fmt.Errorf("%s cannot serve metrics: %w; free the port or correct the metrics line in ha.cf", d.opts.Self, err)

@@ -131,9 +131,6 @@ func (o *observer) serve(ctx context.Context, who caller, req *client.Request) *
 	case client.VerbFenceTest:
 		return o.d.askNode(ctx, req.Node, askFenceTest, req.Resource)
 	}
-	if !who.account().Unlimited() {
-		return &client.Response{Code: cli.ExitNoPerm, Error: fmt.Sprintf("permission denied: only root and %s may do this", cib.Owner)}
-	}
 	if req.Verb == client.VerbInspect {
 		return o.d.askNode(ctx, req.Node, askInspect, "")
 	}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/accounts"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/crowd"
 )
 
 // remotePort is the attribute of the CIB's root element with the port for
@@ -24,27 +24,25 @@ const remotePort = "remote-tls-port"
 
 // Bounds of what strangers can cost.
 const (
-	remoteConns = 64
-	remoteLogin = 10 * time.Second // for the handshake and the login together
-	remoteLine  = 4096
+	remoteConns         = 128
+	remoteConnsPerPlace = 32
+	remoteLogin         = 10 * time.Second // for the handshake and the login together
+	remoteLine          = 4096
 )
-
-// remoteVerbs are what a client on the network may ask for.
-var remoteVerbs = []string{client.VerbCIB, client.VerbEdit, client.VerbStatus, client.VerbWatch, client.VerbSubscribe, client.VerbHistory, client.VerbVersion,
-	client.VerbAttrs, client.VerbExclusion, client.VerbController}
 
 // remote lets clients in over the network, by TLS only. Its goroutine opens and
 // closes the port as the configuration says.
 type remote struct {
-	stateDir string
-	log      *slog.Logger
-	session  func(context.Context, net.Conn, caller)
-	want     chan int
-	login    accounts.Gate
+	stateDir  string
+	log       *slog.Logger
+	session   func(context.Context, net.Conn, caller)
+	want      chan int
+	configDir string
+	login     func(l client.Login, from string) (stamp string, err error)
 }
 
-func newRemote(o *Options, log *slog.Logger, session func(context.Context, net.Conn, caller)) *remote {
-	return &remote{stateDir: o.StateDir, log: log.With("component", "cib"), session: session, want: make(chan int, 1), login: accounts.Gate{Dir: o.ConfigDir}}
+func newRemote(d *Daemon, session func(context.Context, net.Conn, caller)) *remote {
+	return &remote{stateDir: d.opts.StateDir, configDir: d.opts.ConfigDir, log: d.log.With("component", "cib"), session: session, want: make(chan int, 1), login: d.login}
 }
 
 // set asks for the port of a configuration. Owner goroutine.
@@ -105,27 +103,23 @@ func (r *remote) run(ctx context.Context) {
 	}
 }
 
+// serve accepts until the listener is closed, which ends its connections too.
 func (r *remote) serve(ctx context.Context, ln net.Listener, conf *tls.Config) {
-	places := make(chan struct{}, remoteConns)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ln = crowd.New(remoteConns, remoteConnsPerPlace).Listener(ln)
 	for {
 		c, err := ln.Accept()
 		switch {
 		case errors.Is(err, net.ErrClosed):
+			time.Sleep(reauthorizeEvery) // whoever has closed the port through it gets the answer
 			return
 		case err != nil:
 			r.log.Error(fmt.Sprintf("port for clients: %v; trying again", err))
 			time.Sleep(acceptRetry)
 			continue
 		}
-		select {
-		case places <- struct{}{}:
-			go func() {
-				defer func() { <-places }()
-				r.connection(ctx, tls.Server(c, conf), c.RemoteAddr().String())
-			}()
-		default:
-			c.Close()
-		}
+		go r.connection(ctx, tls.Server(c, conf), c.RemoteAddr().String())
 	}
 }
 
@@ -140,22 +134,27 @@ func (r *remote) connection(ctx context.Context, c net.Conn, from string) {
 		return
 	}
 	var login client.Login
-	answer := &client.Response{}
-	if err = json.Unmarshal(line, &login); err == nil {
-		err = r.login.Check(login.User, login.Password)
+	if json.Unmarshal(line, &login) != nil {
+		login = client.Login{}
 	}
+	stamp, err := r.login(login, "client at "+from)
+	answer := &client.Response{}
 	if err != nil {
-		r.log.Warn(fmt.Sprintf("client at %s as %q: %v", from, login.User, err))
-		answer = &client.Response{Code: cli.ExitNoPerm, Error: "permission denied: " + accounts.ErrWrong.Error()}
-		if errors.Is(err, accounts.ErrBusy) {
-			answer = &client.Response{Code: cli.ExitUnavailable, Error: err.Error()}
-		}
+		answer = refusal(err)
 	}
 	if json.NewEncoder(c).Encode(answer) != nil || answer.Code != 0 {
 		return
 	}
 	c.SetDeadline(time.Time{})
-	r.session(ctx, &readConn{c, reader}, caller{remote: true, user: login.User, prog: login.Program})
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() { // requests are refused at once; this ends a connection that makes none
+		defer cancel()
+		for tick := time.Tick(2 * reauthorizeEvery); ctx.Err() == nil && accounts.Stamp(r.configDir, login.User) == stamp; {
+			<-tick
+		}
+	}()
+	r.session(ctx, &readConn{c, reader}, caller{remote: true, user: login.User, login: login.User, stamp: stamp, prog: login.Program})
 }
 
 // readConn goes on reading where the login has ended.

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 )
@@ -22,9 +21,6 @@ const maxPart = 16 << 10
 // report serves VerbReport: it asks the node for one piece after the other, as fast
 // as the client takes them.
 func (d *Daemon) report(ctx context.Context, who caller, req *client.Request, reply func(*client.Response) error) error {
-	if !who.account().Unlimited() {
-		return reply(&client.Response{Code: cli.ExitNoPerm, Error: fmt.Sprintf("permission denied: %s may not have the logs of other nodes, only root and %s may", who.user, cib.Owner)})
-	}
 	q := pieceQuestion{Output: rand.Text(), Part: req.Part}
 	if b, err := json.Marshal(q); err != nil || q.Part == nil || len(b) > maxPart {
 		return reply(&client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("the request does not say what to gather, in at most %d kB", maxPart>>10)})

@@ -15,6 +15,7 @@ import (
 var (
 	errLongRequest  = fmt.Errorf("the request is longer than %d MB, the most that is read", client.MaxLine>>20)
 	errLargeRequest = fmt.Errorf("the request has more than %d MB; the limit of a configuration is %d MB", limit.RequestBytes>>20, limit.DocumentBytes>>20)
+	errBusy         = errors.New("the cluster daemon is busy with another large request; try again")
 	errNoJSON       = errors.New("the request is no JSON document: it does not begin with {")
 )
 
@@ -22,6 +23,8 @@ var (
 const (
 	lineBuffer = 32 << 10
 	linePiece  = 1 << 20
+	// smallRequest is what a request may have without a turn of its own.
+	smallRequest = 256 << 10
 )
 
 // readRequest reads one line. What does not begin as a request is refused at
@@ -30,8 +33,11 @@ const (
 //
 // A bufio.Scanner would look through all of a long line again whenever another
 // piece of it arrives.
-func readRequest(r *bufio.Reader) ([]byte, error) {
+//
+// admitLarge is called once a line outgrows smallRequest; its error refuses the line.
+func readRequest(r *bufio.Reader, admitLarge func() error) ([]byte, error) {
 	var pieces [][]byte
+	var refused error
 	total := 0
 	for {
 		part, err := r.ReadSlice('\n')
@@ -47,11 +53,17 @@ func readRequest(r *bufio.Reader) ([]byte, error) {
 		if total += len(part); total > client.MaxLine {
 			return nil, errLongRequest
 		}
-		if total > limit.RequestBytes { // read on without keeping it: the client listens after it has written
+		if total > smallRequest && total-len(part) <= smallRequest {
+			refused = admitLarge()
+		}
+		if total > limit.RequestBytes {
+			refused = errLargeRequest
+		}
+		if refused != nil { // read on without keeping it: the client listens after it has written
 			if pieces = nil; errors.Is(err, bufio.ErrBufferFull) {
 				continue
 			}
-			return nil, errLargeRequest
+			return nil, refused
 		}
 		n := len(pieces) - 1
 		if n < 0 || len(pieces[n]) > linePiece {

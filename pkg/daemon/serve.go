@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,57 +18,58 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/version"
 )
 
 // serve answers one request of a client; it runs on the connection's goroutine
 // and asks the owner for what it needs.
-func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, reply func(*client.Response) error) error {
-	if who.remote && !slices.Contains(remoteVerbs, req.Verb) {
-		return reply(&client.Response{Code: cli.ExitNoPerm, Error: fmt.Sprintf("permission denied: the request %q is not for clients that come over the network; run the command on a node", req.Verb)})
+func (d *Daemon) serve(ctx context.Context, peer caller, req *client.Request, reply func(*client.Response) error) error {
+	document := func() *cib.Element {
+		root, _ := d.current()
+		return root
 	}
-	who, err := who.standFor(req.As)
+	who, view, err := d.authorize(peer, req, document)
 	if err != nil {
 		return reply(refusal(err))
 	}
-	see := func(root *cib.Element) *cib.Element { return root }
-	if acc := who.account(); !acc.Unlimited() {
-		limited, err := d.restrict(acc, req)
-		if err != nil {
-			return reply(refusal(err))
-		}
-		if limited != nil {
-			see = limited
-		}
-	}
 	switch req.Verb {
 	case client.VerbCIB:
-		root, _ := d.current()
+		root := view.Root
+		if root == nil {
+			root = document()
+		}
 		if root == nil {
 			return reply(shuttingDown())
 		}
-		if root = see(root); req.NoHistory {
+		if req.NoHistory {
 			root = withoutHistories(root)
 		}
-		return reply(document(root))
+		return reply(printed(root))
 	case client.VerbStatus:
-		root, _ := d.current()
-		all, mistakes := see(root) == root, d.mistakes(ctx, root)
+		var mistakes []string
+		if view.All {
+			mistakes = d.mistakes(ctx, document())
+		}
 		return d.answer(reply, func() *client.Response {
 			s := d.status()
 			s.Problems = append(s.Problems, mistakes...)
-			if !all {
-				s.Observed = nil
-				s.Problems = nil // they name what this account may not see
-			}
-			return &client.Response{Status: s}
+			return &client.Response{Status: view.Status(s)}
 		})
-	case client.VerbWatch:
-		return d.watch(ctx, see, reply)
-	case client.VerbSubscribe:
-		return d.subscribe(ctx, see, reply)
+	case client.VerbWatch, client.VerbSubscribe:
+		return d.follow(ctx, peer, req, reply)
 	case client.VerbEdit:
-		return d.checkedEdit(ctx, who, req, see, reply)
+		return d.checkedEdit(ctx, who, req, reply)
+	case access.VerbLogin:
+		return reply(d.consoleLogin(req))
+	case access.VerbVisit:
+		return reply(jsonAnswer(who.visit, nil))
+	case access.VerbLink:
+		return reply(d.consoleLink(who, req))
+	case access.VerbAgents:
+		return reply(jsonAnswer(d.checks.agents(&d.opts).List(ctx, req.Agent), nil))
+	case access.VerbMetadata:
+		return reply(d.metadata(ctx, req))
 	case client.VerbStandby, client.VerbTakeover:
 		return d.answer(reply, func() *client.Response { return d.serveV1(req) })
 	case client.VerbVoter:
@@ -79,9 +81,12 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 		}
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askSetAttr, string(b), done) })
 	case client.VerbAttrs:
+		if !view.All {
+			return reply(&client.Response{Attrs: view.Attributes(cmp.Or(req.Node, d.opts.Self))})
+		}
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askAttrs, "", done) })
 	case client.VerbExclusion:
-		if root, _ := d.current(); see(root) != root {
+		if !view.All {
 			return reply(&client.Response{}) // it names what this account may not see
 		}
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askExclusion, req.Resource, done) })
@@ -90,7 +95,7 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 	case client.VerbClient:
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askClient, req.Client, done) })
 	case client.VerbHistory, client.VerbVersion:
-		return reply(d.remembered(req, see))
+		return reply(d.remembered(req))
 	case client.VerbConfirm:
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.confirmDown(who, req, done) })
 	case client.VerbFence:
@@ -114,8 +119,7 @@ func (d *Daemon) serve(ctx context.Context, who caller, req *client.Request, rep
 	case client.VerbCleanup:
 		return d.wait(ctx, reply, func(done func(int, string)) { d.cleanup(req, done) })
 	}
-	return reply(&client.Response{Code: cli.ExitUsage,
-		Error: fmt.Sprintf("the daemon (version %s) does not know the request %q: is the command of another version?", version.Version, req.Verb)})
+	return reply(refusal(fmt.Errorf("the request %q has a rule and no implementation", req.Verb)))
 }
 
 // current returns the document and what is closed when it changes; nil when the
@@ -135,13 +139,8 @@ func (d *Daemon) current() (*cib.Element, <-chan struct{}) {
 	}
 }
 
-// document is printed by the connection's goroutine: the owner only hands over
-// the immutable tree. Of a document of which the caller may see nothing, nothing
-// but that is told.
-func document(root *cib.Element) *client.Response {
-	if root == nil {
-		return &client.Response{Code: cli.ExitNoPerm, Error: cib.ErrDenied.Error() + ": no role lets this user read anything of the configuration"}
-	}
+// printed prints on the connection's goroutine: the owner only hands over the immutable tree.
+func printed(root *cib.Element) *client.Response {
 	return &client.Response{XML: string(cib.PrintCompact(root))}
 }
 

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,8 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,18 +23,6 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 )
-
-// caller is who sits at the other end of the socket.
-type caller struct {
-	// known tells that the kernel has said who it is: uid and gid count. Otherwise user
-	// does, whom a password has let in or for whom root asks. remote tells of the network.
-	known    bool
-	remote   bool
-	uid, gid uint32
-	user     string
-	pid      int
-	prog     string
-}
 
 // server accepts the connections of commands. Each has a goroutine; what it
 // asks for is done by the owner goroutine of the daemon through handle.
@@ -42,7 +33,27 @@ type server struct {
 	admits  func(*caller) bool
 	handle  func(context.Context, caller, *client.Request, func(*client.Response) error) error
 	clients clientCount
+	// console: the callers are the console, whose requests carry tickets.
+	console bool
+	// idle replaces idleTimeout if it is not zero.
+	idle time.Duration
+	// refusing counts the connections that wait to be told of their refusal.
+	refusing atomic.Int32
+	// warned is when the log last told of one, in seconds.
+	warned atomic.Int64
+	// large is held while a large request of an unprivileged caller is in memory.
+	large sync.Mutex
 }
+
+// How long a connection may take to ask, or to take an answer, before it is closed. Commands of
+// root keep theirs while they wait for other things.
+const (
+	idleTimeout     = 30 * time.Second
+	rootIdleTimeout = time.Hour
+)
+
+// maxRefusing bounds the connections that are kept open only to be refused.
+const maxRefusing = 64
 
 // listen makes the socket: for root and, where it exists, the group haclient;
 // open to all, where the daemon itself has to tell who may come in.
@@ -76,10 +87,10 @@ func listen(runDir string, open bool) (net.Listener, error) {
 	return ln, nil
 }
 
-func (s *server) serve(ctx context.Context) {
-	context.AfterFunc(ctx, func() { s.ln.Close() })
+func (s *server) accept(ctx context.Context, ln net.Listener) {
+	context.AfterFunc(ctx, func() { ln.Close() })
 	for {
-		c, err := s.ln.Accept()
+		c, err := ln.Accept()
 		if err != nil {
 			if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return
@@ -106,66 +117,104 @@ const acceptRetry = 100 * time.Millisecond
 func (s *server) connection(ctx context.Context, c *net.UnixConn) {
 	defer c.Close()
 	who := peer(c)
+	who.console = s.console
 	if s.admits != nil && !s.admits(&who) {
-		s.log.Warn(fmt.Sprintf("%s (pid %d, %s) may not talk to the cluster: it is neither root nor in the group %s, and no apiauth line names it", who.user, who.pid, who.prog, adminGroup))
-		refuseClient(c, cli.ExitNoPerm, fmt.Sprintf("permission denied: %s is neither root nor in the group %s, and no apiauth line of ha.cf names it", who.user, adminGroup))
+		why := fmt.Sprintf("%s is neither root nor in the group %s, and no apiauth line of ha.cf names it", who.user, adminGroup)
+		if s.console {
+			why = who.user + " is not the account of the console"
+		}
+		if now := time.Now().Unix(); s.warned.Swap(now) != now {
+			s.log.Warn(fmt.Sprintf("process %d (%s) may not talk to the cluster: %s", who.pid, who.prog, why))
+		}
+		s.refuse(c, cli.ExitNoPerm, "permission denied: "+why)
 		return
 	}
 	s.session(ctx, c, who)
 }
 
-// refuseClient answers after the question, or the client would find a closed door.
-func refuseClient(c net.Conn, code int, text string) {
+// refuse answers after the question, or the client would find a closed door.
+func (s *server) refuse(c net.Conn, code int, text string) {
+	defer s.refusing.Add(-1)
 	c.SetDeadline(time.Now().Add(refusalBound))
-	bufio.NewReaderSize(c, 4096).ReadSlice('\n')
+	if s.refusing.Add(1) <= maxRefusing {
+		bufio.NewReaderSize(c, 4096).ReadSlice('\n')
+	}
 	json.NewEncoder(c).Encode(&client.Response{Code: code, Error: text})
 }
 
 // session answers a caller until the connection ends.
 func (s *server) session(ctx context.Context, c net.Conn, who caller) {
-	if err := s.clients.enter(who.pid); err != nil {
-		refuseClient(c, cli.ExitTempFail, err.Error())
+	leave, err := s.clients.enter(who)
+	if err != nil {
+		s.refuse(c, cli.ExitTempFail, err.Error())
 		return
 	}
-	defer s.clients.leave(who.pid)
+	defer leave()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { c.Close() })
 	defer stop()
+	idle, large := cmp.Or(s.idle, idleTimeout), &s.large
+	if who.privileged() {
+		idle, large = rootIdleTimeout, new(sync.Mutex)
+	}
 	enc := json.NewEncoder(c)
 	enc.SetEscapeHTML(false)
-	reply := func(r *client.Response) error { return enc.Encode(r) }
+	reply := func(r *client.Response) error {
+		c.SetWriteDeadline(time.Now().Add(idle))
+		return enc.Encode(r)
+	}
 	r := bufio.NewReaderSize(c, lineBuffer)
-	for {
-		line, err := readRequest(r)
+	next := func() error {
+		c.SetReadDeadline(time.Now().Add(idle))
+		turn := false
+		defer func() {
+			if turn {
+				large.Unlock()
+			}
+		}()
+		line, err := readRequest(r, func() error {
+			if turn = large.TryLock(); !turn {
+				return errBusy
+			}
+			return nil
+		})
 		switch {
 		case errors.Is(err, errLongRequest), errors.Is(err, errLargeRequest):
 			reply(&client.Response{Code: cli.ExitDataErr, Error: err.Error()})
-			return
 		case errors.Is(err, errNoJSON):
 			reply(&client.Response{Code: cli.ExitUsage, Error: err.Error()})
-			return
-		case err != nil:
-			return
+		case errors.Is(err, errBusy):
+			reply(&client.Response{Code: cli.ExitTempFail, Error: err.Error()})
+		}
+		if err != nil {
+			return err
 		}
 		req, err := client.ReadRequest(line)
 		if err != nil {
 			reply(&client.Response{Code: cli.ExitUsage, Error: "this is no request: " + err.Error()})
-			return
+			return err
 		}
-		if req.Verb == client.VerbWatch || req.Verb == client.VerbSubscribe {
-			// Nothing more is asked on this connection: its end ends the watch.
-			go func() {
-				io.Copy(io.Discard, c)
-				cancel()
-			}()
+		if req.Verb != client.VerbWatch && req.Verb != client.VerbSubscribe {
+			return s.handle(ctx, who, req, reply)
 		}
-		if err := s.handle(ctx, who, req, reply); err != nil {
-			if !errors.Is(err, io.EOF) && ctx.Err() == nil {
-				s.log.Debug(fmt.Sprintf("client %s (pid %d): %v", who.user, who.pid, err))
-			}
-			return
+		if turn {
+			large.Unlock()
+			turn = false
 		}
+		// Nothing more is asked on this connection: its end ends the watch.
+		c.SetReadDeadline(time.Time{})
+		go func() {
+			io.Copy(io.Discard, c)
+			cancel()
+		}()
+		return cmp.Or(s.handle(ctx, who, req, reply), io.EOF)
+	}
+	for err == nil {
+		err = next()
+	}
+	if !errors.Is(err, io.EOF) && ctx.Err() == nil {
+		s.log.Debug(fmt.Sprintf("client %s (pid %d): %v", who.user, who.pid, err))
 	}
 }
 

@@ -36,7 +36,7 @@ func TestHugeRequestsAreRefused(t *testing.T) {
 		t.Error("a request was handled")
 		return nil
 	}}
-	go s.serve(ctx)
+	go s.accept(ctx, s.ln)
 	for _, c := range []struct {
 		begin, more, want string
 		most              int64
@@ -77,7 +77,7 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r := bufio.NewReaderSize(bytes.NewReader(data), 16)
 		for {
-			line, err := readRequest(r)
+			line, err := readRequest(r, func() error { return nil })
 			if err != nil {
 				return
 			}

@@ -135,6 +135,9 @@ func pingNodes(conf *hacf.Config) (out []link.PingNode) {
 func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	begun := time.Now()
 	ready := sync.OnceFunc(systemd(log))
+	if err := onlyDaemon(o.StateDir); err != nil {
+		return err
+	}
 	salvage(o.StateDir, log)
 	s, err := readSettings(o, log)
 	if err != nil {
@@ -269,10 +272,12 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		go d.inputs.Run()
 	}
 	ctx, d.observer = d.startObserver(ctx)
+	d.admission, d.logins.Dir = admitted, o.ConfigDir
 	srv := &server{ln: ln, log: log, admits: admitted.admits, handle: d.serve}
-	go srv.serve(life)
+	go srv.serveAt(life, o.RunDir, admitted.open)
+	go d.serveConsole(life)
 	go d.shareSecrets(life)
-	d.remote = newRemote(&o, log, srv.session)
+	d.remote = newRemote(d, srv.session)
 	go d.remote.run(life)
 	d.remote.set(rep.Root())
 	stopClients := d.startClients(life)

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -13,96 +14,84 @@ import (
 // changes on the goroutines of the membership layer.
 const peerPoll = 200 * time.Millisecond
 
-// watch sends the document now and after every change.
-func (d *Daemon) watch(ctx context.Context, see func(*cib.Element) *cib.Element, reply func(*client.Response) error) error {
-	for {
-		root, news := d.current()
-		if root == nil {
-			return reply(shuttingDown())
-		}
-		if err := reply(document(see(root))); err != nil {
-			return err
-		}
-		select {
-		case <-news:
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-d.done:
-			return nil
-		}
-	}
-}
+// reauthorizeEvery is how long a revoked account keeps a connection on which nothing is sent.
+const reauthorizeEvery = time.Second
 
-// subscribe sends the document and the peers, and then what changes.
-func (d *Daemon) subscribe(ctx context.Context, see func(*cib.Element) *cib.Element, reply func(*client.Response) error) error {
+// follow serves VerbWatch, which sends the document now and after every change, and
+// VerbSubscribe, which sends the document and the peers, and then what changes. Each document
+// is authorized anew.
+func (d *Daemon) follow(ctx context.Context, peer caller, req *client.Request, reply func(*client.Response) error) error {
+	var poll, reauthorize <-chan time.Time
+	if req.Verb == client.VerbSubscribe {
+		poll = time.Tick(peerPoll)
+	}
+	if !peer.isRoot() || req.As != "" {
+		reauthorize = time.Tick(reauthorizeEvery)
+	}
+	var sent subscriber
 	root, news := d.current()
-	if root == nil {
-		return reply(shuttingDown())
-	}
-	sent, peers := see(root), d.peers()
-	first := document(sent)
-	if first.Peers = peers; sent == nil {
-		return reply(first)
-	}
-	if err := reply(first); err != nil {
-		return err
-	}
-	poll := time.NewTicker(peerPoll)
-	defer poll.Stop()
-	for {
-		now := sent
-		select {
-		case <-news:
-			if root, news = d.current(); root == nil {
-				return reply(shuttingDown())
-			}
-			if now = see(root); now == nil {
-				return reply(document(nil))
-			}
-		case <-poll.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-d.done:
-			return nil
-		}
-		r, err := d.difference(sent, now, peers)
+	for root != nil {
+		_, view, err := d.authorize(peer, req, func() *cib.Element { return root })
 		if err != nil {
-			return err
+			return reply(refusal(err))
 		}
-		if r == nil {
-			continue
-		}
-		if err := reply(r); err != nil {
-			return err
-		}
-		sent = now
-		if r.Peers != nil {
-			peers = r.Peers
+		for polled := true; polled; {
+			var peers []client.Peer
+			if poll != nil && view.Nodes {
+				peers = d.peers()
+			}
+			if r := sent.update(cmp.Or(view.Root, root), peers, poll != nil); r != nil {
+				if err := reply(r); err != nil {
+					return err
+				}
+			}
+			select {
+			case <-news:
+				root, news = d.current()
+				polled = false
+			case <-reauthorize:
+				polled = false
+			case <-poll:
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-d.done:
+				return nil
+			}
 		}
 	}
+	return reply(shuttingDown())
 }
 
-// difference returns what to send to a subscriber, or nil. A document that no
-// patch leads to is sent whole.
-func (d *Daemon) difference(sent, now *cib.Element, peers []client.Peer) (*client.Response, error) {
+// subscriber is what a client has been sent.
+type subscriber struct {
+	root  *cib.Element
+	peers []client.Peer
+}
+
+// update returns what brings the client up to date, or nil. A document that no patch leads
+// to is sent whole.
+func (s *subscriber) update(root *cib.Element, peers []client.Peer, patches bool) *client.Response {
 	r := &client.Response{}
-	if sent != now && now != nil {
-		if patch, err := cib.MakePatch(sent, now, true); err != nil {
-			r = document(now)
+	switch {
+	case s.root == nil:
+		r = printed(root)
+	case s.root == root:
+	case patches:
+		if patch, err := cib.MakePatch(s.root, root, true); err != nil {
+			r = printed(root)
 		} else if patch != nil {
 			r.Patch = string(cib.PrintCompact(patch))
 		}
+	case !cib.Equal(s.root, root):
+		r = printed(root)
 	}
-	if list := d.peers(); !slices.Equal(list, peers) {
-		r.Peers = list
+	if !slices.Equal(peers, s.peers) {
+		r.Peers = peers
 	}
-	switch {
-	case now == nil:
-		return document(nil), nil // the answer ends the subscription on the other side
-	case r.XML == "" && r.Patch == "" && r.Peers == nil:
-		return nil, nil
+	if s.root, s.peers = root, peers; r.XML == "" && r.Patch == "" && r.Peers == nil {
+		return nil
 	}
-	return r, nil
+	return r
 }
 
 // peers lists the nodes for a subscriber. From any goroutine.

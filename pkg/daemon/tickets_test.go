@@ -49,7 +49,7 @@ func TestForcedTicket(t *testing.T) {
 	op := cib.Op{Verb: cib.VerbModify, Scope: "status", AllowCreate: true,
 		XML: cib.New("status").WithChild(cib.New("tickets").WithChild(cib.New("ticket_state", "id", "T", "granted", "true")))}
 	var got *client.Response
-	d.clientEdit(caller{user: "root", known: true}, &client.Request{Edit: cib.EncodeOp(op), Force: true}, func(r *client.Response) { got = r })
+	d.clientEdit(admitted{op: op, acl: cib.ACLOf(nil, cib.Account{Name: "root"})}, &client.Request{Force: true}, func(r *client.Response) { got = r })
 	if got == nil || got.Code != cli.ExitQuorum || d.forced.draft != nil {
 		t.Errorf("answer %+v, written %v", got, d.forced.draft)
 	}

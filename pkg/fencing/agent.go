@@ -72,7 +72,7 @@ func find(agent string) (string, error) {
 	if isPlugin(agent) {
 		name = pluginProgram
 	}
-	if agent != "" && !strings.ContainsAny(name, "/ ") {
+	if agent != "" && !strings.ContainsAny(name, "/ ") && !strings.Contains(agent, "..") {
 		for _, d := range dirs() {
 			if path := filepath.Join(d, name); executable(path) {
 				return path, nil

@@ -100,6 +100,15 @@ func apply(root *cib.Element, encoded []byte, checked bool) (out *cib.Element, e
 	if out, err = cib.ApplyOp(root, op); err != nil {
 		return nil, err
 	}
+	// Older members, and this one when it reads its stored changes, apply it to the whole
+	// document and not to the account's view. It counts only if that comes to the same.
+	if op.Restricted && !op.Unchecked && cib.ACLEnabled(root) {
+		judged := out
+		op.Unchecked = true
+		if out, err = cib.ApplyOp(root, op); err != nil || !cib.Equal(cib.WithVersion(judged, cib.VersionOf(out)), out) {
+			return nil, fmt.Errorf("%w: the change concerns what the user %s may not read", cib.ErrDenied, op.User)
+		}
+	}
 	if out.Name != "cib" || out.First("configuration") == nil {
 		return nil, fmt.Errorf("%w: the change would leave no configuration; to empty the cluster use cibadmin --erase", cib.ErrBadData)
 	}

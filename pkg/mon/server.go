@@ -8,10 +8,19 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/crowd"
+)
+
+// How many clients may be connected, in all and from one address.
+const (
+	clients         = 128
+	clientsPerPlace = 32
 )
 
 // accept serves clients until ctx ends.
 func (d *Daemon) accept(ctx context.Context, l net.Listener, patience time.Duration) {
+	l = crowd.New(clients, clientsPerPlace).Listener(l)
 	context.AfterFunc(ctx, func() { l.Close() })
 	for {
 		c, err := l.Accept()
@@ -31,7 +40,7 @@ func (d *Daemon) serve(ctx context.Context, c net.Conn, patience time.Duration) 
 	user := "-"
 	in := bufio.NewScanner(c)
 	for {
-		_ = c.SetReadDeadline(time.Now().Add(patience))
+		_ = c.SetDeadline(time.Now().Add(patience))
 		if !in.Scan() {
 			return
 		}
@@ -53,6 +62,7 @@ func (d *Daemon) serve(ctx context.Context, c net.Conn, patience time.Duration) 
 		if f := strings.Fields(line); len(f) > 1 && f[0] == "login" && strings.HasPrefix(answer, "220") {
 			user = f[1]
 		}
+		_ = c.SetWriteDeadline(time.Now().Add(patience))
 		if _, err := fmt.Fprint(c, answer); err != nil {
 			return
 		}

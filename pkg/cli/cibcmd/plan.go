@@ -84,8 +84,8 @@ type Plan struct {
 	// Result is what the policy engine makes of the cluster with that change.
 	Result *pengine.Result
 	// Findings are the mistakes that the change would bring, one sentence each.
-	Findings []string
-	patch    *cib.Element
+	Findings     []string
+	patch, after *cib.Element
 }
 
 // NewPlan works out what would happen if the live document had the configuration of
@@ -93,6 +93,17 @@ type Plan struct {
 // the live document is only what an account may read: the result is not checked, which
 // the cluster does in any case.
 func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
+	p, err := Preview(live, want, partial)
+	if p != nil {
+		for _, f := range configcheck.Change(context.Background(), live, p.after, &agents) {
+			p.Findings = append(p.Findings, f.String())
+		}
+	}
+	return p, err
+}
+
+// Preview is [NewPlan] without Findings, so that it runs no agent.
+func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
 	now := lasting(live)
 	then, err := target(now, want)
 	if err != nil {
@@ -114,11 +125,7 @@ func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitConfig, "cib: %w", err)
 	}
-	p := &Plan{For: op.Expect, Differences: cib.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML}
-	for _, f := range configcheck.Change(context.Background(), live, after, &agents) {
-		p.Findings = append(p.Findings, f.String())
-	}
-	return p, nil
+	return &Plan{For: op.Expect, Differences: cib.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML, after: after}, nil
 }
 
 // Op is the change itself, refused by the cluster if the configuration has moved.

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
 )
 
@@ -87,6 +88,9 @@ func (c *call) locate(context.Context) error {
 		}
 		if len(found)+len(unknown) == 0 {
 			c.t.Say("resource %s is NOT running", c.id)
+			if c.root.Get("have-quorum") == "0" && source.Local() == "" {
+				c.t.Say("this node has no quorum, and cannot know whether it runs on a node that it does not reach")
+			}
 		}
 	}
 	c.t.Add(list)

@@ -44,6 +44,8 @@ func NameOf(e *cib.Element) Name {
 
 // Agent is the metadata of one agent.
 type Agent struct {
+	// XML is the document that the rest was read from.
+	XML         string
 	Short, Long string
 	Params      []Param
 	Actions     []Action
@@ -87,7 +89,7 @@ func Parse(text string) (*Agent, error) {
 	if root == nil {
 		return nil, errors.New("the metadata has no <resource-agent> element")
 	}
-	a := &Agent{Short: childText(root, "shortdesc"), Long: childText(root, "longdesc")}
+	a := &Agent{XML: text, Short: childText(root, "shortdesc"), Long: childText(root, "longdesc")}
 	for _, e := range root.FindElements("parameters/parameter") {
 		a.Params = append(a.Params, parseParam(e))
 	}

@@ -31,9 +31,18 @@ const timeout = 10 * time.Second
 type Catalog struct {
 	// OCFRoot and HeartbeatDir are those of [lrm.Config].
 	OCFRoot, HeartbeatDir string
+	// Remote, if set, is asked in place of this machine, and no program is run.
+	Remote Source
 
 	mu    sync.Mutex
 	cache map[Name]entry
+}
+
+// Source tells of agents on behalf of a process that may not run them.
+type Source interface {
+	List(ctx context.Context, class string) []Name
+	// Metadata fails with [ErrMissing] for an agent that is not installed.
+	Metadata(ctx context.Context, n Name) (string, error)
 }
 
 // entry is what one version of an agent's file printed.
@@ -53,6 +62,13 @@ func (c *Catalog) config() lrm.Config {
 // Load returns the metadata of the agent that the executor would run. A script is
 // asked once, and again when its file changes. The result must not be modified.
 func (c *Catalog) Load(ctx context.Context, n Name) (*Agent, error) {
+	if c.Remote != nil {
+		text, err := c.Remote.Metadata(ctx, n)
+		if err != nil {
+			return nil, err
+		}
+		return parseAs(n, text)
+	}
 	file, err := os.Stat(c.program(n))
 	if err != nil {
 		return c.ask(ctx, n)
@@ -92,12 +108,12 @@ func (c *Catalog) ask(ctx context.Context, n Name) (*Agent, error) {
 	defer cancel()
 	var text string
 	var err error
-	if n.Class == "stonith" {
+	switch {
+	case !c.installed(ctx, n):
+		err = cmp.Or(ctx.Err(), lrm.ErrNotFound)
+	case n.Class == "stonith":
 		text, err = fencing.MetaData(ctx, n.Type)
-		if err != nil && !slices.Contains(fencing.Agents(ctx), n.Type) && ctx.Err() == nil {
-			err = fencing.ErrNoAgent
-		}
-	} else {
+	default:
 		text, err = lrm.AgentMetaData(ctx, c.config(), n.Class, n.Provider, n.Type)
 	}
 	switch {
@@ -108,6 +124,17 @@ func (c *Catalog) ask(ctx context.Context, n Name) (*Agent, error) {
 	case err != nil:
 		return nil, err
 	}
+	return parseAs(n, text)
+}
+
+// installed reports whether a name is that of an agent, so that no other program is ever run.
+// Units are for systemd to find: some have no file, and their metadata takes no program.
+func (c *Catalog) installed(ctx context.Context, n Name) bool {
+	_, builtin := agents.Lookup(n.Class, n.Provider, n.Type)
+	return builtin || n.Class == "systemd" || n.Class == "service" || slices.Contains(c.List(ctx, n.Class), n)
+}
+
+func parseAs(n Name, text string) (*Agent, error) {
 	a, err := Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("agent %s: %w", n, err)
@@ -120,6 +147,9 @@ func (c *Catalog) ask(ctx context.Context, n Name) (*Agent, error) {
 
 // List returns the installed and built-in agents of a class, sorted.
 func (c *Catalog) List(ctx context.Context, class string) (out []Name) {
+	if c.Remote != nil {
+		return c.Remote.List(ctx, class)
+	}
 	add := func(pattern string) {
 		files, _ := filepath.Glob(pattern)
 		for _, f := range files {

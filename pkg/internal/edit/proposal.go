@@ -30,7 +30,7 @@ type Proposal struct {
 // Propose previews a change, and adds the mistakes that it brings to its Objections.
 // With partial, the document is only what an account may read.
 func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial bool) (*Proposal, error) {
-	plan, err := cibcmd.NewPlan(c.Live, c.Want, partial)
+	plan, err := cibcmd.Preview(c.Live, c.Want, partial)
 	if err != nil || plan == nil {
 		return &Proposal{Change: c}, err
 	}

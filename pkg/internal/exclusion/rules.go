@@ -58,6 +58,9 @@ type Rules struct {
 	// Requires are the primitives that must be active while one is, and With those that it
 	// has a mandatory colocation with.
 	Requires, With map[string][]string
+	// Digests are those of the primitives' parameters, as histories have them. Primitives whose
+	// parameters may differ by node or operation have none.
+	Digests map[string]string
 	// Varied tells that some resource is unmanaged, is [Rule.ByStop] or has a release-timeout.
 	Varied bool
 	// Problems are sentences about values that cannot be used.
@@ -90,7 +93,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	}
 	fence := devices.Read(root, res)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(fence.Orders(node, fence.Action)) > 0,
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -99,10 +102,19 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 		r.Release = r.timeout("stonith-watchdog-timeout", v)
 	}
 	nodes, here := len(res.Nodes()), res.FindNode(node)
+	uniform := map[string]bool{}
+	if resources := root.Path("configuration", "resources"); resources != nil {
+		for _, e := range resources.Children {
+			uniform[e.ID()] = e.Walk(sameEverywhere)
+		}
+	}
 	for _, top := range res.Top() {
 		everywhere := top.Kind() == pengine.Clone && !top.Unique() && len(top.Children()) >= nodes
 		for _, p := range primitives(top) {
 			r.add(p, here, everywhere)
+			if uniform[top.XMLID()] {
+				r.Digests[p.XMLID()] = pengine.OpDigest(p.Params(here), false)
+			}
 		}
 	}
 	r.eachNeeded(func(string) bool { return true }, func(id string) {
@@ -112,6 +124,11 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 		}
 	})
 	return r, nil
+}
+
+// sameEverywhere reports whether an element leaves parameters the same on all nodes and for all operations.
+func sameEverywhere(e *cib.Element) bool {
+	return e.Name != "rule" && e.Name != "bundle" && e.Get("id-ref") == "" && e.Get("template") == "" && (e.Name != "op" || len(e.Children) == 0)
 }
 
 // eachNeeded calls f for all that the running unmanaged primitives require, directly or not.

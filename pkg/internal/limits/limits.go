@@ -29,6 +29,11 @@ const (
 	RequestBytes      = 24 << 20 // holds DocumentBytes in base64
 	Clients           = 1024
 	ClientsPerProcess = 512
+	// Accounts other than root and hacluster on the node share a part of Clients.
+	UnprivilegedClients = 256
+	ClientsPerAccount   = 64
+	// ConsoleClients are on a socket of their own.
+	ConsoleClients = 256
 )
 
 // Excess is a limit that is exceeded.

@@ -1,0 +1,115 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// A resource whose parameters have changed keeps its former address or disk until it has
+// stopped, and that may be another resource's by now. Histories hold only digests of
+// parameters, so whatever could have been given them waits.
+
+// outdated reports whether a resource may be active with other parameters than those of a digest.
+func outdated(rsc *cib.Element, digest string) bool {
+	if digest == "" || !hasRun(rsc) || !mayBeActive(rsc) {
+		return false
+	}
+	was := lastOp(rsc).Get("op-digest")
+	for _, op := range rsc.Children { // a stop under way is entered with the new parameters
+		if op.ID() == rsc.ID()+"_last_0" && showsActivity(op) && op.Get("operation") != "stop" {
+			was = op.Get("op-digest")
+		}
+	}
+	return was != "" && was != digest
+}
+
+// outdatedByRules is outdated for an exclusive resource and the present configuration.
+func (m *Machine) outdatedByRules(rsc *cib.Element) bool {
+	id := configuredName(rsc.ID())
+	return m.rules.Resources[id].Exclusive(false) && outdated(rsc, m.rules.Digests[id])
+}
+
+// exclusiveStart reports whether an action starts what may run on one node only.
+func (m *Machine) exclusiveStart(a *pengine.GraphAction) bool {
+	return a.Kind == pengine.RscOp && a.Operation == "start" && a.Primitive != nil && m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false)
+}
+
+// ranBefore reports whether the resource of a start has been active, and whether with the same parameters.
+func (m *Machine) ranBefore(a *pengine.GraphAction) (ran, same bool) {
+	digest := pengine.OpDigest(params(a), false)
+	for _, n := range m.dc.nodes {
+		for _, rsc := range []*cib.Element{n.hist.rsc[a.Primitive.ID], n.last[a.Primitive.ID]} {
+			if hasRun(rsc) {
+				ran = true
+				same = same || slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool {
+					return showsActivity(op) && op.Get("op-status") != "-1" && op.Get("op-digest") == digest
+				})
+			}
+		}
+	}
+	return ran, same
+}
+
+// mayInherit reports whether a start may take up the former parameters of one of some others.
+func (m *Machine) mayInherit(a *pengine.GraphAction, others []*cib.Element) bool {
+	if len(others) == 0 || !m.exclusiveStart(a) {
+		return false
+	}
+	_, same := m.ranBefore(a)
+	return slices.ContainsFunc(others, func(rsc *cib.Element) bool {
+		return rsc.ID() != a.Primitive.ID && (!same || rsc.Get("type") == a.Primitive.Type)
+	})
+}
+
+// afterChanges orders starts after the stops of resources that give up former parameters, be it
+// because they were changed or removed.
+func (m *Machine) afterChanges(g *pengine.Graph) {
+	barrier := &pengine.GraphAction{ID: nextID(g), Kind: pengine.PseudoEvent, Operation: "stopped", Key: "changed_resources_stopped"}
+	var changed []*cib.Element
+	for _, a := range g.Actions {
+		if n := m.dc.byName(a.Node); n != nil && a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil {
+			rsc := n.hist.rsc[a.Primitive.ID]
+			if m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false) && (hasRun(rsc) && m.removed(rsc.ID()) || outdated(rsc, pengine.OpDigest(params(a), false))) {
+				barrier.Inputs, changed = append(barrier.Inputs, a.ID), append(changed, rsc)
+			}
+		}
+	}
+	if len(changed) == 0 {
+		return
+	}
+	before, needed := ancestors(g, barrier.Inputs), false
+	for _, a := range g.Actions {
+		if !before[a.ID] && m.mayInherit(a, changed) {
+			a.Inputs, needed = append(slices.Clone(a.Inputs), barrier.ID), true
+		}
+	}
+	if needed {
+		g.Actions = append(g.Actions, barrier)
+	}
+}
+
+// heldWithFormer returns what a lost node's terms cover and the configuration has changed or
+// removed since.
+func (m *Machine) heldWithFormer(node string, t exclusion.Terms) (out []*cib.Element) {
+	if n := m.dc.byName(node); n != nil && len(t.Holds) > 0 {
+		for id, rsc := range n.last {
+			if _, held := t.Holds[configuredName(id)]; held && (m.removed(id) && hasRun(rsc) && mayBeActive(rsc) || m.outdatedByRules(rsc)) {
+				out = append(out, rsc)
+			}
+		}
+	}
+	return out
+}
+
+// changedSince reports whether a start has other parameters than its resource has run with. A
+// wait without a bound is for these only: the rest may be an unrelated failover.
+func (m *Machine) changedSince(a *pengine.GraphAction) bool {
+	if !m.exclusiveStart(a) || m.rules.Digests[configuredName(a.Primitive.ID)] == "" {
+		return false
+	}
+	ran, same := m.ranBefore(a)
+	return ran && !same
+}

@@ -1,0 +1,66 @@
+package controller
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// twoAddresses has ip with 10.0.0.1 on n1, and other with 10.0.0.2 on n3.
+func twoAddresses(t *testing.T) *world {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.publish(exclusion.Terms{})
+	w.view("n2", "n1", "n3")
+	w.configure(`</resources>`, `<primitive id="other" class="ocf" provider="heartbeat" type="IPaddr"><instance_attributes id="o-p">`+
+		`<nvpair id="o-p-ip" name="ip" value="10.0.0.2"/></instance_attributes></primitive></resources>`,
+		`</constraints>`, `<rsc_location id="l2" rsc="other" node="n3" score="200"/></constraints>`)
+	w.publish(exclusion.Terms{})
+	w.awaitOwners("ip", "n1")
+	w.awaitOwners("other", "n3")
+	w.awaitStatus("n2")
+	return w
+}
+
+func TestReassignedParametersWaitForTheirStop(t *testing.T) {
+	inherits := func(w *world) bool {
+		return w.owners("other") != "" && w.nodes["n3"].ops["other_start_0"].Params["ip"] == "10.0.0.1"
+	}
+	for name, edits := range map[string][][]string{
+		"one edit":  {{`"10.0.0.1"`, `"10.0.0.3"`, `"10.0.0.2"`, `"10.0.0.1"`}},
+		"two edits": {{`"10.0.0.1"`, `"10.0.0.3"`}, {`"10.0.0.2"`, `"10.0.0.1"`}},
+		"a removal": {{`id="ip"`, `id="next"`, `rsc="ip"`, `rsc="next"`, `"10.0.0.1"`, `"10.0.0.3"`, `"10.0.0.2"`, `"10.0.0.1"`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := twoAddresses(t)
+			w.nodes["n1"].slow["ip_stop_0"] = 10 * time.Second
+			begun := w.now
+			for _, edit := range edits {
+				w.configure(edit...)
+				w.publish(exclusion.Terms{})
+			}
+			w.await("other has the address", func() bool { return inherits(w) })
+			if took := w.now.Sub(begun); took < 10*time.Second {
+				t.Errorf("it was started after %v, during the stop of its former owner", took)
+			}
+		})
+	}
+}
+
+func TestReassignedParametersWaitForAnUnmanagedOwner(t *testing.T) {
+	w := twoAddresses(t)
+	w.configure(`"10.0.0.1"/></instance_attributes>`, `"10.0.0.3"/></instance_attributes><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`)
+	w.publish(exclusion.Terms{})
+	w.configure(`rsc="other" node="n3"`, `rsc="other" node="n2"`)
+	w.publish(exclusion.Terms{})
+	w.awaitOwners("other", "n2") // a move with the same parameters does not wait
+	w.configure(`"10.0.0.2"`, `"10.0.0.1"`)
+	w.publish(exclusion.Terms{})
+	w.await("the start is held", func() bool { return len(w.nodes["n2"].m.dc.gate.blocked) > 0 })
+	w.awaitStatus("n2")
+	w.want("other", "")
+	w.wantBrake("n1", "other waits: ip was changed, has not stopped on n1")
+	w.configure(`name="is-managed" value="false"`, `name="is-managed" value="true"`)
+	w.publish(exclusion.Terms{})
+	w.awaitOwners("other", "n2")
+}

@@ -1,0 +1,58 @@
+package access
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/client"
+)
+
+// View is what an account may know. The zero View shows nothing.
+type View struct {
+	// All and Nodes tell that it has the rights ReadAll and ReadNodes.
+	All, Nodes bool
+	// Root is the readable part of the document that was judged; nil if none had to be.
+	Root *cib.Element
+}
+
+var everything = View{All: true, Nodes: true}
+
+func viewOf(acl *cib.ACL, root *cib.Element) View {
+	seen := acl.Readable(root)
+	named := map[string]bool{}
+	for _, e := range slices.Concat(seen.Path("configuration", "nodes").All("node"), seen.First("status").All("node_state")) {
+		named[e.Get("uname")] = true
+	}
+	nodes := root.Path("configuration", "nodes").All("node")
+	hidden := len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *cib.Element) bool { return !named[n.Get("uname")] })
+	all := acl.ReadsAll(root)
+	return View{All: all, Nodes: all || !hidden, Root: seen}
+}
+
+// Status returns what the account may know of a status. Its sentences and the history of
+// fencing can name any resource. Fields are copied by name, so that a new one is hidden.
+func (v View) Status(s *client.Status) *client.Status {
+	if v.All {
+		return s
+	}
+	out := &client.Status{Node: s.Node, Version: s.Version, PID: s.PID, Started: s.Started}
+	if v.Nodes {
+		out.UUID, out.State, out.View, out.Peers, out.Electorate = s.UUID, s.State, s.View, s.Peers, s.Electorate
+		out.Beats, out.Dropped, out.Budget, out.Parameters = s.Beats, s.Dropped, s.Budget, s.Parameters
+		out.Lease = ccm.LeaseState{Valid: s.Lease.Valid, Stop: s.Lease.Stop, Release: s.Lease.Release}
+	}
+	return out
+}
+
+// Attributes returns the transient attributes of a node that the readable document shows.
+func (v View) Attributes(node string) (out []client.AttrValue) {
+	for _, set := range stateOf(v.Root, node).First("transient_attributes").All("instance_attributes") {
+		for _, nv := range set.All("nvpair") {
+			out = append(out, client.AttrValue{Name: nv.Get("name"), Value: nv.Get("value")})
+		}
+	}
+	slices.SortFunc(out, func(a, b client.AttrValue) int { return strings.Compare(a.Name, b.Name) })
+	return out
+}
