@@ -14,8 +14,8 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/realtime"
-	"github.com/quorate/quorate/pkg/secrets"
 )
 
 // ErrUnknownTarget indicates a device that does not know the node.
@@ -153,28 +153,14 @@ func (b *bounded) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// secret reports whether a parameter is a password or the like, by its name.
-func secret(name string) bool {
-	name = strings.ToLower(name)
-	words := []string{"passw", "passphrase", "pwd", "secret", "token", "private", "community", "credential", "_kg"}
-	return strings.HasSuffix(name, "key") || slices.ContainsFunc(words, func(s string) bool { return strings.Contains(name, s) })
-}
-
 // Hide takes what nobody should read out of what an agent says: passwords, and with all,
 // as fence agents need it, the values of whatever parameters it repeats: some do that with
 // those that they do not know, or with the command line of the program that they run.
 func Hide(said string, params map[string]string, all bool) string {
-	said = secrets.Mask(said, params)
+	said = mask.Echoes(said, params)
 	for _, k := range slices.Sorted(maps.Keys(params)) {
-		v := params[k]
-		if v == "" {
-			continue
-		}
-		if all {
+		if v := params[k]; all && v != "" {
 			said = strings.ReplaceAll(said, k+"="+v, k+"=...")
-		}
-		if secret(k) {
-			said = strings.ReplaceAll(said, v, "...")
 		}
 	}
 	return said

@@ -61,15 +61,22 @@ func fromPacemaker(resource, name string) string {
 	return strings.TrimRight(line, " \t\r")
 }
 
+// Revealed returns the secrets that Resolve put into params, longest first: one secret
+// may contain another.
+func Revealed(params map[string]string) (values []string) {
+	for name := range strings.FieldsSeq(params[listParam]) {
+		if v := params[name]; v != "" && v != Placeholder {
+			values = append(values, v)
+		}
+	}
+	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) })
+	return values
+}
+
 // Mask removes from an agent's output the secrets that Resolve put into params.
 func Mask(text string, params map[string]string) string {
-	names := strings.Fields(params[listParam])
-	// Longest first: one secret may contain another.
-	slices.SortFunc(names, func(a, b string) int { return len(params[b]) - len(params[a]) })
-	for _, name := range names {
-		if v := params[name]; v != "" && v != Placeholder {
-			text = strings.ReplaceAll(text, v, "...")
-		}
+	for _, v := range Revealed(params) {
+		text = strings.ReplaceAll(text, v, "...")
 	}
 	return text
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/history"
+	"github.com/quorate/quorate/pkg/internal/cibmask"
 )
 
 // timeout bounds one command.
@@ -165,7 +166,7 @@ func unversioned(root *cib.Element) *cib.Element {
 
 // tell prints what differs, by id.
 func tell(env *cli.Env, a, b *cib.Element) {
-	for _, d := range cib.Diff(unversioned(a), unversioned(b)) {
+	for _, d := range cibmask.Diff(unversioned(a), unversioned(b)) {
 		fmt.Fprintf(env.Stdout, "%s\n", d)
 	}
 }

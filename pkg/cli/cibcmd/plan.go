@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/cibmask"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 )
 
@@ -79,7 +80,7 @@ var agents agentmeta.Catalog
 type Plan struct {
 	// For is the configuration ("0.17") that it was made for.
 	For string
-	// Differences tell what would change, by id.
+	// Differences tell what would change, by id, with secrets masked.
 	Differences []cib.Difference
 	// Result is what the policy engine makes of the cluster with that change.
 	Result *pengine.Result
@@ -114,7 +115,7 @@ func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitConfig, "cib: %w", err)
 	}
-	p := &Plan{For: op.Expect, Differences: cib.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML}
+	p := &Plan{For: op.Expect, Differences: cibmask.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML}
 	for _, f := range configcheck.Change(context.Background(), live, after, &agents) {
 		p.Findings = append(p.Findings, f.String())
 	}

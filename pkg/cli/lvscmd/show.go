@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/ipvs"
 )
 
@@ -46,20 +47,18 @@ func newShow(env *cli.Env) *cobra.Command {
 
 // commandOf returns the command that creates a service, with passwords masked.
 func commandOf(s lvs.Service) string {
+	var m mask.Masker
 	text := "quorate lvs add " + lvs.ShellQuote(s.Name) + " " + lvs.ShellQuote(s.Get("address"))
 	for _, x := range lvs.Settings {
 		if value := s.Get(x.Name); value != x.Default && x.Name != "address" {
-			if strings.HasSuffix(x.Name, "password") {
-				value = "****"
-			}
-			text += " --" + x.Name + " " + lvs.ShellQuote(value)
+			text += " --" + x.Name + " " + lvs.ShellQuote(m.Value(x.Name, value))
 		}
 	}
 	for _, c := range s.Checks {
-		text += " \\\n    --check " + lvs.ShellQuote(c)
+		text += " \\\n    --check " + lvs.ShellQuote(m.Text(c))
 	}
 	for _, r := range s.Reals {
-		text += " \\\n    --real " + lvs.ShellQuote(r)
+		text += " \\\n    --real " + lvs.ShellQuote(m.Text(r))
 	}
 	return text
 }

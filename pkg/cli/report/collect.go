@@ -208,7 +208,7 @@ func (c *collector) live(ctx context.Context) {
 	if st, err := conn.Status(ctx); err != nil {
 		c.notef("The state of the daemon is missing: %v", err)
 	} else if text, err := json.MarshalIndent(st, "", "  "); err == nil {
-		c.write("status.json", []byte(c.mask.Text(string(text))+"\n"))
+		c.write("status.json", append(c.mask.jsonText(text), '\n'))
 		var members []string
 		for _, m := range st.View.Members {
 			members = append(members, m.Name)

@@ -64,7 +64,7 @@ func New(env *cli.Env, s Setup) *cobra.Command {
 each node ha.cf, the CIB, the versions of the configuration, the inputs of the policy
 engine, the logs and the state; and beside them analysis.txt, the lines of the logs that
 tell of errors. The authentication keys are never part of it, and the values of
-variables like passw.* are masked on the node that they are of.
+passwords, keys and the like are masked on the node that they are of.
 
 The daemons of the other nodes send their parts over the links of the cluster, to root and
 hacluster only; what they send is signed as everything there, and encrypted with the method
@@ -106,7 +106,7 @@ missing or not complete.`,
 	f.StringArrayVarP(&c.nodes, "nodes", "n", nil, "names of the `NODES`, if the cluster is not active here; -n \"a b\" or -n a -n b")
 	f.BoolVarP(&c.noSearch, "no-search", "M", false, "take the logs of -l only")
 	f.StringArrayVarP(&c.logs, "logfile", "l", nil, "a further log `FILE`; may be given several times")
-	f.StringArrayVarP(&c.patterns, "sanitize", "p", nil, "a further regular `EXPRESSION` for variables to mask, besides "+DefaultPattern)
+	f.StringArrayVarP(&c.patterns, "sanitize", "p", nil, "a further regular `EXPRESSION` for variables to mask, besides passwords, keys and the like")
 	f.StringArrayVarP(&c.errors, "analyze", "L", nil, "a further regular `EXPRESSION` for lines of analysis.txt, besides CRIT: and ERROR:")
 	f.BoolVarP(&c.single, "single-node", "S", false, "do not ask the other nodes")
 	f.StringVarP(&c.user, "user", "u", "root", "`USER` on the other nodes")

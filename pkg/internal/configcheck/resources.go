@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/haresources"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/mask"
 )
 
 // Haresources returns the mistakes in the lines of haresources: scripts that are not
@@ -237,7 +238,7 @@ func (c *checker) builtin(e *cib.Element, a *agentmeta.Agent, given []pair) bool
 func (c *checker) types(e *cib.Element, a *agentmeta.Agent, given []pair) {
 	for _, p := range given {
 		x := a.Param(p.name)
-		if x == nil || x.Private || p.value == secretValue || expected(x, x.Default) != "" {
+		if x == nil || x.Private || mask.Secret(p.name) || p.value == secretValue || expected(x, x.Default) != "" {
 			continue
 		}
 		if want := expected(x, p.value); want != "" && !strings.Contains(x.Long, `"`+p.value+`"`) {

@@ -42,7 +42,7 @@ func (c *Change) option(name, value string) error {
 	if section == nil {
 		return fmt.Errorf("%w: this account cannot read the cluster options", cib.ErrDenied)
 	}
-	if c.Title = fmt.Sprintf("Set %s to %s", name, value); value == "" {
+	if c.Title = fmt.Sprintf("Set %s to %s", name, Masker().Value(name, value)); value == "" {
 		c.Title = "Back to the default of " + name
 	}
 	pairs := []Pair{{name, value}}

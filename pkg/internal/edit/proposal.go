@@ -3,19 +3,18 @@ package edit
 import (
 	"context"
 	"fmt"
-	"sync"
 
 	"github.com/google/uuid"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli/cibcmd"
-	"github.com/quorate/quorate/pkg/cli/report"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/mask"
 )
 
 // Proposal is a change with what would come of it.
@@ -101,10 +100,4 @@ func (p *Proposal) Apply(ctx context.Context, c *client.Client, why string) erro
 }
 
 // Masker hides the values of parameters whose names suggest a secret.
-var Masker = sync.OnceValue(func() *report.Masker {
-	m, err := report.NewMasker([]string{"pass.*", "pw.*", "secret.*", "token.*", "key.*", "community.*", "credential.*"})
-	if err != nil {
-		panic(err)
-	}
-	return m
-})
+func Masker() mask.Masker { return mask.Masker{} }

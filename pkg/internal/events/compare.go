@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/mask"
 )
 
 // compare says what the cluster did between two snapshots, and why. It leaves their summaries in them.
@@ -119,7 +120,7 @@ func nodeChanges(was, is *summary) (modes, attributes []string) {
 			case name == "shutdown":
 				attributes = append(attributes, n.name+" is shutting down")
 			default:
-				attributes = append(attributes, fmt.Sprintf("attribute %s of %s changed to %q", name, n.name, value))
+				attributes = append(attributes, fmt.Sprintf("attribute %s of %s changed to %q", name, n.name, mask.Masker{}.Value(name, value)))
 			}
 		}
 	}

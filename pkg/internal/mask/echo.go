@@ -1,0 +1,36 @@
+package mask
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/secrets"
+)
+
+// Echoes takes the secrets among params out of what an agent or a server has said, where
+// they may stand without their names.
+func Echoes(said string, params map[string]string) string {
+	values := secrets.Revealed(params)
+	for name, value := range params {
+		if Secret(name) {
+			values = append(values, value)
+		}
+		for _, s := range (Masker{}).find(value) {
+			values = append(values, value[s.from:s.to])
+		}
+	}
+	// Longest first: one secret may contain another.
+	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) })
+	for _, v := range values {
+		if v == "" || v == secrets.Placeholder {
+			continue
+		}
+		// Errors often quote what they repeat.
+		if quoted := strconv.Quote(v); len(quoted) > len(v)+2 {
+			said = strings.ReplaceAll(said, quoted[1:len(quoted)-1], "...")
+		}
+		said = strings.ReplaceAll(said, v, "...")
+	}
+	return said
+}
