@@ -44,5 +44,6 @@ func run(env *cli.Env, args []string) int {
 			return c.execute(env, args[2:])
 		}
 	}
+	env = filtered(env, "")
 	return cli.Run(env, newRoot(env), args[1:])
 }

@@ -66,6 +66,7 @@ func find(name string) (entry, bool) {
 }
 
 func (e entry) execute(env *cli.Env, args []string) int {
+	env = filtered(env, e.name)
 	if e.run != nil {
 		return e.run(env, args)
 	}

@@ -10,8 +10,8 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -68,8 +68,7 @@ func (env *Env) Explains() bool {
 
 // Terminal tells whether a person reads standard error.
 func (env *Env) Terminal() bool {
-	f, ok := env.Stderr.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
+	return plain.Terminal(env.Stderr) != nil
 }
 
 // System returns the Env of this process. HA_RUNDIR overrides the default run

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/halog"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // handler writes log lines in the shape of Heartbeat's log files:
@@ -103,7 +104,7 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	if r.Level < h.level.Level() {
 		return nil
 	}
-	line := entity + "[" + strconv.Itoa(pid) + "]: " + r.Time.Format("2006/01/02_15:04:05.000") + " " + halog.LevelName(r.Level) + ": " + r.Message + rest.String() + "\n"
+	line := plain.Line(entity) + "[" + strconv.Itoa(pid) + "]: " + r.Time.Format("2006/01/02_15:04:05.000") + " " + halog.LevelName(r.Level) + ": " + plain.Line(r.Message+rest.String()) + "\n"
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	_, err := io.WriteString(h.w, line)

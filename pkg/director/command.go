@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/halog"
 	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/ldirectord"
 	"github.com/quorate/quorate/pkg/pidfile"
@@ -300,7 +301,7 @@ const endLog = time.Second
 func (c *control) log(cfg *ldirectord.Config) (log func(string), end func()) {
 	name := filepath.Base(c.name)
 	format := func(r *halog.Record) string {
-		return fmt.Sprintf("[%s|%s|%d] %s\n", r.Time.Format(time.ANSIC), name, r.PID, strings.ReplaceAll(r.Text, "\n", " "))
+		return fmt.Sprintf("[%s|%s|%d] %s\n", r.Time.Format(time.ANSIC), name, r.PID, plain.Line(r.Text))
 	}
 	if c.debug || cfg.Supervised {
 		return func(text string) {

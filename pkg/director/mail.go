@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -35,7 +36,7 @@ func (m *Machine) mail(r *server, what string, now time.Time) {
 	}
 	text := fmt.Sprintf("Real server %s of virtual service %s %s.\n\nTime: %s\nConfiguration: %s\n", r.Addr, name, what, now.Format(time.RFC1123Z), m.cfg.File)
 	if r.why != "" {
-		text += "Reason: " + r.why + "\n"
+		text += "Reason: " + plain.Line(r.why) + "\n"
 	}
 	if r.of.Comment != "" {
 		text += "Comment: " + r.of.Comment + "\n"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/ipvs"
 )
 
@@ -56,12 +56,7 @@ func (m *Machine) report(actual ipvs.Table) []lvshealth.Service {
 
 // oneLine makes an error, which may quote a server, short and safe for terminals and XML.
 func oneLine(text string) string {
-	return fmt.Sprintf("%.240s", strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return ' '
-		}
-		return r
-	}, text))
+	return fmt.Sprintf("%.240s", plain.Line(text))
 }
 
 // faultGrace is how long a director must be unable to forward before it gives way.

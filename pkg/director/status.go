@@ -6,6 +6,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // monitorLine is the line of a check: [time|pid|server|status|message].
@@ -14,7 +16,7 @@ func monitorLine(r *server, now time.Time) string {
 	if r.why != "" {
 		status = "down"
 	}
-	return fmt.Sprintf("[%s|%d|%s|%s|%s]\n", now.Format(time.ANSIC), os.Getpid(), r.Addr, status, strings.ReplaceAll(r.why, "\n", " "))
+	return fmt.Sprintf("[%s|%d|%s|%s|%s]\n", now.Format(time.ANSIC), os.Getpid(), r.Addr, status, plain.Line(r.why))
 }
 
 // Status is the state of all servers as text for people.
@@ -41,7 +43,7 @@ func (m *Machine) Status() string {
 			if !r.hasCheck() {
 				since = "not checked"
 			}
-			note := r.why
+			note := plain.Line(r.why)
 			if note == "" && !r.certEnds.IsZero() {
 				note = "certificate ends " + r.certEnds.UTC().Format(time.DateOnly)
 			}

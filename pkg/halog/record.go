@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // LevelCritical and LevelNotice are levels beyond slog's.
@@ -60,7 +62,7 @@ func severity(l slog.Level) int {
 // File is the line in the shape of Heartbeat's files:
 // ENTITY[PID]: YYYY/MM/DD_HH:MM:SS LEVEL: text.
 func (r *Record) File() string {
-	return fmt.Sprintf("%s[%d]: %s %s: %s\n", r.Entity, r.PID, r.Time.Format("2006/01/02_15:04:05"), LevelName(r.Level), oneLine(r.Text))
+	return fmt.Sprintf("%s[%d]: %s %s: %s\n", plain.Line(r.Entity), r.PID, r.Time.Format("2006/01/02_15:04:05"), LevelName(r.Level), plain.Line(r.Text))
 }
 
 // Syslog is the line in the shape of a file of syslog (syslogmsgfmt):
@@ -71,15 +73,7 @@ func (r *Record) Syslog(host string) string {
 
 // message is what syslog gets: ENTITY: [PID]: LEVEL: text.
 func (r *Record) message() string {
-	return fmt.Sprintf("%s: [%d]: %s: %s", r.Entity, r.PID, LevelName(r.Level), oneLine(r.Text))
-}
-
-// oneLine keeps a line one line.
-func oneLine(s string) string {
-	if !strings.ContainsAny(s, "\n\r\x00") {
-		return s
-	}
-	return strings.NewReplacer("\n", " ", "\r", " ", "\x00", " ").Replace(s)
+	return fmt.Sprintf("%s: [%d]: %s: %s", plain.Line(r.Entity), r.PID, LevelName(r.Level), plain.Line(r.Text))
 }
 
 // Facilities are the names of logfacility and their numbers.

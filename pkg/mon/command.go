@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/halog"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/moncf"
 	"github.com/quorate/quorate/pkg/pidfile"
 )
@@ -153,7 +154,7 @@ func (o *options) serve(c *moncf.Config) error {
 		return cli.Exitf(1, "mon: %w", err)
 	}
 	defer pid.Release()
-	log := func(text string) { fmt.Fprintf(o.env.Stderr, "mon[%d]: %s\n", os.Getpid(), text) }
+	log := func(text string) { fmt.Fprintf(o.env.Stderr, "mon[%d]: %s\n", os.Getpid(), plain.Line(text)) }
 	if facility, ok := halog.Facilities[c.Facility]; ok {
 		sink := halog.NewSyslog(cmp.Or(os.Getenv("HA_SYSLOG_SOCKET"), halog.SyslogSocket), facility, func(_, text string) { log(text) })
 		defer sink.Close(time.Second)

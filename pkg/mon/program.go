@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/moncf"
 	"github.com/quorate/quorate/pkg/realtime"
 )
@@ -130,6 +131,10 @@ func appendLines(file string, lines []string) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString(strings.Join(lines, "\n") + "\n")
+	var text strings.Builder
+	for _, line := range lines {
+		text.WriteString(plain.Line(line) + "\n")
+	}
+	_, err = f.WriteString(text.String())
 	return errors.Join(err, f.Close())
 }

@@ -7,10 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"text/tabwriter"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // connected runs f with a connection to the local daemon.
@@ -96,21 +95,11 @@ func optional(args []string, i int) string {
 	return ""
 }
 
-// printable keeps agents' messages from moving the cursor or breaking a table.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, s)
-}
-
 func printFindings(w io.Writer, list health.Findings) {
 	for _, f := range list {
-		fmt.Fprintf(w, "  %-8s  %s\n", f.Level, printable(f.Text))
+		fmt.Fprintf(w, "  %-8s  %s\n", f.Level, plain.Line(f.Text))
 		if f.Remedy != "" {
-			fmt.Fprintf(w, "            fix: %s\n", f.Remedy)
+			fmt.Fprintf(w, "            fix: %s\n", plain.Line(f.Remedy))
 		}
 	}
 }

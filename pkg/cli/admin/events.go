@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/events"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -97,6 +98,6 @@ func (r *eventReader) follow(ctx context.Context, limit uint, asJSON bool) error
 
 func printEvents(w io.Writer, list []event) {
 	for _, e := range list {
-		fmt.Fprintf(w, "%s  %s\n", e.Time.Local().Format(time.DateTime), printable(e.Text))
+		fmt.Fprintf(w, "%s  %s\n", e.Time.Local().Format(time.DateTime), plain.Line(e.Text))
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // NewFence returns "quorate fence".
@@ -91,7 +92,7 @@ func printFenceTests(w io.Writer, tests []client.FenceTest) {
 	for _, t := range tests {
 		result := "ok"
 		if t.Error != "" {
-			result = "FAILED: " + printable(t.Error)
+			result = "FAILED: " + plain.Line(t.Error)
 		}
 		fmt.Fprintf(w, "fence device %s for %s, tested from %s: %s (%s)\n", t.Device, t.Target, t.From, result, health.LastSuccess(t, time.Now()))
 	}

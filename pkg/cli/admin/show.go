@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 func document(ctx context.Context, c *client.Client) (*cib.Element, error) { return c.Document(ctx) }
@@ -55,7 +56,7 @@ func newResourceShow(env *cli.Env) *cobra.Command {
 		}, func(w io.Writer, s settings) {
 			for _, kind := range []string{"parameter", "meta", "op"} {
 				for _, name := range slices.Sorted(maps.Keys(s[kind])) {
-					fmt.Fprintf(w, "%s\t%s=%s\n", kind, name, printable(s[kind][name]))
+					fmt.Fprintf(w, "%s\t%s=%s\n", kind, name, plain.Line(s[kind][name]))
 				}
 			}
 		}, nil)

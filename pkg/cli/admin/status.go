@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // What "quorate status" shows without --all, so that it fits 24 lines.
@@ -82,7 +83,7 @@ func printStatus(w io.Writer, r *health.Report, all bool, now time.Time) {
 	if all {
 		printFenceTests(w, r.FenceTests)
 		for _, line := range lvshealth.Lines(r.Directors) {
-			fmt.Fprintln(w, printable(line))
+			fmt.Fprintln(w, plain.Line(line))
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/history"
 	"github.com/quorate/quorate/pkg/internal/cibmask"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // timeout bounds one command.
@@ -73,7 +74,7 @@ func newLog(env *cli.Env) *cobra.Command {
 					return enc.Encode(list)
 				}
 				for i := len(list) - 1; i >= 0; i-- {
-					fmt.Fprintln(env.Stdout, line(list[i]))
+					fmt.Fprintln(env.Stdout, plain.Line(line(list[i])))
 				}
 				return nil
 			})

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
@@ -21,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/h2c"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -154,8 +154,7 @@ func readConfig(c *h2c.Options, path string, given bool) ([]diag.Diagnostic, err
 }
 
 func isTerminal(env *cli.Env) bool {
-	f, ok := env.Stdout.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
+	return plain.Terminal(env.Stdout) != nil
 }
 
 // executableIn reports whether one of the directories has an executable

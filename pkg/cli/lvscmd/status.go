@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // status is the output of lvs status.
@@ -92,14 +93,14 @@ func (s status) print(out io.Writer) error {
 	}
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	for _, f := range s.Findings {
-		fmt.Fprintln(w, "!", f.Text)
+		fmt.Fprintln(w, "!", plain.Line(f.Text))
 	}
 	for _, views := range lvshealth.ByService(s.Directors) {
 		fmt.Fprintf(w, "%s: %s%s\n  SERVER\tDIRECTOR\tSTATE\tWEIGHT\tACTIVE\tINACTIVE\tREASON\n", views[0].Name, views[0].Key(), holders(views))
 		var rows []string
 		for _, v := range views {
 			for _, r := range v.Servers {
-				rows = append(rows, fmt.Sprintf("  %s\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Address, v.Node, r.Condition(), r.Weight, r.Active, r.Inactive, cmp.Or(r.Reason, "-")))
+				rows = append(rows, fmt.Sprintf("  %s\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Address, v.Node, r.Condition(), r.Weight, r.Active, r.Inactive, cmp.Or(plain.Line(r.Reason), "-")))
 			}
 		}
 		slices.Sort(rows)

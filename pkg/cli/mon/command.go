@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // Source is a connection to something that has a CIB.
@@ -162,8 +163,8 @@ func (o *flags) run(ctx context.Context, env *cli.Env, b Backend) error {
 		return o.attend(ctx, b, interval)
 	}
 	in, okIn := env.Stdin.(*os.File)
-	out, okOut := env.Stdout.(*os.File)
-	terminal := okIn && okOut && term.IsTerminal(int(in.Fd())) && term.IsTerminal(int(out.Fd()))
+	out := plain.Terminal(env.Stdout)
+	terminal := okIn && out != nil && term.IsTerminal(int(in.Fd()))
 	if o.oneShot || o.simple || o.legacy || o.t.Format != formatConsole || !terminal || source.Local() != "" {
 		return o.once(ctx, env, b)
 	}

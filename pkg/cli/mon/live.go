@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // picture is what the watcher last saw.
@@ -102,14 +103,10 @@ func paint(line, fitted string) string {
 func spread(l string) string {
 	var b strings.Builder
 	col := 0
-	for _, r := range l {
+	for _, r := range plain.Text(l) {
 		n := 1
-		switch {
-		case r == '\t':
-			n = 8 - col%8
-			r = ' '
-		case r < ' ' || r == 0x7f || r >= 0x80 && r < 0xa0:
-			r = '?'
+		if r == '\t' {
+			n, r = 8-col%8, ' '
 		}
 		col += n
 		b.WriteString(strings.Repeat(string(r), n))

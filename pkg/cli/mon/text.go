@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 const timeForm = "Mon Jan _2 15:04:05 2006"
@@ -73,7 +74,7 @@ func (p *printer) title(s string) {
 }
 
 func (p *printer) item(depth int, text string) {
-	p.b.WriteString(strings.Repeat("  ", depth) + "* " + text + "\n")
+	p.b.WriteString(strings.Repeat("  ", depth) + "* " + plain.Text(strings.ReplaceAll(text, "\n", " ")) + "\n")
 }
 
 func (p *printer) itemf(depth int, format string, a ...any) {
@@ -332,7 +333,7 @@ func FailedActions(res *pengine.Result) (out []FailedAction) {
 func (p *printer) failure(f failure) string {
 	r := newRecord(f.op)
 	rc := pengine.ResultText(r.rc)
-	reason := clean(f.op.Get("exit-reason"))
+	reason := plain.Line(f.op.Get("exit-reason"))
 	when := ""
 	if sec, err := strconv.ParseInt(f.op.Get("last-rc-change"), 10, 64); err == nil {
 		when = time.Unix(sec, 0).In(p.o.Now.Location()).Format(timeForm)

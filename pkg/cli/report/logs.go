@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // maxLog is how many bytes of one log are taken, from the start of the period.
@@ -124,7 +126,7 @@ func lines(w io.Writer, r io.Reader, from string, m *Masker, wanted func(string)
 			if written += len(line); written > maxLog {
 				return n, fmt.Errorf("%s has more than %d MB of the period: the rest is left out", from, maxLog>>20)
 			}
-			if _, err := io.WriteString(w, m.Text(line)); err != nil {
+			if _, err := io.WriteString(w, m.Text(plain.Text(line))); err != nil {
 				return n, err
 			}
 			n++

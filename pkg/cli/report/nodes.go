@@ -15,13 +15,13 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // defaultRsh asks nothing on a terminal: several nodes are asked at once.
@@ -248,7 +248,7 @@ func inside(dir string, f func(*os.Root) error) error {
 
 // oneLine makes one line for a terminal of what others say.
 func oneLine(s string) string {
-	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
+	return strings.Join(strings.Fields(plain.Line(s)), " ")
 }
 
 // quote makes a word of a shell.

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/result"
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/paths"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -185,7 +186,7 @@ func (c *call) tellResult(op lrm.Op, replaced []string, res lrm.Result, stdout, 
 	output := stdout + stderr
 	quotes := strings.Contains(output, res.ExitReason) && !strings.Contains(output, "ocf-exit-reason:")
 	if res.ExitReason != "" && !quotes {
-		status, reason = status.WithAttr("reason", res.ExitReason), ": "+res.ExitReason
+		status, reason = status.WithAttr("reason", res.ExitReason), ": "+plain.Line(res.ExitReason)
 	}
 	c.t.Add(e.WithChildren(append([]*cib.Element{overrides, status}, result.Command(res.RC, stdout, stderr)...)...))
 	if res.Status == lrm.Done {
@@ -195,7 +196,7 @@ func (c *call) tellResult(op lrm.Op, replaced []string, res lrm.Result, stdout, 
 	}
 	for _, text := range []string{stdout, stderr} {
 		if text != "" {
-			c.t.Printf("%s\n", text)
+			c.t.Printf("%s\n", plain.Text(text))
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // everyNode stands for all nodes in --history.
@@ -123,7 +124,7 @@ func line(e fencing.Event, all bool) string {
 		s += ", " + at + "='" + t + "'"
 	}
 	if e.Reason != "" {
-		s += ", exit-reason='" + e.Reason + "'"
+		s += ", exit-reason='" + plain.Line(e.Reason) + "'"
 	}
 	return s
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // FileName is the log in the state directory: one Entry a line, as JSON. A later line
@@ -118,6 +119,7 @@ func (l *Log) Add(entries ...Entry) (added []Entry, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range entries {
+		e.Causes, e.Decisions = plainLines(e.Causes), plainLines(e.Decisions)
 		if l.merge(e) {
 			added = append(added, e)
 		}
@@ -127,6 +129,14 @@ func (l *Log) Add(entries ...Entry) (added []Entry, err error) {
 		l.damaged = err != nil
 	}
 	return added, err
+}
+
+// plainLines returns harmless copies of sentences, which may quote an agent or come from a peer.
+func plainLines(list []string) (out []string) {
+	for _, s := range list {
+		out = append(out, plain.Line(s))
+	}
+	return out
 }
 
 func (l *Log) write(added []Entry) error {
