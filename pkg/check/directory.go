@@ -49,5 +49,5 @@ func askLDAP(ctx context.Context, r *run) error {
 			text += a.Name + ": " + v + "\n"
 		}
 	}
-	return r.want.Match([]byte(text))
+	return r.want.match([]byte(text), r.quote)
 }

@@ -70,7 +70,7 @@ func askDNS(ctx context.Context, r *run) error {
 			return nil
 		}
 	}
-	return r.want.Match([]byte(strings.Join(found, " ")))
+	return r.want.match([]byte(strings.Join(found, " ")), r.quote)
 }
 
 // exchangeDNS sends a question and returns the answer to it.

@@ -18,19 +18,19 @@ func external(ctx context.Context, r *run) error {
 	words := append(strings.Fields(r.Command), r.Args[:]...)
 	name := words[0]
 	if r.Shell {
-		return execute(ctx, name, append([]string{"/bin/sh", "-c", r.Command, "check"}, r.Args[:]...))
+		return r.execute(ctx, name, append([]string{"/bin/sh", "-c", r.Command, "check"}, r.Args[:]...))
 	}
 	// A Perl script for external-perl need not be executable.
 	if fi, err := os.Stat(name); err == nil && fi.Mode()&0o111 == 0 {
 		words = append([]string{"perl"}, words...)
 	}
-	return execute(ctx, name, words)
+	return r.execute(ctx, name, words)
 }
 
 // execute runs a program in a process group of its own, so that a timeout kills its
 // children too. The error leaves out the arguments: they may hold a password, and the
 // whole cluster sees it.
-func execute(ctx context.Context, name string, words []string) error {
+func (r *run) execute(ctx context.Context, name string, words []string) error {
 	c := exec.CommandContext(ctx, words[0], words[1:]...)
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
@@ -39,5 +39,5 @@ func execute(ctx context.Context, name string, words []string) error {
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		return nil
 	}
-	return fmt.Errorf("%s: %w: %s", name, err, shorten(out))
+	return fmt.Errorf("%s: %w: %s", name, err, r.quote(out))
 }

@@ -59,7 +59,7 @@ func askFTP(ctx context.Context, r *run) error {
 		if err != nil {
 			return err
 		}
-		if err := r.want.Match(b); err != nil {
+		if err := r.want.match(b, r.quote); err != nil {
 			return err
 		}
 	}

@@ -138,7 +138,7 @@ func (r *run) judgePage(page io.Reader) error {
 			return fmt.Errorf("%w: the MD5 sum of the page is %s, not %s", ErrAnswer, got, r.Digest)
 		}
 	}
-	return r.want.Match(body)
+	return r.want.match(body, r.quote)
 }
 
 // hostHeader is the address as browsers send it.

@@ -60,7 +60,9 @@ func compileLinear(text string) (*regexp.Regexp, error) {
 
 // Match returns nil when the expression is found in the answer, and else what was
 // there instead.
-func (p *Pattern) Match(answer []byte) error {
+func (p *Pattern) Match(answer []byte) error { return p.match(answer, shorten) }
+
+func (p *Pattern) match(answer []byte, quote func([]byte) string) error {
 	found := true
 	var err error
 	switch {
@@ -75,7 +77,7 @@ func (p *Pattern) Match(answer []byte) error {
 	if found {
 		return nil
 	}
-	return fmt.Errorf("%w: %q is not in %s", ErrAnswer, p.text, shorten(answer))
+	return fmt.Errorf("%w: %q is not in %s", ErrAnswer, p.text, quote(answer))
 }
 
 // shorten shows the beginning of an answer.

@@ -34,7 +34,7 @@ func askSimple(ctx context.Context, r *run) error {
 			return nil
 		}
 		if all = append(all, line...); err != nil {
-			return fmt.Errorf("%w: %q is in no line of %s (%w)", ErrAnswer, r.Receive, shorten(all), err)
+			return fmt.Errorf("%w: %q is in no line of %s (%w)", ErrAnswer, r.Receive, r.quote(all), err)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func (r *run) receiveDatagram(c *conn) error {
 	if err != nil {
 		return err
 	}
-	return r.want.Match(b[:n])
+	return r.want.match(b[:n], r.quote)
 }
 
 // datagram checks a UDP port. Without an expression a server may stay silent, but so does

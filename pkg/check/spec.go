@@ -139,6 +139,9 @@ func newSingle(s Spec) (Func, error) {
 	}
 	connects := 0
 	return func(ctx context.Context) Outcome {
+		if s.lacksSecret() {
+			return Outcome{Err: errNoSecret}
+		}
 		if s.Timeout > 0 {
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, s.Timeout)
@@ -158,6 +161,9 @@ func newSingle(s Spec) (Func, error) {
 		// A connection notices its deadline, which is the same, a moment before ctx does.
 		if err != nil && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)) {
 			err = fmt.Errorf("no answer within %s: %w", s.Timeout, err)
+		}
+		if err != nil {
+			err = hiddenError{s.hide(err.Error()), err}
 		}
 		return Outcome{Err: err, CertEnds: r.certEnds}
 	}, nil

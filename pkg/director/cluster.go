@@ -23,6 +23,8 @@ type membership struct {
 	setup    lvs.Setup
 	revision string
 	refused  []string
+	// revealed is setup with the secrets filled in.
+	revealed lvs.Setup
 	// sent and unfit were published last, at sentAt; pause is the least time until the next.
 	sent   lvshealth.Report
 	unfit  map[string]string
@@ -58,8 +60,9 @@ func (d *Daemon) loadCluster(ctx context.Context) (*ldirectord.Config, error) {
 	}
 	c.setup, _ = lvs.Read(c.state.root) // compileSetup finds the same, service by service
 	c.revision = c.setup.Revision()
-	cfg, refused := compileSetup(c.setup, d.cfg)
-	c.refused = refused
+	revealed, missing := withSecrets(c.setup)
+	cfg, refused := compileSetup(revealed, d.cfg)
+	c.revealed, c.refused = revealed, append(refused, missing...)
 	return cfg, nil
 }
 

@@ -386,6 +386,7 @@ func (d *Daemon) look(ctx context.Context, now time.Time) {
 			go d.execute([][]string{{c, d.Path}})
 		}
 	}
+	d.followSecrets(ctx)
 	d.m.Tick(now)
 	if !d.busy && !now.Before(d.next) {
 		d.dirty = true

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/resource"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 	"github.com/quorate/quorate/pkg/secrets"
 )
@@ -28,6 +29,8 @@ type call struct {
 	resource, name string
 	// inCIB is the parameter's value in the CIB, "" if it has none.
 	inCIB string
+	// ofDirector tells that the parameter is a setting of a virtual service.
+	ofDirector bool
 }
 
 // New returns the command.
@@ -48,8 +51,11 @@ The CIB holds lrm:// in its place. Nodes that are down get it when they join.
   sync                             copy this node's secrets to all members
 
 A new value is used from the agent's next operation on and restarts nothing. The
-first set, stash, unstash and delete change the CIB, which can restart the resource.`,
-		Example: "  cibsecret set ipmi-alice password",
+first set, stash, unstash and delete change the CIB, which can restart the resource.
+
+The passwords of health checks are lvs.SERVICE.password and lvs.SERVICE.radius-password
+of the resource lvs-director.`,
+		Example: "  cibsecret set ipmi-alice password\n  cibsecret set lvs-director lvs.mail.password",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
 	}
 	cmd.Flags().BoolVarP(&c.noCIB, "no-cib", "C", false, "do not read or change the CIB, as for a resource that does not exist yet")
@@ -101,6 +107,9 @@ func (c *call) readCIB(ctx context.Context) error {
 	if rsc == nil {
 		return cli.Exitf(cli.ExitNoSuchObject, "cibsecret: there is no primitive resource %s; use -C for one that does not exist", c.resource)
 	}
+	if c.ofDirector = lvs.Director(doc.Root) == rsc && strings.HasPrefix(c.name, "lvs."); c.ofDirector {
+		return c.readCheckPassword(doc.Root)
+	}
 	if agents.IsAddress(rsc.Get("class"), rsc.Get("provider"), rsc.Get("type")) {
 		return cli.Exitf(cli.ExitUsage, "cibsecret: the cluster itself reads the parameters of an address, so they cannot be secret")
 	}
@@ -129,7 +138,14 @@ func (c *call) crmResource(ctx context.Context, args ...string) error {
 	return nil
 }
 
+// writeCIB sets the parameter; "" removes it.
 func (c *call) writeCIB(ctx context.Context, value string) error {
+	switch {
+	case c.ofDirector:
+		return c.writeCheckPassword(ctx, value)
+	case value == "":
+		return c.crmResource(ctx, "--resource="+c.resource, "--delete-parameter="+c.name)
+	}
 	return c.crmResource(ctx, "--resource="+c.resource, "--set-parameter="+c.name, "--parameter-value="+value)
 }
 
@@ -209,7 +225,7 @@ func (c *call) unstash(ctx context.Context) error {
 
 func (c *call) delete(ctx context.Context) error {
 	if !c.noCIB {
-		if err := c.crmResource(ctx, "--resource="+c.resource, "--delete-parameter="+c.name); err != nil {
+		if err := c.writeCIB(ctx, ""); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"reflect"
 	"slices"
 
@@ -24,8 +25,13 @@ func objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 			out = append(out, rivals(reports, s)...)
 		}
 		serves := slices.ContainsFunc(only(s.Name, reports), func(r lvshealth.Report) bool { return slices.ContainsFunc(r.Services, lvshealth.Service.Serves) })
-		if probe && old != nil && serves && !reflect.DeepEqual(checksOf(*old, true), checksOf(s, true)) {
-			if err := anyPasses(ctx, checksOf(s, false)); err != nil {
+		switch revealed, err := s.WithSecrets(); {
+		case !probe || errors.Is(err, fs.ErrPermission): // only root can try a check that has a secret
+		case err != nil && reflect.DeepEqual(old, &s): // not the doing of this change
+		case err != nil:
+			out = append(out, fmt.Sprintf("every check of %s would fail: %v", s.Name, err))
+		case old != nil && serves && !reflect.DeepEqual(checksOf(*old, true), checksOf(s, true)):
+			if err := anyPasses(ctx, checksOf(revealed, false)); err != nil {
 				out = append(out, fmt.Sprintf("no real server of %s would pass its check, as tried from this node: %v", s.Name, err))
 			}
 		}
