@@ -103,10 +103,14 @@ func paint(line, fitted string) string {
 func spread(l string) string {
 	var b strings.Builder
 	col := 0
-	for _, r := range plain.Text(l) {
+	for _, r := range l {
 		n := 1
-		if r == '\t' {
-			n, r = 8-col%8, ' '
+		switch {
+		case r == '\t':
+			n = 8 - col%8
+			r = ' '
+		case plain.Line(string(r)) != string(r):
+			r = '?'
 		}
 		col += n
 		b.WriteString(strings.Repeat(string(r), n))
