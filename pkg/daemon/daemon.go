@@ -57,6 +57,7 @@ type Daemon struct {
 	heap       heapPacer
 	remote     *remote
 	observer   *observer
+	secrets    *secretState
 	v1         *v1Mode // nil with "crm yes"
 	info       nodeInfo
 

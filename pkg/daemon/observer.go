@@ -116,6 +116,7 @@ func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *clie
 // addTo completes a status. Owner goroutine only.
 func (o *observer) addTo(s *client.Status) {
 	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
+	s.Problems = append(s.Problems, o.d.secrets.problems(o.d.opts.Self, o.d.view)...)
 	if o.metricsErr != nil {
 		s.Problems = append(s.Problems, o.metricsErr.Error())
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 // secretsRetry is the pause before secrets are sent again to a member that did not
-// take them.
+// take them, and between two looks at their file.
 const secretsRetry = 5 * time.Second
 
 // locateSecrets tells this process, and the guard that it starts, where the secrets are.
@@ -29,11 +29,41 @@ func locateSecrets(stateDir string) {
 	}
 }
 
-func (d *Daemon) updateSecrets(change func(secretstore.Set) secretstore.Set) error {
+// storeSecrets brings the file up to date with the secrets that this daemon knows, and returns them.
+func (d *Daemon) storeSecrets() (secretstore.Set, error) {
 	adminFiles.Lock()
 	defer adminFiles.Unlock()
-	_, err := secretstore.Update(secretstore.File(d.opts.StateDir), change)
-	return err
+	file := secretstore.File(d.opts.StateDir)
+	have, err := secretstore.Load(file)
+	all := d.secrets.learn(have)
+	if !slices.Equal(all, have) {
+		_, err = secretstore.Update(file, all.Merge)
+	}
+	switch news := d.secrets.stored(err); {
+	case news && err != nil:
+		d.log.Warn(fmt.Sprintf("the secrets cannot be stored: %v", err))
+	case news:
+		d.log.Info("the secrets are stored again")
+	}
+	return all, err
+}
+
+// changeSecrets makes new versions of entries. If they cannot be stored, nothing is changed.
+func (d *Daemon) changeSecrets(who caller, entries []secretstore.Entry) (secretstore.Set, error) {
+	adminFiles.Lock()
+	defer adminFiles.Unlock()
+	all, err := secretstore.Update(secretstore.File(d.opts.StateDir), func(s secretstore.Set) secretstore.Set {
+		s = d.secrets.learn(s)
+		for _, e := range entries {
+			d.log.Info(fmt.Sprintf("%s (pid %d) changes the secret parameter %s of %s", who.user, who.pid, e.Name, e.Resource))
+			s = s.With(e, time.Now())
+		}
+		return s
+	})
+	if err != nil {
+		return nil, err
+	}
+	return d.secrets.learn(all), nil
 }
 
 // setSecrets stores entries here and on every member.
@@ -45,16 +75,11 @@ func (d *Daemon) setSecrets(ctx context.Context, who caller, entries []secretsto
 	if _, err := d.seal(nil); err != nil {
 		return err
 	}
-	if err := d.updateSecrets(func(s secretstore.Set) secretstore.Set {
-		for _, e := range entries {
-			d.log.Info(fmt.Sprintf("%s (pid %d) changes the secret parameter %s of %s", who.user, who.pid, e.Name, e.Resource))
-			s = s.With(e, time.Now())
-		}
-		return s
-	}); err != nil {
+	all, err := d.changeSecrets(who, entries)
+	if err != nil {
 		return err
 	}
-	if err := errors.Join(d.sendSecrets(ctx, view.Members)...); err != nil {
+	if err := errors.Join(d.sendSecrets(ctx, all, view.Members)...); err != nil {
 		return fmt.Errorf("not every member has the secrets; fix that and repeat the command:\n%w", err)
 	}
 	return nil
@@ -77,13 +102,15 @@ func (d *Daemon) mergeSecrets(sealed []byte) error {
 	if err != nil {
 		return err
 	}
-	return d.updateSecrets(theirs.Merge)
+	d.secrets.learn(theirs)
+	_, err = d.storeSecrets()
+	return err
 }
 
 // sendSecrets sends all secrets to the members and returns the outcome for each.
-func (d *Daemon) sendSecrets(ctx context.Context, to []ccm.Member) []error {
+func (d *Daemon) sendSecrets(ctx context.Context, s secretstore.Set, to []ccm.Member) []error {
 	var sealed []byte
-	s, err := secretstore.Load(secretstore.File(d.opts.StateDir))
+	var err error
 	if len(s) > 0 {
 		sealed, err = d.seal(s)
 	}
@@ -103,51 +130,69 @@ func (d *Daemon) sendSecrets(ctx context.Context, to []ccm.Member) []error {
 	return errs
 }
 
-// shareSecrets sends the secrets to the members of every new view, so that a node
-// that was down, is new, or missed a change gets them without an administrator.
+// shareSecrets keeps the file up to date, and sends the secrets to the members after every
+// change and in every new view until each has stored them. Every node does that, so a
+// change is not lost with the node that made it.
 func (d *Daemon) shareSecrets(ctx context.Context) {
 	var served ccm.Instance
+	var shared secretstore.Set
 	pending := map[ccm.Member]int{} // with the number of failed attempts
 	for {
+		all, unstored := d.storeSecrets()
 		view, changed := d.cluster.View()
-		if view.Quorum && view.Instance != served {
-			served = view.Instance
+		if view.Quorum && (view.Instance != served || !slices.Equal(all, shared)) {
+			served, shared = view.Instance, all
 			clear(pending)
 			for _, m := range view.Members {
-				pending[m] = 0
+				if m.Name != d.opts.Self {
+					pending[m] = 0
+				}
 			}
 		}
-		var retry <-chan time.Time
+		pause := secretsRetry
 		if view.Quorum && len(pending) > 0 {
-			to := slices.Collect(maps.Keys(pending))
-			attempt, cancel := context.WithTimeout(ctx, askTimeout)
-			go func() {
-				select {
-				case <-changed:
-					cancel()
-				case <-attempt.Done():
-				}
-			}()
-			for i, err := range d.sendSecrets(attempt, to) {
-				switch pending[to[i]]++; {
-				case err == nil:
-					delete(pending, to[i])
-				case pending[to[i]] == 1: // the owner goroutine may not have seen the view yet
-					retry = time.After(secretsRetry / 50)
-				case pending[to[i]] == 3:
-					d.log.Warn(fmt.Sprintf("the secrets cannot be copied to %s: %v", to[i].Name, err))
-				}
-			}
-			cancel()
-			if retry == nil && len(pending) > 0 {
-				retry = time.After(secretsRetry)
-			}
+			pause = d.offerSecrets(ctx, all, pending, changed)
+		}
+		var retry <-chan time.Time
+		if len(all) > 0 || unstored != nil { // a cluster without secrets stays asleep
+			retry = time.After(pause)
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
+		case <-d.secrets.changed:
 		case <-retry:
 		}
 	}
+}
+
+// offerSecrets makes one attempt for each pending member, which a change of the view cuts
+// short, and returns the pause before the next.
+func (d *Daemon) offerSecrets(ctx context.Context, all secretstore.Set, pending map[ccm.Member]int, changed <-chan struct{}) time.Duration {
+	attempt, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	go func() {
+		select {
+		case <-changed:
+			cancel()
+		case <-attempt.Done():
+		}
+	}()
+	to, pause := slices.Collect(maps.Keys(pending)), secretsRetry
+	for i, err := range d.sendSecrets(attempt, all, to) {
+		switch pending[to[i]]++; {
+		case err == nil:
+			delete(pending, to[i])
+		case pending[to[i]] == 1: // the owner goroutine may not have seen the view yet
+			pause = secretsRetry / 50
+			continue
+		case errors.Is(attempt.Err(), context.Canceled):
+			continue
+		}
+		if d.secrets.sent(to[i].Name, err) {
+			d.log.Warn(fmt.Sprintf("the secrets cannot be copied to %s: %v", to[i].Name, err))
+		}
+	}
+	return pause
 }

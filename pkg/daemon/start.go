@@ -268,6 +268,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		d.inputs = peinput.NewRecorder(filepath.Join(o.StateDir, "pengine"), log.With("component", "pengine"))
 		go d.inputs.Run()
 	}
+	d.secrets = newSecretState()
 	ctx, d.observer = d.startObserver(ctx)
 	srv := &server{ln: ln, log: log, admits: admitted.admits, handle: d.serve}
 	go srv.serve(life)
