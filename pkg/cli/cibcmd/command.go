@@ -15,6 +15,8 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/history"
+	"github.com/quorate/quorate/pkg/internal/cibmask"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // timeout bounds one command.
@@ -72,7 +74,7 @@ func newLog(env *cli.Env) *cobra.Command {
 					return enc.Encode(list)
 				}
 				for i := len(list) - 1; i >= 0; i-- {
-					fmt.Fprintln(env.Stdout, line(list[i]))
+					fmt.Fprintln(env.Stdout, plain.Line(line(list[i])))
 				}
 				return nil
 			})
@@ -165,7 +167,7 @@ func unversioned(root *cib.Element) *cib.Element {
 
 // tell prints what differs, by id.
 func tell(env *cli.Env, a, b *cib.Element) {
-	for _, d := range cib.Diff(unversioned(a), unversioned(b)) {
+	for _, d := range cibmask.Diff(unversioned(a), unversioned(b)) {
 		fmt.Fprintf(env.Stdout, "%s\n", d)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/cibmask"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 )
 
@@ -79,7 +80,7 @@ var agents agentmeta.Catalog
 type Plan struct {
 	// For is the configuration ("0.17") that it was made for.
 	For string
-	// Differences tell what would change, by id.
+	// Differences tell what would change, by id, with secrets masked.
 	Differences []cib.Difference
 	// Result is what the policy engine makes of the cluster with that change.
 	Result *pengine.Result
@@ -125,7 +126,7 @@ func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitConfig, "cib: %w", err)
 	}
-	return &Plan{For: op.Expect, Differences: cib.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML, after: after}, nil
+	return &Plan{For: op.Expect, Differences: cibmask.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML, after: after}, nil
 }
 
 // Op is the change itself, refused by the cluster if the configuration has moved.

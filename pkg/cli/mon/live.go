@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 // picture is what the watcher last saw.
@@ -108,7 +109,7 @@ func spread(l string) string {
 		case r == '\t':
 			n = 8 - col%8
 			r = ' '
-		case r < ' ' || r == 0x7f || r >= 0x80 && r < 0xa0:
+		case plain.Line(string(r)) != string(r):
 			r = '?'
 		}
 		col += n
