@@ -27,7 +27,7 @@ func newMon(env *cli.Env) *cobra.Command {
 			}
 			defer c.Close()
 			st, err := c.Status(ctx)
-			if err != nil {
+			if err != nil || st.Budget == "" { // the account may not read the nodes
 				return mon.Beyond{}
 			}
 			return mon.Beyond{Fencing: st.Fencing, Extra: sections(st)}
@@ -49,6 +49,9 @@ func sections(st *client.Status) []mon.Section {
 		st.Budget,
 	}}}
 	out[0].Lines = append(out[0].Lines, linkCount(st))
+	if !st.View.Quorum {
+		out[0].Lines = append(out[0].Lines, "Without quorum this node cannot know what the others run: a resource shown as Stopped may be active there")
+	}
 	var links []string
 	for _, p := range st.Peers {
 		for _, l := range p.Links {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/mask"
 )
 
 // field is one input of a form. The browser sends only those that the user has changed.
@@ -148,7 +149,7 @@ func (f *resourceForm) parameters(e *cib.Element, described []agentmeta.Param) {
 		if x.Options != nil && value != "" && !slices.Contains(x.Options, value) {
 			x.Options = append(x.Options, value)
 		}
-		if sample := value + "x"; p.Private || edit.Masker().Value(p.Name, sample) != sample {
+		if p.Private || mask.Secret(p.Name) || edit.Masker().Text(value) != value {
 			if x.Secret, x.Value, x.Options = true, "", nil; value != "" {
 				x.Default = "set; type to replace"
 			}

@@ -321,6 +321,9 @@ func (c *checker) commanded(d *daemon, op *lrm.Op) {
 		return // the wish stands, however long a stop that failed has put it off
 	}
 	for _, r := range s.rsc {
+		if r.set == i.rsc.set && d.n.res[r.name].stopFailed {
+			return // the stop is tried again when its failure has expired
+		}
 		if r.set == i.rsc.set && !d.n.res[r.name].active {
 			return // what belongs together is not complete here, and may be elsewhere
 		}
