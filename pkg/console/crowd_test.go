@@ -16,16 +16,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/accounts"
+	"github.com/quorate/quorate/pkg/internal/visit"
 )
 
 // TestCrowd: one place takes its share of the connections and of the waiting logins, and
 // others come in beside it.
 func TestCrowd(t *testing.T) {
 	dir := t.TempDir()
-	if err := accounts.Set(dir, "joe", "secret"); err != nil {
-		t.Fatal(err)
-	}
-	s, err := newServer(t.Context(), dir, dir, dir, slog.New(slog.DiscardHandler))
+	s, err := newServer(t.Context(), dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,15 +77,16 @@ func TestCrowd(t *testing.T) {
 		s.handler().ServeHTTP(w, r)
 		return w.Code
 	}
-	leave := s.logins.enter("[2001:db8::1]:1")
+	// A login that gets its turn finds that there is no daemon.
+	leave := s.logins.Enter("[2001:db8::1]:1")
 	for range loginsThere - 1 {
-		s.logins.enter("[2001:db8::2]:1")
+		s.logins.Enter("[2001:db8::2]:1")
 	}
-	if a, b := login("[2001:db8::3]:1"), login("[2001:db8:0:1::1]:1"); a != http.StatusTooManyRequests || b != http.StatusOK {
+	if a, b := login("[2001:db8::3]:1"), login("[2001:db8:0:1::1]:1"); a != http.StatusTooManyRequests || b != http.StatusServiceUnavailable {
 		t.Errorf("logins of a crowded place end with %d, elsewhere with %d", a, b)
 	}
 	leave()
-	if code := login("[2001:db8::3]:1"); code != http.StatusOK {
+	if code := login("[2001:db8::3]:1"); code != http.StatusServiceUnavailable {
 		t.Errorf("after the crowd: %d", code)
 	}
 }
@@ -96,14 +95,12 @@ func TestCrowd(t *testing.T) {
 // guests before he keeps anybody waiting.
 func TestBusy(t *testing.T) {
 	dir := t.TempDir()
-	s, err := newServer(t.Context(), dir, dir, dir, slog.New(slog.DiscardHandler))
+	s, err := newServer(t.Context(), dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	link, err := newLink(dir, visitor{user: "joe", until: time.Now().Add(time.Hour)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	const link = "x.y"
+	s.links.begin(link, visitor{Visit: visit.Visit{User: "joe", ReadOnly: true, Until: time.Now().Add(time.Hour)}, ticket: link})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	s.guests <- struct{}{}
@@ -117,7 +114,7 @@ func TestBusy(t *testing.T) {
 		t.Error("two look at the configuration at once")
 	}
 	for range perPlace {
-		s.pages.enter("192.0.2.1:1")
+		s.pages.Enter("192.0.2.1:1")
 	}
 	w = httptest.NewRecorder()
 	s.handler().ServeHTTP(w, httptest.NewRequest("GET", "/view/"+link+"/events", nil)) // from 192.0.2.1

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,13 +13,17 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/visit"
 )
 
 // TestRefused: an account that loses its rights sees the refusal, and nothing of what it
 // saw before.
 func TestRefused(t *testing.T) {
 	dir := t.TempDir()
-	ln, err := net.Listen("unix", filepath.Join(dir, client.SocketName))
+	if err := os.Mkdir(visit.Dir(dir), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	ln, err := net.Listen("unix", filepath.Join(visit.Dir(dir), client.SocketName))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,11 +54,11 @@ func TestRefused(t *testing.T) {
 			}()
 		}
 	}()
-	s, err := newServer(t.Context(), dir, dir, dir, slog.New(slog.DiscardHandler))
+	s, err := newServer(t.Context(), dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := s.feeds.join("joe")
+	f := s.feeds.join(visitor{Visit: visit.Visit{User: "joe"}})
 	until := func(what string, ok func(*page) bool) *page {
 		t.Helper()
 		for end := time.After(time.Minute); ; {

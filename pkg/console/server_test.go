@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"io"
 	"log/slog"
 	"net/http"
@@ -12,18 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/accounts"
+	"github.com/quorate/quorate/pkg/internal/visit"
 )
 
 // TestServer: who comes in, without a daemon: the console answers all the same.
 func TestServer(t *testing.T) {
-	dir := t.TempDir()
-	if err := accounts.Set(dir, "joe", "secret"); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	s, err := newServer(ctx, dir, dir, dir, slog.New(slog.DiscardHandler))
+	s, err := newServer(t.Context(), t.TempDir(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,45 +57,29 @@ func TestServer(t *testing.T) {
 		t.Errorf("the page: %s\n%s", p, body)
 	}
 	want(200, "<title>Quorate</title>", "GET", "/view/x.y", nil)
-	for _, path := range []string{"/visitor", "/events", "/about?id=x", "/node?id=x", "/options", "/log"} {
-		want(401, "log in first", "GET", path, nil)
-		want(401, "this link has ended", "GET", "/view/x.y"+path, nil)
-	}
-	for _, path := range []string{"/plan", "/apply", "/link"} {
-		want(401, "log in first", "POST", path, nil)
-		want(404, "", "POST", "/view/x.y"+path, nil)
+	for _, r := range s.routes() {
+		method, path, _ := strings.Cut(r.pattern, " ")
+		want(401, "log in first", method, path, nil)
+		if r.guests { // nobody can tell whether the link holds
+			want(503, "the cluster daemon is not running on this node", method, "/view/x.y"+path, nil)
+		} else {
+			want(404, "", method, "/view/x.y"+path, nil)
+		}
 	}
 	right := url.Values{"user": {"joe"}, "password": {"secret"}}
-	want(403, "the user or the password is wrong", "POST", "/login", url.Values{"user": {"joe"}, "password": {"x"}})
+	want(503, "the cluster daemon is not running on this node", "POST", "/login", right)
 	want(403, "cross-origin", "POST", "/login", right, "Origin", "https://elsewhere.example")
 	want(400, "cannot be read", "POST", "/login", url.Values{"user": {strings.Repeat("x", bodyBytes)}})
-	r, _ = ask("POST", "/login", right)
-	if c := r.Cookies(); r.StatusCode != 200 || len(c) != 1 || c[0].Name != cookie(r.Request) || !c[0].HttpOnly || !c[0].Secure || c[0].SameSite != http.SameSiteStrictMode || c[0].Path != "/" {
-		t.Fatalf("the login: %s %v", r.Status, c)
-	}
-	want(204, "", "POST", "/logout", nil)
-	want(401, "log in first", "GET", "/visitor", nil)
-	_, body = ask("POST", "/login", right)
-	key := strings.Trim(body, "\"\n")
+	const key = "key"
+	s.sessions.begin("cookie", visitor{Visit: visit.Visit{User: "joe", Until: time.Now().Add(time.Hour)}, ticket: "ticket", key: key})
+	jar.SetCookies(r.Request.URL, []*http.Cookie{{Name: cookie(r.Request), Value: "cookie"}})
 	want(200, `"only":false`, "GET", "/visitor", nil)
 	want(503, "the cluster daemon is not running on this node", "GET", "/about?id=x", nil)
 	want(503, "the cluster daemon is not running on this node", "POST", "/apply", url.Values{"do": {"standby"}, "node": {"a"}}, keyHeader, key)
 	want(401, "log in first", "POST", "/apply", url.Values{"do": {"standby"}, "node": {"a"}}) // by the cookie alone
 	want(403, "cross-origin", "POST", "/apply", url.Values{"do": {"standby"}}, "Sec-Fetch-Site", "cross-site")
-	want(422, "a link holds for up to", "POST", "/link", url.Values{"for": {"9999h"}}, keyHeader, key)
-	// Another password ends the session, and the stream of its page.
-	stream, err := browser.Get(web.URL + "/events")
-	if err != nil {
-		t.Fatal(err)
+	want(204, "", "POST", "/logout", nil)
+	if _, open := s.sessions.find("cookie"); open {
+		t.Error("the session outlasts the logout")
 	}
-	defer stream.Body.Close()
-	if err := accounts.Set(dir, "joe", "other"); err != nil {
-		t.Fatal(err)
-	}
-	stop := time.AfterFunc(time.Minute, cancel)
-	defer stop.Stop()
-	if b, err := io.ReadAll(stream.Body); err != nil || !strings.Contains(string(b), "event: end") {
-		t.Errorf("the stream ends with %v: %s", err, b)
-	}
-	want(401, "log in first", "GET", "/visitor", nil)
 }

@@ -2,8 +2,14 @@ package daemon
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
+	"io"
 	"log/slog"
+	"net"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
@@ -40,5 +46,54 @@ func TestLimitsOfClients(t *testing.T) {
 	_, err = first.Do(t.Context(), &client.Request{Verb: client.VerbEdit, Edit: make([]byte, limit.RequestBytes)})
 	if cli.ExitCode(err) != cli.ExitDataErr {
 		t.Errorf("a large request: %v", err)
+	}
+}
+
+func TestAccountsLeaveRoomForRoot(t *testing.T) {
+	var clients clientCount
+	admitted := 0
+	for account := range limit.Clients {
+		for pid := range limit.ClientsPerAccount + 1 {
+			who := caller{known: account%2 == 0, remote: account%2 == 1, uid: 4_000_000, user: fmt.Sprint("user", account), pid: pid}
+			if _, err := clients.enter(who); err == nil {
+				admitted++
+			}
+		}
+		if account == 0 && admitted != limit.ClientsPerAccount {
+			t.Errorf("one account has %d connections", admitted)
+		}
+	}
+	if _, err := clients.enter(caller{known: true}); err != nil || admitted != limit.UnprivilegedClients {
+		t.Errorf("root beside %d others: %v", admitted, err)
+	}
+}
+
+func TestIdleAndLargeRequestsOfAccounts(t *testing.T) {
+	s := &server{log: slog.New(slog.DiscardHandler), idle: time.Millisecond, handle: func(_ context.Context, _ caller, _ *client.Request, reply func(*client.Response) error) error {
+		return reply(&client.Response{})
+	}}
+	connect := func(who caller) net.Conn {
+		near, far := net.Pipe()
+		go s.session(t.Context(), far, who)
+		t.Cleanup(func() { near.Close() })
+		return near
+	}
+	joe := caller{remote: true, user: "joe"}
+	for _, sent := range []string{"", `{"verb":`, `{"verb":"cib"}` + "\n"} { // it says nothing, does not finish, or does not listen
+		near, far := net.Pipe()
+		go near.Write([]byte(sent))
+		s.session(t.Context(), far, joe) // returns once the connection is dropped
+	}
+	s.idle = time.Hour
+	large := `{"verb":"cib","node":"` + strings.Repeat("x", 2*smallRequest)
+	if _, err := io.WriteString(connect(joe), large); err != nil {
+		t.Fatal(err)
+	}
+	for who, want := range map[caller]int{joe: cli.ExitTempFail, {known: true}: 0} {
+		c := connect(who)
+		var answer client.Response
+		if _, err := io.WriteString(c, large+"\"}\n"); err != nil || json.NewDecoder(c).Decode(&answer) != nil || answer.Code != want {
+			t.Errorf("a second large request of %+v: %v, %+v", who, err, answer)
+		}
 	}
 }

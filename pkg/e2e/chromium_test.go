@@ -31,8 +31,9 @@ func openConsole(c *cluster) *consoleTab {
 		t.Fatal(err)
 	}
 	c.expectExit("litsha22", 0, "echo a password | quorate remote passwd root")
-	cmd := exec.CommandContext(t.Context(), program(t)["/lab/bin/quorate"], "console", "--listen", "127.0.0.1:0", "--config-dir", c.nodes["litsha22"].Disk("/etc/ha.d"), "--state-dir", dir)
-	cmd.Env = append(os.Environ(), "HA_RUNDIR="+root+"/run/heartbeat", "PATH="+built.dir+":"+os.Getenv("PATH"))
+	cmd := exec.CommandContext(t.Context(), program(t)["/lab/bin/quorate"], "console", "--listen", "127.0.0.1:0", "--state-dir", dir)
+	// Only root can follow the path into the node, and the console does not stay root.
+	cmd.Dir, cmd.Env = root+"/run/heartbeat", append(os.Environ(), "HA_RUNDIR=.")
 	log, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -83,6 +84,8 @@ func TestConsole(t *testing.T) {
 	}
 	status, body := login("daemon", "guess")
 	b.want(status, body, "403", "the user or the password is wrong")
+	status, body = login("daemon", "a pass word", "-i")
+	b.want(status, body, "200", "__Host-quorate-5560=", "; Path=/;", "; HttpOnly; Secure; SameSite=Strict")
 	status, body = login("daemon", "a pass word")
 	b.want(status, body, "200", "")
 	b.key = strings.Trim(body, "\"\n")
@@ -155,6 +158,22 @@ func TestConsole(t *testing.T) {
 		status, body = b.post("apply", url.Values{"do": {"option"}, "name": {"no-quorum-policy"}, "value": {"stop"}, "for": {"0.1"}})
 		b.want(status, body, "409", "look again")
 	})
+	c.sub("no rights of its own", func(t *testing.T, c *cluster) {
+		b := &browser{c, at, b.jar, b.key}
+		ids := c.ok(at, "sh", "-c", `cd /proc; for p in $(grep -lx quorate-console [0-9]*/comm); do grep -hE '^(Uid|Gid|Groups|CapPrm)' ${p%/*}/task/*/status; done | sort -u`)
+		if got := strings.Join(strings.Fields(ids), " "); !regexp.MustCompile(`^CapPrm: 0+ Gid:( [1-9]\d*){4} Groups: Uid:( [1-9]\d*){4}$`).MatchString(got) {
+			t.Errorf("its threads run with %s", got)
+		}
+		c.write(at, "/tmp/program", "#!/bin/sh\ntouch /tmp/ran\n", 0o755)
+		c.write(at, "/usr/lib/ocf/resource.d/test/who", "#!/bin/sh\necho \"<resource-agent><shortdesc>asked by $(id -un)</shortdesc></resource-agent>\"\n", 0o755)
+		for _, agent := range []string{"stonith:external/../../../../../../tmp/program", "ocf:../../../../tmp:program", "lsb:../../tmp/program", "lsb:/tmp/program", "/tmp/program"} {
+			status, body := b.get("form?agent=" + url.QueryEscape(agent))
+			b.want(status, body, "422", "agent")
+		}
+		c.ok(at, "test", "!", "-e", "/tmp/ran")
+		status, body := b.get("form?agent=ocf:test:who")
+		b.want(status, body, "200", "asked by root") // the daemon
+	})
 	c.sub("refusals", func(t *testing.T, c *cluster) {
 		b := &browser{c, at, b.jar, b.key}
 		standby := url.Values{"do": {"standby"}, "node": {at}}
@@ -162,6 +181,8 @@ func TestConsole(t *testing.T) {
 		b.want(status, body, "403", "cross-origin")
 		status, body = (&browser{cluster: c, at: at, jar: b.jar}).post("apply", standby)
 		b.want(status, body, "401", "log in first")
+		status, body = b.post("link", url.Values{"for": {"9999h"}})
+		b.want(status, body, "422", "a link holds for up to")
 		status, body = b.post("link", url.Values{"for": {"1h"}})
 		b.want(status, body, "200", "view/")
 		link := strings.Trim(strings.TrimSpace(body), `"`)

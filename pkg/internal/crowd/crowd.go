@@ -28,11 +28,8 @@ func (c *Crowd) Enter(addr string) (leave func()) {
 	ap, _ := netip.ParseAddrPort(addr)
 	ip, weight := ap.Addr().Unmap(), 1
 	place, _ := ip.Prefix(min(ip.BitLen(), 64)) // what is no address is all one place
-	if ip.IsLoopback() {
+	if ip == netip.IPv6Loopback() || ip == netip.AddrFrom4([4]byte{127, 0, 0, 1}) {
 		weight = 0
-		if ip.Is4() && ip != netip.AddrFrom4([4]byte{127, 0, 0, 1}) {
-			place, _ = ip.Prefix(8)
-		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
