@@ -13,11 +13,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // File is the file in the configuration directory with the accounts
@@ -47,7 +47,7 @@ func find(path, user string) (line string, number int, err error) {
 	case st.Mode().Perm()&0o077 != 0:
 		return "", 0, fmt.Errorf("%s has mode %03o, and nobody but its owner may read it: run chmod 600 %s", path, st.Mode().Perm(), path)
 	}
-	b, err := os.ReadFile(path)
+	b, err := bounded.ReadFile(path, bounded.Config)
 	if err != nil {
 		return "", 0, err
 	}
@@ -126,27 +126,40 @@ func Set(dir, user, password string) error {
 	if user == "" || strings.ContainsAny(user, ":\n# \t") {
 		return fmt.Errorf("%q can be no user: a name without blanks, colons and # is expected", user)
 	}
-	path := filepath.Join(dir, File)
-	b, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	var lines []string
-	for l := range strings.Lines(string(b)) {
-		if name, _, _ := strings.Cut(l, ":"); strings.TrimSpace(name) != user {
-			lines = append(lines, l)
-		}
-	}
-	if password != "" {
+	var entry string
+	if password != "" { // before the lock, since hashing is slow
 		salt := make([]byte, passwordBytes)
 		rand.Read(salt)
 		hash, err := pbkdf2.Key(sha256.New, password, salt, passwordRounds, passwordBytes)
 		if err != nil {
 			return err
 		}
-		lines = append(lines, fmt.Sprintf("%s:%d:%s:%s\n", user, passwordRounds, base64.StdEncoding.EncodeToString(salt), base64.StdEncoding.EncodeToString(hash)))
-	} else if len(lines) == len(slices.Collect(strings.Lines(string(b)))) {
+		entry = fmt.Sprintf("%s:%d:%s:%s\n", user, passwordRounds, base64.StdEncoding.EncodeToString(salt), base64.StdEncoding.EncodeToString(hash))
+	}
+	path := filepath.Join(dir, File)
+	unlock, err := atomicfile.Lock(path)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	b, err := bounded.ReadFile(path, bounded.Config)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	var text []byte
+	found := false
+	for l := range strings.Lines(string(b)) {
+		if name, _, _ := strings.Cut(l, ":"); strings.TrimSpace(name) == user {
+			found = true
+		} else {
+			text = append(text, strings.TrimSuffix(l, "\n")+"\n"...) // an editor may have left the last line open
+		}
+	}
+	if entry == "" && !found {
 		return fmt.Errorf("%s has no user %s", path, user)
 	}
-	return atomicfile.Durable(path, []byte(strings.Join(lines, "")), 0o600)
+	if text = append(text, entry...); len(text) > bounded.Config {
+		return fmt.Errorf("%s would be larger than %d MiB; remove other users first", path, bounded.Config>>20)
+	}
+	return atomicfile.Durable(path, text, 0o600)
 }

@@ -1,6 +1,7 @@
 // Package atomicfile replaces files in one step: a reader sees the old text or the new
 // one, never a part. What [Write] writes survives the end of a program, not of the
-// machine: it does not wait for the disk. [Durable] does.
+// machine: it does not wait for the disk. [Durable] does. [Lock] keeps two programs
+// from reading, changing and writing the same file at once.
 package atomicfile
 
 import (

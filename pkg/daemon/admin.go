@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // verbAdmin is both a verb of clients and a question between daemons.
@@ -151,11 +152,16 @@ func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
 	if err != nil {
 		return nil, err
 	}
+	unlock, err := atomicfile.Lock(path)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	fi, err := os.Stat(path)
 	if err != nil {
 		return nil, err
 	}
-	old, err := os.ReadFile(path)
+	old, err := bounded.ReadFile(path, bounded.Config)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // recordName is the file that remembers what was written, beside it.
@@ -28,6 +31,21 @@ func (p *Plan) files() []file {
 // write puts the files into the directory, all or none. One that is there is left,
 // and nothing is written.
 func (p *Plan) write(dir string) (err error) {
+	if _, missing := os.Stat(dir); errors.Is(missing, fs.ErrNotExist) {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return err
+		}
+		defer func() {
+			if err != nil {
+				os.Remove(dir)
+			}
+		}()
+	}
+	unlock, err := atomicfile.Lock(filepath.Join(dir, "ha.cf"))
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	var made []string
 	defer func() {
 		if err != nil {
@@ -43,12 +61,6 @@ func (p *Plan) write(dir string) (err error) {
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-	}
-	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return err
-		}
-		made = append(made, dir)
 	}
 	var record bytes.Buffer
 	put := func(name, text string) error {
@@ -80,7 +92,12 @@ func digest(b []byte) string {
 // then nothing is removed.
 func undo(dir string) (removed []string, err error) {
 	record := filepath.Join(dir, recordName)
-	b, err := os.ReadFile(record)
+	var b []byte
+	unlock, err := atomicfile.Lock(filepath.Join(dir, "ha.cf"))
+	if err == nil {
+		defer unlock()
+		b, err = bounded.ReadFile(record, bounded.Config)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: nothing there was written by quorate init or join", dir)
 	}
@@ -93,7 +110,7 @@ func undo(dir string) (removed []string, err error) {
 			return nil, fmt.Errorf("%s is damaged: remove ha.cf and authkeys by hand", record)
 		}
 		path := filepath.Join(dir, string(name))
-		text, err := os.ReadFile(path)
+		text, err := bounded.ReadFile(path, bounded.Config)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}

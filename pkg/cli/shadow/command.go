@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
@@ -92,7 +93,7 @@ func (f *flags) run(ctx context.Context) error {
 			if err := f.upload(ctx); err != nil {
 				return err
 			}
-		} else if err := os.Remove(source.ShadowFile(f.remove)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		} else if err := remove(source.ShadowFile(f.remove)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return cli.Exitf(cli.ExitIOErr, "Could not remove shadow instance '%s': %w", f.remove, err)
 		}
 		f.t.Printf("Please remember to unset the CIB_shadow variable by pasting the following into your shell:\n  unset CIB_shadow\n")
@@ -142,8 +143,8 @@ func (f *flags) make(ctx context.Context, name string, empty bool) error {
 	if filepath.Base(file) != "shadow."+name {
 		return tool.Usage("%q is no name for a copy: it must not hold a slash", name)
 	}
-	if _, err := os.Stat(file); err == nil && !f.force {
-		return cli.Exitf(cli.ExitCantCreate, "A shadow instance '%s' already exists.\n  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.", name)
+	if err := f.vacant(name); err != nil {
+		return err
 	}
 	root := cib.Empty(f.valid).WithAttr("epoch", "0")
 	if empty {
@@ -154,15 +155,54 @@ func (f *flags) make(ctx context.Context, name string, empty bool) error {
 			return err
 		}
 	}
-	// On a machine without Pacemaker's packages nobody has made the directory.
-	err := os.MkdirAll(filepath.Dir(file), 0o750)
-	if err == nil {
-		err = cib.SaveFile(file, root)
-	}
-	if err != nil {
-		return cli.Exitf(cli.ExitCantCreate, "Could not create the shadow instance '%s': %w", name, err)
+	if err := f.save(name, root); err != nil {
+		return err
 	}
 	return f.use(name, "A new shadow instance was created.  To begin using it paste the following into your shell:")
+}
+
+// vacant refuses to replace a copy without --force.
+func (f *flags) vacant(name string) error {
+	if _, err := os.Stat(source.ShadowFile(name)); err == nil && !f.force {
+		return cli.Exitf(cli.ExitCantCreate, "A shadow instance '%s' already exists.\n  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.", name)
+	}
+	return nil
+}
+
+func (f *flags) save(name string, root *cib.Element) error {
+	file := source.ShadowFile(name)
+	failed := func(err error) error {
+		return cli.Exitf(cli.ExitCantCreate, "Could not create the shadow instance '%s': %w", name, err)
+	}
+	// On a machine without Pacemaker's packages nobody has made the directory.
+	if err := os.MkdirAll(filepath.Dir(file), 0o750); err != nil {
+		return failed(err)
+	}
+	unlock, err := atomicfile.Lock(file)
+	if err != nil {
+		return failed(err)
+	}
+	defer unlock()
+	if err := f.vacant(name); err != nil { // another command may have made it meanwhile
+		return err
+	}
+	if err := cib.SaveFile(file, root); err != nil {
+		return failed(err)
+	}
+	return nil
+}
+
+// remove waits for a change in progress, which would write the copy again.
+func remove(file string) error {
+	if _, err := os.Lstat(file); err != nil {
+		return err
+	}
+	unlock, err := atomicfile.Lock(file)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return os.Remove(file)
 }
 
 func (f *flags) renew(ctx context.Context) error {

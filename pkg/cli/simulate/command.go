@@ -134,6 +134,11 @@ func (o *options) run() error {
 	if o.profile != "" {
 		return out.close(o.runProfile(out.w))
 	}
+	unlock, err := o.lockInPlace()
+	if err != nil {
+		return out.close(err)
+	}
+	defer unlock()
 	s, err := o.newSession()
 	if err != nil {
 		return out.close(err)

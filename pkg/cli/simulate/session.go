@@ -2,8 +2,10 @@ package simulate
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 )
@@ -26,6 +29,18 @@ type session struct {
 	fail   []simulate.OpSpec
 	fancy  bytes.Buffer
 	report report
+}
+
+// lockInPlace keeps other commands from changing the file that --in-place reads and writes back.
+func (o *options) lockInPlace() (unlock func(), err error) {
+	file := cmp.Or(o.file, source.Local())
+	if fi, err := os.Stat(file); !o.inPlace || cmp.Or(o.saveOutput, file) != file || err != nil || !fi.Mode().IsRegular() {
+		return func() {}, nil
+	}
+	if unlock, err = atomicfile.Lock(file); err != nil {
+		return nil, cli.Exitf(cli.ExitCantCreate, "%s: %w", o.name, err)
+	}
+	return unlock, nil
 }
 
 func (o *options) newSession() (*session, error) {

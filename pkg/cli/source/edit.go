@@ -48,6 +48,10 @@ const unknownFeatureSet = "3.21"
 
 // EditFile makes a change of a file by cib.ApplyOp or cib.ApplyToFile.
 func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib.Op) (*cib.Element, error)) error {
+	// Why a change is impossible says more than that its directory is read-only, so an
+	// error of the lock is told last.
+	unlock, lockErr := lock(path)
+	defer unlock()
 	doc, err := local(env, path)
 	if err != nil {
 		return err
@@ -59,6 +63,9 @@ func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib
 	}
 	if set := root.Get("crm_feature_set"); cib.CompareDotted(set, unknownFeatureSet) >= 0 {
 		return cli.Exitf(cli.ExitProtocol, "%s is not changed: its crm_feature_set %s is newer than that of Pacemaker 3.0, so this program may misunderstand it", path, set)
+	}
+	if lockErr != nil {
+		return cli.Exitf(cli.ExitIOErr, "%w", lockErr)
 	}
 	if len(doc.Report) > 0 && path != "-" {
 		kept, err := cib.KeepOriginal(path)

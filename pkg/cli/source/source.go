@@ -76,7 +76,7 @@ func Load(ctx context.Context, env *cli.Env, s Source) (*Document, error) {
 		return parse(env.Stdin, "standard input")
 	}
 	if path := Local(); path != "" {
-		return readableLocal(env, path)
+		return settled(path, func() (*Document, error) { return readableLocal(env, path) })
 	}
 	c, err := client.Dial(env.RunDir)
 	if err != nil {

@@ -14,7 +14,7 @@ const module = "github.com/quorate/quorate/"
 // layers go from the bottom up. A package imports only from its own layer and those below.
 // A name stands for a directory and all below it; the longest match counts.
 var layers = []struct{ name, packages string }{
-	{"support", "pkg/atomicfile pkg/boltfile pkg/diag pkg/echo pkg/lazyre pkg/memlock pkg/paths pkg/pidfile pkg/realtime pkg/secrets pkg/version pkg/internal/secretstore"},
+	{"support", "pkg/atomicfile pkg/boltfile pkg/diag pkg/echo pkg/lazyre pkg/memlock pkg/paths pkg/pidfile pkg/realtime pkg/secrets pkg/version pkg/internal/bounded pkg/internal/secretstore"},
 	{"formats and drivers", "cib pkg/check pkg/fencing pkg/hacf pkg/haresources pkg/ipvs pkg/ldirectord pkg/moncf"},
 	{"engines", "agents ccm lrm pengine pkg/fencing/devices"},
 	{"node and commands", "pkg pengine/oraclefuzz"},

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -73,6 +74,15 @@ func (c *conversion) corosyncKey() []byte {
 	return key
 }
 
+// create never replaces a file that another command has made since it was found missing.
+func create(f file) error {
+	got, err := atomicfile.Once(f.path, 0o600, func() ([]byte, error) { return f.text, nil })
+	if err == nil && !bytes.Equal(got, f.text) {
+		return fmt.Errorf("%s: %w", f.path, fs.ErrExist)
+	}
+	return err
+}
+
 // writeAll creates all the files or none. One that has its content already is left.
 func writeAll(files []file) error {
 	var missing []file
@@ -86,7 +96,7 @@ func writeAll(files []file) error {
 	for i, f := range missing {
 		err := os.MkdirAll(filepath.Dir(f.path), 0o755)
 		if err == nil {
-			err = atomicfile.Durable(f.path, f.text, 0o600)
+			err = create(f)
 		}
 		if err != nil {
 			for _, made := range missing[:i] {
