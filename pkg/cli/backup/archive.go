@@ -6,17 +6,20 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
 
@@ -33,20 +36,52 @@ const (
 	format = 1
 	// maxArchive bounds the unpacked size, in bytes.
 	maxArchive = 256 << 20
+	// maxMembers and maxName bound the number of members and the length of a name.
+	maxMembers = 100_000
+	maxName    = 4096
 )
+
+var errTooLarge = fmt.Errorf("it unpacks to more than %d MB; a backup holds no more, so move large files out of the configuration directory", maxArchive>>20)
 
 type manifest struct {
 	Format  int       `json:"format"`
 	Node    string    `json:"node"`
 	Time    time.Time `json:"time"`
 	Program string    `json:"program"`
+	// Owners tells that the members below ha.d/ carry their owners, and that directories
+	// and symbolic links are among them. Older programs skip those, so the format is the same.
+	Owners bool `json:"owners,omitempty"`
 }
 
-// file is a file of the configuration directory, named relative to it.
+// file is a file, directory or symbolic link of the configuration directory, named
+// relative to it.
 type file struct {
-	name string
-	mode fs.FileMode
-	data []byte
+	name  string
+	mode  fs.FileMode
+	data  []byte
+	link  string
+	owner *owner // nil if unknown
+}
+
+// unowned is the user and group name of a member that goes to whoever restores it.
+const unowned = "-"
+
+func (f file) header(at time.Time) *tar.Header {
+	h := &tar.Header{Name: f.name, Mode: int64(f.mode.Perm()), Size: int64(len(f.data)), ModTime: at, Uname: unowned, Gname: unowned}
+	for bit, mode := range map[int64]fs.FileMode{0o4000: fs.ModeSetuid, 0o2000: fs.ModeSetgid, 0o1000: fs.ModeSticky} {
+		if f.mode&mode != 0 {
+			h.Mode |= bit
+		}
+	}
+	if o := f.owner; o != nil {
+		h.Uid, h.Uname, h.Gid, h.Gname = o.user.id, o.user.name, o.group.id, o.group.name
+	}
+	if f.mode.IsDir() {
+		h.Typeflag, h.Name = tar.TypeDir, path.Clean(f.name)+"/"
+	} else if f.link != "" {
+		h.Typeflag, h.Linkname = tar.TypeSymlink, f.link
+	}
+	return h
 }
 
 // archive is a backup in memory.
@@ -63,21 +98,22 @@ func (a *archive) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	members := []file{{manifestName, 0o600, head}, {secretsName, 0o600, a.secrets.Encode()}}
+	members := []file{{name: manifestName, mode: 0o600, data: head}, {name: secretsName, mode: 0o600, data: a.secrets.Encode()}}
 	if a.root != nil {
-		members = append(members, file{cibName, 0o600, cib.Print(a.root)})
+		members = append(members, file{name: cibName, mode: 0o600, data: cib.Print(a.root)})
 	}
 	if a.history != nil {
-		members = append(members, file{historyName, 0o600, a.history})
+		members = append(members, file{name: historyName, mode: 0o600, data: a.history})
 	}
 	for _, f := range a.files {
-		members = append(members, file{configPrefix + f.name, f.mode, f.data})
+		f.name = configPrefix + f.name
+		members = append(members, f)
 	}
 	var b bytes.Buffer
 	zw := gzip.NewWriter(&b)
 	tw := tar.NewWriter(zw)
 	for _, f := range members {
-		if err := tw.WriteHeader(&tar.Header{Name: f.name, Mode: int64(f.mode), Size: int64(len(f.data)), ModTime: a.manifest.Time}); err != nil {
+		if err := tw.WriteHeader(f.header(a.manifest.Time)); err != nil {
 			return nil, err
 		}
 		if _, err := tw.Write(f.data); err != nil {
@@ -103,58 +139,112 @@ func decode(r io.Reader, name string) (*archive, error) {
 	return a, nil
 }
 
+// unpack goes through the archive twice. The first time it keeps only the compressed
+// bytes, so that a small file that unpacks to too much is refused without being held.
 func (a *archive) unpack(r io.Reader) error {
+	var packed bytes.Buffer
+	if err := members(io.TeeReader(bounded.Reader(r, "it", maxArchive), &packed), a.takeManifest); err != nil {
+		return err
+	}
+	if a.manifest.Format == 0 {
+		return errors.New("it has no " + manifestName + ", so quorate backup did not write it")
+	}
+	if err := members(&packed, a.take); err != nil {
+		return err
+	}
+	_, err := treeOf(a.files)
+	return err
+}
+
+// members hands each member to take, with a clean name.
+func members(r io.Reader, take func(name string, h *tar.Header, content io.Reader) error) error {
+	damaged := func(err error) error {
+		if errors.Is(err, bounded.ErrTooLarge) {
+			return errTooLarge
+		}
+		return fmt.Errorf("it is damaged or incomplete (%w)", err)
+	}
 	zr, err := gzip.NewReader(r)
 	if err != nil {
 		return err
 	}
-	limited := &io.LimitedReader{R: zr, N: maxArchive}
-	for tr := tar.NewReader(limited); ; {
+	all := bounded.Reader(zr, "it", maxArchive)
+	tr := tar.NewReader(all)
+	for n, left := 0, int64(maxArchive); ; n++ {
 		h, err := tr.Next()
 		if err == io.EOF {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("it is damaged or incomplete (%w)", err)
+			return damaged(err)
 		}
-		if h.Size > limited.N {
-			return fmt.Errorf("it unpacks to more than %d MB", maxArchive>>20)
+		name := strings.TrimPrefix(h.Name, "./")
+		below, config := strings.CutPrefix(name, configPrefix)
+		switch left -= h.Size; { // a sparse member is larger than its place in the archive
+		case left < 0:
+			return errTooLarge
+		case n == maxMembers || len(h.Name)+len(h.Linkname)+len(h.Uname)+len(h.Gname) > 2*maxName:
+			return fmt.Errorf("it has more than %d members, or a name of more than %d bytes", maxMembers, maxName)
+		case !filepath.IsLocal(cmp.Or(below, ".")):
+			return fmt.Errorf("the name %q leads out of its directory", h.Name)
+		case config && h.Size > maxConfigFile || (name == manifestName || name == secretsName) && h.Size > bounded.Config:
+			return fmt.Errorf("%q is larger than quorate backup writes it", h.Name)
 		}
-		data, err := io.ReadAll(tr)
-		if err != nil {
-			return fmt.Errorf("it is damaged or incomplete (%w)", err)
-		}
-		if h.Typeflag != tar.TypeReg {
-			continue
-		}
-		if err := a.take(file{strings.TrimPrefix(h.Name, "./"), fs.FileMode(h.Mode).Perm(), data}); err != nil {
+		if err := take(name, h, tr); errors.Is(err, io.ErrUnexpectedEOF) {
+			return damaged(err)
+		} else if err != nil {
 			return err
 		}
 	}
-	if _, err := io.Copy(io.Discard, limited); err != nil { // the checksum comes last
+	if _, err := io.Copy(io.Discard, bounded.Reader(all, "it", bounded.Config)); err != nil { // the checksum comes last
 		return fmt.Errorf("it is damaged or incomplete (%w)", err)
-	}
-	if a.manifest.Format == 0 {
-		return errors.New("it has no " + manifestName + ", so quorate backup did not write it")
 	}
 	return nil
 }
 
-func (a *archive) take(f file) (err error) {
-	switch name, config := strings.CutPrefix(f.name, configPrefix); {
-	case !filepath.IsLocal(name):
-		return fmt.Errorf("the name %q leads out of its directory", f.name)
-	case config:
-		a.files = append(a.files, file{name, f.mode, f.data})
-	case name == manifestName:
-		if err = json.Unmarshal(f.data, &a.manifest); err == nil && a.manifest.Format > format {
-			err = fmt.Errorf("it has format %d; restore it with Quorate %s or later", a.manifest.Format, a.manifest.Program)
+func (a *archive) takeManifest(name string, h *tar.Header, content io.Reader) error {
+	if name != manifestName || h.Typeflag != tar.TypeReg {
+		return nil
+	}
+	data, err := io.ReadAll(content)
+	if err != nil {
+		return err
+	}
+	if err = json.Unmarshal(data, &a.manifest); err == nil && a.manifest.Format > format {
+		err = fmt.Errorf("it has format %d; restore it with Quorate %s or later", a.manifest.Format, a.manifest.Program)
+	}
+	return err
+}
+
+func (a *archive) take(name string, h *tar.Header, content io.Reader) error {
+	below, config := strings.CutPrefix(name, configPrefix)
+	regular := h.Typeflag == tar.TypeReg
+	f := file{name: path.Clean(below), mode: h.FileInfo().Mode() & modeBits}
+	switch {
+	case regular && name == cibName:
+		return a.readCIB(content, cibName)
+	case regular && (config || name == historyName || name == secretsName):
+		f.data = make([]byte, h.Size)
+		if _, err := io.ReadFull(content, f.data); err != nil {
+			return err
 		}
-	case name == cibName:
-		err = a.readCIB(bytes.NewReader(f.data), cibName)
+	case config && a.manifest.Owners && h.Typeflag == tar.TypeDir:
+		f.mode |= fs.ModeDir
+	case config && a.manifest.Owners && h.Typeflag == tar.TypeSymlink && h.Linkname != "":
+		f.mode, f.link = f.mode|fs.ModeSymlink, h.Linkname
+	default:
+		return nil
+	}
+	var err error
+	switch {
+	case config:
+		if a.manifest.Owners && h.Uname != unowned {
+			f.owner = &owner{account{h.Uid, h.Uname}, account{h.Gid, h.Gname}}
+		}
+		a.files = append(a.files, f)
 	case name == historyName:
 		a.history = f.data
-	case name == secretsName:
+	default:
 		a.secrets, err = secretstore.Decode(f.data)
 	}
 	return err
@@ -187,11 +277,17 @@ func (a *archive) summary() string {
 	if a.history != nil {
 		parts = append(parts, "its history")
 	}
+	files := 0
+	for i, f := range a.files {
+		if !f.mode.IsDir() && (i == 0 || a.files[i-1].name != f.name) { // a link and its copy are one
+			files++
+		}
+	}
 	secrets := 0
 	for _, e := range a.secrets {
 		if e.Value != "" {
 			secrets++
 		}
 	}
-	return strings.Join(append(parts, fmt.Sprintf("%d file(s), %d secret(s)", len(a.files), secrets)), ", ")
+	return strings.Join(append(parts, fmt.Sprintf("%d file(s), %d secret(s)", files, secrets)), ", ")
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 	"github.com/quorate/quorate/pkg/paths"
 	"github.com/quorate/quorate/pkg/version"
@@ -72,7 +72,8 @@ func NewBackup(env *cli.Env) *cobra.Command {
 		Use:   "backup FILE",
 		Short: "save the configuration, its history, keys and secrets in one file",
 		Long: `backup writes what is needed to rebuild the cluster: the CIB and its history, the
-secrets, and the files of /etc/ha.d. It works with or without a running daemon.
+secrets, and the files of /etc/ha.d with their owners and modes. It works with or
+without a running daemon.
 FILE is a tar.gz of mode 600; - is standard output. It contains the cluster key
 and is not encrypted. An existing FILE is replaced only if it is a backup.`,
 		Example: "  quorate backup /root/cluster.tar.gz",
@@ -121,7 +122,7 @@ func replaceable(path string) bool {
 	}
 	defer f.Close()
 	var a archive
-	_ = a.unpack(f) // a damaged backup is one too
+	_ = members(f, a.takeManifest) // a damaged backup is one too
 	return fi.Size() == 0 || a.manifest.Format != 0
 }
 
@@ -130,8 +131,8 @@ func (n *node) collect(ctx context.Context, target string) (*archive, error) {
 		return nil, err
 	}
 	host, _ := os.Hostname()
-	a := &archive{manifest: manifest{Format: format, Node: host, Time: time.Now().UTC().Truncate(time.Second), Program: version.Version}}
-	text, err := os.ReadFile(filepath.Join(n.configDir, "ha.cf"))
+	a := &archive{manifest: manifest{Format: format, Node: host, Time: time.Now().UTC().Truncate(time.Second), Program: version.Version, Owners: true}}
+	text, err := bounded.ReadFile(filepath.Join(n.configDir, "ha.cf"), maxConfigFile)
 	if err != nil {
 		return nil, err
 	}
@@ -170,34 +171,11 @@ func (n *node) configuration(ctx context.Context) (*cib.Element, error) {
 
 func (n *node) readHistory(ctx context.Context) ([]byte, error) {
 	if n.daemon == nil {
-		return os.ReadFile(n.crmFile(historyName))
+		return bounded.ReadFile(n.crmFile(historyName), maxArchive)
 	}
 	r, err := admin.Call(ctx, n.env.RunDir, "", admin.Request{Action: admin.History})
 	if err != nil {
 		return nil, err
 	}
 	return r.History, nil
-}
-
-// configFiles reads the configuration directory, without the backup itself. A link
-// to a file is saved as that file, unless it is a program that a package brings.
-func (n *node) configFiles(target string) (files []file, err error) {
-	dir := os.DirFS(n.configDir)
-	self, _ := os.Stat(target)
-	err = fs.WalkDir(dir, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		switch fi, err := fs.Stat(dir, name); {
-		case err == nil && fi.Mode().IsRegular() && (os.SameFile(fi, self) || d.Type() == fs.ModeSymlink && fi.Mode()&0o111 != 0):
-		case err != nil || !fi.Mode().IsRegular() || fi.Size() > maxConfigFile:
-			n.warn("%s is left out: it is not a regular file of at most %d MB.", filepath.Join(n.configDir, name), maxConfigFile>>20)
-		default:
-			data, err := fs.ReadFile(dir, name)
-			files = append(files, file{name, fi.Mode().Perm(), data})
-			return err
-		}
-		return nil
-	})
-	return files, err
 }

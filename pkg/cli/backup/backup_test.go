@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +17,7 @@ import (
 
 func sample(t testing.TB) []byte {
 	a := archive{manifest: manifest{Format: format}, root: cib.Empty("pacemaker-3.9"), history: []byte("history"),
-		files: []file{{"authkeys", 0o600, []byte("auth 1\n")}, {"ha.cf", 0o644, []byte("crm yes\n")}, {"resource.d/app", 0o755, []byte("#!/bin/sh\n")}}}
+		files: []file{{name: "authkeys", mode: 0o600, data: []byte("auth 1\n")}, {name: "ha.cf", mode: 0o644, data: []byte("crm yes\n")}, {name: "resource.d/app", mode: 0o755, data: []byte("#!/bin/sh\n")}}}
 	b, err := a.encode()
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +40,14 @@ func TestRoundTripWithoutADaemon(t *testing.T) {
 	_, out, errs := offline(dir, NewBackup, nil, "-")
 	got, err := decode(strings.NewReader(out), "again")
 	want, _ := decode(bytes.NewReader(sample(t)), "sample")
-	if err != nil || !reflect.DeepEqual(got.files, want.files) || !cib.Equal(got.root, want.root) || string(got.history) != "history" {
+	if err != nil {
+		t.Fatal(err, errs)
+	}
+	got.files = slices.DeleteFunc(got.files, func(f file) bool { return f.mode.IsDir() })
+	for i := range got.files {
+		got.files[i].owner = nil
+	}
+	if !reflect.DeepEqual(got.files, want.files) || !cib.Equal(got.root, want.root) || string(got.history) != "history" {
 		t.Fatalf("%+v %v %s", got, err, errs)
 	}
 

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/cibcmd"
 	"github.com/quorate/quorate/pkg/cli/source"
@@ -45,7 +43,8 @@ On a new machine, before the first start, it writes /etc/ha.d, the configuration
 its history and the secrets. To rebuild a whole cluster do so on every node, then
 start them. A cluster that is still running keeps its newer configuration.
 
-Existing files and secrets are never overwritten; those that differ are listed.`,
+Existing files and secrets are never overwritten; those that differ are listed.
+A directory that exists is made as private as the saved one.`,
 		Example: "  quorate restore --dry-run /root/cluster.tar.gz",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -209,12 +208,12 @@ func (r *restore) ontoDisk() error {
 		return cli.Exitf(cli.ExitUnsafe, "the configuration was not restored: this node has its own in %s. Start the cluster and repeat the command", r.stateDir)
 	}
 	if len(r.secrets) > 0 {
-		if err := r.put(secretstore.File(r.stateDir), r.secrets.Encode(), 0o600); err != nil {
+		if err := r.put(secretstore.File(r.stateDir), r.secrets.Encode()); err != nil {
 			return err
 		}
 	}
 	if r.history != nil {
-		if err := r.put(r.crmFile(historyName), r.history, 0o600); err != nil {
+		if err := r.put(r.crmFile(historyName), r.history); err != nil {
 			return err
 		}
 	}
@@ -237,7 +236,7 @@ func (r *restore) offerCIB() error {
 		r.say("restore  %s", path)
 		return nil
 	}
-	if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, text) {
+	if _, err := os.Stat(path); err == nil && !holds(path, text) {
 		aside := path + time.Now().UTC().Format(".before-restore-20060102T150405.000")
 		if err := os.Rename(path, aside); err != nil {
 			return err
@@ -247,32 +246,5 @@ func (r *restore) offerCIB() error {
 	if err := os.Remove(path + cib.SigSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return r.put(path, text, 0o600)
-}
-
-func (r *restore) configDirectory() error {
-	for _, f := range r.files {
-		if err := r.put(filepath.Join(r.configDir, f.name), f.data, f.mode); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// put writes a file unless it exists.
-func (r *restore) put(path string, data []byte, mode fs.FileMode) error {
-	old, err := os.ReadFile(path)
-	if err == nil && !bytes.Equal(old, data) {
-		r.say("keep     %s, which differs from the backup (move it away to restore it)", path)
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if r.say("restore  %s", path); r.dryRun {
-		return nil
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	return atomicfile.Durable(path, data, mode)
+	return r.put(path, text)
 }
