@@ -186,7 +186,7 @@ func apacheStop(ctx context.Context, c *request) error {
 		}
 	}
 	// Children that survive a killed parent hold its port.
-	text, _ := os.ReadFile(s.conf.pidFile) // without one there is nobody to look for
+	text, _ := readNamed(s.conf.pidFile) // without one there is nobody to look for
 	if group, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil && group > 1 {
 		s.killGroup(ctx, group)
 	}

@@ -50,32 +50,30 @@ func (c *request) invoke(ctx context.Context, v invocation) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var out, said strings.Builder
 	cmd := exec.CommandContext(ctx, file, v.args[1:]...)
-	cmd.Stdout, cmd.Stderr = &out, &said
 	cmd.Stdin = strings.NewReader(v.input)
 	cmd.Args[0] = cmp.Or(v.as, cmd.Args[0])
 	cmd.Env = v.env
 	cmd.Dir, cmd.WaitDelay = "/", time.Second
-	if err := realtime.Start(cmd); err != nil {
+	out, said, err := realtime.Output(cmd)
+	if cmd.Process == nil {
 		return "", fmt.Errorf("%s: %w", v.args[0], err)
 	}
-	err = cmd.Wait()
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil // something it left in the background has its output open
 	}
 	if err != nil {
-		text := strings.TrimSpace(said.String())
+		text := strings.TrimSpace(said)
 		if text == "" {
-			text = strings.TrimSpace(out.String())
+			text = strings.TrimSpace(out)
 		}
 		text = strings.Join(strings.Fields(text), " ")
 		if text != "" {
 			err = fmt.Errorf("%w: %.300s", err, text)
 		}
-		return out.String(), fmt.Errorf("%s: %w", cmp.Or(v.shown, strings.Join(v.args, " ")), err)
+		return out, fmt.Errorf("%s: %w", cmp.Or(v.shown, strings.Join(v.args, " ")), err)
 	}
-	return out.String(), nil
+	return out, nil
 }
 
 // environ is the environment of a program that is to know the resource.

@@ -2,6 +2,7 @@ package agents
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,25 +21,39 @@ type httpdConf struct {
 // maxIncludes bounds files that include each other.
 const maxIncludes = 500
 
+// maxHTTPDText bounds in bytes a configuration with its includes and variables written
+// out, and maxHTTPDLine one line of it.
+const (
+	maxHTTPDText = 16 << 20
+	maxHTTPDLine = 1 << 20
+)
+
 // readHTTPD reads a configuration with the files it includes; variables come from
 // env. Sections are read whether they apply or not, but for the directives
 // wanted here nobody hides them in one.
 func readHTTPD(file string, env map[string]string) (httpdConf, error) {
 	var c httpdConf
-	n := 0
+	n, held, size := 0, 0, 0
 	var read func(file string) error
 	read = func(file string) error {
 		if n++; n > maxIncludes {
 			return fmt.Errorf("%s: more than %d files are included", file, maxIncludes)
 		}
-		f, err := os.Open(file)
+		text, err := readNamed(file)
 		if err != nil {
 			return err
 		}
-		defer f.Close()
-		sc := bufio.NewScanner(f)
-		sc.Buffer(nil, 1<<20)
-		for sc.Scan() {
+		if held += len(text); held > maxHTTPDText {
+			return fmt.Errorf("%s: with it the configuration has more than %d MiB; look for an Include that multiplies", file, maxHTTPDText>>20)
+		}
+		sc := bufio.NewScanner(bytes.NewReader(text))
+		sc.Buffer(nil, maxHTTPDLine)
+		line := 1
+		for ; sc.Scan(); line++ {
+			long := len(expand(sc.Text(), env))
+			if size += 1 + max(long, len(sc.Bytes())); size > maxHTTPDText || long > maxHTTPDLine {
+				return fmt.Errorf("%s:%d: with includes and variables the line has more than %d MiB, or the configuration more than %d MiB; look for one that multiplies", file, line, maxHTTPDLine>>20, maxHTTPDText>>20)
+			}
 			w := strings.Fields(sc.Text())
 			if len(w) < 2 || strings.HasPrefix(w[0], "#") {
 				continue
@@ -71,7 +86,10 @@ func readHTTPD(file string, env map[string]string) (httpdConf, error) {
 				}
 			}
 		}
-		return sc.Err()
+		if err := sc.Err(); err != nil {
+			return fmt.Errorf("%s:%d: %w", file, line, err)
+		}
+		return nil
 	}
 	c.root = filepath.Dir(file)
 	err := read(file)
@@ -90,13 +108,14 @@ func (c *httpdConf) path(p string) string {
 	return filepath.Join(c.root, p)
 }
 
-// expand replaces ${NAME} by variables that are known; others stay.
+// expand replaces ${NAME} by variables that are known; others stay. It stops
+// once the result is longer than a line may be.
 func expand(s string, env map[string]string) string {
 	var b strings.Builder
 	for {
 		i := strings.Index(s, "${")
 		j := strings.IndexByte(s[max(i, 0):], '}')
-		if i < 0 || j < 0 {
+		if i < 0 || j < 0 || b.Len() > maxHTTPDLine {
 			return b.String() + s
 		}
 		j += i

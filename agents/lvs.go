@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/quorate/quorate/pkg/ipvs"
@@ -61,7 +60,7 @@ func newLVS() *standard {
 func tableOf(c *request) (ipvs.Table, error) {
 	text, from := strings.ReplaceAll(c.str("rules"), ";", "\n"), "rules"
 	if file := c.str("file"); file != "" {
-		b, err := os.ReadFile(file)
+		b, err := readNamed(file)
 		if err != nil {
 			return nil, notInstalled("%v", err)
 		}

@@ -314,7 +314,7 @@ func writeSome(file string) error {
 	if err != nil {
 		return err
 	}
-	b, err := os.ReadFile(file)
+	b, err := readNamed(file)
 	if err == nil && string(b) != text {
 		err = fmt.Errorf("%s holds something else than was written", file)
 	}

@@ -29,7 +29,7 @@ const pidSlack = 2 * time.Second
 // number that was given to another process after the file was written does not
 // count.
 func pidOf(file string) (int, error) {
-	b, err := os.ReadFile(file)
+	b, err := readNamed(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}

@@ -30,7 +30,7 @@ func writeState(file, text string) error {
 
 // readState returns the file's text, "" and false when there is none.
 func readState(file string) (string, bool, error) {
-	b, err := os.ReadFile(file)
+	b, err := readNamed(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", false, nil
 	}

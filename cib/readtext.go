@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -31,12 +32,14 @@ func ReadText(r io.Reader, name string) (string, error) {
 	}
 	// Pieces, since a buffer that grows copies what it has again and again.
 	var pieces [][]byte
-	total := 0
+	total, tags := 0, 0
 	for size := firstPiece; ; size = min(4*size, mostPiece) {
 		piece := make([]byte, min(size, MaxSize+1-total))
 		n, err := io.ReadFull(r, piece)
 		pieces, total = append(pieces, piece[:n]), total+n
-		switch {
+		switch tags += bytes.Count(piece[:n], []byte("<")); {
+		case tags > maxTags:
+			return "", tooManyTags(name)
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 			return joined(pieces, total), nil
 		case err != nil:
@@ -63,7 +66,18 @@ func readFile(f *os.File, size int, name string) (string, error) {
 	if n > MaxSize { // it grew meanwhile
 		return "", fmt.Errorf("%s: %w: at most %d MB are read", name, ErrTooLong, MaxSize>>20)
 	}
+	if strings.Count(b.String(), "<") > maxTags {
+		return "", tooManyTags(name)
+	}
 	return b.String(), nil
+}
+
+// maxTags bounds the tags of a document. An element takes far more memory than its
+// shortest text, so that MaxSize alone would let a small compressed file take gigabytes.
+const maxTags = 4_000_000
+
+func tooManyTags(name string) error {
+	return fmt.Errorf("%s: %w: at most %d tags are read", name, ErrTooLong, maxTags)
 }
 
 func joined(pieces [][]byte, total int) string {

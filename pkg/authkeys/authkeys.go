@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // Sample is where the project keeps a sample of the file.
@@ -26,7 +26,7 @@ var ErrConfig = errors.New("Authentication configuration error.")
 // Load reads the file at path. It must be readable by its owner only. Warnings
 // are about keys which do not protect.
 func Load(path string) (*link.Keys, []diag.Diagnostic, error) {
-	f, err := os.Open(path)
+	f, err := bounded.Open(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil, fmt.Errorf("Cannot open keyfile [%s].  Stop. It does not exist; %s is a sample to start from: %w", path, Sample, err)

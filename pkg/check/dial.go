@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
 	"time"
 
 	"github.com/quorate/quorate/pkg/echo"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // dial connects to the server. The connection fails when ctx ends.
@@ -23,17 +25,32 @@ func (r *run) dial(ctx context.Context) (*conn, error) {
 	if end, ok := ctx.Deadline(); ok {
 		_ = c.SetDeadline(end)
 	}
-	return &conn{c, context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })}, nil
+	out := &conn{Conn: c, stop: context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })}
+	out.allow(maxTalk)
+	return out, nil
 }
 
 // dialer keeps no connection alive: none lives that long.
 var dialer = net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: false}, KeepAlive: -1}
 
-// conn is a connection that ends with its context.
+// maxTalk bounds what one check reads from a connection, and maxPage an HTTP body, which
+// is not kept beyond maxAnswer.
+const (
+	maxTalk = 2 * maxAnswer
+	maxPage = 64 << 20
+)
+
+// conn is a connection that ends with its context, or when too much was read.
 type conn struct {
 	net.Conn
 	stop func() bool
+	in   io.Reader
 }
+
+// allow sets how many bytes may be read from now on.
+func (c *conn) allow(n int64) { c.in = bounded.Reader(c.Conn, "the answer", n) }
+
+func (c *conn) Read(p []byte) (int, error) { return c.in.Read(p) }
 
 // Close closes the connection.
 func (c *conn) Close() error {
@@ -80,5 +97,6 @@ func (r *run) dialTLS(ctx context.Context) (*conn, error) {
 		}
 	}
 	c.Conn = t
+	c.allow(maxTalk)
 	return c, nil
 }

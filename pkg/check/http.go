@@ -109,7 +109,8 @@ func (r *run) fetch(ctx context.Context, target, host string) (location string, 
 	if err != nil {
 		return "", err
 	}
-	defer answer.Body.Close()
+	// The body is not closed, which would read it to its end; the connection is.
+	c.allow(maxPage)
 	code := answer.StatusCode
 	if to := answer.Header.Get("Location"); to != "" && r.Status == "" && slices.Contains([]int{301, 302, 303, 307, 308}, code) {
 		return to, nil

@@ -21,7 +21,7 @@ func askMySQL(ctx context.Context, r *run) error {
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = r.Login, r.Password, r.Database
 	cfg.Net, cfg.Addr, cfg.Logger = "tcp", r.Addr.String(), &mysql.NopLogger{}
-	cfg.AllowNativePasswords = true
+	cfg.AllowNativePasswords, cfg.DialFunc = true, sqlDialer{}.DialContext
 	k, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return err
@@ -36,7 +36,31 @@ func askPostgreSQL(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
+	k.Dialer(sqlDialer{})
 	return row(ctx, k, r.Request)
+}
+
+// sqlDialer gives the database drivers connections on which no more than maxTalk is read.
+type sqlDialer struct{}
+
+func (sqlDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	c, err := dialer.DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	out := &conn{Conn: c, stop: func() bool { return false }} // the drivers watch the context
+	out.allow(maxTalk)
+	return out, nil
+}
+
+func (d sqlDialer) Dial(network, address string) (net.Conn, error) {
+	return d.DialContext(context.Background(), network, address)
+}
+
+func (d sqlDialer) DialTimeout(network, address string, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return d.DialContext(ctx, network, address)
 }
 
 // row wants a row for a query, whatever is in it.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
@@ -25,7 +26,7 @@ type savedEvidence struct {
 // readEvidence returns what the daemon before this one knew of lost nodes, if that still holds.
 func readEvidence(runDir string, deadtime time.Duration) *fencing.History {
 	var s savedEvidence
-	b, err := os.ReadFile(filepath.Join(runDir, evidenceFile))
+	b, err := bounded.ReadFile(filepath.Join(runDir, evidenceFile), bounded.State)
 	if err != nil || json.Unmarshal(b, &s) != nil || s.Machine != machineID() || !nodecore.EvidenceLasts(time.Duration(ccm.Boottime()-s.At), deadtime) {
 		return nil
 	}

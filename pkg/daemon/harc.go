@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // harc calls the handlers of rc.d, one after another, as Heartbeat's program of
@@ -51,8 +53,8 @@ func (h *harc) call(name string, fields []string) {
 		return
 	}
 	h.log.Info(fmt.Sprintf("Running %s %s", file, name))
-	text, err := os.ReadFile(file)
-	if err != nil {
+	text, err := bounded.ReadFile(file, bounded.Config)
+	if err != nil && !errors.Is(err, bounded.ErrTooLarge) { // a large program is none of Heartbeat's scripts
 		h.log.Error(err.Error())
 		return
 	}

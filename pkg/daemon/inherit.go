@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
@@ -72,7 +73,7 @@ func (g guarding) inheritance(runDir string, again handover, log *slog.Logger) (
 		_ = os.Remove(file) // it is written anew within a second
 		return in, nil
 	}
-	b, err := os.ReadFile(file)
+	b, err := bounded.ReadFile(file, bounded.State)
 	if err == nil {
 		err = json.Unmarshal(b, &s)
 	}

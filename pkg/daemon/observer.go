@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -203,7 +203,7 @@ func (o *observer) answer(from, what, argument string, reply func(*client.Respon
 func (o *observer) inspect(ctx context.Context) *client.Response {
 	opts := o.d.opts
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", "doctor", "--for-member", "--config-dir", opts.ConfigDir, "--state-dir", opts.StateDir)
-	var out bytes.Buffer
+	out := bounded.Buffer{Limit: bounded.Config}
 	cmd.Env, cmd.Stdout, cmd.WaitDelay = append(os.Environ(), "HA_RUNDIR="+opts.RunDir), &out, time.Second
 	if err := realtime.Run(cmd); err != nil {
 		return refusal(fmt.Errorf("its checks did not finish: %w", err))

@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -53,7 +54,7 @@ const (
 // for XPath compares numbers as floats.
 func nodeID(stateDir string) (string, error) {
 	path := filepath.Join(stateDir, "hb_uuid")
-	b, err := os.ReadFile(path)
+	b, err := bounded.ReadFile(path, bounded.Config)
 	if os.IsNotExist(err) {
 		b = make([]byte, 16)
 		rand.Read(b[9:])

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/v1"
 )
 
@@ -47,9 +48,9 @@ func newReloader(o Options, s *settings, log *slog.Logger) *reloader {
 		keys: s.keys, conf: s.conf, asked: make(chan func(string, bool, error))}
 	r.plan.Store(s.plan)
 	warnOfPlan(&o, s.plan, r.log)
-	r.hacf, _ = os.ReadFile(filepath.Join(o.ConfigDir, "ha.cf"))
+	r.hacf, _ = bounded.ReadFile(filepath.Join(o.ConfigDir, "ha.cf"), bounded.Config)
 	if r.v1 = s.plan != nil; r.v1 {
-		r.lines, _ = os.ReadFile(filepath.Join(o.ConfigDir, "haresources"))
+		r.lines, _ = bounded.ReadFile(filepath.Join(o.ConfigDir, "haresources"), bounded.Config)
 	}
 	return r
 }
@@ -110,7 +111,7 @@ func (r *reloader) reload() (text string, changed bool, err error) {
 // must be in order.
 func (r *reloader) compareConf() (text string, changed bool, err error) {
 	path := filepath.Join(r.opts.ConfigDir, "ha.cf")
-	now, err := os.ReadFile(path)
+	now, err := bounded.ReadFile(path, bounded.Config)
 	switch {
 	case err != nil:
 		return fmt.Sprintf("%v: the daemon goes on with what it read at its start", err), false, nil
@@ -136,7 +137,7 @@ func (r *reloader) load() (*v1.Plan, error) {
 
 // replan takes a changed haresources, which must be in order.
 func (r *reloader) replan() (text string, changed bool, err error) {
-	lines, err := os.ReadFile(filepath.Join(r.opts.ConfigDir, "haresources"))
+	lines, err := bounded.ReadFile(filepath.Join(r.opts.ConfigDir, "haresources"), bounded.Config)
 	if err != nil {
 		return "", false, err
 	}
@@ -152,7 +153,7 @@ func (r *reloader) replan() (text string, changed bool, err error) {
 
 // newLines reports whether haresources is another one.
 func (r *reloader) newLines() bool {
-	now, err := os.ReadFile(filepath.Join(r.opts.ConfigDir, "haresources"))
+	now, err := bounded.ReadFile(filepath.Join(r.opts.ConfigDir, "haresources"), bounded.Config)
 	return r.v1 && err == nil && !bytes.Equal(now, r.lines)
 }
 

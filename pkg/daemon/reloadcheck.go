@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/v1"
 )
@@ -123,7 +124,7 @@ func ownAddress(address string) bool {
 
 // lineOf returns the last line of a file with a directive, or 0.
 func lineOf(file, directive string) (line int) {
-	text, _ := os.ReadFile(file)
+	text, _ := bounded.ReadFile(file, bounded.Config)
 	for i, l := range strings.Split(string(text), "\n") {
 		if words := strings.Fields(l); len(words) > 0 && words[0] == directive {
 			line = i + 1

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/accounts"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // NewRemoteCommand returns "quorate remote".
@@ -64,6 +65,9 @@ func usable(err error) error {
 	return nil
 }
 
+// maxPassword is in bytes.
+const maxPassword = 64 << 10
+
 // readPassword reads a line, without showing it on a terminal.
 func readPassword(env *cli.Env) (string, error) {
 	var line string
@@ -75,7 +79,7 @@ func readPassword(env *cli.Env) (string, error) {
 			return "", cli.Exitf(cli.ExitNoInput, "remote: %w", err)
 		}
 		line = string(b)
-	} else if s, err := bufio.NewReader(env.Stdin).ReadString('\n'); err != nil && err != io.EOF {
+	} else if s, err := bufio.NewReader(bounded.Reader(env.Stdin, "the password", maxPassword)).ReadString('\n'); err != nil && err != io.EOF {
 		return "", cli.Exitf(cli.ExitNoInput, "remote: %w", err)
 	} else {
 		line = strings.TrimRight(s, "\r\n")

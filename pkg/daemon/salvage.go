@@ -7,12 +7,15 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/boltfile"
 	"github.com/quorate/quorate/pkg/history"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
@@ -32,7 +35,7 @@ func salvage(stateDir string, log *slog.Logger) {
 		setAside(filepath.Join(crm, "history.db"), err, "this node begins a new history of the configuration", log)
 	}
 	id := filepath.Join(stateDir, "hb_uuid")
-	if b, err := os.ReadFile(id); err == nil && len(b) != 16 {
+	if b, err := bounded.ReadFile(id, bounded.Config); err == nil && len(b) != 16 {
 		setAside(id, fmt.Errorf("the file is damaged (it has %d bytes, not 16)", len(b)), "this node gets a new id", log)
 	}
 }
@@ -51,12 +54,27 @@ func offerCopy(path string, log *slog.Logger) {
 
 // setAside renames a damaged file and says what follows from that.
 func setAside(path string, damage error, then string, log *slog.Logger) {
+	pruneCopies(path, "damaged")
 	kept := unusedName(path, "damaged")
 	if err := os.Rename(path, kept); err != nil {
 		log.Error(fmt.Sprintf("%s: %v, and it cannot be set aside: %v", path, damage, err))
 		return
 	}
 	log.Error(fmt.Sprintf("%s: %v; it is kept as %s, and %s", path, damage, kept, then))
+}
+
+// maxCopies is how many copies of one file with one label are kept.
+const maxCopies = 10
+
+// pruneCopies makes room for another PATH.LABEL-TIME. The oldest stays: after a series of
+// bad starts it is the one that still holds what was there before them.
+func pruneCopies(path, label string) {
+	dir, prefix := filepath.Dir(path), filepath.Base(path)+"."+label+"-"
+	entries, _ := os.ReadDir(dir) // sorted by name, and so by time
+	copies := slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return !strings.HasPrefix(e.Name(), prefix) })
+	for i := 1; i <= len(copies)+1-maxCopies; i++ {
+		_ = os.Remove(filepath.Join(dir, copies[i].Name()))
+	}
 }
 
 // unusedName returns PATH.LABEL-TIME, with a number if that exists.
@@ -82,6 +100,7 @@ func keepPredecessor(path string, next *cib.Element, log *slog.Logger) error {
 		hasResources(next) && cib.VersionOf(old).Compare(cib.VersionOf(next)) < 0) {
 		return nil
 	}
+	pruneCopies(path, "kept")
 	kept := unusedName(path, "kept")
 	if err := os.Link(path, kept); err != nil {
 		return err

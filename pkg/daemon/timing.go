@@ -3,7 +3,6 @@ package daemon
 import (
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"text/tabwriter"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // NewTimingCommand returns "quorate timing".
@@ -53,7 +53,7 @@ resources, and when another node takes over. Values that cannot work are refused
 // It prints the file's warnings, which otherwise only a starting daemon logs.
 func timingOf(dir string, warnings io.Writer) (agree.Timing, error) {
 	file := filepath.Join(dir, "ha.cf")
-	f, err := os.Open(file)
+	f, err := bounded.Open(file)
 	if err != nil {
 		return agree.Timing{}, hacf.OpenError("config", file, hacf.Sample, err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/member"
 	v1 "github.com/quorate/quorate/pkg/v1"
 )
@@ -44,7 +45,7 @@ func loadPlan(conf *hacf.Config, dir string) (*v1.Plan, error) {
 		return nil, nil
 	}
 	path := filepath.Join(dir, "haresources")
-	f, err := os.Open(path)
+	f, err := bounded.Open(path)
 	if err != nil {
 		return nil, hacf.OpenError("resources", path, haresources.Sample, err)
 	}
@@ -96,7 +97,7 @@ func v1Devices(conf *hacf.Config) (out []v1.Device, err error) {
 // stonithFile reads the parameters of a device: the words of the first line that is no
 // comment.
 func stonithFile(path string) ([]string, error) {
-	b, err := os.ReadFile(path)
+	b, err := bounded.ReadFile(path, bounded.Config)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/halog"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/ldirectord"
@@ -233,7 +234,7 @@ func (c *control) status() error {
 	switch {
 	case pid > 0:
 		fmt.Fprintf(c.env.Stderr, "ldirectord for %s is running with pid: %d\n", c.path, pid)
-		if b, err := os.ReadFile(c.file("status")); err == nil {
+		if b, err := bounded.ReadFile(c.file("status"), bounded.State); err == nil {
 			_, _ = c.env.Stdout.Write(b)
 		}
 		return nil

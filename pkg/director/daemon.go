@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/check"
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/ldirectord"
@@ -249,7 +250,7 @@ func (d *Daemon) carry(ctx context.Context) {
 		d.Log(l)
 	}
 	for _, l := range r.Monitor {
-		if err := appendFile(l.File, l.Text); err != nil {
+		if err := bounded.AppendLog(l.File, []byte(l.Text)); err != nil {
 			d.Log(fmt.Sprintf("monitorfile: %v", err))
 		}
 	}

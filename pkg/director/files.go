@@ -2,7 +2,6 @@ package director
 
 import (
 	"context"
-	"errors"
 	"net"
 	"os"
 	"os/exec"
@@ -19,16 +18,6 @@ func command(ctx context.Context, words []string) *exec.Cmd {
 	c := exec.CommandContext(ctx, words[0], words[1:]...)
 	c.Dir, c.WaitDelay = "/", time.Second
 	return c
-}
-
-// appendFile adds text to a file, which may be moved away at any time.
-func appendFile(file, text string) error {
-	f, err := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(text)
-	return errors.Join(err, f.Close())
 }
 
 // maintained returns the names of the files in a directory, and the addresses of those

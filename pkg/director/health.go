@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/ldirectord"
 )
 
@@ -54,7 +55,7 @@ type memory struct {
 // readMemory reads a file that writeMemory wrote; none is no error. Health that is too
 // old is left out.
 func readMemory(file string, now time.Time) (m memory, err error) {
-	b, err := os.ReadFile(file)
+	b, err := bounded.ReadFile(file, bounded.State)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil
 	}

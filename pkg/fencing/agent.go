@@ -1,7 +1,6 @@
 package fencing
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -49,7 +49,7 @@ func plugins(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, path, "-L")
-	var list bytes.Buffer
+	var list bounded.Buffer
 	cmd.Stdout, cmd.WaitDelay = &list, time.Second
 	_ = realtime.Run(cmd) // what it told before it failed is there
 	return strings.Fields(list.String())

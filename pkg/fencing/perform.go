@@ -14,6 +14,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/realtime"
 	"github.com/quorate/quorate/pkg/secrets"
 )
@@ -142,17 +143,6 @@ func describe(ctx context.Context, agent string) abilities {
 	return can
 }
 
-// maxSaid bounds what is kept of what an agent prints, in bytes.
-const maxSaid = 1 << 20
-
-// bounded keeps the beginning of what is written to it.
-type bounded struct{ strings.Builder }
-
-func (b *bounded) Write(p []byte) (int, error) {
-	b.Builder.Write(p[:min(len(p), maxSaid-b.Len())])
-	return len(p), nil
-}
-
 // secret reports whether a parameter is a password or the like, by its name.
 func secret(name string) bool {
 	name = strings.ToLower(name)
@@ -188,7 +178,7 @@ func Ask(ctx context.Context, agent, action string, params map[string]string) (s
 	if err != nil {
 		return "", err
 	}
-	var out, errs bounded
+	var out, errs bounded.Buffer
 	cmd := exec.CommandContext(ctx, call.Path, call.Args...)
 	cmd.Env = append(os.Environ(), call.Env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -20,7 +21,7 @@ func PluginParameters(ctx context.Context, typ string) ([]string, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	var out strings.Builder
+	var out bounded.Buffer
 	cmd := exec.CommandContext(ctx, path, "-t", typ, "-n")
 	cmd.Stdout = &out
 	if err := realtime.Run(cmd); err != nil {

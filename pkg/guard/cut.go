@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // cutName is the file in the run directory that tells the next daemon what was
@@ -62,7 +63,7 @@ func noteCuts(runDir string, cuts []Cut, log *slog.Logger) {
 // TakeCuts returns what guards have cut short since it was last asked.
 func TakeCuts(runDir string) (out []Cut) {
 	path := filepath.Join(runDir, cutName)
-	b, err := os.ReadFile(path)
+	b, err := bounded.ReadFile(path, bounded.State)
 	if err != nil {
 		return nil
 	}

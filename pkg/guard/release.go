@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -82,7 +83,7 @@ func (p *process) instructions() Instructions {
 		return p.told
 	}
 	var in Instructions
-	if b, err := os.ReadFile(file); err != nil || json.Unmarshal(b, &in) != nil {
+	if b, err := bounded.ReadFile(file, bounded.State); err != nil || json.Unmarshal(b, &in) != nil {
 		return Instructions{}
 	}
 	if time.Since(info.ModTime()) > time.Second { // or the next version could have the same date
@@ -175,7 +176,7 @@ func (p *process) follow(plan *exclusion.Plan, in Instructions, leaseEnd time.Ti
 	began, cfg := time.Now(), p.executor(in)
 	// Some agents read the configuration even to stop, and no daemon would answer them.
 	scratch := filepath.Join(p.runDir, "guard.cib")
-	if b, err := os.ReadFile(in.CIB); err == nil && os.WriteFile(scratch, b, 0o600) == nil {
+	if b, err := bounded.ReadFile(in.CIB, bounded.State); err == nil && os.WriteFile(scratch, b, 0o600) == nil {
 		defer os.Remove(scratch)
 		cfg.ExtraEnv = append(slices.Clone(cfg.ExtraEnv), "CIB_file="+scratch)
 	}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/realtime"
 )
@@ -87,7 +88,7 @@ type Guard struct {
 
 // lockHolder returns the guard whose lock file it is, 0 if unknown.
 func lockHolder(runDir string) (pid int) {
-	b, _ := os.ReadFile(filepath.Join(runDir, lockName))
+	b, _ := bounded.ReadFile(filepath.Join(runDir, lockName), bounded.State)
 	if json.Unmarshal([]byte(strings.TrimSpace(string(b))), &pid) != nil || pid <= 1 {
 		return 0
 	}
@@ -380,7 +381,7 @@ func (g *Guard) Instruct(in Instructions) error {
 		return err
 	}
 	path := filepath.Join(g.opts.RunDir, keepName)
-	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, b) {
+	if old, err := bounded.ReadFile(path, bounded.State); err == nil && bytes.Equal(old, b) {
 		return nil
 	}
 	if err := os.WriteFile(path+".new", b, 0o600); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // Sample is where the project keeps the sample that a missing file is answered
@@ -69,7 +70,7 @@ func Load(path, self string, opts Options) (*Config, []Diagnostic, error) {
 	if m == nil {
 		m = ThisMachine()
 	}
-	f, err := os.Open(path)
+	f, err := bounded.Open(path)
 	if err != nil {
 		return nil, nil, OpenError("config", path, Sample, err)
 	}
@@ -183,7 +184,7 @@ func reason(err error) error {
 
 // checkHaresources looks whether the other file fits the value of crm.
 func (c *Config) checkHaresources(path string) []Diagnostic {
-	f, err := os.Open(path)
+	f, err := bounded.Open(path)
 	if c.CRM.Enabled() {
 		if err != nil {
 			return nil

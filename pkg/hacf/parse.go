@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // maxSize bounds the file: a sane one has a few kilobytes.
@@ -30,6 +31,10 @@ func parse(r io.Reader, file string, port int) (*Config, []Diagnostic, error) {
 	p := newParser(file, port)
 	for i, l := range diag.Lines(string(text)) {
 		p.line = i + 1
+		if len(p.diags) > bounded.Remarks {
+			p.diags = append(p.diags, diag.New(file, p.line, Error, "check that it is the right file", fmt.Sprintf("More than %d errors and warnings; the rest is not read", bounded.Remarks)))
+			break
+		}
 		p.oneLine(l)
 	}
 	p.line = 0

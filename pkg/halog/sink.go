@@ -8,6 +8,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // maxWaiting is how many lines wait for a sink.
@@ -132,16 +134,11 @@ func (s *Sink) Close(within time.Duration) {
 // it may be moved away or removed at any time. format makes the line.
 func NewFile(path string, format func(*Record) string, say func(level, text string)) *Sink {
 	return newSink(path, func(batch []Record) error {
-		f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-		if err != nil {
-			return err
-		}
 		var b []byte
 		for i := range batch {
 			b = append(b, format(&batch[i])...)
 		}
-		_, err = f.Write(b)
-		return errors.Join(err, f.Close())
+		return bounded.AppendLog(path, b)
 	}, say)
 }
 

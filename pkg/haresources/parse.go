@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // maxSize bounds the file.
@@ -69,6 +70,10 @@ func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 	for _, l := range lines {
 		fail := func(s diag.Severity, remedy, format string, a ...any) {
 			ds = append(ds, diag.New(file, l.line, s, remedy, fmt.Sprintf(format, a...)))
+		}
+		if len(ds) > bounded.Remarks {
+			fail(diag.Error, "check that it is the right file", "More than %d errors and warnings; the rest is not read", bounded.Remarks)
+			break
 		}
 		words := strings.Fields(l.text)
 		if l.open && len(words) > 0 {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // Lookup returns the addresses of a host.
@@ -46,7 +47,7 @@ func Find(name string) (string, error) {
 
 // Load reads a file. The error is that of reading, or the refusal of its text.
 func Load(ctx context.Context, path string) (*Config, []diag.Diagnostic, error) {
-	b, err := os.ReadFile(path)
+	b, err := bounded.ReadArgument(path, bounded.Config)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // value is a value with its line.
@@ -27,6 +28,8 @@ type section struct {
 
 // parser collects sections and remarks.
 type parser struct {
+	// reals counts the real servers of all services, with ranges written out.
+	reals int
 	file    string
 	lookup  Lookup
 	remarks []diag.Diagnostic
@@ -43,8 +46,16 @@ func Parse(file, text string, lookup Lookup) (*Config, []diag.Diagnostic) {
 	head := &section{values: map[string]value{}}
 	var virtuals []*section
 	at := head
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
-		n := i + 1
+	n := 0
+	for line := range strings.SplitSeq(strings.TrimPrefix(text, "\ufeff"), "\n") {
+		if n++; len(p.remarks) > bounded.Remarks {
+			p.say(n, diag.Error, "check that it is the right file", "more than %d errors and warnings; the rest is not read", bounded.Remarks)
+			return nil, p.remarks
+		}
+		if len(virtuals) > maxVirtuals {
+			p.say(at.line, diag.Error, "divide them among several files", "there are more than %d virtual services", maxVirtuals)
+			return nil, p.remarks
+		}
 		indent := len(line) - len(strings.TrimLeft(line, " \t"))
 		deep := indent >= 4 || strings.HasPrefix(line, "\t")
 		line = strings.TrimSpace(line)

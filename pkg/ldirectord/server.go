@@ -26,6 +26,12 @@ var (
 // maxRange bounds a range of addresses.
 const maxRange = 4096
 
+// maxServers and maxVirtuals bound a whole file, in which each line may be such a range.
+const (
+	maxServers  = 50_000
+	maxVirtuals = 10_000
+)
+
 // servers reads a line of real or fallback: the servers of a range are many.
 func (p *parser) servers(line value, v *Virtual, check plan) []Real {
 	bad := func(remedy, format string, args ...any) []Real {
@@ -114,6 +120,11 @@ func (p *parser) servers(line value, v *Virtual, check plan) []Real {
 	}
 	var out []Real
 	for a := first.Addr(); ; a = a.Next() {
+		if p.reals++; p.reals == maxServers+1 {
+			return bad("divide them among several files", "there are more than %d real servers", maxServers)
+		} else if p.reals > maxServers {
+			return nil
+		}
 		r := tmpl
 		r.Addr, r.Host = netip.AddrPortFrom(a, first.Port()), a.String()
 		if !many {

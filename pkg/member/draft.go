@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // Draft is a configuration that an administrator has written by force on a node
@@ -87,7 +87,7 @@ func (d *Draft) Save(path string) error {
 
 // LoadDraft reads what Save wrote; nil when there is none.
 func LoadDraft(path string) (*Draft, error) {
-	b, err := os.ReadFile(path)
+	b, err := bounded.ReadFile(path, bounded.State)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // auth is who may do what: the file auth.cf.
@@ -24,7 +25,7 @@ var open = []string{"list", "servertime", "version"}
 // readAuth reads the file; without one everybody may look, and nobody change anything.
 func readAuth(file string, types []string) (*auth, error) {
 	a := &auth{trusted: slices.Contains(types, "trustlocal"), commands: map[string][]string{}}
-	b, err := os.ReadFile(file)
+	b, err := bounded.ReadFile(file, bounded.Config)
 	if errors.Is(err, fs.ErrNotExist) {
 		for _, c := range open {
 			a.commands[c] = []string{"all"}

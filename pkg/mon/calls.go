@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
@@ -33,7 +34,7 @@ func (d *Daemon) calls(script string, err error) {
 // moved lists what a script calls by a path where nothing is, each with the place of the
 // program of that name in bin. What is not a script calls nothing.
 func moved(script, bin string) (out [][2]string) {
-	b, err := os.ReadFile(script)
+	b, err := bounded.ReadFile(script, bounded.Config)
 	if err != nil || !strings.HasPrefix(string(b), "#!") {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package mon
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/moncf"
 	"github.com/quorate/quorate/pkg/realtime"
 )
@@ -103,13 +103,17 @@ func (c chains) wait() {
 	}
 }
 
+// maxOutput is how many bytes of a program's output are kept. Alerts get them in a
+// variable, for which Linux allows 128 KiB.
+const maxOutput = 64 << 10
+
 // execute runs a program to its end.
 func execute(ctx context.Context, file string, run Run) (code int, output string, err error) {
 	c := exec.CommandContext(ctx, file, run.Args...)
 	c.Env = append(os.Environ(), run.Env...)
 	c.Dir, c.WaitDelay = "/", time.Second
 	c.Stdin = strings.NewReader(run.Input)
-	var out bytes.Buffer
+	out := bounded.Buffer{Limit: maxOutput}
 	c.Stdout, c.Stderr = &out, &out
 	err = realtime.Run(c)
 	var ended *exec.ExitError
@@ -126,10 +130,5 @@ func execute(ctx context.Context, file string, run Run) (code int, output string
 
 // appendLines adds lines to a file.
 func appendLines(file string, lines []string) error {
-	f, err := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(strings.Join(lines, "\n") + "\n")
-	return errors.Join(err, f.Close())
+	return bounded.AppendLog(file, []byte(strings.Join(lines, "\n")+"\n"))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // client is a connection to a server.
@@ -55,8 +56,8 @@ func (c *client) ask(line string) ([]string, error) {
 		return nil, err
 	}
 	var out []string
-	for {
-		l, err := c.in.ReadString('\n')
+	for in := bufio.NewReader(bounded.Reader(c.in, "the answer", bounded.Config)); ; {
+		l, err := in.ReadString('\n')
 		if err != nil {
 			return out, fmt.Errorf("%s: the answer is cut off: %w", line, err)
 		}

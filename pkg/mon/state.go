@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/moncf"
 )
 
@@ -86,7 +87,7 @@ func (m *Machine) restore(st *State) {
 // readState reads the file of the last run. Of another run of the machine only what is
 // disabled counts.
 func readState(file, boot string) (*State, error) {
-	b, err := os.ReadFile(file)
+	b, err := bounded.ReadFile(file, bounded.State)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

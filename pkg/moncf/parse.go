@@ -1,14 +1,15 @@
 package moncf
 
 import (
+	"bytes"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
@@ -52,7 +53,7 @@ var (
 
 // Load reads a file. The error is that of reading, or the refusal of its text.
 func Load(file string) (*Config, []diag.Diagnostic, error) {
-	b, err := os.ReadFile(file)
+	b, err := bounded.ReadArgument(file, bounded.Config)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -68,11 +69,16 @@ func Parse(file, text string) (*Config, []diag.Diagnostic) {
 	lines := strings.Split(text, "\n")
 	for i := 0; i < len(lines); i++ {
 		p.line = i + 1
-		line := strings.TrimSpace(lines[i])
-		for strings.HasSuffix(line, `\`) && i+1 < len(lines) && !strings.HasPrefix(line, "#") {
-			i++
-			line = strings.TrimSpace(line[:len(line)-1]) + " " + strings.TrimSpace(lines[i])
+		if len(p.remarks) > bounded.Remarks {
+			p.bad("check that it is the right file", "more than %d errors and warnings; the rest is not read", bounded.Remarks)
+			return nil, p.remarks
 		}
+		joined := []byte(strings.TrimSpace(lines[i]))
+		for bytes.HasSuffix(joined, []byte(`\`)) && i+1 < len(lines) && joined[0] != '#' {
+			i++
+			joined = append(bytes.TrimSpace(joined[:len(joined)-1]), " "+strings.TrimSpace(lines[i])...)
+		}
+		line := string(joined)
 		if line == "" {
 			p.group, p.blank = "", true
 			continue

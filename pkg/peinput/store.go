@@ -16,6 +16,7 @@ import (
 	"github.com/dsnet/compress/bzip2"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // Series is one of the three series of inputs.
@@ -29,7 +30,7 @@ const (
 )
 
 // limits are the defaults of the options SERIES-series-max.
-var limits = map[Series]int{Input: 4000, Warn: 5000, Error: -1}
+var limits = map[Series]int{Input: 4000, Warn: 5000, Error: 5000}
 
 // Limit returns how many inputs of a series a document wants to be kept: the
 // cluster option pe-input-series-max, pe-warn-series-max or
@@ -98,7 +99,7 @@ func (s *Store) last(series Series) string { return filepath.Join(s.dir, string(
 // next is the number of the next input. Where the counter is lost it follows
 // the highest one that exists, so that nothing is overwritten early.
 func (s *Store) next(series Series) int {
-	data, err := os.ReadFile(s.last(series))
+	data, err := bounded.ReadFile(s.last(series), bounded.Config)
 	if err == nil {
 		if n, err := strconv.Atoi(strings.TrimSpace(string(data))); err == nil && n >= 0 {
 			return n

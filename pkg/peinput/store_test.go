@@ -78,7 +78,7 @@ func TestSeriesWrapsAndIsLimitedByTheDocument(t *testing.T) {
 	s := NewStore(dir)
 	root := document(t, `<nvpair id="o2" name="pe-warn-series-max" value="3"/><nvpair id="o3" name="pe-input-series-max" value="7"/><nvpair id="o4" name="pe-error-series-max" value="0"/>`)
 	unset := document(t, "")
-	if Limit(root, Input) != 7 || Limit(root, Warn) != 3 || Limit(root, Error) != 0 || Limit(unset, Input) != 4000 || Limit(unset, Warn) != 5000 || Limit(unset, Error) != -1 {
+	if Limit(root, Input) != 7 || Limit(root, Warn) != 3 || Limit(root, Error) != 0 || Limit(unset, Input) != 4000 || Limit(unset, Warn) != 5000 || Limit(unset, Error) != 5000 {
 		t.Error("limits are not those of the options and their defaults")
 	}
 	var names []string

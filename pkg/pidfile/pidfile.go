@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -28,7 +29,7 @@ var ErrHeld = errors.New("another one runs already")
 // Holder returns the process that keeps the file, 0 for none. Stale tells of a file
 // whose process has ended without removing its number.
 func Holder(file string) (pid int, stale bool) {
-	f, err := os.Open(file)
+	f, err := bounded.Open(file)
 	if err != nil {
 		return 0, false
 	}

@@ -1,7 +1,6 @@
 package realtime
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // spawner is the thread that starts programs: a program inherits the class of
@@ -64,9 +65,20 @@ func Run(c *exec.Cmd) error {
 	return c.Wait()
 }
 
-// CombinedOutput is c.CombinedOutput, like [Start].
+// Output runs a program, like [Start], and returns the first MiB of each of its outputs.
+// A longer standard output is an error, because the caller is going to parse it.
+func Output(c *exec.Cmd) (stdout, stderr string, err error) {
+	var out, said bounded.Buffer
+	c.Stdout, c.Stderr = &out, &said
+	if err = Run(c); out.Cut && (err == nil || errors.Is(err, exec.ErrWaitDelay)) {
+		err = fmt.Errorf("its output is %w: at most 1 MiB is read", bounded.ErrTooLarge)
+	}
+	return out.String(), said.String(), err
+}
+
+// CombinedOutput is c.CombinedOutput, like [Start]. It keeps the first MiB.
 func CombinedOutput(c *exec.Cmd) ([]byte, error) {
-	var b bytes.Buffer
+	var b bounded.Buffer
 	c.Stdout, c.Stderr = &b, &b
 	err := Run(c)
 	return b.Bytes(), err

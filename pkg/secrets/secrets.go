@@ -7,11 +7,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
 
@@ -56,7 +56,7 @@ func Resolve(resource string, params map[string]string) (map[string]string, erro
 }
 
 func fromPacemaker(resource, name string) string {
-	b, _ := os.ReadFile(filepath.Join(pacemakerDir, filepath.Base(filepath.Clean("/"+resource)), filepath.Base(name)))
+	b, _ := bounded.ReadFile(filepath.Join(pacemakerDir, filepath.Base(filepath.Clean("/"+resource)), filepath.Base(name)), bounded.Config)
 	line, _, _ := strings.Cut(string(b), "\n")
 	return strings.TrimRight(line, " \t\r")
 }

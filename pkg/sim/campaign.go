@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // Plan is a series of random runs: one simulated hour a seed.
@@ -84,7 +86,7 @@ type CampaignTotal struct {
 // LoadCampaign reads the state of a campaign; a file that is not there begins one.
 func LoadCampaign(file string) (*Campaign, error) {
 	c := &Campaign{Sizes: map[int]*CampaignTotal{}}
-	b, err := os.ReadFile(file)
+	b, err := bounded.ReadArgument(file, bounded.State)
 	if errors.Is(err, fs.ErrNotExist) || file == "" {
 		return c, nil
 	}

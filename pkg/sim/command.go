@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // flags are those of the command.
@@ -193,7 +194,7 @@ func (f *flags) plan() (Plan, error) {
 	if f.cib == "" {
 		return p, nil
 	}
-	b, err := os.ReadFile(f.cib)
+	b, err := bounded.ReadArgument(f.cib, 16<<20)
 	if err != nil {
 		return p, err
 	}

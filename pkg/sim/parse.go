@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // ErrScenario indicates a scenario file that cannot be used.
@@ -20,7 +20,7 @@ var ErrScenario = errors.New("scenario")
 
 // Load reads a scenario file; the path of its CIB is relative to it.
 func Load(file string) (*Scenario, error) {
-	b, err := os.ReadFile(file)
+	b, err := bounded.ReadArgument(file, bounded.Config)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrScenario, err)
 	}
@@ -28,7 +28,7 @@ func Load(file string) (*Scenario, error) {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(file), path)
 		}
-		return os.ReadFile(path)
+		return bounded.ReadFile(path, cib.MaxSize)
 	})
 }
 

@@ -21,7 +21,9 @@ import (
 	"github.com/quorate/quorate/pkg/h2c"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/realtime"
 )
 
 type options struct {
@@ -180,7 +182,7 @@ func ownScriptIn(dirs []string) func(string) bool {
 	return func(name string) bool {
 		for _, d := range dirs {
 			if executableIn([]string{d})(name) {
-				text, err := os.ReadFile(filepath.Join(d, name))
+				text, err := bounded.ReadFile(filepath.Join(d, name), bounded.Config)
 				return err != nil || !strings.Contains(string(text), "hto-mapfuncs")
 			}
 		}
@@ -214,10 +216,10 @@ func stonithParams(typ string) []string {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, path, "-t", typ, "-n").Output()
+	out, _, err := realtime.Output(exec.CommandContext(ctx, path, "-t", typ, "-n"))
 	if err != nil {
 		return nil
 	}
-	line, _, _ := strings.Cut(string(out), "\n")
+	line, _, _ := strings.Cut(out, "\n")
 	return strings.Fields(line)
 }

@@ -144,7 +144,9 @@ func (t *tool) restore(ctx context.Context) int {
 			return complain(t.Stderr, err)
 		case c == nil:
 		case c.IsChange():
-			changes = append(changes, c.Change)
+			if changes = append(changes, c.Change); len(changes) == maxBatch {
+				flush()
+			}
 		default:
 			flush()
 			if rc := t.run(ctx, c); rc != cli.ExitOK {
@@ -153,11 +155,16 @@ func (t *tool) restore(ctx context.Context) int {
 		}
 	}
 	flush()
-	if err := in.Err(); err != nil {
+	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return complain(t.Stderr, errors.New("standard input has a line of more than 1 MiB; give it the rules that ipvsadm-save prints"))
+	} else if err != nil {
 		return complain(t.Stderr, err)
 	}
 	return code
 }
+
+// maxBatch is how many rules of standard input are held before they are applied.
+const maxBatch = 100_000
 
 // complain prints an error in the words that scripts know, and returns its code.
 func complain(w io.Writer, err error) int {

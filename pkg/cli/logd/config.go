@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/halog"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // config is logd.cf.
@@ -22,7 +22,7 @@ type config struct {
 func readConfig(path string) (*config, error) {
 	no := false
 	c := &config{entity: "logd", log: hacf.Log{File: "/var/log/ha-log", DebugFile: "/var/log/ha-debug", Facility: "daemon", UseLogd: &no}}
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadArgument(path, bounded.Config)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && path == defaultConfig:
 		return c, nil

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // Return codes of OCF that the tests look for.
@@ -80,7 +82,7 @@ func (t *tester) callAs(who *syscall.Credential, action string, more ...string) 
 	c.Env = append(append(t.env[:len(t.env):len(t.env)], "OCF_RESKEY_CRM_meta_interval=10000", "__OCF_ACTION="+action), more...)
 	c.SysProcAttr = &syscall.SysProcAttr{Credential: who}
 	c.WaitDelay = time.Second
-	var out, said bytes.Buffer
+	var out, said bounded.Buffer
 	c.Stdout, c.Stderr = &out, &said
 	err := c.Run()
 	if t.verbose && !t.hidden {
@@ -103,7 +105,7 @@ func (t *tester) callAs(who *syscall.Credential, action string, more ...string) 
 		fmt.Fprintf(&said, "%s: %v\n", t.agent, err)
 	}
 	if t.verbose || rc != success && rc != unimplemented && rc != notRunning {
-		_, _ = io.Copy(t.err, &said)
+		_, _ = t.err.Write(said.Bytes())
 	}
 	return rc, out.String()
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/history"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -135,7 +136,7 @@ func (c *collector) system() {
 	fmt.Fprintf(&b, "Node: %s\nPeriod: %v\nWritten: %s\nQuorate %s (feature set %s)\n%s %s/%s, %d processors\n\n", host, c.period,
 		time.Now().Format(time.RFC3339), version.Version, version.FeatureSet, runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 	for _, f := range []string{"/proc/version", "/etc/os-release", "/proc/uptime", "/proc/loadavg", "/proc/meminfo"} {
-		text, err := os.ReadFile(f)
+		text, err := bounded.ReadFile(f, bounded.Config)
 		if err != nil {
 			c.notef("%s: %v", f, err)
 			continue
@@ -150,7 +151,7 @@ func (c *collector) system() {
 func (c *collector) configuration() (logs []string) {
 	for _, name := range []string{"ha.cf", "haresources"} {
 		path := filepath.Join(c.configDir, name)
-		text, err := os.ReadFile(path)
+		text, err := bounded.ReadFile(path, bounded.Config)
 		if err != nil {
 			if name == "ha.cf" || !os.IsNotExist(err) {
 				c.notef("%s: %v", path, err)

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // defaultRsh asks nothing on a terminal: several nodes are asked at once.
@@ -72,7 +73,7 @@ func (c *call) known(ctx context.Context) (self string, nodes []string) {
 		}
 	}
 	path := filepath.Join(c.configDir, "ha.cf")
-	if text, err := os.ReadFile(path); err == nil {
+	if text, err := bounded.ReadFile(path, bounded.Config); err == nil {
 		if conf, _, _ := hacf.Parse(bytes.NewReader(text), path); conf != nil {
 			for _, n := range conf.Nodes {
 				add(n)
@@ -154,8 +155,8 @@ func (c *call) askShell(ctx context.Context, node string, to *os.Root) error {
 	defer cancel()
 	args := append(words[1:], "-l", c.user, node, strings.Join(there, " "))
 	cmd := exec.CommandContext(ctx, path, args...)
-	var said bytes.Buffer
-	cmd.Stderr = &limited{&said, 4096}
+	said := bounded.Buffer{Limit: 4096}
+	cmd.Stderr = &said
 	cmd.WaitDelay = time.Second
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -253,16 +254,3 @@ func oneLine(s string) string {
 
 // quote makes a word of a shell.
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-
-// limited keeps the first bytes and forgets the rest.
-type limited struct {
-	b    *bytes.Buffer
-	left int
-}
-
-func (l *limited) Write(p []byte) (int, error) {
-	n := min(len(p), l.left)
-	l.b.Write(p[:n])
-	l.left -= n
-	return len(p), nil
-}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // NewNodeAdd returns "quorate node add".
@@ -233,7 +233,7 @@ func laterToken(dir string, conf *hacf.Config) (string, error) {
 		if name == "haresources" && conf.CRM.Enabled() {
 			continue
 		}
-		b, err := os.ReadFile(filepath.Join(dir, name))
+		b, err := bounded.ReadFile(filepath.Join(dir, name), bounded.Config)
 		if err != nil {
 			return "", err
 		}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // terminal returns the descriptor of standard input if a person types there.
@@ -46,6 +47,6 @@ func ReadSecret(env *cli.Env, prompt string) (string, error) {
 	if env.Stdin == nil {
 		return "", nil
 	}
-	b, err := io.ReadAll(io.LimitReader(env.Stdin, 4<<20))
+	b, err := io.ReadAll(bounded.Reader(env.Stdin, "standard input", bounded.Config))
 	return strings.TrimRight(strings.TrimPrefix(string(b), "\ufeff"), "\r\n"), err
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
@@ -81,7 +82,7 @@ func (in inspector) haresources(ctx context.Context, conf *hacf.Config) {
 		return
 	}
 	path := filepath.Join(in.ConfigDir, "haresources")
-	f, err := os.Open(path)
+	f, err := bounded.Open(path)
 	if err != nil {
 		in.badFile(err)
 		return
@@ -113,7 +114,7 @@ func (in inspector) firstConfiguration() {
 
 // compareFile fingerprints a file without its comment lines and spacing.
 func (in inspector) compareFile(path string) {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.Config)
 	if err != nil {
 		in.Files[path] = "missing"
 		return

@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/secrets"
@@ -78,7 +78,7 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 }
 
 func (in inspector) mountedAtBoot(id, directory string) {
-	text, _ := os.ReadFile("/etc/fstab") // without one, nothing is mounted
+	text, _ := bounded.ReadFile("/etc/fstab", bounded.Config) // without one, nothing is mounted
 	if mounts(string(text), directory) {
 		in.Findings.Add(health.Warning, "enabled-at-boot", id,
 			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto")
@@ -99,7 +99,7 @@ func mounts(fstab, directory string) bool {
 // StoredConfiguration returns the copy of the configuration on disk, or nil.
 func StoredConfiguration(stateDir string) *cib.Element {
 	path := filepath.Join(stateDir, "crm", "cib.xml")
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, cib.MaxSize)
 	if err != nil {
 		return nil
 	}

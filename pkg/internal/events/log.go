@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // FileName is the log in the state directory: one Entry a line, as JSON. A later line
@@ -79,7 +80,7 @@ type Log struct {
 // even if there is an error.
 func Open(stateDir string) (*Log, error) {
 	l := &Log{path: filepath.Join(stateDir, FileName)}
-	text, err := os.ReadFile(l.path)
+	text, err := bounded.ReadFile(l.path, bounded.State)
 	if errors.Is(err, fs.ErrNotExist) {
 		return l, nil
 	}

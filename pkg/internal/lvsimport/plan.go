@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 )
 
@@ -219,11 +219,13 @@ func (p *Plan) addService(name string, settings map[string]string, reals []lvs.R
 // notFloating is the note on a service whose address nothing manages.
 const notFloating = "the address is not a floating one, so the cluster leaves it alone (quorate lvs set NAME --floating yes changes that)"
 
-// readText reads a configuration file.
-func readText(file string) (string, error) {
-	b, err := os.ReadFile(file)
+// readText reads a configuration file that the user names.
+func readText(file string) (string, error) { return readWith(bounded.ReadArgument, file) }
+
+func readWith(read func(string, int64) ([]byte, error), file string) (string, error) {
+	b, err := read(file, bounded.Config)
 	if slices.Contains(b, 0) {
 		return "", fmt.Errorf("%s is not plain text; save it as UTF-8", file)
 	}
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(string(b), "\ufeff")), err
+	return strings.ReplaceAll(strings.ReplaceAll(strings.TrimPrefix(string(b), "\ufeff"), "\r\n", "\n"), "\r", "\n"), err
 }

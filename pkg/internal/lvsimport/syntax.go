@@ -1,6 +1,8 @@
 package lvsimport
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -8,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
@@ -24,6 +27,7 @@ type reader struct {
 	// files are being read, the outermost first.
 	files   []string
 	skipped []Note
+	budget  budget
 }
 
 const (
@@ -40,7 +44,9 @@ var (
 )
 
 func newReader(configID string) *reader {
-	return &reader{configID: configID, glob: filepath.Glob, params: map[string]string{"_INSTANCE": configID}, open: []*statement{{taken: true}}}
+	r := &reader{configID: configID, budget: newBudget(), params: map[string]string{"_INSTANCE": configID}, open: []*statement{{taken: true}}}
+	r.glob = r.budget.glob
+	return r
 }
 
 // parse returns the statements of a file as the children of one.
@@ -57,13 +63,21 @@ func (r *reader) parse(file, text string) (*statement, error) {
 func (r *reader) readLines(file, text string) error {
 	r.files = append(r.files, filepath.Clean(file))
 	defer func() { r.files = r.files[:len(r.files)-1] }()
+	if err := cmp.Or(r.budget.bytes.spend(len(text)), r.budget.words.spend(strings.Count(text, "\n"))); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	dir, _ := filepath.Abs(filepath.Dir(file))
 	lines := strings.Split(text, "\n")
 	for i := 0; i < len(lines); i++ {
 		n, line := i+1, strings.TrimSpace(lines[i])
-		for ; definition.Get().MatchString(line) && strings.HasSuffix(line, `\`) && i+1 < len(lines); i++ {
-			line = strings.TrimSuffix(line, `\`) + "\n" + strings.TrimSpace(lines[i+1])
+		if strings.HasSuffix(line, `\`) && definition.Get().MatchString(line) {
+			joined := []byte(line)
+			for ; bytes.HasSuffix(joined, []byte(`\`)) && i+1 < len(lines); i++ {
+				joined = append(joined[:len(joined)-1], "\n"+strings.TrimSpace(lines[i+1])...)
+			}
+			line = string(joined)
 		}
-		r.params["_PWD"], _ = filepath.Abs(filepath.Dir(file))
+		r.params["_PWD"] = dir
 		if err := r.readLine(file, n, line, 0); err != nil {
 			return fmt.Errorf("%s:%d: %w", file, n, err)
 		}
@@ -73,9 +87,9 @@ func (r *reader) readLines(file, text string) error {
 
 func (r *reader) readLine(file string, n int, line string, depth int) error {
 	if depth > maxDepth || len(line) > maxLine {
-		return errors.New("the line is too long, or a $parameter refers to itself")
+		return fmt.Errorf("the line is too long, or a $parameter refers to itself; a line may have %d KiB, and parameters nest %d deep", maxLine>>10, maxDepth)
 	}
-	if strings.IndexAny(line, "#!") == 0 {
+	if line == "" || line[0] == '#' || line[0] == '!' {
 		return nil
 	}
 	if m := condition.Get().FindStringSubmatch(line); m != nil {
@@ -89,14 +103,16 @@ func (r *reader) readLine(file string, n int, line string, depth int) error {
 		r.params[m[1]] = withoutComment(m[2])
 		return nil
 	}
-	expanded := parameter.Get().ReplaceAllStringFunc(line, func(use string) string {
-		if value, ok := r.params[strings.Trim(use, "${}")]; ok {
-			return value
-		}
-		return use
-	})
+	expanded, err := r.expand(line)
+	if err != nil {
+		return err
+	}
 	if expanded == line {
-		return r.readWords(file, n, token.Get().FindAllString(withoutComment(line), -1))
+		words := split(line)
+		if err := r.budget.words.spend(len(words)); err != nil {
+			return err
+		}
+		return r.readWords(file, n, words)
 	}
 	for part := range strings.SplitSeq(expanded, "\n") {
 		if err := r.readLine(file, n, strings.TrimSpace(part), depth+1); err != nil {
@@ -104,6 +120,37 @@ func (r *reader) readLine(file string, n int, line string, depth int) error {
 		}
 	}
 	return nil
+}
+
+// expand replaces the parameters in a line once. Each value is paid for before it is copied.
+func (r *reader) expand(line string) (expanded string, err error) {
+	if !strings.Contains(line, "$") {
+		return line, nil
+	}
+	expanded = parameter.Get().ReplaceAllStringFunc(line, func(use string) string {
+		value, ok := r.params[strings.Trim(use, "${}")]
+		if !ok || err != nil {
+			return use
+		}
+		err = cmp.Or(r.budget.bytes.spend(len(value)), r.budget.words.spend(1+strings.Count(value, "\n")))
+		return value
+	})
+	if err == nil && expanded != line { // the whole line is read again
+		err = r.budget.bytes.spend(len(line))
+	}
+	return expanded, err
+}
+
+// split returns the tokens of a line without its comment. Most lines are plain words,
+// for which the regular expression is needlessly slow.
+func split(line string) []string {
+	if !strings.ContainsFunc(line, func(c rune) bool { return c > '~' || c < ' ' && c != '\t' || strings.ContainsRune(`"'#!{}`, c) }) {
+		return strings.Fields(line)
+	}
+	if strings.ContainsAny(line, "#!") {
+		line = withoutComment(line)
+	}
+	return token.Get().FindAllString(line, -1)
 }
 
 func withoutComment(text string) string {
@@ -164,9 +211,12 @@ func (r *reader) include(from string, n int, pattern string) error {
 	}
 	for _, file := range files {
 		if slices.Contains(r.files, file) || len(r.files) > maxDepth {
-			return fmt.Errorf("%s includes itself", file)
+			return fmt.Errorf("%s includes itself, or includes are nested more than %d deep; remove one", file, maxDepth)
 		}
-		text, err := readText(file)
+		if err := r.budget.files.spend(1); err != nil {
+			return err
+		}
+		text, err := readWith(bounded.ReadFile, file)
 		if err == nil {
 			err = r.readLines(file, text)
 		}

@@ -18,6 +18,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -112,7 +113,7 @@ func Decode(b []byte) (Set, error) {
 
 // Load reads a store; a missing file is an empty one.
 func Load(path string) (Set, error) {
-	b, err := os.ReadFile(path)
+	b, err := bounded.ReadFile(path, bounded.State)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/diag"
 )
 
@@ -27,13 +28,23 @@ func exists(path string) bool {
 	return err == nil
 }
 
+// readRegular reads a key, or a file that the import would write. corosync.conf names the
+// key, so it must not be a device or a pipe.
+func readRegular(path string) ([]byte, error) {
+	if fi, err := os.Stat(path); err == nil && !fi.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", path)
+	}
+	text, err := source.ReadFile(path)
+	return []byte(text), err
+}
+
 // authkeys returns the key file. The key is derived from Corosync's, so that every
 // node arrives at the same one. Where Corosync has none, a file that is already at
 // path is kept, or else the key is random.
 func (c *conversion) authkeys(path string) file {
 	secret := c.corosyncKey()
 	if len(secret) == 0 {
-		if text, err := os.ReadFile(path); err == nil {
+		if text, err := readRegular(path); err == nil {
 			if _, _, err := authkeys.Load(path); err != nil {
 				c.inCorosync(diag.Error, 0, "correct or remove it", "the existing key cannot be used: %v", err)
 			}
@@ -67,7 +78,7 @@ func (c *conversion) corosyncKey() []byte {
 	if key := c.corosync.get("totem.key").text; key != "" && path.text == "" {
 		return []byte(key)
 	}
-	key, err := os.ReadFile(cmp.Or(path.text, filepath.Join(filepath.Dir(c.corosyncFile), "authkey")))
+	key, err := readRegular(cmp.Or(path.text, filepath.Join(filepath.Dir(c.corosyncFile), "authkey")))
 	if err != nil {
 		c.inCorosync(diag.Warning, path.line, "", "Corosync's key cannot be read: %v", err)
 	}
@@ -89,7 +100,7 @@ func writeAll(files []file) error {
 	for _, f := range files {
 		if !exists(f.path) {
 			missing = append(missing, f)
-		} else if old, err := os.ReadFile(f.path); err != nil || !bytes.Equal(old, f.text) {
+		} else if old, err := readRegular(f.path); err != nil || !bytes.Equal(old, f.text) {
 			return cli.Exitf(cli.ExitExists, "%s exists with other content: move it away; nothing was written", f.path)
 		}
 	}
