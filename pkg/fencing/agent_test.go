@@ -95,7 +95,7 @@ func TestAgentHangs(t *testing.T) {
 // Of what an agent prints without end, the beginning is kept.
 func TestAgentFloods(t *testing.T) {
 	agentIn(t, "fence_test", "head -c 50000000 /dev/zero | tr '\\0' x")
-	if out, err := Ask(t.Context(), "fence_test", "list", nil); err != nil || len(out) != maxSaid {
+	if out, err := Ask(t.Context(), "fence_test", "list", nil); err != nil || len(out) != 1<<20 {
 		t.Errorf("%d bytes, %v", len(out), err)
 	}
 }

@@ -13,6 +13,10 @@ import (
 // maxSize bounds the file.
 const maxSize = 1 << 20
 
+// maxWords leaves room for a node, a resource and a name for each of the 10,000 resources
+// that a cluster can have.
+const maxWords = 30_000
+
 // logical is one line after joining those that end in a backslash.
 type logical struct {
 	text string
@@ -34,6 +38,8 @@ func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 	}
 	var out []logical
 	var cur *logical
+	var joined strings.Builder
+	words := 0
 	for i, part := range diag.Lines(string(raw)) {
 		code, _, _ := strings.Cut(part, "#")
 		remark := part[len(code):]
@@ -46,11 +52,18 @@ func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 			cur = &out[len(out)-1]
 		}
 		more := strings.HasSuffix(part, "\\")
-		cur.text = strings.TrimSpace(cur.text + " " + strings.TrimSuffix(part, "\\"))
-		cur.open = more
+		part = strings.TrimSpace(strings.TrimSuffix(part, "\\"))
+		if words += len(strings.Fields(part)); words > maxWords {
+			return nil, fmt.Errorf("%s:%d: the file has more than %d nodes and resources; check that it is the right one", file, i+1, maxWords)
+		}
+		if part != "" {
+			joined.WriteString(" " + part)
+		}
+		cur.text, cur.open = strings.TrimSpace(joined.String()), more
 		if !more {
 			cur.text = strings.TrimSpace(cur.text + " " + remark)
 			cur = nil
+			joined.Reset()
 		}
 	}
 	return out, nil

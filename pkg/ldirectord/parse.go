@@ -29,7 +29,7 @@ type section struct {
 // parser collects sections and remarks.
 type parser struct {
 	// reals counts the real servers of all services, with ranges written out.
-	reals int
+	reals   int
 	file    string
 	lookup  Lookup
 	remarks []diag.Diagnostic

@@ -28,14 +28,16 @@ const (
 var (
 	// ErrTooLarge indicates input beyond its limit.
 	ErrTooLarge = errors.New("too large")
-	// ErrNotRegular indicates a device, pipe or directory where a file is expected.
+	// ErrNotRegular indicates a device or a pipe where a file is expected.
 	ErrNotRegular = errors.New("not a regular file")
 )
 
 // Open opens a regular file, or /dev/null, for reading. It never waits for the writer
 // of a pipe, and looks before it opens because opening a watchdog device arms it.
 func Open(path string) (*os.File, error) {
-	if fi, err := os.Stat(path); err == nil && !plain(fi) {
+	if fi, err := os.Stat(path); err == nil && fi.IsDir() {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: syscall.EISDIR}
+	} else if err == nil && !plain(fi) {
 		return nil, notRegular(path)
 	}
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOCTTY, 0)
