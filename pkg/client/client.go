@@ -111,7 +111,15 @@ func (c *Client) Do(ctx context.Context, req *Request) (*Response, error) {
 
 func (c *Client) next(ctx context.Context) (*Response, error) {
 	defer c.watch()()
-	line, err := c.r.ReadBytes('\n')
+	var line []byte
+	err := bufio.ErrBufferFull
+	for errors.Is(err, bufio.ErrBufferFull) {
+		var part []byte
+		if part, err = c.r.ReadSlice('\n'); len(line)+len(part) > MaxLine {
+			return nil, cli.Exitf(cli.ExitDataErr, "the answer of the cluster daemon is longer than %d MB", MaxLine>>20)
+		}
+		line = append(line, part...)
+	}
 	if err != nil {
 		return nil, c.lost(ctx, err)
 	}

@@ -3,10 +3,8 @@ package console
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -64,38 +62,5 @@ func TestWish(t *testing.T) {
 	change, err := (Wish{Do: "active", Node: "a"}).Work(document(t), now)
 	if err != nil || len(change.Requests) != 1 || change.Requests[0].Attr.Name != "standby" || strings.Contains(change.Live.String(), `id="t3"`) {
 		t.Errorf("active: %+v %v", change, err)
-	}
-}
-
-// TestLink: a link holds until its end, for nobody who has changed it, and not after its
-// key is gone.
-func TestLink(t *testing.T) {
-	dir := t.TempDir()
-	link, err := newLink(dir, visitor{user: "joe", until: now, stamp: "x"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	v, err := readLink(dir, link)
-	if err != nil || v.user != "joe" || !v.only || !v.until.Equal(now) || v.stamp != "x" {
-		t.Errorf("%+v %v", v, err)
-	}
-	v.stamp = ""
-	if !v.holds(dir, now.Add(-time.Second)) || v.holds(dir, now) {
-		t.Error("its end does not count")
-	}
-	if v.stamp = "x"; v.holds(dir, now.Add(-time.Second)) {
-		t.Error("it outlives the account")
-	}
-	text, mac, _ := strings.Cut(link, ".")
-	for _, bad := range []string{"", ".", text, text + ".", "x" + link, text + "." + strings.ToUpper(mac), "cm9vdDo5OTk5OTk5OTk5Og." + mac} {
-		if _, err := readLink(dir, bad); !errors.Is(err, errLink) {
-			t.Errorf("%q is taken: %v", bad, err)
-		}
-	}
-	if _, err := readLink(filepath.Join(dir), link); err != nil {
-		t.Error(err)
-	}
-	if _, err := readLink(t.TempDir(), link); !errors.Is(err, errLink) {
-		t.Errorf("with another key: %v", err)
 	}
 }

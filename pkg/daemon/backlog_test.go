@@ -40,7 +40,8 @@ func TestSlowClientHasNoBacklog(t *testing.T) {
 	change(1)
 	sending, read, ended := make(chan struct{}), make(chan string), make(chan error, 1)
 	go func() {
-		ended <- d.watch(t.Context(), func(root *cib.Element) *cib.Element { return root }, func(r *client.Response) error {
+		d.admission = &admission{uids: map[uint32]bool{0: true}}
+		ended <- d.follow(t.Context(), caller{known: true}, &client.Request{Verb: client.VerbWatch}, func(r *client.Response) error {
 			sending <- struct{}{}
 			read <- r.XML
 			return nil

@@ -164,8 +164,8 @@ func TestConsole(t *testing.T) {
 		if got := strings.Join(strings.Fields(ids), " "); !regexp.MustCompile(`^CapPrm: 0+ Gid:( [1-9]\d*){4} Groups: Uid:( [1-9]\d*){4}$`).MatchString(got) {
 			t.Errorf("its threads run with %s", got)
 		}
-		c.write(at, "/tmp/program", "#!/bin/sh\ntouch /tmp/ran\n", 0o755)
-		c.write(at, "/usr/lib/ocf/resource.d/test/who", "#!/bin/sh\necho \"<resource-agent><shortdesc>asked by $(id -un)</shortdesc></resource-agent>\"\n", 0o755)
+		c.ok(at, "sh", "-ec", `printf '#!/bin/sh\ntouch /tmp/ran\n' >/tmp/program; chmod 755 /tmp/program
+printf '#!/bin/sh\necho "<resource-agent><shortdesc>asked by $(id -un)</shortdesc></resource-agent>"\n' | install -D /dev/stdin /usr/lib/ocf/resource.d/test/who`)
 		for _, agent := range []string{"stonith:external/../../../../../../tmp/program", "ocf:../../../../tmp:program", "lsb:../../tmp/program", "lsb:/tmp/program", "/tmp/program"} {
 			status, body := b.get("form?agent=" + url.QueryEscape(agent))
 			b.want(status, body, "422", "agent")

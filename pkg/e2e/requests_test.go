@@ -218,7 +218,7 @@ func TestConcurrentEditsUnderRoles(t *testing.T) {
 func TestSecondDaemonTouchesNothing(t *testing.T) {
 	t.Parallel()
 	g := newGateway(t)
-	g.ok(g.at, "crm_resource", "--wait")
+	g.ok(g.at, "quorate", "resource", "start", "open")
 	if r := g.sh(g.at, "rm /run/heartbeat/quorate.sock; quorate run"); r.code == 0 || !strings.Contains(r.err, "a daemon runs on this state directory already") || strings.Contains(r.err, "guard") {
 		t.Errorf("the second daemon: %v", r)
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
@@ -80,7 +81,7 @@ type Log struct {
 // even if there is an error.
 func Open(stateDir string) (*Log, error) {
 	l := &Log{path: filepath.Join(stateDir, FileName)}
-	text, err := os.ReadFile(l.path)
+	text, err := bounded.ReadFile(l.path, bounded.State)
 	if errors.Is(err, fs.ErrNotExist) {
 		return l, nil
 	}
