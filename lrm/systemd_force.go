@@ -59,7 +59,7 @@ func (l *LRM) findUnit(ctx context.Context, op *Op) {
 	}
 }
 
-// withParts returns a unit and those that stop with it (PartOf=). The service of a unit such as
+// withParts returns a unit and those that systemd stops with it. The service of a unit such as
 // Debian's postgresql.service lives in its parts, which stop after it.
 func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
 	units := []string{unit}
@@ -68,10 +68,12 @@ func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return nil, err
 		}
-		parts, _ := all["ConsistsOf"].Value().([]string)
-		for _, part := range parts {
-			if !slices.Contains(units, part) {
-				units = append(units, part)
+		for _, relation := range []string{"ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo"} {
+			parts, _ := all[relation].Value().([]string)
+			for _, part := range parts {
+				if !slices.Contains(units, part) {
+					units = append(units, part)
+				}
 			}
 		}
 	}

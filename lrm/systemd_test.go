@@ -29,6 +29,8 @@ type fakeSystemd struct {
 	// hang those whose start never ends.
 	units      map[string]string
 	wont, hang map[string]bool
+	// relation is the property of data.mount that names web.service.
+	relation string
 }
 
 func escaped(unit string) string {
@@ -111,7 +113,8 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 	if _, ok := u.f.units[u.unit]; !ok {
 		load, active = "not-found", "inactive"
 	}
-	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant("sub-" + active)}, nil
+	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant("sub-" + active),
+		u.f.relation: dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}}[u.unit])}, nil
 }
 
 func (f *fakeSystemd) is(unit string) string {
@@ -259,6 +262,23 @@ func TestNoSystemBus(t *testing.T) {
 		res := r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Second})
 		if res.RC != rc || !strings.Contains(res.ExitReason, "the system bus at unix:path=/nonexistent/bus does not answer") {
 			t.Errorf("%s: %+v", name, res)
+		}
+	}
+}
+
+func TestStopWaitsForWhatSystemdStopsWithTheUnit(t *testing.T) {
+	f, address := privateBus(t)
+	cfg := Config{SystemBus: address, SystemdDir: t.TempDir()}
+	for _, relation := range []string{"ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo", "WantedBy"} {
+		f.mu.Lock()
+		f.relation, f.units["data.mount"], f.units["web.service"] = relation, "active", "deactivating"
+		f.mu.Unlock()
+		op := Op{Resource: "u", Class: "systemd", Type: "data.mount", Name: "stop", Timeout: 500 * time.Millisecond}
+		if relation == "WantedBy" {
+			op.Timeout = time.Minute
+		}
+		if r, _, _ := Once(t.Context(), cfg, op); (r.RC == OK && r.Status == Done) != (relation == "WantedBy") {
+			t.Errorf("with a worker that is still stopping (%s): %+v", relation, r)
 		}
 	}
 }

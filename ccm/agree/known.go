@@ -88,3 +88,12 @@ func (m *Machine) Shun(now int64, name string, d int64) {
 	}
 	m.settle()
 }
+
+// onlyProposed reports whether all that is known of a node is a change of the voters that did not
+// take effect. It has run nothing, and no fence device knows it.
+func (m *Machine) onlyProposed(name string) bool {
+	_, votes := m.voters()[name]
+	_, voted := m.prior()[name]
+	p := m.peers[name]
+	return !votes && !voted && p != nil && !p.ever && !slices.Contains(m.cfg.Nodes, name)
+}

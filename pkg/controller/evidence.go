@@ -25,6 +25,7 @@ func (Expire) effect() {}
 // Exclusion takes the rules of the configuration and the terms that the nodes have
 // published. Neither is modified.
 func (m *Machine) Exclusion(rules *exclusion.Rules, terms map[string]exclusion.Terms) {
+	m.noteEdits(rules)
 	m.rules, m.terms = rules, terms
 }
 
@@ -72,7 +73,7 @@ func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
 // leases are over, or "".
 func (m *Machine) blocker() func(*pengine.GraphAction) string {
 	unproven, removed := make([]exclusion.Terms, len(m.view.Lost)), make([]bool, len(m.view.Lost))
-	former := make([][]*cib.Element, len(m.view.Lost))
+	former := make([]formerHolds, len(m.view.Lost))
 	for i, node := range m.view.Lost {
 		unproven[i] = m.Unproven(node)
 		removed[i], former[i] = m.holdsRemoved(unproven[i]), m.heldWithFormer(node, unproven[i])
@@ -88,7 +89,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 				}
 			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), a.Operation == "promote" || a.Operation == "notify"):
 				return node
-			case removed[i] && a.Primitive != nil && m.mayBeRenamed(a, m.dc.byName(node)), m.mayInherit(a, former[i]):
+			case removed[i] && a.Primitive != nil && m.mayBeRenamed(a, m.dc.byName(node)), m.waitsFor(a, former[i]):
 				return node
 			}
 		}

@@ -38,6 +38,9 @@ type Config struct {
 
 // Machine is the controller of one node. It is not safe for concurrent use.
 type Machine struct {
+	// edited are the primitives whose parameters have changed since this daemon started.
+	edited map[string]bool
+
 	cfg   Config
 	state State
 	now   time.Time

@@ -91,17 +91,52 @@ func (m *Machine) afterChanges(g *pengine.Graph) {
 	}
 }
 
-// heldWithFormer returns what a lost node's terms cover and the configuration has changed or
-// removed since.
-func (m *Machine) heldWithFormer(node string, t exclusion.Terms) (out []*cib.Element) {
-	if n := m.dc.byName(node); n != nil && len(t.Holds) > 0 {
-		for id, rsc := range n.last {
-			if _, held := t.Holds[configuredName(id)]; held && (m.removed(id) && hasRun(rsc) && mayBeActive(rsc) || m.outdatedByRules(rsc)) {
-				out = append(out, rsc)
-			}
+// formerHolds is what a lost node may still run with parameters that the configuration no
+// longer gives it.
+type formerHolds struct {
+	changed []*cib.Element
+	// unknown: nobody knows with which parameters some resource was started there.
+	unknown bool
+}
+
+// heldWithFormer looks at what the terms of a lost node cover.
+func (m *Machine) heldWithFormer(node string, t exclusion.Terms) (f formerHolds) {
+	n := m.dc.byName(node)
+	if n == nil || len(t.Holds) == 0 {
+		return f
+	}
+	f.unknown = m.holdsRemoved(t)
+	for _, rsc := range n.unreleased {
+		id := configuredName(rsc.ID())
+		if _, held := t.Holds[id]; !held || !m.rules.Resources[id].Exclusive(false) {
+			continue
+		}
+		if known := hasRun(rsc); known && (m.removed(id) || m.outdatedByRules(rsc)) || !known && m.edited[id] {
+			f.changed = append(f.changed, rsc)
+		} else if !known {
+			f.unknown = true
 		}
 	}
-	return out
+	return f
+}
+
+// waitsFor reports whether a start may take up such parameters.
+func (m *Machine) waitsFor(a *pengine.GraphAction, f formerHolds) bool {
+	return m.mayInherit(a, f.changed) || f.unknown && m.changedSince(a)
+}
+
+// noteEdits remembers whose parameters new rules change.
+func (m *Machine) noteEdits(rules *exclusion.Rules) {
+	if m.rules == nil || rules == nil || m.rules == rules {
+		return
+	}
+	edited := map[string]bool{}
+	for id, digest := range m.rules.Digests {
+		if _, stays := rules.Resources[id]; stays && (m.edited[id] || rules.Digests[id] != digest) {
+			edited[id] = true
+		}
+	}
+	m.edited = edited
 }
 
 // changedSince reports whether a start has other parameters than its resource has run with. A

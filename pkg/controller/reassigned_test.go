@@ -64,3 +64,34 @@ func TestReassignedParametersWaitForAnUnmanagedOwner(t *testing.T) {
 	w.publish(exclusion.Terms{})
 	w.awaitOwners("other", "n2")
 }
+
+func TestReassignedParametersWaitForALostNode(t *testing.T) {
+	const edit, handOver = `"10.0.0.3"`, `"10.0.0.1"`
+	for _, restart := range []string{"never", "before the edit", "between the edits"} {
+		t.Run("restart "+restart, func(t *testing.T) {
+			w := twoAddresses(t)
+			terms := exclusion.Terms{Holds: map[string]time.Duration{"ip": exclusion.Unbounded}, ByStop: map[string]bool{"ip": true}}
+			w.publish(terms)
+			w.crash("n1", "n2", "n3")
+			w.expired["n1"] = true
+			forget := func(when string) { // what a new daemon does not know
+				for _, name := range []string{"n2", "n3"} {
+					if m := w.nodes[name].m; when == restart && m.dc != nil {
+						n := m.dc.nodes["n1"]
+						m.edited, n.last, n.unreleased = nil, nil, nil
+						m.addHeld(n)
+					}
+				}
+			}
+			forget("before the edit")
+			w.configure(`"10.0.0.1"`, edit)
+			w.publish(terms)
+			forget("between the edits")
+			w.configure(`"10.0.0.2"`, handOver)
+			w.publish(terms)
+			w.await("other has stopped", func() bool { return w.owners("other") == "" })
+			w.pass(time.Minute)
+			w.want("other", "")
+		})
+	}
+}

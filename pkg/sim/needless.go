@@ -95,6 +95,9 @@ func (c *checker) kept(needed *instance) {
 	if n.guard.plan == nil || !needed.active {
 		return
 	}
+	if n.faults[agentFault{needed.rsc.name, "lies", "monitor"}] > c.s.now {
+		return // its probe calls it dead, and a stop is to prove that
+	}
 	for _, l := range n.held() {
 		i := n.instance(l.Op.Resource)
 		if i == nil || !i.active || i.op != nil || !n.guard.plan.Resources[l.Op.Resource].Unmanaged || !n.guard.plan.Times(&l.Op, l.Promoted).Keep {

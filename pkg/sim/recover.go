@@ -20,6 +20,7 @@ func (s *sim) recoverOn(n *node) bool {
 			return
 		}
 		// What had reached only the lost nodes is missing now, as documented.
+		s.recovered = true
 		s.checks.history, s.checks.by = nil, nil
 		clear(s.checks.acked)
 		s.checks.excuse("", 0)

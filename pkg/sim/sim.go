@@ -11,6 +11,8 @@ import (
 
 // sim is one run.
 type sim struct {
+	recovered bool // by quorate recover
+
 	sc     *Scenario
 	opts   Options
 	now    int64

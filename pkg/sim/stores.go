@@ -56,6 +56,9 @@ func (s *sim) needsAdmin() string {
 				bad = fmt.Sprintf("by the recorded stores that are left there is %s", s.quorum.Sentence(v, in))
 			}
 		}
+		if bad == "" && s.recovered && !slices.ContainsFunc(list, func(o store) bool { return !o.n.arbiter && best.x.Voters[o.n.name].Disk == o.n.disk.id }) {
+			bad = "after a recovery only a member can take a new store in, and the arbiter is none"
+		}
 		if bad == "" {
 			return ""
 		}

@@ -136,6 +136,9 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 			if w.missed[name] = m; reached(m.resetAt) {
 				v.Reset, m.resetAt = append(v.Reset, name), Never
 			}
+			if m.resetAt != Never { // if it missed a new start, it would take the next stop for that of the old resource
+				reached(s.Now + int64(p.Pulse()))
+			}
 			if !expired && !t.Address && m.resetAt != Never { // only a check of the resource averts the reset
 				v.Hung = reached(max(s.Pulse, w.woke)+patience) || v.Hung
 			}
