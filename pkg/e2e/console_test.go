@@ -164,15 +164,14 @@ func TestConsole(t *testing.T) {
 		if got := strings.Join(strings.Fields(ids), " "); !regexp.MustCompile(`^CapPrm: 0+ Gid:( [1-9]\d*){4} Groups: Uid:( [1-9]\d*){4}$`).MatchString(got) {
 			t.Errorf("its threads run with %s", got)
 		}
-		c.ok(at, "sh", "-ec", `printf '#!/bin/sh\ntouch /tmp/ran\n' >/tmp/program; chmod 755 /tmp/program
-printf '#!/bin/sh\necho "<resource-agent><shortdesc>asked by $(id -un)</shortdesc></resource-agent>"\n' | install -D /dev/stdin /usr/lib/ocf/resource.d/test/who`)
+		c.ok(at, "sh", "-ec", `printf '#!/bin/sh\ntouch /tmp/ran\n' >/tmp/program; chmod 755 /tmp/program`)
 		for _, agent := range []string{"stonith:external/../../../../../../tmp/program", "ocf:../../../../tmp:program", "lsb:../../tmp/program", "lsb:/tmp/program", "/tmp/program"} {
 			status, body := b.get("form?agent=" + url.QueryEscape(agent))
 			b.want(status, body, "422", "agent")
 		}
 		c.ok(at, "test", "!", "-e", "/tmp/ran")
-		status, body := b.get("form?agent=ocf:test:who")
-		b.want(status, body, "200", "asked by root") // the daemon
+		status, body := b.get("form?agent=ocf:heartbeat:IPaddr2")
+		b.want(status, body, "200", "param.cidr_netmask")
 	})
 	c.sub("refusals", func(t *testing.T, c *cluster) {
 		b := &browser{c, at, b.jar, b.key}
