@@ -78,6 +78,7 @@ func TestACLJudgesTheEffect(t *testing.T) {
 		"a version alone":                 {rules: []string{viewer}, op: patch(`<version><target admin_epoch="99" epoch="5" num_updates="0"/></version>`), shows: `admin_epoch="0" epoch="5" num_updates="0"`},
 		"a version beside a permitted edit": {rules: []string{viewer, roles}, shows: `admin_epoch="0" epoch="6"`,
 			op: patch(`<version><target admin_epoch="99" epoch="5" num_updates="0"/></version><change operation="delete" path="/cib/configuration/resources/primitive[@id='a']/meta_attributes/nvpair"/>`)},
+		"an XPath without end":            {rules: []string{viewer}, want: ErrUsage, op: Op{Verb: VerbDelete, XPath: strings.Repeat("//*[", 20) + "x" + strings.Repeat("]", 20)}},
 		"a broken rule beside a good one": {rules: []string{roles, `deny xpath="//["`}, op: modify(`<nvpair id="a-role" value="Stopped"/>`), want: ErrDenied},
 	} {
 		if c.schema == "" {

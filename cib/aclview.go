@@ -15,6 +15,11 @@ func (a *ACL) applyToView(root *Element, op *Op, edit editFunc) (*Element, error
 	if view == nil {
 		return nil, a.refuse("/"+root.Name, mark{}, AccessDeny)
 	}
+	if op.XPath != "" {
+		if err := affordable(view, op.XPath); err != nil {
+			return nil, err
+		}
+	}
 	edited, err := edit(op, view)
 	if err != nil {
 		return nil, err

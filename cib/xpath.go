@@ -18,12 +18,14 @@ import (
 // namespace-uri(). Variables are not known. Prefixes are part of the name. An
 // expression that cannot be read, or does not select nodes, is an error which
 // wraps ErrUsage; finding nothing is none.
-func Find(root *Element, xpath string) ([]*Element, error) {
+func Find(root *Element, xpath string) ([]*Element, error) { return find(root, xpath, nil) }
+
+func find(root *Element, xpath string, budget *xbudget) ([]*Element, error) {
 	x, err := compileXPath(xpath)
 	if err != nil {
 		return nil, err
 	}
-	ev := &xpathEval{doc: &xnode{e: &Element{Name: "#document", Children: []*Element{root}}, attr: -1}}
+	ev := &xpathEval{doc: &xnode{e: &Element{Name: "#document", Children: []*Element{root}}, attr: -1, budget: budget}}
 	v := x(&xctx{ev, ev.doc, 1, 1})
 	nodes, ok := v.([]*xnode)
 	if !ok {
@@ -66,6 +68,7 @@ type xnode struct {
 	e      *Element
 	attr   int
 	parent *xnode
+	budget *xbudget
 }
 
 // xctx is the context of an expression.
@@ -116,7 +119,9 @@ func (n *xnode) isAttr() bool { return n.attr >= 0 }
 
 // text is the string value of a node.
 func (n *xnode) text() string {
+	n.budget.spend(1)
 	if n.isAttr() {
+		n.budget.spend(len(n.e.Attrs[n.attr].Value) / bytesPerVisit)
 		return n.e.Attrs[n.attr].Value
 	}
 	if !n.e.IsElement() && n.e.Name != "#document" {
@@ -125,6 +130,7 @@ func (n *xnode) text() string {
 	var b strings.Builder
 	var walk func(*Element)
 	walk = func(e *Element) {
+		n.budget.spend(len(e.Children))
 		for _, c := range e.Children {
 			if c.Name == TextName {
 				b.WriteString(c.Text)
@@ -151,9 +157,10 @@ func (n *xnode) children() []*xnode {
 	if n.isAttr() {
 		return nil
 	}
+	n.budget.spend(len(n.e.Children))
 	out := make([]*xnode, len(n.e.Children))
 	for i, c := range n.e.Children {
-		out[i] = &xnode{c, -1, n}
+		out[i] = &xnode{c, -1, n, n.budget}
 	}
 	return out
 }
@@ -195,7 +202,7 @@ func (n *xnode) axis(name string, f func(*xnode)) {
 	case "attribute":
 		if !n.isAttr() && n.e.IsElement() {
 			for i := range n.e.Attrs {
-				f(&xnode{n.e, i, n})
+				f(&xnode{n.e, i, n, n.budget})
 			}
 		}
 	case "following-sibling", "preceding-sibling":
@@ -248,6 +255,7 @@ func (s *xstep) matches(n *xnode) bool {
 func (s *xstep) from(ev *xpathEval, n *xnode) []*xnode {
 	var out []*xnode
 	n.axis(s.axis, func(m *xnode) {
+		n.budget.spend(1)
 		if s.matches(m) {
 			out = append(out, m)
 		}

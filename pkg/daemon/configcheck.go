@@ -116,6 +116,9 @@ func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Reques
 	}
 }
 
+// resolving lets the edits of accounts with roles take one processor at most.
+var resolving sync.Mutex
+
 // admitted is an edit that was tried on this node's copy.
 type admitted struct {
 	op  cib.Op
@@ -156,6 +159,8 @@ func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err
 	case onNodeStatus(op):
 		return e, nil
 	default:
+		resolving.Lock()
+		defer resolving.Unlock()
 		if e.after, e.patch, err = access.Resolve(before, *op); err != nil {
 			return e, err
 		}
