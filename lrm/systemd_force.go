@@ -123,6 +123,10 @@ func (l *LRM) observeUnit(ctx context.Context, unit string) (seen Observation, h
 			seen, how = Present, left
 			return err
 		}
+		if by, err := b.upholder(ctx, unit); err != nil || by != "" {
+			seen, how = Present, fmt.Sprintf("systemd starts unit %s again while %s, which upholds it, is active", unit, by)
+			return err
+		}
 		pids, err := b.processes(ctx, unit)
 		if len(pids) > 0 && seen != Present {
 			seen = Unobserved
@@ -133,6 +137,21 @@ func (l *LRM) observeUnit(ctx context.Context, unit string) (seen Observation, h
 		return Unobserved, ""
 	}
 	return seen, how
+}
+
+// upholder returns an active unit that has Upholds= on a unit, or "".
+func (b *bus) upholder(ctx context.Context, unit string) (string, error) {
+	all, err := b.properties(ctx, unit, systemdUnit)
+	if errors.Is(err, ErrNotFound) {
+		return "", nil
+	}
+	others, _ := all["UpheldBy"].Value().([]string)
+	for _, other := range others {
+		if left, err := b.unstopped(ctx, other); err != nil || left != "" {
+			return other, err
+		}
+	}
+	return "", err
 }
 
 // unstopped says what is left of a unit, or returns "".

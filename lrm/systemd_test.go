@@ -282,3 +282,15 @@ func TestStopWaitsForWhatSystemdStopsWithTheUnit(t *testing.T) {
 		}
 	}
 }
+
+func TestUpheldUnitIsNotReleased(t *testing.T) {
+	f, address := privateBus(t)
+	for upholder, want := range map[string]Observation{"active": Present, "inactive": UnitEmpty} {
+		f.mu.Lock()
+		f.relation, f.units["web.service"] = "UpheldBy", upholder
+		f.mu.Unlock()
+		if seen, how := bare(Config{SystemBus: address}).observeUnit(t.Context(), "data.mount"); (seen == Present) != (want == Present) {
+			t.Errorf("with an %s upholder: %v, %s", upholder, seen, how)
+		}
+	}
+}

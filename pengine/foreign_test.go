@@ -1,6 +1,7 @@
 package pengine_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +53,30 @@ func TestLocalOnly(t *testing.T) {
 	for _, want := range []string{"bundle web is left as it is", "resource r1 connects to a remote node", "resource vm contains the guest node g1", "node r1 is a remote node"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("no warning %q in:\n%s", want, all)
+		}
+	}
+}
+
+// A demotion takes its on-fail from the monitor of the promoted role.
+func TestFailedDemotionIsNotIgnored(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o">`+
+		`<nvpair id="os" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes><node id="1" uname="n1"/></nodes><resources>`+
+		`<clone id="c"><meta_attributes id="m"><nvpair id="mp" name="promotable" value="true"/></meta_attributes><primitive id="db" class="ocf" provider="test" type="db">`+
+		`<operations><op id="op" name="monitor" role="Promoted" interval="5s" on-fail="ignore"/></operations></primitive></clone></resources><constraints/></configuration><status>`+
+		`<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>`+
+		`<lrm_resource id="db" class="ocf" provider="test" type="db"><lrm_rsc_op id="db_last_failure_0" operation="demote" operation_key="db_demote_0" `+
+		`transition-key="1:1:0:11111111-2222-3333-4444-555555555555" call-id="3" rc-code="1" op-status="2" interval="0"/></lrm_resource>`+
+		`</lrm_resources></lrm></node_state></status></cib>`), "local")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, cluster := range []bool{true, false} {
+		res, err := pengine.Schedule(root, time.Unix(1718452800, 0), pengine.Options{LocalOnly: cluster})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if stops := slices.ContainsFunc(res.Graph.Actions, func(a *pengine.GraphAction) bool { return a.Key == "db_stop_0" }); stops != cluster {
+			t.Errorf("in a cluster %v: the instance is stopped: %v", cluster, stops)
 		}
 	}
 }

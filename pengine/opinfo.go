@@ -238,7 +238,10 @@ func (s *scheduler) readOnFail(r *resource, o *opInfo, task string, interval int
 		case "standby":
 			o.onFail = failStandby
 		case "ignore", "nothing":
-			o.onFail = failIgnore
+			// The instance may still be promoted, or the guest on either node.
+			if ok = !s.opts.LocalOnly || task != tDemote && task != tMigrateTo && task != tMigrateFrom; ok {
+				o.onFail = failIgnore
+			}
 		case "migrate":
 			o.onFail = failBan
 		case "stop":

@@ -95,3 +95,17 @@ func TestReassignedParametersWaitForALostNode(t *testing.T) {
 		})
 	}
 }
+
+func TestOrderingWaitsForTheStopOnALostNode(t *testing.T) {
+	w := twoAddresses(t)
+	terms := exclusion.Terms{Holds: map[string]time.Duration{"ip": exclusion.Unbounded}, ByStop: map[string]bool{"ip": true}}
+	w.publish(terms)
+	w.crash("n1", "n2", "n3")
+	w.expired["n1"] = true
+	w.configure(`</resources>`, `<primitive id="next" class="ocf" provider="test" type="db"/><primitive id="free" class="ocf" provider="test" type="db"/></resources>`,
+		`</constraints>`, `<rsc_order id="turns" first="ip" first-action="stop" then="next" then-action="start" symmetrical="false"/></constraints>`)
+	w.publish(terms)
+	w.await("the other new resource starts", func() bool { return w.owners("free") != "" })
+	w.pass(time.Minute)
+	w.want("next", "")
+}

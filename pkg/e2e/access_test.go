@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/seedrow"
 )
 
@@ -79,6 +80,12 @@ func TestAccess(t *testing.T) {
 	c.same(directors...)
 	c.sub("over the network", func(_ *testing.T, c *cluster) { c.remote(at) })
 	c.sub("subscription", func(_ *testing.T, c *cluster) { c.subscription(at, c.other(at)) })
+	c.sub("by force without quorum", func(t *testing.T, c *cluster) {
+		c.kill(c.other(at, c.other(at))) // the other one is dead already
+		c.says(at, []string{"crm_node", "-q"}, "0")
+		force := "setpriv --reuid=1 --regid=1 --clear-groups cibadmin --force -M -o resources -X '<nvpair id=\"open-role\" value=\"Unpromoted\"/>'"
+		c.unchanged(t, func() result { return c.sh(at, force) }, at, cli.ExitQuorum, "quorum")
+	})
 }
 
 // remote edits the CIB over the network: closed unless asked for, TLS only, nothing

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -223,4 +225,39 @@ func TestSecondDaemonTouchesNothing(t *testing.T) {
 		t.Errorf("the second daemon: %v", r)
 	}
 	g.says(g.at, []string{"crm_resource", "--locate", "-r", "open"}, "is running on") // the socket is back
+}
+
+// TestClosedByDefault has the promises of SECURITY.md about ports and files, and the roles of docs/access.md.
+func TestClosedByDefault(t *testing.T) {
+	t.Parallel()
+	g := newGateway(t)
+	if out := g.ok(g.at, "ss", "-Hltn"); strings.Count(out, "\n") != 1 || !strings.Contains(out, ":5561") {
+		t.Errorf("only the port that was asked for may be open: %s", out)
+	}
+	g.ok(g.at, "sh", "-ec", "umask 0; echo a-password | quorate remote passwd bin; quorate console link; echo a-secret | cibsecret set vault fake; quorate backup /tmp/backup.tar.gz")
+	for _, file := range []string{"/etc/ha.d/remoteusers", "/var/lib/heartbeat/secrets.json", "/var/lib/heartbeat/remote.pem", "/var/lib/heartbeat/console.key", "/tmp/backup.tar.gz"} {
+		if mode := g.ok(g.at, "stat", "-c", "%a", file); mode != "600\n" {
+			t.Errorf("%s has mode %s", file, mode)
+		}
+	}
+	if r := g.sh(g.at, "grep -r a-password /etc/ha.d /var/lib/heartbeat; setpriv --reuid games --regid games --clear-groups grep -rsl vault /var/lib/heartbeat /run/heartbeat"); r.out != "" {
+		t.Errorf("a password is stored, or other accounts can read the configuration from files: %v", r)
+	}
+
+	manual, err := os.ReadFile("../../docs/access.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	example := strings.Replace(regexp.MustCompile(`(?s)<acls>.*</acls>`).FindString(string(manual)), `"operators"`, `"games"`, 1)
+	g.ok(g.at, "cibadmin", "-R", "-o", "acls", "-X", example)
+	for command, code := range map[string]int{
+		"quorate resource start open":                        0,
+		"quorate resource set open fake=x":                   4,
+		"crm_attribute -n target-role -v x":                  4,
+		`cibadmin -M -X '<nvpair id="open-role" name="x"/>'`: 4,
+	} {
+		if r := g.sh(g.at, "setpriv --reuid games --regid games --clear-groups "+command); r.code != code {
+			t.Errorf("the manual's operator, want exit code %d: %v", code, r)
+		}
+	}
 }

@@ -14,13 +14,7 @@ import (
 // those of the configuration, without the number of an instance; rules are not
 // evaluated.
 func Requirements(root *cib.Element) map[string][]string {
-	r := requirements{out: map[string][]string{}, members: map[string][]string{}}
-	r.unpack(root.Path("configuration", "resources"))
-	for _, tag := range root.Path("configuration", "tags").All("tag") {
-		for _, ref := range tag.All("obj_ref") {
-			r.members[tag.ID()] = append(r.members[tag.ID()], r.members[ref.ID()]...)
-		}
-	}
+	r := newRequirements(root)
 	for _, o := range root.Path("configuration", "constraints").All("rsc_order") {
 		if oneWay(o) {
 			continue
@@ -40,6 +34,17 @@ type requirements struct {
 	members map[string][]string
 }
 
+func newRequirements(root *cib.Element) *requirements {
+	r := &requirements{out: map[string][]string{}, members: map[string][]string{}}
+	r.unpack(root.Path("configuration", "resources"))
+	for _, tag := range root.Path("configuration", "tags").All("tag") {
+		for _, ref := range tag.All("obj_ref") {
+			r.members[tag.ID()] = append(r.members[tag.ID()], r.members[ref.ID()]...)
+		}
+	}
+	return r
+}
+
 // unpack reads groups and clones; it returns the primitives of an element.
 func (r *requirements) unpack(e *cib.Element) (all []string) {
 	if e == nil {
@@ -50,6 +55,9 @@ func (r *requirements) unpack(e *cib.Element) (all []string) {
 		switch c.Name {
 		case "primitive":
 			in = []string{c.ID()}
+			if template := c.Get("template"); template != "" { // a constraint on a template is one on its primitives
+				r.members[template] = append(r.members[template], c.ID())
+			}
 		case "group", "clone", "master", "bundle":
 			in = r.unpack(c)
 		default:

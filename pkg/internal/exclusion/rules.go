@@ -58,6 +58,8 @@ type Rules struct {
 	// Requires are the primitives that must be active while one is, and With those that it
 	// has a mandatory colocation with.
 	Requires, With map[string][]string
+	// Succeeds are the primitives that an ordering has stop before one starts. The caller of [Read] sets it.
+	Succeeds map[string][]string
 	// Digests are those of the primitives' parameters, as histories have them. Primitives whose
 	// parameters may differ by node or operation have none.
 	Digests map[string]string
@@ -203,8 +205,13 @@ func (r *Rules) timeout(what, value string) time.Duration {
 }
 
 // Waits reports whether the start or promotion of a primitive waits for a lost node that has
-// these terms: the node may still run it, or something that it must run with.
+// these terms: the node may still run it, something that it must run with, or something that
+// must stop first.
 func (r *Rules) Waits(t Terms, id string, promotion bool) bool {
+	holds := func(id string) bool {
+		rule := r.Resources[id]
+		return rule.Exclusive(true) && t.Hold(id, rule.Address) > 0
+	}
 	seen := map[string]bool{}
 	var held func(id string) bool
 	held = func(id string) bool {
@@ -212,10 +219,9 @@ func (r *Rules) Waits(t Terms, id string, promotion bool) bool {
 			return false
 		}
 		seen[id] = true
-		rule := r.Resources[id]
-		return rule.Exclusive(true) && t.Hold(id, rule.Address) > 0 || slices.ContainsFunc(r.With[id], held)
+		return holds(id) || slices.ContainsFunc(r.With[id], held)
 	}
-	return r.Resources[id].Exclusive(promotion) && held(id)
+	return r.Resources[id].Exclusive(promotion) && held(id) || slices.ContainsFunc(r.Succeeds[id], holds)
 }
 
 // Retain keeps the old rules of resources that were removed from the configuration and have

@@ -34,7 +34,7 @@ func (n *Node) readRules() {
 		rules = new(*n.rules)
 		rules.Expires = time.Time{}
 	} else {
-		rules.Watchdog = n.cfg.Means.Watchdog
+		rules.Watchdog, rules.Succeeds = n.cfg.Means.Watchdog, member.Successions(n.root)
 		rules.RetainOrder(n.rules, n.recorded())
 		rules.Retain(n.rules, n.host.Held)
 		rules.Share(n.rules)
