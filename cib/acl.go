@@ -146,6 +146,11 @@ func (a *ACL) grant(role *Element) {
 	}
 }
 
+// WritesAnything tells whether some permission of the user is for writing.
+func (a *ACL) WritesAnything() bool {
+	return a.unlimited || slices.ContainsFunc(a.permissions, func(p permission) bool { return p.kind == AccessWrite })
+}
+
 // ReadsAll tells whether nothing is hidden from the user, whatever the document has held or
 // will hold. What quotes former versions or free text is for such users only.
 func (a *ACL) ReadsAll(root *Element) bool {

@@ -78,6 +78,12 @@ func TestACLJudgesTheEffect(t *testing.T) {
 		"a version alone":                 {rules: []string{viewer}, op: patch(`<version><target admin_epoch="99" epoch="5" num_updates="0"/></version>`), shows: `admin_epoch="0" epoch="5" num_updates="0"`},
 		"a version beside a permitted edit": {rules: []string{viewer, roles}, shows: `admin_epoch="0" epoch="6"`,
 			op: patch(`<version><target admin_epoch="99" epoch="5" num_updates="0"/></version><change operation="delete" path="/cib/configuration/resources/primitive[@id='a']/meta_attributes/nvpair"/>`)},
+		"sets sent back in another place": {rules: []string{viewer, roles}, shows: `<resources><primitive id="a"`,
+			op: patch(`<change operation="move" path="/cib/configuration/resources/group" position="0"/>`)},
+		"members in another order": {rules: []string{viewer, roles}, want: ErrDenied,
+			op: patch(`<change operation="move" path="/cib/configuration/resources/group/primitive[@id='c']" position="0"/>`)},
+		"the whole document as a query shows it": {rules: []string{viewer, roles}, shows: `epoch="6"`,
+			op: Op{Verb: VerbReplace, XML: mustParse(strings.Replace(guarded("pacemaker-3.9", permissions(viewer, roles), "s3cret").String(), `"Started"`, `"Stopped"`, 1)).WithAttr("have-quorum", "1")}},
 		"an XPath without end":            {rules: []string{viewer}, want: ErrUsage, op: Op{Verb: VerbDelete, XPath: strings.Repeat("//*[", 20) + "x" + strings.Repeat("]", 20)}},
 		"a broken rule beside a good one": {rules: []string{roles, `deny xpath="//["`}, op: modify(`<nvpair id="a-role" value="Stopped"/>`), want: ErrDenied},
 	} {

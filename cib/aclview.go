@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -24,9 +25,14 @@ func (a *ACL) applyToView(root *Element, op *Op, edit editFunc) (*Element, error
 	if err != nil {
 		return nil, err
 	}
-	if op.Verb == VerbPatch && a.MayWrite(root) != nil { // most patches name the next version
-		edited = withVersionOf(edited, view)
+	access := a.Access(root)
+	if access[root] != AccessWrite && (op.Verb == VerbPatch || op.Verb == VerbReplace) {
+		if op.Verb == VerbReplace && VersionOf(edited).Compare(VersionOf(view)) < 0 {
+			return nil, fmt.Errorf("%w: it has version %v and would replace %v", ErrOld, VersionOf(edited), VersionOf(view))
+		}
+		edited = withVolatileOf(edited, view) // patches name the next version, and queries show the quorum
 	}
+	edited = inFormerOrder(view, edited, func(e *Element) bool { return access[cmp.Or(origin[e], e)] != AccessWrite })
 	g := graft{acl: a, origin: origin}
 	out := g.element("/"+root.Name, root, view, edited)
 	if g.err != nil {
@@ -35,9 +41,9 @@ func (a *ACL) applyToView(root *Element, op *Op, edit editFunc) (*Element, error
 	return out, a.MayChange(root, out)
 }
 
-// withVersionOf returns a root with the version attributes of another, which may lack them.
-func withVersionOf(e, from *Element) *Element {
-	for _, name := range []string{"admin_epoch", "epoch", "num_updates"} {
+// withVolatileOf returns a root with the version and the like of another, which may lack them.
+func withVolatileOf(e, from *Element) *Element {
+	for _, name := range volatile {
 		if v, ok := from.Lookup(name); ok {
 			e = e.WithAttr(name, v)
 		} else {
@@ -45,6 +51,36 @@ func withVersionOf(e, from *Element) *Element {
 		}
 	}
 	return e
+}
+
+// inFormerOrder undoes, below the elements that are fixed, a new order of children in which those
+// with the same tag keep theirs. It means nothing, and crmsh makes one in all that it sends back.
+func inFormerOrder(before, after *Element, fixed func(*Element) bool) *Element {
+	if before == after {
+		return after
+	}
+	was, children := partners(before, after), slices.Clone(after.Children)
+	place, byTag, became := map[*Element]int{}, map[string]int{}, map[*Element]*Element{}
+	for i, c := range before.Children {
+		place[c] = i
+	}
+	undo := fixed(before)
+	for i, old := range was {
+		if old != nil {
+			children[i] = inFormerOrder(old, children[i], fixed)
+			undo = undo && place[old] >= byTag[old.Name]
+			byTag[old.Name], became[old] = place[old], children[i]
+		}
+	}
+	if undo {
+		stay := slices.DeleteFunc(slices.Clone(before.Children), func(c *Element) bool { return became[c] == nil })
+		for i, old := range was {
+			if old != nil {
+				children[i], stay = became[stay[0]], stay[1:]
+			}
+		}
+	}
+	return after.WithChildren(children...)
 }
 
 // graft puts what is hidden back into an edited view.

@@ -27,8 +27,11 @@ func newMon(env *cli.Env) *cobra.Command {
 			}
 			defer c.Close()
 			st, err := c.Status(ctx)
-			if err != nil || st.Budget == "" { // the account may not read the nodes
+			if err != nil {
 				return mon.Beyond{}
+			}
+			if st.Budget == "" { // the account may not read the nodes
+				return mon.Beyond{Extra: []mon.Section{{Title: "Problems", Lines: admin.Problems(st)}}}
 			}
 			return mon.Beyond{Fencing: st.Fencing, Extra: sections(st)}
 		},

@@ -166,6 +166,8 @@ type Response struct {
 	Code  int    `json:"code"`
 	Error string `json:"error,omitempty"`
 	XML   string `json:"xml,omitempty"`
+	// Partial tells after VerbCIB that roles may hide something from the account.
+	Partial bool `json:"partial,omitempty"`
 	// Patch is what has changed since the response before (VerbSubscribe), as
 	// cib.MakePatch tells it.
 	Patch string `json:"patch,omitempty"`
@@ -229,6 +231,8 @@ type Status struct {
 	Holding string `json:"holding,omitempty"`
 	// Problems are conditions an operator should know, one sentence each.
 	Problems []string `json:"problems,omitempty"`
+	// Partial tells that roles may hide something from the account; Problems are hidden then.
+	Partial bool `json:"partial,omitempty"`
 	// Observed is nil from a daemon of an older version.
 	Observed *Observed `json:"observed,omitempty"`
 }

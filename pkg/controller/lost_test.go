@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/pkg/cli/resource"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/member"
 )
 
 // publish gives all nodes the rules of the configuration, and the terms of n1.
@@ -29,7 +28,7 @@ func (w *world) publish(terms exclusion.Terms) {
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		rules.Succeeds = member.Successions(w.config)
+		rules.Succeeds = w.succeeds
 		n.m.Exclusion(rules, map[string]exclusion.Terms{"n1": terms})
 	}
 }

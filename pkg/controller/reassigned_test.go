@@ -104,6 +104,7 @@ func TestOrderingWaitsForTheStopOnALostNode(t *testing.T) {
 	w.expired["n1"] = true
 	w.configure(`</resources>`, `<primitive id="next" class="ocf" provider="test" type="db"/><primitive id="free" class="ocf" provider="test" type="db"/></resources>`,
 		`</constraints>`, `<rsc_order id="turns" first="ip" first-action="stop" then="next" then-action="start" symmetrical="false"/></constraints>`)
+	w.succeeds = map[string][]string{"next": {"ip"}}
 	w.publish(terms)
 	w.await("the other new resource starts", func() bool { return w.owners("free") != "" })
 	w.pass(time.Minute)

@@ -20,6 +20,8 @@ import (
 // world is a cluster of machines in virtual time: messages arrive in order,
 // operations take their time, the policy engine is the real one.
 type world struct {
+	succeeds map[string][]string // what the orderings come to, for publish
+
 	t       *testing.T
 	now     time.Time
 	nodes   map[string]*worldNode

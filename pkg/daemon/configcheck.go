@@ -26,6 +26,8 @@ const (
 	statusCheckWait = 500 * time.Millisecond
 	// checkMaxAge is when findings are renewed without a change: agents come and go.
 	checkMaxAge = 5 * time.Second
+	// smallEdit is the size in bytes up to which no edit takes long.
+	smallEdit = 16 << 10
 	// maxFindings is how many findings an answer lists.
 	maxFindings = 20
 )
@@ -96,7 +98,7 @@ func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Reques
 		switch {
 		case err != nil:
 			return reply(&client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"})
-		case !e.acl.Unlimited() && e.after != nil && e.patch == nil:
+		case req.Verb == access.VerbTryEdit, !e.acl.Unlimited() && e.after != nil && e.patch == nil:
 			return reply(&client.Response{})
 		}
 		var r *client.Response
@@ -142,6 +144,9 @@ func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err
 	if e.op, err = cib.DecodeOp(encoded); err != nil {
 		return e, err
 	}
+	if err := limit.AdmitAttributes(e.op.XML); err != nil {
+		return e, fmt.Errorf("%w: %w", cib.ErrBadData, err)
+	}
 	op, acc := &e.op, who.account()
 	if !acc.Unlimited() || !op.Restricted { // root may act as somebody else
 		op.Restricted, op.User, op.Groups = !acc.Unlimited(), who.user, acc.Groups
@@ -161,7 +166,13 @@ func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err
 	default:
 		resolving.Lock()
 		defer resolving.Unlock()
-		if e.after, e.patch, err = access.Resolve(before, *op); err != nil {
+		resolve := func() { e.after, e.patch, err = access.Resolve(before, *op) }
+		if len(encoded) > smallEdit || large(before) {
+			withAllProcessors(resolve) // which leaves the real-time class
+		} else {
+			resolve()
+		}
+		if err != nil {
 			return e, err
 		}
 	}

@@ -45,7 +45,9 @@ func (d *Daemon) serve(ctx context.Context, peer caller, req *client.Request, re
 		if req.NoHistory {
 			root = withoutHistories(root)
 		}
-		return reply(printed(root))
+		answer := printed(root)
+		answer.Partial = !view.All
+		return reply(answer)
 	case client.VerbStatus:
 		var mistakes []string
 		if view.All {
@@ -58,7 +60,7 @@ func (d *Daemon) serve(ctx context.Context, peer caller, req *client.Request, re
 		})
 	case client.VerbWatch, client.VerbSubscribe:
 		return d.follow(ctx, peer, req, reply)
-	case client.VerbEdit:
+	case client.VerbEdit, access.VerbTryEdit:
 		return d.checkedEdit(ctx, who, req, reply)
 	case access.VerbLogin:
 		return reply(d.consoleLogin(req))
@@ -91,7 +93,18 @@ func (d *Daemon) serve(ctx context.Context, peer caller, req *client.Request, re
 		}
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askExclusion, req.Resource, done) })
 	case client.VerbController:
-		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askController, "", done) })
+		return d.waitFor(ctx, reply, func(done func(*client.Response)) {
+			if view.Nodes {
+				d.ask(req, askController, "", done)
+				return
+			}
+			d.ask(&client.Request{Node: d.view.DC}, askController, "", func(r *client.Response) {
+				if r.Code != 0 { // the error names the node
+					r = &client.Response{Code: r.Code, Error: "the DC does not answer"}
+				}
+				done(r)
+			})
+		})
 	case client.VerbClient:
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askClient, req.Client, done) })
 	case client.VerbHistory, client.VerbVersion:

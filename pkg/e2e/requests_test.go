@@ -122,7 +122,7 @@ func (g *gateway) overConsole(ticket string, req client.Request) client.Response
 func sample(verb string, n int) client.Request {
 	req := client.Request{Verb: verb, Node: "absent"}
 	switch verb {
-	case client.VerbEdit:
+	case client.VerbEdit, access.VerbTryEdit:
 		req.Edit = cib.EncodeOp(cib.Op{Verb: cib.VerbModify, XML: cib.New("primitive", "id", "open", "description", fmt.Sprint(n))})
 	case client.VerbAttr:
 		req.Attr = &client.AttrUpdate{Name: "x", Value: new("1")}
@@ -258,6 +258,34 @@ func TestClosedByDefault(t *testing.T) {
 	} {
 		if r := g.sh(g.at, "setpriv --reuid games --regid games --clear-groups "+command); r.code != code {
 			t.Errorf("the manual's operator, want exit code %d: %v", code, r)
+		}
+	}
+}
+
+// What a role grants works with the ordinary commands, and they draw no conclusion from what is hidden.
+func TestCommandsWithAPartialView(t *testing.T) {
+	t.Parallel()
+	g := newGateway(t)
+	g.ok(g.at, "sh", "-ec", "quorate resource start open; quorate resource set vault fake=hidden; quorate resource start vault")
+	g.ok(g.at, "cibadmin", "-M", "-X", `<acl_role id="tenant"><acl_permission id="p5" kind="write" xpath="//primitive[@id='open']/* | //rsc_location[@rsc='open']"/>`+
+		`<acl_permission id="p6" kind="read" xpath="//status | //nodes | //primitive[@id='vault']"/><acl_permission id="p7" kind="deny" xpath="//nvpair[@name='fake'] | //lrm_resource[@id='vault']"/></acl_role>`)
+	for _, c := range []struct {
+		command string
+		code    int
+		says    string
+	}{
+		{"quorate status --all", 0, "may read only a part"},
+		{"quorate resource list | grep vault", 0, "unknown"},
+		{"crm_resource --wait --timeout 30s", 0, ""},
+		{"crm_resource --restart -r open --timeout 30s", 0, ""},
+		{"quorate resource move open " + g.at + " --timeout 30s", 0, "open is running"},
+		{"quorate resource remove open", 4, "permission denied"},
+		{"crm_resource --locate -r open", 0, "is running on"},
+		{"quorate resource stop open --timeout 30s", 0, "open is disabled"},
+		{`cibadmin -M -X "<primitive id='open' $(seq -f "a%g='1'" 101)/>"`, 65, "102 attributes"},
+	} {
+		if r := g.sh(g.at, "setpriv --reuid man --regid man --clear-groups "+c.command); r.code != c.code || !strings.Contains(r.out+r.err, c.says) {
+			t.Errorf("want exit code %d and %q: %v", c.code, c.says, r)
 		}
 	}
 }

@@ -426,7 +426,9 @@ func (d *daemon) result(r lrm.Result) {
 			delete(d.doubtful, base(r.Op.Resource))
 		}
 		if i := d.n.instance(r.Op.Resource); i != nil && r.Succeeded() {
-			i.released = i.released || r.Op.Name == "stop" && r.Op.TransitionKey == ""
+			// Nothing tells the cluster that a stop under a former name has ended the service of the new one.
+			former := base(r.Op.Resource) != i.n.primitive(i.rsc.name).ID()
+			i.released = i.released || r.Op.Name == "stop" && r.Op.TransitionKey == "" && !former
 			if i.rsc.promotable && r.Op.Name == "start" {
 				d.node.SetAttribute(attrd.Update{Name: "master-" + i.rsc.name, Value: "100"})
 			}

@@ -129,6 +129,9 @@ func newRemove(env *cli.Env) *cobra.Command {
 it. It always waits for the stop. If that would stop other resources too, it needs
 --force; they start again afterwards.`}
 	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+		if err := r.Permitted(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.Removal(root, args[0]) }); err != nil {
+			return err
+		}
 		noWait := r.NoWait
 		r.NoWait = false
 		if _, err := r.Run(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.StopForRemoval(root, args[0]) }); err != nil {

@@ -47,6 +47,9 @@ func daemonDown(err error) bool {
 
 // Problems returns what a daemon reports, after the causes of its network trouble.
 func Problems(st *client.Status) (texts []string) {
+	if st.Partial {
+		return []string{health.PartialView}
+	}
 	for _, f := range health.Network(st) {
 		texts = append(texts, f.Text+"; "+f.Remedy)
 	}
@@ -129,6 +132,8 @@ func nodeSummary(nodes []health.Node) string {
 
 func fencingSummary(r *health.Report, now time.Time) string {
 	switch {
+	case r.FencingUnknown:
+		return "not shown to this account"
 	case !r.FencingEnabled:
 		return "disabled"
 	case len(r.FenceTests) == 0:

@@ -50,6 +50,10 @@ func (c *call) cleanup(ctx context.Context) error {
 			asked = append(asked, x)
 		}
 	}
+	if c.partial && len(asked) == 0 {
+		c.t.Say("This account sees no failure, but may read only a part of the status; nothing was cleaned up")
+		return nil
+	}
 	if err := c.forget(ctx, asked, operation); err != nil {
 		return err
 	}

@@ -24,6 +24,9 @@ const timeout = 30 * time.Second
 
 // call is one call of the command.
 type call struct {
+	// partial: root is only what the account may read, and a plan made from it is not the cluster's.
+	partial bool
+
 	t   *tool.Tool
 	env *cli.Env
 
@@ -209,7 +212,7 @@ func (c *call) load(ctx context.Context) error {
 		return source.Reworded(err, cli.ExitNoSuchObject, tool.Failed(cli.ExitNoSuchObject, source.NotConnected).Error())
 	}
 	first := c.root == nil
-	c.root, c.live = doc.Root, doc.Live
+	c.root, c.live, c.partial = doc.Root, doc.Live, doc.Partial
 	c.status, err = schedule(c.root, pengine.Options{StatusOnly: true, ShowPending: true, Log: first && c.t.Verbose > 0})
 	if first && err == nil {
 		doc.Warn(c.env.Stderr)

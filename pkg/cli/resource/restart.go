@@ -75,6 +75,17 @@ func (c *call) rehearse(ctx context.Context) (affected []part, err error) {
 	if _, err := paper.hold(ctx); err != nil {
 		return nil, err
 	}
+	if c.partial { // nothing can be worked out but that the resource itself stops
+		top := c.rsc
+		if c.rsc.Outermost().Kind() != pengine.Group {
+			top = c.rsc.Outermost()
+		}
+		p := part{id: top.ID(), usual: activeOf(c.status, top.ID())}
+		if c.node != "" && top.Kind() == pengine.Clone {
+			p.held = p.usual - 1
+		}
+		return []part{p}, nil
+	}
 	usual, err := outcome(c.root)
 	if err != nil {
 		return nil, err

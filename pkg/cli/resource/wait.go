@@ -63,7 +63,7 @@ func (c *call) pending(names map[string]bool) (out []string, err error) {
 		return nil, err
 	}
 	for _, a := range slices.Backward(res.Graph.Actions) {
-		if a.Kind != pengine.PseudoEvent && (names == nil || a.Primitive != nil && names[a.Primitive.ID]) {
+		if !c.partial && a.Kind != pengine.PseudoEvent && (names == nil || a.Primitive != nil && names[a.Primitive.ID]) {
 			out = append(out, fmt.Sprintf("\tAction %d: %s\ton %s", a.ID, cmp.Or(a.InternalKey, a.Key), a.Node))
 		}
 	}
@@ -84,14 +84,23 @@ func (c *call) pending(names map[string]bool) (out []string, err error) {
 // status tells nothing yet. Who cannot or may not ask goes by the status alone.
 func (c *call) transition(ctx context.Context) []string {
 	dc := c.status.FindNode(c.root.Get("dc-uuid"))
-	if !dc.OK() {
+	name := ""
+	switch {
+	case c.partial:
+		time.Sleep(lastPoll / 4) // for the DC to take up a change that was just made
+		if r, err := c.request(ctx, &client.Request{Verb: client.VerbStatus}); err == nil && r.Status != nil {
+			name = r.Status.View.DC // if it is hidden, the daemon asks the DC
+		}
+	case dc.OK():
+		name = dc.Name()
+	default:
 		return nil
 	}
-	resp, err := c.request(ctx, &client.Request{Verb: client.VerbController, Node: dc.Name()})
+	resp, err := c.request(ctx, &client.Request{Verb: client.VerbController, Node: name})
 	if err != nil || resp.Text == "S_IDLE" {
 		return nil
 	}
-	return []string{fmt.Sprintf("\tUnder way: %s\ton %s", resp.Text, dc.Name())}
+	return []string{fmt.Sprintf("\tUnder way: %s\ton %s", resp.Text, cmp.Or(name, "the DC"))}
 }
 
 // wait waits until the cluster has nothing more to do.

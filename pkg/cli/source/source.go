@@ -62,6 +62,8 @@ type Document struct {
 	Report cib.Report
 	// Live tells that the document came from the running cluster.
 	Live bool
+	// Partial tells that it is only what the account may read.
+	Partial bool
 }
 
 // Load reads the document. Errors are *cli.Exit: no input, bad data (with file
@@ -91,7 +93,7 @@ func Load(ctx context.Context, env *cli.Env, s Source) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Document{Root: root, Name: "live CIB", Live: true}, nil
+	return &Document{Root: root, Name: "live CIB", Live: true, Partial: resp.Partial}, nil
 }
 
 // ReadFile returns the text of a file, decompressed if its name ends in .bz2 or .gz. It

@@ -73,6 +73,9 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 	if err != nil {
 		return err
 	}
+	if doc.Partial {
+		fmt.Fprintln(env.Stderr, "note:", health.PartialView)
+	}
 	now, err := f.now(doc)
 	if err != nil {
 		return err

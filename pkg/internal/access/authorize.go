@@ -80,7 +80,7 @@ func mayWrite(acl *cib.ACL, root *cib.Element, req *client.Request, node string)
 	case client.VerbCleanup:
 		return need(mayCleanUp(acl, root, node, req.Resources()), "this needs write access to the lrm_resource of each resource")
 	}
-	return need(req.Verb == client.VerbEdit, "no role grants this")
+	return need(acl.WritesAnything(), "no role lets this user change anything")
 }
 
 // mayUpdate judges the update of an attribute by its nvpair, as it is and as it would be, whether

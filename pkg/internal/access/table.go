@@ -58,6 +58,9 @@ type Rule struct {
 	Ways  Way
 }
 
+// VerbTryEdit is client.VerbEdit up to the judgement of roles and limits, and changes nothing.
+const VerbTryEdit = "try-edit"
+
 // Verbs of the console. Arguments are JSON in Request.Edit, answers in Response.Data.
 const (
 	// VerbLogin takes a client.Login and returns a ticket in Response.Text.
@@ -83,7 +86,7 @@ var Requests = map[string]Rule{
 	VerbAgents:           {ReadPart, Session},
 	VerbMetadata:         {ReadPart, Session},
 
-	client.VerbController: {ReadNodes, Socket | Port},
+	client.VerbController: {ReadPart, Socket | Port},
 	client.VerbClient:     {ReadNodes, Socket},
 
 	client.VerbHistory: {ReadAll, Socket | Port | console},
@@ -92,6 +95,7 @@ var Requests = map[string]Rule{
 	client.VerbEvents:  {ReadAll, Socket | console},
 
 	client.VerbEdit:    {Write, Socket | Port | Session},
+	VerbTryEdit:        {Write, Socket | Port},
 	client.VerbAttr:    {Write, Socket | Session},
 	client.VerbCleanup: {Write, Socket | Session},
 

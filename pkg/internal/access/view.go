@@ -37,7 +37,7 @@ func (v View) Status(s *client.Status) *client.Status {
 	if v.All {
 		return s
 	}
-	out := &client.Status{Node: s.Node, Version: s.Version, PID: s.PID, Started: s.Started, View: ccm.View{Quorum: s.View.Quorum},
+	out := &client.Status{Partial: true, Node: s.Node, Version: s.Version, PID: s.PID, Started: s.Started, View: ccm.View{Quorum: s.View.Quorum},
 		Lease: ccm.LeaseState{Valid: s.Lease.Valid, Stop: s.Lease.Stop, Release: s.Lease.Release, Exclusion: "not shown to this account"}}
 	if v.Nodes {
 		out.UUID, out.State, out.View, out.Peers, out.Electorate = s.UUID, s.State, s.View, s.Peers, s.Electorate

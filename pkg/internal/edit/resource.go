@@ -131,14 +131,24 @@ func (c *Change) move(e *cib.Element, r Request, now time.Time) error {
 // StopForRemoval is the step before Remove: it stops a resource while its ordering and
 // timeouts are still configured. It carries the objections to the removal.
 func StopForRemoval(root *cib.Element, id string) (*Change, error) {
+	removal, err := Removal(root, id)
+	if err != nil {
+		return nil, err
+	}
+	e, _ := Find(root, id) // Removal has found it
+	c := &Change{Live: root, Want: root, Subject: id, Guarded: true, Objections: removal.Objections}
+	return c, c.stop(e)
+}
+
+// Removal is what Remove does to the configuration, whether or not the resource runs.
+func Removal(root *cib.Element, id string) (*Change, error) {
 	e, err := Find(root, id)
 	if err != nil {
 		return nil, err
 	}
-	removal := &Change{Live: root, Want: root}
-	removal.delete(e)
-	c := &Change{Live: root, Want: root, Subject: id, Guarded: true, Objections: removal.Objections}
-	return c, c.stop(e)
+	c := &Change{Live: root, Want: root}
+	c.delete(e)
+	return c, nil
 }
 
 func (c *Change) remove(e *cib.Element) error {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -13,8 +12,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/cibcmd"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
@@ -30,6 +31,8 @@ type Runner struct {
 	DryRun, Force, NoWait bool
 	Timeout               time.Duration
 	Why                   string
+	// partial: the last document was only what the account may read.
+	partial bool
 }
 
 // Bind adds the options that every editing command has.
@@ -86,11 +89,41 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*Change,
 	}
 }
 
-func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.Element) (*Change, error)) (*Proposal, error) {
+// Permitted fails if roles forbid what work returns, so that a command can refuse before its first
+// step. Whatever else is wrong is for [Runner.Run] to report.
+func (r *Runner) Permitted(ctx context.Context, work func(root *cib.Element) (*Change, error)) error {
+	c, err := client.Dial(r.Env.RunDir)
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
 	root, err := c.Document(ctx)
+	if err != nil {
+		return nil
+	}
+	change, err := work(root)
+	if err != nil {
+		return nil
+	}
+	if plan, _ := cibcmd.Preview(change.Live, change.Want, true); plan != nil {
+		_, err = c.Do(ctx, &client.Request{Verb: access.VerbTryEdit, Edit: cib.EncodeOp(plan.Op(""))})
+	}
+	if cli.ExitCode(err) != cib.ExitCode(cib.ErrDenied) {
+		return nil
+	}
+	return err
+}
+
+func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.Element) (*Change, error)) (*Proposal, error) {
+	live, err := c.Do(ctx, &client.Request{Verb: client.VerbCIB})
 	if err != nil {
 		return nil, err
 	}
+	root, err := cib.ParseText(live.XML, "live CIB")
+	if err != nil {
+		return nil, err
+	}
+	r.partial = live.Partial
 	change, err := work(root)
 	switch {
 	case errors.Is(err, ErrUnknown):
@@ -100,7 +133,7 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	case err != nil:
 		return nil, err
 	}
-	p, err := Propose(ctx, change, &r.Catalog, cib.ACLEnabled(root) && os.Geteuid() != 0)
+	p, err := Propose(ctx, change, &r.Catalog, r.partial)
 	if err != nil {
 		return nil, err
 	}

@@ -88,8 +88,11 @@ func (c *Change) replace(old, by *cib.Element) {
 // appendTo adds an element to a section of the configuration.
 func (c *Change) appendTo(section string, e *cib.Element) error {
 	parent := c.Want.Path("configuration", section)
-	if parent == nil {
-		return fmt.Errorf("%w: this account cannot read the section %s", cib.ErrDenied, section)
+	if config := c.Want.First("configuration"); parent == nil && config != nil { // it is hidden, and the cluster judges the addition
+		c.replace(config, config.WithChild(cib.New(section).WithChild(e)))
+		return nil
+	} else if parent == nil {
+		return fmt.Errorf("%w: this account cannot read the configuration", cib.ErrDenied)
 	}
 	c.replace(parent, parent.WithChild(e))
 	return nil

@@ -87,6 +87,16 @@ func outstanding(res *pengine.Result, ids map[string]bool) (ops []string) {
 	return ops
 }
 
+// busy returns a line unless the DC is known to be idle.
+func busy(ctx context.Context, c *client.Client) []string {
+	if st, err := c.Status(ctx); err == nil {
+		if r, err := c.Do(ctx, &client.Request{Verb: client.VerbController, Node: st.View.DC}); err == nil && r.Text == "S_IDLE" {
+			return nil
+		}
+	}
+	return []string{"the cluster's actions"}
+}
+
 // arrived reports whether a document shows the change, and none of the failures that it clears.
 func (p *Proposal) arrived(root *cib.Element, before, now map[string][]health.Failure) bool {
 	for _, q := range p.Requests {
@@ -96,7 +106,7 @@ func (p *Proposal) arrived(root *cib.Element, before, now map[string][]health.Fa
 			}
 		}
 	}
-	return p.Plan == nil || cib.VersionOf(root).Configuration() != p.Plan.For
+	return p.Plan == nil || root.Get("epoch") == "" || cib.VersionOf(root).Configuration() != p.Plan.For
 }
 
 // await prints progress until the cluster has reacted to a change, and then the outcome.
@@ -126,6 +136,9 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *Proposal) (*hea
 			return nil, err
 		}
 		failures, ops := health.Failures(res), outstanding(res, ids)
+		if r.partial { // a plan made from a part of the document is not the cluster's
+			ops = busy(ctx, c)
+		}
 		for id := range ids {
 			for _, f := range failures[id] {
 				if !slices.Contains(before[id], f) && !fresh[f] {
@@ -137,7 +150,7 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *Proposal) (*hea
 			}
 		}
 		for _, op := range ops {
-			if !strings.HasPrefix(op, "monitor ") && !strings.HasPrefix(op, "notify ") && !strings.HasPrefix(op, "cancel ") {
+			if !r.partial && !strings.HasPrefix(op, "monitor ") && !strings.HasPrefix(op, "notify ") && !strings.HasPrefix(op, "cancel ") {
 				progress(op)
 			}
 		}

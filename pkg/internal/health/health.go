@@ -77,11 +77,13 @@ type Report struct {
 	State    Level    `json:"state"`
 	Findings Findings `json:"findings"`
 	// Node is whose view this is.
-	Node           string             `json:"node,omitempty"`
-	DC             string             `json:"dc,omitempty"`
-	Quorum         bool               `json:"quorum"`
-	Exclusion      string             `json:"exclusion,omitempty"`
-	FencingEnabled bool               `json:"fencing_enabled"`
+	Node           string `json:"node,omitempty"`
+	DC             string `json:"dc,omitempty"`
+	Quorum         bool   `json:"quorum"`
+	Exclusion      string `json:"exclusion,omitempty"`
+	FencingEnabled bool   `json:"fencing_enabled"`
+	// FencingUnknown: the account may not read the cluster options.
+	FencingUnknown bool               `json:"fencing_unknown,omitempty"`
 	Nodes          []Node             `json:"nodes"`
 	Resources      []Resource         `json:"resources"`
 	FenceTests     []client.FenceTest `json:"fence_tests,omitempty"`
@@ -163,6 +165,9 @@ func Assess(in Input) (*Report, error) {
 	a.leftoverBans()
 	a.realServers()
 	a.daemonProblems()
+	if a.partial() {
+		a.keepToView()
+	}
 	a.Findings.Sort()
 	a.State = a.Findings.State()
 	return a.Report, nil

@@ -176,7 +176,7 @@ func (a *assessment) resources() {
 	a.disableDependents()
 	for i, instances := range all {
 		r := &a.Resources[i]
-		if !a.Quorum {
+		if !a.Quorum || a.unseen(r.ID) {
 			if len(r.Nodes) == 0 && r.State != Disabled {
 				r.State = Unknown
 			}

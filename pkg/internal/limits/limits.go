@@ -19,6 +19,7 @@ const (
 	Instances      = 20_000 // primitives, with each copy in a clone
 	CloneInstances = 1024   // primitives in one clone
 	Elements       = 250_000
+	Attributes     = 100 // of one element
 	ValueBytes     = 64 << 10
 	ResourceBytes  = 128 << 10 // one primitive
 	DocumentBytes  = 16 << 20
@@ -94,6 +95,18 @@ func admitTags(elements, primitives int) error {
 		return Excess{Subject: "the change", Unit: "resources", Count: primitives, Limit: Resources}
 	}
 	return nil
+}
+
+// AdmitAttributes refuses the XML of a change in which an element has so many attributes that
+// it would be expensive to apply.
+func AdmitAttributes(change *cib.Element) (err error) {
+	change.Walk(func(e *cib.Element) bool {
+		if len(e.Attrs) > Attributes {
+			err = Excess{Subject: fmt.Sprintf("<%.100s>", e.Name), Unit: "attributes", Count: len(e.Attrs), Limit: Attributes}
+		}
+		return err == nil
+	})
+	return err
 }
 
 // AdmitAttribute refuses a transient attribute that the configuration would have no room for.

@@ -1,0 +1,46 @@
+package health
+
+import (
+	"slices"
+	"strings"
+)
+
+// PartialView is the caveat on whatever is worked out for an account from which roles hide something.
+const PartialView = "this account may read only a part of the cluster; what is shown is worked out from that part, and may be incomplete or wrong"
+
+func (in Input) partial() bool { return in.Local != nil && in.Local.Partial }
+
+// unseen reports whether the view lacks the history of a resource. Probes give every resource one.
+func (a *assessment) unseen(id string) bool {
+	if !a.partial() {
+		return false
+	}
+	for _, state := range a.Root.First("status").All("node_state") {
+		for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
+			if name, _, _ := strings.Cut(rsc.ID(), ":"); name == id && len(rsc.Children) > 0 {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// keepToView removes the conclusions that rest on what is absent, because it may only be hidden.
+func (a *assessment) keepToView() {
+	seen := map[string]bool{}
+	for _, state := range a.Root.First("status").All("node_state") {
+		seen[state.Get("uname")] = true
+	}
+	a.Nodes = slices.DeleteFunc(a.Nodes, func(n Node) bool { return !n.Arbiter && !seen[n.Name] })
+	a.FencingUnknown = a.Root.Path("configuration", "crm_config") == nil
+	a.Findings = slices.DeleteFunc(a.Findings, func(f Finding) bool {
+		switch f.Code {
+		case "node-down":
+			return !slices.ContainsFunc(a.Nodes, func(n Node) bool { return n.Name == f.Subject })
+		case "no-fence-device", "unfenceable", "unsafe-pair":
+			return true
+		}
+		return false
+	})
+	a.Findings.Add(Warning, "partial-view", "", PartialView, "for a verdict, ask with an account that may read everything")
+}
