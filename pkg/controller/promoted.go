@@ -8,7 +8,7 @@ import (
 )
 
 // noteRole follows which resources may be promoted on this node, and keeps that in the
-// history when a stop fails. The failed stop replaces the promotion there, so the policy
+// history when a stop or a probe fails. The failure replaces the promotion there, so the policy
 // engine would take the instance for unpromoted and promote a second one.
 func (m *Machine) noteRole(r *lrm.Result) {
 	resource, done := r.Op.Resource, r.Status == lrm.Done
@@ -24,7 +24,7 @@ func (m *Machine) noteRole(r *lrm.Result) {
 	case is("stop", lrm.OK), is("demote", lrm.OK, lrm.NotRunning), is("monitor", lrm.OK, lrm.Degraded, lrm.NotRunning):
 		delete(m.promoted, resource)
 		m.hist.cancel(resource, entry)
-	case r.Op.Name == "stop":
+	case r.Op.Name == "stop", r.Op.Name == "monitor" && r.Op.Interval == 0:
 		working, may := m.promoted[resource]
 		if !may {
 			return
