@@ -59,27 +59,6 @@ func (l *LRM) findUnit(ctx context.Context, op *Op) {
 	}
 }
 
-// withParts returns a unit and those that systemd stops with it. The service of a unit such as
-// Debian's postgresql.service lives in its parts, which stop after it.
-func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
-	units := []string{unit}
-	for i := 0; i < len(units); i++ {
-		all, err := b.properties(ctx, units[i], systemdUnit)
-		if err != nil && !errors.Is(err, ErrNotFound) {
-			return nil, err
-		}
-		for _, relation := range []string{"ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo"} {
-			parts, _ := all[relation].Value().([]string)
-			for _, part := range parts {
-				if !slices.Contains(units, part) {
-					units = append(units, part)
-				}
-			}
-		}
-	}
-	return units, nil
-}
-
 // processes returns the members of a unit's cgroup.
 func (b *bus) processes(ctx context.Context, unit string) (pids []int, err error) {
 	var list []struct {
@@ -107,6 +86,9 @@ func (l *LRM) eachUnit(ctx context.Context, unit string, f func(b *bus, unit str
 	}
 	defer b.close()
 	units, err := b.withParts(ctx, unit)
+	if err == nil {
+		units, err = b.withHandlers(ctx, units)
+	}
 	for i := 0; err == nil && i < len(units); i++ {
 		err = f(b, units[i])
 	}
@@ -123,7 +105,7 @@ func (l *LRM) observeUnit(ctx context.Context, unit string) (seen Observation, h
 			seen, how = Present, left
 			return err
 		}
-		if by, err := b.upholder(ctx, unit); err != nil || by != "" {
+		if by, err := b.firstActive(ctx, unit, nil, "UpheldBy"); err != nil || by != "" {
 			seen, how = Present, fmt.Sprintf("systemd starts unit %s again while %s, which upholds it, is active", unit, by)
 			return err
 		}
@@ -137,21 +119,6 @@ func (l *LRM) observeUnit(ctx context.Context, unit string) (seen Observation, h
 		return Unobserved, ""
 	}
 	return seen, how
-}
-
-// upholder returns an active unit that has Upholds= on a unit, or "".
-func (b *bus) upholder(ctx context.Context, unit string) (string, error) {
-	all, err := b.properties(ctx, unit, systemdUnit)
-	if errors.Is(err, ErrNotFound) {
-		return "", nil
-	}
-	others, _ := all["UpheldBy"].Value().([]string)
-	for _, other := range others {
-		if left, err := b.unstopped(ctx, other); err != nil || left != "" {
-			return other, err
-		}
-	}
-	return "", err
 }
 
 // unstopped says what is left of a unit, or returns "".
@@ -190,11 +157,13 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 	defer cancel()
 	err := l.eachUnit(ctx, unit, func(b *bus, unit string) error {
 		// Without this job, Restart= would bring the service back.
-		if err := b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace").Err; err != nil || !strings.HasSuffix(unit, ".service") {
-			return nil // a unit that is not loaded has no processes
+		// Where it is refused, as under RefuseManualStop=, the kill is all there is.
+		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+		if !strings.HasSuffix(unit, ".service") {
+			return nil
 		}
 		pids, err := b.processes(ctx, unit)
-		if err != nil {
+		if err != nil || len(pids) == 0 {
 			return err
 		}
 		// Asked after the list, so that a stop command in the list is known.

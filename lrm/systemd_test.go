@@ -29,7 +29,7 @@ type fakeSystemd struct {
 	// hang those whose start never ends.
 	units      map[string]string
 	wont, hang map[string]bool
-	// relation is the property of data.mount that names web.service.
+	// relation is the property of data.mount that names web.service, which under Wants stops when unneeded.
 	relation string
 }
 
@@ -114,7 +114,8 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 		load, active = "not-found", "inactive"
 	}
 	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant("sub-" + active),
-		u.f.relation: dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}}[u.unit])}, nil
+		"StopWhenUnneeded": dbus.MakeVariant(u.f.relation == "Wants"),
+		u.f.relation:       dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}}[u.unit])}, nil
 }
 
 func (f *fakeSystemd) is(unit string) string {
@@ -269,7 +270,7 @@ func TestNoSystemBus(t *testing.T) {
 func TestStopWaitsForWhatSystemdStopsWithTheUnit(t *testing.T) {
 	f, address := privateBus(t)
 	cfg := Config{SystemBus: address, SystemdDir: t.TempDir()}
-	for _, relation := range []string{"ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo", "WantedBy"} {
+	for _, relation := range []string{"ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo", "Wants", "WantedBy"} {
 		f.mu.Lock()
 		f.relation, f.units["data.mount"], f.units["web.service"] = relation, "active", "deactivating"
 		f.mu.Unlock()
@@ -283,14 +284,16 @@ func TestStopWaitsForWhatSystemdStopsWithTheUnit(t *testing.T) {
 	}
 }
 
-func TestUpheldUnitIsNotReleased(t *testing.T) {
+func TestUnitThatAnotherMayStartIsNotReleased(t *testing.T) {
 	f, address := privateBus(t)
-	for upholder, want := range map[string]Observation{"active": Present, "inactive": UnitEmpty} {
-		f.mu.Lock()
-		f.relation, f.units["web.service"] = "UpheldBy", upholder
-		f.mu.Unlock()
-		if seen, how := bare(Config{SystemBus: address}).observeUnit(t.Context(), "data.mount"); (seen == Present) != (want == Present) {
-			t.Errorf("with an %s upholder: %v, %s", upholder, seen, how)
+	for _, relation := range []string{"UpheldBy", "OnFailure", "OnSuccess"} {
+		for _, state := range []string{"active", "inactive"} {
+			f.mu.Lock()
+			f.relation, f.units["web.service"] = relation, state
+			f.mu.Unlock()
+			if seen, how := bare(Config{SystemBus: address}).observeUnit(t.Context(), "data.mount"); (seen == Present) != (state == "active") {
+				t.Errorf("with an %s unit in %s: %v, %s", state, relation, seen, how)
+			}
 		}
 	}
 }

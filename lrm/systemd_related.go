@@ -1,0 +1,96 @@
+package lrm
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// related returns the units that some properties of a unit name; none if it is not loaded.
+func (b *bus) related(ctx context.Context, unit string, relations ...string) (units []string, err error) {
+	all, err := b.properties(ctx, unit, systemdUnit)
+	if errors.Is(err, ErrNotFound) {
+		return nil, nil
+	}
+	for _, relation := range relations {
+		names, _ := all[relation].Value().([]string)
+		units = append(units, names...)
+	}
+	return units, err
+}
+
+// withParts returns a unit and those that systemd stops with it. The service of a unit such as
+// Debian's postgresql.service lives in its parts, which stop after it.
+func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
+	units := []string{unit}
+	for i := 0; i < len(units); i++ {
+		parts, err := b.related(ctx, units[i], "ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo")
+		if err != nil {
+			return nil, err
+		}
+		needed, err := b.related(ctx, units[i], "Requires", "Wants", "BindsTo")
+		for _, other := range needed {
+			unneeded := false
+			if err == nil && strings.HasSuffix(other, ".service") {
+				unneeded, err = b.unneededWithout(ctx, other, units)
+			}
+			if unneeded {
+				parts = append(parts, other)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, part := range parts {
+			if !slices.Contains(units, part) {
+				units = append(units, part)
+			}
+		}
+	}
+	return units, nil
+}
+
+// unneededWithout reports whether StopWhenUnneeded= stops a unit once some others have stopped.
+func (b *bus) unneededWithout(ctx context.Context, unit string, stopping []string) (bool, error) {
+	all, err := b.properties(ctx, unit, systemdUnit)
+	if errors.Is(err, ErrNotFound) {
+		return false, nil
+	}
+	if stops, _ := all["StopWhenUnneeded"].Value().(bool); !stops {
+		return false, err
+	}
+	user, err := b.firstActive(ctx, unit, stopping, "RequiredBy", "RequisiteOf", "WantedBy", "BoundBy", "UpheldBy")
+	return user == "" && err == nil, err
+}
+
+// firstActive returns a related unit that has not stopped and is none of some others, or "".
+func (b *bus) firstActive(ctx context.Context, unit string, except []string, relations ...string) (string, error) {
+	others, err := b.related(ctx, unit, relations...)
+	for _, other := range others {
+		if slices.Contains(except, other) {
+			continue
+		}
+		if left, err := b.unstopped(ctx, other); err != nil || left != "" {
+			return other, err
+		}
+	}
+	return "", err
+}
+
+// withHandlers adds the services that systemd starts when one of some units ends. A kill sets
+// them off, and they may start the unit again.
+func (b *bus) withHandlers(ctx context.Context, units []string) ([]string, error) {
+	for _, unit := range units {
+		handlers, err := b.related(ctx, unit, "OnFailure", "OnSuccess")
+		if err != nil {
+			return nil, err
+		}
+		for _, handler := range handlers {
+			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) {
+				units = append(units, handler)
+			}
+		}
+	}
+	return units, nil
+}
