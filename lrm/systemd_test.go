@@ -53,6 +53,14 @@ func (f *fakeSystemd) LoadUnit(unit string) (dbus.ObjectPath, *dbus.Error) {
 	return f.path(unit), nil
 }
 
+type unitProcess struct {
+	Group   string
+	PID     uint32
+	Command string
+}
+
+func (f *fakeSystemd) GetUnitProcesses(string) ([]unitProcess, *dbus.Error) { return nil, nil }
+
 func (f *fakeSystemd) Subscribe() *dbus.Error { return nil }
 
 func (f *fakeSystemd) Reload() *dbus.Error {
