@@ -112,13 +112,17 @@ func TestSchemaErrorNamesNothingHidden(t *testing.T) {
 func TestACLOfPacemaker11(t *testing.T) {
 	root := guarded("pacemaker-1.2", "", "s3cret")
 	root = substitute(root, root.Path("configuration", "acls"), mustParse(`<acls><acl_user id="joe"><role_ref id="r"/></acl_user>
-<acl_user id="ann"><read id="a1" tag="primitive" attribute="description"/></acl_user>
+<acl_user id="ann"><read id="a1" tag="primitive" attribute="description"/><write id="a2" tag="group" ref="a"/></acl_user>
 <acl_role id="r"><read id="r1" xpath="/cib"/><write id="r2" ref="a"/><deny id="r3" tag="nvpair" ref="c-pw"/></acl_role></acls>`))
 	if view := ACLOf(root, Account{Name: "joe"}).Readable(root); findObject(view, New("nvpair", "id", "c-pw")) != nil || findObject(view, New("node")) == nil {
 		t.Errorf("joe sees %s", view)
 	}
 	if view := ACLOf(root, Account{Name: "ann"}).Readable(root); findObject(view, New("primitive")).ID() != "c" {
 		t.Errorf("ann sees %s", view)
+	}
+	upgraded, err := ApplyOp(root, Op{Verb: VerbUpgrade})
+	if view := ACLOf(upgraded, Account{Name: "ann"}).Readable(upgraded); err != nil || findObject(view, New("primitive")).ID() != "c" {
+		t.Errorf("after the upgrade ann sees %s (%v)", view, err)
 	}
 	for id, want := range map[string]error{"a": nil, "b": ErrDenied} {
 		if _, err := asJoe(root, Op{Verb: VerbModify, XML: New("primitive", "id", id, "type", "z")}); !errors.Is(err, want) {

@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -165,6 +166,12 @@ func (u *schemaUpgrader) permission(e *Element) *Element {
 	case ok && has:
 		p = p.WithAttr("xpath", xpath+"[@"+attribute+"]")
 	case ok:
+		p = p.WithAttr("xpath", xpath)
+	case hasRef && (hasTag || has) && e.Name != "deny": // a reference alone would grant more
+		xpath = "//" + cmp.Or(tag, "*") + "[@id='" + ref + "']"
+		if has {
+			xpath += "[@" + attribute + "]"
+		}
 		p = p.WithAttr("xpath", xpath)
 	case hasRef:
 		p = p.WithAttr("reference", ref)

@@ -107,7 +107,7 @@ func (m *Machine) settleView() {
 	}
 	if next.Quorum || next.Event == EventInvalid {
 		next.Lost = slices.DeleteFunc(slices.Concat(m.voters().Names(), m.names), func(n string) bool {
-			return m.wasRemoved(n) || m.onlyProposed(n) || slices.ContainsFunc(next.Members, func(x ViewMember) bool { return x.Name == n })
+			return m.wasRemoved(n) || next.Quorum && m.onlyProposed(n) || slices.ContainsFunc(next.Members, func(x ViewMember) bool { return x.Name == n })
 		})
 		slices.Sort(next.Lost)
 		next.Lost = slices.Compact(next.Lost)

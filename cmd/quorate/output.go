@@ -11,11 +11,7 @@ func filtered(env *cli.Env, name string) *cli.Env {
 	switch name {
 	case "demo", "lab", "sim", lab.InitArg: // they draw on the terminal, or hand it to a shell
 		return env
-	case "cibadmin": // it colours its XML on a terminal
-		own := env.Filtered(true)
-		own.Stdout = env.Stdout
-		return own
-	case "attrd_updater", "backup", "cib", "cibsecret", "crm_attribute", "crm_diff", "crm_report", "crm_resource", "crm_shadow", "crm_ticket",
+	case "attrd_updater", "backup", "cib", "cibadmin", "cibsecret", "crm_attribute", "crm_diff", "crm_report", "crm_resource", "crm_shadow", "crm_ticket",
 		"haresources2cib", "import", "ocf": // they print values, documents or archives that are read back
 		return env.Filtered(true)
 	}

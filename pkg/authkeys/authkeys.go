@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/diag"
@@ -32,6 +33,8 @@ func Load(path string) (*link.Keys, []diag.Diagnostic, error) {
 		return nil, nil, fmt.Errorf("Cannot open keyfile [%s].  Stop. It does not exist; %s is a sample to start from: %w", path, Sample, err)
 	case errors.Is(err, fs.ErrPermission):
 		return nil, nil, fmt.Errorf("Cannot open keyfile [%s].  Stop. Run as root or as the file's owner: %w", path, err)
+	case errors.Is(err, syscall.EISDIR):
+		return nil, nil, fmt.Errorf("Cannot open keyfile [%s].  Stop. It is not a regular file", path)
 	case err != nil:
 		return nil, nil, fmt.Errorf("Cannot open keyfile [%s].  Stop. %w", path, err)
 	}

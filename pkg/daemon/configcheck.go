@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -144,7 +145,7 @@ func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err
 	if e.op, err = cib.DecodeOp(encoded); err != nil {
 		return e, err
 	}
-	if err := limit.AdmitAttributes(e.op.XML); err != nil {
+	if err := cmp.Or(limit.AdmitAttributes(e.op.XML), limit.AdmitReason(e.op.Why)); err != nil {
 		return e, fmt.Errorf("%w: %w", cib.ErrBadData, err)
 	}
 	op, acc := &e.op, who.account()
@@ -180,7 +181,13 @@ func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err
 	if seen == nil { // the account has removed all that it could read
 		return e, nil
 	}
-	return e, configcheck.Admit(e.acl.Readable(before), seen)
+	if err := configcheck.Admit(e.acl.Readable(before), seen); err != nil || seen == e.after {
+		return e, err
+	}
+	if configcheck.Admit(before, e.after) != nil { // its text and its counts would tell of what is hidden
+		return e, fmt.Errorf("%w: with what the user %s may not read, the change exceeds a limit or makes nodes clash; ask an administrator", cib.ErrBadData, acc.Name)
+	}
+	return e, nil
 }
 
 // newFindings logs and returns the mistakes that one document has and an earlier one has not.

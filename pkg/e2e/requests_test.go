@@ -266,7 +266,7 @@ func TestClosedByDefault(t *testing.T) {
 func TestCommandsWithAPartialView(t *testing.T) {
 	t.Parallel()
 	g := newGateway(t)
-	g.ok(g.at, "sh", "-ec", "quorate resource start open; quorate resource set vault fake=hidden; quorate resource start vault")
+	g.ok(g.at, "sh", "-ec", "quorate resource start open; quorate resource set open fake=$(printf %060000d 0); quorate resource set vault fake=hidden; quorate resource start vault")
 	g.ok(g.at, "cibadmin", "-M", "-X", `<acl_role id="tenant"><acl_permission id="p5" kind="write" xpath="//primitive[@id='open']/* | //rsc_location[@rsc='open']"/>`+
 		`<acl_permission id="p6" kind="read" xpath="//status | //nodes | //primitive[@id='vault']"/><acl_permission id="p7" kind="deny" xpath="//nvpair[@name='fake'] | //lrm_resource[@id='vault']"/></acl_role>`)
 	for _, c := range []struct {
@@ -282,6 +282,8 @@ func TestCommandsWithAPartialView(t *testing.T) {
 		{"quorate resource remove open", 4, "permission denied"},
 		{"crm_resource --locate -r open", 0, "is running on"},
 		{"quorate resource stop open --timeout 30s", 0, "open is disabled"},
+		{"quorate resource start open --why $(printf %05000d 0)", 65, "the reason has 5000 bytes"},
+		{"cibadmin -M -X \"<primitive id='open'><meta_attributes id='open-meta'>$(seq -f \"<nvpair id='n%g' name='n' value='$(printf %040000d 0)'/>\" 2)</meta_attributes></primitive>\"", 65, "with what the user man may not read"},
 		{`cibadmin -M -X "<primitive id='open' $(seq -f "a%g='1'" 101)/>"`, 65, "102 attributes"},
 	} {
 		if r := g.sh(g.at, "setpriv --reuid man --regid man --clear-groups "+c.command); r.code != c.code || !strings.Contains(r.out+r.err, c.says) {

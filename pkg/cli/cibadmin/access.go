@@ -3,14 +3,12 @@ package cibadmin
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"os/user"
 	"strings"
 
-	"golang.org/x/term"
-
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
@@ -56,7 +54,7 @@ func (f *flags) show(env *cli.Env, root *cib.Element, acc cib.Account) error {
 	how := f.access
 	if how == "auto" {
 		how = "text"
-		if out, ok := env.Stdout.(*os.File); ok && term.IsTerminal(int(out.Fd())) {
+		if plain.Terminal(env.Stdout) != nil {
 			how = "color"
 		}
 	}
@@ -65,10 +63,14 @@ func (f *flags) show(env *cli.Env, root *cib.Element, acc cib.Account) error {
 	for _, p := range parts {
 		// Debian's command leaves the apostrophe as it is here, and only here.
 		text := bytes.ReplaceAll(cib.Print(markAccess(p, access)), []byte("&apos;"), []byte("'"))
+		out := env.Stdout
+		if terminal := plain.Terminal(out); terminal != nil { // its filter would remove the colours
+			out, text = terminal, []byte(plain.Text(string(text)))
+		}
 		if how != "namespace" {
 			text = renderAccess(text, how == "color")
 		}
-		if _, err := env.Stdout.Write(text); err != nil {
+		if _, err := out.Write(text); err != nil {
 			return err
 		}
 	}

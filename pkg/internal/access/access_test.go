@@ -118,6 +118,10 @@ func TestAnswersKeepToTheView(t *testing.T) {
 	if got := view.Attributes("n1"); !reflect.DeepEqual(got, []client.AttrValue{{Name: "open", Value: "1"}}) {
 		t.Errorf("attributes: %v", got)
 	}
+	only, _ := asJoe(cluster(t, `<acl_permission id="p" kind="read" xpath="//nvpair[@name='open']"/>`), client.Request{Verb: client.VerbAttrs})
+	if got := only.Attributes("n1"); len(got) != 1 {
+		t.Errorf("the one attribute that may be read: %v", got)
+	}
 	status := &client.Status{Problems: []string{"db fails"}, Fencing: []fencing.Event{{Reason: "db fails"}}, Lease: ccm.LeaseState{Exclusion: "not for db"},
 		Observed: &client.Observed{FenceTests: []client.FenceTest{{Device: "db"}}}, View: ccm.View{DC: "n9"}}
 	text := func(v View) string {

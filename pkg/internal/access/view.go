@@ -15,6 +15,8 @@ type View struct {
 	All, Nodes bool
 	// Root is the readable part of the document that was judged; nil if none had to be.
 	Root *cib.Element
+	// whole is all of that document.
+	whole *cib.Element
 }
 
 var everything = View{All: true, Nodes: true}
@@ -28,7 +30,7 @@ func viewOf(acl *cib.ACL, root *cib.Element) View {
 	nodes := root.Path("configuration", "nodes").All("node")
 	hidden := len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *cib.Element) bool { return !named[n.Get("uname")] })
 	all := acl.ReadsAll(root)
-	return View{All: all, Nodes: all || !hidden, Root: seen}
+	return View{All: all, Nodes: all || !hidden, Root: seen, whole: root}
 }
 
 // Status returns what the account may know of a status. Its sentences and the history of
@@ -48,7 +50,13 @@ func (v View) Status(s *client.Status) *client.Status {
 
 // Attributes returns the transient attributes of a node that the readable document shows.
 func (v View) Attributes(node string) (out []client.AttrValue) {
-	for _, set := range stateOf(v.Root, node).First("transient_attributes").All("instance_attributes") {
+	var state *cib.Element
+	for _, seen := range v.Root.First("status").All("node_state") { // which may show its id only
+		if own := stateOf(v.whole, node); own != nil && seen.ID() == own.ID() {
+			state = seen
+		}
+	}
+	for _, set := range state.First("transient_attributes").All("instance_attributes") {
 		for _, nv := range set.All("nvpair") {
 			out = append(out, client.AttrValue{Name: nv.Get("name"), Value: nv.Get("value")})
 		}

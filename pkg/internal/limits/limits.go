@@ -23,6 +23,7 @@ const (
 	ValueBytes     = 64 << 10
 	ResourceBytes  = 128 << 10 // one primitive
 	DocumentBytes  = 16 << 20
+	ReasonBytes    = 4 << 10
 )
 
 // Limits of a daemon's clients.
@@ -97,6 +98,14 @@ func admitTags(elements, primitives int) error {
 	return nil
 }
 
+// AdmitReason refuses the reason of a change that the history should not keep.
+func AdmitReason(why string) error {
+	if len(why) > ReasonBytes {
+		return Excess{Subject: "the reason", Unit: "bytes", Count: len(why), Limit: ReasonBytes}
+	}
+	return nil
+}
+
 // AdmitAttributes refuses the XML of a change in which an element has so many attributes that
 // it would be expensive to apply.
 func AdmitAttributes(change *cib.Element) (err error) {
@@ -146,6 +155,9 @@ func Exceeded(root *cib.Element) []Excess {
 	}
 	m.values(root)
 	m.walk(config)
+	if tickets := root.Path("status", "tickets"); tickets != nil { // they are stored and replicated too
+		m.walk(tickets)
+	}
 	m.limit(nil, "nodes", m.nodes, Nodes)
 	m.limit(nil, "resources", m.resources, Resources)
 	m.limit(nil, "resource instances", m.resources+m.copies, Instances)

@@ -2,8 +2,11 @@ package limits
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/cib"
 )
 
 func TestHugeChangesAreRefusedUnparsed(t *testing.T) {
@@ -19,5 +22,14 @@ func TestHugeChangesAreRefusedUnparsed(t *testing.T) {
 	}
 	if err := AdmitText("<cib><status>" + strings.Repeat("<a/>", 600_000)); err != nil {
 		t.Errorf("the status counts: %v", err)
+	}
+}
+
+func TestTicketsCountTowardsTheSize(t *testing.T) {
+	before := cib.Empty("")
+	pairs := slices.Repeat([]*cib.Element{cib.New("nvpair", "value", strings.Repeat("x", ValueBytes))}, DocumentBytes/ValueBytes)
+	after := before.WithReplaced(before.First("status"), cib.New("status").WithChild(cib.New("tickets").WithChild(cib.New("ticket_state").WithChildren(pairs...))))
+	if Admit(before, after) == nil {
+		t.Error("tickets may grow without bound")
 	}
 }
