@@ -111,7 +111,8 @@ func TestEndlessInputIsRefused(t *testing.T) {
 		{"\x00", "U+0000", firstPiece, true},
 		{"<\xff", "not UTF-8", firstPiece, true},
 		{"y\n", "does not begin with an element", firstPiece, true},
-		{"<a/>é", "at most 128 MB are read", MaxSize + 1, false},
+		{"<a/>é", "at most 4000000 tags are read", MaxSize + 1, false},
+		{"<a/>" + strings.Repeat("é", 20), "at most 128 MB are read", MaxSize + 1, false},
 	} {
 		in := &endless{text: strings.Repeat(c.text, 4096)}
 		begin := time.Now()

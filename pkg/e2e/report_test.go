@@ -97,7 +97,7 @@ func TestReport(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := c.sh("litsha21", fmt.Sprintf("PATH=/lab/bin /usr/bin/setpriv --reuid=1 --regid=1 --clear-groups /lab/bin/crm_report -d -f @%d /var/lib/stranger", from.Unix()))
-		if r.code != cli.ExitDisconnect || strings.Count(r.err, "permission denied: daemon may not have the logs of other nodes, only root and hacluster may") != 2 {
+		if r.code != cli.ExitDisconnect || strings.Count(r.err, "permission denied: daemon may not do this, only root and hacluster may") != 2 {
 			t.Error(r)
 		}
 	})
