@@ -136,7 +136,10 @@ func mostOf(ctx context.Context) time.Time {
 // They may be a server that is still flushing, as in every unit generated from an init script.
 // Those that stay are taken for left on purpose.
 func (l *LRM) awaitSpared(ctx context.Context, op *Op, unit string) {
-	for end := mostOf(ctx); l.unitHasProcesses(ctx, unit); {
+	for end := mostOf(ctx); ; {
+		if found, err := l.unitHasProcesses(ctx, unit); !found && err == nil {
+			return
+		}
 		if time.Now().After(end) {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although the KillMode of %s has left processes running", op.Resource, unit))
 			return
@@ -163,7 +166,8 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	defer cancel()
 	l.findUnit(ctx, op)
 	if unit := l.unitOf(op); unit != "" {
-		op.Unreachable = !l.unitHasProcesses(ctx, unit)
+		found, _ := l.unitHasProcesses(ctx, unit) // what is unknown cannot be counted on
+		op.Unreachable = !found
 	} else {
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(l.processesOf(op.Resource)) == 0
 	}

@@ -140,14 +140,14 @@ func (b *bus) unstopped(ctx context.Context, unit string) (string, error) {
 
 // unitHasProcesses reports whether there is anything in a unit for force to kill. Other units
 // than services are settings of the kernel.
-func (l *LRM) unitHasProcesses(ctx context.Context, unit string) bool {
-	found := !strings.HasSuffix(unit, ".service")
-	_ = l.eachUnit(ctx, unit, func(b *bus, unit string) error { // unknown counts as none
+func (l *LRM) unitHasProcesses(ctx context.Context, unit string) (found bool, err error) {
+	found = !strings.HasSuffix(unit, ".service")
+	err = l.eachUnit(ctx, unit, func(b *bus, unit string) error {
 		pids, err := b.processes(ctx, unit)
 		found = found || len(pids) > 0
 		return err
 	})
-	return found
+	return found, err
 }
 
 // killUnit tells systemd to stop a unit, and kills its processes except a running ExecStop=.
