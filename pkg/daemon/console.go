@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/quorate/quorate/pkg/accounts"
@@ -17,6 +18,10 @@ import (
 
 // serveConsole answers on the console's socket until ctx ends.
 func (d *Daemon) serveConsole(ctx context.Context) {
+	// Debian's heartbeat package makes the run directory with mode 750.
+	if fi, err := os.Stat(d.opts.RunDir); err == nil && fi.Mode()&0o001 == 0 {
+		_ = os.Chmod(d.opts.RunDir, fi.Mode()|0o001) // if it fails, the console says that it has no permission
+	}
 	admits := func(who *caller) bool {
 		uid, _ := visit.Owner()
 		return who.known && (who.uid == uint32(uid) || who.isRoot())

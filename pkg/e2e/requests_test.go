@@ -42,6 +42,7 @@ func newGateway(t *testing.T) *gateway {
 	g := &gateway{cluster: newCluster(t), at: directors[0]}
 	g.write(g.at, "/etc/ha.d/ha.cf", "node "+g.at+"\nkeepalive 200ms\ndeadtime 2\ninitdead 2\nbcast eth1\ncrm yes\napiauth cib uid=daemon,bin,sys,man,games\n", 0o600)
 	g.ok(g.at, "sh", "-c", "id hacluster || useradd -M hacluster")
+	g.ok(g.at, "mkdir", "-p", "-m", "750", "/run/heartbeat")
 	g.start(g.at)
 	g.formed(g.at)
 	root, err := g.nodes[g.at].Root()
@@ -234,6 +235,7 @@ func TestClosedByDefault(t *testing.T) {
 	if out := g.ok(g.at, "ss", "-Hltn"); strings.Count(out, "\n") != 1 || !strings.Contains(out, ":5561") {
 		t.Errorf("only the port that was asked for may be open: %s", out)
 	}
+	g.ok(g.at, "setpriv", "--reuid", "65534", "--regid", "65534", "--clear-groups", "test", "-w", "/run/heartbeat/console/quorate.sock")
 	g.ok(g.at, "sh", "-ec", "umask 0; echo a-password | quorate remote passwd bin; quorate console link; echo a-secret | cibsecret set vault fake; quorate backup /tmp/backup.tar.gz")
 	for _, file := range []string{"/etc/ha.d/remoteusers", "/var/lib/heartbeat/secrets.json", "/var/lib/heartbeat/remote.pem", "/var/lib/heartbeat/console.key", "/tmp/backup.tar.gz"} {
 		if mode := g.ok(g.at, "stat", "-c", "%a", file); mode != "600\n" {
@@ -243,6 +245,8 @@ func TestClosedByDefault(t *testing.T) {
 	if r := g.sh(g.at, "grep -r a-password /etc/ha.d /var/lib/heartbeat; setpriv --reuid games --regid games --clear-groups grep -rsl vault /var/lib/heartbeat /run/heartbeat"); r.out != "" {
 		t.Errorf("a password is stored, or other accounts can read the configuration from files: %v", r)
 	}
+
+	g.ok(g.at, "sh", "-ec", `crm_ticket -t site -g -f; crm_attribute -n first -v 1; was=$(quorate cib log -n 1 | cut -d' ' -f1); crm_attribute -n second -v 1; quorate cib rollback $was; crm_ticket -t site -G granted`)
 
 	manual, err := os.ReadFile("../../docs/access.md")
 	if err != nil {

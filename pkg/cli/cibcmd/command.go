@@ -128,7 +128,7 @@ func document(ctx context.Context, c *client.Client, version string) (*cib.Eleme
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitDataErr, "cib: %w", err)
 	}
-	return root, nil
+	return lasting(root), nil // tickets are stored with a version, and are no part of it
 }
 
 // find returns the newest version that a user's "0.17" or "0.17.0" names.

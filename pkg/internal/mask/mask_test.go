@@ -14,6 +14,7 @@ func TestText(t *testing.T) {
 		"token='cut off\nnext":                    "token='****\nnext",
 		"run --rm --api-key abc -v":               "run --rm --api-key **** -v",
 		"--user joe --password abc":               "--user joe --password ****",
+		"--password\n  abc":                       "--password\n  ****",
 		`<nvpair name="community" value="a b"/>`:  `<nvpair name="community" value="****"/>`,
 		`<nvpair value="a" name="pwd"/>`:          `<nvpair value="****" name="pwd"/>`,
 		"postgres://joe:a@b@db/x":                 "postgres://joe:****@db/x",

@@ -72,7 +72,7 @@ type span struct{ from, to int }
 
 var (
 	// NAME=, NAME: or --NAME, up to where the value begins.
-	assignment = lazyre.Pattern{Expr: `([\w.-]+)["']?[ \t]*[=:][ \t]*|(?:^|[\s"'])--?([\w.-]+)[ \t]+`}
+	assignment = lazyre.Pattern{Expr: `([\w.-]+)["']?[ \t]*[=:][ \t]*|(?:^|[\s"'])--?([\w.-]+)(?:[ \t]*\\?\r?\n[ \t]*|[ \t]+)`}
 	// A quote that is not closed may have been cut off, so the rest of the line counts.
 	assigned  = lazyre.Pattern{Expr: `^(?:"((?:\\.|[^"\n])*)|'([^'\n]*)|(\S*[^\s"']))`}
 	nameFirst = lazyre.Pattern{Expr: `name="([^"]*)"[^<>]*?\svalue="([^"]*)"`}
