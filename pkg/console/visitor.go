@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/visit"
@@ -44,7 +45,7 @@ func (s *server) verify(ctx context.Context, ticket string) (v visitor, err erro
 // so that the page can say so: nothing new is learnt or changed without the daemon.
 func (s *server) holds(ctx context.Context, v visitor) bool {
 	_, err := s.verify(ctx, v.ticket)
-	return !denied(err) && time.Now().Before(v.Until)
+	return !denied(err) && cli.ExitCode(err) != cli.ExitTempFail && time.Now().Before(v.Until)
 }
 
 // sessions are visits by a secret: that in the browser's cookie, or a link.

@@ -7,6 +7,8 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -95,5 +97,17 @@ func TestIdleAndLargeRequestsOfAccounts(t *testing.T) {
 		if _, err := io.WriteString(c, large+"\"}\n"); err != nil || json.NewDecoder(c).Decode(&answer) != nil || answer.Code != want {
 			t.Errorf("a second large request of %+v: %v, %+v", who, err, answer)
 		}
+	}
+}
+
+func TestSocketIsPrivateFromTheStart(t *testing.T) {
+	dir := t.TempDir()
+	ln, err := listen(dir, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	if fi, err := os.Stat(filepath.Join(dir, client.SocketName)); err != nil || fi.Mode()&0o117 != 0 {
+		t.Errorf("%v, %v", fi.Mode(), err)
 	}
 }
