@@ -128,7 +128,7 @@ func document(ctx context.Context, c *client.Client, version string) (*cib.Eleme
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitDataErr, "cib: %w", err)
 	}
-	return lasting(root), nil // tickets are stored with a version, and are no part of it
+	return root, nil
 }
 
 // find returns the newest version that a user's "0.17" or "0.17.0" names.
@@ -231,7 +231,7 @@ func newRollback(env *cli.Env) *cobra.Command {
 				if why == "" {
 					why = "rollback to " + args[0]
 				}
-				op, err := change(now, old, why)
+				op, err := change(now, lasting(old), why) // tickets are stored with a version, and stay as they are
 				if err != nil {
 					return err
 				}
