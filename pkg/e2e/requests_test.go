@@ -255,10 +255,10 @@ func TestClosedByDefault(t *testing.T) {
 	example := strings.Replace(regexp.MustCompile(`(?s)<acls>.*</acls>`).FindString(string(manual)), `"operators"`, `"games"`, 1)
 	g.ok(g.at, "cibadmin", "-R", "-o", "acls", "-X", example)
 	for command, code := range map[string]int{
-		"quorate resource start open":                        0,
-		"quorate resource set open fake=x":                   4,
-		"crm_attribute -n target-role -v x":                  4,
-		`cibadmin -M -X '<nvpair id="open-role" name="x"/>'`: 4,
+		"quorate resource start open":                         0,
+		"quorate resource set open fake=x":                    4,
+		"crm_attribute -n target-role -v x":                   4,
+		`cibadmin -M -X '<nvpair id="vault-role" name="x"/>'`: 4,
 	} {
 		if r := g.sh(g.at, "setpriv --reuid games --regid games --clear-groups "+command); r.code != code {
 			t.Errorf("the manual's operator, want exit code %d: %v", code, r)
