@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -69,6 +70,16 @@ func TestPromtool(t *testing.T) {
 		cmd.Stdin = strings.NewReader(scrape())
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("promtool %v: %v\n%s", args, err, out)
+		}
+	}
+}
+
+func TestPortIsReadOnly(t *testing.T) {
+	for _, path := range []string{"/metrics", "/healthz"} {
+		w := httptest.NewRecorder()
+		Handler(nil).ServeHTTP(w, httptest.NewRequest("POST", path, nil))
+		if w.Code != http.StatusMethodNotAllowed {
+			t.Errorf("POST %s: %d", path, w.Code)
 		}
 	}
 }
