@@ -41,7 +41,7 @@ func TestLockLosesNoUpdate(t *testing.T) {
 
 func TestStrangerCannotHoldTheLock(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("needs root")
+		t.Skip("SKIPPED: only root can give a file to another account")
 	}
 	const nobody = 65534
 	dir := t.TempDir()

@@ -74,7 +74,7 @@ func TestOwnersModesAndLinksSurvive(t *testing.T) {
 
 func TestOwnersGoByName(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("needs root")
+		t.Skip("SKIPPED: only root can give a file to another account")
 	}
 	dir := t.TempDir()
 	stranger := account{65534, "no-such-account"}
