@@ -135,7 +135,9 @@ func (s *stopChecks) take() []*Execution {
 func (s *stopChecks) finished(c *Core, e *Execution, r Result) (*Execution, Result) {
 	if stop, ok := s.stops[e]; ok {
 		delete(s.stops, e)
-		c.believe(&r, e)
+		if !stop.exec.task.void { // after a proved release, a monitor that was killed says nothing
+			c.believe(&r, e)
+		}
 		return stop.exec, verdict(stop.result, &r)
 	}
 	op := e.task.op

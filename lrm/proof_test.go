@@ -160,3 +160,17 @@ func TestTargetOfAMigrationWaitsForTheGuest(t *testing.T) {
 		t.Error("it is still held")
 	}
 }
+
+// The monitor that checks a failed stop is killed when force has proved the release.
+func TestAKilledCheckDoesNotUndoARelease(t *testing.T) {
+	s := newStopping(t, "start=1", time.Minute)
+	s.end(s.after(t, 0, Unobserved)[0], ErrGeneric)
+	check := s.Tick(s.now)[0]
+	s.now = s.now.Add(2 * time.Second)
+	_, force := s.Step(s.now)
+	s.Forced(Result{Op: force[0], Seen: UnitEmpty}, s.now)
+	s.Finished(check, Result{Op: *check.Op(), RC: ErrGeneric, Status: Failed}, s.now)
+	if active := s.Active(); check.Op().Name != "monitor" || len(active) > 0 {
+		t.Errorf("active after the killed %s: %v", check.Op().Name, active)
+	}
+}

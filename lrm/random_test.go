@@ -137,10 +137,10 @@ func randomRound(t *testing.T, rnd *rand.Rand, dir string) {
 			l.Forget(o.Resource)
 		case k == 3 && releases < 2:
 			releases++
-			l.StopAll(context.Background(), time.Now().Add(4*time.Second))
+			out := l.StopAll(context.Background(), time.Now().Add(4*time.Second))
 			synctest.Wait()
 			if a := l.Active(); len(a) != 0 {
-				t.Errorf("active after the release of all: %v", a)
+				t.Errorf("active after the release of all: %v; the outcomes were %+v", a, out)
 			}
 			for name, up := range w.running() {
 				if up {
