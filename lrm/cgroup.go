@@ -41,8 +41,7 @@ var cgroupRoot = sync.OnceValue(func() string {
 	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return ""
 	}
-	if _, err := os.Stat(filepath.Join(dir, "cgroup.kill")); err != nil {
-		_ = os.Remove(dir)
+	if _, err := os.Stat(filepath.Join(dir, "cgroup.kill")); err != nil && !(&cgroup{dir: dir}).discard() {
 		return ""
 	}
 	return dir
@@ -112,6 +111,11 @@ func (c *cgroup) started() {
 		_ = c.fd.Close()
 		c.fd = nil
 	}
+}
+
+// discard removes a group that is empty, and reports whether somebody else had already done so.
+func (c *cgroup) discard() (wasGone bool) {
+	return c.dir != "" && errors.Is(os.Remove(c.dir), fs.ErrNotExist)
 }
 
 // members are the processes in the group.

@@ -55,8 +55,6 @@ type process struct {
 // it is killed. Processes which the script leaves behind in the background live
 // on when it ends by itself, as the daemons that agents start must.
 func (p *process) run(ctx context.Context) (ended, error) {
-	c := exec.Command(p.file, p.args...)
-	c.Env, c.Dir = p.env, "/"
 	outR, outW, err := os.Pipe()
 	if err != nil {
 		return ended{}, err
@@ -69,19 +67,10 @@ func (p *process) run(ctx context.Context) (ended, error) {
 	if p.outlives {
 		outW, errW = withReader(outW), withReader(errW)
 	}
-	c.Stdout, c.Stderr = outW, errW
 	pipes := []string{pipeName(outR), pipeName(errR)}
-	if p.stdin != "" {
-		c.Stdin = strings.NewReader(p.stdin)
-	}
-	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: p.credential}
-	cg := newCgroup(p.tag)
-	cg.attach(c.SysProcAttr)
-	err = realtime.Start(c)
-	cg.started()
+	c, cg, err := p.start(outW, errW)
 	_, _ = outW.Close(), errW.Close()
 	if err != nil {
-		cg.remove()
 		_, _ = outR.Close(), errR.Close()
 		return ended{}, err
 	}
@@ -126,6 +115,31 @@ func (p *process) run(ctx context.Context) (ended, error) {
 		return e, werr
 	}
 	return e, nil
+}
+
+// groupAttempts is how often a script is started in a new control group before it does without.
+const groupAttempts = 3
+
+// start starts the script. When the daemon has died, systemd removes the empty control groups of its
+// unit, just when the guard makes some for its stops; that must not count as a failure of the agent.
+func (p *process) start(stdout, stderr *os.File) (*exec.Cmd, *cgroup, error) {
+	for attempt := 0; ; attempt++ {
+		c := exec.Command(p.file, p.args...)
+		c.Env, c.Dir, c.Stdout, c.Stderr = p.env, "/", stdout, stderr
+		if p.stdin != "" {
+			c.Stdin = strings.NewReader(p.stdin)
+		}
+		c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: p.credential}
+		cg := &cgroup{}
+		if attempt < groupAttempts {
+			cg = newCgroup(p.tag)
+		}
+		cg.attach(c.SysProcAttr)
+		err := realtime.Start(c)
+		if cg.started(); err == nil || !cg.discard() {
+			return c, cg, err
+		}
+	}
 }
 
 // withReader reopens the end of a pipe for reading too, so that its writer gets no SIGPIPE
