@@ -70,15 +70,18 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 	if now >= stop {
 		v.Next = min(v.Next, p.petUnconfirmed(now, v.PetUntil))
 	}
-	switch {
-	case !p.orphaned && !p.watch.Pending():
+	if !p.orphaned {
+		if p.watch.Pending() {
+			v.Next = min(v.Next, now+poll)
+		}
 		return v.Next, 0
-	case !p.orphaned:
-	case !p.stopping && len(goes) == 0, stopped && v.PetUntil == exclusion.Never:
+	}
+	switch p.watch.Duty(v, exclusion.Orphan{Holds: len(goes) > 0, Due: now >= stop || p.state.has(flagRelease), Stopping: p.stopping, Stopped: stopped}) {
+	case exclusion.Finish:
 		return 0, p.done()
-	case stopped && v.Next == exclusion.Never:
+	case exclusion.GiveUp:
 		return 0, 1
-	case !p.stopping && (now >= stop || p.state.has(flagRelease) || p.watch.Pending()):
+	case exclusion.Stop:
 		p.state.Abandon()
 		p.stopping, p.blind = true, !p.restoreJournal()
 		go p.follow(plan, p.instructions(), time.Now().Add(time.Duration(p.watch.LeaseEnd(stop)-now)))

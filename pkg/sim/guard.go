@@ -94,14 +94,23 @@ func (n *node) guardLook(late bool) {
 		g.abandoned = true
 		n.kill("the daemon is killed by the guard")
 		n.restart()
-	case n.d != nil:
-	case g.exec == nil && len(g.plan.Goes(held)) == 0, g.exec != nil && !g.exec.core.Progress().Busy && v.PetUntil == exclusion.Never:
+	case n.d == nil:
+		n.guardAlone(v, held)
+	}
+}
+
+// guardAlone is the rest of a look when the daemon is dead.
+func (n *node) guardAlone(v exclusion.Verdict, held []lrm.Leftover) {
+	g := n.guard
+	switch g.watch.Duty(v, exclusion.Orphan{Holds: len(g.plan.Goes(held)) > 0, Due: n.local() >= g.stop || g.abandoned,
+		Stopping: g.exec != nil, Stopped: g.exec != nil && !g.exec.core.Progress().Busy}) {
+	case exclusion.Finish:
 		if g.on = false; g.selfFence && n.s.sc.Watchdog {
 			n.reset("its daemon has asked for it")
 		}
-	case g.exec != nil && !g.exec.core.Progress().Busy && v.Next == exclusion.Never: // it could neither stop nor reset
+	case exclusion.GiveUp:
 		g.on = false
-	case g.exec == nil && (now >= g.stop || g.abandoned || g.watch.Pending()):
+	case exclusion.Stop:
 		n.s.tell(n, "the guard stops %v: the daemon is dead", exclusion.Names(g.plan.Goes(held)))
 		g.exec = n.newExecutor(nil, func(r lrm.Result) { n.s.checks.excuse(base(r.Op.Resource), 0) })
 		g.exec.core.StopBy(g.plan.StopPlan(exclusion.Occasion{LeaseEnd: epoch.Add(time.Duration(g.watch.LeaseEnd(g.stop))), Leave: n.now()}), n.now())

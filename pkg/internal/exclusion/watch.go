@@ -108,6 +108,8 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 		case t.Address && !l.InFlight, t.Deadline == 0:
 			v.Hung = reached(max(alive, at(max(t.Begin, t.Deadline)))+int64(addressGrace)) || v.Hung
 		default:
+			// A daemon is hung if it stays silent for longer than the patience, or if it has not been
+			// heard since force was due and half of the time that force has is over.
 			v.Hung = reached(alive+patience) || alive < at(t.Force) && reached(at((t.Force+t.Deadline)/2)) || v.Hung
 		}
 		if t.Deadline == 0 || !l.Active {
