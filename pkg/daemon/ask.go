@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
 // askTimeout is how long a member may take to answer a question of a client
@@ -22,7 +23,7 @@ const (
 	askAttrs      = "attrs"      // its transient attributes
 	askExclusion  = "exclusion"  // how it keeps a primitive from running twice
 	askConfirm    = "confirm"    // take the word that a node is down: node, client, origin
-	askFence      = "fence"      // have a node fenced, a fenceRequest
+	askFence      = "fence"      // have a node fenced, a nodecore.FenceRequest
 	askFail       = "fail"       // pretend a failure of a resource: resource, class:provider:type
 	askForget     = "forget"     // drop what was fenced of a node, of all with ""
 	askReport     = "report"     // the next piece of its part of a report, a pieceQuestion
@@ -160,7 +161,7 @@ func (d *Daemon) tell(what, name string) *client.Response {
 	case askFail:
 		return d.pretendFailure(name)
 	case askForget:
-		return fencingAnswer(name, d.machine.ForgetFencing(time.Now(), name))
+		return outcome(nodecore.FenceOutcome(name, d.machine.ForgetFencing(time.Now(), name)))
 	}
 	return &client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("%s does not know the question %q: it has another version", d.opts.Self, what)}
 }

@@ -90,7 +90,7 @@ func (c *configChecks) run(o *Options, root *cib.Element) {
 // checkedEdit serves VerbEdit on the goroutine of the connection. It refuses what is beyond the
 // caller's roles or the limits, and answers with the mistakes that an accepted change has brought.
 func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Request, reply func(*client.Response) error) error {
-	for deadline := time.Now().Add(member.EditTimeout); ; time.Sleep(rand.N(editRetry)) {
+	for deadline := time.Now().Add(member.EditTimeout); ; time.Sleep(rand.N(50 * time.Millisecond)) {
 		before := d.replica.Root()
 		e, err := admitEdit(before, req.Edit, who)
 		if view, _ := d.cluster.View(); err == nil && e.after != nil {

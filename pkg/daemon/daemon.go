@@ -84,9 +84,8 @@ type Daemon struct {
 	strikes    map[string]context.CancelCauseFunc // the newest of each name
 	questions  questions
 	outputs    map[string]*output // that nodes fetch, by node and name
-	demands    []*demand
-	children   sync.Map // the programs of ha.cf that run, by path
-	noEvidence bool     // evidenceFile is known not to exist
+	children   sync.Map           // the programs of ha.cf that run, by path
+	noEvidence bool               // evidenceFile is known not to exist
 }
 
 // electorate is what the daemon asks of who votes; *ccm.Node is one.
@@ -189,7 +188,6 @@ func (d *Daemon) run(ctx context.Context) {
 			d.saveEvidence()
 			d.v1.tick(now)
 			d.expireAsks(now)
-			d.remindDC(now)
 			d.warnOfForeignConfigs()
 			d.heap.tick(now)
 		}

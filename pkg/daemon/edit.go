@@ -4,41 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/google/uuid"
-
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/member"
 )
-
-// editRetry is the pause before a change is sent to the next DC.
-const editRetry = 50 * time.Millisecond
-
-// edit asks for a change; reply is called once, from any goroutine. A change that a new
-// view interrupts is repeated under the same id, so it takes effect once. Agents rely on
-// that: some ignore the exit code and wait for their value to appear.
-func (d *Daemon) edit(id string, op []byte, reply member.Reply) {
-	if id == "" {
-		id = uuid.NewString()
-	}
-	deadline := time.Now().Add(member.EditTimeout)
-	var try func(repeated bool)
-	try = func(repeated bool) {
-		d.edits.EditWithin(time.Now(), time.Until(deadline), id, op, func(code int, text string) {
-			switch {
-			case code == cli.ExitTimeout && time.Until(deadline) > editRetry:
-				time.AfterFunc(editRetry, func() { d.call(func() { try(true) }) })
-			case repeated && (code == cli.ExitTimeout || code == cli.ExitQuorum || code == cli.ExitIOErr):
-				reply(member.EditOutcome(ccm.ErrUnknown)) // an earlier attempt may have succeeded
-			default:
-				reply(code, text)
-			}
-		})
-	}
-	try(false)
-}
 
 // onNodeStatus reports whether an edit is aimed at what the nodes report of themselves.
 func onNodeStatus(op *cib.Op) bool { return op.Scope == "status" && !member.OnTickets(op) }
@@ -78,14 +48,14 @@ func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.R
 		}
 	}
 	if e.patch != nil { // never by force: the draft could later replace what others have changed
-		d.edit(req.RequestID, d.signed(*e.patch), reply)
+		d.node.Edit(req.RequestID, d.signed(*e.patch), reply)
 		return
 	}
 	if req.Force && !d.view.Quorum && !onTickets { // which nobody may be granted here alone
 		d.force(op, done)
 		return
 	}
-	d.edit(req.RequestID, d.signed(op), reply)
+	d.node.Edit(req.RequestID, d.signed(op), reply)
 }
 
 // notified is what the log has said of changes of the configuration.

@@ -12,9 +12,10 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
+	"github.com/quorate/quorate/pkg/member"
 )
 
 // errReturned is why a fence agent is killed that has not done its work yet.
@@ -52,7 +53,7 @@ func (d *Daemon) confirmDown(who caller, req *client.Request, done func(*client.
 
 // fence serves VerbFence: the devices are looked up here, and the DC has them do it.
 func (d *Daemon) fence(who caller, req *client.Request, done func(*client.Response)) {
-	r := fenceRequest{Node: strings.ToLower(req.Node), Action: req.Action, Client: fmt.Sprintf("%s.%d", cmp.Or(who.prog, "client"), who.pid), Origin: d.opts.Self}
+	r := nodecore.FenceRequest{Node: strings.ToLower(req.Node), Action: req.Action, Client: fmt.Sprintf("%s.%d", cmp.Or(who.prog, "client"), who.pid), Origin: d.opts.Self}
 	switch {
 	case r.Node == "" || !slices.Contains([]string{"reboot", "off", "on"}, r.Action):
 		done(&client.Response{Code: cli.ExitUsage, Error: "the request names no node, or no action (reboot, off, on)"})
@@ -69,27 +70,26 @@ func (d *Daemon) fence(who caller, req *client.Request, done func(*client.Respon
 			return
 		}
 		r.Steps = devices.Read(root, res).Orders(r.Node, r.Action)
-		d.call(func() { d.want(r, done) })
+		d.call(func() { d.node.RequestFence(r, func(code int, text string) { done(outcome(code, text)) }) })
 	}()
 }
 
-// fenceAsked is what the DC answers to a fenceRequest.
+// AskFence implements [nodecore.Membership].
+func (h *coreHost) AskFence(dc string, r nodecore.FenceRequest, reply member.Reply) {
+	b, err := json.Marshal(&r)
+	if err != nil { // strings and numbers always can be
+		panic(err)
+	}
+	h.ask(&client.Request{Node: dc}, askFence, string(b), func(a *client.Response) { reply(a.Code, a.Error) })
+}
+
+// fenceAsked is what the DC answers to AskFence.
 func (d *Daemon) fenceAsked(text string) *client.Response {
-	var r fenceRequest
+	var r nodecore.FenceRequest
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
 		return &client.Response{Code: cli.ExitUsage, Error: "the request cannot be read: its node has another version"}
 	}
-	if now := time.Now(); r.Again {
-		if d.machine.Met(now, r.Mark, r.Node, r.Action, r.Client, r.Origin) {
-			return &client.Response{}
-		}
-		for _, step := range r.Steps {
-			for i := range step {
-				step[i].Again = true
-			}
-		}
-	}
-	return fencingAnswer(r.Node, d.machine.Fence(time.Now(), r.Node, r.Action, r.Client, r.Origin, r.Steps))
+	return outcome(d.node.AcceptFence(r))
 }
 
 // confirmed is what the DC answers to a word that came from origin.
@@ -100,9 +100,9 @@ func (d *Daemon) confirmed(word string) *client.Response {
 	}
 	node, client, origin := f[0], f[1], f[2]
 	if by := d.hearers(node); len(by) > 0 {
-		return alive(node, by)
+		return outcome(nodecore.StillAlive(node, strings.Join(by, ", ")))
 	}
-	return fencingAnswer(node, d.machine.ConfirmDown(time.Now(), node, client, origin))
+	return outcome(nodecore.FenceOutcome(node, d.machine.ConfirmDown(time.Now(), node, client, origin)))
 }
 
 // hearers are the nodes that hear the beats of another, as far as this one knows.
@@ -118,20 +118,6 @@ func (d *Daemon) hearers(node string) (by []string) {
 	return by
 }
 
-func alive(node string, by []string) *client.Response {
-	return &client.Response{Code: cli.ExitUnsafe, Error: fmt.Sprintf("%s is alive: %s hears it. Power it off first, or stop its daemon, and confirm then; nothing was changed", node, strings.Join(by, ", "))}
-}
-
-func fencingAnswer(node string, err error) *client.Response {
-	switch {
-	case err == nil:
-		return &client.Response{}
-	case errors.Is(err, controller.ErrMember):
-		return alive(node, []string{"the cluster"})
-	case errors.Is(err, controller.ErrNoNode), errors.Is(err, controller.ErrNoDevice):
-		return &client.Response{Code: cli.ExitNoSuchObject, Error: err.Error()}
-	case errors.Is(err, controller.ErrBusy): // unlike a DC that is not ready, nothing to wait for
-		return &client.Response{Code: cli.ExitTempFail, Error: err.Error()}
-	}
-	return &client.Response{Code: cli.ExitUnavailable, Error: err.Error()}
+func outcome(code int, text string) *client.Response {
+	return &client.Response{Code: code, Error: text}
 }

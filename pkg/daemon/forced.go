@@ -74,7 +74,7 @@ func (d *Daemon) settleForced() {
 		return
 	}
 	f.settling = true
-	d.edit("", d.signed(*op), func(code int, text string) {
+	d.node.Edit("", d.signed(*op), func(code int, text string) {
 		// The reply may come from the owner itself, which must not wait for itself.
 		go d.call(func() {
 			f.settling = false

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -24,8 +25,9 @@ func (soundDisk) Disk() ccm.DiskState { return ccm.DiskState{} }
 // ticket is refused there, for it would be acknowledged and granted nowhere.
 func TestForcedTicket(t *testing.T) {
 	d := &Daemon{log: NewLogger(io.Discard, slog.LevelInfo), news: make(chan struct{}), electorate: soundDisk{},
-		machine: controller.New(controller.Config{Self: "n1", UUID: "u1"}), replica: member.NewReplica(func() {})}
-	d.edits = member.NewEdits("n1", nil)
+		replica: member.NewReplica(func() {})}
+	d.node = nodecore.New(nodecore.Config{Controller: controller.Config{Self: "n1", UUID: "u1"}}, nil, &coreHost{Daemon: d})
+	d.machine, d.edits = d.node.Controller, d.node.Edits
 	d.forced.path = filepath.Join(t.TempDir(), "forced.xml")
 	now := time.Now()
 	take := func(v ccm.View) {

@@ -111,6 +111,8 @@ func (s *sim) apply(e *Step) {
 		ok = s.cleanup(e.Resource)
 	case "confirm":
 		ok = s.confirm(n)
+	case "fence":
+		ok = s.requestFence(n, peer)
 	case "propose":
 		s.checks.excuse("", 0)
 		if ok = n.d != nil && !n.d.ending && !n.still && n.hung <= s.now; ok {
@@ -349,7 +351,7 @@ func (s *sim) change(n *node, op cib.Op, done func(code int)) bool {
 	id := fmt.Sprintf("op-%s-%d-%d", n.name, d.inc, d.editNo)
 	change := member.Sign(op, n.clk.wall(s.now), n.name)
 	d.owner(func() {
-		d.edits.Edit(d.now(), id, change, func(code int, text string) {
+		d.node.Edit(id, change, func(code int, text string) {
 			s.logf(n, "the operator's change ends with %d %s", code, text)
 			if code == 0 {
 				s.checks.acked[changeID(change)] = true

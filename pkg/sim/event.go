@@ -67,6 +67,10 @@ func (e Step) String() string {
 		if e.Verb == "loss" {
 			word(percent(e.Amount))
 		}
+	case "fence":
+		word(e.Node)
+		word("through")
+		word(e.Peer)
 	case "duplicate":
 		word(percent(e.Amount))
 	case "delay":

@@ -75,6 +75,11 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 	switch e.Verb {
 	case "crash", "boot", "kill", "start", "stop", "standby", "online", "confirm", "edit", "isolate", "add", "remove", "restart", "maintenance", "twin", "recover":
 		return p.node(&e.Node, w, 1)
+	case "fence":
+		if len(w) != 3 || w[1] != "through" {
+			return errors.New("write \"fence NODE through NODE\"")
+		}
+		return cmp.Or(p.node(&e.Node, w[:1], 1), p.node(&e.Peer, w[2:], 1))
 	case "propose":
 		return p.propose(e, w)
 	case "freeze", "hang":
@@ -167,7 +172,7 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 // verbs of steps.
 var verbs = []string{"crash", "boot", "kill", "start", "stop", "freeze", "hang", "cut", "isolate", "mend", "loss", "duplicate",
 	"delay", "disk", "clock", "agent", "device", "fail", "standby", "online", "set", "edit", "cleanup", "confirm", "add", "remove", "votes", "propose", "expect",
-	"restart", "reload", "maintenance", "shutdown", "outage", "twin", "journal", "enable", "unmanage", "rename", "recover"}
+	"restart", "reload", "maintenance", "shutdown", "outage", "twin", "journal", "enable", "unmanage", "rename", "recover", "fence"}
 
 func (p *parser) node(to *string, w []string, want int) error {
 	if len(w) != want {

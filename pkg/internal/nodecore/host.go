@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/member"
 )
 
 // Host is the world around a node. No method calls the node back before it returns.
@@ -18,6 +19,7 @@ type Host interface {
 	Guard
 	Observer
 
+	// Now may be called by any goroutine.
 	Now() time.Time
 	// NewID returns an id for a change that has not been used before.
 	NewID() string
@@ -42,6 +44,9 @@ type Membership interface {
 	SendControl(controller.Send)
 	// Propose replicates a change, this node being the DC. Any goroutine may call done.
 	Propose(id string, change []byte, done func(error))
+	// AskFence delivers a request to [Node.AcceptFence] of the DC. reply is called once, on the
+	// goroutine of the node and maybe at once, also if the DC is gone or silent.
+	AskFence(dc string, r FenceRequest, reply member.Reply)
 	// Certify asks which lost nodes have no lease; the answer is [Node.Certified].
 	Certify(ccm.Instance)
 	Shun(node string, d time.Duration)

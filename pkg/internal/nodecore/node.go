@@ -84,6 +84,9 @@ type Node struct {
 	release   release
 	search    search
 	departure departure
+	// retries and fences are requests of clients that have to be repeated.
+	retries   []clientEdit
+	fences    []*pendingFence
 	slowStops map[string]time.Duration
 	twins     []string
 	// goesOnWithout tells that this node has quorum, or had it when it began to leave, and some node is lost.
@@ -277,6 +280,8 @@ func (n *Node) Tick() {
 	n.attributeEffects(n.attrs.Tick(now))
 	n.Controller.Tick(now)
 	n.Edits.Tick(now)
+	n.retryEdits(now)
+	n.repeatFences(now)
 	n.announceWatchdog(now)
 }
 
@@ -290,6 +295,9 @@ func (n *Node) NextTick() time.Duration {
 	}
 	if due, ok := n.attrs.Next(); ok {
 		next = min(next, max(0, due.Sub(now)))
+	}
+	if len(n.retries) > 0 {
+		next = min(next, max(0, n.retries[0].retryAt.Sub(now)))
 	}
 	if n.release.busy {
 		next = min(next, n.plan.Pulse())

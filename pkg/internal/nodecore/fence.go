@@ -1,0 +1,130 @@
+package nodecore
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/member"
+)
+
+const (
+	// fenceAcceptance is how long a client waits for a DC to accept its request.
+	fenceAcceptance = 45 * time.Second
+	// fenceLife is how long an accepted request is repeated to each new DC.
+	fenceLife  = time.Hour
+	fencePause = 500 * time.Millisecond
+)
+
+// FenceRequest is how the DC is asked to fence a node. It travels as JSON.
+type FenceRequest struct {
+	Node, Action, Client, Origin string
+	Steps                        [][]fencing.Order
+	// Again tells that it is not made for the first time, and Mark when that was.
+	Again bool
+	Mark  controller.Mark
+}
+
+// pendingFence is a request as the node of its client remembers it, because a new DC
+// knows nothing of what its predecessor has accepted.
+type pendingFence struct {
+	FenceRequest
+	since, asked time.Time
+	// accepted is the view in which a DC has accepted it.
+	accepted ccm.Instance
+	asking   bool
+	reply    member.Reply // nil once it was called
+}
+
+// RequestFence has the DC fence a node, or the next DC if this one is gone first. reply is
+// called once, when a DC has accepted or refused.
+func (n *Node) RequestFence(r FenceRequest, reply member.Reply) {
+	r.Mark = n.Controller.Mark(r.Node)
+	q := &pendingFence{FenceRequest: r, since: n.host.Now(), reply: reply}
+	n.fences = append(n.fences, q)
+	n.askFence(q)
+}
+
+func (n *Node) askFence(q *pendingFence) {
+	request, view := q.FenceRequest, n.view.Instance
+	q.asking, q.asked, q.Again = true, n.host.Now(), true
+	n.host.AskFence(n.view.DC, request, func(code int, text string) {
+		q.asking = false
+		switch age := n.host.Now().Sub(q.since); code {
+		case 0:
+			q.accepted = view
+		case cli.ExitUnavailable, cli.ExitNoHost, cli.ExitTimeout: // no DC, or not any more
+			if q.reply == nil && age < fenceLife || age < fenceAcceptance {
+				return
+			}
+			fallthrough
+		default:
+			if q.reply == nil {
+				n.logf(slog.LevelWarn, "stonith-ng", "%s of %s, which %s wants, is given up: %s", q.Action, q.Node, q.Client, text)
+			}
+			n.fences = slices.DeleteFunc(n.fences, func(x *pendingFence) bool { return x == q })
+		}
+		if q.reply != nil {
+			q.reply(code, text)
+			q.reply = nil
+		}
+	})
+}
+
+// repeatFences makes requests outlive the DC, and the view, that accepted them.
+func (n *Node) repeatFences(now time.Time) {
+	n.fences = slices.DeleteFunc(n.fences, func(q *pendingFence) bool {
+		if q.reply != nil && !q.asking && now.Sub(q.since) > fenceAcceptance {
+			q.reply(cli.ExitUnavailable, "nothing was done, for there is no DC that could take the request: "+n.view.Reason)
+			return true
+		}
+		return q.reply == nil && (now.Sub(q.since) > fenceLife || n.Controller.Answered(q.Mark, q.Node, q.Action))
+	})
+	for _, q := range slices.Clone(n.fences) {
+		if !q.asking && q.accepted != n.view.Instance && n.view.Quorum && now.Sub(q.asked) >= fencePause {
+			n.askFence(q)
+		}
+	}
+}
+
+// AcceptFence is the DC's answer to [Membership.AskFence].
+func (n *Node) AcceptFence(r FenceRequest) (code int, text string) {
+	now := n.host.Now()
+	if r.Again {
+		if n.Controller.Met(now, r.Mark, r.Node, r.Action, r.Client, r.Origin) {
+			return 0, ""
+		}
+		for _, step := range r.Steps {
+			for i := range step {
+				step[i].Again = true
+			}
+		}
+	}
+	return FenceOutcome(r.Node, n.Controller.Fence(now, r.Node, r.Action, r.Client, r.Origin, r.Steps))
+}
+
+// FenceOutcome maps the controller's answer about the fencing of a node to an exit code and a sentence.
+func FenceOutcome(node string, err error) (code int, text string) {
+	switch {
+	case err == nil:
+		return 0, ""
+	case errors.Is(err, controller.ErrMember):
+		return StillAlive(node, "the cluster")
+	case errors.Is(err, controller.ErrNoNode), errors.Is(err, controller.ErrNoDevice):
+		return cli.ExitNoSuchObject, err.Error()
+	case errors.Is(err, controller.ErrBusy): // unlike a DC that is not ready, nothing to wait for
+		return cli.ExitTempFail, err.Error()
+	}
+	return cli.ExitUnavailable, err.Error()
+}
+
+// StillAlive refuses the confirmation that a node is down.
+func StillAlive(node, heardBy string) (code int, text string) {
+	return cli.ExitUnsafe, fmt.Sprintf("%s is alive: %s hears it. Power it off first, or stop its daemon, and confirm then; nothing was changed", node, heardBy)
+}
