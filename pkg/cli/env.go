@@ -15,37 +15,6 @@ import (
 	"github.com/quorate/quorate/pkg/version"
 )
 
-// Exit codes as Pacemaker's tools use them (crm_error --exit).
-const (
-	ExitOK            = 0
-	ExitError         = 1
-	ExitInvalid       = 2
-	ExitUnimplemented = 3
-	ExitPrivileges    = 4
-	ExitNotConfigured = 6
-	ExitUsage         = 64
-	ExitDataErr       = 65
-	ExitNoInput       = 66
-	ExitNoHost        = 68
-	ExitUnavailable   = 69
-	ExitSoftware      = 70
-	ExitCantCreate    = 73
-	ExitIOErr         = 74
-	ExitTempFail      = 75
-	ExitProtocol      = 76
-	ExitNoPerm        = 77
-	ExitConfig        = 78
-	ExitFatal         = 100
-	ExitDisconnect    = 102
-	ExitOld           = 103
-	ExitNoSuchObject  = 105
-	ExitQuorum        = 106
-	ExitUnsafe        = 107
-	ExitExists        = 108
-	ExitMultiple      = 109
-	ExitTimeout       = 124
-)
-
 // Env is what a command sees of the world.
 type Env struct {
 	Stdin          io.Reader
@@ -81,22 +50,6 @@ func System() *Env {
 	return &Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, RunDir: dir}
 }
 
-// Exit is an error with an exit code. An empty message prints nothing.
-type Exit struct {
-	Code int
-	Err  error
-}
-
-func (e *Exit) Error() string {
-	if e.Err == nil {
-		return ""
-	}
-	return e.Err.Error()
-}
-
-// Unwrap returns the error behind the exit.
-func (e *Exit) Unwrap() error { return e.Err }
-
 // Explained is an error in the words of Pacemaker's tools, and what it means here.
 type Explained struct {
 	Words string
@@ -110,7 +63,7 @@ func (e *Explained) Unwrap() error { return e.Why }
 
 // Explain returns an Exit with an Explained in it.
 func Explain(code int, words string, why error) error {
-	return &Exit{code, &Explained{words, why}}
+	return &Exit{Code: code, Err: &Explained{words, why}}
 }
 
 // Words is the text of an error as the reader of this Env gets it.
@@ -120,24 +73,6 @@ func (env *Env) Words(err error) string {
 		return x.Words
 	}
 	return err.Error()
-}
-
-// Exitf returns an Exit with a formatted message.
-func Exitf(code int, format string, a ...any) error {
-	return &Exit{code, fmt.Errorf(format, a...)}
-}
-
-// ExitCode returns the exit code of an error: that of an Exit in its chain,
-// otherwise ExitError.
-func ExitCode(err error) int {
-	if err == nil {
-		return ExitOK
-	}
-	var x *Exit
-	if errors.As(err, &x) {
-		return x.Code
-	}
-	return ExitError
 }
 
 // Run executes a command with arguments, prints its error as one line and

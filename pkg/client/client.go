@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 )
 
 // ErrDown indicates that no daemon answers on this node.
@@ -62,13 +62,13 @@ func Dial(runDir string) (*Client, error) {
 	case err == nil:
 		return &Client{conn: conn, r: bufio.NewReaderSize(conn, 64<<10), path: path, patience: answerPatience, bound: signOfLife}, nil
 	case errors.Is(err, fs.ErrPermission):
-		return nil, cli.Exitf(cli.ExitNoPerm, "%s: permission denied: only root and members of the group haclient may talk to the cluster", path)
+		return nil, exitcode.Errorf(exitcode.NoPerm, "%s: permission denied: only root and members of the group haclient may talk to the cluster", path)
 	case errors.Is(err, syscall.EAGAIN): // nobody takes what waits there
 		return nil, hung(0, "it takes no connection at "+path)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
-		return nil, &cli.Exit{Code: cli.ExitDisconnect, Err: fmt.Errorf("%w (no answer at %s); start it with: quorate run", ErrDown, path)}
+		return nil, &exitcode.Exit{Code: exitcode.Disconnect, Err: fmt.Errorf("%w (no answer at %s); start it with: quorate run", ErrDown, path)}
 	}
-	return nil, &cli.Exit{Code: cli.ExitDisconnect, Err: fmt.Errorf("cannot reach the cluster daemon: %w", err)}
+	return nil, &exitcode.Exit{Code: exitcode.Disconnect, Err: fmt.Errorf("cannot reach the cluster daemon: %w", err)}
 }
 
 // StatusAt asks for the status over a connection of its own. Its errors are those of
@@ -98,7 +98,7 @@ func (c *Client) Do(ctx context.Context, req *Request) (*Response, error) {
 		return nil, err
 	}
 	if len(b) > MaxLine {
-		return nil, cli.Exitf(cli.ExitDataErr, "the request has %d MB, where %d MB are the most that the cluster daemon reads", len(b)>>20, MaxLine>>20)
+		return nil, exitcode.Errorf(exitcode.DataErr, "the request has %d MB, where %d MB are the most that the cluster daemon reads", len(b)>>20, MaxLine>>20)
 	}
 	stop := context.AfterFunc(ctx, func() { c.conn.Close() })
 	defer stop()
@@ -116,7 +116,7 @@ func (c *Client) next(ctx context.Context) (*Response, error) {
 	for errors.Is(err, bufio.ErrBufferFull) {
 		var part []byte
 		if part, err = c.r.ReadSlice('\n'); len(line)+len(part) > MaxLine {
-			return nil, cli.Exitf(cli.ExitDataErr, "the answer of the cluster daemon is longer than %d MB", MaxLine>>20)
+			return nil, exitcode.Errorf(exitcode.DataErr, "the answer of the cluster daemon is longer than %d MB", MaxLine>>20)
 		}
 		line = append(line, part...)
 	}
@@ -128,7 +128,7 @@ func (c *Client) next(ctx context.Context) (*Response, error) {
 		return nil, fmt.Errorf("answer of the cluster daemon: %w", err)
 	}
 	if resp.Code != 0 {
-		return &resp, cli.Exitf(resp.Code, "%s", resp.Error)
+		return &resp, exitcode.Errorf(resp.Code, "%s", resp.Error)
 	}
 	return &resp, nil
 }
@@ -140,7 +140,7 @@ func (c *Client) lost(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		err = ctx.Err()
 	}
-	return &cli.Exit{Code: cli.ExitDisconnect, Err: fmt.Errorf("connection to the cluster daemon lost: %w", err)}
+	return &exitcode.Exit{Code: exitcode.Disconnect, Err: fmt.Errorf("connection to the cluster daemon lost: %w", err)}
 }
 
 // Document returns the whole CIB as this node knows it.

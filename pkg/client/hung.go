@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 )
 
 // watch looks after a daemon while it owes an answer, until the returned function
@@ -76,7 +76,7 @@ func hung(pid int, evidence string) error {
 	if pid > 0 {
 		who, remedy = fmt.Sprintf(" (pid %d)", pid), fmt.Sprint(pid)
 	}
-	return &cli.Exit{Code: cli.ExitTimeout, Err: fmt.Errorf("%w%s: %s; it is stopped (go on with: kill -CONT %s) or hangs (see its log; end it with: kill -KILL %s); whether a change was made is unknown",
+	return &exitcode.Exit{Code: exitcode.Timeout, Err: fmt.Errorf("%w%s: %s; it is stopped (go on with: kill -CONT %s) or hangs (see its log; end it with: kill -KILL %s); whether a change was made is unknown",
 		ErrHung, who, evidence, remedy, remedy)}
 }
 

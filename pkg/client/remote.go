@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 )
 
 // Environment variables that lead a command to a cluster over the network, as
@@ -43,7 +43,7 @@ const loginBound = 15 * time.Second
 func dialRemote() (*Client, error) {
 	server, port, user := os.Getenv(EnvServer), os.Getenv(EnvPort), os.Getenv(EnvUser)
 	if port == "" {
-		return nil, cli.Exitf(cli.ExitUsage, "%s is set without %s: the port is remote-tls-port of the cluster's CIB", EnvServer, EnvPort)
+		return nil, exitcode.Errorf(exitcode.Usage, "%s is set without %s: the port is remote-tls-port of the cluster's CIB", EnvServer, EnvPort)
 	}
 	if user == "" {
 		user = "hacluster"
@@ -64,11 +64,11 @@ func dialRemote() (*Client, error) {
 	conn, err := (&tls.Dialer{Config: conf}).DialContext(ctx, "tcp", address)
 	switch {
 	case errors.Is(err, errUntrusted) && want == "":
-		return nil, cli.Exitf(cli.ExitNoPerm, "%s is not trusted: no password was sent. Compare with the fingerprint in that node's log, then set %s=%s", address, EnvFingerprint, seen)
+		return nil, exitcode.Errorf(exitcode.NoPerm, "%s is not trusted: no password was sent. Compare with the fingerprint in that node's log, then set %s=%s", address, EnvFingerprint, seen)
 	case errors.Is(err, errUntrusted):
-		return nil, cli.Exitf(cli.ExitNoPerm, "%s has the fingerprint %s, and %s asks for another: no password was sent", address, seen, EnvFingerprint)
+		return nil, exitcode.Errorf(exitcode.NoPerm, "%s has the fingerprint %s, and %s asks for another: no password was sent", address, seen, EnvFingerprint)
 	case err != nil:
-		return nil, &cli.Exit{Code: cli.ExitDisconnect, Err: fmt.Errorf("cannot reach the cluster at %s: %w", address, err)}
+		return nil, &exitcode.Exit{Code: exitcode.Disconnect, Err: fmt.Errorf("cannot reach the cluster at %s: %w", address, err)}
 	}
 	c := &Client{conn: conn, r: bufio.NewReaderSize(conn, 64<<10)}
 	b, err := json.Marshal(&Login{User: user, Password: os.Getenv(EnvPassword), Program: filepath.Base(os.Args[0])})

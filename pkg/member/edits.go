@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 )
 
 // EditTimeout bounds how long a client waits for a change to be on the disks of
@@ -86,7 +86,7 @@ func (e *Edits) EditWithin(now time.Time, bound time.Duration, id string, op []b
 	case !v.Quorum && v.Event == agree.EventNotPrimary && len(e.held) < maxHeld:
 		e.held = append(e.held, heldEdit{id, op, bound, reply})
 	case !v.Quorum || v.DC == "":
-		reply(cli.ExitQuorum, "the configuration cannot be changed without quorum: "+v.Reason)
+		reply(exitcode.Quorum, "the configuration cannot be changed without quorum: "+v.Reason)
 	case v.DC == e.self:
 		e.host.Propose(id, op, func(err error) { reply(EditOutcome(err)) })
 	default:
@@ -179,16 +179,16 @@ func EditOutcome(err error) (int, string) {
 	case err == nil:
 		return 0, ""
 	case errors.Is(err, ccm.ErrNoQuorum):
-		return cli.ExitQuorum, "the configuration cannot be changed: " + err.Error()
+		return exitcode.Quorum, "the configuration cannot be changed: " + err.Error()
 	case errors.Is(err, ccm.ErrDiskFull):
-		return cli.ExitIOErr, "the configuration cannot be changed: the disk of the DC is full; nothing was changed"
+		return exitcode.IOErr, "the configuration cannot be changed: the disk of the DC is full; nothing was changed"
 	case errors.Is(err, ccm.ErrNotDC):
-		return cli.ExitTimeout, "the DC changed while the change was on its way: nothing was changed; try again"
+		return exitcode.Timeout, "the DC changed while the change was on its way: nothing was changed; try again"
 	case errors.Is(err, ccm.ErrUnknown), errors.Is(err, context.DeadlineExceeded):
-		return cli.ExitTimeout, "the view was lost before the change was on the disks of a quorum: whether it took effect is unknown; look with cibadmin -Q before you try again"
+		return exitcode.Timeout, "the view was lost before the change was on the disks of a quorum: whether it took effect is unknown; look with cibadmin -Q before you try again"
 	}
 	if errors.Is(err, ccm.ErrVoters) {
-		return cli.ExitError, err.Error()
+		return exitcode.Error, err.Error()
 	}
 	return cib.ExitCode(err), err.Error()
 }

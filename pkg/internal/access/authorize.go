@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -26,23 +26,23 @@ func Authorize(who Caller, req *client.Request, self string, document func() *ci
 	rule, known := Requests[req.Verb]
 	switch {
 	case who.Way == Port && rule.Ways&Port == 0:
-		return View{}, cli.Exitf(cli.ExitNoPerm, "permission denied: the request %q is not for clients that come over the network; run the command on a node", req.Verb)
+		return View{}, exitcode.Errorf(exitcode.NoPerm, "permission denied: the request %q is not for clients that come over the network; run the command on a node", req.Verb)
 	case !known:
-		return View{}, cli.Exitf(cli.ExitUsage, "the daemon (version %s) does not know the request %q: is the command of another version?", version.Version, req.Verb)
+		return View{}, exitcode.Errorf(exitcode.Usage, "the daemon (version %s) does not know the request %q: is the command of another version?", version.Version, req.Verb)
 	case rule.Ways&who.Way == 0:
-		return View{}, cli.Exitf(cli.ExitNoPerm, "permission denied: the request %q is not accepted on this connection", req.Verb)
+		return View{}, exitcode.Errorf(exitcode.NoPerm, "permission denied: the request %q is not accepted on this connection", req.Verb)
 	case rule.Right == None:
 		return View{}, nil
 	case rule.Right == Root && !who.Root:
-		return View{}, cli.Exitf(cli.ExitNoPerm, "permission denied: only root on a node may do this")
+		return View{}, exitcode.Errorf(exitcode.NoPerm, "permission denied: only root on a node may do this")
 	case rule.Right == Unlimited && !who.Unlimited():
-		return View{}, cli.Exitf(cli.ExitNoPerm, "permission denied: %s may not do this, only root and %s may", who.Name, cib.Owner)
+		return View{}, exitcode.Errorf(exitcode.NoPerm, "permission denied: %s may not do this, only root and %s may", who.Name, cib.Owner)
 	case who.Unlimited():
 		return everything, nil
 	}
 	root := document()
 	if root == nil {
-		return View{}, cli.Exitf(cli.ExitDisconnect, "the daemon is shutting down")
+		return View{}, exitcode.Errorf(exitcode.Disconnect, "the daemon is shutting down")
 	}
 	acl := cib.ACLOf(root, who.Account)
 	if acl.Unlimited() {
@@ -71,7 +71,7 @@ func need(holds bool, format string, args ...any) error {
 }
 
 // Refusal gives an error of the package cib its exit code.
-func Refusal(err error) error { return &cli.Exit{Code: cib.ExitCode(err), Err: err} }
+func Refusal(err error) error { return &exitcode.Exit{Code: cib.ExitCode(err), Err: err} }
 
 func mayWrite(acl *cib.ACL, root *cib.Element, req *client.Request, node string) error {
 	switch req.Verb {
