@@ -1,20 +1,16 @@
 package lrm
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/counters"
+)
 
 // Repeats counts the repeated runs of recurring operations since the start.
-type Repeats struct {
-	// Active is how many operations repeat now, Runs how many repeats began.
-	Active int    `json:"active"`
-	Runs   uint64 `json:"runs"`
-	// Missed are those that began a whole interval late or more, Late is the most
-	// that one began late.
-	Missed uint64        `json:"missed"`
-	Late   time.Duration `json:"late"`
-}
+type Repeats = counters.Repeats
 
-// note counts a repeat that begins.
-func (r *Repeats) note(t *task, now time.Time) {
+// countRepeat counts a repeat that begins.
+func countRepeat(r *Repeats, t *task, now time.Time) {
 	if t.due.IsZero() || !t.rec.reported {
 		return // the first run of an operation
 	}

@@ -186,7 +186,7 @@ func (s *schedule) tick(now time.Time) []*task {
 		s.holding = append(s.holding, l.current)
 		if l.current.rec != nil {
 			l.current.rec.began = now
-			s.repeats.note(l.current, now)
+			countRepeat(&s.repeats, l.current, now)
 		}
 		out = append(out, l.current)
 	}

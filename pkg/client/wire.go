@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/internal/counters"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/history"
 )
@@ -218,7 +218,7 @@ type Status struct {
 	Beats   ccm.BeatStats     `json:"beats"`
 	Dropped map[string]uint64 `json:"dropped,omitempty"`
 	// Repeats tells how punctually monitors run on this node.
-	Repeats lrm.Repeats `json:"repeats"`
+	Repeats counters.Repeats `json:"repeats"`
 	// Budget is the sentence that derives the lease from the timers.
 	Budget string `json:"budget"`
 	// Fencing is what this node knows of fencing, the newest first.
