@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli/standin"
+	"github.com/quorate/quorate/pkg/internal/options"
 )
 
 // Option is a cluster option.
@@ -25,20 +25,13 @@ type Option struct {
 // Options lists all cluster options with their values: what an administrator has set
 // comes first.
 func Options(root *cib.Element) (out []Option) {
-	for _, program := range []string{"based", "controld", "schedulerd"} {
-		for _, p := range standin.MetaData(program).First("parameters").All("parameter") {
-			c := p.First("content")
-			o := Option{Name: p.Get("name"), Type: c.Get("type"), Default: c.Get("default"), Meaning: text(p.First("shortdesc"))}
-			for _, v := range c.All("option") {
-				o.Allowed = append(o.Allowed, v.Get("value"))
-			}
-			o.Own = strings.HasSuffix(o.Meaning, "; the cluster writes it.")
-			if nv := optionIn(root, o.Name); nv != nil {
-				o.Value, o.Set = nv.Get("value"), true
-			}
-			if !slices.ContainsFunc(out, func(x Option) bool { return x.Name == cib.OptionName(o.Name) }) {
-				out = append(out, o)
-			}
+	for _, p := range options.Cluster() {
+		o := Option{Name: p.Name, Type: p.Type, Default: p.Default, Meaning: p.Meaning, Allowed: p.Allowed, Own: p.Own()}
+		if nv := optionIn(root, o.Name); nv != nil {
+			o.Value, o.Set = nv.Get("value"), true
+		}
+		if !slices.ContainsFunc(out, func(x Option) bool { return x.Name == cib.OptionName(o.Name) }) {
+			out = append(out, o)
 		}
 	}
 	slices.SortFunc(out, func(a, b Option) int {
@@ -55,15 +48,6 @@ func (o Option) rank() int {
 		return 0
 	}
 	return 1
-}
-
-func text(e *cib.Element) (s string) {
-	if e != nil {
-		for _, c := range e.Children {
-			s += c.Text
-		}
-	}
-	return s
 }
 
 // optionIn returns the nvpair of an option.

@@ -5,7 +5,6 @@
 package standin
 
 import (
-	_ "embed"
 	"fmt"
 	"strings"
 
@@ -14,17 +13,12 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/internal/options"
 	"github.com/quorate/quorate/pkg/version"
 )
 
 // Compatible is the version of Pacemaker whose interfaces clients find here.
 const Compatible = "2.1.5"
-
-// table holds one option a line: the program that uses it, its name, type and
-// default ("-" is none), for a select its values, and a sentence.
-//
-//go:embed options.txt
-var table string
 
 // titles say what the options of each program are about.
 var titles = map[string]string{
@@ -65,27 +59,19 @@ func New(name string) func(env *cli.Env) *cobra.Command {
 func MetaData(name string) *cib.Element {
 	text := func(tag, s string) *cib.Element { return result.Texts(tag, s).WithAttr("lang", "en") }
 	params := cib.New("parameters")
-	for line := range strings.Lines(table) {
-		f := strings.SplitN(strings.TrimSpace(line), " ", 5)
-		if len(f) < 5 || f[0] != name {
-			continue
+	for _, o := range options.Of(name) {
+		content := cib.New("content", "type", o.Type)
+		if o.Default != "" || name == "fenced" {
+			content = content.WithAttr("default", o.Default)
 		}
-		option, kind, def, words := f[1], f[2], f[3], f[4]
-		content := cib.New("content", "type", kind)
-		if def != "-" {
-			content = content.WithAttr("default", def)
-		} else if name == "fenced" {
-			content = content.WithAttr("default", "")
+		long := o.Meaning
+		if o.Allowed != nil {
+			long += "  Allowed values: " + strings.Join(o.Allowed, ", ")
 		}
-		long := words
-		if kind == "select" {
-			values, rest, _ := strings.Cut(words, " ")
-			words, long = rest, rest+"  Allowed values: "+strings.ReplaceAll(values, ",", ", ")
-			for v := range strings.SplitSeq(values, ",") {
-				content = content.WithChild(cib.New("option", "value", v))
-			}
+		for _, v := range o.Allowed {
+			content = content.WithChild(cib.New("option", "value", v))
 		}
-		params = params.WithChild(cib.New("parameter", "name", option).WithChildren(text("longdesc", long), text("shortdesc", words), content))
+		params = params.WithChild(cib.New("parameter", "name", o.Name).WithChildren(text("longdesc", long), text("shortdesc", o.Meaning), content))
 	}
 	return cib.New("resource-agent", "name", "pacemaker-"+name, "version", Compatible).WithChildren(
 		result.Texts("version", "1.1"), text("longdesc", titles[name]), text("shortdesc", titles[name]), params)

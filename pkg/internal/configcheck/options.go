@@ -8,37 +8,33 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli/standin"
 	"github.com/quorate/quorate/pkg/diag"
+	table "github.com/quorate/quorate/pkg/internal/options"
 )
 
 // options are the names of one kind of options.
 type options []string
 
-// publishedTypes returns the options that parts of the cluster list for clients, with their types.
-func publishedTypes(programs ...string) map[string]string {
+// typesOf returns the types of options by name.
+func typesOf(list []table.Option) map[string]string {
 	types := map[string]string{}
-	for _, program := range programs {
-		for _, p := range standin.MetaData(program).First("parameters").All("parameter") {
-			types[p.Get("name")] = p.First("content").Get("type")
-		}
+	for _, o := range list {
+		types[o.Name] = o.Type
 	}
 	return types
 }
 
-func published(programs ...string) options {
-	return slices.Sorted(maps.Keys(publishedTypes(programs...)))
-}
+func namesOf(list []table.Option) options { return slices.Sorted(maps.Keys(typesOf(list))) }
 
 var (
-	optionTypes    = sync.OnceValue(func() map[string]string { return publishedTypes("based", "controld", "schedulerd", "fenced") })
+	optionTypes    = sync.OnceValue(func() map[string]string { return typesOf(append(table.Cluster(), table.Device()...)) })
 	clusterOptions = sync.OnceValue(func() options {
-		return append(published("based", "controld", "schedulerd"), strings.Fields(`last-lrm-refresh haresources-digest prefer-builtin-agents expected-quorum-votes
+		return append(namesOf(table.Cluster()), strings.Fields(`last-lrm-refresh haresources-digest prefer-builtin-agents expected-quorum-votes
 			node-pending-timeout fencing-enabled fencing-action fencing-timeout fencing-max-attempts fencing-watchdog-timeout
 			fencing-reaction stop-removed-resources cancel-removed-actions`)...)
 	})
 	deviceOptions = sync.OnceValue(func() options {
-		return append(published("fenced"), "provides", "priority", "stonith-timeout")
+		return append(namesOf(table.Device()), "provides", "priority", "stonith-timeout")
 	})
 	resourceOptions = options(strings.Fields(`target-role is-managed maintenance priority critical resource-stickiness requires provides
 		migration-threshold failure-timeout release-timeout multiple-active restart-type allow-migrate allow-unhealthy-nodes description
