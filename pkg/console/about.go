@@ -10,9 +10,9 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/resource"
 	"github.com/quorate/quorate/pkg/cli/why"
 	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // About is everything about one resource.
@@ -41,7 +41,7 @@ func Tell(root *cib.Element, id string, now time.Time) (*About, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &About{ID: id, Why: res.Why(id), Moved: len(resource.Temporary(root, id, "", true)) > 0}
+	a := &About{ID: id, Why: res.Why(id), Moved: len(plan.Temporary(root, id, "", true)) > 0}
 	if a.Why == nil {
 		a.Why = &pengine.Why{Resource: id, Sentence: cmp.Or(res.Refused[id], "the policy engine tells nothing of "+id)}
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/history"
-	"github.com/quorate/quorate/pkg/internal/cibmask"
 	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // timeout bounds one command.
@@ -114,7 +114,7 @@ func document(ctx context.Context, c *client.Client, version string) (*cib.Eleme
 		if err != nil {
 			return nil, err
 		}
-		return lasting(root), nil
+		return plan.Lasting(root), nil
 	}
 	v, err := find(ctx, c, version)
 	if err != nil {
@@ -149,25 +149,9 @@ func find(ctx context.Context, c *client.Client, version string) (cib.Version, e
 	return v, cli.Exitf(cli.ExitNoSuchObject, "cib: %w: %s; quorate cib log lists those that are", history.ErrUnknown, version)
 }
 
-// lasting leaves out what says something about the moment only.
-func lasting(root *cib.Element) *cib.Element {
-	if st := root.First("status"); st != nil {
-		root = root.WithReplaced(st, nil)
-	}
-	return root.WithoutAttr("have-quorum").WithoutAttr("dc-uuid")
-}
-
-// unversioned leaves out who made a version and its number, too.
-func unversioned(root *cib.Element) *cib.Element {
-	for _, name := range []string{"admin_epoch", "epoch", "num_updates", "cib-last-written", "update-origin", "update-client", "update-user"} {
-		root = root.WithoutAttr(name)
-	}
-	return lasting(root)
-}
-
 // tell prints what differs, by id.
 func tell(env *cli.Env, a, b *cib.Element) {
-	for _, d := range cibmask.Diff(unversioned(a), unversioned(b)) {
+	for _, d := range plan.Diff(a, b) {
 		fmt.Fprintf(env.Stdout, "%s\n", d)
 	}
 }
@@ -231,7 +215,7 @@ func newRollback(env *cli.Env) *cobra.Command {
 				if why == "" {
 					why = "rollback to " + args[0]
 				}
-				op, err := change(now, lasting(old), why) // tickets are stored with a version, and stay as they are
+				op, err := plan.Change(now, plan.Lasting(old), why) // tickets are stored with a version, and stay as they are
 				if err != nil {
 					return err
 				}
@@ -249,20 +233,6 @@ func newRollback(env *cli.Env) *cobra.Command {
 	}
 	c.Flags().StringVar(&why, "why", "", "the reason, which the log shows")
 	return c
-}
-
-// change returns the change that makes now like then, or nil if it is.
-func change(now, then *cib.Element, why string) (*cib.Op, error) {
-	// A patch that changes any attribute of the root carries them all, the version too.
-	p, err := cib.MakePatch(now, cib.WithVersion(then, cib.VersionOf(now)), false)
-	if err != nil {
-		return nil, cli.Exitf(cli.ExitDataErr, "cib: %w", err)
-	}
-	if p == nil {
-		return nil, nil
-	}
-	op := planned(p, cib.VersionOf(now).Configuration(), why)
-	return &op, nil
 }
 
 // edit makes a change in the running cluster.

@@ -3,18 +3,14 @@ package cibcmd
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/cibmask"
-	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // planTag is the root of a stored plan, and planFor its attribute that tells
@@ -46,7 +42,7 @@ changed. With --out the plan is stored, and apply makes exactly that change.`,
 				if err != nil {
 					return err
 				}
-				return plan(env, live, want, out)
+				return printPlan(env, live, want, out)
 			})
 		},
 	}
@@ -54,89 +50,18 @@ changed. With --out the plan is stored, and apply makes exactly that change.`,
 	return c
 }
 
-// target returns the present document with the configuration that is wanted.
-func target(now, want *cib.Element) (*cib.Element, error) {
-	conf := want
-	switch {
-	case want.Name == "cib" && want.First("configuration") != nil:
-		conf = want.First("configuration")
-		if v, ok := want.Lookup("validate-with"); ok {
-			now = now.WithAttr("validate-with", v)
-		}
-	case want.Name != "configuration":
-		return nil, cli.Exitf(cli.ExitDataErr, "cib: <%s> is no configuration: <cib> or <configuration> is expected", want.Name)
-	}
-	if old := now.First("configuration"); old != nil {
-		return now.WithReplaced(old, conf), nil
-	}
-	return now.WithChild(conf), nil
-}
-
-// agents keeps metadata between the plans of one process.
-var agents agentmeta.Catalog
-
-// Plan is a change of the configuration that has not been made, and what it would
-// lead to.
-type Plan struct {
-	// For is the configuration ("0.17") that it was made for.
-	For string
-	// Differences tell what would change, by id, with secrets masked.
-	Differences []cib.Difference
-	// Result is what the policy engine makes of the cluster with that change.
-	Result *pengine.Result
-	// Findings are the mistakes that the change would bring, one sentence each.
-	Findings     []string
-	patch, after *cib.Element
-}
+// Plan is a change of the configuration that has not been made, and what it would lead to.
+type Plan = plan.Plan
 
 // NewPlan works out what would happen if the live document had the configuration of
 // another, a <cib> or <configuration>; it is nil if nothing would change. With partial
 // the live document is only what an account may read: the result is not checked, which
 // the cluster does in any case.
 func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
-	p, err := Preview(live, want, partial)
-	if p != nil {
-		for _, f := range configcheck.Change(context.Background(), live, p.after, &agents) {
-			p.Findings = append(p.Findings, f.String())
-		}
-	}
-	return p, err
+	return plan.New(live, want, partial)
 }
 
-// Preview is [NewPlan] without Findings, so that it runs no agent.
-func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
-	now := lasting(live)
-	then, err := target(now, want)
-	if err != nil {
-		return nil, err
-	}
-	op, err := change(now, then, "")
-	if op == nil || err != nil {
-		return nil, err
-	}
-	op.Unchecked = partial
-	after, err := cib.ApplyOp(live, *op)
-	if err == nil {
-		err = configcheck.Admit(live, after)
-	}
-	if err != nil {
-		return nil, &cli.Exit{Code: cib.ExitCode(err), Err: fmt.Errorf("the plan is refused: %w", err)}
-	}
-	res, err := pengine.Schedule(after, time.Now(), pengine.Options{LocalOnly: true})
-	if err != nil {
-		return nil, cli.Exitf(cli.ExitConfig, "cib: %w", err)
-	}
-	return &Plan{For: op.Expect, Differences: cibmask.Diff(unversioned(now), unversioned(then)), Result: res, patch: op.XML, after: after}, nil
-}
-
-// Op is the change itself, refused by the cluster if the configuration has moved.
-func (p *Plan) Op(why string) cib.Op { return planned(p.patch, p.For, why) }
-
-func planned(patch *cib.Element, version, why string) cib.Op {
-	return cib.Op{Verb: cib.VerbPatch, XML: patch, Why: why, Expect: version}
-}
-
-func plan(env *cli.Env, live, want *cib.Element, out string) error {
+func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
 	p, err := NewPlan(live, want, false)
 	if err != nil {
 		return err
@@ -163,7 +88,7 @@ func plan(env *cli.Env, live, want *cib.Element, out string) error {
 	if out == "" {
 		return nil
 	}
-	if err := cib.SaveFile(out, cib.New(planTag, planFor, p.For).WithChild(p.patch)); err != nil {
+	if err := cib.SaveFile(out, cib.New(planTag, planFor, p.For).WithChild(p.Op("").XML)); err != nil {
 		return cli.Exitf(cli.ExitCantCreate, "cib: the plan is not stored: %w", err)
 	}
 	return nil
@@ -185,7 +110,7 @@ func newApply(env *cli.Env) *cobra.Command {
 				return cli.Exitf(cli.ExitDataErr, "cib: %s is no plan: quorate cib plan FILE --out PLAN makes one", args[0])
 			}
 			return with(cmd, env, func(ctx context.Context, c *client.Client) error {
-				return edit(ctx, env, c, planned(patch, p.Get(planFor), why))
+				return edit(ctx, env, c, plan.Patch(patch, p.Get(planFor), why))
 			})
 		},
 	}

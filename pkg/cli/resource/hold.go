@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // hold keeps the resource from running, and returns what takes that back, also after an
@@ -23,7 +24,7 @@ func (c *call) hold(ctx context.Context) (undo func(context.Context) error, err 
 // none that --ban may have made.
 func (c *call) holdByBan(ctx context.Context) (undo func(context.Context) error, err error) {
 	clone := c.rsc.Outermost().ID()
-	ban := cib.New("rsc_location", "id", cib.AsID(banPrefix+clone+"-on-"+c.node+"-restart"), "rsc", clone, "node", c.node, "score", "-INFINITY")
+	ban := cib.New("rsc_location", "id", cib.AsID(plan.BanPrefix+clone+"-on-"+c.node+"-restart"), "rsc", clone, "node", c.node, "score", "-INFINITY")
 	return func(ctx context.Context) error {
 		return c.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "constraints", XML: ban})
 	}, c.constrain(ctx, ban)

@@ -11,12 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
 	"github.com/quorate/quorate/pkg/cli/tool"
-)
-
-// Names of constraints that --move and --ban make.
-const (
-	preferPrefix = "cli-prefer-"
-	banPrefix    = "cli-ban-"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // target is the id of the resource whose constraints are meant. No constraint can be
@@ -105,7 +100,7 @@ func (c *call) ban(ctx context.Context) error {
 
 func (c *call) banOn(ctx context.Context, node, end string) error {
 	r := c.target()
-	id := cib.AsID(banPrefix + r + "-on-" + node)
+	id := cib.AsID(plan.BanPrefix + r + "-on-" + node)
 	c.announce(end)
 	what := "running"
 	if c.promoted {
@@ -201,18 +196,6 @@ func (c *call) move(ctx context.Context) error {
 	return nil
 }
 
-// Preference is the constraint of --move: a resource belongs on a node, until a time
-// as "2006-01-02 15:04:05Z" if end is not "".
-func Preference(r, role, node, end string) *cib.Element {
-	e := cib.New("rsc_location", "id", cib.AsID(preferPrefix+r), "rsc", r, "role", role)
-	if end == "" {
-		return e.WithAttr("node", node).WithAttr("score", "INFINITY")
-	}
-	return e.WithChild(cib.New("rule", "id", preferPrefix+"rule-"+r, "score", "INFINITY", "boolean-op", "and").WithChildren(
-		cib.New("expression", "id", preferPrefix+"expr-"+r, "attribute", "#uname", "operation", "eq", "value", node, "type", "string"),
-		cib.New("date_expression", "id", preferPrefix+"lifetime-end-"+r, "operation", "lt", "end", end)))
-}
-
 // clear removes what --move and --ban made.
 func (c *call) clear(ctx context.Context) error {
 	r := ""
@@ -270,33 +253,6 @@ func (c *call) removable(r, node string, anyPreference bool) []*cib.Element {
 	})
 }
 
-// Temporary returns the constraints of --move and --ban in a document, of one resource
-// or all (r ""), of one node or all; with anyPreference also preferences of other nodes.
-func Temporary(root *cib.Element, r, node string, anyPreference bool) (out []*cib.Element) {
-	for _, e := range root.Path("configuration", "constraints").All("rsc_location") {
-		rsc := e.Get("rsc")
-		prefer, ban := e.ID() == preferPrefix+rsc, strings.HasPrefix(e.ID(), banPrefix)
-		if !prefer && !ban || r != "" && rsc != r || node != "" && nodeOf(e) != node && !(prefer && anyPreference) {
-			continue
-		}
-		out = append(out, e)
-	}
-	return out
-}
-
-// nodeOf is the node that a constraint is about.
-func nodeOf(e *cib.Element) string {
-	if n, ok := e.Lookup("node"); ok {
-		return n
-	}
-	for _, x := range e.First("rule").All("expression") {
-		if x.Get("attribute") == "#uname" {
-			return x.Get("value")
-		}
-	}
-	return ""
-}
-
 // expired tells whether the lifetime of a constraint has ended.
 func expired(e *cib.Element, now time.Time) bool {
 	for _, x := range e.First("rule").All("date_expression") {
@@ -305,4 +261,14 @@ func expired(e *cib.Element, now time.Time) bool {
 		}
 	}
 	return false
+}
+
+// Preference is the constraint of --move: a resource belongs on a node, until a time
+// as "2006-01-02 15:04:05Z" if end is not "".
+func Preference(r, role, node, end string) *cib.Element { return plan.Preference(r, role, node, end) }
+
+// Temporary returns the constraints of --move and --ban in a document, of one resource
+// or all (r ""), of one node or all; with anyPreference also preferences of other nodes.
+func Temporary(root *cib.Element, r, node string, anyPreference bool) []*cib.Element {
+	return plan.Temporary(root, r, node, anyPreference)
 }

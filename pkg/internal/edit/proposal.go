@@ -8,20 +8,20 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/cibcmd"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/mask"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // Proposal is a change with what would come of it.
 type Proposal struct {
 	*Change
 	// Plan is nil if the configuration stays as it is.
-	Plan *cibcmd.Plan
+	Plan *plan.Plan
 	// Steps are what the cluster would do.
 	Steps []pengine.Change
 }
@@ -29,8 +29,8 @@ type Proposal struct {
 // Propose previews a change, and adds the mistakes that it brings to its Objections.
 // With partial, the document is only what an account may read.
 func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial bool) (*Proposal, error) {
-	plan, err := cibcmd.Preview(c.Live, c.Want, partial)
-	if err != nil || plan == nil {
+	p, err := plan.Preview(c.Live, c.Want, partial)
+	if err != nil || p == nil {
 		return &Proposal{Change: c}, err
 	}
 	for _, f := range configcheck.Change(ctx, c.Live, c.Want, catalog) {
@@ -39,13 +39,13 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 		}
 	}
 	if c.Guarded && !partial {
-		for _, r := range casualties(plan.Result) {
+		for _, r := range casualties(p.Result) {
 			if subject, _ := Find(c.Want, c.Subject); !r.Within(c.Subject) || !Disabled(subject) {
 				c.Objections = append(c.Objections, r.ID+" would be stopped and not started anywhere")
 			}
 		}
 	}
-	return &Proposal{Change: c, Plan: plan, Steps: plan.Result.Summary()}, nil
+	return &Proposal{Change: c, Plan: p, Steps: p.Result.Summary()}, nil
 }
 
 // casualties returns the running resources that a transition leaves running nowhere.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/resource"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // Disabled reports whether an element itself says that the resource is to be stopped.
@@ -79,7 +79,7 @@ func hasHistory(root *cib.Element, id string) bool {
 // bans from one node, or from all with "".
 func (c *Change) dropMoves(e *cib.Element, node string) {
 	for _, x := range resourcesIn(c.ancestors(e.ID())[0]) {
-		for _, constraint := range resource.Temporary(c.Want, x.ID(), node, true) {
+		for _, constraint := range plan.Temporary(c.Want, x.ID(), node, true) {
 			c.replace(constraint, nil)
 		}
 	}
@@ -111,7 +111,7 @@ func (c *Change) move(e *cib.Element, r Request, now time.Time) error {
 		c.Title += " until " + end
 	}
 	c.dropMoves(e, name)
-	if err := c.appendTo("constraints", resource.Preference(e.ID(), role, name, end)); err != nil {
+	if err := c.appendTo("constraints", plan.Preference(e.ID(), role, name, end)); err != nil {
 		return err
 	}
 	res, err := pengine.Schedule(c.Want, now, pengine.Options{Explain: true, LocalOnly: true})

@@ -12,12 +12,12 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/cibcmd"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // attempts is how often a command works its change out again when others change the
@@ -105,8 +105,8 @@ func (r *Runner) Permitted(ctx context.Context, work func(root *cib.Element) (*C
 	if err != nil {
 		return nil
 	}
-	if plan, _ := cibcmd.Preview(change.Live, change.Want, true); plan != nil {
-		_, err = c.Do(ctx, &client.Request{Verb: access.VerbTryEdit, Edit: cib.EncodeOp(plan.Op(""))})
+	if p, _ := plan.Preview(change.Live, change.Want, true); p != nil {
+		_, err = c.Do(ctx, &client.Request{Verb: access.VerbTryEdit, Edit: cib.EncodeOp(p.Op(""))})
 	}
 	if cli.ExitCode(err) != cib.ExitCode(cib.ErrDenied) {
 		return nil
