@@ -10,8 +10,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/why"
 	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/explain"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -105,7 +105,7 @@ func nodeAnswer(root *cib.Element, id string, now time.Time) (string, any, error
 			attrs = append(attrs, pengine.Param{Name: name, Value: edit.Masker().Value(name, n.Attrs()[name])})
 		}
 	}
-	return "node", map[string]any{"Name": n.Name(), "Text": why.Node(root, res, n), "Attributes": attrs}, nil
+	return "node", map[string]any{"Name": n.Name(), "Text": explain.FateOf(root, res, n).String(), "Attributes": attrs}, nil
 }
 
 func optionsAnswer(root *cib.Element, _ string, _ time.Time) (string, any, error) {

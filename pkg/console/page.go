@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli/why"
+	"github.com/quorate/quorate/pkg/internal/explain"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
@@ -135,7 +135,7 @@ func templates() (*template.Template, error) {
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 		"clock": func(t time.Time) string { return t.Format("15:04:05") },
 		"tone":  tone,
-		"value": why.Value,
-		"label": why.Label,
+		"value": explain.Value,
+		"label": explain.Label,
 	}).ParseFS(assets, "assets/*.tmpl")
 }

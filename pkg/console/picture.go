@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/mon"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/explain"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
 
@@ -119,8 +119,8 @@ func drawWith(root *cib.Element, st *client.Status, members []*client.Status, no
 		return nil, err
 	}
 	notes := map[string][]Note{}
-	for _, f := range mon.FailedActions(res) {
-		notes[f.Resource] = append(notes[f.Resource], Note{Sentence: f.Sentence})
+	for _, f := range explain.Failures(res, func(_, _ string) bool { return true }) {
+		notes[f.Resource] = append(notes[f.Resource], Note{Sentence: f.Sentence(res.Now.Location(), false)})
 	}
 	for _, n := range res.Nodes() {
 		if n.Kind() != "ping" {
@@ -226,7 +226,7 @@ func drawResource(r pengine.Resource, nodes []pengine.Node, notes map[string][]N
 		return out
 	}
 	for _, n := range nodes {
-		x, ok := mon.RetryOf(n, r)
+		x, ok := explain.RetryOf(n, r)
 		switch {
 		case !ok:
 		case x.At.IsZero():

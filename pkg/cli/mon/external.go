@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/explain"
 )
 
 // externalTimeout is how long the external agent may take for one event.
@@ -36,7 +37,7 @@ func (x *external) tell(ctx context.Context, root *cib.Element, events []fencing
 		for _, r := range n.Path("lrm", "lrm_resources").All("lrm_resource") {
 			for _, op := range pengine.ByAge(r.All("lrm_rsc_op")) {
 				key := [4]string{n.ID(), r.ID(), op.Get("call-id"), op.Get("transition-magic")}
-				if rec := newRecord(op); !first && !x.seen[key] && !seen[key] && rec.status >= 0 {
+				if rec := explain.RecordOf(op); !first && !x.seen[key] && !seen[key] && rec.Status >= 0 {
 					x.run(ctx, n.Get("uname"), r.ID(), described(rec), rec)
 				}
 				seen[key] = true
@@ -46,9 +47,9 @@ func (x *external) tell(ctx context.Context, root *cib.Element, events []fencing
 	x.remember(seen)
 	for _, e := range slices.Backward(events) {
 		if x.fencing && !first && e.Status != fencing.Pending && e.Index >= x.next {
-			rec, word := record{task: "st_notify_fence"}, "OK"
+			rec, word := explain.Record{Task: "st_notify_fence"}, "OK"
 			if e.Status == fencing.Failed {
-				rec.rc, word = 1, e.Reason
+				rec.RC, word = 1, e.Reason
 			}
 			x.run(ctx, e.Target, "", fmt.Sprintf("Operation %s of %s by %s for %s@%s: %s", e.Action, e.Target, e.Delegate, e.Client, e.Origin, word), rec)
 		}
@@ -57,14 +58,14 @@ func (x *external) tell(ctx context.Context, root *cib.Element, events []fencing
 }
 
 // described is the word for how an operation has ended.
-func described(rec record) string {
+func described(rec explain.Record) string {
 	switch {
-	case rec.status != 0:
-		return pengine.StatusText(rec.status)
-	case rec.rc == rec.target:
+	case rec.Status != 0:
+		return pengine.StatusText(rec.Status)
+	case rec.RC == rec.Target:
 		return "OK"
 	}
-	return pengine.ResultText(rec.rc)
+	return pengine.ResultText(rec.RC)
 }
 
 // remember keeps what a picture shows, and what was seen of nodes of which it shows
@@ -83,12 +84,12 @@ func (x *external) remember(seen map[[4]string]bool) {
 }
 
 // run executes the program for one operation.
-func (x *external) run(ctx context.Context, node, resource, desc string, rec record) {
+func (x *external) run(ctx context.Context, node, resource, desc string, rec explain.Record) {
 	ctx, cancel := context.WithTimeout(ctx, externalTimeout)
 	defer cancel()
 	c := exec.CommandContext(ctx, x.program)
 	c.Env = append(os.Environ(), "CRM_notify_recipient="+x.recipient, "CRM_notify_node="+node, "CRM_notify_rsc="+resource,
-		"CRM_notify_task="+rec.task, "CRM_notify_desc="+desc, "CRM_notify_rc="+strconv.Itoa(rec.rc),
-		"CRM_notify_target_rc="+strconv.Itoa(rec.target), "CRM_notify_status="+strconv.Itoa(rec.status))
+		"CRM_notify_task="+rec.Task, "CRM_notify_desc="+desc, "CRM_notify_rc="+strconv.Itoa(rec.RC),
+		"CRM_notify_target_rc="+strconv.Itoa(rec.Target), "CRM_notify_status="+strconv.Itoa(rec.Status))
 	_ = c.Run() // what a notification program does is its own affair
 }

@@ -1,7 +1,6 @@
 package mon
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/explain"
 )
 
 // cluster is the whole picture: the document and what the engine makes of it.
@@ -149,41 +149,9 @@ func boolOf(s string, def bool) bool {
 	return def
 }
 
-// failures are the failed actions that are shown. The same one may be in a
-// history twice: as the last operation, and as the last failure. Histories from
-// before operations had keys show one for each node.
-func (c *cluster) failures() (out []failure) {
-	list := c.Failures()
-	place := map[pengine.Node]int{}
-	for i, n := range c.StateOrder() {
-		place[n] = i
-	}
-	slices.SortStableFunc(list, func(a, b pengine.Failure) int { return cmp.Compare(place[a.Node], place[b.Node]) })
-	for _, f := range list {
-		if !f.Node.Online() || !c.onNode(f.Node.Name()) {
-			continue
-		}
-		// A probe that found no program, or no way to ask for it with these parameters,
-		// found out that nothing runs there.
-		if rec := newRecord(f.Op); rec.probe() && (rec.status == 7 || rec.rc == 5 || rec.rc == 2) {
-			continue
-		}
-		x := failure{key: opName(newRecord(f.Op), f.Resource.ID()), node: f.Node, op: f.Op}
-		same := func(o failure) bool {
-			return o.node == x.node && o.op.Get("operation_key") == x.op.Get("operation_key")
-		}
-		if c.onResource(x.key) && !slices.ContainsFunc(out, same) {
-			out = append(out, x)
-		}
-	}
-	return out
-}
-
-// failure is one entry of the list of failed actions.
-type failure struct {
-	key  string
-	node pengine.Node
-	op   *cib.Element
+// failures are the failed actions that are shown.
+func (c *cluster) failures() []explain.Failure {
+	return explain.Failures(c.Result, func(resource, node string) bool { return c.onNode(node) && c.onResource(resource) })
 }
 
 // ban is a constraint that keeps a resource off a node.

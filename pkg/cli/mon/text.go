@@ -10,10 +10,11 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/explain"
 	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
-const timeForm = "Mon Jan _2 15:04:05 2006"
+const timeForm = explain.TimeForm
 
 // Render returns the picture of the cluster as text. root is a whole document
 // in today's dialect; anything missing in it is shown as unknown.
@@ -310,7 +311,7 @@ func (p *printer) failures() {
 	}
 	p.title("Failed Resource Actions")
 	for _, f := range list {
-		p.item(1, p.failure(f))
+		p.item(1, f.Sentence(p.o.Now.Location(), p.o.Detail))
 	}
 }
 
@@ -322,62 +323,10 @@ type FailedAction struct {
 
 // FailedActions returns them for a result of the policy engine.
 func FailedActions(res *pengine.Result) (out []FailedAction) {
-	p := &printer{c: &cluster{Result: res, root: cib.New("cib")}, o: Options{Now: res.Now}}
-	for _, f := range p.c.failures() {
-		out = append(out, FailedAction{f.key, f.node.Name(), p.failure(f)})
+	for _, f := range explain.Failures(res, func(_, _ string) bool { return true }) {
+		out = append(out, FailedAction{f.Resource, f.Node.Name(), f.Sentence(res.Now.Location(), false)})
 	}
 	return out
-}
-
-// failure is the sentence about one failed action.
-func (p *printer) failure(f failure) string {
-	r := newRecord(f.op)
-	rc := pengine.ResultText(r.rc)
-	reason := plain.Line(f.op.Get("exit-reason"))
-	when := ""
-	if sec, err := strconv.ParseInt(f.op.Get("last-rc-change"), 10, 64); err == nil {
-		when = time.Unix(sec, 0).In(p.o.Now.Location()).Format(timeForm)
-	}
-	if p.o.Detail {
-		s := fmt.Sprintf("%s on %s '%s' (%d): call=%s, status='%s'", or(f.op.Get("operation_key"), f.op.ID()), f.node.Name(), rc, r.rc, or(f.op.Get("call-id"), "unknown"), pengine.StatusText(r.status))
-		if reason != "" {
-			s += ", exitreason='" + reason + "'"
-		}
-		if when != "" {
-			s += ", last-rc-change='" + when + "'"
-		}
-		for _, t := range [][2]string{{"queued", "queue-time"}, {"exec", "exec-time"}} {
-			if v := f.op.Get(t[1]); v != "" {
-				s += fmt.Sprintf(", %s=%sms", t[0], v)
-			}
-		}
-		return s
-	}
-	name := r.task
-	switch {
-	case r.probe():
-		name = "probe"
-	case r.interval > 0:
-		name = pengine.Milliseconds(int(r.interval/time.Millisecond)) + "-interval " + r.task
-	}
-	s := fmt.Sprintf("%s %s on %s ", f.key, name, f.node.Name())
-	switch {
-	case r.status != 0 && reason != "":
-		s += fmt.Sprintf("could not be executed (%s: %s)", pengine.StatusText(r.status), reason)
-	case r.status != 0:
-		s += fmt.Sprintf("could not be executed (%s)", pengine.StatusText(r.status))
-	case reason != "":
-		s += fmt.Sprintf("returned '%s' (%s)", rc, reason)
-	default:
-		s += fmt.Sprintf("returned '%s'", rc)
-	}
-	if when != "" {
-		s += " at " + when
-	}
-	if n, err := strconv.Atoi(f.op.Get("exec-time")); err == nil && n > 0 {
-		s += " after " + pengine.Milliseconds(n)
-	}
-	return s
 }
 
 // tickets lists the tickets that this cluster knows.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/explain"
 )
 
 func (p *printer) attributes() {
@@ -57,7 +58,7 @@ type nodeHistory struct {
 	threshold string
 	count     string
 	last      time.Time
-	ops       []record
+	ops       []explain.Record
 }
 
 // historyOf returns the history of a node; with ops what was done, without only
@@ -89,11 +90,11 @@ func (c *cluster) historyOf(n pengine.Node, ops bool) (out []nodeHistory) {
 			continue
 		}
 		told := slices.DeleteFunc(e.All("lrm_rsc_op"), func(op *cib.Element) bool {
-			rec := newRecord(op)
-			return rec.probe() && rec.rc == 7 || rec.task == "notify"
+			rec := explain.RecordOf(op)
+			return rec.Probe() && rec.RC == 7 || rec.Task == "notify"
 		})
 		for _, op := range pengine.ByAge(told) {
-			h.ops = append(h.ops, newRecord(op))
+			h.ops = append(h.ops, explain.RecordOf(op))
 		}
 		if len(h.ops) == 0 {
 			continue
@@ -152,28 +153,28 @@ func (p *printer) resourceHistory(h nodeHistory, ops bool) {
 	}
 }
 
-func (p *printer) opText(rec record) string {
-	name := rec.task
-	if rec.probe() {
+func (p *printer) opText(rec explain.Record) string {
+	name := rec.Task
+	if rec.Probe() {
 		name = "probe"
 	}
-	text := fmt.Sprintf("(%d) %s", rec.call, name)
-	if rec.interval > 0 {
-		text += fmt.Sprintf(": interval=\"%dms\"", rec.interval/time.Millisecond)
+	text := fmt.Sprintf("(%d) %s", rec.Call, name)
+	if rec.Interval > 0 {
+		text += fmt.Sprintf(": interval=\"%dms\"", rec.Interval/time.Millisecond)
 	}
 	if !p.o.Timing {
 		return text
 	}
-	if rec.interval == 0 {
+	if rec.Interval == 0 {
 		text += ":"
 	}
-	if rec.change > 0 {
-		text += fmt.Sprintf(" last-rc-change=%q", time.Unix(rec.change, 0).In(p.o.Now.Location()).Format(timeForm))
+	if rec.Change > 0 {
+		text += fmt.Sprintf(" last-rc-change=%q", time.Unix(rec.Change, 0).In(p.o.Now.Location()).Format(timeForm))
 	}
 	for _, x := range []string{"exec-time", "queue-time"} {
-		if v := rec.e.Get(x); v != "" {
+		if v := rec.Element.Get(x); v != "" {
 			text += fmt.Sprintf(" %s=\"%sms\"", x, v)
 		}
 	}
-	return text + fmt.Sprintf(" rc=%d (%s)", rec.rc, pengine.ResultText(rec.rc))
+	return text + fmt.Sprintf(" rc=%d (%s)", rec.RC, pengine.ResultText(rec.RC))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/internal/explain"
 )
 
 // XML returns the picture as the elements of Pacemaker's schema, with all
@@ -155,19 +156,19 @@ func (c *cluster) nodeHistoryXML(n pengine.Node, list []nodeHistory) *cib.Elemen
 			}
 		}
 		for _, rec := range h.ops {
-			name := rec.task
-			if rec.probe() {
+			name := rec.Task
+			if rec.Probe() {
 				name = "probe"
 			}
-			op := cib.New("operation_history", "call", strconv.Itoa(rec.call), "task", name, "rc", strconv.Itoa(rec.rc), "rc_text", pengine.ResultText(rec.rc))
-			if rec.interval > 0 {
-				op = op.WithAttr("interval", strconv.FormatInt(rec.interval.Milliseconds(), 10)+"ms")
+			op := cib.New("operation_history", "call", strconv.Itoa(rec.Call), "task", name, "rc", strconv.Itoa(rec.RC), "rc_text", pengine.ResultText(rec.RC))
+			if rec.Interval > 0 {
+				op = op.WithAttr("interval", strconv.FormatInt(rec.Interval.Milliseconds(), 10)+"ms")
 			}
-			if rec.change > 0 {
-				op = op.WithAttr("last-rc-change", c.date(time.Unix(rec.change, 0)))
+			if rec.Change > 0 {
+				op = op.WithAttr("last-rc-change", c.date(time.Unix(rec.Change, 0)))
 			}
 			for _, a := range []string{"exec-time", "queue-time"} {
-				if v := rec.e.Get(a); v != "" {
+				if v := rec.Element.Get(a); v != "" {
 					op = op.WithAttr(a, v+"ms")
 				}
 			}
@@ -181,24 +182,24 @@ func (c *cluster) nodeHistoryXML(n pengine.Node, list []nodeHistory) *cib.Elemen
 func (c *cluster) failuresXML() *cib.Element {
 	e := cib.New("failures")
 	for _, f := range c.failures() {
-		r := newRecord(f.op)
-		reason, told := f.op.Lookup("exit-reason")
+		r := explain.RecordOf(f.Op)
+		reason, told := f.Op.Lookup("exit-reason")
 		if !told {
 			reason = "none"
 		}
 		var x *cib.Element
-		if key := f.op.Get("operation_key"); key != "" {
+		if key := f.Op.Get("operation_key"); key != "" {
 			x = cib.New("failure", "op_key", key)
 		} else {
-			x = cib.New("failure", "id", f.op.ID())
+			x = cib.New("failure", "id", f.Op.ID())
 		}
-		for _, a := range [][2]string{{"node", f.node.Name()}, {"exitstatus", pengine.ResultText(r.rc)}, {"exitreason", reason}, {"exitcode", strconv.Itoa(r.rc)},
-			{"call", or(f.op.Get("call-id"), "-1")}, {"status", pengine.StatusText(r.status)}} {
+		for _, a := range [][2]string{{"node", f.Node.Name()}, {"exitstatus", pengine.ResultText(r.RC)}, {"exitreason", reason}, {"exitcode", strconv.Itoa(r.RC)},
+			{"call", or(f.Op.Get("call-id"), "-1")}, {"status", pengine.StatusText(r.Status)}} {
 			x = x.WithAttr(a[0], a[1])
 		}
-		if r.change > 0 {
-			for _, a := range [][2]string{{"last-rc-change", result.Time(time.Unix(r.change, 0).In(c.now.Location()))}, {"queued", or(f.op.Get("queue-time"), "0")},
-				{"exec", or(f.op.Get("exec-time"), "0")}, {"interval", strconv.FormatInt(r.interval.Milliseconds(), 10)}, {"task", r.task}} {
+		if r.Change > 0 {
+			for _, a := range [][2]string{{"last-rc-change", result.Time(time.Unix(r.Change, 0).In(c.now.Location()))}, {"queued", or(f.Op.Get("queue-time"), "0")},
+				{"exec", or(f.Op.Get("exec-time"), "0")}, {"interval", strconv.FormatInt(r.Interval.Milliseconds(), 10)}, {"task", r.Task}} {
 				x = x.WithAttr(a[0], a[1])
 			}
 		}

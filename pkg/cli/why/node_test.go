@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/pkg/internal/explain"
 )
 
 // A lost node with a topology: what is planned, by which devices in which order, and
@@ -30,7 +32,7 @@ func TestNodeTellsWhoCouldFenceIt(t *testing.T) {
 		t.Errorf("n2: %s", out)
 	}
 	out, _, code = call(t, New, doc, "n1", "--json")
-	var a fate
+	var a explain.Fate
 	if err := json.Unmarshal([]byte(out), &a); err != nil || code != 0 || len(a.Steps) != 2 || a.Steps[1].Uses[1].Port != "11" || len(a.Planned) != 1 {
 		t.Errorf("code %d, %v, %s", code, err, out)
 	}
