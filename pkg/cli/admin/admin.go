@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
@@ -75,14 +76,14 @@ func queryCommand[T any](env *cli.Env, c *cobra.Command, get func(context.Contex
 }
 
 // editCommand gives c the options of all editing commands.
-func editCommand(env *cli.Env, c *cobra.Command, run func(context.Context, *edit.Runner, []string) error) *cobra.Command {
-	r := &edit.Runner{Env: env}
+func editCommand(env *cli.Env, c *cobra.Command, run func(context.Context, *runner.Runner, []string) error) *cobra.Command {
+	r := &runner.Runner{Env: env}
 	r.Bind(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error { return run(c.Context(), r, args) }
 	return c
 }
 
-func do(ctx context.Context, r *edit.Runner, req edit.Request) error {
+func do(ctx context.Context, r *runner.Runner, req edit.Request) error {
 	_, err := r.Do(ctx, req)
 	return err
 }

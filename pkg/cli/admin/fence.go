@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
@@ -22,7 +23,7 @@ import (
 // NewFence returns "quorate fence".
 func NewFence(env *cli.Env) *cobra.Command {
 	toggle := func(use, short, long, value string) *cobra.Command {
-		return editCommand(env, &cobra.Command{Use: use, Short: short, Long: long, Args: cobra.NoArgs}, func(ctx context.Context, r *edit.Runner, _ []string) error {
+		return editCommand(env, &cobra.Command{Use: use, Short: short, Long: long, Args: cobra.NoArgs}, func(ctx context.Context, r *runner.Runner, _ []string) error {
 			report, err := r.Do(ctx, edit.Request{Do: edit.Option, Name: "stonith-enabled", Value: value})
 			if report != nil {
 				printOnly(env.Stdout, report, "unsafe-pair")
@@ -44,7 +45,7 @@ func newFenceAdd(env *cli.Env) *cobra.Command {
   quorate fence add pdu fence_apc_snmp ip=192.0.2.100 --node n1=3 --node n2=4`}
 	d := bindDefinition(c)
 	c.Flags().StringArrayVar(&d.Targets, "node", nil, "a node that it fences, as `NODE[=PLUG]`; without any, the device is asked")
-	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		d.Agent = "stonith:" + strings.TrimPrefix(args[1], "stonith:")
 		return d.apply(ctx, r, edit.Add, args[0], args[2:])
 	})

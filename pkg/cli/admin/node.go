@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
@@ -18,7 +19,7 @@ func NewNode(env *cli.Env) *cobra.Command {
 	mode := func(name, short string, action edit.Action) *cobra.Command {
 		c := &cobra.Command{Use: name + " [NODE]", Short: short, Args: cobra.MaximumNArgs(1),
 			Long: name + ": " + short + ".\nWithout NODE it means this node. The setting survives a reboot."}
-		return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+		return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 			if len(args) == 0 {
 				st, err := client.StatusAt(ctx, env.RunDir)
 				if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
@@ -18,7 +19,7 @@ import (
 // NewResource returns "quorate resource".
 func NewResource(env *cli.Env) *cobra.Command {
 	simple := func(use, short string, action edit.Action, maxArgs int) *cobra.Command {
-		return editCommand(env, &cobra.Command{Use: use, Short: short, Args: cobra.RangeArgs(1, maxArgs)}, func(ctx context.Context, r *edit.Runner, args []string) error {
+		return editCommand(env, &cobra.Command{Use: use, Short: short, Args: cobra.RangeArgs(1, maxArgs)}, func(ctx context.Context, r *runner.Runner, args []string) error {
 			return do(ctx, r, edit.Request{Do: action, Resource: args[0], Node: optional(args, 1)})
 		})
 	}
@@ -50,7 +51,7 @@ func bindDefinition(c *cobra.Command) *definitionFlags {
 }
 
 // apply adds or changes a resource. A fence device is tested afterwards.
-func (d *definitionFlags) apply(ctx context.Context, r *edit.Runner, action edit.Action, id string, params []string) error {
+func (d *definitionFlags) apply(ctx context.Context, r *runner.Runner, action edit.Action, id string, params []string) error {
 	for to, words := range map[*[]edit.Pair][]string{&d.Params: params, &d.Meta: d.meta, &d.Ops: d.ops} {
 		for _, word := range words {
 			name, value, ok := strings.Cut(word, "=")
@@ -91,7 +92,7 @@ unless a fence device is faster.`,
 	f.StringVar(&d.Group, "group", "", "append it to this `GROUP`, which is created if needed")
 	f.BoolVar(&d.Clone, "clone", false, "run it on every node")
 	f.BoolVar(&d.Promotable, "promotable", false, "run it on every node, and promote one")
-	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		d.Agent = args[1]
 		return d.apply(ctx, r, edit.Add, args[0], args[2:])
 	})
@@ -102,7 +103,7 @@ func newResourceSet(env *cli.Env) *cobra.Command {
 		Long:    "set changes a resource. An empty value removes a setting. A changed parameter\nusually restarts the resource; --dry-run tells.",
 		Example: "  quorate resource set vip cidr_netmask=24 --op monitor.interval=5s\n  quorate resource set db --meta resource-stickiness=200"}
 	d := bindDefinition(c)
-	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		return d.apply(ctx, r, edit.Set, args[0], args[1:])
 	})
 }
@@ -111,7 +112,7 @@ func newMove(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "move NAME NODE", Short: "move a resource to a node", Args: cobra.ExactArgs(2),
 		Long: "move pins a resource to a node until \"quorate resource clear\", or for a time.\nIt still fails over if that node fails."}
 	span := c.Flags().Duration("for", 0, "end the move after this time, such as 30m or 8h")
-	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		req := edit.Request{Do: edit.Move, Resource: args[0], Node: args[1]}
 		if c.Flags().Changed("for") {
 			if *span < time.Second {
@@ -128,7 +129,7 @@ func newRemove(env *cli.Env) *cobra.Command {
 		Long: `remove stops a resource while its order and timeouts still apply, and then removes
 it. It always waits for the stop. If that would stop other resources too, it needs
 --force; they start again afterwards.`}
-	return editCommand(env, c, func(ctx context.Context, r *edit.Runner, args []string) error {
+	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		if err := r.Permitted(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.Removal(root, args[0]) }); err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/edit"
@@ -122,7 +123,7 @@ func NewConstraint(env *cli.Env) *cobra.Command {
 				fmt.Fprintf(w, "%s\t%s\t%s\n", x.ID, x.Score, x.Text)
 			}
 		}, nil),
-		editCommand(env, &cobra.Command{Use: "remove ID", Short: "remove a constraint", Args: cobra.ExactArgs(1)}, func(ctx context.Context, r *edit.Runner, args []string) error {
+		editCommand(env, &cobra.Command{Use: "remove ID", Short: "remove a constraint", Args: cobra.ExactArgs(1)}, func(ctx context.Context, r *runner.Runner, args []string) error {
 			return do(ctx, r, edit.Request{Do: edit.Unconstrain, Name: args[0]})
 		}))
 	return c

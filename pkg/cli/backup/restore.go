@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/cibcmd"
+	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
@@ -99,7 +100,7 @@ func (r *restore) intoCluster(ctx context.Context) error {
 		return err
 	}
 	if plan != nil && !r.dryRun && !r.yes {
-		if err := admin.Confirm(r.env, "Restore?"); err != nil {
+		if err := prompt.Confirm(r.env, "Restore?"); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/cli/resource"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/admin"
@@ -183,7 +184,7 @@ func (c *call) check(ctx context.Context) error {
 func (c *call) set(ctx context.Context, given []string) (err error) {
 	value := strings.Join(given, "")
 	if len(given) == 0 {
-		if value, err = admin.ReadSecret(c.env, fmt.Sprintf("%s of %s: ", c.name, c.resource)); err != nil {
+		if value, err = prompt.ReadSecret(c.env, fmt.Sprintf("%s of %s: ", c.name, c.resource)); err != nil {
 			return err
 		}
 	}

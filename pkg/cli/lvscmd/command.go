@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
@@ -36,13 +37,13 @@ the kernel's table and checks the real servers, and one of them has the address.
 
 // changer changes the definitions in the running cluster.
 type changer struct {
-	edit.Runner
+	runner.Runner
 	// setup is what the last change stored.
 	setup lvs.Setup
 }
 
 func newChanger(env *cli.Env, c *cobra.Command) *changer {
-	ch := &changer{Runner: edit.Runner{Env: env}}
+	ch := &changer{Runner: runner.Runner{Env: env}}
 	ch.Bind(c.Flags())
 	return ch
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -127,7 +127,7 @@ input, which keeps the key out of the shell's history and the process list.`,
 			}
 			text := strings.Join(args, "")
 			if text == "" || text == "-" {
-				if text, err = admin.ReadSecret(env, "Token: "); err != nil {
+				if text, err = prompt.ReadSecret(env, "Token: "); err != nil {
 					return err
 				}
 			}

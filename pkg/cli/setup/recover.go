@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/admin"
 )
@@ -65,7 +66,7 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 		return nil
 	}
 	if !yes {
-		if err := admin.Confirm(c.env, "Recover?"); err != nil {
+		if err := prompt.Confirm(c.env, "Recover?"); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,5 @@
-package admin
+// Package prompt asks the person who runs a command.
+package prompt
 
 import (
 	"bufio"
@@ -37,9 +38,9 @@ func Confirm(env *cli.Env, question string) error {
 
 // ReadSecret returns standard input without its last line ending. At a terminal it
 // prompts for one line and does not echo it.
-func ReadSecret(env *cli.Env, prompt string) (string, error) {
+func ReadSecret(env *cli.Env, question string) (string, error) {
 	if fd, ok := terminal(env); ok {
-		fmt.Fprint(env.Stderr, prompt)
+		fmt.Fprint(env.Stderr, question)
 		defer fmt.Fprintln(env.Stderr)
 		b, err := term.ReadPassword(fd)
 		return string(b), err

@@ -1,4 +1,6 @@
-package edit
+// Package runner makes the changes of package edit for a command: its options, its output,
+// and the wait for the outcome.
+package runner
 
 import (
 	"cmp"
@@ -16,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
@@ -45,13 +48,13 @@ func (r *Runner) Bind(f *pflag.FlagSet) {
 }
 
 // Do runs a request. See [Runner.Run].
-func (r *Runner) Do(ctx context.Context, req Request) (*health.Report, error) {
-	return r.Run(ctx, func(root *cib.Element) (*Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) })
+func (r *Runner) Do(ctx context.Context, req edit.Request) (*health.Report, error) {
+	return r.Run(ctx, func(root *cib.Element) (*edit.Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) })
 }
 
 // Run makes the change that work returns for the live document. The report describes the
 // cluster once it has reacted; it is nil with --dry-run and --no-wait.
-func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*Change, error)) (*health.Report, error) {
+func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Change, error)) (*health.Report, error) {
 	if source.Local() != "" {
 		return nil, cli.Exitf(cli.ExitUsage, "this command changes the running cluster; unset CIB_file and CIB_shadow")
 	}
@@ -91,7 +94,7 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*Change,
 
 // Permitted fails if roles forbid what work returns, so that a command can refuse before its first
 // step. Whatever else is wrong is for [Runner.Run] to report.
-func (r *Runner) Permitted(ctx context.Context, work func(root *cib.Element) (*Change, error)) error {
+func (r *Runner) Permitted(ctx context.Context, work func(root *cib.Element) (*edit.Change, error)) error {
 	c, err := client.Dial(r.Env.RunDir)
 	if err != nil {
 		return nil
@@ -114,7 +117,7 @@ func (r *Runner) Permitted(ctx context.Context, work func(root *cib.Element) (*C
 	return err
 }
 
-func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.Element) (*Change, error)) (*Proposal, error) {
+func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.Element) (*edit.Change, error)) (*edit.Proposal, error) {
 	live, err := c.Do(ctx, &client.Request{Verb: client.VerbCIB})
 	if err != nil {
 		return nil, err
@@ -126,14 +129,14 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	r.partial = live.Partial
 	change, err := work(root)
 	switch {
-	case errors.Is(err, ErrUnknown):
+	case errors.Is(err, edit.ErrUnknown):
 		return nil, &cli.Exit{Code: cli.ExitNoSuchObject, Err: err}
-	case errors.Is(err, ErrInvalid):
+	case errors.Is(err, edit.ErrInvalid):
 		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
 	case err != nil:
 		return nil, err
 	}
-	p, err := Propose(ctx, change, &r.Catalog, r.partial)
+	p, err := edit.Propose(ctx, change, &r.Catalog, r.partial)
 	if err != nil {
 		return nil, err
 	}
@@ -146,13 +149,13 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	return p, nil
 }
 
-func (r *Runner) printNotes(p *Proposal) {
+func (r *Runner) printNotes(p *edit.Proposal) {
 	for _, text := range p.Notes {
 		fmt.Fprintln(r.Env.Stdout, text)
 	}
 }
 
-func (r *Runner) preview(p *Proposal) {
+func (r *Runner) preview(p *edit.Proposal) {
 	out := r.Env.Stdout
 	fmt.Fprintf(out, "%s (dry run, nothing is changed)\n", p.Title)
 	for _, l := range p.Diff() {

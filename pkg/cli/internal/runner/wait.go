@@ -1,0 +1,127 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/health"
+)
+
+const (
+	pollEvery = 100 * time.Millisecond
+	// settleLooks is how often in a row nothing must be left to do: results, fail counts
+	// and promotion scores arrive one by one.
+	settleLooks   = 3
+	progressEvery = 10 * time.Second
+)
+
+// await prints progress until the cluster has reacted to a change, and then the outcome.
+func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
+	begun := time.Now()
+	initial, err := pengine.Schedule(p.Live, begun, pengine.Options{LocalOnly: true})
+	if err != nil {
+		return nil, err
+	}
+	ids := p.Concerned(initial)
+	before, printed, lastPrint := health.Failures(initial), map[string]bool{}, begun
+	progress := func(text string) {
+		if !printed[text] {
+			printed[text], lastPrint = true, time.Now()
+			fmt.Fprintln(r.Env.Stdout, " ", text)
+		}
+	}
+	fresh := map[health.Failure]bool{}
+	for quiet := 0; quiet < settleLooks; {
+		look := time.Now()
+		root, err := c.Document(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("the change is stored, but its outcome is unknown: %w", err)
+		}
+		res, err := pengine.Schedule(root, look, pengine.Options{LocalOnly: true})
+		if err != nil {
+			return nil, err
+		}
+		failures := health.Failures(res)
+		for id := range ids {
+			for _, f := range failures[id] {
+				if !slices.Contains(before[id], f) && !fresh[f] {
+					if fresh[f] = true; printed[f.Text] {
+						return nil, fmt.Errorf("%s keeps failing. The change is stored; fix the cause, then: quorate resource retry %[1]s", id)
+					}
+					progress(f.Text)
+				}
+			}
+		}
+		var ops []string
+		if r.partial { // a plan made from a part of the document is not the cluster's
+			ops = busy(ctx, c)
+		} else {
+			for _, op := range edit.Outstanding(res, ids) {
+				ops = append(ops, op.String())
+				if op.Name != "monitor" && op.Name != "notify" && op.Name != "cancel" {
+					progress(op.String())
+				}
+			}
+		}
+		if !p.Arrived(root, before, failures) {
+			ops = append(ops, "the change to reach this node")
+		}
+		switch quiet++; {
+		case len(ops) == 0:
+		case time.Since(begun) > r.Timeout:
+			return nil, cli.Exitf(cli.ExitTimeout, "still waiting for %s after %v. The change is stored and the cluster carries on; see quorate status", ops[0], r.Timeout)
+		default:
+			if quiet = 0; time.Since(lastPrint) > progressEvery {
+				progress(fmt.Sprintf("waiting for %s (%s)", ops[0], health.Age(time.Since(begun))))
+			}
+		}
+		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
+	}
+	return r.outcome(ctx, c, ids)
+}
+
+// busy returns a line unless the DC is known to be idle.
+func busy(ctx context.Context, c *client.Client) []string {
+	if st, err := c.Status(ctx); err == nil {
+		if r, err := c.Do(ctx, &client.Request{Verb: client.VerbController, Node: st.View.DC}); err == nil && r.Text == "S_IDLE" {
+			return nil
+		}
+	}
+	return []string{"the cluster's actions"}
+}
+
+// outcome prints the state of the primitives. It is an error if one should run and does not.
+func (r *Runner) outcome(ctx context.Context, c *client.Client, ids map[string]bool) (*health.Report, error) {
+	report, err := health.Query(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range report.Resources {
+		if ids[x.ID] {
+			fmt.Fprintf(r.Env.Stdout, "%s is %s\n", x.ID, x.Summary())
+		}
+	}
+	var failed, causes []error
+	for _, f := range report.Findings {
+		text := fmt.Errorf("%s\n  fix: %s", f.Text, f.Remedy)
+		switch {
+		case f.Code == "resource-down" && ids[f.Subject], f.Code == "no-quorum":
+			failed = append(failed, text)
+		case f.Code == "no-fence-device":
+			causes = append(causes, text)
+		case ids[f.Subject]:
+			fmt.Fprintln(r.Env.Stdout, "note:", text)
+		}
+	}
+	if len(failed) > 0 && len(causes) > 0 {
+		failed = causes
+	}
+	return report, errors.Join(failed...)
+}
