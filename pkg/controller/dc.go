@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/transition"
 )
 
@@ -425,6 +424,10 @@ func (m *Machine) dcConfiguration() {
 	m.want("configuration changed to " + versionOf(m.config))
 }
 
+// reportPrefix begins the attributes in which directors report on real servers. They change
+// often, and placement never depends on them.
+const reportPrefix = "#lvs-"
+
 // dcAttr sets an attribute in the table of the DC.
 func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 	old, had := n.attrs[name]
@@ -440,7 +443,7 @@ func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 		n.attrs[name] = *value
 	}
 	m.touched(n)
-	if !lvshealth.IsReport(name) && !strings.HasPrefix(name, incomingPrefix) && m.usesAttribute(name) {
+	if !strings.HasPrefix(name, reportPrefix) && !strings.HasPrefix(name, incomingPrefix) && m.usesAttribute(name) {
 		m.want("attribute " + name + " of " + n.uname + " changed")
 	}
 }
