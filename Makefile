@@ -56,7 +56,7 @@ agent-table: ## take real services from a node in every way of the table in docs
 	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 40m -v -run '^TestAgentTable$$' ./pkg/e2e
 
 # Each test belongs to "test" or to one group of "test-all". A new package is in the group "rest".
-QUICK = ./pkg/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate \
+QUICK = ./pkg/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate ./pkg/cli/program \
   $(addprefix ./pkg/,attrd authkeys controller hacf haresources member transition v1) \
   $(addprefix ./pkg/internal/,configcheck exclusion health layers nodecore)
 THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/netwatch)

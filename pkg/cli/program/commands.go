@@ -1,4 +1,4 @@
-package main
+package program
 
 import (
 	"log/slog"
@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/cmd/quorate/internal/pcmkimport"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/cli/attr"
@@ -18,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/codes"
 	"github.com/quorate/quorate/pkg/cli/diff"
 	"github.com/quorate/quorate/pkg/cli/h2ccmd"
+	"github.com/quorate/quorate/pkg/cli/internal/pcmkimport"
 	"github.com/quorate/quorate/pkg/cli/ipvsadm"
 	"github.com/quorate/quorate/pkg/cli/logd"
 	"github.com/quorate/quorate/pkg/cli/lvscmd"

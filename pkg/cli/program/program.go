@@ -1,0 +1,49 @@
+// Package program has the table of commands and picks the one to run. It lies below pkg,
+// unlike cmd/quorate, so that the table can name commands in internal packages.
+package program
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/version"
+)
+
+// Main runs the command that the arguments of the process name, and exits.
+func Main() { os.Exit(run(cli.System(), os.Args)) }
+
+func run(env *cli.Env, args []string) int {
+	if provider, typ, ok := agents.ScriptName(args[0]); ok && len(args) > 1 {
+		return agents.Main([]string{provider, typ, args[1]}, os.Environ(), env.Stdout, env.Stderr)
+	}
+	if c, ok := find(strings.TrimSuffix(filepath.Base(args[0]), ".py")); ok { // haresources2cib.py was one
+		return c.execute(env, args[1:])
+	}
+	if len(args) > 1 {
+		switch args[1] {
+		case "--version", "version":
+			fmt.Fprintf(env.Stdout, "quorate %s (feature set %s)\n", version.Version, version.FeatureSet)
+			return cli.ExitOK
+		case "--list":
+			for _, n := range linkNames() {
+				fmt.Fprintln(env.Stdout, n)
+			}
+			return cli.ExitOK
+		case "--list-agents":
+			for _, n := range agents.Types() {
+				fmt.Fprintln(env.Stdout, n)
+			}
+			return cli.ExitOK
+		}
+		// Only the command that runs is constructed; the whole tree is for the help.
+		if c, ok := find(args[1]); ok {
+			return c.execute(env, args[2:])
+		}
+	}
+	env = filtered(env, "")
+	return cli.Run(env, newRoot(env), args[1:])
+}
