@@ -16,10 +16,7 @@ import (
 )
 
 // Placeholder is the value of a secret parameter in the CIB.
-const Placeholder = "lrm://"
-
-// listParam names the parameters that Resolve has filled in, for Mask.
-const listParam = "CRM_meta_secret_parameters"
+const Placeholder = secretstore.Placeholder
 
 // pacemakerDir holds RESOURCE/PARAMETER files on a node that ran Pacemaker.
 var pacemakerDir = "/var/lib/pacemaker/lrm/secrets"
@@ -51,7 +48,7 @@ func Resolve(resource string, params map[string]string) (map[string]string, erro
 		}
 		out[name] = cmp.Or(e.Value, Placeholder)
 	}
-	out[listParam] = strings.Join(names, " ")
+	out[secretstore.ListParam] = strings.Join(names, " ")
 	return out, err
 }
 
@@ -61,21 +58,9 @@ func fromPacemaker(resource, name string) string {
 	return strings.TrimRight(line, " \t\r")
 }
 
-// Revealed returns the secrets that Resolve put into params, longest first: one secret
-// may contain another.
-func Revealed(params map[string]string) (values []string) {
-	for name := range strings.FieldsSeq(params[listParam]) {
-		if v := params[name]; v != "" && v != Placeholder {
-			values = append(values, v)
-		}
-	}
-	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) })
-	return values
-}
-
 // Mask removes from an agent's output the secrets that Resolve put into params.
 func Mask(text string, params map[string]string) string {
-	for _, v := range Revealed(params) {
+	for _, v := range secretstore.Revealed(params) {
 		text = strings.ReplaceAll(text, v, "...")
 	}
 	return text

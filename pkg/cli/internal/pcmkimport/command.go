@@ -83,7 +83,7 @@ func (c *command) run(ctx context.Context) error {
 	conv := convert(c.input)
 	if diag.Refusal(conv.findings) == nil {
 		conv.findings = append(conv.findings, source.Mistakes(ctx, c.root, c.cibFile)...)
-		root, remarks := source.WithReleaseTimeouts(c.root, c.cibFile)
+		root, remarks := withReleaseTimeouts(c.root, c.cibFile)
 		conv.root, conv.findings = root, append(conv.findings, remarks...)
 	}
 	key := conv.authkeys(filepath.Join(c.configDir, "authkeys"))

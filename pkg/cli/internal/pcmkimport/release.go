@@ -1,4 +1,4 @@
-package source
+package pcmkimport
 
 import (
 	"time"
@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
-// WithReleaseTimeouts returns an imported configuration in which containers and virtual
+// withReleaseTimeouts returns an imported configuration in which containers and virtual
 // machines have the time to stop without quorum, and a remark for each that it has changed.
-func WithReleaseTimeouts(root *cib.Element, file string) (*cib.Element, []diag.Diagnostic) {
+func withReleaseTimeouts(root *cib.Element, file string) (*cib.Element, []diag.Diagnostic) {
 	changed, fitted, err := exclusion.Fit(root, time.Now())
 	if err != nil {
 		return root, []diag.Diagnostic{diag.New(file, 0, diag.Warning, "set it yourself for containers and virtual machines", "no release-timeout is set: "+err.Error())}
