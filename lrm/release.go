@@ -24,6 +24,8 @@ type Release struct {
 // BeginRelease withdraws what waits, accepts nothing but stops from now on, and
 // plans the stops of what is active and managed; the caller kills what is under
 // way and [Core.Spares] does not name. What stays is monitored on.
+//
+// Deprecated: Use [Core.StopBy], which has a deadline for each resource.
 func (c *Core) BeginRelease(rules ReleaseRules) []Release {
 	c.releases++
 	c.sched.limit = max(c.limit, releaseParallel)

@@ -3,8 +3,8 @@
 // answers when the daemon is down.
 //
 // Its nouns: a [Picture] is what is shown, worked out of the configuration, its status
-// and the daemon's word without a clock or socket. A [Wish] is a change that a user
-// asks for, worked out the same way. A feed follows the cluster for one account and
+// and the daemon's word without a clock or socket. The changes that a user asks for
+// are those of the commands. A feed follows the cluster for one account and
 // keeps the newest page, cut into blocks of HTML, each with the number of the change
 // that made it: a browser that comes back gets what is new since. The console is not
 // root and runs no program: the daemon checks passwords, tells of agents, and judges what

@@ -15,6 +15,8 @@ import (
 )
 
 // Wish is a change that a user asks for.
+//
+// Deprecated: It covers only some of the console's changes, and the console no longer makes them with it.
 type Wish struct {
 	// Do is standby or active (Node); start, stop, clear or cleanup (Resource); move
 	// (Resource to Node, for the time Span as PT1H, "" without end); option (Name gets

@@ -148,8 +148,9 @@ func (p *process) removeAddresses(ops []lrm.Op) (gone []string) {
 // but for what its configuration kept out of the cluster's hands. Call it after
 // Retire and before this node asks for a right to run. bound is how long the stops
 // may take; addresses are taken away at limit, what Retire returned, if that is
-// sooner, for others may take over then. The daemon uses [Succeed], which keeps each
-// resource's own deadline.
+// sooner, for others may take over then.
+//
+// Deprecated: Use [Succeed], which keeps each resource's own deadline.
 func ReleaseLeftovers(runDir string, limit int64, bound time.Duration, log *slog.Logger) {
 	p := &process{runDir: runDir, log: log}
 	left := p.left()

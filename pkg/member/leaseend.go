@@ -12,6 +12,8 @@ const StopRetry = 10 * time.Second
 
 // LeaseEnd decides when a node stops everything because its right to run
 // resources has run out.
+//
+// Deprecated: The node has a deadline for each resource and no longer uses this.
 type LeaseEnd struct {
 	// StopBound is how long stops may take, Deadtime how long a life of the
 	// daemon that never held a lease waits before it looks.

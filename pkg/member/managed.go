@@ -13,6 +13,8 @@ import (
 //
 // It looks at the options of the cluster, of the resource and of what contains
 // it; rules are not evaluated, an attribute set with one counts as active.
+//
+// Deprecated: The node asks the policy engine, which also evaluates rules.
 func Managed(root *cib.Element, resource string) bool {
 	if yes(controller.Option(root, "maintenance-mode")) {
 		return false
