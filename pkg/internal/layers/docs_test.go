@@ -16,7 +16,7 @@ func TestArchitecturePage(t *testing.T) {
 	all := imports(t)
 	firstCell, name := regexp.MustCompile(`(?m)^\|[^|]*`), regexp.MustCompile("(\\*\\*)?`([^`]+)`")
 	for i, l := range layers {
-		_, table, _ := strings.Cut(strings.ToLower(string(page)), "### "+l.name+"\n")
+		_, table, _ := strings.Cut(strings.ToLower(string(page)), "### "+strings.ToLower(l.name)+"\n")
 		table, _, _ = strings.Cut(table, "\n#")
 		listed := name.FindAllStringSubmatch(strings.Join(firstCell.FindAllString(table, -1), ""), -1)
 		if len(listed) == 0 {

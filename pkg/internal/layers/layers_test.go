@@ -3,6 +3,7 @@ package layers
 import (
 	"go/build"
 	"io/fs"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,14 +13,19 @@ import (
 const module = "github.com/quorate/quorate/"
 
 // layers go from the bottom up. A package imports only from its own layer and those below.
-// A name stands for a directory and all below it; the longest match counts.
+// A name stands for a directory and all below it, with "/*" only for what is below it; the
+// longest match counts. The first three are the leaves.
 var layers = []struct{ name, packages string }{
-	{"support", "pkg/atomicfile pkg/boltfile pkg/diag pkg/echo pkg/lazyre pkg/memlock pkg/paths pkg/pidfile pkg/realtime pkg/secrets pkg/version pkg/internal/bounded pkg/internal/crowd pkg/internal/mask pkg/internal/plain pkg/internal/secretstore"},
-	{"formats and drivers", "cib pkg/check pkg/fencing pkg/hacf pkg/haresources pkg/internal/cibmask pkg/ipvs pkg/ldirectord pkg/moncf"},
+	{"support", "internal/counters pkg/atomicfile pkg/boltfile pkg/diag pkg/echo pkg/lazyre pkg/memlock pkg/paths pkg/pidfile pkg/realtime pkg/secrets pkg/version pkg/internal/bounded pkg/internal/crowd pkg/internal/exitcode pkg/internal/finding pkg/internal/mask pkg/internal/options pkg/internal/plain pkg/internal/secretstore"},
+	{"formats and drivers", "cib pkg/check pkg/fencing pkg/hacf pkg/haresources pkg/ipvs pkg/ldirectord pkg/moncf pkg/internal/cibmask"},
 	{"engines", "agents ccm lrm pengine pkg/fencing/devices"},
-	{"node and commands", "pkg pengine/oraclefuzz"},
-	{"test tools", "pkg/campaign pkg/demo pkg/lab pkg/labrun pkg/sim pkg/internal/rack pkg/internal/released pkg/internal/workload"},
-	{"programs", "cmd docs"},
+	{"node", "pkg/accounts pkg/alert pkg/attrd pkg/authkeys pkg/controller pkg/guard pkg/h2c pkg/halog pkg/history pkg/member pkg/peinput pkg/transition pkg/v1 pkg/internal/exclusion pkg/internal/limits pkg/internal/netwatch pkg/internal/nodecore"},
+	{"API", "pkg/client pkg/internal/access pkg/internal/admin pkg/internal/visit"},
+	{"operations", "pkg/internal/agentmeta pkg/internal/configcheck pkg/internal/doctor pkg/internal/edit pkg/internal/events pkg/internal/explain pkg/internal/health pkg/internal/lvs pkg/internal/lvshealth pkg/internal/lvsimport pkg/internal/metrics pkg/internal/plan"},
+	{"services", "pkg/cli pkg/console pkg/daemon pkg/director pkg/mon pkg/internal/apiserver"},
+	{"commands", "pkg/cli/*"},
+	{"test tools", "pengine/oraclefuzz pkg/campaign pkg/clients pkg/demo pkg/e2e pkg/lab pkg/labrun pkg/seedrow pkg/sim pkg/internal/layers pkg/internal/packaging pkg/internal/rack pkg/internal/released pkg/internal/testreport pkg/internal/workload"},
+	{"programs", "cmd docs pkg/cli/program"},
 }
 
 // cores do no I/O, so that the simulator can run them. These are all that they may import
@@ -30,7 +36,7 @@ var cores = map[string]string{
 	"pkg/attrd":              "",
 	"pkg/transition":         "pengine",
 	"pkg/internal/exclusion": "agents ccm/agree cib lrm pengine pkg/fencing/devices",
-	"pkg/controller":         "agents ccm cib lrm pengine pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/internal/lvshealth pkg/transition pkg/version",
+	"pkg/controller":         "agents ccm cib lrm pengine pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/transition pkg/version",
 	"pkg/internal/nodecore":  "ccm ccm/agree cib lrm pkg/attrd pkg/controller pkg/fencing pkg/internal/exclusion pkg/member pkg/version",
 }
 
@@ -40,7 +46,7 @@ func layerOf(pkg string) int {
 	layer, longest := -1, 0
 	for i, l := range layers {
 		for dir := range strings.FieldsSeq(l.packages) {
-			if strings.HasPrefix(pkg+"/", dir+"/") && len(dir) > longest {
+			if (pkg == dir || strings.HasPrefix(pkg, strings.TrimSuffix(dir, "/*")+"/")) && len(dir) > longest {
 				layer, longest = i, len(dir)
 			}
 		}
@@ -74,7 +80,7 @@ func TestImports(t *testing.T) {
 	all := imports(t)
 	for pkg, paths := range all {
 		if layerOf(pkg) < 0 {
-			t.Errorf("%s is in no layer", pkg)
+			t.Errorf("%s is in no layer: add it to layers and to docs/architecture.md", pkg)
 			continue
 		}
 		allowed, core := cores[pkg]
@@ -95,6 +101,26 @@ func TestImports(t *testing.T) {
 	for _, shell := range []string{"pkg/daemon", "pkg/sim"} {
 		if !slices.Contains(all[shell], module+"pkg/internal/nodecore") {
 			t.Errorf("%s does not run the node core", shell)
+		}
+	}
+}
+
+// TestLinks keeps heavy libraries out of the node core and of programs that only talk to the daemon.
+func TestLinks(t *testing.T) {
+	const cobra, pflag = "github.com/spf13/cobra", "github.com/spf13/pflag"
+	for pkg, unwanted := range map[string][]string{
+		"pkg/internal/nodecore": {cobra, pflag},
+		"pkg/client":            {cobra, pflag, "github.com/go-sql-driver/mysql", "github.com/lib/pq", "github.com/google/nftables"},
+	} {
+		out, err := exec.Command("go", "list", "-deps", module+pkg).Output()
+		linked := strings.Fields(string(out))
+		if err != nil || !slices.Contains(linked, module+"cib") {
+			t.Fatalf("go list -deps %s: %v\n%s", pkg, err, out)
+		}
+		for _, library := range unwanted {
+			if slices.Contains(linked, library) {
+				t.Errorf("%s links %s", pkg, library)
+			}
 		}
 	}
 }
