@@ -63,6 +63,8 @@ type View struct {
 	Event string
 	// Reason is one sentence: why there is or is not quorum.
 	Reason string
+	// Cause says the same for programs. It is "" before the first view, and from an older daemon.
+	Cause agree.Cause `json:",omitempty"`
 	// Arbiters are the voters that run nothing, sorted: those in the view and
 	// those outside. They are neither Members nor Lost.
 	Arbiters []string `json:",omitempty"`

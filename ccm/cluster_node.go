@@ -195,11 +195,11 @@ func (n *Node) publish(peers []agree.PeerInfo) {
 // exclusion is "guaranteed" or the conditions that are missing.
 func (n *Node) exclusion() string {
 	missing := slices.Clone(n.cfg.Conditions)
-	if s := n.m.Exclusion(); s != "guaranteed" {
+	if s := n.m.Exclusion(); s != agree.Guaranteed {
 		missing = append(missing, s)
 	}
 	if len(missing) == 0 {
-		return "guaranteed"
+		return agree.Guaranteed
 	}
 	return "not guaranteed: " + strings.Join(missing, "; ")
 }
@@ -207,7 +207,7 @@ func (n *Node) exclusion() string {
 // ViewOf turns the machine's view into the public one.
 func ViewOf(v agree.View) View {
 	arbiter := func(name string) bool { return slices.Contains(v.Arbiters, name) }
-	out := View{Instance: Instance(v.Ballot), Quorum: v.Quorum, DC: v.DC, Event: v.Event, Reason: v.Reason, Arbiters: v.Arbiters, Apart: v.Apart, Older: v.Older, ExpiredFor: v.ExpiredFor,
+	out := View{Instance: Instance(v.Ballot), Quorum: v.Quorum, DC: v.DC, Event: v.Event, Reason: v.Reason, Cause: v.Cause, Arbiters: v.Arbiters, Apart: v.Apart, Older: v.Older, ExpiredFor: v.ExpiredFor,
 		Lost: slices.DeleteFunc(slices.Clone(v.Lost), arbiter)}
 	for _, x := range v.Members {
 		if arbiter(x.Name) {

@@ -224,7 +224,7 @@ func (n *Node) run(ctx context.Context) {
 	n.mu.Lock()
 	n.err = err
 	n.view.Quorum, n.view.DC = false, ""
-	n.view.Event, n.view.Reason = agree.EventInvalid, "the membership layer has stopped"
+	n.view.Event, n.view.Cause, n.view.Reason = agree.EventInvalid, agree.CauseLeaving, "the membership layer has stopped"
 	n.lease.Valid = false
 	close(n.viewCh)
 	close(n.leaseCh)

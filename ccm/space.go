@@ -208,7 +208,7 @@ func (n *Node) refused(err error) {
 		n.mu.Lock()
 		if n.view.Quorum {
 			n.view.Quorum, n.view.DC = false, ""
-			n.view.Event, n.view.Reason = agree.EventInvalid, "no quorum: "+n.disk.Sentence()
+			n.view.Event, n.view.Cause, n.view.Reason = agree.EventInvalid, agree.CauseDiskFull, "no quorum: "+n.disk.Sentence()
 			close(n.viewCh)
 			n.viewCh = make(chan struct{})
 		}

@@ -173,7 +173,7 @@ func TestNoRoomAtAll(t *testing.T) {
 				}
 				v, _ = l.await(rest[0], "view without it", quorate(rest...))
 				gone, _ := l.await(victim, "no quorum", func(v View) bool { return !v.Quorum })
-				if !strings.Contains(gone.Reason, "is full") || !l.nodes[victim].Disk().Blocked {
+				if gone.Cause != agree.CauseDiskFull || !strings.Contains(gone.Reason, "is full") || !l.nodes[victim].Disk().Blocked {
 					t.Errorf("the node says %q, its disk is %+v", gone.Reason, l.nodes[victim].Disk())
 				}
 				if _, err := l.nodes[victim].Propose(ctx, "there", []byte("there")); err == nil {

@@ -313,7 +313,7 @@ func TestAnotherListDoesNotCount(t *testing.T) {
 	s.node("b").boot(false)
 	s.run(s.now + 2000*msec)
 	want := "ha.cf of this node names other nodes, weights or arbiters than the cluster has agreed on (a, b, c)"
-	if v := s.node("a").m.view; v.Quorum || !strings.Contains(v.Reason, want) {
+	if v := s.node("a").m.view; v.Quorum || v.Cause != CauseOtherVoters || !strings.Contains(v.Reason, want) {
 		t.Fatal(s.story(t))
 	}
 	// One of them is put right: with c, whose list was always right, it counts.

@@ -166,6 +166,8 @@ type Elector struct {
 	Counts bool
 	// Why it does not count, a sentence, or "".
 	Why string
+	// Cause is set if it was removed or names other voters.
+	Cause Cause `json:",omitempty"`
 }
 
 // Electorate lists the voters, and the nodes heard that are none, sorted.
@@ -186,14 +188,14 @@ func (m *Machine) Electorate() []Elector {
 			if p != nil && !m.hearsRemoved(p) {
 				continue // it is not there
 			}
-			e.Why = fmt.Sprintf("%s beats, but it was removed from the cluster; hb_addnode %s takes it back", n, n)
+			e.Cause, e.Why = CauseRemoved, fmt.Sprintf("%s beats, but it was removed from the cluster; hb_addnode %s takes it back", n, n)
 		case !votes && !heard:
 			continue
 		case !votes:
 			e.Why = fmt.Sprintf("%s is no voter: hb_addnode %s gives it a vote", n, n)
 		case !heard || m.stamped.IsZero():
 		case !m.listed(list, free):
-			e.Why = fmt.Sprintf("ha.cf of %s %s", n, m.foreignList())
+			e.Cause, e.Why = CauseOtherVoters, fmt.Sprintf("ha.cf of %s %s", n, m.foreignList())
 		case x.Disk != disk || p == nil && m.rep.diverged:
 			e.Why = fmt.Sprintf("the store of %s is not the recorded one: it counts once it has the state and is admitted", n)
 		}

@@ -78,7 +78,7 @@ func TestFormatOne(t *testing.T) {
 	if got := m.Inspect(); got.Seq != 11 || got.Promised != promise.Ballot || app.text != `<cib epoch="9"/><diff/>` {
 		t.Errorf("%+v %q", got, app.text)
 	}
-	if why := m.whyNotCounted(); why != "" {
+	if _, why := m.whyNotCounted(); why != "" {
 		t.Errorf("it does not count: %s", why)
 	}
 	// What is written from now on is of the present format.

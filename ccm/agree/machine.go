@@ -605,7 +605,7 @@ func (m *Machine) Exclusion() string {
 	if !m.meets() {
 		return "the quorum plug-in twonodes gives quorum to each half of a partition"
 	}
-	return "guaranteed"
+	return Guaranteed
 }
 
 // QuorumWithout reports whether the installed view keeps its quorum if these members leave.

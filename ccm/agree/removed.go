@@ -78,21 +78,21 @@ func (m *Machine) say(subject, format string, args ...any) {
 
 // whyNotCounted says why this node's own vote, or a side with half the votes,
 // does not count, or "".
-func (m *Machine) whyNotCounted() string {
+func (m *Machine) whyNotCounted() (Cause, string) {
 	row := m.row()
 	in := func(n string) bool { return m.bits[n]&row != 0 }
 	switch {
 	case m.superseded():
-		return fmt.Sprintf("no quorum: the cluster was recovered without this node; quorate node add %s on a member takes it back", m.cfg.Self)
+		return CauseRemoved, fmt.Sprintf("no quorum: the cluster was recovered without this node; quorate node add %s on a member takes it back", m.cfg.Self)
 	case m.isRemoved():
-		return fmt.Sprintf("no quorum: this node was removed from the cluster and does not count; hb_addnode %s on a member takes it back", m.cfg.Self)
+		return CauseRemoved, fmt.Sprintf("no quorum: this node was removed from the cluster and does not count; hb_addnode %s on a member takes it back", m.cfg.Self)
 	case !m.listed(m.ownList, m.cfg.Autojoin):
-		return "no quorum: ha.cf of this node " + m.foreignList()
+		return CauseOtherVoters, "no quorum: ha.cf of this node " + m.foreignList()
 	case m.has(in) && m.vetoed(in):
 		have, total := m.voters().Votes(in)
-		return fmt.Sprintf("no quorum: %d of %d votes, and no ping node answers, so that the tie is not broken", have, total)
+		return CauseVotes, fmt.Sprintf("no quorum: %d of %d votes, and no ping node answers, so that the tie is not broken", have, total)
 	}
-	return ""
+	return "", ""
 }
 
 // foreignList completes a sentence on a node with another list.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // simCmd is what the program above the machine says (rule 13).
@@ -37,6 +38,10 @@ func (n *simNode) onEvent(e Event) {
 		s.logf("%s: %s", n.name, e.Text)
 	case ViewEvent:
 		s.logf("%s view %v %s quorum=%v %v: %s", n.name, e.View.Ballot, e.View.Event, e.View.Quorum, e.View.Members, e.View.Reason)
+		// The commands of older versions go by the end of the sentence, newer ones by the cause.
+		if v := e.View; v.Cause == "" || (v.Cause == CauseRemoved) != strings.HasSuffix(v.Reason, "takes it back") {
+			s.fail("%s gives the cause %q for: %s", n.name, v.Cause, v.Reason)
+		}
 	case PeerEvent:
 		s.logf("%s peer %s alive=%v: %s", n.name, e.Name, e.Alive, e.Reason)
 	case OpenedEvent:

@@ -28,6 +28,7 @@ type View struct {
 	Event string
 	// Reason is one sentence on the votes.
 	Reason string
+	Cause  Cause
 	// Arbiters are those of Members and Lost that vote and run nothing, sorted.
 	Arbiters []string
 	// Apart: the nodes outside may have a quorum of their own (twonodes), so that
@@ -47,7 +48,7 @@ type ViewMember struct {
 }
 
 func (v *View) equal(w *View) bool {
-	return v.Ballot == w.Ballot && v.Quorum == w.Quorum && v.Event == w.Event && v.Reason == w.Reason && v.Apart == w.Apart &&
+	return v.Ballot == w.Ballot && v.Quorum == w.Quorum && v.Event == w.Event && v.Reason == w.Reason && v.Cause == w.Cause && v.Apart == w.Apart &&
 		slices.Equal(v.Members, w.Members) && slices.Equal(v.Lost, w.Lost) && slices.Equal(v.Arbiters, w.Arbiters) && slices.Equal(v.Older, w.Older)
 }
 
@@ -76,13 +77,13 @@ func (m *Machine) settleView() {
 		} else if m.view.Event == EventNotPrimary && slices.Equal(next.Members, m.view.Members) {
 			next.Event = EventRestored
 		}
-		next.Reason = m.sentence(func(n string) bool { return hasMember(m.instM, n) })
+		next.Cause, next.Reason = CauseVotes, m.sentence(func(n string) bool { return hasMember(m.instM, n) })
 	case m.leaving == nil && m.hearsQuorum() && (m.leaseOK || m.leaseValid()):
 		if m.view.Event == EventInvalid || m.view.Event == "" {
 			return // stays so until a view is agreed
 		}
 		next.Quorum, next.DC, next.Event = false, "", EventNotPrimary
-		next.Reason = "the membership is changing"
+		next.Cause, next.Reason = CauseChanging, "the membership is changing"
 	default:
 		if !m.inst.IsZero() && m.spoiled != m.inst {
 			m.spoiled = m.inst
@@ -96,13 +97,16 @@ func (m *Machine) settleView() {
 		row := m.row()
 		ms := m.members(row)
 		next = View{Ballot: m.inst, Members: m.viewMembers(ms), Event: EventInvalid}
-		next.Reason = m.sentence(func(n string) bool { return hasMember(ms, n) })
-		if why := m.whyNotCounted(); m.leaving != nil {
-			next.Reason = "this node is leaving"
-		} else if why != "" {
-			next.Reason = why
-		} else if !strings.HasPrefix(next.Reason, "no quorum") {
-			next.Reason = m.notAgreed()
+		heard := func(n string) bool { return hasMember(ms, n) }
+		switch cause, why := m.whyNotCounted(); {
+		case m.leaving != nil:
+			next.Cause, next.Reason = CauseLeaving, "this node is leaving"
+		case cause != "":
+			next.Cause, next.Reason = cause, why
+		case m.has(heard):
+			next.Cause, next.Reason = CauseNotAgreed, m.notAgreed()
+		default:
+			next.Cause, next.Reason = CauseVotes, m.sentence(heard)
 		}
 	}
 	if next.Quorum || next.Event == EventInvalid {

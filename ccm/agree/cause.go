@@ -1,0 +1,26 @@
+package agree
+
+// Cause tells programs why there is or is not quorum, or why a node does not count. The
+// sentence beside it is for people and may be reworded.
+type Cause string
+
+// The causes.
+const (
+	// CauseVotes: the votes of the nodes heard decide, for or against.
+	CauseVotes Cause = "votes"
+	// CauseChanging: one view has ended and the next is being agreed.
+	CauseChanging Cause = "changing"
+	// CauseNotAgreed: enough nodes are heard, but no view includes this one.
+	CauseNotAgreed Cause = "not-agreed"
+	// CauseRemoved: the node was removed, or the cluster was recovered without it.
+	CauseRemoved Cause = "removed"
+	// CauseOtherVoters: the node's ha.cf names other voters than were agreed on.
+	CauseOtherVoters Cause = "other-voters"
+	// CauseLeaving: the node is leaving, or its membership layer has stopped.
+	CauseLeaving Cause = "leaving"
+	// CauseDiskFull: the node cannot store its promises.
+	CauseDiskFull Cause = "disk-full"
+)
+
+// Guaranteed is what is said of exclusion when no condition is missing.
+const Guaranteed = "guaranteed"
