@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/internal/plain"
@@ -21,8 +22,17 @@ import (
 
 // status is the output of lvs status.
 type status struct {
-	Findings  []lvshealth.Finding `json:"findings"`
-	Directors []lvshealth.Report  `json:"directors"`
+	Findings  []fault            `json:"findings"`
+	Directors []lvshealth.Report `json:"directors"`
+}
+
+// fault is a finding in the JSON form of lvs status.
+type fault struct {
+	// Service is "" for a fault of a whole director.
+	Service string `json:"service,omitempty"`
+	// Outage is set when clients of the service reach no real server.
+	Outage bool   `json:"outage"`
+	Text   string `json:"text"`
 }
 
 func newStatus(env *cli.Env) *cobra.Command {
@@ -54,7 +64,7 @@ a node of the cluster. Connection counts are a few seconds old.`,
 }
 
 func statusOf(root *cib.Element, name string) (status, error) {
-	s := status{Findings: []lvshealth.Finding{}, Directors: only(name, lvshealth.Read(root))}
+	s := status{Findings: []fault{}, Directors: only(name, lvshealth.Read(root))}
 	services := lvshealth.ByService(s.Directors)
 	setup, _ := lvs.Read(root) // the directors report wrong definitions
 	if _, err := find(&setup, name); err != nil && name != "" && len(services) == 0 {
@@ -62,7 +72,7 @@ func statusOf(root *cib.Element, name string) (status, error) {
 	}
 	for _, d := range setup.Services {
 		outage := func(text, resource string) {
-			s.Findings = append(s.Findings, lvshealth.Finding{Service: d.Name, Outage: true, Text: fmt.Sprintf("%s: %s; see quorate why %s", d.Name, text, resource)})
+			s.Findings = append(s.Findings, fault{Service: d.Name, Outage: true, Text: fmt.Sprintf("%s: %s; see quorate why %s", d.Name, text, resource)})
 		}
 		virtual, _ := d.Floating()
 		switch i := slices.IndexFunc(services, func(v []lvshealth.View) bool { return v[0].Name == d.Name }); {
@@ -73,7 +83,9 @@ func statusOf(root *cib.Element, name string) (status, error) {
 			outage("no director has the address", cmp.Or(lvs.NewEditor(root).Holder(virtual).ID(), d.Name))
 		}
 	}
-	s.Findings = append(s.Findings, lvshealth.Findings(s.Directors)...)
+	for _, f := range lvshealth.Findings(s.Directors) {
+		s.Findings = append(s.Findings, fault{Service: f.Subject, Outage: f.Level == finding.Down, Text: f.Text})
+	}
 	return s, nil
 }
 

@@ -3,74 +3,32 @@
 package health
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
-// Level is the severity of a finding, or the state of the cluster.
-type Level string
+// The health model is made of findings.
+type (
+	Level    = finding.Level
+	Finding  = finding.Finding
+	Findings = finding.List
+)
 
 // The levels, from best to worst.
 const (
-	Healthy Level = "healthy"
-	// Warning is a risk or a leftover. A cluster with only warnings is healthy.
-	Warning Level = "warning"
-	// Degraded means that services run, but redundancy is reduced.
-	Degraded Level = "degraded"
-	// Down means that something that should run does not.
-	Down Level = "down"
+	Healthy  = finding.Healthy
+	Warning  = finding.Warning
+	Degraded = finding.Degraded
+	Down     = finding.Down
 )
-
-func (l Level) rank() int { return slices.Index([]Level{Healthy, Warning, Degraded, Down}, l) }
-
-// ExitCode is 0, 1 or 2, as monitoring plug-ins use them.
-func (l Level) ExitCode() int { return max(0, l.rank()-1) }
-
-// Finding is one thing that is wrong.
-type Finding struct {
-	Level Level `json:"level"`
-	// Code names the kind of finding, for programs; docs/troubleshooting.md lists them.
-	Code string `json:"code"`
-	// Subject is the node, resource or device concerned.
-	Subject string `json:"subject,omitempty"`
-	Text    string `json:"text"`
-	Remedy  string `json:"remedy,omitempty"`
-}
-
-// Findings is a list that checks append to.
-type Findings []Finding
-
-// Add appends a finding, unless one with the same text is there.
-func (fs *Findings) Add(level Level, code, subject, text, remedy string) {
-	if !slices.ContainsFunc(*fs, func(f Finding) bool { return f.Text == text }) {
-		*fs = append(*fs, Finding{level, code, subject, text, remedy})
-	}
-}
-
-// Sort puts the worst first.
-func (fs Findings) Sort() {
-	slices.SortStableFunc(fs, func(a, b Finding) int { return cmp.Compare(b.Level.rank(), a.Level.rank()) })
-}
-
-// State is the state of a cluster with these findings.
-func (fs Findings) State() Level {
-	state := Healthy
-	for _, f := range fs {
-		if f.Level.ExitCode() > state.ExitCode() {
-			state = f.Level
-		}
-	}
-	return state
-}
 
 // Report is the health of a cluster as one node sees it.
 type Report struct {
@@ -226,11 +184,7 @@ func (a *assessment) daemonProblems() {
 func (a *assessment) realServers() {
 	a.Directors = lvshealth.Read(a.Root)
 	for _, f := range lvshealth.Findings(a.Directors) {
-		level := Degraded
-		if f.Outage {
-			level = Down
-		}
-		a.Findings.Add(level, "load-balancing", f.Service, f.Text, "crm_mon -1 shows each real server as each director sees it")
+		a.Findings.Put(f)
 	}
 }
 

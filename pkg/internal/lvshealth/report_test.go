@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 func statusWith(value string) *cib.Element {
@@ -47,7 +48,7 @@ func TestHandicapsAndOutages(t *testing.T) {
 		{[]State{Up, Down}, []State{Up, Up}, 1, true},
 	} {
 		all := []Report{director("n1", c.holder...), director("n2", c.other...)}
-		outage := slices.ContainsFunc(Findings(all), func(f Finding) bool { return f.Outage })
+		outage := slices.ContainsFunc(Findings(all), func(f finding.Finding) bool { return f.Level == finding.Down })
 		if got := Handicaps(all[0], all); len(got) != c.handicaps || outage != c.outage {
 			t.Errorf("%+v: handicaps %v, outage %v", c, got, outage)
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 // View is a service as the director on Node sees it.
@@ -29,40 +31,40 @@ func ByService(reports []Report) [][]View {
 	return out
 }
 
-// Finding is something wrong with a virtual service or a director.
-type Finding struct {
-	// Service is "" for a fault of a whole director.
-	Service string `json:"service,omitempty"`
-	// Outage is set when clients of the service reach no real server.
-	Outage bool   `json:"outage"`
-	Text   string `json:"text"`
+// fault is something wrong with a virtual service, or with a whole director if service is "".
+func fault(cause finding.Cause, service, text string) finding.Finding {
+	level := finding.Degraded
+	if cause == finding.NoRealServer {
+		level = finding.Down
+	}
+	return finding.Finding{Level: level, Code: finding.LoadBalancing, Cause: cause, Subject: service, Text: text, Remedy: "crm_mon -1 shows each real server as each director sees it"}
 }
 
 // Findings lists what is wrong. A drained server is not a fault, up or down.
-func Findings(reports []Report) []Finding {
+func Findings(reports []Report) finding.List {
 	out := directorFindings(reports)
 	for _, views := range ByService(reports) {
 		out = append(out, serviceFindings(views)...)
 		for _, g := range groupServers(views) {
 			if g.State == Down && !g.Drained {
 				text := fmt.Sprintf("%s: real server %s is down as seen from %s: %s", views[0].Name, g.Address, strings.Join(g.nodes, ", "), g.Reason)
-				out = append(out, Finding{Service: views[0].Name, Text: text})
+				out = append(out, fault(finding.RealServerDown, views[0].Name, text))
 			}
 		}
 	}
 	return out
 }
 
-func directorFindings(reports []Report) (out []Finding) {
+func directorFindings(reports []Report) (out finding.List) {
 	for _, r := range reports {
 		for _, p := range r.Problems {
-			out = append(out, Finding{Text: "director " + r.Node + ": " + p})
+			out = append(out, fault(finding.Director, "", "director "+r.Node+": "+p))
 		}
 	}
 	return out
 }
 
-func serviceFindings(views []View) (out []Finding) {
+func serviceFindings(views []View) (out finding.List) {
 	name := views[0].Name
 	// Clients get what the holder of the address can give.
 	deciding := views
@@ -74,14 +76,14 @@ func serviceFindings(views []View) (out []Finding) {
 		if v := deciding[0]; v.Fallback != "" && v.Fault == "" {
 			text += "; clients get the fallback " + v.Fallback
 		}
-		out = append(out, Finding{name, true, text})
+		out = append(out, fault(finding.NoRealServer, name, text))
 	}
 	for _, v := range views {
 		switch {
 		case v.Yields != "":
-			out = append(out, Finding{name, false, fmt.Sprintf("%s: %s is unfit for the address: %s", name, v.Node, v.Yields)})
+			out = append(out, fault(finding.Director, name, fmt.Sprintf("%s: %s is unfit for the address: %s", name, v.Node, v.Yields)))
 		case v.Fault != "":
-			out = append(out, Finding{name, false, fmt.Sprintf("%s: %s cannot forward: %s", name, v.Node, v.Fault)})
+			out = append(out, fault(finding.Director, name, fmt.Sprintf("%s: %s cannot forward: %s", name, v.Node, v.Fault)))
 		}
 	}
 	return out

@@ -1,0 +1,86 @@
+// Package finding is the one form in which something wrong travels from where it is found
+// to the status, the doctor, the events, the metrics and the console. Programs decide by
+// the level, code and cause of a [Finding], never by its text.
+package finding
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Level is the severity of a finding, or the state of the cluster.
+type Level string
+
+// The levels, from best to worst.
+const (
+	Healthy Level = "healthy"
+	// Warning is a risk or a leftover. A cluster with only warnings is healthy.
+	Warning Level = "warning"
+	// Degraded means that services run, but redundancy is reduced.
+	Degraded Level = "degraded"
+	// Down means that something that should run does not.
+	Down Level = "down"
+)
+
+// rank takes a level that only a later version knows for Degraded.
+func (l Level) rank() int {
+	if i := slices.Index([]Level{Healthy, Warning, Degraded, Down}, l); i >= 0 {
+		return i
+	}
+	return Degraded.rank()
+}
+
+// ExitCode is 0, 1 or 2, as monitoring plug-ins use them.
+func (l Level) ExitCode() int { return max(0, l.rank()-1) }
+
+// Finding is one thing that is wrong.
+type Finding struct {
+	Level Level `json:"level"`
+	// Code names the kind of finding, for programs; docs/troubleshooting.md lists them.
+	Code string `json:"code"`
+	// Cause tells apart the findings of a code that has several; docs/monitoring.md lists them.
+	Cause Cause `json:"cause,omitempty"`
+	// Subject is the node, resource or device concerned. For a [Problem] it is the node that
+	// reports it, and Object is what the report is about, if that is known.
+	Subject string `json:"subject,omitempty"`
+	Object  string `json:"object,omitempty"`
+	// Text and Remedy are for people. Remedy is empty if Text includes it.
+	Text   string `json:"text"`
+	Remedy string `json:"remedy,omitempty"`
+	// Found is Text as the check gave it, if something was put before it since.
+	Found string `json:"-"`
+}
+
+// Same reports whether two findings are one, wherever each was reported.
+func (f Finding) Same(g Finding) bool { return cmp.Or(f.Found, f.Text) == cmp.Or(g.Found, g.Text) }
+
+// List is a list that checks append to.
+type List []Finding
+
+// Add appends a finding, unless one with the same text is there.
+func (fs *List) Add(level Level, code, subject, text, remedy string) {
+	fs.Put(Finding{Level: level, Code: code, Subject: subject, Text: text, Remedy: remedy})
+}
+
+// Put is [List.Add] for a whole finding.
+func (fs *List) Put(f Finding) {
+	if !slices.ContainsFunc(*fs, func(x Finding) bool { return x.Text == f.Text }) {
+		*fs = append(*fs, f)
+	}
+}
+
+// Sort puts the worst first.
+func (fs List) Sort() {
+	slices.SortStableFunc(fs, func(a, b Finding) int { return cmp.Compare(b.Level.rank(), a.Level.rank()) })
+}
+
+// State is the state of a cluster with these findings.
+func (fs List) State() Level {
+	state := Healthy
+	for _, f := range fs {
+		if code := f.Level.ExitCode(); code > state.ExitCode() {
+			state = []Level{Healthy, Degraded, Down}[code]
+		}
+	}
+	return state
+}
