@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/counters"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/history"
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 // SocketName is the name of the socket in the run directory.
@@ -229,13 +230,19 @@ type Status struct {
 	// Holding is what of haresources is active here: none, local, foreign, all or
 	// transition; "" with "crm yes".
 	Holding string `json:"holding,omitempty"`
-	// Problems are conditions an operator should know, one sentence each.
+	// Findings are conditions an operator should know. An older daemon sends only Problems.
+	Findings []Finding `json:"findings,omitempty"`
+	// Problems are the same, one sentence each, for people.
 	Problems []string `json:"problems,omitempty"`
-	// Partial tells that roles may hide something from the account; Problems are hidden then.
+	// Partial tells that roles may hide something from the account; Findings and Problems are hidden then.
 	Partial bool `json:"partial,omitempty"`
 	// Observed is nil from a daemon of an older version.
 	Observed *Observed `json:"observed,omitempty"`
 }
+
+// Finding is one thing that is wrong. Programs go by its Level, Code and Cause; docs/monitoring.md
+// describes them.
+type Finding = finding.Finding
 
 // asPrefix has a daemon that does not know of As refuse the request, instead of answering
 // it with the caller's own rights.

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	limit "github.com/quorate/quorate/pkg/internal/limits"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -203,17 +204,23 @@ func (d *Daemon) newFindings(ctx context.Context, before, after *cib.Element) (l
 }
 
 // mistakes returns the problems that follow from a document with its status.
-func (d *Daemon) mistakes(ctx context.Context, root *cib.Element) (lines []string) {
+func (d *Daemon) mistakes(ctx context.Context, root *cib.Element) (out finding.List) {
 	ctx, cancel := context.WithTimeout(ctx, statusCheckWait)
 	defer cancel()
 	installed := sync.OnceValue(func() map[agentmeta.Name]bool { return workingAgents(root, d.opts.Self) })
+	var found finding.List
 	for _, f := range d.checks.findings(ctx, &d.opts, root) {
 		// Not every node has to be able to run everything.
 		if f.Severity != diag.Info && (f.Missing == agentmeta.Name{} || !installed()[f.Missing]) {
-			lines = append(lines, "configuration: "+f.Text)
+			found.Report(finding.Config, f.ID, f.Text)
 		}
 	}
-	return append(controller.Brakes(root, time.Now()), shortened(lines)...)
+	out.Report(finding.HeldBack, "", controller.Brakes(root, time.Now())...)
+	out = append(out, found[:min(len(found), maxFindings)]...)
+	if len(found) > maxFindings {
+		out.Report(finding.Config, "", moreFindings(len(found)))
+	}
+	return out
 }
 
 // workingAgents returns the agents that have started or monitored something on other nodes.
@@ -235,5 +242,9 @@ func shortened(lines []string) []string {
 	if len(lines) <= maxFindings {
 		return lines
 	}
-	return append(lines[:maxFindings], fmt.Sprintf("configuration: %d more findings; crm_verify -L lists all", len(lines)-maxFindings))
+	return append(lines[:maxFindings], finding.ConfigLabel+moreFindings(len(lines)))
+}
+
+func moreFindings(all int) string {
+	return fmt.Sprintf("%d more findings; crm_verify -L lists all", all-maxFindings)
 }

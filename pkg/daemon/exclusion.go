@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/member"
 )
 
 // guaranteed is the word for exclusion without a missing condition.
-const guaranteed = "guaranteed"
+const guaranteed = agree.Guaranteed
 
 // exclusion is "guaranteed", or names every condition that is known to be
 // missing; layer is what the membership layer says.
@@ -47,9 +48,8 @@ func (d *Daemon) setUpExclusion(layer string) string {
 	return guarantee(layer, policy, d.guard.Missing(), noReset)
 }
 
-// exclusionProblems are the sentences of the status about exclusion.
-func (d *Daemon) exclusionProblems() []string {
-	out := d.node.Problems()
+// resetProblems are the sentences of the status about what may keep this node from being reset.
+func (d *Daemon) resetProblems() (out []string) {
 	if d.opts.NoWatchdog && d.info.conf.Watchdog != "" && d.node.Fencing() {
 		out = append(out, cmp.Or(notEnforced(d.info.conf.Watchdog, true, nil), "the watchdog "+d.info.conf.Watchdog+" is not used (--no-watchdog)"))
 	}

@@ -54,7 +54,7 @@ func (o *observer) sample() (*metrics.Sample, error) {
 	if !ok {
 		return nil, errors.New("the daemon is shutting down")
 	}
-	in.Local.Problems = append(in.Local.Problems, d.mistakes(o.life, in.Root)...)
+	addFindings(in.Local, d.mistakes(o.life, in.Root))
 	s := &metrics.Sample{Time: in.Now, Status: in.Local}
 	return s, compute(in.Root, func() (err error) {
 		s.Report, err = health.Assess(in)

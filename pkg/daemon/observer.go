@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -116,10 +117,11 @@ func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *clie
 // addTo completes a status. Owner goroutine only.
 func (o *observer) addTo(s *client.Status) {
 	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
-	s.Problems = append(s.Problems, o.d.secrets.problems(o.d.opts.Self, o.d.view)...)
+	found := o.d.secrets.problems(o.d.opts.Self, o.d.view)
 	if o.metricsErr != nil {
-		s.Problems = append(s.Problems, o.metricsErr.Error())
+		found.Report(finding.Metrics, s.Node, o.metricsErr.Error())
 	}
+	addFindings(s, found)
 }
 
 // serve answers a client, on the connection's goroutine.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
 
@@ -60,17 +61,17 @@ func (s *secretState) sent(member string, err error) (news bool) {
 	return news
 }
 
-// problems are the sentences of the status about secrets.
-func (s *secretState) problems(self string, view ccm.View) (out []string) {
+// problems are the findings of the status about secrets.
+func (s *secretState) problems(self string, view ccm.View) (out finding.List) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.unstored != nil {
-		out = append(out, fmt.Sprintf("%s cannot store the secrets, so its agents may use old ones; it keeps trying: %v", self, s.unstored))
+		out.Report(finding.Secrets, self, fmt.Sprintf("%s cannot store the secrets, so its agents may use old ones; it keeps trying: %v", self, s.unstored))
 	}
 	for _, member := range slices.Sorted(maps.Keys(s.unsent)) {
 		if s.unsent[member] != nil && view.Quorum && view.Has(member) {
 			// Every node says the same of it, so that the status shows one finding.
-			out = append(out, member+" has not taken the newest secrets; they are sent again until it does, and cibsecret sync tells why")
+			out.Report(finding.Secrets, member, member+" has not taken the newest secrets; they are sent again until it does, and cibsecret sync tells why")
 		}
 	}
 	return out

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -17,8 +16,8 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/access"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -49,13 +48,13 @@ func (d *Daemon) serve(ctx context.Context, peer caller, req *client.Request, re
 		answer.Partial = !view.All
 		return reply(answer)
 	case client.VerbStatus:
-		var mistakes []string
+		var mistakes finding.List
 		if view.All {
 			mistakes = d.mistakes(ctx, document())
 		}
 		return d.answer(reply, func() *client.Response {
 			s := d.status()
-			s.Problems = append(s.Problems, mistakes...)
+			addFindings(s, mistakes)
 			return &client.Response{Status: view.Status(s)}
 		})
 	case client.VerbWatch, client.VerbSubscribe:
@@ -241,64 +240,13 @@ func (d *Daemon) status() *client.Status {
 	d.observer.addTo(s)
 	if d.v1 != nil {
 		s.Holding = d.v1.m.Holding()
-		s.Problems = append(s.Problems, d.v1.m.Problems()...)
-	}
-	for _, e := range s.Fencing {
-		if e.Status == fencing.Pending {
-			s.Problems = append(s.Problems, fmt.Sprintf("fencing of %s (%s) waits: %s", e.Target, e.Action, e.Reason))
-		}
-	}
-	if d.view.DC == d.opts.Self {
-		s.Problems = append(s.Problems, slices.Compact(slices.Sorted(maps.Values(d.refused)))...)
-	}
-	s.Problems = append(s.Problems, d.conflicts()...)
-	s.Problems = append(s.Problems, d.exclusionProblems()...)
-	for _, rsc := range slices.Sorted(maps.Keys(d.cutShort)) {
-		s.Problems = append(s.Problems, d.cutShort[rsc])
 	}
 	s.Electorate = d.electorate.Electorate()
-	for _, e := range s.Electorate {
-		if e.Why != "" {
-			s.Problems = append(s.Problems, e.Why)
-		}
-	}
-	s.Problems = append(s.Problems, d.foreignConfigs(s.Peers)...)
-	if text := d.electorate.Disk().Sentence(); text != "" {
-		s.Problems = append(s.Problems, d.opts.Self+": "+text)
-	}
-	for _, p := range s.Peers {
-		if p.Unfit {
-			s.Problems = append(s.Problems, p.Name+" says that the file system of its state directory is full: it takes no changes and is not the DC; crm_mon there tells more")
-		}
-	}
+	addFindings(s, d.findings(s))
 	if !slices.ContainsFunc(s.Peers, func(p ccm.PeerStatus) bool { return p.Name == d.opts.Self }) {
 		s.Peers = slices.Insert(s.Peers, 0, ccm.PeerStatus{Name: d.opts.Self, Type: "normal", Status: "active"})
 	}
-	if lease.Exclusion != guaranteed {
-		s.Problems = append(s.Problems, "exclusion "+lease.Exclusion)
-	}
 	return s
-}
-
-// foreignConfigs returns a sentence for each peer whose ha.cf means something
-// else than the one here.
-func (d *Daemon) foreignConfigs(peers []ccm.PeerStatus) (out []string) {
-	own := fmt.Sprintf("%016x", digestNumber(d.info.conf))
-	for _, p := range peers {
-		if p.ConfigDigest != "" && p.ConfigDigest != own {
-			out = append(out, fmt.Sprintf("ha.cf of %s differs from the one here in more than its own links: make the files equal and restart the node whose file is wrong", p.Name))
-		}
-	}
-	return out
-}
-
-// warnOfForeignConfigs says it once a peer.
-func (d *Daemon) warnOfForeignConfigs() {
-	for _, s := range d.foreignConfigs(d.cluster.Peers()) {
-		if d.sayOnce(s) {
-			d.log.Warn(s)
-		}
-	}
 }
 
 // cleanup serves VerbCleanup: every member, or the one named, forgets the

@@ -2,10 +2,13 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/seedrow"
 )
 
@@ -79,5 +82,9 @@ func TestForeignNodes(t *testing.T) {
 			}
 		}
 		c.says("litsha23", []string{"crm_mon", "-1"}, "Problems", "ha.cf of litsha21 differs", "ha.cf of litsha22 differs")
+		c.doctorUntil("litsha21", "one finding on the other ha.cf", func(_ int, list health.Findings) bool {
+			list = slices.DeleteFunc(list, func(f health.Finding) bool { return f.Cause != finding.HaCfDiffers })
+			return len(list) == 1 && list[0].Code == finding.Problem && list[0].Subject == "litsha21" && list[0].Object == "litsha23"
+		})
 	})
 }

@@ -122,7 +122,7 @@ func TestAnswersKeepToTheView(t *testing.T) {
 	if got := only.Attributes("n1"); len(got) != 1 {
 		t.Errorf("the one attribute that may be read: %v", got)
 	}
-	status := &client.Status{Problems: []string{"db fails"}, Fencing: []fencing.Event{{Reason: "db fails"}}, Lease: ccm.LeaseState{Exclusion: "not for db"},
+	status := &client.Status{Problems: []string{"db fails"}, Findings: []client.Finding{{Object: "db"}}, Fencing: []fencing.Event{{Reason: "db fails"}}, Lease: ccm.LeaseState{Exclusion: "not for db"},
 		Observed: &client.Observed{FenceTests: []client.FenceTest{{Device: "db"}}}, View: ccm.View{DC: "n9"}}
 	text := func(v View) string {
 		b, _ := json.Marshal(v.Status(status))

@@ -69,7 +69,7 @@ func Merge(fs *health.Findings, all []*Inspection) {
 	for _, in := range all {
 		for _, f := range in.Findings {
 			// The daemon reports mistakes in the configuration too, in the same words.
-			if !slices.ContainsFunc(*fs, func(x health.Finding) bool { return strings.Contains(x.Text, f.Text) }) {
+			if !slices.ContainsFunc(*fs, f.Same) {
 				*fs = append(*fs, f)
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 const denyInput = "chain in {\ntype filter hook input priority 0; policy drop;\n"
@@ -83,4 +85,14 @@ func FuzzSystemFiles(f *testing.F) {
 			t.Error("a directory that is not named is mounted")
 		}
 	})
+}
+
+func TestMergeKnowsWhatTheDaemonHasReported(t *testing.T) {
+	const mistake = "db: there is no parameter prot"
+	list := health.Findings{{Level: health.Degraded, Code: "problem", Text: "on b: configuration: " + mistake + "o", Found: mistake + "o"}}
+	found := health.Findings{{Level: health.Warning, Code: "config", Text: mistake + "o"}, {Level: health.Warning, Code: "config", Text: mistake}}
+	Merge(&list, []*Inspection{{Node: "a", Findings: found}, {Node: "b", Findings: found}})
+	if len(list) != 2 || list[1].Text != mistake {
+		t.Errorf("want the daemon's finding and the other mistake, once each: %+v", list)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/fencing"
 )
@@ -114,4 +115,17 @@ func FuzzLog(f *testing.F) {
 			t.Errorf("the entry is lost: %v", err)
 		}
 	})
+}
+
+func TestLossOfQuorumHasItsCause(t *testing.T) {
+	tracker, start, alone := Tracker{Self: "b"}, cluster(t, 1, "a", "a", "b"), cluster(t, 2, "", "b")
+	tracker.Observe(start)
+	alone.View.Quorum, alone.View.Cause = false, agree.CauseRemoved
+	entries, _ := tracker.Observe(alone)
+	if len(entries) != 1 || len(entries[0].Findings) != 1 {
+		t.Fatalf("want one entry with one finding: %#v", entries)
+	}
+	if f := entries[0].Findings[0]; f.Code != "no-quorum" || f.Cause != "removed" || f.Subject != "b" {
+		t.Errorf("%+v", f)
+	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
@@ -38,6 +39,8 @@ type Entry struct {
 	Causes    []string  `json:"causes,omitempty"`
 	Decisions []string  `json:"decisions,omitempty"`
 	Seconds   float64   `json:"seconds"`
+	// Findings tell, in an entry about the loss of quorum, its cause and the remedy.
+	Findings finding.List `json:"findings,omitempty"`
 	// Unfinished tells that the cluster was still working on it.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Repeats counts identical incidents directly before this one.

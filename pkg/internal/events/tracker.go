@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 const (
@@ -97,6 +98,7 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	switch {
 	case hadQuorum && !s.View.Quorum:
 		e := Note(t.Self, s.Time, append([]string{t.Self + " lost quorum"}, t.causes...)...)
+		e.Findings.Put(health.NoQuorum(t.Self, s.View))
 		t.Rest(s)
 		return []Entry{e}, false
 	case !s.View.Quorum:

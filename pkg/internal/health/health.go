@@ -5,9 +5,12 @@ package health
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
@@ -141,42 +144,53 @@ func (in Input) statuses() []*client.Status {
 
 func (a *assessment) quorum() {
 	a.Quorum, _ = cib.ParseBool(a.Root.Get("have-quorum"))
-	reason := "no quorum"
+	f := noQuorum("", "", "no quorum")
 	if st := a.Local; st != nil {
 		a.Node, a.DC, a.Quorum, a.Exclusion = st.Node, st.View.DC, st.View.Quorum, st.Lease.Exclusion
-		reason = st.Node + " has no quorum: " + strings.TrimPrefix(st.View.Reason, "no quorum: ")
+		f = NoQuorum(st.Node, st.View)
 	}
-	switch {
-	case a.removed():
-		a.Findings.Add(Down, "no-quorum", a.Node, reason, "on a member: quorate node add "+a.Node+"; or here: systemctl disable --now quorate")
-	case !a.Quorum:
-		a.Findings.Add(Down, "no-quorum", a.Node, reason, "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help")
+	if !a.Quorum {
+		a.Findings.Put(f)
 	}
 	if a.res.Maintenance() {
 		a.Findings.Add(Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
 	}
 }
 
+// NoQuorum is the finding of a node whose view has no quorum.
+func NoQuorum(node string, v ccm.View) Finding {
+	return noQuorum(node, causeOf(v), node+" has no quorum: "+strings.TrimPrefix(v.Reason, "no quorum: "))
+}
+
+func noQuorum(node string, cause agree.Cause, text string) Finding {
+	remedy := "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help"
+	if cause == agree.CauseRemoved {
+		remedy = "on a member: quorate node add " + node + "; or here: systemctl disable --now quorate"
+	}
+	return Finding{Level: Down, Code: "no-quorum", Cause: finding.Cause(cause), Subject: node, Text: text, Remedy: remedy}
+}
+
 // removed reports whether the cluster has gone on without this node. The others are then
 // not down, and advice to recover from their loss would start the resources a second time.
 func (in Input) removed() bool {
-	return in.Local != nil && !in.Local.View.Quorum && strings.HasSuffix(in.Local.View.Reason, "takes it back")
+	return in.Local != nil && causeOf(in.Local.View) == agree.CauseRemoved
 }
 
-// daemonProblems passes on what the daemons report in their own words.
+// daemonProblems passes on what the daemons report.
 func (a *assessment) daemonProblems() {
-	seen := map[string]bool{}
+	var seen Findings
 	for _, st := range a.statuses() {
-		for _, text := range st.Problems {
+		for _, f := range findingsOf(st) {
 			// Exclusion has a field of its own, and every node compares every ha.cf.
-			if seen[text] || strings.HasPrefix(text, "exclusion ") || st != a.Local && strings.HasPrefix(text, "ha.cf of ") {
+			if slices.ContainsFunc(seen, f.Same) || f.Cause == finding.Exclusion || st != a.Local && f.Cause == finding.HaCfDiffers {
 				continue
 			}
-			seen[text] = true
+			seen = append(seen, f)
+			f.Found, f.Text = f.Text, f.Sentence()
 			if st != a.Local {
-				text = "on " + st.Node + ": " + text
+				f.Text = "on " + st.Node + ": " + f.Text
 			}
-			a.Findings.Add(Degraded, "problem", st.Node, text, "")
+			a.Findings.Put(f)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pengine"
 )
@@ -82,7 +83,7 @@ func (a *assessment) nodes() {
 			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", n.Name))
 		}
 	}
-	if len(a.Nodes) == 2 && !a.FencingEnabled && (a.Local == nil || a.Exclusion != "guaranteed") {
+	if len(a.Nodes) == 2 && !a.FencingEnabled && (a.Local == nil || a.Exclusion != agree.Guaranteed) {
 		a.Findings.Add(Warning, "unsafe-pair", "", "two nodes with neither arbiter nor fencing: neither can tell a dead peer from a failed link, so both may run the resources", "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)")
 	}
 	if len(a.Nodes) > 2 && a.res.Option("no-quorum-policy") == "ignore" {

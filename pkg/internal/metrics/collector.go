@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
@@ -55,18 +56,25 @@ func (c collector) cluster(out output) {
 	out.family("dc", "Whether this node is the DC.")(one(r.DC == st.Node))
 	out.family("lease_valid", "Whether this node may run resources.")(one(st.Lease.Valid))
 	out.family("lease_margin_seconds", "Time until this node stops its resources unless the lease is renewed.")(one(st.Lease.Valid) * max(0, st.Lease.Stop.Sub(c.Time).Seconds()))
-	out.family("exclusion_guaranteed", "Whether every condition for mutual exclusion is met.")(one(r.Exclusion == "guaranteed"))
+	out.family("exclusion_guaranteed", "Whether every condition for mutual exclusion is met.")(one(r.Exclusion == agree.Guaranteed))
 	state := out.family("health", "The state of the cluster as this node sees it.", "state")
 	for _, l := range []health.Level{health.Healthy, health.Degraded, health.Down} {
 		state(one(r.State == l), string(l))
 	}
-	counts := map[[2]string]float64{}
+	counts, byCause := map[[2]string]float64{}, map[[2]string]float64{}
 	for _, f := range r.Findings {
 		counts[[2]string{string(f.Level), f.Code}]++
+		if f.Cause != "" {
+			byCause[[2]string{f.Code, string(f.Cause)}]++
+		}
 	}
 	findings := out.family("findings", "Current findings of quorate status.", "level", "code")
 	for key, n := range counts {
 		findings(n, key[:]...)
+	}
+	causes := out.family("finding_causes", "Current findings of quorate status that have a cause.", "code", "cause")
+	for key, n := range byCause {
+		causes(n, key[:]...)
 	}
 	node := out.family("node_state", "The state of each node.", "node", "state")
 	for _, n := range r.Nodes {

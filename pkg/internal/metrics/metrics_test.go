@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
@@ -23,7 +24,7 @@ func scrape() string {
 		Status: &client.Status{Node: "a", Observed: &client.Observed{}, Lease: ccm.LeaseState{Valid: true, Stop: now.Add(1500 * time.Millisecond)},
 			Peers:   []ccm.PeerStatus{{Name: "b", Links: []ccm.LinkStatus{{Name: "eth1"}}}},
 			Fencing: []fencing.Event{{Target: "b", Action: "reboot", Status: fencing.Success, Completed: 4000}}},
-		Report: &health.Report{State: health.Degraded, Findings: health.Findings{{Level: health.Degraded, Code: "node-down"}},
+		Report: &health.Report{State: health.Degraded, Findings: health.Findings{{Level: health.Degraded, Code: "node-down"}, {Level: health.Degraded, Code: finding.Problem, Cause: finding.DiskFull}},
 			Nodes:      []health.Node{{Name: "b", State: health.Offline}},
 			Resources:  []health.Resource{{ID: "vip", State: health.Running, Nodes: []string{"a"}, FailCounts: map[string]int{"a": 2}}},
 			FenceTests: []client.FenceTest{{Device: "pdu", Target: "b", Error: "no answer"}},
@@ -38,6 +39,8 @@ func TestValues(t *testing.T) {
 	text := scrape()
 	for _, want := range []string{
 		`lease_margin_seconds 1.5`,
+		`findings{code="problem",level="degraded"} 1`,
+		`finding_causes{cause="disk-full",code="problem"} 1`,
 		`link_up{link="eth1",peer="b"} 0`,
 		`resource_state{resource="vip",state="running"} 1`,
 		`resource_state{resource="vip",state="failed"} 0`,
