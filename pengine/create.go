@@ -96,7 +96,7 @@ func (s *scheduler) primitiveActions(r *resource) {
 	case r.migrateFrom != nil || r.migrateTo != nil:
 		needStop = true
 		if from, to := r.migrateFrom, r.migrateTo; from != nil && to != nil {
-			s.logf(logNotice, "pcmk__primitive_create_actions", "Forcing recovery of %s because it can no longer migrate from %s to %s", r.id, from.uname, to.uname)
+			s.logf(logNotice, "pcmk__primitive_create_actions", forcingRecovery+" of %s because it can no longer migrate from %s to %s", r.id, from.uname, to.uname)
 		}
 		r.migrateFrom, r.migrateTo = nil, nil
 		canMigrate = false

@@ -13,7 +13,22 @@ import (
 // configuration form, with the constraints and groups it goes through: no
 // transition can obey them all. Orderings of kind Serialize have no direction and
 // form none.
-func OrderLoops(root *cib.Element) []string {
+func OrderLoops(root *cib.Element) (sentences []string) {
+	for _, l := range FindOrderLoops(root) {
+		sentences = append(sentences, l.Sentence)
+	}
+	return sentences
+}
+
+// OrderLoop is a loop of orderings.
+type OrderLoop struct {
+	Sentence string
+	// Constraints are the ids of the rsc_order elements that it goes through.
+	Constraints []string
+}
+
+// FindOrderLoops is [OrderLoops] with the constraints of each loop.
+func FindOrderLoops(root *cib.Element) []OrderLoop {
 	g := &orderGraph{edges: map[orderStep][]orderEdge{}}
 	config := root.First("configuration")
 	var members func(e *cib.Element)
@@ -102,9 +117,9 @@ func (g *orderGraph) pair(first, firstAction, then, thenAction, by string) {
 func (g *orderGraph) ordering(first, firstAction, then, thenAction string, symmetrical bool, by string) {
 	firstAction = cmp.Or(firstAction, "start")
 	thenAction = cmp.Or(thenAction, firstAction)
-	g.pair(first, firstAction, then, thenAction, "order "+by)
+	g.pair(first, firstAction, then, thenAction, orderLabel+by)
 	if symmetrical {
-		g.pair(then, opposite[thenAction], first, opposite[firstAction], "order "+by)
+		g.pair(then, opposite[thenAction], first, opposite[firstAction], orderLabel+by)
 	}
 }
 
@@ -138,7 +153,7 @@ func (g *orderGraph) constraint(c *cib.Element) {
 
 // loops walks the graph once; each way back to a step that is not done yet is a
 // loop.
-func (g *orderGraph) loops() (out []string) {
+func (g *orderGraph) loops() (out []OrderLoop) {
 	type frame struct {
 		at   orderStep
 		next int
@@ -176,12 +191,24 @@ func (g *orderGraph) loops() (out []string) {
 				}
 				if names := loopNames(steps); !told[names] {
 					told[names] = true
-					out = append(out, loopSentence(steps))
+					out = append(out, OrderLoop{loopSentence(steps), loopConstraints(steps)})
 				}
 			}
 		}
 	}
 	return out
+}
+
+// orderLabel and an id name an rsc_order in an edge.
+const orderLabel = "order "
+
+func loopConstraints(steps []orderEdge) (ids []string) {
+	for _, s := range steps {
+		if id, ok := strings.CutPrefix(s.by, orderLabel); ok {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func loopNames(steps []orderEdge) string {

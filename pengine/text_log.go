@@ -129,6 +129,9 @@ func (s *scheduler) sayAgain(mark int) { s.messages = append(s.messages, s.messa
 // notRunnable is the step that finds out which actions nothing can do.
 const notRunnable = "update_resource_action_runnable"
 
+// forcingRecovery begins the one line of its function that is not logged twice.
+const forcingRecovery = "Forcing recovery"
+
 // plannedTwice are the lines of the log since a mark that come again where Pacemaker
 // plans the actions of a resource twice: all but those about what is then already done.
 func (s *scheduler) plannedTwice(mark int) (out []*Message) {
@@ -137,7 +140,7 @@ func (s *scheduler) plannedTwice(mark int) (out []*Message) {
 		case notRunnable, "stop_resource", "is_recurring_history", "is_op_dup":
 			out = append(out, m)
 		case "pcmk__primitive_create_actions":
-			if !strings.HasPrefix(m.Text, "Forcing recovery") {
+			if !strings.HasPrefix(m.Text, forcingRecovery) {
 				out = append(out, m)
 			}
 		}

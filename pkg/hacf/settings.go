@@ -1,6 +1,7 @@
 package hacf
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 	"strconv"
@@ -28,8 +29,8 @@ func (p *parser) time(v string, field func(*Config) *dur, positive bool) {
 		switch {
 		case err == nil:
 			what = "must be more than zero"
-		case strings.HasSuffix(err.Error(), "more than a year"):
-			what = "is more than a year"
+		case errors.Is(err, errOverAYear):
+			what = errOverAYear.Error()
 		}
 		p.invalid(v, "Invalid %s [%s]: it %s", p.dir.Name, v, what)
 		return

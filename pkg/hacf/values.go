@@ -1,6 +1,7 @@
 package hacf
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -10,6 +11,8 @@ import (
 
 // maxTime bounds every time of ha.cf: more is a slip, not a wish.
 const maxTime = 365 * 24 * time.Hour
+
+var errOverAYear = errors.New("is more than a year")
 
 // parseTime reads a decimal number with an optional unit; without one it is
 // seconds. The result is rounded to the nearest millisecond. extended reports
@@ -42,7 +45,7 @@ func parseTime(s string) (d time.Duration, extended bool, err error) {
 	}
 	ns := v * float64(unit)
 	if math.IsNaN(ns) || ns > float64(maxTime) {
-		return 0, false, fmt.Errorf("[%s] is more than a year", s)
+		return 0, false, fmt.Errorf("[%s] %w", s, errOverAYear)
 	}
 	return time.Duration(ns).Round(time.Millisecond), extended, nil
 }

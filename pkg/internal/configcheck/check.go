@@ -186,10 +186,10 @@ func (c *checker) loops(root *cib.Element) {
 	if len(orders) == 0 {
 		return
 	}
-	for _, text := range pengine.OrderLoops(root) {
-		f := Finding{Severity: diag.Error, Text: text}
+	for _, loop := range pengine.FindOrderLoops(root) {
+		f := Finding{Severity: diag.Error, Text: loop.Sentence}
 		for _, o := range orders {
-			if strings.Contains(text, "order "+o.ID()+" ") {
+			if slices.Contains(loop.Constraints, o.ID()) {
 				f.ID, f.Line = o.ID(), o.Line
 			}
 		}

@@ -167,3 +167,16 @@ func TestAdmitForOlder(t *testing.T) {
 		}
 	}
 }
+
+func TestLoopBlamesOneOfItsConstraints(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib><configuration><resources><primitive id="a" class="lsb" type="x"/><primitive id="b" class="lsb" type="x"/><primitive id="c" class="lsb" type="x"/></resources><constraints>
+<rsc_order id="ab" first="a" then="b"/>
+<rsc_order id="ba" first="b" then="a"/>
+<rsc_order id="bc" first="b" then="c"/></constraints></configuration></cib>`), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found := Check(t.Context(), root, nil); len(found) != 1 || found[0].ID != "ba" || found[0].Line != 3 {
+		t.Errorf("want one finding, at ba: %+v", found)
+	}
+}

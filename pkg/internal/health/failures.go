@@ -22,6 +22,12 @@ type Failure struct {
 	Unusable bool `json:"-"`
 	// Call tells two failures within one second apart.
 	Call string `json:"-"`
+
+	operation, outcome string
+}
+
+func (f Failure) sentence(nodes ...string) string {
+	return fmt.Sprintf("%s of %s failed on %s %s", f.operation, f.Resource, strings.Join(nodes, ", "), f.outcome)
 }
 
 // Failures returns the failures on online nodes, by the id of the primitive.
@@ -45,10 +51,11 @@ func Failures(res *pengine.Result) map[string][]Failure {
 		}
 		x := Failure{Resource: f.Resource.XMLID(), Node: f.Node.Name(), At: time.Unix(int64(number("last-rc-change")), 0), Call: f.Op.Get("call-id"),
 			Unusable: op == "probe" && (rc == lrm.ErrInstalled || rc == lrm.ErrArgs)}
-		x.Text = fmt.Sprintf("%s of %s failed on %s (%s)", op, x.Resource, x.Node, outcome)
+		x.operation, x.outcome = op, "("+outcome+")"
 		if reason := strings.Join(strings.Fields(f.Op.Get("exit-reason")), " "); reason != "" {
-			x.Text += ": " + reason
+			x.outcome += ": " + reason
 		}
+		x.Text = x.sentence(x.Node)
 		if !slices.Contains(out[x.Resource], x) {
 			out[x.Resource] = append(out[x.Resource], x)
 		}
@@ -58,11 +65,10 @@ func Failures(res *pengine.Result) map[string][]Failure {
 
 // Sentences returns the texts of failures. Those that differ only in the node share one.
 func Sentences(failures []Failure) (out []string) {
-	var order [][2]string
-	nodes := map[[2]string][]string{}
+	var order []Failure
+	nodes := map[Failure][]string{}
 	for _, f := range failures {
-		before, after, _ := strings.Cut(f.Text, " failed on "+f.Node)
-		key := [2]string{before, after}
+		key := Failure{Resource: f.Resource, operation: f.operation, outcome: f.outcome}
 		if nodes[key] == nil {
 			order = append(order, key)
 		}
@@ -71,7 +77,7 @@ func Sentences(failures []Failure) (out []string) {
 		}
 	}
 	for _, key := range order {
-		out = append(out, key[0]+" failed on "+strings.Join(nodes[key], ", ")+key[1])
+		out = append(out, key.sentence(nodes[key]...))
 	}
 	return out
 }

@@ -82,9 +82,9 @@ func TestAssess(t *testing.T) {
 
 func TestSentences(t *testing.T) {
 	on := func(node, outcome string) Failure {
-		return Failure{Node: node, Text: "start of db failed on " + node + outcome}
+		return Failure{Resource: "db", Node: node, operation: "start", outcome: outcome}
 	}
-	got := Sentences([]Failure{on("a", " (error): no disk"), on("b", " (timed out)"), on("c", " (error): no disk")})
+	got := Sentences([]Failure{on("a", "(error): no disk"), on("b", "(timed out)"), on("c", "(error): no disk")})
 	if want := []string{"start of db failed on a, c (error): no disk", "start of db failed on b (timed out)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
