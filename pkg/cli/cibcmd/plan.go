@@ -51,14 +51,18 @@ changed. With --out the plan is stored, and apply makes exactly that change.`,
 }
 
 // Plan is a change of the configuration that has not been made, and what it would lead to.
-type Plan = plan.Plan
+type Plan plan.Plan
+
+// Op is the change itself, refused by the cluster if the configuration has moved.
+func (p *Plan) Op(why string) cib.Op { return (*plan.Plan)(p).Op(why) }
 
 // NewPlan works out what would happen if the live document had the configuration of
 // another, a <cib> or <configuration>; it is nil if nothing would change. With partial
 // the live document is only what an account may read: the result is not checked, which
 // the cluster does in any case.
 func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
-	return plan.New(live, want, partial)
+	p, err := plan.New(live, want, partial)
+	return (*Plan)(p), err
 }
 
 func printPlan(env *cli.Env, live, want *cib.Element, out string) error {

@@ -55,11 +55,17 @@ func (c *cluster) retries() (lines []string) {
 }
 
 // Retry is what the failures of a resource on a node lead to.
-type Retry = explain.Retry
+type Retry explain.Retry
+
+// Failures counts them in words.
+func (x Retry) Failures() string { return explain.Retry(x).Failures() }
 
 // RetryOf returns that for one resource on a node; ok is false if it has not failed, or
 // its failures neither keep it away nor will be forgotten.
-func RetryOf(n pengine.Node, r pengine.Resource) (x Retry, ok bool) { return explain.RetryOf(n, r) }
+func RetryOf(n pengine.Node, r pengine.Resource) (x Retry, ok bool) {
+	retry, ok := explain.RetryOf(n, r)
+	return Retry(retry), ok
+}
 
 // retry is the sentence on one resource on a node, or "".
 func (c *cluster) retry(n pengine.Node, r pengine.Resource, now time.Time) string {
