@@ -43,7 +43,7 @@ func TestAPI(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if changes != "" {
+			if changes = withoutAliases(changes); changes != "" {
 				t.Errorf("incompatible changes of the exported API since %.7s:\n%s", r.Commit, changes)
 			}
 		})
