@@ -3,7 +3,7 @@ package lrm
 import (
 	"time"
 
-	"github.com/quorate/quorate/internal/counters"
+	"github.com/quorate/quorate/lrm/counters"
 )
 
 // Repeats counts the repeated runs of recurring operations since the start.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/internal/counters"
+	"github.com/quorate/quorate/lrm/counters"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/history"
 	"github.com/quorate/quorate/pkg/internal/finding"

@@ -15,9 +15,9 @@ import (
 // the declarations below have the compiler check each of these lines instead.
 var aliased = []string{
 	"- ./pkg/cli.Exit: changed from Exit to " + module + "/pkg/internal/exitcode.Exit",
-	"- ./lrm.Repeats: changed from Repeats to " + module + "/internal/counters.Repeats",
+	"- ./lrm.Repeats: changed from Repeats to " + module + "/lrm/counters.Repeats",
 	"- ./lrm.(*LRM).Repeats: changed from func() Repeats to func() Repeats",
-	"- ./pkg/client.Status.Repeats: changed from " + module + "/lrm.Repeats to " + module + "/internal/counters.Repeats",
+	"- ./pkg/client.Status.Repeats: changed from " + module + "/lrm.Repeats to " + module + "/lrm/counters.Repeats",
 }
 
 var (
