@@ -60,7 +60,7 @@ func TestChapterFencing(t *testing.T) {
 		{says: "pcmk_off_action, _timeout and _retries hold for stonith-action=off", options: "stonith-action=off", a: mine + " | pcmk_off_action=cut | pcmk_off_timeout=10s | pcmk_off_retries=1", want: "a(n1) cut/10s/1"},
 		{says: "stonith-timeout is the timeout of what has none of its own", options: "stonith-timeout=2min", a: mine, b: mine + " | pcmk_reboot_timeout=9s", want: "a(n1) reboot/2m0s/2, b(n1) reboot/9s/2"},
 		{says: "stonith-timeout of a device is for its agent only", a: mine + " | stonith-timeout=5s", want: "a(n1) reboot/1m0s/2"},
-		{says: "stonith-watchdog-timeout: a node without a device resets itself", options: "stonith-watchdog-timeout=10s | have-watchdog", a: "pcmk_host_list=n2", problem: "only its own watchdog would reset it"},
+		{says: "stonith-watchdog-timeout: a node without a device resets itself", options: "stonith-watchdog-timeout=10s | have-watchdog=true", a: "pcmk_host_list=n2", problem: "only its own watchdog would reset it"},
 		{says: "stonith-watchdog-timeout without a watchdog", options: "stonith-watchdog-timeout=-1", a: mine, want: "a(n1) reboot/1m0s/2", problem: "the cluster has no watchdog"},
 		{says: "stonith-max-attempts bounds the attempts in a row", options: "stonith-max-attempts=3", a: mine, want: "a(n1) reboot/1m0s/2, 3 times"},
 		{says: "stonith-max-attempts that is no number above 0", options: "stonith-max-attempts=0", a: mine, want: "a(n1) reboot/1m0s/2", problem: `stonith-max-attempts is "0", not a number above 0: 10 counts`},
@@ -125,7 +125,7 @@ func (m *manual) config(t *testing.T) *Config {
 		}
 		return s + "</" + tag + ">"
 	}
-	doc := fmt.Sprintf(`<cib have-watchdog="%t"><configuration><crm_config>`, strings.Contains(m.options, "have-watchdog")) + set("cluster_property_set", "o", m.options, "") +
+	doc := `<cib><configuration><crm_config>` + set("cluster_property_set", "o", m.options, "") +
 		`</crm_config><nodes><node id="1" uname="n1"><instance_attributes id="n1-a"><nvpair id="n1-r" name="rack" value="a"/></instance_attributes></node><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes><resources>`
 	for i, params := range []string{m.a, m.b} {
 		if id := string(rune('a' + i)); params != "" {

@@ -65,7 +65,7 @@ func Read(root *cib.Element, res *pengine.Result) *Config {
 	}
 	if v := res.Option("stonith-watchdog-timeout"); v != "" {
 		t, err := cib.ParseInterval(v)
-		has, _ := cib.ParseBool(root.Get("have-watchdog")) // unset is false
+		has, _ := cib.ParseBool(res.Option("have-watchdog")) // unset is false
 		switch {
 		case err != nil && !strings.HasPrefix(v, "-"): // a negative one stands for twice that of the watchdog's daemon
 			wrong("stonith-watchdog-timeout cannot be read: %v", err)
