@@ -59,7 +59,7 @@ agent-table: ## take real services from a node in every way of the table in docs
 QUICK = ./pkg/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate ./pkg/cli/program \
   $(addprefix ./pkg/,attrd authkeys controller hacf haresources member transition v1) \
   $(addprefix ./pkg/internal/,configcheck exclusion health layers nodecore)
-THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/netwatch)
+THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/apiserver internal/netwatch)
 # These measure time or memory, so they run alone and without the race detector.
 MEASURING = '^Test(BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall)$$'
 TEST_GROUPS ?= clusters rest threaded measuring
@@ -135,7 +135,7 @@ fuzz: ## run every fuzz target for FUZZTIME each
 
 # What reads untrusted or foreign bytes: documents, patches, schema checks, and the frames and requests of the wire.
 FUZZ_LONG = ./cib:FuzzParse ./cib:FuzzParseLike ./cib:FuzzApplyPatch ./cib:FuzzApplyOp ./cib:FuzzFind ./cib:FuzzUpgrade ./cib/grammar:FuzzCheck \
-  ./ccm/link:FuzzFrame ./ccm/link:FuzzEnvelope ./ccm/link:FuzzStreamPayload ./ccm/agree:FuzzDecode ./ccm/agree:FuzzStored ./pkg/daemon:FuzzRequest
+  ./ccm/link:FuzzFrame ./ccm/link:FuzzEnvelope ./ccm/link:FuzzStreamPayload ./ccm/agree:FuzzDecode ./ccm/agree:FuzzStored ./pkg/internal/apiserver:FuzzRequest
 FUZZ_LONG_TIME ?= 10m
 FUZZ_PARALLEL ?= $(shell nproc)
 fuzz-long: ## run the fuzz targets of parser, patch, schema and wire for FUZZ_LONG_TIME (10m) each

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"log/slog"
 	"net/netip"
 	"testing"
 	"time"
@@ -57,7 +58,7 @@ func TestRenewalIsAskedFor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := newAddresses(nil, timing, quiet())
+	a := newAddresses(nil, timing, slog.New(slog.DiscardHandler))
 	asked := func() bool {
 		a.confirmed()
 		select {
@@ -88,7 +89,7 @@ func TestExpiredAddress(t *testing.T) {
 	ip, other := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
 	one, both, none := map[netip.Addr]bool{ip: true}, map[netip.Addr]bool{ip: true, other: true}, map[netip.Addr]bool{}
 	at := func(s float64) int64 { return int64(s * float64(time.Second)) }
-	a := newAddresses(nil, agree.Timing{}, quiet())
+	a := newAddresses(nil, agree.Timing{}, slog.New(slog.DiscardHandler))
 	a.held["ip"] = ip
 	for i, c := range []struct {
 		leased, found map[netip.Addr]bool

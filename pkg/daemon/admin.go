@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
@@ -32,7 +33,7 @@ const verbAdmin = admin.Verb
 var adminFiles sync.Mutex
 
 // serveAdmin serves admin.Verb, on the connection's goroutine.
-func (d *Daemon) serveAdmin(ctx context.Context, who caller, req *client.Request) *client.Response {
+func (d *Daemon) serveAdmin(ctx context.Context, who apiserver.Caller, req *client.Request) *client.Response {
 	var r admin.Request
 	if json.Unmarshal(req.Edit, &r) != nil {
 		return &client.Response{Code: cli.ExitUsage, Error: "the request cannot be read"}
@@ -56,7 +57,7 @@ func (d *Daemon) askAdmin(ctx context.Context, node string, r *admin.Request) (a
 			func(done func(*client.Response)) { d.ask(&client.Request{Node: node}, admin.Verb, string(body), done) })
 	}
 	if err != nil {
-		return refusal(err)
+		return apiserver.Refusal(err)
 	}
 	return answer
 }
@@ -101,12 +102,12 @@ func adminAnswer(r *admin.Reply, err error) *client.Response {
 		data, err = json.Marshal(r)
 	}
 	if err != nil {
-		return refusal(err)
+		return apiserver.Refusal(err)
 	}
 	return &client.Response{Data: data}
 }
 
-func (d *Daemon) recoverMajority(who caller, r *admin.Request) error {
+func (d *Daemon) recoverMajority(who apiserver.Caller, r *admin.Request) error {
 	node, ok := d.cluster.(*ccm.Node)
 	if !ok {
 		return errors.ErrUnsupported
@@ -118,8 +119,8 @@ func (d *Daemon) recoverMajority(who caller, r *admin.Request) error {
 	case err != nil:
 		return &cli.Exit{Code: cli.ExitUnsafe, Err: err}
 	case !r.DryRun:
-		d.log.Warn(fmt.Sprintf("%s (pid %d) recovered the cluster; declared gone: %v", who.user, who.pid, r.Gone), "component", "ccm")
-		d.observer.events.note(fmt.Sprintf("%s on %s recovered the cluster; declared gone: %s", who.user, d.opts.Self, cmp.Or(strings.Join(r.Gone, ", "), "none")))
+		d.log.Warn(fmt.Sprintf("%s (pid %d) recovered the cluster; declared gone: %v", who.User, who.PID, r.Gone), "component", "ccm")
+		d.observer.events.note(fmt.Sprintf("%s on %s recovered the cluster; declared gone: %s", who.User, d.opts.Self, cmp.Or(strings.Join(r.Gone, ", "), "none")))
 	}
 	return nil
 }

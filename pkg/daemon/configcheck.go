@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	limit "github.com/quorate/quorate/pkg/internal/limits"
@@ -90,7 +91,7 @@ func (c *configChecks) run(o *Options, root *cib.Element) {
 
 // checkedEdit serves VerbEdit on the goroutine of the connection. It refuses what is beyond the
 // caller's roles or the limits, and answers with the mistakes that an accepted change has brought.
-func (d *Daemon) checkedEdit(ctx context.Context, who caller, req *client.Request, reply func(*client.Response) error) error {
+func (d *Daemon) checkedEdit(ctx context.Context, who apiserver.Caller, req *client.Request, reply func(*client.Response) error) error {
 	for deadline := time.Now().Add(member.EditTimeout); ; time.Sleep(rand.N(50 * time.Millisecond)) {
 		before := d.replica.Root()
 		e, err := admitEdit(before, req.Edit, who)
@@ -134,7 +135,7 @@ type admitted struct {
 	patch *cib.Op
 }
 
-func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err error) {
+func admitEdit(before *cib.Element, encoded []byte, who apiserver.Caller) (e admitted, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w: the change cannot be applied: %v", cib.ErrBadData, p)
@@ -149,13 +150,13 @@ func admitEdit(before *cib.Element, encoded []byte, who caller) (e admitted, err
 	if err := cmp.Or(limit.AdmitAttributes(e.op.XML), limit.AdmitReason(e.op.Why)); err != nil {
 		return e, fmt.Errorf("%w: %w", cib.ErrBadData, err)
 	}
-	op, acc := &e.op, who.account()
+	op, acc := &e.op, who.Account()
 	if !acc.Unlimited() || !op.Restricted { // root may act as somebody else
-		op.Restricted, op.User, op.Groups = !acc.Unlimited(), who.user, acc.Groups
+		op.Restricted, op.User, op.Groups = !acc.Unlimited(), who.User, acc.Groups
 	} else {
 		acc = cib.Account{Name: op.User, Groups: op.Groups}
 	}
-	op.Client, op.Unchecked, op.LastWritten, op.Origin = who.prog, false, "", ""
+	op.Client, op.Unchecked, op.LastWritten, op.Origin = who.Program, false, "", ""
 	switch e.acl = cib.ACLOf(before, acc); {
 	case e.acl.Unlimited():
 		trial := *op

@@ -9,10 +9,10 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/accounts"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/netwatch"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
@@ -29,12 +29,10 @@ const (
 // Daemon is one node. The goroutine of run owns every field that has no lock
 // of its own; others reach it through calls.
 type Daemon struct {
-	admission *admission
-	logins    accounts.Gate
-	opts      Options
-	log       *slog.Logger
-	cluster   ccm.Cluster
-	outbox    outbox
+	opts    Options
+	log     *slog.Logger
+	cluster ccm.Cluster
+	outbox  outbox
 	// electorate is the same as cluster.
 	electorate electorate
 	replica    *member.Replica
@@ -58,7 +56,7 @@ type Daemon struct {
 	checks     configChecks
 	forced     forced
 	heap       heapPacer
-	remote     *remote
+	api        *apiserver.Server
 	observer   *observer
 	secrets    *secretState
 	v1         *v1Mode // nil with "crm yes"
@@ -171,7 +169,7 @@ func (d *Daemon) run(ctx context.Context) {
 			d.diffNotify(d.replica.Root())
 			d.configureAlerts()
 			d.configureNetwatch()
-			d.remote.set(d.replica.Root())
+			d.api.Configure(d.replica.Root())
 			if d.v1 == nil {
 				d.file.save(d.replica.Root())
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/events"
 )
 
@@ -118,7 +119,7 @@ func (r *eventRecorder) note(text string) {
 }
 
 func (r *eventRecorder) broadcast(push eventPush) {
-	d, text := r.d, string(jsonAnswer(push, nil).Data)
+	d, text := r.d, string(apiserver.JSON(push, nil).Data)
 	d.call(func() {
 		for _, m := range d.view.Members {
 			if m.Name != d.opts.Self {
@@ -133,7 +134,7 @@ func (r *eventRecorder) broadcast(push eventPush) {
 func (r *eventRecorder) pushed(text string) *client.Response {
 	var push eventPush
 	if err := json.Unmarshal([]byte(text), &push); err != nil {
-		return refusal(err)
+		return apiserver.Refusal(err)
 	}
 	if push.Rest {
 		r.rest = new(r.look())
@@ -155,7 +156,7 @@ func (r *eventRecorder) catchUp(ctx context.Context, old, view ccm.View) {
 			continue
 		}
 		go func() {
-			have := jsonAnswer(events.RevisionsOf(r.log.Entries()), nil).Data
+			have := apiserver.JSON(events.RevisionsOf(r.log.Entries()), nil).Data
 			var missed []events.Entry
 			if json.Unmarshal(r.d.askNode(ctx, m.Name, askPullEvents, string(have)).Data, &missed) != nil {
 				return // an older version, or gone again
@@ -170,5 +171,5 @@ func (r *eventRecorder) catchUp(ctx context.Context, old, view ccm.View) {
 func (r *eventRecorder) pulled(text string) *client.Response {
 	var have events.Revisions
 	err := json.Unmarshal([]byte(text), &have)
-	return jsonAnswer(have.Missing(r.log.Entries()), err)
+	return apiserver.JSON(have.Missing(r.log.Entries()), err)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -36,7 +37,7 @@ func (d *Daemon) strike(ctx context.Context, o fencing.Order) {
 }
 
 // confirmDown serves VerbConfirm: the DC takes the word.
-func (d *Daemon) confirmDown(who caller, req *client.Request, done func(*client.Response)) {
+func (d *Daemon) confirmDown(who apiserver.Caller, req *client.Request, done func(*client.Response)) {
 	node := strings.ToLower(req.Node)
 	switch {
 	case node == "":
@@ -46,14 +47,14 @@ func (d *Daemon) confirmDown(who caller, req *client.Request, done func(*client.
 	case !d.view.Quorum:
 		done(&client.Response{Code: cli.ExitQuorum, Error: "nothing was changed: " + d.view.Reason})
 	default:
-		d.log.Info(fmt.Sprintf("%s (pid %d) of %s confirms that %s is down", who.prog, who.pid, who.user, node), "component", "crmd")
-		d.ask(&client.Request{Node: d.view.DC}, askConfirm, fmt.Sprintf("%s %s.%d %s", node, cmp.Or(who.prog, "client"), who.pid, d.opts.Self), done)
+		d.log.Info(fmt.Sprintf("%s (pid %d) of %s confirms that %s is down", who.Program, who.PID, who.User, node), "component", "crmd")
+		d.ask(&client.Request{Node: d.view.DC}, askConfirm, fmt.Sprintf("%s %s.%d %s", node, cmp.Or(who.Program, "client"), who.PID, d.opts.Self), done)
 	}
 }
 
 // fence serves VerbFence: the devices are looked up here, and the DC has them do it.
-func (d *Daemon) fence(who caller, req *client.Request, done func(*client.Response)) {
-	r := nodecore.FenceRequest{Node: strings.ToLower(req.Node), Action: req.Action, Client: fmt.Sprintf("%s.%d", cmp.Or(who.prog, "client"), who.pid), Origin: d.opts.Self}
+func (d *Daemon) fence(who apiserver.Caller, req *client.Request, done func(*client.Response)) {
+	r := nodecore.FenceRequest{Node: strings.ToLower(req.Node), Action: req.Action, Client: fmt.Sprintf("%s.%d", cmp.Or(who.Program, "client"), who.PID), Origin: d.opts.Self}
 	switch {
 	case r.Node == "" || !slices.Contains([]string{"reboot", "off", "on"}, r.Action):
 		done(&client.Response{Code: cli.ExitUsage, Error: "the request names no node, or no action (reboot, off, on)"})

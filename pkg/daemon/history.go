@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/history"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 )
 
 // memory is the history of the configuration on this node. Without it the
@@ -85,5 +86,5 @@ func (d *Daemon) remembered(req *client.Request) *client.Response {
 	case err != nil:
 		return &client.Response{Code: cli.ExitIOErr, Error: err.Error()}
 	}
-	return printed(root)
+	return apiserver.Printed(root)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/realtime"
@@ -93,17 +94,6 @@ func compute(root *cib.Element, f func() error) (err error) {
 	return err
 }
 
-func jsonAnswer[T any](value T, err error) *client.Response {
-	r := new(client.Response)
-	if err == nil {
-		r.Data, err = json.Marshal(value)
-	}
-	if err != nil {
-		return refusal(err)
-	}
-	return r
-}
-
 // askNode puts a question to a node and waits. Not for the owner goroutine.
 func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *client.Response {
 	answer := &client.Response{Code: cli.ExitTimeout, Error: node + " did not answer in time"}
@@ -125,12 +115,12 @@ func (o *observer) addTo(s *client.Status) {
 }
 
 // serve answers a client, on the connection's goroutine.
-func (o *observer) serve(ctx context.Context, who caller, req *client.Request) *client.Response {
+func (o *observer) serve(ctx context.Context, who apiserver.Caller, req *client.Request) *client.Response {
 	switch req.Verb {
 	case client.VerbMembers:
-		return jsonAnswer(o.members(ctx), nil)
+		return apiserver.JSON(o.members(ctx), nil)
 	case client.VerbEvents:
-		return jsonAnswer(o.events.log.Entries(), nil)
+		return apiserver.JSON(o.events.log.Entries(), nil)
 	case client.VerbFenceTest:
 		return o.d.askNode(ctx, req.Node, askFenceTest, req.Resource)
 	}
@@ -138,12 +128,12 @@ func (o *observer) serve(ctx context.Context, who caller, req *client.Request) *
 		return o.d.askNode(ctx, req.Node, askInspect, "")
 	}
 	if len(req.Others) > 0 { // no DC will be left to describe it
-		o.events.note(fmt.Sprintf("%s on %s stopped the cluster", who.user, o.d.opts.Self))
+		o.events.note(fmt.Sprintf("%s on %s stopped the cluster", who.User, o.d.opts.Self))
 	}
 	// All are told in one step, so that nothing moves to a node that is about to stop.
 	o.d.call(func() {
 		for _, node := range append(req.Others, req.Node) {
-			o.d.ask(&client.Request{Node: node}, askStop, who.user, func(*client.Response) {})
+			o.d.ask(&client.Request{Node: node}, askStop, who.User, func(*client.Response) {})
 		}
 	})
 	return &client.Response{}
@@ -180,7 +170,7 @@ func (o *observer) answer(from, what, argument string, reply func(*client.Respon
 	case askStatus:
 		s := o.d.status()
 		s.Fencing = nil // long, and the same on every member
-		reply(jsonAnswer(s, nil))
+		reply(apiserver.JSON(s, nil))
 	case askStop:
 		o.d.log.Info(fmt.Sprintf("%s on %s has asked this node to stop", argument, from))
 		reply(&client.Response{})
@@ -188,7 +178,7 @@ func (o *observer) answer(from, what, argument string, reply func(*client.Respon
 	case askInspect:
 		later(o.inspect)
 	case askFenceTest:
-		later(func(ctx context.Context) *client.Response { return jsonAnswer(o.fences.testNow(ctx, argument)) })
+		later(func(ctx context.Context) *client.Response { return apiserver.JSON(o.fences.testNow(ctx, argument)) })
 	case askPushEvents:
 		reply(o.events.pushed(argument))
 	case askPullEvents:
@@ -206,7 +196,7 @@ func (o *observer) inspect(ctx context.Context) *client.Response {
 	out := bounded.Buffer{Limit: bounded.Config}
 	cmd.Env, cmd.Stdout, cmd.WaitDelay = append(os.Environ(), "HA_RUNDIR="+opts.RunDir), &out, time.Second
 	if err := realtime.Run(cmd); err != nil {
-		return refusal(fmt.Errorf("its checks did not finish: %w", err))
+		return apiserver.Refusal(fmt.Errorf("its checks did not finish: %w", err))
 	}
 	return &client.Response{Data: out.Bytes()}
 }

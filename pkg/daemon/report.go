@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 )
 
 // maxPart bounds what may be asked of a part of a report, in bytes.
@@ -20,12 +21,12 @@ const maxPart = 16 << 10
 
 // report serves VerbReport: it asks the node for one piece after the other, as fast
 // as the client takes them.
-func (d *Daemon) report(ctx context.Context, who caller, req *client.Request, reply func(*client.Response) error) error {
+func (d *Daemon) report(ctx context.Context, who apiserver.Caller, req *client.Request, reply func(*client.Response) error) error {
 	q := pieceQuestion{Output: rand.Text(), Part: req.Part}
 	if b, err := json.Marshal(q); err != nil || q.Part == nil || len(b) > maxPart {
 		return reply(&client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("the request does not say what to gather, in at most %d kB", maxPart>>10)})
 	}
-	d.log.Info(fmt.Sprintf("%s (pid %d, %s) has %s gather its part of a report", who.user, who.pid, who.prog, cmp.Or(req.Node, d.opts.Self)))
+	d.log.Info(fmt.Sprintf("%s (pid %d, %s) has %s gather its part of a report", who.User, who.PID, who.Program, cmp.Or(req.Node, d.opts.Self)))
 	for {
 		more, text := false, q.text()
 		err := d.waitFor(ctx, func(r *client.Response) error {

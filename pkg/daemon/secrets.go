@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
 
@@ -49,13 +50,13 @@ func (d *Daemon) storeSecrets() (secretstore.Set, error) {
 }
 
 // changeSecrets makes new versions of entries. If they cannot be stored, nothing is changed.
-func (d *Daemon) changeSecrets(who caller, entries []secretstore.Entry) (secretstore.Set, error) {
+func (d *Daemon) changeSecrets(who apiserver.Caller, entries []secretstore.Entry) (secretstore.Set, error) {
 	adminFiles.Lock()
 	defer adminFiles.Unlock()
 	all, err := secretstore.Update(secretstore.File(d.opts.StateDir), func(s secretstore.Set) secretstore.Set {
 		s = d.secrets.learn(s)
 		for _, e := range entries {
-			d.log.Info(fmt.Sprintf("%s (pid %d) changes the secret parameter %s of %s", who.user, who.pid, e.Name, e.Resource))
+			d.log.Info(fmt.Sprintf("%s (pid %d) changes the secret parameter %s of %s", who.User, who.PID, e.Name, e.Resource))
 			s = s.With(e, time.Now())
 		}
 		return s
@@ -67,7 +68,7 @@ func (d *Daemon) changeSecrets(who caller, entries []secretstore.Entry) (secrets
 }
 
 // setSecrets stores entries here and on every member.
-func (d *Daemon) setSecrets(ctx context.Context, who caller, entries []secretstore.Entry) error {
+func (d *Daemon) setSecrets(ctx context.Context, who apiserver.Caller, entries []secretstore.Entry) error {
 	view, _ := d.cluster.View()
 	if !view.Quorum {
 		return cli.Exitf(cli.ExitQuorum, "secrets are changed only with quorum: %s", view.Reason)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -17,58 +16,35 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/access"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/version"
 )
 
-// serve answers one request of a client; it runs on the connection's goroutine
-// and asks the owner for what it needs.
-func (d *Daemon) serve(ctx context.Context, peer caller, req *client.Request, reply func(*client.Response) error) error {
-	document := func() *cib.Element {
-		root, _ := d.current()
-		return root
-	}
-	who, view, err := d.authorize(peer, req, document)
-	if err != nil {
-		return reply(refusal(err))
-	}
+// apiNode is the daemon as its server sees it: an [apiserver.Node].
+type apiNode struct{ *Daemon }
+
+func (d apiNode) Document() (*cib.Element, <-chan struct{}) { return d.current() }
+func (d apiNode) Done() <-chan struct{}                     { return d.done }
+
+// Serve runs on the connection's goroutine, and asks the owner for what it needs.
+func (d apiNode) Serve(ctx context.Context, who apiserver.Caller, view access.View, req *client.Request, reply func(*client.Response) error) error {
 	switch req.Verb {
-	case client.VerbCIB:
-		root := view.Root
-		if root == nil {
-			root = document()
-		}
-		if root == nil {
-			return reply(shuttingDown())
-		}
-		if req.NoHistory {
-			root = withoutHistories(root)
-		}
-		answer := printed(root)
-		answer.Partial = !view.All
-		return reply(answer)
 	case client.VerbStatus:
 		var mistakes finding.List
 		if view.All {
-			mistakes = d.mistakes(ctx, document())
+			root, _ := d.current()
+			mistakes = d.mistakes(ctx, root)
 		}
 		return d.answer(reply, func() *client.Response {
 			s := d.status()
 			addFindings(s, mistakes)
 			return &client.Response{Status: view.Status(s)}
 		})
-	case client.VerbWatch, client.VerbSubscribe:
-		return d.follow(ctx, peer, req, reply)
 	case client.VerbEdit, access.VerbTryEdit:
 		return d.checkedEdit(ctx, who, req, reply)
-	case access.VerbLogin:
-		return reply(d.consoleLogin(req))
-	case access.VerbVisit:
-		return reply(jsonAnswer(who.visit, nil))
-	case access.VerbLink:
-		return reply(d.consoleLink(who, req))
 	case access.VerbAgents:
-		return reply(jsonAnswer(d.checks.agents(&d.opts).List(ctx, req.Agent), nil))
+		return reply(apiserver.JSON(d.checks.agents(&d.opts).List(ctx, req.Agent), nil))
 	case access.VerbMetadata:
 		return reply(d.metadata(ctx, req))
 	case client.VerbStandby, client.VerbTakeover:
@@ -131,7 +107,7 @@ func (d *Daemon) serve(ctx context.Context, peer caller, req *client.Request, re
 	case client.VerbCleanup:
 		return d.wait(ctx, reply, func(done func(int, string)) { d.cleanup(req, done) })
 	}
-	return reply(refusal(fmt.Errorf("the request %q has a rule and no implementation", req.Verb)))
+	return reply(apiserver.Refusal(fmt.Errorf("the request %q has a rule and no implementation", req.Verb)))
 }
 
 // current returns the document and what is closed when it changes; nil when the
@@ -151,31 +127,6 @@ func (d *Daemon) current() (*cib.Element, <-chan struct{}) {
 	}
 }
 
-// printed prints on the connection's goroutine: the owner only hands over the immutable tree.
-func printed(root *cib.Element) *client.Response {
-	return &client.Response{XML: string(cib.PrintCompact(root))}
-}
-
-// withoutHistories drops the lrm elements of a document, which may be nil.
-func withoutHistories(root *cib.Element) *cib.Element {
-	for _, state := range root.First("status").All("node_state") {
-		if history := state.First("lrm"); history != nil {
-			status := root.First("status")
-			root = root.WithReplaced(status, status.WithReplaced(state, state.WithReplaced(history, nil)))
-		}
-	}
-	return root
-}
-
-// refusal puts an error into an answer.
-func refusal(err error) *client.Response {
-	code := 1
-	if x := (*cli.Exit)(nil); errors.As(err, &x) {
-		code = x.Code
-	}
-	return &client.Response{Code: code, Error: err.Error()}
-}
-
 // answer runs f on the owner goroutine and sends what it returns.
 func (d *Daemon) answer(reply func(*client.Response) error, f func() *client.Response) error {
 	ch := make(chan *client.Response, 1)
@@ -184,7 +135,7 @@ func (d *Daemon) answer(reply func(*client.Response) error, f func() *client.Res
 	case r := <-ch:
 		return reply(r)
 	case <-d.done:
-		return reply(shuttingDown())
+		return reply(apiserver.ShuttingDown())
 	}
 }
 
@@ -220,10 +171,6 @@ func (d *Daemon) waitFor(ctx context.Context, reply func(*client.Response) error
 		return reply(&client.Response{Code: cli.ExitTimeout,
 			Error: "the daemon shut down before the outcome was known"})
 	}
-}
-
-func shuttingDown() *client.Response {
-	return &client.Response{Code: cli.ExitDisconnect, Error: "the daemon is shutting down"}
 }
 
 // status gathers what the daemon knows beyond the CIB. Owner goroutine only.
@@ -268,4 +215,15 @@ func (d *Daemon) cleanup(req *client.Request, done func(int, string)) {
 	}
 	d.machine.CleanupAll(time.Now(), req.Resources(), node, req.Action)
 	done(0, "")
+}
+
+// Peers implements [apiserver.Node].
+func (d apiNode) Peers() (out []client.Peer) {
+	for _, p := range d.cluster.Peers() {
+		out = append(out, client.Peer{Name: p.Name, Type: p.Type, Status: p.Status})
+	}
+	if !slices.ContainsFunc(out, func(p client.Peer) bool { return p.Name == d.opts.Self }) {
+		out = slices.Insert(out, 0, client.Peer{Name: d.opts.Self, Type: "normal", Status: "active"})
+	}
+	return out
 }

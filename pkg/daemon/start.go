@@ -26,6 +26,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/peinput"
 	v1 "github.com/quorate/quorate/pkg/v1"
@@ -148,12 +149,11 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	hup, ignore := hangups()
 	defer ignore()
 	prio := enterRealtime(s.conf, s.timing, log.With("component", "heartbeat"))
-	admitted := newAdmission(s.conf, log)
-	ln, err := listen(o.RunDir, admitted.open)
+	api, err := apiserver.Listen(apiserver.Config{Self: o.Self, RunDir: o.RunDir, StateDir: o.StateDir, ConfigDir: o.ConfigDir, Log: log}, s.conf)
 	if err != nil {
 		return err
 	}
-	defer ln.Close()
+	defer api.Close()
 	if err := os.WriteFile(PIDFile(o.RunDir), fmt.Appendf(nil, "%7d\n", os.Getpid()), 0o644); err != nil {
 		log.Warn(fmt.Sprintf("the pid file cannot be written: %v", err))
 	}
@@ -273,14 +273,10 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	d.secrets = newSecretState()
 	ctx, d.observer = d.startObserver(ctx)
-	d.admission, d.logins.Dir = admitted, o.ConfigDir
-	srv := &server{ln: ln, log: log, admits: admitted.admits, handle: d.serve}
-	go srv.serveAt(life, o.RunDir, admitted.open)
-	go d.serveConsole(life)
+	d.api = api
+	api.Start(life, apiNode{d})
+	api.Configure(rep.Root())
 	go d.shareSecrets(life)
-	d.remote = newRemote(d, srv.session)
-	go d.remote.run(life)
-	d.remote.set(rep.Root())
 	stopClients := d.startClients(life)
 	ready()
 	d.run(ctx)

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/member"
 	v1 "github.com/quorate/quorate/pkg/v1"
@@ -146,10 +147,10 @@ func accountNumbers() string {
 	if u, err := user.Lookup(alertUser); err == nil {
 		uid = u.Uid
 	}
-	if g, err := user.LookupGroup(adminGroup); err == nil {
+	if g, err := user.LookupGroup(apiserver.AdminGroup); err == nil {
 		gid = g.Gid
 	}
-	return fmt.Sprintf("%s with number %s and %s with number %s", alertUser, uid, adminGroup, gid)
+	return fmt.Sprintf("%s with number %s and %s with number %s", alertUser, uid, apiserver.AdminGroup, gid)
 }
 
 // v1Env is what scripts and handlers find in their environment.

@@ -10,19 +10,20 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 )
 
 // changeVoter serves VerbVoter. The change goes to the DC like an edit.
-func (d *Daemon) changeVoter(who caller, req *client.Request, reply member.Reply) {
+func (d *Daemon) changeVoter(who apiserver.Caller, req *client.Request, reply member.Reply) {
 	if req.Voter == nil || req.Voter.Name == "" {
 		reply(cli.ExitUsage, "the change of the electorate names no node")
 		return
 	}
 	c := *req.Voter
 	c.Name = strings.ToLower(c.Name)
-	d.log.Info(fmt.Sprintf("%s (pid %d) of %s asks to %s", who.prog, who.pid, who.user, voterChange(c)), "component", "ccm")
+	d.log.Info(fmt.Sprintf("%s (pid %d) of %s asks to %s", who.Program, who.PID, who.User, voterChange(c)), "component", "ccm")
 	id := req.RequestID
 	if id == "" {
 		id = uuid.NewString()

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
@@ -49,5 +49,5 @@ func (d *daemon) AskFence(dc string, r nodecore.FenceRequest, reply member.Reply
 			}
 		})
 	})
-	d.n.daemonAfter(d, int64(answerTime), func() { d.owner(func() { once(cli.ExitTimeout, dc+" did not answer") }) })
+	d.n.daemonAfter(d, int64(answerTime), func() { d.owner(func() { once(exitcode.Timeout, dc+" did not answer") }) })
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -35,10 +35,10 @@ func (n *Node) tryEdit(e clientEdit) {
 	now := n.host.Now()
 	n.Edits.EditWithin(now, e.deadline.Sub(now), e.id, e.op, func(code int, text string) {
 		switch retryAt := n.host.Now().Add(editPause); {
-		case code == cli.ExitTimeout && retryAt.Before(e.deadline):
+		case code == exitcode.Timeout && retryAt.Before(e.deadline):
 			e.retryAt = retryAt
 			n.host.Later(func() { n.retries = append(n.retries, e) })
-		case !e.retryAt.IsZero() && (code == cli.ExitTimeout || code == cli.ExitQuorum || code == cli.ExitIOErr):
+		case !e.retryAt.IsZero() && (code == exitcode.Timeout || code == exitcode.Quorum || code == exitcode.IOErr):
 			e.reply(member.EditOutcome(ccm.ErrUnknown)) // an earlier attempt may have succeeded
 		default:
 			e.reply(code, text)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/member"
@@ -59,7 +59,7 @@ func (n *Node) askFence(q *pendingFence) {
 		switch age := n.host.Now().Sub(q.since); code {
 		case 0:
 			q.accepted = view
-		case cli.ExitUnavailable, cli.ExitNoHost, cli.ExitTimeout: // no DC, or not any more
+		case exitcode.Unavailable, exitcode.NoHost, exitcode.Timeout: // no DC, or not any more
 			if q.reply == nil && age < fenceLife || age < fenceAcceptance {
 				return
 			}
@@ -81,7 +81,7 @@ func (n *Node) askFence(q *pendingFence) {
 func (n *Node) repeatFences(now time.Time) {
 	n.fences = slices.DeleteFunc(n.fences, func(q *pendingFence) bool {
 		if q.reply != nil && !q.asking && now.Sub(q.since) > fenceAcceptance {
-			q.reply(cli.ExitUnavailable, "nothing was done, for there is no DC that could take the request: "+n.view.Reason)
+			q.reply(exitcode.Unavailable, "nothing was done, for there is no DC that could take the request: "+n.view.Reason)
 			return true
 		}
 		return q.reply == nil && (now.Sub(q.since) > fenceLife || n.Controller.Answered(q.Mark, q.Node, q.Action))
@@ -117,14 +117,14 @@ func FenceOutcome(node string, err error) (code int, text string) {
 	case errors.Is(err, controller.ErrMember):
 		return StillAlive(node, "the cluster")
 	case errors.Is(err, controller.ErrNoNode), errors.Is(err, controller.ErrNoDevice):
-		return cli.ExitNoSuchObject, err.Error()
+		return exitcode.NoSuchObject, err.Error()
 	case errors.Is(err, controller.ErrBusy): // unlike a DC that is not ready, nothing to wait for
-		return cli.ExitTempFail, err.Error()
+		return exitcode.TempFail, err.Error()
 	}
-	return cli.ExitUnavailable, err.Error()
+	return exitcode.Unavailable, err.Error()
 }
 
 // StillAlive refuses the confirmation that a node is down.
 func StillAlive(node, heardBy string) (code int, text string) {
-	return cli.ExitUnsafe, fmt.Sprintf("%s is alive: %s hears it. Power it off first, or stop its daemon, and confirm then; nothing was changed", node, heardBy)
+	return exitcode.Unsafe, fmt.Sprintf("%s is alive: %s hears it. Power it off first, or stop its daemon, and confirm then; nothing was changed", node, heardBy)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -58,7 +58,7 @@ func TestAcceptedFenceRequestOutlivesItsDC(t *testing.T) {
 	if h.pass(n, time.Minute); len(h.asked) != 1 || h.asked[0].Again {
 		t.Fatalf("asked in one view: %+v", h.asked)
 	}
-	n.view.Instance.Number, h.fence = 2, cli.ExitUnavailable
+	n.view.Instance.Number, h.fence = 2, exitcode.Unavailable
 	if h.pass(n, fenceLife-2*time.Minute); len(n.fences) != 1 || !h.asked[1].Again {
 		t.Error("an accepted request is forgotten while the next DC is not ready")
 	}
@@ -81,7 +81,7 @@ func TestFenceRequestWaitsOnlyForADC(t *testing.T) {
 
 func TestInterruptedEditIsRepeated(t *testing.T) {
 	// After an attempt with an unknown outcome, "no quorum, nothing changed" would be untrue.
-	for second, want := range map[error]int{nil: 0, ccm.ErrNoQuorum: cli.ExitTimeout} {
+	for second, want := range map[error]int{nil: 0, ccm.ErrNoQuorum: exitcode.Timeout} {
 		n, h := newAsker()
 		h.edit = ccm.ErrUnknown
 		var codes []int

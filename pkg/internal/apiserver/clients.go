@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"fmt"
@@ -20,19 +20,19 @@ type share struct {
 	who   string
 }
 
-func sharesOf(who caller) []share {
+func sharesOf(who Caller) []share {
 	shares := []share{{limit.Clients, "all clients"}}
 	switch {
 	case who.console:
 		return append(shares, share{limit.ConsoleClients, "the console"})
 	case who.privileged():
-		return append(shares, share{limit.ClientsPerProcess, fmt.Sprintf("process %d", who.pid)})
+		return append(shares, share{limit.ClientsPerProcess, fmt.Sprintf("process %d", who.PID)})
 	}
-	return append(shares, share{limit.UnprivilegedClients, "all accounts but root"}, share{limit.ClientsPerAccount, "the account " + who.user})
+	return append(shares, share{limit.UnprivilegedClients, "all accounts but root"}, share{limit.ClientsPerAccount, "the account " + who.User})
 }
 
 // enter counts a connection until leave is called.
-func (c *clientCount) enter(who caller) (leave func(), err error) {
+func (c *clientCount) enter(who Caller) (leave func(), err error) {
 	shares := sharesOf(who)
 	c.mu.Lock()
 	defer c.mu.Unlock()

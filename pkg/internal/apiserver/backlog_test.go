@@ -1,47 +1,48 @@
-package daemon
+package apiserver
 
 import (
-	"fmt"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/controller"
 )
+
+// changing is a node of which only the document matters.
+type changing struct {
+	Node
+	mu   sync.Mutex
+	root *cib.Element
+	news chan struct{}
+	done chan struct{}
+}
+
+func (n *changing) Done() <-chan struct{} { return n.done }
+
+func (n *changing) Document() (*cib.Element, <-chan struct{}) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.root, n.news
+}
 
 // A client that reads slowly has no backlog here that cluster-ipc-limit could bound
 // (Pacemaker Explained, "Cluster-Wide Configuration"): it is not dropped, and after a
 // thousand changes it gets the newest document, not all of them.
 func TestSlowClientHasNoBacklog(t *testing.T) {
-	d := &Daemon{calls: make(chan func()), done: make(chan struct{}), news: make(chan struct{}), machine: controller.New(controller.Config{Self: "n1", UUID: "u1"})}
-	go func() {
-		for {
-			select {
-			case f := <-d.calls:
-				f()
-			case <-d.done:
-				return
-			}
-		}
-	}()
+	d := &changing{news: make(chan struct{}), done: make(chan struct{})}
+	s := &Server{node: d, admission: &admission{uids: map[uint32]bool{0: true}}}
 	change := func(epoch int) {
-		root, err := cib.Parse(fmt.Appendf(nil, `<cib admin_epoch="0" epoch="%d" num_updates="0"><configuration><crm_config><cluster_property_set id="o">`+
-			`<nvpair id="o1" name="cluster-ipc-limit" value="500"/></cluster_property_set></crm_config></configuration></cib>`, epoch), "test")
-		if err != nil {
-			t.Fatal(err)
-		}
-		d.call(func() {
-			d.machine.Configuration(time.Now(), root)
-			d.changed()
-		})
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		close(d.news)
+		d.root, d.news = cib.New("cib", "epoch", strconv.Itoa(epoch)), make(chan struct{})
 	}
 	change(1)
 	sending, read, ended := make(chan struct{}), make(chan string), make(chan error, 1)
 	go func() {
-		d.admission = &admission{uids: map[uint32]bool{0: true}}
-		ended <- d.follow(t.Context(), caller{known: true}, &client.Request{Verb: client.VerbWatch}, func(r *client.Response) error {
+		ended <- s.follow(t.Context(), Caller{known: true}, &client.Request{Verb: client.VerbWatch}, func(r *client.Response) error {
 			sending <- struct{}{}
 			read <- r.XML
 			return nil

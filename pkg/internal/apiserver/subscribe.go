@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ const reauthorizeEvery = time.Second
 // follow serves VerbWatch, which sends the document now and after every change, and
 // VerbSubscribe, which sends the document and the peers, and then what changes. Each document
 // is authorized anew.
-func (d *Daemon) follow(ctx context.Context, peer caller, req *client.Request, reply func(*client.Response) error) error {
+func (s *Server) follow(ctx context.Context, peer Caller, req *client.Request, reply func(*client.Response) error) error {
 	var poll, reauthorize <-chan time.Time
 	if req.Verb == client.VerbSubscribe {
 		poll = time.Tick(peerPoll)
@@ -29,16 +29,16 @@ func (d *Daemon) follow(ctx context.Context, peer caller, req *client.Request, r
 		reauthorize = time.Tick(reauthorizeEvery)
 	}
 	var sent subscriber
-	root, news := d.current()
+	root, news := s.node.Document()
 	for root != nil {
-		_, view, err := d.authorize(peer, req, func() *cib.Element { return root })
+		_, view, err := s.authorize(peer, req, func() *cib.Element { return root })
 		if err != nil {
-			return reply(refusal(err))
+			return reply(Refusal(err))
 		}
 		for polled := true; polled; {
 			var peers []client.Peer
 			if poll != nil && view.Nodes {
-				peers = d.peers()
+				peers = s.node.Peers()
 			}
 			if r := sent.update(cmp.Or(view.Root, root), peers, poll != nil); r != nil {
 				if err := reply(r); err != nil {
@@ -47,19 +47,19 @@ func (d *Daemon) follow(ctx context.Context, peer caller, req *client.Request, r
 			}
 			select {
 			case <-news:
-				root, news = d.current()
+				root, news = s.node.Document()
 				polled = false
 			case <-reauthorize:
 				polled = false
 			case <-poll:
 			case <-ctx.Done():
 				return ctx.Err()
-			case <-d.done:
+			case <-s.node.Done():
 				return nil
 			}
 		}
 	}
-	return reply(shuttingDown())
+	return reply(ShuttingDown())
 }
 
 // subscriber is what a client has been sent.
@@ -74,16 +74,16 @@ func (s *subscriber) update(root *cib.Element, peers []client.Peer, patches bool
 	r := &client.Response{}
 	switch {
 	case s.root == nil:
-		r = printed(root)
+		r = Printed(root)
 	case s.root == root:
 	case patches:
 		if patch, err := cib.MakePatch(s.root, root, true); err != nil {
-			r = printed(root)
+			r = Printed(root)
 		} else if patch != nil {
 			r.Patch = string(cib.PrintCompact(patch))
 		}
 	case !cib.Equal(s.root, root):
-		r = printed(root)
+		r = Printed(root)
 	}
 	if !slices.Equal(peers, s.peers) {
 		r.Peers = peers
@@ -92,15 +92,4 @@ func (s *subscriber) update(root *cib.Element, peers []client.Peer, patches bool
 		return nil
 	}
 	return r
-}
-
-// peers lists the nodes for a subscriber. From any goroutine.
-func (d *Daemon) peers() (out []client.Peer) {
-	for _, p := range d.cluster.Peers() {
-		out = append(out, client.Peer{Name: p.Name, Type: p.Type, Status: p.Status})
-	}
-	if !slices.ContainsFunc(out, func(p client.Peer) bool { return p.Name == d.opts.Self }) {
-		out = slices.Insert(out, 0, client.Peer{Name: d.opts.Self, Type: "normal", Status: "active"})
-	}
-	return out
 }

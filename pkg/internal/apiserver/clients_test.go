@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	limit "github.com/quorate/quorate/pkg/internal/limits"
 )
 
@@ -24,7 +24,7 @@ func TestLimitsOfClients(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{ln: ln, log: slog.New(slog.DiscardHandler), handle: func(_ context.Context, _ caller, _ *client.Request, reply func(*client.Response) error) error {
+	s := &listener{ln: ln, log: slog.New(slog.DiscardHandler), handle: func(_ context.Context, _ Caller, _ *client.Request, reply func(*client.Response) error) error {
 		return reply(&client.Response{})
 	}}
 	go s.accept(t.Context(), s.ln)
@@ -38,15 +38,15 @@ func TestLimitsOfClients(t *testing.T) {
 		if i == 0 {
 			first = c
 		}
-		if _, err = c.Do(t.Context(), &client.Request{Verb: client.VerbCIB}); (cli.ExitCode(err) == cli.ExitTempFail) != (i == limit.ClientsPerProcess) {
+		if _, err = c.Do(t.Context(), &client.Request{Verb: client.VerbCIB}); (exitcode.Of(err) == exitcode.TempFail) != (i == limit.ClientsPerProcess) {
 			t.Fatalf("connection %d: %v", i, err)
 		}
 	}
-	if _, err := s.clients.enter(caller{known: true, pid: -1}); err != nil {
+	if _, err := s.clients.enter(Caller{known: true, PID: -1}); err != nil {
 		t.Errorf("another process: %v", err)
 	}
 	_, err = first.Do(t.Context(), &client.Request{Verb: client.VerbEdit, Edit: make([]byte, limit.RequestBytes)})
-	if cli.ExitCode(err) != cli.ExitDataErr {
+	if exitcode.Of(err) != exitcode.DataErr {
 		t.Errorf("a large request: %v", err)
 	}
 }
@@ -56,7 +56,7 @@ func TestAccountsLeaveRoomForRoot(t *testing.T) {
 	admitted := 0
 	for account := range limit.Clients {
 		for pid := range limit.ClientsPerAccount + 1 {
-			who := caller{known: account%2 == 0, remote: account%2 == 1, uid: 4_000_000, user: fmt.Sprint("user", account), pid: pid}
+			who := Caller{known: account%2 == 0, remote: account%2 == 1, uid: 4_000_000, User: fmt.Sprint("user", account), PID: pid}
 			if _, err := clients.enter(who); err == nil {
 				admitted++
 			}
@@ -65,22 +65,22 @@ func TestAccountsLeaveRoomForRoot(t *testing.T) {
 			t.Errorf("one account has %d connections", admitted)
 		}
 	}
-	if _, err := clients.enter(caller{known: true}); err != nil || admitted != limit.UnprivilegedClients {
+	if _, err := clients.enter(Caller{known: true}); err != nil || admitted != limit.UnprivilegedClients {
 		t.Errorf("root beside %d others: %v", admitted, err)
 	}
 }
 
 func TestIdleAndLargeRequestsOfAccounts(t *testing.T) {
-	s := &server{log: slog.New(slog.DiscardHandler), idle: time.Millisecond, handle: func(_ context.Context, _ caller, _ *client.Request, reply func(*client.Response) error) error {
+	s := &listener{log: slog.New(slog.DiscardHandler), idle: time.Millisecond, handle: func(_ context.Context, _ Caller, _ *client.Request, reply func(*client.Response) error) error {
 		return reply(&client.Response{})
 	}}
-	connect := func(who caller) net.Conn {
+	connect := func(who Caller) net.Conn {
 		near, far := net.Pipe()
 		go s.session(t.Context(), far, who)
 		t.Cleanup(func() { near.Close() })
 		return near
 	}
-	joe := caller{remote: true, user: "joe"}
+	joe := Caller{remote: true, User: "joe"}
 	for _, sent := range []string{"", `{"verb":`, `{"verb":"cib"}` + "\n"} { // it says nothing, does not finish, or does not listen
 		near, far := net.Pipe()
 		go near.Write([]byte(sent))
@@ -91,7 +91,7 @@ func TestIdleAndLargeRequestsOfAccounts(t *testing.T) {
 	if _, err := io.WriteString(connect(joe), large); err != nil {
 		t.Fatal(err)
 	}
-	for who, want := range map[caller]int{joe: cli.ExitTempFail, {known: true}: 0} {
+	for who, want := range map[Caller]int{joe: exitcode.TempFail, {known: true}: 0} {
 		c := connect(who)
 		var answer client.Response
 		if _, err := io.WriteString(c, large+"\"}\n"); err != nil || json.NewDecoder(c).Decode(&answer) != nil || answer.Code != want {

@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"bufio"
@@ -35,17 +35,17 @@ const (
 type remote struct {
 	stateDir  string
 	log       *slog.Logger
-	session   func(context.Context, net.Conn, caller)
+	session   func(context.Context, net.Conn, Caller)
 	want      chan int
 	configDir string
 	login     func(l client.Login, from string) (stamp string, err error)
 }
 
-func newRemote(d *Daemon, session func(context.Context, net.Conn, caller)) *remote {
-	return &remote{stateDir: d.opts.StateDir, configDir: d.opts.ConfigDir, log: d.log.With("component", "cib"), session: session, want: make(chan int, 1), login: d.login}
+func newRemote(s *Server, session func(context.Context, net.Conn, Caller)) *remote {
+	return &remote{stateDir: s.cfg.StateDir, configDir: s.cfg.ConfigDir, log: s.cfg.Log.With("component", "cib"), session: session, want: make(chan int, 1), login: s.login}
 }
 
-// set asks for the port of a configuration. Owner goroutine.
+// set asks for the port of a configuration.
 func (r *remote) set(root *cib.Element) {
 	if root == nil {
 		return
@@ -140,7 +140,7 @@ func (r *remote) connection(ctx context.Context, c net.Conn, from string) {
 	stamp, err := r.login(login, "client at "+from)
 	answer := &client.Response{}
 	if err != nil {
-		answer = refusal(err)
+		answer = Refusal(err)
 	}
 	if json.NewEncoder(c).Encode(answer) != nil || answer.Code != 0 {
 		return
@@ -154,7 +154,7 @@ func (r *remote) connection(ctx context.Context, c net.Conn, from string) {
 			<-tick
 		}
 	}()
-	r.session(ctx, &readConn{c, reader}, caller{remote: true, user: login.User, login: login.User, stamp: stamp, prog: login.Program})
+	r.session(ctx, &readConn{c, reader}, Caller{remote: true, User: login.User, login: login.User, stamp: stamp, Program: login.Program})
 }
 
 // readConn goes on reading where the login has ended.

@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"bufio"
@@ -21,18 +21,17 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 )
 
-// server accepts the connections of commands. Each has a goroutine; what it
-// asks for is done by the owner goroutine of the daemon through handle.
-type server struct {
+// listener accepts the connections of one socket. Each has a goroutine, on which handle runs.
+type listener struct {
 	ln  net.Listener
 	log *slog.Logger
 	// admits says who may ask; nil lets everybody in whom the socket's mode lets in.
-	admits  func(*caller) bool
-	handle  func(context.Context, caller, *client.Request, func(*client.Response) error) error
+	admits  func(*Caller) bool
+	handle  func(context.Context, Caller, *client.Request, func(*client.Response) error) error
 	clients clientCount
 	// console: the callers are the console, whose requests carry tickets.
 	console bool
@@ -82,7 +81,7 @@ func listen(runDir string, open bool) (net.Listener, error) {
 			ln.Close()
 			return nil, err
 		}
-	} else if g, err := user.LookupGroup(adminGroup); err == nil {
+	} else if g, err := user.LookupGroup(AdminGroup); err == nil {
 		if gid, err := strconv.Atoi(g.Gid); err == nil {
 			if os.Chown(path, -1, gid) == nil {
 				os.Chmod(path, 0o660)
@@ -92,7 +91,7 @@ func listen(runDir string, open bool) (net.Listener, error) {
 	return ln, nil
 }
 
-func (s *server) accept(ctx context.Context, ln net.Listener) {
+func (s *listener) accept(ctx context.Context, ln net.Listener) {
 	context.AfterFunc(ctx, func() { ln.Close() })
 	for {
 		c, err := ln.Accept()
@@ -119,26 +118,26 @@ const refusalBound = time.Second
 // acceptRetry is how long the server waits after a failed accept.
 const acceptRetry = 100 * time.Millisecond
 
-func (s *server) connection(ctx context.Context, c *net.UnixConn) {
+func (s *listener) connection(ctx context.Context, c *net.UnixConn) {
 	defer c.Close()
 	who := peer(c)
 	who.console = s.console
 	if s.admits != nil && !s.admits(&who) {
-		why := fmt.Sprintf("%s is neither root nor in the group %s, and no apiauth line of ha.cf names it", who.user, adminGroup)
+		why := fmt.Sprintf("%s is neither root nor in the group %s, and no apiauth line of ha.cf names it", who.User, AdminGroup)
 		if s.console {
-			why = who.user + " is not the account of the console"
+			why = who.User + " is not the account of the console"
 		}
 		if now := time.Now().Unix(); s.warned.Swap(now) != now {
-			s.log.Warn(fmt.Sprintf("process %d (%s) may not talk to the cluster: %s", who.pid, who.prog, why))
+			s.log.Warn(fmt.Sprintf("process %d (%s) may not talk to the cluster: %s", who.PID, who.Program, why))
 		}
-		s.refuse(c, cli.ExitNoPerm, "permission denied: "+why)
+		s.refuse(c, exitcode.NoPerm, "permission denied: "+why)
 		return
 	}
 	s.session(ctx, c, who)
 }
 
 // refuse answers after the question, or the client would find a closed door.
-func (s *server) refuse(c net.Conn, code int, text string) {
+func (s *listener) refuse(c net.Conn, code int, text string) {
 	defer s.refusing.Add(-1)
 	c.SetDeadline(time.Now().Add(refusalBound))
 	if s.refusing.Add(1) <= maxRefusing {
@@ -148,10 +147,10 @@ func (s *server) refuse(c net.Conn, code int, text string) {
 }
 
 // session answers a caller until the connection ends.
-func (s *server) session(ctx context.Context, c net.Conn, who caller) {
+func (s *listener) session(ctx context.Context, c net.Conn, who Caller) {
 	leave, err := s.clients.enter(who)
 	if err != nil {
-		s.refuse(c, cli.ExitTempFail, err.Error())
+		s.refuse(c, exitcode.TempFail, err.Error())
 		return
 	}
 	defer leave()
@@ -186,18 +185,18 @@ func (s *server) session(ctx context.Context, c net.Conn, who caller) {
 		})
 		switch {
 		case errors.Is(err, errLongRequest), errors.Is(err, errLargeRequest):
-			reply(&client.Response{Code: cli.ExitDataErr, Error: err.Error()})
+			reply(&client.Response{Code: exitcode.DataErr, Error: err.Error()})
 		case errors.Is(err, errNoJSON):
-			reply(&client.Response{Code: cli.ExitUsage, Error: err.Error()})
+			reply(&client.Response{Code: exitcode.Usage, Error: err.Error()})
 		case errors.Is(err, errBusy):
-			reply(&client.Response{Code: cli.ExitTempFail, Error: err.Error()})
+			reply(&client.Response{Code: exitcode.TempFail, Error: err.Error()})
 		}
 		if err != nil {
 			return err
 		}
 		req, err := client.ReadRequest(line)
 		if err != nil {
-			reply(&client.Response{Code: cli.ExitUsage, Error: "this is no request: " + err.Error()})
+			reply(&client.Response{Code: exitcode.Usage, Error: "this is no request: " + err.Error()})
 			return err
 		}
 		if req.Verb != client.VerbWatch && req.Verb != client.VerbSubscribe {
@@ -219,13 +218,13 @@ func (s *server) session(ctx context.Context, c net.Conn, who caller) {
 		err = next()
 	}
 	if !errors.Is(err, io.EOF) && ctx.Err() == nil {
-		s.log.Debug(fmt.Sprintf("client %s (pid %d): %v", who.user, who.pid, err))
+		s.log.Debug(fmt.Sprintf("client %s (pid %d): %v", who.User, who.PID, err))
 	}
 }
 
 // peer asks the kernel who connected.
-func peer(c *net.UnixConn) caller {
-	who := caller{user: "unknown"}
+func peer(c *net.UnixConn) Caller {
+	who := Caller{User: "unknown"}
 	raw, err := c.SyscallConn()
 	if err != nil {
 		return who
@@ -236,14 +235,48 @@ func peer(c *net.UnixConn) caller {
 			return
 		}
 		who.known, who.uid, who.gid = true, cred.Uid, cred.Gid
-		who.pid = int(cred.Pid)
-		who.user = strconv.Itoa(int(cred.Uid))
-		if u, err := user.LookupId(who.user); err == nil {
-			who.user = u.Username
+		who.PID = int(cred.Pid)
+		who.User = strconv.Itoa(int(cred.Uid))
+		if u, err := user.LookupId(who.User); err == nil {
+			who.User = u.Username
 		}
 		if b, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", cred.Pid)); err == nil && len(b) > 1 {
-			who.prog = string(b[:len(b)-1])
+			who.Program = string(b[:len(b)-1])
 		}
 	})
 	return who
+}
+
+// socketCheck is how often the daemon looks whether its sockets are still there.
+const socketCheck = 2 * time.Second
+
+// serveAt serves, and makes the socket in a directory again whenever somebody has removed it.
+// The server may lack a listener at first.
+func (s *listener) serveAt(ctx context.Context, dir string, open bool) {
+	ln, failed := s.ln, false
+	if ln != nil {
+		go s.accept(ctx, ln)
+	}
+	for tick := time.Tick(socketCheck); ctx.Err() == nil; {
+		if _, err := os.Lstat(filepath.Join(dir, client.SocketName)); err != nil || ln == nil {
+			if old, ok := ln.(*net.UnixListener); ok {
+				old.SetUnlinkOnClose(false)
+				old.Close()
+			}
+			if ln, err = nil, os.MkdirAll(dir, 0o755); err == nil {
+				_ = os.Chmod(dir, 0o755) // whatever the umask; if it fails, clients say so
+				ln, err = listen(dir, open)
+			}
+			if err == nil {
+				go s.accept(ctx, ln)
+			} else if !failed {
+				s.log.Error(fmt.Sprintf("clients cannot reach this daemon: %v", err))
+			}
+			failed = err != nil
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+		}
+	}
 }

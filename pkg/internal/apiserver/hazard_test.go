@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"context"
@@ -42,8 +42,8 @@ func TestServerOutlivesItsClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	ended := make(chan error, 1)
-	s := &server{ln: &tired{Listener: ln, left: 2}, log: quiet(),
-		handle: func(ctx context.Context, _ caller, _ *client.Request, reply func(*client.Response) error) error {
+	s := &listener{ln: &tired{Listener: ln, left: 2}, log: quiet(),
+		handle: func(ctx context.Context, _ Caller, _ *client.Request, reply func(*client.Response) error) error {
 			reply(&client.Response{})
 			<-ctx.Done()
 			ended <- ctx.Err()

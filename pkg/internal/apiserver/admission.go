@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"fmt"
@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/pkg/hacf"
 )
 
-// adminGroup is the group whose members may talk to the daemon.
-const adminGroup = "haclient"
+// AdminGroup is the group whose members may talk to the daemon.
+const AdminGroup = "haclient"
 
 // socketClients are the names under which an apiauth line opens the socket of
 // commands to more accounts.
@@ -35,7 +35,7 @@ func newAdmission(conf *hacf.Config, log *slog.Logger) *admission {
 	if u, err := user.Lookup(cib.Owner); err == nil {
 		a.uids[number(u.Uid)] = true
 	}
-	if g, err := user.LookupGroup(adminGroup); err == nil {
+	if g, err := user.LookupGroup(AdminGroup); err == nil {
 		a.gids[number(g.Gid)] = true
 	}
 	for _, rule := range conf.Apiauth {
@@ -89,7 +89,7 @@ func lookupGroup(name string) (uint32, error) {
 }
 
 // admits tells whether a process may talk to the daemon.
-func (a *admission) admits(who *caller) bool {
+func (a *admission) admits(who *Caller) bool {
 	if !who.known {
 		return false
 	}
@@ -98,7 +98,7 @@ func (a *admission) admits(who *caller) bool {
 	}
 	u, err := user.LookupId(strconv.Itoa(int(who.uid)))
 	if err != nil {
-		return a.gids[who.gid] && who.user == strconv.Itoa(int(who.uid)) // unless it had an account when it connected
+		return a.gids[who.gid] && who.User == strconv.Itoa(int(who.uid)) // unless it had an account when it connected
 	}
 	list, _ := u.GroupIds() // none, if they cannot be read
 	return a.gids[who.gid] || slices.ContainsFunc(list, func(id string) bool { return a.gids[number(id)] })

@@ -1,4 +1,4 @@
-package daemon
+package apiserver
 
 import (
 	"bufio"
@@ -32,7 +32,7 @@ func TestHugeRequestsAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{ln: ln, log: slog.New(slog.DiscardHandler), handle: func(context.Context, caller, *client.Request, func(*client.Response) error) error {
+	s := &listener{ln: ln, log: slog.New(slog.DiscardHandler), handle: func(context.Context, Caller, *client.Request, func(*client.Response) error) error {
 		t.Error("a request was handled")
 		return nil
 	}}
