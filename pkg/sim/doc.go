@@ -1,20 +1,20 @@
-// Package sim runs whole clusters in virtual time, in one goroutine: years of
-// faults cost minutes, and a run with the same input is the same to the byte.
+// Package sim runs whole clusters in virtual time, in one goroutine. A run with
+// the same input gives the same output, byte for byte.
 //
-// Each node is the real thing from the agreement upwards: the machine of
-// ccm/agree, the controller, the policy engine, the queues of the local resource
-// manager and what package member decides between them. What is modelled is the
-// rest of the world: the network, the disk, the clocks, the agents, and the
-// processes with their guard.
+// A simulated node runs the code of a real one: the protocol of ccm/agree, the
+// node core of pkg/internal/nodecore with its controller and scheduler, the queues
+// and stop sequence of lrm, and the guard's rules in pkg/internal/exclusion. This
+// package takes the place of pkg/daemon as the host of the node core, and models
+// the network, disks, clocks, agents, fence devices and processes.
 //
-// The nouns:
+// The main types:
 //
-//   - A [Scenario] says which cluster, and what happens to it when: [Step] by
-//     step. It is read from a file ([Parse]) or made from a seed ([Generate]).
+//   - A [Scenario] describes a cluster and, as a list of [Step], what happens to
+//     it. It is read from a file ([Parse]) or made from a seed ([Generate]).
 //   - [Run] plays it and returns a [Result], with the [Violation] of an invariant
 //     if there is one.
-//   - [Shrink] takes steps out of a scenario that violates, as long as it does.
+//   - [Shrink] removes steps from a failing scenario for as long as it still fails.
 //   - [Campaign] plays many seeds.
 //
-// What the model leaves out is a chapter of docs/simulator.md.
+// docs/simulator.md lists what the model leaves out.
 package sim
