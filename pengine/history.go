@@ -237,6 +237,12 @@ func (s *scheduler) unpackResourceHistory(n *node, e *cib.Element) {
 			ops = append(ops, readOp(c))
 		}
 	}
+	if e.Get(ForgottenAttribute) != "" {
+		if n.forgotten == nil {
+			n.forgotten = map[string]bool{}
+		}
+		n.forgotten[e.ID()] = true
+	}
 	if len(ops) == 0 && !(s.cfg.shutdownLock && parseInt(e.Get(lockAttr)) > 0) {
 		return
 	}

@@ -12,7 +12,8 @@ type node struct {
 	state     *cib.Element
 	lrm       *cib.Element
 	history   map[string]*cib.Element
-	failNames int8 // whether it has fail counts: 0 not looked, 1 no, 2 yes
+	forgotten map[string]bool // the ids with [ForgottenAttribute]
+	failNames int8            // whether it has fail counts: 0 not looked, 1 no, 2 yes
 	score     Score
 
 	online, standby, standbyOnFail, pending, unclean, unseen bool

@@ -51,8 +51,9 @@ func (s *scheduler) probeClone(r *resource, n *node) {
 	if r.is(rExclusiveDiscovery) {
 		if c := &r.allowed[n.idx]; c.present && c.discover != discoverExclusive {
 			// Notifications shall name only nodes where it may ever run.
-			c.present = false
-			return
+			if c.present = false; !r.forgottenOn(n) {
+				return
+			}
 		}
 	}
 	if r.is(rUnique) {
@@ -126,12 +127,10 @@ func (s *scheduler) probePrimitive(r *resource, n *node) {
 		return
 	}
 	c := &r.allowed[n.idx]
-	if r.is(rExclusiveDiscovery) || r.top().is(rExclusiveDiscovery) {
-		if !c.present || c.discover != discoverExclusive {
-			return
-		}
-	}
-	if c.present && c.discover == discoverNever || n.inBundle && c.discover != discoverExclusive {
+	exclusive := r.is(rExclusiveDiscovery) || r.top().is(rExclusiveDiscovery)
+	hidden := exclusive && (!c.present || c.discover != discoverExclusive) ||
+		c.present && c.discover == discoverNever || n.inBundle && c.discover != discoverExclusive
+	if hidden && !r.forgottenOn(n) {
 		return
 	}
 	top := r.top()

@@ -57,10 +57,20 @@ func (m *Machine) forgetFailures(resource, operation string) map[string]*string 
 
 // forgetOne cleans the history of a resource under the very name it is kept.
 func (m *Machine) forgetOne(name string) {
-	m.hist.forget(name)
-	m.do(Forget{name})
+	m.eraseHistory(name)
 	m.send(m.view.DC, &message{Kind: msgResult, Resource: name, TransitionKey: "cleanup",
 		OpKey: lrm.OpKey(name, "delete", 0), Resources: m.resourceText(name)})
+}
+
+// eraseHistory forgets what has happened to a resource here. One that may be active keeps a mark
+// until it is probed: where resource-discovery forbids probes it would else count as stopped.
+func (m *Machine) eraseHistory(name string) {
+	rsc := m.hist.rsc[name]
+	m.hist.forget(name)
+	if rsc != nil && (mayBeActive(rsc) || rsc.Get(pengine.ForgottenAttribute) != "") && m.rules != nil && !m.removed(name) && len(m.view.Older) == 0 {
+		m.hist.set(rsc.WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
+	}
+	m.do(Forget{name})
 }
 
 // IsFailure tells whether an attribute counts or dates failures. These are the

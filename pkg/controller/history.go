@@ -34,6 +34,9 @@ func merged(old, add *cib.Element) *cib.Element {
 	if old == nil {
 		return add
 	}
+	if old.Get(pengine.ForgottenAttribute) != "" && !slices.ContainsFunc(add.Children, func(op *cib.Element) bool { return op.Get("op-status") != "-1" }) {
+		add = add.WithAttr(pengine.ForgottenAttribute, "true") // only a result takes its place
+	}
 	children := append([]*cib.Element(nil), old.Children...)
 next:
 	for _, op := range add.Children {

@@ -59,8 +59,7 @@ func (m *Machine) CleanupAll(now time.Time, resources []string, node, operation 
 func (m *Machine) forgetMany(resources []string, operation string) {
 	report := &message{Kind: msgForgotten, Names: append(m.hist.instances(resources...), resources...), Attrs: map[string]*string{}}
 	for _, name := range report.Names {
-		m.hist.forget(name)
-		m.do(Forget{name})
+		m.eraseHistory(name)
 		report.Resources = append(report.Resources, m.resourceText(name)...) // what is in flight
 	}
 	for _, resource := range resources {
