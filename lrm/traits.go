@@ -1,17 +1,15 @@
 package lrm
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/beevik/etree"
-
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
 )
 
 // Traits are what the meta-data of an agent says of its parameters.
@@ -26,27 +24,22 @@ type Traits struct {
 
 // parseTraits reads meta-data of an agent.
 func parseTraits(text string) (*Traits, error) {
-	doc := etree.NewDocument()
-	if err := doc.ReadFromString(text); err != nil || doc.Root() == nil {
-		return nil, fmt.Errorf("meta-data cannot be read: %w", cmp.Or(err, io.EOF))
+	m, err := cib.ParseAgentMetadata(text, true)
+	if err != nil {
+		return nil, err
 	}
-	t, reloadable := &Traits{Reloads: doc.FindElement("*/actions/action[@name='reload-agent']") != nil}, false
-	for _, p := range doc.FindElements("*/parameters/parameter") {
-		name := p.SelectAttrValue("name", "")
-		is := func(flag string) bool {
-			v := p.SelectAttrValue(flag, "")
-			return v == "1" || v == "true"
-		}
-		if is("reloadable") {
+	t, reloadable := &Traits{}, false
+	for _, p := range m.Params {
+		if p.Reloadable {
 			reloadable = true
 		} else {
-			t.Restart = append(t.Restart, name)
+			t.Restart = append(t.Restart, p.Name)
 		}
-		if is("private") {
-			t.Private = append(t.Private, name)
+		if p.Private {
+			t.Private = append(t.Private, p.Name)
 		}
 	}
-	t.Reloads = t.Reloads && reloadable
+	t.Reloads = reloadable && slices.ContainsFunc(m.Actions, func(a cib.AgentAction) bool { return a.Name == "reload-agent" })
 	return t, nil
 }
 

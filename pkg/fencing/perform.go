@@ -12,8 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/beevik/etree"
-
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/realtime"
@@ -126,19 +125,17 @@ func describe(ctx context.Context, agent string) abilities {
 	if err != nil {
 		return can // it is asked as most are
 	}
-	doc := etree.NewDocument()
-	if doc.ReadFromString(out) != nil {
+	m, err := cib.ParseAgentMetadata(out, true)
+	if err != nil {
 		return can
 	}
-	for _, a := range doc.FindElements("*/actions/action") {
-		name, onTarget := a.SelectAttrValue("name", ""), a.SelectAttrValue("on_target", "")
-		can.actions[name] = true
-		can.unfences = can.unfences || name == "on" && (onTarget == "1" || onTarget == "true")
+	for _, a := range m.Actions {
+		can.actions[a.Name] = true
+		can.unfences = can.unfences || a.Name == "on" && a.OnTarget
 	}
-	for _, p := range doc.FindElements("*/parameters/parameter") {
-		name := p.SelectAttrValue("name", "")
-		can.parameters[name] = true
-		can.plugIsPort = can.plugIsPort || name == "plug" && p.SelectAttrValue("obsoletes", "") == "port"
+	for _, p := range m.Params {
+		can.parameters[p.Name] = true
+		can.plugIsPort = can.plugIsPort || p.Name == "plug" && p.Obsoletes == "port"
 	}
 	return can
 }
