@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // ErrUsage indicates a command line that is not understood.
@@ -148,23 +150,12 @@ func (p *Pingd) Unknown(pingNodes []string) []string {
 	return out
 }
 
-// crmUnits are the units of the cluster's times; none is the second.
-var crmUnits = map[string]time.Duration{
-	"": time.Second, "s": time.Second, "sec": time.Second, "ms": time.Millisecond, "msec": time.Millisecond,
-	"us": time.Microsecond, "usec": time.Microsecond, "m": time.Minute, "min": time.Minute, "h": time.Hour, "hr": time.Hour,
-}
-
-// parseCRMTime reads a time such as 5s, 500ms or 5.
+// parseCRMTime reads a time such as 5s, 500ms or 5. Unlike the CIB, pingd takes neither
+// upper case nor ISO 8601, and refuses a huge value in place of clamping it.
 func parseCRMTime(s string) (time.Duration, error) {
-	t := strings.TrimSpace(s)
-	i := 0
-	for i < len(t) && t[i] >= '0' && t[i] <= '9' {
-		i++
-	}
-	unit, ok := crmUnits[strings.TrimSpace(t[i:])]
-	n, err := strconv.ParseInt(t[:i], 10, 64)
-	if !ok || err != nil || n > int64(1<<62/unit) {
+	d, err := cib.ParseInterval(s)
+	if err != nil || d > 1<<62 || s != strings.ToLower(s) || strings.Contains(s, "p") {
 		return 0, fmt.Errorf("%q is not a time such as 5s, 500ms or 1min", s)
 	}
-	return time.Duration(n) * unit, nil
+	return d, nil
 }
