@@ -63,9 +63,9 @@ func (c *campaign) addresses(ctx context.Context, p *Part) (err error) {
 	// By death: the third takes over; the node in standby stays so.
 	marks = k.logMarks()
 	died := time.Now()
-	delete(k.daemons, second)
+	delete(k.Daemons, second)
 	crashed := make(chan error, 1)
-	go func() { crashed <- k.nodes[second].Crash() }() // the kernel takes its time with so many addresses
+	go func() { crashed <- k.Nodes[second].Crash() }() // the kernel takes its time with so many addresses
 	seen, err = k.holds(ctx, third, c.Addresses)
 	if err := errors.Join(err, <-crashed); err != nil {
 		return err
@@ -111,7 +111,7 @@ func (k *cluster) holds(ctx context.Context, name string, n int) (time.Time, err
 	return k.until(ctx, fmt.Sprintf("%d addresses on %s", n, name), 20*time.Millisecond, func() (bool, string) {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		res, err := k.nodes[name].Exec(ctx, "ip", "-o", "-4", "addr", "show", "dev", "eth0")
+		res, err := k.Nodes[name].Exec(ctx, "ip", "-o", "-4", "addr", "show", "dev", "eth0")
 		if err != nil {
 			return false, err.Error()
 		}
@@ -130,7 +130,7 @@ func (k *cluster) settled(ctx context.Context) error {
 	rest := 0
 	_, err := k.until(ctx, "controllers at rest", 100*time.Millisecond, func() (bool, string) {
 		for _, name := range k.names {
-			if k.daemons[name] == nil {
+			if k.Daemons[name] == nil {
 				continue
 			}
 			st, err := k.status(ctx, name)
@@ -153,7 +153,7 @@ func (k *cluster) settled(ctx context.Context) error {
 func (k *cluster) used(names []string) (map[string]time.Duration, error) {
 	out := map[string]time.Duration{}
 	for _, name := range names {
-		u, err := k.nodes[name].Usage()
+		u, err := k.Nodes[name].Usage()
 		if err != nil {
 			return nil, err
 		}
@@ -168,7 +168,7 @@ func (k *cluster) moved(p *Part, how string, marks map[string]int64, from, to st
 	var asked, decided, lastStop, firstStart, lastStart time.Time
 	var started []string
 	for _, name := range k.names {
-		if k.daemons[name] == nil {
+		if k.Daemons[name] == nil {
 			continue
 		}
 		for _, line := range k.logSince(name, marks) {

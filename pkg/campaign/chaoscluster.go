@@ -81,7 +81,7 @@ func (c *campaign) newChaosCluster(ctx context.Context, s setup) (*chaosCluster,
 		k.disk.Close()
 		return nil, err
 	}
-	k.address, k.primaryAddress = k.lab.NewSampler(floating, 10*time.Millisecond), k.lab.NewSampler(primaryIP, 10*time.Millisecond)
+	k.address, k.primaryAddress = k.Lab.NewSampler(floating, 10*time.Millisecond), k.Lab.NewSampler(primaryIP, 10*time.Millisecond)
 	k.postgres = &postgres{k: k.cluster, bin: pgBin, clients: startPGClients(k.cluster)}
 	if err := k.powerOn(ctx); err != nil {
 		return nil, fmt.Errorf("%w; the logs are in %s", err, k.dismantle(true))
@@ -93,7 +93,7 @@ func (c *campaign) newChaosCluster(ctx context.Context, s setup) (*chaosCluster,
 func haTime(d time.Duration) string { return fmt.Sprintf("%dms", d.Milliseconds()) }
 
 func (k *chaosCluster) powerOn(ctx context.Context) (err error) {
-	nodes := k.lab.Nodes()[:len(k.names)]
+	nodes := k.Lab.Nodes()[:len(k.names)]
 	for _, n := range nodes {
 		if err := workload.Install(n); err != nil {
 			return err
@@ -235,8 +235,8 @@ func (k *chaosCluster) saveEvidence() {
 		}
 	}
 	lines := slices.Sorted(strings.Lines(k.journal.String()))
-	_ = os.WriteFile(filepath.Join(k.lab.Dir(), "chaos.log"), []byte(strings.Join(lines, "")), 0o644)
-	for _, n := range k.nodes {
+	_ = os.WriteFile(filepath.Join(k.Lab.Dir(), "chaos.log"), []byte(strings.Join(lines, "")), 0o644)
+	for _, n := range k.Nodes {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		res, _ := n.Exec(ctx, "sh", "-c", "ps axf; crm_mon -1rfA; cibadmin -Q")
 		cancel()

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/labcluster"
 	"github.com/quorate/quorate/pkg/internal/rack"
 	"github.com/quorate/quorate/pkg/internal/workload"
 	"github.com/quorate/quorate/pkg/lab"
@@ -258,7 +258,7 @@ func (in injection) changeTimers() error {
 	longer := in.setting
 	longer.keepalive, longer.deadtime = haTime(in.span(0.1, 0.6)), haTime(in.span(1.5, 3))
 	for _, s := range []setting{longer, in.setting} {
-		write := func() error { return os.WriteFile(in.node.Disk("etc/ha.d/ha.cf"), []byte(s.haCF()), 0o600) }
+		write := func() error { return in.Configure(in.node.Name(), labcluster.Config{HaCF: s.haCF()}) }
 		if err := steps(write, in.shell("quorate reload"), in.wait(1, 1), in.awaitRest); err != nil {
 			return err
 		}

@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -16,11 +15,11 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/labcluster"
 	"github.com/quorate/quorate/pkg/lab"
 )
 
-// program is where the program under test lies in every node.
-const program = "/lab/bin/quorate"
+const program = labcluster.Program
 
 // The network: clients and the floating address on eth0, beats on eth1.
 const (
@@ -123,12 +122,10 @@ const (
 // cluster is a lab with running daemons.
 type cluster struct {
 	setting
+	*labcluster.Cluster
 	c       *campaign
-	lab     *lab.Lab
-	nodes   map[string]*lab.Node
 	names   []string
 	outside *lab.Node
-	daemons map[string]*lab.Process
 	sampler *lab.Sampler
 	probe   *lab.Probe
 	wire    *lab.Wire
@@ -138,11 +135,14 @@ type cluster struct {
 func (c *campaign) newCluster(ctx context.Context, s setting) (*cluster, error) {
 	files := c.files()
 	maps.Copy(files, s.files)
-	l, err := lab.New(lab.Options{Segments: []string{segPublic, segBeat}, Files: files, TempDir: c.TempDir})
+	l, err := labcluster.New(c.Binary, lab.Options{Segments: []string{segPublic, segBeat}, Files: files, TempDir: c.TempDir})
 	if err != nil {
 		return nil, err
 	}
-	k := &cluster{setting: s, c: c, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}}
+	k := &cluster{setting: s, c: c, Cluster: l}
+	if s.crowd {
+		k.Argv = func(string) []string { return []string{crowdedFile} }
+	}
 	if err := k.build(ctx); err != nil {
 		k.close(true)
 		return nil, err
@@ -150,9 +150,9 @@ func (c *campaign) newCluster(ctx context.Context, s setting) (*cluster, error) 
 	return k, nil
 }
 
-// files puts the program and its commands into every node.
+// files puts the commands of the program into every node.
 func (c *campaign) files() map[string]string {
-	out := map[string]string{program: c.Binary}
+	out := map[string]string{}
 	for _, name := range []string{"crm_standby", "crm_node", "crm_mon", "cibadmin"} {
 		out["/lab/bin/"+name] = c.Binary
 	}
@@ -160,43 +160,26 @@ func (c *campaign) files() map[string]string {
 }
 
 func (k *cluster) build(ctx context.Context) error {
+	conf := labcluster.Config{HaCF: k.haCF(), Authkeys: authkeys, CIB: k.cib}
+	if k.resource && k.cib == "" {
+		conf.CIB = fmt.Sprintf(document, floating)
+	}
 	for i := range k.setting.nodes {
 		name := nodeName(i)
-		n, err := k.lab.AddNode(lab.Spec{Name: name, Links: []lab.Link{
-			{Name: "eth0", Segment: segPublic, Addr: publicIP(i)},
-			{Name: "eth1", Segment: segBeat, Addr: beatIP(i)},
-		}})
+		err := k.Add(name, lab.Link{Name: "eth0", Segment: segPublic, Addr: publicIP(i)}, lab.Link{Name: "eth1", Segment: segBeat, Addr: beatIP(i)})
+		if err == nil {
+			err = k.Configure(name, conf)
+		}
+		if err == nil && k.crowd {
+			err = k.Write(name, crowdedFile, crowded, 0o755)
+		}
 		if err != nil {
 			return err
 		}
-		k.nodes[name], k.names = n, append(k.names, name)
-		files := map[string]string{"etc/ha.d/ha.cf": k.haCF(), "etc/ha.d/authkeys": authkeys}
-		if k.resource {
-			files["var/lib/heartbeat/crm/cib.xml"] = fmt.Sprintf(document, floating)
-		}
-		if k.cib != "" {
-			files["var/lib/heartbeat/crm/cib.xml"] = k.cib
-		}
-		if k.crowd {
-			file := n.Disk(crowdedFile)
-			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-				return err
-			}
-			if err := os.WriteFile(file, []byte(crowded), 0o755); err != nil {
-				return err
-			}
-		}
-		for file, text := range files {
-			if err := os.MkdirAll(filepath.Dir(n.Disk(file)), 0o755); err != nil {
-				return err
-			}
-			if err := os.WriteFile(n.Disk(file), []byte(text), 0o600); err != nil {
-				return err
-			}
-		}
+		k.names = append(k.names, name)
 	}
 	var err error
-	k.outside, err = k.lab.AddNode(lab.Spec{Name: "client", Links: []lab.Link{
+	k.outside, err = k.Lab.AddNode(lab.Spec{Name: "client", Links: []lab.Link{
 		{Name: "eth0", Segment: segPublic, Addr: netip.MustParsePrefix("10.71.1.1/16")},
 		{Name: "eth1", Segment: segBeat, Addr: netip.MustParsePrefix("10.68.1.1/16")},
 	}})
@@ -204,7 +187,7 @@ func (k *cluster) build(ctx context.Context) error {
 		return err
 	}
 	if k.client {
-		k.sampler = k.lab.NewSampler(floating, time.Millisecond)
+		k.sampler = k.Lab.NewSampler(floating, time.Millisecond)
 		if k.probe, err = k.outside.NewProbe(floating, 5*time.Millisecond); err != nil {
 			return err
 		}
@@ -215,10 +198,8 @@ func (k *cluster) build(ctx context.Context) error {
 	if k.unstarted {
 		return ctx.Err()
 	}
-	for _, name := range k.names {
-		if err := k.start(name); err != nil {
-			return err
-		}
+	if err := k.Start(k.names...); err != nil {
+		return err
 	}
 	return ctx.Err()
 }
@@ -234,33 +215,6 @@ exec ` + program + ` run
 // crowdedFile has the name of the program: its log is called after it.
 const crowdedFile = "/var/lib/quorate"
 
-func (k *cluster) start(name string) error {
-	argv := []string{program, "run"}
-	if k.crowd {
-		argv = []string{crowdedFile}
-	}
-	p, err := k.nodes[name].Start(argv...)
-	if err != nil {
-		return err
-	}
-	k.daemons[name] = p
-	return nil
-}
-
-// crash is the death of a node.
-func (k *cluster) crash(name string) error {
-	delete(k.daemons, name)
-	return k.nodes[name].Crash()
-}
-
-// boot powers a node on and starts its daemon.
-func (k *cluster) boot(name string) error {
-	if err := k.nodes[name].Boot(); err != nil {
-		return err
-	}
-	return k.start(name)
-}
-
 // close removes the lab; the logs stay where they are wanted.
 func (k *cluster) close(keep bool) (kept string) {
 	if k.probe != nil {
@@ -273,10 +227,10 @@ func (k *cluster) close(keep bool) (kept string) {
 		k.sampler.Stop()
 	}
 	if keep || k.c.Keep {
-		kept = k.lab.Keep()
+		kept = k.Lab.Keep()
 	}
 	// What cannot be removed is reported by the next lab that finds it.
-	_ = k.lab.Close()
+	_ = k.Lab.Close()
 	return kept
 }
 
@@ -284,7 +238,7 @@ func (k *cluster) close(keep bool) (kept string) {
 // the logs of the nodes lie.
 func (k *cluster) finish(p *Part, err *error) {
 	if *err == nil {
-		*err = k.fallen()
+		*err = k.Fallen()
 	}
 	kept := k.close(*err != nil || !p.OK())
 	if kept != "" {
@@ -292,27 +246,10 @@ func (k *cluster) finish(p *Part, err *error) {
 	}
 }
 
-// fallen says whether a daemon has ended that should run.
-func (k *cluster) fallen() error {
-	for _, name := range k.names {
-		p := k.daemons[name]
-		if p == nil {
-			continue
-		}
-		select {
-		case <-p.Done():
-			code, err := p.Wait(context.Background())
-			return errors.Join(fmt.Errorf("the daemon on %s ended by itself with code %d", name, code), err)
-		default:
-		}
-	}
-	return nil
-}
-
 // ask connects to the daemon of a node from outside: no process in the node
 // disturbs what is measured.
 func (k *cluster) ask(name string) (*client.Client, error) {
-	root, err := k.nodes[name].Root()
+	root, err := k.Nodes[name].Root()
 	if err != nil {
 		return nil, err
 	}
@@ -352,28 +289,8 @@ func (k *cluster) edit(ctx context.Context, name string, op cib.Op) error {
 
 // until polls for a state every few milliseconds and returns when it was there.
 func (k *cluster) until(ctx context.Context, what string, every time.Duration, look func() (ok bool, seen string)) (time.Time, error) {
-	deadline := time.Now().Add(k.patience)
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		ok, seen := look()
-		now := time.Now()
-		switch {
-		case ok:
-			return now, nil
-		case ctx.Err() != nil:
-			return now, ctx.Err()
-		case now.After(deadline):
-			return now, fmt.Errorf("%s: not reached within %v; at the end: %s", what, k.patience, seen)
-		}
-		if err := k.fallen(); err != nil {
-			return now, fmt.Errorf("%s: %w", what, err)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-		}
-	}
+	err := labcluster.Wait{Patience: k.patience, Every: every, Abort: k.Fallen}.Until(ctx, what, look)
+	return time.Now(), err
 }
 
 // whole waits until the nodes named are one view with quorum, the same on each
@@ -416,7 +333,7 @@ func (k *cluster) owner(ctx context.Context, what string, cond func(string) bool
 		if time.Since(k.probe.LastReply()) > 50*time.Millisecond {
 			return false, "the client has no answer"
 		}
-		for name := range k.daemons {
+		for name := range k.Daemons {
 			st, err := k.status(ctx, name)
 			if err != nil {
 				return false, err.Error()

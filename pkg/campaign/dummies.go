@@ -94,7 +94,7 @@ func (c *campaign) dummies(ctx context.Context, p *Part) (err error) {
 		if want := uint64(int(took/dummyInterval)*after[name].Active) * 98 / 100; runs < want {
 			lacking += float64(want - runs)
 		}
-		u, err := k.nodes[name].Usage()
+		u, err := k.Nodes[name].Usage()
 		if err != nil {
 			return err
 		}

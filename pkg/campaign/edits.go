@@ -142,7 +142,7 @@ func (k *cluster) commands(ctx context.Context, clients, n int) (took []float64,
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for i := range clients {
-		root, rerr := k.nodes[k.names[i%len(k.names)]].Root()
+		root, rerr := k.Nodes[k.names[i%len(k.names)]].Root()
 		if rerr != nil {
 			return nil, rerr
 		}

@@ -131,11 +131,11 @@ func (k *cluster) round(ctx context.Context, f fault) (Round, error) {
 	at := time.Now()
 	switch f.kind {
 	case crash:
-		err = k.crash(owner)
+		err = k.Crash(owner)
 	case cut:
-		err = k.nodes[owner].Cut()
+		err = k.Nodes[owner].Cut()
 	default:
-		err = k.nodes[owner].Cut("eth1")
+		err = k.Nodes[owner].Cut("eth1")
 	}
 	if err != nil {
 		return r, err
@@ -171,7 +171,7 @@ func (k *cluster) taken(ctx context.Context, from string, at time.Time) (string,
 		}
 		to = o[0]
 		// The sampler knows it before the client has an answer from it.
-		mac := k.nodes[to].MAC("eth0")
+		mac := k.Nodes[to].MAC("eth0")
 		ok := slices.ContainsFunc(k.wire.Answers(at, time.Now()), func(a wireAnswer) bool { return !a.ARP && a.MAC == mac })
 		return ok, "the client has no answer from " + to
 	})
@@ -195,10 +195,10 @@ func (k *cluster) silence(ctx context.Context, since time.Time) (begin, end time
 func (k *cluster) mend(ctx context.Context, f fault, owner string, r *Round) error {
 	mended := time.Now()
 	if f.kind == crash {
-		if err := k.boot(owner); err != nil {
+		if err := k.Boot(owner); err != nil {
 			return err
 		}
-	} else if err := k.nodes[owner].Mend(); err != nil {
+	} else if err := k.Nodes[owner].Mend(); err != nil {
 		return err
 	}
 	whole, err := k.whole(ctx, k.names...)

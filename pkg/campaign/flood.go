@@ -42,7 +42,7 @@ func (c *campaign) flood(ctx context.Context, p *Part) (err error) {
 	if err != nil {
 		return err
 	}
-	before, err := k.nodes[victim].Usage()
+	before, err := k.Nodes[victim].Usage()
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (c *campaign) flood(ctx context.Context, p *Part) (err error) {
 		return werr
 	}
 	took := time.Since(begun)
-	after, err := k.nodes[victim].Usage()
+	after, err := k.Nodes[victim].Usage()
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (k *cluster) newFlooder(victim string) (*flooder, error) {
 		}
 	}
 	addr := beatIP(i).Addr().As4()
-	frames, err := k.nodes[victim].Capture("eth1", 60, 10*time.Second, func(f []byte) bool {
+	frames, err := k.Nodes[victim].Capture("eth1", 60, 10*time.Second, func(f []byte) bool {
 		return len(f) > etherLength+ipLength+udpLength && binary.BigEndian.Uint16(f[12:]) == unix.ETH_P_IP &&
 			f[etherLength+9] == unix.IPPROTO_UDP && [4]byte(f[etherLength+16:]) == addr
 	})

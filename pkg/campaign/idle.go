@@ -32,7 +32,7 @@ func (c *campaign) idle(ctx context.Context, p *Part) (err error) {
 	}
 	// Every owner of the address waits for the first placement.
 	if _, err := k.until(ctx, "the address on one node", 100*time.Millisecond, func() (bool, string) {
-		o := k.lab.Sample(floating)
+		o := k.Lab.Sample(floating)
 		return len(o) == 1, fmt.Sprintf("it is on %v", o)
 	}); err != nil {
 		return err
@@ -47,10 +47,10 @@ func (c *campaign) idle(ctx context.Context, p *Part) (err error) {
 		at      time.Time
 	}
 	take := func(name string) (s sample, err error) {
-		if s.use, err = k.nodes[name].Usage(); err != nil {
+		if s.use, err = k.Nodes[name].Usage(); err != nil {
 			return s, err
 		}
-		s.traffic, err = k.nodes[name].Traffic()
+		s.traffic, err = k.Nodes[name].Traffic()
 		s.at = time.Now()
 		return s, err
 	}

@@ -83,21 +83,21 @@ func (k *cluster) killAll(ctx context.Context, n int, failed *atomic.Pointer[err
 		victims := slices.Clone(k.names)
 		k.c.rnd.Shuffle(len(victims), func(i, j int) { victims[i], victims[j] = victims[j], victims[i] })
 		for _, v := range victims[:[]int{1, 1, 1, 2, 2, 3}[k.c.rnd.IntN(6)]] {
-			if err := k.daemons[v].Signal(syscall.SIGKILL); err != nil {
+			if err := k.Daemons[v].Signal(syscall.SIGKILL); err != nil {
 				return killed, fmt.Errorf("SIGKILL of the daemon on %s: %w", v, err)
 			}
-			if _, err := k.daemons[v].Wait(ctx); err != nil {
+			if _, err := k.Daemons[v].Wait(ctx); err != nil {
 				return killed, err
 			}
-			delete(k.daemons, v)
+			delete(k.Daemons, v)
 			killed++
 		}
 		if err := pause(ctx, time.Duration(k.c.rnd.Int64N(int64(400*time.Millisecond)))); err != nil {
 			return killed, err
 		}
 		for _, v := range victims {
-			if k.daemons[v] == nil {
-				if err := k.start(v); err != nil {
+			if k.Daemons[v] == nil {
+				if err := k.Start(v); err != nil {
 					return killed, err
 				}
 			}

@@ -83,7 +83,7 @@ func (c *campaign) deaths(ctx context.Context, p *Part, s setting, times int) (s
 			return seen, err
 		}
 		marks, at := k.logMarks(), time.Now()
-		if err := k.crash(victim); err != nil {
+		if err := k.Crash(victim); err != nil {
 			return seen, err
 		}
 		survivors := k.others(victim)
@@ -100,7 +100,7 @@ func (c *campaign) deaths(ctx context.Context, p *Part, s setting, times int) (s
 			seen.since, seen.silence, latest = append(seen.since, since), append(seen.silence, silence), max(latest, since)
 		}
 		fmt.Fprintf(c.Out, "%3d death of %s among %d: noticed by the last after %.0f ms, view of the others after %.0f ms\n", i+1, victim, s.nodes, latest, ms(view))
-		if err := k.boot(victim); err != nil {
+		if err := k.Boot(victim); err != nil {
 			return seen, err
 		}
 		if _, err := k.whole(ctx, k.names...); err != nil {
@@ -143,7 +143,7 @@ func (k *cluster) hold(ctx context.Context, p *Part, d time.Duration) error {
 	}
 	used := func() (sum time.Duration, err error) {
 		for _, name := range k.names {
-			u, err := k.nodes[name].Usage()
+			u, err := k.Nodes[name].Usage()
 			if err != nil {
 				return 0, err
 			}

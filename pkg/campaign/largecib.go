@@ -124,11 +124,11 @@ func (k *cluster) during(copies *copyWatch, f func() error) (cost, error) {
 	look := func() (map[string]cost, error) {
 		out := map[string]cost{}
 		for _, name := range k.names {
-			traffic, err := k.nodes[name].Traffic()
+			traffic, err := k.Nodes[name].Traffic()
 			if err != nil {
 				return nil, err
 			}
-			u, err := k.nodes[name].Usage()
+			u, err := k.Nodes[name].Usage()
 			if err != nil {
 				return nil, err
 			}
@@ -175,7 +175,7 @@ func (k *cluster) watchCopies() *copyWatch {
 		defer tick.Stop()
 		for {
 			for _, name := range k.names {
-				fi, err := os.Stat(filepath.Join(k.nodes[name].Disk("var/lib/heartbeat"), "crm", "cib.xml"))
+				fi, err := os.Stat(filepath.Join(k.Nodes[name].Disk("var/lib/heartbeat"), "crm", "cib.xml"))
 				if err != nil {
 					continue
 				}

@@ -44,7 +44,7 @@ func startPGClients(k *cluster) *pgClients {
 	c := &pgClients{cancel: cancel, admin: sql.OpenDB(pgConnector{remote, 10 * time.Second})}
 	c.admin.SetMaxIdleConns(0) // an idle connection may lead to a former primary
 	c.workers.Go(func() { c.insert(ctx, sql.OpenDB(pgConnector{remote, time.Second})) })
-	for _, n := range k.nodes {
+	for _, n := range k.Nodes {
 		c.workers.Go(func() { c.observe(ctx, n) })
 	}
 	return c

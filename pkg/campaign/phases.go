@@ -27,7 +27,7 @@ func (k *cluster) logMarks() map[string]int64 {
 }
 
 func (k *cluster) logFile(name string) string {
-	return filepath.Join(k.nodes[name].Dir(), filepath.Base(program)+".log")
+	return filepath.Join(k.Nodes[name].Dir(), filepath.Base(program)+".log")
 }
 
 // logSince returns the lines of a daemon's log after a mark.
@@ -66,7 +66,7 @@ func (k *cluster) phases(marks map[string]int64, at time.Time, to string, begin,
 	for _, name := range k.names {
 		for _, line := range k.logSince(name, marks) {
 			t, ok := lineTime(line)
-			if !ok || k.daemons[name] == nil {
+			if !ok || k.Daemons[name] == nil {
 				continue
 			}
 			for key, text := range map[string]string{"dead": " counts as dead: ", "integration": "-> S_INTEGRATION", "pengine": "-> S_POLICY_ENGINE",

@@ -104,7 +104,7 @@ func (p *postgres) script(ctx context.Context, node, text string) error {
 // install creates the database on the first node and copies it to the others.
 func (p *postgres) install(ctx context.Context) error {
 	for i, name := range p.k.names {
-		n := p.k.nodes[name]
+		n := p.k.Nodes[name]
 		// Each node's own settings are outside the data directory, which gets copied.
 		if err := errors.Join(
 			p.k.command(ctx, name, "install", "-d", "-o", "postgres", pgHome),
@@ -123,7 +123,7 @@ echo "include '$HOME/node.conf'" >>data/postgresql.conf`); err != nil {
 		return err
 	}
 	for _, name := range p.k.others(first) {
-		if out, err := exec.CommandContext(ctx, "cp", "-a", p.k.nodes[first].Disk(pgData), p.k.nodes[name].Disk(pgData)).CombinedOutput(); err != nil {
+		if out, err := exec.CommandContext(ctx, "cp", "-a", p.k.Nodes[first].Disk(pgData), p.k.Nodes[name].Disk(pgData)).CombinedOutput(); err != nil {
 			return fmt.Errorf("copy the database to %s: %w: %s", name, err, out)
 		}
 		// PAF first promotes the server that was last shut down as a primary.
@@ -170,7 +170,7 @@ func (p *postgres) afterBoot(ctx context.Context, n *lab.Node) error {
 // follow the new one.
 func (p *postgres) rebuildDiverged(ctx context.Context) error {
 	for _, name := range p.k.names {
-		n := p.k.nodes[name]
+		n := p.k.Nodes[name]
 		log, err := os.ReadFile(n.Disk(pgLog))
 		if err != nil {
 			return err

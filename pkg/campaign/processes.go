@@ -86,7 +86,7 @@ func (k *cluster) affliction(ctx context.Context, kind string) (Round, error) {
 		return r, err
 	}
 	r.From, r.DC = owner, owner == dc
-	daemon := k.daemons[owner]
+	daemon := k.Daemons[owner]
 	who := fmt.Sprint(daemon.PID)
 	switch {
 	case kind == stopGuard:
@@ -101,13 +101,13 @@ func (k *cluster) affliction(ctx context.Context, kind string) (Round, error) {
 	if err := pause(ctx, time.Duration(k.c.rnd.Int64N(int64(100*time.Millisecond)))); err != nil {
 		return r, err
 	}
-	delete(k.daemons, owner) // it may end
+	delete(k.Daemons, owner) // it may end
 	at := time.Now()
 	if err := k.command(ctx, owner, "sh", "-c", "kill "+sig+" "+who); err != nil {
 		return r, err
 	}
 	if kind == stopGuard {
-		if err := k.nodes[owner].Cut(); err != nil {
+		if err := k.Nodes[owner].Cut(); err != nil {
 			return r, err
 		}
 	}
@@ -140,13 +140,13 @@ func (k *cluster) affliction(ctx context.Context, kind string) (Round, error) {
 // recover lets what was stopped go on, and starts a daemon that has ended.
 func (k *cluster) recover(ctx context.Context, kind, owner string, daemon *lab.Process) error {
 	if kind == stopGuard {
-		if err := k.nodes[owner].Mend(); err != nil {
+		if err := k.Nodes[owner].Mend(); err != nil {
 			return err
 		}
 	}
 	if !strings.HasPrefix(kind, "kill") {
 		// What has been killed meanwhile cannot go on, and need not.
-		if _, err := k.nodes[owner].Exec(ctx, "sh", "-c", "kill -CONT $(cat /var/run/heartbeat/guard.lock)"); err != nil {
+		if _, err := k.Nodes[owner].Exec(ctx, "sh", "-c", "kill -CONT $(cat /var/run/heartbeat/guard.lock)"); err != nil {
 			return err
 		}
 		_ = daemon.Signal(syscall.SIGCONT)
@@ -157,7 +157,7 @@ func (k *cluster) recover(ctx context.Context, kind, owner string, daemon *lab.P
 		case <-daemon.Done():
 			if !started {
 				started = true
-				if err := k.start(owner); err != nil {
+				if err := k.Start(owner); err != nil {
 					return false, err.Error()
 				}
 			}
@@ -175,7 +175,7 @@ func (k *cluster) recover(ctx context.Context, kind, owner string, daemon *lab.P
 		return true, ""
 	})
 	if err == nil && !started {
-		k.daemons[owner] = daemon
+		k.Daemons[owner] = daemon
 	}
 	return err
 }

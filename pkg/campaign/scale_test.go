@@ -133,7 +133,7 @@ func (l *live) load(n int) {
 }
 
 func (l *live) megabytes(node string) float64 {
-	u, err := l.nodes[node].Usage()
+	u, err := l.Nodes[node].Usage()
 	l.check(err)
 	return float64(u.RSS) / (1 << 20)
 }
@@ -171,11 +171,11 @@ func BenchmarkLiveFailover(b *testing.B) {
 				l.check(l.place(l.ctx, third))
 				l.load(n)
 				if l.rest(n + 1); name == "refresh" {
-					_, err := l.nodes[second].Start(program, "crm_resource", "--refresh")
+					_, err := l.Nodes[second].Start(program, "crm_resource", "--refresh")
 					l.check(cmp.Or(err, pause(l.ctx, time.Second)))
 				}
 				owner, at := l.sampler.Owners()[0], time.Now()
-				l.check(l.crash(owner))
+				l.check(l.Crash(owner))
 				_, err := l.taken(l.ctx, owner, at)
 				l.check(err)
 				l.figures["beyond-deadtime-ms"] = ms(time.Since(at) - deadtime)

@@ -89,14 +89,6 @@ func (c *campaign) standby(ctx context.Context, p *Part) (err error) {
 
 // command runs a command of the program on a node; it must succeed.
 func (k *cluster) command(ctx context.Context, name string, argv ...string) error {
-	ctx, cancel := context.WithTimeout(ctx, k.patience)
-	defer cancel()
-	res, err := k.nodes[name].Exec(ctx, argv...)
-	if err != nil {
-		return err
-	}
-	if res.Code != 0 {
-		return fmt.Errorf("%v on %s ends with code %d: %s%s", argv, name, res.Code, res.Stdout, res.Stderr)
-	}
-	return nil
+	_, err := k.Output(ctx, k.patience, name, argv...)
+	return err
 }

@@ -91,7 +91,7 @@ func (k *cluster) burn(n int) (stop func(), err error) {
 // dropped notes how many packets the loss took: without any it proves nothing.
 func (k *cluster) dropped(ctx context.Context, p *Part) error {
 	for _, name := range k.names {
-		res, err := k.nodes[name].Exec(ctx, "nft", "list", "table", "inet", "loss")
+		res, err := k.Nodes[name].Exec(ctx, "nft", "list", "table", "inet", "loss")
 		if err != nil {
 			return err
 		}
@@ -159,7 +159,7 @@ func (w *watcher) watch(ctx context.Context, d time.Duration) error {
 			return err
 		}
 		w.observer = max(w.observer, time.Since(begun)-wait)
-		if err := w.k.fallen(); err != nil {
+		if err := w.k.Fallen(); err != nil {
 			return err
 		}
 		for _, name := range w.k.names {

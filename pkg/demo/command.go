@@ -1,17 +1,16 @@
 package demo
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/lab"
+	"github.com/quorate/quorate/pkg/internal/labcluster"
 )
 
 // NewCommand makes the command demo.
@@ -29,35 +28,25 @@ seconds to stop. Nothing outside is touched, and nothing is left.
 It runs as root, or in a user namespace without root.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			inside, code, err := lab.Enter()
-			if err != nil {
-				return cli.Exitf(cli.ExitError, "demo: %w", err)
-			}
-			if !inside {
-				if code == 0 {
-					return nil
+			return labcluster.RunCommand(cmd.Context(), "demo", func(ctx context.Context) error {
+				o.Out = env.Stdout
+				if f, ok := env.Stdout.(*os.File); ok {
+					if width, _, err := term.GetSize(int(f.Fd())); err == nil {
+						o.Width = min(width, 120)
+					}
 				}
-				return &cli.Exit{Code: code}
-			}
-			ctx, cancel := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-			defer cancel()
-			o.Out = env.Stdout
-			if f, ok := env.Stdout.(*os.File); ok {
-				if width, _, err := term.GetSize(int(f.Fd())); err == nil {
-					o.Width = min(width, 120)
+				report, err := Run(ctx, o)
+				if jsonFile != "" {
+					if werr := writeJSON(jsonFile, report); werr != nil && err == nil {
+						err = werr
+					}
 				}
-			}
-			report, err := Run(ctx, o)
-			if jsonFile != "" {
-				if werr := writeJSON(jsonFile, report); werr != nil && err == nil {
-					err = werr
+				if err != nil {
+					return err
 				}
-			}
-			if err != nil {
-				return cli.Exitf(cli.ExitError, "demo: %w", err)
-			}
-			fmt.Fprintln(env.Stdout, "\nok: every state was reached, and the address was never on two nodes")
-			return nil
+				fmt.Fprintln(env.Stdout, "\nok: every state was reached, and the address was never on two nodes")
+				return nil
+			})
 		},
 	}
 	cmd.Flags().StringVar(&jsonFile, "json", "", "write the result to `FILE` as JSON")

@@ -34,8 +34,8 @@ func (c *cluster) daemonFault(ctx context.Context, r *Report, title, name string
 	if err != nil {
 		return err
 	}
-	p := c.daemons[preferred]
-	delete(c.daemons, preferred)
+	p := c.Daemons[preferred]
+	delete(c.Daemons, preferred)
 	if err := p.Signal(sig); err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (c *cluster) daemonFault(ctx context.Context, r *Report, title, name string
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := c.startDaemon(preferred); err != nil {
+	if err := c.Start(preferred); err != nil {
 		return err
 	}
 	c.tell(time.Now(), "the daemon of %s is started again", preferred)

@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -37,8 +38,8 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		if ctx.Err() != nil {
 			return r, fmt.Errorf("the demo was interrupted: %w", context.Cause(ctx))
 		}
-		c.evidence(ctx)
-		return r, fmt.Errorf("%w; the logs of the nodes lie in %s", err, c.lab.Keep())
+		c.SaveEvidence(ctx)
+		return r, fmt.Errorf("%w; the logs of the nodes lie in %s", err, c.Lab.Keep())
 	}
 	return r, nil
 }
@@ -50,8 +51,8 @@ func (c *cluster) play(ctx context.Context, o Options, r *Report) error {
 		return err
 	}
 	c.tell(time.Now(), "haresources2cib made %s of \"litsha21 %s/24/eth0/…\"; the edit adds score 200 and pingd", rsc, floating)
-	c.sampler = c.lab.NewSampler(floating, time.Millisecond)
-	if c.probe, err = c.client.NewProbe(floating, o.Probe); err != nil {
+	c.sampler = c.Lab.NewSampler(floating, time.Millisecond)
+	if c.probe, err = c.Nodes[client].NewProbe(floating, o.Probe); err != nil {
 		return err
 	}
 	steps := []func(context.Context, *Report) error{
@@ -74,7 +75,7 @@ func (c *cluster) form(ctx context.Context, _ *Report) error {
 	c.chapter("The cluster forms")
 	begun := time.Now()
 	for _, name := range directors {
-		if err := c.startDaemon(name); err != nil {
+		if err := c.Start(name); err != nil {
 			return err
 		}
 		c.power(begun, name, true)
@@ -119,7 +120,7 @@ func (c *cluster) idle(ctx context.Context, window time.Duration, r *Report) err
 	before := map[string]lab.Usage{}
 	begun := time.Now()
 	for _, name := range directors {
-		u, err := c.nodes[name].Usage()
+		u, err := c.Nodes[name].Usage()
 		if err != nil {
 			return err
 		}
@@ -129,7 +130,7 @@ func (c *cluster) idle(ctx context.Context, window time.Duration, r *Report) err
 		return err
 	}
 	for _, name := range directors {
-		u, err := c.nodes[name].Usage()
+		u, err := c.Nodes[name].Usage()
 		if err != nil {
 			return err
 		}
@@ -167,7 +168,7 @@ func (c *cluster) crashOwner(ctx context.Context, r *Report) error {
 	if err != nil {
 		return err
 	}
-	if err := c.crash(preferred); err != nil {
+	if err := c.Crash(preferred); err != nil {
 		return err
 	}
 	c.power(at, preferred, false)
@@ -203,7 +204,7 @@ func (c *cluster) loseQuorum(ctx context.Context, r *Report) error {
 	if err != nil {
 		return err
 	}
-	if err := c.crash(second); err != nil {
+	if err := c.Crash(second); err != nil {
 		return err
 	}
 	c.power(at, second, false)
@@ -226,7 +227,7 @@ func (c *cluster) regainQuorum(ctx context.Context, r *Report) error {
 	c.chapter("Fault 3: a node returns, and with it the quorum")
 	second := ""
 	for _, n := range directors[1:] {
-		if !c.nodes[n].Up() {
+		if !c.Nodes[n].Up() {
 			second = n
 		}
 	}
@@ -237,7 +238,7 @@ func (c *cluster) regainQuorum(ctx context.Context, r *Report) error {
 	if owners := c.sampler.Owners(); len(owners) > 0 {
 		return fmt.Errorf("without quorum %s came back on %s", floating, ownersText(owners))
 	}
-	if err := c.boot(second); err != nil {
+	if err := c.Boot(second); err != nil {
 		return err
 	}
 	c.power(at, second, true)
@@ -273,7 +274,7 @@ func (c *cluster) failback(ctx context.Context, r *Report) error {
 	if err != nil {
 		return err
 	}
-	if err := c.boot(preferred); err != nil {
+	if err := c.Boot(preferred); err != nil {
 		return err
 	}
 	c.power(at, preferred, true)
@@ -306,7 +307,7 @@ func (c *cluster) leave(ctx context.Context, _ *Report) error {
 	c.chapter("The cluster stops")
 	begun := time.Now()
 	c.tell(begun, "every daemon is asked to stop")
-	if err := c.stop(ctx); err != nil {
+	if err := c.Stop(ctx, c.timers.patience, slices.Sorted(maps.Keys(c.Daemons))...); err != nil {
 		return err
 	}
 	if _, err := c.owned(ctx, "the address released by the stop", nobody); err != nil {

@@ -27,7 +27,7 @@ var slowService = workload.Writer{ID: "database", StopSeconds: 3, ReleaseTimeout
 // node. The stop must run to its end before another node starts the service.
 func (c *cluster) partitionService(ctx context.Context, r *Report) error {
 	c.chapter("Fault 7: a partition isolates a service that stops slowly")
-	if res, err := c.client.Exec(ctx, "/bin/bash", "-c", `[ "$EPOCHREALTIME" ] && setsid -f true`); err != nil || res.Code != 0 {
+	if res, err := c.Nodes[client].Exec(ctx, "/bin/bash", "-c", `[ "$EPOCHREALTIME" ] && setsid -f true`); err != nil || res.Code != 0 {
 		c.tell(time.Now(), "skipped: the service is a script that needs bash 5 and util-linux")
 		return ctx.Err()
 	}
@@ -38,7 +38,7 @@ func (c *cluster) partitionService(ctx context.Context, r *Report) error {
 	if err != nil {
 		return err
 	}
-	if err := c.nodes[preferred].Cut(); err != nil {
+	if err := c.Nodes[preferred].Cut(); err != nil {
 		return err
 	}
 	c.tell(at, "%s loses its network but can still write to the shared disk", preferred)
@@ -59,7 +59,7 @@ func (c *cluster) partitionService(ctx context.Context, r *Report) error {
 	}
 	c.tell(old.Last, "%s has stopped cleanly on %s after %.0f ms", slowService.ID, old.Node, r.Service.Stopped)
 	c.tell(next.First, "%s writes on %s after %.0f ms; two writers for %.0f ms", slowService.ID, next.Node, r.Service.Started, r.Service.TwoWriters)
-	if err := c.nodes[preferred].Mend(); err != nil {
+	if err := c.Nodes[preferred].Mend(); err != nil {
 		return err
 	}
 	back, err := c.owned(ctx, "the address back on "+preferred, only(preferred))
@@ -72,14 +72,14 @@ func (c *cluster) partitionService(ctx context.Context, r *Report) error {
 
 // addService starts the service on the preferred node.
 func (c *cluster) addService(ctx context.Context) error {
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		if err := workload.Install(n); err != nil {
 			return err
 		}
 	}
 	change := fmt.Sprintf(`<configuration><resources>%s</resources><constraints><rsc_location id="home" rsc="%s" node="%s" score="100"/></constraints></configuration>`,
 		slowService.XML(), slowService.ID, preferred)
-	if _, err := c.ask(ctx, preferred, "cibadmin", "-M", "-c", "-o", "configuration", "-X", change); err != nil {
+	if _, err := c.Ask(ctx, preferred, "cibadmin", "-M", "-c", "-o", "configuration", "-X", change); err != nil {
 		return err
 	}
 	if _, err := c.writing(ctx, "the service on "+preferred, func(name string) bool { return name == preferred }); err != nil {

@@ -6,34 +6,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/labcluster"
 )
 
 // until asks for a state until it is there. The look function returns what it
 // saw, for the sentence that is the error.
 func (c *cluster) until(ctx context.Context, what string, look func(context.Context) (ok bool, seen string)) error {
-	deadline := time.Now().Add(c.timers.patience)
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	for {
-		ok, seen := look(ctx)
-		if ok {
-			return nil
-		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if err := c.fallen(); err != nil {
-			return fmt.Errorf("%s: %w", what, err)
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("%s: not reached within %v; at the end: %s", what, c.timers.patience, seen)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+	w := labcluster.Wait{Patience: c.timers.patience, Every: pollEvery, Abort: c.Fallen}
+	return w.Until(ctx, what, func() (bool, string) { return look(ctx) })
 }
 
 // quorate waits until a director sees exactly these members, and quorum or not.
@@ -44,11 +25,11 @@ func (c *cluster) quorate(ctx context.Context, on string, quorum bool, members .
 	}
 	slices.Sort(members)
 	return c.until(ctx, what, func(ctx context.Context) (bool, string) {
-		q, err := c.ask(ctx, on, "crm_node", "-q")
+		q, err := c.Ask(ctx, on, "crm_node", "-q")
 		if err != nil {
 			return false, err.Error()
 		}
-		p, err := c.ask(ctx, on, "crm_node", "-p")
+		p, err := c.Ask(ctx, on, "crm_node", "-p")
 		if err != nil {
 			return false, err.Error()
 		}
@@ -61,7 +42,7 @@ func (c *cluster) quorate(ctx context.Context, on string, quorum bool, members .
 // connected waits until each of these directors has its attribute pingd.
 func (c *cluster) connected(ctx context.Context, on string, names ...string) error {
 	return c.until(ctx, "attribute pingd 100 of "+strings.Join(names, ", "), func(ctx context.Context) (bool, string) {
-		live, err := c.ask(ctx, on, "cibadmin", "-Q")
+		live, err := c.Ask(ctx, on, "cibadmin", "-Q")
 		if err != nil {
 			return false, err.Error()
 		}
@@ -90,7 +71,7 @@ func (c *cluster) owned(ctx context.Context, what string, cond func(owners []str
 		if err := ctx.Err(); err != nil {
 			return at, err
 		}
-		if err := c.fallen(); err != nil {
+		if err := c.Fallen(); err != nil {
 			return at, fmt.Errorf("%s: %w", what, err)
 		}
 		if time.Now().After(deadline) {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/labcluster"
 	"github.com/quorate/quorate/pkg/lab"
 )
 
@@ -62,24 +63,34 @@ type cluster struct {
 	slow int
 }
 
+// newLab makes a cluster without nodes, which is removed at the end of the test. files are all
+// that the nodes get, so that a test can install the program in another place.
+func newLab(t *testing.T, files map[string]string, segments ...string) *cluster {
+	t.Helper()
+	l, err := lab.New(lab.Options{Segments: segments, Files: maps.Clone(files)})
+	must(t, err)
+	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}}
+	t.Cleanup(c.close)
+	return c
+}
+
+// harness works on the same nodes and daemons; the methods here turn its errors into failures.
+func (c *cluster) harness() *labcluster.Cluster {
+	return &labcluster.Cluster{Lab: c.lab, Nodes: c.nodes, Daemons: c.daemons}
+}
+
 // newCluster makes the nodes with ha.cf and authkeys; no daemon runs yet.
 func newCluster(t *testing.T, names ...string) *cluster {
 	t.Helper()
 	if len(names) == 0 {
 		names = directors
 	}
-	l, err := lab.New(lab.Options{Segments: []string{"public", "heartbeat"}, Files: maps.Clone(program(t)), TempDir: os.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}}
-	t.Cleanup(c.close)
+	c := newLab(t, program(t), "public", "heartbeat")
 	for _, name := range names {
 		host := 201 + slices.Index(directors, name)
 		c.add(name, lab.Link{Name: "eth0", Segment: "public", Addr: prefix("192.168.71.%d/24", host)},
 			lab.Link{Name: "eth1", Segment: "heartbeat", Addr: prefix("192.168.68.%d/24", host)})
-		c.write(name, "/etc/ha.d/ha.cf", hacf, 0o600)
-		c.write(name, "/etc/ha.d/authkeys", authkeys, 0o600)
+		must(t, c.harness().Configure(name, labcluster.Config{HaCF: hacf, Authkeys: authkeys}))
 	}
 	c.add("litrout71", lab.Link{Name: "eth0", Segment: "public", Addr: prefix("192.168.71.%d/24", 1), Names: []string{"litrout71_vip"}})
 	return c
@@ -91,26 +102,13 @@ func prefix(format string, a ...any) netip.Prefix {
 
 func (c *cluster) add(name string, links ...lab.Link) {
 	c.t.Helper()
-	n, err := c.lab.AddNode(lab.Spec{Name: name, Links: links})
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.nodes[name] = n
+	must(c.t, c.harness().Add(name, links...))
 }
 
 // write puts a file on the disk of a node.
 func (c *cluster) write(name, path, text string, mode os.FileMode) {
 	c.t.Helper()
-	file := c.nodes[name].Disk(path)
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		c.t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(text), mode); err != nil {
-		c.t.Fatal(err)
-	}
-	if err := os.Chmod(file, mode); err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, c.harness().Write(name, path, text, mode))
 }
 
 // start starts the daemon of each node named, of all directors if none is.
@@ -119,13 +117,7 @@ func (c *cluster) start(names ...string) {
 	if len(names) == 0 {
 		names = c.members()
 	}
-	for _, name := range names {
-		p, err := c.nodes[name].Start("/lab/bin/quorate", "run")
-		if err != nil {
-			c.t.Fatal(err)
-		}
-		c.daemons[name] = p
-	}
+	must(c.t, c.harness().Start(names...))
 }
 
 // sub runs a part of a test with the same cluster. A part whose forerunner has
@@ -196,21 +188,15 @@ func (c *cluster) ended(name string) int {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	code, err := c.daemons[name].Wait(ctx)
-	if err != nil {
-		c.t.Fatalf("end of the daemon on %s: %v", name, err)
-	}
-	delete(c.daemons, name)
+	code, err := c.harness().Ended(ctx, name)
+	must(c.t, err)
 	return code
 }
 
 // stop stops the daemon of a node in order.
 func (c *cluster) stop(name string) {
 	c.t.Helper()
-	c.signal(name, syscall.SIGTERM)
-	if code := c.ended(name); code != 0 {
-		c.t.Fatalf("the daemon on %s ends with %d after SIGTERM, want 0", name, code)
-	}
+	must(c.t, c.harness().Stop(context.Background(), patience, name))
 }
 
 // kill ends the daemon of a node without warning; what it runs stays.
@@ -287,23 +273,8 @@ func (c *cluster) ok(name string, argv ...string) string {
 // until polls for a state; look returns what it saw.
 func (c *cluster) until(what string, look func() (ok bool, seen string)) {
 	c.t.Helper()
-	deadline := time.Now().Add(patience * time.Duration(max(1, c.slow)))
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	for {
-		ok, seen := look()
-		if ok {
-			return
-		}
-		if time.Now().After(deadline) {
-			c.t.Fatalf("%s: not reached within %v; at the end:\n%s", what, patience, seen)
-		}
-		select {
-		case <-tick.C:
-		case <-c.t.Context().Done():
-			c.t.Fatalf("%s: the test has ended", what)
-		}
-	}
+	w := labcluster.Wait{Patience: patience * time.Duration(max(1, c.slow)), Every: pollEvery}
+	must(c.t, w.Until(c.t.Context(), what, look))
 }
 
 // says polls until the output of a command holds all texts.
@@ -450,20 +421,7 @@ func (c *cluster) close() {
 		}
 	}
 	if c.t.Failed() {
-		for name, p := range c.daemons {
-			if p == nil || !c.nodes[name].Up() {
-				continue
-			}
-			for file, argv := range map[string][]string{"cib.xml": {"cibadmin", "-Q"}, "crm_mon.txt": {"crm_mon", "-1", "-f"}} {
-				ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-				res, err := c.nodes[name].Exec(ctx, argv...)
-				cancel()
-				// What cannot be kept is no second failure.
-				if err == nil {
-					_ = os.WriteFile(filepath.Join(c.nodes[name].Dir(), file), append(res.Stdout, res.Stderr...), 0o644)
-				}
-			}
-		}
+		c.harness().SaveEvidence(context.Background())
 		c.t.Logf("the logs of the nodes lie in %s", c.lab.Keep())
 	}
 	if err := c.lab.Close(); err != nil {

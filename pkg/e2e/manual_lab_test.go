@@ -26,12 +26,8 @@ func newManualLab(t *testing.T, names ...string) *manualLab {
 	t.Helper()
 	needs(t, "/usr/sbin/fence_ipmilan", "/usr/bin/ipmitool", "/usr/bin/ipmi_sim", "/usr/bin/curl")
 	t.Parallel()
-	l, err := lab.New(lab.Options{Segments: []string{"public", "heartbeat"}, Files: maps.Clone(program(t)), TempDir: os.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}, names: names, slow: 3}
-	t.Cleanup(c.close)
+	c := newLab(t, program(t), "public", "heartbeat")
+	c.names, c.slow = names, 3
 	for i, name := range append(names, "outside") {
 		c.add(name, lab.Link{Name: "eth0", Segment: "public", Addr: prefix("192.0.2.%d/24", i+1)},
 			lab.Link{Name: "eth1", Segment: "heartbeat", Addr: prefix("10.0.0.%d/24", i+1)})

@@ -17,12 +17,8 @@ func TestDebiansTesterOnDaemons(t *testing.T) {
 		t.Skipf("SKIPPED: %s is not installed (apt-get install resource-agents)", tester)
 	}
 	bin := program(t)["/lab/bin/quorate"]
-	l, err := lab.New(lab.Options{Segments: []string{"lan"}, Files: map[string]string{dir + "ldirectord": bin, dir + "mon": bin}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}, names: []string{"director"}}
-	t.Cleanup(c.close)
+	c := newLab(t, map[string]string{dir + "ldirectord": bin, dir + "mon": bin}, "lan")
+	c.names = []string{"director"}
 	c.add("director", lab.Link{Name: "eth0", Segment: "lan", Addr: prefix("192.168.10.%d/24", 101)})
 	c.write("director", "/etc/ha.d/ldirectord.cf", "checktimeout=1\ncheckinterval=1\nvirtual=192.168.10.5:80\n\treal=192.168.10.102:80 masq\n\tchecktype=connect\n", 0o644)
 	c.write("director", "/etc/ha.d/mon.cf", "hostgroup all 192.168.10.102\n\nwatch all\n    service ping\n        interval 10s\n        monitor fping.monitor\n        period\n            alertevery 1h\n            alert file.alert\n", 0o644)

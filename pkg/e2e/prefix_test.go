@@ -16,12 +16,8 @@ func TestPrefix(t *testing.T) {
 	t.Parallel()
 	const prefix = "/srv/ha"
 	files := map[string]string{prefix + "/bin/quorate": program(t)["/lab/bin/quorate"]}
-	l, err := lab.New(lab.Options{Segments: []string{"lan"}, Files: files})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}, names: []string{slave6}}
-	t.Cleanup(c.close)
+	c := newLab(t, files, "lan")
+	c.names = []string{slave6}
 	c.add(slave6, lab.Link{Name: "eth0", Segment: "lan", Addr: netip.MustParsePrefix("192.168.10.102/24")})
 	c.write(slave6, "/etc/ha.d/ha.cf", "nonsense\n", 0o644)
 	c.ok(slave6, "sh", "-ec", `cd `+prefix+`

@@ -86,16 +86,12 @@ type racked struct {
 
 func newRacked(t *testing.T, s rackedSetup) *racked {
 	t.Helper()
-	c := &racked{cluster: &cluster{t: t, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}}, setup: s}
 	files := maps.Clone(program(t))
-	var err error
-	c.disk, err = workload.NewDisk(t.TempDir())
-	c.check(err)
-	t.Cleanup(c.disk.Close)
-	files[workload.DiskPath] = c.disk.Path()
-	c.lab, err = lab.New(lab.Options{Segments: []string{"public", "heartbeat"}, Files: files})
-	c.check(err)
-	t.Cleanup(c.close)
+	disk, err := workload.NewDisk(t.TempDir())
+	must(t, err)
+	t.Cleanup(disk.Close)
+	files[workload.DiskPath] = disk.Path()
+	c := &racked{cluster: newLab(t, files, "public", "heartbeat"), setup: s, disk: disk}
 	for _, name := range directors {
 		c.addMachine(name)
 	}

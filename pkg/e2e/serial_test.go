@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"maps"
-	"os"
 	"strings"
 	"testing"
 
@@ -34,14 +33,9 @@ func newPair(t *testing.T) (*cluster, *lab.Serial) {
 		t.Skipf("SKIPPED: no pseudo terminals here: %v", err)
 	}
 	t.Cleanup(cable.Close)
-	l, err := lab.New(lab.Options{Segments: []string{"public"}, Files: files, TempDir: os.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}}
-	t.Cleanup(c.close)
+	c := newLab(t, files, "public")
 	for i, name := range directors[:2] {
-		n, err := l.AddNode(lab.Spec{Name: name, Devices: map[string]string{"/dev/ttyS0": cable.Ends[i]},
+		n, err := c.lab.AddNode(lab.Spec{Name: name, Devices: map[string]string{"/dev/ttyS0": cable.Ends[i]},
 			Links: []lab.Link{{Name: "eth0", Segment: "public", Addr: prefix("192.168.71.%d/24", 201+i)}}})
 		if err != nil {
 			t.Fatal(err)

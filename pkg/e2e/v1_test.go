@@ -42,14 +42,10 @@ func newV1Pair(t *testing.T, names [2]string, lan, hacf, haresources string, own
 		t.Skipf("SKIPPED: no pseudo terminals here: %v", err)
 	}
 	t.Cleanup(cable.Close)
-	l, err := lab.New(lab.Options{Segments: []string{"lan", "cross"}, Files: files, TempDir: os.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}, names: names[:], slow: 3}
-	t.Cleanup(c.close)
+	c := newLab(t, files, "lan", "cross")
+	c.names, c.slow = names[:], 3
 	for i, name := range names {
-		n, err := l.AddNode(lab.Spec{Name: name, Devices: map[string]string{"/dev/ttyS0": cable.Ends[i]}, Links: []lab.Link{
+		n, err := c.lab.AddNode(lab.Spec{Name: name, Devices: map[string]string{"/dev/ttyS0": cable.Ends[i]}, Links: []lab.Link{
 			{Name: "eth0", Segment: "lan", Addr: prefix(lan+".%d/24", 101+i)}, {Name: "eth1", Segment: "cross", Addr: prefix("10.0.0.%d/24", 1+i)}}})
 		if err != nil {
 			t.Fatal(err)

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -29,12 +28,8 @@ func newGuideLab(t *testing.T, public string) *guideLab {
 	if _, err := os.Stat("/usr/sbin/nginx"); err != nil {
 		t.Skipf("SKIPPED: nginx is needed: %v", err)
 	}
-	l, err := lab.New(lab.Options{Segments: []string{"public", "servers", "heartbeat"}, Files: maps.Clone(program(t)), TempDir: os.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cluster{t: t, lab: l, nodes: map[string]*lab.Node{}, daemons: map[string]*lab.Process{}, names: []string{"n1", "n2", "n3"}, slow: 3}
-	t.Cleanup(c.close)
+	c := newLab(t, program(t), "public", "servers", "heartbeat")
+	c.names, c.slow = []string{"n1", "n2", "n3"}, 3
 	for i, name := range c.names {
 		c.add(name, lab.Link{Name: "eth0", Segment: "public", Addr: prefix(public, i+1)},
 			lab.Link{Name: "eth1", Segment: "servers", Addr: prefix("10.0.0.%d/24", i+1)},

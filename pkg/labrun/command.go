@@ -1,16 +1,14 @@
 package labrun
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/lab"
+	"github.com/quorate/quorate/pkg/internal/labcluster"
 	"github.com/quorate/quorate/pkg/sim"
 )
 
@@ -36,23 +34,13 @@ It runs as root, or in a user namespace without root.`,
 			if err != nil {
 				return &cli.Exit{Code: cli.ExitDataErr, Err: err}
 			}
-			inside, code, err := lab.Enter()
-			if err != nil {
-				return cli.Exitf(cli.ExitError, "lab: %w", err)
-			}
-			if !inside {
-				if code == 0 {
-					return nil
+			return labcluster.RunCommand(cmd.Context(), "lab", func(ctx context.Context) error {
+				if err := Run(ctx, sc, Options{Out: env.Stdout, Keep: keep}); err != nil {
+					return err
 				}
-				return &cli.Exit{Code: code}
-			}
-			ctx, cancel := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-			defer cancel()
-			if err := Run(ctx, sc, Options{Out: env.Stdout, Keep: keep}); err != nil {
-				return cli.Exitf(cli.ExitError, "lab: %w", err)
-			}
-			fmt.Fprintln(env.Stdout, "ok: everything was as expected")
-			return nil
+				fmt.Fprintln(env.Stdout, "ok: everything was as expected")
+				return nil
+			})
 		},
 	}
 	run.Flags().BoolVar(&keep, "keep", false, "keep the logs of the nodes")

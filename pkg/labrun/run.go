@@ -1,13 +1,10 @@
 package labrun
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,12 +12,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/labcluster"
 	"github.com/quorate/quorate/pkg/lab"
 	"github.com/quorate/quorate/pkg/sim"
 )
-
-// program is where the program under test lies in every node.
-const program = "/lab/bin/quorate"
 
 // Options of Run.
 type Options struct {
@@ -36,13 +31,11 @@ type Options struct {
 
 // runner plays one scenario.
 type runner struct {
+	*labcluster.Cluster
 	sc       *sim.Scenario
 	machines []string // nodes and arbiters
 	out      io.Writer
-	lab      *lab.Lab
-	nodes    map[string]*lab.Node
 	addr     map[string]string
-	daemons  map[string]*lab.Process
 	down     map[string]bool // the scenario wants its daemon down
 	begun    time.Time
 	due      []later
@@ -60,22 +53,16 @@ func Run(ctx context.Context, sc *sim.Scenario, o Options) error {
 	if err := Refuse(sc); err != nil {
 		return err
 	}
-	if o.Binary == "" {
-		self, err := os.Executable()
-		if err != nil {
-			return err
-		}
-		o.Binary = self
-	}
-	l, err := lab.New(lab.Options{Segments: []string{"net"}, Files: map[string]string{program: o.Binary}, TempDir: o.TempDir})
+	c, err := labcluster.New(o.Binary, lab.Options{Segments: []string{"net"}, TempDir: o.TempDir})
 	if err != nil {
 		return err
 	}
-	defer l.Close()
-	r := &runner{sc: sc, machines: slices.Concat(sc.Nodes, sc.Arbiters), out: o.Out, lab: l, nodes: map[string]*lab.Node{}, addr: map[string]string{}, daemons: map[string]*lab.Process{}, down: map[string]bool{}}
+	defer c.Lab.Close()
+	r := &runner{Cluster: c, sc: sc, machines: slices.Concat(sc.Nodes, sc.Arbiters), out: o.Out, addr: map[string]string{}, down: map[string]bool{}}
+	c.Argv = r.argv
 	err = r.play(ctx)
 	if err != nil || o.Keep {
-		kept := l.Keep()
+		kept := c.Lab.Keep()
 		if err != nil {
 			err = fmt.Errorf("%w; the logs of the nodes lie in %s", err, kept)
 		} else {
@@ -118,21 +105,13 @@ func (r *runner) build() error {
 		fmt.Fprintf(&hacf, "env quorum=%s\n", strings.Join(r.sc.Quorum, ":"))
 	}
 	hacf.WriteString("crm yes\n")
+	conf := labcluster.Config{HaCF: hacf.String(), Authkeys: "auth 1\n1 sha1 lab\n", CIB: string(cib.Print(r.sc.CIB))}
 	for _, name := range r.machines {
-		n, err := r.lab.AddNode(lab.Spec{Name: name, Links: []lab.Link{{Name: "eth0", Segment: "net", Addr: netip.MustParsePrefix(r.addr[name] + "/24")}}})
-		if err != nil {
+		if err := r.Add(name, lab.Link{Name: "eth0", Segment: "net", Addr: netip.MustParsePrefix(r.addr[name] + "/24")}); err != nil {
 			return err
 		}
-		r.nodes[name] = n
-		for file, text := range map[string]string{"etc/ha.d/ha.cf": hacf.String(), "etc/ha.d/authkeys": "auth 1\n1 sha1 lab\n",
-			"var/lib/heartbeat/crm/cib.xml": string(cib.Print(r.sc.CIB))} {
-			path := n.Disk(file)
-			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-				return err
-			}
-			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-				return err
-			}
+		if err := r.Configure(name, conf); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -144,10 +123,8 @@ func (r *runner) play(ctx context.Context) error {
 		return err
 	}
 	r.begun = time.Now()
-	for _, name := range r.machines {
-		if err := r.startDaemon(name); err != nil {
-			return err
-		}
+	if err := r.Start(r.machines...); err != nil {
+		return err
 	}
 	for i := range r.sc.Steps {
 		e := &r.sc.Steps[i]
@@ -213,24 +190,22 @@ func (r *runner) after(e *sim.Step, do func(context.Context) error) {
 }
 
 func (r *runner) boot(name string) error {
-	if err := r.nodes[name].Boot(); err != nil {
-		return err
-	}
-	return r.startDaemon(name)
+	r.down[name] = false
+	return r.Boot(name)
 }
 
 func (r *runner) arbiter(name string) bool { return slices.Contains(r.sc.Arbiters, name) }
 
-func (r *runner) startDaemon(name string) error {
-	command := "run"
+func (r *runner) argv(name string) []string {
 	if r.arbiter(name) {
-		command = "arbiter"
+		return []string{labcluster.Program, "arbiter"}
 	}
-	p, err := r.nodes[name].Start(program, command)
-	if err == nil {
-		r.daemons[name], r.down[name] = p, false
-	}
-	return err
+	return []string{labcluster.Program, "run"}
+}
+
+func (r *runner) startDaemon(name string) error {
+	r.down[name] = false
+	return r.Start(name)
 }
 
 // glance is how often it is looked whether all is as it should be.
@@ -240,7 +215,7 @@ const glance = 200 * time.Millisecond
 // init system of a node does.
 func (r *runner) revive() error {
 	for _, name := range r.machines {
-		if r.down[name] || !r.nodes[name].Up() || r.runs(name) {
+		if r.down[name] || !r.Nodes[name].Up() || r.Runs(name) {
 			continue
 		}
 		r.tell("the daemon of %s has ended by itself, and is started again", name)
@@ -251,22 +226,9 @@ func (r *runner) revive() error {
 	return nil
 }
 
-func (r *runner) runs(name string) bool {
-	p := r.daemons[name]
-	if p == nil {
-		return false
-	}
-	select {
-	case <-p.Done():
-		return false
-	default:
-		return true
-	}
-}
-
 // repair brings a node back.
 func (r *runner) repair(ctx context.Context, name string) error {
-	n := r.nodes[name]
+	n := r.Nodes[name]
 	if !n.Up() {
 		return r.boot(name)
 	}
@@ -276,10 +238,10 @@ func (r *runner) repair(ctx context.Context, name string) error {
 	if err := r.nft(ctx, name, "flush", "ruleset"); err != nil {
 		return err
 	}
-	if !r.runs(name) {
+	if !r.Runs(name) {
 		return r.startDaemon(name)
 	}
-	return r.daemons[name].Signal(syscall.SIGCONT)
+	return r.Daemons[name].Signal(syscall.SIGCONT)
 }
 
 // until asks again and again until something is so.
@@ -306,26 +268,12 @@ func (r *runner) until(ctx context.Context, patience time.Duration, what string,
 	}
 }
 
-// ask runs a command of the program on a node.
-func (r *runner) ask(ctx context.Context, name string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	res, err := r.nodes[name].Exec(ctx, append([]string{program}, args...)...)
-	if err != nil {
-		return "", err
-	}
-	if res.Code != 0 {
-		return "", fmt.Errorf("%s on %s ends with code %d: %s", args[0], name, res.Code, bytes.TrimSpace(res.Stderr))
-	}
-	return string(res.Stdout), nil
-}
-
 // document is the CIB as a node shows it.
 func (r *runner) document(ctx context.Context, name string) (*cib.Element, error) {
-	if !r.runs(name) {
+	if !r.Runs(name) {
 		return nil, fmt.Errorf("the daemon of %s does not run", name)
 	}
-	text, err := r.ask(ctx, name, "cibadmin", "-Q")
+	text, err := r.Ask(ctx, name, "cibadmin", "-Q")
 	if err != nil {
 		return nil, err
 	}
@@ -348,7 +296,7 @@ func (r *runner) started(ctx context.Context, resource string) ([]string, string
 	if on == "" {
 		return nil, "no node has quorum"
 	}
-	text, err := r.ask(ctx, on, "crm_mon", "-1")
+	text, err := r.Ask(ctx, on, "crm_mon", "-1")
 	if err != nil {
 		return nil, err.Error()
 	}

@@ -13,22 +13,21 @@ import (
 
 // step does one step.
 func (r *runner) step(ctx context.Context, e *sim.Step) error {
-	n := r.nodes[e.Node]
+	n := r.Nodes[e.Node]
 	switch e.Verb {
 	case "crash":
 		if !n.Up() {
 			return nil
 		}
-		delete(r.daemons, e.Node)
 		r.after(e, func(context.Context) error { return r.boot(e.Node) })
-		return n.Crash()
+		return r.Crash(e.Node)
 	case "boot":
 		if n.Up() {
 			return nil
 		}
 		return r.boot(e.Node)
 	case "kill", "stop":
-		if !r.runs(e.Node) {
+		if !r.Runs(e.Node) {
 			return nil
 		}
 		sig := syscall.SIGKILL
@@ -36,29 +35,29 @@ func (r *runner) step(ctx context.Context, e *sim.Step) error {
 			sig = syscall.SIGTERM
 		}
 		r.after(e, func(context.Context) error {
-			if r.runs(e.Node) || !n.Up() {
+			if r.Runs(e.Node) || !n.Up() {
 				return nil
 			}
 			return r.startDaemon(e.Node)
 		})
 		r.down[e.Node] = true
-		return r.daemons[e.Node].Signal(sig)
+		return r.Daemons[e.Node].Signal(sig)
 	case "start":
-		if r.runs(e.Node) || !n.Up() {
+		if r.Runs(e.Node) || !n.Up() {
 			return nil
 		}
 		return r.startDaemon(e.Node)
 	case "hang":
-		if !r.runs(e.Node) {
+		if !r.Runs(e.Node) {
 			return nil
 		}
 		r.after(e, func(context.Context) error {
-			if !r.runs(e.Node) {
+			if !r.Runs(e.Node) {
 				return nil // its guard has ended it
 			}
-			return r.daemons[e.Node].Signal(syscall.SIGCONT)
+			return r.Daemons[e.Node].Signal(syscall.SIGCONT)
 		})
-		return r.daemons[e.Node].Signal(syscall.SIGSTOP)
+		return r.Daemons[e.Node].Signal(syscall.SIGSTOP)
 	case "isolate":
 		r.after(e, func(context.Context) error { return r.mend(n) })
 		if !n.Up() {
@@ -67,7 +66,7 @@ func (r *runner) step(ctx context.Context, e *sim.Step) error {
 		return n.Cut()
 	case "mend":
 		for _, name := range r.machines {
-			if err := r.mend(r.nodes[name]); err != nil {
+			if err := r.mend(r.Nodes[name]); err != nil {
 				return err
 			}
 			if err := r.nft(ctx, name, "flush", "ruleset"); err != nil {
@@ -82,10 +81,10 @@ func (r *runner) step(ctx context.Context, e *sim.Step) error {
 		if on == "" {
 			return fmt.Errorf("no node has quorum: nobody can be told that %s is down", e.Node)
 		}
-		_, err := r.ask(ctx, on, "stonith_admin", "--confirm", e.Node)
+		_, err := r.Ask(ctx, on, "stonith_admin", "--confirm", e.Node)
 		return err
 	case "standby", "online":
-		_, err := r.ask(ctx, e.Node, "crm_standby", "-N", e.Node, "-v", map[string]string{"standby": "on", "online": "off"}[e.Verb])
+		_, err := r.Ask(ctx, e.Node, "crm_standby", "-N", e.Node, "-v", map[string]string{"standby": "on", "online": "off"}[e.Verb])
 		return err
 	case "edit":
 		return r.option(ctx, e.Node, "simulated-edit", time.Now().Format(time.RFC3339Nano))
@@ -109,17 +108,17 @@ func (r *runner) mend(n *lab.Node) error {
 }
 
 func (r *runner) option(ctx context.Context, on, name, value string) error {
-	_, err := r.ask(ctx, on, "cibadmin", "-M", "-c", "-o", "crm_config", "-X",
+	_, err := r.Ask(ctx, on, "cibadmin", "-M", "-c", "-o", "crm_config", "-X",
 		fmt.Sprintf(`<cluster_property_set id="options"><nvpair id="options-%s" name="%s" value="%s"/></cluster_property_set>`, name, name, value))
 	return err
 }
 
 // nft runs nft in a node that is up.
 func (r *runner) nft(ctx context.Context, name string, args ...string) error {
-	if !r.nodes[name].Up() {
+	if !r.Nodes[name].Up() {
 		return nil
 	}
-	res, err := r.nodes[name].Exec(ctx, append([]string{"nft"}, args...)...)
+	res, err := r.Nodes[name].Exec(ctx, append([]string{"nft"}, args...)...)
 	if err == nil && res.Code != 0 {
 		err = fmt.Errorf("nft on %s: %s", name, res.Stderr)
 	}

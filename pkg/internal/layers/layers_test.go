@@ -24,7 +24,7 @@ var layers = []struct{ name, packages string }{
 	{"operations", "pkg/internal/agentmeta pkg/internal/configcheck pkg/internal/doctor pkg/internal/edit pkg/internal/events pkg/internal/explain pkg/internal/health pkg/internal/lvs pkg/internal/lvshealth pkg/internal/lvsimport pkg/internal/metrics pkg/internal/plan"},
 	{"services", "pkg/cli pkg/console pkg/daemon pkg/director pkg/mon pkg/internal/apiserver"},
 	{"commands", "pkg/cli/*"},
-	{"test tools", "pengine/oraclefuzz pkg/campaign pkg/clients pkg/demo pkg/e2e pkg/lab pkg/labrun pkg/seedrow pkg/sim pkg/internal/layers pkg/internal/manual pkg/internal/packaging pkg/internal/rack pkg/internal/released pkg/internal/testreport pkg/internal/workload"},
+	{"test tools", "pengine/oraclefuzz pkg/campaign pkg/clients pkg/demo pkg/e2e pkg/lab pkg/labrun pkg/seedrow pkg/sim pkg/internal/labcluster pkg/internal/layers pkg/internal/manual pkg/internal/packaging pkg/internal/rack pkg/internal/released pkg/internal/testreport pkg/internal/workload"},
 	{"programs", "cmd docs pkg/cli/program"},
 }
 
