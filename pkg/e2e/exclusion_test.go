@@ -66,7 +66,7 @@ func TestExclusion(t *testing.T) {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			t.Run(tc.name, func(t *testing.T) { tc.run(newRacked(t, tc.setup)) })
+			t.Run(tc.name, func(t *testing.T) { runRacked(t, tc.setup, tc.run) })
 		})
 	}
 	wg.Wait()
@@ -117,7 +117,9 @@ func (c *racked) shortOutage() {
 	time.Sleep(time.Until(end))
 	reconnect()
 	if late := time.Since(end); late > rackedDeadtime/10 {
-		c.t.Skipf("SKIPPED: this machine is so busy that the outage lasted %v too long", late)
+		c.t.Logf("the outage lasted %v too long", late)
+		c.mistimed = true
+		return
 	}
 	holdFor(1)
 	c.neverStopped("db")

@@ -82,6 +82,27 @@ type racked struct {
 	disk     *workload.Disk
 	sampler  *lab.Sampler
 	expected rack.Cause
+	// mistimed is set by a case whose fault came out worse than planned. Resets may then be
+	// justified, but two owners are not.
+	mistimed bool
+}
+
+// runRacked runs a case, and again on a new cluster for as long as a busy machine spoils the
+// timing of its fault. A failure is never retried.
+func runRacked(t *testing.T, s rackedSetup, run func(*racked)) {
+	const attempts = 8
+	for i := range attempts {
+		mistimed := false
+		passed := t.Run(fmt.Sprint("attempt ", i+1), func(t *testing.T) {
+			c := newRacked(t, s)
+			run(c)
+			mistimed = c.mistimed
+		})
+		if !passed || !mistimed {
+			return
+		}
+	}
+	t.Errorf("this machine was too busy to time the fault in %d attempts", attempts)
 }
 
 func newRacked(t *testing.T, s rackedSetup) *racked {
@@ -144,7 +165,7 @@ func (c *racked) verify() {
 		}
 	}
 	for _, r := range c.rack.Resets() {
-		if r.Node != holder || r.Cause != c.expected {
+		if !c.mistimed && (r.Node != holder || r.Cause != c.expected) {
 			c.t.Errorf("needless reset: %v", r)
 		}
 	}
