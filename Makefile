@@ -71,6 +71,7 @@ report = $(GO) run ./pkg/internal/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLO
 tests.clusters  = $(call gotest,-parallel $(CLUSTERS) ./pkg/e2e)
 tests.rest      = $(call gotest,-p 3 $$($(GO) list ./... | grep -vxF "$$($(GO) list $(QUICK) $(THREADED) ./pkg/e2e ./pkg/campaign)"))
 tests.threaded  = $(if $(RACE),CGO_ENABLED=1) $(call gotest,$(if $(RACE),-race) -skip $(MEASURING) $(THREADED))
+tests.raced     = QUORATE_E2E_RACE=1 $(call gotest,-run '^TestEdits$$' ./pkg/e2e)
 tests.measuring = $(call gotest,-p 1 -run $(MEASURING) ./ccm ./lrm ./pkg/guard) $(call gotest,./pkg/campaign)
 
 # With the flags of "build", also where a test builds the program, each package is compiled once.
@@ -82,21 +83,30 @@ test: build ## run the quick tests, with a real failover, and list what was skip
 	@echo 'Testing the cores and a failover; "make test-all" runs the other tests.'
 	@{ $(call gotest,-p 3 $(QUICK)) } | $(report)
 
-test-all: build ## run the other tests (TEST_GROUPS="clusters rest threaded measuring"; RACE=1 adds the race detector)
+test-all: build ## run the other tests (TEST_GROUPS="clusters rest threaded measuring"; RACE=1 adds the race detector to threaded; the group raced has it in real daemons)
 	@{ $(foreach g,$(TEST_GROUPS),$(or $(tests.$(g)),$(error no test group $(g)))) } | $(report)
 
 check: fmt-check vet test test-all ## format, lint and both sets of tests; .ci/run does more
 
-VM_PACKAGES = qemu-system-x86 busybox-static e2fsprogs systemd
+VM_PACKAGES = qemu-system-x86 busybox-static e2fsprogs systemd nftables
 VM_TESTS ?= .
 VM_FLAGS ?=
-lab-vm: ## run the tests that need a kernel of their own, in emulated machines (VM_TESTS=NAME for one, VM_FLAGS=-short for a short form); installs QEMU if it is missing
+.PHONY: vm-packages lab-kernel
+vm-packages:
 	@dpkg -s $(VM_PACKAGES) >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(VM_PACKAGES) >/dev/null; }
+
+lab-vm: vm-packages ## run the tests that need a kernel of their own, in emulated machines (VM_TESTS=NAME for one, VM_FLAGS=-short for a short form); installs QEMU if it is missing
 	QUORATE_VM=1 $(GO) test -count=1 -p 1 -timeout 40m -v -run '$(VM_TESTS)' $(VM_FLAGS) ./pkg/lab/vm ./pkg/e2e/machines
 ifeq ($(VM_TESTS),.)
-	CGO_ENABLED=0 $(GO) test -count=1 -p 1 -v -run 'Kernel|LVS|Session' -exec "$(GO) run github.com/quorate/quorate/pkg/lab/vm/exec \
-		--modules ip_vs,veth,dummy --loadable 'ip_vs_*,softdog' --programs ip" ./pkg/guard ./pkg/ipvs ./pkg/cli/ipvsadm ./agents
+	$(MAKE) lab-kernel
 endif
+
+# The machine has all that these tests need, so no skip is allowed.
+KERNEL_VM = $(GO) run github.com/quorate/quorate/pkg/lab/vm/exec --modules ip_vs,veth,dummy,nf_tables,tcp_diag --loadable 'ip_vs_*,nft_*,softdog' --programs ip,nft
+lab-kernel: export CGO_ENABLED = 0
+lab-kernel: override ALLOWED_SKIPS = /dev/null
+lab-kernel: vm-packages ## the part of lab-vm that runs the packages' own tests of IPVS, agents and the watchdog
+	@{ $(call gotest,-p 1 -run 'Kernel|LVS|Session|Portblock' -exec "$(KERNEL_VM)" ./pkg/guard ./pkg/ipvs ./pkg/cli/ipvsadm ./agents) } | $(report)
 
 SEED_LIST ?= ../shared/reference/seed-checklist.md
 seed-checklist: ## run all tests and write the report pkg/seedrow/report.md
@@ -120,8 +130,8 @@ bench-pengine: ## time the policy engine and its growth with nodes and resources
 
 SIM_CPU ?= 10m
 SIM_STATE ?= sim-campaign.json
-sim-campaign: build ## continue the campaign of random faults for SIM_CPU of processor time; totals in SIM_STATE
-	bin/quorate sim --campaign $(SIM_STATE) --cpu $(SIM_CPU)
+sim-campaign: build ## continue the campaign of random faults for SIM_CPU of processor time; totals in SIM_STATE, first seed SIM_SEED
+	bin/quorate sim --campaign $(SIM_STATE) --cpu $(SIM_CPU)$(if $(SIM_SEED), --seed $(SIM_SEED))
 
 PLANT_CPU ?= 20m
 PLANTS ?= all
