@@ -115,7 +115,7 @@ func parseISODuration(whole, t string) (time.Duration, error) {
 		if unit := units[t[i]]; err != nil || time.Duration(n) > maxInterval/unit {
 			sum = maxInterval
 		} else {
-			sum = min(sum+time.Duration(n)*unit, maxInterval)
+			sum += min(time.Duration(n)*unit, maxInterval-sum)
 		}
 		found, t = true, t[i+1:]
 	}

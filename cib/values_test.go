@@ -70,3 +70,9 @@ func FuzzValues(f *testing.F) {
 		}
 	})
 }
+
+func TestLongISODurationDoesNotOverflow(t *testing.T) {
+	if d, err := ParseInterval("P200Y2400M"); err != nil || d != maxInterval {
+		t.Errorf("%v, %v", d, err)
+	}
+}
