@@ -36,7 +36,7 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 		out.Report(finding.Unsupported, "", slices.Compact(slices.Sorted(maps.Values(d.refused)))...)
 	}
 	out.Report(finding.Conflict, "", d.conflicts()...)
-	out.Report(finding.Deadlines, "", d.node.Problems()...)
+	out = append(out, d.node.Findings()...)
 	out.Report(finding.NoReset, s.Node, d.resetProblems()...)
 	for _, rsc := range slices.Sorted(maps.Keys(d.cutShort)) {
 		out.Report(finding.StopCutShort, rsc, d.cutShort[rsc])

@@ -323,7 +323,8 @@ func (o *operation) done(timeout bool) {
 	}
 	r := lrm.Result{Status: lrm.Done}
 	fails := n.has(op.Resource, "fails", op.Name) || i.damaged && op.Name != "monitor"
-	lies := n.has(op.Resource, "lies", op.Name)
+	// Nothing could notice the false start of a service that has no status.
+	lies := n.has(op.Resource, "lies", op.Name) && (op.Name != "start" || !i.rsc.traits.has(statusless))
 	switch {
 	case timeout:
 		n.s.checks.broken = true

@@ -13,8 +13,10 @@ const (
 	HeldBack     Cause = "held-back"      // a restart that backs off, a blocked stop, or a plan that cannot be carried out
 	FencingWaits Cause = "fencing-waits"  // fencing that has not succeeded yet
 	Exclusion    Cause = "exclusion"      // a condition for mutual exclusion is missing
-	Deadlines    Cause = "deadlines"      // a deadline for stopping that cannot be kept, or that a takeover waits for
-	StopCutShort Cause = "stop-cut-short" // a resource did not simply stop when the node had to let go
+	Deadlines    Cause = "deadlines"      // a deadline for stopping that cannot be kept
+	Unreleased   Cause = "unreleased"     // a takeover waits for a lost node, which may still run resources
+	OlderVersion Cause = "older-version"  // a member has not been upgraded yet
+	StopCutShort Cause = "stop-cut-short" // a resource did not simply stop when the node lost its lease
 	NoReset      Cause = "no-reset"       // --no-watchdog or a test hook may keep the node from being reset
 	Conflict     Cause = "conflict"       // a configuration that was forced without quorum, or that lost against another
 	NotCounted   Cause = "not-counted"    // a node that is heard and has no vote

@@ -37,7 +37,7 @@ var cores = map[string]string{
 	"pkg/transition":         "pengine",
 	"pkg/internal/exclusion": "agents ccm/agree cib lrm pengine pkg/fencing/devices",
 	"pkg/controller":         "agents ccm cib lrm pengine pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/transition pkg/version",
-	"pkg/internal/nodecore":  "ccm ccm/agree cib lrm pkg/attrd pkg/controller pkg/fencing pkg/internal/exclusion pkg/internal/exitcode pkg/member pkg/version",
+	"pkg/internal/nodecore":  "ccm ccm/agree cib lrm pkg/attrd pkg/controller pkg/fencing pkg/internal/exclusion pkg/internal/exitcode pkg/internal/finding pkg/member pkg/version",
 }
 
 var system = []string{"net", "net/http", "os", "os/exec", "syscall", "golang.org/x/sys/unix"}

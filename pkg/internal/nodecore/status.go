@@ -9,9 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 // noteStop remembers the longest stop of a resource, if that may matter; 0 forgets it.
@@ -130,27 +132,28 @@ func (n *Node) warnings() (out []string) {
 	return out
 }
 
-// Problems returns what the status says about exclusion.
-func (n *Node) Problems() []string {
-	out := slices.Concat(n.rules.Problems, n.warnings())
+// Findings returns what the status says about exclusion.
+func (n *Node) Findings() (out finding.List) {
+	out.Report(finding.Deadlines, "", n.rules.Problems...)
+	out.Report(finding.Deadlines, n.self, n.warnings()...)
 	for _, m := range n.view.Members {
 		if m.Name != n.self {
-			out = append(out, n.termsOf(m).Warnings...)
+			out.Report(finding.Deadlines, m.Name, n.termsOf(m).Warnings...)
 		}
 	}
 	if len(n.view.Older) > 0 {
-		out = append(out, fmt.Sprintf("an older version runs on %s: until it is upgraded, every resource has the same deadline, and the timers must be equal on all nodes", strings.Join(n.view.Older, ", ")))
+		out.Report(finding.OlderVersion, "", fmt.Sprintf("an older version runs on %s: until it is upgraded, every resource has the same deadline, and the timers must be equal on all nodes", strings.Join(n.view.Older, ", ")))
 	}
 	if len(n.pub.deferred) > 0 && !n.pub.retryAt.IsZero() {
-		out = append(out, fmt.Sprintf("starts on %s wait: its deadlines cannot be written to the disks of a quorum", n.self))
+		out.Report(finding.Deadlines, n.self, fmt.Sprintf("starts on %s wait: its deadlines cannot be written to the disks of a quorum", n.self))
 	}
 	if n.view.Quorum {
 		for _, node := range n.view.Lost {
-			out = append(out, n.awaited(node)...)
+			out.Report(finding.Unreleased, node, n.awaited(node)...)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	slices.SortStableFunc(out, func(a, b finding.Finding) int { return cmp.Compare(a.Text, b.Text) })
+	return slices.CompactFunc(out, finding.Finding.Same)
 }
 
 // awaited says what a lost node may still be running.
@@ -189,7 +192,7 @@ func (n *Node) Explain(id string) []string {
 	if _, known := n.rules.Resources[id]; !known {
 		return nil
 	}
-	out := n.rules.Explain(n.planFor(id), n.situation(), id, n.host.Lease().Exclusion != "guaranteed")
+	out := n.rules.Explain(n.planFor(id), n.situation(), id, n.host.Lease().Exclusion != agree.Guaranteed)
 	if why := n.Unguarded(); len(why) > 0 {
 		out[len(out)-1] = "exclusion: not guaranteed: " + strings.Join(why, "; ")
 	}
