@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/fencing/devices"
 )
 
 // strike is the work of the DC to fence one node by devices: step by step, the orders
@@ -31,6 +32,12 @@ type strike struct {
 	// wants down any more, unless it is firm: somebody has asked for it, or a device has
 	// done its part already.
 	wanted, firm bool
+	// lost tells that the target was no member when it began; acted are the devices that have
+	// switched it off since.
+	lost  bool
+	acted []string
+	// devices are those from which the cluster has made its steps.
+	devices *devices.Config
 	// begin is when the delay is over. A strike is queued while it waits for that, for a
 	// device that is busy, or for being wanted.
 	begin  time.Time
@@ -112,7 +119,7 @@ func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration
 	o := &s.steps[0][0]
 	s.begin = m.now.Add(delay + o.Least + m.chance(o.Most-o.Least))
 	s.failures, s.life, s.firm = nil, m.lives[s.target], s.client != fencingClient
-	m.strikes[s.target] = s
+	m.strikes[s.target], s.lost, s.devices = s, !m.view.Has(s.target), m.dc.devices
 	m.info("tengine", "te_fence_node: Executing %s fencing operation on %s (timeout=%d)", s.action, s.target, o.Timeout.Milliseconds())
 	m.order(s)
 	return true
@@ -191,7 +198,12 @@ func (m *Machine) struck(key, failure string) {
 	m.info("stonith-ng", "Operation %q targeting %s using %s by %s: OK", o.Action, o.Target, o.Device, s.at)
 	s.key, s.firm = "", true
 	if s.steps[0] = s.steps[0][1:]; len(s.steps[0]) > 0 {
-		m.order(s)
+		if o.Action != "on" && !slices.Contains(s.acted, o.Device) {
+			s.acted = append(s.acted, o.Device)
+		}
+		if !m.recall(s) {
+			m.order(s)
+		}
 		return
 	}
 	m.fenced(s)
@@ -203,6 +215,9 @@ func (m *Machine) orderFailed(s *strike, failure string) {
 	o := &s.steps[0][0]
 	s.key = ""
 	m.warn("stonith-ng", "%s of %s by %s failed: %s", o.Action, o.Target, o.Device, failure)
+	if m.recall(s) {
+		return
+	}
 	if !s.wanted && !s.firm {
 		m.endStrike(s)
 		return
@@ -329,7 +344,7 @@ func (m *Machine) strikeTick() {
 		switch {
 		case s.key != "" && (!m.now.Before(s.deadline) || !m.view.Has(s.at)):
 			m.orderFailed(s, s.at+" does not answer")
-		case s.key != "":
+		case s.key != "", s.done.IsZero() && m.recall(s):
 		case s.queued:
 			m.order(s)
 		case !s.done.IsZero() && m.now.Sub(s.done) > m.believed():
