@@ -18,6 +18,9 @@ var ErrDeviceBusy = errors.New("is still in use")
 // Values for the same device are equal.
 type Device struct{ path string }
 
+// Path is the name of the device without symbolic links.
+func (d Device) Path() string { return d.path }
+
 // deviceDirs are where udev links the devices that mount(8) finds by a tag.
 var deviceDirs = [][2]string{{"LABEL=", "by-label"}, {"-L", "by-label"}, {"UUID=", "by-uuid"}, {"-U", "by-uuid"}, {"PARTUUID=", "by-partuuid"}, {"PARTLABEL=", "by-partlabel"}}
 

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -57,16 +58,16 @@ touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended`)
 	}
 }
 
-// mountedImage starts a Filesystem on a loop device, with a symbolic link as its directory.
+// mountedImage starts a Filesystem on a loop device, with symbolic links as its device and directory.
 func mountedImage(t *testing.T, r *rig) (fs Op, dir string) {
 	t.Helper()
 	image, dir, link := filepath.Join(r.root, "image"), filepath.Join(r.root, "real"), filepath.Join(r.root, "link")
-	if out, err := exec.Command("sh", "-c", `truncate -s 8M "$1" && mkfs.ext4 -q "$1" && mkdir "$2" && ln -s "$2" "$3" && mount -o loop "$1" "$2"`, "sh", image, dir, link).CombinedOutput(); err != nil {
+	if out, err := exec.Command("sh", "-c", `truncate -s 8M "$1" && mkfs.ext4 -q "$1" && mkdir "$2" && ln -s "$2" "$3" && ln -s "$1" "$1.link" && mount -o loop "$1" "$2"`, "sh", image, dir, link).CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: no image can be mounted: %v: %s", err, out)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
 	fs = Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
-		Params: map[string]string{"device": image, "directory": link, "options": "loop", "fstype": "ext4"}}
+		Params: map[string]string{"device": image + ".link", "directory": link, "options": "loop", "fstype": "ext4"}}
 	r.write(filepath.Join(r.root, "resource.d", "heartbeat", "Filesystem"), `[ $1 != stop ] || umount "$OCF_RESKEY_directory" || true`)
 	if res := r.do(fs); !res.Succeeded() {
 		t.Fatalf("%+v", res)
@@ -92,6 +93,27 @@ func TestBindMountKeepsAFileSystemActive(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(bind, "lost+found")); err == nil {
 		t.Error("the bind mount is still there")
+	}
+}
+
+func TestDeviceIsRememberedWhenItsLinkVanishes(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	open, err := os.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer open.Close()
+	if err := errors.Join(unix.Unmount(dir, unix.MNT_DETACH), os.Remove(fs.Params["device"])); err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+	next := New(r.cfg)
+	defer next.Close()
+	fs.Name, fs.Timeout = "stop", 300*time.Millisecond
+	next.Execute(fs)
+	if res := <-next.Results(); res.Succeeded() || res.Seen != Present {
+		t.Errorf("the stop: %+v", res)
 	}
 }
 

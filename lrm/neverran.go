@@ -58,7 +58,7 @@ func (c *Core) prepare(op *Op) {
 		started = a.op
 	}
 	op.NeverRan, op.StartRC, op.StopKilled, op.Unit = !known || started.NeverRan, started.StartRC, started.StopKilled, started.Unit
-	op.StopLost = started.StopLost
+	op.StopLost, op.Device = started.StopLost, started.Device
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}

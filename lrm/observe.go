@@ -52,14 +52,21 @@ func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
 	if !isMount(op) || op.NeverRan {
 		return agents.Device{}, false
 	}
-	dev, ok := agents.DeviceOf(op.Params)
+	dev, ok := mountedDevice(op)
 	return dev, ok && !slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
 		if other.Resource == op.Resource || !isMount(other) {
 			return false
 		}
-		theirs, ok := agents.DeviceOf(other.Params)
+		theirs, ok := mountedDevice(other)
 		return ok && theirs == dev
 	})
+}
+
+func mountedDevice(op *Op) (agents.Device, bool) {
+	if op.Device != "" {
+		return agents.DeviceOf(map[string]string{"device": op.Device})
+	}
+	return agents.DeviceOf(op.Params)
 }
 
 // awaitGone observes a resource until it is no longer present, or ctx ends.
@@ -100,7 +107,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 			l.awaitProcesses(ctx, r)
 		}
 	}
-	if r.Succeeded() && op.Class == "ocf" && op.Type == "anything" {
+	if r.Succeeded() && op.Class == "ocf" && slices.Contains(stopsOneProcess, op.Type) {
 		l.endChildren(ctx, r)
 	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
@@ -108,8 +115,11 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	}
 }
 
-// endChildren ends the processes that the program of "anything" has started. That agent signals one
-// process, which may be only a wrapper of the server.
+// stopsOneProcess are the OCF agents that look only at one process. That of "anything" may be a
+// wrapper of the server, and PostgreSQL's backends can go on writing after its main process was killed.
+var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms"}
+
+// endChildren ends the processes that a successful stop has left.
 func (l *LRM) endChildren(ctx context.Context, r *Result) {
 	for _, p := range l.processesOf(r.Op.Resource) {
 		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
@@ -158,6 +168,11 @@ var stopNeedsService = []string{"pgsqlms"}
 
 // noteReach notes in the result of a start or probe how force can reach the service.
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
+	if isMount(op) {
+		if dev, ok := agents.DeviceOf(op.Params); ok {
+			op.Device = dev.Path()
+		}
+	}
 	_, builtin := agents.Lookup("ocf", "quorate", op.Type)
 	if op.Class == "stonith" || op.Provider == "pacemaker" || builtin && op.Class != "systemd" && !slices.Contains(withProcesses, op.Type) {
 		return

@@ -123,15 +123,17 @@ func TestRejectedProbeOfWhatHasRunIsAFailure(t *testing.T) {
 	}
 }
 
-func TestStopOfAnythingEndsTheChildrenOfAWrapper(t *testing.T) {
-	r := newRig(t, nil)
-	r.script("anything", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
+func TestStopEndsTheChildrenThatItsAgentMisses(t *testing.T) {
+	for _, agent := range []string{"anything", "pgsql"} {
+		r := newRig(t, nil)
+		r.script(agent, `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
 sh -c 'trap "touch flushed; exit" TERM; echo $$ >pid; touch there; while :; do sleep 0.01; done' >/dev/null 2>&1 &`)
-	t.Cleanup(func() { kill(r.processesOf("r1")) })
-	r.do(op("anything", "start"))
-	eventually(t, "the child runs", r.made)
-	res := r.do(op("anything", "stop"))
-	if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() || len(r.processesOf("r1")) > 0 {
-		t.Errorf("%+v; its orderly end: %v", res, err)
+		t.Cleanup(func() { kill(r.processesOf("r1")) })
+		r.do(op(agent, "start"))
+		eventually(t, "the child runs", r.made)
+		res := r.do(op(agent, "stop"))
+		if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() || len(r.processesOf("r1")) > 0 {
+			t.Errorf("%s: %+v; its orderly end: %v", agent, res, err)
+		}
 	}
 }

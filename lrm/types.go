@@ -69,6 +69,9 @@ type Op struct {
 	Incoming    bool   `json:",omitempty"`
 	Unit        string `json:",omitempty"`
 	Unreachable bool   `json:",omitempty"`
+	// Device is the executor's too: where the device of a file system was when it was mounted. A link
+	// to it may vanish or change.
+	Device string `json:",omitempty"`
 	// StopLost is the executor's too: nobody saw how a start or stop of an earlier daemon ended, so the
 	// success of the next stop counts only when the processes of the service are gone.
 	StopLost bool `json:",omitempty"`
