@@ -2,6 +2,7 @@ package exclusion
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -24,6 +25,12 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 		deadline = fmt.Sprintf("the address is removed within %v of the last contact with a quorum, and may move after %v", after(t.Deadline), s.Timing.Takeover)
 	default:
 		deadline = fmt.Sprintf("%v after the last contact with a quorum; its stop gets %v before force is used (%s gives it longer)", after(t.Deadline), t.Force.Round(time.Millisecond), ReleaseTimeout)
+		for _, needs := range r.Requires {
+			if slices.Contains(needs, id) {
+				deadline += "; its dependants stop first, within that time"
+				break
+			}
+		}
 		switch {
 		case s.Watchdog:
 			worst = "the watchdog resets it if force is not enough"

@@ -78,7 +78,10 @@ func (n *Node) Unguarded() (out []string) {
 // take, or returns "".
 func (n *Node) resetRisk(id string) string {
 	rule := n.rules.Resources[id]
-	needs := rule.Stop + rule.Demote
+	needs, who := rule.Stop+rule.Demote, "whose stop"
+	if before := n.dependantsTake(id, map[string]time.Duration{}); before > 0 {
+		needs, who = needs+before, "whose stop, after those of its dependants,"
+	}
 	if deadline := n.planFor(id).Deadline(id); !n.cfg.Means.Reset || deadline == 0 || deadline >= needs {
 		return ""
 	}
@@ -86,7 +89,28 @@ func (n *Node) resetRisk(id string) string {
 	if controller.Option(n.root, controller.OptionHaresources) != "" {
 		remedy = "a release_timeout in ha.cf that fits its stop"
 	}
-	return fmt.Sprintf("a loss of quorum may reset %s: force cannot release %s, whose stop may take %v, longer than its deadline; prevent that with: %s", n.self, id, needs, remedy)
+	return fmt.Sprintf("a loss of quorum may reset %s: force cannot release %s, %s may take %v, longer than its deadline; prevent that with: %s", n.self, id, who, needs, remedy)
+}
+
+// dependantsTake is how long the stops before that of a primitive may take, as far as they are
+// beyond force or are known to be slow. known has the answers so far.
+func (n *Node) dependantsTake(id string, known map[string]time.Duration) (longest time.Duration) {
+	if d, ok := known[id]; ok {
+		return d
+	}
+	known[id] = 0 // ends a loop
+	for user, needs := range n.rules.Requires {
+		if !slices.Contains(needs, id) {
+			continue
+		}
+		own := n.slowStops[user].Round(time.Second)
+		if rule := n.rules.Resources[user]; n.unreachable[user] {
+			own = rule.Stop + rule.Demote
+		}
+		longest = max(longest, own+n.dependantsTake(user, known))
+	}
+	known[id] = longest
+	return longest
 }
 
 // Twins names the nodes of which this one hears a second machine.
