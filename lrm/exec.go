@@ -97,6 +97,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	if r, ok := l.gated(r); !ok {
 		return r
 	}
+	if op.Name == "start" {
+		l.unmounted.Delete(op.Resource)
+	}
 	if l.cfg.Before != nil && changesState(op) {
 		l.cfg.Before(*op)
 	}

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -114,6 +115,32 @@ func TestDeviceIsRememberedWhenItsLinkVanishes(t *testing.T) {
 	next.Execute(fs)
 	if res := <-next.Results(); res.Succeeded() || res.Seen != Present {
 		t.Errorf("the stop: %+v", res)
+	}
+}
+
+func TestOneOfTwoStopsLooksAtASharedDevice(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	other := fs
+	other.Resource = "other"
+	r.do(other)
+	open, err := os.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer open.Close()
+	// Both are active until their results have been taken in.
+	var seen []Observation
+	for _, o := range []Op{fs, other} {
+		o.Name = "stop"
+		stop := Result{Op: o}
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		r.checkStop(ctx, &stop)
+		cancel()
+		seen = append(seen, stop.Seen)
+	}
+	if seen[0] != Unobserved || seen[1] != Present {
+		t.Errorf("observed: %v", seen)
 	}
 }
 

@@ -29,6 +29,8 @@ type LRM struct {
 	stdout, stderr *tail
 	// devices are the fencing devices that are active here, by resource.
 	devices sync.Map
+	// unmounted are the file systems whose agent has reported a stop since their last start.
+	unmounted sync.Map
 	// orphans are the stops that an earlier daemon left running, by resource; it is not changed after New.
 	orphans map[string]orphanStop
 

@@ -54,7 +54,7 @@ func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
 	}
 	dev, ok := mountedDevice(op)
 	return dev, ok && !slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
-		if other.Resource == op.Resource || !isMount(other) {
+		if _, stopped := l.unmounted.Load(other.Resource); stopped || other.Resource == op.Resource || !isMount(other) {
 			return false
 		}
 		theirs, ok := mountedDevice(other)
@@ -91,6 +91,9 @@ func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how stri
 // succeeds although a bind mount remains, and systemctl although processes do.
 func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	op := &r.Op
+	if r.Succeeded() && isMount(op) { // before the device is looked at, so that two stops cannot each leave that to the other
+		l.unmounted.Store(op.Resource, true)
+	}
 	switch {
 	case !r.Succeeded():
 		if op.NeverRan && op.StartRC != 0 && len(l.processesOf(op.Resource)) > 0 {
@@ -169,6 +172,7 @@ var stopNeedsService = []string{"pgsqlms"}
 // noteReach notes in the result of a start or probe how force can reach the service.
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	if isMount(op) {
+		l.unmounted.Delete(op.Resource)
 		if dev, ok := agents.DeviceOf(op.Params); ok {
 			op.Device = dev.Path()
 		}

@@ -66,7 +66,7 @@ func takesOver(a *pengine.GraphAction) bool {
 
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
-	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0)
+	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "")
 }
 
 // blocker returns a function that names the node for which an action waits although all lost
@@ -99,7 +99,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		case m.incomingAt(a):
 			return m.migratingFrom(a.Primitive.ID)
 		}
-		return m.unstoppedNamesake(a)
+		return cmp.Or(m.unstoppedNamesake(a), m.stuckNeighbour(a))
 	}
 }
 

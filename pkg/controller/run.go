@@ -193,6 +193,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.endMigrations(g)
 		m.afterRemovals(g)
 		m.afterChanges(g)
+		m.afterUnmounts(g)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)

@@ -60,6 +60,8 @@ type Rules struct {
 	Requires, With map[string][]string
 	// Succeeds are the primitives that an ordering has stop before one starts. The caller of [Read] sets it.
 	Succeeds map[string][]string
+	// SameDevice are the other file systems with the same device parameter as one.
+	SameDevice map[string][]string
 	// Digests are those of the primitives' parameters, as histories have them. Primitives whose
 	// parameters may differ by node or operation have none.
 	Digests map[string]string
@@ -110,15 +112,20 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 			uniform[e.ID()] = e.Walk(sameEverywhere)
 		}
 	}
+	onDevice := map[string][]string{}
 	for _, top := range res.Top() {
 		everywhere := top.Kind() == pengine.Clone && !top.Unique() && len(top.Children()) >= nodes
 		for _, p := range primitives(top) {
 			r.add(p, here, everywhere)
+			if device := deviceName(p, here); device != "" && top.Kind() != pengine.Clone {
+				onDevice[device] = append(onDevice[device], p.XMLID())
+			}
 			if uniform[top.XMLID()] {
 				r.Digests[p.XMLID()] = pengine.OpDigest(p.Params(here), false)
 			}
 		}
 	}
+	r.SameDevice = neighbours(onDevice)
 	r.eachNeeded(func(string) bool { return true }, func(id string) {
 		if rule, known := r.Resources[id]; known {
 			rule.Needed = true
@@ -205,8 +212,8 @@ func (r *Rules) timeout(what, value string) time.Duration {
 }
 
 // Waits reports whether the start or promotion of a primitive waits for a lost node that has
-// these terms: the node may still run it, something that it must run with, or something that
-// must stop first.
+// these terms: the node may still run it, something that it must run with, something that
+// must stop first, or a file system on the same device.
 func (r *Rules) Waits(t Terms, id string, promotion bool) bool {
 	holds := func(id string) bool {
 		rule := r.Resources[id]
@@ -221,7 +228,7 @@ func (r *Rules) Waits(t Terms, id string, promotion bool) bool {
 		seen[id] = true
 		return holds(id) || slices.ContainsFunc(r.With[id], held)
 	}
-	return r.Resources[id].Exclusive(promotion) && held(id) || slices.ContainsFunc(r.Succeeds[id], holds)
+	return r.Resources[id].Exclusive(promotion) && held(id) || slices.ContainsFunc(r.Succeeds[id], holds) || slices.ContainsFunc(r.SameDevice[id], holds)
 }
 
 // Retain keeps the old rules of resources that were removed from the configuration and have
