@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/member"
 )
 
 // Run plays a scenario. An error tells that it cannot be played; what went wrong
@@ -189,15 +191,20 @@ func (s *sim) tidy(tries int) {
 			s.tidy(tries + 1)
 			return
 		}
-		refused := false
-		for _, op := range s.undo(n) {
+		ops, answers := s.undo(n), 0
+		again := sync.OnceFunc(func() { s.tidy(tries + 1) })
+		for _, op := range ops {
 			s.change(n, op, func(code int) {
-				if code == cli.ExitTimeout && !refused {
-					refused = true
-					s.tidy(tries + 1)
+				if answers++; code == cli.ExitTimeout {
+					again()
 				}
 			})
 		}
+		s.at(int64(2*s.timing.Deadtime+member.EditTimeout), func() {
+			if answers < len(ops) { // the daemon has ended meanwhile
+				again()
+			}
+		})
 		for _, name := range s.order {
 			if s.checks.broken {
 				s.cleanup(name)
