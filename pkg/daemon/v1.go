@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -377,6 +378,9 @@ func (d *Daemon) serveV1(req *client.Request) *client.Response {
 	}
 	refused := ""
 	if req.Verb == client.VerbStandby {
+		if name := d.v1.unlisted(); name != "" {
+			return &client.Response{Code: cli.ExitError, Error: "nothing was handed over: " + name + " runs here by another version of haresources than the one on this node; make the files equal, then reload"}
+		}
 		refused = d.v1.m.Standby(time.Now(), scope)
 	} else {
 		refused = d.v1.m.Takeover(time.Now(), scope)
@@ -385,6 +389,20 @@ func (d *Daemon) serveV1(req *client.Request) *client.Response {
 		return &client.Response{Code: cli.ExitError, Error: refused}
 	}
 	return &client.Response{}
+}
+
+// unlisted returns a resource that runs here by the configuration in force, and that no line of
+// this node's haresources has; or "".
+func (v *v1Mode) unlisted() string {
+	if v.plan.Holds(v.d.replica.Root()) {
+		return ""
+	}
+	for _, l := range v.d.lrm.Held() {
+		if l.Op.Class != "stonith" && !slices.ContainsFunc(v.plan.Lines, func(line v1.Line) bool { return slices.Contains(line.Members, l.Op.Resource) }) {
+			return l.Op.Resource
+		}
+	}
+	return ""
 }
 
 // errV1Edit refuses a change of the configuration with "crm no".

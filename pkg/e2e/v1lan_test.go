@@ -382,3 +382,14 @@ func TestHaresourcesDiffer(t *testing.T) {
 	p.ok(slave6, "sh", "-c", "nft add table ip cut && nft 'add chain ip cut in { type filter hook input priority 0; }' && nft add rule ip cut in udp dport 694 drop")
 	p.logged(slave6, "WARN: node slave5: is dead")
 }
+
+func TestStandbyAfterAOneSidedEdit(t *testing.T) {
+	t.Parallel()
+	p := newLANPair(t, strings.NewReplacer("serial /dev/ttyS0\n", "", "deadtime 1\n", "deadtime 3\n", "initdead 3", "initdead 20").Replace(lanHaCf))
+	p.start()
+	p.holds(slave5, "local")
+	p.write(slave5, "/etc/ha.d/haresources", strings.Replace(lanHaresources, "192.168.10.52", "192.168.10.53", 1), 0o644)
+	p.ok(slave5, "quorate", "reload")
+	p.logged(slave5, "WARN: haresources of ")
+	p.refuses(slave5, "nothing was handed over", "hb_standby", "all")
+}

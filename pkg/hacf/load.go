@@ -91,7 +91,9 @@ func Load(path, self string, opts Options) (*Config, []Diagnostic, error) {
 	if hares == "" {
 		hares = filepath.Join(filepath.Dir(path), "haresources")
 	}
-	ds = append(ds, c.checkHaresources(hares)...)
+	if !c.HasArbiter(self) { // an arbiter runs no resources
+		ds = append(ds, c.checkHaresources(hares)...)
+	}
 	diag.Sort(ds)
 	return c, ds, diag.Refusal(ds)
 }

@@ -78,6 +78,15 @@ func TestLoadSelf(t *testing.T) {
 	}
 }
 
+func TestArbiterNeedsNoHaresources(t *testing.T) {
+	files := map[string]string{"ha.cf": "node a b\narbiter c\nucast eth0 10.0.0.1\nlogfacility local0\ncrm no\n"}
+	for self, refused := range map[string]bool{"a": true, "c": false} {
+		if _, _, err := load(t, plain(), self, files); (err != nil) != refused {
+			t.Errorf("on %s: %v", self, err)
+		}
+	}
+}
+
 func TestLoadMachine(t *testing.T) {
 	const head = "node a\nlogfacility daemon\ncrm yes\n"
 	for _, c := range []struct {
