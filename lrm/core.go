@@ -144,6 +144,9 @@ func (c *Core) Inherit(l Leftover) {
 	c.active.clock++
 	c.active.m[l.Op.Resource] = &activeResource{op: l.Op, began: c.active.clock, ended: c.active.clock, promoted: l.Promoted,
 		doubtful: l.InFlight || l.Op.StopLost}
+	if l.InFlight {
+		c.loseRole(&l.Op)
+	}
 }
 
 // Held returns the resources that another process would inherit now.
@@ -185,7 +188,7 @@ func (c *Core) Tick(now time.Time) (out []*Execution) {
 			// The guard tells one activation from the next by the transition key.
 			a, op := c.active.m[t.op.Resource], t.op
 			op.StopKilled, op.Incoming, op.Unit, op.Unreachable = a.op.StopKilled, a.op.Incoming, a.op.Unit, a.op.Unreachable
-			op.StopLost, op.Device = a.op.StopLost, a.op.Device
+			op.StopLost, op.RoleLost, op.Device = a.op.StopLost, a.op.RoleLost, a.op.Device
 			c.note(journalLine{Active: op.Resource, Op: &op, Promoted: a.promoted})
 			if err := c.unrecorded(&t.op); err != nil {
 				c.failUnrecorded(e, err, now)
@@ -243,6 +246,7 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 	}
 	t := e.task
 	c.judge(&result)
+	c.judgeRole(&result)
 	if t.probed != nil {
 		result = c.answerProbe(e, &result)
 	} else if c.reviewProbe(t, &result, e) {

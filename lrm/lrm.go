@@ -111,6 +111,9 @@ func (l *LRM) takeOver(old journalState) {
 		}
 	}
 	for _, left := range l.leftovers {
+		if left.InFlight {
+			l.core.loseRole(&left.Op)
+		}
 		if left.InFlight && left.Op.Name == "start" {
 			l.core.loseStop(left.Op.Resource, false) // its stop has to see the processes gone as well
 		}

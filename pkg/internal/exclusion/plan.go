@@ -146,11 +146,12 @@ func (p *Plan) Goes(held []lrm.Leftover) []lrm.Leftover {
 
 // Adopts reports whether a new daemon may keep what the one before it has left running:
 // the lease must hold, and a probe must be able to tell what came of the operations that were
-// under way. It cannot for a change of role or a migration, which may still complete afterwards.
+// under way. It cannot for a migration, which may still complete afterwards; after a change of
+// role the probe fails, so that the resource is restarted.
 func (p *Plan) Adopts(held []lrm.Leftover, leaseValid bool) bool {
 	goes := p.Goes(held)
 	return len(goes) == 0 || leaseValid && !slices.ContainsFunc(goes, func(l lrm.Leftover) bool {
-		return l.InFlight && l.Op.Name != "start" && l.Op.Name != "stop"
+		return l.InFlight && !slices.Contains([]string{"start", "stop", "promote", "demote"}, l.Op.Name)
 	})
 }
 
