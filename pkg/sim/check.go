@@ -320,6 +320,11 @@ func (c *checker) commanded(d *daemon, op *lrm.Op) {
 	if standby(d.app.rep.Root(), d.n.name) {
 		return // the wish stands, however long a stop that failed has put it off
 	}
+	for _, l := range d.Held() {
+		if x := d.n.instance(l.Op.Resource); x != nil && x.rsc.set == i.rsc.set && !x.rsc.cloned && d.n.primitive(x.rsc.name).ID() != l.Op.Resource {
+			return // so does a rename, however long its node was away
+		}
+	}
 	for _, r := range s.rsc {
 		if r.set == i.rsc.set && d.n.res[r.name].stopFailed {
 			return // the stop is tried again when its failure has expired
