@@ -29,6 +29,9 @@ type activeResource struct {
 	missing bool
 	// confirmed tells that an administrator has cleaned up its failed stop.
 	confirmed bool
+	// cleaned tells that an administrator has asked for the next probe. A new daemon probes too,
+	// and nobody answers for that.
+	cleaned bool
 }
 
 func newActiveSet() *activeSet { return &activeSet{m: map[string]*activeResource{}} }
@@ -104,6 +107,9 @@ func (s *activeSet) end(r *Result) bool {
 	fine := known && running(r.RC)
 	if a != nil && r.Status != Cancelled && (fine || r.Op.Interval == 0) {
 		a.doubtful = !fine
+	}
+	if a != nil && known && probe(&r.Op) {
+		a.cleaned = false
 	}
 	changed := a != nil && fine && a.seenRunning(&r.Op)
 	switch {

@@ -108,6 +108,9 @@ func (c *Core) Cancel(resource, name string, interval time.Duration) {
 
 // Forget is [LRM.Forget].
 func (c *Core) Forget(resource string) {
+	if a := c.active.m[resource]; a != nil {
+		a.cleaned = true
+	}
 	c.dismiss(resource)
 	delete(c.hist, resource)
 	c.lost(c.sched.endRecurring(resource))

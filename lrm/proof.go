@@ -77,10 +77,15 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 		}
 	case t.op.Class == "heartbeat" && !a.doubtful && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
-	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged:
+	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged && a.cleaned:
 		// Only a failed probe spoke for it, or the administrator answers for it.
 		delete(c.active.m, name)
 		c.note(journalLine{Inactive: name})
+	case t.op.Unmanaged:
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it was active here and is not found, but no stop has proved its end; if it has ended, run: crm_resource --cleanup --resource %s", name)
+		if a.promoted {
+			r.RC = FailedPromoted
+		}
 	case t != c.seq.ownTask(name):
 		t.probed = new(*r)
 		t.op = releaseOp(t.op)

@@ -1,6 +1,6 @@
 package lrm
 
-// loseRole notes an operation that was killed with its daemon, if it was changing a role.
+// loseRole notes an operation whose effect is not known, if it was changing a role.
 func (c *Core) loseRole(op *Op) {
 	if a := c.active.m[op.Resource]; a != nil && (op.Name == "promote" || op.Name == "demote") {
 		a.promoted, a.op.RoleLost = true, true
@@ -9,15 +9,18 @@ func (c *Core) loseRole(op *Op) {
 }
 
 // judgeRole has a probe report such a resource as a failed primary, which the cluster demotes and
-// stops before it promotes another. Of an unmanaged one the administrator has the probe believed.
+// stops before it promotes another. After a cleanup of an unmanaged one the probe is believed.
 func (c *Core) judgeRole(r *Result) {
 	a := c.active.m[r.Op.Resource]
-	switch {
-	case a == nil || !a.op.RoleLost || r.Status != Done:
-	case r.Op.Name == "demote" && r.RC == OK, probe(&r.Op) && r.Op.Unmanaged:
+	switch demotion := r.Op.Name == "demote"; {
+	case a == nil || r.Refused:
+	case demotion && a.promoted && !r.Succeeded(), r.Op.Name == "promote" && !answered(r):
+		c.loseRole(&r.Op)
+	case !a.op.RoleLost || r.Status != Done:
+	case demotion, probe(&r.Op) && r.Op.Unmanaged && a.cleaned:
 		a.op.RoleLost = false
 		c.noteActive(r.Op.Resource)
 	case probe(&r.Op) && running(r.RC):
-		r.RC, r.ExitReason = FailedPromoted, "a change of its role was killed when the cluster daemon died"
+		r.RC, r.ExitReason = FailedPromoted, "a change of its role has failed, or was killed when the cluster daemon died"
 	}
 }
