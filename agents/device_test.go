@@ -81,3 +81,23 @@ mount --bind a b; mount -t tmpfs data b/data; mount --bind b/data other`, "sh", 
 		_ = idle.Wait() // it was killed
 	}
 }
+
+func TestUserInAnotherMountNamespaceIsFound(t *testing.T) {
+	ownMounts(t)
+	dir := t.TempDir()
+	must(t, unix.Mount("data", dir, "tmpfs", 0, ""))
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+	for before, want := range map[string]bool{"true": true, `mount -t tmpfs other "$1"`: false} {
+		job := exec.Command("unshare", "-m", "sh", "-ec", before+`; cd "$1"; echo; exec sleep 100`, "sh", dir)
+		ready, err := job.StdoutPipe()
+		must(t, err)
+		must(t, job.Start())
+		_, err = ready.Read(make([]byte, 1))
+		must(t, err)
+		if users := usersOf(dir); len(users) > 0 != want {
+			t.Errorf("after %s the users are %v", before, users)
+		}
+		must(t, job.Process.Kill())
+		_ = job.Wait() // it was killed
+	}
+}

@@ -101,8 +101,11 @@ type mount struct {
 
 // eachMount hands over the mounts of this process (proc_pid_mountinfo(5)), the
 // oldest first, until each says no; it asks no server.
-func eachMount(each func(mount) bool) error {
-	f, err := os.Open("/proc/self/mountinfo")
+func eachMount(each func(mount) bool) error { return eachMountOf("/proc/self", each) }
+
+// eachMountOf is eachMount for the process with this folder of /proc.
+func eachMountOf(proc string, each func(mount) bool) error {
+	f, err := os.Open(proc + "/mountinfo")
 	if err != nil {
 		return err
 	}
@@ -165,9 +168,9 @@ type user struct {
 	name string
 }
 
-// usersOf returns the processes of this mount namespace, but for this one and
-// the first, that work in the directory, run a program of it, or have a file of
-// it open or mapped.
+// usersOf returns the processes, but for this one and the first, that work in the directory, run a
+// program of it, or have a file of it open or mapped. One in another mount namespace, as under
+// systemd's PrivateTmp=, counts if it has the same file system there.
 func usersOf(dir string) (out []user) {
 	own, err := os.Readlink("/proc/self/ns/mnt")
 	if err != nil {
@@ -180,13 +183,25 @@ func usersOf(dir string) (out []user) {
 		if err != nil || pid <= 1 || pid == os.Getpid() {
 			continue
 		}
-		if ns, err := os.Readlink(p + "/ns/mnt"); err != nil || ns != own || !slices.ContainsFunc(dirs, func(dir string) bool { return uses(p, dir) }) {
+		if ns, err := os.Readlink(p + "/ns/mnt"); err != nil || !slices.ContainsFunc(dirs, func(dir string) bool { return uses(p, dir) && (ns == own || sameMount(p, dir)) }) {
 			continue
 		}
 		name, _ := os.ReadFile(p + "/comm") // it may have ended
 		out = append(out, user{pid, fmt.Sprintf("%s [%d]", strings.TrimSpace(string(name)), pid)})
 	}
 	return out
+}
+
+// sameMount reports whether another process has on a directory what this one has.
+func sameMount(proc, dir string) (same bool) {
+	own, mounted, _ := mountedOn(dir)
+	_ = eachMountOf(proc, func(m mount) bool { // an unreadable table names none
+		if m.dir == dir {
+			same = mounted && m.what == own.what
+		}
+		return true
+	})
+	return same
 }
 
 // propagatedFrom returns the other mount points that an unmount of a directory takes with it,

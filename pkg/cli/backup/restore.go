@@ -225,6 +225,7 @@ func (r *restore) ontoDisk() error {
 	}
 	if !r.dryRun {
 		r.say("Restored. Check that the interfaces and addresses in ha.cf fit this node, then start it.")
+		r.say("If other nodes still run the cluster, use quorate join instead: with outdated nodes or keys this one would found a second cluster.")
 	}
 	return nil
 }
