@@ -329,7 +329,9 @@ func (o *operation) done(timeout bool) {
 	case timeout:
 		n.s.checks.broken = true
 		r.RC, r.Status, r.ExitReason = lrm.ErrGeneric, lrm.TimedOut, fmt.Sprintf("%s did not end within %s", op.Name, op.Timeout)
-		o.killed()
+		if o.killed(); n.s.quiet && op.Name == "stop" { // it has hung since before the repair, and the operator may have left
+			n.s.tidy(0)
+		}
 	case op.Name == "monitor":
 		r.RC = i.monitor()
 		switch {

@@ -16,6 +16,7 @@ import (
 
 // configure takes the newest configuration.
 func (n *Node) configure() {
+	n.search.complete = false // a view that was never formed may have brought more resources
 	n.version = n.state.versions.Load()
 	if root := n.state.Root(); root != n.root {
 		n.root = root
