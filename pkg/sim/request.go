@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -27,7 +27,9 @@ func (s *sim) requestFence(target, origin *node) bool {
 	s.checks.excuse("", 0)
 	r := nodecore.FenceRequest{Node: target.name, Action: "reboot", Client: "operator", Origin: origin.name, Steps: devices.Read(root, res).Orders(target.name, "reboot")}
 	d.owner(func() {
-		d.node.RequestFence(r, func(code int, text string) { s.tell(origin, "the request to fence %s ends with %d %s", r.Node, code, text) })
+		d.node.RequestFence(r, func(code int, text string) {
+			s.tell(origin, "the request to fence %s ends with %d %s", r.Node, code, text)
+		})
 	})
 	return true
 }
