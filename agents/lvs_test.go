@@ -81,7 +81,8 @@ func TestLVSSyncDaemonSwap(t *testing.T) {
 	pair(t, "qsync-a", "qsync-b", "10.66.0.1/24")
 	life(t, "LVSSyncDaemonSwap", p, wholeLife...)
 	k := &ipvs.Kernel{}
-	for action, want := range map[string]ipvs.Role{"start": ipvs.Master, "stop": ipvs.Backup} {
+	for i, action := range []string{"start", "stop"} {
+		want := []ipvs.Role{ipvs.Master, ipvs.Backup}[i]
 		life(t, "LVSSyncDaemonSwap", p, step{action, 0})
 		if got, err := k.Daemons(t.Context()); err != nil || len(got) != 1 || got[0].Role != want || got[0].SyncID != 7 {
 			t.Errorf("after %s: %+v %v", action, got, err)
