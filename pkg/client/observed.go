@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 // Verbs for day-to-day operation. Their answer is JSON in Response.Data; see [Query].
@@ -32,6 +33,8 @@ type Observed struct {
 	// ConfigDigest identifies the meaning of the ha.cf that the daemon runs with.
 	ConfigDigest string      `json:"config_digest"`
 	FenceTests   []FenceTest `json:"fence_tests,omitempty"`
+	// Readiness is nil from a daemon of an older version, and in haresources mode.
+	Readiness *finding.Readiness `json:"readiness,omitempty"`
 }
 
 // FenceTest is the latest harmless test of one fence device for one target.
