@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/complaint"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -339,7 +340,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	}
 	r.RC, r.Status, r.ExitReason, r.Output = mapCode(op, e.rc, out.text()), Done, reason, out.text()
 	if reason == "" && r.RC != OK && (op.Name != "monitor" || r.RC != NotRunning && !running(r.RC)) {
-		r.ExitReason = complaint(op.hide(r.Output))
+		r.ExitReason = complaint.Line(op.hide(r.Output))
 	}
 	if r.RC == ErrUnimplemented {
 		r.Status = NotSupported

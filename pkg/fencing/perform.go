@@ -1,6 +1,7 @@
 package fencing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm/complaint"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/realtime"
@@ -170,7 +172,7 @@ func Ask(ctx context.Context, agent, action string, params map[string]string) (s
 	cmd.Stdin, cmd.Stderr = strings.NewReader(call.Input), &errs
 	cmd.Stdout = &out
 	err = realtime.Run(cmd)
-	switch said := strings.Join(strings.Fields(Hide(errs.String(), params, true)), " "); {
+	switch said := complaint.Line(Hide(cmp.Or(strings.TrimSpace(errs.String()), out.String()), params, true)); {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay): // it has succeeded, and left something running
 		err = nil
 	case errors.Is(context.Cause(ctx), context.DeadlineExceeded):
