@@ -36,7 +36,7 @@ func TestExclusion(t *testing.T) {
 		{"long outage spares clones", rackedSetup{}, (*racked).clonesAreNotForced},
 		{"lease returns during a stop", rackedSetup{writers: db(9, 7*time.Second)}, (*racked).leaseReturns},
 		{"release-timeout", rackedSetup{writers: append(db(4, 9*time.Second), workload.Writer{ID: "web"})}, (*racked).releaseTimeout},
-		{"release-timeout with a watchdog", rackedSetup{watchdog: true, writers: append(db(4, 9*time.Second), workload.Writer{ID: "web"})}, (*racked).releaseTimeout},
+		{"release-timeout with a watchdog", rackedSetup{watchdog: true, timers: watchdogTimers, writers: append(db(4, 9*time.Second), workload.Writer{ID: "web"})}, (*racked).releaseTimeout},
 		{"force kills a daemonized service", rackedSetup{writers: db(hanging, 3*time.Second)}, (*racked).forceKills},
 		{"reset when force fails", rackedSetup{writers: db(0, 0)}, (*racked).forceFails},
 		{"hung daemon is restarted", rackedSetup{writers: db(hanging, 3*time.Second)}, (*racked).hungDaemon},

@@ -21,6 +21,9 @@ const (
 
 	rackedDeadtime = 3 * time.Second
 	rackedTimers   = "keepalive 200ms\ndeadtime 3\n"
+	// With rackedTimers a watchdog fires 0.3 s after the lease has ended, which a busy machine
+	// may need to remove the address.
+	watchdogTimers = "keepalive 200ms\ndeadtime 6\n"
 )
 
 // rackedSetup describes a racked cluster. It always has the floating address.
