@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -105,5 +106,22 @@ func TestHalvesLoseNothingInSilence(t *testing.T) {
 	}
 	if t.Logf("%d states were kept, %d of them needlessly", kept, needless); kept == 0 && *seedFlag < 0 {
 		t.Error("the halves never went apart")
+	}
+}
+
+// While the votes of a former pair still count, the status names that, and not the plug-in.
+func TestExclusionWhileAPairGrows(t *testing.T) {
+	d := newDisaster(t, 1, 2)
+	d.halves = true
+	a := d.node("a")
+	a.m.ChangeVoter(a.local(), 0, "", VoterChange{Name: "c", Weight: 100})
+	a.pump()
+	d.pass(20)
+	if got := a.m.Exclusion(); !strings.Contains(got, "not settled") {
+		t.Errorf("just after the change: %s", got)
+	}
+	d.pass(3000)
+	if got := a.m.Exclusion(); got != Guaranteed {
+		t.Errorf("when it is settled: %s", got)
 	}
 }

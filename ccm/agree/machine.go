@@ -602,7 +602,11 @@ func (m *Machine) Compact() {
 
 // Exclusion is "guaranteed" as far as the quorum rule goes, or says why not.
 func (m *Machine) Exclusion() string {
-	if !m.meets() {
+	switch {
+	case m.meets():
+	case m.cfg.Quorum.Meets(m.voters()):
+		return "the change from two voters is not settled until both have been members for one takeover time"
+	default:
 		return "the quorum plug-in twonodes gives quorum to each half of a partition"
 	}
 	return Guaranteed
