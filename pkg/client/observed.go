@@ -33,6 +33,8 @@ type Observed struct {
 	// ConfigDigest identifies the meaning of the ha.cf that the daemon runs with.
 	ConfigDigest string      `json:"config_digest"`
 	FenceTests   []FenceTest `json:"fence_tests,omitempty"`
+	// Quorum names the quorum rules in their order; it is empty from a daemon of an older version.
+	Quorum []string `json:"quorum,omitempty"`
 	// Readiness is nil from a daemon of an older version, and in haresources mode.
 	Readiness *finding.Readiness `json:"readiness,omitempty"`
 }

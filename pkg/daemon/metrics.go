@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/internal/crowd"
-	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/metrics"
 )
 
@@ -47,17 +45,7 @@ func (o *observer) serveMetrics(address string) {
 	}
 }
 
-// sample judges the cluster from this node alone, so that it works in any partition.
 func (o *observer) sample() (*metrics.Sample, error) {
-	d := o.d
-	in, ok := snapshot(d, func() health.Input { return health.Input{Root: d.document(), Local: d.status(), Now: time.Now()} })
-	if !ok {
-		return nil, errors.New("the daemon is shutting down")
-	}
-	addFindings(in.Local, d.mistakes(o.life, in.Root))
-	s := &metrics.Sample{Time: in.Now, Status: in.Local}
-	return s, compute(in.Root, func() (err error) {
-		s.Report, err = health.Assess(in)
-		return err
-	})
+	in, report, err := o.assess(o.life)
+	return &metrics.Sample{Time: in.Now, Status: in.Local, Report: report}, err
 }

@@ -46,6 +46,7 @@ type observer struct {
 	configDigest string
 	events       *eventRecorder
 	fences       *fenceTester
+	judge        judge
 	metricsErr   error // owner goroutine only
 }
 
@@ -107,6 +108,7 @@ func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *clie
 // addTo completes a status. Owner goroutine only.
 func (o *observer) addTo(s *client.Status) {
 	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
+	s.Observed.Quorum, _ = quorumPlugins(o.d.info.conf) // the daemon has started with them
 	found := o.d.secrets.problems(o.d.opts.Self, o.d.view)
 	if o.metricsErr != nil {
 		found.Report(finding.Metrics, s.Node, o.metricsErr.Error())

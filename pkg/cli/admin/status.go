@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/loss"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/internal/plain"
 )
@@ -32,13 +33,13 @@ func NewStatus(env *cli.Env) *cobra.Command {
 Exit code: 0 healthy, 1 degraded (services run with less redundancy), 2 down (a
 service does not run, there is no quorum, or the daemon does not answer).`}
 	all := c.Flags().BoolP("all", "a", false, "list everything, even if it does not fit one screen")
-	return queryCommand(env, c, func(ctx context.Context, _ []string) (*health.Report, error) {
+	return withLossWorker(env, queryCommand(env, c, func(ctx context.Context, _ []string) (*health.Report, error) {
 		report, err := connected(ctx, env, health.Query)
 		if daemonDown(err) {
 			return health.Unreachable(err), nil
 		}
 		return report, err
-	}, func(w io.Writer, r *health.Report) { printStatus(w, r, *all, time.Now()) }, func(r *health.Report) int { return r.State.ExitCode() })
+	}, func(w io.Writer, r *health.Report) { printStatus(w, r, *all, time.Now()) }, func(r *health.Report) int { return r.State.ExitCode() }))
 }
 
 func daemonDown(err error) bool {
@@ -157,4 +158,17 @@ func serverSummary(directors []lvshealth.Report) string {
 		}
 	}
 	return fmt.Sprintf("%d of %d up", len(all)-len(notUp), len(all))
+}
+
+// withLossWorker adds the hidden flag by which a daemon has the loss of each node worked out.
+func withLossWorker(env *cli.Env, c *cobra.Command) *cobra.Command {
+	worker, run := c.Flags().Bool("for-daemon", false, "read a document, and write what the loss of each node would do"), c.RunE
+	c.Flags().Lookup("for-daemon").Hidden = true
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		if *worker {
+			return loss.Serve(env.Stdin, env.Stdout)
+		}
+		return run(cmd, args)
+	}
+	return c
 }

@@ -30,7 +30,7 @@ type flags struct {
 func New(env *cli.Env) *cobra.Command {
 	c := newCommand(env, &flags{})
 	c.Use, c.Args = "why RSC [NODE] | why NODE", cobra.RangeArgs(1, 2)
-	c.Short = "why a resource is placed where it is, and how a node would be fenced"
+	c.Short = "why a resource is placed where it is, and what the loss of a node would do"
 	c.Example = "  quorate why webfs\n  quorate why webfs n1 --xml-file pe-input-7.bz2\n  quorate why n1"
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 )
@@ -43,19 +44,56 @@ func (a *assessment) fencing() {
 	for _, text := range conf.Problems {
 		a.Findings.Add(Warning, "fence-config", "", text, "correct the device with quorate resource set")
 	}
-	for _, n := range clusterNodes(a.res) {
-		name := n.Name()
-		usable := slices.ContainsFunc(conf.Plan(name).Steps, func(s devices.Step) bool {
-			return !slices.ContainsFunc(s.Uses, func(u devices.Use) bool { return notListed[[2]string{u.Device, name}] })
-		})
-		if !usable && conf.Watchdog == "" {
-			a.Findings.Add(Degraded, "unfenceable", name, fmt.Sprintf("no fence device can fence %s: if it fails, nothing takes over", name), fmt.Sprintf("quorate fence add NAME AGENT --node %s; quorate why %[1]s shows the details", name))
-		}
+	if conf.Watchdog == "" {
+		a.fenceable(conf, notListed)
 	}
 	for _, t := range a.FenceTests {
 		if t.Error != "" {
 			a.Findings.Add(Degraded, "fence-test-failed", t.Device, fmt.Sprintf("fence device %s failed its test for %s from %s (%s): %s", t.Device, t.Target, t.From, LastSuccess(t, a.Now), t.Error),
 				"check the device and its parameters, then run: quorate fence test "+t.Device)
+		}
+	}
+}
+
+// fenceable finds the nodes for which no step of fencing could succeed.
+func (a *assessment) fenceable(conf *devices.Config, notListed map[[2]string]bool) {
+	nodes, failing := clusterNodes(a.res), map[[2]string]bool{}
+	for _, t := range a.FenceTests {
+		failing[[2]string{t.Device, t.Target}] = t.Error != ""
+	}
+	a.unfenceable = map[string]string{}
+	for _, n := range nodes {
+		name := n.Name()
+		steps := conf.Plan(name).Steps
+		// drop removes the steps that have such a device, and returns one of these if none is left.
+		drop := func(useless func(device string) bool) (device string, none bool) {
+			steps = slices.DeleteFunc(steps, func(s devices.Step) bool {
+				i := slices.IndexFunc(s.Uses, func(u devices.Use) bool { return useless(u.Device) })
+				if i >= 0 {
+					device = s.Uses[i].Device
+				}
+				return i >= 0
+			})
+			return device, len(steps) == 0
+		}
+		// A node does not fence itself.
+		nobodyMayUse := func(online bool) func(string) bool {
+			return func(device string) bool {
+				return len(nodes) > 1 && !slices.ContainsFunc(nodes, func(x pengine.Node) bool {
+					return x != n && (x.Online() || !online) && !slices.Contains(conf.Device(device).Banned, x.Name())
+				})
+			}
+		}
+		if _, none := drop(func(device string) bool { return notListed[[2]string{device, name}] }); none {
+			a.unfenceable[name] = "no fence device can fence " + name
+			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, nothing takes over", fmt.Sprintf("quorate fence add NAME AGENT --node %s; quorate why %[1]s shows the details", name))
+		} else if device, none := drop(nobodyMayUse(false)); none {
+			a.unfenceable[name] = fmt.Sprintf("fence device %s is banned from every node but its target %s", device, name)
+			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if that fails, nothing takes over", "allow "+device+" on another node; quorate why "+device+" names the constraints")
+		} else if device, none := drop(nobodyMayUse(true)); none { // this and the next have findings of their own
+			a.unfenceable[name] = "no other online node may use fence device " + device
+		} else if device, none := drop(func(device string) bool { return failing[[2]string{device, name}] }); none {
+			a.unfenceable[name] = "fence device " + device + " fails its test"
 		}
 	}
 }

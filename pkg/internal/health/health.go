@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/loss"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
@@ -49,6 +50,8 @@ type Report struct {
 	Resources      []Resource         `json:"resources"`
 	FenceTests     []client.FenceTest `json:"fence_tests,omitempty"`
 	Directors      []lvshealth.Report `json:"directors,omitempty"`
+	// Losses is what the loss of each online node would do, if that was worked out.
+	Losses []Loss `json:"losses,omitempty"`
 }
 
 // Input is what a verdict is based on.
@@ -61,11 +64,15 @@ type Input struct {
 	Now     time.Time
 	// Explain runs the whole policy engine, if needed, to say why a resource is stopped.
 	Explain bool
+	// Analyze works out the loss of each node; nil leaves that out.
+	Analyze func(loss.Input) (*loss.Analysis, error)
+	// Silent tells for how long each member has not answered. Members may hold its last answer.
+	Silent map[string]time.Duration
 }
 
 // Fetch asks a daemon for an Input.
 func Fetch(ctx context.Context, c *client.Client) (in Input, err error) {
-	in = Input{Members: FetchMembers(ctx, c), Explain: true}
+	in = Input{Members: FetchMembers(ctx, c), Explain: true, Analyze: loss.Analyze}
 	if in.Root, err = c.Document(ctx); err != nil {
 		return in, err
 	}
@@ -102,6 +109,8 @@ type assessment struct {
 	*Report
 	res       *pengine.Result
 	explained *pengine.Result
+	// unfenceable says for a node why fencing it would not work.
+	unfenceable map[string]string
 }
 
 // Assess judges a cluster. It is a pure function.
@@ -123,6 +132,8 @@ func Assess(in Input) (*Report, error) {
 	a.links()
 	a.carriers()
 	a.resources()
+	a.silentMembers()
+	a.failover()
 	a.leftoverBans()
 	a.realServers()
 	a.daemonProblems()

@@ -49,6 +49,8 @@ type Resource struct {
 	// Unreleased are the lost nodes that may still run it, and UnreleasedPromoted those that may have it promoted.
 	Unreleased         []string `json:"unreleased,omitempty"`
 	UnreleasedPromoted []string `json:"unreleased_promoted,omitempty"`
+	// Failover is nil if it is not active, or if the loss of its node was not worked out.
+	Failover *Failover `json:"failover,omitempty"`
 }
 
 // Within reports whether the resource is the named one or part of it.

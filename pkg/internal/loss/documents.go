@@ -1,0 +1,116 @@
+package loss
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/plan"
+)
+
+// scorePrefix begins the node attribute that holds a promotion score.
+const scorePrefix = "master-"
+
+// hinder turns obstacles into bans, which is what the failed start would lead to. An obstacle
+// stops nothing that already runs on its node; there it prevents only a promotion.
+func (c *cluster) hinder() {
+	c.obstacles = map[string]Reason{}
+	var bans []*cib.Element
+	for _, n := range c.nodes {
+		node := n.Name()
+		for _, o := range c.Obstacles[node] {
+			if c.instances[o.Resource] == nil {
+				continue
+			}
+			// The scheduler knows the members of a clone only through the clone.
+			target := c.instances[o.Resource][0]
+			if c.cloned(o.Resource) {
+				target = target.Outermost()
+			}
+			id := fmt.Sprintf("#obstacle-%s-%s", node, o.Resource)
+			ban := cib.New("rsc_location", "id", id, "rsc", target.ID(), "node", node, "score", "-INFINITY")
+			if c.runsOn(o.Resource, node) {
+				if !target.Promotable() || slices.Contains(c.plan[o.Resource].promoted, node) {
+					continue
+				}
+				ban = ban.WithAttr("role", "Promoted")
+			}
+			if _, known := c.obstacles[id]; !known {
+				c.obstacles[id] = Reason{Node: node, Resource: o.Resource, Cause: o.Cause, Text: o.Resource + ": " + o.Text, Remedy: o.Remedy}
+				bans = append(bans, ban)
+			}
+		}
+	}
+	c.hindered = c.Root
+	if len(bans) > 0 {
+		c.hindered = withSection(c.Root, "constraints", func(e *cib.Element) *cib.Element { return e.WithChildren(slices.Concat(e.Children, bans)...) })
+	}
+}
+
+// withSection returns a document in which a section of the configuration is changed.
+func withSection(root *cib.Element, name string, change func(*cib.Element) *cib.Element) *cib.Element {
+	conf := root.First("configuration")
+	old := conf.First(name)
+	if old == nil {
+		return root.WithReplaced(conf, conf.WithChild(change(cib.New(name))))
+	}
+	return root.WithReplaced(conf, conf.WithReplaced(old, change(old)))
+}
+
+// ideal returns the document in which a node is down and nothing is wrong with any other:
+// each is online, has room, has never failed, may be promoted, and passes the checks that
+// the lost node passes. What does not run even then is tied by the configuration.
+func (c *cluster) ideal(lost pengine.Node) *cib.Element {
+	var attributes []*cib.Element
+	for _, nv := range transientOf(lost) {
+		if name := nv.Get("name"); !passing(name) {
+			attributes = append(attributes, nv)
+		}
+	}
+	for _, id := range c.judged {
+		if len(c.plan[id].promoted) > 0 {
+			attributes = append(attributes, cib.New("nvpair", "id", "#score-"+id, "name", scorePrefix+id, "value", "1000"))
+		}
+	}
+	transient := cib.New("transient_attributes").WithChild(cib.New("instance_attributes", "id", "#ideal").WithChildren(attributes...))
+	old := c.Root.First("status")
+	status := slices.DeleteFunc(slices.Clone(old.Children), func(e *cib.Element) bool { return e.Name == "node_state" })
+	for _, n := range c.nodes {
+		state := cib.New("node_state", "id", n.ID(), "uname", n.Name(), "in_ccm", "true", "crmd", "online", "join", "member", "expected", "member").WithChild(transient)
+		if n == lost {
+			state = cib.New("node_state", "id", n.ID(), "uname", n.Name(), "in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down")
+		}
+		status = append(status, state)
+	}
+	root := c.Root.WithReplaced(old, old.WithChildren(status...))
+	for section, drop := range map[string]func(*cib.Element) bool{
+		"crm_config":  func(e *cib.Element) bool { return e.Get("name") == "placement-strategy" },
+		"nodes":       func(e *cib.Element) bool { return passing(e.Get("name")) },
+		"constraints": func(e *cib.Element) bool { return strings.HasPrefix(e.ID(), plan.BanPrefix) },
+	} {
+		root = withSection(root, section, func(e *cib.Element) *cib.Element { return pruned(e, drop) })
+	}
+	return root
+}
+
+// passing reports whether a node attribute is a passing state that the scheduler itself acts on.
+func passing(name string) bool {
+	return slices.Contains([]string{"standby", "maintenance", "shutdown", "terminate", pengine.NoCarrierAttribute}, name) ||
+		slices.ContainsFunc([]string{scorePrefix, "fail-count-", "last-failure-", pengine.BackoffPrefix}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+func pruned(e *cib.Element, drop func(*cib.Element) bool) *cib.Element {
+	if len(e.Children) == 0 {
+		return e
+	}
+	out := *e
+	out.Children = nil
+	for _, child := range e.Children {
+		if !drop(child) {
+			out.Children = append(out.Children, pruned(child, drop))
+		}
+	}
+	return &out
+}
