@@ -311,6 +311,10 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 				l.cfg.Began(began, pgid)
 			}
 		}
+	} else {
+		done := func() {}
+		p.began = func(pgid int) { done = l.noteCheck(pgid) }
+		defer func() { done() }()
 	}
 	l.scripts.Store(true)
 	e, err := p.run(ctx)

@@ -87,6 +87,7 @@ func New(cfg Config) *LRM {
 
 // takeOver deals with what an earlier daemon left.
 func (l *LRM) takeOver(old journalState) {
+	l.killChecks()
 	l.leftovers = old.leftovers()
 	for _, n := range old.order {
 		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})

@@ -137,3 +137,26 @@ sh -c 'trap "touch flushed; exit" TERM; echo $$ >pid; touch there; while :; do s
 		}
 	}
 }
+
+// The monitor holds the lock by which its agent runs one action at a time.
+func TestMonitorOfADeadDaemonDelaysNoStop(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("svc", `cd "$HA_RSCTMP"; exec 9>lock; flock 9; [ $1 = monitor ] || exit 0; touch there; sleep 100`)
+	r.do(op("svc", "start"))
+	monitor := op("svc", "monitor")
+	monitor.Timeout = time.Hour
+	r.Execute(monitor)
+	eventually(t, "the monitor runs", r.made)
+	if res := r.successor(false).do(op("svc", "stop")); !res.Succeeded() {
+		t.Errorf("%+v", res)
+	}
+}
+
+func TestEndedChecksLeaveNoRecord(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("svc", "exit 7")
+	r.do(op("svc", "monitor"))
+	if left, err := os.ReadDir(checksDir(r.run)); err != nil || len(left) > 0 {
+		t.Errorf("%v, %v", left, err)
+	}
+}
