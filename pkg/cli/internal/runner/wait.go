@@ -22,7 +22,8 @@ const (
 	progressEvery = 10 * time.Second
 )
 
-// await prints progress until the cluster has reacted to a change, and then the outcome.
+// await prints the operations that succeed or fail until the cluster has reacted to a
+// change, and then the outcome.
 func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
 	begun := time.Now()
 	initial, err := pengine.Schedule(p.Live, begun, pengine.Options{LocalOnly: true})
@@ -37,6 +38,7 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			fmt.Fprintln(r.Env.Stdout, " ", text)
 		}
 	}
+	journal := edit.NewJournal(p, ids)
 	fresh := map[health.Failure]bool{}
 	for quiet := 0; quiet < settleLooks; {
 		look := time.Now()
@@ -47,6 +49,9 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		res, err := pengine.Schedule(root, look, pengine.Options{LocalOnly: true})
 		if err != nil {
 			return nil, err
+		}
+		for _, op := range journal.Read(root) {
+			progress(op.String())
 		}
 		failures := health.Failures(res)
 		for id := range ids {
@@ -63,11 +68,10 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		if r.partial { // a plan made from a part of the document is not the cluster's
 			ops = busy(ctx, c)
 		} else {
-			for _, op := range edit.Outstanding(res, ids) {
+			outstanding := edit.Outstanding(res, ids)
+			journal.Expect(outstanding)
+			for _, op := range outstanding {
 				ops = append(ops, op.String())
-				if op.Name != "monitor" && op.Name != "notify" && op.Name != "cancel" {
-					progress(op.String())
-				}
 			}
 		}
 		if !p.Arrived(root, before, failures) {
