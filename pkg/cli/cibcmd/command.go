@@ -252,5 +252,15 @@ func edit(ctx context.Context, env *cli.Env, c *client.Client, op cib.Op) error 
 	if code == cli.ExitDisconnect || code == cli.ExitTimeout {
 		return err // whether it was made is not known
 	}
-	return &cli.Exit{Code: code, Err: fmt.Errorf("nothing was changed: %s", strings.TrimSpace(err.Error()))}
+	return &cli.Exit{Code: code, Err: unchanged(err)}
+}
+
+// unchanged adds to a refusal that nothing was changed, unless the daemon has said so itself.
+func unchanged(refusal error) error {
+	const words = "nothing was changed"
+	text := strings.TrimSpace(refusal.Error())
+	if !strings.Contains(text, words) {
+		text = words + ": " + text
+	}
+	return errors.New(text)
 }
