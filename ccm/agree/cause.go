@@ -6,7 +6,8 @@ type Cause string
 
 // The causes.
 const (
-	// CauseVotes: the votes of the nodes heard decide, for or against.
+	// CauseVotes: the votes of the nodes heard decide, for or against. A node that has
+	// been silent for half a lease when that ends is not heard.
 	CauseVotes Cause = "votes"
 	// CauseChanging: one view has ended and the next is being agreed.
 	CauseChanging Cause = "changing"

@@ -105,6 +105,11 @@ func (m *Machine) settleView() {
 			next.Cause, next.Reason = cause, why
 		case m.has(heard):
 			next.Cause, next.Reason = CauseNotAgreed, m.notAgreed()
+			if next.Reason == m.view.Reason && slices.Equal(next.Members, m.view.Members) && m.view.Cause != "" {
+				next.Cause = m.view.Cause // the passing of time alone makes no new view
+			} else if m.votesFellSilent(heard) {
+				next.Cause = CauseVotes
+			}
 		default:
 			next.Cause, next.Reason = CauseVotes, m.sentence(heard)
 		}
@@ -131,6 +136,15 @@ func (m *Machine) settleView() {
 	}
 	m.view = next
 	m.event(ViewEvent{View: next})
+}
+
+// votesFellSilent reports whether the lease has ended because too many voters stopped
+// sending. They still count as heard, since a lease is shorter than deadtime.
+func (m *Machine) votesFellSilent(heard func(string) bool) bool {
+	return m.hasBase && !m.leaseValid() && !m.has(func(n string) bool {
+		p := m.peers[n]
+		return heard(n) && (p == nil || m.now-p.heard < m.t.l/2)
+	})
 }
 
 // notAgreed is the reason why there is no view although enough nodes are heard.
