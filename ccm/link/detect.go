@@ -43,6 +43,10 @@ func (t *Transport) hear(f *received) *peer {
 	case f.late && lost > 0:
 		x.lost.Store(lost - 1)
 	}
+	// What a dead link has lost is no news, and a busy serial line drops frames by design.
+	if f.kind == kindBeat && x.up && !f.medium.traits().slow {
+		x.beats.note(f.skipped, f.late)
+	}
 	if f.sent > x.sent {
 		x.sent = f.sent
 		x.hold(f.sent, f.at)

@@ -15,6 +15,12 @@ type Diagnosis struct {
 	Rejected map[string]string `json:"rejected,omitempty"`
 	// Gossip has an entry for each other node. It is empty with serial links only.
 	Gossip map[string]Probed `json:"gossip,omitempty"`
+	// Lossy are the links that are up and keep losing heartbeats.
+	Lossy []Loss `json:"lossy,omitempty"`
+	// Strays are the peers whose addresses the ucast lines lack, and Unlisted the links on
+	// which they lack that of this node. Both are normal behind NAT.
+	Strays   []Stray  `json:"strays,omitempty"`
+	Unlisted []string `json:"unlisted,omitempty"`
 }
 
 // Probed is what gossip has learned about a node.
@@ -39,6 +45,8 @@ func (c clockOffset) value() time.Duration {
 // Diagnose returns the current diagnosis.
 func (t *Transport) Diagnose() Diagnosis {
 	d := Diagnosis{Closed: map[string]string{}, Gossip: map[string]Probed{}, Rejected: t.sink.drops.recent(3*t.cfg.Keepalive + time.Second)}
+	d.Lossy = t.losses()
+	d.Strays, d.Unlisted = t.addresses()
 	for _, m := range t.media {
 		if u, ok := m.(*udp); ok {
 			if err := u.openErr.Load(); err != nil && *err != nil {

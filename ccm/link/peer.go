@@ -64,6 +64,7 @@ type path struct {
 	rtt                             atomic.Int64
 	received, lost, late, sentCount atomic.Uint64
 	errors                          atomic.Uint64
+	beats                           beatLog
 }
 
 // path returns the peer's path on a link, making it when needed.
@@ -110,9 +111,10 @@ func (x *path) fill(s *ccm.LinkStatus, now int64) {
 
 // published is what others may see of a node.
 type published struct {
-	status ccm.PeerStatus
-	paths  []*path      // of the links
-	slow   *atomic.Bool // nil: a ping node
+	status  ccm.PeerStatus
+	paths   []*path          // of the links
+	slow    *atomic.Bool     // nil: a ping node
+	sources []netip.AddrPort // of the paths
 }
 
 // Links implements [ccm.Transport]: a link is up while beats leave by it.
@@ -155,10 +157,11 @@ func (t *Transport) publish() {
 		if p.life != 0 {
 			s.Version = ProtocolVersion
 		}
+		var sources []netip.AddrPort
 		for _, x := range p.paths {
-			s.Links = append(s.Links, ccm.LinkStatus{Name: x.link, Up: x.up})
+			s.Links, sources = append(s.Links, ccm.LinkStatus{Name: x.link, Up: x.up}), append(sources, x.src)
 		}
-		all = append(all, published{s, slices.Clone(p.paths), &p.slow})
+		all = append(all, published{s, slices.Clone(p.paths), &p.slow, sources})
 	}
 	slices.SortFunc(all, func(a, b published) int { return strings.Compare(a.status.Name, b.status.Name) })
 	for _, n := range t.pings {
