@@ -288,7 +288,7 @@ func (m *Machine) reconsider(target string) {
 
 // record remembers how a strike ended.
 func (m *Machine) record(s *strike, status, reason string) {
-	m.fences.Add(fencing.Event{Target: s.target, Action: s.action, Status: status, Delegate: s.at, Client: s.client, Origin: s.origin, Reason: reason, Completed: m.now.Unix()})
+	m.fences.Add(m.withLastFailure(fencing.Event{Target: s.target, Action: s.action, Status: status, Delegate: s.at, Client: s.client, Origin: s.origin, Reason: reason, Completed: m.now.Unix()}))
 	m.tellFencing()
 }
 
@@ -310,7 +310,7 @@ func (m *Machine) fenced(s *strike) {
 		m.reconsider(s.target)
 	default:
 		delete(m.strikes, s.target)
-		m.letGo(e)
+		m.letGo(m.withLastFailure(e))
 		m.settleFencing(s.target)
 	}
 }

@@ -99,7 +99,7 @@ func TestMemberIsShot(t *testing.T) {
 		if w.want("ip", "n3"); len(w.strikes) != 1 {
 			t.Errorf("%s: done was %q\n%s", target, w.strikes, strings.Join(w.log, "\n"))
 		}
-		if e := w.nodes["n3"].m.Fencing(); len(e) != 1 || e[0].Target != target || e[0].Status != fencing.Success {
+		if e := w.nodes["n3"].m.Fencing(); len(e) != 1 || e[0].Target != target || e[0].Status != fencing.Success || e[0].After != "ip" {
 			t.Errorf("%s: history %+v", target, e)
 		}
 	}

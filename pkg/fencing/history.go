@@ -151,7 +151,7 @@ func (h *History) Merge(o *History) {
 	events := slices.Clone(h.Events)
 	for _, e := range o.Events {
 		i := slices.IndexFunc(events, func(x Event) bool {
-			x.Status, x.Reason, x.Lived = e.Status, e.Reason, e.Lived
+			x.Status, x.Reason, x.Lived, x.After = e.Status, e.Reason, e.Lived, e.After
 			return x == e
 		})
 		switch {
