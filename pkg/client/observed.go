@@ -35,8 +35,17 @@ type Observed struct {
 	FenceTests   []FenceTest `json:"fence_tests,omitempty"`
 	// Quorum names the quorum rules in their order; it is empty from a daemon of an older version.
 	Quorum []string `json:"quorum,omitempty"`
+	// OldPrograms are the processes of the node whose program was replaced on disk.
+	OldPrograms []OldProgram `json:"old_programs,omitempty"`
 	// Readiness is nil from a daemon of an older version, and in haresources mode.
 	Readiness *finding.Readiness `json:"readiness,omitempty"`
+}
+
+// OldProgram is a process that runs a former version of the program's file.
+type OldProgram struct {
+	// Name is "daemon", or a command such as ldirectord.
+	Name string `json:"name"`
+	PID  int    `json:"pid"`
 }
 
 // FenceTest is the latest harmless test of one fence device for one target.

@@ -47,6 +47,7 @@ type observer struct {
 	events       *eventRecorder
 	fences       *fenceTester
 	judge        judge
+	programs     programWatch
 	metricsErr   error // owner goroutine only
 }
 
@@ -62,6 +63,7 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 	}()
 	go o.events.run(life)
 	go o.fences.run(life)
+	go o.programs.run(life, d)
 	if address := d.info.conf.Metrics; address != "" {
 		go o.serveMetrics(address)
 	}
@@ -109,6 +111,7 @@ func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *clie
 func (o *observer) addTo(s *client.Status) {
 	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
 	s.Observed.Quorum, _ = quorumPlugins(o.d.info.conf) // the daemon has started with them
+	s.Observed.OldPrograms = o.programs.results()
 	found := o.d.secrets.problems(o.d.opts.Self, o.d.view)
 	if o.metricsErr != nil {
 		found.Report(finding.Metrics, s.Node, o.metricsErr.Error())

@@ -158,7 +158,7 @@ func (d *Daemon) execute(closing context.Context, node *ccm.Node, end func()) er
 		return err
 	}
 	// After an upgrade the file of that name is the new program.
-	self = strings.TrimSuffix(self, " (deleted)")
+	self = strings.TrimSuffix(self, deletedSuffix)
 	if o := d.opts.outlets; o != nil {
 		o.terminal.flush(50 * time.Millisecond) // the lease goes on
 	}
