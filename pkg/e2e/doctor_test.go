@@ -112,6 +112,12 @@ func TestDoctorNetwork(t *testing.T) {
 		c.doctorUntil(faulty, "only that the daemon is down", func(exit int, list health.Findings) bool { return exit == 2 && len(list) == 1 })
 	})
 
+	c.sub("another udpport", func(t *testing.T, c *cluster) {
+		c.expectExit(faulty, 0, "sed -i '/^udpport/d; 1i udpport 695' /etc/ha.d/ha.cf")
+		c.doctorNames(faulty, "port-differs", "litsha21 sends its heartbeats to UDP port 694")
+		c.expectExit(faulty, 0, restoreHaFiles)
+	})
+
 	c.sub("busy port", func(t *testing.T, c *cluster) {
 		if _, err := c.nodes[faulty].Start("perl", "-MIO::Socket::INET", "-e", `sleep 1 until $s = IO::Socket::INET->new(LocalPort => 694, Proto => "udp"); sleep`); err != nil {
 			t.Fatal(err)

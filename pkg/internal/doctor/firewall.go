@@ -12,14 +12,15 @@ import (
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
-// firewall looks for the rule that explains missing heartbeats.
-func (in inspector) firewall(ctx context.Context, port int) {
+// firewall looks for the rule that explains missing heartbeats. Unless a link is silent,
+// some pass, so a rule that drops all input is not the cause.
+func (in inspector) firewall(ctx context.Context, port int, silent bool) {
 	for _, argv := range [][]string{{"nft", "list", "ruleset"}, {"iptables-legacy-save"}, {"ip6tables-legacy-save"}} {
 		rules, err := realtime.CombinedOutput(exec.CommandContext(ctx, argv[0], argv[1:]...))
 		if err != nil {
 			continue // not installed, so not in use
 		}
-		if rule := blockingRule(string(rules), port); rule != "" {
+		if rule := blockingRule(string(rules), port); rule != "" && (silent || namesPort(ruleWords(rule), port)) {
 			in.Findings.Add(health.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to block UDP port %d: %s", in.Name, port, rule),
 				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, strings.Join(argv, " ")))
 			return
@@ -33,7 +34,7 @@ func (in inspector) firewall(ctx context.Context, port int) {
 func blockingRule(rules string, port int) (fallback string) {
 	input := false
 	for line := range strings.Lines(rules) {
-		words := strings.FieldsFunc(strings.ToLower(line), func(r rune) bool { return strings.ContainsRune(" \t\r\n,;{}", r) })
+		words := ruleWords(line)
 		has := func(w string) bool { return slices.Contains(words, w) }
 		if has("chain") || has("hook") || has("-a") || strings.HasPrefix(line, ":") {
 			input = has("input") || has(":input")
@@ -49,6 +50,10 @@ func blockingRule(rules string, port int) (fallback string) {
 		}
 	}
 	return fallback
+}
+
+func ruleWords(line string) []string {
+	return strings.FieldsFunc(strings.ToLower(line), func(r rune) bool { return strings.ContainsRune(" \t\r\n,;{}", r) })
 }
 
 // namesPort reports whether the destination ports of a rule include one.

@@ -2,8 +2,10 @@ package doctor
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -38,6 +40,12 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 		}
 	}
 	slices.Sort(ports)
+	if len(ports) > 0 && keys != nil && in.missesPeer() {
+		// It listens while the other checks run.
+		heard := make(chan map[string]int, 1)
+		go func(ports []int) { heard <- otherPorts(ports, *keys, min(conf.Keepalive*3/2, 5*time.Second)) }(slices.Clone(ports))
+		defer func() { in.portsDiffer(conf, ports[0], <-heard) }()
+	}
 	for _, port := range slices.Compact(ports) {
 		silent, taken := in.missesPeer(), in.portTaken(port)
 		if in.Arbiter && !taken {
@@ -46,8 +54,8 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 		if !taken && in.Status == nil && keys != nil {
 			silent = !in.listen(port, *keys, min(2*conf.Keepalive, 5*time.Second))
 		}
-		if silent {
-			in.firewall(ctx, port)
+		if st := in.Status; silent || st != nil && st.Observed != nil && len(st.Observed.Links.Lossy) > 0 {
+			in.firewall(ctx, port, silent)
 		}
 	}
 	in.pathMTU(ctx, peers)
@@ -137,6 +145,51 @@ func (in inspector) listen(port int, keys link.Keys, window time.Duration) (arri
 	}
 }
 
+// otherPorts returns, by sender, the UDP ports other than ours at which heartbeats with our
+// key arrive. A raw socket gets copies, so it takes nothing from anybody.
+func otherPorts(ours []int, keys link.Keys, window time.Duration) map[string]int {
+	const udpHeader = 8
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	found := map[string]int{}
+	for _, network := range []string{"ip4:17", "ip6:17"} {
+		conn, err := net.ListenIP(network, nil)
+		if err != nil {
+			continue // not root, or IPv6 is off
+		}
+		_ = conn.SetReadDeadline(time.Now().Add(window)) // fails only on a closed socket
+		wg.Go(func() {
+			defer conn.Close()
+			for buf := make([]byte, 2*largestFrame); ; {
+				n, _, err := conn.ReadFromIP(buf)
+				if err != nil {
+					return
+				}
+				port := int(binary.BigEndian.Uint16(buf[2:]))
+				if n < udpHeader || slices.Contains(ours, port) {
+					continue
+				}
+				if node, ok := keys.Sender(buf[udpHeader:n]); ok {
+					mu.Lock()
+					found[node] = port
+					mu.Unlock()
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return found
+}
+
+func (in inspector) portsDiffer(conf *hacf.Config, own int, heard map[string]int) {
+	for _, node := range slices.Sorted(maps.Keys(heard)) {
+		if node != in.Name && (conf.HasNode(node) || conf.HasArbiter(node)) {
+			in.Findings.Add(health.Degraded, "port-differs", node, fmt.Sprintf("%s sends its heartbeats to UDP port %d, but udpport in ha.cf on %s is %d", node, heard[node], in.Name, own),
+				"set the same udpport on all nodes, then stop and start the daemon whose file was wrong")
+		}
+	}
+}
+
 // pathMTU finds peers that answer small packets only. Heartbeats are small, so such a
 // link looks fine until the configuration has to cross it.
 func (in inspector) pathMTU(ctx context.Context, peers []string) {
@@ -145,7 +198,10 @@ func (in inspector) pathMTU(ctx context.Context, peers []string) {
 	var wg sync.WaitGroup
 	for i, host := range peers {
 		wg.Go(func() {
-			narrow[i] = echo.AskWith(ctx, host, make([]byte, largestFrame), attempts, patience) != nil && echo.Ask(ctx, host, 1, patience) == nil
+			narrow[i] = echo.AskWith(ctx, host, make([]byte, largestFrame), attempts, patience) != nil
+			for range 4 * attempts { // a lossy link drops small packets too
+				narrow[i] = narrow[i] && echo.Ask(ctx, host, 1, patience) == nil
+			}
 		})
 	}
 	wg.Wait()

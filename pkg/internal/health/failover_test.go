@@ -190,7 +190,7 @@ func TestFailover(t *testing.T) {
 			var findings []string
 			texts := ""
 			for _, f := range r.Findings {
-				if !slices.Contains([]string{"standby", "forgotten-ban", "forgotten-move", "ping-node-down"}, f.Code) {
+				if !slices.Contains([]string{"standby", "forgotten-ban", "forgotten-move", "ping-node-down", "no-monitor"}, f.Code) {
 					findings, texts = append(findings, fmt.Sprintf("%s %s %s", f.Level, f.Code, f.Cause)), texts+f.Text+"\n"
 				}
 			}

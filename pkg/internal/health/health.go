@@ -122,7 +122,9 @@ func Assess(in Input) (*Report, error) {
 	a := &assessment{Input: in, res: res, Report: &Report{Findings: Findings{}, Nodes: []Node{}, Resources: []Resource{}}}
 	a.quorum()
 	for _, st := range a.statuses() {
-		a.Findings = append(a.Findings, Network(st)...)
+		for _, f := range Network(st) {
+			a.Findings.Put(f)
+		}
 		if o := st.Observed; o != nil {
 			a.FenceTests = append(a.FenceTests, o.FenceTests...)
 		}
@@ -135,6 +137,8 @@ func Assess(in Input) (*Report, error) {
 	a.silentMembers()
 	a.failover()
 	a.leftoverBans()
+	a.recovery()
+	a.oldPrograms()
 	a.realServers()
 	a.daemonProblems()
 	if a.partial() {

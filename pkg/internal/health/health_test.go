@@ -17,7 +17,7 @@ import (
 const pair = `<cib have-quorum="1" dc-uuid="1"><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
 <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
-<resources><primitive id="db" class="ocf" provider="heartbeat" type="Stateful"/></resources><constraints/></configuration><status>
+<resources><primitive id="db" class="ocf" provider="heartbeat" type="Stateful"><operations><op id="m1" name="monitor" interval="1s"/><op id="m2" name="monitor" interval="2s" role="Promoted"/></operations></primitive></resources><constraints/></configuration><status>
 <node_state id="1" uname="a" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="heartbeat" type="Stateful">
 <lrm_rsc_op id="db_last_0" operation_key="db_start_0" operation="start" interval="0" call-id="5" rc-code="0" op-status="0" transition-key="1:1:0:x"/></lrm_resource></lrm_resources></lrm></node_state>
 <node_state id="2" uname="b" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`

@@ -3,12 +3,14 @@ package health
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 )
 
@@ -42,6 +44,15 @@ func openPort(st *client.Status, node string) string {
 	return fmt.Sprintf("allow UDP port %s in the firewall of %s, and check the link lines in ha.cf; quorate doctor on %[2]s tells more", st.Parameters["udpport"], node)
 }
 
+func restoreAddress(node string) string {
+	return "give " + node + " its former address, or correct the ucast line in ha.cf on every node and restart the daemons"
+}
+
+func strayFinding(level Level, s link.Stray) Finding {
+	return Finding{Level: level, Code: "address-changed", Subject: s.Peer, Remedy: restoreAddress(s.Peer),
+		Text: fmt.Sprintf("%s sends its heartbeats on %s from the address %s, which is in no ucast line; none come from %s", s.Peer, s.Link, s.From, strings.Join(s.Unheard, ", "))}
+}
+
 // Network names the causes for which one daemon cannot talk to its peers.
 func Network(st *client.Status) (fs Findings) {
 	d, others := diagnosis(st), peers(st)
@@ -64,12 +75,20 @@ func Network(st *client.Status) (fs Findings) {
 			fs.Add(Degraded, r.code, st.Node, st.Node+" rejects heartbeats "+text, r.remedy)
 		}
 	}
+	for _, name := range d.Unlisted {
+		if !slices.ContainsFunc(others, func(p ccm.PeerStatus) bool { return linkUp(p, name) }) {
+			fs.Add(Degraded, "address-changed", st.Node, fmt.Sprintf("%s hears nobody on %s, and has none of the addresses in the ucast lines of that link", st.Node, name), restoreAddress(st.Node))
+		}
+	}
 	if len(fs) == 0 && missing && !st.View.Quorum && !slices.ContainsFunc(others, heard) {
 		fs.Add(Degraded, "isolated", st.Node, st.Node+" does not hear any other node: they are down, or a firewall or the network drops their heartbeats", openPort(st, st.Node))
 	}
 	for _, p := range others {
 		opinion := d.Gossip[p.Name].Opinion
+		stray := slices.IndexFunc(d.Strays, func(s link.Stray) bool { return s.Peer == p.Name })
 		switch {
+		case stray >= 0 && deaf(st, p, opinion):
+			fs.Put(strayFinding(Degraded, d.Strays[stray]))
 		case !heard(p) && len(p.HeardBy) > 0:
 			fs.Add(Degraded, "unreachable", p.Name, fmt.Sprintf("%s cannot hear %s, which is alive: it is heard by %s", st.Node, p.Name, strings.Join(p.HeardBy, ", ")), openPort(st, st.Node))
 		case heard(p) && deaf(st, p, opinion):
@@ -107,6 +126,7 @@ func (a *assessment) links() {
 			}
 		}
 	}
+	a.unsoundLinks()
 	if a.Local == nil {
 		return
 	}
@@ -119,6 +139,43 @@ func (a *assessment) links() {
 			a.Findings.Add(Warning, "clock-skew", p.Name, fmt.Sprintf("the clocks of %s and %s differ by %s", p.Name, a.Node, Age(g.ClockOffset.Abs())), "run an NTP client on every node; time rules, failure timeouts and logs depend on it")
 		}
 	}
+}
+
+// unsoundLinks reports links that still carry heartbeats, but lose some or have an outdated address.
+func (a *assessment) unsoundLinks() {
+	for _, st := range a.statuses() {
+		d := diagnosis(st)
+		var names []string
+		losses := map[string][]string{}
+		for _, l := range d.Lossy {
+			if losses[l.Link] == nil {
+				names = append(names, l.Link)
+			}
+			losses[l.Link] = append(losses[l.Link], fmt.Sprintf("%d of the last %d from %s", l.Lost, l.Of, l.Peer))
+		}
+		for _, name := range names {
+			a.Findings.Add(Degraded, "link-lossy", name, fmt.Sprintf("link %s loses packets: of the heartbeats to %s, %s", name, st.Node, strings.Join(losses[name], ", ")),
+				"check cable, switch port, load and rate limits; ip -s link show "+name+" counts errors")
+		}
+		for _, s := range d.Strays {
+			if !a.managesAddress(s.From) {
+				a.Findings.Put(strayFinding(Warning, s))
+			}
+		}
+	}
+}
+
+// managesAddress reports whether a resource has the address, which can make it the source
+// of a node's packets.
+func (a *assessment) managesAddress(address string) (found bool) {
+	if resources := a.Root.Path("configuration", "resources"); resources != nil {
+		resources.Walk(func(e *cib.Element) bool {
+			ip, err := netip.ParseAddr(e.Get("value"))
+			found = found || err == nil && ip.String() == address
+			return !found
+		})
+	}
+	return found
 }
 
 // expected reports whether a link should reach a peer. A point-to-point link reaches
@@ -134,6 +191,13 @@ func linkUp(p ccm.PeerStatus, name string) bool {
 }
 
 func (a *assessment) deadLink(st *client.Status, peer, name string) {
+	for _, other := range a.statuses() {
+		strays := diagnosis(other).Strays
+		if i := slices.IndexFunc(strays, func(s link.Stray) bool { return s.Peer == st.Node && s.Link == name }); i >= 0 {
+			a.Findings.Put(strayFinding(Degraded, strays[i]))
+			return
+		}
+	}
 	for _, other := range a.statuses() {
 		if other.Node == peer && linkUp(peerOf(other, st.Node), name) {
 			a.Findings.Add(Degraded, "one-way", st.Node, fmt.Sprintf("one-way link on %s: %s hears %s, but %[3]s does not hear %[2]s", name, peer, st.Node), openPort(st, st.Node))

@@ -1,0 +1,24 @@
+package pengine
+
+import "slices"
+
+// MonitoredRoles returns the role of each enabled recurring monitor, "" if it names none.
+func (r Resource) MonitoredRoles() (roles []string) {
+	for _, op := range r.r.opsXML {
+		if enabled, known := parseBool(op.Get("enabled")); op.Get("name") == tMonitor && (enabled || !known) && parseInterval(op) > 0 {
+			roles = append(roles, op.Get("role"))
+		}
+	}
+	return roles
+}
+
+// FencesOnFailure reports whether on-fail=fence is set for an operation other than stop.
+func (r Resource) FencesOnFailure() bool {
+	keys := []opKey{{tStart, 0}}
+	for _, op := range r.r.opsXML {
+		if name := op.Get("name"); name != tStop {
+			keys = append(keys, opKey{name, parseInterval(op)})
+		}
+	}
+	return slices.ContainsFunc(keys, func(k opKey) bool { return r.s.operation(r.r, k.task, k.interval).meta["on-fail"] == "fence" })
+}

@@ -1,0 +1,88 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/fencing"
+)
+
+// maxUnmonitored is how many resources without a monitor are named.
+const maxUnmonitored = 10
+
+// fenceLoopWindow is the time within which a second fencing for one resource is a loop.
+const fenceLoopWindow = time.Hour
+
+// recovery reports resources whose failure would go unnoticed, or keeps fencing nodes.
+func (a *assessment) recovery() {
+	var unmonitored Findings
+	for _, instances := range Primitives(a.res) {
+		r := instances[0]
+		a.fenceLoop(r)
+		if slices.ContainsFunc(instances, func(x pengine.Resource) bool { return len(x.Running()) > 0 }) && a.expectsMonitor(r) {
+			unmonitored = append(unmonitored, missingMonitor(r)...)
+		}
+	}
+	a.Findings = append(a.Findings, unmonitored[:min(len(unmonitored), maxUnmonitored)]...)
+	if n := len(unmonitored) - maxUnmonitored; n > 0 {
+		a.Findings.Add(Warning, "no-monitor", "", fmt.Sprintf("and %d more without a monitor", n), "add the monitors above, and the next are named")
+	}
+}
+
+// expectsMonitor leaves out fence devices, which are tested anyway, and haresources mode,
+// which has no monitors.
+func (a *assessment) expectsMonitor(r pengine.Resource) bool {
+	if a.Local != nil {
+		if on, err := cib.ParseBool(a.Local.Parameters["crm"]); err == nil && !on {
+			return false
+		}
+	}
+	return !a.partial() && r.Class() != "stonith" && !r.Orphan() && r.Managed()
+}
+
+func missingMonitor(r pengine.Resource) (fs Findings) {
+	id, roles := r.XMLID(), r.MonitoredRoles()
+	promoted := func(role string) bool {
+		role, _ = cib.CanonicalRole(role)
+		return role == "Promoted"
+	}
+	top := r.Outermost()
+	switch {
+	case len(roles) == 0:
+		fs.Add(Warning, "no-monitor", id, id+" has no monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.interval=10s")
+	case top.Promotable() && !slices.ContainsFunc(roles, promoted):
+		fs.Add(Warning, "no-monitor", id, id+" has no monitor for the role Promoted: if that instance fails, no other is promoted", "add a monitor with role=Promoted and an interval of its own")
+	}
+	return fs
+}
+
+func (a *assessment) fenceLoop(r pengine.Resource) {
+	if a.Local == nil {
+		return
+	}
+	id := r.XMLID()
+	var nodes []string
+	var latest time.Time
+	for _, e := range a.Local.Fencing {
+		if failed, _, _ := strings.Cut(e.After, ":"); failed == id && e.Status == fencing.Success && a.Now.Sub(e.Time()) < fenceLoopWindow {
+			if nodes = append(nodes, e.Target); e.Time().After(latest) {
+				latest = e.Time()
+			}
+		}
+	}
+	count := len(nodes)
+	if count < 2 || !r.FencesOnFailure() {
+		return
+	}
+	level := Warning
+	if a.Now.Sub(latest) < recentFailure {
+		level = Degraded
+	}
+	slices.Sort(nodes)
+	a.Findings.Add(level, "fence-loop", id, fmt.Sprintf("%s keeps failing, and on-fail=fence fences its node each time: %d times within an hour (%s)", id, count, strings.Join(slices.Compact(nodes), ", ")),
+		"quorate resource stop "+id+" ends the loop, and the log of a fenced node shows the failure; after the repair: stonith_admin --cleanup --history '*'")
+}
