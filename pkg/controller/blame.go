@@ -5,10 +5,10 @@ import "github.com/quorate/quorate/pkg/fencing"
 // withLastFailure adds to a fencing that the cluster has decided on the resource that failed
 // last on its target. Fencing erases that failure, and nothing else would show a loop.
 func (m *Machine) withLastFailure(e fencing.Event) fencing.Event {
-	if m.dc == nil || e.Client != fencingClient || e.Action == "on" || m.dc.byName(e.Target) == nil {
+	if e.Client != fencingClient || e.Action == "on" {
 		return e
 	}
-	hist, newest := m.dc.byName(e.Target).hist, int64(-1)
+	hist, newest := m.historyKnownOf(e.Target), int64(-1)
 	for id := range hist.rsc {
 		op := hist.failure(id)
 		if op == nil || op.Get("operation") == "monitor" && op.Get("interval") == "0" { // a probe that found it running
@@ -19,4 +19,16 @@ func (m *Machine) withLastFailure(e fencing.Event) fencing.Event {
 		}
 	}
 	return e
+}
+
+// historyKnownOf also serves the member that fences the DC, with what that has last told.
+func (m *Machine) historyKnownOf(node string) *history {
+	if m.dc != nil && m.dc.byName(node) != nil {
+		return m.dc.byName(node).hist
+	}
+	hist := newHistory()
+	for _, rsc := range m.knownStatus()[node].Path("lrm", "lrm_resources").All("lrm_resource") {
+		hist.set(rsc)
+	}
+	return hist
 }

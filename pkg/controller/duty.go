@@ -90,7 +90,7 @@ func (m *Machine) Struck(now time.Time, o *fencing.Order, err error) {
 		m.info("stonith-ng", "%s is done", o.Name())
 		m.shot[o.Target] = shot{d.life, now, m.view.Quorum && !m.view.Has(o.Target)}
 		if o.Target == m.view.DC { // it cannot tell the others
-			m.fences.Add(fencing.Event{Target: o.Target, Action: o.Action, Status: fencing.Success, Delegate: m.cfg.Self, Client: o.Client, Origin: o.Origin, Completed: now.Unix()})
+			m.fences.Add(m.withLastFailure(fencing.Event{Target: o.Target, Action: o.Action, Status: fencing.Success, Delegate: m.cfg.Self, Client: o.Client, Origin: o.Origin, Completed: now.Unix()}))
 		}
 	}
 	m.answer(d)
