@@ -151,6 +151,10 @@ func awaitReaped(ps []procStat) {
 // of a service inherit, identifies the resource where there is no cgroup v2.
 const serviceVariable = "QUORATE_SERVICE"
 
+// InsideService reports whether this process descends from a service that an agent has started.
+// Force on that service would kill it too.
+func InsideService() bool { return os.Getenv(serviceVariable) != "" }
+
 func pidNamespace(pid string) string {
 	ns, _ := os.Readlink("/proc/" + pid + "/ns/pid") // unreadable is as none
 	return ns

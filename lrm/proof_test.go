@@ -143,6 +143,27 @@ func TestForceReplacesTheTimeoutOfAStop(t *testing.T) {
 	}
 }
 
+func TestFailedStopIsRepeatedWhileThereIsTime(t *testing.T) {
+	for rc, held := range map[int]bool{OK: false, ErrGeneric: true} {
+		s := newStopping(t, "start=0", time.Minute)
+		for range 2 { // before and after force
+			s.end(s.after(t, 0, Unobserved)[0], ErrGeneric)
+		}
+		if early := s.after(t, hurriedRetry/2, Unobserved); len(early) > 0 {
+			t.Fatalf("%s begins without a pause", early[0].Op().Name)
+		}
+		again := s.after(t, hurriedRetry/2, Unobserved)
+		if len(again) != 1 || again[0].Op().Name != "stop" {
+			t.Fatalf("%d operations begin", len(again))
+		}
+		s.end(again[0], rc)
+		s.after(t, 0, Unobserved)
+		if p := s.Progress(); p.Busy || len(p.Outcomes) != 1 || (p.Outcomes[0].How == NotReleased) != held || (len(s.Held()) > 0) != held {
+			t.Errorf("the last stop returns %d: %+v", rc, p)
+		}
+	}
+}
+
 // A stop before the guest has arrived would succeed and prove nothing.
 func TestTargetOfAMigrationWaitsForTheGuest(t *testing.T) {
 	s := newStopping(t, "migrate_expect=0", time.Minute)

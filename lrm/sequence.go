@@ -94,6 +94,8 @@ type stopItem struct {
 	failure                           *Result // of a stop that force had not disturbed
 	// forceAgain is when force is repeated on what is still present, zero for never.
 	forceAgain time.Time
+	// stopAgain is when a stop that has failed after force is repeated.
+	stopAgain time.Time
 	// early: its last stop began before its dependants had ended. patient: the next one waits
 	// for them. exhausted: no further stop is tried.
 	early, patient, exhausted bool
@@ -111,6 +113,8 @@ type stopItem struct {
 const (
 	stopRetry    = 10 * time.Second
 	restoreRetry = 20 * time.Millisecond
+	// hurriedRetry takes the place of stopRetry while a deadline leaves time.
+	hurriedRetry = time.Second
 )
 
 const (
@@ -293,7 +297,7 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		} else if !s.hurried(it) && s.overran(it, now) {
 			c.interrupt(it)
 		}
-	case !it.begun && !s.reached(it.Begin, now), s.awaited(it, now) != nil:
+	case !it.begun && !s.reached(it.Begin, now), !s.reached(it.stopAgain, now), s.awaited(it, now) != nil:
 	case c.current(name) != nil:
 		if op := &c.current(name).op; s.hurried(it) && op.Name != "stop" && op.Name != "demote" {
 			c.interrupt(it)

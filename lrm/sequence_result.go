@@ -166,6 +166,8 @@ func (c *Core) intercepts(t *task, r Result, now time.Time) bool {
 		it.failure, it.reason = &r, cmp.Or(r.ExitReason, fmt.Sprintf("its stop returned %d", r.RC))
 	case it.repeated && it.early:
 		it.patient = true
+	case it.repeated && c.mayRepeatStop(it, now):
+		it.stopAgain = now.Add(hurriedRetry)
 	case it.repeated:
 		if it.exhausted = true; it.withdrawn || c.active.m[t.op.Resource] != nil && c.active.m[t.op.Resource].op.StopKilled {
 			it.failure = &r
@@ -173,6 +175,13 @@ func (c *Core) intercepts(t *task, r Result, now time.Time) bool {
 		it.explain(cmp.Or(r.ExitReason, fmt.Sprintf("after force its stop returned %d", r.RC)))
 	}
 	return true
+}
+
+// mayRepeatStop reports whether another stop could still avert a reset. The cause of a failure
+// may pass, as when a package upgrade replaces the agent.
+func (c *Core) mayRepeatStop(it *stopItem, now time.Time) bool {
+	a := c.active.m[it.op.Resource]
+	return a != nil && !a.op.StopKilled && !it.withdrawn && c.seq.hurried(it) && !c.seq.plan.final && now.Add(hurriedRetry).Before(it.Force)
 }
 
 // awaitArrival takes the end of a monitor that looks for a resource which is migrating here.

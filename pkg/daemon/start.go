@@ -136,6 +136,9 @@ func pingNodes(conf *hacf.Config) (out []link.PingNode) {
 func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	begun := time.Now()
 	ready := sync.OnceFunc(systemd(log))
+	if lrm.InsideService() {
+		return errors.New("this shell belongs to a service that the cluster manages, and stopping that would kill the daemon too; start it with: systemctl start quorate")
+	}
 	if err := onlyDaemon(o.StateDir); err != nil {
 		return err
 	}
