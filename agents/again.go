@@ -2,16 +2,12 @@ package agents
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"time"
 
-	"github.com/mdlayher/arp"
-	"github.com/mdlayher/ethernet"
-	"github.com/mdlayher/packet"
+	"github.com/quorate/quorate/pkg/echo"
 )
 
 // Announcements of an address that is up already, by [Announce].
@@ -71,50 +67,9 @@ func (a *ipaddr) otherOwner(ctx context.Context, k *host, s ipSpec) error {
 	if at.Flags&net.FlagLoopback != 0 || len(at.HardwareAddr) != 6 {
 		return nil
 	}
-	c, err := packet.Listen(&net.Interface{Index: at.Index, Name: at.Name}, packet.Raw, int(ethernet.EtherTypeARP), nil)
-	if err != nil {
-		return fmt.Errorf("packet socket on %s: %w", at.Name, err)
+	owners, err := echo.Owners(ctx, &net.Interface{Index: at.Index, Name: at.Name, HardwareAddr: at.HardwareAddr}, []netip.Addr{s.ip}, probeWait)
+	if owner, ok := owners[s.ip]; ok {
+		return fmt.Errorf("%s is in use already: %s answers for it on %s", s.ip, owner, at.Name)
 	}
-	defer c.Close()
-	p, err := arp.NewPacket(arp.OperationRequest, at.HardwareAddr, netip.IPv4Unspecified(), make(net.HardwareAddr, 6), s.ip)
-	if err != nil {
-		return err
-	}
-	b, err := p.MarshalBinary()
-	if err != nil {
-		return err
-	}
-	f := ethernet.Frame{Destination: ethernet.Broadcast, Source: at.HardwareAddr, EtherType: ethernet.EtherTypeARP, Payload: b}
-	frame, err := f.MarshalBinary()
-	if err != nil {
-		return err
-	}
-	if _, err := c.WriteTo(frame, &packet.Addr{HardwareAddr: ethernet.Broadcast}); err != nil {
-		return fmt.Errorf("asking who has %s: %w", s.ip, err)
-	}
-	end := time.Now().Add(probeWait)
-	if d, ok := ctx.Deadline(); ok && d.Before(end) {
-		end = d
-	}
-	if err := c.SetReadDeadline(end); err != nil {
-		return err
-	}
-	buf := make([]byte, 1600)
-	for {
-		n, _, err := c.ReadFrom(buf)
-		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return ctx.Err()
-		}
-		if err != nil {
-			return fmt.Errorf("asking who has %s: %w", s.ip, err)
-		}
-		var f ethernet.Frame
-		var q arp.Packet
-		if f.UnmarshalBinary(buf[:n]) != nil || q.UnmarshalBinary(f.Payload) != nil {
-			continue
-		}
-		if q.SenderIP == s.ip && q.SenderHardwareAddr.String() != at.HardwareAddr.String() {
-			return fmt.Errorf("%s is in use already: %s answers for it on %s", s.ip, q.SenderHardwareAddr, at.Name)
-		}
-	}
+	return err
 }

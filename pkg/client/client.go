@@ -88,6 +88,9 @@ func (c *Client) Close() error { return c.conn.Close() }
 // Do sends one request and returns its answer; an answer with a code is a
 // *cli.Exit. When ctx ends first the connection is closed.
 func (c *Client) Do(ctx context.Context, req *Request) (*Response, error) {
+	if withheld(req.Verb) {
+		return &Response{}, nil
+	}
 	if c.As != "" {
 		as := *req
 		as.As, as.Verb = c.As, asPrefix+req.Verb

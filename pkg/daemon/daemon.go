@@ -58,6 +58,7 @@ type Daemon struct {
 	heap       heapPacer
 	api        *apiserver.Server
 	observer   *observer
+	readiness  *readinessChecker
 	secrets    *secretState
 	v1         *v1Mode // nil with "crm yes"
 	info       nodeInfo
@@ -169,6 +170,7 @@ func (d *Daemon) run(ctx context.Context) {
 			d.diffNotify(d.replica.Root())
 			d.configureAlerts()
 			d.configureNetwatch()
+			d.readiness.configure(d.replica.Root())
 			d.api.Configure(d.replica.Root())
 			if d.v1 == nil {
 				d.file.save(d.replica.Root())

@@ -64,6 +64,7 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 	go o.events.run(life)
 	go o.fences.run(life)
 	go o.programs.run(life, d)
+	go d.readiness.run(life, d)
 	if address := d.info.conf.Metrics; address != "" {
 		go o.serveMetrics(address)
 	}
@@ -117,6 +118,7 @@ func (o *observer) addTo(s *client.Status) {
 		found.Report(finding.Metrics, s.Node, o.metricsErr.Error())
 	}
 	addFindings(s, found)
+	o.d.readiness.addTo(s, o.d)
 }
 
 // serve answers a client, on the connection's goroutine.
@@ -196,6 +198,7 @@ func (o *observer) answer(from, what, argument string, reply func(*client.Respon
 
 // inspect runs the doctor's checks in a process of their own, outside the real-time class.
 func (o *observer) inspect(ctx context.Context) *client.Response {
+	o.d.readiness.now(ctx, o.d)
 	opts := o.d.opts
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", "doctor", "--for-member", "--config-dir", opts.ConfigDir, "--state-dir", opts.StateDir)
 	out := bounded.Buffer{Limit: bounded.Config}

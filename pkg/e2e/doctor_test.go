@@ -77,7 +77,7 @@ func TestDoctorConfiguration(t *testing.T) {
 		{name: "forgotten maintenance", plant: "quorate node maintenance", undo: "quorate node online", code: "maintenance", text: "litsha23"},
 		{name: "left unmanaged", plant: "quorate resource set shop --meta is-managed=false", undo: "quorate resource set shop --meta is-managed=", code: "unmanaged", text: "shop"},
 		{name: "quorum ignored", plant: "crm_attribute -n no-quorum-policy -v ignore", undo: "crm_attribute -n no-quorum-policy -D", code: "quorum-ignored"},
-		{name: "agent missing on one node", plant: "mv /etc/ha.d/resource.d/shop /tmp", undo: "mv /tmp/shop /etc/ha.d/resource.d", code: "agent-missing", text: "not installed on litsha23"},
+		{name: "agent missing on one node", plant: "mv /etc/ha.d/resource.d/shop /tmp", undo: "mv /tmp/shop /etc/ha.d/resource.d", code: "agent-missing", text: "litsha23 could not take over shop: the agent heartbeat:shop is not installed"},
 		{name: "also enabled in systemd", plant: "rm -f /etc/systemd; d=/etc/systemd/system/multi-user.target.wants; mkdir -p $d && ln -s ../shop.service $d",
 			undo: "rm /etc/systemd/system/multi-user.target.wants/shop.service", code: "enabled-at-boot", text: "enabled in systemd on litsha23"},
 		{name: "ha.cf edited on one node", plant: "sed -i s/200ms/300ms/ /etc/ha.d/ha.cf", code: "file-differs", text: "ha.cf differs"},

@@ -12,10 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/doctor"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/readiness"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -26,6 +29,8 @@ type diagnosis struct {
 	// Checked are the nodes that were inspected.
 	Checked    []string           `json:"checked"`
 	FenceTests []client.FenceTest `json:"fence_tests,omitempty"`
+	// Unchecked is what each node could not check of the resources that it might take over.
+	Unchecked map[string][]finding.Obstacle `json:"unchecked,omitempty"`
 }
 
 // NewDoctor returns "quorate doctor".
@@ -33,8 +38,9 @@ func NewDoctor(env *cli.Env) *cobra.Command {
 	var host doctor.Host
 	c := &cobra.Command{Use: "doctor", Short: "find the cause of a problem, and say how to fix it", Args: cobra.NoArgs,
 		Long: `doctor reports what "quorate status" does, and also inspects every member: its
-files, interfaces, firewall, agents and boot settings. It tests the fence devices
-without fencing. If the daemon is down it inspects this node alone. It changes
+files, interfaces, firewall, and boot settings, and whether it could take over each
+resource. It tests the fence devices without fencing.
+If the daemon is down it inspects this node alone. It changes
 nothing, and needs root.
 
 Exit code: 0 nothing found, 1 warnings or degraded, 2 down.`}
@@ -43,10 +49,17 @@ Exit code: 0 nothing found, 1 warnings or degraded, 2 down.`}
 	f.StringVar(&host.StateDir, "state-dir", paths.State, "state directory, if the daemon is down")
 	forMember := f.Bool("for-member", false, "inspect this node for the daemon")
 	f.Lookup("for-member").Hidden = true
+	round := f.Bool("readiness", false, "run a round of readiness checks for the daemon")
+	f.Lookup("readiness").Hidden = true
 	queryCommand(env, c, func(ctx context.Context, _ []string) (*diagnosis, error) { return diagnose(ctx, env, host) }, printDiagnosis,
 		func(d *diagnosis) int { return max(d.State.ExitCode(), min(len(d.Findings), 1)) })
 	forUser := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if *round {
+			return readiness.Serve(c.Context(), env.Stdin, env.Stdout, func(ctx context.Context) (*cib.Element, error) {
+				return connected(ctx, env, func(ctx context.Context, c *client.Client) (*cib.Element, error) { return c.Document(ctx) })
+			})
+		}
 		if !*forMember {
 			return forUser(c, args)
 		}
@@ -77,12 +90,8 @@ func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, 
 		return nil, err
 	}
 	if report.FencingEnabled && report.Quorum {
-		// The results reach the report through the daemons, and a node that does not
-		// answer is reported below.
+		// A node that does not answer is reported below.
 		_, _ = testFences(ctx, env, "")
-		if report, err = connected(ctx, env, health.Query); err != nil {
-			return nil, err
-		}
 	}
 	st, err := client.StatusAt(ctx, env.RunDir)
 	if err != nil {
@@ -93,6 +102,10 @@ func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, 
 		members = []ccm.Member{{Name: st.Node}}
 	}
 	answers, errs := queryMembers[*doctor.Inspection](ctx, env, members, client.Request{Verb: client.VerbInspect})
+	// The results of the fence tests and of the readiness checks reach the report through the daemons.
+	if report, err = connected(ctx, env, health.Query); err != nil {
+		return nil, err
+	}
 	var inspections []*doctor.Inspection
 	for i, m := range members {
 		switch {
@@ -123,10 +136,13 @@ func diagnoseOffline(ctx context.Context, host doctor.Host, cause error) (*diagn
 }
 
 func conclude(report *health.Report, inspections []*doctor.Inspection) *diagnosis {
-	d := &diagnosis{Findings: report.Findings, FenceTests: report.FenceTests, Checked: []string{}}
+	d := &diagnosis{Findings: report.Findings, FenceTests: report.FenceTests, Checked: []string{}, Unchecked: map[string][]finding.Obstacle{}}
 	doctor.Merge(&d.Findings, inspections)
 	for _, in := range inspections {
 		d.Checked = append(d.Checked, in.Node)
+		if len(in.Unchecked) > 0 {
+			d.Unchecked[in.Node] = in.Unchecked
+		}
 	}
 	d.State = d.Findings.State()
 	return d
@@ -137,4 +153,7 @@ func printDiagnosis(w io.Writer, d *diagnosis) {
 	fmt.Fprintf(w, "Checked %s: %s found\n", cmp.Or(strings.Join(d.Checked, ", "), "no node"), cmp.Or(found, fmt.Sprintf("%d problems", len(d.Findings))))
 	printFindings(w, d.Findings)
 	printFenceTests(w, d.FenceTests)
+	if len(d.Unchecked) > 0 {
+		fmt.Fprintln(w, "Some things are not checkable before a takeover; quorate doctor --json lists them.")
+	}
 }

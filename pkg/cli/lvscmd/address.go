@@ -9,11 +9,9 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/echo"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
@@ -38,8 +36,6 @@ func addressObjections(ctx context.Context, live, want *cib.Element, reports []l
 		case !isNew || !near:
 		case a.Is4() && own.Bits() < 31 && (a == own.Addr() || !own.Contains(a.Next())):
 			out = append(out, fmt.Sprintf("%s is the network or broadcast address of %s; choose another", a, own))
-		case !slices.Contains(nets.loopback, a) && echo.Ask(ctx, a.String(), 1, 200*time.Millisecond) == nil:
-			out = append(out, fmt.Sprintf("%s answers a ping already; a floating address must be free (does keepalived still run?)", a))
 		}
 	}
 	return out
@@ -59,8 +55,6 @@ func placeable(ctx context.Context, a netip.Addr, nic string) string {
 // networks are those of this node.
 type networks struct {
 	subnets []netip.Prefix
-	// loopback holds the virtual address if this node is also a real server of direct routing.
-	loopback []netip.Addr
 }
 
 func localNetworks() (n networks) {
@@ -69,9 +63,7 @@ func localNetworks() (n networks) {
 		addrs, _ := l.Addrs()
 		for _, own := range addrs {
 			switch p, err := netip.ParsePrefix(own.String()); {
-			case err != nil:
-			case l.Flags&net.FlagLoopback != 0:
-				n.loopback = append(n.loopback, p.Addr())
+			case err != nil, l.Flags&net.FlagLoopback != 0:
 			case !p.IsSingleIP():
 				n.subnets = append(n.subnets, p.Masked())
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
 
@@ -32,6 +33,8 @@ type Inspection struct {
 	Files map[string]string `json:"files"`
 	// MTU is that of each heartbeat interface.
 	MTU map[string]string `json:"mtu"`
+	// Unchecked is what the readiness checks could not tell.
+	Unchecked []finding.Obstacle `json:"unchecked,omitempty"`
 	// Arbiter tells that ha.cf makes this host one. An arbiter has no socket to ask.
 	Arbiter bool `json:"-"`
 }
@@ -69,7 +72,7 @@ func Merge(fs *health.Findings, all []*Inspection) {
 	for _, in := range all {
 		for _, f := range in.Findings {
 			// The daemon reports mistakes in the configuration too, in the same words.
-			if !slices.ContainsFunc(*fs, f.Same) {
+			if !mergeObstacle(*fs, f) && !slices.ContainsFunc(*fs, f.Same) {
 				*fs = append(*fs, f)
 			}
 		}
@@ -80,6 +83,7 @@ func Merge(fs *health.Findings, all []*Inspection) {
 	for _, d := range differences(all, func(in *Inspection) map[string]string { return in.MTU }) {
 		fs.Add(health.Warning, "mtu", d.name, fmt.Sprintf("the MTU of %s differs between nodes: %s", d.name, d.text), "set the same MTU everywhere: ip link set "+d.name+" mtu N")
 	}
+	*fs = withoutEchoes(*fs)
 	fs.Sort()
 }
 

@@ -16,17 +16,18 @@ import (
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
 	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/secrets"
 )
 
 // resources checks whether this node is ready for the configured resources. Without crm,
 // the check of haresources has found the missing agents. conf is nil if ha.cf is unusable.
 func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
-	crm := conf == nil || conf.CRM.Enabled()
 	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{StatusOnly: true, Constraints: true})
 	if err != nil {
 		in.badFile(err)
 		return
+	}
+	if conf == nil && in.Status == nil || conf != nil && conf.CRM.Enabled() {
+		in.readiness(ctx)
 	}
 	for _, f := range configcheck.Check(ctx, in.Root, in.catalog()) {
 		switch {
@@ -38,9 +39,6 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 			if f.Severity != diag.Info {
 				in.Findings.Add(health.Warning, "config", f.ID, f.Text, "")
 			}
-		case crm && !health.Banned(res.Find(f.ID), in.Name):
-			in.Findings.Add(health.Degraded, "agent-missing", f.ID, fmt.Sprintf("%s needs the agent %s, which is not installed on %s", f.ID, f.Missing, in.Name),
-				fmt.Sprintf("install it there, or: quorate resource set %s --avoid %s", f.ID, in.Name))
 		}
 	}
 	for _, instances := range health.Primitives(res) {
@@ -50,9 +48,6 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 		}
 		params := r.Params(res.FindNode(in.Name))
 		in.startedAtBoot(r)
-		if _, err := secrets.Resolve(r.XMLID(), params); err != nil && !health.Banned(r, in.Name) {
-			in.Findings.Add(health.Degraded, "secret-missing", r.XMLID(), fmt.Sprintf("on %s: %v", in.Name, err), "")
-		}
 		if r.Type() == "Filesystem" && r.Instance() < 0 {
 			in.mountedAtBoot(r.XMLID(), params["directory"])
 		}

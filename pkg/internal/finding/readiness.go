@@ -22,3 +22,37 @@ type Obstacle struct {
 	Text   string `json:"text"`
 	Remedy string `json:"remedy,omitempty"`
 }
+
+// The causes of an Obstacle.
+const (
+	AgentMissing   Cause = "agent-missing"   // the agent, init script or unit is not installed, not executable or masked
+	SecretMissing  Cause = "secret-missing"  // the node lacks a secret parameter
+	ProgramMissing Cause = "program-missing" // a program is not installed or not executable
+	FileMissing    Cause = "file-missing"    // a configuration file or a directory is missing
+	ConfigTest     Cause = "config-test"     // the service's own test rejects its configuration
+	NotValid       Cause = "not-valid"       // the agent's validate-all fails
+	UserMissing    Cause = "user-missing"    // a user or group does not exist
+	Permissions    Cause = "permissions"     // a file or directory has the wrong owner or mode
+	NoNetwork      Cause = "no-network"      // the interface of an address is missing or down, or no route leads to it
+	CannotMount    Cause = "cannot-mount"    // a device or the type of a file system is missing, or the mount point is unusable
+	PortTaken      Cause = "port-taken"      // another process listens on the service's port
+	NotWritable    Cause = "not-writable"    // a file system that the service writes to is full or read-only
+	ImageMissing   Cause = "image-missing"   // the container runtime lacks the image
+)
+
+// The causes of what is unchecked.
+const (
+	NotYetChecked    Cause = "not-yet-checked"   // its turn has not come
+	NeedsPredecessor Cause = "needs-predecessor" // it depends on what another resource provides once that has started
+	CheckHangs       Cause = "check-hangs"       // a check did not end in time
+	NotCheckable     Cause = "not-checkable"     // only a start would tell
+)
+
+// The causes of a Problem that the readiness checks find. Its object is the resource.
+const (
+	RunsOutside  Cause = "runs-outside"  // an address, mount or service is active on a node where the cluster has not started it
+	AddressTaken Cause = "address-taken" // another machine answers for a floating address
+)
+
+// CheckingVariable is set in the environment of an agent that a readiness check calls.
+const CheckingVariable = "QUORATE_CHECKING"

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/plan"
+	"github.com/quorate/quorate/pkg/internal/readiness"
 )
 
 // attempts is how often a command works its change out again when others change the
@@ -139,6 +140,9 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	p, err := edit.Propose(ctx, change, &r.Catalog, r.partial)
 	if err != nil {
 		return nil, err
+	}
+	if !r.DryRun && !r.Force {
+		p.Objections = append(p.Objections, readiness.TakenAddresses(ctx, change.Live, change.Want)...)
 	}
 	if len(p.Objections) > 0 && !r.Force {
 		return nil, cli.Exitf(cli.ExitConfig, "%s: refused\n  %s\nNothing was changed. If this is intended, add --force.", p.Title, strings.Join(p.Objections, "\n  "))

@@ -1,0 +1,239 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/readiness"
+	"github.com/quorate/quorate/pkg/realtime"
+)
+
+const (
+	// readinessQuiet is how long the node must have been at rest before a round begins.
+	readinessQuiet = 3 * time.Second
+	// A round begins no further resource after these times; the doctor must answer within workPatience.
+	readinessPatience      = 20 * time.Second
+	readinessAskedPatience = 7 * time.Second
+	// readinessAskedLimit is how long the doctor waits for a round, and readinessLimit bounds any.
+	readinessAskedLimit = 19 * time.Second
+	readinessLimit      = time.Minute
+)
+
+var errRoundInterrupted = errors.New("a resource was started or stopped meanwhile")
+
+// readinessChecker runs the rounds of package readiness, each in a process of its own, and keeps
+// the last result. A real operation on this node ends the round under way and voids its result.
+type readinessChecker struct {
+	executor lrm.Config
+	// changed holds a token when the last result may be out of date.
+	changed chan struct{}
+	// turn holds a token during a round.
+	turn   chan struct{}
+	config [4]*cib.Element // owner goroutine only
+
+	mu        sync.Mutex
+	interrupt context.CancelCauseFunc // of the round under way
+	asked     bool                    // that round is for the doctor
+	last      readiness.Result
+	cost      time.Duration // processor time of the last round that nobody asked for
+}
+
+func newReadinessChecker() *readinessChecker {
+	return &readinessChecker{changed: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+}
+
+// follow hooks into the executor's operations.
+func (c *readinessChecker) follow(executor *lrm.Config) {
+	c.executor = *executor
+	before, after := executor.Before, executor.After
+	executor.Before = func(op lrm.Op) {
+		c.touched(op.Resource)
+		before(op)
+	}
+	executor.After = func(r lrm.Result) {
+		after(r)
+		if r.Op.Interval == 0 && r.Op.Name != "meta-data" {
+			c.touched(r.Op.Resource)
+		}
+	}
+}
+
+// touched notes that the cluster acts on a resource here. It does not block.
+func (c *readinessChecker) touched(instance string) {
+	id := readiness.Primitive(instance)
+	c.mu.Lock()
+	if c.interrupt != nil {
+		c.interrupt(errRoundInterrupted)
+	}
+	c.last.Found = slices.DeleteFunc(c.last.Found, func(f finding.Finding) bool { return f.Object == id })
+	if m, ok := c.last.Memory[id]; ok && m.Hung == 0 {
+		delete(c.last.Memory, id)
+	}
+	c.mu.Unlock()
+	c.wake()
+}
+
+func (c *readinessChecker) wake() {
+	select {
+	case c.changed <- struct{}{}:
+	default:
+	}
+}
+
+// configure takes a new configuration. Owner goroutine only.
+func (c *readinessChecker) configure(root *cib.Element) {
+	conf := root.First("configuration")
+	if now := [4]*cib.Element{conf.First("resources"), conf.First("constraints"), conf.First("crm_config"), conf.First("nodes")}; now != c.config {
+		c.config = now
+		c.wake()
+	}
+}
+
+// addTo completes a status. Owner goroutine only.
+func (c *readinessChecker) addTo(s *client.Status, d *Daemon) {
+	if d.v1 != nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s.Observed.Readiness = new(c.last.Readiness)
+	addFindings(s, slices.DeleteFunc(slices.Clone(c.last.Found), func(f finding.Finding) bool { return !d.addrs.managed(f.Object) }))
+}
+
+func (c *readinessChecker) run(ctx context.Context, d *Daemon) {
+	if d.v1 != nil {
+		return
+	}
+	timer := time.NewTimer(readinessQuiet)
+	defer timer.Stop()
+	// A change brings the next round forward, but not before earliest; further ones put it off, but not beyond latest.
+	var earliest, latest time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.changed:
+			if latest.IsZero() {
+				latest = time.Now().Add(10 * readinessQuiet)
+			}
+			timer.Reset(max(time.Until(earliest), min(readinessQuiet, time.Until(latest))))
+		case <-timer.C:
+			err := c.round(ctx, d, false)
+			if err != nil && !errors.Is(err, errRoundInterrupted) && ctx.Err() == nil {
+				d.log.Debug(fmt.Sprintf("the readiness checks did not finish: %v", err))
+			}
+			c.mu.Lock()
+			earliest, latest = time.Now().Add(readiness.Settle(c.cost)), time.Time{}
+			timer.Reset(readiness.Rest(c.cost, c.last.Resources))
+			c.mu.Unlock()
+		}
+	}
+}
+
+// now runs a round for the doctor, in place of a regular one that is under way.
+func (c *readinessChecker) now(ctx context.Context, d *Daemon) {
+	if d.v1 != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, readinessAskedLimit)
+	defer cancel()
+	c.mu.Lock()
+	if c.interrupt != nil && !c.asked {
+		c.interrupt(errRoundInterrupted)
+	}
+	c.mu.Unlock()
+	for try := 0; try < 3 && errors.Is(c.round(ctx, d, true), errRoundInterrupted); try++ {
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) error {
+	select {
+	case c.turn <- struct{}{}:
+		defer func() { <-c.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, readinessLimit)
+	defer cancel()
+	ctx, interrupt := context.WithCancelCause(ctx)
+	defer interrupt(nil)
+	e := c.executor
+	order := readiness.Round{Node: e.Self, OCFRoot: e.OCFRoot, HeartbeatDir: e.HeartbeatDir, RunDir: e.RunDir, ToolsDir: e.ToolsDir, Env: e.ExtraEnv, Asked: asked, Patience: readinessPatience}
+	if asked {
+		order.Patience = readinessAskedPatience
+	}
+	// From here on, no operation escapes both the interruption and the lists.
+	c.mu.Lock()
+	c.interrupt, c.asked, order.Memory = interrupt, asked, maps.Clone(c.last.Memory)
+	c.mu.Unlock()
+	for _, op := range d.lrm.InFlight() {
+		if op.Interval == 0 {
+			order.Changing = append(order.Changing, readiness.Primitive(op.Resource))
+		}
+	}
+	order.Held = d.lrm.Active()
+	result, cost, err := &readiness.Result{Readiness: finding.Readiness{At: time.Now()}}, time.Duration(0), error(nil)
+	if root, _ := d.current(); root != nil && !root.Path("configuration", "resources").Walk(func(e *cib.Element) bool { return e.Get("class") == "" }) {
+		result, cost, err = runRound(ctx, order, d.opts.RunDir)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.interrupt = nil; ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if !asked {
+		c.cost = cost
+	}
+	if err == nil {
+		c.last = *result
+	}
+	return err
+}
+
+// runRound runs a round outside the real-time class, and returns the processor time that it took.
+func runRound(ctx context.Context, order readiness.Round, runDir string) (*readiness.Result, time.Duration, error) {
+	input, err := json.Marshal(order)
+	if err != nil {
+		return nil, 0, err
+	}
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", "doctor", "--readiness")
+	cmd.Env, cmd.Stdin = append(os.Environ(), "HA_RUNDIR="+runDir, "GOMAXPROCS=1", "GOGC=400"), bytes.NewReader(input)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	// On SIGTERM it kills the agents that it has started.
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, 3*time.Second
+	out, in, err := os.Pipe()
+	if err != nil {
+		return nil, 0, err
+	}
+	defer out.Close()
+	cmd.Stdout = in
+	err = realtime.Start(cmd)
+	if in.Close(); err != nil {
+		return nil, 0, err
+	}
+	// A thread that is blocked in the kernel keeps the process from ending, but not from answering.
+	go func() { _ = cmd.Wait() }()
+	defer context.AfterFunc(ctx, func() { _ = out.SetReadDeadline(time.Now().Add(cmd.WaitDelay)) })()
+	var result readiness.Result
+	if err := json.NewDecoder(io.LimitReader(out, bounded.Config)).Decode(&result); err != nil {
+		return nil, 0, err
+	}
+	return &result, result.Cost, nil
+}

@@ -1,0 +1,155 @@
+package readiness
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/pkg/internal/finding"
+)
+
+// searchPath is where agents and systemd look for programs.
+const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// minFree is the free space in bytes below which a file system counts as full.
+const minFree = 1 << 20
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// nearest returns a path or the closest directory above it that exists.
+func nearest(path string) string {
+	for path != filepath.Dir(path) && !exists(path) {
+		path = filepath.Dir(path)
+	}
+	return path
+}
+
+func findProgram(name string) (string, error) {
+	files := []string{name}
+	if !strings.Contains(name, "/") {
+		files = nil
+		for dir := range strings.SplitSeq(searchPath, ":") {
+			files = append(files, filepath.Join(dir, name))
+		}
+	}
+	err := fmt.Errorf("the program %s is not installed", name)
+	for _, file := range files {
+		if st, e := os.Stat(file); e == nil && !st.IsDir() {
+			if unix.Access(file, unix.X_OK) == nil {
+				return file, nil
+			}
+			err = fmt.Errorf("the program %s is not executable", file)
+		}
+	}
+	return "", err
+}
+
+// needProgram reports whether a program can be run.
+func (c *check) needProgram(name string) bool {
+	_, err := findProgram(name)
+	if err != nil && !(filepath.IsAbs(name) && c.waits(name, c.provider(name))) {
+		c.fault(finding.ProgramMissing, "install it, as on the other nodes", "%v", err)
+	}
+	return err == nil
+}
+
+// needPath returns a file or directory, or nil if it is missing or cannot be checked.
+func (c *check) needPath(what, path string) fs.FileInfo {
+	if !filepath.IsAbs(path) || c.waits(path, c.covering(path)) {
+		return nil
+	}
+	st, err := os.Stat(path)
+	switch {
+	case err == nil:
+		return st
+	case c.waits(path, c.provider(path)):
+	case below(resolve(path), "/run"):
+		c.unknown(finding.NotCheckable, "%s may be created by a start", path)
+	case errors.Is(err, fs.ErrNotExist):
+		c.fault(finding.FileMissing, "create it, as on the other nodes", "the %s %s does not exist", what, path)
+	default:
+		c.fault(finding.FileMissing, "", "the %s cannot be read: %v", what, err)
+	}
+	return nil
+}
+
+// needUser returns a user's credentials, or nil.
+func (c *check) needUser(name string) *syscall.Credential {
+	if _, err := strconv.Atoi(name); name == "" || err == nil {
+		return nil
+	}
+	who, _ := agents.Credential(name)
+	if who == nil {
+		c.needAccount("passwd", "user", name)
+	}
+	return who
+}
+
+func (c *check) needGroup(name string) {
+	if _, err := strconv.Atoi(name); name == "" || err == nil {
+		return
+	}
+	if _, err := user.LookupGroup(name); err != nil {
+		c.needAccount("group", "group", name)
+	}
+}
+
+// needAccount asks getent, because this program reads only the local files and LDAP may know more.
+func (c *check) needAccount(database, kind, name string) {
+	if _, ok := c.command(c.ctx, nil, "getent", database, "--", name); !ok {
+		c.fault(finding.UserMissing, "create it with the same number as on the other nodes", "the %s %s does not exist", kind, name)
+	}
+}
+
+// needAccess checks the mode of a file for a user; want is a sum of 4 (read), 2 (write) and 1 (enter).
+func (c *check) needAccess(path string, st fs.FileInfo, name string, who *syscall.Credential, want fs.FileMode) {
+	if st == nil || who == nil || who.Uid == 0 {
+		return
+	}
+	sys, mode := st.Sys().(*syscall.Stat_t), st.Mode().Perm()
+	switch {
+	case sys.Uid == who.Uid:
+		mode >>= 6
+	case sys.Gid == who.Gid || slices.Contains(who.Groups, sys.Gid):
+		mode >>= 3
+	}
+	if size, _ := unix.Getxattr(path, "system.posix_acl_access", nil); mode&want != want && size <= 0 {
+		c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "the user %s may not %s %s, which belongs to %s and has mode %04o",
+			name, map[bool]string{false: "read", true: "write to"}[want&2 != 0], path, ownerOf(st), st.Mode().Perm())
+	}
+}
+
+func ownerOf(st fs.FileInfo) string {
+	id := strconv.Itoa(int(st.Sys().(*syscall.Stat_t).Uid))
+	if u, err := user.LookupId(id); err == nil {
+		return u.Username
+	}
+	return "user " + id
+}
+
+// needSpace checks the file system on which a path is, or would be created.
+func (c *check) needSpace(path string) {
+	var st unix.Statfs_t
+	if !filepath.IsAbs(path) || below(path, "/dev") || c.covering(path) != nil || !exists(path) && c.provider(path) != nil || unix.Statfs(nearest(path), &st) != nil {
+		return
+	}
+	switch {
+	case st.Flags&unix.ST_RDONLY != 0:
+		c.fault(finding.NotWritable, "mount it read-write; dmesg may tell why it is not", "the file system of %s is read-only", path)
+	case st.Blocks > 0 && st.Bavail*uint64(st.Bsize) < min(minFree, st.Blocks*uint64(st.Bsize)/20), st.Files > 0 && st.Ffree == 0:
+		c.fault(finding.NotWritable, "free some space", "the file system of %s is full", path)
+	}
+}

@@ -1,0 +1,118 @@
+package readiness
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// host is the interfaces and mounts of this node, read once for a round.
+type host struct {
+	links  []*link
+	mounts map[string]mount // by mount point
+}
+
+type link struct {
+	net.Interface
+	addresses []netip.Prefix
+	// silent: it answers no ARP. A real server of direct routing has the virtual address on such a one.
+	silent bool
+}
+
+type mount struct{ fstype, source string }
+
+func readHost() (*host, error) {
+	links, err := netlink.LinkList()
+	if err != nil {
+		return nil, fmt.Errorf("reading the interfaces: %w", err)
+	}
+	addresses, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
+	if err != nil {
+		return nil, fmt.Errorf("reading the addresses: %w", err)
+	}
+	table, err := os.ReadFile("/proc/self/mounts")
+	h := &host{mounts: parseMounts(string(table))}
+	byIndex := map[int]*link{}
+	for _, l := range links {
+		a := l.Attrs()
+		byIndex[a.Index] = &link{Interface: net.Interface{Index: a.Index, Name: a.Name, HardwareAddr: a.HardwareAddr, Flags: a.Flags}, silent: a.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) != 0}
+		h.links = append(h.links, byIndex[a.Index])
+	}
+	for _, a := range addresses {
+		if p, err := netip.ParsePrefix(a.IPNet.String()); err == nil && byIndex[a.LinkIndex] != nil {
+			byIndex[a.LinkIndex].addresses = append(byIndex[a.LinkIndex].addresses, p)
+		}
+	}
+	return h, err
+}
+
+// holder returns the interface on which this node answers for an address.
+func (h *host) holder(ip netip.Addr) (*link, netip.Prefix) {
+	for _, l := range h.links {
+		for _, own := range l.addresses {
+			if own.Addr() == ip && !l.silent {
+				return l, own
+			}
+		}
+	}
+	return nil, netip.Prefix{}
+}
+
+// toward returns the interface with a name, or else the one in an address's network, preferably one that is up.
+func (h *host) toward(ip netip.Addr, name string) (found *link) {
+	for _, l := range h.links {
+		if l.Name == name {
+			return l
+		}
+		for _, own := range l.addresses {
+			if name == "" && l.Flags&net.FlagLoopback == 0 && !own.IsSingleIP() && own.Contains(ip) && (found == nil || found.Flags&net.FlagUp == 0) {
+				found = l
+			}
+		}
+	}
+	return found
+}
+
+func parseMounts(table string) map[string]mount {
+	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+	out := map[string]mount{}
+	for line := range strings.Lines(table) {
+		if f := strings.Fields(line); len(f) > 2 {
+			out[unescape.Replace(f[1])] = mount{f[2], unescape.Replace(f[0])}
+		}
+	}
+	return out
+}
+
+// isOf reports whether a mount may be that of a configured device. Labels, loop devices and
+// bind mounts go by other names in the kernel.
+func (m mount) isOf(device string) bool {
+	if m.fstype == "autofs" {
+		return false
+	}
+	return !strings.HasPrefix(device, "/dev/") || resolve(device) == resolve(m.source)
+}
+
+// lingers reports whether a process of an earlier round's session is still blocked in the kernel.
+// Its check is not repeated until then, so that such processes cannot pile up.
+func lingers(session int) bool {
+	if session == 0 {
+		return false
+	}
+	files, _ := filepath.Glob("/proc/[0-9]*/task/[0-9]*/stat")
+	for _, file := range files {
+		text, _ := os.ReadFile(file)
+		if f := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])); len(f) > 3 && f[0] == "D" && f[3] == strconv.Itoa(session) {
+			return true
+		}
+	}
+	return false
+}

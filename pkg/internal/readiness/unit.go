@@ -1,0 +1,123 @@
+package readiness
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/internal/finding"
+)
+
+// unitDirs are where systemd looks for units, in the order of precedence.
+var unitDirs = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"}
+
+// unit has the values of each setting in the section Service. Whether systemd has loaded
+// the unit is for validate-all to say.
+type unit map[string][]string
+
+// parse adds the settings of a file. An empty one resets the list.
+func (u unit) parse(text string) {
+	section := ""
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
+		line = strings.TrimSpace(line)
+		name, value, ok := strings.Cut(line, "=")
+		switch name, value = strings.TrimSpace(name), strings.TrimSpace(value); {
+		case strings.HasPrefix(line, "["):
+			section = line
+		case !ok || section != "[Service]" || strings.HasPrefix(name, "#") || strings.HasPrefix(name, ";"):
+		case value == "":
+			delete(u, name)
+		default:
+			u[name] = append(u[name], value)
+		}
+	}
+}
+
+// literal returns the last value of a setting, unless it is optional or systemd would have to expand it.
+func (u unit) literal(name string) string {
+	if v := u[name]; len(v) > 0 && !strings.ContainsAny(v[len(v)-1], `%$~"'\`) && !strings.HasPrefix(v[len(v)-1], "-") {
+		return v[len(v)-1]
+	}
+	return ""
+}
+
+// command returns the words of ExecStart, with the variables of the unit filled in.
+func (u unit) command() []string {
+	if len(u["ExecStart"]) == 0 {
+		return nil
+	}
+	vars := map[string]string{}
+	assignments := strings.Fields(strings.Join(u["Environment"], " "))
+	for _, file := range u["EnvironmentFile"] {
+		assignments = append(assignments, strings.Split(readText(strings.TrimPrefix(file, "-")), "\n")...)
+	}
+	for _, a := range assignments {
+		if name, value, ok := strings.Cut(strings.Trim(a, `" `), "="); ok {
+			vars[name] = strings.Trim(value, `"'`)
+		}
+	}
+	return strings.Fields(os.Expand(strings.TrimLeft(u["ExecStart"][0], "-@:+!"), func(name string) string { return vars[name] }))
+}
+
+// readUnit reads a service and its drop-ins, and reports whether it is masked.
+func readUnit(name string) (u unit, masked bool) {
+	u = unit{}
+	names := []string{name}
+	if template, _, ok := strings.Cut(name, "@"); ok {
+		names = append(names, template+"@.service")
+	}
+	found, dropIns := false, map[string]string{}
+	for _, name := range names {
+		for _, dir := range unitDirs {
+			if _, err := os.Lstat(filepath.Join(dir, name)); err == nil && !found {
+				file := resolve(filepath.Join(dir, name))
+				found, masked = true, file == os.DevNull
+				u.parse(readText(file))
+			}
+			files, _ := os.ReadDir(filepath.Join(dir, name+".d"))
+			for _, f := range files {
+				if strings.HasSuffix(f.Name(), ".conf") && dropIns[f.Name()] == "" {
+					dropIns[f.Name()] = filepath.Join(dir, name+".d", f.Name())
+				}
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(dropIns)) {
+		u.parse(readText(dropIns[name]))
+	}
+	return u, masked
+}
+
+// checkUnit checks what a unit names, and returns its command line. ok is false if the unit sees
+// other files than this process does.
+func (c *check) checkUnit(name string) (command []string, ok bool) {
+	u, masked := readUnit(name + ".service")
+	if masked {
+		c.fault(finding.AgentMissing, "systemctl unmask "+name, "the unit %s.service is masked", name)
+	}
+	if masked || len(u["RootDirectory"])+len(u["RootImage"])+len(u["BindPaths"])+len(u["BindReadOnlyPaths"]) > 0 {
+		return nil, false
+	}
+	if !isTrue(u.literal("DynamicUser")) {
+		c.needUser(u.literal("User"))
+		c.needGroup(u.literal("Group"))
+	}
+	for _, line := range slices.Concat(u["ExecStartPre"], u["ExecStart"]) {
+		program := strings.TrimLeft(strings.Fields(line)[0], "@:+!")
+		// An earlier command may create a program, but hardly one of the system.
+		if !strings.ContainsAny(program, `%$"'\`) && !strings.HasPrefix(program, "-") && program != "" && (len(u["ExecStartPre"]) == 0 || below(program, "/usr")) {
+			c.needProgram(program)
+		}
+	}
+	if len(u["ExecStartPre"])+len(u["StateDirectory"])+len(u["CacheDirectory"])+len(u["LogsDirectory"])+len(u["RequiresMountsFor"]) == 0 {
+		c.needPath("working directory", u.literal("WorkingDirectory"))
+		for _, file := range u["EnvironmentFile"] {
+			if !strings.ContainsAny(file, "%*?[") {
+				c.needPath("environment file", file)
+			}
+		}
+	}
+	return u.command(), true
+}
