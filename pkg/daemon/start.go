@@ -215,7 +215,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		}
 	}
 	var d *Daemon
-	ready := newReadinessChecker()
+	checker := newReadinessChecker()
 	executor := lrm.Config{
 		Self: o.Self, OCFRoot: o.OCFRoot, RunDir: filepath.Join(o.RunDir, guard.ResourceDir),
 		FeatureSet: version.FeatureSet, Logger: log.With("component", "lrmd"), Forcing: addrs.before,
@@ -232,7 +232,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		executor.Insist = newInsister(s.conf, plan.Load, script, func(resource string) { d.call(func() { d.v1.stopFailed(resource) }) }, log).stop
 	}
 	network := newNetwatch(&executor, watch.State, addrs.managed, s.conf.Media, guarding.leaseEnd != 0, log)
-	ready.follow(&executor)
+	checker.follow(&executor)
 	resources := lrm.New(executor)
 	for _, l := range resources.Leftovers() {
 		addrs.hold(l.Op)
@@ -243,7 +243,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	d = &Daemon{
 		opts: o, log: log, cluster: node, electorate: node, replica: rep.Replica, memory: mem, lrm: resources, guard: watch, watchdog: guarding.watchdog, addrs: addrs, inherited: guarding.leaseEnd, cutShort: map[string]string{},
-		configured: configured, published: published, readiness: ready,
+		configured: configured, published: published, readiness: checker,
 		agentSetup: guard.Instructions{Scripts: executor.HeartbeatDir, Env: extra, Node: o.Self, OCFRoot: o.OCFRoot, Tools: executor.ToolsDir, CIB: filepath.Join(o.StateDir, "crm", "cib.xml")},
 		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(),
 			takeover: timing.Takeover, lease: timing.Lease, started: begun},
