@@ -71,6 +71,9 @@ func (in inspector) catalog() *agentmeta.Catalog {
 func Merge(fs *health.Findings, all []*Inspection) {
 	for _, in := range all {
 		for _, f := range in.Findings {
+			if refuted(all, f) {
+				continue
+			}
 			// The daemon reports mistakes in the configuration too, in the same words.
 			if !mergeObstacle(*fs, f) && !slices.ContainsFunc(*fs, f.Same) {
 				*fs = append(*fs, f)

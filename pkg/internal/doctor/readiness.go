@@ -53,6 +53,12 @@ func (in inspector) readiness(ctx context.Context) {
 	}
 }
 
+func refuted(all []*Inspection, f health.Finding) bool {
+	return slices.ContainsFunc(all, func(in *Inspection) bool {
+		return (&finding.Readiness{Unchecked: in.Unchecked}).Refutes(finding.Obstacle{Resource: f.Subject, Cause: f.Cause})
+	})
+}
+
 // mergeObstacle reports whether a list has the obstacle of a node already, from the health model.
 // The entry there then gets the doctor's code and level.
 func mergeObstacle(list health.Findings, f health.Finding) (found bool) {

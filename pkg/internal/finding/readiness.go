@@ -1,6 +1,9 @@
 package finding
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Readiness is one node's latest check of whether it could take over the resources that
 // may move to it.
@@ -30,7 +33,7 @@ const (
 	ProgramMissing Cause = "program-missing" // a program is not installed or not executable
 	FileMissing    Cause = "file-missing"    // a configuration file or a directory is missing
 	ConfigTest     Cause = "config-test"     // the service's own test rejects its configuration
-	NotValid       Cause = "not-valid"       // the agent's validate-all fails
+	NotValid       Cause = "not-valid"       // the agent's validate-all fails; see [Readiness.Refutes]
 	UserMissing    Cause = "user-missing"    // a user or group does not exist
 	Permissions    Cause = "permissions"     // a file or directory has the wrong owner or mode
 	NoNetwork      Cause = "no-network"      // the interface of an address is missing or down, or no route leads to it
@@ -56,3 +59,9 @@ const (
 
 // CheckingVariable is set in the environment of an agent that a readiness check calls.
 const CheckingVariable = "QUORATE_CHECKING"
+
+// Refutes reports whether this node's result shows that another node's obstacle proves nothing:
+// the agent's validate-all fails here too, where the resource runs.
+func (r *Readiness) Refutes(o Obstacle) bool {
+	return r != nil && o.Cause == NotValid && slices.ContainsFunc(r.Unchecked, func(u Obstacle) bool { return u.Resource == o.Resource && u.Cause == NotValid })
+}

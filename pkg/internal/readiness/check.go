@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/lazyre"
 	"github.com/quorate/quorate/pkg/secrets"
 )
 
@@ -42,6 +43,10 @@ func (c *check) run(ctx context.Context) {
 		return
 	}
 	s := c.service()
+	// Without its program, an init script answers every action with success.
+	if daemon := daemonOf(readText(c.script)); c.real.Class == "lsb" && daemon != "" {
+		c.needProgram(daemon)
+	}
 	outside := c.ok() && c.probe(ctx, s)
 	switch {
 	case c.op.Type == "Filesystem":
@@ -99,7 +104,7 @@ func (c *check) once(ctx context.Context, action string) (r lrm.Result, output s
 
 // validate runs the agent's validate-all, unless its failure would prove nothing.
 func (c *check) validate(ctx context.Context) {
-	if c.here || c.real.Class != "systemd" && c.script != "" && !c.offersValidate(ctx) {
+	if c.here && (c.script == "" || c.address.IsValid()) || c.script != "" && !c.offersValidate(ctx) {
 		return
 	}
 	if c.real.Class != "systemd" && c.waits("the agent's validate-all", c.neededByAgent()) {
@@ -116,9 +121,14 @@ func (c *check) validate(ctx context.Context) {
 			c.fault(finding.AgentMissing, "see systemctl status "+c.op.Type+" there", "%s", reason)
 		}
 	case c.address.IsValid():
-		c.fault(finding.NoNetwork, "give the node an interface in that network, or correct the parameters ip and nic", "%s", reason)
+		c.fault(finding.NoNetwork, "give the node an interface in that network, or correct the parameters ip and nic",
+			"the agent finds no place for %s: %s", c.address, strings.TrimPrefix(reason, c.address.String()+": "))
+	case r.RC != lrm.ErrInstalled && c.op.Type == "nginx" && c.op.Provider == "heartbeat":
+		// Debian's agent rejects the status URL that it has made up itself.
+	case r.RC != lrm.ErrInstalled && c.here:
+		c.Unchecked = append(c.Unchecked, finding.Obstacle{Resource: c.id, Cause: finding.NotValid, Text: c.say("the agent's validate-all fails although it runs: %s", steady(reason))})
 	case !c.excused("the agent's validate-all", reason+"\n"+output):
-		c.fault(finding.NotValid, "", "the agent's validate-all fails: %s", reason)
+		c.fault(finding.NotValid, "", "the agent's validate-all fails: %s", steady(reason))
 	}
 }
 
@@ -202,5 +212,10 @@ func (c *check) command(ctx context.Context, as *syscall.Credential, args ...str
 
 // explain picks the line of an output that explains a failure.
 func (c *check) explain(output string) string {
-	return cmp.Or(complaint.Line(c.hide(output)), "it gives no reason")
+	return cmp.Or(complaint.Line(steady(c.hide(output))), "it gives no reason")
 }
+
+var passing = lazyre.New(`(\d{4}[-/]\d\d[-/]\d\d[ T_]|[A-Z][a-z]{2} +\d+ ) ?\d?\d:\d\d:\d\d[.\d]*( [A-Z]{3,4} \[\d+\]| 0\b|Z)? *|\d+#\d+: | +\(\d+\) +:|quorate-check-\d+`)
+
+// steady removes times and process numbers, with which one fault would be a new finding in each round.
+func steady(text string) string { return passing().ReplaceAllString(text, "") }

@@ -64,3 +64,16 @@ func readText(file string) string {
 	text, _ := bounded.ReadFile(file, bounded.Config)
 	return string(text)
 }
+
+// daemonOf returns the program that an init script names by Debian's convention, or "".
+func daemonOf(script string) string {
+	if strings.Count(script, "DAEMON=") != 1 {
+		return ""
+	}
+	for _, words := range statements(script) {
+		if file, ok := strings.CutPrefix(words[0], "DAEMON="); ok && len(words) == 1 && filepath.IsAbs(file) && !strings.ContainsAny(file, "$`") {
+			return file
+		}
+	}
+	return ""
+}

@@ -80,6 +80,9 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	}
 	if c.real.Class == "ocf" && c.script != "" { // which starts the server as that user
 		c.needAccess(config, file, name, who, 4)
+		if log := c.param("log", ""); log != "" || exists("/etc/debian_version") {
+			c.needPath("directory of the log", filepath.Dir(cmp.Or(log, "/var/log/mysql/error.log")))
+		}
 	}
 	if file == nil || !c.ok() {
 		return nil

@@ -36,7 +36,7 @@ type service struct {
 var services map[string]service
 
 func init() {
-	apache := service{program: "apache2", programParam: "httpd", config: "/etc/apache2/apache2.conf", configParam: "configfile", test: "apache2ctl -t", listen: "listen", writes: "/var/log/apache2"}
+	apache := service{program: "apache2", programParam: "httpd", config: "/etc/apache2/apache2.conf", configParam: "configfile", test: "apachectl -t", listen: "listen", writes: "/var/log/apache2"}
 	named := service{program: "named", programParam: "named", config: "/etc/bind/named.conf", configParam: "named_config", configFlag: "-c", test: "named-checkconf CONFIG"}
 	sshd := service{program: "sshd", config: "/etc/ssh/sshd_config", configFlag: "-f", test: "PROGRAM -t -f CONFIG"}
 	squid := service{program: "squid", programParam: "squid_exe", config: "/etc/squid/squid.conf", configParam: "squid_conf", configFlag: "-f", test: "PROGRAM -k parse -f CONFIG", listen: "http_port"}
@@ -71,7 +71,11 @@ func (c *check) service() *service {
 		if c.param("named_rootdir", "") != "" || name == "dhcpd" && isTrue(c.param("chrooted", "")) || c.param("config_dir", "") != "" {
 			return nil // its paths mean something else
 		}
-		s.program, s.config = c.param(s.programParam, c.installed(s.program)), c.param(s.configParam, c.present(s.config))
+		usual := c.installed(s.program)
+		s.program, s.config = c.param(s.programParam, usual), c.param(s.configParam, c.present(s.config))
+		if s.programParam == "httpd" && c.script != "" && !exists(s.program) && c.covering(s.program) == nil { // as Debian's agents do
+			s.program = usual
+		}
 		if name == "nginx" {
 			s.options = strings.Fields(c.param("options", ""))
 		}
@@ -123,9 +127,15 @@ func namesConfig(defaults, flag string) bool {
 	})
 }
 
-// installed returns the default program, or "" if it may be elsewhere: agents and units have their own defaults.
+// installed returns the default program, or "" if this system may keep it elsewhere.
 func (c *check) installed(program string) string {
-	if _, err := findProgram(program); err != nil && (c.real.Class == "ocf" || !exists("/etc/debian_version")) {
+	if _, err := findProgram(program); err == nil {
+		return program
+	}
+	if _, err := findProgram("httpd"); err == nil && program == "apache2" {
+		return "httpd"
+	}
+	if !exists("/etc/debian_version") {
 		return ""
 	}
 	return program
@@ -216,7 +226,7 @@ func (c *check) rejected(config, command, output string) {
 func (c *check) testApache(ctx context.Context, s *service) {
 	const script = `set -a; for f in $1; do [ ! -r "$f" ] || . "$f"; done; [ -d "$APACHE_RUN_DIR" ] || APACHE_RUN_DIR=/run; exec "$2" -t -f "$3" $4`
 	if output, ok := c.command(ctx, nil, "sh", "-c", script, "sh", c.param("envfiles", "/etc/apache2/envvars"), s.program, s.config, c.param("options", "")); !ok {
-		c.rejected(s.config, "apache2ctl -t -f "+s.config, output)
+		c.rejected(s.config, "apachectl -t -f "+s.config, output)
 	}
 }
 
