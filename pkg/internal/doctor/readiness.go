@@ -38,7 +38,7 @@ func (in inspector) readiness(ctx context.Context) {
 		return
 	}
 	for _, o := range ready.Obstacles {
-		f := health.Finding{Level: health.Warning, Code: "unfit", Cause: o.Cause, Subject: o.Resource, Object: in.Name,
+		f := health.Finding{Level: health.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: o.Resource, Object: in.Name,
 			Text: fmt.Sprintf("%s could not take over %s: %s", in.Name, o.Resource, o.Text), Remedy: o.Remedy}
 		if o.Cause == finding.AgentMissing || o.Cause == finding.SecretMissing { // which have been codes of their own for longer
 			f.Level, f.Code = health.Degraded, string(o.Cause)
@@ -63,7 +63,7 @@ func refuted(all []*Inspection, f health.Finding) bool {
 // The entry there then gets the doctor's code and level.
 func mergeObstacle(list health.Findings, f health.Finding) (found bool) {
 	for i, g := range list {
-		if f.Cause != "" && g.Code == "unfit" && g.Cause == f.Cause && g.Subject == f.Subject && g.Object == f.Object {
+		if f.Cause != "" && g.Code == finding.Unfit && g.Cause == f.Cause && g.Subject == f.Subject && g.Object == f.Object {
 			list[i].Level, list[i].Code, found = f.Level, f.Code, true
 		}
 	}

@@ -90,7 +90,7 @@ func (a *assessment) obstacles() map[string][]finding.Obstacle {
 		}
 		for _, o := range ready.Obstacles {
 			r := resources[o.Resource]
-			if r == nil || r.State == Disabled {
+			if r == nil || r.State == Disabled || slices.ContainsFunc(a.statuses(), func(s *client.Status) bool { return readinessOf(s).Refutes(o) }) {
 				continue
 			}
 			out[st.Node] = append(out[st.Node], o)

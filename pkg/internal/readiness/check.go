@@ -215,7 +215,7 @@ func (c *check) explain(output string) string {
 	return cmp.Or(complaint.Line(steady(c.hide(output))), "it gives no reason")
 }
 
-var passing = lazyre.New(`(\d{4}[-/]\d\d[-/]\d\d[ T_]|[A-Z][a-z]{2} +\d+ ) ?\d?\d:\d\d:\d\d[.\d]*( [A-Z]{3,4} \[\d+\]| 0\b|Z)? *|\d+#\d+: | +\(\d+\) +:|quorate-check-\d+`)
+var passing = lazyre.Pattern{Expr: `(\d{4}[-/]\d\d[-/]\d\d[ T_]|[A-Z][a-z]{2} +\d+ ) ?\d?\d:\d\d:\d\d[.\d]*( [A-Z]{3,4} \[\d+\]| 0\b|Z)? *|\d+#\d+: | +\(\d+\) +:|quorate-check-\d+`}
 
 // steady removes times and process numbers, with which one fault would be a new finding in each round.
-func steady(text string) string { return passing().ReplaceAllString(text, "") }
+func steady(text string) string { return passing.Get().ReplaceAllString(text, "") }
