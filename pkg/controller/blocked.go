@@ -19,7 +19,7 @@ func (m *Machine) dismissBlocked(g *pengine.Graph) {
 		if m.anyStopMustWait() {
 			return
 		}
-		m.info("tengine", "%s is leaving, and an ordering blocks the stop of what it still runs: it stops that by itself", mem.Name)
+		m.news("tengine", "%s is leaving, and an ordering blocks the stop of what it still runs: it stops that by itself", mem.Name)
 		m.send(mem.Name, &message{Kind: msgDoShutdown})
 	}
 }

@@ -252,7 +252,7 @@ func (m *Machine) fromMember(from string, msg *message) {
 		return
 	case msgShutdown:
 		if n.attrs["shutdown"] == "" {
-			m.info("crmd", "handle_shutdown_request: %s wants to leave: its resources move away first", from)
+			m.news("crmd", "handle_shutdown_request: %s wants to leave: its resources move away first", from)
 			m.dcAttr(n, "shutdown", ptr(itoa64(m.now.Unix())))
 			n.leaving = true
 			m.fences.Leaves(from, true)
@@ -327,7 +327,7 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 		m.send(mem.Name, &message{Kind: msgJoinAck, Fencing: m.fences.Clone()})
 	}
 	if d.best.root != nil {
-		m.info("cib", "configuration %s found on %s becomes the cluster's", versionOf(d.best.root), d.best.from)
+		m.news("cib", "configuration %s found on %s becomes the cluster's", versionOf(d.best.root), d.best.from)
 		m.do(Import{d.best.from, d.best.root})
 		d.best = candidate{}
 		d.importing = true

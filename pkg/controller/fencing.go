@@ -131,7 +131,7 @@ func (m *Machine) fence(a *pengine.GraphAction) {
 		m.dc.gate.parked = append(m.dc.gate.parked, a)
 		return
 	}
-	m.info("tengine", "te_fence_node: Executing %s fencing operation (%d) on %s: %s, so it completes when the lease of %s has provably run out", action, a.ID, a.Node, can, a.Node)
+	m.news("tengine", "te_fence_node: Executing %s fencing operation (%d) on %s: %s, so it completes when the lease of %s has provably run out", action, a.ID, a.Node, can, a.Node)
 	m.pending(a.Node, action, fmt.Sprintf("%s; the lease of %s has not provably run out yet", can, a.Node))
 	m.hold(a)
 }

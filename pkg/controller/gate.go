@@ -95,7 +95,7 @@ func (m *Machine) Certified(now time.Time, in ccm.Instance, expired []string) {
 	m.pass(batch, gone)
 	if len(g.held) > 0 && !g.said && missing != "" {
 		g.said = true
-		m.info("tengine", "waiting with %s: %s is lost and may still hold resources until its lease has run out",
+		m.news("tengine", "waiting with %s: %s is lost and may still hold resources until its lease has run out",
 			g.held[0].Key, missing)
 	}
 	g.held = append(g.held, rest...)
@@ -112,10 +112,10 @@ func (m *Machine) pass(batch []*pengine.GraphAction, gone map[string]bool) {
 	for _, a := range batch {
 		switch node := blocker(a); {
 		case all && node != "":
-			m.info("tengine", "%s waits: %s may still be running it, and the end of a lease does not prove that it has stopped", a.Key, node)
+			m.news("tengine", "%s waits: %s may still be running it, and the end of a lease does not prove that it has stopped", a.Key, node)
 			m.dc.gate.blocked = append(m.dc.gate.blocked, a)
 		case a.Kind == pengine.CRMEvent && !holds(a.Node) && node == "":
-			m.info("tengine", "tengine_stonith_callback: %s let go of everything: its lease has run out; fencing operation (%d) is complete", a.Node, a.ID)
+			m.news("tengine", "tengine_stonith_callback: %s let go of everything: its lease has run out; fencing operation (%d) is complete", a.Node, a.ID)
 			m.letGo(fencing.Event{Target: a.Node, Action: a.Param("CRM_meta_stonith_action"), Delegate: fencing.Lease, Client: fencingClient, Origin: m.cfg.Self})
 			m.dc.engine.Confirm(a.ID, true)
 		case a.Kind == pengine.RscOp && all:

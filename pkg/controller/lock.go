@@ -70,7 +70,7 @@ func (m *Machine) unlock(a *pengine.GraphAction) {
 // release gives a lock up because an administrator on the node from wants it.
 func (m *Machine) release(resource, node, from string) {
 	if n := m.dc.byName(node); n != nil && n.locks[resource] != nil {
-		m.info("crmd", "%s waits no longer for %s: its shutdown lock was cleared on %s", resource, node, from)
+		m.news("crmd", "%s waits no longer for %s: its shutdown lock was cleared on %s", resource, node, from)
 		delete(n.locks, resource)
 		m.touched(n)
 		m.want("the shutdown lock of " + resource + " was cleared")

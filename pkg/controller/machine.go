@@ -162,6 +162,12 @@ func (m *Machine) info(component, format string, a ...any) {
 	m.do(Log{slog.LevelInfo, component, fmt.Sprintf(format, a...)})
 }
 
+// news is info that an operator needs to follow an incident. A brief log shows it, because
+// its level is above that of the steps.
+func (m *Machine) news(component, format string, a ...any) {
+	m.do(Log{slog.LevelInfo + 1, component, fmt.Sprintf(format, a...)})
+}
+
 func (m *Machine) warn(component, format string, a ...any) {
 	m.do(Log{slog.LevelWarn, component, fmt.Sprintf(format, a...)})
 }
@@ -321,7 +327,7 @@ func (m *Machine) Shutdown(now time.Time) {
 		return
 	}
 	m.leaving, m.leavingAt = true, now
-	m.info("crmd", "Heartbeat shutdown in progress: resources move away first")
+	m.news("crmd", "Heartbeat shutdown in progress: resources move away first")
 	if !m.view.Quorum {
 		m.leave()
 		return

@@ -79,7 +79,7 @@ func (m *Machine) forgetTickets() {
 	}
 	m.dc.forgotten = m.now
 	for _, e := range old {
-		m.info("crmd", "ticket %s: its state is of before the whole cluster was down, and another may hold it now: it is forgotten", e.ID())
+		m.news("crmd", "ticket %s: its state is of before the whole cluster was down, and another may hold it now: it is forgotten", e.ID())
 		m.do(ForgetTicket{e})
 	}
 }

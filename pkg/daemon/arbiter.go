@@ -43,6 +43,7 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	o.outlets.style(conf)
 	salvage(o.StateDir, log)
 	life, end := context.WithCancel(context.Background())
 	defer end()
@@ -54,6 +55,9 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 	node, err := ccm.Start(life, cc)
 	if err != nil {
 		return err
+	}
+	if conf.Log.Brief {
+		go logViews(life, node, log)
 	}
 	log.Info(fmt.Sprintf("Starting arbiter %s of the cluster %s, version %s. %s", o.Self, conf.Cluster, version.Version, timing.Sentence()))
 	for {

@@ -5,11 +5,13 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/halog"
 )
 
 // foreground runs a daemon until it ends: with the name of this node, its log on
@@ -31,7 +33,8 @@ func (o *Options) foreground(env *cli.Env, parent context.Context, run func(ctx,
 	frugal()
 	out := newLogQueue(env.Stderr)
 	defer out.close(logBound)
-	o.outlets = &outlets{terminal: out}
+	o.outlets = &outlets{terminal: out, detail: newLogQueue(detailFile(filepath.Join(o.StateDir, halog.DetailName)))}
+	defer o.outlets.detail.close(logBound)
 	defer o.outlets.Turn(nil)
 	if err := run(ctx, hurry, newLogger(out, level, o.outlets)); err != nil {
 		return &cli.Exit{Code: exitStart, Err: err}

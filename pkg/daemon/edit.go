@@ -81,7 +81,7 @@ func (d *Daemon) diffNotify(root *cib.Element) {
 	if from := root.Get("update-origin"); from != "" {
 		who += "/" + from
 	}
-	d.log.Info(fmt.Sprintf("cib_diff_notify: Update (client: %s, call:%d): %s -> %s (ok)", who, d.notified.calls, old, now), "component", "cib")
+	tellNews(d.log, "cib", fmt.Sprintf("cib_diff_notify: Update (client: %s, call:%d): %s -> %s (ok)", who, d.notified.calls, old, now))
 }
 
 // signed encodes a change with the time and this node as its origin.

@@ -107,7 +107,7 @@ func (r *eventRecorder) store(entries []events.Entry) []events.Entry {
 
 func (r *eventRecorder) announce(entries []events.Entry) {
 	for _, e := range entries {
-		r.d.log.Info("event: "+e.String(), "component", "crmd")
+		tellNews(r.d.log, "crmd", "event: "+e.String())
 	}
 }
 

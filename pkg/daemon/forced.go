@@ -92,7 +92,7 @@ func (d *Daemon) settleForced() {
 }
 
 func (d *Daemon) settled() {
-	d.log.Info(fmt.Sprintf("the configuration that was written by force (from version %s) is the cluster's now", d.forced.draft.Base), "component", "cib")
+	tellNews(d.log, "cib", fmt.Sprintf("the configuration that was written by force (from version %s) is the cluster's now", d.forced.draft.Base))
 }
 
 func (d *Daemon) forget() {

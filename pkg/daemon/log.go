@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/halog"
@@ -32,6 +34,22 @@ type outlets struct {
 	halog.Switch
 	level    slog.LevelVar
 	terminal *logQueue // standard error, which is always one
+	brief    atomic.Bool
+	detail   *logQueue // every line, beside a brief log
+}
+
+// style makes the log brief if ha.cf says so and does not ask for debugging.
+func (o *outlets) style(conf *hacf.Config) {
+	if o != nil {
+		o.brief.Store(conf.Log.Brief && conf.Log.Debug == 0)
+	}
+}
+
+// flush waits for what has not been written yet, and closes the outlets of ha.cf.
+func (o *outlets) flush(within time.Duration) {
+	o.Off(within)
+	o.detail.flush(within)
+	o.terminal.flush(within)
 }
 
 // open turns the outlets of ha.cf on.
@@ -42,7 +60,9 @@ func (o *outlets) open(conf *hacf.Config, stateDir string, log *slog.Logger) {
 	if conf.Log.DebugFile != "" || conf.Log.Debug > 0 {
 		o.level.Set(slog.LevelDebug)
 	}
+	o.style(conf)
 	o.Turn(halog.Open(conf.Log, halog.Options{Syslog: os.Getenv("HA_SYSLOG_SOCKET"), Logd: filepath.Join(stateDir, halog.LogdSocketName),
+		Stderr: os.Stderr, Unsent: func(r halog.Record) { _, _ = io.WriteString(o.terminal, logLine(r)) },
 		Say: func(level, text string) {
 			switch level {
 			case "ERROR":
@@ -98,15 +118,31 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 		add(a)
 	}
 	r.Attrs(add)
-	if h.out != nil && r.Level >= h.out.level.Level() {
-		h.out.Put(halog.Record{Time: r.Time, Entity: entity, PID: pid, Level: r.Level, Text: r.Message + rest.String()})
+	record := halog.Record{Time: r.Time, Entity: entity, PID: pid, Level: r.Level, Text: r.Message + rest.String()}
+	if o := h.out; o != nil {
+		if o.brief.Load() && record.Level >= slog.LevelInfo {
+			_, _ = io.WriteString(o.detail, logLine(record)) // a queue never fails
+			if step(record.Level, entity) {
+				record.Level = slog.LevelDebug
+			}
+		}
+		if record.Level >= o.level.Level() {
+			o.Put(record)
+			if o.Journaled(record.Level) {
+				return nil
+			}
+		}
 	}
-	if r.Level < h.level.Level() {
+	if record.Level < h.level.Level() {
 		return nil
 	}
-	line := plain.Line(entity) + "[" + strconv.Itoa(pid) + "]: " + r.Time.Format("2006/01/02_15:04:05.000") + " " + halog.LevelName(r.Level) + ": " + plain.Line(r.Message+rest.String()) + "\n"
+	line := logLine(record)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	_, err := io.WriteString(h.w, line)
 	return err
+}
+
+func logLine(r halog.Record) string {
+	return plain.Line(r.Entity) + "[" + strconv.Itoa(r.PID) + "]: " + r.Time.Format("2006/01/02_15:04:05.000") + " " + halog.LevelName(r.Level) + ": " + plain.Line(r.Text) + "\n"
 }

@@ -160,7 +160,7 @@ func (d *Daemon) execute(closing context.Context, node *ccm.Node, end func()) er
 	// After an upgrade the file of that name is the new program.
 	self = strings.TrimSuffix(self, deletedSuffix)
 	if o := d.opts.outlets; o != nil {
-		o.terminal.flush(50 * time.Millisecond) // the lease goes on
+		o.flush(20 * time.Millisecond) // the lease goes on
 	}
 	err = syscall.Exec(self, os.Args, append(os.Environ(), handoverEnv+"="+string(b)))
 	return fmt.Errorf("restart in place: %s: %w; resources are released when the lease ends", self, err)

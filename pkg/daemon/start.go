@@ -200,6 +200,9 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	if s.conf.Log.Brief {
+		go logViews(life, node, log)
+	}
 	if guarding.plan != nil {
 		addrs.follow(guarding.plan)
 	}

@@ -326,8 +326,7 @@ func (d *Daemon) die() {
 	d.guard.State.Abandon()
 	go func() {
 		if o := d.opts.outlets; o != nil {
-			o.Turn(nil)
-			o.terminal.flush(logBound)
+			o.flush(logBound)
 		}
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	}()

@@ -230,6 +230,8 @@ type Log struct {
 	UseLogd *bool
 	// Debug is the debug level, 0 to 255.
 	Debug int
+	// Brief leaves out the steps that Heartbeat's processes logged (env logstyle=brief).
+	Brief bool
 	// SyslogFormat writes files in the format of syslog.
 	SyslogFormat bool
 	// BadPackets asks for a warning for each malformed packet (default true).

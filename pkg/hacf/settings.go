@@ -233,5 +233,14 @@ func (p *parser) env(v string) {
 		p.invalid(v, "Invalid env [%s]: it is not NAME=VALUE", v)
 		return
 	}
+	// The style is no directive of its own, because older versions refuse those that they do
+	// not know, and ha.cf is copied between nodes.
+	if name == "logstyle" {
+		if value != "brief" && value != "heartbeat" {
+			p.invalid(v, "Invalid env [%s]: logstyle is brief or heartbeat", v)
+			return
+		}
+		p.cfg.Log.Brief = value == "brief"
+	}
 	p.cfg.Env = append(p.cfg.Env, EnvVar{name, value})
 }

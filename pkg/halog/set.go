@@ -2,11 +2,15 @@ package halog
 
 import (
 	"log/slog"
+	"os"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/pkg/hacf"
 )
+
+// DetailName is the file in the state directory that has every line beside a brief log.
+const DetailName = "detail.log"
 
 // Options are what a set needs beside ha.cf.
 type Options struct {
@@ -15,6 +19,10 @@ type Options struct {
 	// Say takes what a sink tells of itself; it must not be written to that sink
 	// alone.
 	Say func(level, text string)
+	// Stderr is where the caller writes its lines as well; see [Switch.Journaled].
+	// Unsent then gets the lines that syslog did not take.
+	Stderr *os.File
+	Unsent func(Record)
 }
 
 // Set is the sinks that ha.cf chooses.
@@ -22,6 +30,8 @@ type Set struct {
 	all    []*Sink // every line
 	normal []*Sink // all but debug
 	logd   *Sink
+	// journal is the lowest level that syslog gets, if standard error leads to the same journal.
+	journal slog.Leveler
 }
 
 // Open chooses the sinks:
@@ -48,7 +58,14 @@ func Open(l hacf.Log, o Options) *Set {
 		if socket == "" {
 			socket = SyslogSocket
 		}
-		sys := NewSyslog(socket, n, o.Say)
+		var unsent func(Record)
+		if !l.Logd() && sameJournal(o.Stderr, socket) {
+			unsent, s.journal = o.Unsent, slog.LevelInfo
+			if l.Debug > 0 {
+				s.journal = slog.LevelDebug
+			}
+		}
+		sys := newSyslog(socket, n, o.Say, unsent)
 		if l.Debug > 0 {
 			s.all = append(s.all, sys)
 		} else {

@@ -3,6 +3,7 @@ package halog
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"sync"
@@ -14,6 +15,15 @@ import (
 
 // maxWaiting is how many lines wait for a sink.
 const maxWaiting = 10000
+
+// room is how many lines may wait before one of this level: a flood of others must not
+// push out a warning.
+func room(level slog.Level) int {
+	if level >= slog.LevelWarn {
+		return 2 * maxWaiting
+	}
+	return maxWaiting
+}
 
 // Sink takes lines, in order, without letting anybody wait.
 type Sink struct {
@@ -43,7 +53,7 @@ func newSink(name string, write func([]Record) error, say func(level, text strin
 func (s *Sink) Put(r Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || len(s.waiting) >= maxWaiting {
+	if s.closed || len(s.waiting) >= room(r.Level) {
 		s.lost++
 		return
 	}
@@ -148,10 +158,20 @@ const SyslogSocket = "/dev/log"
 // NewSyslog returns a sink that sends lines to the socket of syslog under a
 // facility.
 func NewSyslog(socket string, facility int, say func(level, text string)) *Sink {
+	return newSyslog(socket, facility, say, nil)
+}
+
+// newSyslog hands the lines that it cannot send to unsent, if that is set.
+func newSyslog(socket string, facility int, say func(level, text string), unsent func(Record)) *Sink {
 	var c net.Conn
 	s := newSink("syslog ("+socket+")", func(batch []Record) (err error) {
-		for i := range batch {
-			r := &batch[i]
+		defer func() {
+			for i := 0; unsent != nil && i < len(batch); i++ {
+				unsent(batch[i])
+			}
+		}()
+		for ; len(batch) > 0; batch = batch[1:] {
+			r := &batch[0]
 			text := fmt.Sprintf("<%d>%s %s", facility*8+severity(r.Level), r.Time.Format(time.Stamp), r.message())
 			for try := 0; try < 2; try++ {
 				if c == nil {

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/halog"
 	"github.com/quorate/quorate/pkg/history"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/version"
@@ -180,6 +181,10 @@ func (c *collector) configuration() (logs []string) {
 				logs = append(logs, l)
 			}
 		}
+	}
+	detail := filepath.Join(c.stateDir, halog.DetailName)
+	if _, err := os.Stat(detail); err == nil {
+		logs = append(logs, detail)
 	}
 	return logs
 }

@@ -48,7 +48,7 @@ func parseTime(s string, now time.Time) (time.Time, error) {
 }
 
 var (
-	heartbeatTime = lazyre.Pattern{Expr: `^\S*\s?(\d{4}/\d\d/\d\d_\d\d:\d\d:\d\d)\s`}
+	heartbeatTime = lazyre.Pattern{Expr: `^\S*\s?(\d{4}/\d\d/\d\d_\d\d:\d\d:\d\d)(?:\.\d+)?\s`}
 	isoTime       = lazyre.Pattern{Expr: `^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,]\d+)?(Z|[+-]\d\d:?\d\d)?`}
 )
 

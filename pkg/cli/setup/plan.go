@@ -23,6 +23,7 @@ type Plan struct {
 
 	arbiter  string            // the one of Nodes that only votes, or ""
 	signOnly bool              // from an older release, whose key does not encrypt
+	longLog  bool              // from an older release, whose ha.cf has no style of the log
 	copied   map[string][]byte // for a later node: the files of a member, by name
 }
 
@@ -94,7 +95,11 @@ func (p *Plan) HACF() string {
 		}
 		fmt.Fprintf(&b, "%s\t%s %s\n", directive, p.Interface, n.Address)
 	}
-	b.WriteString("\nlogfacility\tdaemon\ncrm\tyes\n")
+	b.WriteString("\nlogfacility\tdaemon\n")
+	if !p.longLog {
+		b.WriteString("env\tlogstyle=brief\n")
+	}
+	b.WriteString("crm\tyes\n")
 	return b.String()
 }
 
