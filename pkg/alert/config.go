@@ -27,6 +27,8 @@ const (
 // Agent is one alert agent with one recipient or none.
 type Agent struct {
 	ID, Path string
+	// Alert is the id of the alert; ID is that of the recipient, if there is one.
+	Alert string
 	// Recipient is the value of the recipient; HasRecipient tells whether there
 	// is one.
 	Recipient    string
@@ -53,7 +55,7 @@ func (a *Agent) wants(e *Event) bool {
 // out of it.
 func Parse(root *cib.Element) (agents []Agent, remarks []string) {
 	for _, e := range root.Path("configuration", "alerts").All("alert") {
-		a := Agent{ID: e.ID(), Path: e.Get("path"), Timeout: DefaultTimeout, Format: DefaultFormat,
+		a := Agent{ID: e.ID(), Alert: e.ID(), Path: e.Get("path"), Timeout: DefaultTimeout, Format: DefaultFormat,
 			Kinds: map[Kind]bool{Node: true, Fencing: true, Resource: true}}
 		if a.Path == "" {
 			remarks = append(remarks, fmt.Sprintf("alert %s has no path and is left out", a.ID))

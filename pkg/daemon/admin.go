@@ -76,6 +76,8 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 		d.serveRestart(func(code int, text string) { go later(&client.Response{Code: code, Error: text}) })
 	case admin.EditHACF:
 		go func() { later(adminAnswer(d.editHACF(from, &r))) }()
+	case admin.TestAlert:
+		go func() { later(adminAnswer(nil, d.observer.alerts.test(r.Alert))) }()
 	case admin.MergeSecrets:
 		go func() { later(adminAnswer(nil, d.mergeSecrets(r.Sealed))) }()
 	default:

@@ -4,17 +4,15 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
-	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/internal/notify"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -23,16 +21,10 @@ const alertUser = "hacluster"
 
 func newAlerts(log *slog.Logger) *alert.Runner {
 	return alert.NewRunner(alert.Config{Version: version.Version, Logger: log,
-		Env: []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
-		Credential: func() (*syscall.Credential, error) {
-			if os.Getuid() != 0 {
-				return nil, nil
-			}
-			return agents.Credential(alertUser)
-		}})
+		Env: []string{notify.SearchPath}, Credential: agentAccount})
 }
 
-// configureAlerts takes the alert agents of the newest configuration.
+// configureAlerts takes the alerts of the newest configuration.
 func (d *Daemon) configureAlerts() {
 	agents, remarks := alert.Parse(d.replica.Root())
 	for _, s := range remarks {
@@ -41,6 +33,7 @@ func (d *Daemon) configureAlerts() {
 		}
 	}
 	d.alerts.Configure(agents)
+	d.observer.alerts.configure(&alertConfig{targets: notify.Targets(d.replica.Root()), agents: agents})
 }
 
 func (d *Daemon) alert(e alert.Event) {

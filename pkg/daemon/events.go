@@ -22,12 +22,15 @@ type eventPush struct {
 	Entries []events.Entry `json:"entries,omitempty"`
 	// Rest tells that the DC has described everything up to now.
 	Rest bool `json:"rest,omitempty"`
+	// Old tells that the entries are from a node that was away, and no news for alerts.
+	Old bool `json:"old,omitempty"`
 }
 
 // eventRecorder feeds the tracker of incidents, and keeps the event logs of the members alike.
 type eventRecorder struct {
-	d   *Daemon
-	log *events.Log
+	d      *Daemon
+	log    *events.Log
+	alerts *notifier
 
 	// These belong to the owner goroutine.
 	seen <-chan struct{}  // the daemon's news channel at the last snapshot
@@ -78,6 +81,7 @@ func (r *eventRecorder) run(ctx context.Context) {
 		}
 		if push.Entries, push.Rest = tracker.Observe(s.Snapshot); push.Rest || len(push.Entries) > 0 {
 			r.broadcast(push)
+			r.alerts.tell(push.Entries, &view)
 			r.announce(r.store(push.Entries))
 		}
 		if s.View.Event != agree.EventNotPrimary {
@@ -115,6 +119,7 @@ func (r *eventRecorder) announce(entries []events.Entry) {
 func (r *eventRecorder) note(text string) {
 	entries := []events.Entry{events.Note(r.d.opts.Self, time.Now(), text)}
 	r.broadcast(eventPush{Entries: entries})
+	r.alerts.tell(entries, nil)
 	r.announce(r.store(entries))
 }
 
@@ -140,8 +145,12 @@ func (r *eventRecorder) pushed(text string) *client.Response {
 		r.rest = new(r.look())
 	}
 	go func() {
-		if added := r.store(push.Entries); push.Rest {
+		added := r.store(push.Entries)
+		if push.Rest {
 			r.announce(added)
+		}
+		if !push.Old {
+			r.alerts.tell(added, nil)
 		}
 	}()
 	return &client.Response{}
@@ -162,7 +171,7 @@ func (r *eventRecorder) catchUp(ctx context.Context, old, view ccm.View) {
 				return // an older version, or gone again
 			}
 			if added := r.store(missed); len(added) > 0 && view.DC == self {
-				r.broadcast(eventPush{Entries: added})
+				r.broadcast(eventPush{Entries: added, Old: true})
 			}
 		}()
 	}

@@ -44,6 +44,7 @@ type observer struct {
 	life         context.Context
 	shutdown     context.CancelFunc
 	configDigest string
+	alerts       *notifier
 	events       *eventRecorder
 	fences       *fenceTester
 	judge        judge
@@ -61,6 +62,10 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 		<-d.done
 		end()
 	}()
+	o.alerts = newNotifier(life, d)
+	o.events.alerts = o.alerts
+	go o.alerts.checkAlerts()
+	go o.alerts.watchHealth(o.verdict)
 	go o.events.run(life)
 	go o.fences.run(life)
 	go o.programs.run(life, d)
@@ -119,6 +124,7 @@ func (o *observer) addTo(s *client.Status) {
 	}
 	addFindings(s, found)
 	o.d.readiness.addTo(s, o.d)
+	addFindings(s, o.alerts.findings())
 }
 
 // serve answers a client, on the connection's goroutine.
@@ -186,6 +192,10 @@ func (o *observer) answer(from, what, argument string, reply func(*client.Respon
 		later(o.inspect)
 	case askFenceTest:
 		later(func(ctx context.Context) *client.Response { return apiserver.JSON(o.fences.testNow(ctx, argument)) })
+	case askAlertClaim:
+		reply(o.alerts.claimed(argument))
+	case askAlertHealth:
+		reply(o.alerts.heard(argument))
 	case askPushEvents:
 		reply(o.events.pushed(argument))
 	case askPullEvents:

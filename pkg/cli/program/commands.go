@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/codes"
 	"github.com/quorate/quorate/pkg/cli/diff"
 	"github.com/quorate/quorate/pkg/cli/h2ccmd"
+	"github.com/quorate/quorate/pkg/cli/internal/alertcmd"
 	"github.com/quorate/quorate/pkg/cli/internal/pcmkimport"
 	"github.com/quorate/quorate/pkg/cli/ipvsadm"
 	"github.com/quorate/quorate/pkg/cli/logd"
@@ -63,6 +64,7 @@ func commands() []entry {
 		{name: "constraint", group: changes, new: admin.NewConstraint},
 		{name: "fence", group: changes, new: admin.NewFence},
 		{name: "node", group: changes, new: admin.NewNode},
+		{name: "alert", group: changes, new: alertcmd.New},
 		{name: "cib", group: changes, new: cibcmd.New},
 		{name: "lvs", group: changes, new: lvscmd.New},
 		{name: "import", group: changes, new: lvscmd.NewImport},

@@ -27,6 +27,7 @@ const (
 	EditHACF     Action = "edit-hacf"
 	Restart      Action = "restart"
 	MergeSecrets Action = "merge-secrets"
+	TestAlert    Action = "test-alert"
 )
 
 // Actions of the local daemon only.
@@ -44,6 +45,8 @@ type Request struct {
 	// Voters and Addresses are for EditHACF; see [Rewrite].
 	Voters    agree.Voters `json:"voters,omitempty"`
 	Addresses []string     `json:"addresses,omitempty"`
+	// Alert is for TestAlert.
+	Alert string `json:"alert,omitempty"`
 	// Gone is for Recover.
 	Gone []string `json:"gone,omitempty"`
 	// Secrets is for SetSecrets, Sealed for MergeSecrets.

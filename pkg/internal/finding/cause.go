@@ -27,6 +27,12 @@ const (
 	Metrics      Cause = "metrics"        // the metrics port cannot be opened
 )
 
+// The causes of a Problem with an alert, which is its Object.
+const (
+	AlertUnusable Cause = "alert-unusable" // its program or its secret is missing on the node
+	AlertFailed   Cause = "alert-failed"   // the node's last delivery failed
+)
+
 // LoadBalancing is the code of what the directors report.
 const LoadBalancing = "load-balancing"
 

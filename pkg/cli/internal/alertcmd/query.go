@@ -1,0 +1,140 @@
+package alertcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/alert"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/mask"
+	"github.com/quorate/quorate/pkg/internal/notify"
+	"github.com/quorate/quorate/pkg/internal/plain"
+)
+
+func fetch(ctx context.Context, env *cli.Env) (health.Input, error) {
+	c, err := client.Dial(env.RunDir)
+	if err != nil {
+		return health.Input{}, err
+	}
+	defer c.Close()
+	return health.Fetch(ctx, c)
+}
+
+func newList(env *cli.Env) *cobra.Command {
+	return &cobra.Command{Use: "list", Short: "list the alerts, and what is wrong with them", Args: cobra.NoArgs, RunE: func(c *cobra.Command, _ []string) error {
+		in, err := fetch(c.Context(), env)
+		if err != nil {
+			return err
+		}
+		if len(alerts(in.Root)) == 0 {
+			fmt.Fprintln(env.Stdout, "No alerts. Add one with: quorate alert add")
+			return nil
+		}
+		w := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
+		fmt.Fprintln(w, "ALERT\tKIND\tTO")
+		for _, e := range alerts(in.Root) {
+			kind, to := describe(in.Root, e)
+			fmt.Fprintf(w, "%s\t%s\t%s\n", e.ID(), plain.Line(kind), plain.Line(to))
+		}
+		for _, st := range append([]*client.Status{in.Local}, in.Members...) {
+			for _, f := range st.Findings {
+				if f.Cause == finding.AlertUnusable || f.Cause == finding.AlertFailed {
+					fmt.Fprintln(w, plain.Line(f.Text))
+				}
+			}
+		}
+		return w.Flush()
+	}}
+}
+
+// called reports whether an alert is in use: all are, except for disabled agents.
+func called(root, e *cib.Element) bool {
+	_, ours := notify.TargetOf(e)
+	agents, _ := alert.Parse(root)
+	return ours || slices.ContainsFunc(agents, func(a alert.Agent) bool { return a.Alert == e.ID() })
+}
+
+func describe(root, e *cib.Element) (kind, to string) {
+	switch t, ours := notify.TargetOf(e); {
+	case !called(root, e):
+		return "agent", e.Get("path") + " (disabled)"
+	case !ours: // its recipients are left out, because they are often URLs with tokens
+		return "agent", e.Get("path")
+	case t.Kind == notify.Webhook:
+		return string(t.Kind), mask.Hidden
+	case t.Server != "":
+		return string(t.Kind), t.To + " through " + t.Server
+	default:
+		return string(t.Kind), t.To
+	}
+}
+
+func newTest(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "test [NAME]", Short: "send a test message from every node", Args: cobra.MaximumNArgs(1),
+		Long: `test tries one alert, or all, from every member, because any of them may have to send it.
+An alert agent is told that the node is a member. Success clears the finding about a failed
+delivery. It needs root.
+
+Exit code: 0 if every message was delivered, otherwise 1.`}
+	only := c.Flags().String("node", "", "send from this `NODE` only")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		in, err := fetch(c.Context(), env)
+		if err != nil {
+			return err
+		}
+		names := args
+		if len(args) == 0 {
+			for _, e := range alerts(in.Root) {
+				if called(in.Root, e) {
+					names = append(names, e.ID())
+				}
+			}
+		} else if find(in.Root, args[0]) == nil {
+			return notFound(in.Root, args[0])
+		}
+		if len(names) == 0 {
+			return cli.Exitf(cli.ExitNoSuchObject, "there is no alert to test; add one with: quorate alert add")
+		}
+		nodes := []string{*only}
+		if *only == "" {
+			nodes = []string{in.Local.Node}
+			for _, m := range in.Local.View.Members {
+				nodes = append(nodes, m.Name)
+			}
+			slices.Sort(nodes)
+		}
+		return test(c.Context(), env, names, slices.Compact(nodes))
+	}
+	return c
+}
+
+func test(ctx context.Context, env *cli.Env, names, nodes []string) (failed error) {
+	for _, name := range names {
+		errs := make([]error, len(nodes))
+		var wg sync.WaitGroup
+		for i, node := range nodes {
+			wg.Go(func() {
+				_, errs[i] = admin.Call(ctx, env.RunDir, node, admin.Request{Action: admin.TestAlert, Alert: name})
+			})
+		}
+		wg.Wait()
+		for i, err := range errs {
+			result := "delivered"
+			if err != nil {
+				result, failed = "FAILED: "+plain.Line(err.Error()), &cli.Exit{Code: 1}
+			}
+			fmt.Fprintf(env.Stdout, "%s from %s: %s\n", name, nodes[i], result)
+		}
+	}
+	return failed
+}

@@ -1,0 +1,129 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
+	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/notify"
+)
+
+const (
+	// toldFile, in the state directory, has the notify.Health that was last told, so that
+	// it is not told again after a restart.
+	toldFile = "alerted.json"
+	// judgeEvery is the pause between two verdicts in a cluster at rest, judgeSoon the least.
+	judgeEvery = 20 * time.Second
+	judgeSoon  = notify.Settle / 2
+)
+
+// healthNews goes from the node that judges to the others, which deliver the message if it cannot.
+type healthNews struct {
+	Told    notify.Health   `json:"told"`
+	Message *notify.Message `json:"message,omitempty"`
+}
+
+// learn takes what another node knows to have been told, and returns the newest.
+func (n *notifier) learn(told notify.Health) notify.Health {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.told = n.told.Newer(told)
+	return n.told
+}
+
+func (n *notifier) heard(text string) *client.Response {
+	var news healthNews
+	if err := json.Unmarshal([]byte(text), &news); err != nil {
+		return apiserver.Refusal(err)
+	}
+	if news.Message != nil {
+		n.courier.Post(*news.Message)
+		notice(n.rejudge) // which stores it
+	}
+	return apiserver.JSON(n.learn(news.Told), nil)
+}
+
+// exchange brings this node and others to the same knowledge, and reports whether any answered.
+func (n *notifier) exchange(nodes []string, news healthNews) bool {
+	news.Told = n.learn(news.Told)
+	answers := askEach[notify.Health](n.life, n.d, nodes, askAlertHealth, apiserver.JSON(news, nil).Data)
+	for _, told := range answers {
+		n.learn(told)
+	}
+	return len(answers) > 0
+}
+
+// watchHealth posts the changes of the cluster's health.
+func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, error)) {
+	path := filepath.Join(n.d.opts.StateDir, toldFile)
+	var stored notify.Health
+	if text, err := bounded.ReadFile(path, bounded.State); err == nil && json.Unmarshal(text, &stored) == nil {
+		n.learn(stored)
+	}
+	var watch notify.Watch
+	for {
+		var again <-chan time.Time
+		if len(n.config.Load().targets) > 0 {
+			n.judge(&watch, verdict)
+			if told := n.learn(stored); told != stored {
+				if err := atomicfile.Durable(path, apiserver.JSON(told, nil).Data, 0o600); err != nil {
+					n.d.log.Warn(fmt.Sprintf("the last alert about health may be sent again after a restart: %v", err))
+				}
+				stored = told
+			}
+			if watch.Pending() {
+				notice(n.rejudge)
+			}
+			again = time.After(judgeEvery)
+			select {
+			case <-time.After(judgeSoon):
+			case <-n.life.Done():
+			}
+		}
+		select {
+		case <-n.life.Done():
+			return
+		case <-n.rejudge:
+		case <-again:
+		}
+	}
+}
+
+// judge looks at the health, unless a node with a lower name does.
+func (n *notifier) judge(watch *notify.Watch, verdict func(context.Context) (*health.Report, error)) {
+	d := n.d
+	view, _ := d.cluster.View()
+	members := memberNames(view)
+	lower := members[:max(0, slices.Index(members, d.opts.Self))]
+	// A node that has just started has no quorum yet, and a node that stays alone says so later.
+	starting := !view.Quorum && time.Since(d.info.started) < d.info.conf.Initdead
+	if starting || slices.ContainsFunc(lower, func(node string) bool { return n.exchange([]string{node}, healthNews{}) }) {
+		*watch = notify.Watch{}
+		return
+	}
+	ctx, cancel := context.WithTimeout(n.life, workPatience)
+	defer cancel()
+	report, err := verdict(ctx)
+	if n.life.Err() != nil {
+		return
+	}
+	var found health.Findings
+	if err != nil {
+		found.Add(health.Degraded, "unknown", "", "the health of the cluster cannot be worked out: "+err.Error(), "quorate doctor")
+	} else {
+		found = report.Findings
+	}
+	n.exchange(members, healthNews{})
+	if m, told := watch.Observe(d.info.conf.Cluster, n.learn(notify.Health{}), found, time.Now()); m != nil {
+		n.courier.Post(*m)
+		n.exchange(members, healthNews{Told: told, Message: m})
+	}
+}

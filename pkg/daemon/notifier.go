@@ -1,0 +1,184 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/alert"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/apiserver"
+	"github.com/quorate/quorate/pkg/internal/events"
+	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/notify"
+	"github.com/quorate/quorate/pkg/internal/secretstore"
+	"github.com/quorate/quorate/pkg/realtime"
+)
+
+// Questions between the notifiers. Older daemons refuse them, and so count as nodes that deliver nothing.
+const (
+	askAlertClaim  = "alert-claim"  // answer a notify.Claim
+	askAlertHealth = "alert-health" // take a healthNews, and answer with the notify.Health last told
+)
+
+// notifier delivers the alerts of "quorate alert add", and finds out which alerts are broken.
+// While none is configured, its goroutines sleep.
+type notifier struct {
+	d       *Daemon
+	courier *notify.Courier
+	config  atomic.Pointer[alertConfig]
+	// unfit has a finding for each alert that cannot work on this node.
+	unfit atomic.Pointer[finding.List]
+	// recheck and rejudge wake checkAlerts and watchHealth.
+	recheck, rejudge chan struct{}
+	life             context.Context
+
+	mu   sync.Mutex
+	told notify.Health
+}
+
+type alertConfig struct {
+	targets []notify.Target
+	agents  []alert.Agent
+}
+
+func newNotifier(life context.Context, d *Daemon) *notifier {
+	n := &notifier{d: d, life: life, recheck: make(chan struct{}, 1), rejudge: make(chan struct{}, 1)}
+	n.config.Store(new(alertConfig))
+	n.unfit.Store(new(finding.List))
+	n.courier = &notify.Courier{Deliver: n.deliver, Log: d.log,
+		Rank: func() int { return max(0, slices.Index(n.members(), d.opts.Self)) },
+		Ask: func(ctx context.Context, c notify.Claim) []notify.Answer {
+			return askEach[notify.Answer](ctx, d, n.members(), askAlertClaim, apiserver.JSON(c, nil).Data)
+		}}
+	return n
+}
+
+func (n *notifier) configure(c *alertConfig) {
+	n.config.Store(c)
+	n.courier.Configure(n.life, c.targets)
+	notice(n.recheck)
+	notice(n.rejudge)
+}
+
+// members are the nodes of this partition, sorted, whether it has quorum or not.
+func (n *notifier) members() []string {
+	view, _ := n.d.cluster.View()
+	return memberNames(view)
+}
+
+// askEach puts a question to the nodes other than this one, and returns the answers that come in time.
+func askEach[T any](ctx context.Context, d *Daemon, nodes []string, what string, argument []byte) (answers []T) {
+	ctx, cancel := context.WithTimeout(ctx, memberPatience)
+	defer cancel()
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for _, node := range nodes {
+		if node == d.opts.Self {
+			continue
+		}
+		wg.Go(func() {
+			var answer T
+			if json.Unmarshal(d.askNode(ctx, node, what, string(argument)).Data, &answer) == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				answers = append(answers, answer)
+			}
+		})
+	}
+	wg.Wait()
+	return answers
+}
+
+func (n *notifier) claimed(text string) *client.Response {
+	var claim notify.Claim
+	if err := json.Unmarshal([]byte(text), &claim); err != nil {
+		return apiserver.Refusal(err)
+	}
+	return apiserver.JSON(n.courier.Hear(claim), nil)
+}
+
+// tell posts events that have just happened. before is the view that preceded them, if
+// this node has found them itself.
+func (n *notifier) tell(entries []events.Entry, before *ccm.View) {
+	if len(n.config.Load().targets) == 0 {
+		return
+	}
+	for _, e := range entries {
+		m, ok := notify.OfEvent(n.d.info.conf.Cluster, e)
+		// Each node of a partition notes its own loss of quorum. The view that they
+		// had in common makes those one message.
+		if len(e.Findings) > 0 {
+			if ok = before != nil; ok {
+				m.ID = fmt.Sprintf("no-quorum-%s-%d", before.DC, before.Instance.Number)
+			}
+		}
+		if ok {
+			n.courier.Post(m)
+		}
+		notice(n.rejudge)
+	}
+}
+
+// secret returns what root has stored for a target.
+func (n *notifier) secret(t notify.Target) (string, error) {
+	if secret, err := t.Secret(n.d.secrets.learn(nil)); err == nil {
+		return secret, nil
+	}
+	stored, err := secretstore.Load(secretstore.File(n.d.opts.StateDir)) // just after the start
+	if err != nil {
+		return "", err
+	}
+	return t.Secret(n.d.secrets.learn(stored))
+}
+
+// deliver makes one attempt in a process of its own, so that TLS and the list of authorities
+// take neither the daemon's class nor its memory. The process outlives a daemon that stops.
+func (n *notifier) deliver(ctx context.Context, t notify.Target, m notify.Message) (err error) {
+	m.Node = n.d.opts.Self
+	job := notify.Job{Target: t, Message: m}
+	if job.Secret, err = n.secret(t); err != nil {
+		return err
+	}
+	if t.Needs() != "" {
+		if _, job.Account, err = programAccount(); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), notify.Timeout+5*time.Second)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", "alert", "deliver")
+	cmd.Env, cmd.Stdin, cmd.WaitDelay = append(os.Environ(), "GOMAXPROCS=1"), bytes.NewReader(apiserver.JSON(job, nil).Data), time.Second
+	why, _, err := realtime.Output(cmd)
+	if why = strings.TrimSpace(why); why != "" {
+		return errors.New(why)
+	} else if err != nil {
+		return fmt.Errorf("the process that delivers has failed: %w", err)
+	}
+	return nil
+}
+
+// test tries one alert from this node.
+func (n *notifier) test(name string) error {
+	ctx, cancel := context.WithTimeout(n.life, workPatience)
+	defer cancel()
+	d, config := n.d, n.config.Load()
+	defer notice(n.recheck)
+	for _, t := range config.targets {
+		if t.Name == name {
+			return n.courier.Test(ctx, t, notify.OfTest(d.info.conf.Cluster, d.opts.Self, name, time.Now()))
+		}
+	}
+	id, _ := snapshot(d, func() string { return d.idOfNode(d.opts.Self) })
+	return d.alerts.Test(ctx, name, alert.Event{Kind: alert.Node, Time: time.Now(), Node: d.opts.Self, NodeID: id, Desc: "member"})
+}
