@@ -75,7 +75,7 @@ func logViews(ctx context.Context, cluster ccm.Cluster, log *slog.Logger) {
 // viewLine describes a view; the text is empty if that is no news.
 func viewLine(old, v ccm.View) (slog.Level, string) {
 	switch members := strings.Join(memberNames(v), ", "); {
-	case old.Quorum && !v.Quorum:
+	case old.Quorum && !v.Quorum && v.Cause != agree.CauseLeaving:
 		return slog.LevelWarn, fmt.Sprintf("quorum is lost; this node hears %s; %s", members, v.Reason)
 	case v.Quorum && (!old.Quorum || old.Instance != v.Instance):
 		return slog.LevelInfo, fmt.Sprintf("members: %s; DC: %s; %s", members, v.DC, v.Reason)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/hacf"
 )
 
@@ -63,6 +64,9 @@ func TestQuorumIsLostOnlyAfterItWasThere(t *testing.T) {
 	}
 	if _, text := viewLine(alone, formed); !strings.Contains(text, "a, b") {
 		t.Errorf("the members are not named: %q", text)
+	}
+	if _, text := viewLine(formed, ccm.View{Cause: agree.CauseLeaving}); text != "" {
+		t.Errorf("at an orderly stop: %s", text)
 	}
 	if level, _ := viewLine(formed, alone); level != slog.LevelWarn {
 		t.Errorf("the loss of quorum has the level %v", level)
