@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
-// partition is three couriers in virtual time. An attempt takes two turns.
+// partition is three couriers in virtual time. An attempt takes two and a half turns, so
+// that it does not end at the very moment at which another node asks.
 type partition struct {
 	nodes []*Courier
 
@@ -47,7 +48,7 @@ func newPartition(t *testing.T) *partition {
 			return answers
 		}
 		c.Deliver = func(_ context.Context, _ Target, m Message) (err error) {
-			time.Sleep(2 * turn)
+			time.Sleep(5 * turn / 2)
 			p.with(func() {
 				if p.attempts++; slices.Contains(p.deaf, i) || slices.Contains(p.dead, i) {
 					err = errors.New("no route")
