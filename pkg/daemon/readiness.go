@@ -195,14 +195,16 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.interrupt = nil; ctx.Err() != nil {
-		return context.Cause(ctx)
+	if c.interrupt = nil; errors.Is(context.Cause(ctx), errRoundInterrupted) {
+		return errRoundInterrupted
 	}
 	if !asked {
 		c.cost = cost
 	}
 	if err == nil {
 		c.last = *result
+	} else { // an old result must not pass for a check
+		c.last.Readiness.At = time.Time{}
 	}
 	return err
 }
@@ -232,7 +234,7 @@ func runRound(ctx context.Context, order readiness.Round, runDir string) (*readi
 	go func() { _ = cmd.Wait() }()
 	defer context.AfterFunc(ctx, func() { _ = out.SetReadDeadline(time.Now().Add(cmd.WaitDelay)) })()
 	var result readiness.Result
-	if err := json.NewDecoder(io.LimitReader(out, bounded.Config)).Decode(&result); err != nil {
+	if err := json.NewDecoder(io.LimitReader(out, bounded.State)).Decode(&result); err != nil {
 		return nil, 0, err
 	}
 	return &result, result.Cost, nil

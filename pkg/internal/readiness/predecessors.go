@@ -22,6 +22,7 @@ var (
 // opaque reports whether it is unknown what a resource's start brings into being.
 func (r *resource) opaque() bool {
 	_, known := services[strings.TrimSuffix(r.op.Type, ".service")]
+	known = known && !slices.Contains([]string{"anything", "docker", "podman"}, r.op.Type) // which run any program
 	return !known && !r.address.IsValid() && r.directory == "" && !slices.Contains(providesNothing, r.op.Type) && !slices.Contains(providesDevices, r.op.Type)
 }
 
