@@ -203,6 +203,13 @@ func TestBackupAndRestore(t *testing.T) {
 		c.ok(b, "quorate", "restore", file)
 		c.becomes(b, 0, "", "test", "-e", "/run/vault")
 	})
+	c.sub("beside the running cluster", func(t *testing.T, c *cluster) {
+		c.powerCycle(b)
+		c.eraseDisk(b)
+		c.ownedByOther(floating, b)
+		c.says(b, []string{"quorate", "restore", file}, "the cluster seems to be running", floating.String())
+		c.becomes(b, 1, "", "test", "-e", "/var/lib/heartbeat/crm/cib.xml")
+	})
 	c.sub("onto new machines", func(t *testing.T, c *cluster) {
 		c.powerCycle(a, b)
 		c.refuses(a, "Start the cluster and repeat", "quorate", "restore", file)

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/readiness"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
 
@@ -42,7 +43,8 @@ the next version. The cluster keeps its present nodes.
 
 On a new machine, before the first start, it writes /etc/ha.d, the configuration,
 its history and the secrets. To rebuild a whole cluster do so on every node, then
-start them. A cluster that is still running keeps its newer configuration.
+start them. A cluster that is still running keeps its newer configuration: if a
+floating address of the backup answers, the configuration is not written.
 
 Existing files and secrets are never overwritten; those that differ are listed.
 A directory that exists is made as private as the saved one.`,
@@ -83,7 +85,7 @@ func (r *restore) run(ctx context.Context) (err error) {
 	if r.daemon != nil {
 		err = r.intoCluster(ctx)
 	} else {
-		err = r.ontoDisk()
+		err = r.ontoDisk(ctx)
 	}
 	if err == nil && r.dryRun {
 		r.say("Dry run: nothing was changed.")
@@ -194,7 +196,7 @@ func (r *restore) missingSecrets() (missing []secretstore.Entry, err error) {
 	return missing, nil
 }
 
-func (r *restore) ontoDisk() error {
+func (r *restore) ontoDisk(ctx context.Context) error {
 	if r.root != nil {
 		for _, p := range cib.Check(r.root) {
 			if p.Severity == cib.Error {
@@ -212,6 +214,12 @@ func (r *restore) ontoDisk() error {
 		if err := r.put(secretstore.File(r.stateDir), r.secrets.Encode()); err != nil {
 			return err
 		}
+	}
+	// With outdated nodes or keys this node would found a second cluster. An empty one runs nothing.
+	if used := readiness.AddressesInUse(ctx, nil, r.root); len(used) > 0 {
+		r.root, r.history = nil, nil
+		r.say("skip     the configuration and its history: the cluster seems to be running, for %s", used[0])
+		r.say("         This node gets them when it joins. If that is another machine, repeat the command after the start.")
 	}
 	if r.history != nil {
 		if err := r.put(r.crmFile(historyName), r.history); err != nil {

@@ -96,6 +96,14 @@ func (h *host) owners(ctx context.Context, l *link, ips []netip.Addr, floating f
 // TakenAddresses returns an objection for each floating address that a change brings and that
 // some machine in a network of this node has already. An unmanaged resource may adopt an address.
 func TakenAddresses(ctx context.Context, live, want *cib.Element) (out []string) {
+	for _, use := range AddressesInUse(ctx, live, want) {
+		out = append(out, use+"; a floating address must be free (is it mistyped, or does keepalived still run?)")
+	}
+	return out
+}
+
+// AddressesInUse says of each address that [TakenAddresses] objects to how it was found. live may be nil.
+func AddressesInUse(ctx context.Context, live, want *cib.Element) (out []string) {
 	after := floatingAddresses(want)
 	if len(after) == 0 {
 		return nil
@@ -115,7 +123,7 @@ func TakenAddresses(ctx context.Context, live, want *cib.Element) (out []string)
 			if how := h.inUse(ctx, ip); how != "" {
 				mu.Lock()
 				defer mu.Unlock()
-				out = append(out, fmt.Sprintf("%s %s; a floating address must be free (is it mistyped, or does keepalived still run?)", ip, how))
+				out = append(out, ip.String()+" "+how)
 			}
 		})
 	}
