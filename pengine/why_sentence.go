@@ -17,6 +17,8 @@ func (s *scheduler) unscored(r *resource) string {
 		return fmt.Sprintf("ticket %s is %s, and loss-policy freeze of %s leaves it as it is", d.ticket.id, d.ticket.state(), d.id)
 	case r.is(rBlocked):
 		return "a failure blocks it until it is cleaned up"
+	case s.refused[r.id] != "" && isConnection(r.xml):
+		return "it connects to a remote node, and this program does not execute Pacemaker Remote yet"
 	case r.is(rMaintenance):
 		return "it is left alone because of maintenance"
 	case !r.is(rManaged) && s.cfg.maintenance:

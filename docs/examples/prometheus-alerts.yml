@@ -24,10 +24,15 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "A service is down ({{ $labels.code }}); run quorate status"}
       - alert: QuorateDegraded
-        expr: max by (cluster, code) (quorate_findings{level="degraded"}) > 0
+        expr: max by (cluster, code) (quorate_findings{level="degraded", code!="no-failover"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The cluster is degraded ({{ $labels.code }}); run quorate doctor"}
+      - alert: QuorateNoFailover
+        expr: min by (cluster, lost) (quorate_failover_possible) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A failover from {{ $labels.lost }} would not work; run quorate why {{ $labels.lost }}"}
       - alert: QuorateLeaseMarginLow
         expr: min_over_time(quorate_lease_margin_seconds[5m]) > 0 < quantile_over_time(0.5, quorate_lease_margin_seconds[1h]) / 3
         labels: {severity: warning}

@@ -37,6 +37,10 @@ type Observed struct {
 	Quorum []string `json:"quorum,omitempty"`
 	// OldPrograms are the processes of the node whose program was replaced on disk.
 	OldPrograms []OldProgram `json:"old_programs,omitempty"`
+	// Initdead is how long after its start the daemon waits for nodes that it has never heard.
+	Initdead time.Duration `json:"initdead_ns,omitempty"`
+	// Takeover is nil from a daemon of an older version.
+	Takeover *Takeover `json:"takeover,omitempty"`
 	// Readiness is nil from a daemon of an older version, and in haresources mode.
 	Readiness *finding.Readiness `json:"readiness,omitempty"`
 }
@@ -73,4 +77,14 @@ func Query[T any](ctx context.Context, c *Client, req *Request) (answer T, err e
 		return answer, fmt.Errorf("answer of the cluster daemon to %q: %w", req.Verb, err)
 	}
 	return answer, nil
+}
+
+// Takeover is how long the other nodes would wait if a node were lost.
+type Takeover struct {
+	// After counts from its last heartbeat.
+	After time.Duration `json:"after_ns"`
+	// Hold is how much longer the service with the latest deadline waits.
+	Hold time.Duration `json:"hold_ns,omitempty"`
+	// Unbounded tells that a service has no deadline, and waits for fencing or a confirmation.
+	Unbounded bool `json:"unbounded,omitempty"`
 }

@@ -2,16 +2,20 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/explain"
+	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -89,9 +93,24 @@ func resourceAnswer(root *cib.Element, id string, now time.Time) (string, any, e
 	return "about", a, err
 }
 
-// nodeAnswer is what quorate why NODE says.
-func nodeAnswer(root *cib.Element, id string, now time.Time) (string, any, error) {
-	res, err := pengine.Schedule(root, now, pengine.Options{LocalOnly: true})
+// node answers with what quorate why NODE says.
+func (s *server) node(w http.ResponseWriter, r *http.Request, v visitor) error {
+	var in health.Input
+	if err := s.with(r, v, func(ctx context.Context, c *client.Client) (err error) {
+		in.Members = health.FetchMembers(ctx, c)
+		in.Local, err = c.Status(ctx)
+		return err
+	}); err != nil {
+		return err
+	}
+	return s.look(func(root *cib.Element, id string, now time.Time) (string, any, error) {
+		in.Root, in.Now = root, now
+		return nodeAnswer(in, id)
+	})(w, r, v)
+}
+
+func nodeAnswer(in health.Input, id string) (string, any, error) {
+	res, err := pengine.Schedule(in.Root, in.Now, pengine.Options{LocalOnly: true})
 	if err != nil {
 		return "", nil, err
 	}
@@ -105,7 +124,9 @@ func nodeAnswer(root *cib.Element, id string, now time.Time) (string, any, error
 			attrs = append(attrs, pengine.Param{Name: name, Value: edit.Masker().Value(name, n.Attrs()[name])})
 		}
 	}
-	return "node", map[string]any{"Name": n.Name(), "Text": explain.FateOf(root, res, n).String(), "Attributes": attrs}, nil
+	fate := explain.FateOf(in.Root, res, n)
+	err = fate.AddLoss(in)
+	return "node", map[string]any{"Name": n.Name(), "Text": fate.String(), "Attributes": attrs}, err
 }
 
 func optionsAnswer(root *cib.Element, _ string, _ time.Time) (string, any, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/loss"
 )
 
 // How a feed keeps up: how often it asks for what is not in the CIB, how long it rests
@@ -37,6 +38,7 @@ type feed struct {
 	page   atomic.Pointer[page]
 	// members are the statuses of the other nodes.
 	members atomic.Pointer[[]*client.Status]
+	losses  loss.Cache
 	// watchers and stop belong to feeds.
 	watchers int
 	stop     context.CancelFunc
@@ -135,7 +137,10 @@ func (f *feed) followMembers(ctx context.Context) {
 func beyond(statuses []*client.Status) string {
 	var b strings.Builder
 	for _, st := range statuses {
-		fmt.Fprint(&b, st.View.DC, st.View.Quorum, st.View.Reason, st.Problems, health.Network(st))
+		fmt.Fprint(&b, st.View.DC, st.View.Quorum, st.View.Reason, st.Problems, health.Network(st), health.Countdown(st, time.Now()), len(st.Fencing))
+		if o := st.Observed; o != nil && o.Readiness != nil {
+			fmt.Fprint(&b, o.Readiness.At.IsZero(), o.Readiness.Obstacles, o.Readiness.Unchecked)
+		}
 		for _, p := range st.Peers {
 			fmt.Fprint(&b, p.Name, p.Type, p.Status)
 			for _, l := range p.Links {
@@ -147,7 +152,7 @@ func beyond(statuses []*client.Status) string {
 }
 
 func (f *feed) draw(p *page, now sight) (*page, error) {
-	pic, err := drawWith(now.root, now.status, *f.members.Load(), time.Now())
+	pic, err := drawWith(health.Input{Root: now.root, Local: now.status, Members: *f.members.Load(), Now: time.Now(), Analyze: f.losses.Analyze})
 	if err != nil {
 		return nil, err
 	}

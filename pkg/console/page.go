@@ -45,7 +45,7 @@ type headline struct {
 }
 
 func tone(l health.Level) Tone {
-	return map[health.Level]Tone{health.Healthy: Good, health.Warning: Idle, health.Degraded: Busy, health.Down: Bad}[l]
+	return map[health.Level]Tone{health.Healthy: Good, health.Warning: Idle, health.Unsure: Idle, health.Degraded: Busy, health.Down: Bad}[l]
 }
 
 // news is what a browser gets: all blocks that are new to it, and the order if that is.

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/explain"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/loss"
 )
 
 // Tone is how a state is to be taken: the class of its element.
@@ -74,6 +75,12 @@ type Resource struct {
 	ID, Config, Name string
 	// Kind is primitive, group, clone or bundle; Agent is "" for all but primitives.
 	Kind, Agent string
+	// Address is the IP address, if it is one.
+	Address string
+	// Failover says where it would go if its node were lost, "" if that is not known or the
+	// resource around it says so. NoFailover tells that it would go nowhere.
+	Failover   string
+	NoFailover bool
 	// Owners are where it is active.
 	Owners []Owner
 	State  string
@@ -97,11 +104,13 @@ type Note struct {
 // Draw works out the picture of a whole CIB. Without a status of the daemon what only
 // that knows is unknown.
 func Draw(root *cib.Element, st *client.Status, now time.Time) (*Picture, error) {
-	return drawWith(root, st, nil, now)
+	return drawWith(health.Input{Root: root, Local: st, Now: now, Analyze: loss.Analyze})
 }
 
 // drawWith also takes into account what the other members report.
-func drawWith(root *cib.Element, st *client.Status, members []*client.Status, now time.Time) (*Picture, error) {
+func drawWith(in health.Input) (*Picture, error) {
+	root, st, now := in.Root, in.Local, in.Now
+	in.Explain = true
 	res, err := pengine.Schedule(root, now, pengine.Options{StatusOnly: true, ShowPending: true})
 	if err != nil {
 		return nil, err
@@ -115,7 +124,7 @@ func drawWith(root *cib.Element, st *client.Status, members []*client.Status, no
 		}
 		p.Problems = st.Problems
 	}
-	if p.health, err = health.Assess(health.Input{Root: root, Local: st, Members: members, Now: now, Explain: true}); err != nil {
+	if p.health, err = health.Assess(in); err != nil {
 		return nil, err
 	}
 	notes := map[string][]Note{}
@@ -134,6 +143,7 @@ func drawWith(root *cib.Element, st *client.Status, members []*client.Status, no
 	for _, r := range res.Top() {
 		p.Resources = append(p.Resources, drawResource(r, res.Nodes(), notes))
 	}
+	p.addHealth(st != nil && st.Partial)
 	return p, nil
 }
 

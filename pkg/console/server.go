@@ -93,7 +93,7 @@ func (s *server) routes() []route {
 		{"GET /visitor", true, s.who},
 		{"GET /events", true, s.events},
 		{"GET /about", true, answers(s.look(resourceAnswer))},
-		{"GET /node", true, answers(s.look(nodeAnswer))},
+		{"GET /node", true, answers(s.node)},
 		{"GET /options", true, answers(s.look(optionsAnswer))},
 		{"GET /log", true, answers(s.changes)},
 		{"GET /diff", true, answers(s.diff)},

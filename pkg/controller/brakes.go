@@ -169,13 +169,19 @@ func blockedSentence(resource, node, why string) string {
 // Brakes returns a sentence for everything that the DC holds back, from a document with
 // its status: restarts that back off, blocked stops, and a plan that cannot be carried out.
 func Brakes(root *cib.Element, now time.Time) (out []string) {
+	EachBrake(root, now, func(_, sentence string) { out = append(out, sentence) })
+	return out
+}
+
+// EachBrake is [Brakes] with the resource that each sentence is about, or for a plan the DC.
+func EachBrake(root *cib.Element, now time.Time, found func(object, sentence string)) {
 	for _, state := range root.First("status").All("node_state") {
 		node, attrs, down := state.Get("uname"), map[string]string{}, map[string]bool{}
 		for _, nv := range state.Path("transient_attributes", "instance_attributes").All("nvpair") {
 			attrs[nv.Get("name")] = nv.Get("value")
 		}
 		if text := attrs[stalledAttribute]; text != "" {
-			out = append(out, text)
+			found(node, text)
 		}
 		for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
 			op := lastOp(rsc)
@@ -183,7 +189,7 @@ func Brakes(root *cib.Element, now time.Time) (out []string) {
 				continue
 			}
 			if why := op.Get(pengine.BlockedAttribute); why != "" {
-				out = append(out, blockedSentence(rsc.ID(), node, why))
+				found(rsc.ID(), blockedSentence(rsc.ID(), node, why))
 			} else {
 				down[rsc.ID()] = true
 			}
@@ -192,9 +198,8 @@ func Brakes(root *cib.Element, now time.Time) (out []string) {
 			suffix, ok := strings.CutPrefix(name, pengine.BackoffPrefix)
 			resource, _ := failureParts(name)
 			if left := number(attrs["last-failure-"+suffix]) + number(attrs[name]) - now.Unix(); ok && down[resource] && number(attrs[name]) > 0 && left >= 0 {
-				out = append(out, fmt.Sprintf("%[1]s keeps failing on %[2]s: restarts back off, next attempt there in %[3]ds; to retry now: crm_resource --cleanup --resource %[1]s", resource, node, left+1))
+				found(resource, fmt.Sprintf("%[1]s keeps failing on %[2]s: restarts back off, next attempt there in %[3]ds; to retry now: crm_resource --cleanup --resource %[1]s", resource, node, left+1))
 			}
 		}
 	}
-	return out
 }

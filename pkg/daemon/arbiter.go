@@ -60,6 +60,13 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 		go logViews(life, node, log)
 	}
 	log.Info(fmt.Sprintf("Starting arbiter %s of the cluster %s, version %s. %s", o.Self, conf.Cluster, version.Version, timing.Sentence()))
+	if o.RunDir != "" {
+		go func() {
+			if err := serveArbiterStatus(life, o, node); err != nil {
+				log.Warn("quorate status will not find this arbiter: " + err.Error())
+			}
+		}()
+	}
 	for {
 		select {
 		case <-node.Receive(): // nothing is asked of it
@@ -84,7 +91,7 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 
 // NewArbiterCommand returns "quorate arbiter".
 func NewArbiterCommand(env *cli.Env) *cobra.Command {
-	var o Options
+	o := Options{RunDir: env.RunDir}
 	c := &cobra.Command{
 		Use:   "arbiter",
 		Short: "a third voter for two nodes, which runs nothing, in the foreground",

@@ -216,7 +216,7 @@ func (d *Daemon) mistakes(ctx context.Context, root *cib.Element) (out finding.L
 			found.Report(finding.Config, f.ID, f.Text)
 		}
 	}
-	out.Report(finding.HeldBack, "", controller.Brakes(root, time.Now())...)
+	controller.EachBrake(root, time.Now(), func(object, sentence string) { out.Report(finding.HeldBack, object, sentence) })
 	out = append(out, found[:min(len(found), maxFindings)]...)
 	if len(found) > maxFindings {
 		out.Report(finding.Config, "", moreFindings(len(found)))

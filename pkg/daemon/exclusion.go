@@ -45,6 +45,9 @@ func (d *Daemon) setUpExclusion(layer string) string {
 	if d.info.conf.NoSysrqReset && d.watchdog == nil {
 		noReset = "not enforced: no watchdog is in use and sysrq_reset is off, so what cannot be stopped in time stays"
 	}
+	if d.node.OnlyAddresses() {
+		noReset = ""
+	}
 	return guarantee(layer, policy, d.guard.Missing(), noReset)
 }
 

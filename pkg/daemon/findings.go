@@ -33,7 +33,9 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 		}
 	}
 	if d.view.DC == d.opts.Self {
-		out.Report(finding.Unsupported, "", slices.Compact(slices.Sorted(maps.Values(d.refused)))...)
+		for _, id := range slices.Sorted(maps.Keys(d.refused)) {
+			out.Put(finding.Finding{Level: finding.Degraded, Code: finding.Problem, Cause: finding.Unsupported, Object: id, Text: d.refused[id]})
+		}
 	}
 	out.Report(finding.Conflict, "", d.conflicts()...)
 	out = append(out, d.node.Findings()...)

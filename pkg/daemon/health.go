@@ -55,6 +55,14 @@ type memberStatus struct {
 	asking chan struct{}  // closed at the end of the question under way; nil if none
 }
 
+// addTerms adds what others need to work out the loss of this node. Owner goroutine only.
+func (o *observer) addTerms(to *client.Observed) {
+	info := &o.d.info
+	to.Quorum, _ = quorumPlugins(info.conf) // the daemon has started with them
+	to.Initdead, to.Takeover = info.timing.Initdead, &client.Takeover{After: info.timing.Takeover}
+	to.Takeover.Hold, to.Takeover.Unbounded = o.d.node.Holds()
+}
+
 // verdict judges the cluster as "quorate status" would here, in any partition. It waits for
 // others for two seconds at most. Not for the owner goroutine.
 func (o *observer) verdict(ctx context.Context) (*health.Report, error) {

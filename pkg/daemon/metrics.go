@@ -2,14 +2,20 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
+	"sync"
 	"time"
+	"weak"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/crowd"
+	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/metrics"
+	"github.com/quorate/quorate/pkg/member"
 )
 
 const (
@@ -22,7 +28,7 @@ const (
 // is a problem in the status, and never keeps the node out of the cluster.
 func (o *observer) serveMetrics(address string) {
 	d := o.d
-	server := &http.Server{Handler: metrics.Handler(o.sample), ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,
+	server := &http.Server{Handler: metrics.Handler(o.sample, (&locator{d: d}).locate), ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,
 		IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 8 << 10, ErrorLog: slog.NewLogLogger(d.log.Handler(), slog.LevelDebug)}
 	context.AfterFunc(o.life, func() { server.Close() })
 	for {
@@ -48,4 +54,38 @@ func (o *observer) serveMetrics(address string) {
 func (o *observer) sample() (*metrics.Sample, error) {
 	in, report, err := o.assess(o.life)
 	return &metrics.Sample{Time: in.Now, Status: in.Local, Report: report}, err
+}
+
+// locator tells load balancers what runs here. They ask often, so it reads a document only once.
+type locator struct {
+	d *Daemon
+
+	mu    sync.Mutex
+	root  weak.Pointer[cib.Element]
+	found map[string]health.Presence
+}
+
+func (l *locator) locate(id string) (p health.Presence, known bool, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	root, _ := l.d.current()
+	if root == nil {
+		return p, false, errors.New("the daemon is shutting down")
+	}
+	if l.root.Value() != root {
+		if err := compute(root, func() (err error) {
+			l.found, err = health.Presences(root, l.d.opts.Self, time.Now())
+			return err
+		}); err != nil {
+			l.root = weak.Pointer[cib.Element]{}
+			return p, false, err
+		}
+		l.root = weak.Make(root)
+	}
+	p, known = l.found[id]
+	// Without a lease the node is giving everything up, whatever its document still says.
+	if lease, _ := l.d.cluster.Lease(); !lease.Valid && !member.KeepsResources(member.Policy(root)) {
+		p = health.Presence{}
+	}
+	return p, known, nil
 }

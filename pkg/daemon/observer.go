@@ -116,8 +116,8 @@ func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *clie
 // addTo completes a status. Owner goroutine only.
 func (o *observer) addTo(s *client.Status) {
 	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
-	s.Observed.Quorum, _ = quorumPlugins(o.d.info.conf) // the daemon has started with them
 	s.Observed.OldPrograms = o.programs.results()
+	o.addTerms(s.Observed)
 	found := o.d.secrets.problems(o.d.opts.Self, o.d.view)
 	if o.metricsErr != nil {
 		found.Report(finding.Metrics, s.Node, o.metricsErr.Error())

@@ -38,6 +38,7 @@ type nodeInfo struct {
 	uuid   string
 	conf   *hacf.Config
 	budget string
+	timing agree.Timing
 	// takeover is when a lost node has let go at the latest, lease the length of
 	// a lease.
 	takeover, lease time.Duration
@@ -248,7 +249,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		opts: o, log: log, cluster: node, electorate: node, replica: rep.Replica, memory: mem, lrm: resources, guard: watch, watchdog: guarding.watchdog, addrs: addrs, inherited: guarding.leaseEnd, cutShort: map[string]string{},
 		configured: configured, published: published, readiness: checker,
 		agentSetup: guard.Instructions{Scripts: executor.HeartbeatDir, Env: extra, Node: o.Self, OCFRoot: o.OCFRoot, Tools: executor.ToolsDir, CIB: filepath.Join(o.StateDir, "crm", "cib.xml")},
-		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(),
+		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(), timing: timing,
 			takeover: timing.Takeover, lease: timing.Lease, started: begun},
 		hurry: hurry.Done(), failed: node.Done(), said: map[string]bool{}, strikes: map[string]context.CancelCauseFunc{}, questions: questions{waiting: map[uint64]question{}}, outputs: map[string]*output{}, calls: make(chan func(), 64), done: make(chan struct{}), news: make(chan struct{}),
 		file: newCIBFile(o.StateDir, log), reloader: newReloader(o, s, log),

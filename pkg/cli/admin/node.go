@@ -35,7 +35,7 @@ func NewNode(env *cli.Env) *cobra.Command {
 		mode("maintenance", "leave the resources of a node running, unmonitored", edit.Maintenance),
 		mode("online", "end standby and maintenance", edit.Online),
 		queryCommand(env, &cobra.Command{Use: "list", Short: "list the nodes", Args: cobra.NoArgs}, func(ctx context.Context, _ []string) ([]health.Node, error) {
-			report, err := connected(ctx, env, health.Query)
+			report, err := connected(ctx, env, health.Glance)
 			if err != nil {
 				return nil, err
 			}

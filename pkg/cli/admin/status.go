@@ -3,20 +3,27 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/loss"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/paths"
 )
 
 // What "quorate status" shows without --all, so that it fits 24 lines.
@@ -28,18 +35,46 @@ const (
 // NewStatus returns "quorate status".
 func NewStatus(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "status", Short: "show the health of the cluster, problems first", Args: cobra.NoArgs,
-		Long: `status shows what is wrong, then the nodes and resources.
+		Long: `status shows what is wrong, then the nodes and resources, and where each
+resource would go if its node were lost.
 
-Exit code: 0 healthy, 1 degraded (services run with less redundancy), 2 down (a
-service does not run, there is no quorum, or the daemon does not answer).`}
+Exit code: 0 healthy, 1 degraded (services run with less redundancy, or a
+failover would not work), 2 down (a service does not run, there is no quorum, or
+the daemon does not answer).`}
 	all := c.Flags().BoolP("all", "a", false, "list everything, even if it does not fit one screen")
 	return withLossWorker(env, queryCommand(env, c, func(ctx context.Context, _ []string) (*health.Report, error) {
 		report, err := connected(ctx, env, health.Query)
 		if daemonDown(err) {
-			return health.Unreachable(err), nil
+			return withoutDaemon(ctx, env, err)
 		}
 		return report, err
-	}, func(w io.Writer, r *health.Report) { printStatus(w, r, *all, time.Now()) }, func(r *health.Report) int { return r.State.ExitCode() }))
+	}, func(w io.Writer, r *health.Report) { printStatus(w, r, *all, time.Now()) }, (*health.Report).ExitCode))
+}
+
+// withoutDaemon is the report of a machine whose daemon does not answer, which may be an arbiter.
+func withoutDaemon(ctx context.Context, env *cli.Env, cause error) (*health.Report, error) {
+	report, err := health.QueryArbiter(ctx, env.RunDir)
+	switch {
+	case err == nil:
+		return report, nil
+	case errors.Is(err, fs.ErrPermission) && isArbiter():
+		return nil, cli.Exitf(cli.ExitNoPerm, "only root may ask the arbiter of this machine; use sudo")
+	case !isArbiter():
+		return health.Unreachable(cause), nil
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
+		err = errors.New("this machine is an arbiter, and no arbiter answers")
+	}
+	report = health.Unreachable(err)
+	report.Findings[0].Remedy = "systemctl restart quorate-arbiter, or in the foreground: quorate arbiter"
+	return report, nil
+}
+
+// isArbiter reports whether ha.cf makes this machine an arbiter.
+func isArbiter() bool {
+	name, _ := os.Hostname()
+	name = strings.ToLower(name)
+	conf, _, err := hacf.Load(filepath.Join(paths.Config, "ha.cf"), name, hacf.Options{})
+	return err == nil && conf.HasArbiter(name)
 }
 
 func daemonDown(err error) bool {
@@ -60,7 +95,14 @@ func Problems(st *client.Status) (texts []string) {
 func printStatus(w io.Writer, r *health.Report, all bool, now time.Time) {
 	headline := strings.ToUpper(string(r.State))
 	if r.Node != "" {
-		headline += fmt.Sprintf(" (seen from %s; DC %s)", r.Node, cmp.Or(r.DC, "none"))
+		from, dc := r.Node, cmp.Or(r.DC, "none")
+		if r.Arbiter {
+			from = "the arbiter " + from
+		}
+		if r.DCUnknown {
+			dc = "unknown"
+		}
+		headline += fmt.Sprintf(" (seen from %s; DC %s)", from, dc)
 	}
 	fmt.Fprintln(w, headline)
 	findings, resources := r.Findings, slices.Clone(r.Resources)
@@ -75,6 +117,10 @@ func printStatus(w io.Writer, r *health.Report, all bool, now time.Time) {
 	printFindings(w, findings)
 	printMore(w, len(r.Findings)-len(findings))
 	if r.Node == "" {
+		return
+	}
+	if r.Arbiter {
+		fmt.Fprintf(w, "\nNodes:\t%s\n\nAn arbiter votes and runs nothing. For the resources, run quorate status on a node.\n", nodeSummary(r.Nodes))
 		return
 	}
 	fmt.Fprintf(w, "\nNodes:\t%s\nFencing:\t%s\nExclusion:\t%s\n", nodeSummary(r.Nodes), fencingSummary(r, now), r.Exclusion)
@@ -103,13 +149,22 @@ func printResources(w io.Writer, list []health.Resource) {
 		fmt.Fprintln(w, "No resources yet. Add one with: quorate resource add")
 		return
 	}
-	fmt.Fprintln(w, "RESOURCE\tAGENT\tSTATE")
+	header := "RESOURCE\tAGENT\tSTATE"
+	failover := slices.ContainsFunc(list, func(r health.Resource) bool { return r.Failover != nil })
+	if failover {
+		header += "\tFAILOVER"
+	}
+	fmt.Fprintln(w, header)
 	for _, r := range list {
 		name := r.ID
 		if len(r.Parents) > 0 {
 			name += " (" + r.Parents[0] + ")"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\n", name, r.Agent, r.Summary())
+		line := name + "\t" + strings.TrimSpace(r.Agent+" "+r.Address) + "\t" + r.Summary()
+		if failover {
+			line += "\t" + cmp.Or(r.Failover.Summary(), "-")
+		}
+		fmt.Fprintln(w, line)
 	}
 }
 

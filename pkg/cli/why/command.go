@@ -90,7 +90,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 	}
 	if w == nil && len(args) == 1 {
 		if n := res.FindNode(args[0]); n.OK() {
-			return f.node(env, doc, res, n)
+			return f.node(ctx, env, doc, res, n)
 		}
 		return unknown("resource or node", args[0], append(res.NodeNames(), res.Resources()...))
 	}

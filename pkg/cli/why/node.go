@@ -2,13 +2,16 @@ package why
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/explain"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 // Node explains a node as the command prints it, for a result of the policy engine on a
@@ -18,8 +21,23 @@ func Node(root *cib.Element, res *pengine.Result, n pengine.Node) string {
 }
 
 // node answers about a node.
-func (f *flags) node(env *cli.Env, doc *source.Document, res *pengine.Result, n pengine.Node) error {
+func (f *flags) node(ctx context.Context, env *cli.Env, doc *source.Document, res *pengine.Result, n pengine.Node) error {
 	a := explain.FateOf(doc.Root, res, n)
+	in := health.Input{Root: doc.Root, Now: res.Now}
+	if doc.Live {
+		c, err := client.Dial(env.RunDir)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		if in.Local, err = c.Status(ctx); err != nil {
+			return err
+		}
+		in.Members = health.FetchMembers(ctx, c)
+	}
+	if err := a.AddLoss(in); err != nil {
+		return err
+	}
 	out := &bytes.Buffer{}
 	if f.json {
 		enc := json.NewEncoder(out)

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 // Fate is what there is to say about a node.
@@ -23,6 +24,11 @@ type Fate struct {
 	Planned []string `json:"planned,omitempty"`
 	// General are problems of the configuration that concern more than this node.
 	General []string `json:"general_problems,omitempty"`
+	// Loss and Timing are set by [Fate.AddLoss].
+	Loss   *health.Loss `json:"loss,omitempty"`
+	Timing []string     `json:"timing,omitempty"`
+	// unchecked are the resources that would go to a node which has not checked them.
+	unchecked []string
 }
 
 // FateOf explains a node, for a result of the policy engine on a document.
@@ -50,10 +56,9 @@ func (a *Fate) String() string {
 	for _, s := range append(a.Problems, a.General...) {
 		fmt.Fprintf(out, "  problem: %s\n", s)
 	}
-	if len(a.Steps) == 0 {
-		return out.String()
+	if len(a.Steps) > 0 {
+		fmt.Fprintf(out, "  configured to fence it, with %d attempts in a row at most:\n", a.Attempts)
 	}
-	fmt.Fprintf(out, "  configured to fence it, with %d attempts in a row at most:\n", a.Attempts)
 	for _, s := range a.Steps {
 		name := "any"
 		if s.Level != "" {
@@ -64,6 +69,7 @@ func (a *Fate) String() string {
 			name = strings.Repeat(" ", len(name)-3) + "and"
 		}
 	}
+	a.printLoss(out)
 	return out.String()
 }
 

@@ -32,6 +32,8 @@ const (
 	Warning  = finding.Warning
 	Degraded = finding.Degraded
 	Down     = finding.Down
+	// Unsure takes the place of Healthy where roles hide a part of the cluster.
+	Unsure Level = "unknown"
 )
 
 // Report is the health of a cluster as one node sees it.
@@ -39,8 +41,12 @@ type Report struct {
 	State    Level    `json:"state"`
 	Findings Findings `json:"findings"`
 	// Node is whose view this is.
-	Node           string `json:"node,omitempty"`
-	DC             string `json:"dc,omitempty"`
+	Node string `json:"node,omitempty"`
+	// Arbiter tells that Node is one: it knows nothing of resources.
+	Arbiter bool   `json:"arbiter,omitempty"`
+	DC      string `json:"dc,omitempty"`
+	// DCUnknown: the account may not read the nodes.
+	DCUnknown      bool   `json:"dc_unknown,omitempty"`
 	Quorum         bool   `json:"quorum"`
 	Exclusion      string `json:"exclusion,omitempty"`
 	FencingEnabled bool   `json:"fencing_enabled"`
@@ -90,6 +96,24 @@ func Query(ctx context.Context, c *client.Client) (*Report, error) {
 	return Assess(in)
 }
 
+// Glance is [Query] without the loss of each node, which is most of the work in a large cluster.
+func Glance(ctx context.Context, c *client.Client) (*Report, error) {
+	in, err := Fetch(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	in.Analyze = nil
+	return Assess(in)
+}
+
+// ExitCode is that of "quorate status". A partial view in which nothing is wrong is no failure.
+func (r *Report) ExitCode() int {
+	if r.State == Unsure {
+		return 0
+	}
+	return r.State.ExitCode()
+}
+
 // FetchMembers returns the statuses of the other members. Older daemons and restricted
 // accounts get none; the verdict then rests on what this node sees.
 func FetchMembers(ctx context.Context, c *client.Client) []*client.Status {
@@ -111,6 +135,8 @@ type assessment struct {
 	explained *pengine.Result
 	// unfenceable says for a node why fencing it would not work.
 	unfenceable map[string]string
+	// histories has the nodes and resources whose history a partial view shows.
+	histories map[[2]string]bool
 }
 
 // Assess judges a cluster. It is a pure function.
@@ -145,7 +171,9 @@ func Assess(in Input) (*Report, error) {
 		a.keepToView()
 	}
 	a.Findings.Sort()
-	a.State = a.Findings.State()
+	if a.State = a.Findings.State(); a.State == Healthy && a.partial() {
+		a.State = Unsure
+	}
 	return a.Report, nil
 }
 
@@ -163,6 +191,9 @@ func (a *assessment) quorum() {
 	if st := a.Local; st != nil {
 		a.Node, a.DC, a.Quorum, a.Exclusion = st.Node, st.View.DC, st.View.Quorum, st.Lease.Exclusion
 		f = NoQuorum(st.Node, st.View)
+		if text := Countdown(st, a.Now); text != "" {
+			f.Text, f.Remedy = text, "start the missing nodes, or wait"
+		}
 	}
 	if !a.Quorum {
 		a.Findings.Put(f)

@@ -54,7 +54,11 @@ func clusterNodes(res *pengine.Result) []pengine.Node {
 
 func (a *assessment) nodes() {
 	for _, n := range clusterNodes(a.res) {
-		a.Nodes = append(a.Nodes, Node{Name: n.Name(), State: StateOf(n)})
+		state := StateOf(n)
+		if a.justFenced(n.Name()) {
+			state = Offline
+		}
+		a.Nodes = append(a.Nodes, Node{Name: n.Name(), State: state})
 	}
 	if a.Local != nil {
 		// Arbiters, and voters that have never joined, are not in the configuration.
@@ -96,6 +100,9 @@ func (a *assessment) absence(n Node) string {
 	text := n.Name + " is offline"
 	if n.State == Unclean {
 		text = n.Name + " is unclean (not fenced yet)"
+	}
+	if a.justFenced(n.Name) {
+		return text + ": it has just been fenced"
 	}
 	if a.Local == nil || a.Local.View.Has(n.Name) {
 		return text

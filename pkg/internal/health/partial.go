@@ -3,6 +3,8 @@ package health
 import (
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/ccm"
 )
 
 // PartialView is the caveat on whatever is worked out for an account from which roles hide something.
@@ -10,19 +12,24 @@ const PartialView = "this account may read only a part of the cluster; what is s
 
 func (in Input) partial() bool { return in.Local != nil && in.Local.Partial }
 
-// unseen reports whether the view lacks the history of a resource. Probes give every resource one.
+// unseen reports whether the view may lack the history of a resource on some member, where it
+// might then be running. Probes give every resource a history on every member.
 func (a *assessment) unseen(id string) bool {
 	if !a.partial() {
 		return false
 	}
-	for _, state := range a.Root.First("status").All("node_state") {
-		for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
-			if name, _, _ := strings.Cut(rsc.ID(), ":"); name == id && len(rsc.Children) > 0 {
-				return false
+	if a.histories == nil {
+		a.histories = map[[2]string]bool{}
+		for _, state := range a.Root.First("status").All("node_state") {
+			for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
+				if name, _, _ := strings.Cut(rsc.ID(), ":"); rsc.First("lrm_rsc_op").Get("rc-code") != "" {
+					a.histories[[2]string{state.Get("uname"), name}] = true
+				}
 			}
 		}
 	}
-	return true
+	members := a.Local.View.Members
+	return len(members) == 0 || slices.ContainsFunc(members, func(m ccm.Member) bool { return !a.histories[[2]string{m.Name, id}] })
 }
 
 // keepToView removes the conclusions that rest on what is absent, because it may only be hidden.
@@ -32,6 +39,7 @@ func (a *assessment) keepToView() {
 		seen[state.Get("uname")] = true
 	}
 	a.Nodes = slices.DeleteFunc(a.Nodes, func(n Node) bool { return !n.Arbiter && !seen[n.Name] })
+	a.DCUnknown = a.DC == "" && len(a.Local.View.Members) == 0
 	a.FencingUnknown = a.Root.Path("configuration", "crm_config") == nil
 	a.Findings = slices.DeleteFunc(a.Findings, func(f Finding) bool {
 		switch f.Code {

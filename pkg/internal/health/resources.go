@@ -33,6 +33,13 @@ const (
 // ResourceStates lists them all.
 var ResourceStates = []ResourceState{Running, Pending, Stopped, Disabled, Failed, Blocked, Unmanaged, Unknown}
 
+// The values of [Resource.Action] that the health model acts on.
+const (
+	starting  = "starting"
+	promoting = "promoting"
+	waiting   = "waiting"
+)
+
 // recentFailure is how long a failure that was recovered keeps the cluster degraded.
 const recentFailure = 10 * time.Minute
 
@@ -40,6 +47,8 @@ const recentFailure = 10 * time.Minute
 type Resource struct {
 	ID    string `json:"id"`
 	Agent string `json:"agent"`
+	// Address is the IP address, if it is one.
+	Address string `json:"address,omitempty"`
 	// Parents are the group and the clone around it, innermost first.
 	Parents    []string       `json:"parents,omitempty"`
 	State      ResourceState  `json:"state"`
@@ -49,6 +58,10 @@ type Resource struct {
 	// Unreleased are the lost nodes that may still run it, and UnreleasedPromoted those that may have it promoted.
 	Unreleased         []string `json:"unreleased,omitempty"`
 	UnreleasedPromoted []string `json:"unreleased_promoted,omitempty"`
+	// Action is what is under way on the nodes of ActionOn: "starting", "promoting" and the
+	// like. It is "waiting" for a resource that needs one which is starting.
+	Action   string   `json:"action,omitempty"`
+	ActionOn []string `json:"action_on,omitempty"`
 	// Failover is nil if it is not active, or if the loss of its node was not worked out.
 	Failover *Failover `json:"failover,omitempty"`
 }
@@ -58,9 +71,20 @@ func (r Resource) Within(id string) bool { return r.ID == id || slices.Contains(
 
 // Summary is its state and place in a few words.
 func (r Resource) Summary() string {
-	text := string(r.State)
-	if len(r.Nodes) > 0 {
-		text += " on " + strings.Join(r.Nodes, ", ")
+	text, nodes := string(r.State), r.Nodes
+	switch {
+	case r.Action == waiting:
+		text = "waiting to start"
+	case r.Action != "" && r.State == Pending:
+		text = r.Action
+	case r.Action == starting:
+		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return slices.Contains(r.ActionOn, n) })
+	}
+	if len(nodes) > 0 {
+		text += " on " + strings.Join(nodes, ", ")
+	}
+	if len(r.ActionOn) > 0 && r.State != Pending {
+		text += "; " + r.Action + " on " + strings.Join(r.ActionOn, ", ")
 	}
 	if len(r.Promoted) > 0 {
 		text += "; promoted on " + strings.Join(r.Promoted, ", ")
@@ -106,15 +130,24 @@ func Describe(instances []pengine.Resource) Resource {
 	for p := first.Parent(); p.OK(); p = p.Parent() {
 		out.Parents = append(out.Parents, p.XMLID())
 	}
+	params := first.Params(first.Current())
+	if ip := pengine.AddressOf(first.Type(), func(name string) string { return params[name] }); ip.IsValid() {
+		out.Address = ip.String()
+	}
 	// One working instance outweighs a failed one: the service is there.
 	precedence := []ResourceState{Stopped, Disabled, Pending, Failed, Blocked, Unmanaged, Running}
 	for _, r := range instances {
 		nodes := onlineNodes(r)
 		out.Nodes = append(out.Nodes, nodes...)
+		if action := actionOf(r); action != "" && len(nodes) > 0 && (out.Action == "" || out.Action == action) {
+			out.Action, out.ActionOn = action, append(out.ActionOn, nodes...)
+		}
 		lost := lostNodes(r)
 		out.Unreleased = append(out.Unreleased, lost...)
 		if r.Promoted() {
-			out.Promoted = append(out.Promoted, nodes...)
+			if actionOf(r) != promoting {
+				out.Promoted = append(out.Promoted, nodes...)
+			}
 			out.UnreleasedPromoted = append(out.UnreleasedPromoted, lost...)
 		}
 		if s := instanceState(r, len(nodes)); slices.Index(precedence, s) > slices.Index(precedence, out.State) {
@@ -122,6 +155,7 @@ func Describe(instances []pengine.Resource) Resource {
 		}
 	}
 	slices.Sort(out.Nodes)
+	slices.Sort(out.ActionOn)
 	slices.Sort(out.Promoted)
 	slices.Sort(out.Unreleased)
 	slices.Sort(out.UnreleasedPromoted)
@@ -152,6 +186,14 @@ func onlineNodes(r pengine.Resource) (names []string) {
 	return names
 }
 
+// actionOf is the operation under way on an instance, or "".
+func actionOf(r pengine.Resource) string {
+	if role := r.XML().Get("role"); slices.Contains([]string{"Starting", "Stopping", "Promoting", "Demoting", "Migrating"}, role) {
+		return strings.ToLower(role)
+	}
+	return ""
+}
+
 func instanceState(r pengine.Resource, active int) ResourceState {
 	switch x := r.XML(); {
 	case x.Get("blocked") == "true":
@@ -175,7 +217,20 @@ func (a *assessment) resources() {
 	for _, instances := range all {
 		a.Resources = append(a.Resources, Describe(instances))
 	}
-	a.disableDependents()
+	a.passOn(func(r *Resource) bool { return r.State == Disabled }, func(r *Resource) bool {
+		if r.State == Stopped || r.State == Unknown {
+			r.State = Disabled
+			return true
+		}
+		return false
+	})
+	a.passOn(func(r *Resource) bool { return r.State == Pending && r.Action == starting || r.Action == promoting }, func(r *Resource) bool {
+		if r.State == Stopped && len(failures[r.ID]) == 0 {
+			r.State, r.Action = Pending, waiting
+			return true
+		}
+		return false
+	})
 	for i, instances := range all {
 		r := &a.Resources[i]
 		if !a.Quorum || a.unseen(r.ID) {
@@ -196,8 +251,8 @@ func (a *assessment) resources() {
 	}
 }
 
-// disableDependents marks what cannot run because something that it needs is disabled.
-func (a *assessment) disableDependents() {
+// passOn offers mark everything that needs a source, and goes on from what it has marked.
+func (a *assessment) passOn(source, mark func(*Resource) bool) {
 	dependents := dependents(a.Root.First("configuration"))
 	parts := map[string][]*Resource{}
 	var queue []*Resource
@@ -206,7 +261,7 @@ func (a *assessment) disableDependents() {
 		for _, id := range append([]string{r.ID}, r.Parents...) {
 			parts[id] = append(parts[id], r)
 		}
-		if r.State == Disabled {
+		if source(r) {
 			queue = append(queue, r)
 		}
 	}
@@ -214,8 +269,8 @@ func (a *assessment) disableDependents() {
 		for _, id := range append([]string{queue[0].ID}, queue[0].Parents...) {
 			for _, dependent := range dependents[id] {
 				for _, r := range parts[dependent] {
-					if r.State == Stopped || r.State == Unknown {
-						r.State, queue = Disabled, append(queue, r)
+					if mark(r) {
+						queue = append(queue, r)
 					}
 				}
 			}
@@ -256,6 +311,7 @@ func dependents(conf *cib.Element) map[string][]string {
 // judge adds the findings about one resource.
 func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []Failure) {
 	first, retry := instances[0], "remove the cause, then run: quorate resource retry "+r.ID
+	const outcomeLater = "wait; quorate events --follow shows the outcome"
 	outage := Down
 	if first.Class() == "stonith" {
 		outage = Degraded
@@ -280,13 +336,15 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		a.Findings.Add(outage, "resource-down", r.ID, text, remedy)
 		return
 	case Pending:
-		a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is being started or stopped", "wait; quorate events --follow shows the outcome")
+		a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
 	case Unmanaged:
 		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
 			a.Findings.Add(Warning, "unmanaged", r.ID, r.ID+" is unmanaged: it is not recovered if it fails", "quorate resource set "+r.ID+" --meta is-managed= --meta maintenance=")
 		}
 	case Running:
-		if top := first.Outermost(); top.Promotable() && top.PromotedMax() > 0 && !top.Disabled() && !first.Disabled() && len(r.Promoted) == 0 {
+		if r.Action == promoting && len(r.Promoted) == 0 {
+			a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is being promoted on "+strings.Join(r.ActionOn, ", "), outcomeLater)
+		} else if top := first.Outermost(); top.Promotable() && top.PromotedMax() > 0 && !top.Disabled() && !first.Disabled() && len(r.Promoted) == 0 {
 			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node", "quorate why "+top.ID())
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/loss"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
@@ -19,7 +20,7 @@ type collector struct{ *Sample }
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c collector) Collect(ch chan<- prometheus.Metric) {
-	for _, part := range []func(output){c.cluster, c.links, c.resources, c.fencing, c.realServers} {
+	for _, part := range []func(output){c.cluster, c.links, c.resources, c.failover, c.fencing, c.realServers} {
 		part(ch)
 	}
 }
@@ -130,6 +131,19 @@ func (c collector) resources(out output) {
 	}
 }
 
+func (c collector) failover(out output) {
+	possible := out.family("failover_possible", "Whether everything that may fail over would do so if a node were lost.", "lost")
+	for _, l := range c.Report.Losses {
+		possible(one(l.Works()), l.Node)
+	}
+	checked := out.family("resource_failover_checked", "Whether a resource would be taken over by a node that has checked it.", "resource")
+	for _, r := range c.Report.Resources {
+		if f := r.Failover; f != nil && f.Outcome != loss.Tied && f.Outcome != loss.Continues {
+			checked(one(f.Checked && !f.Fails()), r.ID)
+		}
+	}
+}
+
 func (c collector) fencing(out output) {
 	out.family("fencing_enabled", "Whether fencing is enabled.")(one(c.Report.FencingEnabled))
 	operations := out.family("fencing_operations", "Operations in the fencing history.", "target", "status")
@@ -152,6 +166,9 @@ func (c collector) fencing(out output) {
 	passed := out.family("fence_test_success", "Whether this node's last test of a device passed.", "device", "target")
 	when := out.family("fence_test_last_success_timestamp_seconds", "When it last passed; 0 if never.", "device", "target")
 	for _, t := range c.Report.FenceTests {
+		if t.From != c.Status.Node { // the other nodes serve their own
+			continue
+		}
 		passed(one(t.Error == ""), t.Device, t.Target)
 		when(float64(max(0, t.LastSuccess.Unix())), t.Device, t.Target)
 	}

@@ -24,9 +24,12 @@ type Sample struct {
 	Report *health.Report
 }
 
-// Handler serves /metrics and /healthz. However many ask, one sample is taken at a time,
+// Locate tells what a resource does on this node, and whether there is such a resource.
+type Locate func(id string) (p health.Presence, known bool, err error)
+
+// Handler serves /metrics, /healthz and the URLs of resources. However many ask, one sample is taken at a time,
 // with a pause after each, because the daemon runs at real-time priority.
-func Handler(take func() (*Sample, error)) http.Handler {
+func Handler(take func() (*Sample, error), locate Locate) http.Handler {
 	s := &sampler{take: take, turn: make(chan struct{}, 1)}
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", s.handle(func(w http.ResponseWriter, r *http.Request, sample *Sample) {
@@ -41,7 +44,28 @@ func Handler(take func() (*Sample, error)) http.Handler {
 		}
 		fmt.Fprintln(w, sample.Report.State) // no findings: agents' messages are not for everybody
 	}))
+	for _, method := range []string{"GET", "OPTIONS"} { // HAProxy checks with OPTIONS unless told otherwise
+		mux.Handle(method+" /active/{id}", locate.answer("active", func(p health.Presence) bool { return p.Active }))
+		mux.Handle(method+" /promoted/{id}", locate.answer("promoted", func(p health.Presence) bool { return p.Promoted }))
+	}
 	return http.TimeoutHandler(mux, patience, "the cluster daemon does not answer\n")
+}
+
+// answer does not wait for the sampler: a slow scrape must not take a node out of a load balancer.
+func (locate Locate) answer(word string, holds func(health.Presence) bool) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		switch p, known, err := locate(r.PathValue("id")); {
+		case err != nil:
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		case !known:
+			http.Error(w, "no such resource; quorate resource list shows them", http.StatusNotFound)
+		case !holds(p):
+			http.Error(w, "not "+word+" here", http.StatusServiceUnavailable)
+		default:
+			fmt.Fprintln(w, word)
+		}
+	}
 }
 
 type sampler struct {

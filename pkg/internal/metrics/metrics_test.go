@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/loss"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
@@ -27,11 +28,12 @@ func scrape() string {
 		Report: &health.Report{State: health.Degraded, Findings: health.Findings{{Level: health.Degraded, Code: "node-down"}, {Level: health.Degraded, Code: finding.Problem, Cause: finding.DiskFull}},
 			Nodes:      []health.Node{{Name: "b", State: health.Offline}},
 			Resources:  []health.Resource{{ID: "vip", State: health.Running, Nodes: []string{"a"}, FailCounts: map[string]int{"a": 2}}},
-			FenceTests: []client.FenceTest{{Device: "pdu", Target: "b", Error: "no answer"}},
+			Losses:     []health.Loss{{Loss: loss.Loss{Node: "a", Effects: []loss.Effect{{Resource: "vip", Outcome: loss.Nowhere}}}}, {Loss: loss.Loss{Node: "c"}}},
+			FenceTests: []client.FenceTest{{Device: "pdu", Target: "b", From: "a", Error: "no answer"}},
 			Directors: []lvshealth.Report{{Node: "a", Services: []lvshealth.Service{{Name: `w"w`, Protocol: "tcp",
 				Servers: []lvshealth.Server{{Address: "192.0.2.1:80", State: lvshealth.Up}}}}}}}}
 	w := httptest.NewRecorder()
-	Handler(func() (*Sample, error) { return sample, nil }).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	Handler(func() (*Sample, error) { return sample, nil }, nil).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	return w.Body.String()
 }
 
@@ -41,6 +43,8 @@ func TestValues(t *testing.T) {
 		`lease_margin_seconds 1.5`,
 		`findings{code="problem",level="degraded"} 1`,
 		`finding_causes{cause="disk-full",code="problem"} 1`,
+		`failover_possible{lost="a"} 0`,
+		`failover_possible{lost="c"} 1`,
 		`link_up{link="eth1",peer="b"} 0`,
 		`resource_state{resource="vip",state="running"} 1`,
 		`resource_state{resource="vip",state="failed"} 0`,
@@ -78,11 +82,26 @@ func TestPromtool(t *testing.T) {
 }
 
 func TestPortIsReadOnly(t *testing.T) {
-	for _, path := range []string{"/metrics", "/healthz"} {
+	for _, path := range []string{"/metrics", "/healthz", "/active/vip"} {
 		w := httptest.NewRecorder()
-		Handler(nil).ServeHTTP(w, httptest.NewRequest("POST", path, nil))
+		Handler(nil, nil).ServeHTTP(w, httptest.NewRequest("POST", path, nil))
 		if w.Code != http.StatusMethodNotAllowed {
 			t.Errorf("POST %s: %d", path, w.Code)
+		}
+	}
+}
+
+func TestResourceURLs(t *testing.T) {
+	h := Handler(nil, func(id string) (health.Presence, bool, error) {
+		p, known := map[string]health.Presence{"vip": {}, "standby": {Active: true}, "primary": {Active: true, Promoted: true}}[id]
+		return p, known, nil
+	})
+	for path, want := range map[string]int{"/active/vip": 503, "/active/standby": 200, "/promoted/standby": 503, "/promoted/primary": 200, "/active/other": 404, "/active/": 404} {
+		for _, method := range []string{"GET", "HEAD", "OPTIONS"} {
+			w := httptest.NewRecorder()
+			if h.ServeHTTP(w, httptest.NewRequest(method, path, nil)); w.Code != want {
+				t.Errorf("%s %s: %d, want %d", method, path, w.Code, want)
+			}
 		}
 	}
 }

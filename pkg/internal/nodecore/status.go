@@ -233,3 +233,30 @@ func (n *Node) Explain(id string) []string {
 
 // Fencing reports whether fencing is on.
 func (n *Node) Fencing() bool { return n.rules.Fencing }
+
+// Holds returns by how much the deadlines that this node has published delay a takeover, and
+// whether a service has none.
+func (n *Node) Holds() (longest time.Duration, unbounded bool) {
+	t := n.state.Terms()[n.self]
+	for _, hold := range t.Holds {
+		if hold < exclusion.Unbounded {
+			longest = max(longest, hold)
+		} else {
+			unbounded = true
+		}
+	}
+	return longest, unbounded || t.Mode == exclusion.ByDevice
+}
+
+// OnlyAddresses reports whether plain addresses are all that another node could take over.
+// The kernel proves their release, so they need no reset.
+func (n *Node) OnlyAddresses() (some bool) {
+	for _, rule := range n.rules.Resources {
+		if rule.Plain() {
+			some = true
+		} else if rule.Exclusive(true) {
+			return false
+		}
+	}
+	return some
+}

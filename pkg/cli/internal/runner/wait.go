@@ -103,12 +103,7 @@ func busy(ctx context.Context, c *client.Client) []string {
 
 // outcome prints the state of the primitives. It is an error if one should run and does not.
 func (r *Runner) outcome(ctx context.Context, c *client.Client, ids map[string]bool) (*health.Report, error) {
-	in, err := health.Fetch(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	in.Analyze = nil // it would slow down every change of a large cluster
-	report, err := health.Assess(in)
+	report, err := health.Glance(ctx, c)
 	if err != nil {
 		return nil, err
 	}

@@ -95,3 +95,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, target: n2}
             exp_annotations: {summary: "n2 cannot be fenced, so nothing takes over"}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_failover_possible{instance="a",lost="a"}', values: 1x9 0x20}
+      - {series: 'quorate_failover_possible{instance="a",lost="b"}', values: 1x30}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: QuorateNoFailover}
+      - eval_time: 20m
+        alertname: QuorateNoFailover
+        exp_alerts:
+          - exp_labels: {severity: warning, lost: a}
+            exp_annotations: {summary: "A failover from a would not work; run quorate why a"}
