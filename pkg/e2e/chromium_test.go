@@ -104,6 +104,20 @@ func (b *consoleTab) confirm(text string) {
 	b.act("body", `!document.querySelector("#ask").open`)
 }
 
+// look checks that what is shown fits a phone without scrolling sideways, and takes screenshots.
+func (b *consoleTab) look(name string) {
+	b.t.Helper()
+	b.screenshot(name)
+	if err := chromedp.Do(b.ctx, chromedp.EmulateViewport(360, 740)); err != nil {
+		b.t.Fatal(err)
+	}
+	b.screenshot(name + "-phone")
+	b.act("body", `innerWidth == 360 && [document.documentElement, ...document.querySelectorAll("dialog[open], .tree, .node, .findings")].every(x => x.scrollWidth <= x.clientWidth)`)
+	if err := chromedp.Do(b.ctx, chromedp.EmulateReset()); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
 // screenshot saves a picture if QUORATE_SCREENSHOTS names a directory.
 func (b *consoleTab) screenshot(name string) {
 	dir := os.Getenv("QUORATE_SCREENSHOTS")
@@ -143,13 +157,13 @@ func TestConsoleInChromium(t *testing.T) {
 	add("#add-resource", "IPaddr", "resource", "mail", "param.ip", "<b>nonsense")
 	b.click(preview)
 	b.shows("#ask .warn", "<b>nonsense")
-	b.screenshot("objection")
+	b.look("objection")
 	b.click("#ask .close")
 	b.fill(editor, "param.ip", "198.51.100.1")
 	b.click(preview)
 	b.confirm("Start mail")
 	b.shows(".cluster.bad", "start of mail failed")
-	b.screenshot("down")
+	b.look("down")
 
 	edit("mail", "param.ip", "192.168.71.206")
 	b.click(preview)
@@ -166,7 +180,7 @@ func TestConsoleInChromium(t *testing.T) {
 	c.owned(mail, "litsha23")
 	const constraint = "#side .constraint:has([value=mail-prefers-litsha23])"
 	b.fill(constraint, "value", "-INFINITY")
-	b.screenshot("constraints")
+	b.look("constraints")
 	b.click(constraint + " .changes")
 	b.confirm("Move mail")
 	c.ownedByOther(mail, "litsha23")
@@ -176,7 +190,7 @@ func TestConsoleInChromium(t *testing.T) {
 	add("#add-fence", switchAgent, "resource", "pdu", "targets", strings.Join(directors, " "))
 	b.click("#side .more summary")
 	b.fill(editor, "param.switch", switchDir)
-	b.screenshot("fence")
+	b.look("fence")
 	b.click(preview)
 	b.confirm("pcmk_host_list")
 	c.eventuallyPrints("litsha22", "quorate fence test", "pdu for litsha21", ": ok")
@@ -191,14 +205,26 @@ func TestConsoleInChromium(t *testing.T) {
 	b.click("nav [data-look=log]")
 	b.click("#side .log li:nth-child(2) button")
 	b.shows("#side ins", `name="password" value="****"`)
-	b.screenshot("diff")
+	b.look("diff")
 	b.click("#side .close")
 
 	b.click("nav [data-look=timeline]")
 	b.shows("#side .timeline", "vip started on litsha21")
-	b.screenshot("events")
+	b.look("events")
 	b.click("#side .close")
 	c.expectExit("litsha22", 0, "quorate resource set pdu password= pcmk_host_list= && quorate fence enable && quorate node standby litsha23")
 	b.shows(".cluster.good", "litsha23 is in standby")
-	b.screenshot("console")
+	b.shows("#resources", "192.168.71.206")
+	b.look("console")
+	b.click(`[id="node litsha21"]`)
+	b.shows("#side", "If litsha21 is lost")
+	b.look("node")
+	b.click("#side .close")
+	c.expectExit("litsha22", 0, "quorate node standby litsha22")
+	b.shows(".cluster.busy", "would run nowhere (litsha22, litsha23: in standby)")
+	b.shows(".failover.fails", "nowhere")
+	c.expectExit("litsha22", 0, "quorate lvs add www 192.168.71.208:80 --real 192.168.71.209 --no-wait")
+	b.shows(".service", "192.168.71.209")
+	b.act(".service", "e.scrollIntoView()")
+	b.look("service")
 }

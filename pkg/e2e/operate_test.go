@@ -160,6 +160,10 @@ func TestEventsAndMetrics(t *testing.T) {
 	scraped(`count(quorate_lease_margin_seconds > 0 and on (instance) quorate_health{state="healthy"} == 1)`, 3)
 	c.expectExit(witness, 0, "curl -s http://127.0.0.1:9664/metrics | promtool check metrics")
 	c.eventuallyPrints(witness, healthz, "healthy\n200")
+	const active = "curl -s -w %{http_code} http://127.0.0.1:9664/active/vip"
+	c.eventuallyPrints(dc, active, "active\n200")
+	c.eventuallyPrints(witness, active, "not active here\n503")
+	scraped(`count(quorate_failover_possible{lost="`+dc+`"} == 1)`, 3)
 
 	if err := c.nodes[dc].Crash(); err != nil {
 		t.Fatal(err)
@@ -176,6 +180,7 @@ func TestEventsAndMetrics(t *testing.T) {
 	c.expectExit(c.other(dc, witness), 0, "quorate stop --force")
 	scraped(`max(quorate_quorum)`, 0)
 	c.eventuallyPrints(witness, healthz, "down\n503")
+	c.eventuallyPrints(witness, active, "503")
 
 	// The node that was dead learns what it missed, once, and still has what it knew.
 	if err := c.nodes[dc].Boot(); err != nil {

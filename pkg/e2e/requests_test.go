@@ -279,6 +279,7 @@ func TestCommandsWithAPartialView(t *testing.T) {
 		says    string
 	}{
 		{"quorate status --all", 0, "may read only a part"},
+		{"quorate status", 0, "UNKNOWN"},
 		{"quorate resource list | grep vault", 0, "unknown"},
 		{"crm_resource --wait --timeout 30s", 0, ""},
 		{"crm_resource --restart -r open --timeout 30s", 0, ""},

@@ -336,7 +336,9 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		a.Findings.Add(outage, "resource-down", r.ID, text, remedy)
 		return
 	case Pending:
-		a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
+		if r.Action != waiting { // what it waits for has the finding
+			a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
+		}
 	case Unmanaged:
 		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
 			a.Findings.Add(Warning, "unmanaged", r.ID, r.ID+" is unmanaged: it is not recovered if it fails", "quorate resource set "+r.ID+" --meta is-managed= --meta maintenance=")
