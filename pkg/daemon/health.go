@@ -12,7 +12,9 @@ import (
 	"sync"
 	"syscall"
 	"time"
+	"weak"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/bounded"
@@ -30,6 +32,10 @@ const (
 	// lossTimeout ends a loss analysis, and lossRetry is the pause after one that failed.
 	lossTimeout = 2 * time.Minute
 	lossRetry   = 30 * time.Second
+	// While document and view are unchanged, a verdict is reused for reuseFactor times as long
+	// as it took, up to reuseLimit. That bounds the cost of a large cluster, however often it is asked.
+	reuseFactor = 300
+	reuseLimit  = 15 * time.Second
 	// lossNice lets the agents and the scheduler of a real failover go first.
 	lossNice = 10
 )
@@ -40,11 +46,21 @@ type judge struct {
 	mu      sync.Mutex
 	members map[string]*memberStatus
 
+	last *lastVerdict
+
 	analyzing chan struct{} // closed at the end of the analysis under way; nil if none
 	analysis  *loss.Analysis
 	key       uint64 // of the input of analysis
 	lossErr   error
 	notBefore time.Time
+}
+
+// lastVerdict is a report, and the conditions under which it may be given again.
+type lastVerdict struct {
+	report *health.Report
+	root   weak.Pointer[cib.Element]
+	view   <-chan struct{} // closed when the view changes
+	until  time.Time
 }
 
 // memberStatus is what is known of another member.
@@ -64,13 +80,30 @@ func (o *observer) addTerms(to *client.Observed) {
 }
 
 // verdict judges the cluster as "quorate status" would here, in any partition. It waits for
-// others for two seconds at most. Not for the owner goroutine.
+// others for two seconds at most. The report is shared and must not be changed. Not for the owner goroutine.
 func (o *observer) verdict(ctx context.Context) (*health.Report, error) {
-	_, report, err := o.assess(ctx)
+	root, _ := o.d.current()
+	o.judge.mu.Lock()
+	last := o.judge.last
+	o.judge.mu.Unlock()
+	if last != nil && root != nil && last.root.Value() == root && time.Now().Before(last.until) {
+		select {
+		case <-last.view:
+		default:
+			return last.report, nil
+		}
+	}
+	_, view := o.d.cluster.View()
+	in, report, err := o.assess(ctx)
+	if err == nil && large(in.Root) { // a small cluster is cheap to judge anew
+		o.judge.mu.Lock()
+		defer o.judge.mu.Unlock()
+		o.judge.last = &lastVerdict{report, weak.Make(in.Root), view, time.Now().Add(min(reuseFactor*time.Since(in.Now), reuseLimit))}
+	}
 	return report, err
 }
 
-// assess is verdict, with what that is based on.
+// assess judges anew, and also returns what the report is based on.
 func (o *observer) assess(ctx context.Context) (in health.Input, report *health.Report, err error) {
 	d := o.d
 	members, silent := o.memberStatuses(ctx)
@@ -201,6 +234,7 @@ func (o *observer) analyze(in loss.Input, key uint64) {
 		j.notBefore = time.Now().Add(4 * took)
 	}
 	close(j.analyzing)
+	j.last = nil
 	j.analysis, j.key, j.lossErr, j.analyzing = analysis, key, err, nil
 }
 

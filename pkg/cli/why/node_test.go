@@ -39,8 +39,8 @@ func TestNodeTellsWhoCouldFenceIt(t *testing.T) {
 }
 
 func TestNodeTellsWhatItsLossWouldDo(t *testing.T) {
-	out, errs, code := call(t, New, web, "n1")
-	if code != 0 || !strings.Contains(out, "If n1 is lost:") || !strings.Contains(out, "started on n2 (not checked there)") || !strings.Contains(out, "if each uses up its timeout") {
+	out, errs, code := call(t, New, web, "n2")
+	if code != 0 || !strings.Contains(out, "If n2 is lost:") || !strings.Contains(out, "started on n1 (not checked there)") || !strings.Contains(out, "if each uses up its timeout") {
 		t.Errorf("code %d, %q, %s", code, errs, out)
 	}
 }

@@ -84,7 +84,7 @@ func TestFencedMemberIsOffline(t *testing.T) {
 	}{{0, 100 * time.Millisecond, Degraded}, {3 * time.Second, 3 * time.Second, Degraded}, {time.Minute, time.Second, Healthy}} {
 		st := statusOf("a", "b")
 		st.Fencing = []fencing.Event{{Target: "b", Action: "reboot", Status: fencing.Success, Completed: now.Add(-c.fenced).Unix()}}
-		st.Peers[0].Links = []ccm.LinkStatus{{Name: "eth0", Up: true, Silence: c.silence}}
+		st.Peers[0].Links = []ccm.LinkStatus{{Name: "eth0", Up: true, Silence: c.silence}, {Name: "eth1", Up: true, Silence: c.silence}}
 		if r := assessed(t, Input{Root: parsed(t), Local: st, Now: now}); r.State != c.want {
 			t.Errorf("%+v: %+v", c, r.Findings)
 		}
