@@ -80,3 +80,18 @@ func TestFailedDemotionIsNotIgnored(t *testing.T) {
 		}
 	}
 }
+
+func TestRemoteConnectionIsNotBlamedOnMaintenance(t *testing.T) {
+	root, err := cib.ParseText(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes/><resources><primitive id="far" class="ocf" provider="pacemaker" type="remote"/></resources><constraints/></configuration><status/></cib>`, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := pengine.Schedule(root, time.Time{}, pengine.Options{LocalOnly: true, Explain: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := res.Why("far").Sentence; !strings.Contains(got, "Pacemaker Remote") {
+		t.Error(got)
+	}
+}
