@@ -123,7 +123,6 @@ func TestDoctorNetwork(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.eventuallyPrints(faulty, "cat /proc/net/udp", ":02B6 ")
-		c.eventuallyPrints("litsha21", "quorate status", "seen from the arbiter litsha21", "does not hear litsha22")
 		c.doctorNames(faulty, "port-in-use", "in use by perl")
 		c.start(faulty)
 		c.eventuallyPrints(faulty, "crm_mon -1", "cannot open link eth1", "in use")
@@ -140,5 +139,6 @@ func TestDoctorOnArbiter(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.eventuallyPrints("litsha21", "cat /proc/net/udp", ":02B6 ")
+	c.eventuallyPrints("litsha21", "quorate status", "seen from the arbiter litsha21", "does not hear litsha22")
 	c.doctorFindsNothing()
 }
