@@ -118,6 +118,16 @@ func TestDeviceIsRememberedWhenItsLinkVanishes(t *testing.T) {
 	}
 }
 
+func TestDeviceThatTheNameLeadsToNowMustBeFreeToo(t *testing.T) {
+	r := newRig(t, nil)
+	fs, _ := mountedImage(t, r)
+	fs.Device = filepath.Join(t.TempDir(), "former")
+	r.write(fs.Device, "")
+	if seen, how := r.observe(t.Context(), &fs); seen != Present {
+		t.Errorf("observed %d: %s", seen, how)
+	}
+}
+
 func TestOneOfTwoStopsLooksAtASharedDevice(t *testing.T) {
 	r := newRig(t, nil)
 	fs, dir := mountedImage(t, r)

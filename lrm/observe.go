@@ -26,6 +26,19 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 	if unit := l.unitOf(op); unit != "" {
 		return l.observeUnit(ctx, unit)
 	}
+	seen, how := l.observeDevice(ctx, op)
+	// In maintenance it may have been mounted again, under the same name from another device.
+	if now, ok := agents.DeviceOf(op.Params); ok && isMount(op) && seen != Present && op.Device != "" && now.Path() != op.Device {
+		renamed := *op
+		renamed.Device = ""
+		if other, text := l.observeDevice(ctx, &renamed); other == Present {
+			return other, text
+		}
+	}
+	return seen, how
+}
+
+func (l *LRM) observeDevice(ctx context.Context, op *Op) (Observation, string) {
 	dev, ok := l.deviceOf(op)
 	if !ok {
 		return Unobserved, ""

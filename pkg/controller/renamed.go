@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
@@ -148,8 +149,15 @@ func (m *Machine) namesake(a *pengine.GraphAction) (node, resource string) {
 	for _, mem := range m.view.Members {
 		n := m.dc.nodes[mem.Name]
 		for _, id := range m.dc.unstopped[mem.Name] {
-			if rsc := n.hist.rsc[id]; rsc != nil && id != a.Primitive.ID && rsc.Get("type") == a.Primitive.Type && mayBeActive(rsc) &&
-				(m.removed(id) && m.mayBeRenamed(a, n) || (m.removed(id) || m.outdatedByRules(rsc)) && m.changedSince(a)) {
+			rsc := n.hist.rsc[id]
+			if rsc == nil || id == a.Primitive.ID || !mayBeActive(rsc) {
+				continue
+			}
+			// Whoever deletes a resource that fails to stop may well try another agent next.
+			same := rsc.Get("type") == a.Primitive.Type
+			replaced := a.Operation == "start" && slices.ContainsFunc(rsc.Children, failedStop) &&
+				agents.IsAddress(rsc.Get("class"), rsc.Get("provider"), rsc.Get("type")) == m.rules.Resources[configuredName(a.Primitive.ID)].Address
+			if (same || replaced) && m.removed(id) && m.mayBeRenamed(a, n) || same && (m.removed(id) || m.outdatedByRules(rsc)) && m.changedSince(a) {
 				return mem.Name, id
 			}
 		}

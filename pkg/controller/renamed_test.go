@@ -66,3 +66,22 @@ func TestRemovedResourceThatNeverRanHoldsNothing(t *testing.T) {
 	w.publish(exclusion.Terms{})
 	w.await("db starts", func() bool { return w.owners("db") != "" })
 }
+
+func TestFailedStopOfRemovedServiceHoldsEveryNewService(t *testing.T) {
+	const old = `<primitive id="db" class="ocf" provider="test" type="db"/>`
+	w := newWorld(t, "n1", "n2", "n3")
+	w.publish(exclusion.Terms{})
+	w.view("n2", "n1", "n3")
+	w.configure(`</resources>`, old+`</resources>`)
+	w.publish(exclusion.Terms{})
+	w.await("db starts", func() bool { return w.owners("db") != "" })
+	holder := w.owners("db")
+	w.awaitStatus("n2")
+	w.nodes[holder].fail["db_stop_0"] = lrm.ErrGeneric
+	w.configure(old, `<primitive id="next" class="ocf" provider="test" type="other"/>`)
+	w.publish(exclusion.Terms{})
+	w.await("the start is held", func() bool { return len(w.nodes["n2"].m.dc.gate.blocked) > 0 })
+	w.awaitStatus("n2")
+	w.want("next", "")
+	w.wantBrake(holder, "next waits: db was removed, has not stopped on "+holder)
+}

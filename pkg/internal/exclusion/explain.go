@@ -16,7 +16,7 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 	deadline, worst, guarantee := "", "it never resets itself for this resource", "guaranteed"
 	switch {
 	case !rule.Exclusive(true):
-		deadline = "none is needed: it may run on every node"
+		deadline = "none is needed: it may run on several nodes at once"
 	case t.Keep:
 		deadline = "none: it keeps running without quorum, and moves only after fencing or stonith_admin --confirm"
 	case t.Deadline == 0:

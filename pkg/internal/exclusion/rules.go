@@ -22,7 +22,7 @@ type Rule struct {
 	// ByStop: it is an address whose parameters make it more than that, so only its stop releases it.
 	ByStop bool `json:"by_stop,omitempty"`
 	// Shared: no other node could take it over unless it is promoted. That is true of
-	// fence devices, and of anonymous clones that may run on every node.
+	// fence devices, and of anonymous clones with an instance for every node that are not confined to one.
 	Shared bool `json:"shared,omitempty"`
 	// Unmanaged also covers the maintenance of the resource and of the cluster.
 	Unmanaged bool `json:"unmanaged,omitempty"`
@@ -114,7 +114,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	}
 	onDevice := map[string][]string{}
 	for _, top := range res.Top() {
-		everywhere := top.Kind() == pengine.Clone && !top.Unique() && len(top.Children()) >= nodes
+		everywhere := top.Kind() == pengine.Clone && !top.Unique() && len(top.Children()) >= nodes && (nodes == 1 || !confined(res, top))
 		for _, p := range primitives(top) {
 			r.add(p, here, everywhere)
 			if device := deviceName(p, here); device != "" && top.Kind() != pengine.Clone {

@@ -1,0 +1,44 @@
+package exclusion
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+)
+
+// confined reports whether a top-level resource runs on one node at a time. Constraints can make
+// that true of a clone, which then moves like any other service and needs the same protection.
+// path holds the clones that are being judged, because colocations may form a loop.
+func confined(res *pengine.Result, top pengine.Resource, path ...string) bool {
+	if top.Kind() != pengine.Clone || len(top.Children()) <= 1 || len(res.Nodes()) > 1 && openNodes(res, top) == 1 {
+		return true
+	}
+	if slices.Contains(path, top.XMLID()) {
+		return false
+	}
+	return slices.ContainsFunc(top.With(), func(with pengine.Attachment) bool {
+		other := with.Other.Outermost()
+		return with.Score >= pengine.Infinity && with.NodeAttr == "" && with.OwnRole != "Promoted" &&
+			(with.Role == "Promoted" && other.PromotedMax() == 1 || confined(res, other, append(path, top.XMLID())...))
+	})
+}
+
+// openNodes counts the nodes on which location constraints let a resource run.
+func openNodes(res *pengine.Result, top pengine.Resource) (count int) {
+	on, unset := cib.ParseBool(res.Option("symmetric-cluster"))
+	symmetric := on || unset != nil
+	invited, banned := map[string]bool{}, map[string]bool{}
+	for _, l := range top.Locations() {
+		if l.Role != "Promoted" {
+			invited[l.Node.Name()] = invited[l.Node.Name()] || l.Score >= 0
+			banned[l.Node.Name()] = banned[l.Node.Name()] || l.Score <= -pengine.Infinity
+		}
+	}
+	for _, n := range res.Nodes() {
+		if (symmetric || invited[n.Name()]) && !banned[n.Name()] {
+			count++
+		}
+	}
+	return count
+}
