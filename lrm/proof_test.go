@@ -164,6 +164,25 @@ func TestFailedStopIsRepeatedWhileThereIsTime(t *testing.T) {
 	}
 }
 
+func TestPrimaryIsDemotedFirstIfItsTimeoutsFit(t *testing.T) {
+	for timeout, want := range map[time.Duration]string{time.Second: "demote", 2 * time.Second: "stop"} {
+		s := &stopping{NewCore(4, func(Result) {}), time.Unix(2, 0)}
+		play(t, s.Core, "start=0 promote=0")
+		rule := StopRule{Begin: s.now, Force: s.now.Add(3 * time.Second), StopTimeout: timeout, DemoteTimeout: timeout}
+		s.StopBy(StopPlan{Rule: func(*Op, bool) StopRule { return rule }}, s.now)
+		first := s.after(t, 0, Unobserved)[0]
+		if first.Op().Name != want {
+			t.Errorf("with timeouts of %v it begins with %s", timeout, first.Op().Name)
+		}
+		if s.end(first, OK); want == "demote" {
+			s.end(s.after(t, 0, Unobserved)[0], OK)
+		}
+		if len(s.Held()) > 0 {
+			t.Errorf("with timeouts of %v it is still held", timeout)
+		}
+	}
+}
+
 // A stop before the guest has arrived would succeed and prove nothing.
 func TestTargetOfAMigrationWaitsForTheGuest(t *testing.T) {
 	s := newStopping(t, "migrate_expect=0", time.Minute)

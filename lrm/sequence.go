@@ -15,8 +15,8 @@ type StopRule struct {
 	Address bool
 	// Begin is when its stop is due, Force when force is used; a zero Force is never.
 	Begin, Force time.Time
-	// StopTimeout and DemoteTimeout are those of its operations. Where there is no
-	// Force, a DemoteTimeout has a promoted resource demoted before it stops.
+	// StopTimeout and DemoteTimeout are those of its operations. A DemoteTimeout has a
+	// promoted resource demoted before it stops, if both timeouts end before Force.
 	StopTimeout, DemoteTimeout time.Duration
 }
 
@@ -256,6 +256,11 @@ func (it *stopItem) share(num, den time.Duration) time.Time {
 	return it.Begin.Add(it.Force.Sub(it.Begin) / den * num)
 }
 
+// mayDemote reports whether there is time for the demotion that agents expect before a stop.
+func (it *stopItem) mayDemote(now time.Time) bool {
+	return it.DemoteTimeout > 0 && (it.Force.IsZero() || !now.Add(it.DemoteTimeout+it.StopTimeout).After(it.Force))
+}
+
 // advance does what is next for one resource.
 func (c *Core) advance(it *stopItem, now time.Time) {
 	s, name := c.seq, it.op.Resource
@@ -306,7 +311,7 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		if s.reached(it.notBefore, now) {
 			c.issue(it, "monitor", it.StopTimeout, now)
 		}
-	case it.demoteNext, a != nil && a.promoted && !it.stopOnly && (it.Demote || it.Force.IsZero() && it.DemoteTimeout > 0):
+	case it.demoteNext, a != nil && a.promoted && !it.stopOnly && (it.Demote || it.mayDemote(now)):
 		it.demoteNext = false
 		c.issue(it, "demote", it.DemoteTimeout, now)
 	default:

@@ -217,7 +217,8 @@ func runRound(ctx context.Context, order readiness.Round, runDir string) (*readi
 	}
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", "doctor", "--readiness")
 	cmd.Env, cmd.Stdin = append(os.Environ(), "HA_RUNDIR="+runDir, "GOMAXPROCS=1", "GOGC=400"), bytes.NewReader(input)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	// A check that outlived the daemon could hold a lock that a stop by the guard needs.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGTERM}
 	// On SIGTERM it kills the agents that it has started.
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, 3*time.Second
 	out, in, err := os.Pipe()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/pkg/halog"
 	"github.com/quorate/quorate/pkg/lab"
 )
 
@@ -43,6 +44,7 @@ func TestVirtualService(t *testing.T) {
 	t.Parallel()
 	g := newLVSLab(t)
 	g.follow(guideBlocks(t, "lvs-directors.md", 6))
+	g.noFinding()
 	first, mon := g.ownedByOther(virtualAddress, ""), []string{"crm_mon", "-1"}
 	g.quorate("lvs add web 192.0.2.11:80 --real 10.0.0.11", 65, "exists already")
 	g.quorate("lvs drain web 10.0.0.13", 105, "not a real server")
@@ -57,7 +59,9 @@ func TestVirtualService(t *testing.T) {
 
 	// Servers that fail for everybody are shown everywhere, and the engine does not run.
 	dc := g.dc(g.names...)
-	runs := func() int { return strings.Count(g.log(dc), "-> S_POLICY_ENGINE") }
+	runs := func() int {
+		return strings.Count(g.diskFile(dc, "/var/lib/heartbeat/"+halog.DetailName), "-> S_POLICY_ENGINE")
+	}
 	before := runs()
 	for _, name := range g.servers {
 		g.ok(name, "rm", "/var/www/html/health")

@@ -25,6 +25,7 @@ func TestManualGettingStarted(t *testing.T) {
 	m.eventuallyPrints("n3", "quorate events", "moved n1 -> ")
 	m.eventuallyPrints("n3", "quorate status", "HEALTHY")
 	m.eventuallyPrints("outside", "curl -sm2 192.0.2.10", m.ownedByOther(netip.MustParseAddr("192.0.2.10"), "outside"))
+	m.noFinding()
 }
 
 // TestManualAdministration takes the cluster of the README through the pages on
@@ -57,6 +58,7 @@ func TestManualAdministration(t *testing.T) {
 	m.ok("bob", "quorate", "fence", "test")
 	m.follow(operations, "Back up")
 	m.ok("alice", "quorate", "restore", "--dry-run", "/root/cluster.tar.gz")
+	m.noFinding()
 }
 
 // TestManualPostgreSQL writes a row before a switchover, before a crash and after
@@ -86,6 +88,7 @@ func TestManualPostgreSQL(t *testing.T) {
 	m.follow(guide, "Create the database")
 	m.follow(guide, "Hand it to the cluster")
 	replicating("n1")
+	m.noFinding()
 	m.script("n1", sql("create table t as select 1 as n"))
 
 	m.follow(guide, "Switch over")

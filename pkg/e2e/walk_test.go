@@ -114,6 +114,7 @@ func TestDirectorsDocument(t *testing.T) {
 	g.follow(guideBlocks(t, "lvs-files.md", 8))
 	g.owned(floating, "n1")
 	g.says("n3", []string{"crm_mon", "-1"}, "web -> 192.168.71.186:80: up [ n1 n2 n3 ]")
+	g.noFinding()
 
 	// A director that cannot forward gives up the address, and gets it back when it can.
 	g.ok("n1", "sysctl", "-w", "net.ipv4.ip_forward=0")
