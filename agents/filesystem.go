@@ -183,7 +183,14 @@ func usersOf(dir string) (out []user) {
 		if err != nil || pid <= 1 || pid == os.Getpid() {
 			continue
 		}
-		if ns, err := os.Readlink(p + "/ns/mnt"); err != nil || !slices.ContainsFunc(dirs, func(dir string) bool { return uses(p, dir) && (ns == own || sameMount(p, dir)) }) {
+		ns, err := os.Readlink(p + "/ns/mnt")
+		if errors.Is(err, os.ErrNotExist) { // if only its main thread has ended, another shows its files
+			if threads, _ := filepath.Glob(p + "/task/*"); len(threads) > 1 {
+				p = slices.DeleteFunc(threads, func(t string) bool { return filepath.Base(t) == strconv.Itoa(pid) })[0]
+				ns, err = os.Readlink(p + "/ns/mnt")
+			}
+		}
+		if err != nil || !slices.ContainsFunc(dirs, func(dir string) bool { return uses(p, dir) && (ns == own || sameMount(p, dir)) }) {
 			continue
 		}
 		name, _ := os.ReadFile(p + "/comm") // it may have ended

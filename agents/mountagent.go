@@ -1,6 +1,7 @@
 package agents
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -247,8 +248,10 @@ func isZombie(pid int) bool {
 	if err != nil {
 		return true
 	}
-	_, rest, _ := strings.Cut(string(b), ") ")
-	return strings.HasPrefix(rest, "Z") || strings.HasPrefix(rest, "X")
+	// A process whose main thread has ended looks like a zombie while its other threads run.
+	const threads = 17
+	f := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:]))
+	return len(f) > threads && (f[0] == "Z" || f[0] == "X") && (f[threads] == "0" || f[threads] == "1")
 }
 
 func mountMonitor(_ context.Context, c *request) error {

@@ -43,6 +43,9 @@ func parseStat(s string) (procStat, error) {
 		return procStat{}, fmt.Errorf("stat of a process is too short: %.80q", s)
 	}
 	p := procStat{name: s[open+1 : end], state: f[0]}
+	if p.state == "Z" && f[17] != "0" && f[17] != "1" { // only its main thread has ended
+		p.state = "S"
+	}
 	var err [4]error
 	p.pid, err[0] = strconv.Atoi(strings.TrimSpace(s[:open]))
 	p.ppid, err[1] = strconv.Atoi(f[1])

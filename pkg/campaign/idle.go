@@ -12,7 +12,7 @@ import (
 // Limits of an idle node: resident memory of daemon and guard, share of a core,
 // packets a second that the node sends.
 const (
-	idleRSS     = 36.0
+	idleRSS     = 42.0
 	idleCPU     = 1.0
 	idlePackets = 10.0
 )

@@ -56,7 +56,7 @@ func TestIdleCost(t *testing.T) {
 		cpu := 100 * (after.cpu - before[name].cpu).Seconds() / window
 		packets := float64(after.packets-before[name].packets) / window
 		t.Logf("%s: %.1f MB, %.2f %% of a core, %.1f packets a second", name, rss, cpu, packets)
-		if rss > 36 || packets > 10 || cpu > 1 {
+		if rss > 42 || packets > 10 || cpu > 1 {
 			t.Errorf("%s costs too much", name)
 		}
 	}

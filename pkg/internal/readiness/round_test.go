@@ -326,3 +326,17 @@ func BenchmarkRound(b *testing.B) {
 		}
 	}
 }
+
+func TestConfigurationTestLeavesRoomForAPredecessor(t *testing.T) {
+	if _, err := findProgram("nginx"); err != nil {
+		t.Skip("SKIPPED: nginx is not installed")
+	}
+	link := filepath.Join(t.TempDir(), "cache")
+	www := primitive("www", "ocf:heartbeat:nginx", "configfile=DIR/etc/nginx.conf", "options=-e stderr")
+	scene{resources: group(primitive("link", "ocf:heartbeat:symlink", "link="+link), www), files: map[string]string{
+		"resource.d/heartbeat/nginx": agent("exit 0", "exit 7"), "resource.d/heartbeat/symlink": agent("exit 0", "exit 7"),
+		"etc/nginx.conf": "pid DIR/pid; error_log stderr; events {}\nhttp { proxy_cache_path " + link + " keys_zone=c:1m; }\n"}}.expect(t, "?www:needs-predecessor", "before link")
+	if exists(link) {
+		t.Error("the check has created a directory in the place of the link")
+	}
+}

@@ -208,6 +208,10 @@ func (c *check) server(ctx context.Context, s *service) (ports []netip.AddrPort)
 
 // testConfig runs a service's own test of its configuration.
 func (c *check) testConfig(ctx context.Context, config string, args ...string) {
+	// nginx -t creates directories, and one of them may be in the way of that predecessor.
+	if c.waits("the configuration", c.firstAbsent((*resource).opaque)) {
+		return
+	}
 	output, ok := c.command(ctx, nil, args...)
 	if !ok {
 		c.rejected(config, strings.Join(args, " "), output)

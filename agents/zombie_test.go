@@ -1,0 +1,37 @@
+package agents
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestProcessLivesOnWithoutItsMainThread(t *testing.T) {
+	const program = `import ctypes, threading, time
+threading.Thread(target=time.sleep, args=(100,)).start()
+ctypes.CDLL(None).pthread_exit(None)`
+	c := exec.Command("/usr/bin/python3", "-c", program)
+	c.Dir = t.TempDir()
+	if err := c.Start(); err != nil {
+		t.Skipf("SKIPPED: a program with threads is needed: %v", err)
+	}
+	defer func() { _, _ = c.Process.Kill(), c.Wait() }()
+	pid := c.Process.Pid
+	mainEnded := func() bool {
+		stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+		return strings.Contains(string(stat), ") Z ")
+	}
+	if !until(t.Context(), time.Minute, 10*time.Millisecond, mainEnded) {
+		t.Fatal("its main thread does not end")
+	}
+	if isZombie(pid) || !slices.ContainsFunc(usersOf(c.Dir), func(u user) bool { return u.pid == pid }) {
+		t.Errorf("taken for ended: %t; users of its directory: %v", isZombie(pid), usersOf(c.Dir))
+	}
+	if _ = c.Process.Kill(); !until(t.Context(), time.Minute, 10*time.Millisecond, func() bool { return isZombie(pid) }) {
+		t.Error("it counts as running after it was killed")
+	}
+}
