@@ -119,14 +119,16 @@ func (n *Node) Start() {
 	n.restoreAttributes(n.cfg.Inherited.Attributes)
 	n.configure()
 	n.inherit()
-	n.reportIncoming()
+	n.reportIncoming("")
 }
 
-// reportIncoming tells the controller what a migration may still bring here.
-func (n *Node) reportIncoming() {
+// reportIncoming tells the controller what a migration may still bring here. What has arrived
+// stays on that list until the DC is told a result for it, because the stop sequence may find it
+// without a word. told is the resource of such a result, or "".
+func (n *Node) reportIncoming(told string) {
 	var ops []lrm.Op
 	for _, l := range n.host.Held() {
-		if l.Op.Incoming {
+		if l.Op.Incoming || l.Op.Resource != told && n.Controller.Expected(l.Op.Resource) {
 			ops = append(ops, l.Op)
 		}
 	}
@@ -241,10 +243,11 @@ func (n *Node) Result(r *lrm.Result) {
 	delete(n.pub.starting, r.Op.TransitionKey)
 	n.pub.dirty = n.pub.dirty || r.Op.Name != "monitor" || r.Op.Interval > 0 || r.RC != lrm.NotRunning
 	// The DC hears of an announcement before its result, and of its end after the result that ends it.
+	told := ""
 	if r.Op.Name == lrm.Incoming {
-		n.reportIncoming()
+		n.reportIncoming("")
 	} else if n.Controller.Expected(r.Op.Resource) {
-		defer n.reportIncoming()
+		defer func() { n.reportIncoming(told) }()
 	}
 	if n.noteReach(r); n.searched(r) {
 		return
@@ -259,6 +262,7 @@ func (n *Node) Result(r *lrm.Result) {
 	delete(n.unprobed, r.Op.Resource)
 	ownStop := r.Op.TransitionKey == "" && (r.Op.Name == "stop" || r.Op.Name == "demote")
 	n.Controller.Result(n.host.Now(), r) // gives it a key
+	told = r.Op.Resource
 	if ownStop {
 		// What waits for a publication may need this resource.
 		n.refuse("this node has stopped "+r.Op.Resource+" since the command was given", func(controller.Execute) bool { return true })
