@@ -311,7 +311,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 				l.cfg.Began(began, pgid)
 			}
 		}
-	} else {
+	} else if op.Name != "meta-data" { // which touches no resource, and may still be fetched after Close
 		done := func() {}
 		p.began = func(pgid int) { done = l.noteCheck(pgid) }
 		defer func() { done() }()
