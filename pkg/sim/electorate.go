@@ -100,6 +100,11 @@ func (s *sim) reconcile() {
 		case !n.out && !votes:
 			n.out = true
 			n.kill("was removed: the daemon is stopped")
+			for _, i := range n.instances() {
+				if s.quiet && i.leftToOperator() { // the repair came before the operator knew of the removal
+					i.set(false)
+				}
+			}
 		case votes && n.stranded(best.Voters):
 			n.list(best.Voters)
 			n.kill("lost its disk, and its ha.cf names nobody who votes: it is started with the list of today")
@@ -107,6 +112,10 @@ func (s *sim) reconcile() {
 		}
 	}
 }
+
+// leftToOperator reports whether a service on a removed machine is one that the cluster has not
+// started or believes to be off, so that only the operator can stop it.
+func (i *instance) leftToOperator() bool { return i.stray || i.n.survivesALie(i.rsc) }
 
 // stranded reports whether a node that lost its disk knows none of the voters of
 // today: its ha.cf is older than the electorate, and it hears nobody.

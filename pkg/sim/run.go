@@ -152,7 +152,7 @@ func (s *sim) repair() {
 			if i.rsc.traits.has(statusless) && !i.elsewhere() && slices.Contains(exclusion.Names(n.held()), i.name) {
 				i.rogue = false // it is the cluster's only copy, and no monitor would miss it
 			}
-			if i.damaged = false; i.rogue || n.out && (i.stray || n.survivesALie(i.rsc)) { // a removed machine is the operator's
+			if i.damaged = false; i.rogue || n.out && i.leftToOperator() {
 				i.set(false)
 			}
 			if o := i.op; o != nil && !o.over && o.exec.Op().Timeout == 0 {
