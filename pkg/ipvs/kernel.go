@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
-
-	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // familyName is that of IPVS in generic netlink.
@@ -33,11 +30,8 @@ func Available() error {
 // from one without services only here.
 func familyID() (uint16, error) {
 	f, err := netlink.GenlFamilyGet(familyName)
-	if err != nil {
-		c := exec.Command("modprobe", "ip_vs")
-		if realtime.Start(c) == nil && c.Wait() == nil {
-			f, err = netlink.GenlFamilyGet(familyName)
-		}
+	if err != nil && modprobe("ip_vs") {
+		f, err = netlink.GenlFamilyGet(familyName)
 	}
 	if errors.Is(err, unix.ENOENT) {
 		return 0, ErrNoIPVS
@@ -157,6 +151,7 @@ func (w *genl) make(changes []Change) (failed []*ChangeError, err error) {
 		part := changes[from:min(len(changes), from+atATime)]
 		msgs := make([]message, len(part))
 		for i, c := range part {
+			loadModules(c)
 			cmd, data := c.encode()
 			msgs[i] = w.message(cmd, 0, data)
 		}
