@@ -55,8 +55,8 @@ type instance struct {
 	// killed, since it was last started.
 	closing, forced, stopKilled bool
 	closed                      int64 // when the shutdown will be over
-	// killedAs is the name under which that stop ran; a start under a newer one does not settle it.
-	killedAs string
+	// killedAs are the names under which stops were killed; a start under a newer one does not settle them.
+	killedAs []string
 	// stopFailed: its last stop did not succeed.
 	stopFailed bool
 	// expected: this node was told that it migrates here, and has not stopped it since.
@@ -246,7 +246,8 @@ func (o *operation) begin() {
 	if activates(op.Name) {
 		s.checks.starting(o.inst, op.Name)
 		o.inst.released, o.inst.forced, o.inst.stopFailed = false, false, false
-		o.inst.stopKilled = o.inst.stopKilled && o.inst.killedAs != op.Resource
+		o.inst.killedAs = slices.DeleteFunc(o.inst.killedAs, func(name string) bool { return name == op.Resource })
+		o.inst.stopKilled = o.inst.stopKilled && len(o.inst.killedAs) > 0
 	} else if op.TransitionKey == "" && op.Name != "monitor" {
 		s.checks.stopping(o.inst, op.Name)
 	}
@@ -403,7 +404,7 @@ func (o *operation) cut() {
 func (o *operation) killed() {
 	switch name := o.exec.Op().Name; {
 	case name == "stop":
-		o.inst.stopKilled, o.inst.killedAs = true, o.exec.Op().Resource
+		o.inst.stopKilled, o.inst.killedAs = true, append(o.inst.killedAs, o.exec.Op().Resource)
 	case activates(name) && name != "migrate_from" && o.x.n.r.chance(2):
 		o.inst.set(true)
 	}

@@ -389,8 +389,11 @@ func (s *sim) cleanup(resource string) bool {
 	}
 	names := []string{resource}
 	for _, x := range s.nodes { // the status asks for the name under which a stop was killed
-		if i := x.instance(resource); i.stopKilled && !i.rsc.cloned && !slices.Contains(names, i.killedAs) {
-			names = append(names, i.killedAs)
+		i := x.instance(resource)
+		for _, name := range i.killedAs {
+			if !i.rsc.cloned && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
 		}
 	}
 	for _, name := range names {
