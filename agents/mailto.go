@@ -15,6 +15,9 @@ import (
 	"unicode"
 )
 
+// mailPatience is ample for handing a mail to the node's own mail system.
+const mailPatience = 2 * time.Second
+
 // newMailTo makes the agent that sends a mail when a group comes or goes.
 func newMailTo() *standard {
 	start, stop, monitor := stateActions("MailTo")
@@ -23,7 +26,10 @@ func newMailTo() *standard {
 			if err := f(ctx, c); err != nil {
 				return err
 			}
-			// Services do not stay down because a mail was not taken.
+			// Services do not stay down because a mail was not taken. A mailer may hang just when
+			// the node has lost its network, and the stops that follow have a deadline then.
+			ctx, cancel := context.WithTimeout(ctx, min(mailPatience, c.opTimeout(10*time.Second)/2))
+			defer cancel()
 			if err := sendMail(ctx, c, what); err != nil {
 				c.info("no mail was sent: %v", err)
 			}
@@ -98,13 +104,13 @@ func sendMail(ctx context.Context, c *request, what string) error {
 
 // smtpSend gives a mail to the server of this node.
 func smtpSend(ctx context.Context, host string, to []string, text string) error {
-	d := net.Dialer{Timeout: 5 * time.Second}
+	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", localMail)
 	if err != nil {
 		return fmt.Errorf("neither mail nor sendmail is installed, and: %w", err)
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(8 * time.Second))
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	name, _, _ := net.SplitHostPort(localMail)
 	s, err := smtp.NewClient(conn, name)
 	if err != nil {

@@ -99,3 +99,13 @@ func TestMailToByPrograms(t *testing.T) {
 		t.Errorf("sendmail got %q", got)
 	}
 }
+
+func TestMailToGivesUpOnAHangingMailer(t *testing.T) {
+	standIn(t, "no mail is to leave this machine", map[string]string{"mail": "exec sleep 3600"})
+	p := map[string]string{"email": "ops@example.org", "CRM_meta_timeout": "200"}
+	for _, action := range []string{"start", "stop"} {
+		if rc, said := call(t, "MailTo", action, p); rc != 0 || !strings.Contains(said, "no mail was sent") {
+			t.Errorf("%s: %d %s", action, rc, said)
+		}
+	}
+}
