@@ -15,23 +15,31 @@ import (
 	"unicode"
 )
 
-// mailPatience is ample for handing a mail to the node's own mail system.
-const mailPatience = 2 * time.Second
+// How long an operation waits for the mailer. It may hang just when the node has lost its
+// network, and the stops that follow this one then have only seconds.
+const (
+	mailAtStart = 8 * time.Second
+	mailAtStop  = 500 * time.Millisecond
+)
 
 // newMailTo makes the agent that sends a mail when a group comes or goes.
 func newMailTo() *standard {
 	start, stop, monitor := stateActions("MailTo")
-	tell := func(what string, f action) action {
+	tell := func(what string, patience time.Duration, f action) action {
 		return func(ctx context.Context, c *request) error {
 			if err := f(ctx, c); err != nil {
 				return err
 			}
-			// Services do not stay down because a mail was not taken. A mailer may hang just when
-			// the node has lost its network, and the stops that follow have a deadline then.
-			ctx, cancel := context.WithTimeout(ctx, min(mailPatience, c.opTimeout(10*time.Second)/2))
-			defer cancel()
-			if err := sendMail(ctx, c, what); err != nil {
-				c.info("no mail was sent: %v", err)
+			// Services do not stay down because a mail was not taken. A slow mailer is left to finish by itself.
+			sent := make(chan error, 1)
+			go func() { sent <- sendMail(context.WithoutCancel(ctx), c, what) }()
+			select {
+			case err := <-sent:
+				if err != nil {
+					c.info("no mail was sent: %v", err)
+				}
+			case <-time.After(min(patience, c.opTimeout(2*patience)/2)):
+				c.info("the mail has not been accepted yet")
 			}
 			return nil
 		}
@@ -57,9 +65,9 @@ func newMailTo() *standard {
 			return nil
 		},
 		actions: map[string]action{
-			"start": tell("Takeover in progress at", start),
+			"start": tell("Takeover in progress at", mailAtStart, start),
 			"stop": func(ctx context.Context, c *request) error {
-				return stopMail(ctx, c, tell("Migrating resource away at", stop), stop)
+				return stopMail(ctx, c, tell("Migrating resource away at", mailAtStop, stop), stop)
 			},
 			"monitor": monitor,
 		},
@@ -104,13 +112,13 @@ func sendMail(ctx context.Context, c *request, what string) error {
 
 // smtpSend gives a mail to the server of this node.
 func smtpSend(ctx context.Context, host string, to []string, text string) error {
-	var d net.Dialer
+	d := net.Dialer{Timeout: 5 * time.Second}
 	conn, err := d.DialContext(ctx, "tcp", localMail)
 	if err != nil {
 		return fmt.Errorf("neither mail nor sendmail is installed, and: %w", err)
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	_ = conn.SetDeadline(time.Now().Add(8 * time.Second))
 	name, _, _ := net.SplitHostPort(localMail)
 	s, err := smtp.NewClient(conn, name)
 	if err != nil {
