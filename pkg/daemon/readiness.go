@@ -71,6 +71,9 @@ func (c *readinessChecker) follow(executor *lrm.Config) {
 		if r.Op.Interval == 0 && r.Op.Name != "meta-data" {
 			c.touched(r.Op.Resource)
 		}
+		if r.Op.Name == "start" && r.Status == lrm.Done && r.RC == lrm.OK {
+			c.started(r.Op.Resource)
+		}
 	}
 }
 
@@ -87,6 +90,14 @@ func (c *readinessChecker) touched(instance string) {
 	}
 	c.mu.Unlock()
 	c.wake()
+}
+
+// started drops the obstacles that a successful start has disproved.
+func (c *readinessChecker) started(instance string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// Statuses share the old list.
+	c.last.Readiness.Obstacles = slices.DeleteFunc(slices.Clone(c.last.Readiness.Obstacles), func(o finding.Obstacle) bool { return o.Resource == readiness.Primitive(instance) })
 }
 
 func (c *readinessChecker) wake() {
@@ -140,7 +151,11 @@ func (c *readinessChecker) run(ctx context.Context, d *Daemon) {
 			}
 			c.mu.Lock()
 			earliest, latest = time.Now().Add(readiness.Settle(c.cost)), time.Time{}
-			timer.Reset(readiness.Rest(c.cost, c.last.Resources))
+			rest := readiness.Rest
+			if len(c.last.Readiness.Obstacles)+len(c.last.Found) > 0 {
+				rest = readiness.Recheck
+			}
+			timer.Reset(rest(c.cost, c.last.Resources))
 			c.mu.Unlock()
 		}
 	}

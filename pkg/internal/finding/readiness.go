@@ -41,6 +41,10 @@ const (
 	PortTaken      Cause = "port-taken"      // another process listens on the service's port
 	NotWritable    Cause = "not-writable"    // a file system that the service writes to is full or read-only
 	ImageMissing   Cause = "image-missing"   // the container runtime lacks the image
+
+	// These do not count if the node that runs the resource has them too; see [Readiness.Refutes].
+	ContentMissing     Cause = "content-missing"     // a document root, the target of a link or a file on a command line is missing or unreadable
+	CertificateExpired Cause = "certificate-expired" // a TLS certificate that the configuration names has expired
 )
 
 // The causes of what is unchecked.
@@ -61,7 +65,8 @@ const (
 const CheckingVariable = "QUORATE_CHECKING"
 
 // Refutes reports whether this node's result shows that another node's obstacle proves nothing:
-// the agent's validate-all fails here too, where the resource runs.
+// the resource runs here in spite of the same fault, such as a failing validate-all.
 func (r *Readiness) Refutes(o Obstacle) bool {
-	return r != nil && o.Cause == NotValid && slices.ContainsFunc(r.Unchecked, func(u Obstacle) bool { return u.Resource == o.Resource && u.Cause == NotValid })
+	return r != nil && slices.Contains([]Cause{NotValid, ContentMissing, CertificateExpired}, o.Cause) &&
+		slices.ContainsFunc(r.Unchecked, func(u Obstacle) bool { return u.Resource == o.Resource && u.Cause == o.Cause })
 }

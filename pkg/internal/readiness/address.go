@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -28,6 +29,13 @@ const (
 
 func (c *check) checkAddress(ctx context.Context) {
 	l := c.host.toward(c.address, agents.InterfaceOf(c.op.Params))
+	if l != nil && c.address.Is6() {
+		setting := "net/ipv6/conf/" + l.Name + "/disable_ipv6"
+		if value, _ := os.ReadFile("/proc/sys/" + setting); string(value) == "1\n" && !c.waits("the interface", c.firstAbsent((*resource).opaque)) {
+			c.fault(finding.NoNetwork, "sysctl -w "+setting+"=0", "IPv6 is disabled on the interface %s for %s", l.Name, c.address)
+			return
+		}
+	}
 	if l != nil && l.Flags&net.FlagUp != 0 {
 		c.validate(ctx)
 		return

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,6 +35,20 @@ type check struct {
 	absent []*resource
 	// ctx ends when the time of this check is over.
 	ctx context.Context
+	// sandbox is that of the last program which ran confined, and logs are files and directories that such a one may open to append.
+	sandbox *sandbox
+	logs    []string
+	// doubts are faults that count only if the node which runs the resource does not have them.
+	doubts []finding.Obstacle
+	// unitUser is the user of a unit, and unitDirectories are those that systemd creates for it.
+	unitUser        account
+	unitDirectories []string
+	// ownPath, ownLibraries: the service may look for programs or libraries elsewhere than this process does.
+	ownPath, ownLibraries bool
+	// freeBind: the service may listen on an address that the node does not have.
+	freeBind bool
+	// prepares: its unit may create files before it starts the service.
+	prepares bool
 }
 
 func (c *check) run(ctx context.Context) {
@@ -41,6 +56,9 @@ func (c *check) run(ctx context.Context) {
 	if c.address.IsValid() {
 		c.checkAddress(ctx)
 		return
+	}
+	if c.script != "" {
+		c.needRunnable(c.script)
 	}
 	s := c.service()
 	// Without its program, an init script answers every action with success.
@@ -51,11 +69,18 @@ func (c *check) run(ctx context.Context) {
 	switch {
 	case c.op.Type == "Filesystem":
 		c.checkMount(ctx)
+	case c.link != "":
+		c.checkLink()
 	case s != nil && c.ok():
 		c.checkService(ctx, s, outside)
 	}
 	if c.ok() {
 		c.validate(ctx)
+	}
+	if c.here {
+		c.Unchecked = append(c.Unchecked, c.doubts...)
+	} else if c.ok() && !c.Offline {
+		c.Obstacles = c.doubts
 	}
 }
 
@@ -110,7 +135,15 @@ func (c *check) validate(ctx context.Context) {
 	if c.real.Class != "systemd" && c.waits("the agent's validate-all", c.neededByAgent()) {
 		return
 	}
-	r, output := c.once(ctx, "validate-all")
+	var r lrm.Result
+	var output string
+	// The built-in agents write nothing for it.
+	if call := func() { r, output = c.once(ctx, "validate-all") }; c.script == "" {
+		c.sandbox = nil
+		call()
+	} else if !c.confined("the agent's validate-all", call) {
+		return
+	}
 	reason := cmp.Or(r.ExitReason, fmt.Sprintf("exit code %d", r.RC))
 	switch {
 	case r.RC == lrm.OK, r.RC == lrm.ErrUnimplemented:
@@ -125,9 +158,10 @@ func (c *check) validate(ctx context.Context) {
 			"the agent finds no place for %s: %s", c.address, strings.TrimPrefix(reason, c.address.String()+": "))
 	case r.RC != lrm.ErrInstalled && c.op.Type == "nginx" && c.op.Provider == "heartbeat":
 		// Debian's agent rejects the status URL that it has made up itself.
+	case slices.ContainsFunc(slices.Collect(maps.Values(c.op.Params)), func(value string) bool { return c.unseen("the agent's validate-all", value) }):
 	case r.RC != lrm.ErrInstalled && c.here:
 		c.Unchecked = append(c.Unchecked, finding.Obstacle{Resource: c.id, Cause: finding.NotValid, Text: c.say("the agent's validate-all fails although it runs: %s", steady(reason))})
-	case !c.excused("the agent's validate-all", reason+"\n"+output):
+	case !c.excused("the agent's validate-all", reason+"\n"+output) && !c.waits("the agent's validate-all", c.firstAbsent(c.mayHide)):
 		c.fault(finding.NotValid, "", "the agent's validate-all fails: %s", steady(reason))
 	}
 }

@@ -40,20 +40,27 @@ func statements(text string) (out [][]string) {
 
 // readConfig calls each for the statements of a file and of those that it includes.
 func readConfig(file string, each func(words []string)) {
-	todo := []string{file}
-	for i := 0; i < min(len(todo), maxFiles); i++ {
-		for _, words := range statements(readText(todo[i])) {
+	left := maxFiles
+	var read func(name string)
+	read = func(name string) {
+		if left--; left < 0 {
+			return
+		}
+		for _, words := range statements(readText(name)) {
 			each(words)
-			if len(words) > 1 && isInclude(words[0]) && len(todo) < maxFiles {
+			if len(words) > 1 && isInclude(words[0]) && left > 0 {
 				pattern := words[1]
 				if !filepath.IsAbs(pattern) {
 					pattern = filepath.Join(filepath.Dir(file), pattern)
 				}
 				more, _ := filepath.Glob(pattern)
-				todo = append(todo, more...)
+				for _, name := range more {
+					read(name)
+				}
 			}
 		}
 	}
+	read(file)
 }
 
 // readText returns a regular file, or "". What is wrong with it is for the service's own test to say.

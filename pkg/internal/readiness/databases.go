@@ -3,12 +3,16 @@ package readiness
 import (
 	"cmp"
 	"context"
+	"io/fs"
 	"net/netip"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/lazyre"
 )
 
 // localPort is where a database listens at least, whatever else it is told.
@@ -27,7 +31,7 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 	ctl := c.param("pgctl", filepath.Join(c.param("bindir", "/usr/bin"), "pg_ctl"))
 	c.needProgram(ctl)
 	who, st := c.needUser(name), c.needPath("data directory", data)
-	if who == nil || st == nil || !c.ok() {
+	if who.Credential == nil || st == nil || !c.ok() {
 		return nil
 	}
 	if st.Sys().(*syscall.Stat_t).Uid != who.Uid || st.Mode().Perm()&0o027 != 0 {
@@ -35,6 +39,16 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 			"the data directory %s belongs to %s and has mode %04o; PostgreSQL needs the owner %s and mode 0700 or 0750", data, ownerOf(st), st.Mode().Perm(), name)
 	}
 	c.needSpace(data)
+	if c.ok() {
+		c.needAccess(data, st, who, mayUse)
+		c.needPath("control file", filepath.Join(data, "global/pg_control"))
+		c.needPath("WAL directory", filepath.Join(data, map[bool]string{false: "pg_wal", true: "pg_xlog"}[exists(data+"/pg_xlog")]))
+		c.needSpace(filepath.Join(data, "pg_wal"))
+		c.needData(data, 3, who, postgresRights)
+	}
+	if c.op.Type == "pgsql" { // whose agent creates the file
+		c.needSpace(c.param("logfile", ""))
+	}
 	options := c.param("start_opts", c.param("start_opt", ""))
 	if !c.ok() || strings.ContainsAny(options, `"'$`) {
 		return nil
@@ -42,12 +56,91 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 	// With -C the server reads its configuration, prints one setting and ends.
 	config := c.param("config", filepath.Join(c.param("pgdata", data), "postgresql.conf"))
 	args := append([]string{filepath.Join(filepath.Dir(resolve(ctl)), "postgres"), "-C", "port", "-D", c.param("pgdata", data), "-c", "config_file=" + config}, strings.Fields(options)...)
-	output, ok := c.command(ctx, who, args...)
+	output, ok := c.test(ctx, who.Credential, args...)
 	if !ok {
 		c.rejected(config, "runuser -u "+name+" -- "+strings.Join(args, " "), output)
 		return nil
 	}
-	return localPort("", strings.TrimSpace(output[strings.LastIndexByte(strings.TrimSpace(output), '\n')+1:]))
+	if output == "" {
+		return nil
+	}
+	// The same command has just been seen to end at once, and it writes nothing.
+	setting := func(name string) string {
+		output, ok := c.command(ctx, who.Credential, slices.Concat(args[:2], []string{name}, args[3:])...)
+		if !ok {
+			return ""
+		}
+		return lastLine(output)
+	}
+	if !c.here {
+		c.needPostgresFiles(data, config, who, setting)
+	}
+	return localPort("", lastLine(output))
+}
+
+func lastLine(output string) string {
+	output = strings.TrimSpace(output)
+	return output[strings.LastIndexByte(output, '\n')+1:]
+}
+
+// needPostgresFiles checks the files that the server opens only after it has read its configuration.
+func (c *check) needPostgresFiles(data, config string, who account, setting func(name string) string) {
+	hba := setting("hba_file")
+	c.needAccess(hba, c.needPath("file of client authentication", hba), who, mayRead)
+	if c.op.Type == "pgsqlms" { // the other agent creates them
+		for dir := range strings.SplitSeq(setting("unix_socket_directories"), ",") {
+			if dir = strings.Trim(dir, ` "`); !filepath.IsAbs(dir) || c.provider(dir) != nil {
+				continue
+			}
+			if st, err := os.Stat(dir); err != nil {
+				c.fault(finding.FileMissing, "create it at each boot, as on the other nodes", "the directory of the socket %s does not exist", dir)
+			} else if problem := denied(dir, st, who, mayWrite|mayEnter); problem != "" {
+				c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "%s", problem)
+			}
+		}
+	}
+	tls := false
+	readConfig(config, func(words []string) { tls = tls || words[0] == "ssl" || strings.HasPrefix(words[0], "ssl=") })
+	if !tls || setting("ssl") != "on" {
+		return
+	}
+	inData := func(file string) string {
+		if file == "" || filepath.IsAbs(file) {
+			return file
+		}
+		return filepath.Join(data, file)
+	}
+	c.needCertificate(inData(setting("ssl_cert_file")), who)
+	key := inData(setting("ssl_key_file"))
+	st := c.needPath("TLS key", key)
+	if c.needAccess(key, st, who, mayRead); st != nil && st.Mode().Perm()&0o037 != 0 {
+		c.fault(finding.Permissions, c.say("chmod 600 %s", key), "the TLS key %s has mode %04o, which PostgreSQL refuses", key, st.Mode().Perm())
+	}
+}
+
+var (
+	postgresData = lazyre.Pattern{Expr: `^(base|global|pg_(wal|xlog|xact|clog|multixact|subtrans|notify|logical|replslot|twophase|stat|stat_tmp))(/(\d[0-9A-F]*(_fsm|_vm|\.\d+)?|pg_control|offsets|members|archive_status))*$`}
+	mysqlData    = lazyre.Pattern{Expr: `^(ibdata\d+|ib_logfile\d+|undo_?\d+|aria_log_control|aria_log\.\d+|mysql|mysql\.ibd|#innodb_redo|[^/]+/[^/]+\.(ibd|MAD|MAI|MYD|MYI))$`}
+)
+
+func postgresRights(name string) fs.FileMode {
+	switch {
+	case name == "PG_VERSION", name == "postgresql.auto.conf":
+		return mayRead
+	case postgresData.Get().MatchString(name):
+		return mayRead | mayWrite
+	}
+	return 0
+}
+
+// mysqlRights knows the directory of a database by its file db.opt.
+func mysqlRights(data string) func(string) fs.FileMode {
+	return func(name string) fs.FileMode {
+		if mysqlData.Get().MatchString(name) || !strings.Contains(name, "/") && exists(filepath.Join(data, name, "db.opt")) {
+			return mayRead | mayWrite
+		}
+		return 0
+	}
 }
 
 func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
@@ -75,14 +168,43 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	who := c.needUser(name)
 	c.needGroup(c.param("group", ""))
 	if !isTrue(c.param("enable_creation", "")) || exists(data) {
-		c.needAccess(data, c.needPath("data directory", data), name, who, 7)
+		st := c.needPath("data directory", data)
+		c.needAccess(data, st, who, mayUse)
 		c.needSpace(data)
+		if st != nil && c.ok() {
+			c.needData(data, 2, who, mysqlRights(data))
+			// MySQL's own scripts and Galera fill an empty directory.
+			if !isTrue(c.param("enable_creation", "")) && settings["wsrep-provider"] == "" && (c.real.Class == "ocf" || strings.HasPrefix(c.op.Type, "mariadb")) {
+				c.needPath("system database", filepath.Join(data, "mysql"))
+			}
+		}
 	}
 	if c.real.Class == "ocf" && c.script != "" { // which starts the server as that user
-		c.needAccess(config, file, name, who, 4)
+		c.needAccess(config, file, who, mayRead)
 		if log := c.param("log", ""); log != "" || exists("/etc/debian_version") {
 			c.needPath("directory of the log", filepath.Dir(cmp.Or(log, "/var/log/mysql/error.log")))
+			c.needSpace(cmp.Or(log, "/var/log/mysql/error.log"))
 		}
+		// The agent creates these, but does not correct them.
+		for _, dir := range []string{filepath.Dir(c.param("pid", "")), filepath.Dir(c.param("socket", ""))} {
+			if st, err := os.Stat(dir); err == nil && filepath.IsAbs(dir) && c.covering(dir) == nil {
+				if problem := denied(dir, st, who, mayWrite); problem != "" {
+					c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "%s", problem)
+				}
+			}
+		}
+	}
+	for _, option := range []string{"tmpdir", "innodb-log-group-home-dir", "innodb-data-home-dir"} {
+		if dir := settings[option]; !strings.Contains(dir, ":") {
+			c.needAccess(dir, c.needPath("directory for "+option, dir), who, mayWrite|mayEnter)
+		}
+	}
+	if log := settings["log-bin"]; filepath.IsAbs(log) && settings["skip-log-bin"] == "" {
+		c.needWritable("binary log", strings.TrimSuffix(log, filepath.Ext(log))+".index", who)
+	}
+	if settings["skip-ssl"] == "" {
+		c.needCertificate(settings["ssl-cert"], who)
+		c.needAccess(settings["ssl-key"], c.needPath("TLS key", settings["ssl-key"]), who, mayRead)
 	}
 	if file == nil || !c.ok() {
 		return nil
@@ -106,7 +228,7 @@ func (c *check) testMariaDB(ctx context.Context, config string) {
 		return
 	}
 	const script = `exec mariadbd --defaults-file="$1" --help --verbose --user=root --datadir="$2" --aria-log-dir-path="$2" --skip-log-error --skip-log-bin >/dev/null`
-	if output, ok := c.command(ctx, nil, "sh", "-c", script, "sh", config, dir); !ok {
+	if output, ok := c.test(ctx, nil, "sh", "-c", script, "sh", config, dir); !ok {
 		c.rejected(config, "mariadbd --defaults-file="+config+" --help --verbose >/dev/null", output)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -52,6 +51,9 @@ func findProgram(name string) (string, error) {
 				return file, nil
 			}
 			err = fmt.Errorf("the program %s is not executable", file)
+			if st.Mode()&0o111 != 0 && os.Geteuid() == 0 {
+				err = fmt.Errorf("the program %s is on a file system that is mounted noexec", file)
+			}
 		}
 	}
 	return "", err
@@ -59,7 +61,10 @@ func findProgram(name string) (string, error) {
 
 // needProgram reports whether a program can be run.
 func (c *check) needProgram(name string) bool {
-	_, err := findProgram(name)
+	file, err := findProgram(name)
+	if err == nil && c.covering(file) == nil {
+		c.needRunnable(file)
+	}
 	if err != nil && !(filepath.IsAbs(name) && c.waits(name, c.provider(name))) {
 		c.fault(finding.ProgramMissing, "install it, as on the other nodes", "%v", err)
 	}
@@ -76,7 +81,7 @@ func (c *check) needPath(what, path string) fs.FileInfo {
 	case err == nil:
 		return st
 	case c.waits(path, c.provider(path)):
-	case below(resolve(path), "/run"):
+	case c.madeByStart(path):
 		c.unknown(finding.NotCheckable, "%s may be created by a start", path)
 	case errors.Is(err, fs.ErrNotExist):
 		c.fault(finding.FileMissing, "create it, as on the other nodes", "the %s %s does not exist", what, path)
@@ -86,16 +91,16 @@ func (c *check) needPath(what, path string) fs.FileInfo {
 	return nil
 }
 
-// needUser returns a user's credentials, or nil.
-func (c *check) needUser(name string) *syscall.Credential {
+// needUser checks that a user exists.
+func (c *check) needUser(name string) account {
 	if _, err := strconv.Atoi(name); name == "" || err == nil {
-		return nil
+		return account{}
 	}
 	who, _ := agents.Credential(name)
 	if who == nil {
 		c.needAccount("passwd", "user", name)
 	}
-	return who
+	return account{name, who}
 }
 
 func (c *check) needGroup(name string) {
@@ -111,24 +116,6 @@ func (c *check) needGroup(name string) {
 func (c *check) needAccount(database, kind, name string) {
 	if _, ok := c.command(c.ctx, nil, "getent", database, "--", name); !ok {
 		c.fault(finding.UserMissing, "create it with the same number as on the other nodes", "the %s %s does not exist", kind, name)
-	}
-}
-
-// needAccess checks the mode of a file for a user; want is a sum of 4 (read), 2 (write) and 1 (enter).
-func (c *check) needAccess(path string, st fs.FileInfo, name string, who *syscall.Credential, want fs.FileMode) {
-	if st == nil || who == nil || who.Uid == 0 {
-		return
-	}
-	sys, mode := st.Sys().(*syscall.Stat_t), st.Mode().Perm()
-	switch {
-	case sys.Uid == who.Uid:
-		mode >>= 6
-	case sys.Gid == who.Gid || slices.Contains(who.Groups, sys.Gid):
-		mode >>= 3
-	}
-	if size, _ := unix.Getxattr(path, "system.posix_acl_access", nil); mode&want != want && size <= 0 {
-		c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "the user %s may not %s %s, which belongs to %s and has mode %04o",
-			name, map[bool]string{false: "read", true: "write to"}[want&2 != 0], path, ownerOf(st), st.Mode().Perm())
 	}
 }
 
@@ -149,7 +136,9 @@ func (c *check) needSpace(path string) {
 	switch {
 	case st.Flags&unix.ST_RDONLY != 0:
 		c.fault(finding.NotWritable, "mount it read-write; dmesg may tell why it is not", "the file system of %s is read-only", path)
-	case st.Blocks > 0 && st.Bavail*uint64(st.Bsize) < min(minFree, st.Blocks*uint64(st.Bsize)/20), st.Files > 0 && st.Ffree == 0:
+	case st.Blocks > 0 && st.Bavail*uint64(st.Bsize) < min(minFree, st.Blocks*uint64(st.Bsize)/20):
 		c.fault(finding.NotWritable, "free some space", "the file system of %s is full", path)
+	case st.Files > 0 && st.Ffree == 0:
+		c.fault(finding.NotWritable, "remove some files; df -i shows the inodes", "the file system of %s is full: it has no free inodes", path)
 	}
 }

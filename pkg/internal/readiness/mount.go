@@ -2,6 +2,8 @@ package readiness
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
-// checkMount looks at a Filesystem resource without opening its device, which another node may be using.
+// checkMount looks at a Filesystem resource without writing to its device, which another node may be using.
 func (c *check) checkMount(ctx context.Context) {
 	if c.here {
 		return
@@ -34,12 +36,18 @@ func (c *check) checkMount(ctx context.Context) {
 		!c.waits(device, c.covering(device)) && !exists(device) && !c.waits(device, c.provider(device)) {
 		c.fault(finding.CannotMount, "attach the disk to this node, or order the resource after the one that provides it", "the device %s does not exist", device)
 	}
+	if !bind && filepath.IsAbs(device) && c.ok() && c.covering(device) == nil {
+		c.needDevice(ctx, device, fstype, options)
+	}
 	if !bind && fstype != "" && fstype != "none" && fstype != "auto" && !strings.Contains(fstype, ",") {
 		c.needFilesystem(ctx, fstype)
 	}
 	// The agents create a missing mount point.
 	if dir := c.directory; dir != "" && !c.waits(dir, c.covering(dir)) {
-		if _, mounted := c.host.mounts[dir]; mounted {
+		if m, mounted := c.host.mounts[dir]; mounted {
+			if m.fstype != "autofs" && !m.isOf(c.param("device", "")) && c.vacant() && !c.Offline && !slices.ContainsFunc(c.resources, func(o *resource) bool { return o != c.resource && o.directory == dir }) {
+				c.fault(finding.CannotMount, c.say("umount %s", dir), "the mount point %s is in use: %s is mounted there", dir, m.source)
+			}
 			return
 		}
 		above := nearest(dir)
@@ -49,6 +57,62 @@ func (c *check) checkMount(ctx context.Context) {
 			c.fault(finding.CannotMount, "create the directory", "the mount point %s does not exist, and %s is read-only", dir, above)
 		}
 	}
+}
+
+// diskTypes are the file systems that need a block device, by the family whose signature they accept.
+var diskTypes = map[string]string{"ext2": "ext", "ext3": "ext", "ext4": "ext", "xfs": "xfs", "btrfs": "btrfs", "vfat": "vfat", "gfs2": "gfs2", "ocfs2": "ocfs2", "f2fs": "f2fs", "jfs": "jfs"}
+
+// needDevice checks that what is at the path of a device can be mounted.
+func (c *check) needDevice(ctx context.Context, device, fstype string, options []string) {
+	var st unix.Stat_t
+	if diskTypes[fstype] == "" && fstype != "" && fstype != "auto" || unix.Stat(device, &st) != nil ||
+		c.waits(device, c.firstAbsent(func(p *resource) bool { return p.opaque() || slices.Contains(providesDevices, p.op.Type) })) {
+		return
+	}
+	option := func(name string) bool {
+		return slices.ContainsFunc(options, func(o string) bool { return o == name || strings.HasPrefix(o, name+"=") })
+	}
+	const remedy = "attach the disk to this node, as on the others"
+	switch kind := st.Mode & unix.S_IFMT; {
+	case kind == unix.S_IFDIR:
+		c.fault(finding.CannotMount, remedy, "the device %s is a directory, not a block device", device)
+		return
+	case kind == unix.S_IFREG && option("loop"):
+	case kind != unix.S_IFBLK:
+		c.fault(finding.CannotMount, remedy, "the device %s is not a block device", device)
+		return
+	default:
+		block := fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(uint64(st.Rdev)), unix.Minor(uint64(st.Rdev)))
+		// An open volume cannot be deactivated, and an open DRBD device changes what its peer may do.
+		if name := filepath.Base(resolve(block)); !slices.ContainsFunc([]string{"sd", "vd", "xvd", "nvme", "loop"}, func(p string) bool { return strings.HasPrefix(name, p) }) {
+			return
+		}
+		if ro, _ := os.ReadFile(block + "/ro"); string(ro) == "1\n" && !option("ro") {
+			c.fault(finding.CannotMount, c.say("blockdev --setrw %s", device), "the device %s is read-only", device)
+		}
+	}
+	// A device that a resource provides is opened by nobody else, so that its stop cannot fail.
+	if _, err := findProgram("blkid"); err != nil || diskTypes[fstype] == "" || option("offset") ||
+		slices.ContainsFunc(c.resources, func(p *resource) bool { return slices.Contains(providesDevices, p.op.Type) }) {
+		return
+	}
+	output, ok := c.command(ctx, nil, "blkid", "-p", "-o", "value", "-s", "TYPE", device)
+	if found := strings.TrimSpace(output); ok && found != "" && diskTypes[found] != diskTypes[fstype] {
+		c.fault(finding.CannotMount, "attach the right disk, or correct the parameter fstype", "the device %s holds %s, not %s", device, found, fstype)
+	} else if !ok && found == "" && readable(device) {
+		c.fault(finding.CannotMount, remedy, "the device %s holds no file system", device)
+	}
+}
+
+// readable tells a blank device from one that is reserved by another node.
+func readable(device string) bool {
+	f, err := os.Open(device)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	_, err = f.Read(make([]byte, 512))
+	return err == nil || err == io.EOF
 }
 
 func (c *check) findDevice(ctx context.Context, tag string) {

@@ -24,6 +24,14 @@ func Rest(cost time.Duration, resources int) time.Duration {
 	return rest
 }
 
+// Recheck returns the pause after a round that found a fault, so that its repair is seen soon.
+func Recheck(cost time.Duration, resources int) time.Duration {
+	if resources <= smallCluster {
+		return min(Rest(cost, resources), max(10*time.Second, cost*restFactor/4))
+	}
+	return Rest(cost, resources)
+}
+
 // Settle returns how long after a round that cost so much a change may bring about the next.
 func Settle(cost time.Duration) time.Duration { return min(cost*20, 30*time.Second) }
 

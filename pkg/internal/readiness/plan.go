@@ -28,6 +28,8 @@ type resource struct {
 	// address is that of a floating address, and directory the mount point of a file system.
 	address   netip.Addr
 	directory string
+	// link is the symbolic link that it makes.
+	link string
 	// candidate: no constraint keeps it from this node. disabled: it is to run nowhere.
 	candidate, disabled bool
 	// here: the cluster runs it on this node, or has an operation under way for it here.
@@ -65,7 +67,7 @@ func (r *resource) digest() uint64 {
 	h := fnv.New64a()
 	fmt.Fprint(h, r.agent, r.op.Params, r.here, r.vacant())
 	for _, p := range r.needs {
-		fmt.Fprint(h, p.id, p.provides, p.directory, p.address)
+		fmt.Fprint(h, p.id, p.provides, p.directory, p.link, p.address)
 	}
 	return h.Sum64()
 }
@@ -174,6 +176,9 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 	}
 	if r.op.Type == "Filesystem" && filepath.IsAbs(params["directory"]) {
 		r.directory = filepath.Clean(params["directory"])
+	}
+	if r.op.Type == "symlink" && r.op.Provider == "heartbeat" && filepath.IsAbs(params["link"]) {
+		r.link = filepath.Clean(params["link"])
 	}
 	return r
 }

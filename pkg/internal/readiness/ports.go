@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -85,6 +87,39 @@ func (l listener) process() string {
 		}
 	}
 	return "another process"
+}
+
+// bindable asks the kernel whether a service could listen on an address. It takes no port.
+func bindable(ip netip.Addr) bool {
+	family, at := unix.AF_INET6, unix.Sockaddr(&unix.SockaddrInet6{Addr: ip.As16()})
+	if ip.Is4() {
+		family, at = unix.AF_INET, &unix.SockaddrInet4{Addr: ip.As4()}
+	}
+	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return true
+	}
+	defer unix.Close(fd)
+	return unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_BIND_ADDRESS_NO_PORT, 1) != nil || unix.Bind(fd, at) != unix.EADDRNOTAVAIL
+}
+
+// needAddresses checks that the node will have the addresses to listen on when the service starts.
+func (c *check) needAddresses(wanted []netip.AddrPort) {
+	for _, at := range wanted {
+		ip := at.Addr()
+		if c.freeBind || ip.IsUnspecified() || bindable(ip) || c.waits("the address "+ip.String(), c.firstAbsent(func(p *resource) bool { return p.address == ip || p.opaque() })) {
+			continue
+		}
+		sysctl := map[bool]string{true: "net.ipv4.ip_nonlocal_bind", false: "net.ipv6.ip_nonlocal_bind"}[ip.Is4()]
+		switch i := slices.IndexFunc(c.resources, func(p *resource) bool { return p.address == ip }); {
+		case i < 0:
+			c.fault(finding.NoNetwork, "correct the address in its configuration, or set "+sysctl+"=1", "it listens on %s, which this node does not have, and %s is off", ip, sysctl)
+		case slices.Contains(c.resources[i].waitsFor(), c.resource):
+			c.fault(finding.NoNetwork, "sysctl -w "+sysctl+"=1, and keep that in /etc/sysctl.d", "it listens on %s before %s has started, and %s is off", ip, c.resources[i].id, sysctl)
+		default:
+			c.waits("the address "+ip.String(), c.resources[i])
+		}
+	}
 }
 
 func (c *check) needPorts(wanted []netip.AddrPort) {

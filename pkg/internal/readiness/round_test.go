@@ -294,6 +294,9 @@ func FuzzParsers(f *testing.F) {
 		if slices.ContainsFunc(statements(text), func(words []string) bool { return len(words) == 0 }) {
 			t.Error("a statement has no words")
 		}
+		if program, _ := interpreterOf(text); strings.ContainsAny(program, " \n") {
+			t.Errorf("the interpreter is %q", program)
+		}
 		u := unit{}
 		u.parse(text)
 		for _, line := range u["ExecStart"] {
@@ -331,11 +334,14 @@ func TestConfigurationTestLeavesRoomForAPredecessor(t *testing.T) {
 	if _, err := findProgram("nginx"); err != nil {
 		t.Skip("SKIPPED: nginx is not installed")
 	}
-	link := filepath.Join(t.TempDir(), "cache")
+	link, want := filepath.Join(t.TempDir(), "cache"), ""
+	if (&sandbox{}).run(func() {}) != nil {
+		want = "?www:needs-predecessor"
+	}
 	www := primitive("www", "ocf:heartbeat:nginx", "configfile=DIR/etc/nginx.conf", "options=-e stderr")
-	scene{resources: group(primitive("link", "ocf:heartbeat:symlink", "link="+link), www), files: map[string]string{
+	scene{resources: group(primitive("link", "ocf:heartbeat:symlink", "link="+link, "target=DIR/etc"), www), files: map[string]string{
 		"resource.d/heartbeat/nginx": agent("exit 0", "exit 7"), "resource.d/heartbeat/symlink": agent("exit 0", "exit 7"),
-		"etc/nginx.conf": "pid DIR/pid; error_log stderr; events {}\nhttp { proxy_cache_path " + link + " keys_zone=c:1m; }\n"}}.expect(t, "?www:needs-predecessor", "before link")
+		"etc/nginx.conf": "pid DIR/pid; error_log stderr; events {}\nhttp { proxy_cache_path " + link + " keys_zone=c:1m; }\n"}}.expect(t, want, "")
 	if exists(link) {
 		t.Error("the check has created a directory in the place of the link")
 	}

@@ -41,7 +41,7 @@ func init() {
 	sshd := service{program: "sshd", config: "/etc/ssh/sshd_config", configFlag: "-f", test: "PROGRAM -t -f CONFIG"}
 	squid := service{program: "squid", programParam: "squid_exe", config: "/etc/squid/squid.conf", configParam: "squid_conf", configFlag: "-f", test: "PROGRAM -k parse -f CONFIG", listen: "http_port"}
 	dhcpd := service{program: "dhcpd", programParam: "binary", config: "/etc/dhcp/dhcpd.conf", configParam: "config", configFlag: "-cf", test: "PROGRAM -t -cf CONFIG"}
-	redis := service{program: "redis-server", programParam: "bin", config: "/etc/redis/redis.conf", configParam: "config"}
+	redis := service{program: "redis-server", programParam: "bin", config: "/etc/redis/redis.conf", configParam: "config", own: (*check).redis}
 	mysql, postgres, container := service{own: (*check).mysql}, service{own: (*check).postgres}, service{own: (*check).container}
 	services = map[string]service{
 		"nginx":   {program: "nginx", programParam: "httpd", config: "/etc/nginx/nginx.conf", configParam: "configfile", configFlag: "-c", test: "PROGRAM -t -q -c CONFIG", listen: "listen", writes: "/var/log/nginx"},
@@ -54,7 +54,7 @@ func init() {
 		"apache":  apache, "apache2": apache, "httpd": apache, "named": named, "bind9": named, "ssh": sshd, "sshd": sshd, "squid": squid, "Squid": squid,
 		"dhcpd": dhcpd, "isc-dhcp-server": dhcpd, "redis": redis, "redis-server": redis,
 		"mysql": mysql, "mariadb": mysql, "pgsql": postgres, "pgsqlms": postgres, "docker": container, "podman": container,
-		"anything": {own: (*check).anything},
+		"anything": {own: func(c *check, _ context.Context, _ *service) []netip.AddrPort { c.anything(); return nil }},
 	}
 }
 
@@ -86,7 +86,10 @@ func (c *check) service() *service {
 			return nil
 		}
 		if !known { // a unit of the administrator's own for a well-known server
-			if s, known = services[filepath.Base(command[0])]; s.configFlag == "" {
+			if s, known = services[filepath.Base(command[0])]; s.configFlag == "" && s.program != "redis-server" {
+				if !c.prepares {
+					c.needArguments(command, c.unitUser)
+				}
 				return nil
 			}
 		}
@@ -95,7 +98,15 @@ func (c *check) service() *service {
 		} else {
 			s.program = c.installed(s.program)
 		}
-		if i := slices.Index(command, s.configFlag); i >= 0 && i+1 < len(command) {
+		if s.own != nil && filepath.Base(s.program) == "redis-server" {
+			// Arguments override the file.
+			if len(command) < 2 || !filepath.IsAbs(command[1]) || strings.ContainsAny(command[1], `%"'`) || slices.ContainsFunc(command[2:], func(w string) bool {
+				return strings.HasPrefix(w, "--") && w != "--supervised" && w != "--daemonize"
+			}) {
+				return nil
+			}
+			s.config = command[1]
+		} else if i := slices.Index(command, s.configFlag); i >= 0 && i+1 < len(command) {
 			if s.config = command[i+1]; slices.Contains(command[i+1:], s.configFlag) || strings.ContainsAny(s.config, `%"'`) {
 				return nil
 			}
@@ -109,12 +120,15 @@ func (c *check) service() *service {
 			return nil
 		}
 		// A script of that name may be anybody's, unless it names the server and the package has left its defaults.
-		if s.own == nil && !(strings.Contains(readText(c.script), s.program) && (exists("/etc/default/"+name) || exists(filepath.Dir(s.config)))) {
+		if s.program != "" && !(strings.Contains(readText(c.script), s.program) && (exists("/etc/default/"+name) || exists(filepath.Dir(s.config)))) {
+			return nil
+		}
+		if s.program == "redis-server" && (!strings.Contains(readText(c.script), s.config) || strings.Contains(readText("/etc/default/"+name), "DAEMON_ARGS")) {
 			return nil
 		}
 		s.config = c.present(s.config)
 	}
-	if !known || s.own != nil && name != "mysql" && name != "mariadb" {
+	if !known || s.own != nil && s.config == "" && name != "mysql" && name != "mariadb" {
 		return nil
 	}
 	return &s
@@ -157,6 +171,9 @@ func (c *check) checkService(ctx context.Context, s *service, running bool) {
 	} else {
 		ports = c.server(ctx, s)
 	}
+	if c.ok() && !running && !c.here {
+		c.needAddresses(ports)
+	}
 	// A clone or an unmanaged resource may run here unknown to the cluster.
 	if c.ok() && !running && !c.Offline && !c.here && len(ports) > 0 && (c.vacant() || !c.active(ctx)) {
 		c.needPorts(ports)
@@ -180,6 +197,10 @@ func (c *check) server(ctx context.Context, s *service) (ports []netip.AddrPort)
 		c.needSpace(s.writes)
 	}
 	c.needSpace("/run")
+	c.logs = append(c.logs, s.writes)
+	if s.listen != "" {
+		c.needNamedFiles(s.config, account{})
+	}
 	switch {
 	case !c.ok(), s.program == "":
 	case c.real.Class == "ocf" && s.programParam == "httpd" && s.configFlag == "":
@@ -195,7 +216,8 @@ func (c *check) server(ctx context.Context, s *service) (ports []netip.AddrPort)
 		return nil
 	}
 	readConfig(s.config, func(words []string) {
-		if len(words) > 1 && strings.EqualFold(words[0], s.listen) && !slices.Contains(words, "udp") && !slices.Contains(words, "quic") {
+		if len(words) > 1 && strings.EqualFold(words[0], s.listen) && !slices.Contains(words, "udp") && !slices.Contains(words, "quic") && !slices.Contains(words, "namespace") {
+			c.freeBind = c.freeBind || slices.Contains(words, "transparent") || strings.Contains(strings.ToLower(strings.Join(words, " ")), "freebind")
 			for text := range strings.SplitSeq(words[1], ",") {
 				if at, ok := parseListen(text); ok {
 					ports = append(ports, at)
@@ -208,19 +230,14 @@ func (c *check) server(ctx context.Context, s *service) (ports []netip.AddrPort)
 
 // testConfig runs a service's own test of its configuration.
 func (c *check) testConfig(ctx context.Context, config string, args ...string) {
-	// nginx -t creates directories, and one of them may be in the way of that predecessor.
-	if c.waits("the configuration", c.firstAbsent((*resource).opaque)) {
-		return
-	}
-	output, ok := c.command(ctx, nil, args...)
+	output, ok := c.test(ctx, nil, args...)
 	if !ok {
 		c.rejected(config, strings.Join(args, " "), output)
 	}
 }
 
 func (c *check) rejected(config, command, output string) {
-	const what = "the configuration"
-	if !c.excused(what, output) && !c.waits(what, c.includedFrom(config)) {
+	if !c.excusedConfig(config, output) {
 		c.fault(finding.ConfigTest, c.say("correct it, and test it there with: %s", command), "its configuration test fails: %s", c.explain(output))
 	}
 }
@@ -229,19 +246,9 @@ func (c *check) rejected(config, command, output string) {
 // Debian's configuration is not accepted without the directory that a start creates in /run.
 func (c *check) testApache(ctx context.Context, s *service) {
 	const script = `set -a; for f in $1; do [ ! -r "$f" ] || . "$f"; done; [ -d "$APACHE_RUN_DIR" ] || APACHE_RUN_DIR=/run; exec "$2" -t -f "$3" $4`
-	if output, ok := c.command(ctx, nil, "sh", "-c", script, "sh", c.param("envfiles", "/etc/apache2/envvars"), s.program, s.config, c.param("options", "")); !ok {
+	if output, ok := c.test(ctx, nil, "sh", "-c", script, "sh", c.param("envfiles", "/etc/apache2/envvars"), s.program, s.config, c.param("options", "")); !ok {
 		c.rejected(s.config, "apachectl -t -f "+s.config, output)
 	}
-}
-
-func (c *check) anything(context.Context, *service) []netip.AddrPort {
-	if words := strings.Fields(c.param("binfile", "")); len(words) > 0 && filepath.IsAbs(words[0]) {
-		c.needProgram(words[0])
-	}
-	c.needUser(c.param("user", ""))
-	c.needPath("working directory", c.param("workdir", ""))
-	c.needSpace(c.param("logfile", ""))
-	return nil
 }
 
 func (c *check) container(ctx context.Context, _ *service) []netip.AddrPort {

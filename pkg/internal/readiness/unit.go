@@ -101,18 +101,48 @@ func (c *check) checkUnit(name string) (command []string, ok bool) {
 		return nil, false
 	}
 	if !isTrue(u.literal("DynamicUser")) {
-		c.needUser(u.literal("User"))
+		as := c.needUser(u.literal("User"))
 		c.needGroup(u.literal("Group"))
+		// Otherwise it has rights that the user's entry does not show.
+		if group := u.literal("Group"); len(u["SupplementaryGroups"])+len(u["AmbientCapabilities"])+len(u["ExecStartPre"]) == 0 && (len(u["Group"]) == 0 || group == as.name) &&
+			!strings.ContainsAny(strings.Join(u["ExecStart"], ""), "+!") {
+			c.unitUser = as
+		}
 	}
+	for setting, base := range map[string]string{"StateDirectory": "/var/lib", "CacheDirectory": "/var/cache", "LogsDirectory": "/var/log", "ConfigurationDirectory": "/etc"} {
+		for _, name := range strings.Fields(strings.Join(u[setting], " ")) {
+			if strings.ContainsAny(name, `%:"'`) {
+				name = ""
+			}
+			c.unitDirectories = append(c.unitDirectories, filepath.Join(base, name))
+		}
+	}
+	c.prepares = len(u["ExecStartPre"])+len(u["RequiresMountsFor"]) > 0
+	c.freeBind = len(u["NetworkNamespacePath"]) > 0 || strings.Contains(strings.Join(u["ExecStartPre"], ""), "nonlocal_bind")
+	environment := strings.Join(u["Environment"], " ")
+	for _, file := range u["EnvironmentFile"] {
+		environment += readText(strings.TrimPrefix(file, "-"))
+	}
+	c.ownPath, c.ownLibraries = strings.Contains(environment, "PATH="), strings.Contains(environment, "LD_LIBRARY_PATH")
 	for _, line := range slices.Concat(u["ExecStartPre"], u["ExecStart"]) {
 		program := strings.TrimLeft(strings.Fields(line)[0], "@:+!")
 		// An earlier command may create a program, but hardly one of the system.
 		if !strings.ContainsAny(program, `%$"'\`) && !strings.HasPrefix(program, "-") && program != "" && (len(u["ExecStartPre"]) == 0 || below(program, "/usr")) {
-			c.needProgram(program)
+			if c.needProgram(program) {
+				c.needAccess(program, c.needPath("program", program), c.unitUser, mayEnter)
+			}
 		}
 	}
 	if len(u["ExecStartPre"])+len(u["StateDirectory"])+len(u["CacheDirectory"])+len(u["LogsDirectory"])+len(u["RequiresMountsFor"]) == 0 {
-		c.needPath("working directory", u.literal("WorkingDirectory"))
+		c.needAccess(u.literal("WorkingDirectory"), c.needPath("working directory", u.literal("WorkingDirectory")), c.unitUser, mayEnter)
+		for _, setting := range []string{"StandardOutput", "StandardError"} {
+			if _, log, ok := strings.Cut(u.literal(setting), ":"); ok { // systemd opens it as root
+				c.needSpace(log)
+			}
+		}
+		if pid := u.literal("PIDFile"); filepath.IsAbs(pid) && !c.madeByStart(pid) {
+			c.expectPath("directory of the pid file", filepath.Dir(pid), account{})
+		}
 		for _, file := range u["EnvironmentFile"] {
 			if !strings.ContainsAny(file, "%*?[") {
 				c.needPath("environment file", file)
