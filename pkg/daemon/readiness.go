@@ -50,6 +50,7 @@ type readinessChecker struct {
 	mu        sync.Mutex
 	interrupt context.CancelCauseFunc // of the round under way
 	asked     bool                    // that round is for the doctor
+	retried   bool                    // the next round is not to wait for the last one to be paid off
 	last      readiness.Result
 	cost      time.Duration // processor time of the last round that nobody asked for
 }
@@ -68,11 +69,11 @@ func (c *readinessChecker) follow(executor *lrm.Config) {
 	}
 	executor.After = func(r lrm.Result) {
 		after(r)
+		if r.Op.Interval == 0 {
+			c.learn(r)
+		}
 		if r.Op.Interval == 0 && r.Op.Name != "meta-data" {
 			c.touched(r.Op.Resource)
-		}
-		if r.Op.Name == "start" && r.Status == lrm.Done && r.RC == lrm.OK {
-			c.started(r.Op.Resource)
 		}
 	}
 }
@@ -92,12 +93,19 @@ func (c *readinessChecker) touched(instance string) {
 	c.wake()
 }
 
-// started drops the obstacles that a successful start has disproved.
-func (c *readinessChecker) started(instance string) {
+// learn weighs an operation against the obstacles of its resource. A start has disproved them,
+// and a probe follows the retry after a repair.
+func (c *readinessChecker) learn(r lrm.Result) {
+	about := func(o finding.Obstacle) bool { return o.Resource == readiness.Primitive(r.Op.Resource) }
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	// Statuses share the old list.
-	c.last.Readiness.Obstacles = slices.DeleteFunc(slices.Clone(c.last.Readiness.Obstacles), func(o finding.Obstacle) bool { return o.Resource == readiness.Primitive(instance) })
+	switch {
+	case !slices.ContainsFunc(c.last.Readiness.Obstacles, about):
+	case r.Op.Name == "monitor":
+		c.retried = true
+	case r.Op.Name == "start" && r.Status == lrm.Done && r.RC == lrm.OK:
+		c.last.Readiness.Obstacles = slices.DeleteFunc(slices.Clone(c.last.Readiness.Obstacles), about) // statuses share the old list
+	}
 }
 
 func (c *readinessChecker) wake() {
@@ -140,6 +148,11 @@ func (c *readinessChecker) run(ctx context.Context, d *Daemon) {
 		case <-ctx.Done():
 			return
 		case <-c.changed:
+			c.mu.Lock()
+			if c.retried {
+				earliest, c.retried = time.Time{}, false
+			}
+			c.mu.Unlock()
 			if latest.IsZero() {
 				latest = time.Now().Add(10 * readinessQuiet)
 			}

@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"io/fs"
@@ -120,7 +121,7 @@ func TestDataFiles(t *testing.T) {
 func TestExpiredCertificate(t *testing.T) {
 	public, key, _ := ed25519.GenerateKey(nil)
 	cert := &x509.Certificate{NotAfter: time.Date(2020, 1, 2, 0, 0, 0, 0, time.UTC)}
-	der, err := x509.CreateCertificate(nil, cert, cert, public, key)
+	der, err := x509.CreateCertificate(rand.Reader, cert, cert, public, key)
 	if err != nil {
 		t.Fatal(err)
 	}

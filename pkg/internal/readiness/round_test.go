@@ -172,7 +172,7 @@ func TestRound(t *testing.T) {
 			constraints: `<rsc_order id="r"><resource_set id="s"><resource_ref id="c"/><resource_ref id="fs"/></resource_set></rsc_order>`}, "?fs:needs-predecessor", "before r0"},
 		"mount point is a file": {scene{resources: shared, files: map[string]string{"shared": "text"}}, "fs:cannot-mount", "not a directory"},
 		"no interface":          {scene{resources: primitive("ip", "ocf:quorate:IPaddr2", "ip=198.51.100.9", "nic=nosuch0")}, "ip:no-network", "nosuch0"},
-		"no program or user":    {scene{resources: primitive("p", "ocf:quorate:anything", "binfile=DIR/p", "user=no-such-user")}, "p:program-missing p:user-missing", "no-such-user"},
+		"no program or user":    {scene{resources: primitive("p", "ocf:quorate:anything", "binfile=DIR/p", "user=no-such-user")}, "p:user-missing p:program-missing", "no-such-user"},
 		"program on the shared disk": {scene{resources: group(shared, primitive("p", "ocf:quorate:anything", "binfile=DIR/p")), files: map[string]string{"p": "->DIR/shared/p"}},
 			"?p:needs-predecessor", ""},
 	} {
