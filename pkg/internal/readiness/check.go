@@ -57,12 +57,14 @@ func (c *check) run(ctx context.Context) {
 		c.checkAddress(ctx)
 		return
 	}
+	script := readText(c.script)
 	if c.script != "" {
 		c.needRunnable(c.script)
+		c.ownPath, c.ownLibraries = true, strings.Contains(script+readText("/etc/default/"+c.op.Type), "LD_LIBRARY_PATH")
 	}
 	s := c.service()
 	// Without its program, an init script answers every action with success.
-	if daemon := daemonOf(readText(c.script)); c.real.Class == "lsb" && daemon != "" {
+	if daemon := daemonOf(script); c.real.Class == "lsb" && daemon != "" {
 		c.needProgram(daemon)
 	}
 	outside := c.ok() && c.probe(ctx, s)

@@ -72,9 +72,7 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 		}
 		return lastLine(output)
 	}
-	if !c.here {
-		c.needPostgresFiles(data, config, who, setting)
-	}
+	c.needPostgresFiles(data, config, who, setting)
 	return localPort("", lastLine(output))
 }
 

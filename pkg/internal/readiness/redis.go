@@ -61,7 +61,7 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 		bind = []string{"*"}
 	}
 	for _, address := range bind {
-		if optional, ok := strings.CutPrefix(address, "-"); ok && optional != "127.0.0.1" {
+		if optional, ok := strings.CutPrefix(address, "-"); ok && optional != "127.0.0.1" || address == "::1" { // which older versions do without
 			continue
 		} else if address = optional; strings.Contains(address, ":") {
 			address = "[" + address + "]"

@@ -41,9 +41,15 @@ type sandbox struct {
 	blind []string
 }
 
-// leftOut returns the mount points that the sandbox must not have.
-func (s *sandbox) leftOut(mounts map[string]mount) (out []string) {
-	own, shared := map[string]bool{}, map[string]bool{}
+// leftOut returns the mount points that the sandbox must not have. A disk counts as the node's own
+// only if fstab mounts it at boot: any other may be of a resource that has just been changed or removed.
+func (s *sandbox) leftOut(mounts map[string]mount, fstab string) (out []string) {
+	own, shared, atBoot := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, words := range statements(fstab) {
+		if len(words) > 3 && !slices.Contains(strings.Split(words[3], ","), "noauto") {
+			atBoot[strings.TrimSuffix(words[1], "/")] = true
+		}
+	}
 	ofCluster := func(dir string) bool {
 		return slices.ContainsFunc(s.directories, func(d string) bool { return below(dir, d) })
 	}
@@ -58,7 +64,7 @@ func (s *sandbox) leftOut(mounts map[string]mount) (out []string) {
 		m := mounts[dir]
 		switch {
 		case slices.ContainsFunc(out, func(d string) bool { return below(dir, d) }), ofCluster(dir):
-		case slices.Contains(systemDirs, dir), ofKernel(dir), m.fstype == "tmpfs", m.onDisk() && (own[m.source] || !shared[m.source] && !s.wary):
+		case slices.Contains(systemDirs, dir), ofKernel(dir), m.fstype == "tmpfs", m.onDisk() && (own[m.source] || atBoot[dir] && !shared[m.source] && !s.wary):
 			continue
 		case m.fstype == "overlay" && strings.Count(dir, "/") == 1: // deeper ones are those of containers
 			continue
@@ -105,7 +111,7 @@ func (s *sandbox) separate() (map[string]mount, error) {
 		return nil, err
 	}
 	mounts := parseMounts(string(text))
-	s.blind = s.leftOut(mounts)
+	s.blind = s.leftOut(mounts, readText("/etc/fstab"))
 	// A new namespace begins with copies of all mounts. For the few system calls until those are gone,
 	// an unmount on the host must fail as busy and be repeated, rather than succeed and free nothing.
 	for _, dir := range s.blind {

@@ -45,7 +45,7 @@ func TestSandboxKeepsNoDeviceInUse(t *testing.T) {
 		return
 	}
 	dir := t.TempDir()
-	for _, s := range []*sandbox{{directories: []string{dir + "/shared"}}, {wary: true}} {
+	for _, s := range []*sandbox{{directories: []string{dir + "/shared"}}, {}} {
 		const script = `cd "$1" && mkdir -p shared && truncate -s 4M disk && mkfs.ext4 -qF disk && mount -o loop disk shared`
 		if output, err := exec.Command("sh", "-c", script, "sh", dir).CombinedOutput(); err != nil {
 			t.Skipf("SKIPPED: no loop device can be mounted: %s", output)
@@ -75,9 +75,9 @@ func TestSandboxKeepsNoDeviceInUse(t *testing.T) {
 }
 
 func TestLeftOut(t *testing.T) {
-	mounts := parseMounts("/dev/a / ext4\n/dev/b /srv xfs\n/dev/c /srv/db xfs\ntmpfs /srv/db/tmp tmpfs\n/dev/c /bound xfs\nn:/x /home nfs\n/dev/a /srv/bind ext4\nproc /proc proc\n")
+	mounts := parseMounts("/dev/a / ext4\n/dev/b /srv xfs\n/dev/c /srv/db xfs\ntmpfs /srv/db/tmp tmpfs\n/dev/c /bound xfs\nn:/x /home nfs\n/dev/a /srv/bind ext4\nproc /proc proc\n/dev/d /old xfs\n")
 	s := sandbox{directories: []string{"/srv/db", "/srv/bind"}}
-	if got := s.leftOut(mounts); !slices.Equal(got, []string{"/bound", "/home", "/srv/bind", "/srv/db", "/srv/db/tmp"}) {
+	if got := s.leftOut(mounts, "/dev/b /srv xfs defaults\n/dev/c /bound xfs defaults\n/dev/d /old xfs noauto\n"); !slices.Equal(got, []string{"/bound", "/home", "/old", "/srv/bind", "/srv/db", "/srv/db/tmp"}) {
 		t.Errorf("got %v", got)
 	}
 }

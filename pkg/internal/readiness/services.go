@@ -100,7 +100,7 @@ func (c *check) service() *service {
 		}
 		if s.own != nil && filepath.Base(s.program) == "redis-server" {
 			// Arguments override the file.
-			if len(command) < 2 || !filepath.IsAbs(command[1]) || strings.ContainsAny(command[1], `%"'`) || slices.ContainsFunc(command[2:], func(w string) bool {
+			if command[0] != s.program || len(command) < 2 || !filepath.IsAbs(command[1]) || strings.ContainsAny(command[1], `%"'`) || slices.ContainsFunc(command[2:], func(w string) bool {
 				return strings.HasPrefix(w, "--") && w != "--supervised" && w != "--daemonize"
 			}) {
 				return nil
