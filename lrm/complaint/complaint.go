@@ -5,6 +5,7 @@ package complaint
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // limit bounds a quotation, in bytes.
@@ -48,7 +49,7 @@ func Line(output string) string {
 	var best, previous string
 	most := blank
 	for raw := range strings.Lines(output) {
-		line := strings.Join(strings.Fields(raw), " ")
+		line := strings.Join(undated(strings.Fields(raw)), " ")
 		w := weigh(line)
 		if w == blank {
 			continue
@@ -65,6 +66,17 @@ func Line(output string) string {
 		previous = line
 	}
 	return shorten(best)
+}
+
+// undated drops the date and time with which a logger begins a line, so that the same failure
+// reads the same on every node.
+func undated(words []string) []string {
+	if len(words) > 2 {
+		if _, err := time.Parse(time.DateTime, words[0]+" "+words[1]); err == nil {
+			return words[2:]
+		}
+	}
+	return words
 }
 
 func choose(best string, most weight, line string, w weight) (string, weight) {

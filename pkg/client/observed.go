@@ -41,6 +41,8 @@ type Observed struct {
 	Initdead time.Duration `json:"initdead_ns,omitempty"`
 	// Takeover is nil from a daemon of an older version.
 	Takeover *Takeover `json:"takeover,omitempty"`
+	// Files is what is wrong with ha.cf and authkeys on disk, which the next start would read.
+	Files []Finding `json:"files,omitempty"`
 	// Readiness is nil from a daemon of an older version, and in haresources mode.
 	Readiness *finding.Readiness `json:"readiness,omitempty"`
 }

@@ -58,11 +58,11 @@ func (c *configChecks) agents(o *Options) *agentmeta.Catalog {
 }
 
 // findings returns the mistakes in a document, as far as they are known when ctx ends.
-func (c *configChecks) findings(ctx context.Context, o *Options, root *cib.Element) []configcheck.Finding {
+func (c *configChecks) findings(ctx context.Context, o *Options, root *cib.Element, maxAge time.Duration) []configcheck.Finding {
 	config := root.First("configuration")
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for ctx.Err() == nil && (c.config != config || time.Since(c.at) > checkMaxAge) {
+	for ctx.Err() == nil && (c.config != config || time.Since(c.at) > maxAge) {
 		if c.running == nil {
 			c.running = make(chan struct{})
 			go c.run(o, root)
@@ -205,12 +205,12 @@ func (d *Daemon) newFindings(ctx context.Context, before, after *cib.Element) (l
 }
 
 // mistakes returns the problems that follow from a document with its status.
-func (d *Daemon) mistakes(ctx context.Context, root *cib.Element) (out finding.List) {
+func (d *Daemon) mistakes(ctx context.Context, root *cib.Element, maxAge time.Duration) (out finding.List) {
 	ctx, cancel := context.WithTimeout(ctx, statusCheckWait)
 	defer cancel()
 	installed := sync.OnceValue(func() map[agentmeta.Name]bool { return workingAgents(root, d.opts.Self) })
 	var found finding.List
-	for _, f := range d.checks.findings(ctx, &d.opts, root) {
+	for _, f := range d.checks.findings(ctx, &d.opts, root, maxAge) {
 		// Not every node has to be able to run everything.
 		if f.Severity != diag.Info && (f.Missing == agentmeta.Name{} || !installed()[f.Missing]) {
 			found.Report(finding.Config, f.ID, f.Text)

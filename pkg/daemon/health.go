@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 	"weak"
@@ -32,10 +33,8 @@ const (
 	// lossTimeout ends a loss analysis, and lossRetry is the pause after one that failed.
 	lossTimeout = 2 * time.Minute
 	lossRetry   = 30 * time.Second
-	// While document and view are unchanged, a verdict is reused for reuseFactor times as long
-	// as it took, up to reuseLimit. That bounds the cost of a large cluster, however often it is asked.
-	reuseFactor = 300
-	reuseLimit  = 15 * time.Second
+	// largeCheckMaxAge is how long a verdict reuses the mistakes of an unchanged large configuration.
+	largeCheckMaxAge = 10 * time.Minute
 	// lossNice lets the agents and the scheduler of a real failover go first.
 	lossNice = 10
 )
@@ -46,7 +45,7 @@ type judge struct {
 	mu      sync.Mutex
 	members map[string]*memberStatus
 
-	last *lastVerdict
+	last atomic.Pointer[lastVerdict]
 
 	analyzing chan struct{} // closed at the end of the analysis under way; nil if none
 	analysis  *loss.Analysis
@@ -59,8 +58,7 @@ type judge struct {
 type lastVerdict struct {
 	report *health.Report
 	root   weak.Pointer[cib.Element]
-	view   <-chan struct{} // closed when the view changes
-	until  time.Time
+	key    uint64 // of the rest of its input
 }
 
 // memberStatus is what is known of another member.
@@ -82,28 +80,11 @@ func (o *observer) addTerms(to *client.Observed) {
 // verdict judges the cluster as "quorate status" would here, in any partition. It waits for
 // others for two seconds at most. The report is shared and must not be changed. Not for the owner goroutine.
 func (o *observer) verdict(ctx context.Context) (*health.Report, error) {
-	root, _ := o.d.current()
-	o.judge.mu.Lock()
-	last := o.judge.last
-	o.judge.mu.Unlock()
-	if last != nil && root != nil && last.root.Value() == root && time.Now().Before(last.until) {
-		select {
-		case <-last.view:
-		default:
-			return last.report, nil
-		}
-	}
-	_, view := o.d.cluster.View()
-	in, report, err := o.assess(ctx)
-	if err == nil && large(in.Root) { // a small cluster is cheap to judge anew
-		o.judge.mu.Lock()
-		defer o.judge.mu.Unlock()
-		o.judge.last = &lastVerdict{report, weak.Make(in.Root), view, time.Now().Add(min(reuseFactor*time.Since(in.Now), reuseLimit))}
-	}
+	_, report, err := o.assess(ctx)
 	return report, err
 }
 
-// assess judges anew, and also returns what the report is based on.
+// assess also returns what the report is based on. An unchanged cluster gets the last report again.
 func (o *observer) assess(ctx context.Context) (in health.Input, report *health.Report, err error) {
 	d := o.d
 	members, silent := o.memberStatuses(ctx)
@@ -112,13 +93,28 @@ func (o *observer) assess(ctx context.Context) (in health.Input, report *health.
 		return in, nil, errors.New("the daemon is shutting down")
 	}
 	in.Members, in.Silent = members, silent
-	addFindings(in.Local, d.mistakes(ctx, in.Root))
-	in.Analyze = func(input loss.Input) (*loss.Analysis, error) { return o.losses(ctx, input) }
+	maxAge := checkMaxAge
+	if large(in.Root) {
+		maxAge = largeCheckMaxAge
+	}
+	addFindings(in.Local, d.mistakes(ctx, in.Root, maxAge))
+	key := in.Key()
+	if last := o.judge.last.Load(); last != nil && last.root.Value() == in.Root && last.key == key && in.Now.Before(last.report.Until) {
+		return in, last.report, nil
+	}
+	final := true
+	in.Analyze = func(input loss.Input) (analysis *loss.Analysis, err error) {
+		analysis, final, err = o.losses(ctx, input)
+		return analysis, err
+	}
 	err = compute(in.Root, func() (err error) {
 		report, err = health.Assess(in)
 		return err
 	})
-	return in, report, errors.Join(err, ctx.Err())
+	if err = errors.Join(err, ctx.Err()); err == nil && final {
+		o.judge.last.Store(&lastVerdict{report, weak.Make(in.Root), key})
+	}
+	return in, report, err
 }
 
 // memberStatuses returns the last answers of the other members, and for how long each that
@@ -197,13 +193,14 @@ func await(ctx context.Context, ends ...chan struct{}) {
 }
 
 // losses returns the analysis of an input or, while that takes long, of the one before: a
-// finding must not vanish for the time that it takes to confirm it.
-func (o *observer) losses(ctx context.Context, in loss.Input) (*loss.Analysis, error) {
+// finding must not vanish for the time that it takes to confirm it. final tells which it is.
+func (o *observer) losses(ctx context.Context, in loss.Input) (_ *loss.Analysis, final bool, _ error) {
 	j, key := &o.judge, in.Key()
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.analysis != nil && j.key == key && j.analysis.Holds(in.Now) {
-		return j.analysis, nil
+	current := func() bool { return j.analysis != nil && j.key == key && j.analysis.Holds(in.Now) }
+	if current() {
+		return j.analysis, true, nil
 	}
 	if j.analyzing == nil && time.Now().After(j.notBefore) {
 		j.analyzing = make(chan struct{})
@@ -216,9 +213,9 @@ func (o *observer) losses(ctx context.Context, in loss.Input) (*loss.Analysis, e
 		j.mu.Lock()
 	}
 	if j.analysis == nil && j.lossErr == nil {
-		return nil, errors.New("it is still being worked out")
+		return nil, false, errors.New("it is still being worked out")
 	}
-	return j.analysis, j.lossErr
+	return j.analysis, current(), j.lossErr
 }
 
 func (o *observer) analyze(in loss.Input, key uint64) {
@@ -234,7 +231,6 @@ func (o *observer) analyze(in loss.Input, key uint64) {
 		j.notBefore = time.Now().Add(4 * took)
 	}
 	close(j.analyzing)
-	j.last = nil
 	j.analysis, j.key, j.lossErr, j.analyzing = analysis, key, err, nil
 }
 

@@ -122,7 +122,7 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	if o := h.out; o != nil {
 		if o.brief.Load() && record.Level >= slog.LevelInfo {
 			_, _ = io.WriteString(o.detail, logLine(record)) // a queue never fails
-			if step(record.Level, entity) {
+			if step(record.Level, entity) || routine(r.Message) {
 				record.Level = slog.LevelDebug
 			}
 		}

@@ -25,6 +25,12 @@ func step(level slog.Level, component string) bool {
 	return false
 }
 
+// routine reports whether a line only says that an agent has asked for an attribute that is
+// not set, which pgsqlms does several times in each operation.
+func routine(line string) bool {
+	return strings.HasPrefix(line, "RA output: ") && strings.Contains(line, ") attrd_updater: Could not query value of ") && strings.HasSuffix(line, "attribute does not exist")
+}
+
 // tellNews logs a line that every style shows.
 func tellNews(log *slog.Logger, component, text string) {
 	log.Log(context.Background(), levelNews, text, "component", component)

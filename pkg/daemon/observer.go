@@ -49,6 +49,7 @@ type observer struct {
 	fences       *fenceTester
 	judge        judge
 	programs     programWatch
+	files        fileWatch
 	metricsErr   error // owner goroutine only
 }
 
@@ -69,6 +70,7 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 	go o.events.run(life)
 	go o.fences.run(life)
 	go o.programs.run(life, d)
+	go o.files.run(life, d)
 	go d.readiness.run(life, d)
 	if address := d.info.conf.Metrics; address != "" {
 		go o.serveMetrics(address)
@@ -116,7 +118,7 @@ func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *clie
 // addTo completes a status. Owner goroutine only.
 func (o *observer) addTo(s *client.Status) {
 	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
-	s.Observed.OldPrograms = o.programs.results()
+	s.Observed.OldPrograms, s.Observed.Files = o.programs.results(), o.files.results()
 	o.addTerms(s.Observed)
 	found := o.d.secrets.problems(o.d.opts.Self, o.d.view)
 	if o.metricsErr != nil {
@@ -208,6 +210,7 @@ func (o *observer) answer(from, what, argument string, reply func(*client.Respon
 
 // inspect runs the doctor's checks in a process of their own, outside the real-time class.
 func (o *observer) inspect(ctx context.Context) *client.Response {
+	o.files.check(o.d)
 	o.d.readiness.now(ctx, o.d)
 	opts := o.d.opts
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", "doctor", "--for-member", "--config-dir", opts.ConfigDir, "--state-dir", opts.StateDir)

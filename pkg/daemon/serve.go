@@ -34,7 +34,7 @@ func (d apiNode) Serve(ctx context.Context, who apiserver.Caller, view access.Vi
 		var mistakes finding.List
 		if view.All {
 			root, _ := d.current()
-			mistakes = d.mistakes(ctx, root)
+			mistakes = d.mistakes(ctx, root, checkMaxAge)
 		}
 		return d.answer(reply, func() *client.Response {
 			s := d.status()

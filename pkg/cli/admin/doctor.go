@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -82,22 +84,30 @@ Exit code: 0 nothing found, 1 warnings or degraded, 2 down.`}
 }
 
 func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, error) {
-	report, err := connected(ctx, env, health.Query)
+	in, err := connected(ctx, env, health.Fetch)
+	if err == nil && len(in.Silent) > 0 { // it may have been busy for a moment
+		in, err = connected(ctx, env, health.Fetch)
+	}
 	if daemonDown(err) {
 		return diagnoseOffline(ctx, host, err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if report.FencingEnabled && report.Quorum {
-		// A node that does not answer is reported below.
-		_, _ = testFences(ctx, env, "")
-	}
-	st, err := client.StatusAt(ctx, env.RunDir)
+	in.Analyze = nil
+	report, err := health.Assess(in)
 	if err != nil {
 		return nil, err
 	}
-	members := st.View.Members
+	// A member that does not even tell its status would use up the timeout of each further question.
+	st, silent := in.Local, in.Silent
+	members := slices.DeleteFunc(slices.Clone(st.View.Members), func(m ccm.Member) bool { return silent[m.Name] > 0 })
+	if report.FencingEnabled && report.Quorum {
+		for _, m := range members { // in turn: a device may allow one session only
+			// A node that does not answer is reported below.
+			_, _ = query[[]client.FenceTest](ctx, env, client.Request{Verb: client.VerbFenceTest, Node: m.Name})
+		}
+	}
 	if !st.View.Quorum { // those that it hears may not hear it
 		members = []ccm.Member{{Name: st.Node}}
 	}
@@ -105,6 +115,10 @@ func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, 
 	// The results of the fence tests and of the readiness checks reach the report through the daemons.
 	if report, err = connected(ctx, env, health.Query); err != nil {
 		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(silent)) {
+		f := health.Silence(name, health.Degraded)
+		report.Findings = append(slices.DeleteFunc(report.Findings, f.Same), f)
 	}
 	var inspections []*doctor.Inspection
 	for i, m := range members {

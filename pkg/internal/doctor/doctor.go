@@ -31,6 +31,9 @@ type Inspection struct {
 	Findings health.Findings `json:"findings"`
 	// Files has a fingerprint of each file that must be the same on all nodes.
 	Files map[string]string `json:"files"`
+	// Digest is that of ha.cf, and Settings has those of its values that are no secret. An older member sends neither.
+	Digest   string            `json:"digest,omitempty"`
+	Settings map[string]string `json:"settings,omitempty"`
 	// MTU is that of each heartbeat interface.
 	MTU map[string]string `json:"mtu"`
 	// Unchecked is what the readiness checks could not tell.
@@ -81,6 +84,9 @@ func Merge(fs *health.Findings, all []*Inspection) {
 		}
 	}
 	for _, d := range differences(all, func(in *Inspection) map[string]string { return in.Files }) {
+		if directives := differingDirectives(all); d.name == "ha.cf" && directives != "" {
+			d.text = directives
+		}
 		fs.Add(health.Warning, "file-differs", d.name, fmt.Sprintf("%s differs between nodes: %s", d.name, d.text), "copy the right version to every node")
 	}
 	for _, d := range differences(all, func(in *Inspection) map[string]string { return in.MTU }) {

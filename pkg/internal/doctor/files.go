@@ -48,10 +48,7 @@ func (in inspector) hacf() *hacf.Config {
 	if _, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
 		in.badFile(fmt.Errorf("%s: %w", conf.File, err))
 	}
-	in.Files["ha.cf"] = fingerprint(conf.Digest())
-	if st := in.Status; st != nil && st.Observed != nil && st.Observed.ConfigDigest != conf.Digest() {
-		in.Findings.Add(health.Warning, "not-reloaded", in.Name, fmt.Sprintf("ha.cf on %s has changed since its daemon started", in.Name), "run quorate restart there, or undo the change")
-	}
+	in.Files["ha.cf"], in.Digest, in.Settings = fingerprint(conf.Digest()), conf.Digest(), conf.Params()
 	if _, err := os.Stat(conf.Watchdog); conf.Watchdog != "" && err != nil {
 		in.Findings.Add(health.Degraded, "no-watchdog", in.Name, fmt.Sprintf("the watchdog %s of ha.cf does not exist on %s", conf.Watchdog, in.Name), "load its driver (without hardware: modprobe softdog)")
 	}

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -14,7 +15,7 @@ import (
 
 // firewall looks for the rule that explains missing heartbeats. Unless a link is silent,
 // some pass, so a rule that drops all input is not the cause.
-func (in inspector) firewall(ctx context.Context, port int, silent bool) {
+func (in inspector) firewall(ctx context.Context, port int, silent bool, peers []string) {
 	for _, argv := range [][]string{{"nft", "list", "ruleset"}, {"iptables-legacy-save"}, {"ip6tables-legacy-save"}} {
 		rules, err := realtime.CombinedOutput(exec.CommandContext(ctx, argv[0], argv[1:]...))
 		if err != nil {
@@ -25,7 +26,42 @@ func (in inspector) firewall(ctx context.Context, port int, silent bool) {
 				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, strings.Join(argv, " ")))
 			return
 		}
+		if rule, what := peerRule(string(rules), port, peers); rule != "" {
+			in.Findings.Add(health.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to drop the heartbeats %s: %s", in.Name, what, rule),
+				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, strings.Join(argv, " ")))
+			return
+		}
 	}
+}
+
+// peerRule returns the first rule that drops what comes from or goes to the address of a
+// peer, whatever the port, and which of the two it is.
+func peerRule(rules string, port int, peers []string) (rule, what string) {
+	directions := map[string]string{"saddr": "from ", "-s": "from ", "daddr": "to ", "-d": "to "}
+	for line := range strings.Lines(rules) {
+		words := ruleWords(line)
+		has := func(list ...string) bool {
+			return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(list, w) })
+		}
+		if !has("drop", "reject") || has("tcp", "!", "!=") || has("icmp") && !has("reject") || strings.Contains(line, "dport") && !namesPort(words, port) {
+			continue
+		}
+		for i, w := range words[:len(words)-1] {
+			for _, peer := range peers {
+				if directions[w] != "" && covers(words[i+1], peer) {
+					return strings.TrimSpace(line), directions[w] + words[i+1]
+				}
+			}
+		}
+	}
+	return "", ""
+}
+
+// covers reports whether the address or network of a rule includes a host.
+func covers(pattern, host string) bool {
+	network, _ := netip.ParsePrefix(pattern) // an invalid one contains nothing
+	address, _ := netip.ParseAddr(host)
+	return pattern == host || network.Contains(address)
 }
 
 // blockingRule returns the first rule about a UDP port if it drops or rejects, or, if no

@@ -55,7 +55,9 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 			silent = !in.listen(port, *keys, min(2*conf.Keepalive, 5*time.Second))
 		}
 		if st := in.Status; silent || st != nil && st.Observed != nil && len(st.Observed.Links.Lossy) > 0 {
-			in.firewall(ctx, port, silent)
+			in.firewall(ctx, port, silent, peers)
+		} else if in.peerOutside() {
+			in.firewall(ctx, port, false, peers)
 		}
 	}
 	in.pathMTU(ctx, peers)
@@ -67,6 +69,12 @@ func (in inspector) missesPeer() bool {
 	return st == nil || !st.View.Quorum || slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool {
 		return p.Name != st.Node && p.Type != "ping" && slices.ContainsFunc(p.Links, func(l ccm.LinkStatus) bool { return !l.Up })
 	})
+}
+
+// peerOutside reports whether a node is missing from the view, perhaps because it does not hear this one.
+func (in inspector) peerOutside() bool {
+	st := in.Status
+	return st != nil && slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Type == "normal" && !st.View.Has(p.Name) })
 }
 
 func (in inspector) usable(m hacf.Medium) bool {

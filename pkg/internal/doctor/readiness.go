@@ -48,7 +48,7 @@ func (in inspector) readiness(ctx context.Context) {
 	in.Unchecked = ready.Unchecked
 	for _, o := range ready.Unchecked {
 		if o.Cause == finding.CheckHangs {
-			in.Findings.Add(health.Warning, "not-inspected", in.Name, fmt.Sprintf("whether %s could take over %s is not known: %s", in.Name, o.Resource, o.Text), o.Remedy)
+			in.Findings.Put(health.Hanging(in.Name, o))
 		}
 	}
 }

@@ -41,6 +41,7 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 			}
 		}
 	}
+	in.fenceDevices(ctx, res)
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]
 		if r.Orphan() {
@@ -48,6 +49,7 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 		}
 		params := r.Params(res.FindNode(in.Name))
 		in.startedAtBoot(r)
+		in.standby(r, res.FindNode(in.Name), params)
 		if r.Type() == "Filesystem" && r.Instance() < 0 {
 			in.mountedAtBoot(r.XMLID(), params["directory"])
 		}

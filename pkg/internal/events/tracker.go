@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,7 +58,8 @@ type Tracker struct {
 	changed  time.Time
 	causes   []string // changes of membership since begun
 	leaving  map[string]bool
-	draft    Entry // what was announced of the open incident
+	struck   map[string]fencing.Event // the fencing of nodes that were still members in the last view
+	draft    Entry                    // what was announced of the open incident
 	drafted  time.Time
 	previous Entry
 }
@@ -166,6 +168,7 @@ func (t *Tracker) finish(s Snapshot) []Entry {
 func (t *Tracker) membership(s Snapshot) {
 	old := t.view
 	t.view = s.View
+	defer func() { t.struck = t.struckMembers(s) }()
 	note := func(text string) {
 		if !slices.Contains(t.causes, text) {
 			t.causes = append(t.causes, text)
@@ -200,8 +203,31 @@ func (t *Tracker) membership(s Snapshot) {
 	}
 }
 
+// struckMembers returns the fencing that is under way, or has just ended, of nodes that are
+// still members. Their silence is then its effect, not its cause.
+func (t *Tracker) struckMembers(s Snapshot) map[string]fencing.Event {
+	out := map[string]fencing.Event{}
+	for _, e := range slices.Backward(s.Fencing) {
+		done := e.Status == fencing.Success && e.Lived == 0 && s.Time.Sub(e.Time()) < t.Deadtime+announceAfter
+		if (done || e.Status == fencing.Pending) && e.Action != "on" && e.Delegate != fencing.Lease && e.Delegate != fencing.Human && s.View.Has(e.Target) {
+			out[e.Target] = e
+		}
+	}
+	return out
+}
+
 // departure says how a node left the view.
 func (t *Tracker) departure(s Snapshot, node string) string {
+	if e, was := t.struck[node]; was {
+		// The fencing of an earlier life of the node explains nothing, and neither does one that failed.
+		i := slices.IndexFunc(s.Fencing, func(x fencing.Event) bool { return x.Target == node })
+		if i >= 0 && s.Fencing[i].Status != fencing.Failed && (e.Status == fencing.Pending || silentSince(s, node, e.Time())) {
+			if failed, _, _ := strings.Cut(cmp.Or(s.Fencing[i].After, e.After), ":"); failed != "" {
+				return "was fenced after " + failed + " had failed there"
+			}
+			return "was fenced"
+		}
+	}
 	if t.leaving[node] {
 		return "shut down"
 	}
@@ -216,6 +242,14 @@ func (t *Tracker) departure(s Snapshot, node string) string {
 		}
 	}
 	return "stopped answering"
+}
+
+// silentSince reports whether a node has not been heard since a time, which has whole seconds.
+func silentSince(s Snapshot, node string, at time.Time) bool {
+	since := s.Time.Sub(at) - 2*time.Second
+	return !slices.ContainsFunc(s.Peers, func(p ccm.PeerStatus) bool {
+		return p.Name == node && slices.ContainsFunc(p.Links, func(l ccm.LinkStatus) bool { return l.Silence >= 0 && l.Silence < since })
+	})
 }
 
 // shorten bounds the size of an entry.

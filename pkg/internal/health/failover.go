@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
@@ -128,6 +127,7 @@ func (a *assessment) failover() {
 		a.Findings.Add(Warning, "not-checked", "", "what the loss of a node would do is not known: "+err.Error(), "quorate why NODE works it out")
 		return
 	}
+	a.expires(analysis.Until)
 	named := map[[2]string]bool{}
 	for _, x := range analysis.Losses {
 		if n := a.res.FindNode(x.Node); !n.OK() || !n.Online() { // a daemon's analysis may lag
@@ -147,7 +147,10 @@ func (a *assessment) failover() {
 				Text: fmt.Sprintf("%s could not take over %s: %s", r.Node, r.Resource, r.Text), Remedy: r.Remedy})
 		}
 	}
-	a.destinations()
+	gaps := a.gaps()
+	a.destinations(gaps)
+	a.unproved(gaps)
+	a.hangingChecks(gaps, obstacles)
 }
 
 // stranded adds one finding for all resources that a loss strands for the same reasons, and
@@ -263,8 +266,8 @@ func (a *assessment) lastVotes() {
 }
 
 // destinations tells each resource where it would go. Of several losses, one that fails counts.
-func (a *assessment) destinations() {
-	resources, checked := a.resourcesByID(), a.checks()
+func (a *assessment) destinations(gaps gaps) {
+	resources := a.resourcesByID()
 	for _, l := range a.Losses {
 		for _, e := range l.Effects {
 			r := resources[e.Resource]
@@ -272,7 +275,7 @@ func (a *assessment) destinations() {
 				continue
 			}
 			f := &Failover{From: l.Node, Outcome: e.Outcome, To: e.To}
-			f.Checked = len(e.To) > 0 && !slices.ContainsFunc(e.To, func(node string) bool { return !checked(node, r.ID) })
+			f.Checked = len(e.To) > 0 && !slices.ContainsFunc(e.To, func(node string) bool { return gaps.of(node, r.ID).Text != "" })
 			switch {
 			case e.Outcome == loss.Tied:
 			case l.NoQuorum != "":
@@ -286,33 +289,3 @@ func (a *assessment) destinations() {
 }
 
 func needsFencing(r pengine.Resource) bool { return !r.OK() || r.NeedsFencing() }
-
-// checks returns the test whether a node has checked all of a resource.
-func (a *assessment) checks() func(node, id string) bool {
-	done, open := map[string]bool{}, map[[2]string]bool{}
-	for _, st := range a.statuses() {
-		if ready := readinessOf(st); ready != nil && !ready.At.IsZero() && a.Silent[st.Node] == 0 {
-			done[st.Node] = true
-			for _, o := range ready.Unchecked {
-				open[[2]string{st.Node, o.Resource}] = true
-			}
-		}
-	}
-	return func(node, id string) bool { return done[node] && !open[[2]string{node, id}] }
-}
-
-// longSilence is when a member that does not answer is more than busy.
-const longSilence = 20 * time.Second
-
-// silentMembers reports the members whose findings are unknown.
-func (a *assessment) silentMembers() {
-	for _, n := range a.Nodes {
-		if silence := a.Silent[n.Name]; silence > 0 && n.State != Offline && n.State != Unclean {
-			level := Warning
-			if silence >= longSilence {
-				level = Degraded
-			}
-			a.Findings.Add(level, "not-checked", n.Name, n.Name+" is a member but does not answer, so what is wrong there is not known", "run quorate doctor on "+n.Name)
-		}
-	}
-}

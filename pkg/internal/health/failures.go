@@ -55,6 +55,9 @@ func Failures(res *pengine.Result) map[string][]Failure {
 		if reason := strings.Join(strings.Fields(f.Op.Get("exit-reason")), " "); reason != "" {
 			x.outcome += ": " + reason
 		}
+		if address := DeviceAddress(f.Resource, f.Node); address != "" {
+			x.outcome += " (device at " + address + ")"
+		}
 		x.Text = x.sentence(x.Node)
 		if !slices.Contains(out[x.Resource], x) {
 			out[x.Resource] = append(out[x.Resource], x)

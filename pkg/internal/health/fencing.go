@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/pengine"
@@ -49,7 +50,11 @@ func (a *assessment) fencing() {
 	}
 	for _, t := range a.FenceTests {
 		if t.Error != "" {
-			a.Findings.Add(Degraded, "fence-test-failed", t.Device, fmt.Sprintf("fence device %s failed its test for %s from %s (%s): %s", t.Device, t.Target, t.From, LastSuccess(t, a.Now), t.Error),
+			text := fmt.Sprintf("fence device %s failed its test for %s from %s (%s): %s", t.Device, t.Target, t.From, LastSuccess(t, a.Now), t.Error)
+			if address := DeviceAddress(a.res.Find(t.Device), a.res.FindNode(t.From)); address != "" {
+				text += " (device at " + address + ")"
+			}
+			a.Findings.Add(Degraded, "fence-test-failed", t.Device, text,
 				"check the device and its parameters, then run: quorate fence test "+t.Device)
 		}
 	}
@@ -86,9 +91,14 @@ func (a *assessment) fenceable(conf *devices.Config, notListed map[[2]string]boo
 		}
 		if _, none := drop(func(device string) bool { return notListed[[2]string{device, name}] }); none {
 			a.unfenceable[name] = "no fence device can fence " + name
-			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, nothing takes over", fmt.Sprintf("quorate fence add NAME AGENT --node %s; quorate why %[1]s shows the details", name))
+			remedy := fmt.Sprintf("quorate fence add NAME AGENT --node %s; quorate why %[1]s shows the details", name)
+			if device := stoppedDevice(conf, name); device != "" {
+				a.unfenceable[name] += ", because its device " + device + " was stopped (target-role=Stopped)"
+				remedy = "quorate resource start " + device
+			}
+			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, nothing takes over", remedy)
 		} else if device, none := drop(nobodyMayUse(false)); none {
-			a.unfenceable[name] = fmt.Sprintf("fence device %s is banned from every node but its target %s", device, name)
+			a.unfenceable[name] = fmt.Sprintf("fence device %s is banned from every node but its target %s (%s)", device, name, strings.Join(bansOf(a.res.Find(device), name), ", "))
 			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if that fails, nothing takes over", "allow "+device+" on another node; quorate why "+device+" names the constraints")
 		} else if device, none := drop(nobodyMayUse(true)); none { // this and the next have findings of their own
 			a.unfenceable[name] = "no other online node may use fence device " + device
@@ -96,6 +106,43 @@ func (a *assessment) fenceable(conf *devices.Config, notListed map[[2]string]boo
 			a.unfenceable[name] = "fence device " + device + " fails its test"
 		}
 	}
+}
+
+// stoppedDevice returns a device that could fence a node if it had not been stopped, or "".
+func stoppedDevice(conf *devices.Config, node string) string {
+	for _, d := range conf.Devices {
+		started := *d
+		started.Disabled = false
+		if reach, _ := started.Reach(node); d.Disabled && reach != devices.No {
+			return d.ID
+		}
+	}
+	return ""
+}
+
+// bansOf names what keeps a device off the nodes other than its target.
+func bansOf(device pengine.Resource, target string) (ids []string) {
+	for r := device; r.OK(); r = r.Parent() {
+		for _, l := range r.Locations() {
+			if l.Score <= -pengine.Infinity && l.Node.Name() != target && !slices.Contains(ids, l.ID) {
+				ids = append(ids, l.ID)
+			}
+		}
+	}
+	return ids
+}
+
+// DeviceAddress returns the host that a fence device is reached at from a node. It is "" for
+// other resources, and for a value that may hold more than a host, such as a URL with a login.
+func DeviceAddress(r pengine.Resource, from pengine.Node) string {
+	if !r.OK() || !from.OK() || r.Class() != "stonith" {
+		return ""
+	}
+	params := r.Params(from)
+	if address := cmp.Or(params["ip"], params["ipaddr"]); !strings.ContainsAny(address, "/@ ") {
+		return address
+	}
+	return ""
 }
 
 // LastSuccess says how long ago a fence test last passed.

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/loss"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
@@ -58,6 +59,10 @@ type Report struct {
 	Directors      []lvshealth.Report `json:"directors,omitempty"`
 	// Losses is what the loss of each online node would do, if that was worked out.
 	Losses []Loss `json:"losses,omitempty"`
+	// Unproved says in one line which failovers rest on checks that are missing.
+	Unproved string `json:"unproved,omitempty"`
+	// Until is when time alone may change the report; see [Input.Key].
+	Until time.Time `json:"-"`
 }
 
 // Input is what a verdict is based on.
@@ -78,12 +83,15 @@ type Input struct {
 
 // Fetch asks a daemon for an Input.
 func Fetch(ctx context.Context, c *client.Client) (in Input, err error) {
+	asked := time.Now()
 	in = Input{Members: FetchMembers(ctx, c), Explain: true, Analyze: loss.Analyze}
+	waited := time.Since(asked)
 	if in.Root, err = c.Document(ctx); err != nil {
 		return in, err
 	}
 	in.Local, err = c.Status(ctx)
 	in.Now = time.Now()
+	in.Silent = in.unanswered(waited)
 	return in, err
 }
 
@@ -146,6 +154,8 @@ func Assess(in Input) (*Report, error) {
 		return nil, err
 	}
 	a := &assessment{Input: in, res: res, Report: &Report{Findings: Findings{}, Nodes: []Node{}, Resources: []Resource{}}}
+	a.Until = in.Now.Add(longestReuse)
+	a.expires(res.NextChange)
 	a.quorum()
 	for _, st := range a.statuses() {
 		for _, f := range Network(st) {
@@ -153,11 +163,13 @@ func Assess(in Input) (*Report, error) {
 		}
 		if o := st.Observed; o != nil {
 			a.FenceTests = append(a.FenceTests, o.FenceTests...)
+			a.Findings = append(a.Findings, o.Files...)
 		}
 	}
 	a.fencing()
 	a.nodes()
 	a.links()
+	a.deafPeers()
 	a.carriers()
 	a.resources()
 	a.silentMembers()
@@ -171,6 +183,7 @@ func Assess(in Input) (*Report, error) {
 		a.keepToView()
 	}
 	a.Findings.Sort()
+	a.ageFindings()
 	if a.State = a.Findings.State(); a.State == Healthy && a.partial() {
 		a.State = Unsure
 	}
@@ -233,12 +246,27 @@ func (a *assessment) daemonProblems() {
 			}
 			seen = append(seen, f)
 			f.Found, f.Text = f.Text, f.Sentence()
+			if f.Cause == finding.HaCfDiffers {
+				f.Text += a.differingDirectives(f.Object)
+			}
 			if st != a.Local {
 				f.Text = "on " + st.Node + ": " + f.Text
 			}
 			a.Findings.Put(f)
 		}
 	}
+}
+
+// differingDirectives names what a member runs with that this node does not, or returns "".
+func (a *assessment) differingDirectives(node string) string {
+	for _, st := range a.Members {
+		if st.Node == node && st.Observed != nil && a.Local.Observed != nil {
+			if names := hacf.DigestDiff(a.Local.Observed.ConfigDigest, st.Observed.ConfigDigest); len(names) > 0 {
+				return " (they differ in " + strings.Join(names, ", ") + ")"
+			}
+		}
+	}
+	return ""
 }
 
 func (a *assessment) realServers() {

@@ -141,6 +141,25 @@ func (a *assessment) links() {
 	}
 }
 
+// deafPeers names the pair and the direction when two other nodes, which are both heard here,
+// cannot be in one view. The one that does not hear is often outside it, and cannot be asked.
+func (a *assessment) deafPeers() {
+	if a.Local == nil {
+		return
+	}
+	alive := slices.DeleteFunc(peers(a.Local), func(p ccm.PeerStatus) bool { return !heard(p) })
+	outside := func(p ccm.PeerStatus) bool { return p.Type != "arbiter" && !a.Local.View.Has(p.Name) }
+	for _, from := range alive {
+		for _, to := range alive {
+			if from.Name != to.Name && (outside(from) || outside(to)) && !slices.Contains(from.HeardBy, to.Name) &&
+				!slices.ContainsFunc(a.Members, func(st *client.Status) bool { return st.Node == to.Name }) { // which says so itself
+				a.Findings.Add(Degraded, "unreachable", from.Name, fmt.Sprintf("%s cannot hear %s, which is alive: a firewall or the network drops the heartbeats from %[2]s to %[1]s", to.Name, from.Name),
+					openPort(a.Local, to.Name))
+			}
+		}
+	}
+}
+
 // unsoundLinks reports links that still carry heartbeats, but lose some or have an outdated address.
 func (a *assessment) unsoundLinks() {
 	for _, st := range a.statuses() {

@@ -84,7 +84,11 @@ func (a *assessment) nodes() {
 			if a.removed() {
 				continue
 			}
-			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", n.Name))
+			remedy := fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", n.Name)
+			if a.Local != nil && !a.Local.View.Has(n.Name) && heard(peerOf(a.Local, n.Name)) {
+				remedy = "run quorate doctor on " + n.Name
+			}
+			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), remedy)
 		}
 	}
 	if len(a.Nodes) == 2 && !a.FencingEnabled && (a.Local == nil || a.Exclusion != agree.Guaranteed) {

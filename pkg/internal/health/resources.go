@@ -36,7 +36,9 @@ var ResourceStates = []ResourceState{Running, Pending, Stopped, Disabled, Failed
 // The values of [Resource.Action] that the health model acts on.
 const (
 	starting  = "starting"
+	stopping  = "stopping"
 	promoting = "promoting"
+	demoting  = "demoting"
 	waiting   = "waiting"
 )
 
@@ -59,7 +61,7 @@ type Resource struct {
 	Unreleased         []string `json:"unreleased,omitempty"`
 	UnreleasedPromoted []string `json:"unreleased_promoted,omitempty"`
 	// Action is what is under way on the nodes of ActionOn: "starting", "promoting" and the
-	// like. It is "waiting" for a resource that needs one which is starting.
+	// like. It is "waiting" for a resource that needs one on which something is under way.
 	Action   string   `json:"action,omitempty"`
 	ActionOn []string `json:"action_on,omitempty"`
 	// Failover is nil if it is not active, or if the loss of its node was not worked out.
@@ -217,14 +219,18 @@ func (a *assessment) resources() {
 	for _, instances := range all {
 		a.Resources = append(a.Resources, Describe(instances))
 	}
-	a.passOn(func(r *Resource) bool { return r.State == Disabled }, func(r *Resource) bool {
+	leaving := map[string]bool{}
+	for i, r := range a.Resources {
+		leaving[r.ID] = r.State == Pending && r.Action == stopping && all[i][0].Disabled()
+	}
+	a.passOn(func(r *Resource) bool { return r.State == Disabled || leaving[r.ID] }, func(r *Resource) bool {
 		if r.State == Stopped || r.State == Unknown {
 			r.State = Disabled
 			return true
 		}
 		return false
 	})
-	a.passOn(func(r *Resource) bool { return r.State == Pending && r.Action == starting || r.Action == promoting }, func(r *Resource) bool {
+	a.passOn(func(r *Resource) bool { return r.State == Pending || r.Action == promoting || r.Action == demoting }, func(r *Resource) bool {
 		if r.State == Stopped && len(failures[r.ID]) == 0 {
 			r.State, r.Action = Pending, waiting
 			return true
@@ -337,16 +343,21 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		return
 	case Pending:
 		if r.Action != waiting { // what it waits for has the finding
-			a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
+			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
 		}
 	case Unmanaged:
 		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
 			a.Findings.Add(Warning, "unmanaged", r.ID, r.ID+" is unmanaged: it is not recovered if it fails", "quorate resource set "+r.ID+" --meta is-managed= --meta maintenance=")
 		}
 	case Running:
-		if r.Action == promoting && len(r.Promoted) == 0 {
-			a.Findings.Add(Degraded, "resource-pending", r.ID, r.ID+" is being promoted on "+strings.Join(r.ActionOn, ", "), outcomeLater)
-		} else if top := first.Outermost(); top.Promotable() && top.PromotedMax() > 0 && !top.Disabled() && !first.Disabled() && len(r.Promoted) == 0 {
+		switch top := first.Outermost(); {
+		case len(r.Promoted) > 0:
+		case r.Action == promoting:
+			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is being promoted on "+strings.Join(r.ActionOn, ", "), outcomeLater)
+		case !top.Promotable() || top.PromotedMax() == 0 || top.Disabled() || first.Disabled():
+		case r.Action == starting: // a promotion waits for all starts
+			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
+		default:
 			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node", "quorate why "+top.ID())
 		}
 	}
@@ -367,6 +378,18 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 			a.Findings.Add(Warning, "resource-failed", r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text, retry)
 		}
 	}
+}
+
+// pendingLevel judges an operation under way. Within its timeout it is ordinary work, unless
+// it follows a failure of the resource or the loss of a node.
+func (a *assessment) pendingLevel(failures []Failure) Level {
+	if slices.ContainsFunc(failures, func(f Failure) bool { return !f.Unusable && a.Now.Sub(f.At) < recentFailure }) ||
+		slices.ContainsFunc(a.Nodes, func(n Node) bool {
+			return n.State == Unclean || n.State == Offline && a.Local != nil && slices.Contains(a.Local.View.Lost, n.Name)
+		}) {
+		return Degraded
+	}
+	return Warning
 }
 
 // Banned reports whether a location constraint keeps a resource off a node.

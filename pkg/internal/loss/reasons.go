@@ -82,7 +82,29 @@ func (c *cluster) lowScore(id string, n pengine.Node) (Reason, bool) {
 		return r, true
 	}
 	r.Text = fmt.Sprintf("the promotion score of %s is %s", id, value)
+	if meaning := c.replication(id, n, value); meaning != "" {
+		// A standby connects only after the promotion, and is scored by the primary's next monitor.
+		r.Text, r.early = fmt.Sprintf("%s %s (promotion score %s)", id, meaning, value), c.settling[n.Name()]
+		r.Remedy = fmt.Sprintf("see the server's log on %s, and check primary_conninfo, its password and pg_hba.conf", n.Name())
+	}
 	return r, strings.HasPrefix(value, "-")
+}
+
+// replication says what a PostgreSQL agent means by a negative score, or returns "".
+func (c *cluster) replication(id string, n pengine.Node, score string) string {
+	const disconnected = "does not replicate: it is not connected to the primary"
+	switch agent, status := c.instances[id][0].Type(), n.Attrs()[id+"-data-status"]; {
+	case !strings.HasPrefix(score, "-"):
+	case agent == "pgsqlms" && score == "-1000", agent == "pgsql" && status == "DISCONNECT":
+		return disconnected
+	case agent == "pgsqlms" && score == "-1":
+		return "does not replicate yet: it is starting up or being copied"
+	case agent == "pgsqlms":
+		return "lags behind the primary by more than maxlag"
+	case agent == "pgsql" && status != "":
+		return "has the replication state " + status
+	}
+	return ""
 }
 
 // inquiry finds the reasons for the failures of one loss.

@@ -2,7 +2,9 @@ package alertcmd
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"sync"
 	"text/tabwriter"
@@ -30,31 +32,66 @@ func fetch(ctx context.Context, env *cli.Env) (health.Input, error) {
 	return health.Fetch(ctx, c)
 }
 
+// listed is one alert in "quorate alert list".
+type listed struct {
+	Name     string   `json:"name"`
+	Kind     string   `json:"kind"`
+	To       string   `json:"to"`
+	Problems []string `json:"problems,omitempty"`
+}
+
 func newList(env *cli.Env) *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "list the alerts, and what is wrong with them", Args: cobra.NoArgs, RunE: func(c *cobra.Command, _ []string) error {
+	c := &cobra.Command{Use: "list", Short: "list the alerts, and what is wrong with them", Args: cobra.NoArgs}
+	asJSON := c.Flags().Bool("json", false, "print JSON")
+	c.RunE = func(c *cobra.Command, _ []string) error {
 		in, err := fetch(c.Context(), env)
 		if err != nil {
 			return err
 		}
-		if len(alerts(in.Root)) == 0 {
-			fmt.Fprintln(env.Stdout, "No alerts. Add one with: quorate alert add")
-			return nil
+		if !*asJSON {
+			return printList(env.Stdout, list(in))
 		}
-		w := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(w, "ALERT\tKIND\tTO")
-		for _, e := range alerts(in.Root) {
-			kind, to := describe(in.Root, e)
-			fmt.Fprintf(w, "%s\t%s\t%s\n", e.ID(), plain.Line(kind), plain.Line(to))
-		}
+		enc := json.NewEncoder(env.Stdout)
+		enc.SetEscapeHTML(false)
+		enc.SetIndent("", "  ")
+		return enc.Encode(list(in))
+	}
+	return c
+}
+
+func list(in health.Input) []listed {
+	out := []listed{}
+	for _, e := range alerts(in.Root) {
+		a := listed{Name: e.ID()}
+		a.Kind, a.To = describe(in.Root, e)
 		for _, st := range append([]*client.Status{in.Local}, in.Members...) {
 			for _, f := range st.Findings {
-				if f.Cause == finding.AlertUnusable || f.Cause == finding.AlertFailed {
-					fmt.Fprintln(w, plain.Line(f.Text))
+				if f.Object == a.Name && (f.Cause == finding.AlertUnusable || f.Cause == finding.AlertFailed) {
+					a.Problems = append(a.Problems, f.Text)
 				}
 			}
 		}
-		return w.Flush()
-	}}
+		out = append(out, a)
+	}
+	return out
+}
+
+func printList(out io.Writer, all []listed) error {
+	if len(all) == 0 {
+		fmt.Fprintln(out, "No alerts. Add one with: quorate alert add")
+		return nil
+	}
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "ALERT\tKIND\tTO")
+	for _, a := range all {
+		fmt.Fprintf(w, "%s\t%s\t%s\n", a.Name, plain.Line(a.Kind), plain.Line(a.To))
+	}
+	for _, a := range all {
+		for _, text := range a.Problems {
+			fmt.Fprintln(w, plain.Line(text))
+		}
+	}
+	return w.Flush()
 }
 
 // called reports whether an alert is in use: all are, except for disabled agents.

@@ -114,7 +114,10 @@ func (r *Runner) outcome(ctx context.Context, c *client.Client, ids map[string]b
 	}
 	var failed, causes []error
 	for _, f := range report.Findings {
-		text := fmt.Errorf("%s\n  fix: %s", f.Text, f.Remedy)
+		text := errors.New(f.Text)
+		if f.Remedy != "" {
+			text = fmt.Errorf("%s\n  fix: %s", f.Text, f.Remedy)
+		}
 		switch {
 		case f.Code == "resource-down" && ids[f.Subject], f.Code == "no-quorum":
 			failed = append(failed, text)
