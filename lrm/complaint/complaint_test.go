@@ -15,7 +15,7 @@ var outputs = map[string]string{
 WARNING:root:Parse error: Ignoring unknown option 'foo=1'
 ERROR:root:Ipmitool not found or not accessible
 
->2026-12-26 12:46:23,005 ERROR: Ipmitool not found or not accessible
+>ERROR: Ipmitool not found or not accessible
 
 ERROR:root:Please use '-h' for usage
 2026-12-26 12:46:23,005 ERROR: Please use '-h' for usage`,

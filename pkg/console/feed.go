@@ -141,8 +141,11 @@ func beyond(statuses []*client.Status) string {
 		if o := st.Observed; o != nil && o.Readiness != nil {
 			fmt.Fprint(&b, o.Readiness.At.IsZero(), o.Readiness.Obstacles, o.Readiness.Unchecked)
 		}
+		if o := st.Observed; o != nil {
+			fmt.Fprint(&b, o.Files)
+		}
 		for _, p := range st.Peers {
-			fmt.Fprint(&b, p.Name, p.Type, p.Status)
+			fmt.Fprint(&b, p.Name, p.Type, p.Status, p.HeardBy)
 			for _, l := range p.Links {
 				fmt.Fprint(&b, l.Up)
 			}

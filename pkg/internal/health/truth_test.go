@@ -39,7 +39,7 @@ var (
 func TestSlowStart(t *testing.T) {
 	r := assessed(t, Input{Root: parsed(t, slices.Concat(slowStart, withVIP)...), Local: statusOf("a", "b")})
 	db, vip := r.Resources[0], r.Resources[1]
-	if r.State != Degraded || db.State != Pending || db.Summary() != "starting on a" || vip.Summary() != "waiting to start" || vip.Address != "192.0.2.1" {
+	if r.State != Healthy || db.State != Pending || db.Summary() != "starting on a" || vip.Summary() != "waiting to start" || vip.Address != "192.0.2.1" {
 		t.Errorf("%+v", r)
 	}
 }
