@@ -2,7 +2,9 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -34,8 +36,12 @@ func (in inspector) fenceDevices(ctx context.Context, res *pengine.Result) {
 	}
 	wg.Wait()
 	for i, device := range failed {
+		what := "answers no ping either"
+		if dns := (*net.DNSError)(nil); errors.As(errs[i], &dns) {
+			what = "cannot be resolved"
+		}
 		if errs[i] != nil {
-			in.Findings.Add(health.Warning, "fence-unreachable", device[0], fmt.Sprintf("fence device %s seems unreachable from %s: its address %s answers no ping either (%v)", device[0], in.Name, device[1], errs[i]),
+			in.Findings.Add(health.Warning, "fence-unreachable", device[0], fmt.Sprintf("fence device %s seems unreachable from %s: its address %s %s", device[0], in.Name, device[1], what),
 				"check the address, the device's power and cable, and the route and firewall on the way")
 		}
 	}
