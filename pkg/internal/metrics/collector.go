@@ -14,14 +14,21 @@ import (
 )
 
 // collector exposes one sample.
-type collector struct{ *Sample }
+type collector struct {
+	*Sample
+	// asText leaves out the resources, which are written as [text].
+	asText bool
+}
 
 // Describe describes nothing, which makes this an unchecked collector.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c collector) Collect(ch chan<- prometheus.Metric) {
-	for _, part := range []func(output){c.cluster, c.links, c.resources, c.failover, c.fencing, c.realServers} {
+	for _, part := range []func(output){c.cluster, c.links, c.failover, c.fencing, c.realServers} {
 		part(ch)
+	}
+	if !c.asText {
+		c.resources(output(ch))
 	}
 }
 
@@ -115,19 +122,28 @@ func (c collector) links(out output) {
 
 // resources has per-node series for this node only, so that their number does not grow
 // with the square of the cluster's size.
-func (c collector) resources(out output) {
+func (c collector) resources(out families) {
+	self, all := c.Status.Node, c.Report.Resources
 	state := out.family("resource_state", "The state of each resource in the cluster.", "resource", "state")
-	active := out.family("resource_active", "Whether a resource is active on this node.", "resource", "node")
-	promoted := out.family("resource_promoted", "Whether a resource is promoted on this node.", "resource", "node")
-	failures := out.family("resource_failures", "The fail count on this node; 1000000 is INFINITY.", "resource", "node")
-	self := c.Status.Node
-	for _, r := range c.Report.Resources {
+	for _, r := range all {
 		for _, s := range health.ResourceStates {
 			state(one(r.State == s), r.ID, string(s))
 		}
-		active(one(slices.Contains(r.Nodes, self)), r.ID, self)
-		promoted(one(slices.Contains(r.Promoted, self)), r.ID, self)
-		failures(float64(r.FailCounts[self]), r.ID, self)
+	}
+	here := func(name, help string, value func(health.Resource) float64) {
+		emit := out.family(name, help, "resource", "node")
+		for _, r := range all {
+			emit(value(r), r.ID, self)
+		}
+	}
+	here("resource_active", "Whether a resource is active on this node.", func(r health.Resource) float64 { return one(slices.Contains(r.Nodes, self)) })
+	here("resource_promoted", "Whether a resource is promoted on this node.", func(r health.Resource) float64 { return one(slices.Contains(r.Promoted, self)) })
+	here("resource_failures", "The fail count on this node; 1000000 is INFINITY.", func(r health.Resource) float64 { return float64(r.FailCounts[self]) })
+	checked := out.family("resource_failover_checked", "Whether a resource would be taken over by a node that has checked it.", "resource")
+	for _, r := range all {
+		if f := r.Failover; f != nil && f.Outcome != loss.Tied && f.Outcome != loss.Continues {
+			checked(one(f.Checked && !f.Fails()), r.ID)
+		}
 	}
 }
 
@@ -135,12 +151,6 @@ func (c collector) failover(out output) {
 	possible := out.family("failover_possible", "Whether everything that may fail over would do so if a node were lost.", "lost")
 	for _, l := range c.Report.Losses {
 		possible(one(l.Works()), l.Node)
-	}
-	checked := out.family("resource_failover_checked", "Whether a resource would be taken over by a node that has checked it.", "resource")
-	for _, r := range c.Report.Resources {
-		if f := r.Failover; f != nil && f.Outcome != loss.Tied && f.Outcome != loss.Continues {
-			checked(one(f.Checked && !f.Fails()), r.ID)
-		}
 	}
 }
 

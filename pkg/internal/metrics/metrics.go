@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -32,11 +33,7 @@ type Locate func(id string) (p health.Presence, known bool, err error)
 func Handler(take func() (*Sample, error), locate Locate) http.Handler {
 	s := &sampler{take: take, turn: make(chan struct{}, 1)}
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", s.handle(func(w http.ResponseWriter, r *http.Request, sample *Sample) {
-		registry := prometheus.NewRegistry()
-		registry.MustRegister(collector{sample})
-		promhttp.HandlerFor(registry, promhttp.HandlerOpts{DisableCompression: true, ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
-	}))
+	mux.Handle("GET /metrics", s.handle(serveMetrics))
 	mux.Handle("GET /healthz", s.handle(func(w http.ResponseWriter, _ *http.Request, sample *Sample) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		if sample.Report.State == health.Down {
@@ -49,6 +46,19 @@ func Handler(take func() (*Sample, error), locate Locate) http.Handler {
 		mux.Handle(method+" /promoted/{id}", locate.answer("promoted", func(p health.Presence) bool { return p.Promoted }))
 	}
 	return http.TimeoutHandler(mux, patience, "the cluster daemon does not answer\n")
+}
+
+func serveMetrics(w http.ResponseWriter, r *http.Request, sample *Sample) {
+	// The library answers in text unless it is asked for protocol buffers.
+	c := collector{sample, !strings.Contains(r.Header.Get("Accept"), "protobuf")}
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(c)
+	promhttp.HandlerFor(registry, promhttp.HandlerOpts{DisableCompression: true, ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
+	if c.asText {
+		out := make(text, 0, bytesPerResource*len(sample.Report.Resources))
+		c.resources(&out)
+		_, _ = w.Write(out) // the client may have gone
+	}
 }
 
 // answer does not wait for the sampler: a slow scrape must not take a node out of a load balancer.
