@@ -17,7 +17,7 @@ const bytesPerResource = 800
 var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
 // text is gauges in Prometheus's text format. Each resource has a dozen series, and the
-// library's registry takes twenty times as long to check, sort and encode them.
+// library's registry takes ten times as long to check, sort and encode them.
 type text []byte
 
 func (t *text) family(name, help string, labels ...string) func(float64, ...string) {
