@@ -13,9 +13,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-	"weak"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/bounded"
@@ -57,8 +55,8 @@ type judge struct {
 // lastVerdict is a report, and the conditions under which it may be given again.
 type lastVerdict struct {
 	report *health.Report
-	root   weak.Pointer[cib.Element]
-	key    uint64 // of the rest of its input
+	news   <-chan struct{} // identifies its document, whose root is composed anew for each reader
+	key    uint64          // of the rest of its input
 }
 
 // memberStatus is what is known of another member.
@@ -88,7 +86,11 @@ func (o *observer) verdict(ctx context.Context) (*health.Report, error) {
 func (o *observer) assess(ctx context.Context) (in health.Input, report *health.Report, err error) {
 	d := o.d
 	members, silent := o.memberStatuses(ctx)
-	in, ok := snapshot(d, func() health.Input { return health.Input{Root: d.document(), Local: d.status(), Now: time.Now()} })
+	var news <-chan struct{}
+	in, ok := snapshot(d, func() health.Input {
+		news = d.news
+		return health.Input{Root: d.document(), Local: d.status(), Now: time.Now()}
+	})
 	if !ok {
 		return in, nil, errors.New("the daemon is shutting down")
 	}
@@ -99,7 +101,7 @@ func (o *observer) assess(ctx context.Context) (in health.Input, report *health.
 	}
 	addFindings(in.Local, d.mistakes(ctx, in.Root, maxAge))
 	key := in.Key()
-	if last := o.judge.last.Load(); last != nil && last.root.Value() == in.Root && last.key == key && in.Now.Before(last.report.Until) {
+	if last := o.judge.last.Load(); last != nil && last.news == news && last.key == key && in.Now.Before(last.report.Until) {
 		return in, last.report, nil
 	}
 	final := true
@@ -112,7 +114,7 @@ func (o *observer) assess(ctx context.Context) (in health.Input, report *health.
 		return err
 	})
 	if err = errors.Join(err, ctx.Err()); err == nil && final {
-		o.judge.last.Store(&lastVerdict{report, weak.Make(in.Root), key})
+		o.judge.last.Store(&lastVerdict{report, news, key})
 	}
 	return in, report, err
 }
