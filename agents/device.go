@@ -27,13 +27,17 @@ var deviceDirs = [][2]string{{"LABEL=", "by-label"}, {"-L", "by-label"}, {"UUID=
 // DeviceOf returns the device of a Filesystem resource with these parameters. There is none for a
 // bind mount, a network file system, a clone, or a device that also holds the system.
 func DeviceOf(params map[string]string) (Device, bool) {
-	name, options := params["device"], strings.Split(params["options"], ",")
+	name, dir, options := params["device"], params["directory"], strings.Split(params["options"], ",")
 	if name == "" { // of class heartbeat
-		name, options = params["1"], strings.Split(params["4"], ",")
+		name, dir, options = params["1"], params["2"], strings.Split(params["4"], ",")
 	}
 	for _, d := range deviceDirs {
 		if tag, ok := strings.CutPrefix(name, d[0]); ok {
 			name = filepath.Join("/dev/disk", d[1], strings.Trim(tag, ` "`))
+			// The link is missing without udev, and may lead to another path to the same disk.
+			if source := sourceOf(dir); source != "" {
+				name = source
+			}
 		}
 	}
 	if !filepath.IsAbs(name) || params["CRM_meta_clone"] != "" || slices.Contains(options, "bind") || slices.Contains(options, "rbind") {
@@ -46,6 +50,20 @@ func DeviceOf(params map[string]string) (Device, bool) {
 	d := Device{path}
 	nodes, err := d.nodes(false)
 	return d, err == nil && !slices.ContainsFunc(mountsOf(nodes), func(dir string) bool { return dir == "/" || slices.Contains(systemDirs, dir) })
+}
+
+// sourceOf returns the block device that is mounted on a directory, or "".
+func sourceOf(dir string) string {
+	m, mounted, _ := mountedOn(filepath.Clean(dir)) // an unreadable table names none
+	if !mounted {
+		if real, err := filepath.EvalSymlinks(dir); err == nil {
+			m, _, _ = mountedOn(real)
+		}
+	}
+	if !strings.HasPrefix(m.source, "/dev/") {
+		return ""
+	}
+	return m.source
 }
 
 // nodes returns the block devices: the device itself, or the loop devices of a file. Without

@@ -101,3 +101,17 @@ func TestUserInAnotherMountNamespaceIsFound(t *testing.T) {
 		_ = job.Wait() // it was killed
 	}
 }
+
+func TestDeviceOfATagIsWhatIsMounted(t *testing.T) {
+	ownMounts(t)
+	image, dir := filepath.Join(t.TempDir(), "image"), t.TempDir()
+	if out, err := exec.Command("sh", "-c", `truncate -s 4M "$1" && mkfs.ext4 -q "$1" && mount -o loop "$1" "$2"`, "sh", image, dir).CombinedOutput(); err != nil {
+		t.Skipf("SKIPPED: no image can be mounted: %v: %s", err, out)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+	for _, params := range []map[string]string{{"device": "UUID=no-link", "directory": dir + "/"}, {"1": "-L no-link", "2": dir}} {
+		if dev, ok := DeviceOf(params); !ok || !errors.Is(dev.Free(), ErrDeviceBusy) {
+			t.Errorf("%v: device %q, known: %t", params, dev.Path(), ok)
+		}
+	}
+}

@@ -239,6 +239,10 @@ func propagatedFrom(dir string) (dirs []string) {
 func uses(proc, dir string) bool {
 	below := func(path string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 	links := []string{proc + "/cwd", proc + "/root", proc + "/exe"}
+	threads, _ := filepath.Glob(proc + "/task/*")
+	for _, thread := range threads { // those of a file server have working directories of their own
+		links = append(links, thread+"/cwd", thread+"/root")
+	}
 	fds, _ := filepath.Glob(proc + "/fd/*")
 	for _, l := range append(links, fds...) {
 		if target, err := os.Readlink(l); err == nil && below(strings.TrimSuffix(target, " (deleted)")) {

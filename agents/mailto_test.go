@@ -6,7 +6,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/pkg/seedrow"
 )
@@ -89,7 +88,10 @@ func TestMailToByPrograms(t *testing.T) {
 	seedrow.Shows(t, "002-036")
 	dir := standIn(t, "no mail is to leave this machine", map[string]string{"mail": `echo "$@" >$STATE/args; cat >$STATE/text`})
 	life(t, "MailTo", map[string]string{"1": "ops@example.org", "2": "web"}, step{"start", 0}, step{"stop", 0})
-	awaitText(t, dir+"/state/text", "web Migrating")
+	mailed := func(text string) { // the mailer may outlast the stop that has started it
+		wait(t, text, func() bool { return strings.Contains(read(dir+"/state/text"), text) })
+	}
+	mailed("web Migrating")
 	if got := read(dir + "/state/args"); !strings.HasPrefix(got, "-s web Migrating resource away at ") || !strings.HasSuffix(got, " ops@example.org\n") {
 		t.Errorf("mail got %q", got)
 	}
@@ -97,17 +99,7 @@ func TestMailToByPrograms(t *testing.T) {
 	standIn(t, "no mail is to leave this machine", map[string]string{"sendmail": `cat >` + dir + `/state/text`})
 	t.Setenv("PATH", strings.Split(os.Getenv("PATH"), ":")[0]+":/bin:/nowhere")
 	life(t, "MailTo", map[string]string{"1": "ops@example.org", "2": "web"}, step{"start", 0}, step{"stop", 0})
-	awaitText(t, dir+"/state/text", "To: ops@example.org\nSubject: web Migrating")
-}
-
-// awaitText waits for a mailer, which may outlast the stop that has started it.
-func awaitText(t *testing.T, file, text string) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !strings.Contains(read(file), text); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%s has %q, want %q", file, read(file), text)
-		}
-	}
+	mailed("To: ops@example.org\nSubject: web Migrating")
 }
 
 func TestMailToDoesNotWaitForAHangingMailer(t *testing.T) {

@@ -35,3 +35,24 @@ ctypes.CDLL(None).pthread_exit(None)`
 		t.Error("it counts as running after it was killed")
 	}
 }
+
+func TestThreadWithItsOwnDirectoryIsAUser(t *testing.T) {
+	const program = `import ctypes, os, sys, threading, time
+def serve():
+    ctypes.CDLL(None).unshare(0x200) # CLONE_FS
+    os.chdir(sys.argv[1])
+    time.sleep(100)
+threading.Thread(target=serve).start()`
+	dir := t.TempDir()
+	c := exec.Command("/usr/bin/python3", "-c", program, dir)
+	if err := c.Start(); err != nil {
+		t.Skipf("SKIPPED: a program with threads is needed: %v", err)
+	}
+	defer func() { _, _ = c.Process.Kill(), c.Wait() }()
+	found := func() bool {
+		return slices.ContainsFunc(usersOf(dir), func(u user) bool { return u.pid == c.Process.Pid })
+	}
+	if !until(t.Context(), time.Minute, 10*time.Millisecond, found) {
+		t.Error("it is not found")
+	}
+}

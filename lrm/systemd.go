@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -35,52 +33,6 @@ func unitName(typ string) string {
 		}
 	}
 	return typ + ".service"
-}
-
-// bus is one connection to systemd. An operation has its own: operations are
-// rare, and a connection that broke meanwhile concerns no other.
-type bus struct {
-	conn    *dbus.Conn
-	manager dbus.BusObject
-	end     context.CancelFunc
-}
-
-// dialSystemd connects to the system bus, at the address of the configuration or
-// where the system has it.
-func (l *LRM) dialSystemd(ctx context.Context) (*bus, error) {
-	address := l.cfg.SystemBus
-	if address == "" {
-		address = os.Getenv("DBUS_SYSTEM_BUS_ADDRESS")
-	}
-	if address == "" {
-		address = "unix:path=/run/dbus/system_bus_socket"
-	}
-	// The connection outlives the operation's time a little: the state of the unit
-	// then is part of the message.
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	context.AfterFunc(ctx, func() { time.AfterFunc(killWait, end) })
-	conn, err := dbus.Dial(address, dbus.WithContext(life))
-	if err == nil {
-		if err = conn.Auth(nil); err == nil {
-			err = conn.Hello()
-		}
-		if err != nil {
-			_ = conn.Close()
-		}
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%w: %w", ErrNotFound, err)
-	}
-	if err != nil {
-		end()
-		return nil, fmt.Errorf("%w: the system bus at %s does not answer: %w", ErrSystemd, address, err)
-	}
-	return &bus{conn, conn.Object(systemdName, systemdPath), end}, nil
-}
-
-func (b *bus) close() {
-	_ = b.conn.Close()
-	b.end()
 }
 
 // unitState is what systemd says of a unit.
@@ -154,8 +106,10 @@ func (b *bus) settled(ctx context.Context, unit string) (unitState, error) {
 
 // job starts a job and waits for its result: done, failed, timeout, …
 func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
-	if err := b.conn.AddMatchSignalContext(ctx, dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember("JobRemoved")); err != nil {
-		return "", fmt.Errorf("%w: %w", ErrSystemd, err)
+	if !b.direct { // a direct connection gets all signals
+		if err := b.conn.AddMatchSignalContext(ctx, dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember("JobRemoved")); err != nil {
+			return "", fmt.Errorf("%w: %w", ErrSystemd, err)
+		}
 	}
 	if err := b.manager.CallWithContext(ctx, systemdManager+".Subscribe", 0).Err; err != nil {
 		return "", fmt.Errorf("%w: subscribing to its signals: %w", ErrSystemd, err)

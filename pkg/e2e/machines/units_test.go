@@ -53,6 +53,13 @@ func TestUnitsAndDevices(t *testing.T) {
 			t.Errorf("%s of %s returns %d, want %d:\n%s", action, unit, code, want, out)
 		}
 	}
+	s.step("the bus daemon hangs", func() {
+		s.ok("n1", "systemctl", "kill", "--signal=STOP", "dbus.service")
+		do("start", "web", 0)
+		do("stop", "web", 0)
+		do("check", "web", 7)
+		s.ok("n1", "systemctl", "kill", "--signal=CONT", "dbus.service")
+	})
 	s.step("processes that outlive the stop", func() {
 		do("start", "stubborn", 0)
 		do("stop", "stubborn", 1, "--timeout=4s")

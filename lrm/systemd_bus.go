@@ -1,0 +1,116 @@
+package lrm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+)
+
+const (
+	systemBus = "unix:path=/run/dbus/system_bus_socket"
+	// systemdSocket leads to systemd without the bus, for root.
+	systemdSocket = "unix:path=/run/systemd/private"
+	// busPatience is short because a stop with a deadline connects several times.
+	busPatience = 100 * time.Millisecond
+)
+
+// bus is one connection to systemd. An operation has its own: operations are
+// rare, and a connection that broke meanwhile concerns no other.
+type bus struct {
+	conn    *dbus.Conn
+	manager dbus.BusObject
+	end     context.CancelFunc
+	direct  bool // by systemdSocket
+}
+
+// dialSystemd connects to the system bus, at the address of the configuration or where the system
+// has it. If that one fails or is slow, systemd's own socket serves, so that a hung bus daemon
+// costs no reset. The bus comes first because a connection to it outlasts a daemon-reexec.
+func (l *LRM) dialSystemd(ctx context.Context) (*bus, error) {
+	if address := cmp.Or(l.cfg.SystemBus, os.Getenv("DBUS_SYSTEM_BUS_ADDRESS")); address != "" {
+		return dialBus(ctx, address)
+	}
+	first, giveUp := context.WithCancel(ctx)
+	var b *bus
+	var err error
+	dialed := make(chan struct{})
+	go func() {
+		defer close(dialed)
+		b, err = dialBus(first, systemBus)
+	}()
+	select {
+	case <-dialed:
+		if err == nil {
+			return b.alsoEnding(giveUp), nil
+		}
+	case <-time.After(busPatience):
+	}
+	if direct, err := dialBus(ctx, systemdSocket); err == nil {
+		giveUp()
+		return direct, nil
+	}
+	if <-dialed; err != nil {
+		giveUp()
+		return nil, err
+	}
+	return b.alsoEnding(giveUp), nil
+}
+
+// alsoEnding has the closing of the connection call a function.
+func (b *bus) alsoEnding(f context.CancelFunc) *bus {
+	end := b.end
+	b.end = func() { end(); f() }
+	return b
+}
+
+// dialBus makes a connection that closes by itself shortly after ctx has ended.
+func dialBus(ctx context.Context, address string) (*bus, error) {
+	// The connection outlives the operation's time a little: the state of the unit
+	// then is part of the message.
+	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	context.AfterFunc(ctx, func() { time.AfterFunc(killWait, end) })
+	direct := address == systemdSocket
+	conn, err := dbus.Dial(address, dbus.WithContext(life))
+	if err == nil {
+		if err = conn.Auth(nil); err == nil && direct {
+			err = awaken(ctx, conn)
+		} else if err == nil {
+			err = conn.Hello()
+		}
+		if err != nil {
+			_ = conn.Close()
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: %w", ErrNotFound, err)
+	}
+	if err != nil {
+		end()
+		return nil, fmt.Errorf("%w: the system bus at %s does not answer: %w", ErrSystemd, address, err)
+	}
+	return &bus{conn, conn.Object(systemdName, systemdPath), end, direct}, nil
+}
+
+// awaken pings systemd until it answers. It leaves a message that it has read together with the
+// end of the authentication unanswered until the next one comes.
+func awaken(ctx context.Context, conn *dbus.Conn) error {
+	for wait := busPatience / 10; ; wait *= 2 {
+		short, cancel := context.WithTimeout(ctx, wait)
+		err := conn.Object(systemdName, systemdPath).CallWithContext(short, "org.freedesktop.DBus.Peer.Ping", 0).Err
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+func (b *bus) close() {
+	_ = b.conn.Close()
+	b.end()
+}
