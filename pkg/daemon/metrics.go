@@ -9,9 +9,7 @@ import (
 	"net/http"
 	"sync"
 	"time"
-	"weak"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/crowd"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/metrics"
@@ -61,26 +59,26 @@ type locator struct {
 	d *Daemon
 
 	mu    sync.Mutex
-	root  weak.Pointer[cib.Element]
+	news  <-chan struct{} // identifies the document of found, whose root is composed anew for each reader
 	found map[string]health.Presence
 }
 
 func (l *locator) locate(id string) (p health.Presence, known bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	root, _ := l.d.current()
+	root, news := l.d.current()
 	if root == nil {
 		return p, false, errors.New("the daemon is shutting down")
 	}
-	if l.root.Value() != root {
+	if l.news != news {
 		if err := compute(root, func() (err error) {
 			l.found, err = health.Presences(root, l.d.opts.Self, time.Now())
 			return err
 		}); err != nil {
-			l.root = weak.Pointer[cib.Element]{}
+			l.news = nil
 			return p, false, err
 		}
-		l.root = weak.Make(root)
+		l.news = news
 	}
 	p, known = l.found[id]
 	// Without a lease the node is giving everything up, whatever its document still says.

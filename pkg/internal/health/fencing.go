@@ -35,11 +35,11 @@ func (a *assessment) fencing() {
 	case a.Root.Path("configuration", "crm_config") == nil: // hidden from this account
 		return
 	case len(conf.Devices) == 0 && conf.Watchdog == "":
-		level := Warning
+		level, unless := Warning, " unless the nodes have watchdogs" // the DC announces those with the first resource
 		if len(a.res.Top()) > 0 {
-			level = Degraded
+			level, unless = Degraded, ""
 		}
-		a.Findings.Add(level, "no-fence-device", "", "fencing is enabled and there is no fence device, so no resource is started or moved", "quorate fence add, or quorate fence disable if the nodes share no data")
+		a.Findings.Add(level, "no-fence-device", "", "fencing is enabled and there is no fence device, so no resource is started or moved"+unless, "quorate fence add, or quorate fence disable if the nodes share no data")
 		return
 	}
 	for _, text := range conf.Problems {
