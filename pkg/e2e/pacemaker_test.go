@@ -164,6 +164,7 @@ func TestTakeoverFromPacemaker(t *testing.T) {
 	p.terminate(p.corosync...)
 	p.form()
 	undisturbed(ours, "quorate")
+	p.noFinding()
 
 	p.ok(first, "crm_attribute", "-N", first, "-n", "rack", "-v", "r7")
 	p.maintenance(ours, true)

@@ -37,8 +37,8 @@ func (s *site) server(spec vm.Spec) *vm.Machine {
 	s.t.Helper()
 	spec.Systemd, spec.Memory, spec.Disk = true, 448, 256
 	spec.Loadable = append(spec.Loadable, "overlay")
-	spec.Packages = []string{"dbus", "dbus-daemon", "dbus-system-bus-common", "libdbus-1-3"}
-	spec.Programs = []string{"dpkg", "dpkg-deb", "dpkg-split", "tar", "ldconfig"}
+	spec.Packages = append(spec.Packages, "dbus", "dbus-daemon", "dbus-system-bus-common", "libdbus-1-3")
+	spec.Programs = append(spec.Programs, "dpkg", "dpkg-deb", "dpkg-split", "tar", "ldconfig")
 	spec.Texts["/init"] = persistentRoot
 	return s.boot(spec)
 }
