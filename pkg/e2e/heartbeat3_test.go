@@ -55,3 +55,30 @@ func TestFilesOfHeartbeat3(t *testing.T) {
 	c.ok(first, "sh", "-c", `cibadmin -Q | sed 's/pacemaker-4.0/pacemaker-3.10/; s/admin_epoch="0"/admin_epoch="1"/' | cibadmin -R -p`)
 	c.says("litsha22", []string{"cibadmin", "-Q"}, "pacemaker-3.10")
 }
+
+// TestHaresourcesGuideHasNoFinding follows docs/v1.md, and then the conversion in docs/migration.md.
+func TestHaresourcesGuideHasNoFinding(t *testing.T) {
+	const conf = "node litsha21 litsha22 litsha23\nbcast eth1\nauto_failback off\nkeepalive 1\ndeadtime 10\n"
+	c := newCluster(t, directors...)
+	everywhere := func(path, text string) {
+		for _, name := range c.members() {
+			c.write(name, path, text, 0o600)
+		}
+	}
+	everywhere("/etc/ha.d/ha.cf", conf)
+	everywhere("/etc/ha.d/authkeys", "auth 1\n1 aes-gcm 8c1f4b7a90d2e6355ab0c47de19f2863\n")
+	everywhere("/etc/ha.d/haresources", "litsha21 "+floating.String()+"\n")
+	c.start()
+	c.owned(floating, directors[0])
+	c.noFinding()
+
+	for _, name := range c.members() {
+		c.stop(name)
+	}
+	c.ok(directors[0], "sh", "-c", "haresources2cib >/var/lib/heartbeat/crm/cib.xml")
+	everywhere("/etc/ha.d/ha.cf", conf+"crm yes\n")
+	everywhere("/etc/ha.d/haresources", "")
+	c.form()
+	c.owned(floating, directors[0])
+	c.noFinding()
+}

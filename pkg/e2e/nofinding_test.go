@@ -23,12 +23,12 @@ func (c *cluster) noFinding() {
 		return err == nil && report.State == finding.Healthy && len(report.Findings) == 0, fmt.Sprintf("%s on %s: %q %+v %s", command, node, report.State, report.Findings, r.err)
 	}
 	all := func() (ok bool, seen string) {
-		for _, node := range c.names {
+		for _, node := range c.members() {
 			if ok, seen = clean(node, "status"); !ok {
 				return ok, seen
 			}
 		}
-		return clean(c.names[0], "doctor")
+		return clean(c.members()[0], "doctor")
 	}
 	c.until("no finding", all)
 	if os.Getenv("QUORATE_LONG") == "" {
@@ -37,7 +37,7 @@ func (c *cluster) noFinding() {
 	for round := range 60 {
 		time.Sleep(10 * time.Second)
 		// These rounds leave the doctor out, so that they see what the regular checks have found.
-		if ok, seen := clean(c.names[round%len(c.names)], "status"); !ok {
+		if ok, seen := clean(c.members()[round%len(c.members())], "status"); !ok {
 			c.t.Fatalf("a finding after %d s: %s", 10*(round+1), seen)
 		}
 	}
