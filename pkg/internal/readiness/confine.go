@@ -21,7 +21,6 @@ func (c *check) confined(what string, f func()) bool {
 		if r.directory != "" {
 			s.directories = append(s.directories, r.directory, c.mountPoint(r))
 		}
-		s.wary = s.wary || r.opaque() && (r.here || !r.alone || c.Offline)
 	}
 	err := s.run(func() {
 		for _, p := range c.absent {

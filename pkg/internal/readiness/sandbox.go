@@ -33,30 +33,21 @@ var systemDirs = []string{"/", "/etc", "/usr", "/usr/local", "/var", "/var/lib",
 type sandbox struct {
 	// directories are the mount points of the cluster.
 	directories []string
-	// wary: an agent of unknown effect runs here, and any disk may be its own.
-	wary bool
 	// runDir has the sockets of the daemon.
 	runDir string
 	// blind are the mounts that are left out or are read-only there. [sandbox.run] sets it.
 	blind []string
 }
 
-// leftOut returns the mount points that the sandbox must not have. A disk counts as the node's own
-// only if fstab mounts it at boot: any other may be of a resource that has just been changed or removed.
-func (s *sandbox) leftOut(mounts map[string]mount, fstab string) (out []string) {
-	own, shared, atBoot := map[string]bool{}, map[string]bool{}, map[string]bool{}
-	for _, words := range statements(fstab) {
-		if len(words) > 3 && !slices.Contains(strings.Split(words[3], ","), "noauto") {
-			atBoot[strings.TrimSuffix(words[1], "/")] = true
-		}
-	}
+// leftOut returns the mount points that the sandbox must not have. Only the disks of the system stay:
+// any other may be a second mount of a resource, or may be handed to the cluster at any time.
+func (s *sandbox) leftOut(mounts map[string]mount) (out []string) {
+	own := map[string]bool{}
 	ofCluster := func(dir string) bool {
 		return slices.ContainsFunc(s.directories, func(d string) bool { return below(dir, d) })
 	}
 	for dir, m := range mounts {
-		if ofCluster(dir) {
-			shared[m.source] = true
-		} else if slices.Contains(systemDirs, dir) {
+		if !ofCluster(dir) && slices.Contains(systemDirs, dir) {
 			own[m.source] = true
 		}
 	}
@@ -64,7 +55,7 @@ func (s *sandbox) leftOut(mounts map[string]mount, fstab string) (out []string) 
 		m := mounts[dir]
 		switch {
 		case slices.ContainsFunc(out, func(d string) bool { return below(dir, d) }), ofCluster(dir):
-		case slices.Contains(systemDirs, dir), ofKernel(dir), m.fstype == "tmpfs", m.onDisk() && (own[m.source] || atBoot[dir] && !shared[m.source] && !s.wary):
+		case slices.Contains(systemDirs, dir), ofKernel(dir), m.fstype == "tmpfs", m.onDisk() && own[m.source]:
 			continue
 		case m.fstype == "overlay" && strings.Count(dir, "/") == 1: // deeper ones are those of containers
 			continue
@@ -97,10 +88,27 @@ func (s *sandbox) run(f func()) error {
 		}
 		if err == nil {
 			f()
+			killLeftovers()
 		}
 		done <- err
 	}()
 	return <-done
+}
+
+// killLeftovers kills what has detached itself from a check in the sandbox of this thread.
+func killLeftovers() {
+	own, err := os.Readlink("/proc/thread-self/ns/mnt")
+	if host, _ := os.Readlink("/proc/self/ns/mnt"); err != nil || host == "" || host == own {
+		return
+	}
+	procs, _ := os.ReadDir("/proc") // what is missed keeps only the system's disks in use
+	for _, p := range procs {
+		if pid, err := strconv.Atoi(p.Name()); err == nil {
+			if ns, _ := os.Readlink("/proc/" + p.Name() + "/ns/mnt"); ns == own {
+				_ = unix.Kill(pid, unix.SIGKILL)
+			}
+		}
+	}
 }
 
 // separate gives this thread a mount namespace without the cluster's mounts, and returns the others.
@@ -111,7 +119,7 @@ func (s *sandbox) separate() (map[string]mount, error) {
 		return nil, err
 	}
 	mounts := parseMounts(string(text))
-	s.blind = s.leftOut(mounts, readText("/etc/fstab"))
+	s.blind = s.leftOut(mounts)
 	// A new namespace begins with copies of all mounts. For the few system calls until those are gone,
 	// an unmount on the host must fail as busy and be repeated, rather than succeed and free nothing.
 	for _, dir := range s.blind {

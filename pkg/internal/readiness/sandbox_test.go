@@ -30,6 +30,18 @@ func TestChecksWriteNothing(t *testing.T) {
 	}
 }
 
+func TestNoProcessOutlivesItsSandbox(t *testing.T) {
+	needSandbox(t)
+	helper := exec.Command("setsid", "sleep", "3600")
+	var started error
+	if err := (&sandbox{}).run(func() { started = helper.Start() }); err != nil || started != nil {
+		t.Fatal(err, started)
+	}
+	if err := helper.Wait(); err == nil {
+		t.Error("it was not killed")
+	}
+}
+
 // The mounts of the test are private, so no unmount would reach a copy of them.
 func TestSandboxKeepsNoDeviceInUse(t *testing.T) {
 	needSandbox(t)
@@ -77,7 +89,7 @@ func TestSandboxKeepsNoDeviceInUse(t *testing.T) {
 func TestLeftOut(t *testing.T) {
 	mounts := parseMounts("/dev/a / ext4\n/dev/b /srv xfs\n/dev/c /srv/db xfs\ntmpfs /srv/db/tmp tmpfs\n/dev/c /bound xfs\nn:/x /home nfs\n/dev/a /srv/bind ext4\nproc /proc proc\n/dev/d /old xfs\n")
 	s := sandbox{directories: []string{"/srv/db", "/srv/bind"}}
-	if got := s.leftOut(mounts, "/dev/b /srv xfs defaults\n/dev/c /bound xfs defaults\n/dev/d /old xfs noauto\n"); !slices.Equal(got, []string{"/bound", "/home", "/old", "/srv/bind", "/srv/db", "/srv/db/tmp"}) {
+	if got := s.leftOut(mounts); !slices.Equal(got, []string{"/bound", "/home", "/old", "/srv", "/srv/bind", "/srv/db", "/srv/db/tmp"}) {
 		t.Errorf("got %v", got)
 	}
 }
