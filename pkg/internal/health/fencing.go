@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing/devices"
@@ -26,6 +27,7 @@ func (a *assessment) fencing() {
 	})
 	// For a minute after a test has passed to another node, both report it.
 	a.FenceTests = slices.CompactFunc(a.FenceTests, func(x, y client.FenceTest) bool { return x.Target == y.Target && x.Device == y.Device })
+	watchdogs, _ := cib.ParseBool(a.res.Option("have-watchdog")) // unset is false
 	switch {
 	case !conf.Enabled:
 		if slices.ContainsFunc(conf.Devices, func(d *devices.Device) bool { return !d.Disabled }) {
@@ -34,7 +36,7 @@ func (a *assessment) fencing() {
 		return
 	case a.Root.Path("configuration", "crm_config") == nil: // hidden from this account
 		return
-	case len(conf.Devices) == 0 && conf.Watchdog == "":
+	case len(conf.Devices) == 0 && !watchdogs:
 		level, unless := Warning, " unless the nodes have watchdogs" // the DC announces those with the first resource
 		if len(a.res.Top()) > 0 {
 			level, unless = Degraded, ""
@@ -45,7 +47,7 @@ func (a *assessment) fencing() {
 	for _, text := range conf.Problems {
 		a.Findings.Add(Warning, "fence-config", "", text, "correct the device with quorate resource set")
 	}
-	if conf.Watchdog == "" {
+	if len(conf.Devices) > 0 && conf.Watchdog == "" {
 		a.fenceable(conf, notListed)
 	}
 	for _, t := range a.FenceTests {

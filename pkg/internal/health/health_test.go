@@ -42,6 +42,7 @@ func TestAssess(t *testing.T) {
 		code    string
 	}{
 		{name: "healthy, with a link that never reached the arbiter", state: Healthy},
+		{name: "fencing by watchdogs alone", replace: []string{`name="stonith-enabled" value="false"`, `name="have-watchdog" value="true"`}, state: Healthy},
 		{name: "clock skew", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{ClockOffset: -time.Minute} }, state: Healthy, code: "clock-skew"},
 		{name: "other version", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{Version: "1"} }, state: Healthy, code: "version-differs"},
 		{name: "a neighbour's packets", change: func(a, _ *client.Status) { a.Observed.Links.Rejected = map[string]string{"cluster": "x"} }, state: Healthy},
