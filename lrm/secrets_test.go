@@ -16,6 +16,7 @@ func TestPasswordsAreNotLogged(t *testing.T) {
 	// Its meta-data, which is asked for beside the start, knows no password.
 	const body = `[ "$1" = meta-data ] && exit 3
 echo "trying login=admin passwd=hunter22 at 10.0.0.9" >&2
+echo "its file says: host=db password=fromfile" >&2
 echo "ocf-exit-reason:refused hunter22" >&2
 exit 1`
 	r.script("talks", body)
@@ -29,7 +30,7 @@ exit 1`
 	} {
 		log.Reset()
 		res := r.do(op)
-		if text := log.String() + res.ExitReason; strings.Contains(text, "hunter22") || !strings.Contains(text, "passwd=...") || res.ExitReason != "refused ..." {
+		if text := log.String() + res.ExitReason; strings.Contains(text, "hunter22") || strings.Contains(text, "fromfile") || !strings.Contains(text, "passwd=...") || res.ExitReason != "refused ..." {
 			t.Errorf("%s: exit reason %q, log %s", op.Class, res.ExitReason, text)
 		}
 		if shown := strings.Contains(log.String(), "login=admin"); shown != (op.Class == "ocf") {

@@ -152,7 +152,7 @@ func Hide(said string, params map[string]string, all bool) string {
 			said = strings.ReplaceAll(said, k+"="+v, k+"=...")
 		}
 	}
-	return said
+	return strings.ReplaceAll(mask.Masker{}.Text(said), mask.Hidden, "...") // it may also quote a configuration file
 }
 
 // Ask runs a fence agent and returns what it prints. When the time is over, it and all
