@@ -47,6 +47,9 @@ func (t *text) print(w *pengine.Why) {
 
 // onNode answers about one node.
 func (t *text) onNode(w *pengine.Why) string {
+	if len(w.Scores) == 0 && len(w.Members) > 0 { // its instances have the scores
+		return w.Sentence
+	}
 	if len(w.Scores) == 0 {
 		return fmt.Sprintf("%s does not run on %s: no location allows that node, and the cluster is asymmetric (symmetric-cluster)", w.Resource, t.node)
 	}

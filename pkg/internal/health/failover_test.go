@@ -150,7 +150,7 @@ func TestFailover(t *testing.T) {
 		{name: "red node", scene: scene{nodes: "a b", options: set("cluster_property_set", "p", "node-health-strategy", "migrate-on-red"), resources: web, attributes: "b:#health-disk=red"},
 			findings: "degraded no-failover check-fails", says: "#health-disk=red", goes: "nowhere"},
 		{name: "failed there", scene: scene{nodes: "a b", resources: web, attributes: "b:fail-count-www#start_0=INFINITY"},
-			findings: "degraded no-failover failed-there", says: "b: www has failed there", goes: "nowhere"},
+			findings: "degraded resource-failed ,degraded no-failover failed-there", says: "b: www has failed there", goes: "nowhere"},
 		{name: "no room", scene: scene{nodes: "a b", options: set("cluster_property_set", "p", "placement-strategy", "utilization"), resources: primitive("vm", set("utilization", "u", "cpu", "4")),
 			inNode: map[string]string{"a": set("utilization", "ua", "cpu", "4"), "b": set("utilization", "ub", "cpu", "2")}},
 			findings: "degraded no-failover capacity", says: "cpu: 4 needed, 2 left", goes: "nowhere"},

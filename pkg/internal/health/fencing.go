@@ -47,6 +47,7 @@ func (a *assessment) fencing() {
 	for _, text := range conf.Problems {
 		a.Findings.Add(Warning, "fence-config", "", text, "correct the device with quorate resource set")
 	}
+	a.sameOutlets(conf)
 	if len(conf.Devices) > 0 && conf.Watchdog == "" {
 		a.fenceable(conf, notListed)
 	}

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -364,6 +365,13 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 	for _, x := range instances {
 		if nodes := onlineNodes(x); len(nodes) > 1 {
 			a.Findings.Add(Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", "make sure that only the cluster starts it")
+		}
+	}
+	// The record of a failure goes when its node is fenced or restarts, and the count stays.
+	for _, node := range slices.Sorted(maps.Keys(r.FailCounts)) {
+		limit := int(first.MigrationThreshold())
+		if limit > 0 && r.FailCounts[node] >= limit && a.res.FindNode(node).Online() && !slices.ContainsFunc(failures, func(f Failure) bool { return f.Node == node }) {
+			a.Findings.Add(Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: it has failed there, and its fail count has reached migration-threshold; quorate events shows the failure", r.ID, node), retry)
 		}
 	}
 	for _, f := range failures {
