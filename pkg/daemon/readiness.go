@@ -204,6 +204,7 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 	defer interrupt(nil)
 	e := c.executor
 	order := readiness.Round{Node: e.Self, OCFRoot: e.OCFRoot, HeartbeatDir: e.HeartbeatDir, RunDir: e.RunDir, ToolsDir: e.ToolsDir, Env: e.ExtraEnv, Asked: asked, Patience: readinessPatience}
+	order.DigestKey = digestKey(d.opts.ConfigDir)
 	if asked {
 		order.Patience = readinessAskedPatience
 	}

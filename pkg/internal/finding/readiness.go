@@ -14,6 +14,8 @@ type Readiness struct {
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
 	// Unchecked are the resources of which something could not be checked, or has not been yet.
 	Unchecked []Obstacle `json:"unchecked,omitempty"`
+	// Setups are compared between the nodes. A daemon of an older version sends none.
+	Setups []Setup `json:"setups,omitempty"`
 }
 
 // Obstacle is a reason why a node could not take over a resource, or why that is not known.
@@ -41,10 +43,12 @@ const (
 	PortTaken      Cause = "port-taken"      // another process listens on the service's port
 	NotWritable    Cause = "not-writable"    // a file system that the service writes to is full or read-only
 	ImageMissing   Cause = "image-missing"   // the container runtime lacks the image
+	KeyMismatch    Cause = "key-mismatch"    // a TLS key does not belong to its certificate
 
 	// These do not count if the node that runs the resource has them too; see [Readiness.Refutes].
 	ContentMissing     Cause = "content-missing"     // a document root, the target of a link or a file on a command line is missing or unreadable
 	CertificateExpired Cause = "certificate-expired" // a TLS certificate that the configuration names has expired
+	WrongPort          Cause = "wrong-port"          // the service does not listen where its monitor asks
 )
 
 // The causes of what is unchecked.
@@ -67,6 +71,6 @@ const CheckingVariable = "QUORATE_CHECKING"
 // Refutes reports whether this node's result shows that another node's obstacle proves nothing:
 // the resource runs here in spite of the same fault, such as a failing validate-all.
 func (r *Readiness) Refutes(o Obstacle) bool {
-	return r != nil && slices.Contains([]Cause{NotValid, ContentMissing, CertificateExpired}, o.Cause) &&
+	return r != nil && slices.Contains([]Cause{NotValid, ContentMissing, CertificateExpired, WrongPort}, o.Cause) &&
 		slices.ContainsFunc(r.Unchecked, func(u Obstacle) bool { return u.Resource == o.Resource && u.Cause == o.Cause })
 }

@@ -119,6 +119,7 @@ func (a *assessment) failover() {
 		return
 	}
 	obstacles := a.obstacles()
+	a.setups(obstacles)
 	if a.Analyze == nil || a.res.Maintenance() || len(a.Resources) == 0 || len(clusterNodes(a.res)) < 2 {
 		return
 	}

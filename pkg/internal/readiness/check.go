@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -49,6 +50,9 @@ type check struct {
 	freeBind bool
 	// prepares: its unit may create files before it starts the service.
 	prepares bool
+	// users and ports are those of the service, as far as the check has found them.
+	users []account
+	ports []netip.AddrPort
 }
 
 func (c *check) run(ctx context.Context) {
@@ -79,6 +83,7 @@ func (c *check) run(ctx context.Context) {
 	if c.ok() {
 		c.validate(ctx)
 	}
+	c.describeSetup(ctx, s)
 	if c.here {
 		c.Unchecked = append(c.Unchecked, c.doubts...)
 	} else if c.ok() && !c.Offline {

@@ -108,8 +108,9 @@ func (c *check) needPostgresFiles(data, config string, who account, setting func
 		}
 		return filepath.Join(data, file)
 	}
-	c.needCertificate(inData(setting("ssl_cert_file")), who)
-	key := inData(setting("ssl_key_file"))
+	certificate, key := inData(setting("ssl_cert_file")), inData(setting("ssl_key_file"))
+	c.needCertificate(certificate, who)
+	c.needPair(key, certificate)
 	st := c.needPath("TLS key", key)
 	if c.needAccess(key, st, who, mayRead); st != nil && st.Mode().Perm()&0o037 != 0 {
 		c.fault(finding.Permissions, c.say("chmod 600 %s", key), "the TLS key %s has mode %04o, which PostgreSQL refuses", key, st.Mode().Perm())
@@ -202,6 +203,7 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	}
 	if settings["skip-ssl"] == "" {
 		c.needCertificate(settings["ssl-cert"], who)
+		c.needPair(settings["ssl-key"], settings["ssl-cert"])
 		c.needAccess(settings["ssl-key"], c.needPath("TLS key", settings["ssl-key"]), who, mayRead)
 	}
 	if file == nil || !c.ok() {

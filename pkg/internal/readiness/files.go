@@ -99,6 +99,8 @@ func (c *check) needUser(name string) account {
 	who, _ := agents.Credential(name)
 	if who == nil {
 		c.needAccount("passwd", "user", name)
+	} else {
+		c.users = append(c.users, account{name, who})
 	}
 	return account{name, who}
 }

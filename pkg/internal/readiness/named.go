@@ -1,8 +1,6 @@
 package readiness
 
 import (
-	"crypto/x509"
-	"encoding/pem"
 	"os"
 	"path/filepath"
 	"slices"
@@ -60,14 +58,7 @@ func (c *check) needCertificate(path string, as account) {
 
 // needCurrent checks the dates of the first certificate in a file.
 func (c *check) needCurrent(path string) {
-	block, rest := pem.Decode([]byte(readText(path)))
-	for block != nil && block.Type != "CERTIFICATE" {
-		block, rest = pem.Decode(rest)
-	}
-	if block == nil {
-		return
-	}
-	if cert, err := x509.ParseCertificate(block.Bytes); err == nil && time.Now().After(cert.NotAfter) {
+	if cert := firstCertificate(path); cert != nil && time.Now().After(cert.NotAfter) {
 		const remedy = "install the current certificate"
 		text := c.say("the TLS certificate %s expired on %s", path, cert.NotAfter.Format(time.DateOnly))
 		if c.differs(finding.CertificateExpired, remedy, "%s", text); c.here && len(c.Found) == 0 {

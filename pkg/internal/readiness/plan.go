@@ -40,6 +40,8 @@ type resource struct {
 	alone bool
 	// probed: the cluster has looked for it on this node.
 	probed bool
+	// compared: its setup is reported for a comparison of the nodes.
+	compared bool
 	// needs are the resources that start before it, directly; with those that it must run beside,
 	// and apart those that it must not.
 	needs, with, apart []*resource
@@ -77,6 +79,8 @@ type plan struct {
 	resources []*resource
 	// noCarrier is the node's attribute of that name.
 	noCarrier string
+	// nodes has the names of all nodes.
+	nodes map[string]bool
 }
 
 // newPlan reads a document for a node. held are the resources that its executor has.
@@ -90,6 +94,10 @@ func newPlan(root *cib.Element, self string, held []string) (*plan, error) {
 		return p, nil
 	}
 	p.noCarrier = node.Attrs()[pengine.NoCarrierAttribute]
+	p.nodes = map[string]bool{}
+	for _, n := range root.Path("configuration", "nodes").All("node") {
+		p.nodes[n.Get("uname")] = true
+	}
 	probed, busy := map[string]bool{}, map[string]bool{}
 	for _, e := range node.History().First("lrm_resources").All("lrm_resource") {
 		probed[e.ID()] = len(e.Children) > 0
@@ -119,6 +127,7 @@ func newPlan(root *cib.Element, self string, held []string) (*plan, error) {
 		p.resources = append(p.resources, r)
 	}
 	relate(root.First("configuration"), members)
+	p.chooseCompared()
 	for changed := true; changed; {
 		changed = false
 		for _, r := range p.resources {

@@ -41,6 +41,8 @@ type Round struct {
 	Patience time.Duration
 	// Memory is that of the last result.
 	Memory Memory
+	// DigestKey is a secret of the members. Without it no files are compared.
+	DigestKey []byte
 
 	timeout time.Duration // in place of checkTimeout
 }
@@ -55,6 +57,7 @@ type Checked struct {
 	Obstacles []finding.Obstacle `json:"o,omitempty"`
 	Unchecked []finding.Obstacle `json:"u,omitempty"`
 	Found     finding.List       `json:"f,omitempty"`
+	Setup     *finding.Setup     `json:"s,omitempty"`
 	// Hung is the session in which the check did not end.
 	Hung int `json:"h,omitempty"`
 }
@@ -78,6 +81,10 @@ type round struct {
 	host     *host
 	executor lrm.Config
 	catalog  *agentmeta.Catalog
+	// These are read when a check first needs them. identity has the names of the nodes (false) and the addresses of this one (true).
+	firewall                   firewall
+	identity                   map[string]bool
+	firewallOnce, identityOnce sync.Once
 }
 
 // Run checks the resources of a document. Agents, secrets, addresses and mounts are looked at for
@@ -116,6 +123,7 @@ func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
 		}
 	}
 	r.deepen(ctx, due, out.Memory)
+	out.Readiness.Setups = p.setups(out.Memory)
 	out.Readiness.At, out.Cost = time.Now(), cpuTime()
 	for _, rsc := range p.resources {
 		m := out.Memory[rsc.id]
@@ -143,8 +151,9 @@ func (c *check) locate() {
 
 // urgency orders the deep checks, lowest first: new and changed resources, then by age.
 // A fault ages ten times as fast, so that its repair is seen soon and nothing starves.
+// So does a setup, because an old one would differ from the newer one of another node.
 func urgency(m Checked, now int64) int64 {
-	if age := now - m.At; m.At != 0 && len(m.Obstacles)+len(m.Found) > 0 {
+	if age := now - m.At; m.At != 0 && (len(m.Obstacles)+len(m.Found) > 0 || m.Setup != nil) {
 		return -10 * age
 	}
 	return m.At - now

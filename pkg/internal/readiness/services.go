@@ -171,6 +171,9 @@ func (c *check) checkService(ctx context.Context, s *service, running bool) {
 	} else {
 		ports = c.server(ctx, s)
 	}
+	if c.ports = ports; c.ok() {
+		c.needUntested(s)
+	}
 	if c.ok() && !running && !c.here {
 		c.needAddresses(ports)
 	}

@@ -17,6 +17,9 @@ var unitDirs = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/loca
 // the unit is for validate-all to say.
 type unit map[string][]string
 
+// unitFiles is the entry of a unit that lists the files it was read from. No setting has that name.
+const unitFiles = "#files"
+
 // parse adds the settings of a file. An empty one resets the list.
 func (u unit) parse(text string) {
 	section := ""
@@ -75,6 +78,7 @@ func readUnit(name string) (u unit, masked bool) {
 				file := resolve(filepath.Join(dir, name))
 				found, masked = true, file == os.DevNull
 				u.parse(readText(file))
+				u[unitFiles] = append(u[unitFiles], file)
 			}
 			files, _ := os.ReadDir(filepath.Join(dir, name+".d"))
 			for _, f := range files {
@@ -86,6 +90,7 @@ func readUnit(name string) (u unit, masked bool) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(dropIns)) {
 		u.parse(readText(dropIns[name]))
+		u[unitFiles] = append(u[unitFiles], dropIns[name])
 	}
 	return u, masked
 }

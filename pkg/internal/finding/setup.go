@@ -1,0 +1,34 @@
+package finding
+
+// Setup is how one node is set up for a resource, for a comparison with the node that runs it.
+type Setup struct {
+	// Resource is the id of a primitive.
+	Resource string `json:"resource"`
+	// Active: the resource serves its clients from this node.
+	Active bool `json:"active,omitempty"`
+	// Basis is equal on nodes whose Files can be compared. It is "" if they cannot be.
+	Basis string `json:"basis,omitempty"`
+	// Files has the keyed digests of each configuration file. Two files are alike if they have
+	// a digest in common, or if one has none.
+	Files map[string][]string `json:"files,omitempty"`
+	// Owners has "UID:GID" of the users whose data is on a file system of the cluster.
+	Owners map[string]string `json:"owners,omitempty"`
+	// Version is the major version of a database server, such as 15 or 10.11.
+	Version []int `json:"version,omitempty"`
+	// Open are the TCP ports on which an active service listens and which the firewall lets in.
+	Open []uint16 `json:"open,omitempty"`
+	// Blocked has the firewall's rule for each of the service's TCP ports that it drops.
+	Blocked map[uint16]string `json:"blocked,omitempty"`
+}
+
+// The causes with which a standby differs from the node that runs a resource. They are warnings
+// only, because the resource would start.
+const (
+	ConfigDiffers Cause = "config-differs" // a configuration file differs, is missing or is surplus
+	OwnerDiffers  Cause = "owner-differs"  // the service's user has another number
+	OlderServer   Cause = "older-server"   // the server is of an older major version
+	PortBlocked   Cause = "port-blocked"   // the firewall drops a port of the service
+)
+
+// CompareAttribute is the meta attribute that, if false, exempts a resource from that comparison.
+const CompareAttribute = "compare-nodes"

@@ -1,0 +1,98 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/internal/finding"
+)
+
+// setups warns of standbys that are set up otherwise than the node that runs a resource.
+// A node with an obstacle is left out, because that is the better explanation.
+func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
+	type reported struct {
+		node string
+		finding.Setup
+	}
+	all := map[string][]reported{}
+	for _, st := range a.statuses() {
+		if ready := readinessOf(st); ready != nil && !ready.At.IsZero() {
+			for _, s := range ready.Setups {
+				all[s.Resource] = append(all[s.Resource], reported{st.Node, s})
+			}
+		}
+	}
+	for _, r := range a.Resources {
+		list := all[r.ID]
+		slices.SortFunc(list, func(x, y reported) int { return strings.Compare(x.node, y.node) })
+		i := slices.IndexFunc(list, func(s reported) bool {
+			return s.Active && slices.Contains(r.Nodes, s.node) && (len(r.Promoted) == 0 || slices.Contains(r.Promoted, s.node))
+		})
+		if i < 0 || r.State == Disabled {
+			continue
+		}
+		for _, s := range list {
+			if s.node == list[i].node || Banned(a.res.Find(r.ID), s.node) || slices.ContainsFunc(obstacles[s.node], func(o finding.Obstacle) bool { return o.Resource == r.ID }) {
+				continue
+			}
+			for _, d := range differences(s.Setup, list[i].Setup, list[i].node) {
+				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: d.Cause, Subject: r.ID, Object: s.node,
+					Text:   fmt.Sprintf("%s is not set up for %s as %s is: %s", s.node, r.ID, list[i].node, d.Text),
+					Remedy: fmt.Sprintf("%s; if it is intended: quorate resource set %s --meta %s=false", d.Remedy, r.ID, finding.CompareAttribute)})
+			}
+		}
+	}
+}
+
+// differences compares a standby with the active node.
+func differences(standby, active finding.Setup, node string) (out []finding.Obstacle) {
+	add := func(cause finding.Cause, remedy, format string, args ...any) {
+		out = append(out, finding.Obstacle{Cause: cause, Text: fmt.Sprintf(format, args...), Remedy: remedy})
+	}
+	if text := differingFiles(standby, active); text != "" {
+		add(finding.ConfigDiffers, "make the files the same on both", "its configuration differs (%s)", text)
+	}
+	for _, name := range slices.Sorted(maps.Keys(standby.Owners)) {
+		if own, other := standby.Owners[name], active.Owners[name]; other != "" && own != other {
+			add(finding.OwnerDiffers, "give the user the same numbers on all nodes, with usermod and groupmod",
+				"the user %s has uid:gid %s, but %s on %s, and the data is on a file system of the cluster", name, own, other, node)
+		}
+	}
+	if len(standby.Version) > 0 && slices.Compare(standby.Version, active.Version) < 0 {
+		dotted := func(v []int) string { return strings.ReplaceAll(strings.Trim(fmt.Sprint(v), "[]"), " ", ".") }
+		add(finding.OlderServer, "upgrade it", "its server has version %s, which may not read the data of version %s", dotted(standby.Version), dotted(active.Version))
+	}
+	for _, port := range active.Open {
+		if rule := standby.Blocked[port]; rule != "" {
+			add(finding.PortBlocked, fmt.Sprintf("allow TCP port %d there", port), "its firewall drops TCP port %d, which is open on %s: %s", port, node, rule)
+		}
+	}
+	return out
+}
+
+func differingFiles(standby, active finding.Setup) string {
+	if standby.Basis == "" || standby.Basis != active.Basis {
+		return ""
+	}
+	var changed, missing, surplus, parts []string
+	for path, want := range active.Files {
+		if have, ok := standby.Files[path]; !ok {
+			missing = append(missing, path)
+		} else if len(have) > 0 && len(want) > 0 && !slices.ContainsFunc(have, func(d string) bool { return slices.Contains(want, d) }) {
+			changed = append(changed, path)
+		}
+	}
+	for path := range standby.Files {
+		if _, ok := active.Files[path]; !ok {
+			surplus = append(surplus, path)
+		}
+	}
+	for i, paths := range [][]string{changed, missing, surplus} {
+		if slices.Sort(paths); len(paths) > 0 {
+			parts = append(parts, []string{"other content: ", "missing: ", "only there: "}[i]+few(paths))
+		}
+	}
+	return strings.Join(parts, "; ")
+}

@@ -1,0 +1,45 @@
+package health
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pkg/internal/finding"
+)
+
+func TestSetups(t *testing.T) {
+	type files = map[string][]string
+	active := finding.Setup{Resource: "r", Active: true, Basis: "k", Files: files{"/a": {"1", "2"}, "/b": {"3"}}, Owners: map[string]string{"db": "1:1"}, Version: []int{10, 11}, Open: []uint16{80}}
+	for name, c := range map[string]struct {
+		standby finding.Setup
+		says    string
+	}{
+		"alike":          {finding.Setup{Basis: "k", Files: files{"/a": {"9", "2"}, "/b": {}}, Owners: active.Owners, Version: []int{11, 4}, Blocked: map[uint16]string{81: "x"}}, ""},
+		"another key":    {finding.Setup{Basis: "x"}, ""},
+		"files":          {finding.Setup{Basis: "k", Files: files{"/a": {"9"}, "/c": {"3"}}}, "b is not set up for r as a is: its configuration differs (other content: /a; missing: /b; only there: /c)"},
+		"uid":            {finding.Setup{Owners: map[string]string{"db": "2:1"}}, "uid:gid 2:1, but 1:1 on a"},
+		"older":          {finding.Setup{Version: []int{10, 5}}, "version 10.5, which may not read the data of version 10.11"},
+		"firewall drops": {finding.Setup{Blocked: map[uint16]string{80: "the rule"}}, "TCP port 80, which is open on a: the rule"},
+	} {
+		in := scene{resources: primitive("r"), constraints: location("l", "r", "a", "100")}.input(t)
+		c.standby.Resource = "r"
+		in.Local.Observed.Readiness.Setups, in.Members[0].Observed.Readiness.Setups = []finding.Setup{active}, []finding.Setup{c.standby}
+		var texts []string
+		for _, f := range assess(t, in).Findings {
+			if f.Code == finding.Unfit && f.Level == Warning {
+				texts = append(texts, f.Text)
+			}
+		}
+		if got := strings.Join(texts, "\n"); !strings.Contains(got, c.says) || c.says == "" && got != "" || len(texts) > 1 {
+			t.Errorf("%s: got %q, want %q", name, got, c.says)
+		}
+	}
+}
+
+func assess(t *testing.T, in Input) *Report {
+	r, err := Assess(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}

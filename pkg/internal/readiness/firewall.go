@@ -1,0 +1,272 @@
+package readiness
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// verdict is what a firewall does with a connection.
+type verdict int
+
+const (
+	unsure verdict = iota
+	accepts
+	drops
+	returns // to the calling chain
+)
+
+// connection is a new TCP connection over IPv4, from any client to a port of a floating address.
+type connection struct {
+	port     uint16
+	floating []netip.Addr
+}
+
+// firewall has the chains that filter IPv4, by table and name. It is nil if they cannot be read.
+type firewall map[[2]string]*chain
+
+type chain struct {
+	input bool
+	// dropsAll is the text of the policy, if that is to drop.
+	dropsAll string
+	rules    []rule
+}
+
+// rule has its words in the syntax of nft.
+type rule struct {
+	text  string
+	words []string
+}
+
+func readFirewall(ctx context.Context) firewall {
+	list := func(program string, args ...string) (string, bool) {
+		file, err := findProgram(program)
+		if err != nil {
+			return "", false
+		}
+		output, err := exec.CommandContext(ctx, file, args...).Output()
+		return string(output), err == nil
+	}
+	f := firewall{}
+	text, ok := list("nft", "--stateless", "--terse", "list", "ruleset")
+	if f.parseNft(text); !ok {
+		text, ok = list("iptables-save")
+		f.parseIptables(text)
+	} else if tables, _ := os.ReadFile("/proc/net/ip_tables_names"); len(tables) > 0 {
+		text, _ = list("iptables-legacy-save")
+		f.parseIptables(text)
+	}
+	if !ok {
+		return nil
+	}
+	return f
+}
+
+func (f firewall) parseNft(text string) {
+	var table string
+	var in *chain
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		bare, _, _ := strings.Cut(line, ` comment "`)
+		// A set becomes one word, with commas.
+		words := strings.Fields(strings.NewReplacer("{ ", "", " }", "", ", ", ",", `"`, "", ";", "").Replace(bare))
+		switch {
+		case len(words) == 0:
+		case words[0] == "table" && len(words) > 2:
+			if table = ""; words[1] == "ip" || words[1] == "inet" {
+				table = words[1] + " " + words[2]
+			}
+		case words[0] == "chain" && len(words) > 1 && table != "":
+			in = &chain{}
+			f[[2]string{table, words[1]}] = in
+		case words[0] == "}":
+			in = nil
+		case in == nil:
+		case words[0] == "type":
+			if in.input = slices.Contains(words, "input"); slices.Contains(words, "drop") {
+				in.dropsAll = "policy drop in table " + table
+			}
+		default:
+			in.rules = append(in.rules, rule{line, words})
+		}
+	}
+}
+
+func (f firewall) parseIptables(text string) {
+	names := map[string]string{"-p": "meta l4proto", "--dport": "tcp dport", "--dports": "tcp dport", "-i": "iifname", "-d": "ip daddr", "--state": "ct state", "--ctstate": "ct state"}
+	var table string
+	for line := range strings.Lines(text) {
+		words := strings.Fields(line)
+		switch {
+		case len(words) == 1 && line[0] == '*':
+			table = words[0]
+		case len(words) > 1 && line[0] == ':':
+			f[[2]string{table, words[0][1:]}] = &chain{input: words[0] == ":INPUT", dropsAll: map[string]string{"DROP": "policy DROP of the chain INPUT"}[words[1]]}
+		case len(words) > 1 && words[0] == "-A" && f[[2]string{table, words[1]}] != nil:
+			var out []string
+			for i, not := 2, ""; i+1 < len(words); i++ {
+				switch option, value := words[i], words[i+1]; {
+				case option == "!":
+					not = "!="
+				case option == "-m":
+					i++
+				case option == "-j" || option == "-g":
+					if f[[2]string{table, value}] != nil {
+						out = append(out, map[string]string{"-j": "jump", "-g": "goto"}[option], value)
+					} else {
+						out = append(out, strings.ToLower(value))
+					}
+					i = len(words)
+				case names[option] != "":
+					out = append(out, strings.Fields(names[option]+" "+not+" "+strings.ReplaceAll(strings.ToLower(value), ":", "-"))...)
+					i, not = i+1, ""
+				default:
+					out, not = append(out, "?"), ""
+				}
+			}
+			in := f[[2]string{table, words[1]}]
+			in.rules = append(in.rules, rule{strings.TrimSpace(line), out})
+		}
+	}
+}
+
+// judge returns drops, with the rule, only if no rule before it may accept the connection.
+func (f firewall) judge(c connection) (v verdict, text string) {
+	if f == nil {
+		return unsure, ""
+	}
+	v = accepts
+	for name, in := range f {
+		if !in.input {
+			continue
+		}
+		steps := 100_000
+		got, by := f.follow(name, c, &steps)
+		if got == returns && in.dropsAll != "" {
+			got, by = drops, in.dropsAll+", and no rule accepts the port"
+		}
+		if got == drops && (v != drops || by < text) {
+			v, text = drops, by
+		} else if got == unsure && v == accepts {
+			v = unsure
+		}
+	}
+	return v, text
+}
+
+func (f firewall) follow(name [2]string, c connection, steps *int) (verdict, string) {
+	if f[name] == nil {
+		return unsure, ""
+	}
+	for _, r := range f[name].rules {
+		if *steps--; *steps < 0 {
+			return unsure, ""
+		}
+		m := c.match(r.words)
+		v, by := cmp.Or(map[string]verdict{"accept": accepts, "drop": drops, "reject": drops, "return": returns}[m.action], unsure), r.text
+		if m.action == "" {
+			continue
+		} else if m.action == "jump" || m.action == "goto" {
+			if v, by = f.follow([2]string{name[0], m.target}, c, steps); v == returns && (m.action == "jump" || m.some || m.someInterfaces) {
+				continue
+			}
+		}
+		switch all := !m.some && !m.someInterfaces; {
+		case v == drops && !all && (m.some || !m.namesPort): // it is meant for some clients only
+		case v == accepts && !all && !m.namesPort:
+			return unsure, ""
+		default:
+			return v, by
+		}
+	}
+	return returns, ""
+}
+
+// matched is how a rule applies to a connection. It has no action if it does not.
+type matched struct {
+	action, target string
+	namesPort      bool
+	// some: it has a condition that is not understood, or that only some clients meet.
+	some, someInterfaces bool
+}
+
+func (c connection) match(words []string) (m matched) {
+	for i := 0; i < len(words); i++ {
+		word := words[i]
+		if i+1 < len(words) && slices.Contains([]string{"tcp", "udp", "th", "ip", "ip6", "ct", "meta"}, word) {
+			i++
+			word += " " + words[i]
+		}
+		// meets takes the values of a condition, and reports whether the connection is among them.
+		negated := i+1 < len(words) && words[i+1] == "!="
+		meets := func(is func(string) bool) bool {
+			if i++; negated {
+				i++
+			}
+			if i >= len(words) || words[i] == "vmap" || strings.HasPrefix(words[i], "@") || i+1 < len(words) && words[i+1] == "." {
+				m.some = true
+				i--
+				return true
+			}
+			return slices.ContainsFunc(strings.Split(words[i], ","), is) != negated
+		}
+		applies := true
+		switch kind, _, _ := strings.Cut(word, " "); {
+		case slices.Contains([]string{"accept", "drop", "reject", "return", "queue", "nfqueue"}, word):
+			m.action = word
+			return m
+		case (word == "jump" || word == "goto") && i+1 < len(words):
+			m.action, m.target = word, words[i+1]
+			return m
+		case word == "ct state" && slices.Contains(words, "vmap") && !strings.Contains(strings.Join(words, " "), "new"):
+			return matched{}
+		case word == "vmap", word == "xt" && i+2 < len(words) && words[i+1] == "target" && words[i+2] != "LOG":
+			return matched{action: "unknown"}
+		case word == "counter":
+		case slices.Contains([]string{"udp", "ip6", "icmp", "icmpv6"}, kind):
+			applies = false
+		case word == "tcp dport", word == "th dport":
+			applies = meets(c.inRange)
+			m.namesPort = !m.some && !negated
+		case word == "meta l4proto", word == "ip protocol":
+			applies = meets(func(v string) bool { return v == "tcp" || v == "6" })
+		case word == "meta nfproto":
+			applies = meets(func(v string) bool { return v == "ipv4" })
+		case word == "ct state":
+			applies = meets(func(v string) bool { return v == "new" })
+		case word == "ct status":
+			applies = meets(func(string) bool { return false })
+		case word == "iif", word == "iifname":
+			loopback := false
+			meets(func(v string) bool { loopback = v == "lo"; return !loopback })
+			applies, m.someInterfaces = !loopback || negated, !loopback
+		case word == "ip daddr":
+			if !meets(c.isFloating) {
+				m.some = true
+			}
+		default:
+			m.some = true
+		}
+		if !applies {
+			return matched{}
+		}
+	}
+	return matched{}
+}
+
+func (c connection) inRange(text string) bool {
+	from, to, _ := strings.Cut(text, "-")
+	low, _ := strconv.Atoi(from)
+	high, _ := strconv.Atoi(cmp.Or(to, from))
+	return low <= int(c.port) && int(c.port) <= high
+}
+
+// isFloating reports whether an address is the only floating one. Of several, any may be the service's.
+func (c connection) isFloating(text string) bool {
+	return len(c.floating) == 1 && c.floating[0].String() == strings.TrimSuffix(text, "/32")
+}

@@ -1,0 +1,147 @@
+package readiness
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/finding"
+)
+
+// checkOn returns a check of an OCF agent on a node of the cluster n1, n2.
+func checkOn(address, agent string, params map[string]string, others ...*resource) *check {
+	op := lrm.Op{Class: "ocf", Type: agent, Params: params}
+	return &check{resource: &resource{id: "r", op: op}, real: op, revealed: params, Checked: Checked{Setup: &finding.Setup{}}, round: &round{Round: Round{DigestKey: []byte("key")},
+		plan: &plan{resources: others, nodes: map[string]bool{"n1": true, "n2": true}},
+		host: &host{links: []*link{{addresses: []netip.Prefix{netip.MustParsePrefix(address + "/24")}}}}}}
+}
+
+func TestDigests(t *testing.T) {
+	const backends = "\nserver n1 10.0.0.1:80\nserver n2 10.0.0.2:80\n"
+	for _, c := range []struct {
+		one, two string
+		alike    bool
+	}{
+		{"a  b # why\n\n", "# other\n\ta b", true},
+		{"bind 10.0.0.1:80" + backends, "bind 10.0.0.2:80" + backends, true},
+		{"ME=10.0.0.1 n1.example.org n1-bin", "ME=10.0.0.2 N2.example.org n2-bin", true},
+		{"port=1\nserver_id = 1", "port=1\nserver-id=2\nread_only\nprimary_conninfo = 'x'", true},
+		{"listen 80;", "listen 81;", false},
+		{"password a#b", "password a#c", false},
+		{backends, backends + "server c 10.0.0.11:80", false},
+		{"server x 10.0.0.11", "server x 10.0.0.21", false},
+		{"local all all peer\nhost replication replicator samenet md5", "local all all peer", false},
+	} {
+		one, two := checkOn("10.0.0.1", "", nil).digests(c.one), checkOn("10.0.0.2", "", nil).digests(c.two)
+		if alike := slices.ContainsFunc(one, func(d string) bool { return slices.Contains(two, d) }); alike != c.alike {
+			t.Errorf("%q and %q: alike is %v", c.one, c.two, alike)
+		}
+	}
+	other := checkOn("10.0.0.1", "", nil)
+	if other.DigestKey = []byte("other"); slices.Equal(other.digests("a"), checkOn("10.0.0.1", "", nil).digests("a")) {
+		t.Error("the digest does not depend on the key")
+	}
+}
+
+func TestComparedFiles(t *testing.T) {
+	_, _, dir := scene{files: map[string]string{"conf": "include on/*;\ninclude DIR/disk/more;", "site": "listen 80;", "on/site": "->../site", "on/.site.swp": "x",
+		"on/empty": "# nothing", "on/n1.conf": "x", "on/linked": "->DIR/disk/more", "disk/more": "include DIR/behind;", "behind": "x"}}.build(t)
+	c := checkOn("10.0.0.1", "nginx", nil, &resource{directory: dir + "/disk", provides: true})
+	c.digestFiles(&service{config: dir + "/conf"}, "nginx")
+	if got := slices.Sorted(maps.Keys(c.Setup.Files)); !slices.Equal(got, []string{dir + "/conf", dir + "/on/site"}) || c.Setup.Basis == "" {
+		t.Errorf("got %v", c.Setup)
+	}
+}
+
+func TestUntested(t *testing.T) {
+	files := map[string]string{}
+	for _, name := range []string{"a", "b"} {
+		public, key, _ := ed25519.GenerateKey(nil)
+		der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		private, _ := x509.MarshalPKCS8PrivateKey(key)
+		files[name+".crt"], files[name+".key"] = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
+	}
+	site := func(cert, key string) string {
+		return "<IfModule mod_ssl.c>\n<VirtualHost *:443>\nSSLCertificateFile DIR/" + cert + ".crt\nSSLCertificateKeyFile DIR/" + key + ".key\n</VirtualHost>\n</IfModule>\n"
+	}
+	const tls = "LoadModule ssl_module x\n"
+	for _, x := range []struct{ agent, config, says string }{
+		{"apache", tls + site("a", "a") + site("b", "b") + "Listen 127.0.0.1:8080", ""},
+		{"apache", tls + site("a", "b") + site("b", "a"), "b.key does not match"},
+		{"apache", site("a", "b"), ""},
+		{"apache", "Listen 8081", "port 8080"},
+		{"apache", "Listen 8081\nListen ${PORT}", ""},
+		{"apache", "CustomLog DIR/gone/log combined", "gone does not exist"},
+		{"haproxy", "global\n chroot DIR\n stats socket DIR/socket\n user root\nuserlist u\n user nobody-here password x", ""},
+		{"haproxy", "global\n chroot DIR/gone", "chroot"},
+		{"haproxy", "global\n stats socket DIR/gone/socket mode 660", "stats socket"},
+		{"haproxy", "global\n group nobody-here", "group nobody-here"},
+	} {
+		files["conf"] = x.config
+		_, _, dir := scene{files: files}.build(t)
+		c := checkOn("10.0.0.1", x.agent, map[string]string{"statusurl": "http://localhost:8080/status"})
+		c.ctx = t.Context()
+		c.needUntested(&service{config: dir + "/conf"})
+		if got := slices.Concat(c.Obstacles, c.doubts); (len(got) == 0) != (x.says == "") || len(got) > 0 && !strings.Contains(got[0].Text, x.says) {
+			t.Errorf("%q: got %v", x.config, got)
+		}
+	}
+}
+
+func TestFirewall(t *testing.T) {
+	nft := func(policy, rules string) string {
+		return "table inet t {\nchain in {\ntype filter hook input priority filter; policy " + policy + ";\n" + rules + "\n}\nchain web {\ntcp dport { 22, 80 } accept\n}\n}\n"
+	}
+	const usual = "iif \"lo\" accept\nct state established,related accept\nct state invalid drop\nudp dport 694 accept\nip protocol icmp accept\n"
+	for text, want := range map[string]verdict{
+		"": accepts,
+		nft("accept", `iifname != "lo" tcp dport 80 counter drop`):                 drops,
+		nft("accept", "tcp dport 1-1024 reject with tcp reset"):                    drops,
+		nft("accept", "ip daddr 10.0.0.9 tcp dport 80 drop"):                       drops,
+		nft("accept", "ip saddr 192.0.2.1 tcp dport 80 drop"):                      accepts,
+		nft("accept", "tcp dport 80 ct count over 20 drop"):                        accepts,
+		nft("accept", "tcp dport 8080 drop\nudp dport 80 drop\niif \"eth9\" drop"): accepts,
+		nft("drop", usual):                           drops,
+		nft("drop", usual+"jump web"):                accepts,
+		nft("drop", "ip saddr 10.0.0.0/8 accept"):    unsure,
+		nft("drop", "tcp dport @open accept"):        unsure,
+		nft("drop", "iif vmap { \"e\" : jump web }"): unsure,
+		"*filter\n:INPUT ACCEPT [0:0]\n-A INPUT ! -i lo -p tcp -m tcp --dport 80 -j DROP\n":                                    drops,
+		"*filter\n:INPUT DROP [0:0]\n-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n":                          drops,
+		"*filter\n:INPUT DROP [0:0]\n:web - [0:0]\n-A INPUT -j web\n-A web -p tcp -m multiport --dports 22,79:81 -j ACCEPT\n":  accepts,
+		"*filter\n:INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]\n-A INPUT -s 192.0.2.1/32 -p tcp -m tcp --dport 80 -j REJECT --x\n": accepts,
+	} {
+		f := firewall{}
+		f.parseNft(text)
+		f.parseIptables(text)
+		if got, rule := f.judge(connection{80, []netip.Addr{netip.MustParseAddr("10.0.0.9")}}); got != want || (rule != "") != (want == drops) {
+			t.Errorf("%s: got %d (%s), want %d", text, got, rule, want)
+		}
+	}
+}
+
+func FuzzSetup(f *testing.F) {
+	f.Add("table ip t {\nchain c {\ntype filter hook input\ntcp dport != 80 jump c\n}\n*filter\n:INPUT DROP\n-A INPUT ! -i lo -j INPUT\nbind 10.0.0.1; a=${b}")
+	f.Fuzz(func(t *testing.T, text string) {
+		rules := firewall{}
+		rules.parseNft(text)
+		rules.parseIptables(text)
+		if v, rule := rules.judge(connection{port: 80}); v == drops && rule == "" {
+			t.Error("a port is dropped by no rule")
+		}
+		if slices.ContainsFunc(directives(text), func(words []string) bool { return len(words) == 0 }) {
+			t.Error("an empty statement")
+		}
+		checkOn("10.0.0.1", "", nil).digests(text)
+	})
+}
