@@ -41,6 +41,8 @@ var errRoundInterrupted = errors.New("a resource was started or stopped meanwhil
 // the last result. A real operation on this node ends the round under way and voids its result.
 type readinessChecker struct {
 	executor lrm.Config
+	// addresses are the peers of the ucast lines.
+	addresses []string
 	// changed holds a token when the last result may be out of date.
 	changed chan struct{}
 	// turn holds a token during a round.
@@ -204,7 +206,7 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 	defer interrupt(nil)
 	e := c.executor
 	order := readiness.Round{Node: e.Self, OCFRoot: e.OCFRoot, HeartbeatDir: e.HeartbeatDir, RunDir: e.RunDir, ToolsDir: e.ToolsDir, Env: e.ExtraEnv, Asked: asked, Patience: readinessPatience}
-	order.DigestKey = digestKey(d.opts.ConfigDir)
+	order.DigestKey, order.Addresses = digestKey(d.opts.ConfigDir), c.addresses
 	if asked {
 		order.Patience = readinessAskedPatience
 	}

@@ -220,6 +220,9 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	var d *Daemon
 	checker := newReadinessChecker()
+	for _, m := range s.conf.Media {
+		checker.addresses = append(checker.addresses, m.Address)
+	}
 	executor := lrm.Config{
 		Self: o.Self, OCFRoot: o.OCFRoot, RunDir: filepath.Join(o.RunDir, guard.ResourceDir),
 		FeatureSet: version.FeatureSet, Logger: log.With("component", "lrmd"), Forcing: addrs.before,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -32,6 +33,12 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 		})
 		if i < 0 || r.State == Disabled {
 			continue
+		}
+		// The nodes go on reporting until their next round.
+		if x := a.res.Find(r.ID); x.OK() {
+			if on, err := cib.ParseBool(x.Meta()[finding.CompareAttribute]); err == nil && !on {
+				continue
+			}
 		}
 		for _, s := range list {
 			if s.node == list[i].node || Banned(a.res.Find(r.ID), s.node) || slices.ContainsFunc(obstacles[s.node], func(o finding.Obstacle) bool { return o.Resource == r.ID }) {

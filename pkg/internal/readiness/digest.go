@@ -28,6 +28,8 @@ var (
 		`gtid[-_]domain|report[-_]|relay[-_]log|log[-_](bin|basename)|auto[-_]increment[-_]offset|(super[-_])?read[-_]only|skip[-_](slave|replica)|wsrep[-_]|` +
 		`replica|slave|master(auth|user)|cluster-announce|` +
 		`host\w* replication .* reject$|include.*(rep_mode|recovery)\.conf)`}
+	// replicationPeer matches a line of pg_hba.conf up to the address of a single standby. Each node may list the others.
+	replicationPeer = lazyre.Pattern{Expr: `^(host\w* replication \S+) \S+/(32|128)`}
 	// binding matches the settings in which a node names its own address.
 	binding = lazyre.Pattern{Expr: `(?i)listen|bind|source|interface|http_port|virtualhost|advertise`}
 	token   = lazyre.Pattern{Expr: `(?i)[0-9a-f]*:[0-9a-f]*:[0-9a-f:]*|\d+\.\d+\.\d+\.\d+|[a-z0-9]+(-[a-z0-9]+)*`}
@@ -136,13 +138,16 @@ func (c *check) configFiles(s *service, family string) (paths, certificates []st
 	return slices.Concat(paths, t.files, []string{hba}), certificates
 }
 
-// digests returns none for a text without settings. A node's address may stand for the node itself
+// digests returns none for a text without settings. A node's address may stand for the node itself or its peer,
 // or be one in a list of all nodes, so there is a digest for each reading.
 func (c *check) digests(text string) []string {
 	var listed, itself strings.Builder
 	for line := range strings.Lines(text) {
 		if line = uncommented(line); line == "" || perNode.Get().MatchString(line) || line[0] == '[' && line[len(line)-1] == ']' {
 			continue
+		}
+		if strings.HasPrefix(line, "host") {
+			line = replicationPeer.Get().ReplaceAllString(line, "$1")
 		}
 		own := c.neutral(line, true)
 		itself.WriteString(own + "\n")
@@ -157,7 +162,7 @@ func (c *check) digests(text string) []string {
 	return slices.Compact([]string{c.keyed(listed.String()), c.keyed(itself.String())})
 }
 
-// neutral replaces the names of all nodes, and if asked this node's fixed addresses.
+// neutral replaces the names of all nodes, and if asked their fixed addresses.
 func (c *check) neutral(text string, addresses bool) string {
 	c.identityOnce.Do(c.readIdentity)
 	lower, found := strings.ToLower(text), false
@@ -192,11 +197,20 @@ func (r *round) readIdentity() {
 	for _, p := range r.resources {
 		floating[p.address] = true
 	}
+	addresses := slices.Clone(r.Addresses)
+	for _, words := range statements(readText("/etc/hosts")) {
+		if slices.ContainsFunc(words[1:], func(name string) bool { return r.nodes[name] }) {
+			addresses = append(addresses, words[0])
+		}
+	}
 	for _, l := range r.host.links {
 		for _, own := range l.addresses {
-			if ip := own.Addr(); !ip.IsLoopback() && !floating[ip] {
-				r.identity[ip.String()] = true
-			}
+			addresses = append(addresses, own.Addr().String())
+		}
+	}
+	for _, text := range addresses {
+		if ip, err := netip.ParseAddr(text); err == nil && !ip.IsLoopback() && !floating[ip] {
+			r.identity[ip.String()] = true
 		}
 	}
 }

@@ -43,6 +43,8 @@ type Round struct {
 	Memory Memory
 	// DigestKey is a secret of the members. Without it no files are compared.
 	DigestKey []byte
+	// Addresses are those of the nodes in ha.cf.
+	Addresses []string
 
 	timeout time.Duration // in place of checkTimeout
 }
@@ -81,7 +83,7 @@ type round struct {
 	host     *host
 	executor lrm.Config
 	catalog  *agentmeta.Catalog
-	// These are read when a check first needs them. identity has the names of the nodes (false) and the addresses of this one (true).
+	// These are read when a check first needs them. identity has the names of the nodes (false) and their known addresses (true).
 	firewall                   firewall
 	identity                   map[string]bool
 	firewallOnce, identityOnce sync.Once

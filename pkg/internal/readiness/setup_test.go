@@ -18,7 +18,7 @@ import (
 // checkOn returns a check of an OCF agent on a node of the cluster n1, n2.
 func checkOn(address, agent string, params map[string]string, others ...*resource) *check {
 	op := lrm.Op{Class: "ocf", Type: agent, Params: params}
-	return &check{resource: &resource{id: "r", op: op}, real: op, revealed: params, Checked: Checked{Setup: &finding.Setup{}}, round: &round{Round: Round{DigestKey: []byte("key")},
+	return &check{resource: &resource{id: "r", op: op}, real: op, revealed: params, Checked: Checked{Setup: &finding.Setup{}}, round: &round{Round: Round{DigestKey: []byte("key"), Addresses: []string{"10.0.0.1", "10.0.0.2"}},
 		plan: &plan{resources: others, nodes: map[string]bool{"n1": true, "n2": true}},
 		host: &host{links: []*link{{addresses: []netip.Prefix{netip.MustParsePrefix(address + "/24")}}}}}}
 }
@@ -33,6 +33,8 @@ func TestDigests(t *testing.T) {
 		{"bind 10.0.0.1:80" + backends, "bind 10.0.0.2:80" + backends, true},
 		{"ME=10.0.0.1 n1.example.org n1-bin", "ME=10.0.0.2 N2.example.org n2-bin", true},
 		{"port=1\nserver_id = 1", "port=1\nserver-id=2\nread_only\nprimary_conninfo = 'x'", true},
+		{"PEER=10.0.0.2", "PEER=10.0.0.1", true},
+		{"host replication r 10.9.0.2/32 md5", "host replication r 10.9.0.1/32 md5", true},
 		{"listen 80;", "listen 81;", false},
 		{"password a#b", "password a#c", false},
 		{backends, backends + "server c 10.0.0.11:80", false},
