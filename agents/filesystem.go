@@ -65,8 +65,27 @@ func forceUnmount(env *Env, dir string) error {
 				_ = unix.Kill(u.pid, unix.SIGKILL)
 			}
 		}
+		leave(dir)
 		flags = unix.MNT_FORCE // a server that does not answer holds nobody up
 		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+// leave gives up what this process has inherited in a directory: its output and its working directory.
+func leave(dir string) {
+	in := func(link string) bool {
+		target, _ := os.Readlink("/proc/self/" + link) // closed is not in it
+		return strings.HasPrefix(target+"/", dir+"/")
+	}
+	if in("cwd") {
+		_ = os.Chdir("/")
+	}
+	for fd := range 3 {
+		if in("fd/" + strconv.Itoa(fd)) {
+			if null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0); err == nil {
+				_, _ = unix.Dup2(int(null.Fd()), fd), null.Close()
+			}
+		}
 	}
 }
 

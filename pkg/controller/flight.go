@@ -144,7 +144,7 @@ func (m *Machine) awaits() string {
 
 // unwanted looks for a command in flight whose end changes what the graph was made
 // from. It is awaited then. The graph may not have it: it takes for running what is
-// about to stop, and for promoted what is not yet. Or the graph stops the same resource
+// about to stop, and for promoted or started what is not yet. Or the graph stops the same resource
 // on another member too: it takes for active twice what is leaving one of the two, as
 // where a node comes back with a stop after the resource was taken over.
 func (m *Machine) unwanted(g *pengine.Graph) string {
@@ -172,16 +172,24 @@ func (m *Machine) unwanted(g *pengine.Graph) string {
 		if n := m.dc.byName(op.node); n == nil || !n.member {
 			continue
 		}
-		if op.name != "stop" && op.name != "demote" && op.name != "promote" {
+		a := planned[place{op.node, op.key}]
+		if op.name != "stop" && op.name != "demote" && op.name != "promote" && (op.name != "start" || a != nil || !m.startsUserOf(g, op.resource)) {
 			continue
 		}
-		a := planned[place{op.node, op.key}]
 		if a == nil || op.name == "stop" && slices.ContainsFunc(stops[instanceKey(a)], goesOn) {
 			m.dc.awaited = append(m.dc.awaited, key)
 			found = op.key + " on " + op.node
 		}
 	}
 	return found
+}
+
+// startsUserOf reports whether a graph activates something that needs a resource.
+func (m *Machine) startsUserOf(g *pengine.Graph, resource string) bool {
+	return slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
+		return a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) &&
+			slices.Contains(m.rules.Requires[configuredName(a.Primitive.ID)], configuredName(resource))
+	})
 }
 
 // instanceKey is the key of an action with the number of the clone's instance:

@@ -237,7 +237,14 @@ func (g *Guard) spawn() (*exec.Cmd, error) {
 		w.Close()
 		return nil, err
 	}
-	cmd := exec.Command(program(), Command, g.opts.RunDir, string(b))
+	runDir, err := filepath.Abs(g.opts.RunDir)
+	if err != nil {
+		w.Close()
+		return nil, err
+	}
+	cmd := exec.Command(program(), Command, runDir, string(b))
+	// The stop of a file system kills its users, and must not kill the guard along with the daemon.
+	cmd.Dir = "/"
 	cmd.Args[0] = "quorate" // the file may be called as one of the commands, such as heartbeat
 	cmd.ExtraFiles = files
 	cmd.Stdout, cmd.Stderr = g.opts.ErrOut, g.opts.ErrOut

@@ -9,7 +9,7 @@ import (
 )
 
 // Requirements returns, by primitive, the primitives that must be active while it
-// is: those before it in its group, and those that an ordering of starts or
+// is: those before it in its ordered group, and those that an ordering of starts or
 // promotions names. A stop of everything goes the other way round. Names are
 // those of the configuration, without the number of an instance; rules are not
 // evaluated.
@@ -50,6 +50,7 @@ func (r *requirements) unpack(e *cib.Element) (all []string) {
 	if e == nil {
 		return nil
 	}
+	chained := e.Name == "group" && !unordered(e)
 	for _, c := range e.Children {
 		var in []string
 		switch c.Name {
@@ -64,12 +65,26 @@ func (r *requirements) unpack(e *cib.Element) (all []string) {
 			continue
 		}
 		r.members[c.ID()] = in
-		if e.Name == "group" && len(all) > 0 {
+		if chained && len(all) > 0 {
 			r.need(in, all[len(all)-1:])
 		}
 		all = append(all, in...)
 	}
 	return all
+}
+
+// unordered reports whether a group has ordered=false, and no rule or second value puts that in doubt.
+func unordered(group *cib.Element) (off bool) {
+	for _, set := range group.All("meta_attributes") {
+		for _, nv := range set.All("nvpair") {
+			if nv.Get("name") == "ordered" {
+				if off = no(nv.Get("value")) && set.First("rule") == nil; !off {
+					return false
+				}
+			}
+		}
+	}
+	return off
 }
 
 func (r *requirements) need(users, used []string) {

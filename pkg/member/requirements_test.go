@@ -89,3 +89,16 @@ func TestSuccessions(t *testing.T) {
 		}
 	}
 }
+
+func TestUnorderedGroupHasNoRequirements(t *testing.T) {
+	for rule, want := range map[string]int{"": 0, `<rule id="r"/>`: 1} {
+		root, err := cib.Parse([]byte(`<cib><configuration><resources><group id="g"><meta_attributes id="m">`+rule+
+			`<nvpair id="o" name="ordered" value="false"/></meta_attributes><primitive id="a"/><primitive id="b"/></group></resources></configuration></cib>`), "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Requirements(root); len(got) != want {
+			t.Errorf("with %q: %v", rule, got)
+		}
+	}
+}

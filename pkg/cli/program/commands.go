@@ -151,7 +151,7 @@ func newMan(env *cli.Env) *cobra.Command {
 }
 
 func runGuard(env *cli.Env, args []string) int {
-	return guard.Main(args, daemon.NewLogger(env.Stderr, slog.LevelInfo).With("component", "guard"))
+	return guard.Main(args, daemon.NewLogger(guardLog(env.Stderr), slog.LevelInfo).With("component", "guard"))
 }
 
 func runAgent(env *cli.Env, args []string) int {
