@@ -167,6 +167,11 @@ func (l *LRM) serviceTag(resource string) string {
 	return strconv.FormatUint(h.Sum64(), 16)
 }
 
+// ServiceMark returns the entry of the environment that the processes of a resource inherit from its agent.
+func ServiceMark(cfg Config, resource string) string {
+	return serviceVariable + "=" + (&LRM{cfg: cfg}).serviceTag(resource)
+}
+
 // tagOf returns the tag for the processes of an operation, "" where it starts no service.
 func (l *LRM) tagOf(op *Op) string {
 	if op.Name == "stop" || op.Name == "monitor" || op.Name == "meta-data" {

@@ -167,7 +167,7 @@ func (c *readinessChecker) run(ctx context.Context, d *Daemon) {
 			c.mu.Lock()
 			earliest, latest = time.Now().Add(readiness.Settle(c.cost)), time.Time{}
 			rest := readiness.Rest
-			if len(c.last.Readiness.Obstacles)+len(c.last.Found) > 0 {
+			if len(c.last.Readiness.Obstacles)+len(c.last.Found) > 0 || c.last.Memory.Suspicious() {
 				rest = readiness.Recheck
 			}
 			timer.Reset(rest(c.cost, c.last.Resources))

@@ -94,7 +94,7 @@ func (a *assessment) obstacles() map[string][]finding.Obstacle {
 			}
 			out[st.Node] = append(out[st.Node], o)
 			text := fmt.Sprintf("%s could not take over %s: %s", st.Node, r.ID, o.Text)
-			if slices.Contains(r.Nodes, st.Node) {
+			if slices.Contains(r.Nodes, st.Node) && !o.HindersPromotion() {
 				text = fmt.Sprintf("%s could not start %s again: %s", st.Node, r.ID, o.Text)
 			} else if Banned(a.res.Find(r.ID), st.Node) {
 				continue

@@ -84,6 +84,7 @@ func (c *check) run(ctx context.Context) {
 		c.validate(ctx)
 	}
 	c.describeSetup(ctx, s)
+	c.checkRunning(ctx, s)
 	if c.here {
 		c.Unchecked = append(c.Unchecked, c.doubts...)
 	} else if c.ok() && !c.Offline {

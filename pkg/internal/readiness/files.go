@@ -135,12 +135,20 @@ func (c *check) needSpace(path string) {
 	if !filepath.IsAbs(path) || below(path, "/dev") || c.covering(path) != nil || !exists(path) && c.provider(path) != nil || unix.Statfs(nearest(path), &st) != nil {
 		return
 	}
-	switch {
-	case st.Flags&unix.ST_RDONLY != 0:
+	if st.Flags&unix.ST_RDONLY != 0 {
 		c.fault(finding.NotWritable, "mount it read-write; dmesg may tell why it is not", "the file system of %s is read-only", path)
-	case st.Blocks > 0 && st.Bavail*uint64(st.Bsize) < min(minFree, st.Blocks*uint64(st.Bsize)/20):
-		c.fault(finding.NotWritable, "free some space", "the file system of %s is full", path)
-	case st.Files > 0 && st.Ffree == 0:
-		c.fault(finding.NotWritable, "remove some files; df -i shows the inodes", "the file system of %s is full: it has no free inodes", path)
+	} else if lack, remedy := shortage(&st); lack != "" {
+		c.fault(finding.NotWritable, remedy, "the file system of %s %s", path, lack)
 	}
+}
+
+// shortage says what a file system has run out of, or "".
+func shortage(st *unix.Statfs_t) (lack, remedy string) {
+	switch {
+	case st.Blocks > 0 && st.Bavail*uint64(st.Bsize) < min(minFree, st.Blocks*uint64(st.Bsize)/20):
+		return "is full", "free some space"
+	case st.Files > 0 && st.Ffree == 0:
+		return "is full: it has no free inodes", "remove some files; df -i shows the inodes"
+	}
+	return "", ""
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -18,6 +19,9 @@ import (
 type host struct {
 	links  []*link
 	mounts map[string]mount // by mount point
+	// These are read when the first check needs them.
+	processes  func() []process
+	fullQueues func() []queue
 }
 
 type link struct {
@@ -27,7 +31,7 @@ type link struct {
 	silent bool
 }
 
-type mount struct{ fstype, source string }
+type mount struct{ fstype, source, options string }
 
 func readHost() (*host, error) {
 	links, err := netlink.LinkList()
@@ -39,7 +43,7 @@ func readHost() (*host, error) {
 		return nil, fmt.Errorf("reading the addresses: %w", err)
 	}
 	table, err := os.ReadFile("/proc/self/mounts")
-	h := &host{mounts: parseMounts(string(table))}
+	h := &host{mounts: parseMounts(string(table)), processes: sync.OnceValue(readProcesses), fullQueues: sync.OnceValue(readFullQueues)}
 	byIndex := map[int]*link{}
 	for _, l := range links {
 		a := l.Attrs()
@@ -85,8 +89,8 @@ func parseMounts(table string) map[string]mount {
 	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 	out := map[string]mount{}
 	for line := range strings.Lines(table) {
-		if f := strings.Fields(line); len(f) > 2 {
-			out[unescape.Replace(f[1])] = mount{f[2], unescape.Replace(f[0])}
+		if f := strings.Fields(line); len(f) > 3 {
+			out[unescape.Replace(f[1])] = mount{f[2], unescape.Replace(f[0]), f[3]}
 		}
 	}
 	return out

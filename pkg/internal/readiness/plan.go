@@ -42,6 +42,8 @@ type resource struct {
 	probed bool
 	// compared: its setup is reported for a comparison of the nodes.
 	compared bool
+	// role is what it does here.
+	role role
 	// needs are the resources that start before it, directly; with those that it must run beside,
 	// and apart those that it must not.
 	needs, with, apart []*resource
@@ -67,7 +69,7 @@ func (r *resource) waitsFor() (out []*resource) {
 // digest changes when an earlier result no longer applies.
 func (r *resource) digest() uint64 {
 	h := fnv.New64a()
-	fmt.Fprint(h, r.agent, r.op.Params, r.here, r.vacant())
+	fmt.Fprint(h, r.agent, r.op.Params, r.here, r.vacant(), r.role)
 	for _, p := range r.needs {
 		fmt.Fprint(h, p.id, p.provides, p.directory, p.link, p.address)
 	}
@@ -158,6 +160,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 		}
 		r.here = r.here || x.Pending().OK() && x.Pending().Name() == node.Name()
 	}
+	r.role = roleOf(node, instances)
 	params := map[string]string{}
 	maps.Copy(params, first.Params(node))
 	for name, value := range first.Meta() {

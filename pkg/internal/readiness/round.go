@@ -60,6 +60,9 @@ type Checked struct {
 	Unchecked []finding.Obstacle `json:"u,omitempty"`
 	Found     finding.List       `json:"f,omitempty"`
 	Setup     *finding.Setup     `json:"s,omitempty"`
+	// Steady is since when it has run here with the same roles, and Symptoms since when each has been seen.
+	Steady   int64            `json:"b,omitempty"`
+	Symptoms map[string]int64 `json:"y,omitempty"`
 	// Hung is the session in which the check did not end.
 	Hung int `json:"h,omitempty"`
 }

@@ -1,0 +1,192 @@
+package readiness
+
+import (
+	"context"
+	"encoding/json"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/lazyre"
+)
+
+// postgresQuery reads a [postgresState]. It takes only the user from primary_conninfo, which may hold a password.
+const postgresQuery = `select json_build_object(
+'Standby', pg_is_in_recovery(),
+'Paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() end,
+'Streams', exists(select from pg_stat_wal_receiver where status = 'streaming'),
+'Sender', (select to_json(r)->>'sender_host' from pg_stat_wal_receiver r),
+'Behind', (select pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()) from pg_stat_wal_receiver),
+'Delayed', current_setting('recovery_min_apply_delay', true) <> '0',
+'Ships', current_setting('primary_conninfo', true) = '' and current_setting('restore_command', true) <> '',
+'User', substring(current_setting('primary_conninfo', true) from '(?:^|\s)user\s*=\s*''?(\w+)''?(?:\s|$)'),
+'Listen', current_setting('listen_addresses'),
+'HBA', current_setting('hba_file'),
+'BadLine', (select min(line_number) from pg_hba_file_rules where error is not null and type is null),
+'Rules', (select json_agg(json_build_object('Type', type, 'Users', user_name, 'Address', address, 'Mask', netmask, 'Rejects', auth_method = 'reject'))
+  from pg_hba_file_rules where type <> 'local' and 'replication' = any(database)),
+'SyncNames', case when current_setting('synchronous_commit') not in ('off', 'local') then current_setting('synchronous_standby_names') end,
+'Synchronous', (select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum')),
+'Waits', exists(select from pg_stat_activity where wait_event = 'SyncRep' and query_start < now() - interval '30 s'),
+'Unarchived', (select last_failed_wal from pg_stat_archiver
+  where last_failed_time > greatest(last_archived_time, pg_postmaster_start_time(), now() - interval '3 min')),
+'Slot', case when not pg_is_in_recovery() then (select min(slot_name::text) from pg_replication_slots where not active
+  and pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > case slot_type when 'physical' then 2^26 else 2^30 end) end)`
+
+// farBehind is the WAL in bytes that a standby may have yet to replay.
+const farBehind = 1 << 30
+
+// postgresState is what a server says of its replication.
+type postgresState struct {
+	Standby, Paused, Streams bool
+	// Delayed: it is meant to lag. Ships: it is meant to read an archive only.
+	Delayed, Ships bool
+	// Sender is the host that it streams from, as User.
+	Sender, User string
+	Behind       float64
+	Listen, HBA  string
+	// BadLine is the first invalid line of the file HBA, and Rules are its lines for replication over TCP.
+	BadLine int
+	Rules   []hbaRule
+	// SyncNames are the standbys that commits wait for, and Synchronous is how many of them are connected.
+	SyncNames   string
+	Synchronous int
+	// Waits: a commit has waited for them for long.
+	Waits bool
+	// Unarchived is a file that archive_command fails on, and Slot an inactive one that holds much WAL.
+	Unarchived, Slot string
+}
+
+type hbaRule struct {
+	Type, Address, Mask string
+	Users               []string
+	Rejects             bool
+}
+
+// askPostgres asks as the agents do: with psql, as the owner of the server.
+func (c *check) askPostgres(ctx context.Context) {
+	owner := c.param("system_user", c.param("pgdba", "postgres"))
+	psql, host, database := filepath.Join(c.param("bindir", "/usr/bin"), "psql"), c.param("pghost", "/var/run/postgresql"), "postgres"
+	if c.op.Type == "pgsql" {
+		psql, host, database = c.param("psql", "/usr/bin/psql"), c.param("pghost", c.param("socketdir", "")), c.param("pgdb", "template1")
+	}
+	who, _ := agents.Credential(owner)
+	if who == nil {
+		c.unanswered()
+		return
+	}
+	answer, ok := c.ask(ctx, who, []string{"PGHOST=" + host, "PGPORT=" + c.param("pgport", "5432"), "PGUSER=" + owner, "PGDATABASE=" + database, "PGAPPNAME=quorate",
+		"PGOPTIONS=-c statement_timeout=2s -c default_transaction_read_only=on"}, psql, "-XqAtw", "-c", postgresQuery)
+	var state postgresState
+	// Warnings of the client may come first.
+	if !ok || json.NewDecoder(strings.NewReader(answer[max(0, strings.Index(answer, `{"Standby"`)):])).Decode(&state) != nil {
+		c.unanswered()
+		return
+	}
+	c.judgePostgres(state)
+}
+
+func (c *check) judgePostgres(s postgresState) {
+	if s.BadLine > 0 {
+		c.fault(finding.ConfigTest, "correct it; the view pg_hba_file_rules says what is wrong", "line %d of %s is invalid", s.BadLine, s.HBA)
+	}
+	switch {
+	case s.Standby && c.role.follows():
+		c.judgeStandby(s)
+	case !s.Standby && (c.role.promoted || !c.role.promotable):
+		c.judgePrimary(s)
+	}
+}
+
+func (c *check) judgeStandby(s postgresState) {
+	switch {
+	case s.Paused:
+		c.fault(finding.NotReplicating, "there: select pg_wal_replay_resume()", "its replay of the WAL is paused")
+	case !s.Streams && !s.Ships && c.lasts("link"):
+		c.fault(finding.NotReplicating, "see its log; check primary_conninfo, the password, the primary's pg_hba.conf, and whether the primary still has the WAL that it needs",
+			"it does not replicate: no WAL receiver streams from the primary")
+	case s.Behind > farBehind && !s.Delayed && c.lasts("lag"):
+		c.fault(finding.NotReplicating, "look for a slow disk or network, or a query that holds up the replay", "it is more than 1 GiB of WAL behind the primary")
+	}
+	if s.Ships || s.Sender != "" && onlyLocal(s.Sender) { // no connection, or one through a tunnel
+		return
+	}
+	if onlyLocal(s.Listen) {
+		c.fault(finding.AdmitsNoPeers, "set listen_addresses as on the primary, and restart it", "listen_addresses is '%s', so after a promotion no client or standby could connect", s.Listen)
+	} else if s.BadLine == 0 && !admitsPeers(s.Rules, s.User, c.host.networkOf(s.Sender)) {
+		c.fault(finding.AdmitsNoPeers, "add the primary's line for replication to it, and reload", "%s has no replication line that admits the other nodes%s, so after a promotion no standby could connect",
+			s.HBA, strings.TrimSuffix(" as "+s.User, " as "))
+	}
+}
+
+var syncCount = lazyre.Pattern{Expr: `(?i)^\s*(?:any|first)?\s*(\d+)\s*\(`}
+
+func (c *check) judgePrimary(s postgresState) {
+	need := 1
+	if m := syncCount.Get().FindStringSubmatch(s.SyncNames); m != nil {
+		need, _ = strconv.Atoi(m[1])
+	}
+	if s.SyncNames != "" && s.Synchronous < need && (c.lasts("standbys") || s.Waits) {
+		c.problem(finding.Degraded, finding.WritesBlocked, "repair the standbys, or correct the setting or their application_name",
+			"commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d replicate", s.SyncNames, need, s.Synchronous)
+	}
+	if s.Unarchived != "" {
+		c.problem(finding.Warning, finding.WALPilesUp, "see its log, and repair the command or the archive", "archive_command fails, so WAL piles up from %s on", s.Unarchived)
+	}
+	if s.Slot != "" && c.lasts("slot") {
+		c.problem(finding.Warning, finding.WALPilesUp, "bring back its consumer, or drop it with pg_drop_replication_slot", "the replication slot %s is inactive, so WAL piles up", s.Slot)
+	}
+}
+
+// onlyLocal reports whether a list of hosts has none that another machine could reach.
+func onlyLocal(hosts string) bool {
+	for name := range strings.SplitSeq(hosts, ",") {
+		name = strings.Trim(name, ` "`)
+		if ip, _ := netip.ParseAddr(name); name != "" && name != "localhost" && !filepath.IsAbs(name) && !ip.IsLoopback() {
+			return false
+		}
+	}
+	return true
+}
+
+// networkOf returns this node's own address in the network of another host. It is invalid for a name or a routed address.
+func (h *host) networkOf(other string) netip.Prefix {
+	ip, _ := netip.ParseAddr(other)
+	for _, l := range h.links {
+		for _, own := range l.addresses {
+			if !own.IsSingleIP() && own.Contains(ip) {
+				return own
+			}
+		}
+	}
+	return netip.Prefix{}
+}
+
+// admitsPeers reports whether the rules may let another node replicate. In doubt they do.
+// own is this node's address in the network that replication uses, and like user it may be unknown.
+func admitsPeers(rules []hbaRule, user string, own netip.Prefix) bool {
+	for _, r := range rules {
+		ip, _ := netip.ParseAddr(r.Address)
+		mask, _ := netip.ParseAddr(r.Mask)
+		bits, _ := net.IPMask(mask.AsSlice()).Size()
+		from := netip.PrefixFrom(ip, bits)
+		switch {
+		case r.Rejects:
+			if r.Type == "host" && (slices.Contains(r.Users, "all") || slices.Contains(r.Users, user)) &&
+				(r.Address == "all" || own.IsValid() && from.Overlaps(own) && bits <= own.Bits()) {
+				return false
+			}
+		case user != "" && !slices.ContainsFunc(r.Users, func(u string) bool { return u == "all" || u == user || strings.ContainsAny(u, "+/@") }):
+		case r.Address == "samehost", onlyLocal(r.Address):
+		case from.IsValid() && own.IsValid() && (!from.Overlaps(own) || from.IsSingleIP() && ip == own.Addr()):
+		default:
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,308 @@
+package readiness
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm"
+)
+
+// running is a resource that has long been running on b, beside a primary on a.
+type running struct {
+	*testing.T
+	agent  string
+	params map[string]string
+	role   role
+	// patient lets the time of grace pass between two checks.
+	patient bool
+	last    Checked
+}
+
+var replica = role{runs: true, promotable: true, primaries: []string{"a"}}
+
+func (r *running) look() string {
+	h, err := readHost()
+	if err != nil {
+		r.Fatal(err)
+	}
+	r.last.Steady = 1
+	for symptom := range r.last.Symptoms {
+		if r.patient {
+			r.last.Symptoms[symptom] = 1
+		}
+	}
+	op := lrm.Op{Class: "ocf", Provider: "heartbeat", Type: r.agent}
+	c := &check{round: &round{Round: Round{Node: "b", Held: []string{"x"}, Memory: Memory{"x": r.last}}, plan: &plan{}, host: h},
+		resource: &resource{id: "x", op: op, role: r.role, directory: r.params["directory"]}, real: op, script: "agent", revealed: r.params}
+	c.checkRunning(r.Context(), c.service())
+	r.last = c.Checked
+	if len(c.Obstacles)+len(c.Found)+len(c.Unchecked) == 0 {
+		return "nothing"
+	}
+	text := fmt.Sprint(c.Obstacles, c.Found, c.Unchecked)
+	if strings.Contains(text, "hunter2") {
+		r.Fatalf("a password is shown: %s", text)
+	}
+	return text
+}
+
+func (r *running) finds(want string) {
+	r.Helper()
+	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		if got := r.look(); strings.Contains(got, want) {
+			return
+		} else if time.Now().After(end) {
+			r.Fatalf("want %q, got %s", want, got)
+		}
+	}
+}
+
+func serve(t *testing.T, cmd *exec.Cmd) *os.Process {
+	if cmd.Err != nil {
+		t.Skipf("SKIPPED: %v", cmd.Err)
+	}
+	if cmd.SysProcAttr == nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	cmd.SysProcAttr.Setsid = true
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _, _ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL), cmd.Wait() })
+	return cmd.Process
+}
+
+// isolate runs the test again in namespaces of its own, and reports whether this is that run.
+func isolate(t *testing.T) bool {
+	if os.Getenv("READINESS_ISOLATED") != "" {
+		return true
+	}
+	unshare := strings.Fields("--net --ipc --pid --fork --kill-child --mount-proc")
+	if err := exec.Command("unshare", append(unshare, "ip", "link", "set", "lo", "up")...).Run(); err != nil {
+		t.Skipf("SKIPPED: no namespaces can be made here: %v", err)
+	}
+	t.Parallel()
+	cmd := exec.Command("unshare", append(unshare, "sh", "-c", `ip link set lo up && "$@"`, "sh", os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")...)
+	cmd.Env = append(os.Environ(), "READINESS_ISOLATED=1")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s", out)
+	} else if strings.Contains(string(out), "SKIPPED") {
+		t.Skipf("%s", out)
+	}
+	return false
+}
+
+// succeeds repeats a command until the server is there for it.
+func succeeds(t *testing.T, args ...string) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err == nil {
+			return
+		} else if time.Now().After(end) {
+			t.Fatalf("%v: %s", args, out)
+		}
+	}
+}
+
+func TestRunningRedis(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	_, _, dir := scene{files: map[string]string{"conf": "port 0\ndir DIR\nunixsocket DIR/redis.sock\nlogfile DIR/log\nrequirepass \"hunter2#\"\nreplicaof 127.0.0.1 6379\n"}}.build(t)
+	primary := serve(t, exec.Command("redis-server", "--dir", t.TempDir(), "--requirepass", "hunter2#", "--repl-diskless-sync-delay", "0"))
+	server := serve(t, exec.Command("redis-server", dir+"/conf"))
+	set := func(name, value string) {
+		succeeds(t, "redis-cli", "-s", dir+"/redis.sock", "-a", "hunter2#", "config", "set", name, value)
+	}
+	r := &running{T: t, agent: "redis", params: map[string]string{"config": dir + "/conf", "rundir": dir}, role: replica}
+	set("masterauth", "")
+	if got := r.look(); got != "nothing" || !(Memory{"x": r.last}).Suspicious() {
+		t.Fatalf("a link that has only just been seen down: %s", got)
+	}
+	r.patient = true
+	r.finds("masterauth is not set")
+	set("masterauth", "hunter2-old")
+	r.finds("WRONGPASS")
+	r.role.primaries = nil
+	r.finds("nothing")
+	r.role = replica
+	set("masterauth", "hunter2#")
+	r.finds("nothing")
+	r.role.promoted = true
+	succeeds(t, "redis-cli", "-s", dir+"/redis.sock", "-a", "hunter2#", "replicaof", "no", "one")
+	set("min-replicas-to-write", "1")
+	r.finds("min-replicas-to-write is 1, and 0")
+	_, _ = primary.Kill(), server.Signal(unix.SIGSTOP)
+	_, _ = primary.Wait()
+	r.finds("(redis-server) is stopped")
+}
+
+func TestRunningPostgres(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
+	who, _ := agents.Credential("postgres")
+	if len(found) == 0 || who == nil {
+		t.Skip("SKIPPED: PostgreSQL is not installed")
+	}
+	bin := filepath.Dir(found[0])
+	succeeds(t, "mount", "-t", "tmpfs", "none", "/mnt")
+	t.Chdir("/mnt")
+	sh := func(script string) {
+		t.Helper()
+		succeeds(t, "runuser", "-u", "postgres", "--", "sh", "-ec", "PATH="+bin+":$PATH; export PGHOST=/mnt; "+script)
+	}
+	succeeds(t, "ip", "address", "add", "192.0.2.1/24", "dev", "lo")
+	sh(`initdb -N -A trust a; echo 'host replication all 192.0.2.0/24 trust' >>a/pg_hba.conf
+printf '%s\n' "listen_addresses='*'" "unix_socket_directories='/mnt'" archive_mode=on archive_command=true >>a/postgresql.conf
+pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2' -R -c fast -D b; pg_ctl -D b -o '-p 5433' -l b.log start`)
+	server := func(port string, is role) *running {
+		return &running{T: t, agent: "pgsqlms", params: map[string]string{"bindir": bin, "pghost": "/mnt", "pgport": port}, role: is, patient: true}
+	}
+	a, b := server("5432", role{runs: true, promotable: true, promoted: true}), server("5433", replica)
+	set := func(port, setting string) {
+		sh(`psql -p ` + port + ` -c "alter system ` + setting + `" -c 'select pg_reload_conf()'`)
+	}
+	set("5432", "set synchronous_standby_names = 'ANY 2 (*)'")
+	a.finds("needs 2 of those standbys, and 1")
+	set("5432", "set synchronous_standby_names = '*'")
+	a.finds("nothing")
+	b.finds("nothing")
+	sh(`psql -p 5433 -c 'select pg_wal_replay_pause()'`)
+	b.finds("paused")
+	sh(`psql -p 5433 -c 'select pg_wal_replay_resume()'; sed -i /192.0.2/d b/pg_hba.conf`)
+	b.finds("no replication line that admits the other nodes as postgres")
+	sh(`echo hots >>b/pg_hba.conf`)
+	b.finds("is invalid")
+	set("5433", "set primary_conninfo = 'port=1 host=/mnt'")
+	b.finds("no WAL receiver")
+	set("5432", "reset all")
+	set("5432", "set archive_command = 'false'")
+	sh(`psql -c "select pg_create_physical_replication_slot('old', true)"; for i in 1 2 3 4 5 6; do psql -c "create table t$i()" -c 'select pg_switch_wal()'; done`)
+	a.finds("archive_command fails")
+	a.finds("slot old is inactive")
+}
+
+func TestRunningMariaDB(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	dir := t.TempDir()
+	serve(t, exec.Command("mariadbd", "--no-defaults", "--user=root", "--datadir="+dir, "--socket="+dir+"/s", "--skip-grant-tables", "--skip-innodb", "--default-storage-engine=Aria", "--server-id=2"))
+	sql := func(text string) { succeeds(t, "mysql", "--socket="+dir+"/s", "-e", text) }
+	r := &running{T: t, agent: "mysql", params: map[string]string{"socket": dir + "/s", "replication_passwd": "hunter2"}, role: replica, patient: true}
+	r.finds("follows no primary")
+	sql("CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT=1, MASTER_PASSWORD='hunter2'")
+	r.finds("threads are stopped")
+	for status, want := range map[string]string{
+		"Slave_IO_Running: Yes\nSlave_SQL_Running: Yes\nLast_IO_Errno: 0":                             "",
+		"Slave_IO_Running: Connecting\nLast_IO_Errno: 1045\nLast_IO_Error: denied":                    "its I/O thread has error 1045: denied",
+		"Slave_SQL_Running: No\nLast_SQL_Errno: 1396\nLast_SQL_Error: failed. Query: 'SET x=hunter2'": "its SQL thread has stopped with error 1396: failed. ...",
+	} {
+		if got, _ := mariaDBFault(parseFields(status)); got != want {
+			t.Errorf("want %q, got %q", want, got)
+		}
+	}
+}
+
+func TestRunningFilesystem(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	succeeds(t, "mount", "-t", "tmpfs", "-o", "size=1m,nr_inodes=3", "none", "/mnt")
+	r := &running{T: t, agent: "Filesystem", params: map[string]string{"directory": "/mnt"}, role: role{runs: true}}
+	r.finds("nothing")
+	succeeds(t, "touch", "/mnt/a", "/mnt/b")
+	r.finds("no free inodes")
+	succeeds(t, "sh", "-c", "rm /mnt/b; fallocate -l 1m /mnt/a")
+	r.finds("/mnt is full ")
+	succeeds(t, "mount", "-o", "remount,ro", "/mnt")
+	r.finds("has become read-only")
+	r.params["options"] = "noatime,ro"
+	r.finds("nothing")
+}
+
+func TestHangingProgram(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	l, err := net.ListenTCP("tcp4", &net.TCPAddr{Port: 80})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	socket, _ := l.File()
+	if err := unix.Listen(int(socket.Fd()), 1); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command("sleep", "600")
+	cmd.Env, cmd.ExtraFiles = []string{lrm.ServiceMark(lrm.Config{}, "x")}, []*os.File{socket}
+	own, other := serve(t, cmd), serve(t, exec.Command("sleep", "600"))
+	r := &running{T: t, agent: "anything", role: role{runs: true}}
+	_ = other.Signal(unix.SIGSTOP)
+	for range 2 {
+		r.finds("nothing")
+		conn, err := net.Dial("tcp4", "127.0.0.1:80")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+	}
+	r.finds("TCP port 80")
+	_ = own.Signal(unix.SIGSTOP)
+	r.finds(fmt.Sprintf("process %d (sleep) is stopped", own.Pid))
+}
+
+func TestAdmitsPeers(t *testing.T) {
+	rule := func(user, address, mask string) hbaRule {
+		return hbaRule{Type: "host", Users: []string{user}, Address: address, Mask: mask}
+	}
+	reject := func(r hbaRule) hbaRule { r.Rejects = true; return r }
+	good := rule("rep", "samenet", "")
+	for i, c := range []struct {
+		want  bool
+		rules []hbaRule
+	}{
+		{true, []hbaRule{reject(rule("all", "samehost", "")), good}},
+		{true, []hbaRule{reject(rule("all", "192.0.2.2", "255.255.255.255")), good}},
+		{true, []hbaRule{rule("+group", "n1", "")}},
+		{true, []hbaRule{rule("all", "0.0.0.0", "0.0.0.0")}},
+		{true, []hbaRule{rule("all", "192.0.2.1", "255.255.255.255")}},
+		{false, []hbaRule{rule("all", "192.0.2.2", "255.255.255.255")}},
+		{false, []hbaRule{rule("all", "127.0.0.1", "255.255.255.255"), rule("other", "all", "")}},
+		{false, []hbaRule{rule("all", "198.51.100.0", "255.255.255.0")}},
+		{false, []hbaRule{reject(rule("all", "all", "")), good}},
+	} {
+		if admitsPeers(c.rules, "rep", netip.MustParsePrefix("192.0.2.2/24")) != c.want {
+			t.Errorf("%d: want %v for %v", i, c.want, c.rules)
+		}
+	}
+}
+
+func FuzzRunningParsers(f *testing.F) {
+	f.Add("7 (a) b) T 1 7 7 0 -1 64 0 0\nrequirepass \"x\"\n1:S # MASTER: no")
+	f.Fuzz(func(t *testing.T, text string) {
+		if p, ok := parseProcess(text); ok && !strings.Contains(text, p.name) {
+			t.Errorf("the name %q is made up", p.name)
+		}
+		mariaDBFault(parseFields(text))
+		redisPassword(text)
+		if slices.Contains([]byte(redisComplaint(text)), '\n') {
+			t.Error("a complaint has several lines")
+		}
+		admitsPeers([]hbaRule{{Address: text, Mask: text}}, "", netip.Prefix{})
+	})
+}
