@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/vishvananda/netlink/nl"
@@ -154,6 +155,19 @@ func (c *check) started(p process) bool {
 	})
 }
 
+// recordedProcess returns the process in the agent's pid file, or 0. An agent that uses su passes on no environment.
+func (c *check) recordedProcess() int {
+	file := c.param("pidfile", c.param("pid", ""))
+	if file == "" && c.op.Type == "anything" {
+		file = "/var/run/anything_" + c.id + ".pid"
+	}
+	if !filepath.IsAbs(file) || c.onClusterStorage(file) {
+		return 0
+	}
+	pid, _ := strconv.Atoi(strings.TrimSpace(readText(file)))
+	return pid
+}
+
 // hangs reports a service whose processes exist but do no work.
 func (c *check) hangs(ctx context.Context, s *service) bool {
 	if c.link != "" || c.script == "" && c.real.Class == "ocf" && s == nil {
@@ -163,7 +177,10 @@ func (c *check) hangs(ctx context.Context, s *service) bool {
 	if s != nil {
 		named = c.named()
 	}
-	owns := func(p process) bool { return slices.Contains(named, p) || c.started(p) }
+	main := sync.OnceValue(c.recordedProcess)
+	owns := func(p process) bool {
+		return slices.Contains(named, p) || main() > 1 && (p.pid == main() || p.parent == main()) || c.started(p)
+	}
 	for _, p := range c.host.processes() {
 		if p.stopped && owns(p) && stays(ctx, func() bool { now, _ := readProcess(strconv.Itoa(p.pid)); return now.stopped }) {
 			c.problem(finding.Degraded, finding.ServiceHangs, fmt.Sprintf("on %s: kill -CONT %d, and likewise for the others that ps shows in state T", c.Node, p.pid),

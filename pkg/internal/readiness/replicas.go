@@ -34,10 +34,10 @@ func (c *check) askRedis(ctx context.Context, s *service) {
 	if info["role"] == "" {
 		c.unanswered()
 	}
-	if info["master_link_status"] != "down" || info["master_sync_in_progress"] == "1" {
+	if info["master_link_status"] != "down" {
 		return
 	}
-	if down, _ := strconv.ParseFloat(info["master_link_down_since_seconds"], 64); !c.lasts("link") && down < grace.Seconds() {
+	if down, _ := strconv.ParseFloat(info["master_link_down_since_seconds"], 64); !c.lasts("link") && down < grace.Seconds() || info["master_sync_in_progress"] == "1" {
 		return
 	}
 	why, remedy := "", "see its log, and whether it can reach the primary's port"

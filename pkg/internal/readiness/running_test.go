@@ -264,6 +264,9 @@ func TestHangingProgram(t *testing.T) {
 	r.finds("TCP port 80")
 	_ = own.Signal(unix.SIGSTOP)
 	r.finds(fmt.Sprintf("process %d (sleep) is stopped", own.Pid))
+	_, _, dir := scene{files: map[string]string{"pid": fmt.Sprintln(other.Pid)}}.build(t)
+	_, r.params = own.Signal(unix.SIGCONT), map[string]string{"pidfile": dir + "/pid"}
+	r.finds(fmt.Sprintf("process %d (sleep) is stopped", other.Pid))
 }
 
 func TestAdmitsPeers(t *testing.T) {
