@@ -271,3 +271,19 @@ func TestReturningNodeWithAStopInFlight(t *testing.T) {
 		t.Errorf("started %v\n%s", w.starts, strings.Join(w.log, "\n"))
 	}
 }
+
+// The policy engine plans no start for an unmanaged resource, so nothing in its graph would wait for the one in flight.
+func TestDependantWaitsForTheStartOfWhatBecameUnmanaged(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.configure(`</primitive>`, twoResources, `</constraints>`, `<rsc_order id="o" first="db" then="ip"/></constraints>`)
+	for _, n := range w.nodes {
+		n.slow["db_start_0"] = time.Minute
+	}
+	w.view("n2", "n1", "n3")
+	w.pass(2 * time.Second)
+	w.configure(`<operations><op id="db-s"`, `<meta_attributes id="u"><nvpair id="u1" name="is-managed" value="false"/></meta_attributes><operations><op id="db-s"`)
+	w.pass(10 * time.Second)
+	w.want("ip", "")
+	w.pass(time.Minute)
+	w.want("ip", "n1")
+}
