@@ -184,11 +184,11 @@ func (m *Machine) unwanted(g *pengine.Graph) string {
 	return found
 }
 
-// startsUserOf reports whether a graph activates something that may need a resource.
+// startsUserOf reports whether a graph activates something that needs a resource.
 func (m *Machine) startsUserOf(g *pengine.Graph, resource string) bool {
-	return slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
+	return m.rules != nil && slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
 		return a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) &&
-			(m.rules == nil || slices.Contains(m.rules.Requires[configuredName(a.Primitive.ID)], configuredName(resource)))
+			slices.Contains(m.rules.Requires[configuredName(a.Primitive.ID)], configuredName(resource))
 	})
 }
 

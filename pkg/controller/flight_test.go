@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // A new DC learns of a stop in flight: nothing starts elsewhere before it ends.
@@ -281,6 +283,13 @@ func TestDependantWaitsForTheStartOfWhatBecameUnmanaged(t *testing.T) {
 	}
 	w.view("n2", "n1", "n3")
 	w.pass(2 * time.Second)
+	for name, n := range w.nodes {
+		rules, err := exclusion.Read(w.config, name, map[string][]string{"ip": {"db"}}, w.now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.m.Exclusion(rules, nil)
+	}
 	w.configure(`<operations><op id="db-s"`, `<meta_attributes id="u"><nvpair id="u1" name="is-managed" value="false"/></meta_attributes><operations><op id="db-s"`)
 	w.pass(10 * time.Second)
 	w.want("ip", "")
