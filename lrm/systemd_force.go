@@ -159,6 +159,11 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 		// Without this job, Restart= would bring the service back.
 		// Where it is refused, as under RefuseManualStop=, the kill is all there is.
 		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+		// It must not wait for the slow stop of a unit that is only ordered after this one.
+		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
+		if strings.HasSuffix(unit, ".mount") {
+			l.unmountUnit(ctx, b, resource, unit)
+		}
 		if !strings.HasSuffix(unit, ".service") {
 			return nil
 		}
@@ -187,5 +192,18 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 	})
 	if err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("killing the unit %s: %v", unit, err))
+	}
+}
+
+// unmountUnit kills the users of a mount unit's file system and unmounts it, as for a Filesystem.
+func (l *LRM) unmountUnit(ctx context.Context, b *bus, resource, unit string) {
+	all, err := b.properties(ctx, unit, systemdName+".Mount")
+	dir, _ := all["Where"].Value().(string)
+	op := Op{Resource: resource, Class: "ocf", Provider: "quorate", Type: "Filesystem", Params: map[string]string{"directory": dir}}
+	if rel, can := l.releaser(&op); can && err == nil {
+		err = rel.Release(l.forceEnv(&op))
+	}
+	if err != nil {
+		l.cfg.Logger.Warn(fmt.Sprintf("unmounting the unit %s: %v", unit, err))
 	}
 }

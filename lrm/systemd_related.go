@@ -3,8 +3,12 @@ package lrm
 import (
 	"context"
 	"errors"
+	"fmt"
+	"path"
 	"slices"
 	"strings"
+
+	"github.com/godbus/dbus/v5"
 )
 
 // related returns the units that some properties of a unit name; none if it is not loaded.
@@ -29,6 +33,10 @@ func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
+		triggered, err := b.triggeredBy(ctx, units[i])
+		if parts = append(parts, triggered...); err != nil {
+			return nil, err
+		}
 		needed, err := b.related(ctx, units[i], "Requires", "Wants", "BindsTo")
 		for _, other := range needed {
 			unneeded := false
@@ -47,6 +55,41 @@ func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
 				units = append(units, part)
 			}
 		}
+	}
+	return units, nil
+}
+
+// triggeredBy returns what a timer, socket, path or automount unit has started or may start.
+// That does its work, and systemd does not stop it with the unit.
+func (b *bus) triggeredBy(ctx context.Context, unit string) ([]string, error) {
+	if !slices.Contains([]string{".timer", ".socket", ".path", ".automount"}, path.Ext(unit)) {
+		return nil, nil
+	}
+	units, err := b.related(ctx, unit, "Triggers")
+	name, isSocket := strings.CutSuffix(unit, ".socket")
+	if err != nil || !isSocket {
+		return units, err
+	}
+	all, err := b.properties(ctx, unit, systemdName+".Socket")
+	if accepts, _ := all["Accept"].Value().(bool); errors.Is(err, ErrNotFound) || err == nil && !accepts {
+		return units, nil
+	} else if err != nil {
+		return nil, err
+	}
+	// A reload of systemd makes it forget that the services of single connections belong to the socket.
+	var listed []struct {
+		Name, Description, Load, Active, Sub, Following string
+		Path                                            dbus.ObjectPath
+		Job                                             uint32
+		JobType                                         string
+		JobPath                                         dbus.ObjectPath
+	}
+	name, _, _ = strings.Cut(name, "@")
+	if err := b.manager.CallWithContext(ctx, systemdManager+".ListUnitsByPatterns", 0, []string{}, []string{name + "@*.service"}).Store(&listed); err != nil {
+		return nil, fmt.Errorf("%w: sessions of unit %s: %w", ErrSystemd, unit, err)
+	}
+	for _, u := range listed {
+		units = append(units, u.Name)
 	}
 	return units, nil
 }

@@ -24,6 +24,13 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		return r, err
 	}
 	units, err := b.withParts(ctx, unit)
+	for i := 0; err == nil && i < len(units); i++ {
+		var triggered []string
+		triggered, err = b.triggeredBy(ctx, units[i])
+		for _, job := range triggered { // if that is refused, the wait below fails
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, job, "replace")
+		}
+	}
 	for err == nil && len(units) > 0 {
 		var left string
 		if left, err = b.unstopped(ctx, units[0]); left == "" {

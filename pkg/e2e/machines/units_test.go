@@ -35,6 +35,8 @@ func TestUnitsAndDevices(t *testing.T) {
 			units + "sessions.service":            "[Service]\nExecStart=/bin/sh -c 'sleep 9999 & wait'\nKillMode=process\n",
 			units + "web.service":                 sleeps + "ExecReload=/bin/sleep 9999\nTimeoutStartSec=infinity\n",
 			units + "web.service.d/override.conf": "[Service]\nRestart=always\n",
+			units + "job.service":                 sleeps,
+			units + "job.timer":                   "[Timer]\nOnActiveSec=10ms\nAccuracySec=10ms\n",
 			units + "removed.service":             sleeps,
 			units + "quorate.service":             "[Service]\nType=notify\nExecStart=/usr/bin/quorate run\nKillMode=process\n",
 			"/etc/ha.d/ha.cf":                     "node n1\nbcast eth0\nkeepalive 2\ndeadtime 30\nwatchdog /dev/watchdog\ncrm yes\n",
@@ -69,6 +71,14 @@ func TestUnitsAndDevices(t *testing.T) {
 		do("check", "stubborn", 7)
 		do("start", "sessions", 0)
 		do("stop", "sessions", 0)
+	})
+	s.step("a timer stops with its job", func() {
+		do("start", "job.timer", 0)
+		s.says("n1", "ActiveState=active", "systemctl", "show", "--property=ActiveState", "job")
+		do("stop", "job.timer", 0)
+		if out := s.ok("n1", "systemctl", "show", "--property=ActiveState", "job"); !strings.Contains(out, "=inactive") {
+			t.Errorf("the job has %s", out)
+		}
 	})
 	s.step("an override, and a long reload", func() {
 		do("start", "web", 0)
