@@ -22,9 +22,6 @@ func (d *daemon) shutdown() {
 // electorate does what the administrator does with hb_addnode and hb_delnode.
 func (s *sim) electorate(e *Step, n *node) bool {
 	s.checks.excuse("", 0)
-	if s.admissionPending() {
-		return false
-	}
 	switch e.Verb {
 	case "votes":
 		return !n.out && s.askVoter(agree.VoterChange{Name: n.name, Weight: int(e.Amount), Arbiter: n.arbiter}, nil)
@@ -45,16 +42,6 @@ func (s *sim) electorate(e *Step, n *node) bool {
 	n.d.shutdown()
 	s.removeWhenGone(n, 0)
 	return true
-}
-
-// admissionPending reports whether a voter has lost its disk and the new one is not recorded yet.
-// Other votes could then leave the recorded disks without a quorum, which [sim.mayLose] rules out.
-func (s *sim) admissionPending() bool {
-	return slices.ContainsFunc(s.nodes, func(lost *node) bool {
-		return !lost.out && len(lost.lost) > 0 && slices.ContainsFunc(s.nodes, func(n *node) bool {
-			return !n.out && n != lost && n.d != nil && n.d.m.Inspect().Voters[lost.name].Disk != lost.disk.id
-		})
-	})
 }
 
 // removeWhenGone asks for the removal of a node that was stopped, again and
