@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/finding"
@@ -130,10 +131,22 @@ func (o *observer) addTo(s *client.Status) {
 }
 
 // serve answers a client, on the connection's goroutine.
-func (o *observer) serve(ctx context.Context, who apiserver.Caller, req *client.Request) *client.Response {
+func (o *observer) serve(ctx context.Context, who apiserver.Caller, view access.View, req *client.Request) *client.Response {
 	switch req.Verb {
 	case client.VerbMembers:
-		return apiserver.JSON(o.members(ctx), nil)
+		statuses := o.members(ctx)
+		if view.Files {
+			return apiserver.JSON(statuses, nil)
+		}
+		shown := make([]*client.Status, len(statuses))
+		for i, text := range statuses {
+			var s client.Status
+			if err := json.Unmarshal(text, &s); err != nil {
+				return apiserver.JSON(shown, err)
+			}
+			shown[i] = view.Status(&s)
+		}
+		return apiserver.JSON(shown, nil)
 	case client.VerbEvents:
 		return apiserver.JSON(o.events.log.Entries(), nil)
 	case client.VerbFenceTest:

@@ -99,7 +99,7 @@ func (d apiNode) Serve(ctx context.Context, who apiserver.Caller, view access.Vi
 	case verbAdmin:
 		return reply(d.serveAdmin(ctx, who, req))
 	case client.VerbMembers, client.VerbEvents, client.VerbInspect, client.VerbFenceTest, client.VerbStop:
-		return reply(d.observer.serve(ctx, who, req))
+		return reply(d.observer.serve(ctx, who, view, req))
 	case client.VerbReload:
 		return d.reloader.ask(ctx, reply)
 	case client.VerbRestart:

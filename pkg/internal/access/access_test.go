@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -172,5 +173,22 @@ func TestResolvedEditGivesTheSameEverywhere(t *testing.T) {
 	}
 	if err := replica().Apply(1, cib.EncodeOp(edit)); err == nil {
 		t.Error("the edit is replicated as it is, although it finds the hidden primitive when it is read from disk")
+	}
+}
+
+func TestOnlyUnlimitedAccountsSeeWhatChecksQuote(t *testing.T) {
+	status := &client.Status{Observed: &client.Observed{Readiness: &finding.Readiness{
+		Obstacles: []finding.Obstacle{{Resource: "www", Cause: finding.ConfigTest, Text: "invalid upstream app:hunter2@db"}}}}}
+	reader, err := asJoe(cluster(t, readAll), client.Request{Verb: client.VerbStatus})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, view := range []View{reader, {All: true, Files: true}} {
+		if got, _ := json.Marshal(view.Status(status)); strings.Contains(string(got), "hunter2") != view.Files || !strings.Contains(string(got), "config-test") {
+			t.Errorf("%+v sees %s", view, got)
+		}
+	}
+	if reader.Files {
+		t.Error("a reader may see files")
 	}
 }

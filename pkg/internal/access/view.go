@@ -13,6 +13,8 @@ import (
 type View struct {
 	// All and Nodes tell that it has the rights ReadAll and ReadNodes.
 	All, Nodes bool
+	// Files tells that it may see what checks quote from a node's files, in which passwords cannot be recognized.
+	Files bool
 	// Root is the readable part of the document that was judged; nil if none had to be.
 	Root *cib.Element
 	// whole is all of that document.
@@ -36,6 +38,11 @@ func viewOf(acl *cib.ACL, root *cib.Element) View {
 // Status returns what the account may know of a status. Its sentences and the history of
 // fencing can name any resource. Fields are copied by name, so that a new one is hidden.
 func (v View) Status(s *client.Status) *client.Status {
+	if v.All && !v.Files && s.Observed != nil && s.Observed.Readiness != nil {
+		out, observed := *s, *s.Observed
+		out.Observed, observed.Readiness = &observed, s.Observed.Readiness.WithoutQuotes()
+		return &out
+	}
 	if v.All {
 		return s
 	}
