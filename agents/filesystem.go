@@ -254,17 +254,37 @@ func propagatedFrom(dir string) (dirs []string) {
 	return dirs
 }
 
+// hasOwnFiles reports whether a thread is known to have another table of descriptors than its process.
+func hasOwnFiles(proc, thread string) bool {
+	const kcmpFiles = 2
+	pid, _ := strconv.Atoi(filepath.Base(proc)) // folders of /proc are numbers
+	tid, _ := strconv.Atoi(filepath.Base(thread))
+	order, _, errno := unix.Syscall6(unix.SYS_KCMP, uintptr(pid), uintptr(tid), kcmpFiles, 0, 0, 0)
+	return errno == 0 && order != 0
+}
+
+// onMount reports whether a file is on the mount of a directory. It asks no server.
+func onMount(file, dir string) bool {
+	var st unix.Statx_t
+	m, mounted, _ := mountedOn(dir)
+	return mounted && unix.Statx(unix.AT_FDCWD, file, unix.AT_STATX_DONT_SYNC, unix.STATX_MNT_ID, &st) == nil && strconv.FormatUint(st.Mnt_id, 10) == m.id
+}
+
 // uses reports whether the process with this folder of /proc uses the directory.
 func uses(proc, dir string) bool {
 	below := func(path string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 	links := []string{proc + "/cwd", proc + "/root", proc + "/exe"}
+	fds, _ := filepath.Glob(proc + "/fd/*")
 	threads, _ := filepath.Glob(proc + "/task/*")
 	for _, thread := range threads { // those of a file server have working directories of their own
-		links = append(links, thread+"/cwd", thread+"/root")
+		if links = append(links, thread+"/cwd", thread+"/root"); hasOwnFiles(proc, thread) {
+			own, _ := filepath.Glob(thread + "/fd/*")
+			fds = append(fds, own...)
+		}
 	}
-	fds, _ := filepath.Glob(proc + "/fd/*")
 	for _, l := range append(links, fds...) {
-		if target, err := os.Readlink(l); err == nil && below(strings.TrimSuffix(target, " (deleted)")) {
+		target, err := os.Readlink(l)
+		if err == nil && below(strings.TrimSuffix(target, " (deleted)")) || errors.Is(err, unix.ENAMETOOLONG) && onMount(l, dir) {
 			return true
 		}
 	}

@@ -71,3 +71,15 @@ func FuzzUnescapeMount(f *testing.F) {
 		}
 	})
 }
+
+func TestUnmountOrder(t *testing.T) {
+	for mounted, want := range map[string]string{
+		"/d /d/a /d/a/b":        "/d/a/b /d/a /d",
+		"/d /d/a/b /d/a":        "/d/a /d/a/b /d",
+		"/d /d/a/b /d/a /d/a/c": "/d/a/c /d/a /d/a/b /d",
+	} {
+		if got := strings.Join(unmountOrder(strings.Fields(mounted)), " "); got != want {
+			t.Errorf("%s are unmounted as %s, want %s", mounted, got, want)
+		}
+	}
+}

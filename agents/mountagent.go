@@ -196,8 +196,28 @@ func mountsBelow(dir string) (out []string, err error) {
 		}
 		return true
 	})
-	slices.SortStableFunc(out, func(a, b string) int { return len(b) - len(a) })
-	return out, err
+	return unmountOrder(out), err
+}
+
+// unmountOrder sorts mount points, given the oldest first, so that the deepest come first. One that
+// a later mount on a directory above it hides follows that mount, as it cannot be reached before.
+func unmountOrder(dirs []string) []string {
+	var visible, hidden []string
+	for i, dir := range dirs {
+		if slices.ContainsFunc(dirs[i+1:], func(later string) bool { return strings.HasPrefix(dir, later+"/") }) {
+			hidden = append(hidden, dir)
+		} else {
+			visible = append(visible, dir)
+		}
+	}
+	deepest := func(a, b string) int { return len(b) - len(a) }
+	slices.SortStableFunc(visible, deepest)
+	slices.SortStableFunc(hidden, deepest)
+	for _, dir := range hidden {
+		cover := slices.IndexFunc(visible, func(other string) bool { return strings.HasPrefix(dir, other+"/") })
+		visible = slices.Insert(visible, cover+1, dir)
+	}
+	return visible
 }
 
 // termTries and killTries are how often processes are asked to end and killed,

@@ -133,7 +133,8 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 
 // stopsOneProcess are the OCF agents that look only at one process. That of "anything" may be a
 // wrapper of the server, and PostgreSQL's backends can go on writing after its main process was killed.
-var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms"}
+// Web servers and databases are known by a pid file, which may be gone or have another name by now.
+var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms", "apache", "nginx", "mysql"}
 
 // endChildren ends the processes that a successful stop has left.
 func (l *LRM) endChildren(ctx context.Context, r *Result) {
