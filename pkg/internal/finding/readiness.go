@@ -71,7 +71,7 @@ const CheckingVariable = "QUORATE_CHECKING"
 // Refutes reports whether this node's result shows that another node's obstacle proves nothing:
 // the resource runs here in spite of the same fault, such as a failing validate-all.
 func (r *Readiness) Refutes(o Obstacle) bool {
-	return r != nil && slices.Contains([]Cause{NotValid, ContentMissing, CertificateExpired, WrongPort}, o.Cause) &&
+	return r != nil && slices.Contains([]Cause{NotValid, ContentMissing, CertificateExpired, WrongPort, ReadOnlyDefault, TooFewStandbys}, o.Cause) &&
 		slices.ContainsFunc(r.Unchecked, func(u Obstacle) bool { return u.Resource == o.Resource && u.Cause == o.Cause })
 }
 

@@ -4,6 +4,12 @@ package finding
 const (
 	NotReplicating Cause = "not-replicating" // it does not receive or apply the primary's changes, or is far behind
 	AdmitsNoPeers  Cause = "admits-no-peers" // once it is promoted, the other nodes could not replicate from it
+
+	WouldRefuseWrites Cause = "would-refuse-writes" // a setting would keep it from writing once it is promoted
+
+	// The primary may refute these; see [Readiness.Refutes].
+	ReadOnlyDefault Cause = "read-only-default" // its transactions are read-only by default
+	TooFewStandbys  Cause = "too-few-standbys"  // once it is promoted, commits would wait for standbys that the cluster does not have
 )
 
 // The causes of a Problem of a running resource, beside NotWritable. Its object is the resource.
@@ -15,5 +21,5 @@ const (
 
 // HindersPromotion reports whether an obstacle concerns the promotion of an instance, not its start.
 func (o Obstacle) HindersPromotion() bool {
-	return o.Cause == NotReplicating || o.Cause == AdmitsNoPeers
+	return o.Cause == NotReplicating || o.Cause == AdmitsNoPeers || o.Cause == WouldRefuseWrites || o.Cause == ReadOnlyDefault || o.Cause == TooFewStandbys
 }

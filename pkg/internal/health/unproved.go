@@ -30,7 +30,9 @@ func (a *assessment) gaps() gaps {
 		default:
 			g.whole[st.Node] = ""
 			for _, o := range ready.Unchecked {
-				g.parts[[2]string{st.Node, o.Resource}] = o
+				if !o.HindersPromotion() { // which a primary says of its standbys, not of itself
+					g.parts[[2]string{st.Node, o.Resource}] = o
+				}
 			}
 		}
 	}

@@ -44,6 +44,8 @@ type resource struct {
 	compared bool
 	// role is what it does here.
 	role role
+	// copies is the number of its instances that run in the cluster.
+	copies int
 	// needs are the resources that start before it, directly; with those that it must run beside,
 	// and apart those that it must not.
 	needs, with, apart []*resource
@@ -158,6 +160,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 		if slices.ContainsFunc(x.Running(), func(n pengine.Node) bool { return n.Name() == node.Name() }) {
 			r.here, r.provides = true, !x.Failed() && (!top.Promotable() || x.Promoted())
 		}
+		r.copies += min(1, len(x.Running()))
 		r.here = r.here || x.Pending().OK() && x.Pending().Name() == node.Name()
 	}
 	r.role = roleOf(node, instances)

@@ -7,15 +7,13 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/lazyre"
 )
 
-// postgresQuery reads a [postgresState]. It takes only the user from primary_conninfo, which may hold a password.
+// postgresQuery reads a [postgresState]. It takes only the user and the application name from primary_conninfo, which may hold a password.
 const postgresQuery = `select json_build_object(
 'Standby', pg_is_in_recovery(),
 'Paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() end,
@@ -24,11 +22,19 @@ const postgresQuery = `select json_build_object(
 'Behind', (select pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()) from pg_stat_wal_receiver),
 'Delayed', current_setting('recovery_min_apply_delay', true) <> '0',
 'Ships', current_setting('primary_conninfo', true) = '' and current_setting('restore_command', true) <> '',
-'User', substring(current_setting('primary_conninfo', true) from '(?:^|\s)user\s*=\s*''?(\w+)''?(?:\s|$)'),
+'User', own.name,
+'NoLogin', not rolcanlogin, 'NoReplication', not (rolreplication or rolsuper), 'Expired', rolvaliduntil < now(),
+'Name', substring(current_setting('primary_conninfo', true) from '(?:^|\s)application_name\s*=\s*''?([\w.-]+)''?(?:\s|$)'),
+'Followers', (select json_agg(distinct application_name) from pg_stat_replication where state <> 'backup'),
+'ReadOnly', (select setting = 'on' and source in ('configuration file', 'command line') from pg_settings where name = 'default_transaction_read_only'),
+'Senders', current_setting('max_wal_senders')::int,
+'Limits', (select json_object_agg(name, setting::int) from pg_settings where name ~ '^max_(connections|worker_processes|wal_senders|prepared_transactions|locks_per_transaction)$'),
+'Programs', (select setting from pg_config where name = 'BINDIR'),
+'Data', current_setting('data_directory'),
 'Listen', current_setting('listen_addresses'),
 'HBA', current_setting('hba_file'),
 'BadLine', (select min(line_number) from pg_hba_file_rules where error is not null and type is null),
-'Rules', (select json_agg(json_build_object('Type', type, 'Users', user_name, 'Address', address, 'Mask', netmask, 'Rejects', auth_method = 'reject'))
+'Rules', (select json_agg(json_build_object('Type', type, 'Users', user_name, 'Address', address, 'Mask', netmask, 'Method', auth_method, 'Rejects', auth_method = 'reject'))
   from pg_hba_file_rules where type <> 'local' and 'replication' = any(database)),
 'SyncNames', case when current_setting('synchronous_commit') not in ('off', 'local') then current_setting('synchronous_standby_names') end,
 'Synchronous', (select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum')),
@@ -36,7 +42,8 @@ const postgresQuery = `select json_build_object(
 'Unarchived', (select last_failed_wal from pg_stat_archiver
   where last_failed_time > greatest(last_archived_time, pg_postmaster_start_time(), now() - interval '3 min')),
 'Slot', case when not pg_is_in_recovery() then (select min(slot_name::text) from pg_replication_slots where not active
-  and pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > case slot_type when 'physical' then 2^26 else 2^30 end) end)`
+  and pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > case slot_type when 'physical' then 2^26 else 2^30 end) end)
+from (select substring(current_setting('primary_conninfo', true) from '(?:^|\s)user\s*=\s*''?([\w.-]+)''?(?:\s|$)') as name) own left join pg_roles on rolname = own.name`
 
 // farBehind is the WAL in bytes that a standby may have yet to replay.
 const farBehind = 1 << 30
@@ -60,12 +67,24 @@ type postgresState struct {
 	Waits bool
 	// Unarchived is a file that archive_command fails on, and Slot an inactive one that holds much WAL.
 	Unarchived, Slot string
+	// NoLogin, NoReplication and Expired describe the role User.
+	NoLogin, NoReplication, Expired bool
+	// Name is its application name as a standby, and Followers are those of its own standbys.
+	Name      string
+	Followers []string
+	// ReadOnly: the server's own configuration, which is not replicated, makes transactions read-only.
+	ReadOnly bool
+	// Senders is max_wal_senders, and Limits are the values of [primaryLimits].
+	Senders int
+	Limits  map[string]int
+	// Programs and Data are its directories.
+	Programs, Data string
 }
 
 type hbaRule struct {
-	Type, Address, Mask string
-	Users               []string
-	Rejects             bool
+	Type, Address, Mask, Method string
+	Users                       []string
+	Rejects                     bool
 }
 
 // askPostgres asks as the agents do: with psql, as the owner of the server.
@@ -81,12 +100,15 @@ func (c *check) askPostgres(ctx context.Context) {
 		return
 	}
 	answer, ok := c.ask(ctx, who, []string{"PGHOST=" + host, "PGPORT=" + c.param("pgport", "5432"), "PGUSER=" + owner, "PGDATABASE=" + database, "PGAPPNAME=quorate",
-		"PGOPTIONS=-c statement_timeout=2s -c default_transaction_read_only=on"}, psql, "-XqAtw", "-c", postgresQuery)
+		"PGOPTIONS=-c statement_timeout=2s"}, psql, "-XqAtw", "-c", postgresQuery)
 	var state postgresState
 	// Warnings of the client may come first.
 	if !ok || json.NewDecoder(strings.NewReader(answer[max(0, strings.Index(answer, `{"Standby"`)):])).Decode(&state) != nil {
 		c.unanswered()
 		return
+	}
+	if state.Paused && c.role.follows() {
+		c.explainPause(ctx, who, state)
 	}
 	c.judgePostgres(state)
 }
@@ -98,15 +120,18 @@ func (c *check) judgePostgres(s postgresState) {
 	switch {
 	case s.Standby && c.role.follows():
 		c.judgeStandby(s)
+		c.judgePromotion(s)
 	case !s.Standby && (c.role.promoted || !c.role.promotable):
 		c.judgePrimary(s)
+		if c.role.promoted {
+			c.excuseStandbys(s)
+		}
 	}
 }
 
 func (c *check) judgeStandby(s postgresState) {
 	switch {
-	case s.Paused:
-		c.fault(finding.NotReplicating, "there: select pg_wal_replay_resume()", "its replay of the WAL is paused")
+	case s.Paused: // see explainPause
 	case !s.Streams && !s.Ships && c.lasts("link"):
 		c.fault(finding.NotReplicating, "see its log; check primary_conninfo, the password, the primary's pg_hba.conf, and whether the primary still has the WAL that it needs",
 			"it does not replicate: no WAL receiver streams from the primary")
@@ -121,17 +146,13 @@ func (c *check) judgeStandby(s postgresState) {
 	} else if s.BadLine == 0 && !admitsPeers(s.Rules, s.User, c.host.networkOf(s.Sender)) {
 		c.fault(finding.AdmitsNoPeers, "add the primary's line for replication to it, and reload", "%s has no replication line that admits the other nodes%s, so after a promotion no standby could connect",
 			s.HBA, strings.TrimSuffix(" as "+s.User, " as "))
+	} else if s.BadLine == 0 && s.Expired && !admitsPeers(slices.DeleteFunc(slices.Clone(s.Rules), hbaRule.needsPassword), s.User, c.host.networkOf(s.Sender)) {
+		c.fault(finding.AdmitsNoPeers, "on the primary: ALTER ROLE ... VALID UNTIL a later date", "the role %s has expired, so after a promotion no standby could connect", s.User)
 	}
 }
 
-var syncCount = lazyre.Pattern{Expr: `(?i)^\s*(?:any|first)?\s*(\d+)\s*\(`}
-
 func (c *check) judgePrimary(s postgresState) {
-	need := 1
-	if m := syncCount.Get().FindStringSubmatch(s.SyncNames); m != nil {
-		need, _ = strconv.Atoi(m[1])
-	}
-	if s.SyncNames != "" && s.Synchronous < need && (c.lasts("standbys") || s.Waits) {
+	if need, _ := syncStandbys(s.SyncNames); s.Synchronous < need && (c.lasts("standbys") || s.Waits) {
 		c.problem(finding.Degraded, finding.WritesBlocked, "repair the standbys, or correct the setting or their application_name",
 			"commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d replicate", s.SyncNames, need, s.Synchronous)
 	}

@@ -33,6 +33,8 @@ func (c *check) askRedis(ctx context.Context, s *service) {
 	info := parseFields(ask("info", "replication"))
 	if info["role"] == "" {
 		c.unanswered()
+	} else if info["master_sync_in_progress"] != "1" {
+		c.judgeRedisMemory(ask)
 	}
 	if info["master_link_status"] != "down" {
 		return
@@ -147,11 +149,13 @@ func (c *check) askMariaDB(ctx context.Context) {
 		args, env = append(args, "--no-defaults"), append(env, "MYSQL_PWD="+password)
 	}
 	answer, ok := c.ask(ctx, nil, env, append(args, "--user="+c.param("replication_user", "root"), "--socket="+c.param("socket", "/var/run/mysqld/mysqld.sock"),
-		"--batch", "--vertical", "--execute=SHOW SLAVE STATUS")...)
+		"--batch", "--vertical", "--execute=SHOW SLAVE STATUS; "+innoDBQuery)...)
 	if !ok {
 		return
 	}
-	if why, final := mariaDBFault(parseFields(answer)); why != "" && (c.lasts("link") || final) {
+	fields := parseFields(answer)
+	c.judgeInnoDB(fields)
+	if why, final := mariaDBFault(fields); why != "" && (c.lasts("link") || final) {
 		c.fault(finding.NotReplicating, "see SHOW SLAVE STATUS there; after the repair, START SLAVE", "it does not replicate: %s", why)
 	}
 }

@@ -44,7 +44,7 @@ func (r *running) look() string {
 		}
 	}
 	op := lrm.Op{Class: "ocf", Provider: "heartbeat", Type: r.agent}
-	c := &check{round: &round{Round: Round{Node: "b", Held: []string{"x"}, Memory: Memory{"x": r.last}}, plan: &plan{}, host: h},
+	c := &check{round: &round{Round: Round{Node: "b", Held: []string{"x"}, Memory: Memory{"x": r.last}}, plan: &plan{nodes: map[string]bool{"a": true, "b": true}}, host: h},
 		resource: &resource{id: "x", op: op, role: r.role, directory: r.params["directory"]}, real: op, script: "agent", revealed: r.params}
 	c.checkRunning(r.Context(), c.service())
 	r.last = c.Checked
@@ -140,6 +140,14 @@ func TestRunningRedis(t *testing.T) {
 	r.role = replica
 	set("masterauth", "hunter2#")
 	r.finds("nothing")
+	set("maxmemory", "100kb")
+	r.finds("maxmemory of 102400 bytes")
+	set("maxmemory-policy", "allkeys-lru")
+	r.finds("nothing")
+	set("maxmemory-policy", "volatile-lru")
+	r.finds("volatile-lru frees nothing")
+	set("maxmemory", "1gb")
+	r.finds("nothing")
 	r.role.promoted = true
 	succeeds(t, "redis-cli", "-s", dir+"/redis.sock", "-a", "hunter2#", "replicaof", "no", "one")
 	set("min-replicas-to-write", "1")
@@ -168,7 +176,7 @@ func TestRunningPostgres(t *testing.T) {
 	succeeds(t, "ip", "address", "add", "192.0.2.1/24", "dev", "lo")
 	sh(`initdb -N -A trust a; echo 'host replication all 192.0.2.0/24 trust' >>a/pg_hba.conf
 printf '%s\n' "listen_addresses='*'" "unix_socket_directories='/mnt'" archive_mode=on archive_command=true >>a/postgresql.conf
-pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2' -R -c fast -D b; pg_ctl -D b -o '-p 5433' -l b.log start`)
+pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2 application_name=b' -R -c fast -D b; pg_ctl -D b -o '-p 5433' -l b.log start`)
 	server := func(port string, is role) *running {
 		return &running{T: t, agent: "pgsqlms", params: map[string]string{"bindir": bin, "pghost": "/mnt", "pgport": port}, role: is, patient: true}
 	}
@@ -182,8 +190,35 @@ pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2' -
 	a.finds("nothing")
 	b.finds("nothing")
 	sh(`psql -p 5433 -c 'select pg_wal_replay_pause()'`)
-	b.finds("paused")
-	sh(`psql -p 5433 -c 'select pg_wal_replay_resume()'; sed -i /192.0.2/d b/pg_hba.conf`)
+	b.finds("pg_wal_replay_resume")
+	sh(`psql -p 5433 -c 'select pg_wal_replay_resume()'`)
+	set("5433", "set default_transaction_read_only = on")
+	b.finds("default_transaction_read_only is on")
+	set("5433", "reset default_transaction_read_only")
+	set("5433", "set synchronous_standby_names = 'ANY 1 (olddb)'")
+	b.finds("0 of the other nodes match")
+	set("5433", "set synchronous_standby_names = 'a, b'")
+	set("5432", "reset synchronous_standby_names")
+	sh(`psql -c "create role rep login replication password 'hunter2'"`)
+	set("5433", "set primary_conninfo = 'host=192.0.2.1 user=rep password=hunter2'")
+	b.finds("nothing")
+	sh(`psql -c "alter role rep nologin noreplication valid until '2020-01-01'"; psql -c 'alter role rep login replication'`)
+	sh(`test "$(psql -p 5433 -Atc "select rolcanlogin and rolvaliduntil < now() from pg_roles where rolname = 'rep'")" = t`)
+	b.finds("nothing") // trust ignores the expiry
+	sh(`sed -i /192.0.2/s/trust/scram-sha-256/ b/pg_hba.conf`)
+	b.finds("role rep has expired")
+	sh(`psql -c "alter role rep nologin noreplication"`)
+	b.finds("role rep cannot log in")
+	b.finds("role rep lacks REPLICATION")
+	set("5433", "set primary_conninfo = 'host=192.0.2.1 user=postgres password=hunter2'")
+	sh(`pg_ctl -D a -l a.log -o '-c max_connections=200' restart`)
+	b.finds("here and 200 on the primary")
+	if got := b.look(); !strings.Contains(got, "max_connections") || strings.Contains(got, "pg_wal_replay_resume") {
+		t.Fatal(got)
+	}
+	sh(`pg_ctl -D b -l b.log -o '-p 5433 -c max_connections=200' restart`)
+	b.finds("nothing")
+	sh(`sed -i /192.0.2/d b/pg_hba.conf`)
 	b.finds("no replication line that admits the other nodes as postgres")
 	sh(`echo hots >>b/pg_hba.conf`)
 	b.finds("is invalid")
@@ -215,6 +250,23 @@ func TestRunningMariaDB(t *testing.T) {
 		if got, _ := mariaDBFault(parseFields(status)); got != want {
 			t.Errorf("want %q, got %q", want, got)
 		}
+	}
+}
+
+func TestRunningInnoDB(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	dir := t.TempDir()
+	r := &running{T: t, agent: "mysql", params: map[string]string{"socket": dir + "/s", "replication_passwd": "hunter2"}, role: replica, patient: true}
+	for _, c := range [][2]string{{"--innodb-force-recovery=0", "follows no primary"}, {"--innodb-read-only", "innodb_read_only is on"}, {"--innodb-force-recovery=6", "innodb_force_recovery is 6"}} {
+		server := serve(t, exec.Command("mariadbd", "--no-defaults", "--user=root", "--datadir="+dir, "--socket="+dir+"/s", "--skip-grant-tables", "--innodb-log-file-size=4M", c[0]))
+		r.finds(c[1])
+		if got := r.look(); strings.Contains(got, "innodb") != strings.Contains(c[1], "innodb") {
+			t.Fatal(got)
+		}
+		_ = server.Signal(unix.SIGTERM)
+		_, _ = server.Wait()
 	}
 }
 
