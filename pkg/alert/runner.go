@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/runnable"
 )
 
 // Bounds of a runner: how many agents run at a time, and how many calls wait.
@@ -157,6 +158,9 @@ func (r *Runner) run(ctx context.Context, a Agent, env []string) (failure error)
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	rc, output, err := lrm.Program{File: a.Path, Env: env, Credential: cred}.Run(ctx)
+	if (err != nil || rc != 0) && ctx.Err() == nil {
+		err = cmp.Or(runnable.Check(a.Path, env...), err)
+	}
 	switch {
 	case err != nil:
 		r.cfg.Logger.Warn(fmt.Sprintf("alert %s: %v", a.ID, err))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,6 +24,7 @@ import (
 	"github.com/quorate/quorate/pkg/echo"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/readiness"
 )
 
 // largestFrame is the UDP payload of a full frame. The ICMP header is as long as UDP's.
@@ -39,6 +41,7 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 			peers = append(peers, m.Address)
 		}
 	}
+	in.duplicates(ctx, slices.Sorted(maps.Keys(in.MTU)))
 	slices.Sort(ports)
 	if len(ports) > 0 && keys != nil && in.missesPeer() {
 		// It listens while the other checks run.
@@ -61,6 +64,22 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 		}
 	}
 	in.pathMTU(ctx, peers)
+}
+
+// duplicates reports the machines that have an address of one of this node's heartbeat interfaces.
+func (in inspector) duplicates(ctx context.Context, interfaces []string) {
+	for _, name := range interfaces {
+		found, err := netlink.LinkByName(name) // also by an alternative name
+		if err != nil {
+			continue
+		}
+		owners := readiness.Duplicates(ctx, found.Attrs().Name, in.Root)
+		for _, ip := range slices.SortedFunc(maps.Keys(owners), netip.Addr.Compare) {
+			in.Findings.Add(health.Degraded, "duplicate-address", in.Name,
+				fmt.Sprintf("another machine (%s) also answers for %s, the address of %s on %s, and may get the heartbeats that are meant for %[3]s", owners[ip], ip, in.Name, name),
+				"give that machine another address; the switch shows the port of its MAC address")
+		}
+	}
 }
 
 // missesPeer reports whether heartbeats may be getting lost, in either direction.

@@ -220,3 +220,17 @@ func TestStoredTarget(t *testing.T) {
 		}
 	}
 }
+
+func TestProgramThatCannotRun(t *testing.T) {
+	for text, want := range map[string]string{"#!/bin/sh\r\n": "CRLF", "#!/usr/bin/env no-such\n": `interpreter "no-such"`} {
+		path := script(t, "")
+		if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		var programs Programs
+		for range 2 { // the second time, its permissions are known
+			wantError(t, programs.Check(t.Context(), path, "me", nil), want)
+		}
+		wantError(t, Job{Target: Target{Name: "p", Kind: Program, To: path}, Secret: NoSecret, Message: awkward()}.Run(t.Context()), want)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/runnable"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -27,10 +28,14 @@ func run(ctx context.Context, account *syscall.Credential, input []byte, env []s
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
 	err := realtime.Run(cmd)
-	switch said := out.String(); {
-	case err == nil, errors.Is(err, exec.ErrWaitDelay): // it succeeded, and left a child running
+	if err == nil || errors.Is(err, exec.ErrWaitDelay) { // it succeeded, and left a child running
 		return nil
-	case said != "":
+	}
+	// The kernel says "no such file" of a script whose interpreter is missing.
+	if cause := runnable.Check(path, SearchPath); cause != nil {
+		return cause
+	}
+	if said := out.String(); said != "" {
 		return fmt.Errorf("%s: %w: %s", path, err, said)
 	}
 	return fmt.Errorf("%s: %w", path, err)
@@ -86,7 +91,7 @@ func (p *Programs) Check(ctx context.Context, path, user string, account *syscal
 	}
 	changed := fi.Sys().(*syscall.Stat_t).Ctim
 	if k := p.known[path]; k.changed == changed && time.Since(k.at) < time.Minute {
-		return nil
+		return runnable.Check(path, SearchPath)
 	}
 	// Only the kernel knows what directories, ACLs and mount options allow. A script must be
 	// readable too; a binary need not be.
@@ -106,7 +111,7 @@ func (p *Programs) Check(ctx context.Context, path, user string, account *syscal
 		p.known = map[string]permitted{}
 	}
 	p.known[path] = permitted{changed, time.Now()}
-	return nil
+	return runnable.Check(path, SearchPath)
 }
 
 func isScript(path string) bool {

@@ -92,13 +92,59 @@ func (h *host) owners(ctx context.Context, l *link, ips []netip.Addr, floating f
 		answers, _ := echo.Owners(ctx, &l.Interface, slices.Concat(own, burst), answerWait)
 		for _, ip := range burst {
 			owner := answers[ip]
-			if owner != nil && (own == nil || !bytes.Equal(owner, answers[own[0]])) &&
-				!slices.ContainsFunc(h.links, func(x *link) bool { return bytes.Equal(x.HardwareAddr, owner) }) {
+			if owner != nil && (own == nil || !bytes.Equal(owner, answers[own[0]])) && !h.has(owner) {
 				out[ip] = owner
 			}
 		}
 	}
 	return out
+}
+
+// has reports whether a hardware address is one of this node's.
+func (h *host) has(mac net.HardwareAddr) bool {
+	return slices.ContainsFunc(h.links, func(x *link) bool { return bytes.Equal(x.HardwareAddr, mac) })
+}
+
+// Duplicates returns the other machines that answer ARP for this node's own IPv4 addresses on an
+// interface. The floating addresses of root, which may be nil, are left to the rounds.
+func Duplicates(ctx context.Context, name string, root *cib.Element) map[netip.Addr]net.HardwareAddr {
+	h, err := readHost()
+	if err != nil {
+		return nil
+	}
+	l := h.toward(netip.Addr{}, name)
+	if l == nil || l.silent || len(l.HardwareAddr) != 6 {
+		return nil
+	}
+	floating, out := floatingAddresses(root), map[netip.Addr]net.HardwareAddr{}
+	var own []netip.Addr
+	for _, p := range l.addresses {
+		if _, floats := floating[p.Addr()]; p.Addr().Is4() && !floats {
+			own = append(own, p.Addr())
+		}
+	}
+	if len(own) == 0 {
+		return nil
+	}
+	answers, _ := echo.Owners(ctx, &l.Interface, own[:min(len(own), probeBurst)], answerWait)
+	for ip, owner := range answers {
+		if !h.has(owner) && !l.answersForAll(ctx, owner, ip) {
+			out[ip] = owner
+		}
+	}
+	return out
+}
+
+// answersForAll reports whether a machine answers for several addresses beside ip too, as the network of a cloud does.
+func (l *link) answersForAll(ctx context.Context, mac net.HardwareAddr, ip netip.Addr) bool {
+	var beside []netip.Addr
+	for _, bits := range []byte{1, 2, 3} {
+		b := ip.As4()
+		b[3] ^= bits
+		beside = append(beside, netip.AddrFrom4(b))
+	}
+	answers, _ := echo.Owners(ctx, &l.Interface, beside, answerWait)
+	return len(slices.DeleteFunc(beside, func(x netip.Addr) bool { return !bytes.Equal(answers[x], mac) })) > 1
 }
 
 // TakenAddresses returns an objection for each floating address that a change brings and that

@@ -51,7 +51,7 @@ func TestProgramsAndDevices(t *testing.T) {
 	faults{
 		"healthy":             {program("#!/usr/bin/env sh\n"), "", ""},
 		"no interpreter":      {program("#!/usr/bin/env no-such-python\n"), "p:program-missing", "no-such-python"},
-		"carriage return":     {program("#!/bin/sh\r\n"), "p:program-missing", `/bin/sh\r`},
+		"carriage return":     {program("#!/bin/sh\r\n"), "p:program-missing", "carriage return (CRLF)"},
 		"no configuration":    {noConfig, "p:content-missing", "p.conf"},
 		"runs without it":     {running, "?p:content-missing", "p.conf"},
 		"no script":           {scene{resources: primitive("p", "ocf:quorate:anything", "binfile=/bin/sh", "cmdline_options=DIR/run")}, "p:file-missing", "script"},

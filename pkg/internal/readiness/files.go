@@ -2,19 +2,18 @@ package readiness
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/runnable"
 )
 
 // searchPath is where agents and systemd look for programs.
@@ -36,28 +35,7 @@ func nearest(path string) string {
 	return path
 }
 
-func findProgram(name string) (string, error) {
-	files := []string{name}
-	if !strings.Contains(name, "/") {
-		files = nil
-		for dir := range strings.SplitSeq(searchPath, ":") {
-			files = append(files, filepath.Join(dir, name))
-		}
-	}
-	err := fmt.Errorf("the program %s is not installed", name)
-	for _, file := range files {
-		if st, e := os.Stat(file); e == nil && !st.IsDir() {
-			if unix.Access(file, unix.X_OK) == nil {
-				return file, nil
-			}
-			err = fmt.Errorf("the program %s is not executable", file)
-			if st.Mode()&0o111 != 0 && os.Geteuid() == 0 {
-				err = fmt.Errorf("the program %s is on a file system that is mounted noexec", file)
-			}
-		}
-	}
-	return "", err
-}
+func findProgram(name string) (string, error) { return runnable.Find(name, searchPath) }
 
 // needProgram reports whether a program can be run.
 func (c *check) needProgram(name string) bool {

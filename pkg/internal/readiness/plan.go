@@ -28,6 +28,8 @@ type resource struct {
 	// address is that of a floating address, and directory the mount point of a file system.
 	address   netip.Addr
 	directory string
+	// activeOn is the other node on which the address is set and well, or "".
+	activeOn string
 	// link is the symbolic link that it makes.
 	link string
 	// candidate: no constraint keeps it from this node. disabled: it is to run nowhere.
@@ -71,7 +73,7 @@ func (r *resource) waitsFor() (out []*resource) {
 // digest changes when an earlier result no longer applies.
 func (r *resource) digest() uint64 {
 	h := fnv.New64a()
-	fmt.Fprint(h, r.agent, r.op.Params, r.here, r.vacant(), r.role)
+	fmt.Fprint(h, r.agent, r.op.Params, r.here, r.vacant(), r.role, r.activeOn)
 	for _, p := range r.needs {
 		fmt.Fprint(h, p.id, p.provides, p.directory, p.link, p.address)
 	}
@@ -185,6 +187,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 	}
 	if ip, ok := agents.AddressOf(r.op.Class, r.op.Provider, r.op.Type, params); ok {
 		r.address = ip
+		r.activeOn = r.otherHolder(first)
 		if isTrue(res.Option("prefer-builtin-agents")) {
 			params[lrm.PreferBuiltin] = "true"
 		}

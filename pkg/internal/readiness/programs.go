@@ -1,10 +1,6 @@
 package readiness
 
 import (
-	"bytes"
-	"debug/elf"
-	"io"
-	"os"
 	"os/user"
 	"path/filepath"
 	"slices"
@@ -12,42 +8,26 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/runnable"
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
-// interpreterOf returns the program that a script names in its first line, and the one that env is to find.
-func interpreterOf(head string) (program, viaEnv string) {
-	line, _, _ := strings.Cut(head, "\n")
-	line, script := strings.CutPrefix(line, "#!")
-	words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' || r == '\t' }) // to the kernel, a carriage return is a letter
-	if !script || len(words) == 0 {
-		return "", ""
-	}
-	if filepath.Base(words[0]) == "env" && len(words) == 2 && !strings.HasPrefix(words[1], "-") {
-		return words[0], words[1]
-	}
-	return words[0], ""
-}
-
 // needRunnable checks what an executable file needs in turn: its interpreter or its shared libraries.
 func (c *check) needRunnable(file string) {
-	if st, err := os.Stat(file); c.here || err != nil || !st.Mode().IsRegular() {
+	if c.here {
 		return
 	}
-	f, err := os.Open(file)
-	if err != nil {
-		return
-	}
-	defer f.Close()
-	head := make([]byte, 256)
-	n, err := f.Read(head)
-	if err == io.EOF {
+	needs := runnable.Read(file)
+	if needs.Empty {
 		c.fault(finding.ProgramMissing, "install it again", "the program %s is an empty file", file)
 	}
-	interpreter, viaEnv := interpreterOf(string(head[:n]))
-	loader := loaderOf(f)
-	for _, name := range []string{interpreter, viaEnv, loader} {
-		if name == "" || name == viaEnv && c.ownPath {
+	if needs.CRLF {
+		c.fault(finding.ProgramMissing, runnable.CRLFRemedy, "%s cannot be run: %s", file, runnable.CRLFCause)
+		return
+	}
+	loader := needs.Loader
+	for _, name := range []string{needs.Interpreter, needs.ViaEnv, loader} {
+		if name == "" || name == needs.ViaEnv && c.ownPath {
 			continue
 		}
 		if _, err := findProgram(name); err != nil {
@@ -64,19 +44,6 @@ func (c *check) needRunnable(file string) {
 	if output, ok := c.command(c.ctx, nil, loader, "--list", resolve(file)); !ok && (below(resolve(file), "/usr") || !c.waits(file, c.mounter())) {
 		c.fault(finding.ProgramMissing, "install the library, as on the other nodes", "%s cannot be run: %s", file, c.explain(output))
 	}
-}
-
-// loaderOf returns the dynamic loader of a binary, or "".
-func loaderOf(file io.ReaderAt) string {
-	if binary, err := elf.NewFile(file); err == nil {
-		for _, p := range binary.Progs {
-			if p.Type == elf.PT_INTERP {
-				name, _ := io.ReadAll(io.LimitReader(p.Open(), 256))
-				return string(bytes.TrimRight(name, "\x00"))
-			}
-		}
-	}
-	return ""
 }
 
 var (

@@ -294,9 +294,6 @@ func FuzzParsers(f *testing.F) {
 		if slices.ContainsFunc(statements(text), func(words []string) bool { return len(words) == 0 }) {
 			t.Error("a statement has no words")
 		}
-		if program, _ := interpreterOf(text); strings.ContainsAny(program, " \n") {
-			t.Errorf("the interpreter is %q", program)
-		}
 		u := unit{}
 		u.parse(text)
 		for _, line := range u["ExecStart"] {
