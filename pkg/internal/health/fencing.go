@@ -13,6 +13,9 @@ import (
 	"github.com/quorate/quorate/pkg/fencing/devices"
 )
 
+// fenceActions are the actions of fence agents that stop a node.
+var fenceActions = []string{"reboot", "off", "disable", "diag"}
+
 func (a *assessment) fencing() {
 	conf := devices.Read(a.Root, a.res)
 	a.FencingEnabled = conf.Enabled
@@ -48,6 +51,12 @@ func (a *assessment) fencing() {
 		a.Findings.Add(Warning, "fence-config", "", text, "correct the device with quorate resource set")
 	}
 	a.sameOutlets(conf)
+	for _, d := range conf.Devices { // no test tries this action
+		if command := d.Action(conf.Action).Command; strings.HasPrefix(d.Agent, "fence_") && !slices.Contains(fenceActions, command) {
+			a.Findings.Add(Warning, "fence-config", d.ID, fmt.Sprintf("fence device %s would be asked for %q, which fence agents do not know: fencing would fail", d.ID, command),
+				fmt.Sprintf("quorate resource set %s pcmk_%s_action=", d.ID, conf.Action))
+		}
+	}
 	if len(conf.Devices) > 0 && conf.Watchdog == "" {
 		a.fenceable(conf, notListed)
 	}

@@ -11,16 +11,18 @@ import (
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
-func TestDevicesThatSwitchTheSameMachine(t *testing.T) {
+func TestDevicesThatPassTheirTestsAndCannotFence(t *testing.T) {
 	for _, c := range []struct {
 		agent, a, b string
-		same        bool
+		wrong       bool
 	}{
 		{"fence_ipmilan", "ip=bmc1", "ipaddr=bmc1", true},
 		{"fence_ipmilan", "ip=bmc1", "ip=bmc2", false},
 		{"fence_ipmilan", "ip=host ipport=6231", "ip=host ipport=6232", false},
 		{"fence_apc", "ip=pdu plug=7", "ip=pdu plug=7", true},
 		{"fence_apc", "ip=pdu plug=7", "ip=pdu plug=8", false},
+		{"fence_virsh", "ip=host", "ip=host pcmk_reboot_action=off", false},
+		{"fence_virsh", "ip=host", "ip=host pcmk_reboot_action=rebot", true},
 		{"fence_virsh", "ip=host", "ip=host", false},
 	} {
 		resources := "<resources>"
@@ -40,7 +42,7 @@ func TestDevicesThatSwitchTheSameMachine(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Code == "fence-config" }) != c.same {
+		if slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Code == "fence-config" }) != c.wrong {
 			t.Errorf("%+v: %v", c, r.Findings)
 		}
 	}

@@ -51,7 +51,9 @@ func (c *check) checkMount(ctx context.Context) {
 			return
 		}
 		above := nearest(dir)
-		if st, err := os.Stat(above); err == nil && !st.IsDir() && !bind {
+		if target, err := os.Readlink(dir); err == nil && !exists(dir+"/") && filepath.IsAbs(target) && !c.waits(target, c.provider(target)) {
+			c.fault(finding.CannotMount, "create the directory, or remove the link", "the mount point %s is a link to %s, which is no directory", dir, target)
+		} else if st, err := os.Stat(above); err == nil && !st.IsDir() && !bind {
 			c.fault(finding.CannotMount, "move the file away", "the mount point %s is unusable: %s is not a directory", dir, above)
 		} else if above != dir && unix.Access(above, unix.W_OK) == unix.EROFS {
 			c.fault(finding.CannotMount, "create the directory", "the mount point %s does not exist, and %s is read-only", dir, above)

@@ -170,9 +170,10 @@ func TestRound(t *testing.T) {
 		"no device": {scene{resources: disk}, "fs:cannot-mount", "/dev/drbd991 does not exist"},
 		"device of a predecessor": {scene{resources: `<clone id="c">` + drbd + `</clone>` + disk, files: withDRBD,
 			constraints: `<rsc_order id="r"><resource_set id="s"><resource_ref id="c"/><resource_ref id="fs"/></resource_set></rsc_order>`}, "?fs:needs-predecessor", "before r0"},
-		"mount point is a file": {scene{resources: shared, files: map[string]string{"shared": "text"}}, "fs:cannot-mount", "not a directory"},
-		"no interface":          {scene{resources: primitive("ip", "ocf:quorate:IPaddr2", "ip=198.51.100.9", "nic=nosuch0")}, "ip:no-network", "nosuch0"},
-		"no program or user":    {scene{resources: primitive("p", "ocf:quorate:anything", "binfile=DIR/p", "user=no-such-user")}, "p:user-missing p:program-missing", "no-such-user"},
+		"mount point is a dangling link": {scene{resources: shared, files: map[string]string{"shared": "->/no/such/directory"}}, "fs:cannot-mount", "is a link to"},
+		"mount point is a file":          {scene{resources: shared, files: map[string]string{"shared": "text"}}, "fs:cannot-mount", "not a directory"},
+		"no interface":                   {scene{resources: primitive("ip", "ocf:quorate:IPaddr2", "ip=198.51.100.9", "nic=nosuch0")}, "ip:no-network", "nosuch0"},
+		"no program or user":             {scene{resources: primitive("p", "ocf:quorate:anything", "binfile=DIR/p", "user=no-such-user")}, "p:user-missing p:program-missing", "no-such-user"},
 		"program on the shared disk": {scene{resources: group(shared, primitive("p", "ocf:quorate:anything", "binfile=DIR/p")), files: map[string]string{"p": "->DIR/shared/p"}},
 			"?p:needs-predecessor", ""},
 	} {
