@@ -124,7 +124,7 @@ func TestRejectedProbeOfWhatHasRunIsAFailure(t *testing.T) {
 }
 
 func TestStopEndsTheChildrenThatItsAgentMisses(t *testing.T) {
-	for _, agent := range []string{"anything", "pgsql"} {
+	for _, agent := range []string{"anything", "pgsql", "apache"} {
 		r := newRig(t, nil)
 		r.script(agent, `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
 sh -c 'trap "touch flushed; exit" TERM; echo $$ >pid; touch there; while :; do sleep 0.01; done' >/dev/null 2>&1 &`)

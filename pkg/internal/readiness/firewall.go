@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // verdict is what a firewall does with a connection.
@@ -49,8 +51,8 @@ func readFirewall(ctx context.Context) firewall {
 		if err != nil {
 			return "", false
 		}
-		output, err := exec.CommandContext(ctx, file, args...).Output()
-		return string(output), err == nil
+		output, _, err := realtime.Output(exec.CommandContext(ctx, file, args...))
+		return output, err == nil
 	}
 	f := firewall{}
 	text, ok := list("nft", "--stateless", "--terse", "list", "ruleset")
