@@ -38,7 +38,7 @@ func Authorize(who Caller, req *client.Request, self string, document func() *ci
 	case rule.Right == Unlimited && !who.Unlimited():
 		return View{}, exitcode.Errorf(exitcode.NoPerm, "permission denied: %s may not do this, only root and %s may", who.Name, cib.Owner)
 	case who.Unlimited():
-		return View{All: true, Nodes: true, Files: true}, nil
+		return everything, nil
 	}
 	root := document()
 	if root == nil {

@@ -21,7 +21,7 @@ type View struct {
 	whole *cib.Element
 }
 
-var everything = View{All: true, Nodes: true}
+var everything = View{All: true, Nodes: true, Files: true}
 
 func viewOf(acl *cib.ACL, root *cib.Element) View {
 	seen := acl.Readable(root)
