@@ -89,6 +89,7 @@ unless a fence device is faster.`,
   quorate resource add nginx systemd:nginx --group web
   quorate resource add app systemd:app --with vip --after vip`}
 	d, f := bindDefinition(c), c.Flags()
+	bindServing(c, &d.Definition)
 	f.StringVar(&d.Group, "group", "", "append it to this `GROUP`, which is created if needed")
 	f.BoolVar(&d.Clone, "clone", false, "run it on every node")
 	f.BoolVar(&d.Promotable, "promotable", false, "run it on every node, and promote one")
@@ -103,6 +104,7 @@ func newResourceSet(env *cli.Env) *cobra.Command {
 		Long:    "set changes a resource. An empty value removes a setting. A changed parameter\nusually restarts the resource; --dry-run tells.",
 		Example: "  quorate resource set vip cidr_netmask=24 --op monitor.interval=5s\n  quorate resource set db --meta resource-stickiness=200"}
 	d := bindDefinition(c)
+	bindServing(c, &d.Definition)
 	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		return d.apply(ctx, r, edit.Set, args[0], args[1:])
 	})

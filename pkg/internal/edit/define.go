@@ -216,6 +216,9 @@ func (c *Change) set(old *cib.Element, d Definition) (err error) {
 		}
 		c.replace(owner, c.withPairs(owner, "meta_attributes", p))
 	}
+	if err := c.withoutQuorum(e.ID(), d.WithoutQuorum); err != nil {
+		return err
+	}
 	return c.constrain(e.ID(), d)
 }
 

@@ -57,6 +57,8 @@ type Definition struct {
 	Prefer, Avoid, With, Apart, After []string
 	// Targets are the nodes of a fence device, as NODE or NODE=PLUG.
 	Targets []string
+	// WithoutQuorum is serve, or stop or "" for the default; nil leaves it as it is.
+	WithoutQuorum *string
 }
 
 // Request is a change that a user asks for.
