@@ -40,6 +40,8 @@ type changer struct {
 	runner.Runner
 	// setup is what the last change stored.
 	setup lvs.Setup
+	// notes are printed with the plan of the change.
+	notes []string
 }
 
 func newChanger(env *cli.Env, c *cobra.Command) *changer {
@@ -50,13 +52,30 @@ func newChanger(env *cli.Env, c *cobra.Command) *changer {
 
 // change edits the definitions. See [changer.store].
 func (c *changer) change(ctx context.Context, title string, f func(*lvs.Setup) error) ([]lvshealth.Report, error) {
+	return c.store(ctx, title, func(root *cib.Element) (*cib.Element, error) { return edited(root, f) })
+}
+
+// define is [changer.change] for add and set, which also choose what the service's
+// addresses do without quorum.
+func (c *changer) define(ctx context.Context, title, name, withoutQuorum string, f func(*lvs.Setup) error) ([]lvshealth.Report, error) {
 	return c.store(ctx, title, func(root *cib.Element) (*cib.Element, error) {
-		setup, _ := lvs.Read(root) // the edit may be the fix; Write validates the result
-		if err := f(&setup); err != nil {
+		want, err := edited(root, f)
+		if err != nil {
 			return nil, err
 		}
-		return lvs.Write(root, setup)
+		setup, _ := lvs.Read(want)
+		e := lvs.NewEditor(want)
+		c.notes, err = e.SetWithoutQuorum(root, *setup.Find(name), withoutQuorum)
+		return e.Root(), err
 	})
+}
+
+func edited(root *cib.Element, f func(*lvs.Setup) error) (*cib.Element, error) {
+	setup, _ := lvs.Read(root) // the edit may be the fix; Write validates the result
+	if err := f(&setup); err != nil {
+		return nil, err
+	}
+	return lvs.Write(root, setup)
 }
 
 // store makes a change and returns the directors' reports once all have it in force. There
@@ -73,7 +92,7 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 			return nil, cli.Exitf(code, "%w\nNothing was changed.", err)
 		}
 		c.setup, _ = lvs.Read(want)
-		change := &edit.Change{Title: title, Live: root, Want: want, Objections: objections(ctx, root, want, !c.DryRun && !c.Force)}
+		change := &edit.Change{Title: title, Live: root, Want: want, Notes: c.notes, Objections: objections(ctx, root, want, !c.DryRun && !c.Force)}
 		before, _ := lvs.Read(root)
 		placed = nil
 		for _, s := range c.setup.Services {

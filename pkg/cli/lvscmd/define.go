@@ -27,7 +27,7 @@ Kinds of checks: ` + lvs.CheckKinds + "."
 type definition struct {
 	flags                  *pflag.FlagSet
 	reals, checks, removed []string
-	sync                   string
+	sync, withoutQuorum    string
 	syncID                 int
 }
 
@@ -39,9 +39,18 @@ func bindDefinition(f *pflag.FlagSet) *definition {
 	for _, s := range lvs.Settings {
 		f.String(s.Name, s.Default, s.Help)
 	}
+	f.StringVar(&d.withoutQuorum, "without-quorum", "", "`ACTION` of the floating addresses on a node without quorum: serve or stop (default: stop)")
 	f.StringVar(&d.sync, "sync", "", "`INTERFACE` for the connection sync of all services, or off (default: the first cluster link)")
 	f.IntVar(&d.syncID, "sync-id", 0, "`NUMBER` from 1 to 255 that tells clusters on the sync network apart")
 	return d
+}
+
+// quorumChoice returns the value of --without-quorum, or "" if the flag is not given.
+func (d *definition) quorumChoice() string {
+	if !d.flags.Changed("without-quorum") {
+		return ""
+	}
+	return cmp.Or(d.withoutQuorum, "stop")
 }
 
 // applyTo changes what the flags name.
@@ -97,7 +106,7 @@ connection sync and the kernel settings. It prints what the real servers need.
 	d, ch := bindDefinition(c.Flags()), newChanger(env, c)
 	_ = c.Flags().MarkHidden("address")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		reports, err := ch.change(cmd.Context(), "Add virtual service "+args[0], func(setup *lvs.Setup) error {
+		reports, err := ch.define(cmd.Context(), "Add virtual service "+args[0], args[0], d.quorumChoice(), func(setup *lvs.Setup) error {
 			s := lvs.Service{Name: args[0], Settings: map[string]string{"address": args[1]}}
 			err := d.applyTo(setup, &s)
 			setup.Services = append(setup.Services, s)
@@ -128,7 +137,7 @@ redefines it, --check replaces all checks, and an empty value restores a default
 	c.Flags().StringArrayVar(&d.removed, "remove-real", nil, "remove this real `SERVER` and drop its connections")
 	ch := newChanger(env, c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		reports, err := ch.change(cmd.Context(), "Change virtual service "+args[0], func(setup *lvs.Setup) error {
+		reports, err := ch.define(cmd.Context(), "Change virtual service "+args[0], args[0], d.quorumChoice(), func(setup *lvs.Setup) error {
 			s, err := find(setup, args[0])
 			if err != nil {
 				return err

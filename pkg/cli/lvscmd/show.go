@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/lvs"
@@ -30,7 +31,7 @@ func newShow(env *cli.Env) *cobra.Command {
 			setup, invalid := lvs.Read(doc.Root)
 			if len(args) == 0 {
 				for _, s := range setup.Services {
-					fmt.Fprintln(env.Stdout, commandOf(s))
+					fmt.Fprintln(env.Stdout, commandOf(s, quorumFlag(doc.Root, s)...))
 				}
 				return invalid
 			}
@@ -38,21 +39,32 @@ func newShow(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(env.Stdout, commandOf(*s))
+			fmt.Fprintln(env.Stdout, commandOf(*s, quorumFlag(doc.Root, *s)...))
 			printAdvice(env.Stdout, setup, s.Name, lvshealth.Read(doc.Root))
 			return invalid
 		},
 	}
 }
 
+// quorumFlag returns the flag that is stored with a service's addresses, not with its definition.
+func quorumFlag(root *cib.Element, s lvs.Service) []string {
+	if lvs.NewEditor(root).ServesWithoutQuorum(s) {
+		return []string{"--without-quorum serve"}
+	}
+	return nil
+}
+
 // commandOf returns the command that creates a service, with passwords masked.
-func commandOf(s lvs.Service) string {
+func commandOf(s lvs.Service, flags ...string) string {
 	var m mask.Masker
 	text := "quorate lvs add " + lvs.ShellQuote(s.Name) + " " + lvs.ShellQuote(s.Get("address"))
 	for _, x := range lvs.Settings {
 		if value := s.Get(x.Name); value != x.Default && x.Name != "address" {
 			text += " --" + x.Name + " " + lvs.ShellQuote(m.Value(x.Name, value))
 		}
+	}
+	for _, f := range flags {
+		text += " " + f
 	}
 	for _, c := range s.Checks {
 		text += " \\\n    --check " + lvs.ShellQuote(m.Text(c))
