@@ -27,6 +27,9 @@ func external(ctx context.Context, r *run) error {
 	return r.execute(ctx, name, words)
 }
 
+// weightless is the exit code that asks for the weight 0.
+const weightless = 2
+
 // execute runs a program in a process group of its own, so that a timeout kills its
 // children too. The error leaves out the arguments: they may hold a password, and the
 // whole cluster sees it.
@@ -37,6 +40,12 @@ func (r *run) execute(ctx context.Context, name string, words []string) error {
 	c.WaitDelay = time.Second
 	out, err := realtime.CombinedOutput(c)
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
+		return nil
+	}
+	// A shell that cannot start a program says so, and exits with 126 or 127. That is no weight.
+	code := c.ProcessState.ExitCode()
+	if notStarted := (code == 126 || code == 127) && len(out) > 0; r.Weighs && code >= weightless && !notStarted {
+		r.weight, r.weighed = code-weightless, true
 		return nil
 	}
 	return fmt.Errorf("%s: %w: %s", name, err, r.quote(out))

@@ -70,7 +70,7 @@ func BenchmarkPool(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				jobs[i] = Job[int]{i, every, f}
+				jobs[i] = Job[int]{Key: i, Every: every, Do: f}
 			}
 			p.Set(ctx, jobs)
 			failed := 0

@@ -14,6 +14,15 @@ type Job[K comparable] struct {
 	// delays the next: no job runs twice at a time.
 	Every time.Duration
 	Do    Func
+	Retry Retry
+}
+
+// Retry brings the next run of a job forward, or puts it off, after a failure.
+type Retry struct {
+	// After is the time from the end of a failed run to the next; 0 keeps Job.Every.
+	After time.Duration
+	// Times is for how many failures in a row that holds.
+	Times int
 }
 
 // Result is the outcome of one run of a job.
@@ -31,7 +40,7 @@ type Pool[K comparable] struct {
 	results chan<- Result[K]
 	jobs    chan []Job[K]
 	now     chan K
-	ended   chan K
+	ended   chan Result[K]
 }
 
 // startPace spreads the first runs of many new jobs.
@@ -43,7 +52,7 @@ const slack = time.Millisecond
 // NewPool returns a pool that runs at most limit jobs at a time, later ones when
 // earlier ones have ended, and sends what comes of them to results.
 func NewPool[K comparable](limit int, results chan<- Result[K]) *Pool[K] {
-	return &Pool[K]{limit: max(1, limit), results: results, jobs: make(chan []Job[K]), now: make(chan K), ended: make(chan K)}
+	return &Pool[K]{limit: max(1, limit), results: results, jobs: make(chan []Job[K]), now: make(chan K), ended: make(chan Result[K])}
 }
 
 // Set replaces the jobs. Jobs whose keys are known keep their times; others begin at
@@ -71,6 +80,20 @@ type entry[K comparable] struct {
 	place int
 	// again makes it run once more as soon as it has ended.
 	again bool
+	// failures are the failed runs in a row.
+	failures int
+}
+
+// ran sets the time of the next run after one has ended.
+func (e *entry[K]) ran(r Result[K]) {
+	if e.failures++; r.Err == nil {
+		e.failures = 0
+	} else if e.Retry.After > 0 && e.failures <= e.Retry.Times {
+		e.due = r.At.Add(e.Retry.After)
+	}
+	if e.again {
+		e.due, e.again = r.At, false
+	}
 }
 
 // Run repeats the jobs until ctx ends, and returns when none runs any more.
@@ -96,7 +119,7 @@ func (p *Pool[K]) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			for len(running) > 0 {
-				delete(running, <-p.ended)
+				delete(running, (<-p.ended).Key)
 			}
 			return
 		case <-timer.C:
@@ -129,12 +152,10 @@ func (p *Pool[K]) Run(ctx context.Context) {
 				e.due = time.Now()
 				heap.Fix(&q, e.place)
 			}
-		case key := <-p.ended:
-			delete(running, key)
-			if e := all[key]; e != nil {
-				if e.again {
-					e.due, e.again = time.Now(), false
-				}
+		case r := <-p.ended:
+			delete(running, r.Key)
+			if e := all[r.Key]; e != nil {
+				e.ran(r)
 				heap.Push(&q, e)
 			}
 		}
@@ -151,7 +172,7 @@ func (p *Pool[K]) run(ctx context.Context, j Job[K]) {
 		case <-ctx.Done():
 		}
 	}
-	p.ended <- j.Key
+	p.ended <- r
 }
 
 // queue is a heap of jobs by their times.

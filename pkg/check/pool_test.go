@@ -23,7 +23,7 @@ func newCounter() *counter {
 
 func (c *counter) jobs(every time.Duration, keys ...int) (out []Job[int]) {
 	for _, k := range keys {
-		out = append(out, Job[int]{k, every, func(ctx context.Context) Outcome {
+		out = append(out, Job[int]{Key: k, Every: every, Do: func(ctx context.Context) Outcome {
 			c.in <- k
 			select {
 			case <-ctx.Done():

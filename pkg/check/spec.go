@@ -59,6 +59,8 @@ type Spec struct {
 	Args    [4]string
 	// Shell has /bin/sh run Command, with Args as $1 to $4.
 	Shell bool
+	// Weighs makes the exit codes 2 to 255 of Command pass, with a weight of two less.
+	Weighs bool
 	// Status lists the HTTP status codes that pass, as "200-299,401"; redirects are not
 	// followed then. Digest is the MD5 sum that the page must have, in hexadecimal.
 	Status, Digest string
@@ -73,6 +75,9 @@ type Outcome struct {
 	// CertEnds is when the first certificate of the server's chain ends; zero without
 	// TLS. A certificate that has ended is no failure: the server works.
 	CertEnds time.Time
+	// Weight is what the server asks for, if Weighed; see Spec.Weighs.
+	Weight  int
+	Weighed bool
 }
 
 // Func makes a check.
@@ -84,6 +89,8 @@ type run struct {
 	want     *Pattern
 	codes    statusRanges
 	certEnds time.Time
+	weight   int
+	weighed  bool
 	// redirect is the HOST:PORT to connect to instead of Addr.
 	redirect string
 }
@@ -120,7 +127,10 @@ func New(s Spec) (Func, error) {
 			return o
 		}
 		next := rest(ctx)
-		return Outcome{Err: next.Err, CertEnds: cmp.Or(o.CertEnds, next.CertEnds)}
+		if next.CertEnds = cmp.Or(o.CertEnds, next.CertEnds); !next.Weighed {
+			next.Weight, next.Weighed = o.Weight, o.Weighed
+		}
+		return next
 	}, nil
 }
 
@@ -165,6 +175,6 @@ func newSingle(s Spec) (Func, error) {
 		if err != nil {
 			err = hiddenError{s.hide(err.Error()), err}
 		}
-		return Outcome{Err: err, CertEnds: r.certEnds}
+		return Outcome{Err: err, CertEnds: r.certEnds, Weight: r.weight, Weighed: r.weighed}
 	}, nil
 }

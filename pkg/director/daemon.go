@@ -226,7 +226,7 @@ func (d *Daemon) schedule(ctx context.Context) {
 			d.Log(fmt.Sprintf("%s is not checked: %v", j.Spec.Addr, err))
 			continue
 		}
-		out = append(out, check.Job[check.Spec]{Key: j.Spec, Every: j.Every, Do: f})
+		out = append(out, check.Job[check.Spec]{Key: j.Spec, Every: j.Every, Do: f, Retry: j.Retry})
 	}
 	d.pool.Set(ctx, out)
 }

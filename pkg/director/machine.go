@@ -80,6 +80,8 @@ type server struct {
 	placed, removed bool
 	// certEnds is when its certificate ends, and warned when the log last said so.
 	certEnds, warned time.Time
+	// asked is the weight that its check has asked for; nil is none.
+	asked *int
 }
 
 // serves reports whether the server takes new connections.
@@ -168,6 +170,9 @@ func (m *Machine) configure(cfg *ldirectord.Config, saved Health, now time.Time)
 // people have done to it nor what they have been told.
 func (r *server) inherit(o *server) {
 	r.checked, r.placed, r.certEnds, r.warned = o.checked, o.placed, o.certEnds, o.warned
+	if r.Check == o.Check {
+		r.asked = o.asked
+	}
 }
 
 // serviceName names a service in the log.
@@ -182,6 +187,7 @@ func serviceName(s *ipvs.Service) string {
 type Job struct {
 	Spec  check.Spec
 	Every time.Duration
+	Retry check.Retry
 }
 
 // Jobs are all checks; servers with the same one share it.
@@ -194,7 +200,7 @@ func (m *Machine) Jobs() []Job {
 				continue
 			}
 			seen[r.Check] = true
-			j := Job{r.Check, s.Interval}
+			j := Job{Spec: r.Check, Every: s.Interval, Retry: retryOf(m.byCheck[r.Check])}
 			for _, other := range m.byCheck[r.Check] {
 				j.Every = min(j.Every, other.of.Interval)
 			}
@@ -237,6 +243,7 @@ func (m *Machine) Result(spec check.Spec, o check.Outcome, now time.Time) {
 				m.log("Resetting soft failure count: %s (%s)", r.Addr, r.of.name)
 			}
 			r.failures = 0
+			m.weigh(r, o)
 		} else if r.failures++; r.failures < r.of.Failures && r.up {
 			m.log("Soft failure real server: %s (%s) (%d of %d): %s", r.Addr, r.of.name, r.failures, r.of.Failures, r.why)
 			continue
@@ -277,9 +284,9 @@ func (m *Machine) set(r *server, up bool, now time.Time) {
 	m.out.Changed = true
 	switch {
 	case up && first:
-		m.log("Added real server: %s (%s) (Weight set to %d)", r.Addr, r.of.name, r.Weight)
+		m.log("Added real server: %s (%s) (Weight set to %d)", r.Addr, r.of.name, r.weight())
 	case up:
-		m.log("Restored real server: %s (%s) (Weight set to %d)", r.Addr, r.of.name, r.Weight)
+		m.log("Restored real server: %s (%s) (Weight set to %d)", r.Addr, r.of.name, r.weight())
 	case r.of.Quiescent:
 		m.log("Quiescent real server: %s (%s) (Weight set to 0): %s", r.Addr, r.of.name, r.why)
 	default:
@@ -408,7 +415,7 @@ func (m *Machine) Table() ipvs.Table {
 		v.Destinations = make([]ipvs.Destination, 0, len(s.servers)+1)
 		for _, r := range s.servers {
 			d := r.Destination
-			if !r.serves() {
+			if d.Weight = r.weight(); !r.serves() {
 				if !r.up && (!s.Quiescent || r.removed) {
 					continue
 				}

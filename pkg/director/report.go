@@ -45,7 +45,7 @@ func (m *Machine) report(actual ipvs.Table) []lvshealth.Service {
 				x.State, x.Since, x.Reason = lvshealth.Down, r.since.Unix(), oneLine(r.why)
 			}
 			if r.serves() {
-				x.Weight = r.Weight
+				x.Weight = r.weight()
 			}
 			v.Servers = append(v.Servers, x)
 		}

@@ -61,7 +61,9 @@ type Virtual struct {
 	Failures int
 	// Interval is the time between the beginnings of two checks.
 	Interval time.Duration
-	Alert    Alert
+	// Retry is the time from a failed check to the next while Failures is not reached; 0 is Interval.
+	Retry time.Duration
+	Alert Alert
 	// MonitorFile logs every check; "" is none.
 	MonitorFile string
 	// Name and Comment describe the service in mails.

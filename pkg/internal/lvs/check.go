@@ -41,7 +41,7 @@ func (s Service) compileChecks(list []string, service *ipvs.Service, to netip.Ad
 
 // parseCheck reads "KIND[:REQUEST] [OPTION=VALUE]...".
 func (s Service) parseCheck(text string, service *ipvs.Service, to netip.AddrPort, timeout time.Duration) (check.Spec, error) {
-	head, o, err := parseOptions(text, "expect", "port", "address", "timeout", "host", "status", "digest", "method", "login", "database", "every", "tries")
+	head, o, err := parseOptions(text, "expect", "port", "address", "timeout", "host", "status", "digest", "method", "login", "database", "every", "tries", "weight")
 	if err != nil {
 		return check.Spec{}, err
 	}
@@ -55,7 +55,8 @@ func (s Service) parseCheck(text string, service *ipvs.Service, to netip.AddrPor
 		Addr:    netip.AddrPortFrom(cmp.Or(v.host("address"), to.Addr()), cmp.Or(uint16(v.number("port", 1, 65535)), to.Port())),
 		Timeout: cmp.Or(v.duration("timeout", minCheckTime), timeout), Every: v.number("every", 1, 1<<20), Tries: v.number("tries", 1, 100),
 		Host: o.last("host"), Status: o.last("status"), Digest: o.last("digest"), Method: strings.ToUpper(v.oneOf("method", "get", "head")),
-		Login: o.last("login"), Database: o.last("database"), Password: s.Get("password"), Secret: s.Get("radius-password"),
+		Weighs: v.oneOf("weight", "exit-code") != "",
+		Login:  o.last("login"), Database: o.last("database"), Password: s.Get("password"), Secret: s.Get("radius-password"),
 	}
 	if err := cmp.Or(v.err, plausible(spec)); err != nil {
 		return spec, err
@@ -84,6 +85,8 @@ func plausible(c check.Spec) error {
 		return errors.New("this kind sends no request; for another port write 'tcp port=NUMBER'")
 	case (bare || program) && c.Receive != "":
 		return errors.New("this kind reads no answer, so expect has no effect")
+	case c.Weighs && !program:
+		return errors.New("weight is an option of external and shell")
 	case web && strings.HasPrefix(c.Request, "//"):
 		return fmt.Errorf("give a path, not a URL: '%s:/PATH host=NAME port=NUMBER'", c.Kind)
 	case !web && c.Status+c.Digest+c.Method != "":

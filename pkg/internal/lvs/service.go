@@ -46,6 +46,7 @@ var Settings = []Setting{
 	{"interval", "2s", "`TIME` between checks"},
 	{"check-timeout", "2s", "`TIME` that a check may take"},
 	{"failures", "2", "`NUMBER` of failed checks in a row that take a server out"},
+	{"retry-interval", "", "`TIME` from a failed check to the next, until the server is out (default: the interval)"},
 	{"on-failure", "", "`ACTION` for a failed server: quiesce keeps its connections, remove drops them (default: remove for UDP, else quiesce)"},
 	{"password", "", "`PASSWORD` of checks that log in; lrm:// takes it from cibsecret"},
 	{"radius-password", "", "shared `SECRET` of a RADIUS check; lrm:// takes it from cibsecret"},
@@ -177,6 +178,7 @@ func (s Service) compileSettings() (ldirectord.Virtual, error) {
 	}
 	k.Persistent, k.Group, k.OnePacket = v.duration("persistent", 0), v.number("persistent-prefix", 0, 128), v.yes("one-packet")
 	out.Interval, out.Failures = v.duration("interval", minCheckTime), v.number("failures", 1, 1000)
+	out.Retry = v.duration("retry-interval", minCheckTime)
 	// With weight 0 a UDP flow would stay with a dead server, and dh would drop packets.
 	action := v.oneOf("on-failure", "quiesce", "remove")
 	out.Quiescent = action == "quiesce" || action == "" && protocol != ipvs.UDP && k.Scheduler != "dh"
