@@ -278,12 +278,19 @@ var addressMutex sync.Mutex
 
 // lockAddresses returns the function that unlocks. Where no lock file can be
 // had, the process alone is serialised.
-func lockAddresses(runDir string) func() {
-	addressMutex.Lock()
+func lockAddresses(runDir string) func() { return lock(&addressMutex, runDir, "quorate-address.lock") }
+
+var routeMutex sync.Mutex
+
+// lockRoutes is the same for routes, whose tables may be too long for an address to wait for.
+func lockRoutes(runDir string) func() { return lock(&routeMutex, runDir, "quorate-route.lock") }
+
+func lock(mutex *sync.Mutex, runDir, name string) func() {
+	mutex.Lock()
 	_ = os.MkdirAll(runDir, 0o755)
-	f, err := os.OpenFile(filepath.Join(runDir, "quorate-address.lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	f, err := os.OpenFile(filepath.Join(runDir, name), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return addressMutex.Unlock
+		return mutex.Unlock
 	}
 	// A lock somebody sits on must not keep an address from being released.
 	for range 50 {
@@ -294,6 +301,6 @@ func lockAddresses(runDir string) func() {
 	}
 	return func() {
 		_ = f.Close() // unlocks
-		addressMutex.Unlock()
+		mutex.Unlock()
 	}
 }

@@ -141,3 +141,21 @@ func TestFlagsOfAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestLaterAnnouncements(t *testing.T) {
+	_, far := pair(t, "qagent-a", "qagent-b", "192.168.10.1/24")
+	seen := listen(t, far)
+	vip := netip.MustParseAddr("192.168.10.51")
+	p := map[string]string{"ip": vip.String(), "arp_count": "1", "arp_interval": "1", "arp_repeat_delay": "100ms"}
+	life(t, "IPaddr2", p, step{"start", 0})
+	announced(t, seen, vip, 4) // two bursts of a request and a reply
+	p["arp_refresh_interval"] = "100ms"
+	life(t, "IPaddr2", p, step{"monitor", 0}) // as that of a restarted daemon
+	announced(t, seen, vip, 6)
+	life(t, "IPaddr2", p, step{"stop", 0})
+	if _, ok := later.m[vip]; ok {
+		t.Error("the refreshes outlast the stop")
+	}
+	p["arp_refresh_interval"] = "1ms"
+	life(t, "IPaddr2", p, step{"start", 6})
+}

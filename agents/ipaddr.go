@@ -62,7 +62,9 @@ func newIPaddr(name string) *ipaddr {
 		return a
 	}
 	a.meta.params = append(a.meta.params,
-		metaParam{name: "arp_count_refresh", typ: "integer", def: "0", shortdesc: "Count of announcements of each monitor"},
+		metaParam{name: "arp_count_refresh", typ: "integer", def: "0", shortdesc: "Count of announcements of each monitor", longdesc: "With arp_refresh_interval, the count of each refresh instead, and at least 1."},
+		metaParam{name: "arp_repeat_delay", typ: "time", def: "0", shortdesc: "Delay of a second burst of announcements", longdesc: "How long after the start arp_count announcements are sent once more; 0 is never."},
+		metaParam{name: "arp_refresh_interval", typ: "time", def: "0", shortdesc: "Time between refreshes of the announcement", longdesc: "How often the address is announced while it is here; 0 is never."},
 		metaParam{name: "run_arping", typ: "boolean", def: "false", shortdesc: "Look for another owner before the start", longdesc: "Whether a start asks the network by ARP for a second who has the address, and fails when somebody answers. IPv4 only."},
 		metaParam{name: "noprefixroute", typ: "boolean", def: "false", shortdesc: "Add no route to the network"},
 		metaParam{name: "nodad", typ: "boolean", def: "true", shortdesc: "Use an IPv6 address at once", longdesc: "Accepted for compatibility: IPv6 addresses are always used without duplicate address detection."},
@@ -145,7 +147,9 @@ func (a *ipaddr) Run(ctx context.Context, action string, env Env) int {
 		return a.stop(ctx, k, s, &env)
 	case "monitor", "status":
 		rc := a.monitor(k, s, &env)
-		if rc == ocfSuccess && s.refresh > 0 && underWay(s.ip) == nil {
+		if rc == ocfSuccess && s.refreshEvery > 0 {
+			keepRefreshing(s)
+		} else if rc == ocfSuccess && s.refresh > 0 && underWay(s.ip) == nil {
 			keep = announceAgain(k, s.ip, s.refresh, s.arpInterval)
 		}
 		return rc
@@ -255,6 +259,7 @@ func (a *ipaddr) start(ctx context.Context, k *host, s ipSpec, env *Env) (rc int
 	} else {
 		env.info("Sending unsolicited neighbour advertisement for %s on %s", s.ip, nic)
 	}
+	announceLater(s)
 	keep = a.announce(ctx, k, l, s, env)
 	if err := local(ctx, s.startScript, env); err != nil {
 		return env.fail(ocfErrGeneric, "local_start_script %v", err), keep
@@ -410,6 +415,7 @@ func local(ctx context.Context, script string, env *Env) error {
 
 // remove takes the address from the interface, and looks that it is gone.
 func (a *ipaddr) remove(k *host, s ipSpec, env *Env) (released bool, err error) {
+	cancelLater(s.ip)
 	stopAnnouncing(s.ip)
 	defer lockAddresses(env.runDir())()
 	releases[s.ip]++
@@ -461,6 +467,7 @@ func (a *ipaddr) Release(env Env) error {
 // announceMore is the part of a start that outlives it, for a start whose
 // process ends at once: all announcements but the first.
 func (a *ipaddr) announceMore(ctx context.Context, k *host, s ipSpec) (rc int) {
+	began := time.Now()
 	here, _, err := a.state(k, s)
 	if err != nil || len(here) == 0 {
 		return ocfNotRunning
@@ -475,5 +482,9 @@ func (a *ipaddr) announceMore(ctx context.Context, k *host, s ipSpec) (rc int) {
 	}
 	keepAnnouncing(s.ip, an, 1, s.arpCount, s.arpInterval, func() bool { return k.serves(s.ip) }, func() {})
 	announcing(ctx, s.ip)
+	if s.repeatDelay > 0 && sleep(ctx, s.repeatDelay-time.Since(began)) == nil {
+		burst(s.ip, s.arpCount, s.arpInterval)
+		announcing(ctx, s.ip)
+	}
 	return ocfSuccess
 }

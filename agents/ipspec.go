@@ -30,6 +30,9 @@ type ipSpec struct {
 	stopScript  string
 	// refresh is how often a monitor announces the address again.
 	refresh int
+	// repeatDelay is when the announcements of a start are repeated, and refreshEvery how
+	// often the address is announced from then on; 0 is never.
+	repeatDelay, refreshEvery time.Duration
 	// probe asks the network for another owner before the start.
 	probe         bool
 	noPrefixRoute bool
@@ -125,6 +128,13 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 	if v := p["arp_count_refresh"]; v != "" {
 		if s.refresh, err = strconv.Atoi(v); err != nil || s.refresh < 0 || s.refresh > 1000 {
 			return s, badSpec("arp_count_refresh=%q is not a count from 0 to 1000", v)
+		}
+	}
+	for n, d := range map[string]*time.Duration{"arp_repeat_delay": &s.repeatDelay, "arp_refresh_interval": &s.refreshEvery} {
+		if v := p[n]; v != "" {
+			if *d, err = parseCRMTime(v); err != nil || *d != 0 && *d < 100*time.Millisecond {
+				return s, badSpec("%s=%q is neither 0 nor a time of at least 100ms, such as 5s", n, v)
+			}
 		}
 	}
 	if v := p["preferred_lft"]; v != "" && v != "forever" {

@@ -93,9 +93,6 @@ type srcSpec struct {
 	proto  int // -1: any
 }
 
-// protocols of routes by which ip-route(8) names them.
-var protocols = map[string]int{"kernel": unix.RTPROT_KERNEL, "boot": unix.RTPROT_BOOT, "static": unix.RTPROT_STATIC, "ra": unix.RTPROT_RA, "dhcp": unix.RTPROT_DHCP}
-
 func parseSrc(c *request) (srcSpec, error) {
 	s := srcSpec{bits: -1, table: unix.RT_TABLE_MAIN, metric: -1, proto: -1}
 	var err error

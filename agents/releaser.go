@@ -32,7 +32,7 @@ func IsAddress(class, provider, typ string) bool {
 // plainParams are the parameters of the address agents that change neither which address is
 // meant nor what else belongs to the resource.
 var plainParams = strings.Fields(`1 ip ipv6addr nic cidr_netmask netmask broadcast iflabel lvs_support lvs_ipv6_addrlabel
-	lvs_ipv6_addrlabel_value arp_interval arp_count arp_count_refresh arp_bg arp_sender arp_mac send_arp_opts background
+	lvs_ipv6_addrlabel_value arp_interval arp_count arp_count_refresh arp_repeat_delay arp_refresh_interval arp_bg arp_sender arp_mac send_arp_opts background
 	ARP_INTERVAL_MS ARP_REPEAT ARP_BACKGROUND ARP_NETMASK flush_routes run_arping nodad noprefixroute preferred_lft
 	monitor_retries metric trace_ra trace_file trace_dir crm_feature_set OCF_CHECK_LEVEL`)
 

@@ -1,15 +1,12 @@
 package agents
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 
 	"github.com/vishvananda/netlink"
@@ -18,30 +15,39 @@ import (
 
 // newRoute makes the agent that manages one route of the kernel.
 func newRoute() *standard {
-	on := func(f func(k *host, r *netlink.Route, c *request) error) action {
+	// Without its interface the route is gone, and gone gives the outcome.
+	on := func(f func(*routeUser) error, gone func(*routeUser, error) error) action {
 		return func(_ context.Context, c *request) error {
+			s, err := parseRoute(c)
+			if err != nil {
+				return err
+			}
 			k, err := openHost()
 			if err != nil {
 				return err
 			}
 			defer k.close()
-			r, err := wantedRoute(k, c)
-			if err != nil {
+			defer lockRoutes(c.runDir())()
+			u := &routeUser{k: k, file: stateFileIn(c, "Route"), probe: c.isProbe()}
+			if u.want, err = s.on(k); errors.As(err, &netlink.LinkNotFoundError{}) {
+				return gone(u, err)
+			} else if err != nil {
 				return err
 			}
-			return f(k, r, c)
+			if err := u.readClaims(); err != nil {
+				return err
+			}
+			return f(u)
 		}
 	}
-	start := on(func(k *host, r *netlink.Route, c *request) error {
-		if err := k.h.RouteReplace(r); err != nil {
-			return fmt.Errorf("adding the route to %s: %w", c.str("destination"), err)
-		}
-		return nil
-	})
+	fail := func(_ *routeUser, err error) error { return err }
+	number := func(name, shortdesc string) metaParam {
+		return metaParam{name: name, typ: "integer", shortdesc: shortdesc}
+	}
 	return &standard{
 		meta: metaData{
 			name: "Route", shortdesc: "Manages a network route",
-			longdesc: "Adds a route to the kernel's table and removes it again.",
+			longdesc: "Adds a route in front of the node's own, which stay as they are, and removes it when the last resource that names it stops.",
 			params: []metaParam{
 				{name: "destination", typ: "string", required: true, unique: true, shortdesc: "Destination network", longdesc: "Destination network in CIDR notation, a single address, or default."},
 				{name: "device", typ: "string", shortdesc: "Outgoing network device"},
@@ -49,187 +55,160 @@ func newRoute() *standard {
 				{name: "source", typ: "string", shortdesc: "Source address"},
 				{name: "table", typ: "string", shortdesc: "Routing table", longdesc: "Number of the routing table, or its name in iproute2's rt_tables."},
 				{name: "family", typ: "string", def: "detect", shortdesc: "Address family", longdesc: "Only needed with the destination default: ip4, ip6, or detect, which looks at gateway and source."},
+				{name: "metric", typ: "integer", shortdesc: "Metric", longdesc: "The route with the lowest metric is used. If left empty, 0 for IPv4 and 1024 for IPv6."},
+				{name: "type", typ: "string", def: "unicast", shortdesc: "Type of the route", longdesc: "unicast, or without device and gateway: blackhole, unreachable, prohibit or throw."},
+				{name: "scope", typ: "string", shortdesc: "Scope of an IPv4 route", longdesc: "global, site, link, host or a number. If left empty, link for a route with only a device, else global."},
+				{name: "onlink", typ: "boolean", def: "false", shortdesc: "Take the gateway to be on the device's link"},
+				{name: "nexthops", typ: "string", shortdesc: "Several next hops", longdesc: "Instead of device and gateway, with commas between: via GATEWAY dev DEVICE weight N onlink."},
+				{name: "protocol", typ: "string", shortdesc: "Protocol of the route", longdesc: "A name such as static, or a number; if left empty, 113. An equal route with this protocol counts as the resource's."},
+				{name: "tos", typ: "string", shortdesc: "Type of service of an IPv4 route"},
+				number("mtu", "MTU of the path"), number("advmss", "Segment size that TCP advertises"), number("hoplimit", "Hop limit of packets"),
+				number("window", "Largest window that TCP advertises"), number("initcwnd", "Initial congestion window of TCP"), number("initrwnd", "Initial receive window of TCP"),
 			},
 			actions: usualActions("20s", "20s", "20s", "10s", metaAction{name: "reload", timeout: "20s"}),
 		},
 		args: []string{"destination", "device", "gateway", "source"},
 		actions: map[string]action{
-			"start": start, "reload": start,
-			"stop": func(_ context.Context, c *request) error {
-				k, err := openHost()
-				if err != nil {
-					return err
-				}
-				defer k.close()
-				r, err := wantedRoute(k, c)
-				if errors.As(err, &netlink.LinkNotFoundError{}) {
-					return nil // its routes went with it
-				}
-				if err != nil {
-					return err
-				}
-				if err := k.h.RouteDel(r); err != nil && !errors.Is(err, unix.ESRCH) {
-					return fmt.Errorf("removing the route to %s: %w", c.str("destination"), err)
-				}
-				return nil
-			},
-			"monitor": func(ctx context.Context, c *request) error {
-				err := on(func(k *host, r *netlink.Route, c *request) error { return hasRoute(k, r) })(ctx, c)
-				if se := (*specError)(nil); errors.As(err, &se) && se.rc == ocfErrInstalled {
-					return errNotRunning
-				}
-				return err
-			},
-			"validate-all": on(func(*host, *netlink.Route, *request) error { return nil }),
+			"start":        on((*routeUser).start, fail),
+			"reload":       on((*routeUser).reload, fail),
+			"stop":         on((*routeUser).stop, func(u *routeUser, _ error) error { return dropState(u.file) }),
+			"monitor":      on((*routeUser).monitor, func(*routeUser, error) error { return errNotRunning }),
+			"validate-all": on(func(*routeUser) error { return nil }, fail),
 		},
 	}
 }
 
-// wantedRoute is the route that the parameters describe.
-func wantedRoute(k *host, c *request) (*netlink.Route, error) {
-	r := &netlink.Route{Table: unix.RT_TABLE_MAIN, Protocol: unix.RTPROT_BOOT}
-	if c.str("device") == "" && c.str("gateway") == "" {
-		return nil, badSpec("the route to %s needs a device or a gateway", c.str("destination"))
+// routeUser is a Route resource on this node. The kernel has an equal route only once, so
+// each resource claims the one that it uses, by its key in a state file.
+type routeUser struct {
+	k     *host
+	want  netlink.Route
+	file  string
+	probe bool
+	// orphans also finds the IPv6 route whose source the kernel has taken away with the address.
+	orphans bool
+	// claim is that of this resource, or ""; others are those of the other resources.
+	claim  string
+	others []string
+}
+
+func (u *routeUser) readClaims() error {
+	dir := filepath.Dir(u.file)
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
 	}
-	v6 := c.str("family") == "ip6"
-	for _, n := range []string{"gateway", "source"} {
-		v := c.str(n)
-		if v == "" {
+	for _, f := range files {
+		if !strings.HasPrefix(f.Name(), "Route-") || !strings.HasSuffix(f.Name(), ".state") {
 			continue
 		}
-		ip, err := netip.ParseAddr(v)
-		if err != nil {
-			return nil, badSpec("%s=%q is not an address", n, v)
-		}
-		v6 = v6 || ip.Is6()
-		if n == "gateway" {
-			r.Gw = ip.AsSlice()
-		} else {
-			r.Src = ip.AsSlice()
-		}
-	}
-	switch f := c.str("family"); f {
-	case "detect", "ip4", "ip6":
-	default:
-		return nil, badSpec("family=%q is not ip4, ip6 or detect", f)
-	}
-	dst, err := parseDestination(c.str("destination"), v6)
-	if err != nil {
-		return nil, err
-	}
-	for _, ip := range []net.IP{r.Gw, r.Src} {
-		if ip != nil && (ip.To4() == nil) != dst.Addr().Is6() {
-			return nil, badSpec("%s is not of the family of the destination %s", ip, dst)
-		}
-	}
-	r.Dst = ipNet(dst.Addr(), dst.Bits())
-	r.Family = family(dst.Addr())
-	if t := c.str("table"); t != "" {
-		if r.Table, err = routingTable(t); err != nil {
-			return nil, err
-		}
-	}
-	if d := c.str("device"); d != "" {
-		l, err := k.h.LinkByName(d)
-		if err != nil {
-			return nil, &specError{rc: ocfErrInstalled, msg: fmt.Sprintf("interface %s: %v", d, err), cause: err}
-		}
-		r.LinkIndex = l.Attrs().Index
-	}
-	if r.Gw == nil {
-		r.Scope = netlink.SCOPE_LINK
-	}
-	return r, nil
-}
-
-// parseDestination reads a network, an address or "default".
-func parseDestination(s string, v6 bool) (netip.Prefix, error) {
-	if s == "default" {
-		if v6 {
-			return netip.PrefixFrom(netip.IPv6Unspecified(), 0), nil
-		}
-		return netip.PrefixFrom(netip.IPv4Unspecified(), 0), nil
-	}
-	p, err := netip.ParsePrefix(s)
-	if err != nil {
-		a, err := netip.ParseAddr(s)
-		if err != nil {
-			return p, badSpec("destination %q is neither a network such as 10.1.0.0/16 nor default", s)
-		}
-		return netip.PrefixFrom(a, a.BitLen()), nil
-	}
-	if p.Masked() != p {
-		return p, badSpec("destination %s has bits outside its netmask: the network is %s", p, p.Masked())
-	}
-	return p, nil
-}
-
-// hasRoute looks for the route in the kernel's table.
-func hasRoute(k *host, r *netlink.Route) error {
-	list, err := k.h.RouteListFiltered(r.Family, &netlink.Route{Table: r.Table}, netlink.RT_FILTER_TABLE)
-	if err != nil {
-		return fmt.Errorf("reading routes: %w", err)
-	}
-	for _, x := range list {
+		key, _, err := readState(filepath.Join(dir, f.Name()))
 		switch {
-		case dstString(x.Dst, r.Family) != r.Dst.String(),
-			r.LinkIndex != 0 && x.LinkIndex != r.LinkIndex,
-			r.Gw != nil && !x.Gw.Equal(r.Gw),
-			r.Src != nil && !x.Src.Equal(r.Src):
+		case err != nil:
+			return err
+		case f.Name() == filepath.Base(u.file):
+			u.claim = key
 		default:
-			return nil
+			u.others = append(u.others, key)
 		}
 	}
-	return errNotRunning
+	return nil
 }
 
-// dstString is a destination as the kernel lists it, with the default route's.
-func dstString(n *net.IPNet, family int) string {
+// find returns the route of the kernel that is the wanted one, or nil. Unless it is claimed,
+// it must have that protocol.
+func (u *routeUser) find(protocol netlink.RouteProtocol) (found *netlink.Route, err error) {
+	list, err := u.k.routesBeside(u.want)
+	lowest := u.want.Priority
+	if u.want.Family == netlink.FAMILY_V6 {
+		lowest = freeMetric(list, lowest)
+	}
+	for i, x := range list {
+		switch {
+		case routeOptions(x) != routeOptions(u.want) || !leadsAs(x, u.want):
+		case !x.Src.Equal(u.want.Src) && (x.Src != nil || !u.orphans):
+		case routeKey(x) == u.claim:
+			return &list[i], nil
+		case x.Protocol == protocol && lowest <= x.Priority && x.Priority <= u.want.Priority:
+			found = &list[i]
+		}
+	}
+	return found, err
+}
+
+func (u *routeUser) start() error {
+	r, err := u.find(u.want.Protocol)
+	if r == nil && err == nil {
+		if err = u.k.addInFront(u.want); err == nil {
+			r, err = u.find(u.want.Protocol)
+		}
+	}
+	if r == nil && err == nil {
+		err = errors.New("the kernel does not list it as it was asked for")
+	}
+	if err != nil {
+		return fmt.Errorf("adding the route to %s: %w", u.want.Dst, err)
+	}
+	return writeState(u.file, routeKey(*r))
+}
+
+// reload adds the route with its new parameters, and then removes the former one.
+func (u *routeUser) reload() error {
+	former := u.claim
+	u.claim = ""
+	if err := u.start(); err != nil {
+		return err
+	}
+	if now, _, err := readState(u.file); err != nil || now == former {
+		return err
+	}
+	list, err := u.k.routesIn(u.want.Family, unix.RT_TABLE_UNSPEC)
+	if i := slices.IndexFunc(list, func(x netlink.Route) bool { return routeKey(x) == former }); i >= 0 {
+		return u.release(list[i])
+	}
+	return err
+}
+
+func (u *routeUser) stop() error {
+	r, err := u.find(u.want.Protocol)
+	if r == nil && err == nil && u.want.Family == netlink.FAMILY_V6 {
+		u.orphans = true
+		r, err = u.find(u.want.Protocol)
+	}
+	if r != nil {
+		err = u.release(*r)
+	}
+	if err != nil {
+		return err
+	}
+	return dropState(u.file)
+}
+
+// release removes a route unless another resource uses it.
+func (u *routeUser) release(r netlink.Route) error {
+	if slices.Contains(u.others, routeKey(r)) {
+		return nil
+	}
+	return u.k.removeRoute(r)
+}
+
+func (u *routeUser) monitor() error {
+	r, err := u.find(u.want.Protocol)
+	if r == nil && err == nil && u.claim == "" && !u.probe {
+		// Versions up to 0.2.0 left neither mark nor claim. A probe cannot tell their route
+		// from the node's own, but a recurring monitor runs only where the resource does.
+		r, err = u.find(unix.RTPROT_BOOT)
+	}
 	switch {
-	case n != nil:
-		return n.String()
-	case family == netlink.FAMILY_V4:
-		return "0.0.0.0/0"
+	case err != nil:
+		return err
+	case r == nil:
+		_ = dropState(u.file) // a claim that stays only keeps a later, equal route for longer
+		return errNotRunning
+	case routeKey(*r) == u.claim:
+		return nil
+	case u.probe && slices.Contains(u.others, routeKey(*r)):
+		return errNotRunning
 	}
-	return "::/0"
-}
-
-// tableDirs hold names of routing tables.
-var tableDirs = []string{"/etc/iproute2/rt_tables", "/etc/iproute2/rt_tables.d/*.conf", "/usr/share/iproute2/rt_tables"}
-
-// routingTable reads the number or name of a routing table.
-func routingTable(s string) (int, error) {
-	if n, err := strconv.ParseUint(s, 10, 31); err == nil && n > 0 {
-		return int(n), nil
-	}
-	switch s {
-	case "main":
-		return unix.RT_TABLE_MAIN, nil
-	case "default":
-		return unix.RT_TABLE_DEFAULT, nil
-	case "local":
-		return unix.RT_TABLE_LOCAL, nil
-	}
-	for _, pattern := range tableDirs {
-		files, _ := filepath.Glob(pattern)
-		for _, file := range files {
-			f, err := os.Open(file)
-			if err != nil {
-				continue
-			}
-			sc := bufio.NewScanner(f)
-			for sc.Scan() {
-				w := strings.Fields(sc.Text())
-				if len(w) < 2 || w[1] != s {
-					continue
-				}
-				if n, err := strconv.ParseUint(w[0], 0, 31); err == nil {
-					_ = f.Close()
-					return int(n), nil
-				}
-			}
-			_ = f.Close()
-		}
-	}
-	return 0, badSpec("table=%q is neither a number nor a name in /etc/iproute2/rt_tables", s)
+	return writeState(u.file, routeKey(*r))
 }

@@ -13,9 +13,9 @@ import (
 const PreferBuiltin = "CRM_meta_prefer_builtin_agents"
 
 // commonParams are the parameters of IPaddr2 that mean the same to the script and to the
-// built-in agent, and with which all state is in the kernel.
+// built-in agent or that only the latter has, and with which all state is in the kernel.
 var commonParams = strings.Fields(`ip nic cidr_netmask broadcast iflabel arp_interval arp_count arp_bg
-	arp_count_refresh noprefixroute preferred_lft crm_feature_set`)
+	arp_count_refresh arp_repeat_delay arp_refresh_interval noprefixroute preferred_lft crm_feature_set`)
 
 // preferred reports whether a built-in agent is asked for and can replace the script.
 // Other agents keep state files of their own, and could not take a running resource over.
