@@ -52,11 +52,31 @@ func family(ip netip.Addr) int {
 	return netlink.FAMILY_V6
 }
 
-// find returns where the address is configured: on each interface that has it.
+// zoneIndex returns the interface that is the zone of an address: 0 without a zone, and -1
+// if there is no such interface.
+func zoneIndex(ip netip.Addr) (int, error) {
+	if ip.Zone() == "" {
+		return 0, nil
+	}
+	l, err := netlink.LinkByName(ip.Zone())
+	switch {
+	case errors.As(err, &netlink.LinkNotFoundError{}):
+		return -1, nil
+	case err != nil:
+		return 0, fmt.Errorf("interface %s: %w", ip.Zone(), err)
+	}
+	return l.Attrs().Index, nil
+}
+
+// find returns where the address is configured: on each interface that has it, or in its zone.
 func (k *host) find(ip netip.Addr) ([]kernelAddr, error) {
+	index, err := zoneIndex(ip)
+	if err != nil {
+		return nil, err
+	}
 	var out []kernelAddr
-	err := scanAddrs(family(ip), func(a kernelAddr) {
-		if a.ip == ip {
+	err = scanAddrs(family(ip), func(a kernelAddr) {
+		if a.ip == ip.WithZone("") && (index == 0 || a.index == index) {
 			out = append(out, a)
 		}
 	})
@@ -66,6 +86,10 @@ func (k *host) find(ip netip.Addr) ([]kernelAddr, error) {
 // serves tells, without reading the whole table, whether the kernel takes
 // packets to the address as its own.
 func (k *host) serves(ip netip.Addr) bool {
+	if ip.Is6() && ip.IsLinkLocalUnicast() { // a route would be that of any interface
+		list, _ := k.find(ip)
+		return len(list) > 0
+	}
 	routes, err := k.h.RouteGet(ip.AsSlice())
 	return err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL
 }

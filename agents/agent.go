@@ -29,12 +29,16 @@ type Env struct {
 	Lifetime func() (seconds int, may bool)
 }
 
-// lifetime is Lifetime, without it for ever.
+// lifetime is Lifetime; without it, or with the meta attribute address-lifetime=false, for ever.
 func (e *Env) lifetime() (seconds int, may bool) {
 	if e.Lifetime == nil {
 		return 0, true
 	}
-	return e.Lifetime()
+	seconds, may = e.Lifetime()
+	if v := e.Params["CRM_meta_address_lifetime"]; v != "" && isFalse(v) {
+		seconds = 0
+	}
+	return seconds, may
 }
 
 // DefaultRunDir is HA_RSCTMP as Debian's resource-agents have it.

@@ -149,8 +149,8 @@ func (a *ipaddr) Run(ctx context.Context, action string, env Env) int {
 		rc := a.monitor(k, s, &env)
 		if rc == ocfSuccess && s.refreshEvery > 0 {
 			keepRefreshing(s)
-		} else if rc == ocfSuccess && s.refresh > 0 && underWay(s.ip) == nil {
-			keep = announceAgain(k, s.ip, s.refresh, s.arpInterval)
+		} else if rc == ocfSuccess && s.refresh > 0 && underWay(s.key()) == nil {
+			keep = announceAgain(k, s.key(), s.refresh, s.arpInterval)
 		}
 		return rc
 	case announceAction:
@@ -189,7 +189,7 @@ func netlinkCode(err error) int {
 // state tells where the address is: on the interface the resource wants (or, if
 // none is configured, on any that is not the loopback), only elsewhere, or nowhere.
 func (a *ipaddr) state(k *host, s ipSpec) (here, elsewhere []kernelAddr, err error) {
-	found, err := k.find(s.ip)
+	found, err := k.find(s.key())
 	if err != nil {
 		return nil, nil, fmt.Errorf("reading addresses: %w", err)
 	}
@@ -374,9 +374,9 @@ func (a *ipaddr) announce(ctx context.Context, k *host, l netlink.Link, s ipSpec
 		an.close()
 		return false
 	}
-	keepAnnouncing(s.ip, an, 1, s.arpCount, s.arpInterval, func() bool { return k.serves(s.ip) }, k.close)
+	keepAnnouncing(s.key(), an, 1, s.arpCount, s.arpInterval, func() bool { return k.serves(s.key()) }, k.close)
 	if !s.background {
-		announcing(ctx, s.ip)
+		announcing(ctx, s.key())
 	}
 	return true
 }
@@ -415,10 +415,10 @@ func local(ctx context.Context, script string, env *Env) error {
 
 // remove takes the address from the interface, and looks that it is gone.
 func (a *ipaddr) remove(k *host, s ipSpec, env *Env) (released bool, err error) {
-	cancelLater(s.ip)
-	stopAnnouncing(s.ip)
+	cancelLater(s.key())
+	stopAnnouncing(s.key())
 	defer lockAddresses(env.runDir())()
-	releases[s.ip]++
+	releases[s.key()]++
 	for range 3 {
 		here, elsewhere, err := a.state(k, s)
 		if err != nil {
@@ -445,14 +445,14 @@ func (a *ipaddr) remove(k *host, s ipSpec, env *Env) (released bool, err error) 
 	return released, errors.New("the address comes back after each removal: something else configures it")
 }
 
-// Release implements [Releaser]: the address is removed wherever it is, whatever
+// Release implements [Releaser]: the address is removed wherever it is in its zone, whatever
 // stops it otherwise would run.
 func (a *ipaddr) Release(env Env) error {
 	s, err := parseIPSpec(essential(env.Params))
 	if err != nil {
 		return err
 	}
-	if s.lvs = false; s.nic != "lo" {
+	if s.lvs = false; s.nic != "lo" && s.key().Zone() == "" {
 		s.nic = ""
 	}
 	k, err := openHost()
@@ -480,11 +480,11 @@ func (a *ipaddr) announceMore(ctx context.Context, k *host, s ipSpec) (rc int) {
 	if err != nil || an == nil {
 		return ocfErrGeneric
 	}
-	keepAnnouncing(s.ip, an, 1, s.arpCount, s.arpInterval, func() bool { return k.serves(s.ip) }, func() {})
-	announcing(ctx, s.ip)
+	keepAnnouncing(s.key(), an, 1, s.arpCount, s.arpInterval, func() bool { return k.serves(s.key()) }, func() {})
+	announcing(ctx, s.key())
 	if s.repeatDelay > 0 && sleep(ctx, s.repeatDelay-time.Since(began)) == nil {
-		burst(s.ip, s.arpCount, s.arpInterval)
-		announcing(ctx, s.ip)
+		burst(s.key(), s.arpCount, s.arpInterval)
+		announcing(ctx, s.key())
 	}
 	return ocfSuccess
 }

@@ -40,6 +40,14 @@ type ipSpec struct {
 	preferred int
 }
 
+// key identifies the address on this node; see [AddressKey].
+func (s ipSpec) key() netip.Addr {
+	if s.ip.IsLinkLocalUnicast() {
+		return s.ip.WithZone(s.nic)
+	}
+	return s.ip
+}
+
 // specError is a bad parameter; its code tells whether it is wrong on every
 // node (6) or on this one (2).
 type specError struct {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
@@ -15,11 +16,19 @@ import (
 // AddressOf returns the floating address of a resource with these parameters,
 // whether its agent is built in or a script.
 func AddressOf(class, provider, typ string, params map[string]string) (netip.Addr, bool) {
+	key, ok := AddressKey(class, provider, typ, params)
+	return key.WithZone(""), ok
+}
+
+// AddressKey is [AddressOf] for telling addresses apart: a link-local IPv6 address is
+// another one on each interface, and has that as its zone. [SetLifetimes], [RemoveAddress]
+// and [Announce] keep to the zone.
+func AddressKey(class, provider, typ string, params map[string]string) (netip.Addr, bool) {
 	if !IsAddress(class, provider, typ) || elsewhere(params) {
 		return netip.Addr{}, false
 	}
 	s, err := parseIPSpec(essential(params))
-	return s.ip, err == nil
+	return s.key(), err == nil
 }
 
 // SetLifetimes gives those of the addresses that this machine has, but for its
@@ -36,16 +45,30 @@ func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]
 		lo = l.Index
 	}
 	for _, fam := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
-		any := false
-		for a := range addrs {
-			any = any || family(a) == fam
+		type place struct {
+			ip    netip.Addr
+			index int // 0: any interface
 		}
-		if !any {
+		keys := map[place][]netip.Addr{}
+		for key, wanted := range addrs {
+			if !wanted || family(key) != fam {
+				continue
+			}
+			index, e := zoneIndex(key)
+			if err = errors.Join(err, e); e == nil {
+				at := place{key.WithZone(""), index}
+				keys[at] = append(keys[at], key)
+			}
+		}
+		if len(keys) == 0 {
 			continue
+		}
+		keysOf := func(a kernelAddr) []netip.Addr {
+			return slices.Concat(keys[place{a.ip, 0}], keys[place{a.ip, a.index}])
 		}
 		var list []kernelAddr
 		if err := scanAddrs(fam, func(a kernelAddr) {
-			if addrs[a.ip] && a.index != lo {
+			if len(keysOf(a)) > 0 && a.index != lo {
 				list = append(list, a)
 			}
 		}); err != nil {
@@ -56,7 +79,9 @@ func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]
 				err = errors.Join(err, fmt.Errorf("lifetime of %s: %w", list[i].ip, e))
 				continue
 			}
-			found[list[i].ip] = true
+			for _, key := range keysOf(list[i]) {
+				found[key] = true
+			}
 		}
 		err = errors.Join(err, keepPrefixRoutes(list))
 	}
@@ -115,5 +140,5 @@ func putAddress(a *kernelAddr, seconds int) error {
 
 // RemoveAddress removes an address wherever it is but from the loopback device.
 func RemoveAddress(ip netip.Addr) error {
-	return (&ipaddr{name: "IPaddr2"}).Release(Env{Params: map[string]string{"ip": ip.String()}})
+	return (&ipaddr{name: "IPaddr2"}).Release(Env{Params: map[string]string{"ip": ip.WithZone("").String(), "nic": ip.Zone()}})
 }

@@ -21,21 +21,21 @@ type schedule struct {
 
 // announceLater schedules what follows the announcements of a start.
 func announceLater(s ipSpec) {
-	cancelLater(s.ip)
+	cancelLater(s.key())
 	if s.repeatDelay == 0 && s.refreshEvery == 0 {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	later.Lock()
 	defer later.Unlock()
-	later.m[s.ip] = schedule{s, cancel}
+	later.m[s.key()] = schedule{s, cancel}
 	go func() {
 		if s.repeatDelay > 0 && sleep(ctx, s.repeatDelay) == nil {
-			burst(s.ip, s.arpCount, s.arpInterval)
+			burst(s.key(), s.arpCount, s.arpInterval)
 		}
 		for s.refreshEvery > 0 && sleep(ctx, s.refreshEvery) == nil {
-			if underWay(s.ip) == nil {
-				burst(s.ip, max(s.refresh, 1), s.arpInterval)
+			if underWay(s.key()) == nil {
+				burst(s.key(), max(s.refresh, 1), s.arpInterval)
 			}
 		}
 	}()
@@ -44,7 +44,7 @@ func announceLater(s ipSpec) {
 // keepRefreshing resumes the refreshes of an address that an earlier daemon started.
 func keepRefreshing(s ipSpec) {
 	later.Lock()
-	now := later.m[s.ip].spec
+	now := later.m[s.key()].spec
 	later.Unlock()
 	if now.refreshEvery != s.refreshEvery || now.refresh != s.refresh {
 		s.repeatDelay = 0

@@ -17,6 +17,7 @@ type SavedAddress struct {
 	Interface string
 
 	addr     kernelAddr
+	key      netip.Addr
 	releases int
 }
 
@@ -28,24 +29,30 @@ var ErrReleased = errors.New("the cluster has released the address")
 // addressMutex guards it.
 var releases = map[netip.Addr]int{}
 
-// SaveAddresses returns the addresses of this machine, except those on the loopback device.
+// releasesOf also counts the releases that named no zone, and so concerned all.
+func releasesOf(key netip.Addr) int { return releases[key] + releases[key.WithZone("")] }
+
+// SaveAddresses returns the addresses of this machine, except those on the loopback device,
+// under each [AddressKey] that may mean them.
 func SaveAddresses() (map[netip.Addr]SavedAddress, error) {
-	interfaces, err := net.Interfaces()
+	links, err := netlink.LinkList()
 	if err != nil {
 		return nil, err
 	}
-	names := map[int]string{}
-	for _, i := range interfaces {
-		if i.Flags&net.FlagLoopback == 0 {
-			names[i.Index] = i.Name
+	names := map[int][]string{}
+	for _, l := range links {
+		if at := l.Attrs(); at.Flags&net.FlagLoopback == 0 {
+			names[at.Index] = append([]string{at.Name}, at.AltNames...)
 		}
 	}
 	addressMutex.Lock()
 	defer addressMutex.Unlock()
 	saved := map[netip.Addr]SavedAddress{}
 	return saved, scanAddrs(netlink.FAMILY_ALL, func(a kernelAddr) {
-		if name := names[a.index]; name != "" {
-			saved[a.ip] = SavedAddress{Interface: name, addr: a, releases: releases[a.ip]}
+		for _, name := range names[a.index] {
+			for _, key := range []netip.Addr{a.ip, ipSpec{ip: a.ip, nic: name}.key()} {
+				saved[key] = SavedAddress{Interface: names[a.index][0], addr: a, key: key, releases: releasesOf(key)}
+			}
 		}
 	})
 }
@@ -76,7 +83,7 @@ func (s SavedAddress) Restore(lifetime func() (seconds int, may bool)) error {
 	addressMutex.Lock()
 	defer addressMutex.Unlock()
 	seconds, may := lifetime()
-	if !may || releases[a.ip] != s.releases {
+	if !may || releasesOf(s.key) != s.releases {
 		return ErrReleased
 	}
 	if err := putAddress(&a, seconds); err != nil {

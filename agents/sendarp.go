@@ -56,7 +56,7 @@ func (a sendArp) Run(ctx context.Context, action string, env Env) int {
 	case "start":
 		return a.start(ctx, s, file, &env)
 	case "stop":
-		stopAnnouncing(s.ip)
+		stopAnnouncing(s.key())
 		if err := dropState(file); err != nil {
 			return env.fail(ocfErrGeneric, "%v", err)
 		}
@@ -111,9 +111,9 @@ func (a sendArp) start(ctx context.Context, s ipSpec, file string, env *Env) int
 		return ocfSuccess
 	}
 	started := func() bool { _, on, err := readState(file); return on && err == nil }
-	keepAnnouncing(s.ip, an, 1, s.arpCount, s.arpInterval, started, func() {})
+	keepAnnouncing(s.key(), an, 1, s.arpCount, s.arpInterval, started, func() {})
 	if !s.background {
-		announcing(ctx, s.ip)
+		announcing(ctx, s.key())
 	}
 	return ocfSuccess
 }

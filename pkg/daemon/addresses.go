@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -34,7 +35,8 @@ type addresses struct {
 	any     atomic.Bool
 	plan    atomic.Pointer[exclusion.Plan]
 	// lost holds a token when lifetimes ended although the lease goes on.
-	lost chan struct{}
+	lost  chan struct{}
+	pause renewalPause
 
 	mu   sync.Mutex
 	held map[string]netip.Addr // by resource
@@ -117,7 +119,7 @@ func (a *addresses) lifetime() (seconds int, may bool) {
 func (a *addresses) confirmed() {
 	// What is left of a lifetime reaches the deadline of an address, where whole seconds allow it.
 	rest := time.Duration(addressLifetime(a.timing, 0))*time.Second - a.timing.Lease - a.timing.StopBound
-	if a.any.Load() && ccm.Boottime()-a.renewed.Load() >= int64(rest) {
+	if a.any.Load() && ccm.Boottime()-a.renewed.Load() >= int64(rest) && !a.pausing() {
 		a.poke()
 	}
 }
@@ -145,6 +147,7 @@ func (a *addresses) renew() {
 	for rsc, ip := range a.held {
 		if a.stays(rsc) {
 			kept[ip] = true
+			delete(a.ends, ip)
 		} else {
 			leased[ip] = true
 		}
@@ -166,11 +169,17 @@ func (a *addresses) set(leased map[netip.Addr]bool) {
 	if last := a.renewed.Swap(now); len(a.gone) == 0 {
 		a.goneAfter = last
 	}
-	found, err := agents.SetLifetimes(leased, seconds)
-	a.complain(err)
-	if a.expired(leased, found, now, now+int64(seconds)*int64(time.Second)) && err == nil {
+	timed, endless := a.byLifetime(leased)
+	found, err := agents.SetLifetimes(timed, seconds)
+	if a.expired(timed, found, now, now+int64(seconds)*int64(time.Second)) && err == nil {
 		notice(a.lost)
 	}
+	a.pause.noteEnds(a.ends)
+	if len(endless) > 0 {
+		_, e := agents.SetLifetimes(endless, 0)
+		err = errors.Join(err, e)
+	}
+	a.complain(err)
 	// This process may have been stopped in between, and an address that was
 	// gone may be back by this.
 	if ccm.Boottime() >= a.state.Stop()+int64(a.timing.StopBound) {
@@ -179,6 +188,23 @@ func (a *addresses) set(leased map[netip.Addr]bool) {
 			a.complain(agents.RemoveAddress(ip))
 		}
 	}
+}
+
+// byLifetime tells the addresses with a lifetime from those for which it is turned off. The lock is held.
+func (a *addresses) byLifetime(leased map[netip.Addr]bool) (timed, endless map[netip.Addr]bool) {
+	timed, endless = map[netip.Addr]bool{}, map[netip.Addr]bool{}
+	plan := a.plan.Load()
+	for resource, ip := range a.held {
+		switch {
+		case !leased[ip]:
+		case plan != nil && plan.Resources[exclusion.Base(resource)].NoLifetime:
+			endless[ip] = true
+			delete(a.ends, ip)
+		default:
+			timed[ip] = true
+		}
+	}
+	return timed, endless
 }
 
 // expired notes the new ends of the lifetimes of those found, and reports whether one
@@ -262,12 +288,13 @@ func (a *addresses) hold(op lrm.Op) {
 	if _, known := a.held[op.Resource]; known {
 		return
 	}
-	ip, ok := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params)
+	ip, ok := agents.AddressKey(op.Class, op.Provider, op.Type, op.Params)
 	if !ok {
 		return
 	}
 	a.held[op.Resource] = ip
 	a.any.Store(true)
+	a.pause.begin(ccm.Boottime())
 	one := map[netip.Addr]bool{ip: true}
 	if _, may := a.lifetime(); a.stays(op.Resource) {
 		a.poke()

@@ -19,7 +19,7 @@ const guaranteed = agree.Guaranteed
 // missing; layer is what the membership layer says.
 func (d *Daemon) exclusion(layer string) string {
 	text := d.setUpExclusion(layer)
-	for _, why := range d.node.Unguarded() {
+	for _, why := range append(d.node.Unguarded(), d.node.Lingering()...) {
 		if text == guaranteed {
 			text = "not guaranteed: " + why
 		} else {

@@ -21,6 +21,8 @@ type Rule struct {
 	Address bool `json:"address,omitempty"`
 	// ByStop: it is an address whose parameters make it more than that, so only its stop releases it.
 	ByStop bool `json:"by_stop,omitempty"`
+	// NoLifetime: it is an address that the kernel is not to remove by itself.
+	NoLifetime bool `json:"no_lifetime,omitempty"`
 	// Shared: no other node could take it over unless it is promoted. That is true of
 	// fence devices, and of anonymous clones with an instance for every node that are not confined to one.
 	Shared bool `json:"shared,omitempty"`
@@ -175,6 +177,7 @@ func (r *Rules) add(p pengine.Resource, here pengine.Node, everywhere bool) {
 		Release: r.timeout(ReleaseTimeout+" of "+id, p.Meta()[ReleaseTimeout])}
 	rule.Shared = everywhere && !rule.Address || p.Class() == "stonith"
 	if top := p.Outermost(); rule.Address {
+		rule.NoLifetime = WithoutLifetime(p)
 		rule.ByStop = top.Kind() == pengine.Clone && top.Unique() || !agents.Understood(p.Class(), p.Provider(), p.Type(), p.Params(here))
 	}
 	if p.Outermost().Promotable() {

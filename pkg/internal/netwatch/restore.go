@@ -28,7 +28,7 @@ const logEvery = 10 * time.Second
 
 // Before is [lrm.Config.Before]: the address now belongs to its agent.
 func (w *Watch) Before(op lrm.Op) {
-	if ip, ok := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params); ok {
+	if ip, ok := agents.AddressKey(op.Class, op.Provider, op.Type, op.Params); ok {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		delete(w.held, ip)
@@ -38,7 +38,7 @@ func (w *Watch) Before(op lrm.Op) {
 
 // After is [lrm.Config.After].
 func (w *Watch) After(r lrm.Result) {
-	ip, ok := agents.AddressOf(r.Op.Class, r.Op.Provider, r.Op.Type, r.Op.Params)
+	ip, ok := agents.AddressKey(r.Op.Class, r.Op.Provider, r.Op.Type, r.Op.Params)
 	if !ok {
 		return
 	}

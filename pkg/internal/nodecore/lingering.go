@@ -1,0 +1,12 @@
+package nodecore
+
+import "github.com/quorate/quorate/pkg/internal/exclusion"
+
+// Lingering returns the reason, if there is one, why exclusion is not guaranteed for addresses
+// without a lifetime. Unlike those of [Node.Unguarded], it concerns no other resource.
+func (n *Node) Lingering() []string {
+	if ids := n.rules.Lingering(); len(ids) > 0 {
+		return []string{exclusion.Lingers(brief(ids))}
+	}
+	return nil
+}
