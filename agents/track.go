@@ -2,6 +2,7 @@ package agents
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 
@@ -10,27 +11,31 @@ import (
 	"github.com/quorate/quorate/pkg/check"
 )
 
-// newTrack makes the agent that keeps the result of a script, or the state of an
+// newTrack makes the agent that keeps the result of a script or a check, or the state of an
 // interface, in a node attribute.
 func newTrack() *standard {
 	return &standard{
 		separate: true,
 		meta: metaData{
-			name: "Track", shortdesc: "Tracks a script or an interface",
-			longdesc: "Every monitor runs a script or looks at an interface, and sets a node attribute to ok or failed for location rules to use. The resource itself does not fail. Run it as a clone.",
-			params: []metaParam{
+			name: "Track", shortdesc: "Tracks a script, an interface or a check",
+			longdesc: "Every monitor runs a script, looks at an interface or makes a check, and sets a node attribute to ok or failed for location rules to use. The attribute is unset until the first result, so rules should ban where it is not ok. The resource itself does not fail. Run it as a clone.",
+			params: append([]metaParam{
 				{name: "name", typ: "string", required: true, unique: true, shortdesc: "Attribute name"},
 				{name: "script", typ: "string", shortdesc: "Shell command that has to exit with 0"},
 				{name: "interface", typ: "string", shortdesc: "Interface that has to be up and have carrier"},
-				{name: "script_timeout", typ: "time", def: "10s", shortdesc: "Time after which the script counts as failed"},
+				{name: "script_timeout", typ: "time", def: "10s", shortdesc: "Time after which the script or check counts as failed"},
 				{name: "rise", typ: "integer", def: "1", shortdesc: "Successes in a row that change failed to ok"},
 				{name: "fall", typ: "integer", def: "1", shortdesc: "Failures in a row that change ok to failed"},
-			},
+			}, trackCheckParams...),
 			actions: usualActions("30s", "20s", "30s", "2s"),
 		},
 		check: func(c *request) error {
+			if c.str("check") != "" {
+				_, err := trackedCheck(c)
+				return err
+			}
 			if (c.str("script") == "") == (c.str("interface") == "") {
-				return badSpec("either script or interface is needed")
+				return badSpec("one of script, interface and check is needed")
 			}
 			return nil
 		},
@@ -38,7 +43,7 @@ func newTrack() *standard {
 			"start": func(ctx context.Context, c *request) error { return track(ctx, c, "") },
 			"stop": func(_ context.Context, c *request) error {
 				c.setTracked("")
-				return dropState(stateFileIn(c, "Track"))
+				return errors.Join(dropState(sinceFile(c, c.str("name"))), dropState(stateFileIn(c, "Track")))
 			},
 			"monitor": func(ctx context.Context, c *request) error {
 				state, on, err := readState(stateFileIn(c, "Track"))
@@ -79,11 +84,21 @@ func track(ctx context.Context, c *request, state string) error {
 	if against++; value == "" || value == result || against >= needed {
 		value, against = result, 0
 	}
+	if err := noteSince(c, value == "ok" || c.str("check") == steadyCheck); err != nil {
+		c.info("%v", err) // it only delays a failback
+	}
 	c.setTracked(value)
 	return writeState(stateFileIn(c, "Track"), fmt.Sprintf("%s %d", value, against))
 }
 
 func testTracked(ctx context.Context, c *request) error {
+	if c.str("check") != "" {
+		test, err := trackedCheck(c)
+		if err != nil {
+			return err
+		}
+		return test(ctx)
+	}
 	if name := c.str("interface"); name != "" {
 		if link, err := netlink.LinkByName(name); err != nil || link.Attrs().Flags&net.FlagRunning == 0 {
 			return fmt.Errorf("interface %s is missing, down or without carrier", name)

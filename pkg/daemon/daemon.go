@@ -59,6 +59,7 @@ type Daemon struct {
 	api        *apiserver.Server
 	observer   *observer
 	readiness  *readinessChecker
+	onChange   *onChange
 	secrets    *secretState
 	v1         *v1Mode // nil with "crm yes"
 	info       nodeInfo
@@ -170,6 +171,7 @@ func (d *Daemon) run(ctx context.Context) {
 			d.diffNotify(d.replica.Root())
 			d.configureAlerts()
 			d.configureNetwatch()
+			d.onChange.configure(d.replica.Root())
 			d.readiness.configure(d.replica.Root())
 			d.api.Configure(d.replica.Root())
 			if d.v1 == nil {

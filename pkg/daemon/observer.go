@@ -128,6 +128,7 @@ func (o *observer) addTo(s *client.Status) {
 	addFindings(s, found)
 	o.d.readiness.addTo(s, o.d)
 	addFindings(s, o.alerts.findings())
+	addFindings(s, o.d.onChange.findings())
 }
 
 // serve answers a client, on the connection's goroutine.

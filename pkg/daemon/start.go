@@ -166,6 +166,8 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	// What must outlive the request to stop runs under its own context.
 	life, end := context.WithCancel(context.Background())
 	defer end()
+	onChange := newOnChange(o, log)
+	defer onChange.finish() // after the guard and the watchdog, which must not wait for a program
 
 	timing := s.timing
 	log.Info(timing.Sentence())
@@ -240,6 +242,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	network := newNetwatch(&executor, watch.State, addrs.managed, s.conf.Media, guarding.leaseEnd != 0, log)
 	checker.follow(&executor)
+	onChange.follow(&executor)
 	resources := lrm.New(executor)
 	for _, l := range resources.Leftovers() {
 		addrs.hold(l.Op)
@@ -250,7 +253,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	d = &Daemon{
 		opts: o, log: log, cluster: node, electorate: node, replica: rep.Replica, memory: mem, lrm: resources, guard: watch, watchdog: guarding.watchdog, addrs: addrs, inherited: guarding.leaseEnd, cutShort: map[string]string{},
-		configured: configured, published: published, readiness: checker,
+		configured: configured, published: published, readiness: checker, onChange: onChange,
 		agentSetup: guard.Instructions{Scripts: executor.HeartbeatDir, Env: extra, Node: o.Self, OCFRoot: o.OCFRoot, Tools: executor.ToolsDir, CIB: filepath.Join(o.StateDir, "crm", "cib.xml")},
 		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(), timing: timing,
 			takeover: timing.Takeover, lease: timing.Lease, started: begun},
@@ -285,6 +288,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	d.secrets = newSecretState()
 	ctx, d.observer = d.startObserver(ctx)
+	onChange.start(ctx, resources.Leftovers(), d.node.Attributes().Written, rep.Root())
 	d.api = api
 	api.Start(life, apiNode{d})
 	api.Configure(rep.Root())

@@ -64,7 +64,7 @@ func (d *definitionFlags) apply(ctx context.Context, r *runner.Runner, action ed
 			*to = append(*to, edit.Pair{Name: name, Value: value})
 		}
 	}
-	report, err := r.Do(ctx, edit.Request{Do: action, Resource: id, Definition: d.Definition})
+	report, err := define(ctx, r, edit.Request{Do: action, Resource: id, Definition: d.Definition})
 	if err != nil || report == nil {
 		return err
 	}
@@ -84,8 +84,13 @@ AGENT is a type (IPaddr) or a full name (ocf:heartbeat:IPaddr, systemd:nginx).
 A container or virtual machine cannot be stopped by force when its node loses
 quorum. It gets a release-timeout that fits its stop timeout, unless --meta or
 the configuration gives it one. After a crash its takeover waits that long,
-unless a fence device is faster.`,
-		Example: `  quorate resource add vip IPaddr ip=192.0.2.10 --group web --prefer n1
+unless a fence device is faster.
+
+A CHECK is process:NAME, or one of "quorate lvs add" that each node makes of
+127.0.0.1. It also takes interval=2s, timeout=3s and failures=2. The notify
+PROGRAM gets the arguments NAME and gain, loss, fault or stop.`,
+		Example: `  quorate resource add front IPaddr ip=192.0.2.9 --check process:haproxy
+  quorate resource add vip IPaddr ip=192.0.2.10 --group web --prefer n1
   quorate resource add nginx systemd:nginx --group web
   quorate resource add app systemd:app --with vip --after vip`}
 	d, f := bindDefinition(c), c.Flags()
@@ -101,7 +106,7 @@ unless a fence device is faster.`,
 
 func newResourceSet(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "set NAME [PARAMETER=VALUE...]", Short: "change parameters, operations or placement", Args: cobra.MinimumNArgs(1),
-		Long:    "set changes a resource. An empty value removes a setting. A changed parameter\nusually restarts the resource; --dry-run tells.",
+		Long:    "set changes a resource. An empty value removes a setting. A changed parameter\nusually restarts the resource; --dry-run tells. --check replaces all checks.",
 		Example: "  quorate resource set vip cidr_netmask=24 --op monitor.interval=5s\n  quorate resource set db --meta resource-stickiness=200"}
 	d := bindDefinition(c)
 	bindServing(c, &d.Definition)

@@ -14,6 +14,9 @@ func Resolve(root *cib.Element, edit cib.Op) (after *cib.Element, patch *cib.Op,
 	if after, err = cib.ApplyOp(root, edit); err != nil || after == root {
 		return after, nil, err
 	}
+	if err := mayNotify(cib.ACLOf(root, cib.Account{Name: edit.User, Groups: edit.Groups}), root, after); err != nil {
+		return nil, nil, err
+	}
 	diff, err := cib.MakePatch(root, member.Bare(after), true)
 	if err != nil || diff == nil {
 		return after, nil, err

@@ -72,6 +72,9 @@ func (c *Change) relation(own *cib.Element, word, target string) (*cib.Element, 
 	if top := c.ancestors(target)[0]; top == c.ancestors(own.ID())[0] {
 		return nil, fmt.Errorf("%w: both ends of the constraint are in %s, whose members already run together and in order", ErrInvalid, top.ID())
 	}
+	if t := trackersIn(other); word == "with" && len(t) == 1 && len(resourcesIn(other)) == 2 && other.Name == "clone" {
+		return needs(own.ID(), attributeOf(t[0])), nil // Track runs also where its test fails
+	}
 	id := own.ID() + "-" + word + "-" + other.ID()
 	if word == "after" {
 		e := cib.New("rsc_order", "id", id, "first", other.ID(), "then", own.ID())

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -59,6 +60,12 @@ type Definition struct {
 	Targets []string
 	// WithoutQuorum is serve, or stop or "" for the default; nil leaves it as it is.
 	WithoutQuorum *string
+	// Checks replace those that the resource has; see [lvs.ParseLocalCheck]. Nil leaves them as
+	// they are, and "" stands for none.
+	Checks []string
+	// Notify is the command line of the general notify program. The other settings of
+	// package onchange go into Meta. Failback is "never" or a time. Nil leaves each as it is, and "" removes it.
+	Notify, Failback *string
 }
 
 // Request is a change that a user asks for.
@@ -90,6 +97,23 @@ type Change struct {
 
 // Change works a request out for a document. Only Add needs the catalog.
 func (r Request) Change(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, now time.Time) (*Change, error) {
+	c, err := r.change(ctx, root, catalog, now)
+	if err == nil && slices.Contains([]Action{Add, Set, Remove, Score, Unconstrain}, r.Do) {
+		err = c.keepGenerated()
+	}
+	return c, err
+}
+
+// keepGenerated brings what checks and failback have generated in line with the change.
+func (c *Change) keepGenerated() error {
+	if err := c.keepFailback(); err != nil {
+		return err
+	}
+	c.dropUnusedChecks()
+	return nil
+}
+
+func (r Request) change(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, now time.Time) (*Change, error) {
 	c := &Change{Live: root, Want: root, Subject: r.Resource}
 	switch r.Do {
 	case Standby, Online, Maintenance:

@@ -40,6 +40,9 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 	}
 	if c.Guarded && !partial {
 		for _, r := range casualties(p.Result) {
+			if _, err := Find(c.Want, r.ID); err != nil && isGenerated(c.Live, r.ID) {
+				continue
+			}
 			if subject, _ := Find(c.Want, c.Subject); !r.Within(c.Subject) || !Disabled(subject) {
 				c.Objections = append(c.Objections, r.ID+" would be stopped and not started anywhere")
 			}

@@ -137,6 +137,7 @@ func StopForRemoval(root *cib.Element, id string) (*Change, error) {
 	}
 	e, _ := Find(root, id) // Removal has found it
 	c := &Change{Live: root, Want: root, Subject: id, Guarded: true, Objections: removal.Objections}
+	c.dropNeeds(e) // or they would stop with it
 	return c, c.stop(e)
 }
 
@@ -148,7 +149,7 @@ func Removal(root *cib.Element, id string) (*Change, error) {
 	}
 	c := &Change{Live: root, Want: root}
 	c.delete(e)
-	return c, nil
+	return c, c.keepGenerated()
 }
 
 func (c *Change) remove(e *cib.Element) error {
@@ -169,6 +170,9 @@ func (c *Change) remove(e *cib.Element) error {
 // delete removes a resource, what it leaves empty, and every reference to them.
 func (c *Change) delete(e *cib.Element) {
 	defer c.keepFenceable()
+	for _, user := range c.dropNeeds(e) {
+		c.Objections = append(c.Objections, fmt.Sprintf("%s needs it as a check, and would run unchecked", user))
+	}
 	for _, parent := range slices.Backward(c.ancestors(e.ID())) {
 		if parent.Name != "bundle" && len(resourcesIn(parent)) == len(resourcesIn(e))+1 {
 			e = parent

@@ -36,6 +36,12 @@ const (
 // LoadBalancing is the code of what the directors report.
 const LoadBalancing = "load-balancing"
 
+// The causes of a Problem with the notify programs of a resource, which is its Object.
+const (
+	NotifyUnusable Cause = "notify-unusable" // a program is missing on the node, or a setting cannot be read
+	NotifyFailed   Cause = "notify-failed"   // the last run on the node failed or did not end in time
+)
+
 // The causes of LoadBalancing.
 const (
 	NoRealServer   Cause = "no-real-server"   // clients of a virtual service reach no real server

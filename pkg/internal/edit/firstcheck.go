@@ -1,0 +1,75 @@
+package edit
+
+import (
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+)
+
+// NewChecks returns the Track primitives that a change adds for checks. Until they have run,
+// their rules ban a resource everywhere; [Change.StartChecks] is the step that avoids this.
+func (c *Change) NewChecks() (added []*cib.Element) {
+	for _, t := range trackers(c.Want) {
+		if _, err := Find(c.Live, t.ID()); err != nil && checkText(t) != "" {
+			added = append(added, t)
+		}
+	}
+	return added
+}
+
+// StartChecks returns the change of root that adds only the new checks, without their rules.
+func (c *Change) StartChecks(root *cib.Element) (*Change, error) {
+	first := &Change{Live: root, Want: root}
+	var names []string
+	for _, t := range c.NewChecks() {
+		check, err := lvs.ParseLocalCheck(checkText(t))
+		if err != nil {
+			return nil, err
+		}
+		if first.Subject, err = first.trackerFor(check, checkText(t)); err != nil {
+			return nil, err
+		}
+		names = append(names, first.Subject)
+	}
+	first.Title = "Start " + strings.Join(names, " and ")
+	return first, nil
+}
+
+// AbandonChecks returns the change of root that removes those of the new checks that nothing needs.
+func (c *Change) AbandonChecks(root *cib.Element) (*Change, error) {
+	undo := &Change{Title: "Remove the new checks again", Live: root, Want: root}
+	for _, added := range c.NewChecks() {
+		for _, t := range trackers(undo.Want) {
+			if checkText(t) == checkText(added) && !isRead(root, attributeOf(t)) {
+				undo.delete(t)
+			}
+		}
+	}
+	return undo, nil
+}
+
+// AssumeChecksPass makes the status say that the new checks pass on every node, for a preview.
+func (c *Change) AssumeChecksPass() {
+	var passes []Pair
+	for _, t := range c.NewChecks() {
+		passes = append(passes, Pair{attributeOf(t), "ok"})
+	}
+	status := c.Live.First("status")
+	if len(passes) == 0 || status == nil {
+		return
+	}
+	for _, state := range status.All("node_state") {
+		set := cib.New("instance_attributes", "id", "assumed-"+state.ID())
+		for _, p := range passes {
+			set = set.WithChild(cib.New("nvpair", "id", set.ID()+"-"+p.Name, "name", p.Name, "value", p.Value))
+		}
+		if old := state.First("transient_attributes"); old != nil {
+			status = status.WithReplaced(state, state.WithReplaced(old, old.WithChild(set)))
+		} else {
+			status = status.WithReplaced(state, state.WithChild(cib.New("transient_attributes", "id", state.ID()).WithChild(set)))
+		}
+	}
+	c.Live, c.Want = c.Live.WithReplaced(c.Live.First("status"), status), c.Want.WithReplaced(c.Want.First("status"), status)
+	c.Notes = append(c.Notes, "The new checks would run first. This preview assumes that they pass on every node.")
+}
