@@ -28,9 +28,9 @@ import (
 )
 
 const (
-	// toldFile, in the run directory, has the last event of each resource whose programs have
+	// notifiedFile, in the run directory, has the last event of each resource whose programs have
 	// run. The next daemon makes up for what happened since.
-	toldFile = "notified.json"
+	notifiedFile = "notified.json"
 	// maxCalls bounds the queue behind programs that hang.
 	maxCalls = 1024
 	// lastCallsBound is how long a daemon that has left the cluster waits for its programs.
@@ -55,7 +55,7 @@ type onChange struct {
 }
 
 func newOnChange(o Options, log *slog.Logger) *onChange {
-	return &onChange{self: o.Self, file: filepath.Join(o.RunDir, toldFile), log: log.With("component", "notify"),
+	return &onChange{self: o.Self, file: filepath.Join(o.RunDir, notifiedFile), log: log.With("component", "notify"),
 		wake: make(chan struct{}, 1), ending: make(chan struct{}), ended: make(chan struct{}), failed: map[string]error{}}
 }
 
