@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,12 +16,14 @@ type Program struct {
 	File       string
 	Args, Env  []string
 	Credential *syscall.Credential // nil: as this process
+	// Limit is how many bytes of the output are kept; 0 is as for an agent.
+	Limit int
 }
 
 // Run executes the program until it ends or ctx does. It returns its exit code
 // and the end of its output; an error names what ended it otherwise.
 func (p Program) Run(ctx context.Context) (rc int, output string, err error) {
-	out := &tail{limit: outputLimit}
+	out := &tail{limit: cmp.Or(max(p.Limit, 0), outputLimit)}
 	e, err := (&process{file: p.File, args: p.Args, env: p.Env, credential: p.Credential, stdout: out, stderr: out, hide: strings.Clone}).run(ctx)
 	switch {
 	case err != nil:

@@ -216,10 +216,16 @@ func (r *restore) ontoDisk(ctx context.Context) error {
 		}
 	}
 	// With outdated nodes or keys this node would found a second cluster. An empty one runs nothing.
-	if used := readiness.AddressesInUse(ctx, nil, r.root); len(used) > 0 {
+	used, unchecked := readiness.AddressesInUse(ctx, nil, r.root)
+	if len(used) > 0 {
 		r.root, r.history = nil, nil
 		r.say("skip     the configuration and its history: the cluster seems to be running, for %s", used[0])
 		r.say("         This node gets them when it joins. If that is another machine, repeat the command after the start.")
+	} else if len(unchecked) > 0 {
+		for _, text := range unchecked {
+			r.say("warning  %s", text)
+		}
+		r.say("         If the cluster is running elsewhere, make sure that ha.cf and authkeys are current before you start this node.")
 	}
 	if r.history != nil {
 		if err := r.put(r.crmFile(historyName), r.history); err != nil {

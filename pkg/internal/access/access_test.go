@@ -178,13 +178,17 @@ func TestResolvedEditGivesTheSameEverywhere(t *testing.T) {
 
 func TestOnlyUnlimitedAccountsSeeWhatChecksQuote(t *testing.T) {
 	status := &client.Status{Observed: &client.Observed{Readiness: &finding.Readiness{
-		Obstacles: []finding.Obstacle{{Resource: "www", Cause: finding.ConfigTest, Text: "invalid upstream app:hunter2@db"}}}}}
+		Obstacles: []finding.Obstacle{{Resource: "www", Cause: finding.ConfigTest, Text: "invalid upstream app:hunter2@db"}, {Cause: "of-tomorrow", Text: "hunter2", Remedy: "hunter2"},
+			{Cause: finding.PortTaken, Text: "port 80"}},
+		Unchecked: []finding.Obstacle{{Cause: finding.NotCheckable, Text: "hunter2"}},
+		Setups:    []finding.Setup{{Settings: map[string][]string{"hunter2": nil}, Unusable: map[string]finding.Obstacle{"k": {Cause: finding.Permissions, Text: "hunter2"}}, Blocked: map[uint16]string{80: "drop comment hunter2"}}}}},
+		Findings: finding.List{{Cause: finding.WritesBlocked, FromCheck: true, Text: "hunter2"}}, Problems: []string{"hunter2"}}
 	reader, err := asJoe(cluster(t, readAll), client.Request{Verb: client.VerbStatus})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, view := range []View{reader, {All: true, Files: true}} {
-		if got, _ := json.Marshal(view.Status(status)); strings.Contains(string(got), "hunter2") != view.Files || !strings.Contains(string(got), "config-test") {
+		if got, _ := json.Marshal(view.Status(status)); strings.Contains(string(got), "hunter2") != view.Files || !strings.Contains(string(got), "config-test") || !strings.Contains(string(got), "port 80") {
 			t.Errorf("%+v sees %s", view, got)
 		}
 	}

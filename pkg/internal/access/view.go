@@ -38,10 +38,8 @@ func viewOf(acl *cib.ACL, root *cib.Element) View {
 // Status returns what the account may know of a status. Its sentences and the history of
 // fencing can name any resource. Fields are copied by name, so that a new one is hidden.
 func (v View) Status(s *client.Status) *client.Status {
-	if v.All && !v.Files && s.Observed != nil && s.Observed.Readiness != nil {
-		out, observed := *s, *s.Observed
-		out.Observed, observed.Readiness = &observed, s.Observed.Readiness.WithoutQuotes()
-		return &out
+	if v.All && !v.Files {
+		return withoutQuotes(*s)
 	}
 	if v.All {
 		return s
@@ -53,6 +51,26 @@ func (v View) Status(s *client.Status) *client.Status {
 		out.Beats, out.Dropped, out.Budget, out.Parameters = s.Beats, s.Dropped, s.Budget, s.Parameters
 	}
 	return out
+}
+
+// withoutQuotes hides what the readiness checks quote.
+func withoutQuotes(s client.Status) *client.Status {
+	if s.Observed != nil && s.Observed.Readiness != nil {
+		s.Observed = new(*s.Observed)
+		s.Observed.Readiness = s.Observed.Readiness.WithoutQuotes()
+	}
+	s.Findings, s.Problems = slices.Clone(s.Findings), slices.Clone(s.Problems)
+	for i, f := range s.Findings {
+		if s.Findings[i] = f.WithoutQuotes(); s.Findings[i] == f {
+			continue
+		}
+		for k, text := range s.Problems {
+			if text == f.Sentence() {
+				s.Problems[k] = s.Findings[i].Sentence()
+			}
+		}
+	}
+	return &s
 }
 
 // Attributes returns the transient attributes of a node that the readable document shows.

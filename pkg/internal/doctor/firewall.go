@@ -4,31 +4,32 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/internal/firewall"
 	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // firewall looks for the rule that explains missing heartbeats. Unless a link is silent,
 // some pass, so a rule that drops all input is not the cause.
 func (in inspector) firewall(ctx context.Context, port int, silent bool, peers []string) {
-	for _, argv := range [][]string{{"nft", "list", "ruleset"}, {"iptables-legacy-save"}, {"ip6tables-legacy-save"}} {
-		rules, err := realtime.CombinedOutput(exec.CommandContext(ctx, argv[0], argv[1:]...))
-		if err != nil {
-			continue // not installed, so not in use
-		}
-		if rule := blockingRule(string(rules), port); rule != "" && (silent || namesPort(ruleWords(rule), port)) {
+	wall, err := firewall.Read(ctx)
+	if err != nil {
+		in.Findings.Add(health.Warning, "not-inspected", in.Name, fmt.Sprintf("whether %s blocks UDP port %d is not known: %v", in.Name, port, err),
+			"run quorate doctor as root, with nft or iptables installed")
+		return
+	}
+	for _, l := range wall.Listings {
+		if rule := blockingRule(l.Text, port); rule != "" && (silent || namesPort(ruleWords(rule), port)) {
 			in.Findings.Add(health.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to block UDP port %d: %s", in.Name, port, rule),
-				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, strings.Join(argv, " ")))
+				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, l.Command))
 			return
 		}
-		if rule, what := peerRule(string(rules), port, peers); rule != "" {
+		if rule, what := peerRule(l.Text, port, peers); rule != "" {
 			in.Findings.Add(health.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to drop the heartbeats %s: %s", in.Name, what, rule),
-				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, strings.Join(argv, " ")))
+				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, l.Command))
 			return
 		}
 	}

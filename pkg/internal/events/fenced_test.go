@@ -18,3 +18,15 @@ func TestNodeThatWasFencedDidNotStopAnswering(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestNodeThatIsBackFromFencingDidNotMerelyRestart(t *testing.T) {
+	for want, e := range map[string]fencing.Event{"b was fenced after db had failed there": {Status: fencing.Success}, "the daemon on b restarted": {Status: fencing.Failed}} {
+		status := e.Status
+		s := cluster(t, 100, "a", "a", "b")
+		s.View.Members[1].Incarnation++
+		s.Fencing = []fencing.Event{{Index: fencing.Next(nil), Target: "b", Status: status, Action: "reboot", Delegate: "a", Completed: 80, After: "db:1"}}
+		if got := watcher(t, "a")(s, Quiet); !strings.Contains(got, want) || status == fencing.Success && strings.Contains(got, "daemon") {
+			t.Error(got)
+		}
+	}
+}

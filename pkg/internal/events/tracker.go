@@ -193,7 +193,7 @@ func (t *Tracker) membership(s Snapshot) {
 		case i < 0:
 			note(m.Name + " joined")
 		case s.View.Quorum && old.Members[i].Incarnation != m.Incarnation:
-			note("the daemon on " + m.Name + " restarted")
+			note(t.restart(s, m.Name))
 		}
 	}
 	for _, n := range s.Root.First("status").All("node_state") {
@@ -216,16 +216,35 @@ func (t *Tracker) struckMembers(s Snapshot) map[string]fencing.Event {
 	return out
 }
 
+// restart says why a member has a new daemon. A node that is fenced may be back before it is missed.
+func (t *Tracker) restart(s Snapshot, node string) string {
+	next := fencing.Next(t.before.Fencing)
+	for _, e := range s.Fencing {
+		if e.Target == node && e.Index >= next && e.Status != fencing.Failed && e.Action != "on" && e.Delegate != fencing.Lease && e.Delegate != fencing.Human {
+			return node + " " + wasFenced(e.After)
+		}
+	}
+	if e, was := t.struck[node]; was && e.Status == fencing.Success {
+		return node + " " + wasFenced(e.After)
+	}
+	return "the daemon on " + node + " restarted"
+}
+
+// wasFenced names the instance whose failure has led to the fencing, if there is one.
+func wasFenced(after string) string {
+	if failed, _, _ := strings.Cut(after, ":"); failed != "" {
+		return "was fenced after " + failed + " had failed there"
+	}
+	return "was fenced"
+}
+
 // departure says how a node left the view.
 func (t *Tracker) departure(s Snapshot, node string) string {
 	if e, was := t.struck[node]; was {
 		// The fencing of an earlier life of the node explains nothing, and neither does one that failed.
 		i := slices.IndexFunc(s.Fencing, func(x fencing.Event) bool { return x.Target == node })
 		if i >= 0 && s.Fencing[i].Status != fencing.Failed && (e.Status == fencing.Pending || silentSince(s, node, e.Time())) {
-			if failed, _, _ := strings.Cut(cmp.Or(s.Fencing[i].After, e.After), ":"); failed != "" {
-				return "was fenced after " + failed + " had failed there"
-			}
-			return "was fenced"
+			return wasFenced(cmp.Or(s.Fencing[i].After, e.After))
 		}
 	}
 	if t.leaving[node] {

@@ -47,6 +47,8 @@ type Finding struct {
 	// Text and Remedy are for people. Remedy is empty if Text includes it.
 	Text   string `json:"text"`
 	Remedy string `json:"remedy,omitempty"`
+	// FromCheck tells that the readiness checks have found it, so that it may quote a service's files.
+	FromCheck bool `json:"from_check,omitempty"`
 	// Found is Text as the check gave it, if something was put before it since.
 	Found string `json:"-"`
 }

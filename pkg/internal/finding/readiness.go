@@ -74,19 +74,3 @@ func (r *Readiness) Refutes(o Obstacle) bool {
 	return r != nil && slices.Contains([]Cause{NotValid, ContentMissing, CertificateExpired, WrongPort, ReadOnlyDefault, TooFewStandbys}, o.Cause) &&
 		slices.ContainsFunc(r.Unchecked, func(u Obstacle) bool { return u.Resource == o.Resource && u.Cause == o.Cause })
 }
-
-// unquoted replaces the texts that may quote a service's files or data.
-var unquoted = map[Cause]string{ConfigTest: "its configuration test fails", NotValid: "it is not valid there", NotReplicating: "it does not replicate"}
-
-// WithoutQuotes returns a copy that has nothing of what a service's test or server has said.
-func (r Readiness) WithoutQuotes() *Readiness {
-	for _, list := range []*[]Obstacle{&r.Obstacles, &r.Unchecked} {
-		*list = slices.Clone(*list)
-		for i, o := range *list {
-			if text, quotes := unquoted[o.Cause]; quotes {
-				(*list)[i].Text = text + "; root sees the details"
-			}
-		}
-	}
-	return &r
-}

@@ -11,6 +11,11 @@ type Setup struct {
 	// Files has the keyed digests of each configuration file. Two files are alike if they have
 	// a digest in common, or if one has none.
 	Files map[string][]string `json:"files,omitempty"`
+	// Settings has the keyed digests of the lines of each setting in Files, by its name. It is empty if they are too many.
+	Settings map[string][]string `json:"settings,omitempty"`
+	// Usable and Unusable are the paths that the configuration names, by their keyed digests.
+	Usable   []string            `json:"usable,omitempty"`
+	Unusable map[string]Obstacle `json:"unusable,omitempty"`
 	// Owners has "UID:GID" of the users whose data is on a file system of the cluster.
 	Owners map[string]string `json:"owners,omitempty"`
 	// Version is the major version of a database server, such as 15 or 10.11.

@@ -79,10 +79,27 @@ type Input struct {
 	Analyze func(loss.Input) (*loss.Analysis, error)
 	// Silent tells for how long each member has not answered. Members may hold its last answer.
 	Silent map[string]time.Duration
+	// stalled are those of Silent that have let two questions pass while their heartbeats arrived.
+	stalled []string
 }
 
-// Fetch asks a daemon for an Input.
-func Fetch(ctx context.Context, c *client.Client) (in Input, err error) {
+// Fetch asks a daemon for an Input. It asks again if a member that is heard does not answer, because
+// that one may have been busy for a moment.
+func Fetch(ctx context.Context, c *client.Client) (Input, error) {
+	in, err := fetch(ctx, c)
+	first := in.heardButSilent()
+	if err != nil || len(first) == 0 {
+		return in, err
+	}
+	again, err := fetch(ctx, c)
+	if err != nil { // the caller's time may be over
+		return in, nil
+	}
+	again.stalled = slices.DeleteFunc(again.heardButSilent(), func(name string) bool { return !slices.Contains(first, name) })
+	return again, nil
+}
+
+func fetch(ctx context.Context, c *client.Client) (in Input, err error) {
 	asked := time.Now()
 	in = Input{Members: FetchMembers(ctx, c), Explain: true, Analyze: loss.Analyze}
 	waited := time.Since(asked)

@@ -11,7 +11,8 @@ import (
 )
 
 // setups warns of standbys that are set up otherwise than the node that runs a resource.
-// A node with an obstacle is left out, because that is the better explanation.
+// A node with an obstacle is left out, because that is the better explanation. A path that
+// the service may use on the active node and not on a standby is added to the obstacles.
 func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 	type reported struct {
 		node string
@@ -44,6 +45,11 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 			if s.node == list[i].node || Banned(a.res.Find(r.ID), s.node) || slices.ContainsFunc(obstacles[s.node], func(o finding.Obstacle) bool { return o.Resource == r.ID }) {
 				continue
 			}
+			if o, found := unusable(s.Setup, list[i].Setup, finding.Permissions); found {
+				obstacles[s.node] = append(obstacles[s.node], o)
+				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: s.node,
+					Text: fmt.Sprintf("%s could not take over %s: %s", s.node, r.ID, o.Text), Remedy: o.Remedy})
+			}
 			for _, d := range differences(s.Setup, list[i].Setup, list[i].node) {
 				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: d.Cause, Subject: r.ID, Object: s.node,
 					Text:   fmt.Sprintf("%s is not set up for %s as %s is: %s", s.node, r.ID, list[i].node, d.Text),
@@ -59,7 +65,10 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 		out = append(out, finding.Obstacle{Cause: cause, Text: fmt.Sprintf(format, args...), Remedy: remedy})
 	}
 	if text := differingFiles(standby, active); text != "" {
-		add(finding.ConfigDiffers, "make the files the same on both", "its configuration differs (%s)", text)
+		add(finding.ConfigDiffers, "make the files the same on both", "its configuration differs%s (%s)", differingSettings(standby, active), text)
+	}
+	if o, found := unusable(standby, active, finding.ContentMissing); found {
+		add(o.Cause, "copy it from "+node, "%s", o.Text)
 	}
 	for _, name := range slices.Sorted(maps.Keys(standby.Owners)) {
 		if own, other := standby.Owners[name], active.Owners[name]; other != "" && own != other {
@@ -87,7 +96,7 @@ func differingFiles(standby, active finding.Setup) string {
 	for path, want := range active.Files {
 		if have, ok := standby.Files[path]; !ok {
 			missing = append(missing, path)
-		} else if len(have) > 0 && len(want) > 0 && !slices.ContainsFunc(have, func(d string) bool { return slices.Contains(want, d) }) {
+		} else if len(have) > 0 && len(want) > 0 && !alike(have, want) {
 			changed = append(changed, path)
 		}
 	}
@@ -102,4 +111,32 @@ func differingFiles(standby, active finding.Setup) string {
 		}
 	}
 	return strings.Join(parts, "; ")
+}
+
+func alike(digests, others []string) bool {
+	return slices.ContainsFunc(digests, func(d string) bool { return slices.Contains(others, d) })
+}
+
+// differingSettings returns " in" and the names of the settings that differ, or "" if none is known.
+func differingSettings(standby, active finding.Setup) string {
+	if len(standby.Settings) == 0 || len(active.Settings) == 0 {
+		return ""
+	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(standby.Settings)), maps.Keys(active.Settings))
+	names = slices.DeleteFunc(names, func(name string) bool { return alike(standby.Settings[name], active.Settings[name]) })
+	if slices.Sort(names); len(names) == 0 {
+		return ""
+	}
+	return " in " + few(slices.Compact(names))
+}
+
+// unusable returns the first path that the active node can use and the standby cannot, for a cause.
+func unusable(standby, active finding.Setup, cause finding.Cause) (finding.Obstacle, bool) {
+	for _, key := range active.Usable {
+		if o := standby.Unusable[key]; o.Cause == cause {
+			o.Resource = standby.Resource
+			return o, true
+		}
+	}
+	return finding.Obstacle{}, false
 }

@@ -9,17 +9,22 @@ import (
 
 func TestSetups(t *testing.T) {
 	type files = map[string][]string
-	active := finding.Setup{Resource: "r", Active: true, Basis: "k", Files: files{"/a": {"1", "2"}, "/b": {"3"}}, Owners: map[string]string{"db": "1:1"}, Version: []int{10, 11}, Open: []uint16{80}}
+	active := finding.Setup{Resource: "r", Active: true, Basis: "k", Files: files{"/a": {"1", "2"}, "/b": {"3"}}, Owners: map[string]string{"db": "1:1"}, Version: []int{10, 11}, Open: []uint16{80},
+		Settings: files{"port": {"1"}, "dir": {"2"}, "save": {"3"}}, Usable: []string{"root"}}
 	for name, c := range map[string]struct {
 		standby finding.Setup
 		says    string
 	}{
-		"alike":          {finding.Setup{Basis: "k", Files: files{"/a": {"9", "2"}, "/b": {}}, Owners: active.Owners, Version: []int{11, 4}, Blocked: map[uint16]string{81: "x"}}, ""},
-		"another key":    {finding.Setup{Basis: "x"}, ""},
-		"files":          {finding.Setup{Basis: "k", Files: files{"/a": {"9"}, "/c": {"3"}}}, "b is not set up for r as a is: its configuration differs (other content: /a; missing: /b; only there: /c)"},
-		"uid":            {finding.Setup{Owners: map[string]string{"db": "2:1"}}, "uid:gid 2:1, but 1:1 on a"},
-		"older":          {finding.Setup{Version: []int{10, 5}}, "version 10.5, which may not read the data of version 10.11"},
-		"firewall drops": {finding.Setup{Blocked: map[uint16]string{80: "the rule"}}, "TCP port 80, which is open on a: the rule"},
+		"alike":            {finding.Setup{Basis: "k", Files: files{"/a": {"9", "2"}, "/b": {}}, Owners: active.Owners, Version: []int{11, 4}, Blocked: map[uint16]string{81: "x"}}, ""},
+		"another key":      {finding.Setup{Basis: "x"}, ""},
+		"files":            {finding.Setup{Basis: "k", Files: files{"/a": {"9"}, "/c": {"3"}}}, "b is not set up for r as a is: its configuration differs (other content: /a; missing: /b; only there: /c)"},
+		"settings":         {finding.Setup{Basis: "k", Files: files{"/a": {"9"}, "/b": {"3"}}, Settings: files{"port": {"7"}, "dir": {"2"}, "requirepass": {"4"}}}, "differs in port, requirepass, save (other content: /a)"},
+		"unreadable path":  {finding.Setup{Unusable: map[string]finding.Obstacle{"root": {Cause: finding.Permissions, Text: "denied"}}}, "b could not take over r: denied"},
+		"missing path":     {finding.Setup{Unusable: map[string]finding.Obstacle{"root": {Cause: finding.ContentMissing, Text: "gone"}}}, "as a is: gone"},
+		"unusable on both": {finding.Setup{Unusable: map[string]finding.Obstacle{"other": {Cause: finding.Permissions, Text: "denied"}}}, ""},
+		"uid":              {finding.Setup{Owners: map[string]string{"db": "2:1"}}, "uid:gid 2:1, but 1:1 on a"},
+		"older":            {finding.Setup{Version: []int{10, 5}}, "version 10.5, which may not read the data of version 10.11"},
+		"firewall drops":   {finding.Setup{Blocked: map[uint16]string{80: "the rule"}}, "TCP port 80, which is open on a: the rule"},
 	} {
 		in := scene{resources: primitive("r"), constraints: location("l", "r", "a", "100")}.input(t)
 		c.standby.Resource = "r"

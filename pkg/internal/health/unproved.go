@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/loss"
@@ -150,7 +151,7 @@ func (a *assessment) silentMembers() {
 	for _, n := range a.Nodes {
 		if silence := a.Silent[n.Name]; silence > 0 && n.State != Offline && n.State != Unclean {
 			level := Warning
-			if silence >= longSilence {
+			if silence >= longSilence || slices.Contains(a.stalled, n.Name) {
 				level = Degraded
 			}
 			a.Findings.Put(Silence(n.Name, level))
@@ -168,6 +169,16 @@ func (in Input) unanswered(waited time.Duration) map[string]time.Duration {
 	for _, m := range in.Local.View.Members {
 		if !peerOf(in.Local, m.Name).Slow && !slices.ContainsFunc(in.statuses(), func(st *client.Status) bool { return st.Node == m.Name }) {
 			out[m.Name] = waited
+		}
+	}
+	return out
+}
+
+// heardButSilent returns the silent members of which a small packet has arrived while the daemon waited.
+func (in Input) heardButSilent() (out []string) {
+	for name, waited := range in.Silent {
+		if slices.ContainsFunc(peerOf(in.Local, name).Links, func(l ccm.LinkStatus) bool { return l.Silence >= 0 && l.Silence < waited }) {
+			out = append(out, name)
 		}
 	}
 	return out

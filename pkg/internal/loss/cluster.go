@@ -26,8 +26,10 @@ type cluster struct {
 	obstacles map[string]Reason
 	// watches has the transient attributes that a location constraint or one of its rules reads.
 	watches map[string][]string
-	// settling are the nodes on which an instance of a clone is starting or has only just started.
-	settling map[string]bool
+	// reads has the other attributes that they read, but for the built-in ones.
+	reads map[string][]string
+	// settling has, by node, the clones of which an instance is starting there or has only just started.
+	settling map[string][]string
 	// took is how long an operation of a resource took the last time.
 	took  map[[2]string]time.Duration
 	until time.Time
@@ -56,10 +58,10 @@ func (c *cluster) cloned(id string) bool {
 }
 
 func (c *cluster) readHistory() {
-	c.settling, c.took = map[string]bool{}, map[[2]string]time.Duration{}
+	c.settling, c.took = map[string][]string{}, map[[2]string]time.Duration{}
 	for _, a := range c.res.Graph.Actions {
 		if a.Primitive != nil && a.Operation == "start" && c.cloned(configured(a.Primitive.ID)) {
-			c.settling[a.Node] = true
+			c.settling[a.Node] = append(c.settling[a.Node], configured(a.Primitive.ID))
 		}
 	}
 	for _, n := range c.nodes {
@@ -73,8 +75,10 @@ func (c *cluster) readHistory() {
 				if key := [2]string{id, task}; op.Get("rc-code") == "0" {
 					c.took[key] = max(c.took[key], time.Duration(number(op.Get("exec-time")))*time.Millisecond)
 				}
-				if end := time.Unix(number(op.Get("last-rc-change")), 0).Add(settleTime); task != "stop" && end.After(c.Now) && c.cloned(id) {
-					c.settling[n.Name()], c.until = true, earlier(c.until, end)
+				// A time far ahead comes from a wrong clock, and would put off the answer for as long.
+				at := time.Unix(number(op.Get("last-rc-change")), 0)
+				if task != "stop" && c.Now.Sub(at).Abs() < settleTime && c.cloned(id) {
+					c.settling[n.Name()], c.until = append(c.settling[n.Name()], id), earlier(c.until, at.Add(settleTime))
 				}
 			}
 		}
@@ -90,7 +94,7 @@ func (c *cluster) readRules() {
 			transient[nv.Get("name")] = true
 		}
 	}
-	c.watches = map[string][]string{}
+	c.watches, c.reads = map[string][]string{}, map[string][]string{}
 	for _, l := range c.Root.Path("configuration", "constraints").All("rsc_location") {
 		for _, rule := range l.All("rule") {
 			rule.Walk(func(e *cib.Element) bool {
@@ -98,6 +102,8 @@ func (c *cluster) readRules() {
 					for _, id := range []string{l.ID(), rule.ID()} {
 						if transient[name] && !slices.Contains(c.watches[id], name) {
 							c.watches[id] = append(c.watches[id], name)
+						} else if !transient[name] && name != "" && name[0] != '#' && !slices.Contains(c.reads[id], name) {
+							c.reads[id] = append(c.reads[id], name)
 						}
 					}
 				}
@@ -105,6 +111,12 @@ func (c *cluster) readRules() {
 			})
 		}
 	}
+}
+
+// settles reports whether an instance on a node has had no time yet to get a promotion score.
+// The agent of another member of its clone may be the one that sets it.
+func (c *cluster) settles(id, node string) bool {
+	return slices.ContainsFunc(c.settling[node], func(other string) bool { return c.instances[other][0].Outermost() == c.instances[id][0].Outermost() })
 }
 
 func transientOf(n pengine.Node) (pairs []*cib.Element) {

@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,11 +89,37 @@ func (c *cluster) ideal(lost pengine.Node) *cib.Element {
 	for section, drop := range map[string]func(*cib.Element) bool{
 		"crm_config":  func(e *cib.Element) bool { return e.Get("name") == "placement-strategy" },
 		"nodes":       func(e *cib.Element) bool { return passing(e.Get("name")) },
-		"constraints": func(e *cib.Element) bool { return strings.HasPrefix(e.ID(), plan.BanPrefix) },
+		"constraints": func(e *cib.Element) bool { return strings.HasPrefix(e.ID(), plan.BanPrefix) || bansPromotion(e) },
 	} {
 		root = withSection(root, section, func(e *cib.Element) *cib.Element { return pruned(e, drop) })
 	}
 	return root
+}
+
+// bansPromotion reports whether a location keeps an instance from being promoted. A replica is
+// there to take over, so that is no way to tie a resource.
+func bansPromotion(location *cib.Element) bool {
+	return location.Name == "rsc_location" && slices.ContainsFunc(append(location.All("rule"), location), func(e *cib.Element) bool {
+		role := cmp.Or(e.Get("role"), location.Get("role"))
+		return (strings.EqualFold(role, "Promoted") || strings.EqualFold(role, "Master")) && strings.HasPrefix(e.Get("score"), "-")
+	})
+}
+
+// allLike gives each node the permanent attributes of one, so that only their names tell them apart.
+func allLike(root *cib.Element, model pengine.Node) *cib.Element {
+	return withSection(root, "nodes", func(nodes *cib.Element) *cib.Element {
+		var sets []*cib.Element
+		for _, n := range nodes.All("node") {
+			if n.Get("uname") == model.Name() {
+				sets = n.All("instance_attributes")
+			}
+		}
+		list := slices.Clone(nodes.Children)
+		for i, n := range list {
+			list[i] = n.WithChildren(sets...)
+		}
+		return nodes.WithChildren(list...)
+	})
 }
 
 // passing reports whether a node attribute is a passing state that the scheduler itself acts on.

@@ -148,18 +148,30 @@ func effect(id, lost string, before, after place) Effect {
 	return e
 }
 
-// excuseTied marks the failures that would remain if all other nodes were in perfect order.
+// excuseTied marks the failures that would remain if all other nodes were in perfect order, be it with
+// their own permanent attributes or with those of the lost one.
 func (c *cluster) excuseTied(lost pengine.Node, effects []Effect) error {
-	if !slices.ContainsFunc(effects, Effect.Fails) {
-		return nil
+	tied := slices.DeleteFunc(slices.Clone(effects), func(e Effect) bool { return !e.Fails() })
+	for _, change := range []func(*cib.Element, pengine.Node) *cib.Element{nil, allLike} {
+		if len(tied) == 0 {
+			return nil
+		}
+		root := c.ideal(lost)
+		if change != nil {
+			root = change(root, lost)
+		}
+		res, err := schedule(root, c.Now, false)
+		if err != nil {
+			return err
+		}
+		best := placesOf(res)
+		tied = slices.DeleteFunc(tied, func(e Effect) bool {
+			p := best[e.Resource]
+			return e.Outcome == Nowhere && len(p.active) > 0 || e.Outcome == Demoted && len(p.promoted) > 0
+		})
 	}
-	res, err := schedule(c.ideal(lost), c.Now, false)
-	if err != nil {
-		return err
-	}
-	best := placesOf(res)
 	for i, e := range effects {
-		if p := best[e.Resource]; e.Outcome == Nowhere && len(p.active) == 0 || e.Outcome == Demoted && len(p.promoted) == 0 {
+		if slices.ContainsFunc(tied, func(t Effect) bool { return t.Resource == e.Resource }) {
 			effects[i].Outcome = Tied
 		}
 	}

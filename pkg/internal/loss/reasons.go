@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/plan"
@@ -54,7 +55,7 @@ func (c *cluster) unfit() (out []Reason) {
 }
 
 func (c *cluster) failedCheck(id string, n pengine.Node, constraint string) Reason {
-	r := Reason{Node: n.Name(), Resource: id, Cause: finding.CheckFails, early: c.settling[n.Name()],
+	r := Reason{Node: n.Name(), Resource: id, Cause: finding.CheckFails, early: len(c.settling[n.Name()]) > 0,
 		Remedy: fmt.Sprintf("repair on %s what sets %s", n.Name(), strings.Join(c.watches[constraint], ", "))}
 	var values []string
 	for _, name := range c.watches[constraint] {
@@ -77,17 +78,32 @@ func (c *cluster) lowScore(id string, n pengine.Node) (Reason, bool) {
 			value, set = own, true
 		}
 	}
+	if !set && !slices.Contains(c.plan[id].active, n.Name()) {
+		r, _ = c.noReplica(id, n.Name())
+		return r, true
+	}
 	if !set {
-		r.Text, r.early = id+" has no promotion score", c.settling[n.Name()] || !c.runsOn(id, n.Name())
+		r.Text, r.early = id+" has no promotion score", c.settles(id, n.Name()) || !c.runsOn(id, n.Name())
 		return r, true
 	}
 	r.Text = fmt.Sprintf("the promotion score of %s is %s", id, value)
 	if meaning := c.replication(id, n, value); meaning != "" {
 		// A standby connects only after the promotion, and is scored by the primary's next monitor.
-		r.Text, r.early = fmt.Sprintf("%s %s (promotion score %s)", id, meaning, value), c.settling[n.Name()]
+		r.Text, r.early = fmt.Sprintf("%s %s (promotion score %s)", id, meaning, value), c.settles(id, n.Name())
 		r.Remedy = fmt.Sprintf("see the server's log on %s, and check primary_conninfo, its password and pg_hba.conf", n.Name())
 	}
 	return r, strings.HasPrefix(value, "-")
+}
+
+// noReplica is the reason of a node without an instance. capped tells that clone-max allows no further one.
+func (c *cluster) noReplica(id, node string) (_ Reason, capped bool) {
+	clone, active := c.instances[id][0].Outermost(), c.plan[id].active
+	r := Reason{Node: node, Resource: id, Cause: finding.PromotionScore, Text: "no replica of " + id + " runs there", Remedy: "quorate why " + clone.ID() + " " + node}
+	most := clone.Meta()["clone-max"]
+	if capped = most != "" && number(most) <= int64(len(active)) && !slices.Contains(active, node); capped {
+		r.Text, r.Remedy = r.Text+", because clone-max is "+most, "raise or remove clone-max of "+clone.ID()
+	}
+	return r, capped
 }
 
 // replication says what a PostgreSQL agent means by a negative score, or returns "".
@@ -158,6 +174,9 @@ func (q *inquiry) reason(id string, n pengine.Node, path []string) Reason {
 			return found
 		}
 	}
+	if found, capped := q.noReplica(id, node); capped && q.failed[id] == Demoted {
+		return found
+	}
 	// What it needs is the better answer, if that fails too. An ordering leaves no trace in the scores.
 	needs := q.orderedAfter(id)
 	for _, x := range slices.Backward(against) {
@@ -194,10 +213,26 @@ func (q *inquiry) named(r Reason, n pengine.Node, x pengine.Contribution) (_ Rea
 		r.Cause, r.Text, r.Remedy = finding.Capacity, "not enough capacity ("+x.Option+")", "raise the utilization of the node, or lower that of the resources"
 	case x.Kind == "location" && n.Unhealthy() && x.Option != "":
 		r.Cause, r.Text = finding.CheckFails, "its health is "+x.Option
+	case q.reads[x.ID] != nil:
+		var values []string
+		for _, name := range q.reads[x.ID] {
+			values = append(values, name+" is "+cmp.Or(n.Attrs()[name], "not set"))
+		}
+		r.Text = fmt.Sprintf("%s (location %s)", strings.Join(values, ", "), x.ID)
+		r.Remedy = "set the attribute there; to tie " + id + " to a node, name the nodes in its constraints"
+	case x.Kind == "location" && q.failed[id] == Demoted && q.forbidsPromotion(x.ID):
+		r.Text, r.Remedy = "location "+x.ID+" forbids its promotion", "remove that constraint, or ban "+id+" from the node altogether"
 	default:
 		return r, false
 	}
 	return r, true
+}
+
+// forbidsPromotion takes the id of a location or of its rule.
+func (q *inquiry) forbidsPromotion(id string) bool {
+	return slices.ContainsFunc(q.Root.Path("configuration", "constraints").All("rsc_location"), func(l *cib.Element) bool {
+		return (l.ID() == id || l.First("rule").ID() == id) && bansPromotion(l)
+	})
 }
 
 // owner returns the resource that a ban is about.

@@ -2,7 +2,9 @@ package readiness
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -38,6 +40,7 @@ func (c *check) checkAddress(ctx context.Context) {
 	}
 	if l != nil && l.Flags&net.FlagUp != 0 {
 		c.validate(ctx)
+		c.checkRoute()
 		return
 	}
 	// An earlier address may bring the route, but no interface.
@@ -67,7 +70,8 @@ func (r *round) contested(ctx context.Context, checked []*check) map[string]find
 	}
 	out := map[string]finding.List{}
 	for l, ips := range ask {
-		for ip, owner := range r.host.owners(ctx, l, ips, func(ip netip.Addr) bool { return ids[ip] != "" }) {
+		owners, _ := r.host.owners(ctx, l, ips, func(ip netip.Addr) bool { return ids[ip] != "" }) // nothing is said to be free
+		for ip, owner := range owners {
 			out[ids[ip]] = finding.List{{Level: finding.Degraded, Code: finding.Problem, Cause: finding.AddressTaken, Object: ids[ip],
 				Text:   fmt.Sprintf("another machine (%s) also answers for the address %s of %s on %s", owner, ip, ids[ip], l.Name),
 				Remedy: "remove the address from that machine, or choose another; a real server of direct routing must not answer ARP for it"}}
@@ -76,12 +80,11 @@ func (r *round) contested(ctx context.Context, checked []*check) map[string]find
 	return out
 }
 
-// owners returns the other machines that answer ARP for some addresses. Without the right
-// to ask, it returns none.
-func (h *host) owners(ctx context.Context, l *link, ips []netip.Addr, floating func(netip.Addr) bool) map[netip.Addr]net.HardwareAddr {
+// owners returns the other machines that answer ARP for some addresses.
+func (h *host) owners(ctx context.Context, l *link, ips []netip.Addr, floating func(netip.Addr) bool) (map[netip.Addr]net.HardwareAddr, error) {
 	out := map[netip.Addr]net.HardwareAddr{}
 	if len(l.HardwareAddr) != 6 || l.silent {
-		return out
+		return out, nil
 	}
 	// A network that answers for every address, as in clouds, answers for the node's own too.
 	var own []netip.Addr
@@ -89,7 +92,10 @@ func (h *host) owners(ctx context.Context, l *link, ips []netip.Addr, floating f
 		own = append(own, l.addresses[i].Addr())
 	}
 	for burst := range slices.Chunk(ips, probeBurst) {
-		answers, _ := echo.Owners(ctx, &l.Interface, slices.Concat(own, burst), answerWait)
+		answers, err := echo.Owners(ctx, &l.Interface, slices.Concat(own, burst), answerWait)
+		if err != nil {
+			return out, err
+		}
 		for _, ip := range burst {
 			owner := answers[ip]
 			if owner != nil && (own == nil || !bytes.Equal(owner, answers[own[0]])) && !h.has(owner) {
@@ -97,7 +103,7 @@ func (h *host) owners(ctx context.Context, l *link, ips []netip.Addr, floating f
 			}
 		}
 	}
-	return out
+	return out, nil
 }
 
 // has reports whether a hardware address is one of this node's.
@@ -149,71 +155,98 @@ func (l *link) answersForAll(ctx context.Context, mac net.HardwareAddr, ip netip
 
 // TakenAddresses returns an objection for each floating address that a change brings and that
 // some machine in a network of this node has already. An unmanaged resource may adopt an address.
-func TakenAddresses(ctx context.Context, live, want *cib.Element) (out []string) {
-	for _, use := range AddressesInUse(ctx, live, want) {
-		out = append(out, use+"; a floating address must be free (is it mistyped, or does keepalived still run?)")
+// unchecked is as with [AddressesInUse].
+func TakenAddresses(ctx context.Context, live, want *cib.Element) (objections, unchecked []string) {
+	used, unchecked := AddressesInUse(ctx, live, want)
+	for _, use := range used {
+		objections = append(objections, use+"; a floating address must be free (is it mistyped, or does keepalived still run?)")
 	}
-	return out
+	return objections, unchecked
 }
 
-// AddressesInUse says of each address that [TakenAddresses] objects to how it was found. live may be nil.
-func AddressesInUse(ctx context.Context, live, want *cib.Element) (out []string) {
+// AddressesInUse says of each address that [TakenAddresses] objects to how it was found, and of
+// each that could not be probed why not. live may be nil.
+func AddressesInUse(ctx context.Context, live, want *cib.Element) (used, unchecked []string) {
 	after := floatingAddresses(want)
 	if len(after) == 0 {
-		return nil
+		return nil, nil
 	}
-	h, err := readHost()
-	if err != nil {
-		return nil
-	}
+	h, hostErr := readHost()
 	before := floatingAddresses(live)
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	for ip, managed := range after {
-		if _, old := before[ip]; old || !managed {
+	for ip, f := range after {
+		if _, old := before[ip]; old || !f.managed {
 			continue
 		}
 		wg.Go(func() {
-			if how := h.inUse(ctx, ip); how != "" {
-				mu.Lock()
-				defer mu.Unlock()
-				out = append(out, ip.String()+" "+how)
+			how, err := "", hostErr
+			if err == nil {
+				how, err = h.inUse(ctx, ip, f.nic)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				unchecked = append(unchecked, fmt.Sprintf("whether %s is free was not checked: %v", ip, err))
+			} else if how != "" {
+				used = append(used, ip.String()+" "+how)
 			}
 		})
 	}
 	wg.Wait()
-	slices.Sort(out)
-	return out
+	slices.Sort(used)
+	slices.Sort(unchecked)
+	return used, unchecked
 }
 
-// inUse says how an address shows that it is in use, or "".
-func (h *host) inUse(ctx context.Context, ip netip.Addr) string {
-	l := h.toward(ip, "")
-	if l == nil {
-		return ""
+// inUse says how an address shows that it is in use, or "". It fails if no probe could be sent.
+func (h *host) inUse(ctx context.Context, ip netip.Addr, nic string) (how string, _ error) {
+	l := cmp.Or(h.toward(ip, ""), h.toward(ip, nic))
+	switch {
+	case l == nil:
+		return "", errors.New("this node has no interface in its network")
+	case l.Flags&net.FlagUp == 0 || l.Flags&net.FlagRunning == 0 && !l.silent:
+		return "", fmt.Errorf("the interface %s is down or has no carrier", l.Name)
 	}
-	// A real server of direct routing would answer its own ping.
-	hidden := slices.ContainsFunc(h.links, func(x *link) bool {
+	// A real server of direct routing would answer its own ping, and one to another network would leave by a router.
+	pings := h.toward(ip, "") != nil && !slices.ContainsFunc(h.links, func(x *link) bool {
 		return x.silent && slices.ContainsFunc(x.addresses, func(p netip.Prefix) bool { return p.Addr() == ip })
 	})
-	pinged := make(chan bool, 1)
-	go func() { pinged <- !hidden && echo.Ask(ctx, ip.String(), 1, answerWait) == nil }()
-	var owner net.HardwareAddr
-	if ip.Is4() { // a firewall may drop the ping, but hardly ARP
-		owner = h.owners(ctx, l, []netip.Addr{ip}, func(x netip.Addr) bool { return x == ip })[ip]
+	pinged := make(chan error, 1)
+	if pings {
+		go func() { pinged <- echo.Ask(ctx, ip.String(), 1, answerWait) }()
+	} else {
+		pinged <- fmt.Errorf("neither ARP nor a ping can ask for it on %s", l.Name)
 	}
-	switch {
-	case <-pinged:
-		return "answers a ping already"
-	case owner != nil:
-		return fmt.Sprintf("belongs to the machine %s on %s already", owner, l.Name)
+	var owners map[netip.Addr]net.HardwareAddr
+	var err error
+	arp := ip.Is4() && len(l.HardwareAddr) == 6 && !l.silent
+	if arp { // a firewall may drop the ping, but hardly ARP
+		owners, err = h.owners(ctx, l, []netip.Addr{ip}, func(x netip.Addr) bool { return x == ip })
 	}
-	return ""
+	switch pingErr := <-pinged; {
+	case pingErr == nil:
+		return "answers a ping already", nil
+	case owners[ip] != nil:
+		return fmt.Sprintf("belongs to the machine %s on %s already", owners[ip], l.Name), nil
+	case !arp && !errors.Is(pingErr, os.ErrDeadlineExceeded):
+		err = pingErr
+	}
+	if errors.Is(err, os.ErrPermission) {
+		return "", errors.New("this account may not send the probe; root may")
+	}
+	return "", cmp.Or(err, ctx.Err())
 }
 
-// floatingAddresses returns the addresses of a document, and whether the cluster manages each.
-func floatingAddresses(root *cib.Element) map[netip.Addr]bool {
-	out := map[netip.Addr]bool{}
+// floating is how a floating address is configured.
+type floating struct {
+	managed bool
+	nic     string
+}
+
+// floatingAddresses returns the addresses of a document.
+func floatingAddresses(root *cib.Element) map[netip.Addr]floating {
+	out := map[netip.Addr]floating{}
 	if root == nil {
 		return out
 	}
@@ -224,7 +257,7 @@ func floatingAddresses(root *cib.Element) map[netip.Addr]bool {
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]
 		if ip, ok := agents.AddressOf(r.Class(), r.Provider(), r.Type(), r.Params(pengine.Node{})); ok {
-			out[ip] = r.Managed() && !res.Maintenance()
+			out[ip] = floating{r.Managed() && !res.Maintenance(), agents.InterfaceOf(r.Params(pengine.Node{}))}
 		}
 	}
 	return out

@@ -71,7 +71,7 @@ func (c *check) run(ctx context.Context) {
 	if daemon := daemonOf(script); c.real.Class == "lsb" && daemon != "" {
 		c.needProgram(daemon)
 	}
-	outside := c.ok() && c.probe(ctx, s)
+	outside := c.ok() && (c.real.Class != "lsb" || c.answersTruly(script)) && c.probe(ctx, s)
 	switch {
 	case c.op.Type == "Filesystem":
 		c.checkMount(ctx)
@@ -243,7 +243,7 @@ func (c *check) command(ctx context.Context, as *syscall.Credential, args ...str
 	file, err := findProgram(args[0])
 	rc := 0
 	if err == nil {
-		rc, output, err = lrm.Program{File: file, Args: args[1:], Env: []string{"PATH=" + searchPath, "LC_ALL=C", "HOME=/root"}, Credential: as}.Run(ctx)
+		rc, output, err = lrm.Program{File: file, Args: args[1:], Env: []string{"PATH=" + searchPath, "LC_ALL=C", "HOME=/root"}, Credential: as, Limit: maxAnswer}.Run(ctx)
 	}
 	if err != nil {
 		c.unknown(finding.NotCheckable, "%v", err)

@@ -201,6 +201,7 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	if log := settings["log-bin"]; filepath.IsAbs(log) && settings["skip-log-bin"] == "" {
 		c.needWritable("binary log", strings.TrimSuffix(log, filepath.Ext(log))+".index", who)
 	}
+	c.expectWrites(settings)
 	if settings["skip-ssl"] == "" {
 		c.needCertificate(settings["ssl-cert"], who)
 		c.needPair(settings["ssl-key"], settings["ssl-cert"])
@@ -214,6 +215,17 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 		return nil
 	}
 	return localPort(settings["bind-address"], cmp.Or(settings["port"], "3306"))
+}
+
+// expectWrites looks for options with which a server that is no replica would start and refuse writes.
+// The agents of replicas set read_only themselves, and a running one is asked.
+func (c *check) expectWrites(settings map[string]string) {
+	for _, option := range []string{"read-only", "super-read-only", "innodb-read-only", "transaction-read-only", "innodb-force-recovery"} {
+		value := strings.ToLower(cmp.Or(settings[option], settings["loose-"+option], "0"))
+		if !c.role.promotable && !slices.Contains([]string{"0", "off", "false"}, value) && settings["skip-"+option] == "" {
+			c.differs(finding.ReadOnlyDefault, "remove the setting from its configuration", "its configuration sets %s, with which it may refuse writes", strings.ReplaceAll(option, "-", "_"))
+		}
+	}
 }
 
 // testMariaDB finds unknown options. The server checks them when it prints its help, for which it

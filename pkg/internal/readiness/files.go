@@ -92,6 +92,15 @@ func (c *check) needGroup(name string) {
 	}
 }
 
+func groupID(name string) (uint32, bool) {
+	g, err := user.LookupGroup(name)
+	if err != nil {
+		return 0, false
+	}
+	id, err := strconv.ParseUint(g.Gid, 10, 32)
+	return uint32(id), err == nil
+}
+
 // needAccount asks getent, because this program reads only the local files and LDAP may know more.
 func (c *check) needAccount(database, kind, name string) {
 	if _, ok := c.command(c.ctx, nil, "getent", database, "--", name); !ok {

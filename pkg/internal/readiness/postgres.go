@@ -1,10 +1,14 @@
 package readiness
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
-// postgresQuery reads a [postgresState]. It takes only the user and the application name from primary_conninfo, which may hold a password.
+// postgresQuery reads a [postgresState]. It takes only some fields from primary_conninfo, which may hold a password.
 const postgresQuery = `select json_build_object(
 'Standby', pg_is_in_recovery(),
 'Paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() end,
@@ -25,6 +29,9 @@ const postgresQuery = `select json_build_object(
 'User', own.name,
 'NoLogin', not rolcanlogin, 'NoReplication', not (rolreplication or rolsuper), 'Expired', rolvaliduntil < now(),
 'Name', substring(current_setting('primary_conninfo', true) from '(?:^|\s)application_name\s*=\s*''?([\w.-]+)''?(?:\s|$)'),
+'Host', substring(current_setting('primary_conninfo', true) from '(?:^|\s)host(?:addr)?\s*=\s*''?([\w.:-]+)''?(?:\s|$)'),
+'PassFile', substring(current_setting('primary_conninfo', true) from '(?:^|\s)passfile\s*=\s*''?(/[\w./-]+)''?(?:\s|$)'),
+'HasPassword', current_setting('primary_conninfo', true) ~ '(^|\s)(password|service)\s*=',
 'Followers', (select json_agg(distinct application_name) from pg_stat_replication where state <> 'backup'),
 'ReadOnly', (select setting = 'on' and source in ('configuration file', 'command line') from pg_settings where name = 'default_transaction_read_only'),
 'Senders', current_setting('max_wal_senders')::int,
@@ -55,8 +62,11 @@ type postgresState struct {
 	Delayed, Ships bool
 	// Sender is the host that it streams from, as User.
 	Sender, User string
-	Behind       float64
-	Listen, HBA  string
+	// Host and PassFile are those of primary_conninfo, and HasPassword tells that it needs no such file.
+	Host, PassFile string
+	HasPassword    bool
+	Behind         float64
+	Listen, HBA    string
 	// BadLine is the first invalid line of the file HBA, and Rules are its lines for replication over TCP.
 	BadLine int
 	Rules   []hbaRule
@@ -111,6 +121,9 @@ func (c *check) askPostgres(ctx context.Context) {
 		c.explainPause(ctx, who, state)
 	}
 	c.judgePostgres(state)
+	if u, err := user.Lookup(owner); err == nil && c.role.promotable {
+		c.judgePassFile(state, cmp.Or(state.PassFile, filepath.Join(u.HomeDir, ".pgpass")), account{owner, who})
+	}
 }
 
 func (c *check) judgePostgres(s postgresState) {
@@ -132,6 +145,7 @@ func (c *check) judgePostgres(s postgresState) {
 func (c *check) judgeStandby(s postgresState) {
 	switch {
 	case s.Paused: // see explainPause
+	case c.cutOff(cmp.Or(s.Sender, s.Host)):
 	case !s.Streams && !s.Ships && c.lasts("link"):
 		c.fault(finding.NotReplicating, "see its log; check primary_conninfo, the password, the primary's pg_hba.conf, and whether the primary still has the WAL that it needs",
 			"it does not replicate: no WAL receiver streams from the primary")
@@ -148,6 +162,26 @@ func (c *check) judgeStandby(s postgresState) {
 			s.HBA, strings.TrimSuffix(" as "+s.User, " as "))
 	} else if s.BadLine == 0 && s.Expired && !admitsPeers(slices.DeleteFunc(slices.Clone(s.Rules), hbaRule.needsPassword), s.User, c.host.networkOf(s.Sender)) {
 		c.fault(finding.AdmitsNoPeers, "on the primary: ALTER ROLE ... VALID UNTIL a later date", "the role %s has expired, so after a promotion no standby could connect", s.User)
+	}
+}
+
+// judgePassFile looks at the file from which the next connection to a primary takes its password.
+// The present one goes on without it, and the instance could still be promoted.
+func (c *check) judgePassFile(s postgresState, file string, as account) {
+	if s.User == "" || s.HasPassword || s.BadLine > 0 || c.shared(file) ||
+		admitsPeers(slices.DeleteFunc(slices.Clone(s.Rules), hbaRule.needsPassword), s.User, c.host.networkOf(cmp.Or(s.Sender, s.Host))) {
+		return
+	}
+	st, err := os.Stat(file)
+	problem := denied(file, st, as, mayRead)
+	switch {
+	case err != nil && s.PassFile != "": // without the name, the environment may give another
+		problem = "the password file " + file + " does not exist"
+	case err == nil && st.Mode().Perm()&0o077 != 0:
+		problem = fmt.Sprintf("the password file %s has mode %04o, so PostgreSQL ignores it", file, st.Mode().Perm())
+	}
+	if problem != "" {
+		c.problem(finding.Warning, finding.Permissions, c.say("give %s the owner %s and mode 600", file, as.name), "its next connection to a primary would fail: %s", problem)
 	}
 }
 

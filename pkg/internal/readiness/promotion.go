@@ -126,7 +126,6 @@ func (c *check) explainPause(ctx context.Context, owner *syscall.Credential, s p
 }
 
 // judgeRedisMemory asks a replica, which ignores maxmemory until it is promoted.
-// It asks for one section at a time, because only the end of a long answer is kept.
 func (c *check) judgeRedisMemory(ask func(...string) string) {
 	info := parseFields(ask("info", "memory"))
 	number := func(name string) int64 { n, _ := strconv.ParseInt(info[name], 10, 64); return n }

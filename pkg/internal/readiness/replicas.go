@@ -36,7 +36,7 @@ func (c *check) askRedis(ctx context.Context, s *service) {
 	} else if info["master_sync_in_progress"] != "1" {
 		c.judgeRedisMemory(ask)
 	}
-	if info["master_link_status"] != "down" {
+	if c.cutOff(info["master_host"]) || info["master_link_status"] != "down" {
 		return
 	}
 	if down, _ := strconv.ParseFloat(info["master_link_down_since_seconds"], 64); !c.lasts("link") && down < grace.Seconds() || info["master_sync_in_progress"] == "1" {
@@ -155,7 +155,7 @@ func (c *check) askMariaDB(ctx context.Context) {
 	}
 	fields := parseFields(answer)
 	c.judgeInnoDB(fields)
-	if why, final := mariaDBFault(fields); why != "" && (c.lasts("link") || final) {
+	if why, final := mariaDBFault(fields); !c.cutOff(fields["Master_Host"]) && why != "" && (c.lasts("link") || final) {
 		c.fault(finding.NotReplicating, "see SHOW SLAVE STATUS there; after the repair, START SLAVE", "it does not replicate: %s", why)
 	}
 }

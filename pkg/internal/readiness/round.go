@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/firewall"
 	"github.com/quorate/quorate/pkg/secrets"
 )
 
@@ -87,7 +88,8 @@ type round struct {
 	executor lrm.Config
 	catalog  *agentmeta.Catalog
 	// These are read when a check first needs them. identity has the names of the nodes (false) and their known addresses (true).
-	firewall                   firewall
+	firewall                   *firewall.Firewall
+	firewallErr                error
 	identity                   map[string]bool
 	firewallOnce, identityOnce sync.Once
 }
@@ -134,6 +136,9 @@ func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
 		m := out.Memory[rsc.id]
 		out.Readiness.Obstacles, out.Readiness.Unchecked = append(out.Readiness.Obstacles, m.Obstacles...), append(out.Readiness.Unchecked, m.Unchecked...)
 		out.Found = append(out.Found, m.Found...)
+	}
+	for i := range out.Found {
+		out.Found[i].FromCheck = true
 	}
 	return out, ctx.Err()
 }

@@ -21,6 +21,8 @@ const (
 	grace = 30 * time.Second
 	// askTimeout bounds a question to a server.
 	askTimeout = 3 * time.Second
+	// maxAnswer bounds the output of a program, which may list a whole configuration.
+	maxAnswer = 1 << 20
 )
 
 // role is the part that a resource plays on this node.
@@ -128,7 +130,7 @@ func (c *check) ask(ctx context.Context, as *syscall.Credential, env []string, a
 	file, err := findProgram(args[0])
 	rc := 0
 	if err == nil {
-		rc, answer, err = lrm.Program{File: file, Args: args[1:], Env: append(env, "PATH="+searchPath, "LC_ALL=C"), Credential: as}.Run(ctx)
+		rc, answer, err = lrm.Program{File: file, Args: args[1:], Env: append(env, "PATH="+searchPath, "LC_ALL=C"), Credential: as, Limit: maxAnswer}.Run(ctx)
 	}
 	if err != nil || rc != 0 {
 		c.unanswered()

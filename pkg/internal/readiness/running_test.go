@@ -361,3 +361,10 @@ func FuzzRunningParsers(f *testing.F) {
 		admitsPeers([]hbaRule{{Address: text, Mask: text}}, "", netip.Prefix{})
 	})
 }
+
+func TestALongAnswerIsKeptWhole(t *testing.T) {
+	answer, ok := checkOn("10.0.0.1", "pgsql", nil).command(t.Context(), nil, "seq", "10000")
+	if !ok || !strings.HasPrefix(answer, "1\n2\n") || lastLine(answer) != "10000" {
+		t.Errorf("got %v, %.20q", ok, answer)
+	}
+}

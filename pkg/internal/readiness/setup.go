@@ -11,14 +11,17 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/firewall"
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
 // These bound what a status carries for the comparison of nodes.
 const (
-	maxSetups     = 40  // resources
-	maxSetupFiles = 150 // files of one
-	maxAllFiles   = 600 // files of all
+	maxSetups     = 40   // resources
+	maxSetupFiles = 150  // files of one
+	maxAllFiles   = 600  // files of all
+	maxSettings   = 300  // names of settings of one
+	maxAllNames   = 1200 // settings and paths of all
 )
 
 // family is the usual name of a resource's well-known service, or "".
@@ -52,11 +55,14 @@ func (p *plan) chooseCompared() {
 
 // setups collects those of a round.
 func (p *plan) setups(memory Memory) (out []finding.Setup) {
-	left := maxAllFiles
+	left, names := maxAllFiles, maxAllNames
 	for _, r := range p.resources {
 		if m := memory[r.id]; m.Setup != nil && r.compared {
 			if left -= len(m.Setup.Files); left < 0 {
 				m.Setup.Basis, m.Setup.Files = "", nil
+			}
+			if names -= len(m.Setup.Settings) + len(m.Setup.Usable) + len(m.Setup.Unusable); names < 0 {
+				m.Setup.Settings, m.Setup.Usable, m.Setup.Unusable = nil, nil, nil
 			}
 			out = append(out, *m.Setup)
 		}
@@ -78,7 +84,10 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 	// An agent of unknown effect may write the files or open the firewall.
 	unknown := func(p *resource) bool { return p.opaque() && p.op.Class != "systemd" }
 	if c.firstAbsent(unknown) == nil {
-		c.digestFiles(s, family)
+		t := c.digestFiles(s, family)
+		if t != nil {
+			c.describePaths(t, family)
+		}
 		if !slices.ContainsFunc(c.resources, func(p *resource) bool {
 			return p.op.Type == "portblock" || unknown(p) && slices.Contains(p.with, c.resource)
 		}) {
@@ -123,7 +132,11 @@ func (c *check) describePorts(ctx context.Context, family string) {
 	if ports = slices.Compact(ports); len(ports) == 0 {
 		return
 	}
-	c.firewallOnce.Do(func() { c.firewall = readFirewall(ctx) })
+	c.firewallOnce.Do(func() { c.firewall, c.firewallErr = firewall.Read(ctx) })
+	if c.firewallErr != nil {
+		c.unknown(finding.NotCheckable, "%v", c.firewallErr)
+		return
+	}
 	var floating []netip.Addr
 	for _, r := range c.resources {
 		if r.address.IsValid() {
@@ -136,10 +149,10 @@ func (c *check) describePorts(ctx context.Context, family string) {
 	}
 	c.Setup.Blocked = map[uint16]string{}
 	for _, port := range ports[:min(len(ports), 16)] {
-		switch v, rule := c.firewall.judge(connection{port, floating}); {
-		case v == drops:
+		switch v, rule := c.firewall.Judge(port, floating); {
+		case v == firewall.Drops:
 			c.Setup.Blocked[port] = c.say("%.160s", rule)
-		case v == accepts && slices.ContainsFunc(listening, func(l listener) bool { return l.at.Port() == port && !l.at.Addr().IsLoopback() }):
+		case v == firewall.Accepts && slices.ContainsFunc(listening, func(l listener) bool { return l.at.Port() == port && !l.at.Addr().IsLoopback() }):
 			c.Setup.Open = append(c.Setup.Open, port)
 		}
 	}

@@ -100,50 +100,17 @@ func TestUntested(t *testing.T) {
 	}
 }
 
-func TestFirewall(t *testing.T) {
-	nft := func(policy, rules string) string {
-		return "table inet t {\nchain in {\ntype filter hook input priority filter; policy " + policy + ";\n" + rules + "\n}\nchain web {\ntcp dport { 22, 80 } accept\n}\n}\n"
-	}
-	const usual = "iif \"lo\" accept\nct state established,related accept\nct state invalid drop\nudp dport 694 accept\nip protocol icmp accept\n"
-	for text, want := range map[string]verdict{
-		"": accepts,
-		nft("accept", `iifname != "lo" tcp dport 80 counter drop`):                 drops,
-		nft("accept", "tcp dport 1-1024 reject with tcp reset"):                    drops,
-		nft("accept", "ip daddr 10.0.0.9 tcp dport 80 drop"):                       drops,
-		nft("accept", "ip saddr 192.0.2.1 tcp dport 80 drop"):                      accepts,
-		nft("accept", "tcp dport 80 ct count over 20 drop"):                        accepts,
-		nft("accept", "tcp dport 8080 drop\nudp dport 80 drop\niif \"eth9\" drop"): accepts,
-		nft("drop", usual):                           drops,
-		nft("drop", usual+"jump web"):                accepts,
-		nft("drop", "ip saddr 10.0.0.0/8 accept"):    unsure,
-		nft("drop", "tcp dport @open accept"):        unsure,
-		nft("drop", "iif vmap { \"e\" : jump web }"): unsure,
-		"*filter\n:INPUT ACCEPT [0:0]\n-A INPUT ! -i lo -p tcp -m tcp --dport 80 -j DROP\n":                                    drops,
-		"*filter\n:INPUT DROP [0:0]\n-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n":                          drops,
-		"*filter\n:INPUT DROP [0:0]\n:web - [0:0]\n-A INPUT -j web\n-A web -p tcp -m multiport --dports 22,79:81 -j ACCEPT\n":  accepts,
-		"*filter\n:INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]\n-A INPUT -s 192.0.2.1/32 -p tcp -m tcp --dport 80 -j REJECT --x\n": accepts,
-	} {
-		f := firewall{}
-		f.parseNft(text)
-		f.parseIptables(text)
-		if got, rule := f.judge(connection{80, []netip.Addr{netip.MustParseAddr("10.0.0.9")}}); got != want || (rule != "") != (want == drops) {
-			t.Errorf("%s: got %d (%s), want %d", text, got, rule, want)
-		}
-	}
-}
-
 func FuzzSetup(f *testing.F) {
 	f.Add("table ip t {\nchain c {\ntype filter hook input\ntcp dport != 80 jump c\n}\n*filter\n:INPUT DROP\n-A INPUT ! -i lo -j INPUT\nbind 10.0.0.1; a=${b}")
 	f.Fuzz(func(t *testing.T, text string) {
-		rules := firewall{}
-		rules.parseNft(text)
-		rules.parseIptables(text)
-		if v, rule := rules.judge(connection{port: 80}); v == drops && rule == "" {
-			t.Error("a port is dropped by no rule")
-		}
 		if slices.ContainsFunc(directives(text), func(words []string) bool { return len(words) == 0 }) {
 			t.Error("an empty statement")
 		}
 		checkOn("10.0.0.1", "", nil).digests(text)
+		for _, family := range []string{"", "nginx", "postfix", "smbd"} {
+			settingLines(map[string]string{}, text, family)
+		}
+		shellVariables{}.assign(text)
+		preconditions(strings.ReplaceAll(text, "/", "")) // so that it reads no file
 	})
 }

@@ -142,7 +142,11 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 		return nil, err
 	}
 	if !r.DryRun && !r.Force {
-		p.Objections = append(p.Objections, readiness.TakenAddresses(ctx, change.Live, change.Want)...)
+		taken, unchecked := readiness.TakenAddresses(ctx, change.Live, change.Want)
+		p.Objections = append(p.Objections, taken...)
+		for _, text := range unchecked {
+			fmt.Fprintln(r.Env.Stderr, "warning:", text)
+		}
 	}
 	if len(p.Objections) > 0 && !r.Force {
 		return nil, cli.Exitf(cli.ExitConfig, "%s: refused\n  %s\nNothing was changed. If this is intended, add --force.", p.Title, strings.Join(p.Objections, "\n  "))

@@ -1,25 +1,21 @@
-package readiness
+package firewall
 
 import (
 	"cmp"
-	"context"
 	"net/netip"
-	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/quorate/quorate/pkg/realtime"
 )
 
-// verdict is what a firewall does with a connection.
-type verdict int
+// Verdict is what a firewall does with a connection.
+type Verdict int
 
+// The verdicts.
 const (
-	unsure verdict = iota
-	accepts
-	drops
+	Unsure Verdict = iota
+	Accepts
+	Drops
 	returns // to the calling chain
 )
 
@@ -29,8 +25,8 @@ type connection struct {
 	floating []netip.Addr
 }
 
-// firewall has the chains that filter IPv4, by table and name. It is nil if they cannot be read.
-type firewall map[[2]string]*chain
+// chains are those that filter IPv4, by table and name.
+type chains map[[2]string]*chain
 
 type chain struct {
 	input bool
@@ -45,31 +41,13 @@ type rule struct {
 	words []string
 }
 
-func readFirewall(ctx context.Context) firewall {
-	list := func(program string, args ...string) (string, bool) {
-		file, err := findProgram(program)
-		if err != nil {
-			return "", false
-		}
-		output, _, err := realtime.Output(exec.CommandContext(ctx, file, args...))
-		return output, err == nil
-	}
-	f := firewall{}
-	text, ok := list("nft", "--stateless", "--terse", "list", "ruleset")
-	if f.parseNft(text); !ok {
-		text, ok = list("iptables-save")
-		f.parseIptables(text)
-	} else if tables, _ := os.ReadFile("/proc/net/ip_tables_names"); len(tables) > 0 {
-		text, _ = list("iptables-legacy-save")
-		f.parseIptables(text)
-	}
-	if !ok {
-		return nil
-	}
-	return f
+// Judge says what the firewall does with a new TCP connection over IPv4, from any client to a port
+// of one of some floating addresses. With [Drops] it returns the rule.
+func (f *Firewall) Judge(port uint16, floating []netip.Addr) (Verdict, string) {
+	return f.chains.judge(connection{port, floating})
 }
 
-func (f firewall) parseNft(text string) {
+func (f chains) parseNft(text string) {
 	var table string
 	var in *chain
 	for line := range strings.Lines(text) {
@@ -99,7 +77,7 @@ func (f firewall) parseNft(text string) {
 	}
 }
 
-func (f firewall) parseIptables(text string) {
+func (f chains) parseIptables(text string) {
 	names := map[string]string{"-p": "meta l4proto", "--dport": "tcp dport", "--dports": "tcp dport", "-i": "iifname", "-d": "ip daddr", "--state": "ct state", "--ctstate": "ct state"}
 	var table string
 	for line := range strings.Lines(text) {
@@ -138,11 +116,8 @@ func (f firewall) parseIptables(text string) {
 }
 
 // judge returns drops, with the rule, only if no rule before it may accept the connection.
-func (f firewall) judge(c connection) (v verdict, text string) {
-	if f == nil {
-		return unsure, ""
-	}
-	v = accepts
+func (f chains) judge(c connection) (v Verdict, text string) {
+	v = Accepts
 	for name, in := range f {
 		if !in.input {
 			continue
@@ -150,27 +125,27 @@ func (f firewall) judge(c connection) (v verdict, text string) {
 		steps := 100_000
 		got, by := f.follow(name, c, &steps)
 		if got == returns && in.dropsAll != "" {
-			got, by = drops, in.dropsAll+", and no rule accepts the port"
+			got, by = Drops, in.dropsAll+", and no rule accepts the port"
 		}
-		if got == drops && (v != drops || by < text) {
-			v, text = drops, by
-		} else if got == unsure && v == accepts {
-			v = unsure
+		if got == Drops && (v != Drops || by < text) {
+			v, text = Drops, by
+		} else if got == Unsure && v == Accepts {
+			v = Unsure
 		}
 	}
 	return v, text
 }
 
-func (f firewall) follow(name [2]string, c connection, steps *int) (verdict, string) {
+func (f chains) follow(name [2]string, c connection, steps *int) (Verdict, string) {
 	if f[name] == nil {
-		return unsure, ""
+		return Unsure, ""
 	}
 	for _, r := range f[name].rules {
 		if *steps--; *steps < 0 {
-			return unsure, ""
+			return Unsure, ""
 		}
 		m := c.match(r.words)
-		v, by := cmp.Or(map[string]verdict{"accept": accepts, "drop": drops, "reject": drops, "return": returns}[m.action], unsure), r.text
+		v, by := cmp.Or(map[string]Verdict{"accept": Accepts, "drop": Drops, "reject": Drops, "return": returns}[m.action], Unsure), r.text
 		if m.action == "" {
 			continue
 		} else if m.action == "jump" || m.action == "goto" {
@@ -179,9 +154,9 @@ func (f firewall) follow(name [2]string, c connection, steps *int) (verdict, str
 			}
 		}
 		switch all := !m.some && !m.someInterfaces; {
-		case v == drops && !all && (m.some || !m.namesPort): // it is meant for some clients only
-		case v == accepts && !all && !m.namesPort:
-			return unsure, ""
+		case v == Drops && !all && (m.some || !m.namesPort): // it is meant for some clients only
+		case v == Accepts && !all && !m.namesPort:
+			return Unsure, ""
 		default:
 			return v, by
 		}
