@@ -15,6 +15,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/net/icmp"
 	"golang.org/x/net/ipv6"
+	"golang.org/x/sys/unix"
 )
 
 // announcer tells the neighbours of one interface where an address lives now. An
@@ -40,13 +41,17 @@ func (a *announcer) first() error { return a.frames[0]() }
 // for interfaces without neighbours (loopback, point to point).
 func newAnnouncer(l netlink.Link, ip netip.Addr) (*announcer, error) {
 	at := l.Attrs()
-	if at.Flags&net.FlagLoopback != 0 || len(at.HardwareAddr) != 6 {
+	switch infiniband := at.EncapType == "infiniband"; {
+	case at.Flags&net.FlagLoopback != 0, len(at.HardwareAddr) != 6 && (len(at.HardwareAddr) == 0 || at.RawFlags&unix.IFF_NOARP != 0):
 		return nil, nil
+	case len(at.HardwareAddr) != 6 && !infiniband:
+		return nil, fmt.Errorf("%s is not announced: %s is of type %s, neither Ethernet nor InfiniBand", ip, at.Name, at.EncapType)
+	case ip.Is6():
+		return newNA(at, ip)
+	case infiniband:
+		return newDatagramARP(at, unix.ARPHRD_INFINIBAND, ip)
 	}
-	if ip.Is4() {
-		return newARP(at, ip)
-	}
-	return newNA(at, ip)
+	return newARP(at, ip)
 }
 
 // newARP announces by gratuitous ARP: a request and a reply, as some neighbours
@@ -80,15 +85,21 @@ func newARP(at *netlink.LinkAttrs, ip netip.Addr) (*announcer, error) {
 	}, nil
 }
 
-// arpFrame is a broadcast frame in which hw says that it has ip.
-func arpFrame(op arp.Operation, hw, target net.HardwareAddr, ip netip.Addr) ([]byte, error) {
+// arpMessage is one in which hw says that it has ip.
+func arpMessage(hardwareType uint16, op arp.Operation, hw, target net.HardwareAddr, ip netip.Addr) ([]byte, error) {
 	p, err := arp.NewPacket(op, hw, ip, target, ip)
 	if err != nil {
 		return nil, fmt.Errorf("ARP for %s: %w", ip, err)
 	}
-	b, err := p.MarshalBinary()
+	p.HardwareType = hardwareType
+	return p.MarshalBinary()
+}
+
+// arpFrame is such a message in an Ethernet broadcast.
+func arpFrame(op arp.Operation, hw, target net.HardwareAddr, ip netip.Addr) ([]byte, error) {
+	b, err := arpMessage(unix.ARPHRD_ETHER, op, hw, target, ip)
 	if err != nil {
-		return nil, fmt.Errorf("ARP for %s: %w", ip, err)
+		return nil, err
 	}
 	f := ethernet.Frame{Destination: ethernet.Broadcast, Source: hw, EtherType: ethernet.EtherTypeARP, Payload: b}
 	return f.MarshalBinary()
@@ -110,8 +121,7 @@ func newNA(at *netlink.LinkAttrs, ip netip.Addr) (*announcer, error) {
 	}
 	a := ip.As16()
 	body = append(body, a[:]...)
-	body = append(body, 2, 1) // option: target link-layer address, 8 octets
-	body = append(body, at.HardwareAddr...)
+	body = append(body, targetOption(at.HardwareAddr)...)
 	m := icmp.Message{Type: ipv6.ICMPTypeNeighborAdvertisement, Body: &icmp.RawBody{Data: body}}
 	allNodes := net.ParseIP("ff02::1")
 	b, err := m.Marshal(icmp.IPv6PseudoHeader(ip.AsSlice(), allNodes))
@@ -129,6 +139,16 @@ func newNA(at *netlink.LinkAttrs, ip netip.Addr) (*announcer, error) {
 		}},
 		close: func() { _ = c.Close() },
 	}, nil
+}
+
+// targetOption is the option "target link-layer address". It fills whole units of 8 octets,
+// for which InfiniBand's 20 have two zeros before them (RFC 4391, section 9.3).
+func targetOption(hw net.HardwareAddr) []byte {
+	units := (2 + len(hw) + 7) / 8
+	option := make([]byte, 8*units)
+	option[0], option[1] = 2, byte(units)
+	copy(option[len(option)-len(hw):], hw)
+	return option
 }
 
 // announcement is one under way in the background.

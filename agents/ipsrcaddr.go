@@ -2,9 +2,10 @@ package agents
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 
 	"github.com/vishvananda/netlink"
@@ -12,7 +13,8 @@ import (
 )
 
 // newIPsrcaddr makes the agent by which connections that begin here come from a
-// floating address: it sets the preferred source of routes.
+// floating address: it puts copies of routes, with that preferred source, in front of them.
+// The kernel removes an IPv4 route together with its source, which may happen without a stop.
 func newIPsrcaddr() *standard {
 	with := func(f func(k *host, s srcSpec) error) action {
 		return func(_ context.Context, c *request) error {
@@ -25,13 +27,14 @@ func newIPsrcaddr() *standard {
 				return err
 			}
 			defer k.close()
+			defer lockRoutes(c.runDir())()
 			return f(k, s)
 		}
 	}
 	return &standard{
 		meta: metaData{
 			name: "IPsrcaddr", shortdesc: "Manages the preferred source address for outgoing packets",
-			longdesc: "Sets a floating address as preferred source of the route to a destination and of the address's own network. The address itself is for IPaddr2 to bring up, and the route for the system.",
+			longdesc: "Makes a floating address the preferred source toward a destination and in the address's own network, by copies in front of their routes. The address itself is for IPaddr2 to bring up, and the route for the system.",
 			params: []metaParam{
 				{name: "ipaddress", typ: "string", required: true, shortdesc: "The address to become the source"},
 				{name: "cidr_netmask", typ: "string", shortdesc: "Netmask", longdesc: "Prefix length or dotted netmask of the address's network. If left empty, that with which the address is configured."},
@@ -52,24 +55,21 @@ func newIPsrcaddr() *standard {
 				if a == nil {
 					return fmt.Errorf("this node does not have %s: it cannot be the source of packets; bring it up before", s.ip)
 				}
-				return s.setSource(k, a, s.ip)
+				return s.addCopies(k, a)
 			}),
 			"stop": with(func(k *host, s srcSpec) error {
 				a, err := s.address(k)
 				if err != nil {
 					return err
 				}
-				if a == nil {
-					return nil // the kernel took the source away with the address
+				if err := s.removeCopies(k); err != nil || a == nil {
+					return err
 				}
+				// Debian's agent and versions up to 0.2.0 changed the node's own routes.
 				if ok, err := s.isSource(k); err != nil || !ok {
 					return err
 				}
-				other, err := s.primary(k, a)
-				if err != nil {
-					return err
-				}
-				return s.setSource(k, a, other)
+				return s.resetSource(k, a)
 			}),
 			"monitor": with(func(k *host, s srcSpec) error {
 				ok, err := s.isSource(k)
@@ -145,82 +145,138 @@ func (s srcSpec) address(k *host) (*kernelAddr, error) {
 	return &list[0], nil
 }
 
-// routes returns the routes to the destination, of those with the lowest metric
-// only, or of the metric asked for.
-func (s srcSpec) routes(k *host, dst netip.Prefix, own bool) (out []netlink.Route, err error) {
-	list, err := k.h.RouteListFiltered(family(s.ip), &netlink.Route{Table: s.table}, netlink.RT_FILTER_TABLE)
-	if err != nil {
-		return nil, fmt.Errorf("reading routes: %w", err)
-	}
-	for _, r := range list {
-		if dstString(r.Dst, r.Family) != ipNet(dst.Addr(), dst.Bits()).String() || r.Type != unix.RTN_UNICAST {
-			continue
-		}
-		if !own && (s.metric >= 0 && r.Priority != s.metric || s.proto >= 0 && int(r.Protocol) != s.proto) {
-			continue
-		}
+// routes returns the routes to a destination without the copies: those with the lowest metric
+// and, unless all is set, with the metric and protocol asked for.
+func (s srcSpec) routes(table []netlink.Route, dst netip.Prefix, all bool) (out []netlink.Route) {
+	for _, r := range table {
 		switch {
+		case !leadsTo(r, dst) || r.Type != unix.RTN_UNICAST || r.Protocol == sourceProtocol:
+		case !all && (s.metric >= 0 && r.Priority != s.metric || s.proto >= 0 && int(r.Protocol) != s.proto):
 		case len(out) == 0 || r.Priority < out[0].Priority:
 			out = []netlink.Route{r}
 		case r.Priority == out[0].Priority:
 			out = append(out, r)
 		}
 	}
-	return out, nil
+	return out
 }
 
-// isSource tells whether packets to the destination come from the address.
+func leadsTo(r netlink.Route, dst netip.Prefix) bool {
+	return dstString(r.Dst, r.Family) == dst.String()
+}
+
+func (s srcSpec) isSourceOf(r netlink.Route) bool { return r.Src.Equal(s.ip.AsSlice()) }
+
+// covered reports whether a route has the source, or has a copy with it.
+func (s srcSpec) covered(table []netlink.Route, r netlink.Route) bool {
+	return s.isSourceOf(r) || slices.ContainsFunc(table, func(x netlink.Route) bool {
+		return x.Protocol == sourceProtocol && s.isSourceOf(x) && dstString(x.Dst, x.Family) == dstString(r.Dst, r.Family) && x.Priority <= r.Priority && leadsAs(x, r)
+	})
+}
+
+// isSource tells whether packets to the destination come from the address. A copy whose route
+// has changed or gone does not count, so that a restart makes a new one.
 func (s srcSpec) isSource(k *host) (bool, error) {
-	list, err := s.routes(k, s.dst, false)
-	for _, r := range list {
-		if ip, ok := netip.AddrFromSlice(r.Src); ok && ip.Unmap() == s.ip {
-			return true, nil
+	table, err := k.routesIn(family(s.ip), s.table)
+	own := s.routes(table, s.dst, false)
+	for _, x := range table {
+		if x.Protocol == sourceProtocol && s.isSourceOf(x) && leadsTo(x, s.dst) && !slices.ContainsFunc(table, func(r netlink.Route) bool {
+			return r.Protocol != sourceProtocol && leadsTo(r, s.dst) && leadsAs(x, r)
+		}) {
+			return false, err
 		}
 	}
-	return false, err
+	return slices.ContainsFunc(own, func(r netlink.Route) bool { return s.covered(table, r) }), err
 }
 
-// setSource gives the route to the destination, and that of the address's own
-// network on its interface, a source.
-func (s srcSpec) setSource(k *host, a *kernelAddr, src netip.Addr) error {
-	list, err := s.routes(k, s.dst, false)
-	if err != nil {
-		return err
-	}
-	if len(list) == 0 {
-		return fmt.Errorf("there is no route to %s whose source could be set", s.dst)
-	}
-	bits := a.bits
+// concerned returns the routes to the destination, and those to the address's own network on its interface.
+func (s srcSpec) concerned(table []netlink.Route, a *kernelAddr) []netlink.Route {
+	list, bits := s.routes(table, s.dst, false), a.bits
 	if s.bits >= 0 {
 		bits = s.bits
 	}
-	if net := netip.PrefixFrom(s.ip, bits).Masked(); net != s.dst && s.ip.Is4() {
-		more, err := s.routes(k, net, true)
-		if err != nil {
+	if subnet := netip.PrefixFrom(s.ip, bits).Masked(); subnet != s.dst && s.ip.Is4() {
+		list = append(list, slices.DeleteFunc(s.routes(table, subnet, true), func(r netlink.Route) bool { return r.LinkIndex != a.index })...)
+	}
+	return list
+}
+
+func (s srcSpec) addCopies(k *host, a *kernelAddr) error {
+	if ok, err := s.isSource(k); err != nil {
+		return err
+	} else if !ok { // outdated copies would take the traffic
+		if err := s.removeCopies(k); err != nil {
 			return err
 		}
-		for _, r := range more {
-			if r.LinkIndex == a.index {
-				list = append(list, r)
-			}
-		}
 	}
-	for _, r := range list {
-		if ip, ok := netip.AddrFromSlice(r.Src); ok && src.IsValid() && ip.Unmap() == src {
+	table, err := k.routesIn(family(s.ip), s.table)
+	if err != nil {
+		return err
+	}
+	if len(s.routes(table, s.dst, false)) == 0 {
+		return fmt.Errorf("there is no route to %s whose source could be set", s.dst)
+	}
+	// Backwards, so that the copy of the route that was in force ends up in front.
+	for _, r := range slices.Backward(s.concerned(table, a)) {
+		if s.covered(table, r) {
 			continue
 		}
-		old := r
-		r.Src = nil
-		if src.IsValid() {
-			r.Src = net.IP(src.AsSlice())
+		r.Src, r.Protocol = s.ip.AsSlice(), sourceProtocol
+		if err := k.addInFront(r); err != nil {
+			return fmt.Errorf("source %s for the route to %s: %w", s.ip, dstString(r.Dst, r.Family), err)
 		}
-		r.Flags &^= unix.RTNH_F_LINKDOWN | unix.RTNH_F_DEAD
+	}
+	return nil
+}
+
+// removeCopies removes the copies for the destination, and that for the address's own network
+// unless it also serves a resource with another destination.
+func (s srcSpec) removeCopies(k *host) error {
+	table, err := k.routesIn(family(s.ip), s.table)
+	var mine, subnet []netlink.Route
+	shared := false
+	for _, r := range table {
+		switch {
+		case r.Protocol != sourceProtocol:
+		case leadsTo(r, s.dst) && (s.isSourceOf(r) || r.Src == nil): // an IPv6 route outlasts its source
+			mine = append(mine, r)
+		case !s.isSourceOf(r):
+		case s.ip.Is4() && r.Scope == netlink.SCOPE_LINK && r.Dst.Contains(r.Src):
+			subnet = append(subnet, r)
+		default:
+			shared = true
+		}
+	}
+	if !shared {
+		mine = append(mine, subnet...)
+	}
+	for _, r := range mine {
+		err = errors.Join(err, k.removeRoute(r))
+	}
+	return err
+}
+
+// resetSource gives the node's own routes that have the address as source the usual one.
+func (s srcSpec) resetSource(k *host, a *kernelAddr) error {
+	src, err := s.primary(k, a)
+	if err != nil {
+		return err
+	}
+	table, err := k.routesIn(family(s.ip), s.table)
+	if err != nil {
+		return err
+	}
+	for _, r := range s.concerned(table, a) {
+		if !s.isSourceOf(r) {
+			continue
+		}
 		// An IPv6 route is not replaced by one of another source but joined.
 		if r.Family == netlink.FAMILY_V6 {
-			if err := k.h.RouteDel(&old); err != nil {
+			if err := k.h.RouteDel(&r); err != nil {
 				return fmt.Errorf("changing the route to %s: %w", s.dst, err)
 			}
 		}
+		r.Src = src.AsSlice()
 		if err := k.h.RouteReplace(&r); err != nil {
 			return fmt.Errorf("source %s for the route to %s: %w", src, dstString(r.Dst, r.Family), err)
 		}

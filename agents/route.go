@@ -136,7 +136,15 @@ func (u *routeUser) find(protocol netlink.RouteProtocol) (found *netlink.Route, 
 	return found, err
 }
 
+// noRoute is the claim of a resource that has been started by this version, but has no route.
+const noRoute = "none"
+
 func (u *routeUser) start() error {
+	if u.claim == "" {
+		if err := writeState(u.file, noRoute); err != nil {
+			return err
+		}
+	}
 	r, err := u.find(u.want.Protocol)
 	if r == nil && err == nil {
 		if err = u.k.addInFront(u.want); err == nil {
@@ -203,7 +211,9 @@ func (u *routeUser) monitor() error {
 	case err != nil:
 		return err
 	case r == nil:
-		_ = dropState(u.file) // a claim that stays only keeps a later, equal route for longer
+		if u.claim != "" {
+			_ = writeState(u.file, noRoute) // a claim that stays only keeps a later, equal route for longer
+		}
 		return errNotRunning
 	case routeKey(*r) == u.claim:
 		return nil

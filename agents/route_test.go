@@ -142,3 +142,53 @@ func FuzzNextHops(f *testing.F) {
 		}
 	})
 }
+
+// However the address goes, the node's own routes are as they were.
+func TestIPsrcaddrLeavesTheNodesOwn(t *testing.T) {
+	routedPair(t)
+	before := allRoutes(t)
+	for address, to := range map[string]string{"192.168.10.51/24": "10.1.1.1", "fd00:a::51/64 nodad preferred_lft 0": "fd01::1"} {
+		ip, _, _ := strings.Cut(address, "/")
+		r := newResource(t, "IPsrcaddr", "r", t.TempDir(), "ipaddress="+ip)
+		ipCommand(t, "addr add dev qagent-a "+address)
+		r.do(wholeLife...)
+		wantRoutes(t, before)
+		r.do(step{"start", 0})
+		wantWay(t, to, "src "+ip+" ")
+		ipCommand(t, "addr del dev qagent-a "+strings.Fields(address)[0])
+		wantWay(t, to, " via ")
+		r.do(step{"monitor", 7}, step{"stop", 0})
+		wantRoutes(t, before)
+	}
+}
+
+func TestIPsrcaddrFollowsTheRoute(t *testing.T) {
+	routedPair(t)
+	ipCommand(t, "addr add dev qagent-a 192.168.10.51/24")
+	r := newResource(t, "IPsrcaddr", "r", t.TempDir(), "ipaddress=192.168.10.51")
+	r.do(step{"start", 0})
+	ipCommand(t, "route del default proto boot")
+	ipCommand(t, "route append default via 192.168.10.253")
+	r.do(step{"monitor", 7}, step{"start", 0})
+	wantWay(t, "10.1.1.1", "via 192.168.10.253 dev qagent-a src 192.168.10.51 ")
+	r.do(step{"stop", 0})
+	// This is what an earlier version left.
+	ipCommand(t, "route replace default via 192.168.10.253 src 192.168.10.51")
+	r.do(step{"monitor", 0}, step{"stop", 0}, step{"monitor", 7})
+	wantWay(t, "10.1.1.1", "via 192.168.10.253 dev qagent-a src 192.168.10.1 ")
+}
+
+func TestRouteOfAnEarlierVersion(t *testing.T) {
+	routedPair(t)
+	before := allRoutes(t)
+	ipCommand(t, "route add 10.1.0.0/16 via 192.168.10.9")
+	r := newResource(t, "Route", "r", t.TempDir(), "destination=10.1.0.0/16;gateway=192.168.10.9;CRM_meta_interval=10000")
+	r.do(step{"monitor", 0}, step{"stop", 0})
+	wantRoutes(t, before)
+	// One of this version whose route was deleted does not take the node's own for it.
+	r.params["destination"], r.params["gateway"] = "default", "192.168.10.254"
+	r.do(step{"start", 0})
+	ipCommand(t, "route del default proto 113")
+	r.do(step{"monitor", 7}, step{"monitor", 7}, step{"stop", 0})
+	wantRoutes(t, before)
+}

@@ -106,14 +106,13 @@ func TestIPsrcaddr(t *testing.T) {
 	gw := map[string]string{"destination": "default", "gateway": "192.168.10.9"}
 	life(t, "Route", gw, step{"start", 0})
 	life(t, "IPsrcaddr", p, wholeLife[:8]...)
-	own := "0.0.0.0/0 via 192.168.10.9 src 192.168.10.1, 192.168.10.0/24 src 192.168.10.1"
+	own := "0.0.0.0/0 via 192.168.10.9, 192.168.10.0/24 src 192.168.10.1"
 	if got := routes(t, near); got != own {
 		t.Errorf("after the stop: %s", got)
 	}
 	life(t, "IPsrcaddr", p, step{"start", 0})
-	if got := routes(t, near); got != strings.ReplaceAll(own, "src 192.168.10.1", "src 192.168.10.51") {
-		t.Errorf("after the start: %s", got)
-	}
+	wantWay(t, "10.1.1.1", "src 192.168.10.51 ")
+	wantWay(t, "192.168.10.7", "src 192.168.10.51 ")
 	life(t, "IPsrcaddr", p, step{"stop", 0}, step{"stop", 0}, step{"monitor", 7})
 	// The gateway of another destination stays.
 	life(t, "Route", map[string]string{"destination": "10.7.0.0/16", "gateway": "192.168.10.9"}, step{"start", 0})

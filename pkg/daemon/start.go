@@ -246,6 +246,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	resources := lrm.New(executor)
 	for _, l := range resources.Leftovers() {
 		addrs.hold(l.Op)
+		adoptRoute(life, l.Op, executor.RunDir)
 	}
 	text := ""
 	if s.candidate != nil {

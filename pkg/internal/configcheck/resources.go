@@ -122,8 +122,11 @@ func (c *checker) address(e *cib.Element, a *agentmeta.Agent, given []pair) {
 			}
 			c.add(diag.Warning, e, p.at, "%s=%.60q is not an IP address%s", p.name, p.value, hint)
 		}
-		if err != nil || ip.IsLinkLocalUnicast() {
+		if err != nil || ip.Is4() && ip.IsLinkLocalUnicast() {
 			continue
+		}
+		if i := slices.IndexFunc(given, func(p pair) bool { return p.name == "nic" }); i >= 0 && ip.IsLinkLocalUnicast() {
+			ip = ip.WithZone(given[i].value)
 		}
 		if other := c.addresses[ip]; other != nil && other != e {
 			c.add(diag.Warning, e, p.at, "%s is also the address of %s: it can end up on two nodes, and stopping one removes it from the other", ip, other.ID())

@@ -42,6 +42,9 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 		}
 	}
 	in.fenceDevices(ctx, res)
+	if conf != nil {
+		in.lifetimes(res, conf.Deadtime, neighbours("/proc"))
+	}
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]
 		if r.Orphan() {

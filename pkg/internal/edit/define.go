@@ -203,7 +203,7 @@ func (c *Change) set(old *cib.Element, d Definition) (err error) {
 	c.replace(old, e)
 	if ip := address(e); ip != "" && ip != address(old) {
 		for _, other := range Resources(c.Live) {
-			if address(other) == ip {
+			if address(other) == ip && other.ID() != e.ID() && !onOtherLinks(ip, e, other) {
 				c.Objections = append(c.Objections, fmt.Sprintf("%s already manages the address %s", other.ID(), ip))
 			}
 		}
@@ -228,6 +228,15 @@ func address(e *cib.Element) string {
 		return ""
 	}
 	return cmp.Or(Value(e, "instance_attributes", "ip"), Value(e, "instance_attributes", "ipv6addr"))
+}
+
+// onOtherLinks reports whether two resources have one link-local address on different interfaces.
+func onOtherLinks(ip string, a, b *cib.Element) bool {
+	zone := func(e *cib.Element) string {
+		key, _ := agents.AddressKey(e.Get("class"), e.Get("provider"), e.Get("type"), map[string]string{"ip": ip, "nic": Value(e, "instance_attributes", "nic")})
+		return key.Zone()
+	}
+	return zone(a) != "" && zone(b) != "" && zone(a) != zone(b)
 }
 
 var operationSettings = []string{"interval", "timeout", "on-fail", "start-delay", "enabled"}

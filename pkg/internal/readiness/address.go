@@ -57,6 +57,13 @@ func (c *check) checkAddress(ctx context.Context) {
 	}
 }
 
+// scopedAwayFrom reports whether the address is link-local on another interface than l, so
+// that the same number on l is not this resource's.
+func (r *resource) scopedAwayFrom(l *link) bool {
+	key, _ := agents.AddressKey(r.op.Class, r.op.Provider, r.op.Type, r.op.Params)
+	return key.Zone() != "" && key.Zone() != l.Name
+}
+
 // contested finds the addresses of this node for which another machine answers too.
 func (r *round) contested(ctx context.Context, checked []*check) map[string]finding.List {
 	ids, ask := map[netip.Addr]string{}, map[*link][]netip.Addr{}
@@ -209,7 +216,7 @@ func (h *host) inUse(ctx context.Context, ip netip.Addr, nic string) (how string
 		return "", fmt.Errorf("the interface %s is down or has no carrier", l.Name)
 	}
 	// A real server of direct routing would answer its own ping, and one to another network would leave by a router.
-	pings := h.toward(ip, "") != nil && !slices.ContainsFunc(h.links, func(x *link) bool {
+	pings := (ip.Zone() != "" || h.toward(ip, "") != nil) && !slices.ContainsFunc(h.links, func(x *link) bool {
 		return x.silent && slices.ContainsFunc(x.addresses, func(p netip.Prefix) bool { return p.Addr() == ip })
 	})
 	pinged := make(chan error, 1)
@@ -256,7 +263,7 @@ func floatingAddresses(root *cib.Element) map[netip.Addr]floating {
 	}
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]
-		if ip, ok := agents.AddressOf(r.Class(), r.Provider(), r.Type(), r.Params(pengine.Node{})); ok {
+		if ip, ok := agents.AddressKey(r.Class(), r.Provider(), r.Type(), r.Params(pengine.Node{})); ok {
 			out[ip] = floating{r.Managed() && !res.Maintenance(), agents.InterfaceOf(r.Params(pengine.Node{}))}
 		}
 	}

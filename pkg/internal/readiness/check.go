@@ -219,7 +219,7 @@ func (r *round) setByHand(rsc *resource) finding.List {
 		return nil
 	}
 	var f finding.Finding
-	if l, own := r.host.holder(rsc.address); l != nil {
+	if l, own := r.host.holder(rsc.address); l != nil && !rsc.scopedAwayFrom(l) {
 		f = outside(rsc.id, fmt.Sprintf("the address %s of %s is set on %s of %s, where the cluster has not started it", rsc.address, rsc.id, l.Name, r.Node),
 			fmt.Sprintf("on %s: ip address del %s dev %s; remove it from the network configuration too", r.Node, own, l.Name))
 	} else if m, ok := r.host.mounts[rsc.directory]; ok && m.isOf(rsc.op.Params["device"]) {
