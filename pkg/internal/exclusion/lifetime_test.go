@@ -26,7 +26,7 @@ func TestOnlyAWatchdogReplacesALifetime(t *testing.T) {
 		if got := strings.Join(r.Lingering(), " "); got != want {
 			t.Errorf("watchdog %v: %q linger, want %q", watchdog, got, want)
 		}
-		s := Situation{Watchdog: watchdog, Reset: true}
+		s := Situation{Means: Means{Watchdog: watchdog, Reset: true}}
 		for id := range r.Resources {
 			if said := strings.Join(r.Explain(r.Plan(s, Terms{}), s, id, false), "\n"); strings.Contains(said, "not guaranteed") != (id == want) {
 				t.Errorf("watchdog %v, %s: %s", watchdog, id, said)
