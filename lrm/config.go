@@ -78,6 +78,8 @@ type Config struct {
 	// Lifetime is what built-in agents are told of how long an address may last
 	// without this process; see [agents.Env].
 	Lifetime func() (seconds int, may bool)
+	// LifetimeWithoutLease takes its place for an operation with [Op.WithoutLease].
+	LifetimeWithoutLease int
 	// StopsKilled tells that whatever ended the earlier daemon may have killed its stops too.
 	StopsKilled bool
 	// SetAttribute sets a transient attribute of this node for built-in agents.

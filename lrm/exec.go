@@ -151,7 +151,7 @@ func callsScript(op *Op) bool {
 
 // gated returns a refusal, and false, if an operation would activate a resource and may not.
 func (l *LRM) gated(r Result) (Result, bool) {
-	if op := r.Op; activates(op.Name) && l.cfg.Gate != nil {
+	if op := r.Op; activates(op.Name) && !op.WithoutLease && l.cfg.Gate != nil {
 		if err := l.cfg.Gate(op); err != nil {
 			r.Refused = true
 			return failed(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
@@ -259,10 +259,14 @@ func (o *Op) hide(said string) string {
 // agentEnv is what a built-in agent sees.
 func (l *LRM) agentEnv(op *Op) agents.Env {
 	level, _ := strconv.Atoi(levelOf(op)) // checked before
+	lifetime := l.cfg.Lifetime
+	if op.WithoutLease {
+		lifetime = func() (int, bool) { return l.cfg.LifetimeWithoutLease, true }
+	}
 	return agents.Env{
 		Instance: op.Resource, Params: l.params(op), CheckLevel: level,
 		RunDir: l.cfg.RunDir, Stdout: io.Discard, Stderr: io.Discard, SetAttribute: l.cfg.SetAttribute,
-		Lifetime: l.cfg.Lifetime,
+		Lifetime: lifetime,
 	}
 }
 

@@ -164,7 +164,7 @@ func (c *Core) stays(names []string, users map[string][]string, demotes func(str
 func releaseOp(op Op) Op {
 	op.Params = withoutTimes(op.Params)
 	op.Name, op.Interval, op.StartDelay, op.TransitionKey, op.Serial = "stop", 0, 0, "", 0
-	op.Unrecorded = nil
+	op.Unrecorded, op.WithoutLease = nil, false
 	return op
 }
 

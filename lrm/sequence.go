@@ -367,7 +367,7 @@ func (c *Core) stopPending(resource string) bool {
 // issue queues an operation of the sequence's own.
 func (c *Core) issue(it *stopItem, name string, timeout time.Duration, now time.Time) {
 	op := it.op
-	op.Name, op.Timeout = name, timeout
+	op.Name, op.Timeout, op.WithoutLease = name, timeout, false
 	// A stop that is killed can prove nothing, so force takes the place of its timeout.
 	if rest := it.Force.Add(proofWait).Sub(now); name == "stop" && c.seq.hurried(it) && !c.seq.plan.final && timeout > 0 && rest > timeout {
 		op.Timeout, op.told = rest, timeout
@@ -448,7 +448,7 @@ func (s *sequence) ownTask(resource string) *task {
 // refuses reports whether an operation has to wait for the end of the sequence.
 func (s *sequence) refuses(op *Op) bool {
 	switch {
-	case s == nil || op.Name == "stop" || op.WithoutLease && probe(op):
+	case s == nil || op.Name == "stop" || op.WithoutLease && (probe(op) || s.item(op.Resource) == nil):
 		return false
 	case s.urgent || s.item(op.Resource) != nil:
 		return true

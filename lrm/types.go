@@ -80,7 +80,8 @@ type Op struct {
 	RoleLost bool `json:",omitempty"`
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
-	// WithoutLease lets a probe pass while everything is being stopped.
+	// WithoutLease lets an operation pass while everything is being stopped: a probe, or one on
+	// what is served without quorum.
 	WithoutLease bool `json:"-"`
 	// Unrecorded, if set, is why the guard cannot learn of an operation that would make the
 	// resource active. That operation then fails without its agent.

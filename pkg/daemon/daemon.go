@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/internal/apiserver"
+	"github.com/quorate/quorate/pkg/internal/neighbour"
 	"github.com/quorate/quorate/pkg/internal/netwatch"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
@@ -64,11 +65,12 @@ type Daemon struct {
 	v1         *v1Mode // nil with "crm yes"
 	info       nodeInfo
 
-	watchdog  *guard.Watchdog // nil: none
-	addrs     *addresses
-	netwatch  *netwatch.Watch
-	inherited int64 // end of the lease of the daemon before this one, or 0
-	restarts  bool  // run has ended because this program is to be executed anew
+	watchdog   *guard.Watchdog // nil: none
+	addrs      *addresses
+	netwatch   *netwatch.Watch
+	neighbours *neighbour.Watch
+	inherited  int64 // end of the lease of the daemon before this one, or 0
+	restarts   bool  // run has ended because this program is to be executed anew
 
 	hurry  <-chan struct{} // closed by the second request to stop
 	failed <-chan struct{} // closed when the membership layer gave up

@@ -233,7 +233,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		Before: func(op lrm.Op) {
 			running(log, plan.Load(), script, &op)
 			addrs.before(op)
-		}, After: addrs.after, Lifetime: addrs.lifetime, Insist: addrs.stopAgain, StopsKilled: guarding.unguarded,
+		}, After: addrs.after, Lifetime: addrs.lifetime, LifetimeWithoutLease: addressLifetime(timing, 0), Insist: addrs.stopAgain, StopsKilled: guarding.unguarded,
 		SetAttribute: func(name, value string) { d.setAttribute(name, value) },
 	}
 	if s.plan != nil {
@@ -282,6 +282,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	d.netwatch = network
 	d.configureNetwatch()
 	go network.Run(life)
+	d.watchNeighbours(life)
 	go d.file.run()
 	if s.conf.RecordInputs {
 		d.inputs = peinput.NewRecorder(filepath.Join(o.StateDir, "pengine"), log.With("component", "pengine"))

@@ -64,6 +64,7 @@ func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) (
 	if resources := c.config.First("resources"); resources != nil {
 		c.resources(ctx, resources, nil)
 		c.loops(root)
+		c.found = append(c.found, unservable(root)...)
 	}
 	c.nodeModes()
 	c.locations()
@@ -90,10 +91,16 @@ func Change(ctx context.Context, before, after *cib.Element, catalog *agentmeta.
 }
 
 // Admit refuses the changes that would harm more than the object that they are about:
-// those that exceed a limit or make the identity of a node ambiguous.
+// those that exceed a limit, make the identity of a node ambiguous, or tie a service to an
+// address that is served without quorum.
 func Admit(before, after *cib.Element) error {
 	if clashes := Added(NodeClashes(before), NodeClashes(after)); len(clashes) > 0 {
 		return fmt.Errorf("%w: %s", cib.ErrSchema, clashes[0].Text)
+	}
+	if refused := unservable(after); len(refused) > 0 {
+		if refused = Added(unservable(before), refused); len(refused) > 0 {
+			return fmt.Errorf("%w: %s", cib.ErrBadData, refused[0].Text)
+		}
 	}
 	if err := limits.Admit(before, after); err != nil {
 		return fmt.Errorf("%w: %w", cib.ErrBadData, err)

@@ -40,7 +40,7 @@ var (
 		migration-threshold failure-timeout release-timeout multiple-active restart-type allow-migrate allow-unhealthy-nodes description
 		clone-max clone-min clone-node-max globally-unique interleave notify ordered collocated promotable
 		promoted-max promoted-node-max master-max master-node-max container container-attribute-target
-		remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate netwatch carrier-hold address-lifetime`))
+		remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate netwatch carrier-hold address-lifetime without-quorum`))
 	operationOptions = options(strings.Fields(`timeout interval interval-origin start-delay on-fail enabled record-pending
 		role role_after_failure requires description depth OCF_CHECK_LEVEL`))
 )

@@ -17,6 +17,9 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 	switch {
 	case !rule.Exclusive(true):
 		deadline = "none is needed: it may run on several nodes at once"
+	case t.Serves:
+		deadline = "none: a node without quorum keeps it until another announces it, and takes it when nobody answers for it"
+		guarantee = "not guaranteed, as " + WithoutQuorum + "=" + Serve + " asks: two nodes have it while they cannot reach each other on its network"
 	case t.Keep:
 		deadline = "none: it keeps running without quorum, and moves only after fencing or stonith_admin --confirm"
 	case t.Deadline == 0:

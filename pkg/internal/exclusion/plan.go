@@ -45,6 +45,8 @@ func (r *Rules) Plan(s Situation, t Terms) *Plan {
 // Times say what happens to one resource, counted from the end of the lease.
 type Times struct {
 	Keep, Address, Demote bool
+	// Serves: a daemon that works keeps it, and only the guard stops it.
+	Serves bool
 	// Begin is when its stop is due. Force is used at Force, so that it is gone by
 	// Deadline; both are 0 where it has no deadline.
 	Begin, Force, Deadline time.Duration
@@ -81,7 +83,7 @@ func (p *Plan) times(id string, address, promoted bool) Times {
 	if address || p.Terms.Mode == ByDevice {
 		t.Begin = p.Patience
 	}
-	switch {
+	switch t.Serves = rule.Serves && !p.Maintenance && hold <= Unbounded; {
 	case !rule.Exclusive(promoted):
 		t.Keep = p.KeepShared || rule.Unmanaged || rule.Needed
 	case hold >= Unbounded:
@@ -119,7 +121,9 @@ func (p *Plan) StopPlan(o Occasion) lrm.StopPlan {
 		t, rule := p.Times(op, promoted), p.Resources[Base(op.Resource)]
 		r := lrm.StopRule{Keep: t.Keep, Address: t.Address, Demote: t.Demote, Begin: o.LeaseEnd.Add(t.Begin),
 			StopTimeout: cmp.Or(rule.Stop, max(t.Deadline, defaultTimeout)), DemoteTimeout: rule.Demote}
-		if t.Deadline > 0 && !o.LeaseEnd.IsZero() {
+		if t.Serves && o.Leave.IsZero() {
+			r.Keep = true
+		} else if t.Deadline > 0 && !o.LeaseEnd.IsZero() {
 			r.Force = o.LeaseEnd.Add(t.Force)
 		}
 		if !o.Leave.IsZero() {

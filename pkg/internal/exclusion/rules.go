@@ -30,6 +30,8 @@ type Rule struct {
 	Unmanaged bool `json:"unmanaged,omitempty"`
 	// Needed: an unmanaged primitive requires it, directly or not.
 	Needed bool `json:"needed,omitempty"`
+	// Serves: it keeps running without quorum for as long as the daemon works, and delays no takeover.
+	Serves bool `json:"serves,omitempty"`
 	// Removed: it is no longer in the configuration.
 	Removed bool `json:"removed,omitempty"`
 	// Stop and Demote are timeouts; Demote is 0 unless the resource is promotable.
@@ -73,6 +75,12 @@ type Rules struct {
 	Problems []string
 	// Waived are the primitives that start elsewhere although their stop has failed.
 	Waived []string
+	// Fronts are served without quorum. Served has the primitives of their top-level resources and of
+	// the clones that they need. Tops are all top-level resources, and Nodes the candidates in their order.
+	Fronts      []Front
+	Served      map[string][]string
+	Tops, Nodes []string
+	Refusals    []Refusal
 	// Expires is when a time-based rule may change all this, zero for never.
 	Expires time.Time
 
@@ -134,6 +142,9 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 			r.Resources[id] = rule
 		}
 	})
+	if AsksToServe(root) {
+		r.readFronts(res, here)
+	}
 	return r, nil
 }
 
@@ -249,7 +260,7 @@ func (r *Rules) Retain(old *Rules, held func() []lrm.Leftover) {
 			}
 		}
 		if active[id] {
-			rule.Removed, rule.Unmanaged = true, r.Maintenance
+			rule.Removed, rule.Unmanaged, rule.Serves = true, r.Maintenance, false
 			r.Resources[id], r.Varied = rule, true
 		}
 	}

@@ -69,6 +69,7 @@ func (r *Rules) Want(s Situation, held func() []string) Terms {
 		switch {
 		case rule.Unmanaged, needed[id]:
 			t.Holds[id] = Kept
+		case rule.Serves && !s.Maintenance:
 		case keeps != 0:
 			t.Holds[id] = keeps
 		case rule.Plain() || s.Mixed || t.Mode == ByDevice:

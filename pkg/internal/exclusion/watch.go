@@ -103,6 +103,10 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 	for _, l := range p.Goes(s.Held) {
 		name, t := l.Op.Resource, p.Times(&l.Op, l.Promoted)
 		at := func(d time.Duration) int64 { return s.LeaseEnd + int64(d) }
+		if t.Serves { // the kernel removes the address of a hung daemon, and its guard the rest
+			v.Hung = (expired || s.LeaseEnd == 0 && s.Pulse != 0) && reached(alive+int64(p.Bound+addressGrace)) || v.Hung
+			continue
+		}
 		switch {
 		case !expired:
 		case t.Address && !l.InFlight, t.Deadline == 0:

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/attrd"
@@ -111,7 +112,7 @@ func (n *Node) writeAttribute(w attrd.Write) {
 
 func (n *Node) writeTransient(name string, value *string) {
 	n.Controller.Attribute(n.host.Now(), name, value)
-	if name != "maintenance" {
+	if n.serving.stale = n.serving.stale || !strings.HasPrefix(name, "#lvs-"); name != "maintenance" { // reports of directors place nothing
 		return
 	}
 	if n.maintenance, n.pub.dirty = false, true; value != nil {

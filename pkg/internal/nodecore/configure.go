@@ -40,7 +40,7 @@ func (n *Node) readRules() {
 		rules.Retain(n.rules, n.host.Held)
 		rules.Share(n.rules)
 	}
-	n.rules, n.pub.dirty = rules, true
+	n.rules, n.pub.dirty, n.serving.stale = rules, true, true
 	n.Controller.Exclusion(rules, n.state.Terms())
 	n.instruct(n.pub.inForce)
 }

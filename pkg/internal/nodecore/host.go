@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/claim"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/member"
 )
@@ -17,6 +18,7 @@ type Host interface {
 	Membership
 	Executor
 	Guard
+	Neighbours
 	Observer
 
 	// Now may be called by any goroutine.
@@ -76,6 +78,16 @@ type Guard interface {
 	Intervened() (leaseEnd time.Time, ok bool)
 	// SelfFence has the watchdog reset the machine when the daemon has ended.
 	SelfFence()
+}
+
+// Neighbours is the service network, for addresses that are served without quorum.
+type Neighbours interface {
+	// Listen has claims of other machines on these fronts delivered to [Node.Claimed].
+	Listen([]exclusion.Front)
+	// Claim sends packets for a front. A probe or notice is answered by [Node.Probed].
+	Claim(front string, send claim.Send, rank int)
+	// Renew extends the lifetimes of the addresses that are served without a lease.
+	Renew()
 }
 
 // Observer is told what happens.

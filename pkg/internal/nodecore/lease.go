@@ -85,6 +85,9 @@ func (n *Node) CheckLease() {
 	if r.running {
 		n.progress(now)
 	}
+	if len(n.serving.fronts) > 0 {
+		n.followQuorum(now)
+	}
 }
 
 // follow gives the stop sequence the present plan, if that is news.
@@ -95,7 +98,8 @@ func (n *Node) follow(end, now time.Time) {
 		return
 	}
 	if r.leaseEnd.IsZero() && !end.IsZero() {
-		if goes := n.plan.Goes(n.host.Held()); len(goes) > 0 {
+		served := func(l lrm.Leftover) bool { return n.plan.Times(&l.Op, l.Promoted).Serves }
+		if goes := slices.DeleteFunc(n.plan.Goes(n.host.Held()), served); len(goes) > 0 {
 			n.logf(slog.LevelWarn, "crmd", "the right to run resources has run out (no quorum confirmed this node in time): stopping %v unless quorum returns first", exclusion.Names(goes))
 		}
 	}
@@ -132,6 +136,9 @@ func (n *Node) stopBy(since time.Time, plan lrm.StopPlan) {
 // renewed at the given time. They are put back unless another node may have them.
 func (n *Node) AddressesLost(resources []string, renewed time.Time) {
 	n.CheckLease()
+	if resources = n.dropExpired(resources); len(resources) == 0 {
+		return
+	}
 	now, plan := n.host.Now(), n.plan.StopPlan(exclusion.Occasion{})
 	rule := plan.Rule
 	plan.Rule = func(op *lrm.Op, promoted bool) lrm.StopRule {
@@ -183,11 +190,5 @@ func (n *Node) progress(now time.Time) {
 	r.busy = p.Busy || r.failed > 0 // the guard needs a pulse while anything is left
 	// The offer to join may arrive before its view.
 	r.holdsJoin = p.Overdue && (!n.view.Quorum || n.joinedAt.After(r.since) && now.Sub(n.joinedAt) < joinHold)
-	if !r.holdsJoin {
-		messages := r.messages
-		r.messages = nil
-		for _, deliver := range messages {
-			deliver()
-		}
-	}
+	n.deliverHeld()
 }

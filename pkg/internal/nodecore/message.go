@@ -53,9 +53,20 @@ func (n *Node) inTurn(deliver func()) {
 	if n.release.running {
 		n.CheckLease()
 	}
-	if n.release.holdsJoin {
+	if n.release.holdsJoin || n.serving.holdsJoin {
 		n.release.messages = append(n.release.messages, deliver)
 		return
 	}
 	deliver()
+}
+
+// deliverHeld delivers the messages that were held back, unless they still are.
+func (n *Node) deliverHeld() {
+	if r := &n.release; !r.holdsJoin && !n.serving.holdsJoin {
+		messages := r.messages
+		r.messages = nil
+		for _, deliver := range messages {
+			deliver()
+		}
+	}
 }

@@ -83,6 +83,7 @@ type Node struct {
 	pub       publisher
 	release   release
 	search    search
+	serving   serving
 	departure departure
 	// retries and fences are requests of clients that have to be repeated.
 	retries   []clientEdit
@@ -249,6 +250,7 @@ func (n *Node) Result(r *lrm.Result) {
 	} else if n.Controller.Expected(r.Op.Resource) {
 		defer func() { n.reportIncoming(told) }()
 	}
+	n.served(r)
 	if n.noteReach(r); n.searched(r) {
 		return
 	}
@@ -274,6 +276,7 @@ func (n *Node) Tick() {
 	now := n.host.Now()
 	n.CheckLease()
 	n.probeAlone(now)
+	n.serve(now)
 	n.checkRecording()
 	if !n.view.Quorum && !n.Leaving() && !n.host.Lease().Valid && now.After(n.started.Add(n.cfg.Means.Timing.Deadtime)) {
 		n.goesOnWithout = false
@@ -305,6 +308,9 @@ func (n *Node) NextTick() time.Duration {
 	}
 	if n.release.busy {
 		next = min(next, n.plan.Pulse())
+	}
+	if due := n.nextServe(now); !due.IsZero() {
+		next = min(next, max(0, due.Sub(now)))
 	}
 	at(n.cfg.Inherited.LeaseEnd)
 	at(n.pub.retryAt)

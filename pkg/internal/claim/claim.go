@@ -1,0 +1,192 @@
+// Package claim decides which node holds an address that is served without quorum
+// (docs/without-quorum.md). The nodes may not hear each other's heartbeats, so all that they go
+// by are claims: packets on the service network which show that a machine has the address.
+// The package is pure.
+package claim
+
+import (
+	"net/netip"
+	"time"
+)
+
+// Address is a floating address. Interface is "" where the subnet decides.
+type Address struct {
+	IP        netip.Addr
+	Interface string
+}
+
+// Kind is the kind of a claim.
+type Kind int
+
+// Values of Kind.
+const (
+	// Answer is a reply to a probe, or any other use of the address.
+	Answer Kind = iota
+	// Announcement tells all neighbours that the address has moved.
+	Announcement
+	// Notice is the probe of a node that holds the address without quorum. It carries that node's rank.
+	Notice
+)
+
+// Claim is what another machine has sent. The lower Rank wins.
+type Claim struct {
+	Kind Kind
+	Rank int
+}
+
+// Links says how many of the interfaces of some addresses have carrier.
+type Links int
+
+// Values of Links.
+const (
+	AllLinks Links = iota
+	SomeLinks
+	NoLinks
+)
+
+// Self is what a node knows of itself.
+type Self struct {
+	// Place is its position among Nodes, from 0.
+	Place, Nodes int
+	// Quorum tells that a DC decides for it.
+	Quorum bool
+	// Fit tells that the scheduler would run the address here, and Weak that another node may serve it better.
+	Fit, Weak bool
+}
+
+// Rank puts weak nodes after all others.
+func (s Self) Rank() int {
+	if s.Weak {
+		return s.Place + s.Nodes
+	}
+	return s.Place
+}
+
+// Timing has the pause between probes that go unanswered (Step), and between all others (Period).
+type Timing struct{ Step, Period time.Duration }
+
+// TimingOf returns a timing by which the third candidate takes an address within deadtime, if it
+// begins at the end of its lease.
+func TimingOf(deadtime time.Duration) Timing {
+	step := min(max(deadtime/25, 10*time.Millisecond), 200*time.Millisecond)
+	return Timing{Step: step, Period: 4 * step}
+}
+
+const (
+	// proof is how many probes in a row must go unanswered, or notices be answered, to be believed.
+	proof = 3
+	// stagger is how many more probes each later candidate waits.
+	stagger = 2
+	// burst is how long the agent of a rival may go on announcing after its last notice.
+	burst = 2 * time.Second
+)
+
+// Send is what a node has to send.
+type Send struct{ Probe, Notice, Announcement bool }
+
+// Holder is one node's state for a set of addresses that move together.
+type Holder struct {
+	Timing
+	holds bool
+	// next is when a probe or notice is due.
+	next time.Time
+	// silent counts the probes since the last claim, and answered the notices in a row that another machine answered.
+	silent, answered int
+	heard            bool
+	// relieve tells that the present owner is weak.
+	relieve bool
+	// rival is when a node that has to give way was last heard.
+	rival time.Time
+	// announced is the time of the last announcement; soon and again are those of the next two, or zero.
+	announced, soon, again time.Time
+}
+
+// Holds reports whether this node should have the addresses.
+func (h *Holder) Holds() bool { return h.holds }
+
+// Begin starts anew, because the lease has ended or is back.
+func (h *Holder) Begin(now time.Time, holds bool) {
+	*h = Holder{Timing: h.Timing, holds: holds, next: now, again: h.again}
+}
+
+// GiveWay makes this node a candidate.
+func (h *Holder) GiveWay(now time.Time) {
+	*h = Holder{Timing: h.Timing, next: now.Add(h.Period)}
+}
+
+// Heard takes a claim.
+func (h *Holder) Heard(now time.Time, s Self, c Claim) {
+	switch contested := !h.rival.IsZero() && now.Sub(h.rival) < burst; {
+	case !h.holds && !s.Quorum:
+		h.silent, h.next = 0, now.Add(h.Period+h.Step) // notices save it the probes
+		if c.Kind == Notice {
+			if h.relieve = c.Rank >= s.Nodes && !s.Weak; h.relieve {
+				h.next = now.Add(time.Duration(s.Place*stagger) * h.Step / time.Duration(s.Nodes))
+			}
+		}
+	case !h.holds:
+	case c.Kind == Notice && (s.Quorum || s.Rank() < c.Rank):
+		h.rival, h.answered, h.soon, h.again = now, 0, h.announced.Add(h.Step), now.Add(h.Period+h.Step)
+	case contested && c.Kind == Announcement:
+		h.again = now.Add(h.Period + h.Step)
+	case s.Quorum, contested && c.Kind == Answer:
+	case c.Kind != Answer:
+		h.GiveWay(now)
+	case !h.heard:
+		// A machine that sends no notices and still answers will not give way.
+		if h.heard, h.answered = true, h.answered+1; h.answered >= proof {
+			h.GiveWay(now)
+		}
+	}
+}
+
+// Probed tells that a probe has left on every interface of the addresses.
+func (h *Holder) Probed() {
+	if !h.holds {
+		h.silent++
+	}
+}
+
+// Unreachable tells that a probe could not leave, so that silence proves nothing.
+func (h *Holder) Unreachable() { h.silent, h.relieve = 0, false }
+
+// Tick lets time pass, and returns what to send.
+func (h *Holder) Tick(now time.Time, s Self) (out Send) {
+	if !s.Quorum && !s.Fit {
+		h.GiveWay(now)
+		return out
+	}
+	for _, at := range []*time.Time{&h.soon, &h.again} {
+		if !at.IsZero() && !now.Before(*at) {
+			*at, h.announced, out.Announcement = time.Time{}, now, h.holds
+		}
+	}
+	if s.Quorum || now.Before(h.next) {
+		return out
+	}
+	if h.silent >= proof+stagger*s.Rank() || h.relieve && !s.Weak {
+		h.Begin(now, true)
+	}
+	if !h.holds {
+		h.next, out.Probe = now.Add(h.Step), true
+		return out
+	}
+	if !h.heard {
+		h.answered = 0
+	}
+	h.next, h.heard, out.Notice = now.Add(h.Period), false, true
+	return out
+}
+
+// Next returns when [Holder.Tick] is due, or zero.
+func (h *Holder) Next(s Self) (next time.Time) {
+	if !s.Quorum {
+		next = h.next
+	}
+	for _, at := range []time.Time{h.soon, h.again} {
+		if !at.IsZero() && (next.IsZero() || at.Before(next)) {
+			next = at
+		}
+	}
+	return next
+}

@@ -1,0 +1,330 @@
+package nodecore
+
+import (
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/claim"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// serving is the state of what this node serves without quorum.
+type serving struct {
+	fronts []*front
+	// since is when the node began to decide alone; zero while a DC decides.
+	since time.Time
+	// settled, if not zero, is when a node that has quorum again hands its fronts over to the DC.
+	settled time.Time
+	// stale tells that the policy engine has to be asked again.
+	stale bool
+	// rests are the primitives that have failed to start or stop, and when they get another try.
+	rests map[string]time.Time
+	// paused is when the executor is asked again after a refusal.
+	paused time.Time
+	// holdsJoin keeps messages from the controller until it is settled who has the addresses.
+	// A DC that found two owners would stop both.
+	holdsJoin bool
+}
+
+// front is an [exclusion.Front] on this node.
+type front struct {
+	exclusion.Front
+	claim.Holder
+	// placed tells that the policy engine would run it here, and wanted that it was last asked to.
+	placed, wanted bool
+	// links tells how many of its interfaces the last packet has left by.
+	links claim.Links
+}
+
+// rest is how long a primitive that has failed is left to other nodes.
+const rest = 10 * time.Second
+
+// followFronts takes the fronts of new rules, or of a change of maintenance.
+func (n *Node) followFronts() {
+	s, fronts := &n.serving, n.rules.Fronts
+	if n.situation().Maintenance || n.Leaving() {
+		fronts = nil
+	}
+	if slices.EqualFunc(s.fronts, fronts, func(a *front, b exclusion.Front) bool { return reflect.DeepEqual(a.Front, b) }) {
+		return
+	}
+	*s = serving{rests: map[string]time.Time{}}
+	for _, f := range fronts {
+		s.fronts = append(s.fronts, &front{Front: f, Holder: claim.Holder{Timing: claim.TimingOf(n.cfg.Means.Timing.Deadtime)}})
+	}
+	n.host.Listen(fronts)
+	n.deliverHeld()
+}
+
+func (n *Node) front(name string) *front {
+	for _, f := range n.serving.fronts {
+		if f.Tops[0] == name {
+			return f
+		}
+	}
+	return nil
+}
+
+// active returns the primitives that are, or may be, active here.
+func (n *Node) active() map[string]bool {
+	ids := map[string]bool{}
+	for _, l := range n.host.Held() {
+		ids[exclusion.Base(l.Op.Resource)] = true
+	}
+	return ids
+}
+
+func (f *front) among(ids map[string]bool) bool {
+	return slices.ContainsFunc(f.Primitives, func(id string) bool { return ids[id] })
+}
+
+// standing is this node as a candidate for a front.
+func (n *Node) standing(f *front, now time.Time, attributes map[string]string) claim.Self {
+	s := &n.serving
+	// Without any carrier it serves nobody, and others may have taken over by the deadline.
+	cutOff := f.Holds() && f.links == claim.NoLinks && now.Sub(s.since) >= n.cfg.Means.Timing.StopBound
+	return claim.Self{Place: slices.Index(n.rules.Nodes, n.self), Nodes: len(n.rules.Nodes), Quorum: s.since.IsZero(),
+		Fit:  f.placed && !cutOff && (f.Holds() || s.settled.IsZero()),
+		Weak: f.links != claim.AllLinks || slices.ContainsFunc(f.Addresses, func(a claim.Address) bool { return attributes[pengine.UnfitAttribute(a.IP)] != "" })}
+}
+
+// Claimed takes what another machine has sent about the addresses of a front.
+func (n *Node) Claimed(name string, c claim.Claim) {
+	f, now := n.front(name), n.host.Now()
+	if f == nil {
+		return
+	}
+	if n.serving.since.IsZero() {
+		if c.Kind == claim.Answer {
+			return
+		}
+		if holds := f.among(n.active()); holds != f.Holds() {
+			f.Begin(now, holds)
+		}
+	}
+	f.Heard(now, n.standing(f, now, n.Controller.Attributes()), c)
+	n.serve(now)
+}
+
+// Probed tells by which interfaces a probe or notice for a front has left.
+func (n *Node) Probed(name string, links claim.Links) {
+	if f := n.front(name); f != nil {
+		if f.links = links; links == claim.AllLinks {
+			f.Probed()
+		} else {
+			f.Unreachable()
+		}
+	}
+}
+
+// serve does what is due for the fronts.
+func (n *Node) serve(now time.Time) {
+	n.followFronts()
+	s := &n.serving
+	if len(s.fronts) == 0 {
+		return
+	}
+	n.followQuorum(now)
+	alone := !s.since.IsZero()
+	for id, until := range s.rests {
+		if !now.Before(until) {
+			delete(s.rests, id)
+			s.stale = true
+		}
+	}
+	replan := alone && s.stale && !now.Before(s.paused)
+	if replan {
+		n.place(now)
+	}
+	attributes := n.Controller.Attributes()
+	for _, f := range s.fronts {
+		self := n.standing(f, now, attributes)
+		if send := f.Tick(now, self); send != (claim.Send{}) {
+			n.host.Claim(f.Tops[0], send, self.Rank())
+		}
+		if alone && f.wanted != f.Holds() {
+			n.tellChange(f, self)
+			f.wanted, replan = f.Holds(), true
+		}
+	}
+	if replan {
+		n.act(now)
+	}
+	if alone {
+		n.host.Renew()
+	}
+}
+
+func (n *Node) tellChange(f *front, self claim.Self) {
+	switch names := strings.Join(f.Tops, ", "); {
+	case f.Holds():
+		n.logf(slog.LevelWarn, "crmd", "taking %s without quorum: no fit node answers for it", names)
+	case self.Fit:
+		n.logf(slog.LevelWarn, "crmd", "giving up %s, which this node served without quorum: another machine claims it, or its address is gone", names)
+	default:
+		n.logf(slog.LevelWarn, "crmd", "giving up %s, which this node served without quorum: it has no carrier, or the resource may not run here now", names)
+	}
+}
+
+// followQuorum begins and ends the time in which this node decides alone.
+func (n *Node) followQuorum(now time.Time) {
+	s := &n.serving
+	end, _ := n.leaseEnd(now)
+	switch {
+	case !end.IsZero() && s.since.IsZero():
+		if !slices.Contains(n.rules.Nodes, n.self) {
+			return
+		}
+		active := n.active()
+		s.since, s.stale = now, true
+		for _, f := range s.fronts {
+			f.wanted, f.placed, f.links = f.among(active), true, claim.AllLinks
+			if f.Begin(now, f.wanted); f.wanted {
+				n.logf(slog.LevelWarn, "crmd", "keeping %s without quorum, until another node claims it", strings.Join(f.Tops, ", "))
+			}
+		}
+	case s.since.IsZero():
+		return
+	case !end.IsZero() || !n.view.Quorum:
+		s.settled = time.Time{}
+	case s.settled.IsZero():
+		s.settled = now
+		for _, f := range s.fronts {
+			if f.Holds() && n.joinedAt.After(s.since) {
+				f.Begin(now, true)
+				s.settled = now.Add(2 * f.Step)
+			}
+		}
+	}
+	active := n.active()
+	unsettled := slices.ContainsFunc(s.fronts, func(f *front) bool { return f.Holds() != f.among(active) })
+	if !s.settled.IsZero() && !now.Before(s.settled) && (!unsettled || now.Sub(s.settled) >= joinHold) {
+		s.since, s.settled = time.Time{}, time.Time{}
+	}
+	rejoins := !n.view.Quorum || n.joinedAt.After(s.since) && now.Sub(n.joinedAt) < joinHold
+	s.holdsJoin = !s.since.IsZero() && rejoins && slices.ContainsFunc(s.fronts, func(f *front) bool { return f.among(active) })
+	n.deliverHeld()
+}
+
+// banned returns the top-level resources that are not to run here. all leaves out the fronts that
+// this node merely does not hold.
+func (n *Node) banned(all bool) (tops []string) {
+	for _, id := range n.rules.Tops {
+		if members, served := n.rules.Served[id]; !served || slices.ContainsFunc(members, func(id string) bool { return !n.serving.rests[id].IsZero() }) {
+			tops = append(tops, id)
+		}
+	}
+	for _, f := range n.serving.fronts {
+		if all && !f.Holds() {
+			tops = append(tops, f.Tops...)
+		}
+	}
+	slices.Sort(tops)
+	return slices.Compact(tops)
+}
+
+// place finds out which fronts could run here.
+func (n *Node) place(now time.Time) {
+	n.serving.stale = false
+	ops, _, err := n.Controller.PlanAlone(now, n.banned(false))
+	if err != nil {
+		n.logf(slog.LevelError, "crmd", "this node cannot decide what to serve without quorum: %v", err)
+		return
+	}
+	runs, starts := n.active(), map[string]bool{}
+	for _, op := range ops {
+		switch id := exclusion.Base(op.Resource); op.Name {
+		case "stop":
+			delete(runs, id)
+		case "start":
+			starts[id] = true
+		}
+	}
+	maps.Copy(runs, starts)
+	for _, f := range n.serving.fronts {
+		// As with quorum, a route that cannot start does not cost the addresses before it.
+		f.placed = runs[f.Primitives[0]] && !slices.ContainsFunc(f.Primitives, func(id string) bool { return n.rules.Resources[id].Address && !runs[id] })
+	}
+}
+
+// act begins the operations that bring this node to the state which it wants.
+func (n *Node) act(now time.Time) {
+	_, ops, err := n.Controller.PlanAlone(now, n.banned(true))
+	if err != nil {
+		return // place has logged it
+	}
+	for _, op := range ops {
+		if n.Controller.BeginAlone(op) {
+			op.Unrecorded = n.pub.guardErr
+			n.host.Execute(op)
+		}
+	}
+}
+
+// served takes a result that may concern what is served without quorum.
+func (n *Node) served(r *lrm.Result) {
+	s, id := &n.serving, exclusion.Base(r.Op.Resource)
+	if s.since.IsZero() || !n.rules.Resources[id].Serves {
+		return
+	}
+	switch s.stale = true; {
+	case r.Refused:
+		s.paused = n.host.Now().Add(s.fronts[0].Step)
+	case r.Op.Name != "monitor" && r.Status != lrm.Cancelled && !r.Succeeded():
+		s.rests[id] = n.host.Now().Add(rest)
+	}
+}
+
+// dropExpired stops those of the addresses, removed by the kernel, that are served without quorum, and
+// returns the others. Nothing would put these back if the lease did not return.
+func (n *Node) dropExpired(resources []string) []string {
+	for _, l := range n.host.Held() {
+		i := slices.IndexFunc(n.serving.fronts, func(f *front) bool { return slices.Contains(f.Primitives, l.Op.Resource) })
+		if i < 0 || !slices.Contains(resources, l.Op.Resource) {
+			continue
+		}
+		resources = slices.DeleteFunc(resources, func(id string) bool { return id == l.Op.Resource })
+		n.serving.fronts[i].GiveWay(n.host.Now())
+		op := l.Op
+		op.Name, op.Interval, op.TransitionKey, op.Timeout = "stop", 0, "", n.rules.Resources[op.Resource].Stop
+		n.host.Execute(op)
+	}
+	return resources
+}
+
+// nextServe is when [Node.serve] is due, or zero.
+func (n *Node) nextServe(now time.Time) (next time.Time) {
+	s := &n.serving
+	at := func(t time.Time) {
+		if !t.IsZero() && (next.IsZero() || t.Before(next)) {
+			next = t
+		}
+	}
+	for _, f := range s.fronts {
+		at(f.Next(claim.Self{Quorum: s.since.IsZero()}))
+	}
+	if s.since.IsZero() {
+		return next
+	}
+	if at(now.Add(s.fronts[0].Step)); s.stale {
+		at(now.Add(max(0, s.paused.Sub(now))))
+	}
+	return next
+}
+
+// Serving returns the top-level resources with addresses that are served without quorum, and those
+// of them that this node holds without quorum now.
+func (n *Node) Serving() (all, held []string) {
+	for _, f := range n.serving.fronts {
+		if all = append(all, f.Tops...); f.Holds() && !n.serving.since.IsZero() {
+			held = append(held, f.Tops...)
+		}
+	}
+	return all, held
+}
