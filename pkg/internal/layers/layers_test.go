@@ -19,7 +19,7 @@ var layers = []struct{ name, packages string }{
 	{"support", "lrm/complaint lrm/counters pkg/atomicfile pkg/boltfile pkg/diag pkg/echo pkg/lazyre pkg/memlock pkg/paths pkg/pidfile pkg/realtime pkg/secrets pkg/version pkg/internal/bounded pkg/internal/crowd pkg/internal/exitcode pkg/internal/finding pkg/internal/firewall pkg/internal/mask pkg/internal/options pkg/internal/plain pkg/internal/runnable pkg/internal/secretstore"},
 	{"formats and drivers", "cib pkg/check pkg/fencing pkg/hacf pkg/haresources pkg/ipvs pkg/ldirectord pkg/moncf pkg/internal/cibmask"},
 	{"engines", "agents ccm lrm pengine pkg/fencing/devices"},
-	{"node", "pkg/accounts pkg/alert pkg/attrd pkg/authkeys pkg/controller pkg/guard pkg/h2c pkg/halog pkg/history pkg/member pkg/peinput pkg/transition pkg/v1 pkg/internal/exclusion pkg/internal/limits pkg/internal/netwatch pkg/internal/nodecore"},
+	{"node", "pkg/accounts pkg/alert pkg/attrd pkg/authkeys pkg/controller pkg/guard pkg/h2c pkg/halog pkg/history pkg/member pkg/peinput pkg/transition pkg/v1 pkg/internal/claim pkg/internal/exclusion pkg/internal/limits pkg/internal/neighbour pkg/internal/netwatch pkg/internal/nodecore"},
 	{"API", "pkg/client pkg/internal/access pkg/internal/admin pkg/internal/visit"},
 	{"operations", "pkg/internal/agentmeta pkg/internal/configcheck pkg/internal/doctor pkg/internal/edit pkg/internal/events pkg/internal/explain pkg/internal/health pkg/internal/loss pkg/internal/lvs pkg/internal/lvshealth pkg/internal/lvsimport pkg/internal/metrics pkg/internal/notify pkg/internal/onchange pkg/internal/plan pkg/internal/readiness"},
 	{"services", "pkg/cli pkg/console pkg/daemon pkg/director pkg/mon pkg/internal/apiserver"},
@@ -35,9 +35,10 @@ var cores = map[string]string{
 	"pengine":                "cib",
 	"pkg/attrd":              "",
 	"pkg/transition":         "pengine",
-	"pkg/internal/exclusion": "agents ccm/agree cib lrm pengine pkg/fencing/devices",
+	"pkg/internal/exclusion": "agents ccm/agree cib lrm pengine pkg/fencing/devices pkg/internal/claim",
+	"pkg/internal/claim":     "",
 	"pkg/controller":         "agents ccm cib lrm pengine pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/transition pkg/version",
-	"pkg/internal/nodecore":  "ccm ccm/agree cib lrm pkg/attrd pkg/controller pkg/fencing pkg/internal/exclusion pkg/internal/exitcode pkg/internal/finding pkg/member pkg/version",
+	"pkg/internal/nodecore":  "ccm ccm/agree cib lrm pengine pkg/attrd pkg/controller pkg/fencing pkg/internal/claim pkg/internal/exclusion pkg/internal/exitcode pkg/internal/finding pkg/member pkg/version",
 }
 
 var system = []string{"net", "net/http", "os", "os/exec", "syscall", "golang.org/x/sys/unix"}

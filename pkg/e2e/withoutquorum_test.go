@@ -1,0 +1,118 @@
+package e2e
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/lab"
+)
+
+// onlyOn waits until the address is on exactly these nodes.
+func (c *cluster) onlyOn(addr netip.Addr, names ...string) {
+	c.t.Helper()
+	c.until(fmt.Sprintf("%s on %v", addr, names), func() (bool, string) {
+		owners := c.lab.Sample(addr)
+		return slices.Equal(owners, names), fmt.Sprint(owners)
+	})
+}
+
+// TestDirectorsWithoutQuorum: a virtual service outlasts its heartbeat network and two of three directors.
+func TestDirectorsWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	g := newLVSLab(t)
+	for _, name := range g.servers {
+		g.ok(name, "sh", "-c", "uname -n >/var/www/html/index.html; ip route replace default via 10.0.0.254")
+	}
+	g.startQuorate()
+	g.quorate("lvs set web --gateway 10.0.0.254 --without-quorum serve", 0, "")
+	g.quorate("resource add db Dummy --with web", 65, "involves the service db")
+	g.says("n1", []string{"quorate", "why", "web"}, "not guaranteed, as without-quorum=serve asks")
+	g.answeredBy("web1", "web2")
+	first := g.ownedByOther(virtualAddress, "")
+
+	sampler := g.lab.NewSampler(virtualAddress, 2*time.Millisecond)
+	for _, name := range g.names {
+		must(t, g.nodes[name].Cut("eth2"))
+	}
+	for _, name := range g.names {
+		g.says(name, []string{"crm_mon", "-1"}, "WITHOUT quorum")
+		g.beats(name, 3)
+	}
+	g.says(first, []string{"quorate", "status"}, "served without quorum")
+	g.answeredBy("web1", "web2")
+	for _, name := range g.names {
+		must(t, g.nodes[name].Mend("eth2"))
+	}
+	g.formed(g.names...)
+	g.beats(first, 2)
+	if sampler.Stop(); len(sampler.History()) != 1 {
+		t.Errorf("the address did not stay on %s alone: %v", first, sampler.History())
+	}
+
+	// The side with quorum takes over, and the owner gives way.
+	must(t, g.nodes[first].Cut("eth2"))
+	second := g.ownedByOther(virtualAddress, first)
+	g.logged(first, "another machine claims it")
+	g.answeredBy("web1", "web2")
+
+	// The first owner and the third node, both without quorum, agree on one successor.
+	must(t, g.nodes[second].Crash())
+	delete(g.daemons, second)
+	third := g.ownedByOther(virtualAddress, second)
+	g.answeredBy("web1", "web2")
+
+	// The address of a hung daemon goes, and the last director takes it.
+	g.signal(third, syscall.SIGSTOP)
+	last := g.ownedByOther(virtualAddress, third)
+	g.answeredBy("web1", "web2")
+	g.logged(third, "it is killed")
+	g.ended(third)
+
+	// It starts director and address by itself after a reboot.
+	must(t, g.nodes[last].Crash())
+	must(t, g.nodes[last].Boot())
+	g.start(last)
+	g.onlyOn(virtualAddress, last)
+	g.answeredBy("web1", "web2")
+}
+
+// TestTwoOwnersWithoutQuorum: a node whose port passes nothing takes the addresses too, and one of
+// the two gives way when the port works again.
+func TestTwoOwnersWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	g := newLVSLab(t)
+	g.startQuorate()
+	addresses := []netip.Addr{netip.MustParseAddr("192.0.2.20"), netip.MustParseAddr("2001:db8::20")}
+	for i, a := range addresses {
+		g.quorate(fmt.Sprintf("resource add vip%d IPaddr2 ip=%s nic=eth0 cidr_netmask=%d --without-quorum serve", i, a, []int{24, 64}[i]), 0, "")
+		g.quorate(fmt.Sprintf("resource move vip%d n3", i), 0, "")
+		g.onlyOn(a, "n3")
+	}
+	for _, name := range g.names {
+		must(t, g.nodes[name].Cut("eth2"))
+	}
+	g.logged("n3", "keeping vip1 without quorum")
+	g.onlyOn(virtualAddress)
+
+	g.ok("n3", "nft", `add table netdev dead; add chain netdev dead in { type filter hook ingress device eth0 priority 0; policy drop; }`)
+	must(t, g.nodes["n3"].CutOneWay(lab.Outbound, "eth0"))
+	for _, a := range addresses {
+		g.onlyOn(a, "n1", "n3")
+	}
+	g.ok("n3", "nft", "delete table netdev dead")
+	must(t, g.nodes["n3"].Mend("eth0"))
+	for _, a := range addresses {
+		g.onlyOn(a, "n1")
+	}
+	g.ok("client", "ping", "-c1", "-W5", addresses[0].String())
+
+	// An owner without carrier serves nobody, and must not bring the address back with its cable.
+	must(t, g.nodes["n1"].Cut("eth0"))
+	for _, a := range addresses {
+		g.onlyOn(a, "n2")
+	}
+}
