@@ -38,6 +38,8 @@ type addresses struct {
 	lost  chan struct{}
 	pause renewalPause
 
+	served servedRenewal
+
 	mu   sync.Mutex
 	held map[string]netip.Addr // by resource
 	said string
@@ -157,6 +159,9 @@ func (a *addresses) renew() {
 		a.complain(err)
 	}
 	a.set(leased)
+	if a.served.due.Swap(false) {
+		a.setServed()
+	}
 }
 
 // set renews those addresses, if this node may hold them. The lock is held.
@@ -300,6 +305,8 @@ func (a *addresses) hold(op lrm.Op) {
 		a.poke()
 	} else if may {
 		a.set(one)
+	} else if a.serves(op.Resource) {
+		a.setServed()
 	} else if activating(op.Name) {
 		// A script has added it although the lease is over: its stop follows.
 		_, err := agents.SetLifetimes(one, 1)
