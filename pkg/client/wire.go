@@ -230,6 +230,11 @@ type Status struct {
 	// Holding is what of haresources is active here: none, local, foreign, all or
 	// transition; "" with "crm yes".
 	Holding string `json:"holding,omitempty"`
+	// WithoutQuorum are the addresses and routes that are served without quorum. While this node has
+	// none, it holds those of ServedHere, and hears that another has those of ServedElsewhere.
+	WithoutQuorum   []string `json:"without_quorum,omitempty"`
+	ServedHere      []string `json:"served_here,omitempty"`
+	ServedElsewhere []string `json:"served_elsewhere,omitempty"`
 	// Findings are conditions an operator should know. An older daemon sends only Problems.
 	Findings []Finding `json:"findings,omitempty"`
 	// Problems are the same, one sentence each, for people.

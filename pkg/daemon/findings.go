@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
@@ -39,6 +40,12 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 	}
 	out.Report(finding.Conflict, "", d.conflicts()...)
 	out = append(out, d.node.Findings()...)
+	if len(s.ServedHere) > 0 {
+		out.Report(finding.WithoutQuorum, s.Node, fmt.Sprintf("served without quorum on %s, until another node claims it: %s", s.Node, strings.Join(s.ServedHere, ", ")))
+	}
+	if len(s.ServedElsewhere) > 0 {
+		out.Report(finding.WithoutQuorum, "", "another machine answers for what is served without quorum: "+strings.Join(s.ServedElsewhere, ", "))
+	}
 	out.Report(finding.NoReset, s.Node, d.resetProblems()...)
 	for _, rsc := range slices.Sorted(maps.Keys(d.cutShort)) {
 		out.Report(finding.StopCutShort, rsc, d.cutShort[rsc])

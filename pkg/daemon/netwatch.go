@@ -12,7 +12,7 @@ import (
 )
 
 // newNetwatch makes the watch of addresses and carriers, and hooks it into the executor.
-func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource string) bool, media []hacf.Medium, restarted bool, log *slog.Logger) *netwatch.Watch {
+func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource string) bool, apart func() bool, media []hacf.Medium, restarted bool, log *slog.Logger) *netwatch.Watch {
 	before, after, set := executor.Before, executor.After, executor.SetAttribute
 	var heartbeats []string
 	for _, m := range media {
@@ -20,7 +20,7 @@ func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource
 	}
 	w := netwatch.New(netwatch.Config{
 		Self: executor.Self, Log: log.With("component", "netwatch"), Heartbeats: heartbeats, Restarted: restarted,
-		Now: ccm.Boottime, LeaseEnd: lease.Stop, Lifetime: executor.Lifetime, Managed: managed,
+		Now: ccm.Boottime, LeaseEnd: lease.Stop, Lifetime: executor.Lifetime, Managed: managed, Apart: apart,
 		Publish: func(value string) { set(pengine.NoCarrierAttribute, value) },
 	})
 	executor.Before = func(op lrm.Op) { w.Before(op); before(op) }

@@ -188,6 +188,7 @@ func (d *Daemon) status() *client.Status {
 	if d.v1 != nil {
 		s.Holding = d.v1.m.Holding()
 	}
+	s.WithoutQuorum, s.ServedHere, s.ServedElsewhere = d.node.Served()
 	s.Electorate = d.electorate.Electorate()
 	addFindings(s, d.findings(s))
 	if !slices.ContainsFunc(s.Peers, func(p ccm.PeerStatus) bool { return p.Name == d.opts.Self }) {

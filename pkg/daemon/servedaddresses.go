@@ -41,7 +41,7 @@ func (a *addresses) setServed() {
 			served[ip] = true
 		}
 	}
-	timed := served
+	timed, _ := a.byLifetime(served)
 	now, seconds := ccm.Boottime(), addressLifetime(a.timing, 0)
 	found, err := agents.SetLifetimes(timed, seconds)
 	if a.complain(err); a.expired(timed, found, now, now+int64(seconds)*int64(time.Second)) && err == nil {

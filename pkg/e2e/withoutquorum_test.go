@@ -39,10 +39,10 @@ func TestDirectorsWithoutQuorum(t *testing.T) {
 		must(t, g.nodes[name].Cut("eth2"))
 	}
 	for _, name := range g.names {
-		g.says(name, []string{"crm_mon", "-1"}, "WITHOUT quorum")
+		g.says(name, []string{"crm_mon", "-1"}, "served without quorum")
 		g.beats(name, 3)
 	}
-	g.says(first, []string{"quorate", "status"}, "served without quorum")
+	g.says(first, []string{"quorate", "status"}, "DEGRADED", "it serves web, web-gateway all the same")
 	g.answeredBy("web1", "web2")
 	for _, name := range g.names {
 		must(t, g.nodes[name].Mend("eth2"))

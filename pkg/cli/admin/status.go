@@ -124,6 +124,9 @@ func printStatus(w io.Writer, r *health.Report, all bool, now time.Time) {
 		return
 	}
 	fmt.Fprintf(w, "\nNodes:\t%s\nFencing:\t%s\nExclusion:\t%s\n", nodeSummary(r.Nodes), fencingSummary(r, now), r.Exclusion)
+	if len(r.WithoutQuorum) > 0 {
+		fmt.Fprintf(w, "Except:\t%s (served without quorum)\n", plain.Line(strings.Join(r.WithoutQuorum, ", ")))
+	}
 	if r.Unproved != "" {
 		fmt.Fprintf(w, "Unproved:\t%s\n", plain.Line(r.Unproved))
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Address is a floating address. Interface is "" where the subnet decides.
+// Address is a floating address; a link-local one has a zone. Interface is "" where the subnet decides.
 type Address struct {
 	IP        netip.Addr
 	Interface string
@@ -77,6 +77,8 @@ const (
 	proof = 3
 	// stagger is how many more probes each later candidate waits.
 	stagger = 2
+	// refresh is with how many notices an owner sends one announcement.
+	refresh = 8
 	// burst is how long the agent of a rival may go on announcing after its last notice.
 	burst = 2 * time.Second
 )
@@ -95,6 +97,8 @@ type Holder struct {
 	heard            bool
 	// relieve tells that the present owner is weak.
 	relieve bool
+	// claimed is when a candidate last heard the owner.
+	claimed time.Time
 	// rival is when a node that has to give way was last heard.
 	rival time.Time
 	// announced is the time of the last announcement; soon and again are those of the next two, or zero.
@@ -103,6 +107,11 @@ type Holder struct {
 
 // Holds reports whether this node should have the addresses.
 func (h *Holder) Holds() bool { return h.holds }
+
+// Owned reports whether a candidate hears another machine that has the addresses.
+func (h *Holder) Owned(now time.Time) bool {
+	return !h.claimed.IsZero() && now.Sub(h.claimed) < proof*h.Period
+}
 
 // Begin starts anew, because the lease has ended or is back.
 func (h *Holder) Begin(now time.Time, holds bool) {
@@ -118,7 +127,7 @@ func (h *Holder) GiveWay(now time.Time) {
 func (h *Holder) Heard(now time.Time, s Self, c Claim) {
 	switch contested := !h.rival.IsZero() && now.Sub(h.rival) < burst; {
 	case !h.holds && !s.Quorum:
-		h.silent, h.next = 0, now.Add(h.Period+h.Step) // notices save it the probes
+		h.silent, h.claimed, h.next = 0, now, now.Add(h.Period+h.Step) // notices save it the probes
 		if c.Kind == Notice {
 			if h.relieve = c.Rank >= s.Nodes && !s.Weak; h.relieve {
 				h.next = now.Add(time.Duration(s.Place*stagger) * h.Step / time.Duration(s.Nodes))
@@ -175,6 +184,10 @@ func (h *Holder) Tick(now time.Time, s Self) (out Send) {
 		h.answered = 0
 	}
 	h.next, h.heard, out.Notice = now.Add(h.Period), false, true
+	// While its port passed nothing, another node may have drawn the clients and gone again.
+	if now.Sub(h.announced) >= refresh*h.Period {
+		h.announced, out.Announcement = now, true
+	}
 	return out
 }
 

@@ -89,7 +89,7 @@ func (r *Rules) readFronts(res *pengine.Result, here pengine.Node) {
 			seen[top] = true
 			for _, p := range t.members[top] {
 				front.Primitives = append(front.Primitives, p.XMLID())
-				if ip, ok := agents.AddressOf(p.Class(), p.Provider(), p.Type(), p.Params(here)); ok {
+				if ip, ok := agents.AddressKey(p.Class(), p.Provider(), p.Type(), p.Params(here)); ok {
 					front.Addresses = append(front.Addresses, claim.Address{IP: ip, Interface: agents.InterfaceOf(p.Params(here))})
 				}
 			}

@@ -27,6 +27,9 @@ const (
 	Metrics      Cause = "metrics"        // the metrics port cannot be opened
 )
 
+// WithoutQuorum is the cause of a Problem that tells who serves an address while the node has no quorum.
+const WithoutQuorum Cause = "without-quorum"
+
 // The causes of a Problem with an alert, which is its Object.
 const (
 	AlertUnusable Cause = "alert-unusable" // its program or its secret is missing on the node

@@ -135,7 +135,7 @@ func (a *assessment) failover() {
 			continue
 		}
 		l := Loss{Loss: x, NoFencing: a.unfenceable[x.Node]}
-		if slices.ContainsFunc(a.Resources, func(r Resource) bool { return len(r.Nodes) > 0 }) {
+		if slices.ContainsFunc(a.Resources, func(r Resource) bool { return len(r.Nodes) > 0 }) && !a.onlyServes(a.WithoutQuorum) {
 			l.NoQuorum = a.quorumWithout(x.Node)
 		}
 		a.Losses = append(a.Losses, l)
@@ -279,7 +279,7 @@ func (a *assessment) destinations(gaps gaps) {
 			f.Checked = len(e.To) > 0 && !slices.ContainsFunc(e.To, func(node string) bool { return gaps.of(node, r.ID).Text != "" })
 			switch {
 			case e.Outcome == loss.Tied:
-			case l.NoQuorum != "":
+			case l.NoQuorum != "" && !slices.Contains(a.WithoutQuorum, r.ID):
 				f.Needs = "quorum"
 			case l.NoFencing != "" && e.Outcome != loss.Continues && needsFencing(a.res.Find(r.ID)):
 				f.Needs = "fencing"

@@ -47,10 +47,12 @@ type Report struct {
 	Arbiter bool   `json:"arbiter,omitempty"`
 	DC      string `json:"dc,omitempty"`
 	// DCUnknown: the account may not read the nodes.
-	DCUnknown      bool   `json:"dc_unknown,omitempty"`
-	Quorum         bool   `json:"quorum"`
-	Exclusion      string `json:"exclusion,omitempty"`
-	FencingEnabled bool   `json:"fencing_enabled"`
+	DCUnknown bool   `json:"dc_unknown,omitempty"`
+	Quorum    bool   `json:"quorum"`
+	Exclusion string `json:"exclusion,omitempty"`
+	// WithoutQuorum are the resources that are served without quorum, to which Exclusion does not apply.
+	WithoutQuorum  []string `json:"without_quorum,omitempty"`
+	FencingEnabled bool     `json:"fencing_enabled"`
 	// FencingUnknown: the account may not read the cluster options.
 	FencingUnknown bool               `json:"fencing_unknown,omitempty"`
 	Nodes          []Node             `json:"nodes"`
@@ -220,7 +222,16 @@ func (a *assessment) quorum() {
 	f := noQuorum("", "", "no quorum")
 	if st := a.Local; st != nil {
 		a.Node, a.DC, a.Quorum, a.Exclusion = st.Node, st.View.DC, st.View.Quorum, st.Lease.Exclusion
-		f = NoQuorum(st.Node, st.View)
+		f, a.WithoutQuorum = NoQuorum(st.Node, st.View), st.WithoutQuorum
+		if len(st.ServedHere) > 0 {
+			f.Text += "; it serves " + strings.Join(st.ServedHere, ", ") + " all the same"
+		}
+		if len(st.ServedElsewhere) > 0 {
+			f.Text += "; another machine answers for " + strings.Join(st.ServedElsewhere, ", ")
+		}
+		if a.onlyServes(slices.Concat(st.ServedHere, st.ServedElsewhere)) {
+			f.Level = Degraded
+		}
 		if text := Countdown(st, a.Now); text != "" {
 			f.Text, f.Remedy = text, "start the missing nodes, or wait"
 		}
@@ -258,7 +269,7 @@ func (a *assessment) daemonProblems() {
 	for _, st := range a.statuses() {
 		for _, f := range findingsOf(st) {
 			// Exclusion has a field of its own, and every node compares every ha.cf.
-			if slices.ContainsFunc(seen, f.Same) || f.Cause == finding.Exclusion || st != a.Local && f.Cause == finding.HaCfDiffers {
+			if slices.ContainsFunc(seen, f.Same) || f.Cause == finding.Exclusion || f.Cause == finding.WithoutQuorum || st != a.Local && f.Cause == finding.HaCfDiffers {
 				continue
 			}
 			seen = append(seen, f)

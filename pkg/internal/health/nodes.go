@@ -95,7 +95,8 @@ func (a *assessment) nodes() {
 		a.Findings.Add(Warning, "unsafe-pair", "", "two nodes with neither arbiter nor fencing: neither can tell a dead peer from a failed link, so both may run the resources", "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)")
 	}
 	if len(a.Nodes) > 2 && a.res.Option("no-quorum-policy") == "ignore" {
-		a.Findings.Add(Warning, "quorum-ignored", "", "no-quorum-policy=ignore: a node that is cut off keeps its resources", "crm_attribute -n no-quorum-policy -D")
+		a.Findings.Add(Warning, "quorum-ignored", "", "no-quorum-policy=ignore: a node that is cut off keeps its resources, so after a crash no takeover happens until the node is fenced or confirmed to be off",
+			"crm_attribute -n no-quorum-policy -D; for addresses that guard no data: quorate resource set NAME --without-quorum serve")
 	}
 }
 

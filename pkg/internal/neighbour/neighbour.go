@@ -156,7 +156,7 @@ func (w *Watch) look() {
 			if places[a] = at; users[at] == nil {
 				users[at] = map[netip.Addr]string{}
 			}
-			users[at][a.IP] = f.Tops[0]
+			users[at][a.IP.WithZone("")] = f.Tops[0]
 		}
 	}
 	if w.places == nil || !maps.Equal(places, w.places) {

@@ -41,6 +41,8 @@ type Config struct {
 	Publish func(value string)
 	// Heartbeats are the interfaces of the heartbeat links; "" stands for a serial line.
 	Heartbeats []string
+	// Apart, if set, tells that this node is half of a pair and has gone on without the other.
+	Apart func() bool
 	// Restarted says that an earlier daemon may have left that attribute set.
 	Restarted bool
 }
@@ -129,7 +131,9 @@ func (w *Watch) scan() time.Duration {
 			return retry
 		}
 	}
-	isolated := len(w.carriers) > 0 && w.isolated()
+	// Half of a pair goes on by itself. When its cable is back, the other half has the better claim.
+	apart := w.cfg.Apart != nil && w.cfg.Apart()
+	isolated := len(w.carriers) > 0 && !apart && w.isolated()
 	if isolated || w.wasIsolated { // the other ports of a switch may return a little later
 		w.carriers.postpone(time.Now())
 	}

@@ -318,13 +318,17 @@ func (n *Node) nextServe(now time.Time) (next time.Time) {
 	return next
 }
 
-// Serving returns the top-level resources with addresses that are served without quorum, and those
-// of them that this node holds without quorum now.
-func (n *Node) Serving() (all, held []string) {
+// Served returns the primitives of all fronts. Of those, this node holds here without quorum, and
+// hears that another machine has those of elsewhere.
+func (n *Node) Served() (all, here, elsewhere []string) {
 	for _, f := range n.serving.fronts {
-		if all = append(all, f.Tops...); f.Holds() && !n.serving.since.IsZero() {
-			held = append(held, f.Tops...)
+		switch all = append(all, f.Primitives...); {
+		case n.serving.since.IsZero():
+		case f.Holds():
+			here = append(here, f.Primitives...)
+		case f.Owned(n.host.Now()):
+			elsewhere = append(elsewhere, f.Primitives...)
 		}
 	}
-	return all, held
+	return all, here, elsewhere
 }

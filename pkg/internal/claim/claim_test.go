@@ -1,0 +1,169 @@
+package claim
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+)
+
+// network is a service network with one address.
+type network struct {
+	now   time.Time
+	nodes []*machine
+	// cache is the node that clients send to.
+	cache *machine
+	lost  func() bool
+}
+
+type machine struct {
+	Holder
+	Self
+	// has tells that its kernel has the address, which follows Holds one tick later.
+	has, deaf bool
+}
+
+func newNetwork(n int) *network {
+	w := &network{now: time.Unix(1000, 0), lost: func() bool { return false }}
+	for i := range n {
+		m := &machine{Holder: Holder{Timing: TimingOf(3 * time.Second)}, Self: Self{Place: i, Nodes: n, Fit: true}}
+		m.Begin(w.now, false)
+		w.nodes = append(w.nodes, m)
+	}
+	return w
+}
+
+func (w *network) give(i int) {
+	w.nodes[i].Begin(w.now, true)
+	w.nodes[i].has, w.cache = true, w.nodes[i]
+}
+
+func (w *network) broadcast(from *machine, c *Claim, asks bool) {
+	if from.deaf {
+		return
+	}
+	if c != nil && c.Kind == Announcement {
+		w.cache = from
+	}
+	for _, m := range w.nodes {
+		if m == from || m.deaf || w.lost() {
+			continue
+		}
+		if c != nil {
+			m.Heard(w.now, m.Self, *c)
+		}
+		if asks && m.has && !w.lost() {
+			from.Heard(w.now, from.Self, Claim{Kind: Answer})
+		}
+	}
+}
+
+// run lets time pass, and returns the owners in turn.
+func (w *network) run(d time.Duration) (history []string) {
+	for end := w.now.Add(d); w.now.Before(end); w.now = w.now.Add(5 * time.Millisecond) {
+		sends := make([]Send, len(w.nodes))
+		for i, m := range w.nodes {
+			started := m.Holds() && !m.has
+			m.has, sends[i] = m.Holds(), m.Tick(w.now, m.Self)
+			sends[i].Announcement = sends[i].Announcement || started
+		}
+		owners := ""
+		for i, m := range w.nodes {
+			if sends[i].Probe {
+				m.Probed()
+				w.broadcast(m, nil, true)
+			}
+			if sends[i].Notice {
+				w.broadcast(m, &Claim{Notice, m.Rank()}, true)
+			}
+			if sends[i].Announcement && m.has {
+				w.broadcast(m, &Claim{Kind: Announcement}, false)
+			}
+			if m.has {
+				owners += fmt.Sprint(i)
+			}
+		}
+		history = append(history, owners)
+	}
+	return slices.Compact(history)
+}
+
+func TestOwners(t *testing.T) {
+	for name, c := range map[string]struct {
+		prepare func(w *network)
+		want    []string
+	}{
+		"the owner keeps it":             {func(w *network) { w.give(2) }, []string{"2"}},
+		"the first takes it":             {func(*network) {}, []string{"", "0"}},
+		"the first fit one takes it":     {func(w *network) { w.nodes[0].Fit, w.nodes[1].Weak = false, true }, []string{"", "2"}},
+		"a weak one is better than none": {func(w *network) { w.nodes[0].Fit, w.nodes[1].Weak, w.nodes[2].Fit = false, true, false }, []string{"", "1"}},
+		"the order settles a tie":        {func(w *network) { w.give(1); w.give(2) }, []string{"12", "1"}},
+		"quorum wins over the order":     {func(w *network) { w.give(2); w.give(0); w.nodes[2].Quorum = true }, []string{"02", "2"}},
+		"an unfit owner gives it up":     {func(w *network) { w.give(0); w.nodes[0].Fit = false }, []string{"0", "", "1"}},
+		"a weak owner is relieved":       {func(w *network) { w.give(0); w.nodes[0].Weak = true }, []string{"0", "1"}},
+		"but not by a weak one":          {func(w *network) { w.give(1); w.nodes[0].Weak, w.nodes[1].Weak, w.nodes[2].Weak = true, true, true }, []string{"1"}},
+	} {
+		w := newNetwork(3)
+		c.prepare(w)
+		if got := w.run(time.Minute); !slices.Equal(got, c.want) || !w.cache.has {
+			t.Errorf("%s: owners %q, want %q; clients send to %d", name, got, c.want, w.cache.Place)
+		}
+	}
+}
+
+func TestThirdCandidateWithinDeadtime(t *testing.T) {
+	w := newNetwork(3)
+	w.nodes[0].Fit, w.nodes[1].Fit = false, false
+	const afterLease = time.Second
+	if got := w.run(afterLease); got[len(got)-1] != "2" {
+		t.Errorf("owners %q", got)
+	}
+}
+
+func TestGivesWayToAMachineThatOnlyAnswers(t *testing.T) {
+	h, s, now := Holder{Timing: TimingOf(time.Second)}, Self{Nodes: 3, Fit: true}, time.Unix(1000, 0)
+	h.Begin(now, true)
+	for i := range proof {
+		if !h.Holds() || !h.Tick(now, s).Notice {
+			t.Fatalf("no notice after %d answers", i)
+		}
+		h.Heard(now, s, Claim{Kind: Answer})
+		h.Heard(now, s, Claim{Kind: Answer})
+		now = now.Add(h.Period)
+	}
+	if h.Holds() {
+		t.Error("it holds an address that another machine has")
+	}
+}
+
+func TestUnsentProbesProveNothing(t *testing.T) {
+	h, s := Holder{Timing: TimingOf(time.Second)}, Self{Nodes: 3, Fit: true}
+	for now := time.Unix(1000, 0); now.Unix() < 1060; now = now.Add(h.Step) {
+		if h.Tick(now, s); h.Holds() {
+			t.Fatal("it took the address")
+		}
+	}
+}
+
+// After any faults a sound network has one owner, which the clients know.
+func TestConverges(t *testing.T) {
+	for seed := range uint64(300) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		w := newNetwork(2 + r.IntN(4))
+		w.lost = func() bool { return r.IntN(4) == 0 }
+		for range 6 {
+			m := w.nodes[r.IntN(len(w.nodes))]
+			m.deaf, m.Weak, m.Fit = r.IntN(2) == 0, r.IntN(3) == 0, r.IntN(4) > 0
+			w.run(time.Duration(r.IntN(3000)) * time.Millisecond)
+		}
+		w.lost, w.nodes[0].Fit = func() bool { return false }, true
+		for _, m := range w.nodes {
+			m.deaf = false
+		}
+		w.run(5 * time.Second)
+		if got := w.run(5 * time.Second); len(got) != 1 || len(got[0]) != 1 || w.cache == nil || !w.cache.has {
+			t.Errorf("seed %d: owners %q; clients reach one: %v", seed, got, w.cache != nil && w.cache.has)
+		}
+	}
+}
