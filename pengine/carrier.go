@@ -63,8 +63,9 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 				if r == nil || !r.is(rManaged) || r.top().isClone() {
 					continue
 				}
-				// A failed address has to restart anyway, and its start could fail here.
-				if active := slices.Contains(r.running, n); !active || state == "lost" || r.is(rFailed) {
+				// A failed address has to restart anyway, and its start could fail here. So has one that both
+				// halves of a pair hold, and the clients use the half that has kept its network.
+				if active := slices.Contains(r.running, n); !active || state == "lost" || r.is(rFailed) || len(r.running) > 1 {
 					bans = append(bans, carrierBan{id, n.uname, carrierID + nic, active})
 				}
 			}

@@ -37,8 +37,9 @@ type link struct {
 // outage is the state of an interface that has no carrier, or only just has it again.
 type outage struct {
 	carrier bool
-	since   time.Time
-	lost    bool
+	// back is when the carrier last changed, and since when the wait after that began.
+	since, back time.Time
+	lost        bool
 }
 
 // carriers debounces the carrier of interfaces. It is pure.
@@ -49,6 +50,19 @@ type carriers map[watched]*outage
 func (c carriers) postpone(now time.Time) {
 	for _, o := range c {
 		if !o.lost {
+			o.since = now
+		}
+	}
+}
+
+// mergeWait bounds how long half of a pair waits for the other after its carrier is back.
+const mergeWait = 10 * time.Second
+
+// awaitMerge keeps interfaces that have carrier again from counting as stable before the halves
+// of a pair have met.
+func (c carriers) awaitMerge(now time.Time) {
+	for _, o := range c {
+		if o.lost && o.carrier && now.Sub(o.back) < mergeWait {
 			o.since = now
 		}
 	}
@@ -69,7 +83,7 @@ func (c carriers) update(now time.Time, links map[watched]link) (value string, n
 			o = &outage{since: now}
 			c[key] = o
 		case o.carrier != l.carrier:
-			o.carrier, o.since = l.carrier, now
+			o.carrier, o.since, o.back = l.carrier, now, now
 		}
 		ids := strings.Join(slices.Sorted(slices.Values(l.resources)), ",")
 		state, wait := "unstable", key.hold

@@ -58,6 +58,7 @@ type Watch struct {
 	carriers    carriers
 	published   string
 	wasIsolated bool
+	wasApart    bool
 
 	// mu is held during a restore, so none overlaps an operation of an agent.
 	mu   sync.Mutex
@@ -137,7 +138,10 @@ func (w *Watch) scan() time.Duration {
 	if isolated || w.wasIsolated { // the other ports of a switch may return a little later
 		w.carriers.postpone(time.Now())
 	}
-	w.wasIsolated = isolated
+	if apart || w.wasApart {
+		w.carriers.awaitMerge(time.Now())
+	}
+	w.wasIsolated, w.wasApart = isolated, apart
 	value, next, news := w.carriers.update(time.Now(), links)
 	for _, line := range news {
 		w.cfg.Log.Warn(line)
