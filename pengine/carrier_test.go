@@ -20,6 +20,7 @@ func TestAddressesFollowCarrier(t *testing.T) {
 		{says: "lost carrier beats any preference", nodes: "n1" + lost + " n2", resources: a, constraints: at("a", "n1", "INFINITY"), history: onN1, want: moves},
 		{says: "a flap moves nothing", nodes: "n1" + unstable + " n2", resources: a, history: onN1},
 		{says: "a failed address does not restart on an unstable node", nodes: "n1" + unstable + " n2", resources: a, constraints: at("a", "n1", "100"), history: "n1:a=monitor!1", want: moves},
+		{says: "of two owners the unstable one loses", nodes: "n1" + unstable + " n2", resources: a, history: onN1 + " n2:a=started", want: "a_start_0 on n2, a_stop_0 on n1, a_stop_0 on n2"},
 		{says: "an unstable node is no target", nodes: "n1" + lost + " n2" + unstable, resources: a, history: onN1},
 		{says: "loss everywhere moves nothing", nodes: "n1" + lost + " n2" + lost, resources: a, constraints: at("a", "n2", "100"), history: onN1},
 		{says: "loss everywhere prevents no start", nodes: "n1" + lost + " n2" + lost, resources: a, want: "a_start_0 on n1"},

@@ -1,7 +1,6 @@
 package member
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -72,21 +71,6 @@ func TestSuicide(t *testing.T) {
 	}
 	if s, due := l.Decide(now, had, policy, idle); !due || !s.Suicide {
 		t.Errorf("%+v %v", s, due)
-	}
-}
-
-func TestSuccessions(t *testing.T) {
-	for order, want := range map[string]string{
-		`<rsc_order first="a" then="b"/>`:                                                                 "map[]",
-		`<rsc_order first="a" first-action="stop" then="b"/>`:                                             "map[]",
-		`<rsc_order first="a" first-action="stop" then="b" then-action="start"/>`:                         "map[a:[b] b:[a]]",
-		`<rsc_order first="t" first-action="demote" then="b" then-action="promote" symmetrical="false"/>`: "map[b:[a]]",
-		`<rsc_order symmetrical="false"><resource_set action="stop"><resource_ref id="g"/></resource_set><resource_set><resource_ref id="a"/></resource_set></rsc_order>`: "map[a:[b]]",
-	} {
-		root, err := cib.Parse([]byte(`<cib><configuration><resources><primitive id="a" template="t"/><group id="g"><primitive id="b"/></group></resources><constraints>`+order+`</constraints></configuration></cib>`), "test")
-		if got := fmt.Sprint(Successions(root)); err != nil || got != want {
-			t.Errorf("%s: %s, %v", order, got, err)
-		}
 	}
 }
 

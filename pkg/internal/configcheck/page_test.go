@@ -67,6 +67,7 @@ var (
 		"allow-migrate":         {resourceSection, "boolean", "`false`", "Whether it moves by the agent's `migrate_to` and `migrate_from`, without a restart."},
 		"allow-unhealthy-nodes": {resourceSection, "boolean", "`false`", "Whether negative scores from `node-health-strategy` are ignored for it."},
 		"netwatch":              {resourceSection, "boolean", "`true`", "For an address: whether it is [restored when deleted, and moved on loss of carrier](agents.md#deleted-addresses-and-loss-of-carrier)."},
+		"without-quorum":        {resourceSection, "`stop`, `serve`", "`stop`", "For an address: whether a node [serves it without quorum](without-quorum.md)."},
 		"address-lifetime":      {resourceSection, "boolean", "`true`", "For an address: whether it has a [lifetime](exclusion.md#address-lifetimes), by which the kernel removes it if daemon and guard both fail."},
 		"carrier-hold":          {resourceSection, "time", "`500ms`", "For an address: how long its interface may be without carrier before it moves."},
 

@@ -6,7 +6,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
-	"github.com/quorate/quorate/pkg/member"
 )
 
 // unservable returns the resources that ask to be served without quorum and may not be.
@@ -15,7 +14,7 @@ func unservable(root *cib.Element) (found []Finding) {
 		return nil
 	}
 	config := root.WithChildren(root.First("configuration"), cib.New("status"))
-	rules, err := exclusion.Read(config, "", member.Requirements(root), time.Now())
+	rules, err := exclusion.Read(config, "", exclusion.Requirements(root), time.Now())
 	if err != nil { // a node that cannot read the rules serves nothing new
 		return nil
 	}

@@ -29,13 +29,13 @@ func (n *Node) configure() {
 
 // readRules reads what the configuration says about stops without quorum.
 func (n *Node) readRules() {
-	rules, err := exclusion.Read(n.root, n.self, member.Requirements(n.root), n.host.Now())
+	rules, err := exclusion.Read(n.root, n.self, exclusion.Requirements(n.root), n.host.Now())
 	if err != nil {
 		n.logf(slog.LevelError, "crmd", "the deadlines of the resources stay as they were: %v", err)
 		rules = new(*n.rules)
 		rules.Expires = time.Time{}
 	} else {
-		rules.Watchdog, rules.Succeeds = n.cfg.Means.Watchdog, member.Successions(n.root)
+		rules.Watchdog, rules.Succeeds = n.cfg.Means.Watchdog, exclusion.Successions(n.root)
 		rules.RetainOrder(n.rules, n.recorded())
 		rules.Retain(n.rules, n.host.Held)
 		rules.Share(n.rules)
