@@ -51,12 +51,23 @@ type onChange struct {
 	machine *onchange.Machine // nil before start
 	queue   []onchange.Call
 	// By resource: settings that cannot be read, programs that cannot run, and failures of the last call.
-	broken, unusable, failed map[string]error
+	broken, unusable map[string]error
+	failed           map[string]failedCall
+}
+
+type failedCall struct {
+	program string
+	event   onchange.Event
+	err     error
+}
+
+func (f failedCall) String() string {
+	return fmt.Sprintf("%s, for the event %s: %v", f.program, f.event, f.err)
 }
 
 func newOnChange(o Options, log *slog.Logger) *onChange {
 	return &onChange{self: o.Self, file: filepath.Join(o.RunDir, notifiedFile), log: log.With("component", "notify"),
-		wake: make(chan struct{}, 1), ending: make(chan struct{}), ended: make(chan struct{}), failed: map[string]error{}}
+		wake: make(chan struct{}, 1), ending: make(chan struct{}), ended: make(chan struct{}), failed: map[string]failedCall{}}
 }
 
 // follow hooks into the executor, so that the programs follow what really happens here.
@@ -183,11 +194,11 @@ func (c *onChange) save(told map[string]onchange.Event) {
 }
 
 func (c *onChange) make(call onchange.Call) {
-	var failure error
+	var failure failedCall
 	for _, words := range call.Commands {
 		c.log.Info(fmt.Sprintf("%s of %s: running %s", call.Event, call.Resource, words[0]))
 		if err := c.execute(call, words); err != nil {
-			failure = fmt.Errorf("%s, for the event %s: %w", words[0], call.Event, err)
+			failure = failedCall{words[0], call.Event, err}
 			c.log.Warn(fmt.Sprintf("the notify program of %s has failed: %v", call.Resource, failure))
 		}
 	}
@@ -232,7 +243,7 @@ func (c *onChange) execute(call onchange.Call, words []string) error {
 func (c *onChange) inspect() bool {
 	c.mu.Lock()
 	programs := c.machine.Programs()
-	maps.DeleteFunc(c.failed, func(id string, _ error) bool { return programs[id] == nil })
+	maps.DeleteFunc(c.failed, func(id string, f failedCall) bool { return !slices.Contains(programs[id], f.program) })
 	c.mu.Unlock()
 	unusable := map[string]error{}
 	for id, files := range programs {
@@ -263,8 +274,8 @@ func (c *onChange) findings() (out finding.List) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.failed)) {
-		if err := c.failed[id]; err != nil && c.unusable[id] == nil {
-			out.Report(finding.NotifyFailed, id, fmt.Sprintf("the notify program of %s has failed on %s: %v", id, c.self, err))
+		if f := c.failed[id]; f.err != nil && c.unusable[id] == nil {
+			out.Report(finding.NotifyFailed, id, fmt.Sprintf("the notify program of %s has failed on %s: %v", id, c.self, f))
 			out[len(out)-1].Remedy = "correct that, and run it by hand if it is still needed; the next run that succeeds ends this report"
 		}
 	}

@@ -17,7 +17,10 @@ func TestManualGettingStarted(t *testing.T) {
 		m.ok(name, "mkdir", "/var/log/nginx")
 	}
 	m.follow(gettingStarted, "Form the cluster")
+	// The check looks only at the name of the process.
+	m.script("every node", "mkdir -p /var/lib/proxy; cp /bin/sleep /var/lib/proxy/haproxy; setsid -f /var/lib/proxy/haproxy 1d >/dev/null 2>&1")
 	m.follow(gettingStarted, "Add an address")
+	m.ownedByOther(netip.MustParseAddr("192.0.2.9"), "outside")
 	m.follow(gettingStarted, "Add a service", "systemd:nginx", "ocf:heartbeat:nginx configfile=/var/lib/nginx/nginx.conf")
 	m.eventuallyPrints("outside", "curl -sm2 192.0.2.10", "n1")
 	m.follow(gettingStarted, "Add fencing")

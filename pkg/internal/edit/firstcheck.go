@@ -1,9 +1,12 @@
 package edit
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 )
 
@@ -72,4 +75,27 @@ func (c *Change) AssumeChecksPass() {
 	}
 	c.Live, c.Want = c.Live.WithReplaced(c.Live.First("status"), status), c.Want.WithReplaced(c.Want.First("status"), status)
 	c.Notes = append(c.Notes, "The new checks would run first. This preview assumes that they pass on every node.")
+}
+
+// unchecked objects to new rules that ban a resource from its node only because the check has
+// not run there, as on a node in maintenance.
+func (c *Change) unchecked(res *pengine.Result) (objections []string) {
+	for _, x := range constraints(c.Want) {
+		name := needed(x)
+		if name == "" {
+			continue
+		}
+		if _, err := pick(constraints(c.Live), "constraint", "id", x.ID()); err == nil {
+			continue
+		}
+		for _, instances := range health.Primitives(res) {
+			r := health.Describe(instances)
+			for _, node := range r.Nodes {
+				if r.Within(x.Get("rsc")) && res.FindNode(node).Attrs()[name] == "" {
+					objections = append(objections, fmt.Sprintf("%s has no result on %s yet, so %s would have to leave it; checks do not start during maintenance", name, node, r.ID))
+				}
+			}
+		}
+	}
+	return objections
 }

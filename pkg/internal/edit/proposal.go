@@ -39,6 +39,7 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 		}
 	}
 	if c.Guarded && !partial {
+		c.Objections = append(c.Objections, c.unchecked(p.Result)...)
 		for _, r := range casualties(p.Result) {
 			if _, err := Find(c.Want, r.ID); err != nil && isGenerated(c.Live, r.ID) {
 				continue

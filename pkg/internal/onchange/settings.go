@@ -3,7 +3,7 @@
 package onchange
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -88,7 +88,7 @@ func (s *Settings) set(name, value string) (err error) {
 			return err
 		}
 		if len(words) == 0 || !filepath.IsAbs(words[0]) {
-			return fmt.Errorf("begin with the full path of a program; no shell reads the line")
+			return errors.New("begin with the full path of a program; no shell reads the line")
 		}
 		s.lines[name] = words
 	default:
@@ -119,6 +119,6 @@ func (s *Settings) programs() (files []string) {
 	for _, words := range s.lines {
 		files = append(files, words[0])
 	}
-	slices.SortFunc(files, cmp.Compare)
+	slices.Sort(files)
 	return slices.Compact(files)
 }
