@@ -23,6 +23,8 @@ type Env struct {
 	// SetAttribute writes a transient attribute of this node, such as a
 	// promotion score; "" deletes it. It may be nil.
 	SetAttribute func(name, value string)
+	// setDampened is SetAttribute with a delay, for agents that run as a process.
+	setDampened func(name, value, dampen string)
 	// Lifetime, if set, tells for how many whole seconds the kernel may keep an
 	// address that is added now (0: for ever), and whether this node may hold
 	// one at all.

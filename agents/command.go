@@ -120,9 +120,10 @@ func updateAttribute(ctx context.Context, name, value, dampen string) error {
 	}
 	args := []string{"-n", name, "-D"}
 	if value != "" {
-		if args = []string{"-n", name, "-U", value}; dampen != "" {
-			args = append(args, "-d", dampen)
-		}
+		args = []string{"-n", name, "-U", value}
+	}
+	if dampen != "" {
+		args = append(args, "-d", dampen)
 	}
 	if out, err := realtime.CombinedOutput(exec.CommandContext(ctx, file, args...)); err != nil {
 		return fmt.Errorf("attribute %s is not set to %q: attrd_updater: %w: %.200s", name, value, err, out)

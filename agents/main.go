@@ -83,8 +83,9 @@ func Main(args, environ []string, stdout, stderr io.Writer) int {
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), unix.SIGTERM, unix.SIGINT)
 	defer cancel()
-	env.SetAttribute = func(name, value string) {
-		if err := updateAttribute(ctx, name, value, ""); err != nil {
+	env.SetAttribute = func(name, value string) { env.setDampened(name, value, "") }
+	env.setDampened = func(name, value, dampen string) {
+		if err := updateAttribute(ctx, name, value, dampen); err != nil {
 			env.info("%v", err)
 		}
 	}

@@ -46,7 +46,7 @@ func newPing(name string) *standard {
 					return err
 				}
 				// A stop does not fail, and its node is not fenced, for an attribute.
-				if err := updateAttribute(ctx, c.str("name"), "", c.str("dampen")); err != nil {
+				if err := updateAttribute(ctx, c.str("name"), "", ""); err != nil {
 					c.info("%v", err)
 				}
 				return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 
 	"github.com/vishvananda/netlink"
 
@@ -42,7 +43,11 @@ func newTrack() *standard {
 		actions: map[string]action{
 			"start": func(ctx context.Context, c *request) error { return track(ctx, c, "") },
 			"stop": func(_ context.Context, c *request) error {
-				c.setTracked("")
+				delay := atOnce
+				if state, _, _ := readState(stateFileIn(c, "Track")); strings.HasPrefix(state, "ok ") && c.str("check") != steadyCheck {
+					delay = passLingers
+				}
+				c.setTracked("", delay)
 				return errors.Join(dropState(sinceFile(c, c.str("name"))), dropState(stateFileIn(c, "Track")))
 			},
 			"monitor": func(ctx context.Context, c *request) error {
@@ -59,8 +64,14 @@ func newTrack() *standard {
 	}
 }
 
-func (c *request) setTracked(value string) {
-	if c.SetAttribute != nil {
+// A pass outlasts a stop for a moment. Track stops as soon as the lease ends, and if that
+// returns before a takeover, the resources that need the pass are to stay where they are.
+const passLingers, atOnce = "10s", "0s"
+
+func (c *request) setTracked(value, delay string) {
+	if c.setDampened != nil {
+		c.setDampened(c.str("name"), value, delay)
+	} else if c.SetAttribute != nil {
 		c.SetAttribute(c.str("name"), value)
 	}
 }
@@ -87,7 +98,7 @@ func track(ctx context.Context, c *request, state string) error {
 	if err := noteSince(c, value == "ok" || c.str("check") == steadyCheck); err != nil {
 		c.info("%v", err) // it only delays a failback
 	}
-	c.setTracked(value)
+	c.setTracked(value, atOnce)
 	return writeState(stateFileIn(c, "Track"), fmt.Sprintf("%s %d", value, against))
 }
 

@@ -72,3 +72,16 @@ func TestTrackSteady(t *testing.T) {
 	timer("stop", "")
 	timer("start", "failed")
 }
+
+func TestOnlyAPassOutlastsTheStop(t *testing.T) {
+	for script, want := range map[string]string{"true": "ok/0s /10s ", "false": "failed/0s /0s "} {
+		got := ""
+		env := Env{Instance: "a", RunDir: t.TempDir(), Stderr: io.Discard, Params: map[string]string{"name": "a", "script": script},
+			setDampened: func(_, value, delay string) { got += value + "/" + delay + " " }}
+		newTrack().Run(t.Context(), "start", env)
+		newTrack().Run(t.Context(), "stop", env)
+		if got != want {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
+	}
+}
