@@ -128,8 +128,8 @@ func (h *coreHost) Log(level slog.Level, component, text string) {
 	}
 }
 
-func (h *coreHost) StatusChanged()                      { h.changed() }
-func (h *coreHost) Fenced(e controller.Fenced)          { h.saveEvidence(); h.alertFenced(e) }
+func (h *coreHost) StatusChanged()             { h.changed() }
+func (h *coreHost) Fenced(e controller.Fenced) { h.saveEvidence(); h.alertFenced(e) }
 func (h *coreHost) AttributeWritten(name, value string) {
 	h.alertAttribute(name, value)
 	h.onChange.attribute(name, value)
