@@ -95,9 +95,13 @@ func (k *host) removeRoute(r netlink.Route) error {
 	return err
 }
 
-// routeKey identifies a route of the kernel.
+// routeKey identifies a route of the kernel. State files hold it across upgrades.
 func routeKey(r netlink.Route) string {
-	return fmt.Sprint(dstString(r.Dst, r.Family), " ", r.Table, r.Priority, r.Protocol, routeOptions(r), r.Src, hopsOf(r))
+	key := fmt.Sprintf("%s table %d metric %d proto %d options %v src %s", dstString(r.Dst, r.Family), r.Table, r.Priority, int(r.Protocol), routeOptions(r), r.Src)
+	for _, h := range hopsOf(r) {
+		key += fmt.Sprintf(" via %s dev %d weight %d flags %d", h.Gw, h.LinkIndex, h.Hops+1, h.Flags)
+	}
+	return key
 }
 
 func routeOptions(r netlink.Route) [9]int {
