@@ -41,7 +41,8 @@ func neighbours(proc string) programs {
 }
 
 // lifetimes names the programs that suffer from the lifetimes of this node's addresses.
-func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, running programs) {
+// Without crm they cannot be turned off.
+func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, crm bool, running programs) {
 	var all, advertised []string
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]
@@ -54,7 +55,10 @@ func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, runni
 		}
 	}
 	off := func(ids []string) string {
-		text := "quorate resource set " + ids[0] + " --meta " + exclusion.AddressLifetime + "=false"
+		if !crm {
+			return ""
+		}
+		text := ", or: quorate resource set " + ids[0] + " --meta " + exclusion.AddressLifetime + "=false"
 		if len(ids) > 1 {
 			text += ", likewise for the others"
 		}
@@ -63,12 +67,12 @@ func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, runni
 	if running["ntpd"] != nil && len(all) > 0 && deadtime < ntpdDeadtime {
 		in.Findings.Add(health.Warning, "address-lifetime", in.Name,
 			fmt.Sprintf("ntpd on %s may never answer on %s: it looks for new addresses after two seconds without a change, and at deadtime %v their lifetimes are renewed more often", in.Name, strings.Join(all, ", "), deadtime),
-			fmt.Sprintf("set deadtime to at least %.0f, or use chrony, or: %s", ntpdDeadtime.Seconds(), off(all)))
+			fmt.Sprintf("set deadtime to at least %.0f, or use chrony%s", ntpdDeadtime.Seconds(), off(all)))
 	}
 	if args := running["dnsmasq"]; args != nil && len(advertised) > 0 && constructs(args, "/etc/dnsmasq.conf") {
 		in.Findings.Add(health.Warning, "address-lifetime", in.Name,
 			fmt.Sprintf("dnsmasq on %s has a dhcp-range with constructor:, which hands the lifetime of %s, a few seconds, to its clients", in.Name, strings.Join(advertised, ", ")),
-			"write the prefix in dhcp-range instead, or: "+off(advertised))
+			"write the prefix in dhcp-range instead"+off(advertised))
 	}
 }
 

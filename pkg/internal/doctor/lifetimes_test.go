@@ -44,7 +44,7 @@ func TestLifetimesBesideNtpdAndDnsmasq(t *testing.T) {
 			t.Fatal(err)
 		}
 		in, args := inspector{Host{Name: "n1"}, &Inspection{}}, strings.Fields(c.command)
-		in.lifetimes(res, c.deadtime*time.Second, programs{args[0]: args})
+		in.lifetimes(res, c.deadtime*time.Second, true, programs{args[0]: args})
 		if named := len(in.Findings) == 1 && strings.HasPrefix(in.Findings[0].Text, args[0]); named != c.named {
 			t.Errorf("%+v: %v", c, in.Findings)
 		}
