@@ -102,6 +102,9 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 				change.Subject, placed = lvs.NewEditor(want).Holder(virtual).ID(), append(placed, s.Name)
 			}
 		}
+		if c.DryRun {
+			change.AssumeChecksPass()
+		}
 		return change, nil
 	})
 	if err != nil || report == nil || len(c.setup.Services) == 0 {

@@ -14,9 +14,13 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/alertcmd"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvsimport"
+	"github.com/quorate/quorate/pkg/internal/notify"
 	"github.com/quorate/quorate/pkg/ldirectord"
 )
 
@@ -44,7 +48,7 @@ func newImportKeepalived(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "keepalived FILE",
 		Short: "turn keepalived.conf into addresses and virtual services",
-		Long:  "keepalived imports VRRP instances, sync groups, tracked interfaces and scripts, and\nvirtual servers with their checks. Stop keepalived on all nodes before --apply." + importHelp,
+		Long:  "keepalived imports VRRP instances, sync groups, what they track, notify scripts, mail, and\nvirtual servers with their checks. Stop keepalived on all nodes before --apply." + importHelp,
 	}
 	node := c.Flags().String("node", "", "the `NODE` whose file this is (default: this one)")
 	id := c.Flags().String("config-id", "", "the `ID` that selects @ lines (default: the node's name)")
@@ -52,7 +56,8 @@ func newImportKeepalived(env *cli.Env) *cobra.Command {
 		host, _ := os.Hostname()
 		name := cmp.Or(*node, strings.ToLower(host))
 		short, _, _ := strings.Cut(cmp.Or(*node, host), ".")
-		return lvsimport.Keepalived(file, name, cmp.Or(*id, short))
+		own := strings.EqualFold(name, host) && os.Geteuid() == 0
+		return lvsimport.Keepalived(file, lvsimport.Host{Node: name, ConfigID: cmp.Or(*id, short), Own: own})
 	})
 }
 
@@ -101,7 +106,7 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 		case *apply || ch.DryRun && doc.Live:
 			reports, err := ch.store(cmd.Context(), "Import "+args[0], plan.Apply)
 			ch.summarise("", reports)
-			return err
+			return addMail(cmd.Context(), ch, plan.Mail, err)
 		default:
 			_, err = fmt.Fprintln(env.Stdout, "Nothing was changed. Add --apply to make this change.")
 		}
@@ -121,12 +126,15 @@ func printPlan(w io.Writer, p *lvsimport.Plan) {
 	}
 	var commands []string
 	for _, s := range p.Services {
-		commands = append(commands, commandOf(s))
+		commands = append(commands, commandOf(s, importedQuorum(p, s)...))
 	}
 	if p.Sync != "" && len(commands) > 0 {
 		commands[0] += " --sync " + p.Sync
 	}
 	section("Virtual services", commands)
+	if p.Mail != nil {
+		section("Mail", []string{mailCommand(*p.Mail)})
+	}
 	notes := map[lvsimport.Fate][]string{}
 	for _, n := range p.Notes {
 		notes[n.Fate] = append(notes[n.Fate], n.String())
@@ -134,4 +142,35 @@ func printPlan(w io.Writer, p *lvsimport.Plan) {
 	section("Not needed", notes[lvsimport.Unneeded])
 	section("Carried over with a difference", notes[lvsimport.Changed])
 	section("NOT carried over", notes[lvsimport.Dropped])
+	section("WARNINGS", notes[lvsimport.Warning])
+}
+
+// importedQuorum returns the flag of a service whose address is in a group that the plan serves without quorum.
+func importedQuorum(p *lvsimport.Plan, s lvs.Service) []string {
+	if virtual, _ := s.Floating(); p.ServesWithoutQuorum(virtual) {
+		return []string{"--without-quorum serve"}
+	}
+	return nil
+}
+
+func mailCommand(t notify.Target) string {
+	text := "quorate alert add " + t.Name + " --mail " + lvs.ShellQuote(t.To) + " --smtp " + lvs.ShellQuote(t.Server)
+	if t.From != "" {
+		text += " --from " + lvs.ShellQuote(t.From)
+	}
+	return text
+}
+
+// addMail adds the alert of an import, unless that has failed.
+func addMail(ctx context.Context, ch *changer, t *notify.Target, err error) error {
+	if t == nil {
+		return err
+	}
+	if err == nil {
+		err = alertcmd.Add(ctx, &runner.Runner{Env: ch.Env, DryRun: ch.DryRun, Why: ch.Why, NoWait: true}, *t, notify.NoSecret)
+	}
+	if err != nil {
+		fmt.Fprintln(ch.Env.Stderr, "warning: mail is not set up. As root, run: "+mailCommand(*t))
+	}
+	return err
 }

@@ -43,7 +43,7 @@ func TestMultiplyingInputIsRefused(t *testing.T) {
 		"$a=" + strings.Repeat("x", 60_000) + "\nk" + strings.Repeat(" $a", 20_000): bounded.ErrTooLarge,
 	} {
 		file := write("k.conf", text)
-		if _, err := Keepalived(file, "n1", "n1"); !errors.Is(err, want) || !strings.HasPrefix(err.Error(), file+":") {
+		if _, err := Keepalived(file, Host{}); !errors.Is(err, want) || !strings.HasPrefix(err.Error(), file+":") {
 			t.Errorf("%.40q: %v", text, err)
 		}
 	}

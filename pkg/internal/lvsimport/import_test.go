@@ -31,11 +31,11 @@ func mustApply(t *testing.T, p *Plan, err error) {
 func fromText(text string) (*Plan, error) {
 	r := newReader("high")
 	r.glob = func(string) ([]string, error) { return nil, nil }
-	return convert(r, "k.conf", text, "n1")
+	return convert(r, "k.conf", text, Host{Node: "n1"})
 }
 
 func TestKeepalived(t *testing.T) {
-	p, err := Keepalived("testdata/keepalived.conf", "n1", "n1")
+	p, err := Keepalived("testdata/keepalived.conf", Host{Node: "n1", ConfigID: "n1", Own: true})
 	mustApply(t, p, err)
 	s := p.Services[0]
 	got := slices.Concat(p.Groups[0].Describe(), s.Reals, []string{p.Sync, s.Get("address"), s.Get("fallback"), s.Get("interval"), s.Get("floating")})
@@ -44,10 +44,12 @@ func TestKeepalived(t *testing.T) {
 	}
 	want := []string{
 		"address 192.0.2.10/24 nic=eth0", "address 10.0.0.254/32 nic=eth1", "route destination 10.1.0.0/16 gateway 10.0.0.11",
-		"never runs where interface eth2 fails", `never runs where script "test ! -e /run/maintenance" fails`, "prefers n1",
+		"route destination 10.2.0.0/16 gateway 10.0.0.11 metric 5",
+		"never runs where interface eth2 fails", `never runs where script "test '!' -e /run/maintenance" fails`, "prefers n1",
+		"is served without quorum: its node keeps it, and the last node takes it when nobody answers for it; let it guard no data",
 		`10.0.0.11:80 weight=2 check='http:/health status=200-299 expect="\A(?![\s\S]*?(?:out of order))" timeout=5s' check="tcp timeout=3s"`,
 		"10.0.0.12:80 check=none", "eth2", "192.0.2.10:80", "10.0.0.99:8080 method=nat", "1s", "yes",
-		"13 notify_master", "18 @^n1", "20 authentication", "21 auth_pass", "23 192.0.2.10/24", "34 10.2.0.0/16", "37 virtual_server", "40 lb_kind", "54 wieght",
+		"13 notify_master", "18 @^n1", "20 authentication", "21 auth_pass", "23 192.0.2.10/24", "37 virtual_server", "40 lb_kind", "51 TCP_CHECK", "54 wieght",
 	}
 	if diff := cmp.Diff(want, got); diff != "" || strings.Contains(fmt.Sprint(p.Notes), "hunter2") {
 		t.Error(diff, p.Notes)
@@ -89,11 +91,11 @@ func TestKeepalivedIncludes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p, err := Keepalived("main", "n1", "n1")
+	p, err := Keepalived("main", Host{})
 	if mustApply(t, p, err); !strings.HasPrefix(fmt.Sprint(p.Notes), "[x.inc:2: odd") {
 		t.Error(p.Notes)
 	}
-	if _, err := Keepalived("loop", "n1", "n1"); err == nil {
+	if _, err := Keepalived("loop", Host{}); err == nil {
 		t.Error("a file may include itself")
 	}
 }
@@ -107,7 +109,7 @@ func TestKeepalivedSamples(t *testing.T) {
 	}
 	describe := func(p *Plan) string {
 		root, _ := p.Apply(cib.Empty(""))
-		return fmt.Sprint(root, p.Sync, p.Notes)
+		return fmt.Sprint(root, p.Sync, p.Mail, p.Notes)
 	}
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {

@@ -9,19 +9,20 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/notify"
 )
 
 // Plan is what an import adds to the cluster.
 type Plan struct {
 	Groups []*Group
 	lvs.Setup
+	// Mail is the alert to add; nil is none. [Plan.Apply] leaves it out, because it is more than a part of the CIB.
+	Mail  *notify.Target
 	Notes []Note
 }
 
@@ -33,6 +34,7 @@ const (
 	Dropped  Fate = iota // its effect is lost
 	Changed              // it is carried over, but works differently
 	Unneeded             // the cluster does the same by other means
+	Warning              // it probably does not do what its author meant
 )
 
 // Note is a remark about a line.
@@ -47,134 +49,28 @@ func (n Note) String() string {
 	return fmt.Sprintf("%s:%d: %s: %s", n.File, n.Line, n.Keyword, n.Reason)
 }
 
-// Group is addresses and routes that move together.
-type Group struct {
-	Name      string
-	Addresses []Address
-	// Routes are the parameters of the agent Route, as names and values.
-	Routes [][]string
-	Tracks []Track
-	// Prefer is the node that the group returns to; "" is none.
-	Prefer string
-}
-
-// Address is a floating address.
-type Address struct {
-	netip.Prefix
-	NIC, Label, Broadcast string
-}
-
-// Track is a script or an interface whose state decides where a group runs.
-type Track struct {
-	Name, Script, Interface string
-	Interval, Timeout       time.Duration
-	Rise, Fall              int
-	// Weight is how much a failure counts; with 0 it forbids the node.
-	Weight int
-	// Reverse makes success count instead.
-	Reverse bool
-}
-
-// Scores of a group: any tracked failure outweighs the preference, and that outweighs the
-// stickiness of all members.
-const (
-	memberStickiness = "1"
-	preferScore      = "500"
-	scorePerWeight   = 1000
-)
-
-// Describe returns a line for each part of the group.
-func (g *Group) Describe() (out []string) {
-	for _, a := range g.Addresses {
-		out = append(out, "address "+a.String()+lvs.Option("nic", a.NIC))
-	}
-	for _, r := range g.Routes {
-		out = append(out, "route "+strings.Join(r, " "))
-	}
-	for _, t := range g.Tracks {
-		verb, what, state := "avoids nodes", "script "+strconv.Quote(t.Script), "fails"
-		if t.Weight == 0 {
-			verb = "never runs"
-		}
-		if t.Interface != "" {
-			what = "interface " + t.Interface
-		}
-		if t.Reverse {
-			state = "works"
-		}
-		out = append(out, fmt.Sprintf("%s where %s %s", verb, what, state))
-	}
-	if g.Prefer != "" {
-		out = append(out, "prefers "+g.Prefer)
-	}
-	return out
-}
-
 // Apply returns root with the plan added.
 func (p *Plan) Apply(root *cib.Element) (*cib.Element, error) {
 	if len(p.Groups)+len(p.Services) == 0 {
 		return nil, errors.New("there is no address and no virtual service to import")
 	}
-	e, trackers := lvs.NewEditor(root), map[string]string{}
+	trackers := map[Track]string{}
 	for _, g := range p.Groups {
-		id, err := g.addTo(e)
-		if err != nil {
+		var err error
+		if root, err = g.addTo(root, trackers); err != nil {
 			return nil, err
-		}
-		for _, t := range g.Tracks {
-			key := t.Name + " " + t.Interface
-			if trackers[key] == "" {
-				trackers[key] = t.addTo(e)
-			}
-			t.constrain(e, id, trackers[key])
 		}
 	}
 	setup, _ := lvs.Read(root) // Write validates
 	setup.Services, setup.Sync, setup.SyncID = append(setup.Services, p.Services...), cmp.Or(p.Sync, setup.Sync), cmp.Or(p.SyncID, setup.SyncID)
-	return lvs.Write(e.Root(), setup)
+	return lvs.Write(root, setup)
 }
 
-func (g *Group) addTo(e *lvs.Editor) (id string, err error) {
-	id = e.FreeID(g.Name)
-	group := lvs.WithAttributes(cib.New("group", "id", id), "meta_attributes", "resource-stickiness", memberStickiness)
-	for i, a := range g.Addresses {
-		if other := e.Holder(a.Addr()); other != nil {
-			return "", fmt.Errorf("address %s belongs to resource %s already; remove one of them", a.Addr(), other.ID())
-		}
-		p := lvs.Address(e.FreeID(fmt.Sprintf("%s-ip%d", id, i+1)), a.Addr(), a.NIC, strconv.Itoa(a.Bits()))
-		group = group.WithChild(lvs.WithAttributes(p, "instance_attributes", "iflabel", a.Label, "broadcast", a.Broadcast))
-	}
-	for i, r := range g.Routes {
-		group = group.WithChild(lvs.Primitive(e.FreeID(fmt.Sprintf("%s-route%d", id, i+1)), "Route", "10s", "20s", r...))
-	}
-	e.Resources = e.Resources.WithChild(group)
-	if g.Prefer != "" {
-		e.Constraints = e.Constraints.WithChild(cib.New("rsc_location", "id", e.FreeID(id+"-prefer"), "rsc", id, "node", g.Prefer, "score", preferScore))
-	}
-	return id, nil
-}
-
-// addTo adds the clone that tracks; its primitive's id is also the node attribute.
-func (t Track) addTo(e *lvs.Editor) (id string) {
-	ms := func(d time.Duration) string { return fmt.Sprintf("%dms", d.Milliseconds()) }
-	id = e.FreeID(identifier("track-" + t.Name))
-	p := lvs.Primitive(id, "Track", ms(t.Interval), ms(t.Timeout+20*time.Second),
-		"name", id, "script", t.Script, "interface", t.Interface, "script_timeout", ms(t.Timeout), "rise", strconv.Itoa(t.Rise), "fall", strconv.Itoa(t.Fall))
-	e.Resources = e.Resources.WithChild(cib.New("clone", "id", id+"-clone").WithChild(p))
-	return id
-}
-
-func (t Track) constrain(e *lvs.Editor, group, tracker string) {
-	id, score, value := e.FreeID(group+"-"+tracker), "-INFINITY", "failed"
-	if t.Weight != 0 {
-		score = strconv.Itoa(-scorePerWeight * max(t.Weight, -t.Weight))
-	}
-	if t.Reverse {
-		value = "ok"
-	}
-	rule := cib.New("rule", "id", id+"-rule", "score", score).WithChild(cib.New("expression", "id", id+"-test", "attribute", tracker, "operation", "eq", "value", value))
-	e.Constraints = e.Constraints.WithChild(cib.New("rsc_location", "id", id, "rsc", group).WithChild(rule)).
-		WithChild(cib.New("rsc_order", "id", id+"-order", "first", tracker+"-clone", "then", group, "kind", "Optional"))
+// ServesWithoutQuorum reports whether an address is in a group that stays up without quorum.
+func (p *Plan) ServesWithoutQuorum(ip netip.Addr) bool {
+	return slices.ContainsFunc(p.Groups, func(g *Group) bool {
+		return g.servesWithoutQuorum() && slices.ContainsFunc(g.Addresses, func(a Address) bool { return a.Addr() == ip })
+	})
 }
 
 // identifier makes text a name of a resource or service.

@@ -18,6 +18,8 @@ type statement struct {
 	keyword  string
 	args     []string
 	children []*statement
+	// written is the first argument with its quotes and escapes.
+	written string
 
 	taken bool
 	// argsRead is how many arguments were looked at.
@@ -106,6 +108,16 @@ func (s *statement) seconds(def time.Duration) time.Duration {
 	if err != nil || d < 100*time.Millisecond {
 		s.refuse("%q is not a number of seconds from 0.1; %s is used", s.arg(0), def)
 		return def
+	}
+	return d
+}
+
+// pause reads a number of seconds that may be 0.
+func (s *statement) pause() time.Duration {
+	d, err := time.ParseDuration(s.arg(0) + "s")
+	if err != nil || d < 0 {
+		s.refuse("%q is not a number of seconds", s.arg(0))
+		return 0
 	}
 	return d
 }

@@ -192,7 +192,7 @@ func (r *reader) readWords(file string, n int, words []string) error {
 			s = &statement{file: file, line: n, keyword: unquote(w)}
 			block.children, r.last = append(block.children, s), s
 		default:
-			s.args = append(s.args, unquote(w))
+			s.args, s.written = append(s.args, unquote(w)), cmp.Or(s.written, w)
 		}
 	}
 	return nil

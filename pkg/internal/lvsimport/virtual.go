@@ -17,6 +17,7 @@ import (
 func (k *keepalived) virtualServer(s *statement) {
 	set, method := serverSettings(s), forwarding(s.one("lb_kind", "lvs_method"), ipvs.Masq)
 	set["method"] = lvs.MethodName(method)
+	k.wantsMail(s, "checker", false)
 	var reals []lvs.Real
 	var t timing
 	quiesce := s.one("inhibit_on_failure").on()
@@ -32,9 +33,13 @@ func (k *keepalived) virtualServer(s *statement) {
 			quiesce = quiesce || own.on()
 			own.remark(Changed, "if it is on for one real server of the service, it is on for all")
 		}
+		k.wantsMail(r, "checker", true)
 		reals = append(reals, server)
 	}
 	set["on-failure"], set["failures"] = onFailure(quiesce), positive(t.failures)
+	if t.retry != t.interval && t.failures > 1 {
+		set["retry-interval"] = t.retry.String()
+	}
 	set["interval"] = cmp.Or(t.interval, s.one("delay_loop").seconds(defaultDelayLoop)).String()
 	if sorry := s.one("sorry_server"); sorry != nil {
 		if server, ok := realServer(sorry, forwarding(s.one("sorry_server_lvs_method"), method)); ok {
@@ -175,10 +180,15 @@ var checkers = map[string]struct {
 	"DNS_CHECK": {"dns", 3}, "MISC_CHECK": {"shell", 0}, "PING_CHECK": {"ping", 1}, "UDP_CHECK": {"udp", 1},
 }
 
+// retryDelay is keepalived's default of delay_before_retry.
+func retryDelay(kind string, interval time.Duration) time.Duration {
+	return cmp.Or(map[string]time.Duration{"dns": interval, "http": 3 * time.Second, "https": 3 * time.Second}[kind], time.Second)
+}
+
 // timing is what keepalived has for each checker, and a virtual service only once.
 type timing struct {
-	interval time.Duration
-	failures int
+	interval, retry time.Duration
+	failures        int
 }
 
 // checks converts the checkers of a real server. With ownPort they must name its port.
@@ -191,13 +201,16 @@ func (k *keepalived) checks(virtual, server *statement, ownPort bool, shared *ti
 			}
 			return cmp.Or(levels...)
 		}
-		t := timing{inherited("delay_loop").seconds(defaultDelayLoop), 1 + inherited("retry", "nb_get_retry").number(checkers[c.keyword].retry, 0, 999)}
-		if *shared = cmp.Or(*shared, t); *shared != t {
-			c.remark(Changed, "all checks of a service share one timing: every %s, down after %d failures", shared.interval, shared.failures)
-		}
 		kind := checkers[c.keyword].kind
+		t := timing{interval: inherited("delay_loop").seconds(defaultDelayLoop), failures: 1 + inherited("retry", "nb_get_retry").number(checkers[c.keyword].retry, 0, 999)}
+		if delay := inherited("delay_before_retry"); t.failures > 1 {
+			t.retry = delay.seconds(retryDelay(kind, t.interval))
+		}
+		if *shared = cmp.Or(*shared, t); *shared != t {
+			c.remark(Changed, "all checks of a service share one timing: every %s, down after %d failures that are %s apart", shared.interval, shared.failures, cmp.Or(shared.retry, shared.interval))
+		}
 		if kind == "shell" {
-			out = append(out, "shell:"+lvs.Quote(k.command(c, "misc_path"))+lvs.Option("timeout", c.one("misc_timeout").seconds(t.interval).String()))
+			out = append(out, k.miscCheck(c, t.interval)...)
 			continue
 		}
 		port, timeout := c.value("connect_port"), inherited("connect_timeout").seconds(defaultConnectTimeout)
@@ -226,6 +239,21 @@ func (k *keepalived) checks(virtual, server *statement, ownPort bool, shared *ti
 		return []string{"none"}
 	}
 	return out
+}
+
+// miscCheck returns the check of a MISC_CHECK, or none if keepalived would disable it.
+func (k *keepalived) miscCheck(c *statement, interval time.Duration) []string {
+	options := lvs.Option("timeout", c.one("misc_timeout").seconds(interval).String())
+	if c.one("misc_dynamic").on() {
+		options += lvs.Option("weight", "exit-code")
+	}
+	if c.one("misc_path") == nil {
+		c.refuse("it has no misc_path")
+	}
+	if command := k.blockScript(c, "misc_path").shell(); command != "" {
+		return []string{"shell:" + lvs.Quote(command) + options}
+	}
+	return nil
 }
 
 // pages returns a check for each url. With a status they follow no redirects, like keepalived's.

@@ -71,12 +71,13 @@ input, and so is the URL with --webhook -.`,
 		if err := t.Check(secret); err != nil {
 			return &cli.Exit{Code: cli.ExitDataErr, Err: err}
 		}
-		return add(c.Context(), r, t, secret)
+		return Add(c.Context(), r, t, secret)
 	}
 	return c
 }
 
-func add(ctx context.Context, r *runner.Runner, t notify.Target, secret string) error {
+// Add adds or replaces an alert.
+func Add(ctx context.Context, r *runner.Runner, t notify.Target, secret string) error {
 	var replaced *cib.Element
 	_, err := r.Run(ctx, func(root *cib.Element) (*edit.Change, error) {
 		replaced = find(root, t.Name)
