@@ -34,6 +34,10 @@ vrrp_script light {
 vrrp_track_process proxy {
 	process proxy
 }
+vrrp_script proxy {
+	script "/usr/bin/pgrep -x proxy"
+	timeout 20
+}
 track_file drained {
 	file /run/drained
 	weight 0
@@ -95,7 +99,8 @@ func TestImportActsAsKeepalivedInEveryFault(t *testing.T) {
 			comparedStep{"file says 0", onFirst("echo 0 >/run/drained"), "MASTER", "BACKUP"},
 			comparedStep{"weighted script fails", onFirst("touch /run/slow"), "BACKUP", "MASTER"},
 			comparedStep{"weighted script recovers", onFirst("rm /run/slow"), "MASTER", "BACKUP"},
-			comparedStep{"process dies", (*comparison).killProxy, "FAULT", "MASTER"})
+			comparedStep{"process dies", onFirst("kill $(pgrep -x proxy)"), "FAULT", "MASTER"},
+			comparedStep{"process returns", func(c *comparison) { c.startProxy("n1") }, "MASTER", "BACKUP"})
 	})
 	t.Run("preempt_delay", func(t *testing.T) {
 		compareWithKeepalived(t, comparedInstance("web", 1, comparedAddress, "@n1 preempt_delay 4\n"), scriptFails, scriptRecovers, ownerCrashes, ownerReturns)
@@ -135,6 +140,10 @@ func compareWithKeepalived(t *testing.T, instances string, steps ...comparedStep
 	for i, product := range []string{"keepalived", "quorate"} {
 		if !t.Run(product, func(t *testing.T) {
 			c := &comparison{newGuideLab(t, "192.0.2.%d/24"), comparedHead + instances, product == "keepalived"}
+			if c.keepalived {
+				// The kernel tells it of processes only in the first network namespace, so a script has to look.
+				c.conf = strings.ReplaceAll(c.conf, "track_process {", "track_script {")
+			}
 			c.begin()
 			for _, s := range steps {
 				outcomes[i] = append(outcomes[i], c.step(s))
@@ -190,14 +199,6 @@ func (c *comparison) startProxy(name string) {
 	_, err := c.nodes[name].Start("/var/lib/proxy", "infinity")
 	must(c.t, err)
 	c.says(name, []string{"ps", "-eo", "comm"}, "proxy")
-}
-
-// killProxy also has keepalived look again, because the kernel tells of processes only in the first network namespace.
-func (c *comparison) killProxy() {
-	c.ok("n1", "sh", "-c", "p=$(pgrep -x proxy); kill $p; while [ -e /proc/$p ]; do sleep 0.05; done")
-	if c.keepalived {
-		c.signal("n1", syscall.SIGHUP)
-	}
 }
 
 // calls returns the lines that the scripts of a node have written.
