@@ -93,6 +93,10 @@ func TestImportActsAsKeepalivedInEveryFault(t *testing.T) {
 	t.Run("master", func(t *testing.T) {
 		compareWithKeepalived(t, comparedInstance("web", 1, comparedMaster, comparedAddress, "@n1 nopreempt\n"), ownerCrashes, ownerReturns, ownerStops)
 	})
+	t.Run("last node", func(t *testing.T) {
+		compareWithKeepalived(t, comparedInstance("web", 1, comparedMaster, comparedAddress),
+			comparedStep{"two of three crash", func(c *comparison) { c.powerCycle("n1", "n3") }, "", "MASTER"}, ownerReturns)
+	})
 	t.Run("tracking", func(t *testing.T) {
 		compareWithKeepalived(t, comparedInstance("web", 1, comparedMaster, comparedAddress, "track_process {\nproxy\n}\ntrack_file {\ndrained\n}\ntrack_script {\nlight\n}\n"),
 			comparedStep{"file says 1", onFirst("echo 1 >/run/drained"), "FAULT", "MASTER"},
