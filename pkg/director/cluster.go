@@ -113,22 +113,14 @@ func (d *Daemon) follow(ctx context.Context, state clusterState) {
 	}
 }
 
-// wantsCounts reports whether connections should be counted at the next comparison.
-func (d *Daemon) wantsCounts(now time.Time) bool {
-	draining := slices.ContainsFunc(d.m.services, func(s *service) bool {
-		return slices.ContainsFunc(s.servers, func(r *server) bool { return r.drained })
-	})
-	return d.cluster.state.root != nil && (draining || now.Sub(d.countedAt) >= countEvery)
-}
-
 // publish tells the cluster what this director sees, after the table was applied.
-func (d *Daemon) publish(o outcome, now time.Time) {
-	c := &d.cluster
-	if c.state.root == nil || o.cfg != d.cfg {
+func (d *Daemon) publish(now time.Time) {
+	c, o := &d.cluster, d.last
+	if c.state.root == nil || o.cfg != d.cfg || d.awaitsCount() {
 		return
 	}
 	r := lvshealth.Report{Node: c.state.node, Source: c.link.source, Revision: c.revision, Backend: d.Kernel.Name(), Sync: o.host.sync,
-		Problems: slices.Concat(c.refused, o.host.problems), Services: d.m.report(d.counted)}
+		Problems: slices.Concat(c.refused, o.host.problems), Services: d.m.report(d.counter.last.table)}
 	if d.failed != "" {
 		r.Problems = append(r.Problems, "the kernel refuses the table: "+oneLine(d.failed))
 	}

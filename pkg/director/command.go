@@ -62,7 +62,7 @@ configuration is a path, or a name in /etc/ha.d/conf or /etc/ha.d; without one
 it is ldirectord.cf. The name @cluster stands for the services of quorate lvs.
 
 restart takes the services over without a gap. status prints the servers and
-ends with 0 when the daemon runs, 3 when it does not, 1 when it died.`,
+ends with 0 when the daemon runs, 3 when it does not, 1 when it died or hangs.`,
 		Args:         cobra.RangeArgs(1, 2),
 		SilenceUsage: true,
 		RunE:         func(cmd *cobra.Command, args []string) error { return c.do(cmd.Context(), args) },
@@ -112,7 +112,7 @@ func (c *control) do(ctx context.Context, args []string) error {
 		}
 		return c.reload(ctx)
 	case "status":
-		return c.status()
+		return c.status(ctx)
 	case serveAction:
 		return c.serve(ctx)
 	}
@@ -125,6 +125,8 @@ func (c *control) file(kind string) string {
 }
 
 func (c *control) uplink() *uplink { return newUplink(c.env.RunDir, filepath.Base(c.name)) }
+
+func (c *control) pulse() pulse { return pulse(c.file("pulse")) }
 
 func (c *control) running() int {
 	pid, _ := pidfile.Holder(c.file("pid"))
@@ -179,19 +181,17 @@ func (c *control) others(ctx context.Context, cfg *ldirectord.Config, action str
 }
 
 func (c *control) stop(ctx context.Context) error {
-	if pid, died := pidfile.Holder(c.file("pid")); pid == 0 {
-		if died {
-			c.uplink().withdraw()
-			_ = os.Truncate(c.file("pid"), 0) // from now on it is stopped, not dead
-		}
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, actionTime)
 	defer cancel()
-	if err := pidfile.End(ctx, c.file("pid"), syscall.SIGTERM); err != nil {
+	pid := c.running()
+	if err := c.terminate(ctx, pid); err != nil {
 		return cli.Exitf(1, "ldirectord for %s: %w", c.path, err)
 	}
-	if c.path == "" {
+	if _, died := pidfile.Holder(c.file("pid")); died {
+		c.uplink().withdraw()
+		_ = os.Truncate(c.file("pid"), 0) // from now on it is stopped, not dead
+	}
+	if pid == 0 || c.path == "" {
 		return nil
 	}
 	if cfg, _, err := ldirectord.Load(ctx, c.path); err == nil {
@@ -200,10 +200,34 @@ func (c *control) stop(ctx context.Context) error {
 	return nil
 }
 
+// terminate ends the daemon. One that hangs is killed, and leaves its table to a successor.
+func (c *control) terminate(ctx context.Context, pid int) error {
+	if pid == 0 {
+		return nil
+	}
+	if !c.pulse().overdue(pid) {
+		if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
+			return fmt.Errorf("process %d: %w", pid, err)
+		}
+		if err := pidfile.Await(ctx, func() bool { return c.running() != pid || c.pulse().hangs(ctx, pid) }); err != nil {
+			return fmt.Errorf("process %d does not end: %w", pid, err)
+		}
+	}
+	if c.running() != pid {
+		return nil
+	}
+	return pidfile.End(ctx, c.file("pid"), syscall.SIGKILL)
+}
+
 // restart changes the daemon, not the services.
 func (c *control) restart(ctx context.Context) error {
 	if _, err := c.check(ctx); err != nil {
 		return err // what runs goes on
+	}
+	if pid := c.running(); pid > 0 && c.pulse().hangs(ctx, pid) {
+		if err := c.stop(ctx); err != nil {
+			return err
+		}
 	}
 	if c.running() == 0 {
 		return c.start(ctx)
@@ -230,9 +254,11 @@ func (c *control) reload(ctx context.Context) error {
 	return syscall.Kill(pid, syscall.SIGHUP)
 }
 
-func (c *control) status() error {
+func (c *control) status(ctx context.Context) error {
 	pid, stale := pidfile.Holder(c.file("pid"))
 	switch {
+	case pid > 0 && c.pulse().hangs(ctx, pid):
+		return cli.Exitf(exitStale, "ldirectord for %s (pid %d) hangs and checks no real server; restart it", c.path, pid)
 	case pid > 0:
 		fmt.Fprintf(c.env.Stderr, "ldirectord for %s is running with pid: %d\n", c.path, pid)
 		if b, err := bounded.ReadFile(c.file("status"), bounded.State); err == nil {
@@ -270,7 +296,7 @@ func (c *control) serve(ctx context.Context) error {
 	signal.Notify(renew, renewSignal)
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
 	defer stop()
-	d := &Daemon{Path: c.path, Kernel: kernel, Way: way, Log: log, HealthFile: c.file("health"), StatusFile: c.file("status"), Reload: reload, Renew: renew}
+	d := &Daemon{Path: c.path, Kernel: kernel, Way: way, Log: log, HealthFile: c.file("health"), StatusFile: c.file("status"), Reload: reload, Renew: renew, pulse: c.pulse()}
 	log("Starting Linux Director as daemon")
 	d.cluster.link = c.uplink()
 	var linked sync.WaitGroup

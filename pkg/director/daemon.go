@@ -61,10 +61,12 @@ type Daemon struct {
 	local map[netip.Addr]bool
 	// faults are the sentences on what keeps this director from working.
 	faults []string
-	// counted is the kernel's table with its connections, as read at countedAt.
-	counted   ipvs.Table
-	countedAt time.Time
-	cluster   membership
+	// last is the outcome of the last Apply, and begun when the one under way began.
+	last    outcome
+	begun   time.Time
+	counter counter
+	pulse   pulse
+	cluster membership
 }
 
 // errRenew indicates an end that is to be followed by a new beginning.
@@ -76,10 +78,9 @@ type outcome struct {
 	took    time.Duration
 	repairs int
 	actual  ipvs.Table
-	// cfg was applied; counted is the kernel's table afterwards, if it was read.
-	cfg     *ldirectord.Config
-	counted ipvs.Table
-	host    hostState
+	// cfg was applied.
+	cfg  *ldirectord.Config
+	host hostState
 	// undecided tells that a service still lacked servers for want of checks.
 	undecided bool
 }
@@ -107,6 +108,7 @@ func maxChecks() int {
 // Run works until ctx ends, and then takes away what is not to stay. ready is called
 // once, when the first table is in the kernel.
 func (d *Daemon) Run(ctx context.Context, ready func() error) error {
+	defer d.pulse.end()
 	cfg, _, err := d.load(ctx)
 	if err != nil {
 		return err
@@ -122,7 +124,7 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 	if err := d.inherit(ctx, saved.Services); err != nil {
 		d.Log(fmt.Sprintf("Services of the last run may be left in the kernel: %v", err))
 	}
-	d.applied = make(chan outcome, 1)
+	d.applied, d.counter.done = make(chan outcome, 1), make(chan count, 1)
 	results := make(chan check.Result[check.Spec], 256)
 	d.pool = check.NewPool(maxChecks(), results)
 	pool, end := context.WithCancel(ctx)
@@ -132,7 +134,7 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 	d.schedule(ctx)
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	addresses := addressNews(pool)
+	addresses, firewall := addressNews(pool), firewallNews(pool, d.Kernel)
 	d.local = map[netip.Addr]bool{}
 	for {
 		d.carry(ctx)
@@ -145,7 +147,8 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			d.m.Result(r.Key, r.Outcome, r.At)
 		case o := <-d.applied:
 			d.took(o)
-			d.publish(o, time.Now())
+			d.countIfDue(ctx, time.Now())
+			d.publish(time.Now())
 			if ready != nil && d.managed() && o.undecided && time.Since(begun) < firstNews {
 				continue // the address waits for the start, and must not find an empty table
 			}
@@ -158,6 +161,11 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			} else if ready != nil {
 				return errors.New(d.failed)
 			}
+		case d.counter.last = <-d.counter.done:
+			d.counter.busy = false
+			d.publish(time.Now())
+		case <-firewall:
+			d.dirty = true
 		case state := <-d.cluster.news():
 			d.follow(ctx, state)
 		case u, ok := <-addresses:
@@ -200,6 +208,7 @@ func (d *Daemon) inherit(ctx context.Context, keys []string) error {
 
 // load reads the configuration and logs what is odd in it.
 func (d *Daemon) load(ctx context.Context) (*ldirectord.Config, []diag.Diagnostic, error) {
+	d.pulse.promise(slowWork)
 	if d.managed() {
 		cfg, err := d.loadCluster(ctx)
 		return cfg, nil, err
@@ -274,18 +283,17 @@ func (d *Daemon) carry(ctx context.Context) {
 
 // apply brings the table into the kernel, while checks go on.
 func (d *Daemon) apply(ctx context.Context) {
-	d.dirty, d.busy = false, true
-	if d.managed() && d.m.unknown > 0 && d.host.cfg != d.cfg {
-		actual, _ := d.Kernel.Read(ctx) // without it, servers wait for their first check
-		d.m.adopt(actual)
+	d.dirty, d.busy, d.begun = false, true, time.Now()
+	if d.managed() && d.m.unknown > 0 && d.last.cfg != d.cfg {
+		d.m.adopt(present(ctx, d.Kernel)) // without it, servers wait for their first check
 	}
 	t, look := d.m.Table(), d.m.watchesRemoval()
 	o := outcome{cfg: d.cfg, undecided: d.m.undecided()}
-	count, setup, links := d.wantsCounts(time.Now()), d.cluster.setup, d.cluster.state.links
+	setup, links := d.cluster.setup, d.cluster.state.links
 	go func() {
 		begin := time.Now()
 		if look {
-			o.actual, _ = d.Kernel.Read(ctx)
+			o.actual = present(ctx, d.Kernel)
 		}
 		o.err = d.Kernel.Apply(ctx, t)
 		o.host = d.host.inspect(o.cfg)
@@ -293,12 +301,12 @@ func (d *Daemon) apply(ctx context.Context) {
 		if o.host.sync, err = d.host.synchronise(ctx, setup, links); err != nil {
 			o.host.problems = append(o.host.problems, "connections are not synchronised: "+oneLine(err.Error()))
 		}
-		if count || o.err != nil {
-			o.counted, _ = d.Kernel.Read(ctx)
-		}
-		for _, s := range t {
-			if o.err != nil && !slices.ContainsFunc(o.counted, func(k ipvs.Service) bool { return k.Key() == s.Key() }) {
-				o.host.faults[s.Key()] = "the kernel refuses the service"
+		if o.err != nil {
+			taken := present(ctx, d.Kernel)
+			for _, s := range t {
+				if !slices.ContainsFunc(taken, func(k ipvs.Service) bool { return k.Key() == s.Key() }) {
+					o.host.faults[s.Key()] = "the kernel refuses the service"
+				}
 			}
 		}
 		o.took, o.repairs = time.Since(begin), d.Kernel.Repairs()
@@ -308,7 +316,7 @@ func (d *Daemon) apply(ctx context.Context) {
 
 // took takes the outcome of an Apply.
 func (d *Daemon) took(o outcome) {
-	d.busy = false
+	d.busy, d.last = false, o
 	d.next = time.Now().Add(max(lookEvery/2, share*o.took))
 	said := ""
 	if o.err != nil {
@@ -329,9 +337,6 @@ func (d *Daemon) took(o outcome) {
 	}
 	if o.actual != nil {
 		d.m.Present(o.actual)
-	}
-	if o.counted != nil {
-		d.counted, d.countedAt = o.counted, time.Now()
 	}
 	d.noteFaults(o.host)
 }
@@ -369,7 +374,11 @@ func (d *Daemon) look(ctx context.Context, now time.Time) {
 	var names map[string]bool // none: a reload may have taken the directory away
 	var err error
 	if dir := d.cfg.MaintenanceDir; dir != "" {
+		d.pulse.promise(slowWork)
 		names, err = maintained(ctx, dir)
+	}
+	if !d.stuck(now) {
+		d.pulse.promise(pulseTime)
 	}
 	if err != nil {
 		d.Log(fmt.Sprintf("maintenancedir: %v", err))
@@ -392,8 +401,12 @@ func (d *Daemon) look(ctx context.Context, now time.Time) {
 	if !d.busy && !now.Before(d.next) {
 		d.dirty = true
 	}
+	d.countIfDue(ctx, now)
 	d.save(now)
 }
+
+// stuck reports whether a change of the table does not end, although the loop goes on.
+func (d *Daemon) stuck(now time.Time) bool { return d.busy && now.Sub(d.begun) > slowWork }
 
 // save leaves health and status on disk.
 func (d *Daemon) save(now time.Time) {
@@ -430,6 +443,7 @@ func (d *Daemon) written() time.Time {
 func (d *Daemon) end(clean bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), endTime)
 	defer cancel()
+	d.pulse.promise(endTime + pulseTime)
 	if d.busy {
 		d.took(<-d.applied)
 	}

@@ -1,6 +1,7 @@
 package director
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -412,6 +413,7 @@ func (m *Machine) Table() ipvs.Table {
 			continue
 		}
 		v := s.Service
+		v.Scheduler = cmp.Or(s.substitute(), v.Scheduler)
 		v.Destinations = make([]ipvs.Destination, 0, len(s.servers)+1)
 		for _, r := range s.servers {
 			d := r.Destination

@@ -2,6 +2,7 @@ package director
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/quorate/quorate/pkg/ipvs"
 )
@@ -63,4 +64,18 @@ func (m *Machine) Present(actual ipvs.Table) {
 			}
 		}
 	}
+}
+
+// substitute returns the scheduler that stands in for dh while a server is in the table
+// with weight 0, or "". dh drops the packets that hash to such a server, and removing the
+// server would end its connections. lblc also chooses by destination, but passes it over.
+// A file gets exactly the scheduler that it names.
+func (s *service) substitute() string {
+	if s.Service.Scheduler != "dh" || s.Drained == nil {
+		return ""
+	}
+	if slices.ContainsFunc(s.servers, func(r *server) bool { return r.up && (r.drained || r.Weight == 0) || r.known && !r.up && s.Quiescent }) {
+		return "lblc"
+	}
+	return ""
 }

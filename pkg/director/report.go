@@ -27,7 +27,7 @@ func (m *Machine) report(actual ipvs.Table) []lvshealth.Service {
 	out := make([]lvshealth.Service, 0, len(m.services))
 	for _, s := range m.services {
 		v := lvshealth.Service{Name: cmp.Or(s.Name, s.name), Address: s.name, Protocol: strings.ToLower(string(s.Service.Protocol))}
-		if s.Service.Mark != 0 {
+		if v.Substitute = s.substitute(); s.Service.Mark != 0 {
 			if v.Protocol = "fwm"; s.Service.V6 {
 				v.Protocol = "fwm6"
 			}

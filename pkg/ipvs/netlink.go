@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"sync"
 	"syscall"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 type wire struct {
 	fd  int
 	seq uint32
-	buf []byte
+	buf *[readBuffer]byte
 }
 
 // message is one request: its type, flags besides NLM_F_REQUEST, and what follows the
@@ -51,10 +52,16 @@ func dial(protocol int) (*wire, error) {
 	}
 	limit := unix.NsecToTimeval(int64(patience))
 	_ = unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &limit)
-	return &wire{fd: fd, buf: make([]byte, readBuffer)}, nil
+	return &wire{fd: fd, buf: readBuffers.Get().(*[readBuffer]byte)}, nil
 }
 
-func (w *wire) close() { _ = unix.Close(w.fd) }
+// readBuffers keeps a daemon that asks several times a second from making garbage.
+var readBuffers = sync.Pool{New: func() any { return new([readBuffer]byte) }}
+
+func (w *wire) close() {
+	_ = unix.Close(w.fd)
+	readBuffers.Put(w.buf)
+}
 
 // refusals are the errors that the kernel gave single messages, by their index.
 type refusals []struct {
@@ -95,7 +102,7 @@ func (w *wire) exchange(answer func(data []byte) error, msgs ...message) error {
 	var refused refusals
 	for {
 		var n int
-		err := retry(func() (err error) { n, _, err = unix.Recvfrom(w.fd, w.buf, 0); return err })
+		err := retry(func() (err error) { n, _, err = unix.Recvfrom(w.fd, w.buf[:], 0); return err })
 		if err != nil {
 			return fmt.Errorf("waiting for the kernel's answer: %w", err)
 		}

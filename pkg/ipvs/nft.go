@@ -241,8 +241,19 @@ func (n *NFT) Zero(_ context.Context, only *Service) error {
 	})
 }
 
-// Read implements [Backend]. Of counters it has those of connections.
-func (n *NFT) Read(context.Context) (Table, error) {
+// Generation returns a number that changes with every change of nftables, whoever makes it.
+// Like [NFT.Services] and [NFT.Read], it may be called beside other methods.
+func (n *NFT) Generation() (uint32, error) {
+	w, err := dial(unix.NETLINK_NETFILTER)
+	if err != nil {
+		return 0, fmt.Errorf("nftables: %w", err)
+	}
+	defer w.close()
+	return generation(w)
+}
+
+// Services is [NFT.Read] without the connections of destinations, which take long to count.
+func (n *NFT) Services(context.Context) (Table, error) {
 	var c content
 	err := alone(func(w *wire) (err error) {
 		c, err = load(w)
@@ -254,15 +265,24 @@ func (n *NFT) Read(context.Context) (Table, error) {
 	for i := range c.table {
 		c.table[i].Stats.Conns = c.connections[c.table[i].chain()]
 	}
+	return c.table, nil
+}
+
+// Read implements [Backend]. Of counters it has those of connections.
+func (n *NFT) Read(ctx context.Context) (Table, error) {
+	t, err := n.Services(ctx)
+	if len(t) == 0 {
+		return nil, err
+	}
 	list, err := tracked()
 	for i := range list {
-		if at, j, ok := c.table.of(&list[i]); ok {
-			if d := &c.table[at].Destinations[j]; list[i].State == "ESTABLISHED" {
+		if at, j, ok := t.of(&list[i]); ok {
+			if d := &t[at].Destinations[j]; list[i].State == "ESTABLISHED" {
 				d.Active++
 			} else {
 				d.Inactive++
 			}
 		}
 	}
-	return c.table, err
+	return t, err
 }

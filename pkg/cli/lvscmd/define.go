@@ -166,7 +166,7 @@ func newRemove(env *cli.Env) *cobra.Command {
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		_, err := ch.change(cmd.Context(), "Remove virtual service "+args[0], func(setup *lvs.Setup) error {
 			_, err := find(setup, args[0])
-			setup.Services = slices.DeleteFunc(setup.Services, func(s lvs.Service) bool { return s.Name == args[0] })
+			ch.notes = setup.Remove(args[0])
 			return err
 		})
 		return err
@@ -178,6 +178,9 @@ func newRemove(env *cli.Env) *cobra.Command {
 func (c *changer) summarise(name string, reports []lvshealth.Report) {
 	for _, line := range lvshealth.Lines(only(name, reports)) {
 		fmt.Fprintln(c.Env.Stdout, line)
+	}
+	if s := c.setup.Find(name); s != nil {
+		printDeviations(c.Env.Stdout, *s, reports)
 	}
 }
 

@@ -40,7 +40,9 @@ func newShow(env *cli.Env) *cobra.Command {
 				return err
 			}
 			fmt.Fprintln(env.Stdout, commandOf(*s, quorumFlag(doc.Root, *s)...))
-			printAdvice(env.Stdout, setup, s.Name, lvshealth.Read(doc.Root))
+			reports := lvshealth.Read(doc.Root)
+			printDeviations(env.Stdout, *s, reports)
+			printAdvice(env.Stdout, setup, s.Name, reports)
 			return invalid
 		},
 	}
@@ -94,8 +96,7 @@ func printAdvice(w io.Writer, setup lvs.Setup, name string, reports []lvshealth.
 		var addresses []netip.Addr
 		for _, r := range v.Reals {
 			if r.Forward == method {
-				hosts, v.Service.Destinations = append(hosts, r.Host), append(v.Service.Destinations, r.Destination)
-				addresses = append(addresses, r.Addr.Addr())
+				hosts, addresses = append(hosts, r.Host), append(addresses, r.Addr.Addr())
 			}
 		}
 		if len(hosts) == 0 {
@@ -109,9 +110,6 @@ func printAdvice(w io.Writer, setup lvs.Setup, name string, reports []lvshealth.
 	}
 	if i := slices.IndexFunc(reports, func(r lvshealth.Report) bool { return r.Backend == "nftables" }); i >= 0 {
 		fmt.Fprintf(w, "\nThe kernel of %s has no IPVS, so nftables is used: connections do not survive a failover.\n", reports[i].Node)
-		for _, a := range (ipvs.Table{v.Service}).Approximations() {
-			fmt.Fprintln(w, " ", a)
-		}
 	}
 }
 

@@ -24,6 +24,8 @@ import (
 type status struct {
 	Findings  []fault            `json:"findings"`
 	Directors []lvshealth.Report `json:"directors"`
+	// defined are the services of the CIB.
+	defined []lvs.Service
 }
 
 // fault is a finding in the JSON form of lvs status.
@@ -70,6 +72,7 @@ func statusOf(root *cib.Element, name string) (status, error) {
 	if _, err := find(&setup, name); err != nil && name != "" && len(services) == 0 {
 		return s, err
 	}
+	s.defined = setup.Services
 	for _, d := range setup.Services {
 		outage := func(text, resource string) {
 			s.Findings = append(s.Findings, fault{Service: d.Name, Outage: true, Text: fmt.Sprintf("%s: %s; see quorate why %s", d.Name, text, resource)})
@@ -126,6 +129,9 @@ func (s status) print(out io.Writer) error {
 			detail = "connection sync over " + r.Sync
 		}
 		fmt.Fprintf(w, "Director %s: %s, %s\n", r.Node, r.Backend, detail)
+	}
+	for _, d := range s.defined {
+		printDeviations(w, d, s.Directors)
 	}
 	return w.Flush()
 }

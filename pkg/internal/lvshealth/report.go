@@ -65,6 +65,8 @@ type Service struct {
 	Servers []Server `json:"servers"`
 	// Fallback is the address of the fallback server while it is in use.
 	Fallback string `json:"fallback,omitempty"`
+	// Substitute is the scheduler that is in force instead of the configured one.
+	Substitute string `json:"substitute,omitempty"`
 }
 
 // Server is a real server as one director sees it.
