@@ -22,6 +22,8 @@ type carrierBan struct {
 	resource, node, id string
 	// evicts says that the address is active there.
 	evicts bool
+	// waits says that the node would work, but is better used later.
+	waits bool
 }
 
 // followCarrier returns the plan that keeps addresses off nodes without carrier, as far
@@ -37,6 +39,7 @@ func (s *scheduler) followCarrier() *scheduler {
 		trial.plan()
 		harmed := s.harmedBy(trial)
 		if len(harmed) == 0 {
+			trial.notePostponed(s, bans)
 			return trial
 		}
 		bans = relax(bans, func(b carrierBan) bool { return harmed[s.rscByID[b.resource].top()] })
@@ -54,7 +57,7 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 		if !n.canRun() {
 			continue
 		}
-		bans = append(bans, s.directorBans(n)...)
+		bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n))
 		for word := range strings.FieldsSeq(n.attrs[NoCarrierAttribute]) {
 			nic, rest, _ := strings.Cut(word, ":")
 			state, ids, _ := strings.Cut(rest, ":")
@@ -66,7 +69,7 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 				// A failed address has to restart anyway, and its start could fail here. So has one that both
 				// halves of a pair hold, and the clients use the half that has kept its network.
 				if active := slices.Contains(r.running, n); !active || state == "lost" || r.is(rFailed) || len(r.running) > 1 {
-					bans = append(bans, carrierBan{id, n.uname, carrierID + nic, active})
+					bans = append(bans, carrierBan{resource: id, node: n.uname, id: carrierID + nic, evicts: active})
 				}
 			}
 		}
@@ -74,12 +77,14 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 	return bans
 }
 
-// relax drops at least one ban: the suspects first, and of those first the evictions, so
-// that an address with no better node stays where it is.
+// relax drops at least one ban: the suspects first, and of those first the waits and then
+// the evictions, so that an address with no better node stays where it is.
 func relax(bans []carrierBan, suspect func(carrierBan) bool) []carrierBan {
 	for _, drop := range []func(carrierBan) bool{
+		func(b carrierBan) bool { return b.waits && suspect(b) },
 		func(b carrierBan) bool { return b.evicts && suspect(b) },
 		suspect,
+		func(b carrierBan) bool { return b.waits },
 		func(b carrierBan) bool { return b.evicts },
 	} {
 		if slices.ContainsFunc(bans, drop) {

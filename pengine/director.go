@@ -5,12 +5,23 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
 	unfitPrefix = "lvs-unfit-"
 	// unfitID begins the id of a location that comes from such an attribute; the reason follows.
 	unfitID = "unfit director: "
+)
+
+const (
+	// DirectorClone is the id of the clone that runs the directors of quorate lvs.
+	DirectorClone = "lvs-directors"
+	// NotReadyAttribute is the transient node attribute by which such a director says that
+	// addresses should not come to it yet, and why. They do if they would otherwise stop.
+	NotReadyAttribute = "lvs-not-ready"
+	// notReadyID begins the id of a location that comes from it; the reason follows.
+	notReadyID = "director not ready: "
 )
 
 // UnfitAttribute names the transient node attribute by which a load-balancing director
@@ -40,7 +51,7 @@ func (s *scheduler) directorBans(n *node) (bans []carrierBan) {
 			visit(r.children)
 			a := AddressOf(r.typ, func(name string) string { return s.parameters(r, n)[name] })
 			if reason := n.attrs[UnfitAttribute(a)]; a.IsValid() && reason != "" && r.is(rManaged) {
-				bans = append(bans, carrierBan{r.id, n.uname, unfitID + reason, slices.Contains(r.running, n)})
+				bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: unfitID + reason, evicts: slices.Contains(r.running, n)})
 			}
 		}
 	}
@@ -51,4 +62,52 @@ func (s *scheduler) directorBans(n *node) (bans []carrierBan) {
 		}
 	}
 	return bans
+}
+
+// notReadyBans keeps the addresses of directors from moving to a node whose director is
+// not ready, or is only about to start.
+func (s *scheduler) notReadyBans(n *node) (bans []carrierBan) {
+	clone := s.rscByID[DirectorClone]
+	if clone == nil || !slices.ContainsFunc(clone.children, func(r *resource) bool { return r.assigned == n }) {
+		return nil
+	}
+	reason := n.attrs[NotReadyAttribute]
+	starts := !slices.ContainsFunc(clone.children, func(r *resource) bool { return slices.Contains(r.running, n) })
+	if starts {
+		reason = "it is starting"
+	}
+	if reason == "" {
+		return nil
+	}
+	for _, c := range s.colocations {
+		if r := c.dependent; c.primary == clone && r.is(rManaged) && !r.isClone() && !slices.Contains(r.running, n) && (!starts || len(r.running) > 0) {
+			bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: notReadyID + reason, waits: true})
+		}
+	}
+	return bans
+}
+
+// Postponed returns, by top-level resource, the moves that wait for a director to be ready:
+// the node and the reason.
+func (r *Result) Postponed() map[string]string { return r.s.postponed }
+
+// notePostponed records the moves that the plan without bans makes and this one does not.
+// No event follows the start of an older director, so the plan is soon made again.
+func (s *scheduler) notePostponed(unbanned *scheduler, bans []carrierBan) {
+	for _, b := range bans {
+		if !b.waits {
+			continue
+		}
+		first := unbanned.rscByID[b.resource]
+		for len(first.children) > 0 {
+			first = first.children[0]
+		}
+		if first.assigned != nil && first.assigned.uname == b.node {
+			if s.postponed == nil {
+				s.postponed = map[string]string{}
+			}
+			s.postponed[b.resource] = b.node + ": " + b.id
+			(&ruleData{now: s.now, changes: &s.nextChange}).noteChange(s.now.Add(time.Second))
+		}
+	}
 }

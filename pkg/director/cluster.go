@@ -1,6 +1,7 @@
 package director
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/ldirectord"
@@ -25,11 +27,17 @@ type membership struct {
 	refused  []string
 	// revealed is setup with the secrets filled in.
 	revealed lvs.Setup
-	// sent and unfit were published last, at sentAt; pause is the least time until the next.
+	// peers are the reports of the other directors. Without quorum there are none: they may be stale.
+	peers     []lvshealth.Report
+	reader    lvshealth.Peers
+	probation probation
+	// sent and unfit were published last, at sentAt; pause is the least time until the next,
+	// and due the end of a pause that has held one back.
 	sent   lvshealth.Report
 	unfit  map[string]string
 	sentAt time.Time
 	pause  time.Duration
+	due    <-chan time.Time
 }
 
 const (
@@ -104,13 +112,73 @@ func (c *membership) news() <-chan clusterState {
 // stays until the cluster stops this daemon.
 func (d *Daemon) follow(ctx context.Context, state clusterState) {
 	before, now := lvs.Director(d.cluster.state.root), lvs.Director(state.root)
+	quorum := d.cluster.state.quorum()
 	d.cluster.state = state
-	if !d.managed() || now == nil || now == before {
-		return
+	if d.managed() && now != nil && now != before {
+		if setup, _ := lvs.Read(state.root); setup.Revision() != d.cluster.revision {
+			d.reload(ctx)
+		}
 	}
-	if setup, _ := lvs.Read(state.root); setup.Revision() != d.cluster.revision {
-		d.reload(ctx)
+	if d.meetPeers() || quorum != state.quorum() {
+		d.publish(time.Now())
 	}
+}
+
+// meetPeers reads the other directors' reports, and tells whether any has changed.
+func (d *Daemon) meetPeers() (changed bool) {
+	c := &d.cluster
+	if c.state.root == nil {
+		return false
+	}
+	if c.peers, changed = c.reader.Read(c.state.root, c.state.node, c.link.source); !c.state.quorum() {
+		c.peers = nil
+	}
+	d.prober.targets.Store(new(d.ports.arrange(d.last.host.fronts, c.peers, time.Now())))
+	return changed
+}
+
+// notReadyUnsaid reports whether the cluster has yet to learn that this director is not
+// ready. Its start must not end before, or the address would come at once.
+func (c *membership) notReadyUnsaid() bool {
+	return c.state.quorum() && (c.sentAt.IsZero() || c.sent.NotReady != "" && lvshealth.Attribute(c.state.root, c.state.node, pengine.NotReadyAttribute) == "")
+}
+
+// judge fills in what a report says of this director's fitness, and returns the attributes
+// that give addresses up.
+func (d *Daemon) judge(r *lvshealth.Report, now time.Time) (unfit map[string]string) {
+	c, quorum := &d.cluster, d.cluster.state.quorum()
+	proven := d.ports.describe(r, quorum)
+	var handicaps map[string]string
+	switch {
+	case !slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return !s.Serves() }):
+	case quorum:
+		handicaps = lvshealth.Handicaps(*r, c.peers)
+	default:
+		handicaps = lvshealth.Shortcomings(*r)
+	}
+	if unfit = d.m.yield(r, handicaps, proven, now); !d.managed() {
+		return unfit
+	}
+	unproven := ""
+	if slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Pending() || handicaps[s.Key()] != "" && s.Yields == "" }) {
+		unproven = "it has not reached the real servers yet"
+	}
+	for _, p := range d.ports {
+		if !p.settled() {
+			unproven = "it has not reached the clients' network yet"
+		}
+	}
+	var expired bool
+	if r.NotReady, expired = c.probation.judge(r, c.peers, quorum, unproven, now); expired {
+		d.Log(fmt.Sprintf("This director takes addresses after %v, although %s; check that %s passes multicast", probationTime, c.sent.NotReady, cmp.Or(r.Sync, "the sync network")))
+	}
+	r.Sent = d.replayer.sent
+	return unfit
+}
+
+// dialogue returns the parts of a report that other directors or a move wait for.
+func dialogue(r lvshealth.Report) lvshealth.Report {
+	return lvshealth.Report{Revision: r.Revision, Ports: r.Ports, NotReady: r.NotReady, Request: r.Request, Sent: r.Sent}
 }
 
 // publish tells the cluster what this director sees, after the table was applied.
@@ -125,13 +193,9 @@ func (d *Daemon) publish(now time.Time) {
 		r.Problems = append(r.Problems, "the kernel refuses the table: "+oneLine(d.failed))
 	}
 	for i, s := range d.m.services {
-		r.Services[i].Fault, r.Services[i].Holder = o.host.faults[s.key], o.host.local[s.Service.Addr.Addr()]
+		r.Services[i].Fault, r.Services[i].Holder = o.host.faults[s.key], d.holds(s.Service.Addr.Addr())
 	}
-	var peers []lvshealth.Report
-	if slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return !s.Serves() }) {
-		peers = lvshealth.Read(c.state.root)
-	}
-	unfit := d.m.yield(&r, peers, now)
+	unfit := d.judge(&r, now)
 	wait := max(c.pause, countEvery-lookEvery)
 	if slices.ContainsFunc(c.state.links, filepath.IsAbs) {
 		wait = time.Minute // a serial line may have to carry it
@@ -146,14 +210,20 @@ func (d *Daemon) publish(now time.Time) {
 		}
 	case reflect.DeepEqual(r, c.sent):
 		return
+	case !reflect.DeepEqual(dialogue(r), dialogue(c.sent)):
+		wait = 0
 	case !reflect.DeepEqual(verdicts(r), verdicts(c.sent)):
 		wait = c.pause
 	}
-	if now.Sub(c.sentAt) < wait {
+	if left := wait - now.Sub(c.sentAt); left > 0 {
+		c.due = time.After(left)
 		return
 	}
 	attrs, value := maps.Clone(unfit), r.Encode()
 	attrs[lvshealth.Prefix+r.Source] = value
+	if r.NotReady != "" {
+		attrs[pengine.NotReadyAttribute] = r.NotReady
+	}
 	c.link.publish(attrs)
 	c.sent, c.unfit, c.sentAt, c.pause = r, unfit, now, time.Duration(len(value))*pausePerByte
 }

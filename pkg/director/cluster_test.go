@@ -63,7 +63,7 @@ func TestYieldsOnlyToALastingAdvantage(t *testing.T) {
 		want   int
 	}{{0, up, 0}, {4, up, 0}, {5, down, 0}, {60, up, 0}, {64, up, 0}, {65, up, 1}, {66, down, 0}} {
 		own := lvshealth.Report{Node: "n1", Services: m.report(nil)}
-		if got := m.yield(&own, []lvshealth.Report{{Node: "n2", Services: step.peer}}, begin.Add(time.Duration(step.second)*time.Second)); len(got) != step.want {
+		if got := m.yield(&own, lvshealth.Handicaps(own, []lvshealth.Report{{Node: "n2", Services: step.peer}}), nil, begin.Add(time.Duration(step.second)*time.Second)); len(got) != step.want {
 			t.Errorf("at %d s: %v", step.second, got)
 		}
 	}

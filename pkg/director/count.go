@@ -38,7 +38,7 @@ func (d *Daemon) awaitsCount() bool { return d.counter.last.cfg != d.cfg && d.m.
 // countIfDue starts a count. Counting takes a twentieth of a processor at most.
 func (d *Daemon) countIfDue(ctx context.Context, now time.Time) {
 	c, pause := &d.counter, countEvery
-	if d.m.draining() {
+	if d.m.draining() || d.cluster.sent.Request != "" {
 		pause = lookEvery / 2
 	}
 	if c.busy || d.cluster.state.root == nil || now.Sub(c.last.at) < max(pause, share*c.last.took) && !d.awaitsCount() {

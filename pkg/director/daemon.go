@@ -62,11 +62,14 @@ type Daemon struct {
 	// faults are the sentences on what keeps this director from working.
 	faults []string
 	// last is the outcome of the last Apply, and begun when the one under way began.
-	last    outcome
-	begun   time.Time
-	counter counter
-	pulse   pulse
-	cluster membership
+	last     outcome
+	begun    time.Time
+	counter  counter
+	replayer replayer
+	prober   prober
+	ports    ports
+	pulse    pulse
+	cluster  membership
 }
 
 // errRenew indicates an end that is to be followed by a new beginning.
@@ -132,6 +135,8 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 	go func() { defer close(over); d.pool.Run(pool) }()
 	defer func() { end(); <-over }()
 	d.schedule(ctx)
+	d.replayer.done, d.prober.rounds, d.ports = make(chan replay, 1), make(chan round), ports{}
+	go d.prober.run(pool)
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
 	addresses, firewall := addressNews(pool), firewallNews(pool, d.Kernel)
@@ -147,9 +152,10 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			d.m.Result(r.Key, r.Outcome, r.At)
 		case o := <-d.applied:
 			d.took(o)
+			d.meetPeers()
 			d.countIfDue(ctx, time.Now())
 			d.publish(time.Now())
-			if ready != nil && d.managed() && o.undecided && time.Since(begun) < firstNews {
+			if ready != nil && d.managed() && (o.undecided || d.cluster.notReadyUnsaid()) && time.Since(begun) < firstNews {
 				continue // the address waits for the start, and must not find an empty table
 			}
 			// One service that the kernel refuses must not cost the cluster all others.
@@ -164,6 +170,15 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 		case d.counter.last = <-d.counter.done:
 			d.counter.busy = false
 			d.publish(time.Now())
+		case r := <-d.prober.rounds:
+			if p := d.ports[r.front]; p != nil && p.take(r, slices.ContainsFunc(p.virtual, d.holds)) {
+				d.publish(time.Now())
+			}
+		case r := <-d.replayer.done:
+			d.replayed(r)
+			d.publish(time.Now())
+		case <-d.cluster.due:
+			d.publish(time.Now())
 		case <-firewall:
 			d.dirty = true
 		case state := <-d.cluster.news():
@@ -171,8 +186,10 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 		case u, ok := <-addresses:
 			if !ok {
 				addresses = nil
-			} else if d.changesHolder(u) {
-				d.dirty = true
+			} else if ip, changed := d.changesHolder(u); changed {
+				if d.dirty = true; !u.NewAddr {
+					d.replayer.left = append(d.replayer.left, ip)
+				}
 			}
 		case <-d.Reload:
 			d.reload(ctx)
@@ -209,6 +226,7 @@ func (d *Daemon) inherit(ctx context.Context, keys []string) error {
 // load reads the configuration and logs what is odd in it.
 func (d *Daemon) load(ctx context.Context) (*ldirectord.Config, []diag.Diagnostic, error) {
 	d.pulse.promise(slowWork)
+	defer d.pulse.promise(pulseTime)
 	if d.managed() {
 		cfg, err := d.loadCluster(ctx)
 		return cfg, nil, err
@@ -273,6 +291,7 @@ func (d *Daemon) carry(ctx context.Context) {
 	if len(r.Commands) > 0 {
 		go d.execute(r.Commands)
 	}
+	d.replayIfDue(ctx)
 	if r.Changed {
 		d.dirty, d.stale = true, true
 	}
@@ -290,6 +309,7 @@ func (d *Daemon) apply(ctx context.Context) {
 	t, look := d.m.Table(), d.m.watchesRemoval()
 	o := outcome{cfg: d.cfg, undecided: d.m.undecided()}
 	setup, links := d.cluster.setup, d.cluster.state.links
+	d.host.follow(d.cluster.state.root)
 	go func() {
 		begin := time.Now()
 		if look {
@@ -373,13 +393,14 @@ func (d *Daemon) execute(list [][]string) {
 func (d *Daemon) look(ctx context.Context, now time.Time) {
 	var names map[string]bool // none: a reload may have taken the directory away
 	var err error
+	if d.stuck(now) {
+		return
+	}
 	if dir := d.cfg.MaintenanceDir; dir != "" {
 		d.pulse.promise(slowWork)
 		names, err = maintained(ctx, dir)
 	}
-	if !d.stuck(now) {
-		d.pulse.promise(pulseTime)
-	}
+	d.pulse.promise(pulseTime)
 	if err != nil {
 		d.Log(fmt.Sprintf("maintenancedir: %v", err))
 	} else {

@@ -24,12 +24,15 @@ func addressNews(ctx context.Context) <-chan netlink.AddrUpdate {
 
 // changesHolder reports whether a virtual address has come or gone with this change.
 // Most changes only renew a lifetime.
-func (d *Daemon) changesHolder(u netlink.AddrUpdate) bool {
+func (d *Daemon) changesHolder(u netlink.AddrUpdate) (netip.Addr, bool) {
 	ip, _ := netip.AddrFromSlice(u.LinkAddress.IP)
 	ip = ip.Unmap()
 	was := d.local[ip]
 	if d.local[ip] = true; !u.NewAddr {
 		delete(d.local, ip)
 	}
-	return (!was || !u.NewAddr) && slices.ContainsFunc(d.m.services, func(s *service) bool { return s.Service.Addr.Addr() == ip })
+	return ip, (!was || !u.NewAddr) && slices.ContainsFunc(d.m.services, func(s *service) bool { return s.Service.Addr.Addr() == ip })
 }
+
+// holds reports whether this director has a virtual address.
+func (d *Daemon) holds(a netip.Addr) bool { return d.last.host.local[a] }

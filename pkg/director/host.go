@@ -11,6 +11,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/ldirectord"
 )
@@ -28,6 +30,9 @@ type host struct {
 	surveyed time.Time
 	paths    map[string][]path
 	settings []ipvs.Setting
+	fronts   map[front]frontage
+	// root is the CIB, if there is a cluster.
+	root *cib.Element
 	// syncing is the sync daemon that this director runs, without its role.
 	syncing ipvs.SyncDaemon
 	// dropping tells that it drops ICMPv6 redirects.
@@ -41,6 +46,7 @@ type hostState struct {
 	problems []string
 	local    map[netip.Addr]bool
 	sync     string
+	fronts   map[front]frontage
 }
 
 // surveyEvery is how often the routes to real servers are looked up again.
@@ -53,9 +59,18 @@ var ipvsSettings = []ipvs.Setting{
 	{Name: "net/ipv4/vs/sync_threshold", Value: "0\t0", Why: "connections must be synchronised as soon as they are established"},
 }
 
+// follow takes the CIB. The first one tells a director with a file which addresses float.
+func (h *host) follow(root *cib.Element) {
+	if h.root == nil && root != nil {
+		h.surveyed = time.Time{}
+	}
+	h.root = root
+}
+
 func (h *host) survey(cfg *ldirectord.Config) (err error) {
 	_, isIPVS := h.kernel.(*ipvs.Kernel)
 	h.cfg, h.surveyed, h.paths = cfg, time.Now(), map[string][]path{}
+	h.fronts = surveyFronts(cfg, lvs.NewEditor(h.root).Interfaces())
 	var table ipvs.Table
 	for _, v := range cfg.Virtuals {
 		key := v.Service.Key()
@@ -96,6 +111,7 @@ func (h *host) inspect(cfg *ldirectord.Config) hostState {
 			h.cfg, out.problems = nil, append(out.problems, err.Error())
 		}
 	}
+	out.fronts = h.fronts
 	for _, s := range h.settings {
 		if err := h.ensure(s); err != nil {
 			out.problems = append(out.problems, err.Error())

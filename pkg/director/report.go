@@ -74,9 +74,10 @@ func (s *service) grace() time.Duration {
 }
 
 // yield fills in why own, which is made of [Machine.report], gives up addresses, and returns
-// the node attributes that say so.
-func (m *Machine) yield(own *lvshealth.Report, all []lvshealth.Report, now time.Time) map[string]string {
-	handicaps, due, attrs := lvshealth.Handicaps(*own, all), map[string]time.Time{}, map[string]string{}
+// the node attributes that say so. Handicaps are by key, as are the faults that are proven
+// and need no grace.
+func (m *Machine) yield(own *lvshealth.Report, handicaps map[string]string, proven map[string]bool, now time.Time) map[string]string {
+	due, attrs := map[string]time.Time{}, map[string]string{}
 	for i, s := range m.services {
 		v := &own.Services[i]
 		why := handicaps[v.Key()]
@@ -84,7 +85,9 @@ func (m *Machine) yield(own *lvshealth.Report, all []lvshealth.Report, now time.
 			continue
 		}
 		at := now.Add(s.grace())
-		if v.Fault != "" {
+		if proven[v.Key()] {
+			at = now
+		} else if v.Fault != "" {
 			at = now.Add(faultGrace)
 		}
 		if old, ok := m.yieldAt[s.key]; ok && old.Before(at) {

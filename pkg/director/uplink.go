@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
@@ -31,6 +33,8 @@ type clusterState struct {
 	// links are the names of the cluster's links.
 	links []string
 }
+
+func (s clusterState) quorum() bool { return s.root.Get("have-quorum") == "1" }
 
 const (
 	redialPause = time.Second
@@ -131,6 +135,9 @@ func (u *uplink) greet(ctx context.Context, c *client.Client) (state clusterStat
 		return state, nil, err
 	}
 	left = map[string]string{lvshealth.Prefix + u.source: ""}
+	if u.source == lvs.Source {
+		left[pengine.NotReadyAttribute] = ""
+	}
 	for _, r := range lvshealth.Read(state.root) {
 		for _, s := range r.Services {
 			if r.Node == state.node && r.Source == u.source && s.Yields != "" {

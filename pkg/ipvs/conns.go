@@ -29,12 +29,14 @@ type Connection struct {
 	Engine, EngineData string
 }
 
+const connectionsFile = "/proc/thread-self/net/ip_vs_conn"
+
 // Connections implements [Backend].
 func (k *Kernel) Connections(context.Context) ([]Connection, error) {
 	if err := Available(); err != nil {
 		return nil, err
 	}
-	f, err := os.Open("/proc/thread-self/net/ip_vs_conn")
+	f, err := os.Open(connectionsFile)
 	if err != nil {
 		return nil, fmt.Errorf("reading the connections of IPVS: %w", err)
 	}
@@ -44,14 +46,21 @@ func (k *Kernel) Connections(context.Context) ([]Connection, error) {
 
 // parseConnections reads /proc/net/ip_vs_conn.
 func parseConnections(r io.Reader) (out []Connection, err error) {
+	if err := eachConnection(r, func(c Connection) error { out = append(out, c); return nil }); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func eachConnection(r io.Reader, f func(Connection) error) (err error) {
 	sc := bufio.NewScanner(r)
 	for sc.Scan() {
 		w := strings.Fields(sc.Text())
 		if len(w) == 0 || w[0] == "Pro" {
 			continue
 		}
-		bad := func(err error) ([]Connection, error) {
-			return nil, fmt.Errorf("ip_vs_conn: line %q: %w", sc.Text(), err)
+		bad := func(err error) error {
+			return fmt.Errorf("ip_vs_conn: line %q: %w", sc.Text(), err)
 		}
 		if len(w) < 9 {
 			return bad(fmt.Errorf("%d columns, not 9", len(w)))
@@ -70,9 +79,11 @@ func parseConnections(r io.Reader) (out []Connection, err error) {
 		if len(w) > 10 {
 			c.Engine, c.EngineData = w[9], strings.Join(w[10:], " ")
 		}
-		out = append(out, c)
+		if err := f(c); err != nil {
+			return err
+		}
 	}
-	return out, sc.Err()
+	return sc.Err()
 }
 
 // hexAddr reads an address and port as the kernel prints them: IPv4 as one number.

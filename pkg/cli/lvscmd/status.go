@@ -128,6 +128,9 @@ func (s status) print(out io.Writer) error {
 		} else if r.Sync != "" {
 			detail = "connection sync over " + r.Sync
 		}
+		if r.NotReady != "" {
+			detail += "; not ready for a planned move: " + plain.Line(r.NotReady)
+		}
 		fmt.Fprintf(w, "Director %s: %s, %s\n", r.Node, r.Backend, detail)
 	}
 	for _, d := range s.defined {

@@ -55,6 +55,18 @@ func (e *Editor) Addresses() (out []netip.Addr) {
 	return out
 }
 
+// Interfaces is [Editor.Interface] for all addresses that resources manage.
+func (e *Editor) Interfaces() map[netip.Addr]string {
+	out := map[netip.Addr]string{}
+	e.Resources.Walk(func(p *cib.Element) bool {
+		if a := addressOf(p); a.IsValid() {
+			out[a] = attribute(p, "instance_attributes", "nic")
+		}
+		return true
+	})
+	return out
+}
+
 // Interface returns the parameter nic of the resource that manages an address.
 func (e *Editor) Interface(ip netip.Addr) (nic string) {
 	e.Holder(ip).Walk(func(p *cib.Element) bool {

@@ -10,13 +10,14 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 )
 
 // The definitions are meta attributes of the director resource, one set for each service.
 // Unlike parameters they can change without a restart: the daemon follows the CIB itself.
 const (
 	// CloneID and DirectorID name the resource that runs the director daemon.
-	CloneID    = "lvs-directors"
+	CloneID    = pengine.DirectorClone
 	DirectorID = "lvs-director"
 	// Source is the configuration name that makes ldirectord read the CIB.
 	Source = "@cluster"

@@ -9,11 +9,10 @@ import (
 // UnfitAttribute names the attribute by which a director gives up the service's address;
 // "" for a firewall mark.
 func (s Service) UnfitAttribute() string {
-	a, err := netip.ParseAddrPort(s.Address)
-	if err != nil {
-		return ""
+	if a := s.Virtual(); a.IsValid() {
+		return pengine.UnfitAttribute(a)
 	}
-	return pengine.UnfitAttribute(a.Addr())
+	return ""
 }
 
 // Handicaps returns, by the key of the service, why own should leave the service's
@@ -45,6 +44,33 @@ func Handicaps(own Report, all []Report) map[string]string {
 			default:
 				out[s.Key()] = "it reaches no real server, while another director does"
 			}
+		}
+	}
+	return out
+}
+
+// Usable returns the addresses on which clients of this director get an answer, be it from a fallback.
+func (r Report) Usable() map[netip.Addr]bool {
+	out := map[netip.Addr]bool{}
+	for _, s := range r.Services {
+		if s.Serves() || s.Fallback != "" && s.Fault == "" {
+			out[s.Virtual()] = true
+		}
+	}
+	return out
+}
+
+// Shortcomings is [Handicaps] for a director without quorum, which cannot compare itself
+// with others: it leaves an address on which it has nothing to offer.
+func Shortcomings(own Report) map[string]string {
+	out, usable := map[string]string{}, own.Usable()
+	for _, s := range own.Services {
+		switch a := s.Virtual(); {
+		case !a.IsValid() || usable[a]:
+		case s.Fault != "":
+			out[s.Key()] = "it cannot forward: " + s.Fault
+		default:
+			out[s.Key()] = "it reaches no real server"
 		}
 	}
 	return out

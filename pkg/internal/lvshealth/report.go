@@ -47,6 +47,13 @@ type Report struct {
 	// Problems are faults of the director as a whole.
 	Problems []string  `json:"problems,omitempty"`
 	Services []Service `json:"services"`
+	Ports    []Port    `json:"ports,omitempty"`
+	// NotReady says why planned moves do not come to this director yet.
+	NotReady string `json:"not_ready,omitempty"`
+	// Request is a word by which it asks the holders of addresses for their connections.
+	// Sent has the number of connections that it has sent for such words.
+	Request string         `json:"request,omitempty"`
+	Sent    map[string]int `json:"sent,omitempty"`
 }
 
 // Service is a virtual service as one director sees it.
@@ -154,17 +161,24 @@ func Read(root *cib.Element) []Report {
 	var out []Report
 	for node, attrs := range attributes(root) {
 		for name, value := range attrs {
-			if !IsReport(name) {
-				continue
+			if IsReport(name) {
+				out = append(out, reportOf(node, strings.TrimPrefix(name, Prefix), value))
 			}
-			r, err := decode(value)
-			if err != nil {
-				r = Report{Problems: []string{"its report cannot be read: " + err.Error()}}
-			}
-			r.Node, r.Source = node, strings.TrimPrefix(name, Prefix)
-			out = append(out, r)
 		}
 	}
-	slices.SortFunc(out, func(a, b Report) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Source, b.Source)) })
+	slices.SortFunc(out, compareReports)
 	return out
+}
+
+func reportOf(node, source, value string) Report {
+	r, err := decode(value)
+	if err != nil {
+		r = Report{Problems: []string{"its report cannot be read: " + err.Error()}}
+	}
+	r.Node, r.Source = node, source
+	return r
+}
+
+func compareReports(a, b Report) int {
+	return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Source, b.Source))
 }

@@ -73,6 +73,12 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			for _, op := range outstanding {
 				ops = append(ops, op.String())
 			}
+			for id, why := range res.Postponed() {
+				if ids[id] || id == p.Subject {
+					ops = append(ops, why)
+					progress("waiting for " + why)
+				}
+			}
 		}
 		if !p.Arrived(root, before, failures) {
 			ops = append(ops, "the change to reach this node")
