@@ -94,7 +94,7 @@ func TestHolderFollowsTheKernel(t *testing.T) {
 		for u.LinkAddress.IP.To4() == nil { // link-local addresses appear at any time
 			u = <-news
 		}
-		if d.changesHolder(u) != step.changes {
+		if _, changed := d.changesHolder(u); changed != step.changes {
 			t.Errorf("%+v", step)
 		}
 	}
