@@ -30,7 +30,6 @@ func TestAddressesAvoidUnfitDirectors(t *testing.T) {
 
 func TestPlannedMovesWaitForTheDirector(t *testing.T) {
 	const notReady, moves = "[lvs-not-ready=learning]", "a_start_0 on n1, a_stop_0 on n2"
-	const a = `<primitive id="a" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="p"><nvpair id="ip" name="ip" value="192.0.2.10"/></instance_attributes></primitive>`
 	const both = "n1:d=started n2:d=started n2:a=started"
 	for _, c := range []struct {
 		manual
@@ -38,12 +37,12 @@ func TestPlannedMovesWaitForTheDirector(t *testing.T) {
 	}{
 		{manual{says: "failback to a ready director", nodes: "n1 n2", history: both, want: moves}, false},
 		{manual{says: "it lacks the connections", nodes: "n1" + notReady + " n2", history: both}, true},
-		{manual{says: "it has yet to start", nodes: "n1 n2", history: "n2:d=started n2:a=started", want: "d_start_0 on n1"}, true},
+		{manual{says: "it has yet to start", nodes: "n1 n2", history: "n2:d=started n2:a=started", want: "d:1_start_0 on n1"}, true},
 		{manual{says: "the holder stays", nodes: "n1" + notReady + " n2", history: "n1:d=started n2:d=started n1:a=started"}, false},
-		{manual{says: "a failover does not wait", nodes: "n1" + notReady + " n2[lvs-unfit-192.0.2.10=x]", history: both, want: moves}, false},
+		{manual{says: "a failover does not wait", nodes: "n1" + notReady + " n2[no-carrier=eth0:lost:a]", history: both, want: moves}, false},
 		{manual{says: "nor does a standby", nodes: "n1" + notReady + " n2(standby=on)", history: both, want: moves + ", d_stop_0 on n2"}, false},
 	} {
-		c.resources = a + clone(pengine.DirectorClone, "", prim("d", "", ""))
+		c.resources = prim("a", "", "") + clone(pengine.DirectorClone, "", prim("d", "", ""))
 		c.constraints = `<rsc_location id="home" rsc="a" node="n1" score="INFINITY"/><rsc_colocation id="with" rsc="a" with-rsc="lvs-directors" score="INFINITY"/>`
 		res, err := pengine.Schedule(c.document(t), time.Unix(1718452800, 0), pengine.Options{})
 		if err != nil {
