@@ -87,9 +87,11 @@ func (s *scheduler) notReadyBans(n *node) (bans []carrierBan) {
 	return bans
 }
 
-// Postponed returns, by top-level resource, the moves that wait for a director to be ready:
-// the node and the reason.
-func (r *Result) Postponed() map[string]string { return r.s.postponed }
+// Postponement is a move that waits for the director on Node to be ready.
+type Postponement struct{ Node, Reason string }
+
+// Postponed returns such moves by the id of the top-level resource.
+func (r *Result) Postponed() map[string]Postponement { return r.s.postponed }
 
 // notePostponed records the moves that the plan without bans makes and this one does not.
 // No event follows the start of an older director, so the plan is soon made again.
@@ -104,9 +106,9 @@ func (s *scheduler) notePostponed(unbanned *scheduler, bans []carrierBan) {
 		}
 		if first.assigned != nil && first.assigned.uname == b.node {
 			if s.postponed == nil {
-				s.postponed = map[string]string{}
+				s.postponed = map[string]Postponement{}
 			}
-			s.postponed[b.resource] = b.node + ": " + b.id
+			s.postponed[b.resource] = Postponement{b.node, strings.TrimPrefix(b.id, notReadyID)}
 			(&ruleData{now: s.now, changes: &s.nextChange}).noteChange(s.now.Add(time.Second))
 		}
 	}

@@ -48,7 +48,7 @@ func TestPlannedMovesWaitForTheDirector(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := planned(t, res.Graph.XML()); got != c.want || (res.Postponed()["a"] != "") != c.postponed || res.NextChange.IsZero() == c.postponed {
+		if got := planned(t, res.Graph.XML()); got != c.want || (res.Postponed()["a"].Node == "n1") != c.postponed || res.NextChange.IsZero() == c.postponed {
 			t.Errorf("%s: planned %q, want %q; postponed %v until %v", c.says, got, c.want, res.Postponed(), res.NextChange)
 		}
 	}

@@ -67,7 +67,7 @@ type scheduler struct {
 	counted                     *[3]int // see Result.Counts
 	seenMsg                     map[string]bool
 	nextChange                  time.Time
-	postponed                   map[string]string
+	postponed                   map[string]Postponement
 	scores                      []ScoreLine
 	capacity                    []CapacityLine
 	rscDefaults, opDefaults     *cib.Element

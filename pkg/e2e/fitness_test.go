@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/pkg/lab"
@@ -32,10 +31,12 @@ func TestDirectorsProveTheirFitness(t *testing.T) {
 	g.answeredBy("web2", "web2", "web2")
 	g.owned(virtualAddress, second)
 
-	g.ok(second, "quorate", "restart")
-	g.until("a renewed director", func() (bool, string) {
-		log := g.ok(second, "cat", "/var/log/ldirectord.log")
-		return strings.Contains(log, "replaced by a new one"), log
-	})
+	// A move waits for a director that is starting, and is not refused.
+	if err := g.nodes[first].Mend("eth0"); err != nil {
+		t.Fatal(err)
+	}
+	g.quorate("node standby "+first, 0, "")
+	g.quorate("node online "+first+" --no-wait", 0, "")
+	g.quorate("resource move web "+first, 0, "web is running on "+first)
 	g.answeredBy("web2", "web2")
 }

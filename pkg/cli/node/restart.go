@@ -9,8 +9,6 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/director"
-	"github.com/quorate/quorate/pkg/internal/lvs"
 )
 
 // restartWait is how long a restart in place may take.
@@ -23,7 +21,7 @@ func NewRestart(env *cli.Env) *cobra.Command {
 		Use:   "restart",
 		Short: "restart the daemon of this node in place, with its files read anew",
 		Long: `restart restarts the daemon of this node in place: ha.cf and authkeys are read anew, a new version of the program takes over, and resources
-stay where they are. The director of quorate lvs is renewed too, without a gap. Files that cannot be used are refused and nothing changes.
+stay where they are. Files that cannot be used are refused and nothing changes.
 
 If a quorum does not confirm the new daemon before the node's lease ends, the
 resources are stopped.`,
@@ -63,16 +61,6 @@ func restart(ctx context.Context, env *cli.Env) error {
 		return err
 	}
 	fmt.Fprintf(env.Stdout, "heartbeat pid %d on %s restarted in place (version %s)\n", s.PID, s.Node, s.Version)
-	return renewDirector(ctx, env)
-}
-
-// renewDirector lets the new program take over the virtual services too, if this node runs any.
-func renewDirector(ctx context.Context, env *cli.Env) error {
-	c := director.NewCommand(env)
-	c.SetContext(ctx)
-	if err := c.RunE(c, []string{lvs.Source, "try-restart"}); err != nil {
-		return fmt.Errorf("the daemon is restarted, but not the director: %w", err)
-	}
 	return nil
 }
 

@@ -85,7 +85,7 @@ func TestFailback(t *testing.T) {
 	s.survives("a move at once, and a restart in place", "192.0.2.10", func() {
 		s.ok("n3", "quorate", "resource", "move", "echo", "n3")
 		on("n3")
-		s.ok("n3", "quorate", "restart")
+		s.ok("n3", "ldirectord", "@cluster", "restart")
 	})
 	s.survives("a drain under dh", "192.0.2.10", func() {
 		s.lvs("add web 192.0.2.10:80 --scheduler dh" + bothServers)

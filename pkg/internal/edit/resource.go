@@ -118,7 +118,7 @@ func (c *Change) move(e *cib.Element, r Request, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if w := res.Why(e.ID()); w != nil && !slices.Contains(w.Nodes, name) {
+	if w := res.Why(e.ID()); w != nil && !slices.Contains(w.Nodes, name) && res.Postponed()[e.ID()].Node != name {
 		reason := w.Sentence
 		if i := slices.IndexFunc(w.Scores, func(n pengine.NodeWhy) bool { return n.Node == name }); i >= 0 {
 			reason = w.Scores[i].Sentence

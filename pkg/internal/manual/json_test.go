@@ -98,6 +98,9 @@ func (s *schema) describe(typ types.Type) string {
 	if name == "time.Time" {
 		return "time"
 	}
+	if name == "netip.Addr" {
+		return "string"
+	}
 	switch u := typ.Underlying().(type) {
 	case *types.Pointer:
 		return s.describe(u.Elem())

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
 const (
@@ -73,10 +74,10 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			for _, op := range outstanding {
 				ops = append(ops, op.String())
 			}
-			for id, why := range res.Postponed() {
+			for id, wait := range res.Postponed() {
 				if ids[id] || id == p.Subject {
-					ops = append(ops, why)
-					progress("waiting for " + why)
+					ops = append(ops, "the director on "+wait.Node)
+					progress(fmt.Sprintf("waiting for the director on %s: %s", wait.Node, plain.Line(wait.Reason)))
 				}
 			}
 		}
