@@ -74,7 +74,7 @@ func (s *service) substitute() string {
 	if s.Service.Scheduler != "dh" || s.Drained == nil {
 		return ""
 	}
-	if slices.ContainsFunc(s.servers, func(r *server) bool { return r.up && (r.drained || r.Weight == 0) || r.known && !r.up && s.Quiescent }) {
+	if slices.ContainsFunc(s.servers, func(r *server) bool { return r.up && (r.drained || r.weight() == 0) || r.known && !r.up && s.Quiescent }) {
 		return "lblc"
 	}
 	return ""
