@@ -15,6 +15,7 @@ func TestAddressesFollowCarrier(t *testing.T) {
 		return fmt.Sprintf(`<rsc_location id="%s-%s" rsc="%[1]s" node="%[2]s" score="%s"/>`, rsc, node, score)
 	}
 	a, b := prim("a", "", ""), prim("b", "", "")
+	const vip = `<primitive id="a" class="ocf" provider="quorate" type="IPaddr2"><instance_attributes id="p"><nvpair id="ip" name="ip" value="192.0.2.1"/></instance_attributes></primitive>`
 	const onN1, bothOnN1 = "n1:a=started", "n1:a=started n1:b=started"
 	for _, m := range []manual{
 		{says: "lost carrier beats any preference", nodes: "n1" + lost + " n2", resources: a, constraints: at("a", "n1", "INFINITY"), history: onN1, want: moves},
@@ -34,6 +35,9 @@ func TestAddressesFollowCarrier(t *testing.T) {
 			want: moves + ", s_demote_0 on n1, s_promote_0 on n2"},
 		{says: "no other instance can be promoted", nodes: "n1[no-carrier=eth0:lost:a,master-s=1001] n2", resources: a + clone("c", "promotable=true", prim("s", "", "")),
 			constraints: `<rsc_colocation id="with" rsc="a" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>`, history: onN1 + " n1:s=promoted n2:s=started"},
+		{says: "an address with new parameters restarts, but not on a node that was paused", nodes: "n1[#resumed=true] n2", resources: vip, constraints: at("a", "n1", "100"), history: "n2:a=started",
+			want: "a_start_0 on n2, a_stop_0 on n2"},
+		{says: "unless it has to", nodes: "n1[#resumed=true] n2(standby=on)", resources: vip, history: "n2:a=started", want: "a_start_0 on n1, a_stop_0 on n2"},
 		{says: "a malformed attribute is ignored", nodes: "n1[no-carrier=yes ::: eth0:lost:gone] n2", resources: a, history: onN1},
 	} {
 		res, err := pengine.Schedule(m.document(t), time.Unix(1718452800, 0), pengine.Options{})

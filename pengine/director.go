@@ -24,6 +24,13 @@ const (
 	notReadyID = "director not ready: "
 )
 
+// ResumedAttribute is set on a node that has just been paused for long. It receives no address
+// that another node can run.
+const ResumedAttribute = "#resumed"
+
+// resumedID is the id of a location that comes from it.
+const resumedID = "the node has just been paused"
+
 // UnfitAttribute names the transient node attribute by which a load-balancing director
 // says that another can serve an address better. Its value is the reason. The address
 // leaves the node as it does on loss of carrier: only if that stops nothing.
@@ -52,11 +59,13 @@ func (s *scheduler) directorBans(n *node) (bans []carrierBan) {
 			a := AddressOf(r.typ, func(name string) string { return s.parameters(r, n)[name] })
 			if reason := n.attrs[UnfitAttribute(a)]; a.IsValid() && reason != "" && r.is(rManaged) {
 				bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: unfitID + reason, evicts: slices.Contains(r.running, n)})
+			} else if a.IsValid() && n.attrs[ResumedAttribute] != "" && r.is(rManaged) && len(r.running) > 0 && !slices.Contains(r.running, n) {
+				bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: resumedID})
 			}
 		}
 	}
 	for name := range n.attrs {
-		if strings.HasPrefix(name, unfitPrefix) {
+		if strings.HasPrefix(name, unfitPrefix) || name == ResumedAttribute {
 			visit(s.resources)
 			break
 		}

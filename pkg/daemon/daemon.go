@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/guard"
@@ -72,6 +73,10 @@ type Daemon struct {
 	inherited  int64 // end of the lease of the daemon before this one, or 0
 	restarts   bool  // run has ended because this program is to be executed anew
 
+	// onProbation tells that the node has been paused; it ends at probationEnds.
+	onProbation   bool
+	probationEnds time.Time
+
 	hurry  <-chan struct{} // closed by the second request to stop
 	failed <-chan struct{} // closed when the membership layer gave up
 	calls  chan func()     // from clients and workers, run by the owner
@@ -122,7 +127,9 @@ func (d *Daemon) run(ctx context.Context) {
 	tick := time.NewTimer(0)
 	defer tick.Stop()
 	asked := ctx.Done()
+	d.onProbation = d.machine.Attributes()[pengine.ResumedAttribute] != "" // of the daemon before
 	for {
+		d.noteResumption(time.Now(), due)
 		d.v1.effects(ctx)
 		d.node.Settle()
 		d.v1.effects(ctx)
@@ -183,6 +190,7 @@ func (d *Daemon) run(ctx context.Context) {
 		case f := <-d.calls:
 			f()
 		case <-tick.C:
+			d.noteResumption(time.Now(), due)
 			now, due = time.Now(), time.Time{}
 			peers := d.cluster.Peers()
 			d.attrs.tick(peers)
