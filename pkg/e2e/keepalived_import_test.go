@@ -102,6 +102,8 @@ func TestImportActsAsKeepalivedInEveryFault(t *testing.T) {
 			comparedStep{"file says 1", onFirst("echo 1 >/run/drained"), "FAULT", "MASTER"},
 			comparedStep{"file says 0", onFirst("echo 0 >/run/drained"), "MASTER", "BACKUP"},
 			comparedStep{"weighted script fails", onFirst("touch /run/slow"), "BACKUP", "MASTER"},
+			comparedStep{"weighted script fails everywhere", func(c *comparison) { c.ok("n2", "touch", "/run/slow") }, "MASTER", "BACKUP"},
+			comparedStep{"weighted script recovers on n2", func(c *comparison) { c.ok("n2", "rm", "/run/slow") }, "BACKUP", "MASTER"},
 			comparedStep{"weighted script recovers", onFirst("rm /run/slow"), "MASTER", "BACKUP"},
 			comparedStep{"process dies", onFirst("kill $(pgrep -x proxy)"), "FAULT", "MASTER"},
 			comparedStep{"process returns", func(c *comparison) { c.startProxy("n1") }, "MASTER", "BACKUP"})

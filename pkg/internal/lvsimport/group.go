@@ -55,6 +55,8 @@ type Track struct {
 	Weight int
 	// Reverse makes success count instead.
 	Reverse bool
+	// Meaning says when the track counts against a node, if the import wrote its script.
+	Meaning string
 }
 
 // Scores of a group: any tracked failure outweighs the preference, and that outweighs the
@@ -104,7 +106,9 @@ func (t Track) describe() string {
 	if t.Weight == 0 {
 		verb = "never runs"
 	}
-	if t.Interface != "" {
+	if t.Meaning != "" {
+		return verb + " where " + t.Meaning
+	} else if t.Interface != "" {
 		what = "interface " + t.Interface
 	} else if t.Process != "" {
 		what, states = "process "+t.Process, map[bool]string{false: "is missing", true: "runs"}
@@ -241,10 +245,11 @@ func (t Track) addTo(e *lvs.Editor) (id string) {
 // constrain counts the track against each node where it is not known to be good, or a node
 // that returns would get the group before its first test has ended.
 func (t Track) constrain(e *lvs.Editor, group, tracker string) {
-	id, score := e.FreeID(group+"-"+tracker), "-INFINITY"
+	id, score, operation := e.FreeID(group+"-"+tracker), "-INFINITY", "ne"
 	if t.Weight != 0 {
-		score = strconv.Itoa(-scorePerWeight * max(t.Weight, -t.Weight))
+		// A reward, because a penalty on every node would stop the group.
+		score, operation = strconv.Itoa(scorePerWeight*max(t.Weight, -t.Weight)), "eq"
 	}
-	rule := cib.New("rule", "id", id+"-rule", "score", score).WithChild(cib.New("expression", "id", id+"-test", "attribute", tracker, "operation", "ne", "value", "ok"))
+	rule := cib.New("rule", "id", id+"-rule", "score", score).WithChild(cib.New("expression", "id", id+"-test", "attribute", tracker, "operation", operation, "value", "ok"))
 	e.Constraints = e.Constraints.WithChild(cib.New("rsc_location", "id", id, "rsc", group).WithChild(rule))
 }

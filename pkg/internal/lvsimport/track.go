@@ -159,6 +159,7 @@ func trackFile(def *statement) Track {
 		init.remark(Changed, "the file is neither created nor overwritten; while it is missing, its value is %d", initial)
 	}
 	if file := def.value("file"); file != "" {
+		t.Meaning = "the value in " + file
 		t.Script = fmt.Sprintf(`v=%d; read -r v _ <%s; v=$(printf %%d "$v" 2>/dev/null)`, initial, lvs.ShellQuote(fromRoot("./"+file)))
 	}
 	return t
@@ -167,17 +168,22 @@ func trackFile(def *statement) Track {
 // fileTests returns the tests of a tracked file. keepalived adds value times weight to the
 // priority, and gives up at -254. Tracks know only ok and failed, so each range gets one.
 func fileTests(t Track) []Track {
-	test := func(suffix, condition string, weight int) Track {
+	test := func(suffix, condition, meaning string, weight int) Track {
 		part := t
 		part.Name, part.Script, part.Weight = t.Name+suffix, t.Script+"; [ "+condition+" ]", weight
+		part.Meaning += " " + meaning
 		return part
 	}
 	if t.Weight == 0 {
-		return []Track{test("", `"$v" -eq 0`, 0)}
+		return []Track{test("", `"$v" -eq 0`, map[bool]string{false: "is not 0", true: "is 0"}[t.Reverse], 0)}
 	}
 	if t.Reverse {
 		t.Weight, t.Reverse = -t.Weight, false
 	}
 	change := fmt.Sprintf("$((v * %d))", t.Weight)
-	return []Track{test("", change+" -gt -254", 0), test("-lowered", change+" -ge 0", t.Weight), test("-raised", change+" -gt 0", t.Weight)}
+	return []Track{
+		test("", change+" -gt -254", "lowers the priority by 254 or more", 0),
+		test("-lowered", change+" -ge 0", "lowers the priority", t.Weight),
+		test("-raised", change+" -gt 0", "does not raise the priority", t.Weight),
+	}
 }

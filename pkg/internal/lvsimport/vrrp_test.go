@@ -163,7 +163,7 @@ func TestTrackedProcess(t *testing.T) {
 }
 
 func TestUntestedNodeIsNotFit(t *testing.T) {
-	for weight, want := range map[string]string{"0": "-INFINITY ne ok", "0 reverse": "-INFINITY ne ok", "-20": "-20000 ne ok"} {
+	for weight, want := range map[string]string{"0": "-INFINITY ne ok", "0 reverse": "-INFINITY ne ok", "-20": "20000 eq ok"} {
 		root, _ := imported(t, tracking("/bin/true\nweight "+weight)).Apply(cib.Empty(""))
 		rule := root.Path("configuration", "constraints", "rsc_location", "rule")
 		if test := rule.First("expression"); rule.Get("score")+" "+test.Get("operation")+" "+test.Get("value") != want {
