@@ -196,6 +196,7 @@ func (d *Daemon) publish(now time.Time) {
 		r.Services[i].Fault, r.Services[i].Holder = o.host.faults[s.key], d.holds(s.Service.Addr.Addr())
 	}
 	unfit := d.judge(&r, now)
+	d.announce(&r, now)
 	wait := max(c.pause, countEvery-lookEvery)
 	if slices.ContainsFunc(c.state.links, filepath.IsAbs) {
 		wait = time.Minute // a serial line may have to carry it

@@ -62,14 +62,15 @@ type Daemon struct {
 	// faults are the sentences on what keeps this director from working.
 	faults []string
 	// last is the outcome of the last Apply, and begun when the one under way began.
-	last     outcome
-	begun    time.Time
-	counter  counter
-	replayer replayer
-	prober   prober
-	ports    ports
-	pulse    pulse
-	cluster  membership
+	last      outcome
+	begun     time.Time
+	counter   counter
+	announcer announcer
+	replayer  replayer
+	prober    prober
+	ports     ports
+	pulse     pulse
+	cluster   membership
 }
 
 // errRenew indicates an end that is to be followed by a new beginning.
@@ -309,7 +310,7 @@ func (d *Daemon) apply(ctx context.Context) {
 	t, look := d.m.Table(), d.m.watchesRemoval()
 	o := outcome{cfg: d.cfg, undecided: d.m.undecided()}
 	setup, links := d.cluster.setup, d.cluster.state.links
-	d.host.follow(d.cluster.state.root)
+	d.host.follow(d.cluster.state.root, setup)
 	go func() {
 		begin := time.Now()
 		if look {
@@ -358,6 +359,7 @@ func (d *Daemon) took(o outcome) {
 	if o.actual != nil {
 		d.m.Present(o.actual)
 	}
+	d.announcer.inherit(d.cluster.setup.Anycast(), o.host)
 	d.noteFaults(o.host)
 }
 
@@ -417,6 +419,7 @@ func (d *Daemon) look(ctx context.Context, now time.Time) {
 			go d.execute([][]string{{c, d.Path}})
 		}
 	}
+	d.announcer.renew(now, d.Log)
 	d.followSecrets(ctx)
 	d.m.Tick(now)
 	if !d.busy && !now.Before(d.next) {
@@ -474,6 +477,7 @@ func (d *Daemon) end(clean bool) error {
 		d.Log("Linux Director Daemon is replaced by a new one")
 		return nil
 	}
+	d.announcer.withdraw(d.Log)
 	_ = os.Remove(d.StatusFile)
 	d.m.Stop(time.Now())
 	r := d.m.Ready()

@@ -35,4 +35,7 @@ func (d *Daemon) changesHolder(u netlink.AddrUpdate) (netip.Addr, bool) {
 }
 
 // holds reports whether this director has a virtual address.
-func (d *Daemon) holds(a netip.Addr) bool { return d.last.host.local[a] }
+func (d *Daemon) holds(a netip.Addr) bool {
+	_, announced := d.announcer.held[a]
+	return announced || d.last.host.local[a]
+}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/lvs"
@@ -33,6 +34,8 @@ type host struct {
 	fronts   map[front]frontage
 	// root is the CIB, if there is a cluster.
 	root *cib.Element
+	// anycast tells that a service has such an address.
+	anycast bool
 	// syncing is the sync daemon that this director runs, without its role.
 	syncing ipvs.SyncDaemon
 	// dropping tells that it drops ICMPv6 redirects.
@@ -45,8 +48,10 @@ type hostState struct {
 	faults   map[string]string
 	problems []string
 	local    map[netip.Addr]bool
-	sync     string
-	fronts   map[front]frontage
+	// looped are the addresses on lo, and whether each is permanent.
+	looped map[netip.Addr]bool
+	sync   string
+	fronts map[front]frontage
 }
 
 // surveyEvery is how often the routes to real servers are looked up again.
@@ -60,11 +65,11 @@ var ipvsSettings = []ipvs.Setting{
 }
 
 // follow takes the CIB. The first one tells a director with a file which addresses float.
-func (h *host) follow(root *cib.Element) {
+func (h *host) follow(root *cib.Element, setup lvs.Setup) {
 	if h.root == nil && root != nil {
 		h.surveyed = time.Time{}
 	}
-	h.root = root
+	h.root, h.anycast = root, len(setup.Anycast()) > 0
 }
 
 func (h *host) survey(cfg *ldirectord.Config) (err error) {
@@ -89,6 +94,9 @@ func (h *host) survey(cfg *ldirectord.Config) (err error) {
 		if h.settings, err = ipvs.Settings(h.kernel, table); isIPVS {
 			h.settings = append(h.settings, ipvsSettings...)
 		}
+		if isIPVS && h.anycast {
+			h.settings = append(h.settings, anycastSetting)
+		}
 		for _, paths := range h.paths {
 			for _, p := range paths {
 				for _, s := range p.forwarding() {
@@ -104,7 +112,7 @@ func (h *host) survey(cfg *ldirectord.Config) (err error) {
 
 // inspect restores the kernel settings and finds what keeps services from working.
 func (h *host) inspect(cfg *ldirectord.Config) hostState {
-	out := hostState{faults: map[string]string{}, local: map[netip.Addr]bool{}}
+	out := hostState{faults: map[string]string{}, local: map[netip.Addr]bool{}, looped: map[netip.Addr]bool{}}
 	redirects := h.dropping && cfg == h.cfg // the rule outlasts an interface that is down
 	if cfg != h.cfg || time.Since(h.surveyed) > surveyEvery {
 		if err := h.survey(cfg); err != nil {
@@ -131,11 +139,12 @@ func (h *host) inspect(cfg *ldirectord.Config) hostState {
 	if err := h.dropRedirects(redirects && h.manage); err != nil {
 		out.problems = append(out.problems, err.Error())
 	}
-	const loopback = 1 // a real server of direct routing has the address there
 	addrs, _ := netlink.AddrList(nil, netlink.FAMILY_ALL)
 	for _, a := range addrs {
 		if ip, ok := netip.AddrFromSlice(a.IP); ok && a.LinkIndex != loopback {
 			out.local[ip.Unmap()] = true
+		} else if ok { // a real server of direct routing has the address there too
+			out.looped[ip.Unmap()] = a.Flags&unix.IFA_F_PERMANENT != 0
 		}
 	}
 	return out

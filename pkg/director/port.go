@@ -196,13 +196,13 @@ func (p *port) complaint() string {
 }
 
 // fault says why clients cannot reach this director, or returns "". Without quorum there is
-// nobody to compare with. A port that has lost its router then takes no address, but keeps
-// one: if the router has failed, clients on the same network still need it.
-func (p *port) fault(quorum, holder bool) string {
+// nobody to compare with, and the loss of the router is enough: an unfit director then only
+// comes after the others.
+func (p *port) fault(quorum bool) string {
 	switch {
 	case quorum && p.cut:
 		return fmt.Sprintf("%s, while %s gets answers; check the switch port", p.complaint(), p.prover)
-	case !quorum && !holder && p.silence == allSilent && p.best == noSilence && p.router.IsValid():
+	case !quorum && p.silence == allSilent && p.best == noSilence && p.router.IsValid():
 		return p.complaint()
 	}
 	return ""
@@ -237,7 +237,7 @@ func (all ports) describe(r *lvshealth.Report, quorum bool) (failed map[string]b
 		}
 		for i := range r.Services {
 			s := &r.Services[i]
-			if why := p.fault(quorum, s.Holder); why != "" && s.Fault == "" && slices.Contains(p.virtual, s.Virtual()) {
+			if why := p.fault(quorum); why != "" && s.Fault == "" && slices.Contains(p.virtual, s.Virtual()) {
 				s.Fault, failed[s.Key()] = why, true
 			}
 		}

@@ -54,7 +54,7 @@ func (s *segment) run(rounds int, islands, hung string) (cut string) {
 		}
 	}
 	for n := 1; n <= 3; n++ {
-		if s.ports[n].fault(true, n == 1) != "" {
+		if s.ports[n].fault(true) != "" {
 			cut += fmt.Sprint(n)
 		}
 	}
@@ -93,10 +93,10 @@ func TestSilentPortWithoutQuorum(t *testing.T) {
 	routed, plain := newSegment(hostAt(9)), newSegment(netip.Addr{})
 	routed.run(8, "", "")
 	plain.run(8, "", "")
-	if p := routed.ports[1]; p.fault(false, false) == "" || p.fault(false, true) != "" {
-		t.Error("a port that has lost its router must take no address, but keep one")
+	if routed.ports[1].fault(false) == "" {
+		t.Error("a port that has lost its router is fit")
 	}
-	if why := plain.ports[1].fault(false, false); why != "" {
+	if why := plain.ports[1].fault(false); why != "" {
 		t.Errorf("the last director is unfit because the others are gone: %s", why)
 	}
 	var r lvshealth.Report

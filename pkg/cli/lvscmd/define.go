@@ -39,6 +39,7 @@ func bindDefinition(f *pflag.FlagSet) *definition {
 	for _, s := range lvs.Settings {
 		f.String(s.Name, s.Default, s.Help)
 	}
+	f.Lookup("anycast").NoOptDefVal = "yes"
 	f.StringVar(&d.withoutQuorum, "without-quorum", "", "`ACTION` of the floating addresses on a node without quorum: serve or stop (default: stop)")
 	f.StringVar(&d.sync, "sync", "", "`INTERFACE` for the connection sync of all services, or off (default: the first cluster link)")
 	f.IntVar(&d.syncID, "sync-id", 0, "`NUMBER` from 1 to 255 that tells clusters on the sync network apart")
@@ -109,6 +110,9 @@ connection sync and the kernel settings. It prints what the real servers need.
 		reports, err := ch.define(cmd.Context(), "Add virtual service "+args[0], args[0], d.quorumChoice(), func(setup *lvs.Setup) error {
 			s := lvs.Service{Name: args[0], Settings: map[string]string{"address": args[1]}}
 			err := d.applyTo(setup, &s)
+			if s.Anycast().IsValid() { // every director must choose the same server for a client
+				s.Settings["method"], s.Settings["scheduler"] = cmp.Or(s.Settings["method"], "dr"), cmp.Or(s.Settings["scheduler"], "mh")
+			}
 			setup.Services = append(setup.Services, s)
 			return err
 		})
@@ -148,7 +152,7 @@ redefines it, --check replaces all checks, and an empty value restores a default
 			return err
 		}
 		ch.summarise(args[0], reports)
-		if slices.ContainsFunc([]string{"real", "method", "address", "gateway"}, c.Flags().Changed) {
+		if slices.ContainsFunc([]string{"real", "method", "address", "gateway", "anycast"}, c.Flags().Changed) {
 			printAdvice(env.Stdout, ch.setup, args[0], reports)
 		}
 		return nil

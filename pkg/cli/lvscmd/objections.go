@@ -24,6 +24,11 @@ func objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 		if old == nil || old.Get("address") != s.Get("address") {
 			out = append(out, rivals(reports, s)...)
 		}
+		if a := s.Anycast(); a.IsValid() && (old == nil || old.Anycast() != a) {
+			if subnet, near := localNetworks().around(a); near {
+				out = append(out, fmt.Sprintf("every director would answer for %s in its own network %s; an anycast address must be outside it", a, subnet))
+			}
+		}
 		serves := slices.ContainsFunc(only(s.Name, reports), func(r lvshealth.Report) bool { return slices.ContainsFunc(r.Services, lvshealth.Service.Serves) })
 		switch revealed, err := s.WithSecrets(); {
 		case !probe || errors.Is(err, fs.ErrPermission): // only root can try a check that has a secret

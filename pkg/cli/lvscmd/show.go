@@ -61,7 +61,9 @@ func commandOf(s lvs.Service, flags ...string) string {
 	var m mask.Masker
 	text := "quorate lvs add " + lvs.ShellQuote(s.Name) + " " + lvs.ShellQuote(s.Get("address"))
 	for _, x := range lvs.Settings {
-		if value := s.Get(x.Name); value != x.Default && x.Name != "address" {
+		if value := s.Get(x.Name); x.Name == "anycast" && s.Anycast().IsValid() {
+			text += " --anycast"
+		} else if value != x.Default && x.Name != "address" && x.Name != "anycast" {
 			text += " --" + x.Name + " " + lvs.ShellQuote(m.Value(x.Name, value))
 		}
 	}
@@ -87,6 +89,9 @@ func printAdvice(w io.Writer, setup lvs.Setup, name string, reports []lvshealth.
 	if v.Service.Mark != 0 {
 		fmt.Fprintf(w, "\nEach director needs a firewall rule that sets mark %d, and the cluster a resource for the address.\n", v.Service.Mark)
 		return
+	}
+	if a := s.Anycast(); a.IsValid() {
+		fmt.Fprintf(w, "\nA fit director has %s on lo. The routing daemon of each must announce it only then; in FRR:\n  bgp network import-check\n  network %[1]s/%d\n", a, a.BitLen())
 	}
 	if v.Fallback != nil && !v.Fallback.Addr.Addr().IsLoopback() {
 		v.Reals = append(v.Reals, *v.Fallback)

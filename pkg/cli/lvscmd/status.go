@@ -82,6 +82,8 @@ func statusOf(root *cib.Element, name string) (status, error) {
 		case name != "" && d.Name != name:
 		case i < 0:
 			outage("no director runs it", lvs.CloneID)
+		case d.Anycast().IsValid() && holders(services[i]) == "":
+			s.Findings = append(s.Findings, fault{Service: d.Name, Outage: true, Text: d.Name + ": no director is fit to announce the address"})
 		case virtual.IsValid() && holders(services[i]) == "":
 			outage("no director has the address", cmp.Or(lvs.NewEditor(root).Holder(virtual).ID(), d.Name))
 		}

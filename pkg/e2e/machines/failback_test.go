@@ -12,7 +12,7 @@ import (
 
 // newThreeDirectors has the directors n1 to n3 with real IPVS, two real servers and a client.
 func newThreeDirectors(t *testing.T) *lvsSite {
-	s, names := &lvsSite{newSite(t, "public", "servers", "heartbeat"), "n3"}, []string{"n1", "n2", "n3"}
+	s, names := &lvsSite{newSite(t, "public", "servers", "heartbeat", "outside"), "n3"}, []string{"n1", "n2", "n3"}
 	var boots sync.WaitGroup
 	for _, name := range names {
 		boots.Go(func() {
@@ -24,7 +24,7 @@ func newThreeDirectors(t *testing.T) *lvsSite {
 	if boots.Wait(); t.Failed() {
 		t.FailNow()
 	}
-	s.node("client", link("eth0", "public", "192.0.2.100/24"))
+	s.node("client", link("eth0", "public", "192.0.2.100/24"), link("eth1", "outside", "203.0.113.2/24"))
 	ms := s.deadtime().Milliseconds()
 	for _, name := range names {
 		s.write(name, "/etc/ha.d/authkeys", authkeys)
@@ -44,11 +44,12 @@ func newThreeDirectors(t *testing.T) *lvsSite {
 	return s
 }
 
-// survives opens 100 connections to an address, which stay idle while something happens.
-func (s *lvsSite) survives(what, address string, happen func()) {
+// survives has the client open 100 connections with a script like [holdConnections]. They
+// stay idle while something happens.
+func (s *lvsSite) survives(what, script string, happen func()) {
 	s.step(what, func() {
 		s.ok("client", "rm", "-f", "/tmp/again")
-		held := s.background("client", "bash", "-c", strings.Replace(holdConnections, "192.0.2.10", address, 1))
+		held := s.background("client", "bash", "-c", script)
 		held("before 100.", 1)
 		happen()
 		s.ok("client", "touch", "/tmp/again")
@@ -72,22 +73,22 @@ func TestFailback(t *testing.T) {
 	on("n1")
 	s.stop("n1")
 	s.says("n3", "192.0.2.10:7 on n", "quorate", "lvs", "status")
-	s.survives("failback", "192.0.2.10", func() {
+	s.survives("failback", holdConnections, func() {
 		s.start("n1")
 		on("n1")
 	})
 	s.ok("n3", "quorate", "node", "standby", "n2")
-	s.survives("a move to a director that has just started", "192.0.2.10", func() {
+	s.survives("a move to a director that has just started", holdConnections, func() {
 		s.ok("n3", "quorate", "node", "online", "n2", "--no-wait")
 		t.Log(s.ok("n3", "quorate", "resource", "move", "echo", "n2"))
 		on("n2")
 	})
-	s.survives("a move at once, and a restart in place", "192.0.2.10", func() {
+	s.survives("a move at once, and a restart in place", holdConnections, func() {
 		s.ok("n3", "quorate", "resource", "move", "echo", "n3")
 		on("n3")
 		s.ok("n3", "ldirectord", "@cluster", "restart")
 	})
-	s.survives("a drain under dh", "192.0.2.10", func() {
+	s.survives("a drain under dh", holdConnections, func() {
 		s.lvs("add web 192.0.2.10:80 --scheduler dh" + bothServers)
 		for server, other := range map[string]string{"10.0.0.11": "web2", "10.0.0.12": "web1"} {
 			s.lvs("drain web " + server)
@@ -102,4 +103,44 @@ func TestFailback(t *testing.T) {
 			t.Errorf("%s gave up waiting, or took itself for unfit:\n%s", name, log)
 		}
 	}
+}
+
+// TestAnycastWithMaglev loses one of three active directors. Without connection sync, only the
+// hash can lead its connections to their servers again. The test stands in for the routing
+// daemons, which pkg/e2e covers.
+func TestAnycastWithMaglev(t *testing.T) {
+	const address = "198.51.100.10"
+	s := newThreeDirectors(t)
+	s.node("router", link("eth0", "public", "192.0.2.254/24"), link("eth1", "servers", "10.0.0.254/24"), link("eth2", "outside", "203.0.113.1/24"))
+	s.ok("router", "sh", "-ec", "cd /proc/sys/net/ipv4; echo 1 >ip_forward; for f in conf/*/rp_filter; do echo 0 >$f; done")
+	s.lvs("add echo "+address+":7 --anycast --sync off"+bothServers, "web1", "web2")
+	for _, name := range []string{"web1", "web2"} {
+		s.ok(name, "ip", "route", "add", "default", "via", "10.0.0.254")
+	}
+	route := func(directors ...string) {
+		hops := ""
+		for _, name := range directors {
+			s.says(name, address+"/32", "ip", "addr", "show", "dev", "lo")
+			hops += " nexthop via 192.0.2." + name[1:]
+		}
+		s.ok("router", "sh", "-c", "ip route replace "+address+hops)
+	}
+	for _, name := range []string{"n1", "n2", "n3"} {
+		s.ok(name, "ip", "route", "add", "default", "via", "192.0.2.254")
+	}
+	route("n1", "n2", "n3")
+	fromEach := strings.NewReplacer("192.0.2.10", address,
+		"do exec", "do a=203.0.113.$((i+100)); ip address add $a/24 dev eth1; ip route replace default via 203.0.113.1 src $a; exec")
+	s.survives("the loss of a director", fromEach.Replace(holdConnections), func() {
+		for _, name := range []string{"n1", "n2", "n3"} {
+			n := strings.Count(s.ok(name, "ipvsadm", "-Lnc"), "ESTABLISHED")
+			if t.Logf("%s has %d connections", name, n); n == 0 {
+				t.Fail()
+			}
+		}
+		if err := s.machines["n1"].Kill(); err != nil {
+			t.Fatal(err)
+		}
+		route("n2", "n3")
+	})
 }

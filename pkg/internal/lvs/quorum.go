@@ -70,6 +70,8 @@ func (e *Editor) SetWithoutQuorum(live *cib.Element, s Service, choice string) (
 	switch {
 	case choice != "" && choice != serve && choice != "stop":
 		return nil, fmt.Errorf("--%s %q is not one of serve, stop", withoutQuorum, choice)
+	case choice == serve && s.Anycast().IsValid():
+		return nil, fmt.Errorf("--%s is for floating addresses, and that of %s is anycast", withoutQuorum, s.Name)
 	case choice == serve && len(ids) == 0:
 		return nil, fmt.Errorf("virtual service %s has no floating address; set --%s on the resource that has its address", s.Name, withoutQuorum)
 	case choice == "":

@@ -54,6 +54,7 @@ var Settings = []Setting{
 	{"netmask", "", "prefix `LENGTH` of the virtual address (default: by the routing table)"},
 	{"gateway", "", "floating `ADDRESS` that NAT real servers in another network use as their router"},
 	{"floating", "yes", "`no` leaves the virtual address to you"},
+	{"anycast", "no", "all fit directors serve the address, and their routing daemons announce it; --anycast=no ends that"},
 }
 
 // Get returns a setting or its default.
@@ -145,6 +146,9 @@ func (s Service) Compile() (ldirectord.Virtual, error) {
 	out, err := s.compileSettings()
 	if err == nil {
 		err = s.compileServers(&out)
+	}
+	if err == nil {
+		err = s.checkAnycast(out)
 	}
 	if err != nil {
 		return out, fmt.Errorf("virtual service %s: %w", s.Name, err)

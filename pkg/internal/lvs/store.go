@@ -71,7 +71,7 @@ func (s Setup) Validate() error {
 	if s.SyncID < 0 || s.SyncID > 255 {
 		errs = append(errs, fmt.Errorf("sync id %d is not a number from 1 to 255", s.SyncID))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, s.checkAnycast())...)
 }
 
 // Director returns the resource that holds the definitions, or nil.
@@ -135,6 +135,11 @@ func Write(root *cib.Element, s Setup) (*cib.Element, error) {
 		e.Resources = put(e.Resources, put(clone, s.storeIn(child(clone, DirectorID))))
 	}
 	e.placeAddresses(s.Services)
+	for _, a := range s.Anycast() {
+		if top := e.Holder(a); top != nil {
+			return nil, fmt.Errorf("%s cannot be an anycast address while the resource %s has it; remove that first", a, top.ID())
+		}
+	}
 	return e.Root(), nil
 }
 
