@@ -70,7 +70,7 @@ func (d *Daemon) announce(r *lvshealth.Report, now time.Time) {
 		}
 		return d.last.host.looped[a]
 	})
-	d.announcer.hold(announceable(*r, anycast, d.cluster.state.quorum()), now, d.Log)
+	d.announcer.hold(announceable(*r, anycast, d.cluster.quorum), now, d.Log)
 	if d.announcer.failed != "" {
 		r.Problems = append(r.Problems, d.announcer.failed)
 	}

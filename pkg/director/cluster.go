@@ -27,6 +27,9 @@ type membership struct {
 	refused  []string
 	// revealed is setup with the secrets filled in.
 	revealed lvs.Setup
+	// quorum outlasts a change of membership; lostAt is since when the node has had none.
+	quorum bool
+	lostAt time.Time
 	// peers are the reports of the other directors. Without quorum there are none: they may be stale.
 	peers     []lvshealth.Report
 	reader    lvshealth.Peers
@@ -47,6 +50,8 @@ const (
 	firstNews = 10 * time.Second
 	// countEvery is how often changed connection counts are published.
 	countEvery = 5 * time.Second
+	// regroupTime is how long a node may lack quorum because the membership changes.
+	regroupTime = 2 * time.Second
 	// pausePerByte limits reports to 20 kB/s.
 	pausePerByte = 50 * time.Microsecond
 )
@@ -112,14 +117,13 @@ func (c *membership) news() <-chan clusterState {
 // stays until the cluster stops this daemon.
 func (d *Daemon) follow(ctx context.Context, state clusterState) {
 	before, now := lvs.Director(d.cluster.state.root), lvs.Director(state.root)
-	quorum := d.cluster.state.quorum()
 	d.cluster.state = state
 	if d.managed() && now != nil && now != before {
 		if setup, _ := lvs.Read(state.root); setup.Revision() != d.cluster.revision {
 			d.reload(ctx)
 		}
 	}
-	if d.meetPeers() || quorum != state.quorum() {
+	if d.meetPeers() {
 		d.publish(time.Now())
 	}
 }
@@ -130,23 +134,35 @@ func (d *Daemon) meetPeers() (changed bool) {
 	if c.state.root == nil {
 		return false
 	}
-	if c.peers, changed = c.reader.Read(c.state.root, c.state.node, c.link.source); !c.state.quorum() {
-		c.peers = nil
-	}
+	changed = c.readPeers(time.Now())
 	d.prober.targets.Store(new(d.ports.arrange(d.last.host.fronts, c.peers, time.Now())))
 	return changed
+}
+
+func (c *membership) readPeers(now time.Time) (changed bool) {
+	had := c.quorum
+	switch {
+	case c.state.root.Get("have-quorum") == "1":
+		c.quorum, c.lostAt = true, time.Time{}
+		c.peers, changed = c.reader.Read(c.state.root, c.state.node, c.link.source)
+	case c.lostAt.IsZero():
+		c.lostAt = now
+	case now.Sub(c.lostAt) >= regroupTime:
+		c.quorum, c.peers = false, nil
+	}
+	return changed || c.quorum != had
 }
 
 // notReadyUnsaid reports whether the cluster has yet to learn that this director is not
 // ready. Its start must not end before, or the address would come at once.
 func (c *membership) notReadyUnsaid() bool {
-	return c.state.quorum() && (c.sentAt.IsZero() || c.sent.NotReady != "" && lvshealth.Attribute(c.state.root, c.state.node, pengine.NotReadyAttribute) == "")
+	return c.quorum && (c.sentAt.IsZero() || c.sent.NotReady != "" && lvshealth.Attribute(c.state.root, c.state.node, pengine.NotReadyAttribute) == "")
 }
 
 // judge fills in what a report says of this director's fitness, and returns the attributes
 // that give addresses up.
 func (d *Daemon) judge(r *lvshealth.Report, now time.Time) (unfit map[string]string) {
-	c, quorum := &d.cluster, d.cluster.state.quorum()
+	c, quorum := &d.cluster, d.cluster.quorum
 	proven := d.ports.describe(r, quorum)
 	var handicaps map[string]string
 	switch {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/check"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
@@ -79,6 +80,20 @@ func TestFitnessWithoutQuorum(t *testing.T) {
 		}
 		if judge(os.ErrClosed, 0) != 0 || judge(os.ErrClosed, time.Minute) != unfit || judge(nil, time.Minute) != 0 {
 			t.Errorf("with the fallback %q, a dead server must make the director unfit for %d addresses, and only for a time", fallback, unfit)
+		}
+	}
+}
+
+func TestAChangeOfMembershipIsNoLossOfQuorum(t *testing.T) {
+	c, begin := membership{link: newUplink("", "")}, time.Now()
+	for _, step := range []struct {
+		second int
+		says   string
+		want   bool
+	}{{0, "0", false}, {1, "1", true}, {2, "0", true}, {3, "1", true}, {4, "0", true}, {5, "0", true}, {6, "0", false}} {
+		c.state.root = cib.New("cib", "have-quorum", step.says)
+		if c.readPeers(begin.Add(time.Duration(step.second) * time.Second)); c.quorum != step.want {
+			t.Errorf("%+v", step)
 		}
 	}
 }

@@ -34,8 +34,6 @@ type clusterState struct {
 	links []string
 }
 
-func (s clusterState) quorum() bool { return s.root.Get("have-quorum") == "1" }
-
 const (
 	redialPause = time.Second
 	// withdrawTime bounds the removal of a director's attributes. A stop waits only for

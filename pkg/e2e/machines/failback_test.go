@@ -48,12 +48,13 @@ func newThreeDirectors(t *testing.T) *lvsSite {
 // stay idle while something happens.
 func (s *lvsSite) survives(what, script string, happen func()) {
 	s.step(what, func() {
-		s.ok("client", "rm", "-f", "/tmp/again")
-		held := s.background("client", "bash", "-c", script)
-		held("before 100.", 1)
+		s.ok("client", "rm", "-f", "/tmp/again", "/tmp/held")
+		s.background("client", "bash", "-c", "exec >/tmp/held 2>/dev/null; "+script)
+		s.says("client", "before 100.", "cat", "/tmp/held")
 		happen()
 		s.ok("client", "touch", "/tmp/again")
-		out := held("after", 1)
+		s.says("client", "after", "cat", "/tmp/held")
+		out := s.ok("client", "cat", "/tmp/held")
 		if s.t.Log("connections: ", strings.Fields(out)); !strings.Contains(out, "after 100.") && !strings.Contains(out, "after 99.") {
 			s.t.Errorf("%s: fewer than 99 of 100 connections survived", what)
 		}
