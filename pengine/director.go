@@ -81,7 +81,7 @@ func (s *scheduler) notReadyBans(n *node) (bans []carrierBan) {
 		return nil
 	}
 	reason := n.attrs[NotReadyAttribute]
-	starts := !slices.ContainsFunc(clone.children, func(r *resource) bool { return slices.Contains(r.running, n) && !r.is(rStartPending) })
+	starts := !slices.ContainsFunc(clone.children, func(r *resource) bool { return slices.Contains(r.running, n) && !r.is(rStartPending) && !r.is(rFailed) })
 	if starts {
 		reason = "it is starting"
 	}

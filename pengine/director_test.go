@@ -38,6 +38,7 @@ func TestPlannedMovesWaitForTheDirector(t *testing.T) {
 		{manual{says: "failback to a ready director", nodes: "n1 n2", history: both, want: moves}, false},
 		{manual{says: "it lacks the connections", nodes: "n1" + notReady + " n2", history: both}, true},
 		{manual{says: "it has yet to start", nodes: "n1 n2", history: "n2:d=started n2:a=started", want: "d:1_start_0 on n1"}, true},
+		{manual{says: "it has failed", nodes: "n1 n2", history: "n1:d=monitor!1 n2:d=started n2:a=started", want: "d_start_0 on n1, d_stop_0 on n1"}, true},
 		{manual{says: "the holder stays", nodes: "n1" + notReady + " n2", history: "n1:d=started n2:d=started n1:a=started"}, false},
 		{manual{says: "a failover does not wait", nodes: "n1" + notReady + " n2[no-carrier=eth0:lost:a]", history: both, want: moves}, false},
 		{manual{says: "nor does a standby", nodes: "n1" + notReady + " n2(standby=on)", history: both, want: moves + ", d_stop_0 on n2"}, false},

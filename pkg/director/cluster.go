@@ -50,8 +50,6 @@ const (
 	firstNews = 10 * time.Second
 	// countEvery is how often changed connection counts are published.
 	countEvery = 5 * time.Second
-	// regroupTime is how long a node may lack quorum because the membership changes.
-	regroupTime = 2 * time.Second
 	// pausePerByte limits reports to 20 kB/s.
 	pausePerByte = 50 * time.Microsecond
 )
@@ -144,11 +142,11 @@ func (c *membership) readPeers(now time.Time) (changed bool) {
 	switch {
 	case c.state.root.Get("have-quorum") == "1":
 		c.quorum, c.lostAt = true, time.Time{}
-		c.peers, changed = c.reader.Read(c.state.root, c.state.node, c.link.source)
+		c.peers, changed = c.reader.Read(c.state.root, c.state.node, c.link.source, now)
 	case c.lostAt.IsZero():
 		c.lostAt = now
-	case now.Sub(c.lostAt) >= regroupTime:
-		c.quorum, c.peers = false, nil
+	case now.Sub(c.lostAt) >= lvshealth.RegroupTime:
+		c.quorum, c.peers, c.reader = false, nil, lvshealth.Peers{}
 	}
 	return changed || c.quorum != had
 }

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/check"
+	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
@@ -94,6 +96,15 @@ func TestAChangeOfMembershipIsNoLossOfQuorum(t *testing.T) {
 		c.state.root = cib.New("cib", "have-quorum", step.says)
 		if c.readPeers(begin.Add(time.Duration(step.second) * time.Second)); c.quorum != step.want {
 			t.Errorf("%+v", step)
+		}
+	}
+}
+
+func TestNoMomentOfFitnessBetweenUnfitAndNotReady(t *testing.T) {
+	unfit, notReady := map[string]string{"lvs-unfit-192.0.2.10": "x"}, map[string]string{pengine.NotReadyAttribute: "x"}
+	for _, list := range [][]client.AttrUpdate{updatesFor(unfit, notReady), updatesFor(notReady, unfit)} {
+		if len(list) != 2 || list[0].Value == nil {
+			t.Errorf("one is deleted before the other is set: %+v", list)
 		}
 	}
 }

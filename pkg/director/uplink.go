@@ -146,10 +146,11 @@ func (u *uplink) greet(ctx context.Context, c *client.Client) (state clusterStat
 	return state, left, nil
 }
 
-// setAttributes makes the changes from have to want. The report, whose name sorts first,
-// is set first and deleted last: it tells a successor which other attributes exist.
-func setAttributes(ctx context.Context, c *client.Client, have, want map[string]string) error {
-	var updates []client.AttrUpdate
+// updatesFor returns the changes from have to want. The report, whose name sorts first,
+// is set first and deleted last: it tells a successor which other attributes exist. That the
+// director is not ready is said before all and taken back after all, so that it never
+// looks fit in between.
+func updatesFor(have, want map[string]string) (updates []client.AttrUpdate) {
 	for _, name := range slices.SortedFunc(maps.Keys(have), func(a, b string) int { return strings.Compare(b, a) }) {
 		if want[name] == "" {
 			updates = append(updates, client.AttrUpdate{Name: name})
@@ -160,7 +161,21 @@ func setAttributes(ctx context.Context, c *client.Client, have, want map[string]
 			updates = append(updates, client.AttrUpdate{Name: name, Value: new(want[name])})
 		}
 	}
-	for _, a := range updates {
+	rank := func(a client.AttrUpdate) int {
+		switch {
+		case a.Name != pengine.NotReadyAttribute:
+			return 0
+		case a.Value != nil:
+			return -1
+		}
+		return 1
+	}
+	slices.SortStableFunc(updates, func(a, b client.AttrUpdate) int { return rank(a) - rank(b) })
+	return updates
+}
+
+func setAttributes(ctx context.Context, c *client.Client, have, want map[string]string) error {
+	for _, a := range updatesFor(have, want) {
 		if _, err := c.Do(ctx, &client.Request{Verb: client.VerbAttr, Attr: &a}); err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package lvshealth
 import (
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -35,30 +36,45 @@ func (r Report) Holds() bool {
 	return slices.ContainsFunc(r.Services, func(s Service) bool { return s.Holder })
 }
 
+// RegroupTime is how long a change of membership may hide quorum and the reports of members.
+const RegroupTime = 2 * time.Second
+
 // Peers follows the reports of the other directors of one source. It decodes only what has changed.
-type Peers struct {
-	values  map[string]string
-	reports []Report
+type Peers struct{ byNode map[string]*peer }
+
+type peer struct {
+	value  string
+	report Report
+	// missed is since when the report has been absent.
+	missed time.Time
 }
 
 // Read returns the reports of the nodes besides self, sorted, and whether they are news.
-func (p *Peers) Read(root *cib.Element, self, source string) (reports []Report, changed bool) {
-	values := map[string]string{}
-	for node, attrs := range attributes(root) {
-		value := attrs[Prefix+source]
-		if node == self || value == "" {
-			continue
-		}
-		values[node] = value
-		if p.values[node] == value {
-			reports = append(reports, p.reports[slices.IndexFunc(p.reports, func(r Report) bool { return r.Node == node })])
-		} else {
-			reports, changed = append(reports, reportOf(node, source, value)), true
+// One that goes counts for [RegroupTime] more.
+func (p *Peers) Read(root *cib.Element, self, source string, now time.Time) (reports []Report, changed bool) {
+	if p.byNode == nil {
+		p.byNode = map[string]*peer{}
+	}
+	all := attributes(root)
+	for node, attrs := range all {
+		if value, known := attrs[Prefix+source], p.byNode[node]; node != self && value != "" && (known == nil || known.value != value) {
+			p.byNode[node], changed = &peer{value: value, report: reportOf(node, source, value)}, true
 		}
 	}
+	for node, known := range p.byNode {
+		switch {
+		case all[node][Prefix+source] != "":
+			known.missed = time.Time{}
+		case known.missed.IsZero():
+			known.missed = now
+		case now.Sub(known.missed) >= RegroupTime:
+			delete(p.byNode, node)
+			changed = true
+			continue
+		}
+		reports = append(reports, known.report)
+	}
 	slices.SortFunc(reports, compareReports)
-	changed = changed || len(values) != len(p.values)
-	p.values, p.reports = values, reports
 	return reports, changed
 }
 
