@@ -316,6 +316,7 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 	}
 	n.dirty()
 	d.changed[n.uname] = true
+	m.do(StatusChanged{})
 	m.consider(n.uname, msg.Candidate)
 	if len(d.waiting) > 0 {
 		return
