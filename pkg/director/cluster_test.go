@@ -68,3 +68,15 @@ func TestYieldsOnlyToALastingAdvantage(t *testing.T) {
 		}
 	}
 }
+
+func TestNewServiceDoesNotWaitForASharedCheck(t *testing.T) {
+	setup := definitions("10.0.0.1")
+	cfg, _ := compileSetup(setup, nil)
+	m, spec := New(cfg, nil, time.Now()), cfg.Virtuals[0].Reals[0].Check
+	m.Result(spec, check.Outcome{}, time.Now())
+	setup.Services = append(setup.Services, lvs.Service{Name: "shop", Reals: []string{"10.0.0.1", "10.0.0.2"}, Settings: map[string]string{"address": "192.0.2.11:80"}})
+	cfg, _ = compileSetup(setup, nil)
+	if m.Reload(cfg, time.Now()); len(m.joined()) != 1 || m.joined()[0] != spec {
+		t.Errorf("to be checked at once: %+v", m.joined())
+	}
+}

@@ -257,6 +257,9 @@ func (d *Daemon) schedule(ctx context.Context) {
 		out = append(out, check.Job[check.Spec]{Key: j.Spec, Every: j.Every, Do: f, Retry: j.Retry})
 	}
 	d.pool.Set(ctx, out)
+	for _, spec := range d.m.joined() {
+		d.pool.Now(ctx, spec)
+	}
 }
 
 // reload takes the file as it is now; one that is wrong changes nothing.

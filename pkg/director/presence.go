@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/quorate/quorate/pkg/check"
 	"github.com/quorate/quorate/pkg/ipvs"
 )
 
@@ -78,4 +79,15 @@ func (s *service) substitute() string {
 		return "lblc"
 	}
 	return ""
+}
+
+// joined returns the checks that run already, and that a new server shares. It need not
+// wait for their next turn.
+func (m *Machine) joined() (out []check.Spec) {
+	for spec, servers := range m.byCheck {
+		if slices.ContainsFunc(servers, func(r *server) bool { return r.known }) && slices.ContainsFunc(servers, func(r *server) bool { return !r.known }) {
+			out = append(out, spec)
+		}
+	}
+	return out
 }
