@@ -6,7 +6,9 @@ type Inspection struct {
 	Seq                                  uint64
 	// Diverged: the state does not count until a whole one is taken over.
 	Diverged bool
-	Voters   Voters
+	// Superseded: the cluster was recovered since the state was stored.
+	Superseded bool
+	Voters     Voters
 	// Prior, if not nil, are the former voters, until the change is settled.
 	Prior Voters
 }
@@ -14,7 +16,7 @@ type Inspection struct {
 // Inspect shows the machine's innermost state.
 func (m *Machine) Inspect() Inspection {
 	return Inspection{Promised: m.promised, Joined: m.joined, Stamped: m.stamped, Installed: m.inst,
-		Seq: m.rep.seq, Diverged: m.rep.diverged, Voters: m.rep.meta.Voters.clone(), Prior: m.rep.meta.Prior.clone()}
+		Seq: m.rep.seq, Diverged: m.rep.diverged, Superseded: m.superseded(), Voters: m.rep.meta.Voters.clone(), Prior: m.rep.meta.Prior.clone()}
 }
 
 // StateDigest identifies the replicated state.

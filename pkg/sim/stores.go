@@ -42,7 +42,7 @@ func (s *sim) needsAdmin() string {
 	why := ""
 	var newest agree.Inspection
 	for _, best := range list {
-		if best.x.Stamped.IsZero() {
+		if best.x.Stamped.IsZero() || best.x.Superseded {
 			continue
 		}
 		bad := ""
