@@ -24,9 +24,19 @@ func (a *addresses) serves(resource string) bool {
 	return plan != nil && plan.Resources[exclusion.Base(resource)].Serves && !plan.Keeps(resource)
 }
 
+// leastLeft is the rest of a lifetime at which a served address no longer waits for the lease to renew it.
+const leastLeft = 2 * time.Second
+
 // serve asks for a renewal, if a third of a lifetime has passed since the last. It returns at once.
 func (a *addresses) serve() {
-	if now := ccm.Boottime(); now-a.served.asked.Load() >= int64(addressLifetime(a.timing, 0))*int64(time.Second)/3 {
+	now := ccm.Boottime()
+	a.pause.mu.Lock()
+	left := time.Duration(a.pause.firstEnd - now)
+	a.pause.mu.Unlock()
+	if now < a.state.Stop() && left >= leastLeft {
+		return
+	}
+	if now-a.served.asked.Load() >= int64(addressLifetime(a.timing, 0))*int64(time.Second)/3 {
 		a.served.asked.Store(now)
 		a.served.due.Store(true)
 		a.poke()

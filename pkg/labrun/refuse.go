@@ -26,6 +26,9 @@ func Refuse(sc *sim.Scenario) error {
 	if sc.Steady {
 		bad = append(bad, "steady")
 	}
+	if sc.Served != "" {
+		bad = append(bad, "served")
+	}
 	if sc.NoReset {
 		bad = append(bad, "noreset")
 	}

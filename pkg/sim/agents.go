@@ -28,6 +28,9 @@ type resource struct {
 	set int
 	// after is the member before it in its ordered group.
 	after string
+	// served: it may be started and kept without quorum.
+	served bool
+	exposure
 	// What is counted.
 	owner   string // where it was active last
 	downAt  int64  // since when it is active nowhere, -1: it is
@@ -66,6 +69,9 @@ type instance struct {
 	// life counts how often it has ended, and ended is when it last did.
 	life  int
 	ended int64
+	// renewed is when a served address got its lifetime; lapsed: that has ended, and no daemon has noticed.
+	renewed int64
+	lapsed  bool
 	// op is what its agent is doing.
 	op *operation
 	// stops are all that have begun and may be under way: after a rename, one for each name.
@@ -149,6 +155,9 @@ func (s *sim) readResources(root *cib.Element) error {
 	}
 	slices.Sort(s.order)
 	s.dependents(root)
+	if err := s.readFronts(); err != nil {
+		return err
+	}
 	for name := range s.sc.Models {
 		if s.rsc[name] == nil {
 			return fmt.Errorf("scenario: the configuration has no primitive %q", name)
@@ -234,7 +243,7 @@ func (o *operation) begin() {
 		s.fail("I5", "%s of %s begins on %s while %s is under way", op.Name, op.Resource, n.name, old.exec.Op().Name)
 	}
 	if op.Name != "monitor" && op.Name != "notify" {
-		o.inst.op = o
+		o.inst.op, o.inst.lapsed = o, false
 	}
 	switch {
 	case activates(op.Name):
@@ -472,17 +481,26 @@ func (i *instance) set(active bool) {
 			i.endStop()
 		}
 	}
-	i.n.s.checks.changed(i)
+	if i.n.s.checks.changed(i); i.rsc.served && i.rsc.address {
+		if i.n.s.checks.servedChanged(i); active {
+			i.added()
+		}
+	}
 }
 
 // checkCommand notes a command of the DC for invariant I5.
 func (d *daemon) checkCommand(e *controller.Execute) {
 	s, key := d.n.s, e.Op.TransitionKey
-	if d.executed[key] && !e.Op.WithoutLease { // the node repeats its own probes
+	if d.executed[key] && key != "" && !e.Op.WithoutLease { // the node repeats its own operations
 		s.fail("I5", "%s executes %s (%s) twice", d.n.name, e.Op.Key(), key)
 	}
 	d.executed[key] = true
-	if e.Op.Name == "stop" || e.Op.Name == "migrate_to" {
+	if r := s.rsc[base(e.Op.Resource)]; e.Op.WithoutLease && (e.Op.Name != "monitor" || e.Op.Interval > 0) {
+		if r == nil || !r.served {
+			s.fail("I5", "%s executes %s without a lease, although that is not served without quorum", d.n.name, e.Op.Key())
+		}
+		s.checks.excuse(base(e.Op.Resource), 0)
+	} else if e.Op.Name == "stop" || e.Op.Name == "migrate_to" {
 		s.checks.commanded(d, &e.Op)
 	}
 	if e.Op.Name == "demote" && s.sc.services != "" && s.checks.excuses[-1] < s.now && s.checks.stoppedUntil < s.now {

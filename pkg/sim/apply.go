@@ -22,6 +22,7 @@ func (s *sim) apply(e *Step) {
 	}
 	ok := true
 	s.checks.noteStep(e)
+	s.checks.noteServed(e)
 	switch e.Verb {
 	case "restart", "reload":
 		ok = n.restartInPlace(time.Duration(e.Amount))
@@ -61,6 +62,8 @@ func (s *sim) apply(e *Step) {
 		s.net.mendAll()
 	case "loss":
 		s.applyLoss(e, n, peer)
+	case "port":
+		s.applyPort(e, n)
 	case "duplicate":
 		s.during(e, func() { s.net.dup += e.Amount }, func() { s.net.dup = max(0, s.net.dup-e.Amount) })
 	case "delay":

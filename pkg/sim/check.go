@@ -36,6 +36,8 @@ type checker struct {
 	// when the last step was that is no fault.
 	faultUntil, stoppedUntil, lastStep int64
 	broken                             bool // a resource or an agent has failed, which may take a cleanup
+	// disturbedUntil is until when something else than a loss of all heartbeat links may move a served address.
+	disturbedUntil int64
 }
 
 // double is a time with two owners that no software can prevent: the quorum rule
@@ -167,7 +169,7 @@ func (c *checker) starting(i *instance, op string) {
 		c.s.fail("order", "%s begins to start on %s, where %s, which it needs, was stopped at the end of the lease", i.rsc.name, i.n.name, p.rsc.name)
 		return
 	}
-	if i.rsc.shared || op == "promote" {
+	if i.rsc.shared || i.rsc.served || op == "promote" {
 		return
 	}
 	for _, n := range c.s.nodes {
@@ -251,7 +253,7 @@ func (c *checker) weigh(r *resource) {
 		s.stats.Outages = append(s.stats.Outages, time.Duration(s.now-r.downAt))
 		r.downAt = -1
 	}
-	if r.shared {
+	if r.shared || r.served {
 		c.promoted(r)
 		return
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -55,6 +56,11 @@ type daemon struct {
 	// doubtful are the resources whose newest probe here failed: they may be active.
 	doubtful map[string]bool
 	spared   map[string]bool // strikes that are given up
+	// fronts are those that it listens for, and renewed is when it last renewed their lifetimes.
+	fronts  []exclusion.Front
+	renewed int64
+	// beside are the members of its last view with quorum.
+	beside []ccm.Member
 }
 
 func newDaemon(n *node, inc uint64, inherited nodecore.Inheritance) *daemon {
@@ -217,6 +223,14 @@ func (d *daemon) Propose(id string, op []byte, done func(error)) {
 
 // takeView gives the controller a newly installed view.
 func (d *daemon) takeView(v ccm.View) {
-	d.view = v
+	if d.view = v; v.Quorum {
+		joins := func(m ccm.Member) bool {
+			return !slices.ContainsFunc(d.beside, func(old ccm.Member) bool { return old.Name == m.Name })
+		}
+		if d.beside != nil && slices.ContainsFunc(v.Members, joins) {
+			d.n.announceAll()
+		}
+		d.beside = v.Members
+	}
 	d.node.View(v)
 }

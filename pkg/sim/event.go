@@ -81,6 +81,11 @@ func (e Step) String() string {
 		if e.Kind == "slow" {
 			word(seconds(time.Duration(e.Amount)))
 		}
+	case "port":
+		word(e.Node)
+		if word(e.Kind); e.Kind == "loses" {
+			word(percent(e.Amount))
+		}
 	case "clock":
 		word(e.Node)
 		word(e.Kind)

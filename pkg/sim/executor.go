@@ -153,7 +153,7 @@ func (x *executor) execute(e *lrm.Execution) {
 // layer first, at this very moment.
 func (o *operation) pass() {
 	n, d, e := o.x.n, o.x.d, o.exec
-	if !activates(e.Op().Name) && e.Op().Name != lrm.Incoming {
+	if !activates(e.Op().Name) && e.Op().Name != lrm.Incoming || e.Op().WithoutLease && !n.s.opts.Plant.Has(plantGateServed) {
 		o.begin()
 		return
 	}

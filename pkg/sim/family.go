@@ -23,6 +23,9 @@ type family struct {
 // HuntScenario makes the run of one seed for the hunt: the families by turns, and
 // a [Swarm] in between.
 func HuntScenario(seed uint64) (*Scenario, error) {
+	if r := newRNG(seed, 37); r.chance(12) { // drawn, so that the other seeds keep their turns
+		return servedFamilies[r.below(int64(len(servedFamilies)))].scenario(seed), nil
+	}
 	turn := seed % uint64(len(families)+1)
 	if turn == 0 {
 		return Swarm(seed)

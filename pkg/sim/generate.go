@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // kind is a kind of fault that [Generate] makes, with how often in relation to
@@ -141,7 +143,7 @@ var kinds = slices.Concat([]kind{
 		g.lasts(e)
 	}},
 	{"cleanup", 2, func(g *generator, e *Step) { e.Verb, e.Resource = "cleanup", g.resource() }},
-}, plannedKinds, serviceKinds, awkwardKinds)
+}, plannedKinds, serviceKinds, awkwardKinds, []kind{portKind})
 
 // possible reports whether a cluster has what the fault is about.
 func (k kind) possible(sc *Scenario) bool {
@@ -150,6 +152,8 @@ func (k kind) possible(sc *Scenario) bool {
 		return len(sc.Nodes) > 1
 	case "recover":
 		return len(sc.Nodes) > 2 && len(sc.Nodes) <= 5
+	case "port":
+		return exclusion.AsksToServe(sc.CIB)
 	case "device":
 		return len(FenceDevices(sc.CIB)) > 0
 	}
@@ -197,6 +201,9 @@ func Vary(sc *Scenario, seed uint64) {
 			sc.drawTraits(r)
 		}
 	}
+	if len(sc.Nodes) <= 5 {
+		sc.drawServed(seed, 6)
+	}
 }
 
 // Generate fills a scenario with faults, one per every in the mean, until its
@@ -220,7 +227,7 @@ func Generate(sc *Scenario, seed uint64, every time.Duration, faults []string) e
 		}
 	}
 	if len(use) == 0 {
-		return fmt.Errorf("none of the faults %s can happen here: cables need two nodes, and devices a fence device in the configuration", strings.Join(faults, ", "))
+		return fmt.Errorf("none of the faults %s can happen here: cables need two nodes, ports an address that is served without quorum, and devices a fence device in the configuration", strings.Join(faults, ", "))
 	}
 	g := &generator{r: newRNG(seed, 7), sc: sc, moments: 8}
 	sc.Settle = true

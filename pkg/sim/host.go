@@ -80,7 +80,7 @@ func (d *daemon) SendControl(e controller.Send) {
 
 func (d *daemon) Execute(op lrm.Op) {
 	switch p := d.n.s.opts.Plant; {
-	case p.Has(plantNoProbe) && op.WithoutLease:
+	case p.Has(plantNoProbe) && op.WithoutLease && op.Name == "monitor" && op.Interval == 0:
 		d.result(lrm.Result{Op: op, RC: lrm.NotRunning})
 		return
 	case p.Has(plantNoIncoming) && op.Name == lrm.Incoming:

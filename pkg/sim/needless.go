@@ -113,6 +113,9 @@ func (c *checker) kept(needed *instance) {
 
 // resetting checks that no proof of a release could arrive by the deadline.
 func (c *checker) resetting(n *node, resources []string) {
+	if i := slices.IndexFunc(resources, func(name string) bool { i := n.instance(name); return i != nil && i.rsc.served }); i >= 0 {
+		c.s.fail("needless", "%s resets itself for %s, which is served without quorum", n.name, resources[i])
+	}
 	if !slices.ContainsFunc(resources, func(name string) bool { i := n.instance(name); return i != nil && i.unprovable() }) {
 		c.s.fail("needless", "%s resets itself for %v, although a proof of their release could have arrived", n.name, resources)
 	}

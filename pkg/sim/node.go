@@ -18,6 +18,7 @@ type node struct {
 	name string
 	r    *rng
 	clk  clock
+	port port
 	disk disk
 	lost []disk // those that were lost, as they were
 
@@ -127,6 +128,7 @@ func (n *node) crash() {
 		return
 	}
 	n.s.tell(n, "loses power%s", n.holding())
+	n.s.checks.noteServed(nil)
 	n.up, n.spectre = false, false
 	n.power++
 	n.d = nil

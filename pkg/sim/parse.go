@@ -140,6 +140,8 @@ func (p *parser) statement(w []string) error {
 		return none(w[1:])
 	case "services":
 		return p.services(w)
+	case "served":
+		return p.served(w)
 	case "seed":
 		if len(w) != 2 {
 			return errors.New("seed: give one number")
@@ -157,7 +159,7 @@ func (p *parser) statement(w []string) error {
 	case "at":
 		return p.step(w)
 	}
-	return fmt.Errorf("%q is not known; a line begins with nodes, keepalive, deadtime, initdead, quorum, arbiter, spare, votes, views, sessions, steady, seed, watchdog, noreset, cib, services, resources, resource, at, settle or end", w[0])
+	return fmt.Errorf("%q is not known; a line begins with nodes, keepalive, deadtime, initdead, quorum, arbiter, spare, votes, views, sessions, steady, seed, watchdog, noreset, cib, services, served, resources, resource, at, settle or end", w[0])
 }
 
 func (p *parser) nodes(w []string) error {
@@ -237,7 +239,7 @@ func ReadCIB(text []byte, name string) (*cib.Element, error) {
 // SetCIB makes a configuration that of the cluster. Where it names nodes, they
 // are those of the cluster.
 func (sc *Scenario) SetCIB(root *cib.Element, file string) {
-	sc.CIB, sc.CIBFile = root, file
+	sc.CIB, sc.CIBFile, sc.Served = root, file, ""
 	var names []string
 	for _, n := range root.Path("configuration", "nodes").All("node") {
 		if t := n.Get("type"); t == "" || t == "member" || t == "normal" {

@@ -130,6 +130,8 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 		return err
 	case "disk":
 		return p.disk(e, w)
+	case "port":
+		return p.port(e, w)
 	case "clock":
 		return p.clock(e, w)
 	case "agent":
@@ -172,7 +174,7 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 // verbs of steps.
 var verbs = []string{"crash", "boot", "kill", "start", "stop", "freeze", "hang", "cut", "isolate", "mend", "loss", "duplicate",
 	"delay", "disk", "clock", "agent", "device", "fail", "standby", "online", "set", "edit", "cleanup", "confirm", "add", "remove", "votes", "propose", "expect",
-	"restart", "reload", "maintenance", "shutdown", "outage", "twin", "journal", "enable", "unmanage", "rename", "recover", "fence"}
+	"restart", "reload", "maintenance", "shutdown", "outage", "twin", "journal", "enable", "unmanage", "rename", "recover", "fence", "port"}
 
 func (p *parser) node(to *string, w []string, want int) error {
 	if len(w) != want {
@@ -267,6 +269,19 @@ func (p *parser) disk(e *Step, w []string) error {
 		return err
 	}
 	return fmt.Errorf("%q is none of slow, full, torn and lost", w[1])
+}
+
+func (p *parser) port(e *Step, w []string) error {
+	if len(w) < 2 || !slices.Contains(portFaults, w[1]) {
+		return errors.New("write \"port NODE dead\", \"port NODE down\" or \"port NODE loses 30%\"")
+	}
+	if err := p.node(&e.Node, w[:1], 1); err != nil {
+		return err
+	}
+	if e.Kind = w[1]; e.Kind == "loses" {
+		return p.percent(e, w[2:])
+	}
+	return none(w[2:])
 }
 
 func (p *parser) clock(e *Step, w []string) error {

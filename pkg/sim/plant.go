@@ -59,6 +59,14 @@ const (
 	plantNoProbe
 	// plantForgetEvidence: a restart loses what is known of lost nodes.
 	plantForgetEvidence
+	// plantNoRenew: only a lease renews the lifetime of a served address.
+	plantNoRenew
+	// plantDeafOwner: the owner of a served address hears no claims.
+	plantDeafOwner
+	// plantNoAnnounce: the owner that remains does not announce the address again.
+	plantNoAnnounce
+	// plantGateServed: the start of a served address needs a lease.
+	plantGateServed
 )
 
 // Has reports whether a fault of this package is planted.
@@ -98,6 +106,10 @@ var plants = map[string]Plant{
 	"noincoming":     {bits: plantNoIncoming},
 	"noprobe":        {bits: plantNoProbe},
 	"forgetevidence": {bits: plantForgetEvidence},
+	"norenew":        {bits: plantNoRenew},
+	"deafowner":      {bits: plantDeafOwner},
+	"noannounce":     {bits: plantNoAnnounce},
+	"gateserved":     {bits: plantGateServed},
 	"owntimers":      {Agree: agree.PlantOwnTimers},
 	"newestname":     {Agree: agree.PlantNewestName},
 	"noguard":        {bits: PlantNoGuard},

@@ -55,6 +55,9 @@ func (s *sim) play() {
 		})
 	}
 	s.checks.watchAgreement("", 0)
+	if len(s.fronts) > 0 {
+		s.checks.watchFronts()
+	}
 	s.run(int64(sc.Length))
 	if sc.Settle && !sc.RandomViews && !sc.DirectedViews && s.stats.Violation == nil && !s.stats.Stopped {
 		s.settle()
@@ -146,6 +149,7 @@ func (s *sim) repair() {
 	clear(s.devices)
 	for _, n := range s.nodes {
 		clear(n.faults)
+		n.port = port{}
 		n.fill(false)
 		n.disk.slow, n.disk.torn, n.unwritable = 0, 0, 0
 		for _, i := range n.instances() {

@@ -274,7 +274,9 @@ func (d *daemon) answer(token uint64, o outcome) {
 func (d *daemon) publish() {
 	if l := d.m.Lease(); l.Stop != d.told {
 		d.told = l.Stop
-		d.n.guard.setLease(d.n, l.Stop)
+		if d.n.guard.setLease(d.n, l.Stop); l.Valid && d.node != nil {
+			d.renew()
+		}
 	}
 	if d.onLeft != nil && d.m.LeaveDone() {
 		f := d.onLeft

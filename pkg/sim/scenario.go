@@ -43,6 +43,8 @@ type Scenario struct {
 	// StartDelay how long the cluster delays their start.
 	Resources  int
 	StartDelay time.Duration
+	// Served is the line that has added addresses which are served without quorum, or "".
+	Served string
 	// Watchdog gives every node one.
 	Watchdog bool
 	// NoReset denies the nodes sysrq, as in a container.
@@ -208,6 +210,9 @@ func (sc *Scenario) String() string {
 	}
 	if sc.services != "" && sc.Resources == 0 {
 		fmt.Fprintln(&b, sc.services)
+	}
+	if sc.Served != "" {
+		fmt.Fprintln(&b, sc.Served)
 	}
 	if sc.CIBFile != "" {
 		fmt.Fprintf(&b, "cib %s\n", sc.CIBFile)

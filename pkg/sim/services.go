@@ -61,6 +61,7 @@ func (sc *Scenario) setServices(fencing, policy string, release time.Duration) {
 	}
 	sc.CIB, sc.CIBFile, sc.Sticky, sc.Resources, sc.StartDelay = root, "", true, 0, 0
 	sc.services = fmt.Sprintf("services fencing %s policy %s release-timeout %s", fencing, policy, seconds(release))
+	sc.addServed()
 }
 
 // guest is the primitive that migrates.

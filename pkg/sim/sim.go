@@ -27,6 +27,9 @@ type sim struct {
 	rsc    map[string]*resource
 	order  []string // names of rsc, sorted
 	wish   wish
+	// fronts are served without quorum, and wire draws what happens to their packets.
+	fronts []*front
+	wire   *rng
 	// devices are the fence devices that do something wrong, and until when.
 	devices map[deviceFault]int64
 
@@ -62,7 +65,7 @@ type Options struct {
 }
 
 func newSim(sc *Scenario, o Options) (*sim, error) {
-	s := &sim{sc: sc, opts: o, byName: map[string]*node{}, rsc: map[string]*resource{}, devices: map[deviceFault]int64{}, ops: newRNG(o.Seed, 1)}
+	s := &sim{sc: sc, opts: o, byName: map[string]*node{}, rsc: map[string]*resource{}, devices: map[deviceFault]int64{}, ops: newRNG(o.Seed, 1), wire: newRNG(o.Seed, 31)}
 	var err error
 	s.timing, err = agree.NewTiming(agree.TimingOptions{Keepalive: sc.Keepalive, Deadtime: sc.Deadtime, Initdead: sc.Initdead, Watchdog: sc.Watchdog})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -176,8 +177,7 @@ func isClean(t *testing.T, sc *Scenario, seed uint64) *Result {
 
 // So are those of the families, and something happens in each of them.
 func TestFamiliesAreClean(t *testing.T) {
-	for i := range families {
-		f := &families[i]
+	for _, f := range slices.Concat(families, servedFamilies) {
 		t.Run(f.name, func(t *testing.T) {
 			var sum Result
 			for seed := *seedFlag; seed < *seedFlag+uint64(max(4, *runsFlag)); seed++ {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -108,8 +109,9 @@ func (s *sim) putBack() {
 // idle reports what is still active where the guard had to release it.
 func (s *sim) idle() string {
 	for _, n := range s.nodes {
-		if plan := n.guard.plan; plan != nil && len(plan.Goes(n.held())) > 0 {
-			return fmt.Sprintf("%s still holds %v", n.name, exclusion.Names(plan.Goes(n.held())))
+		held := slices.DeleteFunc(n.held(), func(l lrm.Leftover) bool { i := n.instance(l.Op.Resource); return i != nil && i.rsc.served })
+		if plan := n.guard.plan; plan != nil && len(plan.Goes(held)) > 0 {
+			return fmt.Sprintf("%s still holds %v", n.name, exclusion.Names(plan.Goes(held)))
 		}
 	}
 	return ""

@@ -49,6 +49,7 @@ func Swarm(seed uint64) (*Scenario, error) {
 	if t := []traits{early, early | detached, filesystem, unit, 0, 0, 0, 0}[newRNG(seed, 23).below(8)]; t != 0 {
 		sc.setTraits(primitives(sc.CIB)[0], t)
 	}
+	sc.drawServed(seed, 6)
 	sc.Length = d * time.Duration(r.between(60, 200))
 	sc.Settle = r.chance(8)
 	every := d / 2 << r.below(4)
@@ -155,4 +156,5 @@ func (sc *Scenario) SetResources(count int, delay time.Duration) {
 	}
 	sc.CIB, sc.CIBFile, sc.Sticky = root, "", true
 	sc.Resources, sc.StartDelay = count, delay
+	sc.addServed()
 }

@@ -121,10 +121,10 @@ func (c *checker) strayBound(n *node) time.Duration {
 }
 
 // mayStay reports whether a node that responds has a reason to leave a service alone: it has
-// no configuration, that forbids a stop, or the agent cannot find the service.
+// no configuration, that forbids a stop or serves it without quorum, or the agent cannot find the service.
 func (c *checker) mayStay(i *instance) bool {
 	n := i.n
-	if n.primitive(i.rsc.name) == nil || i.rsc.traits.has(statusless) {
+	if n.primitive(i.rsc.name) == nil || i.rsc.served || i.rsc.traits.has(statusless) {
 		return true
 	}
 	policy := controller.Option(n.d.app.rep.Root(), "no-quorum-policy")

@@ -156,9 +156,15 @@ func (n *Node) serve(now time.Time) {
 	if replan {
 		n.act(now)
 	}
-	if alone {
+	if alone || n.hasFront() { // with a short deadtime, a lifetime ends before the lease
 		n.host.Renew()
 	}
+}
+
+// hasFront reports whether some front is, or may be, active here.
+func (n *Node) hasFront() bool {
+	active := n.active()
+	return slices.ContainsFunc(n.serving.fronts, func(f *front) bool { return f.among(active) })
 }
 
 func (n *Node) tellChange(f *front, self claim.Self) {
@@ -208,7 +214,7 @@ func (n *Node) followQuorum(now time.Time) {
 		s.since, s.settled = time.Time{}, time.Time{}
 	}
 	rejoins := !n.view.Quorum || n.joinedAt.After(s.since) && now.Sub(n.joinedAt) < joinHold
-	s.holdsJoin = !s.since.IsZero() && rejoins && slices.ContainsFunc(s.fronts, func(f *front) bool { return f.among(active) })
+	s.holdsJoin = !s.since.IsZero() && rejoins && n.hasFront()
 	n.deliverHeld()
 }
 
@@ -310,6 +316,9 @@ func (n *Node) nextServe(now time.Time) (next time.Time) {
 		at(f.Next(claim.Self{Quorum: s.since.IsZero()}))
 	}
 	if s.since.IsZero() {
+		if len(s.fronts) > 0 {
+			at(now.Add(n.cfg.Means.Timing.Deadtime / 8)) // for the renewal
+		}
 		return next
 	}
 	if at(now.Add(s.fronts[0].Step)); s.stale {
