@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -52,7 +53,7 @@ func (m *Machine) PlanAlone(now time.Time, banned []string) (all, ready []lrm.Op
 // documentAlone is a cluster with quorum, without fencing and tickets, in which no other node is online.
 func (m *Machine) documentAlone(banned []string) *cib.Element {
 	s := newNodeStatus(m.cfg.Self, idOr(m.read().ids, m.cfg.Self, m.cfg.UUID))
-	s.member, s.online, s.attrs, s.hist = true, true, m.attrs, m.hist
+	s.member, s.online, s.attrs, s.hist = true, true, m.attrs, m.historyAlone()
 	root := Compose(m.config.WithChildren(m.config.First("configuration")), []*cib.Element{s.element()}, true, s.id)
 	config := root.First("configuration")
 	options := cib.New("cluster_property_set", "id", "cib-bootstrap-options")
@@ -72,6 +73,18 @@ func (m *Machine) documentAlone(banned []string) *cib.Element {
 	}
 	rest := slices.DeleteFunc(slices.Clone(config.Children), func(e *cib.Element) bool { return e.Name == "crm_config" || e.Name == "constraints" })
 	return root.WithReplaced(config, config.WithChildren(append(rest, cib.New("crm_config").WithChild(options), cib.New("constraints").WithChildren(constraints...))...))
+}
+
+// historyAlone leaves out the failed stops that a later operation has made up for. They would
+// ban this node until a cleanup, which takes a quorum.
+func (m *Machine) historyAlone() *history {
+	hist := &history{rsc: maps.Clone(m.hist.rsc)}
+	for _, id := range m.hist.failedStops() {
+		if failure, last := hist.failure(id), lastOp(hist.rsc[id]); failure != nil && last != nil && failedStop(failure) && !failedStop(last) {
+			hist.cancel(id, failure.ID())
+		}
+	}
+	return hist
 }
 
 // BeginAlone notes that an operation of [Machine.PlanAlone] is in flight, so that a DC will hear of it.

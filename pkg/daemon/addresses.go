@@ -341,7 +341,10 @@ func (a *addresses) view(v ccm.View) {
 		return
 	}
 	a.log.Info(fmt.Sprintf("%s has joined: the %d addresses of this node are announced again", joined, len(a.held)))
-	for _, ip := range a.held {
+	for resource, ip := range a.held {
+		if a.serves(resource) { // this node may be giving it up; the node core announces what it keeps
+			continue
+		}
 		go func() {
 			if err := agents.Announce(ip); err != nil {
 				a.log.Warn(fmt.Sprintf("announcing %s again: %v", ip, err))

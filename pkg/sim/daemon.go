@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -59,8 +58,6 @@ type daemon struct {
 	// fronts are those that it listens for, and renewed is when it last renewed their lifetimes.
 	fronts  []exclusion.Front
 	renewed int64
-	// beside are the members of its last view with quorum.
-	beside []ccm.Member
 }
 
 func newDaemon(n *node, inc uint64, inherited nodecore.Inheritance) *daemon {
@@ -223,14 +220,6 @@ func (d *daemon) Propose(id string, op []byte, done func(error)) {
 
 // takeView gives the controller a newly installed view.
 func (d *daemon) takeView(v ccm.View) {
-	if d.view = v; v.Quorum {
-		joins := func(m ccm.Member) bool {
-			return !slices.ContainsFunc(d.beside, func(old ccm.Member) bool { return old.Name == m.Name })
-		}
-		if d.beside != nil && slices.ContainsFunc(v.Members, joins) {
-			d.n.announceAll()
-		}
-		d.beside = v.Members
-	}
+	d.view = v
 	d.node.View(v)
 }

@@ -103,13 +103,6 @@ func (i *instance) announce() {
 	}
 }
 
-// announceAll is what a daemon does when a node joins its quorum.
-func (n *node) announceAll() {
-	for _, i := range n.servedAddresses() {
-		i.announce()
-	}
-}
-
 func (n *node) servedAddresses() (all []*instance) {
 	for _, f := range n.s.fronts {
 		for _, r := range f.addresses {

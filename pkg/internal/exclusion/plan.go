@@ -83,7 +83,8 @@ func (p *Plan) times(id string, address, promoted bool) Times {
 	if address || p.Terms.Mode == ByDevice {
 		t.Begin = p.Patience
 	}
-	switch t.Serves = rule.Serves && !p.Maintenance && hold <= Unbounded; {
+	// Maintenance counts only by its hold. Without quorum that is not published, and a deadline would have passed already.
+	switch t.Serves = rule.Serves && hold <= Unbounded; {
 	case !rule.Exclusive(promoted):
 		t.Keep = p.KeepShared || rule.Unmanaged || rule.Needed
 	case hold >= Unbounded:

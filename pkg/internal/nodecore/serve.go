@@ -25,11 +25,15 @@ type serving struct {
 	stale bool
 	// rests are the primitives that have failed to start or stop, and when they get another try.
 	rests map[string]time.Time
+	// stuck are those of them whose stop has failed. The policy engine would wait for an operator.
+	stuck map[string]bool
 	// paused is when the executor is asked again after a refusal.
 	paused time.Time
 	// holdsJoin keeps messages from the controller until it is settled who has the addresses.
 	// A DC that found two owners would stop both.
 	holdsJoin bool
+	// announced is the number of the last view after whose new members the fronts were announced.
+	announced uint64
 }
 
 // front is an [exclusion.Front] on this node.
@@ -54,7 +58,7 @@ func (n *Node) followFronts() {
 	if slices.EqualFunc(s.fronts, fronts, func(a *front, b exclusion.Front) bool { return reflect.DeepEqual(a.Front, b) }) {
 		return
 	}
-	*s = serving{rests: map[string]time.Time{}}
+	*s = serving{rests: map[string]time.Time{}, stuck: map[string]bool{}}
 	for _, f := range fronts {
 		s.fronts = append(s.fronts, &front{Front: f, Holder: claim.Holder{Timing: claim.TimingOf(n.cfg.Means.Timing.Deadtime)}})
 	}
@@ -89,8 +93,10 @@ func (n *Node) standing(f *front, now time.Time, attributes map[string]string) c
 	s := &n.serving
 	// Without any carrier it serves nobody, and others may have taken over by the deadline.
 	cutOff := f.Holds() && f.links == claim.NoLinks && now.Sub(s.since) >= n.cfg.Means.Timing.StopBound
+	// A node whose stops have not ended would keep others from an address that it cannot start.
+	free := f.Holds() || s.settled.IsZero() && !f.among(n.active())
 	return claim.Self{Place: slices.Index(n.rules.Nodes, n.self), Nodes: len(n.rules.Nodes), Quorum: s.since.IsZero(),
-		Fit:  f.placed && !cutOff && (f.Holds() || s.settled.IsZero()),
+		Fit:  f.placed && !cutOff && free,
 		Weak: f.links != claim.AllLinks || slices.ContainsFunc(f.Addresses, func(a claim.Address) bool { return attributes[pengine.UnfitAttribute(a.IP)] != "" })}
 }
 
@@ -132,12 +138,7 @@ func (n *Node) serve(now time.Time) {
 	}
 	n.followQuorum(now)
 	alone := !s.since.IsZero()
-	for id, until := range s.rests {
-		if !now.Before(until) {
-			delete(s.rests, id)
-			s.stale = true
-		}
-	}
+	n.endRests(now)
 	replan := alone && s.stale && !now.Before(s.paused)
 	if replan {
 		n.place(now)
@@ -149,15 +150,60 @@ func (n *Node) serve(now time.Time) {
 			n.host.Claim(f.Tops[0], send, self.Rank())
 		}
 		if alone && f.wanted != f.Holds() {
-			n.tellChange(f, self)
+			n.tellChange(f)
 			f.wanted, replan = f.Holds(), true
 		}
 	}
 	if replan {
 		n.act(now)
 	}
+	if !alone {
+		n.announceAfterJoin()
+	}
 	if alone || n.hasFront() { // with a short deadtime, a lifetime ends before the lease
 		n.host.Renew()
+	}
+}
+
+// endRests gives the primitives that have failed their next try.
+func (n *Node) endRests(now time.Time) {
+	s := &n.serving
+	for _, id := range slices.Sorted(maps.Keys(s.rests)) {
+		if now.Before(s.rests[id]) {
+			continue
+		}
+		for _, l := range n.host.Held() {
+			if s.stuck[id] && !s.since.IsZero() && exclusion.Base(l.Op.Resource) == id {
+				n.stopServed(l.Op)
+			}
+		}
+		delete(s.rests, id)
+		delete(s.stuck, id)
+		s.stale = true
+	}
+}
+
+// stopServed stops what an operation has made active, without the policy engine.
+func (n *Node) stopServed(op lrm.Op) {
+	op.Name, op.Interval, op.TransitionKey, op.Timeout = "stop", 0, "", n.rules.Resources[exclusion.Base(op.Resource)].Stop
+	n.host.Execute(op)
+}
+
+// announceAfterJoin tells the clients who has the fronts. A node that has joined may have drawn them.
+func (n *Node) announceAfterJoin() {
+	s, newest := &n.serving, uint64(0)
+	for _, m := range n.view.Members {
+		newest = max(newest, m.BornOn)
+	}
+	if !n.view.Quorum || newest <= s.announced {
+		return
+	}
+	s.announced = newest
+	active := n.active()
+	for _, f := range s.fronts {
+		if f.among(active) {
+			n.host.Claim(f.Tops[0], claim.Send{Announcement: true}, 0)
+		}
 	}
 }
 
@@ -167,11 +213,11 @@ func (n *Node) hasFront() bool {
 	return slices.ContainsFunc(n.serving.fronts, func(f *front) bool { return f.among(active) })
 }
 
-func (n *Node) tellChange(f *front, self claim.Self) {
+func (n *Node) tellChange(f *front) {
 	switch names := strings.Join(f.Tops, ", "); {
 	case f.Holds():
 		n.logf(slog.LevelWarn, "crmd", "taking %s without quorum: no fit node answers for it", names)
-	case self.Fit:
+	case f.placed && f.links != claim.NoLinks:
 		n.logf(slog.LevelWarn, "crmd", "giving up %s, which this node served without quorum: another machine claims it, or its address is gone", names)
 	default:
 		n.logf(slog.LevelWarn, "crmd", "giving up %s, which this node served without quorum: it has no carrier, or the resource may not run here now", names)
@@ -211,7 +257,7 @@ func (n *Node) followQuorum(now time.Time) {
 	active := n.active()
 	unsettled := slices.ContainsFunc(s.fronts, func(f *front) bool { return f.Holds() != f.among(active) })
 	if !s.settled.IsZero() && !now.Before(s.settled) && (!unsettled || now.Sub(s.settled) >= joinHold) {
-		s.since, s.settled = time.Time{}, time.Time{}
+		s.since, s.settled, s.announced = time.Time{}, time.Time{}, 0
 	}
 	rejoins := !n.view.Quorum || n.joinedAt.After(s.since) && now.Sub(n.joinedAt) < joinHold
 	s.holdsJoin = !s.since.IsZero() && rejoins && n.hasFront()
@@ -283,7 +329,7 @@ func (n *Node) served(r *lrm.Result) {
 	case r.Refused:
 		s.paused = n.host.Now().Add(s.fronts[0].Step)
 	case r.Op.Name != "monitor" && r.Status != lrm.Cancelled && !r.Succeeded():
-		s.rests[id] = n.host.Now().Add(rest)
+		s.rests[id], s.stuck[id] = n.host.Now().Add(rest), r.Op.Name == "stop"
 	}
 }
 
@@ -297,9 +343,7 @@ func (n *Node) dropExpired(resources []string) []string {
 		}
 		resources = slices.DeleteFunc(resources, func(id string) bool { return id == l.Op.Resource })
 		n.serving.fronts[i].GiveWay(n.host.Now())
-		op := l.Op
-		op.Name, op.Interval, op.TransitionKey, op.Timeout = "stop", 0, "", n.rules.Resources[op.Resource].Stop
-		n.host.Execute(op)
+		n.stopServed(l.Op)
 	}
 	return resources
 }
