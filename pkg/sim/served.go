@@ -125,7 +125,9 @@ var servedFamilies = []family{
 	{"switch", 10, 4, func(g *generator) {
 		g.sc.Deadtime = time.Duration(g.r.between(2, 12)) * time.Second / 2
 		g.sc.Keepalive = g.sc.Deadtime / 4
-		g.serve()
+		if g.serve(); g.r.chance(2) {
+			g.sc.drawServices(g.r, g.sc.Deadtime)
+		}
 	}, func(g *generator, at time.Duration) {
 		g.add(Step{At: at + g.span(0, 100), Verb: "outage", For: g.span(40, 600)})
 	}},

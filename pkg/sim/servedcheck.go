@@ -132,7 +132,7 @@ func (c *checker) single(r *resource) {
 	s, owners := c.s, c.answering(r)
 	switch {
 	case len(owners) < 2, s.lossy(), c.leftAlone(r),
-		!slices.ContainsFunc(owners, func(n *node) bool { return n.d == nil || !n.d.view.Quorum }),
+		!slices.ContainsFunc(owners, func(n *node) bool { return n.d == nil || !n.d.view.Quorum && !(c.unsafe && n.d.m.Lease().Valid) }),
 		slices.ContainsFunc(owners, func(n *node) bool { return n.misbehaves() || c.excused(n.res[r.name]) }):
 		r.single = s.now
 	case s.now-r.single > c.settling():
