@@ -73,7 +73,7 @@ func (n *Node) command(e controller.Execute) {
 func (n *Node) activate(e controller.Execute) {
 	n.endSearch()
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
-	e.Op.Unrecorded = n.pub.guardErr
+	e.Op.Unrecorded, e.Op.StartDelay = n.pub.guardErr, max(e.Op.StartDelay, n.awaitOwner(&e.Op))
 	n.host.Execute(e.Op)
 }
 

@@ -44,6 +44,8 @@ type front struct {
 	placed, wanted bool
 	// links tells how many of its interfaces the last packet has left by.
 	links claim.Links
+	// awaited is by when the owner that this node has heard without quorum would have joined a new one.
+	awaited time.Time
 }
 
 // rest is how long a primitive that has failed is left to other nodes.
@@ -113,9 +115,22 @@ func (n *Node) Claimed(name string, c claim.Claim) {
 		if holds := f.among(n.active()); holds != f.Holds() {
 			f.Begin(now, holds)
 		}
+	} else if t := n.cfg.Means.Timing; c.Kind == claim.Notice {
+		f.awaited = now.Add(f.Period + t.Beat + t.EchoAge)
 	}
 	f.Heard(now, n.standing(f, now, n.Controller.Attributes()), c)
 	n.serve(now)
+}
+
+// awaitOwner returns how long a start that the DC commands has to wait. When the heartbeat links come
+// back, a quorum may form a moment before the owner is heard; the view that it joins voids the command.
+func (n *Node) awaitOwner(op *lrm.Op) time.Duration {
+	for _, f := range n.serving.fronts {
+		if slices.Contains(f.Primitives, op.Resource) && !f.Holds() {
+			return max(0, f.awaited.Sub(n.host.Now()))
+		}
+	}
+	return 0
 }
 
 // Probed tells by which interfaces a probe or notice for a front has left.
