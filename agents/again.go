@@ -19,12 +19,17 @@ const (
 // Announce tells the neighbours once more where an address lives, several times
 // in the background: after a part of the cluster has come back that may have told
 // them otherwise. An address that this node does not have is not announced.
-func Announce(ip netip.Addr) error {
+func Announce(ip netip.Addr) error { return announceTimes(ip, againCount, againInterval) }
+
+// AnnounceOnce is [Announce] with a single packet, which leaves at once.
+func AnnounceOnce(ip netip.Addr) error { return announceTimes(ip, 1, 0) }
+
+func announceTimes(ip netip.Addr, count int, interval time.Duration) error {
 	k, err := openHost()
 	if err != nil {
 		return err
 	}
-	if !announceAgain(k, ip, againCount, againInterval) {
+	if !announceAgain(k, ip, count, interval) {
 		k.close()
 	}
 	return nil

@@ -112,23 +112,23 @@ func (n *node) servedAddresses() (all []*instance) {
 	return all
 }
 
-// The announcements of the agent IPaddr2.
-const (
-	announcements     = 5
-	announcementPause = 200 * time.Millisecond
-)
-
-// added is what the agent does with an address that it has put on the interface.
+// added is what the agent IPaddr2 does with an address that it has put on the interface.
 func (i *instance) added() {
+	i.announce()
+	i.announceAgain(4)
+	i.extend()
+}
+
+// announceAgain repeats an announcement while the address stays.
+func (i *instance) announceAgain(count int64) {
 	life := i.life
-	for k := range int64(announcements) {
-		i.n.machineAfter(k*int64(announcementPause), func() {
+	for k := range count {
+		i.n.machineAfter((k+1)*int64(200*time.Millisecond), func() {
 			if i.life == life {
 				i.announce()
 			}
 		})
 	}
-	i.extend()
 }
 
 func (d *daemon) Listen(fronts []exclusion.Front) { d.fronts = fronts }
@@ -156,7 +156,11 @@ func (d *daemon) Claim(front string, send claim.Send, rank int) {
 	}
 	if send.Announcement && !s.opts.Plant.Has(plantNoAnnounce) {
 		for _, r := range addresses {
-			n.res[r.name].announce()
+			if i := n.res[r.name]; send.Notice {
+				i.announce()
+			} else if i.active {
+				i.announceAgain(5)
+			}
 		}
 	}
 }

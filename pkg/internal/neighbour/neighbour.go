@@ -226,9 +226,13 @@ func (w *Watch) send(r request) {
 		w.Probed(r.front, w.ask(addresses, mark))
 	}
 	if r.send.Announcement {
+		announce := agents.Announce
+		if r.send.Notice { // a repetition could reach a rival without the notice, and make it give way whatever its rank
+			announce = agents.AnnounceOnce
+		}
 		go func() { // closing its socket takes long
 			for _, a := range addresses {
-				_ = agents.Announce(a.IP) // it may not be there yet, and its start announces it then
+				_ = announce(a.IP) // it may not be there yet, and its start announces it then
 			}
 		}()
 	}
