@@ -188,3 +188,15 @@ func (r *Rules) unservable(p pengine.Resource) string {
 	}
 	return ""
 }
+
+// KeepServing lets what the old rules served go on without a deadline, and reports whether the new
+// ones would have given one to anything. A node without a lease would have missed that deadline already.
+func (r *Rules) KeepServing(old *Rules) (some bool) {
+	for id, was := range old.Resources {
+		if rule, known := r.Resources[id]; known && was.Serves && !rule.Serves {
+			rule.Serves, some = true, true
+			r.Resources[id] = rule
+		}
+	}
+	return some
+}

@@ -95,3 +95,22 @@ func TestServedAddressAndGuard(t *testing.T) {
 		t.Error("in maintenance it would be taken over")
 	}
 }
+
+func TestEndOfServingWaitsForALease(t *testing.T) {
+	group := func(meta string) *Rules {
+		return servingRules(t, `<group id="g">`+servedAddress("vip", 1, meta)+agentXML("route", "Route")+`</group>`, "", nil)
+	}
+	var s Situation
+	s.Timing.StopBound = time.Second
+	sight := Sight{Now: int64(time.Hour), LeaseEnd: 1, Pulse: int64(time.Hour), Held: []lrm.Leftover{{Op: lrm.Op{Resource: "route", Class: "ocf", Provider: "quorate", Type: "Route"}, Active: true}}}
+	r := group("stop")
+	if v := new(Watch).Look(r.Plan(s, Terms{}), sight); len(v.Reset) == 0 {
+		t.Fatalf("an overdue route costs no reset: %+v", v)
+	}
+	if !r.KeepServing(group("serve")) {
+		t.Error("nothing is kept")
+	}
+	if v := new(Watch).Look(r.Plan(s, Terms{}), sight); len(v.Reset)+len(v.Kill) > 0 {
+		t.Errorf("verdict %+v", v)
+	}
+}

@@ -38,6 +38,7 @@ func (n *Node) readRules() {
 		rules.Watchdog, rules.Succeeds = n.cfg.Means.Watchdog, exclusion.Successions(n.root)
 		rules.RetainOrder(n.rules, n.recorded())
 		rules.Retain(n.rules, n.host.Held)
+		n.rulesWait = !n.host.Lease().Valid && rules.KeepServing(n.rules)
 		rules.Share(n.rules)
 	}
 	n.rules, n.pub.dirty, n.serving.stale = rules, true, true

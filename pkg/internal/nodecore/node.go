@@ -73,6 +73,8 @@ type Node struct {
 	rules   *exclusion.Rules
 	terms   *map[string]exclusion.Terms
 	plan    *exclusion.Plan
+	// rulesWait tells that the rules have to be read again when there is a lease.
+	rulesWait bool
 	// watchdogAt is when the option have-watchdog was last written.
 	watchdogAt time.Time
 
@@ -281,7 +283,7 @@ func (n *Node) Tick() {
 	if !n.view.Quorum && !n.Leaving() && !n.host.Lease().Valid && now.After(n.started.Add(n.cfg.Means.Timing.Deadtime)) {
 		n.goesOnWithout = false
 	}
-	if at := n.rules.Expires; !at.IsZero() && now.After(at) {
+	if at := n.rules.Expires; !at.IsZero() && now.After(at) || n.rulesWait && n.host.Lease().Valid {
 		n.readRules()
 	}
 	n.attributeEffects(n.attrs.Tick(now))

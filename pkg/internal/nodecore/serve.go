@@ -54,7 +54,7 @@ const rest = 10 * time.Second
 // followFronts takes the fronts of new rules, or of a change of maintenance.
 func (n *Node) followFronts() {
 	s, fronts := &n.serving, n.rules.Fronts
-	if n.situation().Maintenance || n.Leaving() {
+	if n.situation().Maintenance && s.since.IsZero() || n.Leaving() { // without quorum it cannot be published
 		fronts = nil
 	}
 	if slices.EqualFunc(s.fronts, fronts, func(a *front, b exclusion.Front) bool { return reflect.DeepEqual(a.Front, b) }) {
