@@ -53,7 +53,8 @@ func (m *Machine) PlanAlone(now time.Time, banned []string) (all, ready []lrm.Op
 // documentAlone is a cluster with quorum, without fencing and tickets, in which no other node is online.
 func (m *Machine) documentAlone(banned []string) *cib.Element {
 	s := newNodeStatus(m.cfg.Self, idOr(m.read().ids, m.cfg.Self, m.cfg.UUID))
-	s.member, s.online, s.attrs, s.hist = true, true, m.attrs, m.historyAlone()
+	s.member, s.online, s.attrs, s.hist = true, true, maps.Clone(m.attrs), m.historyAlone()
+	delete(s.attrs, "maintenance") // it counts only once a quorum knows of it
 	root := Compose(m.config.WithChildren(m.config.First("configuration")), []*cib.Element{s.element()}, true, s.id)
 	config := root.First("configuration")
 	options := cib.New("cluster_property_set", "id", "cib-bootstrap-options")
