@@ -69,7 +69,7 @@ func (d *Daemon) loadCluster(ctx context.Context) (*ldirectord.Config, error) {
 			return nil, errors.New("the cluster daemon of this node does not answer")
 		}
 	}
-	c.setup, _ = lvs.Read(c.state.root) // compileSetup finds the same, service by service
+	c.setup = lvs.Stored(c.state.root) // compileSetup finds the same, service by service
 	c.revision = c.setup.Revision()
 	revealed, missing := withSecrets(c.setup)
 	cfg, refused := compileSetup(revealed, d.cfg)
@@ -117,7 +117,7 @@ func (d *Daemon) follow(ctx context.Context, state clusterState) {
 	before, now := lvs.Director(d.cluster.state.root), lvs.Director(state.root)
 	d.cluster.state = state
 	if d.managed() && now != nil && now != before {
-		if setup, _ := lvs.Read(state.root); setup.Revision() != d.cluster.revision {
+		if setup := lvs.Stored(state.root); setup.Revision() != d.cluster.revision {
 			d.reload(ctx)
 		}
 	}

@@ -33,7 +33,7 @@ type frontage struct {
 
 // surveyFronts finds the fronts of a configuration. floating has the addresses that the
 // cluster moves, with the interface if the resource names one.
-func surveyFronts(cfg *ldirectord.Config, floating map[netip.Addr]string) map[front]frontage {
+func surveyFronts(cfg *ldirectord.Config, floating map[netip.Addr]string, routes routeCache) map[front]frontage {
 	type side struct {
 		name string
 		v6   bool
@@ -43,7 +43,7 @@ func surveyFronts(cfg *ldirectord.Config, floating map[netip.Addr]string) map[fr
 		a := v.Service.Addr.Addr()
 		name, moves := floating[a]
 		if moves && name == "" {
-			name, _ = routeTo(a)
+			name, _ = routes.to(a)
 		}
 		if s := (side{name, a.Is6()}); name != "" && !slices.Contains(sides[s], a) {
 			sides[s] = append(sides[s], a)

@@ -26,9 +26,10 @@ type host struct {
 	// manage allows it to change kernel settings; with a file they are the administrator's.
 	manage bool
 
-	// cfg was surveyed at surveyed: paths are by service key.
+	// cfg was surveyed, with routes that were looked up since surveyed: paths are by service key.
 	cfg      *ldirectord.Config
 	surveyed time.Time
+	routes   routeCache
 	paths    map[string][]path
 	settings []ipvs.Setting
 	fronts   map[front]frontage
@@ -74,15 +75,28 @@ func (h *host) follow(root *cib.Element, setup lvs.Setup) {
 
 func (h *host) survey(cfg *ldirectord.Config) (err error) {
 	_, isIPVS := h.kernel.(*ipvs.Kernel)
-	h.cfg, h.surveyed, h.paths = cfg, time.Now(), map[string][]path{}
-	h.fronts = surveyFronts(cfg, lvs.NewEditor(h.root).Interfaces())
+	if time.Since(h.surveyed) > surveyEvery {
+		h.surveyed, h.routes = time.Now(), routeCache{}
+	}
+	h.cfg, h.paths = cfg, map[string][]path{}
+	h.fronts = surveyFronts(cfg, lvs.NewEditor(h.root).Interfaces(), h.routes)
+	// One server stands for all that need the same settings.
+	type kind struct {
+		path
+		forward ipvs.Forward
+		v6      bool
+	}
+	kinds := map[kind]bool{}
 	var table ipvs.Table
 	for _, v := range cfg.Virtuals {
 		key := v.Service.Key()
 		for _, r := range v.Reals {
-			v.Service.Destinations = append(v.Service.Destinations, r.Destination)
-			if p := pathTo(v.Service.Addr.Addr(), r.Destination, isIPVS); !slices.Contains(h.paths[key], p) {
+			p := h.routes.pathTo(v.Service.Addr.Addr(), r.Destination, isIPVS)
+			if !slices.Contains(h.paths[key], p) {
 				h.paths[key] = append(h.paths[key], p)
+			}
+			if k := (kind{p, r.Forward, r.Addr.Addr().Is6()}); !kinds[k] {
+				kinds[k], v.Service.Destinations = true, append(v.Service.Destinations, r.Destination)
 			}
 		}
 		if v.Fallback != nil {

@@ -22,8 +22,26 @@ type path struct {
 	routesRequests bool
 }
 
-func pathTo(virtual netip.Addr, d ipvs.Destination, isIPVS bool) (p path) {
-	link, local := routeTo(d.Addr.Addr())
+// routeCache remembers what [routeTo] has found: a change of one service must not cost a
+// question to the kernel for every server of all others.
+type routeCache map[netip.Addr]route
+
+type route struct {
+	link  string
+	local bool
+}
+
+func (known routeCache) to(a netip.Addr) (link string, local bool) {
+	r, ok := known[a]
+	if !ok {
+		r.link, r.local = routeTo(a)
+		known[a] = r
+	}
+	return r.link, r.local
+}
+
+func (known routeCache) pathTo(virtual netip.Addr, d ipvs.Destination, isIPVS bool) (p path) {
+	link, local := known.to(d.Addr.Addr())
 	if local {
 		return p
 	}
@@ -33,7 +51,7 @@ func pathTo(virtual netip.Addr, d ipvs.Destination, isIPVS bool) (p path) {
 	if p.family = "ipv4"; d.Addr.Addr().Is6() {
 		p.family = "ipv6"
 	}
-	p.front, _ = routeTo(virtual)
+	p.front, _ = known.to(virtual)
 	p.routesRequests = !isIPVS
 	return p
 }
@@ -48,8 +66,8 @@ func routeTo(a netip.Addr) (link string, local bool) {
 		routes, err = netlink.RouteGetWithOptions(a.AsSlice(), &netlink.RouteGetOptions{FIBMatch: true})
 	}
 	if err == nil && len(routes) > 0 {
-		if l, err := net.InterfaceByIndex(routes[0].LinkIndex); err == nil && l.Flags&net.FlagLoopback == 0 {
-			link = l.Name
+		if l, err := netlink.LinkByIndex(routes[0].LinkIndex); err == nil && l.Attrs().Flags&net.FlagLoopback == 0 {
+			link = l.Attrs().Name
 		}
 	}
 	return link, local

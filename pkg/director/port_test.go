@@ -115,7 +115,7 @@ func TestNeighboursAreAskedOnARealLink(t *testing.T) {
 	cfg, _ := compileSetup(lvs.Setup{Services: []lvs.Service{
 		{Name: "four", Reals: []string{"10.0.0.11"}, Settings: map[string]string{"address": "192.0.2.10:80"}},
 		{Name: "six", Reals: []string{"2001:db8:2::11"}, Settings: map[string]string{"address": "[2001:db8:1::10]:80"}}}}, nil)
-	fronts := surveyFronts(cfg, floating)
+	fronts := surveyFronts(cfg, floating, routeCache{})
 	if len(fronts) != 2 {
 		t.Fatalf("fronts: %+v", fronts)
 	}

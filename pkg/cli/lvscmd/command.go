@@ -63,7 +63,7 @@ func (c *changer) define(ctx context.Context, title, name, withoutQuorum string,
 		if err != nil {
 			return nil, err
 		}
-		setup, _ := lvs.Read(want)
+		setup := lvs.Stored(want)
 		e := lvs.NewEditor(want)
 		c.notes, err = e.SetWithoutQuorum(root, *setup.Find(name), withoutQuorum)
 		return e.Root(), err
@@ -71,7 +71,7 @@ func (c *changer) define(ctx context.Context, title, name, withoutQuorum string,
 }
 
 func edited(root *cib.Element, f func(*lvs.Setup) error) (*cib.Element, error) {
-	setup, _ := lvs.Read(root) // the edit may be the fix; Write validates the result
+	setup := lvs.Stored(root) // the edit may be the fix; Write validates the result
 	if err := f(&setup); err != nil {
 		return nil, err
 	}
@@ -91,9 +91,9 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 			}
 			return nil, cli.Exitf(code, "%w\nNothing was changed.", err)
 		}
-		c.setup, _ = lvs.Read(want)
+		c.setup = lvs.Stored(want)
 		change := &edit.Change{Title: title, Live: root, Want: want, Notes: c.notes, Objections: objections(ctx, root, want, !c.DryRun && !c.Force)}
-		before, _ := lvs.Read(root)
+		before := lvs.Stored(root)
 		placed = nil
 		for _, s := range c.setup.Services {
 			old := before.Find(s.Name)

@@ -16,8 +16,8 @@ import (
 
 // objections lists the harm that a valid change would do. Only with probe does it use the network.
 func objections(ctx context.Context, live, want *cib.Element, probe bool) (out []string) {
-	before, _ := lvs.Read(live)
-	after, _ := lvs.Read(want)
+	before := lvs.Stored(live)
+	after := lvs.Stored(want)
 	reports := lvshealth.Read(live)
 	for _, s := range after.Services {
 		old := before.Find(s.Name)

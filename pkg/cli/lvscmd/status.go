@@ -68,7 +68,7 @@ a node of the cluster. Connection counts are a few seconds old.`,
 func statusOf(root *cib.Element, name string) (status, error) {
 	s := status{Findings: []fault{}, Directors: only(name, lvshealth.Read(root))}
 	services := lvshealth.ByService(s.Directors)
-	setup, _ := lvs.Read(root) // the directors report wrong definitions
+	setup := lvs.Stored(root) // the directors report wrong definitions
 	if _, err := find(&setup, name); err != nil && name != "" && len(services) == 0 {
 		return s, err
 	}

@@ -37,7 +37,7 @@ func (c *changer) await(ctx context.Context, missing func([]lvshealth.Report) st
 		if len(nodes) == 0 {
 			return nil, errors.New("the change is stored, but no director runs; see quorate why " + lvs.CloneID)
 		}
-		setup, _ := lvs.Read(doc.Root)
+		setup := lvs.Stored(doc.Root)
 		revision := setup.Revision()
 		reports := slices.DeleteFunc(lvshealth.Read(doc.Root), func(r lvshealth.Report) bool {
 			return r.Revision != revision || slices.ContainsFunc(r.Services, lvshealth.Service.Pending)

@@ -90,7 +90,7 @@ func (s Service) Floating() (virtual, gateway netip.Addr) {
 // placeAddresses makes addresses and constraints match the services.
 func (e *Editor) placeAddresses(services []Service) {
 	e.removeUnused(services)
-	before, _ := Read(e.root)
+	before := Stored(e.root)
 	wanted := map[string]bool{}
 	constrain := func(c *cib.Element) { e.Constraints, wanted[c.ID()] = put(e.Constraints, c), true }
 	colocate := func(id, with, score string) {
@@ -139,6 +139,7 @@ func (e *Editor) sharingReplies(services []Service) (pairs [][2]string) {
 	for _, s := range services {
 		virtual, gateway := s.Floating()
 		v, _ := s.Compile() // validated
+		compared := map[string]bool{}
 		for _, r := range v.Reals {
 			if r.Forward != ipvs.Masq || !virtual.IsValid() {
 				continue
@@ -148,6 +149,10 @@ func (e *Editor) sharingReplies(services []Service) (pairs [][2]string) {
 				first[r.Addr.Addr()] = s
 				continue
 			}
+			if compared[other.Name] {
+				continue
+			}
+			compared[other.Name] = true
 			otherVirtual, otherGateway := other.Floating()
 			a, b := e.Holder(virtual).ID(), e.Holder(otherVirtual).ID()
 			known := slices.Contains(pairs, [2]string{a, b}) || slices.Contains(pairs, [2]string{b, a})

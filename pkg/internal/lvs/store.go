@@ -81,7 +81,12 @@ func Director(root *cib.Element) *cib.Element {
 
 // Read returns the definitions in a CIB, valid or not, and the result of [Setup.Validate].
 func Read(root *cib.Element) (Setup, error) {
-	var out Setup
+	out := Stored(root)
+	return out, out.Validate()
+}
+
+// Stored is [Read] without the validation, which takes most of the time.
+func Stored(root *cib.Element) (out Setup) {
 	for _, set := range Director(root).All("meta_attributes") {
 		for _, p := range set.All("nvpair") {
 			if name, ok := strings.CutPrefix(p.Get("name"), prefix); ok {
@@ -89,7 +94,7 @@ func Read(root *cib.Element) (Setup, error) {
 			}
 		}
 	}
-	return out, out.Validate()
+	return out
 }
 
 func (s *Setup) take(name, value string) {
