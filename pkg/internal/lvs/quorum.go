@@ -76,11 +76,18 @@ func (e *Editor) SetWithoutQuorum(live *cib.Element, s Service, choice string) (
 		return nil, fmt.Errorf("virtual service %s has no floating address; set --%s on the resource that has its address", s.Name, withoutQuorum)
 	case choice == "":
 		before := NewEditor(live)
+		// A new address may have the id of one that it replaces.
+		existed := func(id string) bool {
+			old := child(before.Resources, id)
+			return old != nil && addressOf(old) == addressOf(child(e.Resources, id))
+		}
 		serving := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !e.servesWithoutQuorum(id) })
-		if len(serving) == 0 {
+		if old := Stored(live); len(serving) == 0 && (old.Find(s.Name) == nil || !before.ServesWithoutQuorum(*old.Find(s.Name))) {
 			return nil, nil
 		}
-		if i := slices.IndexFunc(ids, func(id string) bool { return !slices.Contains(serving, id) && child(before.Resources, id) != nil }); i >= 0 {
+		if i := slices.IndexFunc(ids, func(id string) bool { return !slices.Contains(serving, id) && existed(id) }); i >= 0 && len(serving) == 0 {
+			return nil, nil // the service has moved to an address that has its own setting
+		} else if i >= 0 {
 			return nil, fmt.Errorf("%s and %s are kept on one director, but only %[1]s is served without quorum; add --%[3]s serve or --%[3]s stop to choose for both", serving[0], ids[i], withoutQuorum)
 		}
 		choice, asked = serve, nil
