@@ -139,7 +139,7 @@ func beyond(statuses []*client.Status) string {
 	for _, st := range statuses {
 		fmt.Fprint(&b, st.View.DC, st.View.Quorum, st.View.Reason, st.Problems, health.Network(st), health.Countdown(st, time.Now()), len(st.Fencing))
 		if o := st.Observed; o != nil && o.Readiness != nil {
-			fmt.Fprint(&b, o.Readiness.At.IsZero(), o.Readiness.Obstacles, o.Readiness.Unchecked, o.Readiness.Setups)
+			fmt.Fprint(&b, o.Readiness.At.IsZero(), o.Readiness.Obstacles, o.Readiness.Unchecked, o.Readiness.Setups, o.Readiness.Network)
 		}
 		if o := st.Observed; o != nil {
 			fmt.Fprint(&b, o.Files)

@@ -8,7 +8,7 @@ import (
 // quotesNothing are the causes whose texts the readiness checks make only of the CIB, the kernel's
 // state and the names of programs. Any other may quote a service's files or data, and so a password.
 var quotesNothing = []Cause{AgentMissing, SecretMissing, ProgramMissing, NoNetwork, CannotMount, PortTaken, WrongPort, ReadOnlyDefault,
-	NotYetChecked, CheckHangs, RunsOutside, AddressTaken, ServiceHangs}
+	NotYetChecked, CheckHangs, RunsOutside, AddressTaken, ServiceHangs, ForeignSubnet}
 
 // summaries stand in for the texts that are hidden. A cause without one is shown by its name.
 var summaries = map[Cause]string{
@@ -33,7 +33,7 @@ func (o Obstacle) withoutQuotes() Obstacle {
 // WithoutQuotes returns a copy that has nothing of what a service's files, test or server have said.
 // Fields are copied by name, so that a new one is hidden.
 func (r Readiness) WithoutQuotes() *Readiness {
-	out := &Readiness{At: r.At}
+	out := &Readiness{At: r.At, Network: r.Network.withoutQuotes()}
 	for _, o := range r.Obstacles {
 		out.Obstacles = append(out.Obstacles, o.withoutQuotes())
 	}
@@ -41,7 +41,7 @@ func (r Readiness) WithoutQuotes() *Readiness {
 		out.Unchecked = append(out.Unchecked, o.withoutQuotes())
 	}
 	for _, s := range r.Setups {
-		shown := Setup{Resource: s.Resource, Active: s.Active, Basis: s.Basis, Files: s.Files, Owners: s.Owners, Version: s.Version, Open: s.Open, Blocked: map[uint16]string{}}
+		shown := Setup{Resource: s.Resource, Active: s.Active, Basis: s.Basis, Files: s.Files, Owners: s.Owners, Version: s.Version, UUID: s.UUID, Open: s.Open, Blocked: map[uint16]string{}}
 		for port := range s.Blocked {
 			shown.Blocked[port] = rootSees
 		}

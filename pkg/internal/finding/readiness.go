@@ -16,6 +16,8 @@ type Readiness struct {
 	Unchecked []Obstacle `json:"unchecked,omitempty"`
 	// Setups are compared between the nodes. A daemon of an older version sends none.
 	Setups []Setup `json:"setups,omitempty"`
+	// Network is compared too. It is empty without floating addresses, and from an older version.
+	Network Network `json:"network,omitzero"`
 }
 
 // Obstacle is a reason why a node could not take over a resource, or why that is not known.

@@ -20,6 +20,8 @@ type Setup struct {
 	Owners map[string]string `json:"owners,omitempty"`
 	// Version is the major version of a database server, such as 15 or 10.11.
 	Version []int `json:"version,omitempty"`
+	// UUID is that of the file system on the device of a Filesystem.
+	UUID string `json:"uuid,omitempty"`
 	// Open are the TCP ports on which an active service listens and which the firewall lets in.
 	Open []uint16 `json:"open,omitempty"`
 	// Blocked has the firewall's rule for each of the service's TCP ports that it drops.

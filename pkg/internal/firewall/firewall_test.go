@@ -70,6 +70,8 @@ func FuzzRules(f *testing.F) {
 		rules := chains{}
 		rules.parseNft(text)
 		rules.parseIptables(text)
+		rules.judge(Packet{Protocol: "tcp", In: "eth0"})
+		(&Firewall{chains: rules}).SourceNAT(Packet{})
 		if v, rule := rules.judge(connection{port: 80}); v == Drops && rule == "" {
 			t.Error("a port is dropped by no rule")
 		}

@@ -29,7 +29,20 @@ type Listing struct{ Command, Text string }
 
 // Read lists the rules. It fails if the kernel may filter input by rules that no program has listed.
 func Read(ctx context.Context) (*Firewall, error) {
-	return askKernel().read(func(command string) (string, error) {
+	return askKernel(*nftables.ChainHookInput).list(ctx)
+}
+
+// ReadOutgoing is [Read] for what the node forwards or sends. It runs no program if the kernel has no rules for that.
+func ReadOutgoing(ctx context.Context) (*Firewall, error) {
+	k := askKernel(*nftables.ChainHookForward, *nftables.ChainHookOutput, *nftables.ChainHookPostrouting)
+	if k.legacy6 = false; k == (kernel{}) {
+		return &Firewall{}, nil
+	}
+	return k.list(ctx)
+}
+
+func (k kernel) list(ctx context.Context) (*Firewall, error) {
+	return k.read(func(command string) (string, error) {
 		args := strings.Fields(command)
 		file, err := runnable.Find(args[0], os.Getenv("PATH")+":/usr/local/sbin:/usr/sbin:/sbin")
 		if err != nil {
@@ -43,14 +56,14 @@ func Read(ctx context.Context) (*Firewall, error) {
 	})
 }
 
-// kernel tells which kinds of rules may filter input.
+// kernel tells which kinds of rules the hooks in question may have.
 type kernel struct {
 	// native are chains of nftables that only nft shows, and translated those that iptables has put there.
 	native, translated bool
 	legacy, legacy6    bool
 }
 
-func askKernel() kernel {
+func askKernel(hooks ...nftables.ChainHook) kernel {
 	loaded := func(file string) bool {
 		names, err := os.ReadFile(file)
 		return len(names) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist)
@@ -61,8 +74,9 @@ func askKernel() kernel {
 	k.native = err != nil && !errors.Is(err, unix.EPROTONOSUPPORT) && !errors.Is(err, unix.EOPNOTSUPP) && !errors.Is(err, unix.EINVAL)
 	for _, c := range all {
 		switch family := c.Table.Family; {
-		case c.Hooknum == nil || *c.Hooknum != *nftables.ChainHookInput || c.Type != nftables.ChainTypeFilter:
-		case family == nftables.TableFamilyIPv4 && c.Name == "INPUT" && slices.Contains([]string{"filter", "mangle", "security"}, c.Table.Name):
+		case c.Hooknum == nil || !slices.Contains(hooks, *c.Hooknum) || c.Type != nftables.ChainTypeFilter && *c.Hooknum != *nftables.ChainHookPostrouting:
+		case family == nftables.TableFamilyIPv4 && slices.Contains([]string{"INPUT", "FORWARD", "OUTPUT", "POSTROUTING"}, c.Name) &&
+			slices.Contains([]string{"filter", "mangle", "security", "nat", "raw"}, c.Table.Name):
 			k.translated = true
 		case family == nftables.TableFamilyIPv4, family == nftables.TableFamilyINet:
 			k.native = true

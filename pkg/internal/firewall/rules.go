@@ -25,11 +25,20 @@ type connection struct {
 	floating []netip.Addr
 }
 
+func (connection) hook() string { return "input" }
+
+// traffic is what a firewall is asked about.
+type traffic interface {
+	hook() string
+	match(words []string) matched
+}
+
 // chains are those that filter IPv4, by table and name.
 type chains map[[2]string]*chain
 
 type chain struct {
-	input bool
+	// hook is where the kernel calls it, or "".
+	hook string
 	// dropsAll is the text of the policy, if that is to drop.
 	dropsAll string
 	rules    []rule
@@ -68,7 +77,10 @@ func (f chains) parseNft(text string) {
 			in = nil
 		case in == nil:
 		case words[0] == "type":
-			if in.input = slices.Contains(words, "input"); slices.Contains(words, "drop") {
+			if i := slices.Index(words, "hook"); i >= 0 && i+1 < len(words) {
+				in.hook = words[i+1]
+			}
+			if slices.Contains(words, "drop") {
 				in.dropsAll = "policy drop in table " + table
 			}
 		default:
@@ -78,7 +90,8 @@ func (f chains) parseNft(text string) {
 }
 
 func (f chains) parseIptables(text string) {
-	names := map[string]string{"-p": "meta l4proto", "--dport": "tcp dport", "--dports": "tcp dport", "-i": "iifname", "-d": "ip daddr", "--state": "ct state", "--ctstate": "ct state"}
+	names := map[string]string{"-p": "meta l4proto", "--dport": "th dport", "--dports": "th dport", "-i": "iifname", "-d": "ip daddr", "--state": "ct state", "--ctstate": "ct state",
+		"-s": "ip saddr", "-o": "oifname", "--sport": "th sport", "--sports": "th sport"}
 	var table string
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line)
@@ -86,7 +99,8 @@ func (f chains) parseIptables(text string) {
 		case len(words) == 1 && line[0] == '*':
 			table = words[0]
 		case len(words) > 1 && line[0] == ':':
-			f[[2]string{table, words[0][1:]}] = &chain{input: words[0] == ":INPUT", dropsAll: map[string]string{"DROP": "policy DROP of the chain INPUT"}[words[1]]}
+			f[[2]string{table, words[0][1:]}] = &chain{hook: map[string]string{":INPUT": "input", ":FORWARD": "forward", ":OUTPUT": "output"}[words[0]],
+				dropsAll: map[string]string{"DROP": "policy DROP of the chain " + words[0][1:]}[words[1]]}
 		case len(words) > 1 && words[0] == "-A" && f[[2]string{table, words[1]}] != nil:
 			var out []string
 			for i, not := 2, ""; i+1 < len(words); i++ {
@@ -116,10 +130,10 @@ func (f chains) parseIptables(text string) {
 }
 
 // judge returns drops, with the rule, only if no rule before it may accept the connection.
-func (f chains) judge(c connection) (v Verdict, text string) {
+func (f chains) judge(c traffic) (v Verdict, text string) {
 	v = Accepts
 	for name, in := range f {
-		if !in.input {
+		if in.hook != c.hook() {
 			continue
 		}
 		steps := 100_000
@@ -136,7 +150,7 @@ func (f chains) judge(c connection) (v Verdict, text string) {
 	return v, text
 }
 
-func (f chains) follow(name [2]string, c connection, steps *int) (Verdict, string) {
+func (f chains) follow(name [2]string, c traffic, steps *int) (Verdict, string) {
 	if f[name] == nil {
 		return Unsure, ""
 	}
@@ -236,11 +250,13 @@ func (c connection) match(words []string) (m matched) {
 	return matched{}
 }
 
-func (c connection) inRange(text string) bool {
+func (c connection) inRange(text string) bool { return inRange(c.port, text) }
+
+func inRange(port uint16, text string) bool {
 	from, to, _ := strings.Cut(text, "-")
 	low, _ := strconv.Atoi(from)
 	high, _ := strconv.Atoi(cmp.Or(to, from))
-	return low <= int(c.port) && int(c.port) <= high
+	return low <= int(port) && int(port) <= high
 }
 
 // isFloating reports whether an address is the only floating one. Of several, any may be the service's.

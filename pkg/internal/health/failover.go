@@ -120,6 +120,7 @@ func (a *assessment) failover() {
 	}
 	obstacles := a.obstacles()
 	a.setups(obstacles)
+	a.networks(obstacles)
 	if a.Analyze == nil || a.res.Maintenance() || len(a.Resources) == 0 || len(clusterNodes(a.res)) < 2 {
 		return
 	}
@@ -151,6 +152,7 @@ func (a *assessment) failover() {
 	gaps := a.gaps()
 	a.destinations(gaps)
 	a.unproved(gaps)
+	a.returnRoutes()
 	a.hangingChecks(gaps, obstacles)
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -36,16 +35,19 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 			continue
 		}
 		// The nodes go on reporting until their next round.
-		if x := a.res.Find(r.ID); x.OK() {
-			if on, err := cib.ParseBool(x.Meta()[finding.CompareAttribute]); err == nil && !on {
-				continue
-			}
+		if !compares(a.res.Find(r.ID)) {
+			continue
 		}
 		for _, s := range list {
 			if s.node == list[i].node || Banned(a.res.Find(r.ID), s.node) || slices.ContainsFunc(obstacles[s.node], func(o finding.Obstacle) bool { return o.Resource == r.ID }) {
 				continue
 			}
-			if o, found := unusable(s.Setup, list[i].Setup, finding.Permissions); found {
+			o, found := unusable(s.Setup, list[i].Setup, finding.Permissions)
+			if own, other := s.UUID, list[i].UUID; own != "" && other != "" && own != other {
+				o, found = finding.Obstacle{Resource: r.ID, Cause: finding.OtherFilesystem, Remedy: unlessIntended("attach the same disk to both, and name it by UUID or by /dev/disk/by-id", r.ID),
+					Text: fmt.Sprintf("its device holds another file system (UUID %s) than the one that is mounted on %s (%s)", own, list[i].node, other)}, true
+			}
+			if found {
 				obstacles[s.node] = append(obstacles[s.node], o)
 				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: s.node,
 					Text: fmt.Sprintf("%s could not take over %s: %s", s.node, r.ID, o.Text), Remedy: o.Remedy})
@@ -53,7 +55,7 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 			for _, d := range differences(s.Setup, list[i].Setup, list[i].node) {
 				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: d.Cause, Subject: r.ID, Object: s.node,
 					Text:   fmt.Sprintf("%s is not set up for %s as %s is: %s", s.node, r.ID, list[i].node, d.Text),
-					Remedy: fmt.Sprintf("%s; if it is intended: quorate resource set %s --meta %s=false", d.Remedy, r.ID, finding.CompareAttribute)})
+					Remedy: unlessIntended(d.Remedy, r.ID)})
 			}
 		}
 	}

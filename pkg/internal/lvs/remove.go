@@ -10,13 +10,20 @@ import (
 
 // natServers returns the servers whose replies must pass through the director.
 func (s Service) natServers() (out []netip.Addr) {
+	for _, at := range s.natEndpoints() {
+		out = append(out, at.Addr())
+	}
+	return out
+}
+
+func (s Service) natEndpoints() (out []netip.AddrPort) {
 	v, _ := s.Compile() // a wrong definition has none
 	if v.Fallback != nil {
 		v.Reals = append(v.Reals, *v.Fallback)
 	}
 	for _, r := range v.Reals {
 		if r.Forward == ipvs.Masq {
-			out = append(out, r.Addr.Addr())
+			out = append(out, r.Addr)
 		}
 	}
 	return out

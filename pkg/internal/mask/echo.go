@@ -13,7 +13,7 @@ import (
 func Echoes(said string, params map[string]string) string {
 	values := secretstore.Revealed(params)
 	for name, value := range params {
-		if Secret(name) {
+		if Secret(name) && !namesProgram(name, value) {
 			values = append(values, value)
 		}
 		for _, s := range (Masker{}).find(value) {
@@ -33,4 +33,10 @@ func Echoes(said string, params map[string]string) string {
 		said = strings.ReplaceAll(said, v, "...")
 	}
 	return said
+}
+
+// namesProgram reports whether a parameter such as password_script is only the path of a program, which
+// an error must be able to name. With arguments it may hold the secret itself.
+func namesProgram(name, value string) bool {
+	return strings.HasSuffix(name, "_script") && strings.HasPrefix(value, "/") && !strings.ContainsAny(value, " \t\n;|&<>$`")
 }

@@ -77,6 +77,8 @@ var (
 	assigned  = lazyre.Pattern{Expr: `^(?:"((?:\\.|[^"\n])*)|'([^'\n]*)|(\S*[^\s"']))`}
 	nameFirst = lazyre.Pattern{Expr: `name="([^"]*)"[^<>]*?\svalue="([^"]*)"`}
 	nameLast  = lazyre.Pattern{Expr: `\svalue="([^"]*)"[^<>]*?\sname="([^"]*)"`}
+	// What a shell says after the path of a program, whose name may look like that of a secret.
+	cannotRun = lazyre.Pattern{Expr: `^(?:not found|No such file or directory|Permission denied)(?:\n|$)`}
 	urlLogin  = lazyre.Pattern{Expr: `://[^\s/:@]*:([^\s/]+)@`}
 )
 
@@ -113,6 +115,8 @@ func (m Masker) find(text string) (found []span) {
 		}
 		next += at[1]
 		if name := matched(at); !m.Secret(rest[name.from:name.to]) {
+			continue
+		} else if strings.HasSuffix(rest[:name.from], "/") && cannotRun.Get().MatchString(text[next:]) {
 			continue
 		}
 		if at := assigned.Get().FindStringSubmatchIndex(text[next:]); at != nil {

@@ -47,7 +47,7 @@ func readHost() (*host, error) {
 	byIndex := map[int]*link{}
 	for _, l := range links {
 		a := l.Attrs()
-		byIndex[a.Index] = &link{Interface: net.Interface{Index: a.Index, Name: a.Name, HardwareAddr: a.HardwareAddr, Flags: a.Flags}, silent: a.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) != 0}
+		byIndex[a.Index] = &link{Interface: net.Interface{Index: a.Index, Name: a.Name, MTU: a.MTU, HardwareAddr: a.HardwareAddr, Flags: a.Flags}, silent: a.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) != 0}
 		h.links = append(h.links, byIndex[a.Index])
 	}
 	for _, a := range addresses {

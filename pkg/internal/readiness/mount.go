@@ -2,7 +2,6 @@ package readiness
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,7 +15,11 @@ import (
 
 // checkMount looks at a Filesystem resource without writing to its device, which another node may be using.
 func (c *check) checkMount(ctx context.Context) {
+	if !c.provides {
+		c.needOptions()
+	}
 	if c.here {
+		c.describeVolume(ctx)
 		return
 	}
 	device, fstype, options := c.param("device", ""), c.param("fstype", ""), strings.Split(c.param("options", ""), ",")
@@ -84,24 +87,20 @@ func (c *check) needDevice(ctx context.Context, device, fstype string, options [
 		c.fault(finding.CannotMount, remedy, "the device %s is not a block device", device)
 		return
 	default:
-		block := fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(uint64(st.Rdev)), unix.Minor(uint64(st.Rdev)))
-		// An open volume cannot be deactivated, and an open DRBD device changes what its peer may do.
-		if name := filepath.Base(resolve(block)); !slices.ContainsFunc([]string{"sd", "vd", "xvd", "nvme", "loop"}, func(p string) bool { return strings.HasPrefix(name, p) }) {
+		block, plain := plainDisk(&st)
+		if !plain {
 			return
 		}
 		if ro, _ := os.ReadFile(block + "/ro"); string(ro) == "1\n" && !option("ro") {
 			c.fault(finding.CannotMount, c.say("blockdev --setrw %s", device), "the device %s is read-only", device)
 		}
 	}
-	// A device that a resource provides is opened by nobody else, so that its stop cannot fail.
-	if _, err := findProgram("blkid"); err != nil || diskTypes[fstype] == "" || option("offset") ||
-		slices.ContainsFunc(c.resources, func(p *resource) bool { return slices.Contains(providesDevices, p.op.Type) }) {
+	if !c.mayReadDevices() || option("offset") {
 		return
 	}
-	output, ok := c.command(ctx, nil, "blkid", "-p", "-o", "value", "-s", "TYPE", device)
-	if found := strings.TrimSpace(output); ok && found != "" && diskTypes[found] != diskTypes[fstype] {
+	if found, ok := c.signature(ctx, device); ok && found != "" && diskTypes[fstype] != "" && diskTypes[found] != diskTypes[fstype] {
 		c.fault(finding.CannotMount, "attach the right disk, or correct the parameter fstype", "the device %s holds %s, not %s", device, found, fstype)
-	} else if !ok && found == "" && readable(device) {
+	} else if !ok && found == "" && diskTypes[fstype] != "" && readable(device) {
 		c.fault(finding.CannotMount, remedy, "the device %s holds no file system", device)
 	}
 }

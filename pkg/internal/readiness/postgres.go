@@ -45,6 +45,8 @@ const postgresQuery = `select json_build_object(
   from pg_hba_file_rules where type <> 'local' and 'replication' = any(database)),
 'SyncNames', case when current_setting('synchronous_commit') not in ('off', 'local') then current_setting('synchronous_standby_names') end,
 'Synchronous', (select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum')),
+'Eligible', (select count(*) from pg_stat_replication where sync_state <> 'async'),
+'Port', substring(current_setting('primary_conninfo', true) from '(?:^|\s)port\s*=\s*''?(\d+)'),
 'Waits', exists(select from pg_stat_activity where wait_event = 'SyncRep' and query_start < now() - interval '30 s'),
 'Unarchived', (select last_failed_wal from pg_stat_archiver
   where last_failed_time > greatest(last_archived_time, pg_postmaster_start_time(), now() - interval '3 min')),
@@ -73,6 +75,10 @@ type postgresState struct {
 	// SyncNames are the standbys that commits wait for, and Synchronous is how many of them are connected.
 	SyncNames   string
 	Synchronous int
+	// Eligible also counts those that would step in.
+	Eligible int
+	// Port is that of primary_conninfo, or "".
+	Port string
 	// Waits: a commit has waited for them for long.
 	Waits bool
 	// Unarchived is a file that archive_command fails on, and Slot an inactive one that holds much WAL.
@@ -146,6 +152,7 @@ func (c *check) judgeStandby(s postgresState) {
 	switch {
 	case s.Paused: // see explainPause
 	case c.cutOff(cmp.Or(s.Sender, s.Host)):
+	case !s.Streams && !s.Ships && c.walledOff(s.Host, cmp.Or(s.Port, "5432")):
 	case !s.Streams && !s.Ships && c.lasts("link"):
 		c.fault(finding.NotReplicating, "see its log; check primary_conninfo, the password, the primary's pg_hba.conf, and whether the primary still has the WAL that it needs",
 			"it does not replicate: no WAL receiver streams from the primary")
@@ -189,6 +196,9 @@ func (c *check) judgePrimary(s postgresState) {
 	if need, _ := syncStandbys(s.SyncNames); s.Synchronous < need && (c.lasts("standbys") || s.Waits) {
 		c.problem(finding.Degraded, finding.WritesBlocked, "repair the standbys, or correct the setting or their application_name",
 			"commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d replicate", s.SyncNames, need, s.Synchronous)
+	} else if c.role.promoted && c.param("rep_mode", "none") != "sync" && need > 0 && s.Eligible == need && need >= c.copies-1 && c.lasts("spare") {
+		c.problem(finding.Degraded, finding.TooFewStandbys, "wait for fewer standbys, or add one",
+			"if a standby is lost, commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and no more replicate", s.SyncNames, need)
 	}
 	if s.Unarchived != "" {
 		c.problem(finding.Warning, finding.WALPilesUp, "see its log, and repair the command or the archive", "archive_command fails, so WAL piles up from %s on", s.Unarchived)

@@ -34,16 +34,16 @@ func (c *check) judgePromotion(s postgresState) {
 		return
 	}
 	need, names := syncStandbys(s.SyncNames)
-	have := 0
+	have := 0 // it is promoted when the primary is lost, so that node does not count
 	for node := range c.nodes {
-		if node != c.Node && slices.ContainsFunc(names, func(name string) bool { return name == "*" || strings.EqualFold(name, node) }) {
+		if node != c.Node && !slices.Contains(c.role.primaries, node) && slices.ContainsFunc(names, func(name string) bool { return name == "*" || strings.EqualFold(name, node) }) {
 			have++
 		}
 	}
 	// The wait gives the primary the time to refute this.
 	if have < need && c.lasts("names") {
-		c.fault(finding.TooFewStandbys, "name the other nodes in it or use *, and reload",
-			"after a promotion commits would hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d of the other nodes match", s.SyncNames, need, have)
+		c.fault(finding.TooFewStandbys, "name the other nodes in it or use *, or wait for fewer standbys, and reload",
+			"after a promotion commits would hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d would be left", s.SyncNames, need, have)
 	}
 }
 

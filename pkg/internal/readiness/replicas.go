@@ -36,7 +36,7 @@ func (c *check) askRedis(ctx context.Context, s *service) {
 	} else if info["master_sync_in_progress"] != "1" {
 		c.judgeRedisMemory(ask)
 	}
-	if c.cutOff(info["master_host"]) || info["master_link_status"] != "down" {
+	if c.cutOff(info["master_host"]) || info["master_link_status"] != "down" || c.walledOff(info["master_host"], info["master_port"]) {
 		return
 	}
 	if down, _ := strconv.ParseFloat(info["master_link_down_since_seconds"], 64); !c.lasts("link") && down < grace.Seconds() || info["master_sync_in_progress"] == "1" {
@@ -139,22 +139,30 @@ func tailOf(file string) string {
 	return string(buf[:n])
 }
 
-// askMariaDB asks a replica as its agent does: through the socket, as the user for replication.
-func (c *check) askMariaDB(ctx context.Context) {
-	if !c.role.follows() {
-		return
-	}
+// queryMariaDB asks as the agent does: through the socket, as the user for replication.
+func (c *check) queryMariaDB(ctx context.Context, options ...string) (answer string, ok bool) {
 	args, env := []string{c.param("client_binary", "mysql")}, []string{"HOME=/root"}
 	if password := c.param("replication_passwd", ""); password != "" { // which an option file would override
 		args, env = append(args, "--no-defaults"), append(env, "MYSQL_PWD="+password)
 	}
-	answer, ok := c.ask(ctx, nil, env, append(args, "--user="+c.param("replication_user", "root"), "--socket="+c.param("socket", "/var/run/mysqld/mysqld.sock"),
-		"--batch", "--vertical", "--execute=SHOW SLAVE STATUS; "+innoDBQuery)...)
+	args = append(args, "--user="+c.param("replication_user", "root"), "--socket="+c.param("socket", "/var/run/mysqld/mysqld.sock"), "--batch")
+	return c.ask(ctx, nil, env, append(args, options...)...)
+}
+
+func (c *check) askMariaDB(ctx context.Context) {
+	if !c.role.follows() {
+		c.askConnections(ctx)
+		return
+	}
+	answer, ok := c.queryMariaDB(ctx, "--vertical", "--execute=SHOW SLAVE STATUS; "+innoDBQuery)
 	if !ok {
 		return
 	}
 	fields := parseFields(answer)
 	c.judgeInnoDB(fields)
+	if fields["Slave_IO_Running"] == "Connecting" && c.walledOff(fields["Master_Host"], fields["Master_Port"]) {
+		return
+	}
 	if why, final := mariaDBFault(fields); !c.cutOff(fields["Master_Host"]) && why != "" && (c.lasts("link") || final) {
 		c.fault(finding.NotReplicating, "see SHOW SLAVE STATUS there; after the repair, START SLAVE", "it does not replicate: %s", why)
 	}

@@ -64,6 +64,8 @@ type Checked struct {
 	// Steady is since when it has run here with the same roles, and Symptoms since when each has been seen.
 	Steady   int64            `json:"b,omitempty"`
 	Symptoms map[string]int64 `json:"y,omitempty"`
+	// Denied: its database does not let the check log in.
+	Denied bool `json:"n,omitempty"`
 	// Hung is the session in which the check did not end.
 	Hung int `json:"h,omitempty"`
 }
@@ -84,6 +86,7 @@ type Result struct {
 type round struct {
 	Round
 	*plan
+	root     *cib.Element
 	host     *host
 	executor lrm.Config
 	catalog  *agentmeta.Catalog
@@ -92,6 +95,11 @@ type round struct {
 	firewallErr                error
 	identity                   map[string]bool
 	firewallOnce, identityOnce sync.Once
+	outgoingRules              *firewall.Firewall
+	outgoingErr                error
+	outgoingOnce               sync.Once
+	// unchecked is what the description of the network leaves open.
+	unchecked []finding.Obstacle
 }
 
 // Run checks the resources of a document. Agents, secrets, addresses and mounts are looked at for
@@ -105,7 +113,7 @@ func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &round{Round: o, plan: p, host: h, catalog: &agentmeta.Catalog{OCFRoot: o.OCFRoot, HeartbeatDir: o.HeartbeatDir},
+	r := &round{Round: o, plan: p, root: root, host: h, catalog: &agentmeta.Catalog{OCFRoot: o.OCFRoot, HeartbeatDir: o.HeartbeatDir},
 		executor: lrm.Config{Self: o.Node, OCFRoot: o.OCFRoot, HeartbeatDir: o.HeartbeatDir, RunDir: o.RunDir, ToolsDir: o.ToolsDir,
 			ExtraEnv: append(slices.Clone(o.Env), finding.CheckingVariable+"=1")}}
 	out := &Result{Memory: Memory{}, Resources: len(p.resources)}
@@ -131,6 +139,8 @@ func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
 	}
 	r.deepen(ctx, due, out.Memory)
 	out.Readiness.Setups = p.setups(out.Memory)
+	out.Readiness.Network = r.describeNetwork(ctx)
+	out.Readiness.Unchecked, out.Found = r.unchecked, append(out.Found, r.foreignSubnets(out.Readiness.Network)...)
 	out.Readiness.At, out.Cost = time.Now(), cpuTime()
 	for _, rsc := range p.resources {
 		m := out.Memory[rsc.id]

@@ -43,14 +43,24 @@ func isProxy(family string) bool {
 
 // chooseCompared marks the first resources that may have a setup. All nodes choose the same.
 func (p *plan) chooseCompared() {
-	left := maxSetups
+	left, volumes := maxSetups, maxSetups
 	for _, r := range p.resources {
 		_, known := services[r.op.Type]
-		if left > 0 && (known || r.op.Class == "systemd" || r.op.Class == "service") && !isFalse(r.op.Params["CRM_meta_"+strings.ReplaceAll(finding.CompareAttribute, "-", "_")]) {
+		switch {
+		case r.exempt():
+		case left > 0 && (known || r.op.Class == "systemd" || r.op.Class == "service"):
 			r.compared = true
 			left--
+		case volumes > 0 && r.directory != "" && r.op.Params["CRM_meta_clone_max"] == "":
+			r.compared = true
+			volumes--
 		}
 	}
+}
+
+// exempt reports whether the administrator has turned the comparison off.
+func (r *resource) exempt() bool {
+	return isFalse(r.op.Params["CRM_meta_"+strings.ReplaceAll(finding.CompareAttribute, "-", "_")])
 }
 
 // setups collects those of a round.

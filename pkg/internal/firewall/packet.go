@@ -1,0 +1,143 @@
+package firewall
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// Packet is an IPv4 packet that this node forwards or sends. What is left zero may be anything.
+type Packet struct {
+	// Forwarded: it is the reply of another machine. Otherwise it opens a connection from this node.
+	Forwarded bool
+	Protocol  string
+	From, To  netip.AddrPort
+	// In and Out are interfaces.
+	In, Out string
+}
+
+// Drops returns the rule that drops a packet, or "" if there is none or an earlier one may accept it.
+func (f *Firewall) Drops(p Packet) string {
+	if v, rule := f.chains.judge(p); v == Drops {
+		return rule
+	}
+	return ""
+}
+
+// SourceNAT returns a rule that may change the source of a packet, or "".
+func (f *Firewall) SourceNAT(p Packet) (text string) {
+	for _, in := range f.chains {
+		for _, r := range in.rules {
+			if p.match(r.words).action == "snat" && (text == "" || r.text < text) {
+				text = r.text
+			}
+		}
+	}
+	return text
+}
+
+func (p Packet) hook() string {
+	if p.Forwarded {
+		return "forward"
+	}
+	return "output"
+}
+
+func (p Packet) match(words []string) (m matched) {
+	for i := 0; i < len(words); i++ {
+		word, rest := words[i], words[i+1:]
+		switch {
+		case slices.Contains([]string{"accept", "drop", "reject", "return", "queue", "nfqueue"}, word):
+			m.action = word
+			return m
+		case word == "snat", word == "masquerade", word == "xt" && (slices.Contains(rest, "SNAT") || slices.Contains(rest, "MASQUERADE")):
+			m.action = "snat"
+			return m
+		case (word == "jump" || word == "goto") && len(rest) > 0:
+			m.action, m.target = word, rest[0]
+			return m
+		case word == "vmap", word == "xt" && len(rest) > 1 && rest[0] == "target" && rest[1] != "LOG":
+			return matched{action: "unknown"}
+		case word == "counter":
+			continue
+		case slices.Contains([]string{"ip6", "icmp", "icmpv6"}, word), slices.Contains([]string{"tcp", "udp", "sctp"}, word) && word != p.Protocol:
+			return matched{}
+		case word == p.Protocol && len(rest) > 0:
+			word, i = "th "+rest[0], i+1
+		case slices.Contains([]string{"th", "ip", "ct", "meta"}, word) && len(rest) > 0:
+			word, i = word+" "+rest[0], i+1
+		}
+		is, at := p.condition(word), i+1
+		negated := at < len(words) && words[at] == "!="
+		if negated {
+			at++
+		}
+		if is == nil || at >= len(words) || words[at] == "vmap" || words[at] == "." || words[at] == "&" || strings.HasPrefix(words[at], "@") {
+			m.some = true
+		} else if i = at; slices.ContainsFunc(strings.Split(words[at], ","), is) == negated {
+			return matched{}
+		}
+	}
+	return matched{}
+}
+
+// condition returns the test for the values of a condition, or nil if the packet may or may not meet it.
+func (p Packet) condition(name string) func(string) bool {
+	switch name {
+	case "meta l4proto", "ip protocol":
+		return func(v string) bool {
+			return v == p.Protocol || v == map[string]string{"tcp": "6", "udp": "17", "sctp": "132"}[p.Protocol]
+		}
+	case "meta nfproto":
+		return func(v string) bool { return v == "ipv4" }
+	case "ct state":
+		if !p.Forwarded { // whether IPVS has its connections tracked depends on a setting
+			return func(v string) bool { return v == "new" }
+		}
+	case "ip saddr":
+		return isAddress(p.From.Addr())
+	case "ip daddr":
+		return isAddress(p.To.Addr())
+	case "th sport":
+		return isPort(p.From.Port())
+	case "th dport":
+		return isPort(p.To.Port())
+	case "iif", "iifname":
+		return isInterface(p.In)
+	case "oif", "oifname":
+		return isInterface(p.Out)
+	}
+	return nil
+}
+
+func isAddress(ip netip.Addr) func(string) bool {
+	if !ip.IsValid() {
+		return nil
+	}
+	return func(v string) bool {
+		if network, err := netip.ParsePrefix(v); err == nil {
+			return network.Contains(ip)
+		}
+		from, to, _ := strings.Cut(v, "-")
+		low, _ := netip.ParseAddr(from)
+		high, _ := netip.ParseAddr(to)
+		return ip == low || low.Less(ip) && !high.Less(ip)
+	}
+}
+
+func isPort(port uint16) func(string) bool {
+	if port == 0 {
+		return nil
+	}
+	return func(v string) bool { return inRange(port, v) }
+}
+
+func isInterface(name string) func(string) bool {
+	if name == "" {
+		return nil
+	}
+	return func(v string) bool {
+		start := strings.TrimRight(v, "*+")
+		return strings.EqualFold(v, name) || start != v && strings.HasPrefix(strings.ToLower(name), strings.ToLower(start))
+	}
+}

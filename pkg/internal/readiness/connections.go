@@ -1,0 +1,43 @@
+package readiness
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/lazyre"
+)
+
+// connectionsQuery is answered by two rows, so that with --skip-column-names the numbers stand in this order.
+const connectionsQuery = "SHOW GLOBAL STATUS LIKE 'Threads_connected'; SHOW GLOBAL VARIABLES LIKE 'max_connections'"
+
+var (
+	mariaDBError       = lazyre.Pattern{Expr: `(?m)^ERROR (\d+)`}
+	mariaDBConnections = lazyre.Pattern{Expr: `Threads_connected\t(\d+)\nmax_connections\t(\d+)`}
+)
+
+// askConnections asks a server that serves clients whether it has room for one more.
+func (c *check) askConnections(ctx context.Context) {
+	// Each refused login would be a line in the server's log.
+	if c.Denied = c.previous().Denied; c.Denied {
+		return
+	}
+	unchecked := c.Unchecked
+	answer, _ := c.queryMariaDB(ctx, "--skip-column-names", "--execute="+connectionsQuery)
+	c.Unchecked = unchecked // the answer has no bearing on a takeover
+	c.judgeConnections(answer)
+}
+
+func (c *check) judgeConnections(answer string) {
+	full := false
+	if m := mariaDBError.Get().FindStringSubmatch(answer); m != nil {
+		full, c.Denied = m[1] == "1040", m[1] == "1045" || m[1] == "1698"
+	} else if m := mariaDBConnections.Get().FindStringSubmatch(answer); m != nil {
+		connected, _ := strconv.Atoi(m[1])
+		limit, _ := strconv.Atoi(m[2])
+		full = connected > limit // this question has taken the one that is kept for an administrator
+	}
+	if full {
+		c.problem(finding.Degraded, finding.ServiceHangs, "end idle or stuck sessions, or raise max_connections", "it refuses new clients with error 1040, because all of max_connections are in use")
+	}
+}
