@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/pkg/internal/lvs"
 )
 
-const vip = `<primitive id="v" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="i"><nvpair id="ip" name="ip" value="10.0.0.9"/></instance_attributes></primitive>`
+const vip = `<primitive id="v" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="i"><nvpair id="ip" name="ip" value="10.0.0.9"/></instance_attributes>
+<operations><op id="m" name="monitor" interval="10s"/></operations></primitive>`
 
 func TestStandbyNetworks(t *testing.T) {
 	type network = finding.Network

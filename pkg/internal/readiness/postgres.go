@@ -196,7 +196,7 @@ func (c *check) judgePrimary(s postgresState) {
 	if need, _ := syncStandbys(s.SyncNames); s.Synchronous < need && (c.lasts("standbys") || s.Waits) {
 		c.problem(finding.Degraded, finding.WritesBlocked, "repair the standbys, or correct the setting or their application_name",
 			"commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d replicate", s.SyncNames, need, s.Synchronous)
-	} else if c.role.promoted && c.param("rep_mode", "none") != "sync" && need > 0 && s.Eligible == need && need >= c.copies-1 && c.lasts("spare") {
+	} else if c.role.promoted && c.param("rep_mode", "none") != "sync" && c.copies > 1 && s.Eligible == need && need >= c.copies-1 && c.lasts("spare") {
 		c.problem(finding.Degraded, finding.TooFewStandbys, "wait for fewer standbys, or add one",
 			"if a standby is lost, commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and no more replicate", s.SyncNames, need)
 	}

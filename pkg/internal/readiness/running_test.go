@@ -45,7 +45,7 @@ func (r *running) look() string {
 	}
 	op := lrm.Op{Class: "ocf", Provider: "heartbeat", Type: r.agent}
 	c := &check{round: &round{Round: Round{Node: "b", Held: []string{"x"}, Memory: Memory{"x": r.last}}, plan: &plan{nodes: map[string]bool{"a": true, "b": true}}, host: h},
-		resource: &resource{id: "x", op: op, role: r.role, directory: r.params["directory"]}, real: op, script: "agent", revealed: r.params}
+		resource: &resource{id: "x", op: op, role: r.role, directory: r.params["directory"]}, real: op, script: "agent", revealed: r.params, ctx: r.Context()}
 	c.checkRunning(r.Context(), c.service())
 	r.last = c.Checked
 	if len(c.Obstacles)+len(c.Found)+len(c.Unchecked) == 0 {
@@ -196,7 +196,7 @@ pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2 ap
 	b.finds("default_transaction_read_only is on")
 	set("5433", "reset default_transaction_read_only")
 	set("5433", "set synchronous_standby_names = 'ANY 1 (olddb)'")
-	b.finds("0 of the other nodes match")
+	b.finds("0 would be left")
 	set("5433", "set synchronous_standby_names = 'a, b'")
 	set("5432", "reset synchronous_standby_names")
 	sh(`psql -c "create role rep login replication password 'hunter2'"`)
