@@ -24,11 +24,15 @@ func (f *Firewall) Drops(p Packet) string {
 	return ""
 }
 
-// SourceNAT returns a rule that may change the source of a packet, or "".
+// ownTables begins the names of the tables that the director keeps, alike on all nodes.
+const ownTables = "quorate_"
+
+// SourceNAT returns a rule of the administrator that may change the source of a packet, or "".
+// One for marked packets does not count: container networks put those on every node.
 func (f *Firewall) SourceNAT(p Packet) (text string) {
-	for _, in := range f.chains {
+	for name, in := range f.chains {
 		for _, r := range in.rules {
-			if p.match(r.words).action == "snat" && (text == "" || r.text < text) {
+			if !strings.Contains(name[0], " "+ownTables) && !strings.Contains(r.text, "mark") && p.match(r.words).action == "snat" && (text == "" || r.text < text) {
 				text = r.text
 			}
 		}

@@ -42,7 +42,8 @@ func TestPackets(t *testing.T) {
 	if f.Drops(to("10.1.0.1:5432")) == "" || f.Drops(to("10.1.0.1:3306")) != "" || f.Drops(reply) != "" {
 		t.Error("the output chain is misjudged")
 	}
-	if f.SourceNAT(reply) == "" || f.SourceNAT(to("10.1.0.1:80")) != "" {
+	own := parsed("table ip quorate_lvs {\nchain post {\nip daddr @direct masquerade\n}\n}")
+	if f.SourceNAT(reply) == "" || own.SourceNAT(reply) != "" || f.SourceNAT(to("10.1.0.1:80")) != "" {
 		t.Error("source NAT is misjudged")
 	}
 }

@@ -75,6 +75,7 @@ func askKernel(hooks ...nftables.ChainHook) kernel {
 	for _, c := range all {
 		switch family := c.Table.Family; {
 		case c.Hooknum == nil || !slices.Contains(hooks, *c.Hooknum) || c.Type != nftables.ChainTypeFilter && *c.Hooknum != *nftables.ChainHookPostrouting:
+		case *c.Hooknum != *nftables.ChainHookInput && strings.HasPrefix(c.Table.Name, ownTables):
 		case family == nftables.TableFamilyIPv4 && slices.Contains([]string{"INPUT", "FORWARD", "OUTPUT", "POSTROUTING"}, c.Name) &&
 			slices.Contains([]string{"filter", "mangle", "security", "nat", "raw"}, c.Table.Name):
 			k.translated = true

@@ -89,7 +89,7 @@ func (p *plan) besideUnknown() map[*resource]bool {
 	for _, r := range p.resources {
 		out[r] = r.opaque() && r.op.Class != "systemd"
 		for name := range r.op.Params {
-			out[r] = out[r] || strings.HasPrefix(name, "CRM_meta_notify_")
+			out[r] = out[r] || strings.HasPrefix(name, "CRM_meta_notify.")
 		}
 	}
 	for changed := true; changed; {
