@@ -15,10 +15,17 @@ import (
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
+// routeAgents are the types whose scripts in resource-agents take the node's own routes for
+// theirs. The built-in agents of these names leave them alone.
+var routeAgents = []string{"Route", "IPsrcaddr"}
+
 // LoadAgent finds an agent by its full name or its type. A type is looked up among OCF
 // agents first, then systemd units, init scripts and fence agents.
 func LoadAgent(ctx context.Context, catalog *agentmeta.Catalog, name string) (agentmeta.Name, *agentmeta.Agent, error) {
 	classes := []string{"ocf", "systemd", "lsb", "stonith"}
+	if slices.Contains(routeAgents, name) {
+		name = "ocf:quorate:" + name
+	}
 	var failure error
 	if n, ok := agentmeta.ParseName(name); ok {
 		a, err := catalog.Load(ctx, n)
@@ -79,6 +86,10 @@ func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog,
 	}
 	if r.Clone && agents.IsAddress(name.Class, name.Provider, name.Type) {
 		c.Objections = append(c.Objections, "a cloned address would be active on every node at once")
+	}
+	if name.Provider == "heartbeat" && slices.Contains(routeAgents, name.Type) {
+		c.Notes = append(c.Notes, fmt.Sprintf("warning: %s is the script of resource-agents wherever that is installed. It deletes or changes the nodes' own routes; "+
+			"the built-in agent, %s without a provider, leaves them as they are.", name, name.Type))
 	}
 	namesTargets := len(r.Targets) > 0 || slices.ContainsFunc(r.Params, func(p Pair) bool { return strings.HasPrefix(p.Name, "pcmk_host_") })
 	if strings.HasPrefix(name.Type, "fence_") && name.Class == "stonith" && !namesTargets && !can(agent, "list") {
