@@ -46,7 +46,7 @@ func takeHandover(log *slog.Logger) (h handover) {
 	if left := time.Duration(h.Stop - ccm.Boottime()); left > 0 {
 		log.Info(fmt.Sprintf("Heartbeat restarted: what runs here stays if a quorum confirms this node within %v", left.Round(time.Millisecond)))
 	} else if h.Stop != 0 {
-		log.Warn("the lease ended during the restart: what runs here is stopped")
+		log.Warn("the lease ended during the restart: what runs here is stopped, unless it is served without quorum")
 		h.Stop = 0
 	}
 	return h

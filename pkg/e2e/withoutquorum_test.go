@@ -78,6 +78,15 @@ func TestDirectorsWithoutQuorum(t *testing.T) {
 	g.start(last)
 	g.onlyOn(virtualAddress, last)
 	g.answeredBy("web1", "web2")
+
+	sampler = g.lab.NewSampler(virtualAddress, 2*time.Millisecond)
+	g.ok(last, "quorate", "restart")
+	g.logged(last, "keeping web, web-gateway without quorum")
+	g.beats(last, 10)
+	g.answeredBy("web1", "web2")
+	if sampler.Stop(); len(sampler.History()) != 1 {
+		t.Errorf("the address did not outlast a restart: %v", sampler.History())
+	}
 }
 
 // TestTwoOwnersWithoutQuorum: a node whose port passes nothing takes the addresses too, and one of
@@ -115,4 +124,27 @@ func TestTwoOwnersWithoutQuorum(t *testing.T) {
 	for _, a := range addresses {
 		g.onlyOn(a, "n2")
 	}
+}
+
+// TestApartWithoutQuorum: an owner does not drop its address for one that must be elsewhere.
+func TestApartWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	g := newLVSLab(t)
+	g.startQuorate()
+	a, b := netip.MustParseAddr("192.0.2.20"), netip.MustParseAddr("192.0.2.21")
+	g.quorate("resource add a IPaddr2 ip=192.0.2.20 --without-quorum serve --prefer n1", 0, "")
+	g.quorate("resource add b IPaddr2 ip=192.0.2.21 --without-quorum serve --prefer n2 --apart a", 0, "")
+	g.onlyOn(b, "n2")
+	for _, name := range g.names {
+		must(t, g.nodes[name].Cut("eth2"))
+	}
+	g.logged("n2", "keeping b without quorum")
+	g.beats("n2", 2)
+	if lines := matching(g.log("n2"), "giving up"); len(lines) > 0 {
+		t.Errorf("n2 logs %q", lines)
+	}
+	must(t, g.nodes["n1"].Crash())
+	delete(g.daemons, "n1")
+	g.onlyOn(a, "n3")
+	g.onlyOn(b, "n2")
 }

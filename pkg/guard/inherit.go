@@ -50,7 +50,10 @@ func Succeed(o Options, waiting func()) (*Predecessor, error) {
 		return nil, err
 	}
 	if left := prev.p.left(); len(left) > 0 && prev.adopts() {
-		prev.LeaseEnd = st.Stop()
+		st.p.stop.CompareAndSwap(0, ccm.Boottime())
+		if prev.LeaseEnd = st.Stop(); !st.Valid() && len(prev.p.plan().NeedLease(prev.p.held())) == 0 {
+			return prev, nil
+		}
 		o.Logger.Warn(fmt.Sprintf("an earlier daemon left %s active: it stays if a quorum confirms this node within %v", strings.Join(left, ", "), time.Duration(st.Stop()-ccm.Boottime()).Round(time.Millisecond)))
 	}
 	return prev, nil

@@ -76,7 +76,8 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 		}
 		return v.Next, 0
 	}
-	switch p.watch.Duty(v, exclusion.Orphan{Holds: len(goes) > 0, Due: now >= stop || p.state.has(flagRelease), Stopping: p.stopping, Stopped: stopped}) {
+	switch p.watch.Duty(v, exclusion.Orphan{Holds: len(goes) > 0, Due: now >= stop || p.state.has(flagRelease), Stopping: p.stopping, Stopped: stopped,
+		Awaited: p.state.has(flagRestart) && !p.state.has(flagRelease) && len(plan.NeedLease(held)) == 0}) {
 	case exclusion.Finish:
 		return 0, p.done()
 	case exclusion.GiveUp:
@@ -191,7 +192,7 @@ func (p *process) daemonDied() {
 	p.restoreJournal()
 	names := strings.Join(p.left(), ", ")
 	switch wait := max(0, time.Duration(p.state.Stop()-ccm.Boottime())).Round(time.Millisecond); {
-	case names == "":
+	case names == "", p.state.has(flagRestart) && len(p.plan().NeedLease(p.held())) == 0:
 	case p.state.has(flagRestart):
 		p.log.Info(fmt.Sprintf("the daemon restarts: %s stays if the new one takes over within %v", names, wait))
 	default:

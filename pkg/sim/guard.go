@@ -146,7 +146,7 @@ func (n *node) inheritance(inPlace bool) (in nodecore.Inheritance) {
 	old := n.guard
 	n.guard = &guard{on: !n.arbiter && !n.s.opts.Plant.Has(PlantNoGuard), plan: old.plan}
 	if len(n.held()) > 0 {
-		if in.Plan = old.plan; n.local() < old.stop {
+		if in.Plan = old.plan; n.local() < old.stop || old.plan != nil && len(old.plan.NeedLease(n.held())) < len(old.plan.Goes(n.held())) {
 			in.LeaseEnd = epoch.Add(time.Duration(old.stop))
 			n.guard.setLease(n, old.stop)
 		}

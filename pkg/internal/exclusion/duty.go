@@ -6,6 +6,8 @@ type Orphan struct {
 	Holds bool
 	// Due tells that no new daemon may keep the resources: the lease has ended or was given up.
 	Due bool
+	// Awaited tells that the daemon restarts in place, and that all it holds is served without quorum.
+	Awaited bool
 	// Stopping tells that the guard has begun to stop them, Stopped that each has an outcome.
 	Stopping, Stopped bool
 }
@@ -32,7 +34,7 @@ func (w *Watch) Duty(v Verdict, o Orphan) Duty {
 		return Finish
 	case o.Stopped && v.Next == Never:
 		return GiveUp
-	case !o.Stopping && (o.Due || w.Pending()):
+	case !o.Stopping && (o.Due && (!o.Awaited || v.Hung) || w.Pending()):
 		return Stop
 	}
 	return Wait

@@ -149,12 +149,17 @@ func (p *Plan) Goes(held []lrm.Leftover) []lrm.Leftover {
 	})
 }
 
+// NeedLease returns those of [Plan.Goes] that are not served without quorum.
+func (p *Plan) NeedLease(held []lrm.Leftover) []lrm.Leftover {
+	return slices.DeleteFunc(p.Goes(held), func(l lrm.Leftover) bool { return p.Times(&l.Op, l.Promoted).Serves })
+}
+
 // Adopts reports whether a new daemon may keep what the one before it has left running:
 // the lease must hold, and a probe must be able to tell what came of the operations that were
 // under way. It cannot for a migration, which may still complete afterwards; after a change of
 // role the probe fails, so that the resource is restarted.
 func (p *Plan) Adopts(held []lrm.Leftover, leaseValid bool) bool {
-	goes := p.Goes(held)
+	goes := p.NeedLease(held)
 	return len(goes) == 0 || leaseValid && !slices.ContainsFunc(goes, func(l lrm.Leftover) bool {
 		return l.InFlight && !slices.Contains([]string{"start", "stop", "promote", "demote"}, l.Op.Name)
 	})

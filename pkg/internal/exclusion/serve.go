@@ -80,6 +80,9 @@ func (r *Rules) readFronts(res *pengine.Result, here pengine.Node) {
 	for _, top := range res.Top() {
 		id := top.XMLID()
 		r.Tops = append(r.Tops, id)
+		for _, x := range append(primitives(top), top) {
+			r.Compete = r.Compete || slices.ContainsFunc(x.With(), func(with pengine.Attachment) bool { return with.Score <= -pengine.Infinity })
+		}
 		if seen[id] || !slices.ContainsFunc(t.members[id], asksToServe) {
 			continue
 		}

@@ -98,8 +98,7 @@ func (n *Node) follow(end, now time.Time) {
 		return
 	}
 	if r.leaseEnd.IsZero() && !end.IsZero() {
-		served := func(l lrm.Leftover) bool { return n.plan.Times(&l.Op, l.Promoted).Serves }
-		if goes := slices.DeleteFunc(n.plan.Goes(n.host.Held()), served); len(goes) > 0 {
+		if goes := n.plan.NeedLease(n.host.Held()); len(goes) > 0 {
 			n.logf(slog.LevelWarn, "crmd", "the right to run resources has run out (no quorum confirmed this node in time): stopping %v unless quorum returns first", exclusion.Names(goes))
 		}
 	}

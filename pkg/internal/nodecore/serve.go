@@ -166,7 +166,7 @@ func (n *Node) serve(now time.Time) {
 		}
 		if alone && f.wanted != f.Holds() {
 			n.tellChange(f)
-			f.wanted, replan = f.Holds(), true
+			f.wanted, replan, s.stale = f.Holds(), true, s.stale || n.rules.Compete
 		}
 	}
 	if replan {
@@ -279,16 +279,16 @@ func (n *Node) followQuorum(now time.Time) {
 	n.deliverHeld()
 }
 
-// banned returns the top-level resources that are not to run here. all leaves out the fronts that
-// this node merely does not hold.
-func (n *Node) banned(all bool) (tops []string) {
+// banned returns the top-level resources that are not to run here: those that are not served, that
+// rest, or that belong to a front for which allowed is false.
+func (n *Node) banned(allowed func(*front) bool) (tops []string) {
 	for _, id := range n.rules.Tops {
 		if members, served := n.rules.Served[id]; !served || slices.ContainsFunc(members, func(id string) bool { return !n.serving.rests[id].IsZero() }) {
 			tops = append(tops, id)
 		}
 	}
 	for _, f := range n.serving.fronts {
-		if all && !f.Holds() {
+		if !allowed(f) {
 			tops = append(tops, f.Tops...)
 		}
 	}
@@ -296,14 +296,34 @@ func (n *Node) banned(all bool) (tops []string) {
 	return slices.Compact(tops)
 }
 
-// place finds out which fronts could run here.
+// place finds out which fronts could run here. One that this node holds does not make room for another.
 func (n *Node) place(now time.Time) {
-	n.serving.stale = false
-	ops, _, err := n.Controller.PlanAlone(now, n.banned(false))
+	s := &n.serving
+	s.stale = false
+	all, err := n.wouldRun(now, func(*front) bool { return true })
 	if err != nil {
 		n.logf(slog.LevelError, "crmd", "this node cannot decide what to serve without quorum: %v", err)
 		return
 	}
+	for _, f := range s.fronts {
+		f.placed = slices.Contains(all, f)
+	}
+	if len(all) == len(s.fronts) || len(all) == 0 || !n.rules.Compete {
+		return
+	}
+	// The errors would be the one above.
+	held, _ := n.wouldRun(now, (*front).Holds)
+	for _, f := range s.fronts {
+		if f.placed = slices.Contains(held, f); !f.Holds() {
+			with, _ := n.wouldRun(now, func(other *front) bool { return other == f || other.Holds() })
+			f.placed = len(with) > len(held) && slices.Contains(with, f)
+		}
+	}
+}
+
+// wouldRun returns those of the allowed fronts that the policy engine would run here.
+func (n *Node) wouldRun(now time.Time, allowed func(*front) bool) (fronts []*front, err error) {
+	ops, _, err := n.Controller.PlanAlone(now, n.banned(allowed))
 	runs, starts := n.active(), map[string]bool{}
 	for _, op := range ops {
 		switch id := exclusion.Base(op.Resource); op.Name {
@@ -316,13 +336,16 @@ func (n *Node) place(now time.Time) {
 	maps.Copy(runs, starts)
 	for _, f := range n.serving.fronts {
 		// As with quorum, a route that cannot start does not cost the addresses before it.
-		f.placed = runs[f.Primitives[0]] && !slices.ContainsFunc(f.Primitives, func(id string) bool { return n.rules.Resources[id].Address && !runs[id] })
+		if allowed(f) && runs[f.Primitives[0]] && !slices.ContainsFunc(f.Primitives, func(id string) bool { return n.rules.Resources[id].Address && !runs[id] }) {
+			fronts = append(fronts, f)
+		}
 	}
+	return fronts, err
 }
 
 // act begins the operations that bring this node to the state which it wants.
 func (n *Node) act(now time.Time) {
-	_, ops, err := n.Controller.PlanAlone(now, n.banned(true))
+	_, ops, err := n.Controller.PlanAlone(now, n.banned((*front).Holds))
 	if err != nil {
 		return // place has logged it
 	}
