@@ -24,7 +24,7 @@ func NewRestart(env *cli.Env) *cobra.Command {
 stay where they are. Files that cannot be used are refused and nothing changes.
 
 If a quorum does not confirm the new daemon before the node's lease ends, the
-resources are stopped.`,
+resources are stopped, unless they are served without quorum.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait)
