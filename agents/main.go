@@ -62,6 +62,7 @@ func Main(args, environ []string, stdout, stderr io.Writer) int {
 		return ocfErrInstalled
 	}
 	env := Env{Instance: "default", Params: map[string]string{}, Stdout: stdout, Stderr: stderr}
+	noDaemon := false
 	for _, kv := range environ {
 		name, value, _ := strings.Cut(kv, "=")
 		switch name {
@@ -69,6 +70,8 @@ func Main(args, environ []string, stdout, stderr io.Writer) int {
 			env.Instance = value
 		case "HA_RSCTMP":
 			env.RunDir = value
+		case "CIB_file": // the guard sets it when it stops resources in place of the daemon
+			noDaemon = value != ""
 		case "OCF_CHECK_LEVEL":
 			n, err := strconv.Atoi(value)
 			if err != nil {
@@ -85,6 +88,9 @@ func Main(args, environ []string, stdout, stderr io.Writer) int {
 	defer cancel()
 	env.SetAttribute = func(name, value string) { env.setDampened(name, value, "") }
 	env.setDampened = func(name, value, dampen string) {
+		if noDaemon && action == "stop" {
+			return
+		}
 		if err := updateAttribute(ctx, name, value, dampen); err != nil {
 			env.info("%v", err)
 		}

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/vishvananda/netlink"
 
@@ -76,13 +78,35 @@ func (c *request) setTracked(value, delay string) {
 	}
 }
 
-// track tests once. state is the attribute's value and the number of results in a row that
-// have contradicted it; it is empty at the start, when the first result decides.
+// lateBy is how much later than its interval a monitor may come before the last result is outdated.
+// It also bounds the repetitions that follow, which must fit into the monitor's timeout.
+const lateBy = 3 * time.Second
+
+// outdated reports whether monitors have paused since a result, as they do in maintenance.
+func outdated(c *request, tested time.Duration) bool {
+	interval, _ := strconv.Atoi(c.Params["CRM_meta_interval"]) // a probe has none
+	return interval > 0 && tested > 0 && sinceBoot()-tested > time.Duration(interval)*time.Millisecond+lateBy
+}
+
+// track tests once. state is the attribute's value, the number of results in a row that have
+// contradicted it, and the time of the last; it is empty at the start, when the first result decides.
 func track(ctx context.Context, c *request, state string) error {
 	value, against := "", 0
-	_, _ = fmt.Sscan(state, &value, &against)
+	var tested time.Duration
+	_, _ = fmt.Sscan(state, &value, &against, &tested)
 	result, needed := "ok", c.num("rise")
+	paused, begun := value == "ok" && outdated(c, tested), time.Now()
+	if paused {
+		_ = noteSince(c, false) // at worst a failback comes early
+	}
 	err := testTracked(ctx, c)
+	if paused {
+		// The old pass must not outlive this monitor, and one failure must not evict an owner.
+		for n := 1; err != nil && n < c.num("fall") && time.Since(begun) < lateBy; n++ {
+			err = testTracked(ctx, c)
+		}
+		value = ""
+	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -99,7 +123,7 @@ func track(ctx context.Context, c *request, state string) error {
 		c.info("%v", err) // it only delays a failback
 	}
 	c.setTracked(value, atOnce)
-	return writeState(stateFileIn(c, "Track"), fmt.Sprintf("%s %d", value, against))
+	return writeState(stateFileIn(c, "Track"), fmt.Sprintf("%s %d %d", value, against, sinceBoot()))
 }
 
 func testTracked(ctx context.Context, c *request) error {

@@ -1,6 +1,11 @@
 package agents
 
-import "testing"
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+)
 
 func TestTrack(t *testing.T) {
 	got := ""
@@ -14,6 +19,37 @@ func TestTrack(t *testing.T) {
 		env.Params = map[string]string{"name": "a", "script": step.script, "interface": step.nic, "rise": "2", "fall": "3"}
 		if rc := newTrack().Run(t.Context(), step.action, env); rc != ocfSuccess || got != step.want {
 			t.Fatalf("step %d: code %d and %q, want %q", i, rc, got, step.want)
+		}
+	}
+}
+
+func TestTrackAfterPause(t *testing.T) {
+	dir := t.TempDir()
+	once := filepath.Join(dir, "once")
+	for script, want := range map[string]string{"true": "ok", "false": "failed", fmt.Sprintf("test -e %s || ! touch %[1]s", once): "ok"} {
+		var got []string
+		env := Env{Instance: "t", RunDir: dir, SetAttribute: func(_, value string) { got = append(got, value) },
+			Params: map[string]string{"name": "a", "script": script, "fall": "3", "CRM_meta_interval": "2000"}}
+		if err := writeState(stateFile(&env, "Track"), "ok 0 1"); err != nil { // a pass from the time of the boot
+			t.Fatal(err)
+		}
+		if rc := newTrack().Run(t.Context(), "monitor", env); rc != ocfSuccess || len(got) != 1 || got[0] != want {
+			t.Errorf("%s: code %d and %q, want %q", script, rc, got, want)
+		}
+	}
+}
+
+func TestTrackStopAsksNoAbsentDaemon(t *testing.T) {
+	dir := t.TempDir()
+	asked := filepath.Join(dir, "asked")
+	if err := os.WriteFile(filepath.Join(dir, "attrd_updater"), []byte("#!/bin/sh\n: >"+asked+"\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir)
+	for _, file := range []string{"guard.cib", ""} {
+		rc := Main([]string{"Track", "stop"}, []string{"HA_RSCTMP=" + dir, "OCF_RESKEY_name=a", "OCF_RESKEY_script=true", "CIB_file=" + file}, os.Stdout, os.Stderr)
+		if _, err := os.Stat(asked); rc != ocfSuccess || (err == nil) != (file == "") {
+			t.Errorf("CIB_file=%s: code %d, and of the question: %v", file, rc, err)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 			}
 		}
 	}
-	return bans
+	return append(bans, s.staleBans()...)
 }
 
 // relax drops at least one ban: the suspects first, and of those first the waits and then

@@ -96,8 +96,8 @@ func (s *scheduler) notReadyBans(n *node) (bans []carrierBan) {
 	return bans
 }
 
-// Postponement is a move that waits for the director on Node to be ready.
-type Postponement struct{ Node, Reason string }
+// Postponement is a move that waits for something on Node to be ready. For is "the director" or "a check".
+type Postponement struct{ Node, Reason, For string }
 
 // Postponed returns such moves by the id of the top-level resource.
 func (r *Result) Postponed() map[string]Postponement { return r.s.postponed }
@@ -117,7 +117,11 @@ func (s *scheduler) notePostponed(unbanned *scheduler, bans []carrierBan) {
 			if s.postponed == nil {
 				s.postponed = map[string]Postponement{}
 			}
-			s.postponed[b.resource] = Postponement{b.node, strings.TrimPrefix(b.id, notReadyID)}
+			wait := Postponement{b.node, b.id, "a check"}
+			if reason, director := strings.CutPrefix(b.id, notReadyID); director {
+				wait.Reason, wait.For = reason, "the director"
+			}
+			s.postponed[b.resource] = wait
 			(&ruleData{now: s.now, changes: &s.nextChange}).noteChange(s.now.Add(time.Second))
 		}
 	}

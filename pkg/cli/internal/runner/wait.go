@@ -76,8 +76,8 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			}
 			for id, wait := range res.Postponed() {
 				if ids[id] || id == p.Subject {
-					ops = append(ops, "the director on "+wait.Node)
-					progress(fmt.Sprintf("waiting for the director on %s: %s", wait.Node, plain.Line(wait.Reason)))
+					ops = append(ops, wait.For+" on "+wait.Node)
+					progress(fmt.Sprintf("waiting for %s on %s: %s", wait.For, wait.Node, plain.Line(wait.Reason)))
 				}
 			}
 		}
