@@ -158,6 +158,7 @@ func (c *Change) addTracker(id string, interval, timeout time.Duration, params [
 	e := cib.New("primitive", "id", id, "class", "ocf", "provider", "quorate", "type", "Track").WithChild(ops)
 	e = c.withPairs(e, "instance_attributes", slices.Concat([]Pair{{"name", id}}, params, []Pair{{"script", olderTrack}})...)
 	clone := cib.New("clone", "id", c.freeID(id+"-clone")).WithChild(c.withPairs(e, "meta_attributes", mark))
+	clone = lvs.WithoutFencing(clone)
 	if Disabled(c.Want.Path("configuration", "rsc_defaults")) {
 		clone = c.withPairs(clone, "meta_attributes", Pair{"target-role", "Started"})
 	}

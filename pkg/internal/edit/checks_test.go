@@ -210,3 +210,40 @@ func TestBadServingOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestGeneratedClonesDoNotWaitForFencing(t *testing.T) {
+	s := newSite(t)
+	s.do(Add, "x", Definition{Checks: []string{"ping"}, Prefer: []string{"a"}, Failback: new("5s")})
+	c := &Change{Want: s.root}
+	if err := c.appendTo("resources", cib.New("primitive", "id", "f", "class", "stonith", "type", "fence_dummy")); err != nil {
+		t.Fatal(err)
+	}
+	s.root = c.Want
+	root := s.status("", "")
+	options, status := root.Path("configuration", "crm_config"), root.First("status")
+	root = root.WithReplaced(root.First("configuration"), root.First("configuration").WithReplaced(options, cib.New("crm_config")))
+	lost := status.All("node_state")[1]
+	root = root.WithReplaced(status, status.WithReplaced(lost, lost.WithAttr("in_ccm", "false").WithAttr("crmd", "offline").WithAttr("join", "down")))
+	res, err := pengine.Schedule(root, time.Now(), pengine.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !res.FindNode("b").Unclean() {
+		t.Fatal("b is not to be fenced")
+	}
+	var started []string
+	for _, a := range res.Graph.Actions {
+		if id := primitiveOf(a); a.Operation == "start" && isGenerated(root, id) && !waitsForFencing(res.Graph, a) {
+			started = append(started, id)
+		}
+	}
+	if slices.Sort(started); fmt.Sprint(started) != "[check-ping x-failback]" {
+		t.Errorf("before b is fenced, these start: %v", started)
+	}
+}
+
+func waitsForFencing(g *pengine.Graph, a *pengine.GraphAction) bool {
+	return a.Operation == "stonith" || slices.ContainsFunc(g.Actions, func(b *pengine.GraphAction) bool {
+		return slices.Contains(a.Inputs, b.ID) && waitsForFencing(g, b)
+	})
+}

@@ -86,6 +86,12 @@ func WithAttributes(resource *cib.Element, tag string, nameValue ...string) *cib
 	return put(resource, set)
 }
 
+// WithoutFencing lets a clone that guards no data start while a lost node is not fenced, unless
+// it has a setting of its own. With requires=quorum it would still wait for a node that was never probed.
+func WithoutFencing(clone *cib.Element) *cib.Element {
+	return WithAttributes(clone, "meta_attributes", "requires", cmp.Or(attribute(clone, "meta_attributes", "requires"), "nothing"))
+}
+
 // Primitive returns a resource of a built-in agent that is monitored at an interval.
 func Primitive(id, agent, interval, timeout string, params ...string) *cib.Element {
 	ops := cib.New("operations")

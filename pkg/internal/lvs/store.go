@@ -137,7 +137,7 @@ func Write(root *cib.Element, s Setup) (*cib.Element, error) {
 		if clone == nil {
 			clone = cib.New("clone", "id", CloneID).WithChild(Primitive(DirectorID, "ldirectord", "5s", "45s", "configfile", Source))
 		}
-		e.Resources = put(e.Resources, put(clone, s.storeIn(child(clone, DirectorID))))
+		e.Resources = put(e.Resources, put(WithoutFencing(clone), s.storeIn(child(clone, DirectorID))))
 	}
 	e.placeAddresses(s.Services)
 	for _, a := range s.Anycast() {

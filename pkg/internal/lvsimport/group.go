@@ -238,7 +238,7 @@ func (t Track) addTo(e *lvs.Editor) (id string) {
 		params = append(params, "check", "process", "request", t.Process, "script", "pgrep "+processNamed(t.Process)) // an older Track runs the script
 	}
 	p := lvs.Primitive(id, "Track", milliseconds(t.Interval), milliseconds(t.Timeout+20*time.Second), params...)
-	e.Resources = e.Resources.WithChild(cib.New("clone", "id", e.FreeID(id+"-clone")).WithChild(p))
+	e.Resources = e.Resources.WithChild(lvs.WithoutFencing(cib.New("clone", "id", e.FreeID(id+"-clone")).WithChild(p)))
 	return id
 }
 
