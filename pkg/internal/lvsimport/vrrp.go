@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -175,8 +176,11 @@ func (k *keepalived) address(s, instance *statement, g *Group) {
 		return
 	}
 	a := Address{Prefix: p, NIC: instance.value("interface"), Params: k.announcements(instance, p.Addr().Is6())}
-	var label, broadcast string
+	var label, broadcast, preferred string
 	fields := map[string]*string{"dev": &a.NIC, "label": &label, "brd": &broadcast, "broadcast": &broadcast}
+	if p.Addr().Is6() {
+		fields["preferred_lft"] = &preferred
+	}
 	var others []string
 	for words := s.rest(); len(words) > 0; words = words[1:] {
 		if field := fields[words[0]]; field != nil && len(words) > 1 {
@@ -193,9 +197,30 @@ func (k *keepalived) address(s, instance *statement, g *Group) {
 		s.remark(Dropped, "%q is left out", strings.Join(others, " "))
 	}
 	a.Params = append(a.Params, "iflabel", strings.TrimPrefix(label, a.NIC+":"), "broadcast", strings.TrimPrefix(broadcast, "+"))
+	if p.Addr().Is6() {
+		a.Params = append(a.Params, "preferred_lft", k.preferredLifetime(s, p, preferred))
+	}
 	if k.floating[a.identity()] {
 		s.refuse("it is listed twice")
 		return
 	}
 	k.floating[a.identity()], g.Addresses = true, append(g.Addresses, a)
+}
+
+// preferredLifetime returns the parameter preferred_lft of an IPv6 address. keepalived deprecates
+// only a /128 by default.
+func (k *keepalived) preferredLifetime(s *statement, p netip.Prefix, given string) string {
+	if _, err := strconv.ParseUint(given, 10, 31); err == nil || given == "forever" {
+		return given
+	} else if given != "" {
+		s.remark(Dropped, "preferred_lft %q is neither a number of seconds nor forever", given)
+	}
+	if p.IsSingleIP() {
+		return "0"
+	}
+	if len(k.top.all("virtual_server")) > 0 {
+		s.remark(Changed, "it is deprecated, so that checks of real servers do not come from it; add preferred_lft forever to let the node choose it as a source")
+		return "0"
+	}
+	return "forever"
 }

@@ -207,3 +207,20 @@ func TestRetriesAndWeights(t *testing.T) {
 		}
 	}
 }
+
+func TestPreferredLifetime(t *testing.T) {
+	const director = "virtual_server fd00::1 80 {\nprotocol TCP\nreal_server fd01::1 80 {\n}\n}"
+	for _, c := range []struct {
+		address, more, want string
+		noted               bool
+	}{
+		{"fd00::1/64", "", "forever", false}, {"fd00::1", "", "0", false}, {"fd00::1/128 preferred_lft forever", "", "forever", false},
+		{"fd00::1/64 preferred_lft 0", "", "0", false}, {"fd00::1/64 preferred_lft soon", "", "forever", true},
+		{"fd00::1/64", director, "0", true}, {"fd00::1/64 preferred_lft forever", director, "forever", false},
+	} {
+		p := imported(t, "vrrp_instance web {\ninterface eth0\nvirtual_ipaddress {\n"+c.address+"\n}\n}\n"+c.more)
+		if got := valueIn(t, p, "web-ip1", "instance_attributes", "preferred_lft"); got != c.want || strings.Contains(fmt.Sprint(p.Notes), "preferred_lft") != c.noted {
+			t.Errorf("%+v: %s %v", c, got, p.Notes)
+		}
+	}
+}

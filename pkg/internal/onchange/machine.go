@@ -199,8 +199,9 @@ func (m *Machine) Attribute(name, value string) []Call {
 	case name == pengine.NoCarrierAttribute:
 		m.noCarrier = nil
 		for word := range strings.FieldsSeq(value) {
-			if _, ids, lost := strings.Cut(word, ":lost:"); lost {
-				m.noCarrier = append(m.noCarrier, strings.Split(ids, ",")...)
+			// The state does not matter: a node that has lost its heartbeats with the carrier never gets past "unstable".
+			if parts := strings.SplitN(word, ":", 3); len(parts) == 3 {
+				m.noCarrier = append(m.noCarrier, strings.Split(parts[2], ",")...)
 			}
 		}
 	case value == "failed":

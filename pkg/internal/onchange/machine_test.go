@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
 )
 
 // document has the resources, with META replaced by the settings, and a check c for "a".
@@ -36,6 +37,8 @@ func play(t *testing.T, m *Machine, root *cib.Element, steps string) string {
 		switch r := (lrm.Result{Op: lrm.Op{Resource: name, Name: verb}, RC: rc}); verb {
 		case "check":
 			due = m.Attribute("c", name)
+		case "carrier":
+			due = m.Attribute(pengine.NoCarrierAttribute, name)
 		case "force":
 			due = m.Forced(name)
 		case "shutdown":
@@ -79,6 +82,9 @@ func TestEvents(t *testing.T) {
 		"found running":    {primitive, general, "probe a", "/p a gain"},
 		"failed check":     {primitive, general, "start a, check failed, stop a, check ok", "/p a gain, /p a fault"},
 		"failed monitor":   {primitive, general, "start a, monitor a 1, stop a, start a, stop a", "/p a gain, /p a fault, /p a gain, /p a loss"},
+		"lost carrier":     {primitive, general, "start a, carrier eth0:lost:a, stop a", "/p a gain, /p a fault"},
+		"and heartbeats":   {primitive, general, "start a, carrier eth0:unstable:b,a, force a", "/p a gain, /p a fault"},
+		"carrier flaps":    {primitive, general, "start a, carrier eth0:unstable:a, carrier, stop a", "/p a gain, /p a loss"},
 		"vanished":         {primitive, general, "start a, monitor a 7", "/p a gain, /p a fault"},
 		"end of the lease": {primitive, general, "start a, force a, monitor a, stop a", "/p a gain, /p a loss"},
 		"lease returns":    {primitive, general, "start a, force a, start a", "/p a gain, /p a loss, /p a gain"},
