@@ -93,3 +93,23 @@ func TestFailoverComesBeforeABulkyStatus(t *testing.T) {
 		t.Errorf("the DC sent %q", order[:min(len(order), 5)])
 	}
 }
+
+func TestEachJoinIsNewsOnTheDC(t *testing.T) {
+	w, _ := largeWorld(t, 1, nil)
+	var request Send
+	w.hold = func(from string, e Send) bool {
+		if e.msg.Kind == msgJoinRequest && from == "n2" {
+			request = e
+		}
+		return e.msg.Kind == msgJoinRequest && from != "n1"
+	}
+	w.view("n1", "n2", "n3")
+	// n3 has yet to answer, so the end of the round cannot be what tells of n2.
+	dc := w.nodes["n1"]
+	if err := dc.m.Message(w.clock(dc), "n2", w.payload("n2", request)); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.ContainsFunc(dc.m.Effects(), func(e Effect) bool { _, is := e.(StatusChanged); return is }) {
+		t.Error("the DC's subscribers do not learn that n2 has joined")
+	}
+}
