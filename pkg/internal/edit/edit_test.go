@@ -50,7 +50,7 @@ func TestRequests(t *testing.T) {
 		"rules stay, text stays text":   {set("web", Definition{Params: []Pair{{"state", `/<"b`}}}), []string{`value="/&lt;&quot;b"`}, "ruled"},
 		"passwords are masked":          {set("web", Definition{Params: []Pair{{"password", "hush"}}}), []string{"****"}, "hush"},
 		"clone options go to the clone": {set("db", Definition{Meta: []Pair{{"clone-max", "1"}}}), []string{`+ <nvpair id="p-clone-max"`}, "primitive"},
-		"serves without quorum":         {set("g", Definition{WithoutQuorum: new("serve")}), []string{`name="without-quorum" value="serve"`}, "error"},
+		"serves without quorum":         {add(Definition{Agent: "IPaddr", Params: []Pair{{"ip", "192.0.2.1"}}, WithoutQuorum: new("serve")}), []string{`name="without-quorum" value="serve"`}, "error"},
 		"stopping is the default":       {set("g", Definition{WithoutQuorum: new("stop")}), []string{"[] []"}, "error"},
 		"no such quorum policy":         {set("g", Definition{WithoutQuorum: new("ignore")}), []string{"serve or stop"}, "+"},
 		"list of fence targets":         {set("web", Definition{Targets: []string{"a,b"}}), []string{`value="a b"`}, "error"},
