@@ -46,6 +46,7 @@ type front struct {
 	links claim.Links
 	// awaited is by when the owner that this node has heard without quorum would have joined a new one.
 	awaited time.Time
+	owner   string
 }
 
 // rest is how long a primitive that has failed is left to other nodes.
@@ -116,7 +117,7 @@ func (n *Node) Claimed(name string, c claim.Claim) {
 			f.Begin(now, holds)
 		}
 	} else if t := n.cfg.Means.Timing; c.Kind == claim.Notice {
-		f.awaited = now.Add(f.Period + t.Beat + t.EchoAge)
+		f.awaited, f.owner = now.Add(f.Period+t.Beat+t.EchoAge), n.rules.Nodes[c.Rank%len(n.rules.Nodes)]
 	}
 	f.Heard(now, n.standing(f, now, n.Controller.Attributes()), c)
 	n.serve(now)
@@ -126,7 +127,7 @@ func (n *Node) Claimed(name string, c claim.Claim) {
 // back, a quorum may form a moment before the owner is heard; the view that it joins voids the command.
 func (n *Node) awaitOwner(op *lrm.Op) time.Duration {
 	for _, f := range n.serving.fronts {
-		if slices.Contains(f.Primitives, op.Resource) && !f.Holds() {
+		if slices.Contains(f.Primitives, op.Resource) && !f.Holds() && !n.view.Has(f.owner) {
 			return max(0, f.awaited.Sub(n.host.Now()))
 		}
 	}
