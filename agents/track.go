@@ -122,8 +122,15 @@ func track(ctx context.Context, c *request, state string) error {
 	if err := noteSince(c, value == "ok" || c.str("check") == steadyCheck); err != nil {
 		c.info("%v", err) // it only delays a failback
 	}
+	if err := writeState(stateFileIn(c, "Track"), fmt.Sprintf("%s %d %d", value, against, sinceBoot())); err != nil && state == "" {
+		return err
+	} else if err != nil {
+		// A failed monitor would take the resources that need this check from a healthy node.
+		c.info("results cannot be counted, so each one decides: %v", err)
+		value = result
+	}
 	c.setTracked(value, atOnce)
-	return writeState(stateFileIn(c, "Track"), fmt.Sprintf("%s %d %d", value, against, sinceBoot()))
+	return nil
 }
 
 func testTracked(ctx context.Context, c *request) error {

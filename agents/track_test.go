@@ -53,3 +53,18 @@ func TestTrackStopAsksNoAbsentDaemon(t *testing.T) {
 		}
 	}
 }
+
+// A full run directory must not take a passing check from a node, nor hide a failing one.
+func TestTrackWithoutRoomForItsState(t *testing.T) {
+	got := ""
+	env := Env{Instance: "t", RunDir: t.TempDir(), SetAttribute: func(_, value string) { got = value }}
+	for i, step := range []struct{ action, script, want string }{{"start", "true", "ok"}, {"monitor", "true", "ok"}, {"monitor", "false", "failed"}} {
+		env.Params = map[string]string{"name": "a", "script": step.script, "fall": "3"}
+		if rc := newTrack().Run(t.Context(), step.action, env); rc != ocfSuccess || got != step.want {
+			t.Fatalf("step %d: code %d and %q, want %q", i, rc, got, step.want)
+		}
+		if err := os.MkdirAll(stateFile(&env, "Track")+".new", 0o700); err != nil { // no state can be written from here on
+			t.Fatal(err)
+		}
+	}
+}

@@ -230,7 +230,7 @@ type Status struct {
 	// Holding is what of haresources is active here: none, local, foreign, all or
 	// transition; "" with "crm yes".
 	Holding string `json:"holding,omitempty"`
-	// WithoutQuorum are the addresses and routes that are served without quorum. While this node has
+	// WithoutQuorum are the addresses, routes and clones that are served without quorum. While this node has
 	// none, it holds those of ServedHere, and hears that another has those of ServedElsewhere.
 	WithoutQuorum   []string `json:"without_quorum,omitempty"`
 	ServedHere      []string `json:"served_here,omitempty"`

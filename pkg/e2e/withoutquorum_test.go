@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/lab"
 )
 
@@ -147,4 +149,26 @@ func TestApartWithoutQuorum(t *testing.T) {
 	delete(g.daemons, "n1")
 	g.onlyOn(a, "n3")
 	g.onlyOn(b, "n2")
+
+	must(t, errors.Join(g.nodes["n2"].Mend("eth2"), g.nodes["n3"].Mend("eth2")))
+	g.formed("n2", "n3")
+	g.quorate("resource stop b", 0, "n1 may still run b by the old configuration")
+}
+
+// TestRollbackToACheck: the check that a rollback brings back has a result before its rule applies.
+func TestRollbackToACheck(t *testing.T) {
+	t.Parallel()
+	g := newLVSLab(t)
+	g.startQuorate()
+	g.quorate(`resource set web --check 'shell:"sleep 1" timeout=20s'`, 0, "")
+	root, err := cib.Parse([]byte(g.ok("n3", "cibadmin", "-Q")), "CIB")
+	must(t, err)
+	g.quorate("resource set web --check ''", 0, "")
+	sampler := g.lab.NewSampler(virtualAddress, 2*time.Millisecond)
+	g.quorate("cib rollback "+cib.VersionOf(root).Configuration(), 0, "")
+	g.says("n3", []string{"cibadmin", "-Q"}, "web-needs-")
+	g.beats("n3", 3)
+	if sampler.Stop(); len(sampler.History()) != 1 {
+		t.Errorf("the address did not stay: %v", sampler.History())
+	}
 }

@@ -18,7 +18,7 @@ const (
 <meta_attributes id="%[1]s-meta"><nvpair id="%[1]s-serve" name="without-quorum" value="serve"/></meta_attributes>` + servedOperations
 	servedOperations = `<operations><op id="%[1]s-start" name="start" interval="0" timeout="20s"/><op id="%[1]s-stop" name="stop" interval="0" timeout="20s"/>
 <op id="%[1]s-monitor" name="monitor" interval="10s" timeout="20s"/></operations></primitive>`
-	servedProxy = `<clone id="proxies"><meta_attributes id="proxies-meta"><nvpair id="proxies-interleave" name="interleave" value="true"/></meta_attributes>
+	servedProxy = `<clone id="proxies"><meta_attributes id="proxies-meta"><nvpair id="proxies-interleave" name="interleave" value="true"/><nvpair id="proxies-serve" name="without-quorum" value="serve"/></meta_attributes>
 <primitive id="%[1]s" class="ocf" provider="heartbeat" type="Dummy">` + servedOperations + `</clone>`
 	servedTies = `<rsc_order id="proxy-first" first="proxies" then="%[1]s"/><rsc_colocation id="with-proxy" rsc="%[1]s" with-rsc="proxies" score="INFINITY"/>`
 

@@ -208,12 +208,13 @@ func newRollback(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return err
 				}
+				if why == "" {
+					why = "rollback to " + args[0]
+				}
+				startChecks(ctx, env, c, old, why)
 				now, err := document(ctx, c, "")
 				if err != nil {
 					return err
-				}
-				if why == "" {
-					why = "rollback to " + args[0]
 				}
 				op, err := plan.Change(now, plan.Lasting(old), why) // tickets are stored with a version, and stay as they are
 				if err != nil {

@@ -99,3 +99,18 @@ func (c *Change) unchecked(res *pengine.Result) (objections []string) {
 	}
 	return objections
 }
+
+// MissingChecks returns the change of root that adds, as they are, the clones of checks that
+// only want has. A configuration that replaces this one then finds their results.
+func MissingChecks(root, want *cib.Element) *Change {
+	c := &Change{Title: "Start the checks of that configuration", Live: root, Want: root}
+	for _, clone := range want.Path("configuration", "resources").All("clone") {
+		isNew := func(e *cib.Element) bool { _, err := Find(root, e.ID()); return err != nil }
+		if p := clone.First("primitive"); p != nil && p.Get("type") == "Track" && isNew(clone) && isNew(p) {
+			all := c.Want.Path("configuration", "resources")
+			c.replace(all, all.WithChild(clone))
+			c.Subject = clone.ID()
+		}
+	}
+	return c
+}

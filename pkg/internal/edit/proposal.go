@@ -38,6 +38,9 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 			c.Objections = append(c.Objections, f.Text)
 		}
 	}
+	if !partial {
+		c.absentServers(p.Result)
+	}
 	if c.Guarded && !partial {
 		c.Objections = append(c.Objections, c.unchecked(p.Result)...)
 		for _, r := range casualties(p.Result) {

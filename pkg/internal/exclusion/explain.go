@@ -15,6 +15,9 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 	after := func(d time.Duration) time.Duration { return (s.Timing.Lease + d).Round(time.Millisecond) }
 	deadline, worst, guarantee := "", "it never resets itself for this resource", "guaranteed"
 	switch {
+	case !rule.Exclusive(true) && t.Serves:
+		deadline = "none: it may run on several nodes at once, and keeps running without quorum"
+		guarantee = "not guaranteed: a node without quorum runs it by the configuration that it knows, also after a change or stop"
 	case !rule.Exclusive(true):
 		deadline = "none is needed: it may run on several nodes at once"
 	case t.Serves:

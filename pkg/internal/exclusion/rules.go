@@ -81,6 +81,8 @@ type Rules struct {
 	Served      map[string][]string
 	Tops, Nodes []string
 	Refusals    []Refusal
+	// Services are the primitives of clones that ask to be served without quorum.
+	Services []string
 	// Compete tells that a colocation may leave no room for one front beside another.
 	Compete bool
 	// Expires is when a time-based rule may change all this, zero for never.

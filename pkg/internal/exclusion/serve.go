@@ -36,6 +36,8 @@ var (
 	companions = []string{"Route", "IPsrcaddr", "SendArp"}
 	// sensors set the node attributes by which location rules place an address.
 	sensors = []string{"Track", "ping", "pingd", "ethmonitor"}
+	// directors keep only a table in the kernel.
+	directors = []string{"ldirectord", "LVS", "LVSSyncDaemonSwap"}
 	// storage must stop without quorum even as a clone.
 	storage = []string{"Filesystem", "LVM", "LVM-activate", "lvmlockd", "clvm", "controld", "o2cb", "Raid1", "mdraid", "drbd", "iscsi", "sfex", "galera"}
 )
@@ -83,7 +85,7 @@ func (r *Rules) readFronts(res *pengine.Result, here pengine.Node) {
 		for _, x := range append(primitives(top), top) {
 			r.Compete = r.Compete || slices.ContainsFunc(x.With(), func(with pengine.Attachment) bool { return with.Score <= -pengine.Infinity })
 		}
-		if seen[id] || !slices.ContainsFunc(t.members[id], asksToServe) {
+		if seen[id] || !slices.ContainsFunc(t.members[id], asksToServe) || r.harmlessClone(t.members[id]) {
 			continue
 		}
 		tops, clones, why := r.gather(t, id)
@@ -108,7 +110,7 @@ func (r *Rules) readFronts(res *pengine.Result, here pengine.Node) {
 		}
 	}
 	for _, id := range r.Tops {
-		if len(r.Fronts) > 0 && r.harmlessClone(t.members[id]) && !slices.ContainsFunc(t.members[id], func(p pengine.Resource) bool { return !slices.Contains(sensors, p.Type()) }) {
+		if len(r.Fronts) > 0 && r.harmlessClone(t.members[id]) && !slices.ContainsFunc(t.members[id], func(p pengine.Resource) bool { return !slices.Contains(sensors, p.Type()) && !asksToServe(p) }) {
 			r.serve(t, []string{id})
 		}
 	}
@@ -121,6 +123,9 @@ func (r *Rules) serve(t ties, tops []string) {
 			rule := r.Resources[p.XMLID()]
 			rule.Serves = true
 			r.Resources[p.XMLID()], r.Served[top] = rule, append(r.Served[top], p.XMLID())
+			if rule.Shared && asksToServe(p) && !slices.Contains(r.Services, p.XMLID()) {
+				r.Services = append(r.Services, p.XMLID())
+			}
 		}
 	}
 }
@@ -163,10 +168,12 @@ func (r *Rules) gather(t ties, first string) (tops, clones []string, why string)
 	return tops, clones, why
 }
 
-// harmlessClone tells a clone that runs on every node anyway and, as far as its agents tell, shares no data.
+// harmlessClone tells a clone that runs on every node anyway and has no data, by its agents or by the
+// administrator's word. A node that is cut off runs it whatever the others make of it meanwhile.
 func (r *Rules) harmlessClone(members []pengine.Resource) bool {
 	return len(members) > 0 && !slices.ContainsFunc(members, func(p pengine.Resource) bool {
-		return r.Resources[p.XMLID()].Exclusive(true) || p.Class() == "stonith" || slices.Contains(storage, p.Type())
+		known := p.Class() == "ocf" && (slices.Contains(sensors, p.Type()) || slices.Contains(directors, p.Type()))
+		return r.Resources[p.XMLID()].Exclusive(true) || p.Class() == "stonith" || slices.Contains(storage, p.Type()) || !known && !asksToServe(p)
 	})
 }
 
@@ -175,7 +182,7 @@ func (r *Rules) service(p pengine.Resource) string {
 	if r.Resources[p.XMLID()].Address || p.Class() == "ocf" && slices.Contains(companions, p.Type()) {
 		return ""
 	}
-	return fmt.Sprintf("that is for addresses which guard no data, and here it involves the service %s; remove the setting or, if the service may run on every node at once, make it a clone", p.XMLID())
+	return fmt.Sprintf("that is for addresses which guard no data, and here it involves the service %s; remove the setting or, if the service has no data, make it a clone on all nodes and give that the setting first", p.XMLID())
 }
 
 // unservable says why an address may not be part of a front, or returns "".

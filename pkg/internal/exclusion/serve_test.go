@@ -25,6 +25,10 @@ func cloneXML(id, agent string) string {
 	return `<clone id="` + id + `s">` + agentXML(id, agent) + `</clone>`
 }
 
+func servedClone(id, agent string) string {
+	return strings.Replace(cloneXML(id, agent), "<primitive", `<meta_attributes id="`+id+`-m"><nvpair id="`+id+`-q" name="without-quorum" value="serve"/></meta_attributes><primitive`, 1)
+}
+
 func withXML(a, b string) string {
 	return fmt.Sprintf(`<rsc_colocation id="%[1]s-%[2]s" rsc="%[1]s" with-rsc="%[2]s" score="INFINITY"/>`, a, b)
 }
@@ -52,7 +56,7 @@ func TestWhatIsServed(t *testing.T) {
 	}{
 		"alone":                 {resources: vip + gw + db + cloneXML("web", "nginx"), served: "vip"},
 		"with a route":          {resources: `<group id="g">` + vip + agentXML("route", "Route") + `</group>`, served: "g"},
-		"clones":                {resources: vip + cloneXML("web", "nginx") + cloneXML("ping", "ping") + db, constraints: withXML("vip", "webs") + withXML("db", "webs"), served: "pings vip webs"},
+		"clones":                {resources: vip + servedClone("web", "nginx") + cloneXML("ping", "ping") + db, constraints: withXML("vip", "webs") + withXML("db", "webs"), served: "pings vip webs"},
 		"an address follows":    {resources: vip + gw, constraints: withXML("gw", "vip"), served: "vip"},
 		"needs an address":      {resources: vip + gw, constraints: withXML("vip", "gw"), refused: "needs the address gw"},
 		"a service in a group":  {resources: `<group id="g">` + vip + db + `</group>`, refused: "service db"},
@@ -60,7 +64,10 @@ func TestWhatIsServed(t *testing.T) {
 		"a service is after it": {resources: vip + db, requires: map[string][]string{"db": {"vip"}}, refused: "service db"},
 		"indirectly":            {resources: vip + gw + db, constraints: withXML("gw", "vip") + withXML("db", "gw"), refused: "service db"},
 		"follows a service":     {resources: vip + db, constraints: withXML("vip", "db"), refused: "service db"},
-		"a cluster file system": {resources: vip + cloneXML("web", "nginx") + cloneXML("fs", "Filesystem"), constraints: withXML("vip", "webs") + withXML("webs", "fss"), refused: "service"},
+		"a cluster file system": {resources: vip + servedClone("web", "nginx") + servedClone("fs", "Filesystem"), constraints: withXML("vip", "webs") + withXML("webs", "fss"), refused: "service"},
+		"an unknown clone":      {resources: vip + cloneXML("web", "nginx"), constraints: withXML("vip", "webs"), refused: "service web"},
+		"a clone first":         {resources: gw + servedClone("web", "nginx"), constraints: withXML("gw", "webs")},
+		"a director":            {resources: vip + cloneXML("lvs", "ldirectord"), constraints: withXML("vip", "lvss"), served: "lvss vip"},
 		"in a clone":            {resources: `<clone id="c">` + vip + `</clone>`, refused: "in a clone"},
 	} {
 		r := servingRules(t, c.resources, c.constraints, c.requires)

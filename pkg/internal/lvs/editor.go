@@ -88,8 +88,10 @@ func WithAttributes(resource *cib.Element, tag string, nameValue ...string) *cib
 
 // WithoutFencing lets a clone that guards no data start while a lost node is not fenced, unless
 // it has a setting of its own. With requires=quorum it would still wait for a node that was never probed.
+// A start that has failed, as in a full /run, is tried again: addresses cannot run without the clone.
 func WithoutFencing(clone *cib.Element) *cib.Element {
-	return WithAttributes(clone, "meta_attributes", "requires", cmp.Or(attribute(clone, "meta_attributes", "requires"), "nothing"))
+	setting := func(name, usual string) string { return cmp.Or(attribute(clone, "meta_attributes", name), usual) }
+	return WithAttributes(clone, "meta_attributes", "requires", setting("requires", "nothing"), "failure-timeout", setting("failure-timeout", "30s"))
 }
 
 // Primitive returns a resource of a built-in agent that is monitored at an interval.

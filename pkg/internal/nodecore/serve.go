@@ -410,7 +410,7 @@ func (n *Node) nextServe(now time.Time) (next time.Time) {
 	return next
 }
 
-// Served returns the primitives of all fronts. Of those, this node holds here without quorum, and
+// Served returns the primitives of all fronts, and of clones that ask for it. Of those, this node holds here without quorum, and
 // hears that another machine has those of elsewhere.
 func (n *Node) Served() (all, here, elsewhere []string) {
 	for _, f := range n.serving.fronts {
@@ -422,5 +422,5 @@ func (n *Node) Served() (all, here, elsewhere []string) {
 			elsewhere = append(elsewhere, f.Primitives...)
 		}
 	}
-	return all, here, elsewhere
+	return append(all, n.rules.Services...), here, elsewhere
 }
