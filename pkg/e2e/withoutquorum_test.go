@@ -34,7 +34,9 @@ func TestDirectorsWithoutQuorum(t *testing.T) {
 	g.quorate("resource add db Dummy --with web", 65, "involves the service db")
 	g.says("n1", []string{"quorate", "why", "web"}, "not guaranteed, as without-quorum=serve asks")
 	g.answeredBy("web1", "web2")
-	first := g.ownedByOther(virtualAddress, "")
+	first := g.other(g.ownedByOther(virtualAddress, ""))
+	g.quorate("resource set web --prefer "+first, 0, "")
+	g.owned(virtualAddress, first)
 
 	sampler := g.lab.NewSampler(virtualAddress, 2*time.Millisecond)
 	for _, name := range g.names {

@@ -42,7 +42,7 @@ func bindDefinition(c *cobra.Command) *definitionFlags {
 	d, f := new(definitionFlags), c.Flags()
 	f.StringArrayVar(&d.meta, "meta", nil, "set a meta attribute, as `NAME=VALUE`")
 	f.StringArrayVar(&d.ops, "op", nil, "set a `SETTING` of an operation, such as monitor.interval=5s or start.timeout=2min")
-	f.StringSliceVar(&d.Prefer, "prefer", nil, "prefer a node, as `NODE[=SCORE]` (score 100)")
+	f.StringSliceVar(&d.Prefer, "prefer", nil, "prefer a node, as `NODE[=SCORE]` (score 100; 10000 for a virtual service)")
 	f.StringSliceVar(&d.Avoid, "avoid", nil, "never run on this `NODE`")
 	f.StringSliceVar(&d.With, "with", nil, "run only where this `RESOURCE` runs")
 	f.StringSliceVar(&d.Apart, "apart", nil, "never run where this `RESOURCE` runs")

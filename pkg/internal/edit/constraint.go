@@ -12,6 +12,17 @@ import (
 // preferScore is finite, so that a move and stickiness can outweigh a preference.
 const preferScore = "100"
 
+// directorScore takes its place for the address of a virtual service. That has a stickiness which
+// the user did not ask for, as have the addresses that move with it.
+const directorScore = "10000"
+
+func usualScore(resource *cib.Element) string {
+	if Value(resource, "meta_attributes", "lvs.managed") != "" {
+		return directorScore
+	}
+	return preferScore
+}
+
 // constrain adds the constraints of a definition.
 func (c *Change) constrain(id string, d Definition) error {
 	for _, rule := range []struct {
@@ -56,7 +67,7 @@ func (c *Change) location(own *cib.Element, word, target string) (*cib.Element, 
 		score = "-" + cmp.Or(strings.TrimPrefix(score, "-"), "INFINITY")
 	}
 	name = node.Get("uname")
-	e := cib.New("rsc_location", "id", cib.AsID(own.ID()+"-"+word+"-"+name), "rsc", own.ID(), "node", name, "score", cmp.Or(score, preferScore))
+	e := cib.New("rsc_location", "id", cib.AsID(own.ID()+"-"+word+"-"+name), "rsc", own.ID(), "node", name, "score", cmp.Or(score, usualScore(own)))
 	if word == "prefers" && Promotable(own) {
 		e = e.WithAttr("role", "Promoted")
 	}
