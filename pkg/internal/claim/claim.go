@@ -97,6 +97,10 @@ type Holder struct {
 	heard            bool
 	// relieve tells that the present owner is weak.
 	relieve bool
+	// ticked is when this node last ran. doubts tells that it has been paused since for so long that
+	// another may have taken over: it holds the addresses only if its probes go unanswered.
+	ticked time.Time
+	doubts bool
 	// claimed is when a candidate last heard the owner.
 	claimed time.Time
 	// rival is when a node that has to give way was last heard.
@@ -115,7 +119,7 @@ func (h *Holder) Owned(now time.Time) bool {
 
 // Begin starts anew, because the lease has ended or is back.
 func (h *Holder) Begin(now time.Time, holds bool) {
-	*h = Holder{Timing: h.Timing, holds: holds, next: now, again: h.again}
+	*h = Holder{Timing: h.Timing, holds: holds, next: now, again: h.again, ticked: h.ticked, doubts: h.doubts && holds}
 }
 
 // GiveWay makes this node a candidate.
@@ -123,8 +127,22 @@ func (h *Holder) GiveWay(now time.Time) {
 	*h = Holder{Timing: h.Timing, next: now.Add(h.Period)}
 }
 
+// notePause begins and ends the doubt.
+func (h *Holder) notePause(now time.Time, s Self) {
+	switch {
+	case s.Quorum, h.silent >= proof:
+		h.doubts = false
+	case h.holds && !h.ticked.IsZero() && now.Sub(h.ticked) > h.Period+proof*h.Step:
+		h.doubts, h.next, h.soon, h.again = true, now, time.Time{}, time.Time{}
+	}
+	if h.ticked = now; h.holds && !h.doubts {
+		h.silent = 0
+	}
+}
+
 // Heard takes a claim.
 func (h *Holder) Heard(now time.Time, s Self, c Claim) {
+	h.notePause(now, s)
 	switch contested := !h.rival.IsZero() && now.Sub(h.rival) < burst; {
 	case !h.holds && !s.Quorum:
 		h.silent, h.claimed, h.next = 0, now, now.Add(h.Period+h.Step) // notices save it the probes
@@ -134,6 +152,8 @@ func (h *Holder) Heard(now time.Time, s Self, c Claim) {
 			}
 		}
 	case !h.holds:
+	case h.doubts:
+		h.GiveWay(now)
 	case c.Kind == Notice && (s.Quorum || s.Rank() < c.Rank):
 		h.rival, h.answered, h.soon, h.again = now, 0, h.announced.Add(h.Step), now.Add(h.Period+h.Step)
 	case contested && c.Kind == Announcement:
@@ -151,13 +171,13 @@ func (h *Holder) Heard(now time.Time, s Self, c Claim) {
 
 // Probed tells that a probe has left on every interface of the addresses.
 func (h *Holder) Probed() {
-	if !h.holds {
+	if !h.holds || h.doubts {
 		h.silent++
 	}
 }
 
 // Unreachable tells that a probe could not leave, so that silence proves nothing.
-func (h *Holder) Unreachable() { h.silent, h.relieve = 0, false }
+func (h *Holder) Unreachable() { h.silent, h.relieve, h.doubts = 0, false, false }
 
 // Tick lets time pass, and returns what to send.
 func (h *Holder) Tick(now time.Time, s Self) (out Send) {
@@ -165,6 +185,7 @@ func (h *Holder) Tick(now time.Time, s Self) (out Send) {
 		h.GiveWay(now)
 		return out
 	}
+	h.notePause(now, s)
 	for _, at := range []*time.Time{&h.soon, &h.again} {
 		if !at.IsZero() && !now.Before(*at) {
 			*at, h.announced, out.Announcement = time.Time{}, now, h.holds
@@ -176,7 +197,7 @@ func (h *Holder) Tick(now time.Time, s Self) (out Send) {
 	if h.silent >= proof+stagger*s.Rank() || h.relieve && !s.Weak {
 		h.Begin(now, true)
 	}
-	if !h.holds {
+	if !h.holds || h.doubts {
 		h.next, out.Probe = now.Add(h.Step), true
 		return out
 	}

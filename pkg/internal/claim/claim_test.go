@@ -112,6 +112,22 @@ func TestOwners(t *testing.T) {
 	}
 }
 
+func TestPausedOwner(t *testing.T) {
+	for others, want := range map[bool][]string{true: {"01", "1"}, false: {"0"}} {
+		w := newNetwork(2)
+		w.give(0)
+		w.run(time.Second)
+		paused := w.nodes[0]
+		w.nodes = w.nodes[1:]
+		w.nodes[0].Fit = others
+		w.run(5 * time.Second)
+		w.nodes = []*machine{paused, w.nodes[0]}
+		if got := w.run(5 * time.Second); !slices.Equal(got, want) || !w.cache.has || paused.doubts {
+			t.Errorf("with a fit candidate %v: owners %q, want %q", others, got, want)
+		}
+	}
+}
+
 func TestThirdCandidateWithinDeadtime(t *testing.T) {
 	w := newNetwork(3)
 	w.nodes[0].Fit, w.nodes[1].Fit = false, false
