@@ -109,9 +109,15 @@ func TestNFTDistributes(t *testing.T) {
 	}
 
 	// What somebody changes is repaired, once, and counted.
-	for i, damage := range []string{"flush chain ip quorate_lvs prerouting", "flush map ip quorate_lvs services", "delete table ip quorate_lvs",
+	rehook := func(how string) string {
+		return "flush chain ip quorate_lvs prerouting ; delete chain ip quorate_lvs prerouting ; add chain ip quorate_lvs prerouting " + how +
+			` ; add rule ip quorate_lvs prerouting jump choose comment "services"`
+	}
+	for i, damage := range []string{"add table ip quorate_lvs { flags dormant ; }", "add chain ip quorate_lvs postrouting { policy drop ; }",
+		rehook("{ type nat hook output priority -100 ; }"), rehook("{ type nat hook prerouting priority 7 ; }"), rehook(""),
+		"flush chain ip quorate_lvs prerouting", "flush map ip quorate_lvs services", "delete table ip quorate_lvs",
 		"flush chain ip quorate_lvs tcp-10.88.9.1.80", "flush ruleset"} {
-		in(t, w.director, func() error { return exec.Command("nft", strings.Fields(damage)...).Run() })
+		in(t, w.director, func() error { return exec.Command("nft", damage).Run() })
 		w.apply(&n, Table{s})
 		w.apply(&n, Table{s})
 		if n.Repairs() != i+1 {

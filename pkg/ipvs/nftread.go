@@ -18,9 +18,23 @@ func (t *nftTable) read(w *wire) (o objects, connections map[string]uint64, err 
 	ask := func(typ int, flags uint16, data []byte, answer func(b []byte) error) error {
 		return w.exchange(func(b []byte) error { return answer(b[min(4, len(b)):]) }, nftMessage(typ, byte(t.family), flags, data))
 	}
-	err = ask(unix.NFT_MSG_GETTABLE, 0, name, func([]byte) error { return nil })
+	err = ask(unix.NFT_MSG_GETTABLE, 0, name, checkAwake)
 	if errors.Is(err, unix.ENOENT) {
 		return o, connections, nil
+	}
+	for chain, hook := range hooks {
+		if err != nil {
+			break
+		}
+		which := slices.Clone(name)
+		which.text(unix.NFTA_CHAIN_NAME, chain)
+		err = ask(unix.NFT_MSG_GETCHAIN, 0, which, func(b []byte) error { return checkHooked(b, hook) })
+		if errors.Is(err, unix.ENOENT) {
+			err = nil // its rules are missed below, and it returns with them
+		}
+	}
+	if errors.Is(err, errDisabled) {
+		return nil, nil, nil
 	}
 	for _, s := range t.sets() {
 		if err != nil {
@@ -40,6 +54,47 @@ func (t *nftTable) read(w *wire) (o objects, connections map[string]uint64, err 
 		return nil, nil, fmt.Errorf("reading the table %s of nftables: %w", tableName, err)
 	}
 	return o, connections, nil
+}
+
+// errDisabled says that packets do not pass the table as they should, whatever rules it has.
+var errDisabled = errors.New("the table is dormant, or a base chain was changed")
+
+// checkAwake returns errDisabled for the message of a dormant table.
+func checkAwake(data []byte) error {
+	return each(data, func(typ uint16, v []byte) error {
+		if typ == unix.NFTA_TABLE_FLAGS && len(v) == 4 && binary.BigEndian.Uint32(v)&unix.NFT_TABLE_F_DORMANT != 0 {
+			return errDisabled
+		}
+		return nil
+	})
+}
+
+// checkHooked returns errDisabled unless the message is of a NAT chain with this hook and
+// priority that accepts what its rules leave.
+func checkHooked(data []byte, want [2]int32) error {
+	const accept = 1
+	var hook [2]int32
+	kind, accepts := "", false
+	err := each(data, func(typ uint16, v []byte) error {
+		switch typ {
+		case unix.NFTA_CHAIN_TYPE:
+			kind = text(v)
+		case unix.NFTA_CHAIN_POLICY:
+			accepts = len(v) == 4 && binary.BigEndian.Uint32(v) == accept
+		case unix.NFTA_CHAIN_HOOK:
+			return each(v, func(typ uint16, v []byte) error {
+				if i := slices.Index([]uint16{unix.NFTA_HOOK_HOOKNUM, unix.NFTA_HOOK_PRIORITY}, typ); i >= 0 && len(v) == 4 {
+					hook[i] = int32(binary.BigEndian.Uint32(v))
+				}
+				return nil
+			})
+		}
+		return nil
+	})
+	if err == nil && (kind != "nat" || !accepts || hook != want) {
+		return errDisabled
+	}
+	return err
 }
 
 // decodeElements adds the elements in a message.
