@@ -32,6 +32,7 @@ var trackCheckParams = []metaParam{
 	{name: "tries", typ: "integer", shortdesc: "Pings that may stay unanswered"},
 	{name: "steady_for", typ: "time", def: "30s", shortdesc: "Time after which the check steady passes"},
 	{name: "steady_of", typ: "string", shortdesc: "Attributes of other Track resources that have to be ok for that time"},
+	{name: "steady_carrier", typ: "string", shortdesc: "Address resources whose interfaces have to have carrier for that time"},
 }
 
 // trackedCheck returns the test that the parameter check asks for.
@@ -99,5 +100,5 @@ func steady(c *request) error {
 			return fmt.Errorf("%s has not been steady for %s yet", name, c.seconds("steady_for"))
 		}
 	}
-	return nil
+	return steadyCarrier(c)
 }

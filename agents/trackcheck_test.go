@@ -85,3 +85,22 @@ func TestOnlyAPassOutlastsTheStop(t *testing.T) {
 		}
 	}
 }
+
+func TestLostCarrierRestartsTheSteadyTime(t *testing.T) {
+	dir, old := t.TempDir(), strconv.FormatInt(int64(sinceBoot()-2*time.Hour), 10)
+	expect := func(when string, err error, want string) {
+		t.Helper()
+		_, got := tracking(t, dir, "timer", "start", map[string]string{"check": "steady", "steady_for": "1h", "steady_carrier": "web vip"})
+		if err != nil || got != want {
+			t.Fatalf("%s: %q (%v), want %q", when, got, err, want)
+		}
+	}
+	expect("never lost", writeState(sinceFile(&request{Env: &Env{RunDir: dir}}, "timer"), old), "ok")
+	expect("another address", NoteNoCarrier(dir, []string{"other"}), "ok")
+	expect("lost", NoteNoCarrier(dir, []string{"vip"}), "failed")
+	expect("just back", NoteNoCarrier(dir, nil), "failed")
+	expect("long back", writeState(carrierFile(dir), `{"vip":`+old+`}`), "ok")
+	expect("another address again", NoteNoCarrier(dir, []string{"other"}), "ok")
+	expect("unreadable", writeState(carrierFile(dir), "{"), "failed")
+	expect("written anew", NoteNoCarrier(dir, nil), "ok")
+}

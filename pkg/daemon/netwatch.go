@@ -3,6 +3,7 @@ package daemon
 import (
 	"log/slog"
 
+	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
@@ -21,7 +22,8 @@ func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource
 	w := netwatch.New(netwatch.Config{
 		Self: executor.Self, Log: log.With("component", "netwatch"), Heartbeats: heartbeats, Restarted: restarted,
 		Now: ccm.Boottime, LeaseEnd: lease.Stop, Lifetime: executor.Lifetime, Managed: managed, Apart: apart,
-		Publish: func(value string) { set(pengine.NoCarrierAttribute, value) },
+		Publish:   func(value string) { set(pengine.NoCarrierAttribute, value) },
+		NoCarrier: func(resources []string) error { return agents.NoteNoCarrier(executor.RunDir, resources) },
 	})
 	executor.Before = func(op lrm.Op) { w.Before(op); before(op) }
 	forcing := executor.Forcing

@@ -183,6 +183,8 @@ func TestFailback(t *testing.T) {
 	s.do(Set, "y", Definition{Checks: []string{"ping"}})
 	if timer, _ := Find(s.root, "g-failback"); Value(timer, "instance_attributes", "steady_of") != "check-ping" {
 		t.Errorf("the delay does not wait for the check: %s", cib.PrintCompact(timer))
+	} else if Value(timer, "instance_attributes", "steady_carrier") != "x y z" {
+		t.Errorf("the delay does not wait for the carrier of every member: %s", cib.PrintCompact(timer))
 	}
 	s.do(Set, "y", Definition{Checks: []string{""}, Failback: new("never")})
 	s.has("g x-prefers-a x-prefers-b")

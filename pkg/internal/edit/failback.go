@@ -48,9 +48,10 @@ func (c *Change) setFailback(id string, d Definition) error {
 // failback is all that the generated elements depend on.
 type failback struct {
 	policy string
-	// nodes are those with the highest preference, score; checks are attributes. Both are lists of words.
-	nodes, checks  string
-	score, members int
+	// nodes are those with the highest preference, score; checks are attributes; primitives may be
+	// addresses, which need carrier. All are lists of words.
+	nodes, checks, primitives string
+	score, members            int
 }
 
 func failbacks(root *cib.Element) map[string]failback {
@@ -61,7 +62,12 @@ func failbacks(root *cib.Element) map[string]failback {
 			continue
 		}
 		scores, parts := map[string]int{}, resourcesIn(e)
-		var nodes, checks []string
+		var nodes, checks, primitives []string
+		for _, p := range parts {
+			if p.Name == "primitive" {
+				primitives = append(primitives, p.ID())
+			}
+		}
 		for _, x := range constraints(root) {
 			if x.Name != "rsc_location" || strings.HasPrefix(x.ID(), "cli-") || !slices.ContainsFunc(parts, func(p *cib.Element) bool { return p.ID() == x.Get("rsc") }) {
 				continue
@@ -79,7 +85,7 @@ func failbacks(root *cib.Element) map[string]failback {
 				nodes = append(nodes, node)
 			}
 		}
-		f.nodes, f.checks = strings.Join(nodes, " "), strings.Join(checks, " ")
+		f.nodes, f.checks, f.primitives = strings.Join(nodes, " "), strings.Join(checks, " "), strings.Join(primitives, " ")
 		out[e.ID()] = f
 	}
 	return out
@@ -150,7 +156,7 @@ func (c *Change) generateFailback(id string, f failback) error {
 		return nil
 	}
 	timer := c.freeID(id + "-failback")
-	params := []Pair{{"check", "steady"}, {"steady_for", milliseconds(delay)}, {"steady_of", f.checks}}
+	params := []Pair{{"check", "steady"}, {"steady_for", milliseconds(delay)}, {"steady_of", f.checks}, {"steady_carrier", f.primitives}}
 	if err := c.addTracker(timer, time.Second, 0, params, Pair{timerMeta, id}); err != nil {
 		return err
 	}

@@ -39,6 +39,8 @@ type Config struct {
 	Managed func(resource string) bool
 	// Publish sets the attribute pengine.NoCarrierAttribute; "" deletes it.
 	Publish func(value string)
+	// NoCarrier, if set, is told which resources are without carrier, at once and without debouncing.
+	NoCarrier func(resources []string) error
 	// Heartbeats are the interfaces of the heartbeat links; "" stands for a serial line.
 	Heartbeats []string
 	// Apart, if set, tells that this node is half of a pair and has gone on without the other.
@@ -89,6 +91,7 @@ func (w *Watch) poke() {
 
 // Run watches until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
+	w.noteCarriers(nil) // an earlier daemon may have noted a loss, and this one may never scan
 	go w.listen(ctx)
 	var scanDue, leaseDue <-chan time.Time
 	for {
@@ -132,6 +135,7 @@ func (w *Watch) scan() time.Duration {
 			return retry
 		}
 	}
+	w.noteCarriers(links)
 	// Half of a pair goes on by itself. When its cable is back, the other half has the better claim.
 	apart := w.cfg.Apart != nil && w.cfg.Apart()
 	isolated := len(w.carriers) > 0 && !apart && w.isolated()
@@ -151,6 +155,22 @@ func (w *Watch) scan() time.Duration {
 		w.cfg.Publish(value)
 	}
 	return next
+}
+
+// noteCarriers lets the delay of a failback start anew after a loss of carrier.
+func (w *Watch) noteCarriers(links map[watched]link) {
+	if w.cfg.NoCarrier == nil {
+		return
+	}
+	var without []string
+	for _, l := range links {
+		if !l.carrier {
+			without = append(without, l.resources...)
+		}
+	}
+	if err := w.cfg.NoCarrier(without); err != nil {
+		w.cfg.Log.Warn(fmt.Sprintf("cannot record the carrier of interfaces, so a failback may come early or late: %v", err))
+	}
 }
 
 // isolated reports whether no heartbeat link has carrier.

@@ -161,3 +161,18 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 		})
 	}
 }
+
+func TestLossOfCarrierIsNotedAtOnce(t *testing.T) {
+	r := newRig(t) // its interface has no carrier
+	var without []string
+	r.cfg.NoCarrier = func(resources []string) error { without = resources; return nil }
+	if r.scan(); len(without) != 1 || without[0] != "vip" {
+		t.Fatalf("without carrier: %q", without)
+	}
+	r.must(netlink.LinkSetUp(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "back"}}))
+	for end := time.Now().Add(30 * time.Second); len(without) > 0; time.Sleep(10 * time.Millisecond) {
+		if r.scan(); time.Now().After(end) {
+			t.Fatal("the return of the carrier is not noted")
+		}
+	}
+}
