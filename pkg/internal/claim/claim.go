@@ -112,6 +112,9 @@ type Holder struct {
 // Holds reports whether this node should have the addresses.
 func (h *Holder) Holds() bool { return h.holds }
 
+// Doubts reports whether it has yet to find out if another node has taken them during a pause.
+func (h *Holder) Doubts() bool { return h.doubts }
+
 // Owned reports whether a candidate hears another machine that has the addresses.
 func (h *Holder) Owned(now time.Time) bool {
 	return !h.claimed.IsZero() && now.Sub(h.claimed) < proof*h.Period

@@ -351,7 +351,10 @@ func (n *Node) act(now time.Time) {
 		return // place has logged it
 	}
 	for _, op := range ops {
-		if n.Controller.BeginAlone(op) {
+		if op.Name == "start" && slices.ContainsFunc(n.serving.fronts, func(f *front) bool { return f.Doubts() && slices.Contains(f.Primitives, op.Resource) }) {
+			// Its announcement would take the address from a node that has it by right.
+			n.serving.stale, n.serving.paused = true, now.Add(n.serving.fronts[0].Step)
+		} else if n.Controller.BeginAlone(op) {
 			op.Unrecorded = n.pub.guardErr
 			n.host.Execute(op)
 		}
