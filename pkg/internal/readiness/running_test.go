@@ -211,6 +211,8 @@ pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2 ap
 	b.finds("role rep cannot log in")
 	b.finds("role rep lacks REPLICATION")
 	set("5433", "set primary_conninfo = 'host=192.0.2.1 user=postgres password=hunter2'")
+	// A restart removes the WAL that a standby without a connection still needs.
+	sh(`test "$(psql -Atc "select count(*) from pg_stat_replication where usename = 'postgres' and state = 'streaming'")" = 1`)
 	sh(`pg_ctl -D a -l a.log -o '-c max_connections=200' restart`)
 	b.finds("here and 200 on the primary")
 	if got := b.look(); !strings.Contains(got, "max_connections") || strings.Contains(got, "pg_wal_replay_resume") {
