@@ -48,6 +48,13 @@ func TestNetwatch(t *testing.T) {
 			c.owned(floating, first)
 			c.logged(first, "has been restored")
 
+			if mode == "quorate" {
+				const mac = "02:00:00:00:77:77"
+				c.ok("litrout71", "ping", "-c1", "-W20", floating.String())
+				c.ok(first, "ip", "link", "set", "eth0", "address", mac)
+				c.says("litrout71", []string{"ip", "neighbour", "show", floating.String()}, mac)
+			}
+
 			pulled := time.Now()
 			do(c.nodes[first].Cut("eth0"))
 			c.owned(floating, second)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/vishvananda/netlink"
+
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm"
 )
@@ -21,6 +23,21 @@ type held struct {
 	// saved is nil while the address must not be restored.
 	saved            *agents.SavedAddress
 	restored, logged time.Time
+	// hardware is the MAC address under which it was last seen.
+	hardware string
+}
+
+// followHardware announces the address when its interface has another MAC address. Neighbours
+// would send to the old one until their caches expire.
+func (h *held) followHardware(ip netip.Addr) {
+	l, err := netlink.LinkByName(h.saved.Interface)
+	if err != nil { // the next scan finds the address gone
+		return
+	}
+	was := h.hardware
+	if h.hardware = string(l.Attrs().HardwareAddr); was != "" && was != h.hardware {
+		_ = agents.Announce(ip) // the caches expire in the end
+	}
 }
 
 // logEvery limits the log lines about one address.
@@ -134,6 +151,7 @@ func (w *Watch) restore() (present, error) {
 			h.saved = nil
 		case ok:
 			h.saved = &saved
+			h.followHardware(ip)
 		case h.saved != nil && w.cfg.Managed(h.resource):
 			w.restoreOne(ip, h)
 		default:
