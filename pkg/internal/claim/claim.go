@@ -20,7 +20,7 @@ type Kind int
 
 // Values of Kind.
 const (
-	// Answer is a reply to a probe, or any other use of the address.
+	// Answer is a reply to a probe. Only that proves that the machine also receives.
 	Answer Kind = iota
 	// Announcement tells all neighbours that the address has moved.
 	Announcement
@@ -101,8 +101,10 @@ type Holder struct {
 	// another may have taken over: it holds the addresses only if its probes go unanswered.
 	ticked time.Time
 	doubts bool
-	// claimed is when a candidate last heard the owner.
-	claimed time.Time
+	// claimed is when a candidate last heard the owner, and proved when that last answered or first appeared.
+	claimed, proved time.Time
+	// noticed is the time of the last notice, and outranked when a node with a better claim was last heard.
+	noticed, outranked time.Time
 	// rival is when a node that has to give way was last heard.
 	rival time.Time
 	// announced is the time of the last announcement; soon and again are those of the next two, or zero.
@@ -146,28 +148,44 @@ func (h *Holder) notePause(now time.Time, s Self) {
 // Heard takes a claim.
 func (h *Holder) Heard(now time.Time, s Self, c Claim) {
 	h.notePause(now, s)
-	switch contested := !h.rival.IsZero() && now.Sub(h.rival) < burst; {
+	recent := func(t time.Time) bool { return !t.IsZero() && now.Sub(t) < burst }
+	switch contested := recent(h.rival); {
 	case !h.holds && !s.Quorum:
-		h.silent, h.claimed, h.next = 0, now, now.Add(h.Period+h.Step) // notices save it the probes
-		if c.Kind == Notice {
-			if h.relieve = c.Rank >= s.Nodes && !s.Weak; h.relieve {
-				h.next = now.Add(time.Duration(s.Place*stagger) * h.Step / time.Duration(s.Nodes))
-			}
-		}
+		h.heardAsCandidate(now, s, c)
 	case !h.holds:
-	case h.doubts:
+	case h.doubts, c.Kind == Answer && !s.Quorum && recent(h.outranked):
 		h.GiveWay(now)
 	case c.Kind == Notice && (s.Quorum || s.Rank() < c.Rank):
 		h.rival, h.answered, h.soon, h.again = now, 0, h.announced.Add(h.Step), now.Add(h.Period+h.Step)
 	case contested && c.Kind == Announcement:
-		h.again = now.Add(h.Period + h.Step)
+		h.soon, h.again = h.announced.Add(h.Step), now.Add(h.Period+h.Step)
 	case s.Quorum, contested && c.Kind == Answer:
 	case c.Kind != Answer:
-		h.GiveWay(now)
+		// It gives way once the other answers: one whose port only sends could serve nobody.
+		h.outranked, h.next = now, h.noticed.Add(h.Step/4)
+		if h.soon.IsZero() {
+			h.soon = now.Add(h.Step)
+		}
 	case !h.heard:
 		// A machine that sends no notices and still answers will not give way.
 		if h.heard, h.answered = true, h.answered+1; h.answered >= proof {
 			h.GiveWay(now)
+		}
+	}
+}
+
+// heardAsCandidate believes an owner's own packets for a while, which saves probes and gives a
+// new one the time to start. Then it wants an answer.
+func (h *Holder) heardAsCandidate(now time.Time, s Self, c Claim) {
+	if c.Kind == Answer || !h.Owned(now) {
+		h.proved = now
+	}
+	if h.claimed = now; now.Sub(h.proved) < burst {
+		h.silent, h.next = 0, now.Add(h.Period+h.Step)
+	}
+	if c.Kind == Notice {
+		if h.relieve = c.Rank >= s.Nodes && !s.Weak; h.relieve {
+			h.next = now.Add(time.Duration(s.Place*stagger) * h.Step / time.Duration(s.Nodes))
 		}
 	}
 }
@@ -207,7 +225,7 @@ func (h *Holder) Tick(now time.Time, s Self) (out Send) {
 	if !h.heard {
 		h.answered = 0
 	}
-	h.next, h.heard, out.Notice = now.Add(h.Period), false, true
+	h.next, h.noticed, h.heard, out.Notice = now.Add(h.Period), now, false, true
 	// While its port passed nothing, another node may have drawn the clients and gone again.
 	if now.Sub(h.announced) >= refresh*h.Period {
 		h.announced, out.Announcement = now, true

@@ -22,6 +22,8 @@ type machine struct {
 	Self
 	// has tells that its kernel has the address, which follows Holds one tick later.
 	has, deaf bool
+	// onlySends is a port that receives nothing.
+	onlySends bool
 }
 
 func newNetwork(n int) *network {
@@ -47,13 +49,13 @@ func (w *network) broadcast(from *machine, c *Claim, asks bool) {
 		w.cache = from
 	}
 	for _, m := range w.nodes {
-		if m == from || m.deaf || w.lost() {
+		if m == from || m.deaf || m.onlySends || w.lost() {
 			continue
 		}
 		if c != nil {
 			m.Heard(w.now, m.Self, *c)
 		}
-		if asks && m.has && !w.lost() {
+		if asks && m.has && !from.onlySends && !w.lost() {
 			from.Heard(w.now, from.Self, Claim{Kind: Answer})
 		}
 	}
@@ -101,13 +103,34 @@ func TestOwners(t *testing.T) {
 		"the order settles a tie":        {func(w *network) { w.give(1); w.give(2) }, []string{"12", "1"}},
 		"quorum wins over the order":     {func(w *network) { w.give(2); w.give(0); w.nodes[2].Quorum = true }, []string{"02", "2"}},
 		"an unfit owner gives it up":     {func(w *network) { w.give(0); w.nodes[0].Fit = false }, []string{"0", "", "1"}},
-		"a weak owner is relieved":       {func(w *network) { w.give(0); w.nodes[0].Weak = true }, []string{"0", "1"}},
+		"a weak owner is relieved":       {func(w *network) { w.give(0); w.nodes[0].Weak = true }, []string{"0", "01", "1"}},
 		"but not by a weak one":          {func(w *network) { w.give(1); w.nodes[0].Weak, w.nodes[1].Weak, w.nodes[2].Weak = true, true, true }, []string{"1"}},
 	} {
 		w := newNetwork(3)
 		c.prepare(w)
 		if got := w.run(time.Minute); !slices.Equal(got, c.want) || !w.cache.has {
 			t.Errorf("%s: owners %q, want %q; clients send to %d", name, got, c.want, w.cache.Place)
+		}
+	}
+}
+
+// A node whose port only sends takes the address, whatever its rank. Another serves the clients all the same.
+func TestPortThatOnlySends(t *testing.T) {
+	for _, c := range []struct{ owner, broken int }{{2, 0}, {0, 2}, {0, 0}} {
+		w := newNetwork(3)
+		w.give(c.owner)
+		w.run(time.Second)
+		w.nodes[c.broken].onlySends = true
+		w.run(5 * time.Second)
+		lost := 0
+		for range 1000 {
+			if w.run(20 * time.Millisecond); w.cache.onlySends || !w.cache.has {
+				lost++
+			}
+		}
+		w.nodes[c.broken].onlySends = false
+		if got := w.run(5 * time.Second); lost > 60 || len(got[len(got)-1]) != 1 || !w.cache.has {
+			t.Errorf("%+v: %d of 1000 requests lost; then owners %q", c, lost, got)
 		}
 	}
 }

@@ -58,7 +58,7 @@ func parseARP(b []byte) (h heard, ok bool) {
 	if p.SenderIP == p.TargetIP {
 		h.Kind = claim.Announcement
 	}
-	return h, true
+	return h, h.Kind == claim.Announcement || p.Operation == arp.OperationReply
 }
 
 // Offsets in an ARP packet for Ethernet and IPv4.
