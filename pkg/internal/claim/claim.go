@@ -50,6 +50,9 @@ type Self struct {
 	Place, Nodes int
 	// Quorum tells that a DC decides for it.
 	Quorum bool
+	// Member tells that it has not left its last view yet. It takes nothing then: the DC would
+	// hear of that, find two owners and stop both.
+	Member bool
 	// Fit tells that the scheduler would run the address here, and Weak that another node may serve it better.
 	Fit, Weak bool
 }
@@ -212,10 +215,10 @@ func (h *Holder) Tick(now time.Time, s Self) (out Send) {
 			*at, h.announced, out.Announcement = time.Time{}, now, h.holds
 		}
 	}
-	if s.Quorum || now.Before(h.next) {
+	if s.Quorum || now.Before(h.next) && !out.Announcement { // a notice tells a rival whose announcement it is
 		return out
 	}
-	if h.silent >= proof+stagger*s.Rank() || h.relieve && !s.Weak {
+	if !h.holds && !s.Member && (h.silent >= proof+stagger*s.Rank() || h.relieve && !s.Weak) {
 		h.Begin(now, true)
 	}
 	if !h.holds || h.doubts {
