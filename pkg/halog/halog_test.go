@@ -123,7 +123,11 @@ func TestSyslog(t *testing.T) {
 	until(t, "the failure is said", func() bool { return len(told.all()) == 1 })
 	second := listen()
 	s.Put(record(slog.LevelInfo, "again"))
-	if got := read(second); !strings.HasSuffix(got, "info: again") {
+	got := read(second)
+	if strings.HasSuffix(got, "info: lost too") { // it was still queued when syslog came back
+		got = read(second)
+	}
+	if !strings.HasSuffix(got, "info: again") {
 		t.Errorf("after a restart: %q", got)
 	}
 	s.Close(10 * time.Second)
