@@ -1,7 +1,9 @@
 package doctor
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -69,16 +71,24 @@ func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, crm b
 			fmt.Sprintf("ntpd on %s may never answer on %s: it looks for new addresses after two seconds without a change, and at deadtime %v their lifetimes are renewed more often", in.Name, strings.Join(all, ", "), deadtime),
 			fmt.Sprintf("set deadtime to at least %.0f, or use chrony%s", ntpdDeadtime.Seconds(), off(all)))
 	}
-	if args := running["dnsmasq"]; args != nil && len(advertised) > 0 && constructs(args, "/etc/dnsmasq.conf") {
+	if running["dnsmasq"] == nil || len(advertised) == 0 {
+		return
+	}
+	switch found, unread := constructs(running["dnsmasq"], "/etc/dnsmasq.conf"); {
+	case found:
 		in.Findings.Add(health.Warning, "address-lifetime", in.Name,
 			fmt.Sprintf("dnsmasq on %s has a dhcp-range with constructor:, which hands the lifetime of %s, a few seconds, to its clients", in.Name, strings.Join(advertised, ", ")),
 			"write the prefix in dhcp-range instead"+off(advertised))
+	case unread != nil:
+		in.Findings.Add(health.Warning, "address-lifetime", in.Name,
+			fmt.Sprintf("dnsmasq on %s may hand the lifetime of %s, a few seconds, to its clients; its configuration was not checked: %v", in.Name, strings.Join(advertised, ", "), unread),
+			"make sure that no dhcp-range has constructor:")
 	}
 }
 
 // constructs reports whether dnsmasq takes a range from the addresses of an interface, by its
-// arguments or the files that they and the usual file name.
-func constructs(args []string, usual string) bool {
+// arguments or the files that they and the usual file name. unread tells of a file that may say so too.
+func constructs(args []string, usual string) (found bool, unread error) {
 	seen := map[string]bool{}
 	settings := strings.NewReplacer("\x00-C\x00", "\x00conf-file=", "\x00-7\x00", "\x00conf-dir=", "\x00--", "\x00").Replace(strings.Join(args, "\x00"))
 	todo := strings.Split(settings, "\x00")
@@ -90,7 +100,7 @@ func constructs(args []string, usual string) bool {
 		var files []string
 		switch name, value, _ := strings.Cut(strings.TrimSpace(setting), "="); {
 		case strings.Contains(setting, "constructor:"):
-			return true
+			return true, nil
 		case name == "conf-file":
 			files = []string{value}
 		case name == "conf-dir":
@@ -100,10 +110,13 @@ func constructs(args []string, usual string) bool {
 		for _, file := range files {
 			if !seen[file] {
 				seen[file] = true
-				text, _ := bounded.ReadFile(file, bounded.Config) // what cannot be read says nothing
+				text, err := bounded.ReadFile(file, bounded.Config)
+				if info, _ := os.Stat(file); err != nil && !errors.Is(err, fs.ErrNotExist) && (info == nil || info.Mode().IsRegular()) {
+					unread = err
+				}
 				todo = append(todo, strings.Split(string(text), "\n")...)
 			}
 		}
 	}
-	return false
+	return false, unread
 }

@@ -29,6 +29,7 @@ func TestLifetimesBesideNtpdAndDnsmasq(t *testing.T) {
 		{"fd00::1", "true", 10, "dnsmasq -C " + conf, true},
 		{"fd00::1", "true", 10, "dnsmasq --conf-file=/dev/null -7 " + dir + ",.old", true},
 		{"fd00::1", "true", 5, "dnsmasq --conf-file=/dev/null", false},
+		{"fd00::1", "true", 10, "dnsmasq -C " + conf + "/unreadable", true},
 		{"fd00::1", "false", 10, "dnsmasq -C " + conf, false},
 		{"192.0.2.1", "true", 10, "dnsmasq -C " + conf, false},
 	} {
