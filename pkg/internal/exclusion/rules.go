@@ -83,7 +83,7 @@ type Rules struct {
 	Refusals    []Refusal
 	// Services are the primitives of clones that ask to be served without quorum.
 	Services []string
-	// Compete tells that a colocation may leave no room for one front beside another.
+	// Compete tells that a colocation or a capacity may leave no room for one front beside another.
 	Compete bool
 	// Expires is when a time-based rule may change all this, zero for never.
 	Expires time.Time

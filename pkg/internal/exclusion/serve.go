@@ -79,6 +79,8 @@ func (r *Rules) ties(res *pengine.Result) ties {
 func (r *Rules) readFronts(res *pengine.Result, here pengine.Node) {
 	t, seen := r.ties(res), map[string]bool{}
 	r.Served, r.Nodes = map[string][]string{}, slices.Sorted(slices.Values(res.NodeNames()))
+	strategy := res.Option("placement-strategy")
+	r.Compete = strategy != "" && !strings.EqualFold(strategy, "default")
 	for _, top := range res.Top() {
 		id := top.XMLID()
 		r.Tops = append(r.Tops, id)

@@ -121,3 +121,16 @@ func TestEndOfServingWaitsForALease(t *testing.T) {
 		t.Errorf("verdict %+v", v)
 	}
 }
+
+func TestCapacitiesMakeAddressesCompete(t *testing.T) {
+	for strategy, want := range map[string]bool{"default": false, "balanced": true} {
+		root, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="s" name="placement-strategy" value="`+strategy+`"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="n1"/></nodes><resources>`+servedAddress("vip", 1, "serve")+`</resources><constraints/></configuration><status/></cib>`), "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r, err := Read(root, "n1", nil, time.Unix(1000, 0)); err != nil || r.Compete != want {
+			t.Errorf("placement-strategy=%s: %+v, %v", strategy, r, err)
+		}
+	}
+}

@@ -236,7 +236,7 @@ func (n *Node) tellChange(f *front) {
 	case f.placed && f.links != claim.NoLinks:
 		n.logf(slog.LevelWarn, "crmd", "giving up %s, which this node served without quorum: another machine claims it, or its address is gone", names)
 	default:
-		n.logf(slog.LevelWarn, "crmd", "giving up %s, which this node served without quorum: it has no carrier, or the resource may not run here now", names)
+		n.logf(slog.LevelWarn, "crmd", "giving up %s, which this node served without quorum: it cannot send on the service network, or the resource may not run here now", names)
 	}
 }
 
