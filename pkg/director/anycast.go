@@ -23,6 +23,8 @@ const (
 	anycastRenew = 3 * lookEvery / 2
 	// rerouteTime is what routers get to choose another director before the table goes.
 	rerouteTime = time.Second
+	// handOverTime bounds the wait of a director that ends for another to announce.
+	handOverTime = time.Second
 	// loopback is the index of the interface lo.
 	loopback = 1
 )
@@ -38,15 +40,56 @@ type announcer struct {
 }
 
 // announceable returns the addresses that a director is fit to announce. One that is not
-// ready keeps what it holds.
-func announceable(r lvshealth.Report, anycast []netip.Addr, quorum bool) []netip.Addr {
+// ready keeps what it holds, and one that yields does so only while a better one announces.
+func announceable(r lvshealth.Report, peers []lvshealth.Report, anycast []netip.Addr, quorum bool) []netip.Addr {
 	usable := r.Usable()
 	for _, s := range r.Services {
-		if s.Yields != "" || r.NotReady != "" && quorum && !s.Holder {
+		if s.Yields != "" && covered(s.Virtual(), peers) || r.NotReady != "" && quorum && !s.Holder {
 			usable[s.Virtual()] = false
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(anycast), func(a netip.Addr) bool { return !usable[a] })
+}
+
+// covered reports whether one of the directors announces an address and means to keep it.
+func covered(a netip.Addr, directors []lvshealth.Report) bool {
+	return slices.ContainsFunc(directors, func(r lvshealth.Report) bool {
+		return slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Virtual() == a && s.Holder }) &&
+			!slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Virtual() == a && s.Yields != "" })
+	})
+}
+
+// awaitsSuccessor reports whether other directors could serve an address, and none announces it.
+func awaitsSuccessor(a netip.Addr, peers []lvshealth.Report) (could bool) {
+	for _, r := range peers {
+		if slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Virtual() == a && s.Holder }) {
+			return false
+		}
+		could = could || r.Usable()[a]
+	}
+	return could
+}
+
+// handOver lets the directors that have yielded to this one announce before it withdraws.
+func (d *Daemon) handOver() {
+	c, held := &d.cluster, slices.Collect(maps.Keys(d.announcer.held))
+	if len(held) == 0 || !c.quorum {
+		return
+	}
+	leaving := c.sent
+	leaving.Services = slices.Clone(leaving.Services)
+	for i := range leaving.Services {
+		leaving.Services[i].Holder = false
+	}
+	c.send(leaving, c.unfit)
+	for limit := time.After(handOverTime); slices.ContainsFunc(held, func(a netip.Addr) bool { return awaitsSuccessor(a, c.peers) }); {
+		select {
+		case c.state = <-c.news():
+			c.readPeers(time.Now())
+		case <-limit:
+			return
+		}
+	}
 }
 
 // inherit takes over the addresses that a predecessor has left.
@@ -70,7 +113,7 @@ func (d *Daemon) announce(r *lvshealth.Report, now time.Time) {
 		}
 		return d.last.host.looped[a]
 	})
-	d.announcer.hold(announceable(*r, anycast, d.cluster.quorum), now, d.Log)
+	d.announcer.hold(announceable(*r, d.cluster.peers, anycast, d.cluster.quorum), now, d.Log)
 	if d.announcer.failed != "" {
 		r.Problems = append(r.Problems, d.announcer.failed)
 	}

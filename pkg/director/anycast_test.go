@@ -25,8 +25,33 @@ func TestOnlyAFitDirectorAnnounces(t *testing.T) {
 		"restarts":         {lvshealth.Service{Servers: up, Holder: true}, "x", 1},
 	} {
 		c.service.Address = "192.0.2.10:80"
-		if got := announceable(lvshealth.Report{NotReady: c.notReady, Services: []lvshealth.Service{c.service}}, []netip.Addr{hostAt(10)}, true); len(got) != c.want {
+		if got := announceable(lvshealth.Report{NotReady: c.notReady, Services: []lvshealth.Service{c.service}}, peerWith(lvshealth.Service{Holder: true}), []netip.Addr{hostAt(10)}, true); len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func peerWith(s lvshealth.Service) []lvshealth.Report {
+	s.Address, s.Fallback = "192.0.2.10:80", "10.0.0.9:80"
+	return []lvshealth.Report{{Services: []lvshealth.Service{s}}}
+}
+
+func TestSomebodyAlwaysAnnounces(t *testing.T) {
+	yielding := peerWith(lvshealth.Service{Yields: "x"})[0]
+	for name, c := range map[string]struct {
+		peers   []lvshealth.Report
+		awaited bool
+	}{
+		"the better one is gone":    {nil, false},
+		"it does not announce":      {peerWith(lvshealth.Service{}), true},
+		"only one that yields does": {peerWith(lvshealth.Service{Holder: true, Yields: "x"}), false},
+		"the other cannot forward":  {peerWith(lvshealth.Service{Fault: "x"}), false},
+	} {
+		if got := announceable(yielding, c.peers, []netip.Addr{hostAt(10)}, true); len(got) != 1 {
+			t.Errorf("%s: a director that yields announces %v", name, got)
+		}
+		if got := awaitsSuccessor(hostAt(10), c.peers); got != c.awaited {
+			t.Errorf("%s: a director that ends waits: %v", name, got)
 		}
 	}
 }

@@ -133,7 +133,8 @@ func (d *Daemon) meetPeers() (changed bool) {
 		return false
 	}
 	changed = c.readPeers(time.Now())
-	d.prober.targets.Store(new(d.ports.arrange(d.last.host.fronts, c.peers, time.Now())))
+	d.ports.arrange(d.last.host.fronts, c.peers, time.Now())
+	d.prober.targets.Store(d.ports.next())
 	return changed
 }
 
@@ -234,13 +235,19 @@ func (d *Daemon) publish(now time.Time) {
 		c.due = time.After(left)
 		return
 	}
-	attrs, value := maps.Clone(unfit), r.Encode()
+	c.sentAt = now
+	c.send(r, unfit)
+}
+
+func (c *membership) send(r lvshealth.Report, unfit map[string]string) {
+	attrs, value := map[string]string{}, r.Encode()
+	maps.Copy(attrs, unfit)
 	attrs[lvshealth.Prefix+r.Source] = value
 	if r.NotReady != "" {
 		attrs[pengine.NotReadyAttribute] = r.NotReady
 	}
 	c.link.publish(attrs)
-	c.sent, c.unfit, c.sentAt, c.pause = r, unfit, now, time.Duration(len(value))*pausePerByte
+	c.sent, c.unfit, c.pause = r, unfit, time.Duration(len(value))*pausePerByte
 }
 
 // verdicts returns a report without the details that change all the time.

@@ -300,9 +300,10 @@ func (c *control) serve(ctx context.Context) error {
 	log("Starting Linux Director as daemon")
 	d.cluster.link = c.uplink()
 	var linked sync.WaitGroup
-	linked.Go(func() { d.cluster.link.run(ctx) })
+	linkCtx, unlink := context.WithCancel(context.WithoutCancel(ctx)) // the end hands anycast addresses over
+	linked.Go(func() { d.cluster.link.run(linkCtx) })
 	defer func() {
-		stop()
+		unlink()
 		linked.Wait()
 		done := d.cluster.link.withdraw()
 		end()

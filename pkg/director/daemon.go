@@ -175,6 +175,7 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			if p := d.ports[r.front]; p != nil && p.take(r, slices.ContainsFunc(p.virtual, d.holds)) {
 				d.publish(time.Now())
 			}
+			d.prober.targets.Store(d.ports.next())
 		case r := <-d.replayer.done:
 			d.replayed(r)
 			d.publish(time.Now())
@@ -480,6 +481,7 @@ func (d *Daemon) end(clean bool) error {
 		d.Log("Linux Director Daemon is replaced by a new one")
 		return nil
 	}
+	d.handOver()
 	d.announcer.withdraw(d.Log)
 	_ = os.Remove(d.StatusFile)
 	d.m.Stop(time.Now())

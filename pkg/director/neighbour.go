@@ -45,7 +45,7 @@ var onlyReplies = []unix.SockFilter{
 
 func newAsker(f front) (*asker, error) {
 	const flags = unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC
-	a := &asker{index: f.index, name: f.name, mac: net.HardwareAddr(f.mac), own: f.own.Addr()}
+	a := &asker{index: f.index, name: f.name, mac: net.HardwareAddr(f.mac), own: f.own.Addr(), known: map[netip.Addr]net.HardwareAddr{}}
 	var err error
 	if a.own.Is4() {
 		if a.fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|flags, 0); err != nil {
@@ -102,7 +102,9 @@ const maxAnswers = 1024
 // answers returns those of the asked who have answered since the last call. The answers
 // wait in the kernel, so it does not matter when this process gets to run.
 func (a *asker) answers(asked []netip.Addr) (heard []netip.Addr) {
-	a.known = map[netip.Addr]net.HardwareAddr{}
+	for _, who := range asked {
+		delete(a.known, who)
+	}
 	var buf [128]byte
 	for range maxAnswers {
 		n, err := unix.Read(a.fd, buf[:])

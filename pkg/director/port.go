@@ -20,6 +20,8 @@ const (
 	// A port is cut off if it is still silent so many rounds after another has proved its
 	// own. The holder takes longer, so that other ports that are cut off are known by then.
 	confirmRounds, holderConfirmRounds = 1, 3
+	// routerRounds is how often a router that answers is asked: routers and switches limit ARP.
+	routerRounds = 4
 )
 
 // silence is who does not answer on a port. More is worse.
@@ -39,13 +41,16 @@ const (
 type port struct {
 	front
 	frontage
-	// routers are those of all directors on this network, and targets these and the directors.
+	// routers are those of all directors on this network, and targets the directors and then these.
 	routers, targets []netip.Addr
 	// others are the ports of other directors on this network.
 	others []peerPort
 	// recent has the last rounds, the newest first; rounds counts all.
 	recent []silence
 	rounds int
+	// steady counts the routers' answers since they last missed one, and missed tells that this was their last turn.
+	steady int
+	missed bool
 	// best is the least silence that there has ever been.
 	best silence
 
@@ -101,9 +106,7 @@ func (p *port) meet(peers []lvshealth.Report, now time.Time) {
 			}
 		}
 	}
-	for _, a := range p.routers {
-		add(&p.targets, a)
-	}
+	p.targets = append(slices.DeleteFunc(p.targets, func(a netip.Addr) bool { return slices.Contains(p.routers, a) }), p.routers...)
 	p.seen = seen
 }
 
@@ -122,13 +125,32 @@ func (p *port) take(r round, holder bool) (changed bool) {
 
 func (p *port) silenceIn(r round) silence {
 	isRouter := func(a netip.Addr) bool { return slices.Contains(p.routers, a) }
+	if slices.ContainsFunc(r.asked, isRouter) {
+		if p.steady, p.missed = p.steady+1, !slices.ContainsFunc(r.heard, isRouter); p.missed {
+			p.steady = 0
+		}
+	}
 	switch {
 	case len(r.heard) == 0:
 		return allSilent
-	case slices.ContainsFunc(r.asked, isRouter) && !slices.ContainsFunc(r.heard, isRouter):
+	case p.missed && len(p.routers) > 0:
 		return routersSilent
 	}
 	return noSilence
+}
+
+// next returns whom to ask in the next round. While all is well, one answer is enough.
+func (p *port) next() []netip.Addr {
+	directors := p.targets[:len(p.targets)-len(p.routers)]
+	challenged := p.challenge != "" || slices.ContainsFunc(p.others, func(o peerPort) bool { return o.Challenge != "" })
+	if challenged || len(directors) == 0 || len(p.recent) == 0 || p.recent[0] != noSilence {
+		return p.targets
+	}
+	ask := []netip.Addr{directors[p.rounds%len(directors)]}
+	if p.rounds%routerRounds == 0 {
+		ask = append(ask, p.routers...)
+	}
+	return ask
 }
 
 func (p *port) judge(now silence, holder bool) {
@@ -163,6 +185,10 @@ func (p *port) answer(r round, now silence) {
 		fresh := r.begun.After(p.seen[o.Challenge]) && now < o.silence()
 		if o.Hears {
 			fresh = fresh && slices.ContainsFunc(r.heard, func(a netip.Addr) bool { return slices.Contains(o.Silent, a) })
+		}
+		// A router that drops some of everybody's questions says nothing about a port.
+		if o.Hears && p.steady < soundRounds {
+			continue
 		}
 		if o.Challenge != "" && p.silence < o.silence() && (fresh || slices.Contains(p.meets, o.Challenge)) {
 			meets = append(meets, o.Challenge)
@@ -211,19 +237,25 @@ func (p *port) fault(quorum bool) string {
 // ports are those of all fronts.
 type ports map[front]*port
 
-// arrange follows the fronts and the other directors, and returns whom to ask.
-func (all ports) arrange(fronts map[front]frontage, peers []lvshealth.Report, now time.Time) map[front][]netip.Addr {
+// arrange follows the fronts and the other directors.
+func (all ports) arrange(fronts map[front]frontage, peers []lvshealth.Report, now time.Time) {
 	maps.DeleteFunc(all, func(f front, _ *port) bool { return fronts[f].virtual == nil })
-	targets := map[front][]netip.Addr{}
 	for f, found := range fronts {
 		if all[f] == nil {
 			all[f] = &port{front: f, best: allSilent}
 		}
 		all[f].frontage = found
 		all[f].meet(peers, now)
-		targets[f] = all[f].targets
 	}
-	return targets
+}
+
+// next returns whom to ask on each front.
+func (all ports) next() *map[front][]netip.Addr {
+	targets := map[front][]netip.Addr{}
+	for f, p := range all {
+		targets[f] = p.next()
+	}
+	return &targets
 }
 
 // describe adds the ports to a report, and returns the keys of the services that they fail.

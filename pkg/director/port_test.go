@@ -17,16 +17,20 @@ type segment struct {
 	ports   [4]*port
 	reports [4]lvshealth.Report
 	now     time.Time
+	// budget is how many more questions the router answers, and refill how many a round adds, up to three.
+	budget, refill float64
+	// asked counts the questions to the router.
+	asked int
 }
 
 func hostAt(n int) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, byte(n)}) }
 
 func newSegment(router netip.Addr) *segment {
-	s := &segment{now: time.Now()}
+	s := &segment{now: time.Now(), refill: 3}
 	for n := 1; n <= 3; n++ {
 		s.ports[n] = &port{front: front{name: "eth0", own: netip.PrefixFrom(hostAt(n), 24)}, frontage: frontage{[]netip.Addr{hostAt(10)}, router}, best: allSilent}
 	}
-	s.run(soundRounds, "1239", "")
+	s.run(soundRounds*routerRounds, "1239", "")
 	return s
 }
 
@@ -34,6 +38,7 @@ func newSegment(router netip.Addr) *segment {
 // leave their reports as they are. It returns the directors that are cut off; 1 is the holder.
 func (s *segment) run(rounds int, islands, hung string) (cut string) {
 	for range rounds {
+		s.budget = min(3, s.budget+s.refill)
 		for n := 1; n <= 3; n++ {
 			if strings.Contains(hung, fmt.Sprint(n)) {
 				continue
@@ -41,12 +46,19 @@ func (s *segment) run(rounds int, islands, hung string) (cut string) {
 			p := s.ports[n]
 			p.meet(slices.Delete(slices.Clone(s.reports[:]), n, n+1), s.now)
 			s.now = s.now.Add(time.Millisecond)
-			r := round{begun: s.now, asked: p.targets}
+			r := round{begun: s.now, asked: p.next()}
 			for island := range strings.FieldsSeq(islands) {
-				for _, a := range p.targets {
+				for _, a := range r.asked {
 					if strings.Contains(island, fmt.Sprint(n)) && strings.Contains(island, fmt.Sprint(a.As4()[3])) {
 						r.heard = append(r.heard, a)
 					}
+				}
+			}
+			if i := slices.Index(r.heard, hostAt(9)); i >= 0 {
+				if s.asked++; s.budget < 1 {
+					r.heard = slices.Delete(r.heard, i, i+1)
+				} else {
+					s.budget--
 				}
 			}
 			p.take(r, n == 1)
@@ -86,6 +98,21 @@ func TestOnlyAPortThatDoesWorseIsCutOff(t *testing.T) {
 	}
 	if got := newSegment(netip.Addr{}).run(8, "23", ""); got != "1" {
 		t.Errorf("without a router, cut off are %q", got)
+	}
+}
+
+func TestARouterThatLimitsARPCutsNobodyOff(t *testing.T) {
+	for perSecond := 1.0; perSecond <= 12; perSecond++ {
+		s := newSegment(hostAt(9))
+		s.refill, s.asked = perSecond/4, 0
+		for i := range 400 {
+			if cut := s.run(1, "1239", ""); cut != "" {
+				t.Fatalf("at %v answers a second, round %d cuts off %q", perSecond, i, cut)
+			}
+		}
+		if perSecond >= 3 && s.asked != 300 {
+			t.Errorf("at %v answers a second, the router was asked %d times in 100 s", perSecond, s.asked)
+		}
 	}
 }
 

@@ -55,6 +55,14 @@ func TestHandicapsAndOutages(t *testing.T) {
 	}
 }
 
+func TestAnycastIsDownOnlyIfNoHolderServes(t *testing.T) {
+	all := []Report{director("n1", Down), director("n2", Up)}
+	all[1].Services[0].Holder = true
+	if found := Findings(all); len(found) != 1 || found[0].Level != finding.Degraded {
+		t.Errorf("findings: %+v", found)
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	f.Add(director("n1", Up, Down).Encode())
 	f.Add("gzip:AAAA")

@@ -66,10 +66,10 @@ func directorFindings(reports []Report) (out finding.List) {
 
 func serviceFindings(views []View) (out finding.List) {
 	name := views[0].Name
-	// Clients get what the holder of the address can give.
-	deciding := views
-	if i := slices.IndexFunc(views, func(v View) bool { return v.Holder }); i >= 0 {
-		deciding = views[i : i+1]
+	// Clients get what the holders of the address can give.
+	deciding := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return !v.Holder })
+	if len(deciding) == 0 {
+		deciding = views
 	}
 	if !slices.ContainsFunc(deciding, func(v View) bool { return v.Serves() || v.Pending() }) {
 		text := name + ": NO REAL SERVER is in service"
