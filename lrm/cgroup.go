@@ -48,17 +48,23 @@ var cgroupRoot = sync.OnceValue(func() string {
 })
 
 // cgroup2Mount finds the mount point of the v2 hierarchy and what of it is
-// mounted there, in the text of /proc/self/mountinfo.
+// mounted there, in the text of /proc/self/mountinfo. A later mount may hide an earlier one.
 func cgroup2Mount(text string) (mount, root string) {
 	sc := bufio.NewScanner(strings.NewReader(text))
 	for sc.Scan() {
 		head, tail, ok := strings.Cut(sc.Text(), " - ")
 		h, t := strings.Fields(head), strings.Fields(tail)
-		if ok && len(h) > 4 && len(t) > 0 && t[0] == "cgroup2" {
-			return h[4], h[3]
+		if !ok || len(h) <= 4 || len(t) == 0 {
+			continue
+		}
+		if strings.HasPrefix(mount+"/", h[4]+"/") {
+			mount, root = "", ""
+		}
+		if mount == "" && t[0] == "cgroup2" {
+			mount, root = h[4], h[3]
 		}
 	}
-	return "", ""
+	return mount, root
 }
 
 // ownCgroup finds the v2 group in the text of /proc/self/cgroup.

@@ -292,6 +292,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	}}
 	p := &process{file: file, args: args, env: l.environ(op), hide: op.hide}
 	p.tag = l.tagOf(op)
+	p.marks = p.tag != "" && needsMark(op)
 	p.env = append(p.env, serviceVariable+"="+p.tag)
 	if p.outlives = op.Name == "stop"; p.outlives {
 		p.env = append(p.env, agents.StopVariable)

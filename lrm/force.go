@@ -133,7 +133,7 @@ func (l *LRM) processesOf(resource string) []procStat {
 		pids = append(pids, g.members()...)
 	}
 	found := family(0, func(p *procStat) bool {
-		return slices.Contains(pids, strconv.Itoa(p.pid)) || l.tagged(p.pid, tag, resource)
+		return slices.Contains(pids, strconv.Itoa(p.pid)) || marked(p.pid, tag) || l.tagged(p.pid, tag, resource)
 	})
 	return slices.DeleteFunc(found, func(p procStat) bool { return p.state == "Z" || p.pid == os.Getpid() })
 }
@@ -153,7 +153,7 @@ const serviceVariable = "QUORATE_SERVICE"
 
 // InsideService reports whether this process descends from a service that an agent has started.
 // Force on that service would kill it too.
-func InsideService() bool { return os.Getenv(serviceVariable) != "" }
+func InsideService() bool { return os.Getenv(serviceVariable) != "" || hasMark() }
 
 func pidNamespace(pid string) string {
 	ns, _ := os.Readlink("/proc/" + pid + "/ns/pid") // unreadable is as none

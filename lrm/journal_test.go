@@ -238,6 +238,9 @@ func TestCgroupFilesAreUnderstood(t *testing.T) {
 	if m, root := cgroup2Mount(mounts); m != "/sys/fs/cgroup/unified" || root != "/" {
 		t.Errorf("%q %q", m, root)
 	}
+	if m, _ := cgroup2Mount(mounts + "40 30 0:27 / /sys/fs/cgroup rw - cgroup2 none rw\n"); m != "/sys/fs/cgroup" {
+		t.Errorf("under a later mount: %q", m)
+	}
 	if m, _ := cgroup2Mount("31 30 0:27 / /x rw - cgroup cgroup rw\n"); m != "" {
 		t.Errorf("%q", m)
 	}

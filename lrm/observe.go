@@ -123,7 +123,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 			l.awaitProcesses(ctx, r)
 		}
 	}
-	if r.Succeeded() && op.Class == "ocf" && slices.Contains(stopsOneProcess, op.Type) {
+	if r.Succeeded() && needsMark(op) {
 		l.endChildren(ctx, r)
 	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {

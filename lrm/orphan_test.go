@@ -3,6 +3,8 @@ package lrm
 import (
 	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -135,6 +137,24 @@ sh -c 'trap "touch flushed; exit" TERM; echo $$ >pid; touch there; while :; do s
 		if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() || len(r.processesOf("r1")) > 0 {
 			t.Errorf("%s: %+v; its orderly end: %v", agent, res, err)
 		}
+	}
+}
+
+func TestServiceWithoutItsEnvironmentIsKnownByItsMark(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("anything", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
+while grep -q 'file locks *unlimited' /proc/$$/limits; do sleep 0.01; done
+env -i setsid -f sh -c 'echo $$ >pid; touch there; exec sleep 100' >/dev/null 2>&1`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	r.do(op("anything", "start"))
+	eventually(t, "the child runs", r.made)
+	text, _ := os.ReadFile(filepath.Join(r.run, "pid"))
+	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
+	if !marked(pid, r.serviceTag("r1")) || marked(pid, r.serviceTag("r2")) || marked(os.Getpid(), r.serviceTag("r1")) {
+		t.Fatalf("process %d is not the one with the mark", pid)
+	}
+	if res := r.do(op("anything", "stop")); !res.Succeeded() || len(r.processesOf("r1")) > 0 {
+		t.Errorf("%+v", res)
 	}
 }
 

@@ -42,6 +42,8 @@ type process struct {
 	stdin          string
 	// tag names the service that it may leave running, or is "".
 	tag string
+	// marks tells that its processes get the tag as a resource limit too.
+	marks bool
 	// outlives tells a script that has to go on if this process dies.
 	outlives bool
 	// hide takes secrets out of the command lines that are told after a timeout.
@@ -75,6 +77,9 @@ func (p *process) run(ctx context.Context) (ended, error) {
 		return ended{}, err
 	}
 	pgid := c.Process.Pid
+	if p.marks {
+		mark(pgid, p.tag)
+	}
 	if p.began != nil {
 		p.began(pgid)
 	}

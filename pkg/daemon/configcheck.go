@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	limit "github.com/quorate/quorate/pkg/internal/limits"
 	"github.com/quorate/quorate/pkg/member"
@@ -97,6 +98,7 @@ func (d *Daemon) checkedEdit(ctx context.Context, who apiserver.Caller, req *cli
 		e, err := admitEdit(before, req.Edit, who)
 		if view, _ := d.cluster.View(); err == nil && e.after != nil {
 			err = configcheck.AdmitForOlder(e.acl.Readable(before), e.acl.Readable(e.after), view.Older)
+			e.makesSingle = len(view.Lost) > 0 && exclusion.MakesSingle(before, e.after, time.Now())
 		}
 		switch {
 		case err != nil:
@@ -133,6 +135,18 @@ type admitted struct {
 	after *cib.Element
 	// patch is replicated in place of op where roles apply.
 	patch *cib.Op
+	// makesSingle tells that a shared clone becomes a single service while a node is away.
+	makesSingle bool
+}
+
+// unaccountedFor returns an absent node that has not left in order, nor been fenced or confirmed off, or "".
+func unaccountedFor(doc *cib.Element) string {
+	for _, n := range doc.First("status").All("node_state") {
+		if n.Get("in_ccm") == "false" && n.Get("expected") != "down" {
+			return n.Get("uname")
+		}
+	}
+	return ""
 }
 
 func admitEdit(before *cib.Element, encoded []byte, who apiserver.Caller) (e admitted, err error) {

@@ -25,6 +25,13 @@ func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.R
 		reply(cli.ExitUnavailable, errV1Edit)
 		return
 	}
+	if e.makesSingle {
+		if node := unaccountedFor(d.document()); node != "" {
+			reply(cli.ExitUnavailable, fmt.Sprintf("this makes a clone a single service, and %[1]s may still run its instance; wait until %[1]s is back, "+
+				"or power it off and run stonith_admin --confirm %[1]s; nothing was changed", node))
+			return
+		}
+	}
 	onTickets := member.OnTickets(&op)
 	if onNodeStatus(&op) && op.Verb == cib.VerbDelete && (op.XPath == "" || e.acl.Unlimited()) {
 		// What is not there is deleted: crmsh ends the removal of a node with its status.

@@ -113,13 +113,19 @@ func TestSurvivorOfAPairRestarts(t *testing.T) {
 	c.form()
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="power" class="stonith" type="fence_absent"/>`, "--force")
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", guarded)
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<clone id="caches"><primitive id="cache" class="ocf" provider="quorate" type="Dummy"/></clone>`)
 	c.ownedByOther(floating, "")
 	if err := c.nodes[bystander].Crash(); err != nil {
 		t.Fatal(err)
 	}
 	delete(c.daemons, bystander)
 	c.says(holder, []string{"crm_mon", "-1"}, bystander+": UNCLEAN")
+	const single = "crm_resource -r caches --meta -p clone-max -v 1 2>&1; true"
+	if out := c.ok(holder, "sh", "-c", single); !strings.Contains(out, "may still run its instance") {
+		t.Errorf("a clone was made single beside a lost node: %s", out)
+	}
 	c.says(holder, []string{"stonith_admin", "--confirm", bystander})
+	c.says(holder, []string{"sh", "-c", single}, "name=clone-max")
 	c.says(holder, []string{"crm_mon", "-1"}, "Started "+holder)
 	c.says(holder, []string{"crmadmin", "-S", holder}, "S_IDLE")
 	s := c.lab.NewSampler(floating, 5*time.Millisecond)

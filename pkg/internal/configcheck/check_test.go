@@ -104,6 +104,7 @@ func TestCheck(t *testing.T) {
 		{`<constraints><rsc_location id="l" rsc-pattern="*web("/></constraints>`, "rsc-pattern cannot be read"},
 		{`<nodes><node id="1" uname="alice"/></nodes><constraints><rsc_location id="l"><rule><expression attribute="#uname" operation="ne" value="alic"/></rule></rsc_location></constraints>`, "did you mean alice?"},
 		{dummy("") + `<fencing-topology><fencing-level id="f" target="a" devices="r,pdu"/></fencing-topology>`, `no fence device "pdu"`},
+		{`<resources><clone id="c"><group id="g"><primitive id="r" class="ocf" provider="quorate" type="Dummy"/></group></clone></resources><constraints><rsc_location id="l" rsc="r"/></constraints>`, "put it on the clone c"},
 		{clone("1000000"), "the limit is 1024"},
 		{`<nodes><node id="1" uname="a"/><node id="1" uname="b"/><node id="2" uname="B"/></nodes>`, "same id|also that of node 1"},
 		{`<nodes><node id="1" uname="alice"/></nodes><constraints><rsc_location id="l" node="alcie"/></constraints>`, "did you mean alice?"},

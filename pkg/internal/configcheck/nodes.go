@@ -68,7 +68,18 @@ func (c *checker) nodeName(object, at *cib.Element, node string) {
 
 // locations finds constraints that apply to no node or no resource.
 func (c *checker) locations() {
+	cloneOf := map[string]string{}
+	for _, clone := range c.config.First("resources").All("clone") {
+		for _, group := range clone.All("group") {
+			for _, p := range group.All("primitive") {
+				cloneOf[p.ID()] = clone.ID()
+			}
+		}
+	}
 	for _, l := range c.config.First("constraints").All("rsc_location") {
+		if clone := cloneOf[l.Get("rsc")]; clone != "" {
+			c.add(diag.Warning, l, l, "on a member of a cloned group it does not keep new instances from starting; put it on the clone %s", clone)
+		}
 		c.nodeName(l, l, l.Get("node"))
 		l.Walk(func(e *cib.Element) bool {
 			if op := e.Get("operation"); e.Get("attribute") == "#uname" && (op == "eq" || op == "ne") && e.Get("value-source") == "" {

@@ -2,6 +2,7 @@ package exclusion
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
@@ -41,4 +42,37 @@ func openNodes(res *pengine.Result, top pengine.Resource) (count int) {
 		}
 	}
 	return count
+}
+
+// MakesSingle reports whether a change leaves one instance of a primitive that had one for every node.
+// A lost node has published no deadline for that, so nothing would wait for its stop.
+func MakesSingle(before, after *cib.Element, now time.Time) bool {
+	if a, b := before.First("configuration"), after.First("configuration"); a.First("resources") == b.First("resources") && a.First("rsc_defaults") == b.First("rsc_defaults") {
+		return false
+	}
+	was, nodes := instances(before, now)
+	is, _ := instances(after, now)
+	for id, n := range was {
+		if n > 1 && n >= nodes && is[id] == 1 {
+			return true
+		}
+	}
+	return false
+}
+
+// instances counts those of each primitive, and the nodes.
+func instances(root *cib.Element, now time.Time) (count map[string]int, nodes int) {
+	res, err := pengine.Schedule(root.WithChildren(root.First("configuration"), cib.New("status")), now, pengine.Options{StatusOnly: true, LocalOnly: true})
+	if err != nil { // nothing starts by such a configuration
+		return nil, 0
+	}
+	count = map[string]int{}
+	for _, top := range res.Top() {
+		for _, p := range primitives(top) {
+			if count[p.XMLID()] = 1; top.Kind() == pengine.Clone {
+				count[p.XMLID()] = len(top.Children())
+			}
+		}
+	}
+	return count, len(res.Nodes())
 }
