@@ -5,9 +5,12 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // newAnything makes the agent that runs any program which stays in the foreground.
@@ -83,16 +86,45 @@ func anythingStop(ctx context.Context, c *request) error {
 	if err != nil {
 		return err
 	}
+	patience := c.stopPatience(20 * time.Second)
+	if n, err := strconv.Atoi(c.str("stop_timeout")); err == nil {
+		patience = time.Duration(n) * time.Second
+	}
+	end := time.Now().Add(patience)
 	if pid > 0 {
-		patience := c.stopPatience(20 * time.Second)
-		if n, err := strconv.Atoi(c.str("stop_timeout")); err == nil {
-			patience = time.Duration(n) * time.Second
-		}
 		if err := endProcess(ctx, c, pid, patience); err != nil {
 			return err
 		}
 	}
+	// The program may have been a wrapper, whose server outlives it.
+	for left := orphansOf(file); len(left) > 0; left = orphansOf(file) {
+		if err := endProcess(ctx, c, left[0], max(0, time.Until(end))); err != nil {
+			return err
+		}
+	}
 	return dropState(file)
+}
+
+// orphansOf returns the processes in the session of a program that has ended, given its pid file.
+// The kernel gives that number to no other process while the session has members.
+func orphansOf(file string) (pids []int) {
+	text, _, _ := readState(file) // pidOf has reported what is wrong with it
+	leader, err := strconv.Atoi(text)
+	if err != nil || leader <= 1 || unix.Kill(leader, 0) != unix.ESRCH && !isZombie(leader) {
+		return nil
+	}
+	st, err := os.Stat(file)
+	if booted, ok := beginning(1); err != nil || !ok || st.ModTime().Before(booted) {
+		return nil
+	}
+	procs, _ := filepath.Glob("/proc/[0-9]*")
+	for _, proc := range procs {
+		pid, _ := strconv.Atoi(filepath.Base(proc)) // the pattern has chosen numbers
+		if session, err := unix.Getsid(pid); err == nil && session == leader && pid != os.Getpid() && !isZombie(pid) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
 }
 
 func anythingMonitor(ctx context.Context, c *request) error {

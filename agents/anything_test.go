@@ -60,6 +60,22 @@ func TestAnythingStubborn(t *testing.T) {
 	}
 }
 
+func TestAnythingEndsTheServerOfADeadWrapper(t *testing.T) {
+	dir := t.TempDir()
+	p := map[string]string{"binfile": "/bin/sh", "cmdline_options": `-c 'sleep 100 & echo $!; wait'`, "logfile": dir + "/out", "pidfile": dir + "/pid"}
+	life(t, "anything", p, step{"start", 0})
+	wait(t, "the server runs", func() bool { return read(dir+"/out") != "" })
+	server, err := pidOf(dir + "/out")
+	must(t, err)
+	wrapper, err := pidOf(dir + "/pid")
+	must(t, err)
+	must(t, unix.Kill(wrapper, unix.SIGKILL))
+	wait(t, "the wrapper has ended", func() bool { return isZombie(wrapper) })
+	if life(t, "anything", p, step{"stop", 0}); server == 0 || !isZombie(server) {
+		t.Errorf("the server %d still runs", server)
+	}
+}
+
 // A number in a pid file that meanwhile belongs to another process is no proof,
 // nor is nonsense.
 func TestPidOf(t *testing.T) {

@@ -76,12 +76,13 @@ func (m *Machine) documentAlone(banned []string) *cib.Element {
 	return root.WithReplaced(config, config.WithChildren(append(rest, cib.New("crm_config").WithChild(options), cib.New("constraints").WithChildren(constraints...))...))
 }
 
-// historyAlone leaves out the failed stops that a later operation has made up for. They would
-// ban this node until a cleanup, which takes a quorum.
+// historyAlone leaves out the failed starts and stops that a later operation has made up for. They
+// could ban this node until a cleanup, which takes a quorum.
 func (m *Machine) historyAlone() *history {
 	hist := &history{rsc: maps.Clone(m.hist.rsc)}
-	for _, id := range m.hist.failedStops() {
-		if failure, last := hist.failure(id), lastOp(hist.rsc[id]); failure != nil && last != nil && failedStop(failure) && !failedStop(last) {
+	for id, rsc := range m.hist.rsc {
+		failure, last := hist.failure(id), lastOp(rsc)
+		if failure != nil && last != nil && (failedStop(failure) && !failedStop(last) || failure.Get("operation") == "start" && last.Get("rc-code") == "0") {
 			hist.cancel(id, failure.ID())
 		}
 	}

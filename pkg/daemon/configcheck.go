@@ -135,7 +135,7 @@ type admitted struct {
 	after *cib.Element
 	// patch is replicated in place of op where roles apply.
 	patch *cib.Op
-	// makesSingle tells that a shared clone becomes a single service while a node is away.
+	// makesSingle tells that a clone becomes a single service while a node is away.
 	makesSingle bool
 }
 

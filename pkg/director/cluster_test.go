@@ -80,3 +80,16 @@ func TestNewServiceDoesNotWaitForASharedCheck(t *testing.T) {
 		t.Errorf("to be checked at once: %+v", m.joined())
 	}
 }
+
+func TestFallbackServesBesideAServerOfWeightZero(t *testing.T) {
+	cfg, _ := compileSetup(lvs.Setup{Services: []lvs.Service{{Name: "web", Reals: []string{"10.0.0.1"},
+		Settings: map[string]string{"address": "192.0.2.10:80", "fallback": "10.0.0.9"}}}}, nil)
+	for weight, want := range []bool{true, false} {
+		cfg.Virtuals[0].Reals[0].Weight = weight
+		m := New(cfg, nil, time.Now())
+		m.Result(m.Jobs()[0].Spec, check.Outcome{}, time.Now())
+		if s := m.report(nil)[0]; s.Servers[0].State != lvshealth.Up || (s.Fallback != "") != want {
+			t.Errorf("weight %d: %+v", weight, s)
+		}
+	}
+}

@@ -305,8 +305,11 @@ func (m *Machine) set(r *server, up bool, now time.Time) {
 // balance brings the fallback in when all servers are known to be down, and out when
 // one serves.
 func (m *Machine) balance(s *service) {
+	// A file goes by the checks alone, so there a server of weight 0 keeps the fallback out.
 	want := s.Mode != ldirectord.Off && len(s.servers) > 0 &&
-		!slices.ContainsFunc(s.servers, func(r *server) bool { return r.serves() || !r.known && !r.drained })
+		!slices.ContainsFunc(s.servers, func(r *server) bool {
+			return (r.serves() || !r.known && !r.drained) && (r.weight() > 0 || s.Drained == nil)
+		})
 	if want == s.fallback {
 		return
 	}

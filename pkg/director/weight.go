@@ -14,5 +14,8 @@ func (r *server) weight() int {
 func (m *Machine) weigh(r *server, o check.Outcome) {
 	if o.Weighed && (r.asked == nil || *r.asked != o.Weight) {
 		r.asked, m.out.Changed = &o.Weight, true
+		if r.up {
+			m.balance(r.of)
+		}
 	}
 }

@@ -186,9 +186,17 @@ func (c *checker) available(f *front) {
 	}
 }
 
+// regroups reports whether a node is between two views. With random views that may last, and its lease holds meanwhile.
+func (n *node) regroups() bool { return n.s.sc.RandomViews && n.d.m.Lease().Valid }
+
+// probesHang reports whether an agent may delay the probes that a new daemon makes before it serves anything.
+func (n *node) probesHang() bool {
+	return n.d.m.Lease().Stop == 0 && slices.ContainsFunc(n.s.order, func(name string) bool { return n.faulty[name] > n.s.now })
+}
+
 // candidate reports whether a node has no quorum, and is fit by its own copy of the configuration.
 func (n *node) candidate() bool {
-	if n.arbiter || n.out || !n.responds() || !n.plugged() || n.d.asked || n.d.view.Quorum {
+	if n.arbiter || n.out || !n.responds() || !n.plugged() || n.d.asked || n.d.view.Quorum || n.regroups() || n.probesHang() {
 		return false
 	}
 	root := n.d.app.rep.Root()

@@ -164,6 +164,14 @@ func TestNewCheckRunsFirst(t *testing.T) {
 	s.has("x")
 }
 
+func TestFailbackOutweighsThePreferenceOfAFollower(t *testing.T) {
+	s := newSite(t)
+	s.do(Add, "x", Definition{Prefer: []string{"a"}, Failback: new("30s")})
+	s.do(Add, "y", Definition{Prefer: []string{"a"}, With: []string{"x"}})
+	s.places("x", "b", "a:x-failback=failed b:x-failback=ok", "b")
+	s.places("x", "b", "a:x-failback=ok b:x-failback=ok", "a")
+}
+
 func TestFailback(t *testing.T) {
 	s := newSite(t)
 	s.do(Add, "x", Definition{Group: "g", Prefer: []string{"a=200", "b"}, Failback: new("30s")})

@@ -68,6 +68,7 @@ func failbacks(root *cib.Element) map[string]failback {
 				primitives = append(primitives, p.ID())
 			}
 		}
+		parts = withFollowers(root, parts)
 		for _, x := range constraints(root) {
 			if x.Name != "rsc_location" || strings.HasPrefix(x.ID(), "cli-") || !slices.ContainsFunc(parts, func(p *cib.Element) bool { return p.ID() == x.Get("rsc") }) {
 				continue
@@ -89,6 +90,22 @@ func failbacks(root *cib.Element) map[string]failback {
 		out[e.ID()] = f
 	}
 	return out
+}
+
+// withFollowers adds the resources that must run with some others. Their preferences draw those along.
+func withFollowers(root *cib.Element, parts []*cib.Element) []*cib.Element {
+	for i := 0; i < len(parts); i++ {
+		for _, x := range constraints(root) {
+			if x.Name != "rsc_colocation" || x.Get("with-rsc") != parts[i].ID() {
+				continue
+			}
+			score, _ := cib.ParseScore(x.Get("score")) // what is no score is not mandatory
+			if e, err := Find(root, x.Get("rsc")); err == nil && score >= int(pengine.Infinity) && !slices.Contains(parts, e) {
+				parts = append(parts, resourcesIn(e)...)
+			}
+		}
+	}
+	return parts
 }
 
 // keepFailback generates anew what the change has outdated.

@@ -44,27 +44,26 @@ func openNodes(res *pengine.Result, top pengine.Resource) (count int) {
 	return count
 }
 
-// MakesSingle reports whether a change leaves one instance of a primitive that had one for every node.
-// A lost node has published no deadline for that, so nothing would wait for its stop.
+// MakesSingle reports whether a change leaves one instance of a primitive that had several.
+// A lost node has published no deadline for it if the clone was shared, so nothing would wait for its stop.
 func MakesSingle(before, after *cib.Element, now time.Time) bool {
 	if a, b := before.First("configuration"), after.First("configuration"); a.First("resources") == b.First("resources") && a.First("rsc_defaults") == b.First("rsc_defaults") {
 		return false
 	}
-	was, nodes := instances(before, now)
-	is, _ := instances(after, now)
+	was, is := instances(before, now), instances(after, now)
 	for id, n := range was {
-		if n > 1 && n >= nodes && is[id] == 1 {
+		if n > 1 && is[id] == 1 {
 			return true
 		}
 	}
 	return false
 }
 
-// instances counts those of each primitive, and the nodes.
-func instances(root *cib.Element, now time.Time) (count map[string]int, nodes int) {
+// instances counts those of each primitive.
+func instances(root *cib.Element, now time.Time) (count map[string]int) {
 	res, err := pengine.Schedule(root.WithChildren(root.First("configuration"), cib.New("status")), now, pengine.Options{StatusOnly: true, LocalOnly: true})
 	if err != nil { // nothing starts by such a configuration
-		return nil, 0
+		return nil
 	}
 	count = map[string]int{}
 	for _, top := range res.Top() {
@@ -74,5 +73,5 @@ func instances(root *cib.Element, now time.Time) (count map[string]int, nodes in
 			}
 		}
 	}
-	return count, len(res.Nodes())
+	return count
 }

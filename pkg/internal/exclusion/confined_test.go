@@ -53,7 +53,7 @@ func TestCloneThatIsConfinedToOneNodeIsNotShared(t *testing.T) {
 	}
 }
 
-func TestChangesThatMakeASharedCloneSingle(t *testing.T) {
+func TestChangesThatMakeACloneSingle(t *testing.T) {
 	config := func(resources string) *cib.Element {
 		root, err := cib.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes><resources>`+
 			resources+`</resources><constraints/></configuration><status/></cib>`), "test")
@@ -68,7 +68,7 @@ func TestChangesThatMakeASharedCloneSingle(t *testing.T) {
 	}
 	for change, want := range map[[2]string]bool{
 		{clone("3"), clone("1")}: true, {clone("3"), db}: true,
-		{clone("3"), clone("2")}: false, {clone("3"), ""}: false, {clone("2"), db}: false, {db, clone("3")}: false,
+		{clone("3"), clone("2")}: false, {clone("3"), ""}: false, {clone("2"), db}: true, {db, clone("3")}: false,
 	} {
 		if got := MakesSingle(config(change[0]), config(change[1]), time.Now()); got != want {
 			t.Errorf("%s: %v", change, got)

@@ -62,6 +62,10 @@ func (n *Node) command(e controller.Execute) {
 		n.Controller.Refused(n.host.Now(), &e.Op, "this node is leaving")
 		return
 	}
+	if n.givesUp(e.Op.Resource) {
+		n.Controller.Refused(n.host.Now(), &e.Op, "this node is still giving up what it served without quorum")
+		return
+	}
 	n.pub.starting[e.Op.TransitionKey] = e.Op
 	if n.covered(&e.Op) || n.pub.guardErr != nil && e.Op.Name != "migrate_to" { // it fails at once
 		n.activate(e)

@@ -134,6 +134,14 @@ func (n *Node) awaitOwner(op *lrm.Op) time.Duration {
 	return 0
 }
 
+// givesUp reports whether this node is stopping the front of a primitive on its own. A DC does not know
+// of those stops, and would start one address while the one that it needs is going.
+func (n *Node) givesUp(resource string) bool {
+	return !n.serving.since.IsZero() && slices.ContainsFunc(n.serving.fronts, func(f *front) bool {
+		return slices.Contains(f.Primitives, resource) && !f.Holds() && f.among(n.active())
+	})
+}
+
 // Probed tells by which interfaces a probe or notice for a front has left.
 func (n *Node) Probed(name string, links claim.Links) {
 	if f := n.front(name); f != nil {
@@ -378,6 +386,9 @@ func (n *Node) served(r *lrm.Result) {
 // dropExpired stops those of the addresses, removed by the kernel, that are served without quorum, and
 // returns the others. Nothing would put these back if the lease did not return.
 func (n *Node) dropExpired(resources []string) []string {
+	if n.serving.since.IsZero() && n.view.Quorum { // a DC would act on the first stop while the next is under way
+		return resources
+	}
 	for _, l := range n.host.Held() {
 		i := slices.IndexFunc(n.serving.fronts, func(f *front) bool { return slices.Contains(f.Primitives, l.Op.Resource) })
 		if i < 0 || !slices.Contains(resources, l.Op.Resource) {
