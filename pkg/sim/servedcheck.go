@@ -40,6 +40,7 @@ func (c *checker) noteServed(e *Step) {
 	case e != nil && e.Verb == "outage":
 		for _, f := range s.fronts {
 			f.steady = c.disturbedUntil <= s.now && !c.unsafe && !c.broken && s.sc.Sticky && !s.sc.RandomViews && !s.sc.DirectedViews && !s.sc.Loose &&
+				len(s.sc.Weights) == 0 && // a node may have quorum by itself, and then takes over
 				controller.Option(s.sc.CIB, "no-quorum-policy") != "suicide" &&
 				!slices.ContainsFunc(f.addresses, func(r *resource) bool { owners, _ := c.owners(r); return len(owners) != 1 })
 		}

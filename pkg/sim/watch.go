@@ -83,7 +83,7 @@ func (c *checker) watchStray(i *instance) {
 	}
 	s, n, life := c.s, i.n, i.life
 	var before situation
-	var since int64
+	var since, looked int64
 	var look func()
 	look = func() {
 		if i.life != life || !i.stray {
@@ -93,7 +93,8 @@ func (c *checker) watchStray(i *instance) {
 		if n.d != nil && n.d.m.Lease().Valid {
 			now.leased, now.view = true, n.d.view.Instance
 		}
-		if now != before || !n.responds() || n.faulty[i.rsc.name] > s.now || c.mayStay(i) || now.leased && (c.faultUntil-int64(aftermath) > s.now || s.sc.RandomViews) {
+		frozen := s.now-looked > 2*int64(n.timing.Deadtime) // the machine's timer has stood still too
+		if looked = s.now; now != before || frozen || !n.responds() || n.faulty[i.rsc.name] > s.now || c.mayStay(i) || now.leased && (c.faultUntil-int64(aftermath) > s.now || s.sc.RandomViews) {
 			before, since = now, s.now
 		}
 		owners, _ := c.owners(i.rsc)
