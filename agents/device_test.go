@@ -115,3 +115,23 @@ func TestDeviceOfATagIsWhatIsMounted(t *testing.T) {
 		}
 	}
 }
+
+func TestUnmountWaitsForTheStopOfAnotherResource(t *testing.T) {
+	ownMounts(t)
+	dir := t.TempDir()
+	must(t, unix.Mount("data", dir, "tmpfs", 0, ""))
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+	service := exec.Command("sleep", "100")
+	service.Dir = dir
+	must(t, service.Start())
+	stop := exec.Command("cat")
+	stop.Dir, stop.Env = dir, []string{StopVariable}
+	input, err := stop.StdinPipe()
+	must(t, err)
+	must(t, stop.Start())
+	go func() { _, _ = service.Wait(), input.Close() }() // the stop ends after the unmount has killed the service
+	life(t, "Filesystem", map[string]string{"device": "data", "directory": dir, "fstype": "tmpfs"}, step{"stop", 0})
+	if err := stop.Wait(); err != nil {
+		t.Errorf("the other stop: %v", err)
+	}
+}

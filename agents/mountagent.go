@@ -230,6 +230,7 @@ const (
 // unmount unmounts one mount point, ending who uses it unless force is "false".
 func unmount(ctx context.Context, c *request, dir, force string, fast bool) error {
 	sig, word := unix.SIGTERM, "TERM"
+	patience := time.Now().Add(c.stopPatience(20 * time.Second))
 	for try := 0; ; try++ {
 		_, err := c.command(ctx, "umount", dir)
 		if err == nil {
@@ -246,6 +247,13 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 			sig, word = unix.SIGKILL, "KILL"
 		}
 		users := usersOf(dir)
+		// The stop of another resource proves its release only if it is not killed.
+		others := slices.DeleteFunc(slices.Clone(users), func(u user) bool { return partOfStop(u.pid) })
+		if len(others) < len(users) && time.Now().Before(patience) {
+			if users = others; len(users) == 0 {
+				try--
+			}
+		}
 		for _, u := range users {
 			c.info("sending signal %s to %s, which uses %s", word, u.name, dir)
 			_ = unix.Kill(u.pid, sig) // gone already is as good
@@ -257,7 +265,9 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 			return fmt.Errorf("unmounting %s: interrupted while processes used it", dir)
 		}
 		if len(users) == 0 {
-			_ = sleep(ctx, 200*time.Millisecond)
+			if err := sleep(ctx, 200*time.Millisecond); err != nil {
+				return fmt.Errorf("unmounting %s: interrupted while it was busy", dir)
+			}
 		}
 	}
 }

@@ -164,7 +164,8 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 		if strings.HasSuffix(unit, ".mount") {
 			l.unmountUnit(ctx, b, resource, unit)
 		}
-		if !strings.HasSuffix(unit, ".service") {
+		isService := strings.HasSuffix(unit, ".service")
+		if !isService && !strings.HasSuffix(unit, ".scope") {
 			return nil
 		}
 		pids, err := b.processes(ctx, unit)
@@ -173,7 +174,7 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 		}
 		// Asked after the list, so that a stop command in the list is known.
 		all, err := b.properties(ctx, unit, systemdName+".Service")
-		if err != nil {
+		if err != nil && isService { // a scope has no commands
 			return err
 		}
 		control, _ := all["ControlPID"].Value().(uint32)
