@@ -200,6 +200,11 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 		case err != nil:
 			return r, err
 		case s.running():
+			if r.Op.Interval > 0 && !r.Op.Unmanaged { // the cluster may have adopted it
+				if err := l.takeUnit(ctx, b, unit); err != nil {
+					l.cfg.Logger.Debug(fmt.Sprintf("%s lacks the cluster's settings: %v", unit, err))
+				}
+			}
 			return done(OK, "")
 		case left != "":
 			return done(ErrGeneric, "unit %s is %s%s", unit, s.active, left)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,9 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
 	if err := l.returnUnit(ctx, b, unit); err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
+	}
+	if b.waitsForCluster(ctx, unit) {
+		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
 	}
 	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
 	if err != nil || r.RC != OK {
@@ -40,6 +44,19 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		}
 	}
 	return r, err
+}
+
+// waitsForCluster reports whether the host's own settings order the stop of a unit after that of
+// the daemon, which is under way.
+func (b *bus) waitsForCluster(ctx context.Context, unit string) bool {
+	later, _ := b.related(ctx, unit, "Before") // the stop itself reports a bus that fails
+	return slices.ContainsFunc(later, func(other string) bool {
+		if other != "quorate.service" && other != "heartbeat.service" {
+			return false
+		}
+		s, err := b.state(ctx, other)
+		return err == nil && s.active == "deactivating"
+	})
 }
 
 // serviceState holds properties of a service unit.

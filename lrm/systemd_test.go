@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -31,6 +32,8 @@ type fakeSystemd struct {
 	wont, hang map[string]bool
 	// relation is the property of data.mount that names web.service, which under Wants stops when unneeded.
 	relation string
+	// stopModes are those of all stop jobs.
+	stopModes []string
 }
 
 func escaped(unit string) string {
@@ -79,6 +82,9 @@ func (f *fakeSystemd) ReloadOrRestartUnit(unit, mode string) (dbus.ObjectPath, *
 }
 
 func (f *fakeSystemd) StopUnit(unit, mode string) (dbus.ObjectPath, *dbus.Error) {
+	f.mu.Lock()
+	f.stopModes = append(f.stopModes, mode)
+	f.mu.Unlock()
 	return f.job(unit, "deactivating", "inactive")
 }
 
@@ -122,6 +128,7 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 		load, active = "not-found", "inactive"
 	}
 	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant("sub-" + active),
+		"Before":           dbus.MakeVariant([]string{"quorate.service"}),
 		"StopWhenUnneeded": dbus.MakeVariant(u.f.relation == "Wants"),
 		u.f.relation:       dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}}[u.unit])}, nil
 }
@@ -171,12 +178,12 @@ func privateBus(t *testing.T) (*fakeSystemd, string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	f := &fakeSystemd{conn: conn, dir: dir, units: map[string]string{"web.service": "inactive", "bad.service": "inactive", "slow.service": "inactive", "data.mount": "inactive"},
+	f := &fakeSystemd{conn: conn, dir: dir, units: map[string]string{"web.service": "inactive", "bad.service": "inactive", "slow.service": "inactive", "quorate.service": "active", "data.mount": "inactive"},
 		wont: map[string]bool{"bad.service": true}, hang: map[string]bool{"slow.service": true}}
 	if err := conn.Export(f, systemdPath, systemdManager); err != nil {
 		t.Fatal(err)
 	}
-	for _, u := range []string{"web.service", "bad.service", "slow.service", "data.mount", "none.service"} {
+	for _, u := range []string{"web.service", "bad.service", "slow.service", "data.mount", "none.service", "quorate.service"} {
 		if err := conn.Export(unitObject{f, u}, f.path(u), "org.freedesktop.DBus.Properties"); err != nil {
 			t.Fatal(err)
 		}
@@ -262,6 +269,32 @@ func TestSystemdUnits(t *testing.T) {
 	}
 	if _, err := r.MetaData(t.Context(), "systemd", "", "none"); err == nil {
 		t.Error("a unit that does not exist has meta-data")
+	}
+}
+
+func TestStopDoesNotWaitForTheEndOfTheDaemon(t *testing.T) {
+	for _, daemon := range []string{"active", "deactivating"} {
+		f, address := privateBus(t)
+		f.set("quorate.service", daemon)
+		r, _, _ := Once(t.Context(), Config{SystemBus: address, SystemdDir: t.TempDir()}, Op{Resource: "u", Class: "systemd", Type: "web", Name: "stop", Timeout: time.Minute})
+		f.mu.Lock()
+		if !r.Succeeded() || slices.Contains(f.stopModes, "ignore-dependencies") != (daemon == "deactivating") {
+			t.Errorf("while the daemon is %s: %v, %+v", daemon, f.stopModes, r)
+		}
+		f.mu.Unlock()
+	}
+}
+
+func TestAdoptedUnitGetsTheDropIn(t *testing.T) {
+	f, address := privateBus(t)
+	f.set("web.service", "active")
+	units := t.TempDir()
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, units })
+	for _, interval := range []time.Duration{0, time.Hour} {
+		r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: "monitor", Interval: interval, Timeout: time.Minute})
+		if _, err := os.Stat(filepath.Join(units, "web.service.d", dropInName)); (err == nil) != (interval > 0) {
+			t.Errorf("after a monitor with the interval %v: %v", interval, err)
+		}
 	}
 }
 

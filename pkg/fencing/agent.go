@@ -96,7 +96,8 @@ type Call struct {
 }
 
 // Command is what the agent of a device with these parameters is told for an action.
-// The parameter action=off means pcmk_reboot_action=off. A query never switches the power.
+// The parameter action=off means pcmk_reboot_action=off. A query never switches the power,
+// and neither a query nor "on" stands for fencing, because its success would count as that.
 func Command(action string, params map[string]string) string {
 	switches := func(a string) bool {
 		return slices.Contains([]string{"reboot", "reset", "off", "on"}, strings.ToLower(a))
@@ -105,7 +106,8 @@ func Command(action string, params map[string]string) string {
 	if own == "" && action == "reboot" && strings.EqualFold(params["action"], "off") {
 		return "off"
 	}
-	if own == "" || strings.ContainsAny(own, "\r\n") || switches(own) && !switches(action) {
+	harmless := slices.Contains([]string{"on", "status", "monitor", "list", "list-status", "metadata", "meta-data", "manpage", "validate-all", "gethosts", "hostlist"}, strings.ToLower(strings.TrimSpace(own)))
+	if own == "" || strings.ContainsAny(own, "\r\n") || switches(own) && !switches(action) || harmless && (action == "reboot" || action == "off") {
 		return action
 	}
 	return own

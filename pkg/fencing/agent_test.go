@@ -137,3 +137,13 @@ func TestPlugins(t *testing.T) {
 		t.Errorf("a node that it does not know: %v", err)
 	}
 }
+
+func TestNothingHarmlessStandsForFencing(t *testing.T) {
+	for own, kept := range map[string]bool{"status": false, "Monitor": false, "metadata": false, "on": false, "off": true, "diag": true} {
+		for _, action := range []string{"reboot", "off"} {
+			if got := Command(action, map[string]string{"pcmk_" + action + "_action": own}); got != map[bool]string{true: own, false: action}[kept] {
+				t.Errorf("with pcmk_%s_action=%s the agent is told %s", action, own, got)
+			}
+		}
+	}
+}

@@ -135,7 +135,9 @@ func (c *checker) single(r *resource) {
 	switch {
 	case len(owners) < 2, s.lossy(), c.leftAlone(r),
 		!slices.ContainsFunc(owners, func(n *node) bool { return n.d == nil || !n.d.view.Quorum && !(c.unsafe && n.d.m.Lease().Valid) }),
-		slices.ContainsFunc(owners, func(n *node) bool { return n.misbehaves() || c.excused(n.res[r.name]) }):
+		slices.ContainsFunc(owners, func(n *node) bool {
+			return n.misbehaves() || c.excused(n.res[r.name]) || n.d != nil && !n.d.view.Quorum && n.regroups()
+		}):
 		r.single = s.now
 	case s.now-r.single > c.settling():
 		s.fail("twice", "%s has been on %s for %s, although they reach each other", r.name, nodeNames(owners), seconds(time.Duration(s.now-r.single)))
