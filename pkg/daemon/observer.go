@@ -51,6 +51,7 @@ type observer struct {
 	judge        judge
 	programs     programWatch
 	files        fileWatch
+	state        stateWatch
 	metricsErr   error // owner goroutine only
 }
 
@@ -72,6 +73,7 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 	go o.fences.run(life)
 	go o.programs.run(life, d)
 	go o.files.run(life, d)
+	go o.state.run(life, d.opts.StateDir)
 	go d.readiness.run(life, d)
 	if address := d.info.conf.Metrics; address != "" {
 		go o.serveMetrics(address)
@@ -126,6 +128,7 @@ func (o *observer) addTo(s *client.Status) {
 		found.Report(finding.Metrics, s.Node, o.metricsErr.Error())
 	}
 	addFindings(s, found)
+	addFindings(s, o.state.findings(s.Node))
 	o.d.readiness.addTo(s, o.d)
 	addFindings(s, o.alerts.findings())
 	addFindings(s, o.d.onChange.findings())

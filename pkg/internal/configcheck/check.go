@@ -64,6 +64,7 @@ func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) (
 	if resources := c.config.First("resources"); resources != nil {
 		c.resources(ctx, resources, nil)
 		c.loops(root)
+		c.rolelessAddresses()
 		c.found = append(c.found, unservable(root)...)
 	}
 	c.nodeModes()
@@ -137,6 +138,8 @@ func describe(e *cib.Element) string {
 		kind = "operation"
 	case "rsc_location":
 		kind = "location"
+	case "rsc_colocation":
+		kind = "colocation"
 	case "cluster_property_set":
 		return "cluster options"
 	}

@@ -12,6 +12,7 @@ var quotesNothing = []Cause{AgentMissing, SecretMissing, ProgramMissing, NoNetwo
 
 // summaries stand in for the texts that are hidden. A cause without one is shown by its name.
 var summaries = map[Cause]string{
+	BackendMissing: "nothing listens where it passes requests to", NameUnresolved: "the name of another node cannot be resolved",
 	ConfigTest: "its configuration test fails", NotValid: "it is not valid there", NotReplicating: "it does not replicate",
 	FileMissing: "a file or directory is missing", UserMissing: "a user or group is missing", Permissions: "a file has the wrong owner or mode",
 	NotWritable: "a file system is full or read-only", ImageMissing: "its image is missing", KeyMismatch: "a TLS key does not match its certificate",
@@ -45,6 +46,7 @@ func (r Readiness) WithoutQuotes() *Readiness {
 		for port := range s.Blocked {
 			shown.Blocked[port] = rootSees
 		}
+		shown.Admitted, shown.Shut, shown.Unreachable = s.Admitted, s.Shut, s.Unreachable
 		shown.Usable, shown.Unusable = s.Usable, map[string]Obstacle{}
 		for key, o := range s.Unusable {
 			shown.Unusable[key] = o.withoutQuotes()

@@ -26,6 +26,11 @@ type Setup struct {
 	Open []uint16 `json:"open,omitempty"`
 	// Blocked has the firewall's rule for each of the service's TCP ports that it drops.
 	Blocked map[uint16]string `json:"blocked,omitempty"`
+	// Admitted are the service's TCP ports that the firewall lets in, and Shut those of Blocked on which an active service listens.
+	Admitted []uint16 `json:"admitted,omitempty"`
+	Shut     []uint16 `json:"shut,omitempty"`
+	// Unreachable: all its ports are shut, and its floating address serves nothing else.
+	Unreachable bool `json:"unreachable,omitempty"`
 }
 
 // The causes with which a standby differs from the node that runs a resource. They are warnings
@@ -36,6 +41,12 @@ const (
 	OlderServer   Cause = "older-server"   // the server is of an older major version
 	PortBlocked   Cause = "port-blocked"   // the firewall drops a port of the service
 )
+
+// BackendMissing is a further such cause: nothing listens on a local socket or port to which a proxy passes requests.
+const BackendMissing Cause = "backend-missing"
+
+// NameUnresolved is the cause of a Problem of a resource that replicates by the name of a node which this one cannot resolve.
+const NameUnresolved Cause = "name-unresolved"
 
 // CompareAttribute is the meta attribute that, if false, exempts a resource from that comparison.
 const CompareAttribute = "compare-nodes"

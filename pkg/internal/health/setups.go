@@ -13,22 +13,18 @@ import (
 // A node with an obstacle is left out, because that is the better explanation. A path that
 // the service may use on the active node and not on a standby is added to the obstacles.
 func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
-	type reported struct {
-		node string
-		finding.Setup
-	}
-	all := map[string][]reported{}
+	all := map[string][]nodeSetup{}
 	for _, st := range a.statuses() {
 		if ready := readinessOf(st); ready != nil && !ready.At.IsZero() {
 			for _, s := range ready.Setups {
-				all[s.Resource] = append(all[s.Resource], reported{st.Node, s})
+				all[s.Resource] = append(all[s.Resource], nodeSetup{st.Node, s})
 			}
 		}
 	}
 	for _, r := range a.Resources {
 		list := all[r.ID]
-		slices.SortFunc(list, func(x, y reported) int { return strings.Compare(x.node, y.node) })
-		i := slices.IndexFunc(list, func(s reported) bool {
+		slices.SortFunc(list, func(x, y nodeSetup) int { return strings.Compare(x.node, y.node) })
+		i := slices.IndexFunc(list, func(s nodeSetup) bool {
 			return s.Active && slices.Contains(r.Nodes, s.node) && (len(r.Promoted) == 0 || slices.Contains(r.Promoted, s.node))
 		})
 		if i < 0 || r.State == Disabled {
@@ -38,6 +34,7 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 		if !compares(a.res.Find(r.ID)) {
 			continue
 		}
+		a.shutPorts(list[i], list)
 		for _, s := range list {
 			if s.node == list[i].node || Banned(a.res.Find(r.ID), s.node) || slices.ContainsFunc(obstacles[s.node], func(o finding.Obstacle) bool { return o.Resource == r.ID }) {
 				continue
@@ -71,6 +68,9 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 	}
 	if o, found := unusable(standby, active, finding.ContentMissing); found {
 		add(o.Cause, "copy it from "+node, "%s", o.Text)
+	}
+	if o, found := unusable(standby, active, finding.BackendMissing); found {
+		add(o.Cause, "start there what listens on "+node+", or make that a resource in the same group", "%s", o.Text)
 	}
 	for _, name := range slices.Sorted(maps.Keys(standby.Owners)) {
 		if own, other := standby.Owners[name], active.Owners[name]; other != "" && own != other {

@@ -64,6 +64,7 @@ func (c *check) run(ctx context.Context) {
 	script := readText(c.script)
 	if c.script != "" {
 		c.needRunnable(c.script)
+		c.needAgentParts(script)
 		c.ownPath, c.ownLibraries = true, strings.Contains(script+readText("/etc/default/"+c.op.Type), "LD_LIBRARY_PATH")
 	}
 	s := c.service()
@@ -85,6 +86,7 @@ func (c *check) run(ctx context.Context) {
 	}
 	c.describeSetup(ctx, s)
 	c.checkRunning(ctx, s)
+	c.resolvePeers(ctx)
 	if c.here {
 		c.Unchecked = append(c.Unchecked, c.doubts...)
 	} else if c.ok() && !c.Offline {

@@ -46,6 +46,8 @@ type resource struct {
 	compared bool
 	// role is what it does here.
 	role role
+	// peers are the nodes from which it would replicate by name.
+	peers []string
 	// copies is the number of its instances that run in the cluster.
 	copies int
 	// needs are the resources that start before it, directly; with those that it must run beside,
@@ -182,6 +184,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 		}
 	}
 	r.op = lrm.Op{Resource: r.id, Class: first.Class(), Provider: first.Provider(), Type: first.Type(), Name: "validate-all", Params: params}
+	r.peers = r.namedPeers(node, instances)
 	if r.op.Class == "heartbeat" {
 		nameArguments(r.op)
 	}

@@ -97,6 +97,7 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 		t := c.digestFiles(s, family)
 		if t != nil {
 			c.describePaths(t, family)
+			c.describeBackends(t, family)
 		}
 		if !slices.ContainsFunc(c.resources, func(p *resource) bool {
 			return p.op.Type == "portblock" || unknown(p) && slices.Contains(p.with, c.resource)
@@ -158,14 +159,25 @@ func (c *check) describePorts(ctx context.Context, family string) {
 		listening = listeners()
 	}
 	c.Setup.Blocked = map[uint16]string{}
+	served := 0
 	for _, port := range ports[:min(len(ports), 16)] {
-		switch v, rule := c.firewall.Judge(port, floating); {
-		case v == firewall.Drops:
-			c.Setup.Blocked[port] = c.say("%.160s", rule)
-		case v == firewall.Accepts && slices.ContainsFunc(listening, func(l listener) bool { return l.at.Port() == port && !l.at.Addr().IsLoopback() }):
-			c.Setup.Open = append(c.Setup.Open, port)
+		listens := slices.ContainsFunc(listening, func(l listener) bool { return l.at.Port() == port && !l.at.Addr().IsLoopback() })
+		if listens {
+			served++
+		}
+		switch v, rule := c.firewall.Judge(port, floating); v {
+		case firewall.Drops:
+			if c.Setup.Blocked[port] = c.say("%.160s", rule); listens {
+				c.Setup.Shut = append(c.Setup.Shut, port)
+			}
+		case firewall.Accepts:
+			if c.Setup.Admitted = append(c.Setup.Admitted, port); listens {
+				c.Setup.Open = append(c.Setup.Open, port)
+			}
 		}
 	}
+	// A name server may be meant to answer over UDP only.
+	c.Setup.Unreachable = served > 0 && len(c.Setup.Shut) == served && len(ports) <= 16 && !slices.Contains(ports, 53) && c.aloneAtAddress()
 }
 
 var versionNumber = lazyre.Pattern{Expr: `(?:Ver |v=|\(PostgreSQL\) )(\d+)\.(\d+)`}
