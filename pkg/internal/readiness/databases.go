@@ -39,6 +39,7 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 			"the data directory %s belongs to %s and has mode %04o; PostgreSQL needs the owner %s and mode 0700 or 0750", data, ownerOf(st), st.Mode().Perm(), name)
 	}
 	c.needSpace(data)
+	c.explainDeath(data)
 	if c.ok() {
 		c.needAccess(data, st, who, mayUse)
 		c.needPath("control file", filepath.Join(data, "global/pg_control"))
@@ -149,7 +150,10 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	}
 	file := c.needPath("configuration file", config)
 	settings := map[string]string{}
+	var options *tree
 	if file != nil {
+		options = c.readTree(config)
+		c.noteIgnoredOptions(options.files)
 		output, ok := c.command(ctx, nil, "my_print_defaults", "--defaults-file="+config, "mysqld", "server", "mariadb", "mariadbd")
 		if !ok {
 			c.rejected(config, "my_print_defaults --defaults-file="+config+" mysqld", output)
@@ -193,7 +197,14 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 			}
 		}
 	}
-	for _, option := range []string{"tmpdir", "innodb-log-group-home-dir", "innodb-data-home-dir"} {
+	tmp := cmp.Or(settings["tmpdir"], settings["loose-tmpdir"])
+	if tmp == "" && options != nil && !options.partial && c.usesSystemTmp() {
+		tmp = "/tmp"
+	}
+	for dir := range strings.SplitSeq(tmp, ":") {
+		c.needAccess(dir, c.needPath("directory for tmpdir", dir), who, mayWrite|mayEnter)
+	}
+	for _, option := range []string{"innodb-log-group-home-dir", "innodb-data-home-dir"} {
 		if dir := settings[option]; !strings.Contains(dir, ":") {
 			c.needAccess(dir, c.needPath("directory for "+option, dir), who, mayWrite|mayEnter)
 		}
@@ -215,6 +226,38 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 		return nil
 	}
 	return localPort(settings["bind-address"], cmp.Or(settings["port"], "3306"))
+}
+
+// noteIgnoredOptions reports the option files that the server skips because anybody may write to them.
+// It would start all the same, so this is a warning.
+func (c *check) noteIgnoredOptions(files []string) {
+	for _, file := range files {
+		st, err := os.Stat(file)
+		// Some versions accept such a file on a read-only file system.
+		if err != nil || st.Mode().Perm()&0o002 == 0 || syscall.Access(file, uint32(mayWrite)) != nil {
+			continue
+		}
+		if slices.ContainsFunc(statements(readText(file)), func(words []string) bool { return words[0][0] != '[' }) {
+			c.problem(finding.Warning, finding.Permissions, c.say("chmod o-w %s", file), "the option file %s is world-writable (mode %04o), so the server ignores it when it starts", file, st.Mode().Perm())
+		}
+	}
+}
+
+// usesSystemTmp reports whether a server without the option tmpdir would use this node's /tmp.
+func (c *check) usesSystemTmp() bool {
+	name := strings.TrimSuffix(c.op.Type, ".service")
+	environment := strings.Join(c.Env, " ") + readText("/etc/default/"+name)
+	if c.real.Class == "systemd" {
+		u, _ := readUnit(name + ".service")
+		if slices.ContainsFunc(u["PrivateTmp"], func(value string) bool { return !isFalse(value) }) {
+			return false
+		}
+		environment = strings.Join(u["Environment"], " ")
+		for _, file := range u["EnvironmentFile"] {
+			environment += readText(strings.TrimPrefix(file, "-"))
+		}
+	}
+	return !strings.Contains(environment, "TMPDIR=")
 }
 
 // expectWrites looks for options with which a server that is no replica would start and refuse writes.

@@ -30,6 +30,11 @@ const postgresQuery = `select json_build_object(
 'NoLogin', not rolcanlogin, 'NoReplication', not (rolreplication or rolsuper), 'Expired', rolvaliduntil < now(),
 'Name', substring(current_setting('primary_conninfo', true) from '(?:^|\s)application_name\s*=\s*''?([\w.-]+)''?(?:\s|$)'),
 'Host', substring(current_setting('primary_conninfo', true) from '(?:^|\s)host(?:addr)?\s*=\s*''?([\w.:-]+)''?(?:\s|$)'),
+'Target', substring(current_setting('primary_conninfo', true) from case when current_setting('primary_conninfo', true) ~ '(^|\s)hostaddr\s*='
+  then '(?:^|\s)hostaddr' else '(?:^|\s)host' end || '\s*=\s*''?([\w.:-]+)''?(?:\s|$)'),
+'OwnSlot', current_setting('primary_slot_name', true),
+'Slots', (select json_agg(slot_name) from pg_replication_slots where slot_type = 'physical'),
+'Signals', current_setting('server_version_num')::int >= 120000,
 'PassFile', substring(current_setting('primary_conninfo', true) from '(?:^|\s)passfile\s*=\s*''?(/[\w./-]+)''?(?:\s|$)'),
 'HasPassword', current_setting('primary_conninfo', true) ~ '(^|\s)(password|service)\s*=',
 'Followers', (select json_agg(distinct application_name) from pg_stat_replication where state <> 'backup'),
@@ -95,6 +100,13 @@ type postgresState struct {
 	Limits  map[string]int
 	// Programs and Data are its directories.
 	Programs, Data string
+	// Target is the host that primary_conninfo leads to, or "" if it lists several.
+	Target string
+	// OwnSlot is primary_slot_name, and Slots are the physical slots that this server has.
+	OwnSlot string
+	Slots   []string
+	// Signals: it is of a version that has standby.signal.
+	Signals bool
 }
 
 type hbaRule struct {
@@ -140,6 +152,8 @@ func (c *check) judgePostgres(s postgresState) {
 	case s.Standby && c.role.follows():
 		c.judgeStandby(s)
 		c.judgePromotion(s)
+		c.needStandbySignal(s)
+		c.judgeFollowing(s)
 	case !s.Standby && (c.role.promoted || !c.role.promotable):
 		c.judgePrimary(s)
 		if c.role.promoted {

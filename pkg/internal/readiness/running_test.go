@@ -25,6 +25,7 @@ type running struct {
 	agent  string
 	params map[string]string
 	role   role
+	copies int
 	// patient lets the time of grace pass between two checks.
 	patient bool
 	last    Checked
@@ -45,7 +46,7 @@ func (r *running) look() string {
 	}
 	op := lrm.Op{Class: "ocf", Provider: "heartbeat", Type: r.agent}
 	c := &check{round: &round{Round: Round{Node: "b", Held: []string{"x"}, Memory: Memory{"x": r.last}}, plan: &plan{nodes: map[string]bool{"a": true, "b": true}}, host: h},
-		resource: &resource{id: "x", op: op, role: r.role, directory: r.params["directory"]}, real: op, script: "agent", revealed: r.params, ctx: r.Context()}
+		resource: &resource{id: "x", op: op, role: r.role, copies: r.copies, directory: r.params["directory"]}, real: op, script: "agent", revealed: r.params, ctx: r.Context()}
 	c.checkRunning(r.Context(), c.service())
 	r.last = c.Checked
 	if len(c.Obstacles)+len(c.Found)+len(c.Unchecked) == 0 {
@@ -192,6 +193,21 @@ pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2 ap
 	sh(`psql -p 5433 -c 'select pg_wal_replay_pause()'`)
 	b.finds("pg_wal_replay_resume")
 	sh(`psql -p 5433 -c 'select pg_wal_replay_resume()'`)
+	sh(`rm b/standby.signal`)
+	b.finds("b/standby.signal has been deleted")
+	sh(`touch b/standby.signal`)
+	b.finds("nothing")
+	b.copies = 3
+	set("5433", "set primary_slot_name = 'first'")
+	b.finds("fewer replication slots")
+	sh(`psql -c "select pg_create_physical_replication_slot('first')"; psql -p 5433 -c "select pg_create_physical_replication_slot('second')"`)
+	b.finds("nothing")
+	set("5433", "set primary_conninfo = 'host=a.invalid password=hunter2 application_name=b'")
+	b.finds("primary_conninfo names a.invalid")
+	set("5433", "set primary_conninfo = 'host=a.invalid hostaddr=192.0.2.1 password=hunter2 application_name=b'")
+	b.finds("nothing")
+	set("5433", "reset primary_slot_name")
+	b.copies = 0
 	set("5433", "set default_transaction_read_only = on")
 	b.finds("default_transaction_read_only is on")
 	set("5433", "reset default_transaction_read_only")
@@ -228,6 +244,7 @@ pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2 ap
 	b.finds("no WAL receiver")
 	set("5432", "reset all")
 	set("5432", "set archive_command = 'false'")
+	sh(`psql -c "select pg_drop_replication_slot('first')"`)
 	sh(`psql -c "select pg_create_physical_replication_slot('old', true)"; for i in 1 2 3 4 5 6; do psql -c "create table t$i()" -c 'select pg_switch_wal()'; done`)
 	a.finds("archive_command fails")
 	a.finds("slot old is inactive")
