@@ -48,11 +48,22 @@ func newAnything() *standard {
 	}
 }
 
+// scriptPidDir is where ocf:heartbeat:anything keeps its pid files by default.
+var scriptPidDir = "/var/run"
+
 func anythingPidFile(c *request) string {
 	if f := c.str("pidfile"); f != "" {
 		return f
 	}
-	return strings.TrimSuffix(stateFileIn(c, "anything"), ".state") + ".pid"
+	own := strings.TrimSuffix(stateFileIn(c, "anything"), ".state") + ".pid"
+	if _, err := os.Stat(own); err != nil {
+		// The script of the same name may have started it, and been removed since.
+		theirs := filepath.Join(scriptPidDir, "anything_"+c.Instance+".pid")
+		if pid, _ := pidOf(theirs); pid > 0 {
+			return theirs
+		}
+	}
+	return own
 }
 
 func anythingStart(ctx context.Context, c *request) error {

@@ -76,6 +76,18 @@ func TestAnythingEndsTheServerOfADeadWrapper(t *testing.T) {
 	}
 }
 
+func TestAnythingFindsWhatTheScriptHasStarted(t *testing.T) {
+	defer func(dir string) { scriptPidDir = dir }(scriptPidDir)
+	scriptPidDir = t.TempDir()
+	must(t, os.WriteFile(scriptPidDir+"/anything_db.pid", []byte(strconv.Itoa(os.Getpid())), 0o600))
+	for instance, theirs := range map[string]bool{"db": true, "web": false} {
+		c := &request{Env: &Env{Instance: instance}, agent: newAnything()}
+		if file := anythingPidFile(c); strings.HasPrefix(file, scriptPidDir) != theirs {
+			t.Errorf("the pid file of %s is %s", instance, file)
+		}
+	}
+}
+
 // A number in a pid file that meanwhile belongs to another process is no proof,
 // nor is nonsense.
 func TestPidOf(t *testing.T) {

@@ -123,7 +123,8 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 			l.awaitProcesses(ctx, r)
 		}
 	}
-	if r.Succeeded() && needsMark(op) {
+	// A service that is a unit by now may have been started by an init script.
+	if r.Succeeded() && (needsMark(op) || op.Class == "service" && l.resolved(op).Class == "systemd") {
 		l.endChildren(ctx, r)
 	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {

@@ -62,21 +62,34 @@ func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
 	return b.conn.Object(systemdName, path), nil
 }
 
-// properties returns the properties of a unit that belong to one interface.
-func (b *bus) properties(ctx context.Context, unit, iface string) (all map[string]dbus.Variant, err error) {
+// properties returns some properties of a unit that belong to one interface, without those that
+// this version of systemd lacks. Asking for all would make systemd search its unit files each time.
+func (b *bus) properties(ctx context.Context, unit, iface string, names ...string) (map[string]dbus.Variant, error) {
 	obj, err := b.load(ctx, unit)
 	if err != nil {
 		return nil, err
 	}
-	if err := obj.CallWithContext(ctx, "org.freedesktop.DBus.Properties.GetAll", 0, iface).Store(&all); err != nil {
-		return nil, fmt.Errorf("%w: state of unit %s: %w", ErrSystemd, unit, err)
+	var calls []*dbus.Call
+	for _, name := range names {
+		calls = append(calls, obj.GoWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, nil, iface, name))
+	}
+	all := map[string]dbus.Variant{}
+	for i, call := range calls {
+		var v dbus.Variant
+		err := (<-call.Done).Store(&v)
+		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == "org.freedesktop.DBus.Error.UnknownProperty" {
+			continue
+		} else if err != nil {
+			return nil, fmt.Errorf("%w: state of unit %s: %w", ErrSystemd, unit, err)
+		}
+		all[names[i]] = v
 	}
 	return all, nil
 }
 
 // state asks for the state of a unit. One whose file was removed may still run.
 func (b *bus) state(ctx context.Context, unit string) (s unitState, err error) {
-	all, err := b.properties(ctx, unit, systemdUnit)
+	all, err := b.properties(ctx, unit, systemdUnit, "LoadState", "ActiveState", "SubState")
 	if err != nil {
 		return s, err
 	}

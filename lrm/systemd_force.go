@@ -36,6 +36,9 @@ func (l *LRM) unitOf(op *Op) string {
 // The unit must be seen at work: systemd also knows one for a script that bypasses it.
 func (l *LRM) findUnit(ctx context.Context, op *Op) {
 	real := l.resolved(op)
+	if op.Class == "service" && real.Class == "systemd" { // an init script of that name may be installed later
+		op.Unit = unitName(op.Type)
+	}
 	if op.Unit != "" || real.Class != "lsb" && real.Class != "heartbeat" {
 		return
 	}
@@ -173,7 +176,7 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 			return err
 		}
 		// Asked after the list, so that a stop command in the list is known.
-		all, err := b.properties(ctx, unit, systemdName+".Service")
+		all, err := b.properties(ctx, unit, systemdName+".Service", "ControlPID")
 		if err != nil && isService { // a scope has no commands
 			return err
 		}
@@ -198,7 +201,7 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 
 // unmountUnit kills the users of a mount unit's file system and unmounts it, as for a Filesystem.
 func (l *LRM) unmountUnit(ctx context.Context, b *bus, resource, unit string) {
-	all, err := b.properties(ctx, unit, systemdName+".Mount")
+	all, err := b.properties(ctx, unit, systemdName+".Mount", "Where")
 	dir, _ := all["Where"].Value().(string)
 	op := Op{Resource: resource, Class: "ocf", Provider: "quorate", Type: "Filesystem", Params: map[string]string{"directory": dir}}
 	if rel, can := l.releaser(&op); can && err == nil {

@@ -13,7 +13,7 @@ import (
 
 // related returns the units that some properties of a unit name; none if it is not loaded.
 func (b *bus) related(ctx context.Context, unit string, relations ...string) (units []string, err error) {
-	all, err := b.properties(ctx, unit, systemdUnit)
+	all, err := b.properties(ctx, unit, systemdUnit, relations...)
 	if errors.Is(err, ErrNotFound) {
 		return nil, nil
 	}
@@ -27,6 +27,9 @@ func (b *bus) related(ctx context.Context, unit string, relations ...string) (un
 // withParts returns a unit and those that systemd stops with it. The service of a unit such as
 // Debian's postgresql.service lives in its parts, which stop after it.
 func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
+	// Until this connection ends, the unit stays loaded. Otherwise systemd would load it and all
+	// its parts anew for each question about a stopped one. A refusal only costs that time.
+	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit)
 	units := []string{unit}
 	for i := 0; i < len(units); i++ {
 		parts, err := b.related(ctx, units[i], "ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo")
@@ -40,7 +43,7 @@ func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
 		needed, err := b.related(ctx, units[i], "Requires", "Wants", "BindsTo")
 		for _, other := range needed {
 			unneeded := false
-			if err == nil && strings.HasSuffix(other, ".service") {
+			if err == nil && strings.HasSuffix(other, ".service") && !slices.Contains(units, other) && !slices.Contains(parts, other) {
 				unneeded, err = b.unneededWithout(ctx, other, units)
 			}
 			if unneeded {
@@ -70,7 +73,7 @@ func (b *bus) triggeredBy(ctx context.Context, unit string) ([]string, error) {
 	if err != nil || !isSocket {
 		return units, err
 	}
-	all, err := b.properties(ctx, unit, systemdName+".Socket")
+	all, err := b.properties(ctx, unit, systemdName+".Socket", "Accept")
 	if accepts, _ := all["Accept"].Value().(bool); errors.Is(err, ErrNotFound) || err == nil && !accepts {
 		return units, nil
 	} else if err != nil {
@@ -96,7 +99,7 @@ func (b *bus) triggeredBy(ctx context.Context, unit string) ([]string, error) {
 
 // unneededWithout reports whether StopWhenUnneeded= stops a unit once some others have stopped.
 func (b *bus) unneededWithout(ctx context.Context, unit string, stopping []string) (bool, error) {
-	all, err := b.properties(ctx, unit, systemdUnit)
+	all, err := b.properties(ctx, unit, systemdUnit, "StopWhenUnneeded")
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}

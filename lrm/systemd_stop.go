@@ -66,7 +66,7 @@ type serviceState struct {
 }
 
 func (b *bus) service(ctx context.Context, unit string) (s serviceState, err error) {
-	all, err := b.properties(ctx, unit, systemdName+".Service")
+	all, err := b.properties(ctx, unit, systemdName+".Service", "Restart", "KillMode", "Result", "SendSIGKILL")
 	for name, to := range map[string]*string{"Restart": &s.restart, "KillMode": &s.killMode, "Result": &s.result} {
 		*to, _ = all[name].Value().(string)
 	}

@@ -133,6 +133,14 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 		u.f.relation:       dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}}[u.unit])}, nil
 }
 
+func (u unitObject) Get(iface, name string) (dbus.Variant, *dbus.Error) {
+	all, _ := u.GetAll(iface)
+	if v, ok := all[name]; ok {
+		return v, nil
+	}
+	return dbus.Variant{}, dbus.NewError("org.freedesktop.DBus.Error.UnknownProperty", nil)
+}
+
 func (f *fakeSystemd) is(unit string) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -282,6 +290,29 @@ func TestStopDoesNotWaitForTheEndOfTheDaemon(t *testing.T) {
 			t.Errorf("while the daemon is %s: %v, %+v", daemon, f.stopModes, r)
 		}
 		f.mu.Unlock()
+	}
+}
+
+func TestServiceThatChangesItsKindIsNotLeftRunning(t *testing.T) {
+	_, address := privateBus(t)
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, t.TempDir() })
+	script := filepath.Join(r.root, "init.d/web")
+	do := func(name string, timeout time.Duration) Result {
+		return r.do(Op{Resource: "u", Class: "service", Type: "web", Name: name, Timeout: timeout})
+	}
+	t.Cleanup(func() { kill(r.processesOf("u")) })
+	r.write(script, "sleep 100 >/dev/null 2>&1 &")
+	do("start", time.Minute)
+	if err := os.Remove(script); err != nil {
+		t.Fatal(err)
+	}
+	if res := do("stop", time.Minute); !res.Succeeded() || len(r.processesOf("u")) > 0 {
+		t.Errorf("the script's process is left: %+v", res)
+	}
+	do("start", time.Minute)
+	r.write(script, "exit 0")
+	if res := do("stop", time.Second); res.Succeeded() {
+		t.Errorf("the unit is left: %+v", res)
 	}
 }
 
