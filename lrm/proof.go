@@ -75,7 +75,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 				r.RC = FailedPromoted
 			}
 		}
-	case t.op.Class == "heartbeat" && !a.doubtful && !hasStatus(r.Output):
+	case t.op.Class == "heartbeat" && !a.doubtful && !a.op.StopKilled && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
 	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged && a.cleaned:
 		// Only a failed probe spoke for it, or the administrator answers for it.

@@ -34,6 +34,14 @@ func hasRun(rsc *cib.Element) bool {
 	return rsc != nil && rsc.Get(assumedAttribute) == "" && slices.ContainsFunc(rsc.Children, showsActivity)
 }
 
+// wasStarted is hasRun without what a probe has found. An init system may have started that, under
+// whichever name the configuration has for it.
+func wasStarted(rsc *cib.Element) bool {
+	return hasRun(rsc) && (lastOp(rsc).Get("operation") == "start" || !slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool {
+		return op.Get("operation") == "monitor" && op.Get("interval") == "0" && showsActivity(op)
+	}))
+}
+
 // mayBeRenamed reports whether an action could activate, under a new name, what a node still
 // runs under an old one. The start of an instance elsewhere does not excuse its promotion.
 func (m *Machine) mayBeRenamed(a *pengine.GraphAction, holder *nodeStatus) bool {
@@ -42,7 +50,7 @@ func (m *Machine) mayBeRenamed(a *pengine.GraphAction, holder *nodeStatus) bool 
 		return false
 	}
 	for _, n := range m.dc.nodes {
-		if !promotion && (hasRun(n.hist.rsc[id]) || hasRun(n.last[id])) {
+		if !promotion && (wasStarted(n.hist.rsc[id]) || wasStarted(n.last[id])) {
 			return false
 		}
 	}
