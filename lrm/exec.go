@@ -98,6 +98,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	if r, ok := l.gated(r); !ok {
 		return r
 	}
+	if op.Name == "stop" || op.Name == "demote" {
+		l.known.hurry(op)
+	}
 	if op.Name == "start" {
 		l.unmounted.Delete(op.Resource)
 	}

@@ -49,12 +49,14 @@ type traitsCache struct {
 	m  map[[3]string]knownTraits
 	// asking are closed when the answer is there.
 	asking map[[3]string]chan struct{}
+	// interrupt ends each of those questions.
+	interrupt map[[3]string]context.CancelFunc
 	// timeout is traitsTimeout.
 	timeout time.Duration
 }
 
 func newTraitsCache() traitsCache {
-	return traitsCache{m: map[[3]string]knownTraits{}, asking: map[[3]string]chan struct{}{}, timeout: traitsTimeout}
+	return traitsCache{m: map[[3]string]knownTraits{}, asking: map[[3]string]chan struct{}{}, interrupt: map[[3]string]context.CancelFunc{}, timeout: traitsTimeout}
 }
 
 type knownTraits struct {
@@ -70,6 +72,15 @@ const (
 	traitsTimeout = 20 * time.Second
 	traitsWait    = time.Second
 )
+
+// hurry leaves an agent only a moment to describe itself: it may hold a lock that its stop needs.
+func (c *traitsCache) hurry(op *Op) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if cancel := c.interrupt[[3]string{op.Class, op.Provider, op.Type}]; cancel != nil {
+		time.AfterFunc(traitsWait/2, cancel)
+	}
+}
 
 // wantsTraits tells operations whose history tells what needs a restart, and
 // those after which it is time to find that out, so that no start waits for it.
@@ -123,8 +134,9 @@ func (l *LRM) traits(op *Op, agent agents.Agent, file string) func() *Traits {
 	if got == nil {
 		got = make(chan struct{})
 		l.known.asking[key] = got
+		ctx, cancel := context.WithTimeout(context.Background(), l.known.timeout)
+		l.known.interrupt[key] = cancel
 		go func() {
-			ctx, cancel := context.WithTimeout(context.Background(), l.known.timeout)
 			defer cancel()
 			text, err := l.MetaData(ctx, op.Class, op.Provider, op.Type)
 			if err == nil || ctx.Err() == nil {
@@ -134,6 +146,7 @@ func (l *LRM) traits(op *Op, agent agents.Agent, file string) func() *Traits {
 			}
 			l.known.mu.Lock()
 			delete(l.known.asking, key)
+			delete(l.known.interrupt, key)
 			l.known.mu.Unlock()
 			close(got)
 		}()

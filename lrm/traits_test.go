@@ -58,6 +58,19 @@ echo '<?xml version="1.0"?><resource-agent name="slow"/>'`)
 	}
 }
 
+func TestHungMetaDataDelaysNoStop(t *testing.T) {
+	r := newRig(t, nil)
+	r.known.timeout = time.Hour
+	r.script("svc", `cd "$HA_RSCTMP"; [ $1 = start ] && exit 0; exec 9>lock; flock 9; [ $1 = meta-data ] || exit 0; touch there; sleep 300`)
+	r.do(op("svc", "start"))
+	eventually(t, "the question has the lock", r.made)
+	stop := op("svc", "stop")
+	stop.Timeout = 20 * time.Second
+	if res := r.do(stop); !res.Succeeded() {
+		t.Errorf("%+v", res)
+	}
+}
+
 // After a reload a stop gets the parameters that hold now.
 func TestStopAfterReload(t *testing.T) {
 	r := newRig(t, nil)

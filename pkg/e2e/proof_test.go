@@ -115,11 +115,13 @@ func TestSurvivorOfAPairRestarts(t *testing.T) {
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", guarded)
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<clone id="caches"><primitive id="cache" class="ocf" provider="quorate" type="Dummy"/></clone>`)
 	c.ownedByOther(floating, "")
+	c.says(holder, []string{"crm_resource", "--locate", "-r", "caches"}, bystander)
 	if err := c.nodes[bystander].Crash(); err != nil {
 		t.Fatal(err)
 	}
 	delete(c.daemons, bystander)
 	c.says(holder, []string{"crm_mon", "-1"}, bystander+": UNCLEAN")
+	c.says(holder, []string{"sh", "-c", "crm_resource --wait --timeout 1s 2>&1; true"}, "May still run: cache")
 	const single = "crm_resource -r caches --meta -p clone-max -v 1 2>&1; true"
 	if out := c.ok(holder, "sh", "-c", single); !strings.Contains(out, "may still run its instance") {
 		t.Errorf("a clone was made single beside a lost node: %s", out)

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 // The time between two looks at a cluster that settles grows from firstPoll to lastPoll.
@@ -65,6 +66,13 @@ func (c *call) pending(names map[string]bool) (out []string, err error) {
 	for _, a := range slices.Backward(res.Graph.Actions) {
 		if !c.partial && a.Kind != pengine.PseudoEvent && (names == nil || a.Primitive != nil && names[a.Primitive.ID]) {
 			out = append(out, fmt.Sprintf("\tAction %d: %s\ton %s", a.ID, cmp.Or(a.InternalKey, a.Key), a.Node))
+		}
+	}
+	for _, instances := range health.Primitives(res) {
+		for _, node := range health.Unreleased(instances) {
+			if names == nil {
+				out = append(out, fmt.Sprintf("\tMay still run: %s\ton %s", instances[0].XMLID(), node))
+			}
 		}
 	}
 	// What is under way is in no plan any more.

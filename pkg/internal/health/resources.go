@@ -170,6 +170,18 @@ func Describe(instances []pengine.Resource) Resource {
 }
 
 // lostNodes are the nodes that are not online and may still run an instance.
+// Unreleased returns the lost nodes that may still run a managed primitive, given its instances.
+// No plan shows the stop that they make by themselves.
+func Unreleased(instances []pengine.Resource) (nodes []string) {
+	for _, r := range instances {
+		if r.Managed() {
+			nodes = append(nodes, lostNodes(r)...)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
 func lostNodes(r pengine.Resource) []string {
 	names := r.UnknownOn()
 	for _, n := range r.Running() {

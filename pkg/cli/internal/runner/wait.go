@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/pengine"
@@ -73,6 +74,12 @@ func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			journal.Expect(outstanding)
 			for _, op := range outstanding {
 				ops = append(ops, op.String())
+			}
+			for _, instances := range health.Primitives(res) {
+				x, lost := instances[0], health.Unreleased(instances)
+				if ids[x.XMLID()] && len(lost) > 0 && (x.Orphan() || strings.EqualFold(x.Meta()["target-role"], "Stopped")) {
+					ops = append(ops, fmt.Sprintf("the stop of %s on %s, which is lost", x.XMLID(), strings.Join(lost, ", ")))
+				}
 			}
 			for id, wait := range res.Postponed() {
 				if ids[id] || id == p.Subject {
