@@ -70,7 +70,7 @@ func (p *process) run(ctx context.Context) (ended, error) {
 		outW, errW = withReader(outW), withReader(errW)
 	}
 	pipes := []string{pipeName(outR), pipeName(errR)}
-	c, cg, err := p.start(outW, errW)
+	c, cg, err := p.start(ctx, outW, errW)
 	_, _ = outW.Close(), errW.Close()
 	if err != nil {
 		_, _ = outR.Close(), errR.Close()
@@ -125,10 +125,17 @@ func (p *process) run(ctx context.Context) (ended, error) {
 // groupAttempts is how often a script is started in a new control group before it does without.
 const groupAttempts = 3
 
+// Linux refuses to execute a file that is open for writing. An agent that is being replaced in
+// place is tried busyAttempts times, busyPause apart, before its operation fails.
+const (
+	busyAttempts = 50
+	busyPause    = 20 * time.Millisecond
+)
+
 // start starts the script. When the daemon has died, systemd removes the empty control groups of its
 // unit, just when the guard makes some for its stops; that must not count as a failure of the agent.
-func (p *process) start(stdout, stderr *os.File) (*exec.Cmd, *cgroup, error) {
-	for attempt := 0; ; attempt++ {
+func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd, *cgroup, error) {
+	for attempt, busy := 0, 0; ; {
 		c := exec.Command(p.file, p.args...)
 		c.Env, c.Dir, c.Stdout, c.Stderr = p.env, "/", stdout, stderr
 		if p.stdin != "" {
@@ -141,7 +148,15 @@ func (p *process) start(stdout, stderr *os.File) (*exec.Cmd, *cgroup, error) {
 		}
 		cg.attach(c.SysProcAttr)
 		err := realtime.Start(c)
-		if cg.started(); err == nil || !cg.discard() {
+		switch cg.started(); {
+		case err == nil:
+			return c, cg, nil
+		case cg.discard():
+			attempt++
+		case errors.Is(err, syscall.ETXTBSY) && busy < busyAttempts && ctx.Err() == nil:
+			busy++
+			time.Sleep(busyPause)
+		default:
 			return c, cg, err
 		}
 	}

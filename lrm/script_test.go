@@ -515,3 +515,18 @@ esac`)
 		do("stop", OK)
 	}
 }
+
+func TestAgentThatIsBeingWrittenIsWaitedFor(t *testing.T) {
+	var writer *os.File
+	r := newRig(t, func(c *Config) {
+		c.Before = func(Op) { time.AfterFunc(2*busyPause, func() { _ = writer.Close() }) }
+	})
+	r.script("svc", "exit 0")
+	writer, err := os.OpenFile(filepath.Join(r.root, "resource.d", "test", "svc"), os.O_WRONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if res := r.do(op("svc", "start")); !res.Succeeded() {
+		t.Errorf("%+v", res)
+	}
+}

@@ -106,9 +106,13 @@ func (s *sim) putBack() {
 	}
 }
 
-// idle reports what is still active where the guard had to release it.
+// idle reports what is still active where the guard had to release it. Acknowledgements count by
+// name, so a node can have a lease although the disks that are left allow no view.
 func (s *sim) idle() string {
 	for _, n := range s.nodes {
+		if n.d != nil && n.d.m.Lease().Valid {
+			continue
+		}
 		held := slices.DeleteFunc(n.held(), func(l lrm.Leftover) bool { i := n.instance(l.Op.Resource); return i != nil && i.rsc.served })
 		if plan := n.guard.plan; plan != nil && len(plan.Goes(held)) > 0 {
 			return fmt.Sprintf("%s still holds %v", n.name, exclusion.Names(plan.Goes(held)))
