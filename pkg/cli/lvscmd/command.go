@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/directors"
 	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/lvs"
@@ -34,6 +35,9 @@ the kernel's table and checks the real servers, and one of them has the address.
 	c.AddCommand(newAdd(env), newSet(env), newRemove(env), newWeight(env), newDrain(env), newEnable(env), newStatus(env), newShow(env))
 	return c
 }
+
+// holderNews bounds the wait for a director to report an address that has started.
+const holderNews = 3 * time.Second
 
 // changer changes the definitions in the running cluster.
 type changer struct {
@@ -92,7 +96,7 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 			return nil, cli.Exitf(code, "%w\nNothing was changed.", err)
 		}
 		c.setup = lvs.Stored(want)
-		change := &edit.Change{Title: title, Live: root, Want: want, Notes: c.notes, Objections: objections(ctx, root, want, !c.DryRun && !c.Force)}
+		change := &edit.Change{Title: title, Live: root, Want: want, Notes: c.notes, Objections: directors.Objections(ctx, root, want, !c.DryRun && !c.Force)}
 		before := lvs.Stored(root)
 		placed = nil
 		for _, s := range c.setup.Services {
@@ -111,7 +115,7 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 		return nil, err
 	}
 	begun := time.Now()
-	return c.await(ctx, func(reports []lvshealth.Report) string {
+	return directors.Await(ctx, &c.Runner, func(reports []lvshealth.Report) string {
 		for _, views := range lvshealth.ByService(reports) {
 			if slices.Contains(placed, views[0].Name) && holders(views) == "" && time.Since(begun) < holderNews {
 				return "the director that has the address"

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/directors"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
@@ -110,8 +111,10 @@ connection sync and the kernel settings. It prints what the real servers need.
 		reports, err := ch.define(cmd.Context(), "Add virtual service "+args[0], args[0], d.quorumChoice(), func(setup *lvs.Setup) error {
 			s := lvs.Service{Name: args[0], Settings: map[string]string{"address": args[1]}}
 			err := d.applyTo(setup, &s)
-			if s.Anycast().IsValid() { // every director must choose the same server for a client
-				s.Settings["method"], s.Settings["scheduler"] = cmp.Or(s.Settings["method"], "dr"), cmp.Or(s.Settings["scheduler"], "mh")
+			if s.Anycast().IsValid() {
+				for name, value := range lvs.AnycastDefaults {
+					s.Settings[name] = cmp.Or(s.Settings[name], value)
+				}
 			}
 			setup.Services = append(setup.Services, s)
 			return err
@@ -180,20 +183,10 @@ func newRemove(env *cli.Env) *cobra.Command {
 
 // summarise prints the servers of a service, or of all for "".
 func (c *changer) summarise(name string, reports []lvshealth.Report) {
-	for _, line := range lvshealth.Lines(only(name, reports)) {
+	for _, line := range lvshealth.Lines(directors.Only(name, reports)) {
 		fmt.Fprintln(c.Env.Stdout, line)
 	}
 	if s := c.setup.Find(name); s != nil {
 		printDeviations(c.Env.Stdout, *s, reports)
 	}
-}
-
-// only leaves other services out of reports; "" keeps all.
-func only(name string, reports []lvshealth.Report) []lvshealth.Report {
-	out := []lvshealth.Report{}
-	for _, r := range reports {
-		r.Services = slices.DeleteFunc(slices.Clone(r.Services), func(s lvshealth.Service) bool { return name != "" && s.Name != name })
-		out = append(out, r)
-	}
-	return out
 }

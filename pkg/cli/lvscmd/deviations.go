@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/cli/internal/directors"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/internal/plain"
@@ -22,7 +23,7 @@ func deviations(s lvs.Service, reports []lvshealth.Report) (out []string) {
 		v.Service.Destinations = append(v.Service.Destinations, r.Destination)
 	}
 	var emulating []string
-	for _, r := range only(s.Name, reports) {
+	for _, r := range directors.Only(s.Name, reports) {
 		switch {
 		case len(r.Services) == 0:
 		case r.Backend == "nftables":

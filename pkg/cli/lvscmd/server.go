@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/directors"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
@@ -75,7 +76,7 @@ func (c *changer) changeServer(ctx context.Context, title string, t target, take
 // leavesAnother refuses to take out the last working server of a service. Drains count as
 // setup has them: the reports may not show one yet that was made a moment ago.
 func (t target) leavesAnother(setup *lvs.Setup, reports []lvshealth.Report) error {
-	for _, views := range lvshealth.ByService(only(t.name, reports)) {
+	for _, views := range lvshealth.ByService(directors.Only(t.name, reports)) {
 		s := setup.Find(views[0].Name)
 		if s == nil {
 			continue
@@ -152,7 +153,7 @@ restarts until quorate lvs enable.`,
 			return err
 		}
 		busyAt, what := time.Now(), "the last connections to end"
-		_, err = ch.await(cmd.Context(), func(reports []lvshealth.Report) string {
+		_, err = directors.Await(cmd.Context(), &ch.Runner, func(reports []lvshealth.Report) string {
 			if now := t.undrained(reports); now != "" {
 				busyAt, what = time.Now(), now
 			} else if time.Since(busyAt) > drainQuiet {
@@ -172,7 +173,7 @@ restarts until quorate lvs enable.`,
 // has the connections; other directors only have copies, which may outlast them.
 func (t target) undrained(reports []lvshealth.Report) string {
 	var open uint32
-	for _, views := range lvshealth.ByService(only(t.name, reports)) {
+	for _, views := range lvshealth.ByService(directors.Only(t.name, reports)) {
 		held := slices.ContainsFunc(views, func(v lvshealth.View) bool { return v.Holder })
 		for _, v := range views {
 			for _, r := range v.Servers {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/directors"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
@@ -109,7 +110,7 @@ func printAdvice(w io.Writer, setup lvs.Setup, name string, reports []lvshealth.
 		}
 		purpose, commands, note := needs(v.Service.Addr.Addr(), method)
 		if method == ipvs.Masq {
-			purpose, commands, note = natNeeds(setup, name, addresses, localNetworks())
+			purpose, commands, note = natNeeds(setup, name, addresses, directors.LocalNetworks())
 		}
 		fmt.Fprintf(w, "\nOn %s, %s (and make it permanent):\n    %s\n%s\n", strings.Join(hosts, ", "), purpose, strings.Join(commands, "\n    "), note)
 	}
@@ -120,7 +121,7 @@ func printAdvice(w io.Writer, setup lvs.Setup, name string, reports []lvshealth.
 
 // natNeeds returns what the real servers of a NAT service need: a floating router in their
 // own network. That is the gateway of any service on the same address, or the address itself.
-func natNeeds(setup lvs.Setup, name string, servers []netip.Addr, nets networks) (purpose string, commands []string, note string) {
+func natNeeds(setup lvs.Setup, name string, servers []netip.Addr, nets directors.Networks) (purpose string, commands []string, note string) {
 	const route = "ip route replace default via "
 	purpose, note = "route the replies through the active director", "Clients in the real servers' own network cannot use NAT."
 	virtualOf := func(s lvs.Service) netip.Addr {
@@ -135,7 +136,7 @@ func natNeeds(setup lvs.Setup, name string, servers []netip.Addr, nets networks)
 		}
 	}
 	remedy := fmt.Sprintf("quorate lvs set %s --gateway FREE-ADDRESS", name)
-	switch subnet, known := nets.around(vip); {
+	switch subnet, known := nets.Around(vip); {
 	case !known:
 		note += fmt.Sprintf("\nIf the real servers are not in the network of %s, give them a floating router in\ntheirs instead: %s", vip, remedy)
 	case slices.ContainsFunc(servers, func(a netip.Addr) bool { return !subnet.Contains(a) }):

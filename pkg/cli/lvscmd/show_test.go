@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/pkg/cli/internal/directors"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 )
 
@@ -15,7 +16,7 @@ func TestNATAdviceNamesAReachableRouter(t *testing.T) {
 		{Name: "shop", Settings: map[string]string{"address": "192.0.2.11:80"}},
 		{Name: "far", Settings: map[string]string{"address": "203.0.113.1:80"}},
 	}}
-	nets := networks{subnets: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}}
+	nets := directors.Networks{Subnets: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}}
 	for _, c := range []struct {
 		service, server, router string
 		suggestsGateway         bool

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/directors"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/lvs"
@@ -66,7 +67,7 @@ a node of the cluster. Connection counts are a few seconds old.`,
 }
 
 func statusOf(root *cib.Element, name string) (status, error) {
-	s := status{Findings: []fault{}, Directors: only(name, lvshealth.Read(root))}
+	s := status{Findings: []fault{}, Directors: directors.Only(name, lvshealth.Read(root))}
 	services := lvshealth.ByService(s.Directors)
 	setup := lvs.Stored(root) // the directors report wrong definitions
 	if _, err := find(&setup, name); err != nil && name != "" && len(services) == 0 {

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/diff"
 	"github.com/quorate/quorate/pkg/cli/h2ccmd"
 	"github.com/quorate/quorate/pkg/cli/internal/alertcmd"
+	"github.com/quorate/quorate/pkg/cli/internal/filecmd"
 	"github.com/quorate/quorate/pkg/cli/internal/pcmkimport"
 	"github.com/quorate/quorate/pkg/cli/ipvsadm"
 	"github.com/quorate/quorate/pkg/cli/logd"
@@ -60,6 +61,8 @@ func commands() []entry {
 
 		{name: "node add", new: setup.NewNodeAdd},
 		{name: "node remove", new: setup.NewNodeRemove},
+		{name: "apply", group: changes, new: filecmd.NewApply},
+		{name: "export", group: changes, new: filecmd.NewExport},
 		{name: "resource", group: changes, new: admin.NewResource},
 		{name: "constraint", group: changes, new: admin.NewConstraint},
 		{name: "fence", group: changes, new: admin.NewFence},

@@ -15,7 +15,7 @@ func filtered(env *cli.Env, name string) *cli.Env {
 	case "demo", "lab", "sim", lab.InitArg: // they draw on the terminal, or hand it to a shell
 		return env
 	case "attrd_updater", "backup", "cib", "cibadmin", "cibsecret", "crm_attribute", "crm_diff", "crm_report", "crm_resource", "crm_shadow", "crm_ticket",
-		"haresources2cib", "import", "ocf": // they print values, documents or archives that are read back
+		"export", "haresources2cib", "import", "ocf": // they print values, documents or archives that are read back
 		if plaintext.Terminal(env.Stdout) == nil {
 			out.Stdout = env.Stdout
 		}

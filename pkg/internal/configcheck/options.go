@@ -146,3 +146,8 @@ func (c *checker) operations(resource *cib.Element, advertised []string) {
 		c.meta(op, operationOptions)
 	}
 }
+
+// IsOption reports whether the cluster of a document reads an option of this name.
+func IsOption(root *cib.Element, name string) bool {
+	return slices.Contains(clusterOptions(), name) || slices.Contains(deviceOptions(), name) || cib.IsEarlierOption(root, name)
+}

@@ -65,22 +65,30 @@ func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog,
 	if err := c.checkNewID(r.Resource); err != nil {
 		return err
 	}
-	name, agent, err := LoadAgent(ctx, catalog, r.Agent)
-	if err != nil {
-		return err
+	name, full := agentmeta.ParseName(r.Agent)
+	var agent *agentmeta.Agent
+	var err error
+	if !full || r.Operations == nil {
+		if name, agent, err = LoadAgent(ctx, catalog, r.Agent); err != nil {
+			return err
+		}
 	}
-	if r.Promotable && !can(agent, "promote") {
+	ops, suggests := r.Operations, r.Operations == nil
+	if suggests {
+		ops = c.defaultOperations(r, name, agent)
+	}
+	if r.Promotable && suggests && !can(agent, "promote") {
 		return fmt.Errorf("%w: %s cannot be promoted", ErrInvalid, name)
 	}
 	e := cib.New("primitive", "id", r.Resource, "class", name.Class)
 	if name.Provider != "" {
 		e = e.WithAttr("provider", name.Provider)
 	}
-	e = e.WithAttr("type", name.Type).WithChild(c.defaultOperations(r, name, agent))
+	e = e.WithAttr("type", name.Type).WithChild(ops)
 	if err := c.place(e, r.Definition); err != nil {
 		return err
 	}
-	if r.Promotable && can(agent, "notify") {
+	if r.Promotable && suggests && can(agent, "notify") {
 		clone := c.ancestors(e.ID())[0] // replicated services need to know what their peers do
 		c.replace(clone, c.withPairs(clone, "meta_attributes", Pair{"notify", "true"}))
 	}
@@ -92,7 +100,7 @@ func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog,
 			"the built-in agent, %s without a provider, leaves them as they are.", name, name.Type))
 	}
 	namesTargets := len(r.Targets) > 0 || slices.ContainsFunc(r.Params, func(p Pair) bool { return strings.HasPrefix(p.Name, "pcmk_host_") })
-	if strings.HasPrefix(name.Type, "fence_") && name.Class == "stonith" && !namesTargets && !can(agent, "list") {
+	if strings.HasPrefix(name.Type, "fence_") && name.Class == "stonith" && !namesTargets && agent != nil && !can(agent, "list") {
 		// A management controller would power off its own machine, whichever node is meant.
 		c.Objections = append(c.Objections, name.Type+" cannot list its targets and would be used for every node; name the nodes that it fences")
 	}

@@ -51,7 +51,9 @@ type Definition struct {
 	Agent        string
 	Params, Meta []Pair
 	// Ops are named OPERATION.ATTRIBUTE, such as monitor.interval.
-	Ops               []Pair
+	Ops []Pair
+	// Operations, for Add, takes the place of all that the agent suggests, so that it need not be installed.
+	Operations        *cib.Element
 	Group             string
 	Clone, Promotable bool
 	// Prefer and Avoid name nodes, as NODE or NODE=SCORE; the others name resources.
@@ -93,6 +95,8 @@ type Change struct {
 	Objections []string
 	// Notes explain settings that the user did not ask for.
 	Notes []string
+	// whole: see [Replacement].
+	whole bool
 }
 
 // Change works a request out for a document. Only Add needs the catalog.

@@ -24,6 +24,9 @@ func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
 	for _, e := range resourcesIn(subject) {
 		ids[e.ID()] = true
 	}
+	for _, id := range p.Touched {
+		ids[id] = true
+	}
 	due := map[[2]string]bool{}
 	for _, a := range before.Graph.Actions {
 		due[[2]string{primitiveOf(a), a.Operation}] = true

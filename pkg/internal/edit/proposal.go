@@ -24,6 +24,8 @@ type Proposal struct {
 	Plan *plan.Plan
 	// Steps are what the cluster would do.
 	Steps []pengine.Change
+	// Touched are further primitives whose outcome matters even if nothing is planned for them.
+	Touched []string
 }
 
 // Propose previews a change, and adds the mistakes that it brings to its Objections.
@@ -44,7 +46,7 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 	if c.Guarded && !partial {
 		c.Objections = append(c.Objections, c.unchecked(p.Result)...)
 		for _, r := range casualties(p.Result) {
-			if _, err := Find(c.Want, r.ID); err != nil && isGenerated(c.Live, r.ID) {
+			if _, err := Find(c.Want, r.ID); err != nil && isGenerated(c.Live, r.ID) || c.meantToStop(r.ID) {
 				continue
 			}
 			if subject, _ := Find(c.Want, c.Subject); !r.Within(c.Subject) || !Disabled(subject) {

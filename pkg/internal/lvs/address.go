@@ -211,3 +211,24 @@ func (e *Editor) updateAddress(ip netip.Addr, before *Service, now Service) {
 	}
 	e.Resources = put(e.Resources, p)
 }
+
+// KeepNames creates the addresses of services under the names that live has given them, so that an
+// address does not restart because the service that it was named after has gone.
+func (e *Editor) KeepNames(live *cib.Element, services []Service) {
+	before := NewEditor(live)
+	keep := func(ip netip.Addr, nic, netmask string) {
+		if old := before.Holder(ip); old != nil && Managed(old) && e.FreeID(old.ID()) == old.ID() {
+			e.ensureAddress(old.ID(), ip, nic, netmask)
+		}
+	}
+	for _, s := range services {
+		virtual, gateway := s.Floating()
+		keep(virtual, s.Get("nic"), s.Get("netmask"))
+		keep(gateway, "", "")
+	}
+}
+
+// Managed reports whether a resource is an address that was created for a service.
+func Managed(resource *cib.Element) bool {
+	return attribute(resource, "meta_attributes", managed) != ""
+}

@@ -11,6 +11,10 @@ import (
 	"github.com/quorate/quorate/pkg/ldirectord"
 )
 
+// AnycastDefaults replace the usual defaults for a new anycast service, because every director must
+// choose the same server for a client.
+var AnycastDefaults = map[string]string{"method": "dr", "scheduler": "mh"}
+
 // Anycast returns the address if all fit directors serve it at once; else it is invalid.
 func (s Service) Anycast() netip.Addr {
 	if !strings.EqualFold(s.Get("anycast"), "yes") {

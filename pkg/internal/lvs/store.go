@@ -148,6 +148,11 @@ func Write(root *cib.Element, s Setup) (*cib.Element, error) {
 	return e.Root(), nil
 }
 
+// UsualSyncID is the number that [Write] chooses. There must be a service.
+func (s Setup) UsualSyncID() int {
+	return 1 + int(sha256.Sum256([]byte(s.Services[0].Get("address")))[0])%255
+}
+
 // storeIn replaces the definitions in the director resource.
 func (s Setup) storeIn(director *cib.Element) *cib.Element {
 	for _, set := range director.All("meta_attributes") {
@@ -171,7 +176,7 @@ func (s Setup) storeIn(director *cib.Element) *cib.Element {
 		director = director.WithChild(cib.New("meta_attributes", "id", id).WithChildren(list...))
 	}
 	if s.SyncID == 0 {
-		s.SyncID = 1 + int(sha256.Sum256([]byte(s.Services[0].Get("address")))[0])%255
+		s.SyncID = s.UsualSyncID()
 	}
 	store("lvs-settings", [][2]string{{"sync", s.Sync}, {"sync-id", strconv.Itoa(s.SyncID)}})
 	for _, v := range s.Services {

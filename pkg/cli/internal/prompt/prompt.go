@@ -23,6 +23,12 @@ func terminal(env *cli.Env) (fd int, ok bool) {
 	return int(f.Fd()), term.IsTerminal(int(f.Fd()))
 }
 
+// Possible reports whether there is a person to ask.
+func Possible(env *cli.Env) bool {
+	_, ok := terminal(env)
+	return ok
+}
+
 // Confirm asks a person at a terminal before a drastic step. Scripts are not asked.
 func Confirm(env *cli.Env, question string) error {
 	if _, ok := terminal(env); !ok {

@@ -73,24 +73,37 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Ch
 			r.preview(p)
 			return nil, nil
 		}
-		err = p.Apply(ctx, c, cmp.Or(r.Why, p.Title))
-		switch {
-		case cli.ExitCode(err) == cib.ExitCode(cib.ErrMoved) && try < attempts:
-			time.Sleep(time.Duration(try) * 20 * time.Millisecond)
+		if err = r.Store(ctx, c, p); Again(err, try) {
 			continue
-		case err != nil:
+		} else if err != nil || r.NoWait {
 			return nil, err
-		case p.Empty():
-			fmt.Fprintf(r.Env.Stdout, "%s: already configured\n", p.Title)
-		default:
-			fmt.Fprintln(r.Env.Stdout, p.Title)
 		}
-		r.printNotes(p)
-		if r.NoWait {
-			return nil, nil
-		}
-		return r.await(ctx, c, p)
+		return r.Await(ctx, c, p)
 	}
+}
+
+// Again reports, after a pause, whether a change is to be worked out anew because somebody else
+// has changed the configuration. The first try is number 1.
+func Again(err error, try int) bool {
+	if cli.ExitCode(err) != cib.ExitCode(cib.ErrMoved) || try >= attempts {
+		return false
+	}
+	time.Sleep(time.Duration(try) * 20 * time.Millisecond)
+	return true
+}
+
+// Store makes the change of a proposal whose objections have been dealt with, and says so.
+func (r *Runner) Store(ctx context.Context, c *client.Client, p *edit.Proposal) error {
+	switch err := p.Apply(ctx, c, cmp.Or(r.Why, p.Title)); {
+	case err != nil:
+		return err
+	case p.Empty():
+		fmt.Fprintf(r.Env.Stdout, "%s: already configured\n", p.Title)
+	default:
+		fmt.Fprintln(r.Env.Stdout, p.Title)
+	}
+	r.printNotes(p)
+	return nil
 }
 
 // Permitted fails if roles forbid what work returns, so that a command can refuse before its first

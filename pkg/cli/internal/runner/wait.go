@@ -24,9 +24,9 @@ const (
 	progressEvery = 10 * time.Second
 )
 
-// await prints the operations that succeed or fail until the cluster has reacted to a
+// Await prints the operations that succeed or fail until the cluster has reacted to a
 // change, and then the outcome.
-func (r *Runner) await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
+func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
 	begun := time.Now()
 	initial, err := pengine.Schedule(p.Live, begun, pengine.Options{LocalOnly: true})
 	if err != nil {

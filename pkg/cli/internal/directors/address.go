@@ -1,4 +1,4 @@
-package lvscmd
+package directors
 
 import (
 	"context"
@@ -23,13 +23,13 @@ func addressObjections(ctx context.Context, live, want *cib.Element, reports []l
 	self, _ := os.Hostname()
 	directs := slices.ContainsFunc(reports, func(r lvshealth.Report) bool { return strings.EqualFold(r.Node, self) })
 	before, after := lvs.NewEditor(live), lvs.NewEditor(want)
-	nets := localNetworks()
+	nets := LocalNetworks()
 	for _, a := range after.Addresses() {
 		isNew, nic := before.Holder(a) == nil, after.Interface(a)
 		if !isNew && nic == before.Interface(a) {
 			continue
 		}
-		own, near := nets.around(a)
+		own, near := nets.Around(a)
 		switch err := placeable(ctx, a, nic); {
 		case err != "" && directs:
 			out = append(out, fmt.Sprintf("the address cannot start on this node: %s; check the address and --nic", err))
@@ -52,12 +52,13 @@ func placeable(ctx context.Context, a netip.Addr, nic string) string {
 	return strings.TrimPrefix(reason, "ocf-exit-reason:")
 }
 
-// networks are those of this node.
-type networks struct {
-	subnets []netip.Prefix
+// Networks are those of this node.
+type Networks struct {
+	Subnets []netip.Prefix
 }
 
-func localNetworks() (n networks) {
+// LocalNetworks reads them from the kernel.
+func LocalNetworks() (n Networks) {
 	links, _ := net.Interfaces()
 	for _, l := range links {
 		addrs, _ := l.Addrs()
@@ -65,17 +66,17 @@ func localNetworks() (n networks) {
 			switch p, err := netip.ParsePrefix(own.String()); {
 			case err != nil, l.Flags&net.FlagLoopback != 0:
 			case !p.IsSingleIP():
-				n.subnets = append(n.subnets, p.Masked())
+				n.Subnets = append(n.Subnets, p.Masked())
 			}
 		}
 	}
 	return n
 }
 
-// around returns the subnet that contains an address.
-func (n networks) around(a netip.Addr) (netip.Prefix, bool) {
-	if i := slices.IndexFunc(n.subnets, func(p netip.Prefix) bool { return p.Contains(a) }); i >= 0 {
-		return n.subnets[i], true
+// Around returns the subnet that contains an address.
+func (n Networks) Around(a netip.Addr) (netip.Prefix, bool) {
+	if i := slices.IndexFunc(n.Subnets, func(p netip.Prefix) bool { return p.Contains(a) }); i >= 0 {
+		return n.Subnets[i], true
 	}
 	return netip.Prefix{}, false
 }

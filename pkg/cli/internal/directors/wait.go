@@ -1,4 +1,4 @@
-package lvscmd
+package directors
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/lvs"
@@ -18,15 +19,13 @@ import (
 
 const (
 	pollEvery = 200 * time.Millisecond
-	// holderNews bounds the wait for a director to report an address that has started.
-	holderNews = 3 * time.Second
 	// progressEvery is the least time between two lines of progress.
 	progressEvery = 3 * time.Second
 )
 
-// await waits until every director has the current definitions in force and missing, which
+// Await waits until every director has the current definitions in force and missing, which
 // names what is still to happen, returns "".
-func (c *changer) await(ctx context.Context, missing func([]lvshealth.Report) string) ([]lvshealth.Report, error) {
+func Await(ctx context.Context, c *runner.Runner, missing func([]lvshealth.Report) string) ([]lvshealth.Report, error) {
 	begun, printedAt, printed := time.Now(), time.Now(), ""
 	for {
 		doc, err := source.Load(ctx, c.Env, source.Source{})
@@ -74,4 +73,14 @@ func runningOn(root *cib.Element, id string) []string {
 		}
 	}
 	return nil
+}
+
+// Only leaves other services out of reports; "" keeps all.
+func Only(name string, reports []lvshealth.Report) []lvshealth.Report {
+	out := []lvshealth.Report{}
+	for _, r := range reports {
+		r.Services = slices.DeleteFunc(slices.Clone(r.Services), func(s lvshealth.Service) bool { return name != "" && s.Name != name })
+		out = append(out, r)
+	}
+	return out
 }

@@ -1,4 +1,6 @@
-package lvscmd
+// Package directors is what the commands that change virtual services share: the objections to a
+// change, and the wait until every director has it in force.
+package directors
 
 import (
 	"context"
@@ -14,8 +16,8 @@ import (
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 )
 
-// objections lists the harm that a valid change would do. Only with probe does it use the network.
-func objections(ctx context.Context, live, want *cib.Element, probe bool) (out []string) {
+// Objections lists the harm that a valid change would do. Only with probe does it use the network.
+func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out []string) {
 	before := lvs.Stored(live)
 	after := lvs.Stored(want)
 	reports := lvshealth.Read(live)
@@ -25,11 +27,11 @@ func objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 			out = append(out, rivals(reports, s)...)
 		}
 		if a := s.Anycast(); a.IsValid() && (old == nil || old.Anycast() != a) {
-			if subnet, near := localNetworks().around(a); near {
+			if subnet, near := LocalNetworks().Around(a); near {
 				out = append(out, fmt.Sprintf("every director would answer for %s in its own network %s; an anycast address must be outside it", a, subnet))
 			}
 		}
-		serves := slices.ContainsFunc(only(s.Name, reports), func(r lvshealth.Report) bool { return slices.ContainsFunc(r.Services, lvshealth.Service.Serves) })
+		serves := slices.ContainsFunc(Only(s.Name, reports), func(r lvshealth.Report) bool { return slices.ContainsFunc(r.Services, lvshealth.Service.Serves) })
 		switch revealed, err := s.WithSecrets(); {
 		case !probe || errors.Is(err, fs.ErrPermission): // only root can try a check that has a secret
 		case err != nil && reflect.DeepEqual(old, &s): // not the doing of this change

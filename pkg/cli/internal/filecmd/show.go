@@ -1,0 +1,90 @@
+package filecmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pkg/internal/clusterfile"
+	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/internal/plan"
+)
+
+// show prints the difference and what the cluster would do.
+func (a *applier) show(ctx context.Context, w *work, p *edit.Proposal) error {
+	out, lines := a.Env.Stdout, slices.Clone(w.host.lines)
+	if w.Want != w.change.Live {
+		lines = append(lines, clusterfile.Diff(ctx, w.change.Live, w.Want, &a.Catalog)...)
+	}
+	for _, s := range w.secrets {
+		if s.what != "" {
+			lines = append(lines, edit.DiffLine{Sign: "~", Text: "the stored secret: " + s.what})
+		}
+	}
+	a.shown, a.result.Changed, a.result.Removes = true, a.DryRun, removed(w.change)
+	for _, l := range lines {
+		a.result.Diff = append(a.result.Diff, l.Sign+" "+l.Text)
+		fmt.Fprintln(out, l.Sign, l.Text)
+	}
+	for _, note := range slices.Concat(w.Notes, p.Notes) {
+		fmt.Fprintln(out, note)
+	}
+	a.printKept(w)
+	if p.Plan == nil {
+		return nil
+	}
+	title, res := "The cluster would then:", p.Plan.Result
+	if w.stops != nil {
+		first, then, err := afterStops(w.stops, p)
+		if err != nil {
+			return err
+		}
+		a.printActions("Before the removal, the cluster would:", first)
+		title, res = "After it, the cluster would:", then
+	}
+	if a.printActions(title, res); len(a.result.Actions) == 0 {
+		fmt.Fprintln(out, "No resource would be started or stopped.")
+	}
+	return nil
+}
+
+func (a *applier) printKept(w *work) {
+	for _, note := range w.Kept {
+		fmt.Fprintln(a.Env.Stdout, "note:", plain.Line(note))
+	}
+}
+
+func (a *applier) printActions(title string, res *pengine.Result) {
+	steps := res.Summary()
+	if len(steps) == 0 {
+		return
+	}
+	fmt.Fprintln(a.Env.Stdout, title)
+	res.SummaryText(a.Env.Stdout)
+	for _, s := range steps {
+		a.result.Actions = append(a.result.Actions, action{strings.ToLower(s.Kind), s.Resource, strings.Join(strings.Fields(s.Details), " ")})
+	}
+}
+
+// afterStops returns the transition of the stops, and that of the change on the status that they leave.
+func afterStops(stops *edit.Change, p *edit.Proposal) (first, then *pengine.Result, err error) {
+	withStatus := func(root, of *cib.Element) *cib.Element {
+		return root.WithReplaced(root.First("status"), of.First("status"))
+	}
+	now, stopped := time.Now(), withStatus(stops.Want, p.Live)
+	if first, err = pengine.Schedule(stopped, now, pengine.Options{LocalOnly: true}); err != nil {
+		return nil, nil, err
+	}
+	stopped, _, _ = simulate.Run(stopped, first.Graph, simulate.Options{Now: now, Known: first.Knows})
+	second, err := plan.Preview(stopped, p.Want, false)
+	if err != nil {
+		return nil, nil, err
+	}
+	return first, second.Result, nil
+}

@@ -1,0 +1,182 @@
+package clusterfile
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/cibmask"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/mask"
+	"github.com/quorate/quorate/pkg/internal/notify"
+	"github.com/quorate/quorate/pkg/internal/secretstore"
+)
+
+// The references that stand for secrets.
+const (
+	// fromFile and fromEnv begin a reference to a value that apply puts into the store.
+	fromFile, fromEnv = "file://", "env://"
+	// inStore and inCIB are values that the cluster has already.
+	inStore, inCIB = secretstore.Placeholder, "cib://"
+	// notSecret begins a value that only looks like a secret or a reference.
+	notSecret = "plain://"
+
+	referenceRemedy = "write file:///PATH or env://NAME, or lrm:// if the cluster has stored it"
+)
+
+// Secret is an entry that the cluster's store must have.
+type Secret struct {
+	// Entry has its value only if there is no Reference.
+	Entry           secretstore.Entry
+	Reference, What string
+	Line            int
+	// Alert is the alert that it belongs to, or nil.
+	Alert *notify.Target
+}
+
+func isReference(s string) bool {
+	return s == inStore || strings.HasPrefix(s, fromFile) || strings.HasPrefix(s, fromEnv)
+}
+
+// Stored reports whether the file leaves the value to the cluster's store.
+func (s Secret) Stored() bool { return s.Reference == inStore }
+
+// Value reads the secret. dir is where a relative path begins.
+func (s Secret) Value(dir string) (string, error) {
+	if s.Reference == "" {
+		return s.Entry.Value, nil
+	}
+	secret, err := ReadReference(s.Reference, dir)
+	if err == nil && s.Alert != nil {
+		err = s.Alert.Check(secret)
+	}
+	if err != nil {
+		return "", err
+	}
+	return secret, secretstore.CheckValue(secret)
+}
+
+// ReadReference returns what file:// or env:// refers to, without the last line ending.
+func ReadReference(reference, dir string) (secret string, err error) {
+	if name, ok := strings.CutPrefix(reference, fromEnv); ok {
+		secret = os.Getenv(name)
+	} else if path, ok := strings.CutPrefix(reference, fromFile); ok {
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(dir, path)
+		}
+		b, err := bounded.ReadFile(path, bounded.Config)
+		if err != nil {
+			return "", err
+		}
+		secret = strings.TrimRight(strings.TrimPrefix(string(b), "\ufeff"), "\r\n")
+	} else {
+		return "", errors.New("it must be a reference: file:///PATH or env://NAME")
+	}
+	if secret == "" {
+		return "", fmt.Errorf("%s is empty or not set", reference)
+	}
+	return secret, nil
+}
+
+// isPath reports whether a value with a secret's name only says where the secret is.
+func isPath(name, value string) bool {
+	return filepath.IsAbs(value) && slices.ContainsFunc([]string{"file", "script", "path", "dir", "sshkey"}, func(end string) bool { return strings.HasSuffix(strings.ToLower(name), end) })
+}
+
+// slot is a place for a value that two versions of a configuration have in common.
+type slot struct {
+	owner, tag, name, attribute string
+	// number tells apart the values of one name in several sets.
+	number int
+}
+
+// mapValues applies f to every attribute but ids. owner is the nearest element with an id that means something.
+func mapValues(root *cib.Element, f func(at slot, owner, e *cib.Element, value string) string) *cib.Element {
+	count := map[slot]int{}
+	var visit func(e, owner *cib.Element, set string) *cib.Element
+	visit = func(e, owner *cib.Element, set string) *cib.Element {
+		if isSet(e.Name) {
+			set = e.Name
+		} else if !(matcher{}).anonymous(e) {
+			owner = e
+		}
+		out := e
+		for _, a := range e.Attrs {
+			if a.Name != "id" {
+				at := slot{owner: owner.Name + " " + owner.ID(), tag: set + " " + e.Name, name: e.Get("name"), attribute: a.Name}
+				count[at]++
+				at.number = count[at]
+				out = out.WithAttr(a.Name, f(at, owner, e, a.Value))
+			}
+		}
+		children := slices.Clone(e.Children)
+		for i, c := range children {
+			children[i] = visit(c, owner, set)
+		}
+		return out.WithChildren(children...)
+	}
+	conf := root.First("configuration")
+	return root.WithReplaced(conf, visit(conf, conf, ""))
+}
+
+func valuesIn(root *cib.Element) map[slot]string {
+	out := map[slot]string{}
+	mapValues(root, func(at slot, _, _ *cib.Element, value string) string {
+		out[at] = value
+		return value
+	})
+	return out
+}
+
+// withReferences replaces the secrets in a document, and names those that only the CIB has.
+func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
+	masked := valuesIn(root.WithChildren(cibmask.XML(mask.Masker{}, root.First("configuration"))))
+	return mapValues(root, func(at slot, owner, _ *cib.Element, value string) string {
+		switch shown, known := masked[at]; {
+		case known && (shown != value || value == mask.Hidden) && !isPath(at.name, value):
+			hidden = append(hidden, strings.TrimSpace(at.name+" of "+owner.ID()))
+			return inCIB
+		case value == inCIB || strings.HasPrefix(value, notSecret):
+			return notSecret + value
+		}
+		return value
+	}), hidden
+}
+
+// resolveSecrets gives the references the values that the CIB has for them, and refuses secrets in the file.
+func (b *builder) resolveSecrets(want *cib.Element) *cib.Element {
+	live := valuesIn(b.live)
+	return mapValues(b.withLines(want, "", 0), func(at slot, owner, e *cib.Element, value string) string {
+		what := strings.TrimSpace(at.name + " of " + owner.ID())
+		_, _, ofService := lvs.SecretSetting(at.name)
+		storable := owner.Name == "primitive" && at.attribute == "value" && (at.tag == "instance_attributes nvpair" || ofService && owner.ID() == lvs.DirectorID) &&
+			!agents.IsAddress(owner.Get("class"), owner.Get("provider"), owner.Get("type"))
+		named := at.attribute == "value" && e.Name == "nvpair" && mask.Secret(at.name)
+		switch old, has := live[at]; {
+		case strings.HasPrefix(value, notSecret):
+			return value[len(notSecret):]
+		case value == inCIB && has:
+			return old
+		case value == inCIB && !b.offline:
+			b.add(e.Line, "write file:///PATH or env://NAME for a secret, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, what)
+		case storable && (value == inStore || named && isReference(value)):
+			if value != inStore || old != inStore {
+				b.Secrets = append(b.Secrets, Secret{Entry: secretstore.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line})
+			}
+			return inStore
+		case named && value != "" && value != inCIB && value != inStore && !isPath(at.name, value):
+			remedy := "if it is no secret, put " + notSecret + " before it"
+			if storable {
+				remedy = referenceRemedy + "; " + remedy
+			}
+			b.add(e.Line, remedy, "%s looks like a secret, which must not be in this file", what)
+		}
+		return value
+	})
+}

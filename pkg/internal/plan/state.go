@@ -1,0 +1,305 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/mask"
+	"github.com/quorate/quorate/pkg/internal/options"
+)
+
+// Origin says where a configuration that replaces the present one comes from. That decides what
+// becomes of the state in it: of what the cluster, agents and operators set at run time.
+type Origin int
+
+const (
+	// Snapshot is a copy from another time, such as an old version or a backup. Its state is stale.
+	Snapshot Origin = iota
+	// Declared is written by hand. State that it names is meant, and the rest stays as it is.
+	Declared
+)
+
+const bootstrapOptions = "cib-bootstrap-options"
+
+// KeepState returns want, a <cib>, with the nodes and the state of live. The notes tell where the
+// result differs from want in a way that its author may not expect.
+func KeepState(live, want *cib.Element, origin Origin) (_ *cib.Element, notes []string) {
+	k := newKeeper(live, want)
+	k.declared, k.meta = origin == Declared, []string{"maintenance", "is-managed"}
+	if k.declared {
+		k.meta, k.options = append(k.meta, "target-role"), append(k.options, "stop-all-resources")
+	}
+	return k.merge(live, want), k.notes
+}
+
+// WithoutState returns a <cib> without what [KeepState] would put back, and notes of that. It keeps
+// what holds a resource back, because a new cluster must not start or manage that resource either.
+func WithoutState(root *cib.Element) (_ *cib.Element, notes []string) {
+	k := newKeeper(root, root)
+	k.meta, k.stripping = []string{"maintenance"}, true
+	bare := k.merge(nil, root)
+	k.notes, k.declared, k.listing = nil, true, true
+	k.merge(root, bare)
+	return bare, k.notes
+}
+
+type keeper struct {
+	// declared: the wanted configuration wins where it names a value. listing: note all but the
+	// values that the cluster itself maintains. stripping: there is no state to put in.
+	declared, listing, stripping bool
+	// meta and options are the names of state among meta attributes and cluster options.
+	meta, options []string
+	// reserved and read test for node attributes that the scheduler knows, and that rules read too.
+	reserved, read func(string) bool
+	live           *cib.Element
+	notes          []string
+}
+
+func newKeeper(live, want *cib.Element) *keeper {
+	before, after := pengine.UsedAttributes(live), pengine.UsedAttributes(want)
+	k := &keeper{live: live, reserved: pengine.UsedAttributes(nil), read: func(name string) bool { return before(name) || after(name) }}
+	k.options = append(ownOptions(), "maintenance-mode")
+	for _, set := range live.Path("configuration", "crm_config").All("cluster_property_set") {
+		for _, p := range set.All("nvpair") { // agents such as mysql keep their data in sets of their own
+			if name := p.Get("name"); set.ID() != bootstrapOptions && !configcheck.IsOption(live, name) {
+				k.options = append(k.options, name)
+			}
+		}
+	}
+	return k
+}
+
+func ownOptions() []string {
+	names := []string{"last-lrm-refresh", "haresources-digest"}
+	for _, o := range options.Cluster() {
+		if o.Own() {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}
+
+// merge puts the state of from, which may be nil, into want.
+func (k *keeper) merge(from, want *cib.Element) *cib.Element {
+	old, conf := from.First("configuration"), want.First("configuration")
+	if conf == nil {
+		return want
+	}
+	section := func(name string, f func(old, e *cib.Element) *cib.Element) {
+		if e := conf.First(name); e != nil {
+			conf = conf.WithReplaced(e, f(old.First(name), e))
+		} else if e = f(old.First(name), cib.New(name)); len(e.Children) > 0 {
+			conf = conf.WithChild(e)
+		}
+	}
+	ids := map[string]bool{}
+	section("crm_config", func(old, e *cib.Element) *cib.Element {
+		return k.carry("the cluster", old, e, "cluster_property_set", func(name string) bool { return slices.Contains(k.options, name) })
+	})
+	section("nodes", k.nodes)
+	section("resources", func(old, e *cib.Element) *cib.Element { return k.resources(resourcesByID(old), e, ids) })
+	section("rsc_defaults", func(old, e *cib.Element) *cib.Element {
+		return k.carry("every resource", old, e, "meta_attributes", func(name string) bool { return name != "target-role" && slices.Contains(k.meta, name) })
+	})
+	section("constraints", func(_, e *cib.Element) *cib.Element { return k.moves(from, want, e, ids) })
+	return want.WithReplaced(want.First("configuration"), conf)
+}
+
+func nodeNamed(section *cib.Element, node *cib.Element) *cib.Element {
+	for _, n := range section.All("node") {
+		if strings.EqualFold(n.Get("uname"), node.Get("uname")) {
+			return n
+		}
+	}
+	return nil
+}
+
+// nodes keeps the cluster's own list. An attribute that no rule reads counts as an agent's.
+func (k *keeper) nodes(old, e *cib.Element) *cib.Element {
+	live := k.live.Path("configuration", "nodes")
+	if live.First("node") == nil {
+		return e
+	}
+	for _, n := range e.All("node") {
+		if nodeNamed(live, n) == nil {
+			k.notes = append(k.notes, fmt.Sprintf("%s is not a node of this cluster and is left out; quorate node add adds nodes", n.Get("uname")))
+		}
+	}
+	out := live
+	for _, node := range live.All("node") {
+		n := nodeNamed(e, node)
+		if n == nil {
+			continue
+		}
+		n = k.carry(node.Get("uname"), nodeNamed(old, node), n.WithAttr("id", node.ID()).WithAttr("uname", node.Get("uname")), "instance_attributes", func(name string) bool {
+			return name != "site-name" && k.reserved(name) || !k.read(name) && pairNamed(node, "instance_attributes", name) != nil
+		})
+		out = out.WithReplaced(node, n)
+	}
+	return out
+}
+
+func isResource(e *cib.Element) bool {
+	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Name)
+}
+
+func resourcesByID(section *cib.Element) map[string]*cib.Element {
+	out := map[string]*cib.Element{}
+	section.Walk(func(e *cib.Element) bool {
+		if isResource(e) {
+			out[e.ID()] = e
+		}
+		return true
+	})
+	return out
+}
+
+// resources keeps the state of the resources in e, and notes their ids.
+func (k *keeper) resources(old map[string]*cib.Element, e *cib.Element, ids map[string]bool) *cib.Element {
+	children := slices.Clone(e.Children)
+	for i, r := range children {
+		if !isResource(r) {
+			continue
+		}
+		ids[r.ID()], r = true, k.resources(old, r, ids)
+		if was := old[r.ID()]; was != nil || k.stripping { // a resource that comes back has no other state than its own
+			r = k.carry(r.ID(), was, r, "meta_attributes", func(name string) bool { return slices.Contains(k.meta, name) })
+		}
+		if r.ID() == lvs.DirectorID {
+			r = k.drains(old[r.ID()], r)
+		}
+		children[i] = r
+	}
+	return e.WithChildren(children...)
+}
+
+// drains keeps the real servers that were drained out of service, and the others in it.
+func (k *keeper) drains(old, director *cib.Element) *cib.Element {
+	for _, set := range director.All("meta_attributes") {
+		changed := set
+		for _, p := range set.All("nvpair") {
+			name := p.Get("name")
+			server, err := lvs.ParseReal(p.Get("value"))
+			if err != nil || !strings.Contains(name, ".real.") || k.declared && server.Drained {
+				continue
+			}
+			was, _ := lvs.ParseReal(valueOf(pairNamed(old, "meta_attributes", name))) // a new server is not drained
+			if server.Drained != was.Drained {
+				server.Drained = was.Drained
+				changed = changed.WithReplaced(p, p.WithAttr("value", server.String()))
+				k.notes = append(k.notes, fmt.Sprintf("real server %s of %s stays %s", server.Addr.Addr(), strings.Split(name, ".")[1], map[bool]string{true: "drained", false: "in service"}[was.Drained]))
+			}
+		}
+		director = director.WithReplaced(set, changed)
+	}
+	return director
+}
+
+// moves keeps the temporary moves and bans of the resources that remain.
+func (k *keeper) moves(from, want, e *cib.Element, ids map[string]bool) *cib.Element {
+	present := slices.DeleteFunc(Temporary(from, "", "", true), func(c *cib.Element) bool { return !ids[c.Get("rsc")] })
+	for _, c := range Temporary(want, "", "", true) {
+		i := slices.IndexFunc(present, func(p *cib.Element) bool { return p.ID() == c.ID() })
+		switch {
+		case i >= 0 && (k.declared || cib.Equal(c, present[i])):
+			present = slices.Delete(present, i, i+1)
+		case !k.declared:
+			if e = e.WithReplaced(c, nil); i < 0 {
+				k.notes = append(k.notes, fmt.Sprintf("the move or ban %s is not made; quorate resource move makes one", c.ID()))
+			}
+		}
+	}
+	for _, c := range present {
+		e = e.WithChild(c)
+		k.notes = append(k.notes, fmt.Sprintf("the move or ban %s stays; quorate resource clear %s ends it", c.ID(), c.Get("rsc")))
+	}
+	return e
+}
+
+// plainSets are those that always apply. A set with a rule is never state.
+func plainSets(e *cib.Element, tag string) []*cib.Element {
+	return slices.DeleteFunc(e.All(tag), func(s *cib.Element) bool { return s.Get("id-ref") != "" || s.First("rule") != nil })
+}
+
+func pairNamed(e *cib.Element, tag, name string) *cib.Element {
+	for _, set := range plainSets(e, tag) {
+		for _, p := range set.All("nvpair") {
+			if p.Get("name") == name {
+				return p
+			}
+		}
+	}
+	return nil
+}
+
+func valueOf(pair *cib.Element) string {
+	if pair == nil {
+		return ""
+	}
+	return pair.Get("value")
+}
+
+// carry gives e the values that old has, in sets of one tag, for the names that are state.
+func (k *keeper) carry(who string, old, e *cib.Element, tag string, isState func(string) bool) *cib.Element {
+	for _, set := range plainSets(e, tag) {
+		changed := set
+		for _, p := range set.All("nvpair") {
+			name := p.Get("name")
+			switch was := pairNamed(old, tag, name); {
+			case k.declared || !isState(name):
+			case was == nil:
+				changed = changed.WithReplaced(p, nil)
+				k.note(who, name, "")
+			case valueOf(was) != valueOf(p):
+				changed = changed.WithReplaced(p, p.WithAttr("value", valueOf(was)))
+				k.note(who, name, valueOf(was))
+			}
+		}
+		e = e.WithReplaced(set, changed)
+	}
+	for _, set := range plainSets(old, tag) {
+		for _, p := range set.All("nvpair") {
+			if name := p.Get("name"); !isState(name) || pairNamed(e, tag, name) != nil {
+				continue
+			}
+			e = withPair(e, p, set, set == old.First(tag))
+			k.note(who, p.Get("name"), valueOf(p))
+		}
+	}
+	return e
+}
+
+// withPair adds a pair to the set of e that corresponds to the one it comes from, or else to a new one.
+func withPair(e, pair, from *cib.Element, first bool) *cib.Element {
+	sets := plainSets(e, from.Name)
+	i := slices.IndexFunc(sets, func(s *cib.Element) bool { return s.ID() == from.ID() })
+	if i < 0 && from.Name != "cluster_property_set" { // agents find their set of options by its id
+		i = slices.IndexFunc(sets, func(s *cib.Element) bool { return s.Get("score") == from.Get("score") })
+	}
+	switch {
+	case i >= 0:
+		return e.WithReplaced(sets[i], sets[i].WithChild(pair))
+	case first:
+		return e.WithChildren(append([]*cib.Element{from.WithChildren(pair)}, e.Children...)...)
+	}
+	return e.WithChild(from.WithChildren(pair))
+}
+
+// note tells of a value that stays. The author of a declared configuration expects that of all
+// but the values which take something out of service.
+func (k *keeper) note(who, name, value string) {
+	on, _ := cib.ParseBool(value) // what is no truth value is off
+	holds := map[string]bool{"standby": on, "maintenance": on, "maintenance-mode": on, "stop-all-resources": on, "is-managed": !on, "target-role": !strings.EqualFold(value, "Started")}
+	switch held, known := holds[name]; {
+	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing || k.reserved(name)):
+	case value == "":
+		k.notes = append(k.notes, fmt.Sprintf("%s stays without %s", who, name))
+	default:
+		k.notes = append(k.notes, fmt.Sprintf("%s keeps %s=%s", who, name, mask.Masker{}.Value(name, value)))
+	}
+}
