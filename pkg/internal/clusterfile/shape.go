@@ -102,7 +102,7 @@ func (s *shape) checkFields(v *value, what string, p *problems) {
 }
 
 func (s *shape) remedyFor(name string, known []string) string {
-	if near := configcheck.Suggest(name, known); near != "" {
+	if near := configcheck.Suggest(name, known); near != "" && len(name) > 2 { // ip is no misspelt op
 		return "did you mean " + near + "?"
 	}
 	if s.general != nil {
