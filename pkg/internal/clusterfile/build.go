@@ -242,6 +242,7 @@ func (b *builder) judge() {
 			d.Severity = diag.Warning
 			b.Warnings = append(b.Warnings, d)
 		default:
+			d.Severity = diag.Error // it refuses the file
 			b.Mistakes = append(b.Mistakes, d)
 		}
 	}

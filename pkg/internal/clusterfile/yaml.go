@@ -61,9 +61,16 @@ func syntaxError(source []byte, err error, p *problems) {
 		message = rest
 	}
 	remedy := "look at this line and the next ones: indent with spaces, put a space after a key's colon, and quote a value that begins with [, {, *, &, % or @ or contains \": \""
-	for i, text := range strings.Split(string(source), "\n") {
-		if line == 0 && !utf8.ValidString(text) {
+	for i, text := range slices.Backward(strings.Split(string(source), "\n")) {
+		switch indent := text[:len(text)-len(strings.TrimLeft(text, " \t"))]; {
+		case !utf8.ValidString(text):
 			line, remedy = i+1, "save the file as UTF-8"
+		case strings.HasPrefix(text, "```"):
+			line, remedy = i+1, "remove the lines with ```"
+		case strings.Contains(indent, "\t") && strings.TrimSpace(text) != "":
+			line, remedy = i+1, "indent with spaces, not tabs"
+		case strings.Contains(text, ":\u00a0"):
+			line, remedy = i+1, "a no-break space follows the colon; type a plain one"
 		}
 	}
 	p.add(line, remedy, "this is not YAML: %s", message)

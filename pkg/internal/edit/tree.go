@@ -14,13 +14,20 @@ func isResource(e *cib.Element) bool {
 }
 
 // resourcesIn returns the resources in an element, itself included.
-func resourcesIn(e *cib.Element) (list []*cib.Element) {
-	e.Walk(func(e *cib.Element) bool {
-		if isResource(e) {
-			list = append(list, e)
+func resourcesIn(e *cib.Element) []*cib.Element { return appendResources(nil, e) }
+
+func appendResources(list []*cib.Element, e *cib.Element) []*cib.Element {
+	if e == nil {
+		return list
+	}
+	if isResource(e) {
+		list = append(list, e)
+	}
+	for _, child := range e.Children {
+		if isResource(child) {
+			list = appendResources(list, child)
 		}
-		return true
-	})
+	}
 	return list
 }
 
@@ -59,9 +66,22 @@ func NotFound(kind, name string, known []string) error {
 
 // ancestors returns the resources that contain one, outermost first, and then itself.
 func (c *Change) ancestors(id string) []*cib.Element {
-	return slices.DeleteFunc(Resources(c.Want), func(e *cib.Element) bool {
-		return !slices.ContainsFunc(resourcesIn(e), func(x *cib.Element) bool { return x.ID() == id })
-	})
+	return pathTo(c.Want.Path("configuration", "resources"), id)
+}
+
+func pathTo(parent *cib.Element, id string) []*cib.Element {
+	if parent == nil {
+		return nil
+	}
+	for _, e := range parent.Children {
+		if !isResource(e) {
+			continue
+		}
+		if below := pathTo(e, id); below != nil || e.ID() == id {
+			return append([]*cib.Element{e}, below...)
+		}
+	}
+	return nil
 }
 
 // rewrite applies f to every element, children first. Where f returns nil the element

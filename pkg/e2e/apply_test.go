@@ -1,0 +1,87 @@
+package e2e
+
+import (
+	"strings"
+	"sync"
+	"testing"
+)
+
+// toldAgent appends its actions, and the password that it got, to a file.
+const toldAgent = `#!/bin/sh
+state=/run/told-$OCF_RESOURCE_INSTANCE
+case $1 in
+meta-data) echo '<resource-agent name="Told"><version>1.0</version><parameters><parameter name="password"><content type="string"/></parameter></parameters><actions><action name="monitor" interval="5s" timeout="20s"/></actions></resource-agent>';;
+start) echo start $OCF_RESOURCE_INSTANCE $OCF_RESKEY_password >>/run/told; touch $state;;
+stop) echo stop $OCF_RESOURCE_INSTANCE >>/run/told; rm -f $state;;
+monitor) [ -e $state ] || exit 7;;
+esac
+`
+
+func TestApplyFile(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	c := newCluster(t)
+	for _, name := range c.members() {
+		c.agents(name, nil)
+		c.write(name, "/var/lib/Told", toldAgent, 0o755)
+		c.ok(name, "cp", "/var/lib/Told", "/usr/lib/ocf/resource.d/test/Told")
+	}
+	c.form()
+	const head = "fence: disable\nresources:\n"
+	const disk = "  disk: {agent: ocf:test:Told, group: g, prefer: " + node + ", params: {password: 'file://secret'}}\n"
+	const app = "  app: {agent: ocf:test:Told, group: g}\n"
+	c.write(node, "/etc/ha.d/secret", "hunter2\n", 0o600)
+	apply := func(text string, code int, flags ...string) string {
+		t.Helper()
+		c.write(node, "/etc/ha.d/c.yaml", text, 0o644)
+		r := c.run(node, append([]string{"quorate", "apply", "/etc/ha.d/c.yaml"}, flags...)...)
+		if r.code != code || strings.Contains(r.String(), "hunter") {
+			t.Fatalf("want the exit code %d: %s", code, r)
+		}
+		return r.String()
+	}
+	did := func(want string) {
+		t.Helper()
+		if got := strings.Join(strings.Fields(c.sh(node, "cat /run/told; : >/run/told").out), " "); got != want {
+			t.Errorf("the agents did %q, want %q", got, want)
+		}
+	}
+	versions := func() int { return strings.Count(c.ok(node, "quorate", "cib", "log"), "\n") }
+
+	apply(head+disk+app, 10, "--dry-run", "--exit-code")
+	did("")
+	before := versions()
+	c.write(node, "/etc/ha.d/c.yaml", head+disk+app, 0o644)
+	var twice sync.WaitGroup
+	for range 2 {
+		twice.Go(func() {
+			if r := c.run(node, "quorate", "apply", "/etc/ha.d/c.yaml"); r.code != 0 {
+				t.Error(r)
+			}
+		})
+	}
+	twice.Wait()
+	did("start disk hunter2 start app")
+	apply(head+disk+app, 0, "--dry-run", "--exit-code")
+	if out := apply(head+disk+app, 0, "--json"); !strings.Contains(out, `"changed": false`) || versions() != before+1 {
+		t.Errorf("%d versions after %d: %s", versions(), before, out)
+	}
+	if out := c.ok(node, "cibadmin", "-Q") + c.ok(node, "quorate", "export"); strings.Contains(out, "hunter") {
+		t.Errorf("the secret shows: %s", out)
+	}
+
+	// A new check must not stop what passes it, and one that fails everywhere is refused.
+	checked := strings.Replace(app, "group: g", "group: g, check: 'shell:true'", 1)
+	apply(head+disk+checked, 0)
+	apply(head+disk+strings.Replace(checked, "true", "false", 1), 78)
+	apply(head+disk+checked, 0, "--dry-run", "--exit-code")
+	did("")
+
+	renamed := head + strings.Replace(disk, "disk", "volume", 1) + checked
+	apply(renamed, 78)
+	did("")
+	apply(renamed, 0, "--yes")
+	did("stop app stop disk start volume hunter2 start app")
+	apply(head, 0, "--yes")
+	did("stop app stop volume")
+}
