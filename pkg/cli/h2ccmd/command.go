@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -29,6 +30,7 @@ import (
 type options struct {
 	result                   *tool.Tool
 	stdout, noOCF, noMonitor bool
+	asYAML                   bool
 	config, crmDir           string
 	resourceDirs, initDirs   []string
 	dialect, stickiness      string
@@ -52,11 +54,14 @@ only if neither it nor its .sig exists.`,
 		Example: `  haresources2cib /etc/ha.d/haresources > /var/lib/heartbeat/crm/test.xml
   haresources2cib --dialect heartbeat --stdout`,
 		Args: cobra.MaximumNArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error { return run(env, o, args, cmd.Flags().Changed("config")) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return run(cmd.Context(), env, o, args, cmd.Flags().Changed("config"))
+		},
 	}
 	o.result = tool.Forms(cmd, env)
 	f := cmd.Flags()
 	f.BoolVar(&o.stdout, "stdout", false, "print the document")
+	f.BoolVar(&o.asYAML, "yaml", false, "print a cluster file for quorate apply, with the rest of ha.cf, and write nothing")
 	f.BoolVar(&o.noOCF, "no-ocf", false, "use scripts only, never OCF agents")
 	f.BoolVar(&o.noMonitor, "no-monitor", false, "leave operations out")
 	f.StringVarP(&o.config, "config", "c", filepath.Join(paths.Config, "ha.cf"), "ha.cf to read")
@@ -68,13 +73,16 @@ only if neither it nor its .sig exists.`,
 	return cmd
 }
 
-func run(env *cli.Env, o options, args []string, configGiven bool) error {
+func run(ctx context.Context, env *cli.Env, o options, args []string, configGiven bool) error {
 	in, out := filepath.Join(paths.Config, "haresources"), ""
 	if len(args) > 0 {
 		in = args[0]
 	}
 	if len(args) > 1 {
 		out = args[1]
+	}
+	if o.asYAML && (out != "" || o.dialect == "heartbeat") {
+		return cli.Exitf(cli.ExitUsage, "haresources2cib: --yaml prints to standard output, and goes with neither OUTPUT nor --dialect heartbeat")
 	}
 	c := h2c.Options{
 		NoOCF: o.noOCF, NoMonitor: o.noMonitor,
@@ -93,7 +101,7 @@ func run(env *cli.Env, o options, args []string, configGiven bool) error {
 	}
 	c.Stickiness = o.stickiness
 
-	ds, err := readConfig(&c, o.config, configGiven)
+	text, ds, err := readConfig(&c, o.config, configGiven)
 	if err != nil {
 		return err
 	}
@@ -113,6 +121,9 @@ func run(env *cli.Env, o options, args []string, configGiven bool) error {
 		fmt.Fprintln(env.Stderr, d)
 	}
 	o.result.Add(root)
+	if o.asYAML {
+		return printFile(ctx, env, root, text)
+	}
 	doc := append([]byte("<?xml version=\"1.0\"?>\n"), cib.Print(root)...)
 	if o.stdout || out == "" && !isTerminal(env) {
 		if _, err := env.Stdout.Write(doc); err != nil {
@@ -127,32 +138,34 @@ func run(env *cli.Env, o options, args []string, configGiven bool) error {
 }
 
 // readConfig takes what the converter needs from ha.cf. Without the file
-// clones count one node, unless the user named it.
-func readConfig(c *h2c.Options, path string, given bool) ([]diag.Diagnostic, error) {
+// clones count one node, unless the user named it. text lacks the lines with errors.
+func readConfig(c *h2c.Options, path string, given bool) (text string, ds []diag.Diagnostic, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		err = hacf.OpenError("config", path, hacf.Sample, err)
 		if given || !errors.Is(err, fs.ErrNotExist) {
-			return nil, &cli.Exit{Code: cli.ExitNoInput, Err: err}
+			return "", nil, &cli.Exit{Code: cli.ExitNoInput, Err: err}
 		}
-		return []diag.Diagnostic{diag.New(path, 0, diag.Warning, "-c FILE names another", "There is no such file: fencing devices are not converted, clones count one node")}, nil
+		return "", []diag.Diagnostic{diag.New(path, 0, diag.Warning, "-c FILE names another", "There is no such file: fencing devices are not converted, clones count one node")}, nil
 	}
 	defer f.Close()
-	conf, all, err := hacf.Parse(f, path)
+	var read strings.Builder
+	conf, all, err := hacf.Parse(io.TeeReader(f, &read), path)
 	if conf == nil {
-		return nil, &cli.Exit{Code: cli.ExitNoInput, Err: err}
+		return "", nil, &cli.Exit{Code: cli.ExitNoInput, Err: err}
 	}
 	c.Nodes, c.Stonith, c.Failback = len(conf.Nodes), conf.Stonith, conf.AutoFailback
 	c.StopTimeout = conf.ReleaseTimeout
-	var ds []diag.Diagnostic
+	lines := diag.Lines(read.String())
 	for _, d := range all {
 		// Only what a line says matters here, not whether a node could start.
 		if d.Severity == diag.Error && d.Line > 0 {
 			d.Severity = diag.Warning
 			ds = append(ds, d)
+			lines[d.Line-1] = "" // it may be a mistyped line with a password
 		}
 	}
-	return ds, nil
+	return strings.Join(lines, "\n"), ds, nil
 }
 
 func isTerminal(env *cli.Env) bool {
@@ -216,9 +229,9 @@ func stonithParams(typ string) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	out, _, err := realtime.Output(exec.CommandContext(ctx, path, "-t", typ, "-n"))
-	if err != nil {
+	line, _, _ := strings.Cut(out, "\n")
+	if err != nil || strings.TrimSpace(line) == "" { // it also succeeds for a type that it does not know
 		return nil
 	}
-	line, _, _ := strings.Cut(out, "\n")
 	return strings.Fields(line)
 }

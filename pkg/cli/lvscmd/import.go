@@ -76,7 +76,8 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 	ch := newChanger(env, c)
 	apply := c.Flags().Bool("apply", false, "make the change")
 	asXML := c.Flags().Bool("xml", false, "print the resulting configuration, for quorate cib plan")
-	c.MarkFlagsMutuallyExclusive("apply", "xml")
+	asYAML := c.Flags().Bool("yaml", false, "print the resulting configuration as a cluster file, for quorate apply")
+	c.MarkFlagsMutuallyExclusive("apply", "xml", "yaml")
 	c.Args = cobra.ExactArgs(1)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		doc, err := source.Load(cmd.Context(), env, source.Source{})
@@ -92,7 +93,7 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 		} else if err != nil {
 			return &cli.Exit{Code: cli.ExitDataErr, Err: err}
 		}
-		if *asXML {
+		if *asXML || *asYAML {
 			printPlan(env.Stderr, plan)
 		} else {
 			printPlan(env.Stdout, plan)
@@ -101,6 +102,8 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 		switch {
 		case err != nil:
 			return cli.Exitf(cli.ExitDataErr, "%s: %w", args[0], err)
+		case *asYAML:
+			err = printFile(cmd.Context(), env, doc, want, plan.Mail)
 		case *asXML:
 			_, err = want.First("configuration").WriteTo(env.Stdout)
 		case *apply || ch.DryRun && doc.Live:

@@ -24,6 +24,7 @@ type command struct {
 	env                 *cli.Env
 	configDir, stateDir string
 	dryRun, statusOnly  bool
+	asYAML              bool
 }
 
 const nextSteps = `
@@ -66,6 +67,8 @@ timeout, unless the CIB gives them one.`,
 	f.StringVar(&c.watchdog, "watchdog", "/dev/watchdog", "watchdog `DEVICE`, for a cluster that uses sbd")
 	f.BoolVarP(&c.dryRun, "dry-run", "n", false, "print ha.cf and the findings, and write nothing")
 	f.BoolVar(&c.statusOnly, "status-script", false, "print a script that restores transient attributes and tickets, and write nothing")
+	f.BoolVar(&c.asYAML, "yaml", false, "print the cluster as a file for quorate apply, and write nothing")
+	cmd.MarkFlagsMutuallyExclusive("yaml", "status-script")
 	return cmd
 }
 
@@ -86,12 +89,18 @@ func (c *command) run(ctx context.Context) error {
 		root, remarks := withReleaseTimeouts(c.root, c.cibFile)
 		conv.root, conv.findings = root, append(conv.findings, remarks...)
 	}
-	key := conv.authkeys(filepath.Join(c.configDir, "authkeys"))
+	var key file
+	if !c.asYAML {
+		key = conv.authkeys(filepath.Join(c.configDir, "authkeys"))
+	}
 	for _, d := range conv.findings {
 		fmt.Fprintln(c.env.Stderr, d)
 	}
 	if diag.Refusal(conv.findings) != nil {
 		return cli.Exitf(cli.ExitConfig, "this cluster cannot be imported as it is; nothing was written")
+	}
+	if c.asYAML {
+		return conv.printFile(ctx, c.env)
 	}
 	if c.dryRun {
 		_, err := fmt.Fprint(c.env.Stdout, conv.hacf.String())
