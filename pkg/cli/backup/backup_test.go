@@ -81,20 +81,6 @@ func TestUnusableBackupWritesNothing(t *testing.T) {
 	}
 }
 
-func TestRestoreKeepsThePresentNodes(t *testing.T) {
-	doc := func(nodes string) *cib.Element {
-		root, err := cib.ParseText("<cib><configuration><nodes>"+nodes+"</nodes></configuration></cib>", "test")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return root
-	}
-	got := withNodesOf(doc(`<node id="1" uname="a"><utilization id="u"/></node><node id="2" uname="gone"/>`), doc(`<node id="7" uname="a"/><node id="8" uname="new"/>`))
-	if !cib.Equal(got, doc(`<node id="7" uname="a"><utilization id="u"/></node><node id="8" uname="new"/>`)) {
-		t.Error(got)
-	}
-}
-
 func FuzzDecode(f *testing.F) {
 	f.Add(sample(f))
 	f.Add([]byte("<cib><configuration/></cib>"))

@@ -7,17 +7,17 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/cibcmd"
 	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/internal/plan"
 	"github.com/quorate/quorate/pkg/internal/readiness"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
@@ -39,7 +39,8 @@ func NewRestore(env *cli.Env) *cobra.Command {
 		Long: `restore reads a file from quorate backup, or a plain cib.xml; - is standard input.
 
 In a running cluster it shows what would change and makes the saved configuration
-the next version. The cluster keeps its present nodes.
+the next version. The cluster keeps its present nodes, and standby, maintenance,
+temporary moves, drained servers and promotion scores stay as they are.
 
 On a new machine, before the first start, it writes /etc/ha.d, the configuration,
 its history and the secrets. To rebuild a whole cluster do so on every node, then
@@ -129,7 +130,7 @@ func (r *restore) intoCluster(ctx context.Context) error {
 }
 
 // plan works out and shows the change of the running cluster; nil if there is none.
-func (r *restore) plan(ctx context.Context) (*cibcmd.Plan, error) {
+func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 	if r.root == nil {
 		return nil, nil
 	}
@@ -137,9 +138,13 @@ func (r *restore) plan(ctx context.Context) (*cibcmd.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan, err := cibcmd.NewPlan(live, withNodesOf(r.root, live), false)
+	want, kept := plan.KeepState(live, r.root, plan.Snapshot)
+	plan, err := plan.New(live, want, false)
 	if err != nil {
 		return nil, err
+	}
+	for _, note := range kept {
+		r.say("note: %s", plain.Line(note))
 	}
 	if plan == nil {
 		r.say("The cluster has this configuration already.")
@@ -154,26 +159,6 @@ func (r *restore) plan(ctx context.Context) (*cibcmd.Plan, error) {
 		plan.Result.SummaryText(r.env.Stdout)
 	}
 	return plan, nil
-}
-
-// withNodesOf returns the saved document with the nodes of the live one, each with
-// its saved attributes. A reinstalled node has another id, and a node that no
-// longer exists would have to be fenced.
-func withNodesOf(saved, live *cib.Element) *cib.Element {
-	conf := saved.First("configuration")
-	old, nodes := conf.First("nodes"), live.Path("configuration", "nodes")
-	if old == nil {
-		return saved.WithReplaced(conf, conf.WithChild(nodes))
-	}
-	for _, n := range nodes.All("node") {
-		for _, o := range old.All("node") {
-			if strings.EqualFold(o.Get("uname"), n.Get("uname")) {
-				nodes = nodes.WithReplaced(n, n.WithChildren(o.Children...))
-				break
-			}
-		}
-	}
-	return saved.WithReplaced(conf, conf.WithReplaced(old, nodes))
 }
 
 // missingSecrets returns the saved secrets that the cluster has no value for. It

@@ -196,46 +196,6 @@ func newDiff(env *cli.Env) *cobra.Command {
 	}
 }
 
-func newRollback(env *cli.Env) *cobra.Command {
-	var why string
-	c := &cobra.Command{
-		Use:   "rollback VERSION",
-		Short: "make the configuration what it was, as a new version",
-		Args:  cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return with(cmd, env, func(ctx context.Context, c *client.Client) error {
-				old, err := document(ctx, c, args[0])
-				if err != nil {
-					return err
-				}
-				if why == "" {
-					why = "rollback to " + args[0]
-				}
-				startChecks(ctx, env, c, old, why)
-				now, err := document(ctx, c, "")
-				if err != nil {
-					return err
-				}
-				op, err := plan.Change(now, plan.Lasting(old), why) // tickets are stored with a version, and stay as they are
-				if err != nil {
-					return err
-				}
-				if op == nil {
-					fmt.Fprintf(env.Stdout, "The configuration is that of %s already.\n", args[0])
-					return nil
-				}
-				if err := edit(ctx, env, c, *op); err != nil {
-					return err
-				}
-				tell(env, now, old)
-				return nil
-			})
-		},
-	}
-	c.Flags().StringVar(&why, "why", "", "the reason, which the log shows")
-	return c
-}
-
 // edit makes a change in the running cluster.
 func edit(ctx context.Context, env *cli.Env, c *client.Client, op cib.Op) error {
 	r, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()})

@@ -3,13 +3,16 @@ package cibcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -27,7 +30,10 @@ func newPlan(env *cli.Env) *cobra.Command {
 		Short: "tell what would change if FILE were the configuration, and what the cluster would then do",
 		Long: `plan compares a configuration (a whole CIB or its <configuration>; - is standard
 input) with the present one and computes what the cluster would do. Nothing is
-changed. With --out the plan is stored, and apply makes exactly that change.`,
+changed. With --out the plan is stored, and apply makes exactly that change.
+
+The cluster keeps its nodes. Standby, maintenance, temporary moves, drained servers
+and promotion scores stay too, unless FILE is a whole CIB of the present version.`,
 		Example: `  cibadmin -Q > new.xml; vi new.xml
   quorate cib plan new.xml --out plan.xml
   quorate cib apply plan.xml --why "ticket 17"`,
@@ -59,33 +65,26 @@ func (p *Plan) Op(why string) cib.Op { return (*plan.Plan)(p).Op(why) }
 // NewPlan works out what would happen if the live document had the configuration of
 // another, a <cib> or <configuration>; it is nil if nothing would change. With partial
 // the live document is only what an account may read: the result is not checked, which
-// the cluster does in any case.
+// the cluster does in any case. The cluster keeps its list of nodes, and their ids.
 func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
+	want, _ = plan.KeepState(live, want, plan.Edited)
 	p, err := plan.New(live, want, partial)
 	return (*Plan)(p), err
 }
 
 func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
-	p, err := NewPlan(live, want, false)
+	want, kept := plan.KeepState(live, want, plan.OriginOf(live, want))
+	p, err := plan.New(live, want, false)
 	if err != nil {
 		return err
 	}
+	printKept(env, kept)
 	if p == nil {
 		fmt.Fprintf(env.Stdout, "Nothing would change: this is configuration %s.\n", cib.VersionOf(live).Configuration())
 		return nil
 	}
-	fmt.Fprintf(env.Stdout, "Changes of configuration %s:\n", p.For)
-	for _, d := range p.Differences {
-		fmt.Fprintf(env.Stdout, "  %s\n", d)
-	}
-	fmt.Fprintln(env.Stdout, "\nThe cluster would then:")
-	if len(p.Result.Summary()) == 0 {
-		fmt.Fprintln(env.Stdout, "  * leave every resource as it is")
-	}
-	p.Result.SummaryText(env.Stdout)
-	for _, m := range append(p.Result.Errors, p.Result.Warnings...) {
-		fmt.Fprintf(env.Stderr, "note: %s\n", m)
-	}
+	printDifferences(env, p.For, p.Differences)
+	printActions(env, "The cluster would then:", p.Result)
 	for _, f := range p.Findings {
 		fmt.Fprintln(env.Stderr, f)
 	}
@@ -96,6 +95,30 @@ func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
 		return cli.Exitf(cli.ExitCantCreate, "cib: the plan is not stored: %w", err)
 	}
 	return nil
+}
+
+func printKept(env *cli.Env, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintln(env.Stdout, "note:", plain.Line(note))
+	}
+}
+
+func printDifferences(env *cli.Env, version string, list []cib.Difference) {
+	fmt.Fprintf(env.Stdout, "Changes of configuration %s:\n", version)
+	for _, d := range list {
+		fmt.Fprintf(env.Stdout, "  %s\n", d)
+	}
+}
+
+func printActions(env *cli.Env, title string, res *pengine.Result) {
+	fmt.Fprintf(env.Stdout, "\n%s\n", title)
+	if len(res.Summary()) == 0 {
+		fmt.Fprintln(env.Stdout, "  * leave every resource as it is")
+	}
+	res.SummaryText(env.Stdout)
+	for _, m := range slices.Concat(res.Errors, res.Warnings) {
+		fmt.Fprintf(env.Stderr, "note: %s\n", m)
+	}
 }
 
 func newApply(env *cli.Env) *cobra.Command {
@@ -114,6 +137,7 @@ func newApply(env *cli.Env) *cobra.Command {
 				return cli.Exitf(cli.ExitDataErr, "cib: %s is no plan: quorate cib plan FILE --out PLAN makes one", args[0])
 			}
 			return with(cmd, env, func(ctx context.Context, c *client.Client) error {
+				// A new promotion score is a change too: the plan may no longer say what would happen.
 				return edit(ctx, env, c, plan.Patch(patch, p.Get(planFor), why))
 			})
 		},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/cibmask"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
@@ -46,7 +47,8 @@ func New(live, want *cib.Element, partial bool) (*Plan, error) {
 	return p, err
 }
 
-// Preview is [New] without Findings, so that it runs no agent.
+// Preview is [New] without Findings, so that it runs no agent. For both, a configuration that was not
+// derived from live must pass through [KeepState] first: the status of a node that it lacks is ignored.
 func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
 	now := Lasting(live)
 	then, err := target(now, want)
@@ -70,6 +72,13 @@ func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
 		return nil, exitcode.Errorf(exitcode.Config, "cib: %w", err)
 	}
 	return &Plan{For: op.Expect, Differences: Diff(now, then), Result: res, patch: op.XML, after: after}, nil
+}
+
+// After returns the document as it would be once the cluster has carried the plan out. A further
+// step is planned on that.
+func (p *Plan) After() *cib.Element {
+	root, _, _ := simulate.Run(p.after, p.Result.Graph, simulate.Options{Now: p.Result.Now, Known: p.Result.Knows})
+	return root
 }
 
 // Op is the change itself, refused by the cluster if the configuration has moved.

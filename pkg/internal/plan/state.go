@@ -22,19 +22,33 @@ const (
 	Snapshot Origin = iota
 	// Declared is written by hand. State that it names is meant, and the rest stays as it is.
 	Declared
+	// Edited is the present configuration with changes. All of its state is meant, and so is what it lacks.
+	Edited
 )
+
+// OriginOf tells a copy of the present configuration from any other, by its version.
+func OriginOf(live, want *cib.Element) Origin {
+	if want.Get("epoch") != "" && cib.VersionOf(want).Configuration() == cib.VersionOf(live).Configuration() {
+		return Edited
+	}
+	return Snapshot
+}
 
 const bootstrapOptions = "cib-bootstrap-options"
 
-// KeepState returns want, a <cib>, with the nodes and the state of live. The notes tell where the
-// result differs from want in a way that its author may not expect.
+// KeepState returns want, a <cib> or <configuration>, as a <cib> with the nodes and the state of live.
+// The notes tell where the result differs from want in a way that its author may not expect.
 func KeepState(live, want *cib.Element, origin Origin) (_ *cib.Element, notes []string) {
+	if want.Name == "configuration" {
+		want = cib.New("cib").WithChild(want)
+	}
 	k := newKeeper(live, want)
-	k.declared, k.meta = origin == Declared, []string{"maintenance", "is-managed"}
+	k.declared, k.edited, k.meta = origin == Declared, origin == Edited, []string{"maintenance", "is-managed"}
 	if k.declared {
 		k.meta, k.options = append(k.meta, "target-role"), append(k.options, "stop-all-resources")
 	}
-	return k.merge(live, want), k.notes
+	kept := k.merge(live, want)
+	return kept, k.notes
 }
 
 // WithoutState returns a <cib> without what [KeepState] would put back, and notes of that. It keeps
@@ -51,13 +65,17 @@ func WithoutState(root *cib.Element) (_ *cib.Element, notes []string) {
 type keeper struct {
 	// declared: the wanted configuration wins where it names a value. listing: note all but the
 	// values that the cluster itself maintains. stripping: there is no state to put in.
-	declared, listing, stripping bool
+	// edited: only the list of nodes is kept.
+	declared, listing, stripping, edited bool
 	// meta and options are the names of state among meta attributes and cluster options.
 	meta, options []string
 	// reserved and read test for node attributes that the scheduler knows, and that rules read too.
 	reserved, read func(string) bool
 	live           *cib.Element
 	notes          []string
+	// taken has the ids of the wanted configuration, and of what has been carried into it.
+	// referenced has those that an id-ref names.
+	taken, referenced map[string]bool
 }
 
 func newKeeper(live, want *cib.Element) *keeper {
@@ -97,11 +115,19 @@ func (k *keeper) merge(from, want *cib.Element) *cib.Element {
 			conf = conf.WithChild(e)
 		}
 	}
+	k.taken, k.referenced = map[string]bool{}, map[string]bool{}
+	conf.Walk(func(e *cib.Element) bool {
+		k.taken[e.ID()] = e.Name != "node" || k.taken[e.ID()] // the ids of nodes are replaced
+		k.referenced[e.Get("id-ref")] = true
+		return true
+	})
+	if section("nodes", k.nodes); k.edited {
+		return want.WithReplaced(want.First("configuration"), conf)
+	}
 	ids := map[string]bool{}
 	section("crm_config", func(old, e *cib.Element) *cib.Element {
 		return k.carry("the cluster", old, e, "cluster_property_set", func(name string) bool { return slices.Contains(k.options, name) })
 	})
-	section("nodes", k.nodes)
 	section("resources", func(old, e *cib.Element) *cib.Element { return k.resources(resourcesByID(old), e, ids) })
 	section("rsc_defaults", func(old, e *cib.Element) *cib.Element {
 		return k.carry("every resource", old, e, "meta_attributes", func(name string) bool { return name != "target-role" && slices.Contains(k.meta, name) })
@@ -134,14 +160,48 @@ func (k *keeper) nodes(old, e *cib.Element) *cib.Element {
 	for _, node := range live.All("node") {
 		n := nodeNamed(e, node)
 		if n == nil {
+			if k.edited && e.First("node") != nil {
+				k.notes = append(k.notes, fmt.Sprintf("%s stays a node of this cluster; quorate node remove removes nodes", node.Get("uname")))
+			}
+			out = out.WithReplaced(node, k.withFreeIDs(node))
 			continue
 		}
 		n = k.carry(node.Get("uname"), nodeNamed(old, node), n.WithAttr("id", node.ID()).WithAttr("uname", node.Get("uname")), "instance_attributes", func(name string) bool {
-			return name != "site-name" && k.reserved(name) || !k.read(name) && pairNamed(node, "instance_attributes", name) != nil
+			return !k.edited && (name != "site-name" && k.reserved(name) || !k.read(name) && pairNamed(node, "instance_attributes", name) != nil)
 		})
 		out = out.WithReplaced(node, n)
 	}
 	return out
+}
+
+// withFreeIDs renames what, in an element that is carried over, has an id that is in use. The ids
+// of nodes and of moves have a meaning, and stay.
+func (k *keeper) withFreeIDs(e *cib.Element) *cib.Element {
+	if id := e.ID(); id != "" && e.Name != "node" && e.Name != "rsc_location" {
+		for n := 1; k.taken[e.ID()]; n++ {
+			e = e.WithAttr("id", fmt.Sprintf("%s-%d", id, n))
+		}
+		k.taken[e.ID()] = true
+	}
+	for _, child := range e.Children {
+		if free := k.withFreeIDs(child); free != child {
+			e = e.WithReplaced(child, free)
+		}
+	}
+	return e
+}
+
+// release frees the ids of an element that is taken out.
+func (k *keeper) release(e *cib.Element) {
+	e.Walk(func(x *cib.Element) bool {
+		delete(k.taken, x.ID())
+		return true
+	})
+}
+
+// withChildAt inserts a child. State goes where it is now, so that keeping it makes no difference.
+func withChildAt(e, child *cib.Element, i int) *cib.Element {
+	return e.WithChildren(slices.Insert(slices.Clone(e.Children), min(i, len(e.Children)), child)...)
 }
 
 func isResource(e *cib.Element) bool {
@@ -209,13 +269,14 @@ func (k *keeper) moves(from, want, e *cib.Element, ids map[string]bool) *cib.Ele
 		case i >= 0 && (k.declared || cib.Equal(c, present[i])):
 			present = slices.Delete(present, i, i+1)
 		case !k.declared:
+			k.release(c)
 			if e = e.WithReplaced(c, nil); i < 0 {
 				k.notes = append(k.notes, fmt.Sprintf("the move or ban %s is not made; quorate resource move makes one", c.ID()))
 			}
 		}
 	}
 	for _, c := range present {
-		e = e.WithChild(c)
+		e = withChildAt(e, k.withFreeIDs(c), slices.Index(from.Path("configuration", "constraints").Children, c))
 		k.notes = append(k.notes, fmt.Sprintf("the move or ban %s stays; quorate resource clear %s ends it", c.ID(), c.Get("rsc")))
 	}
 	return e
@@ -254,11 +315,16 @@ func (k *keeper) carry(who string, old, e *cib.Element, tag string, isState func
 			case k.declared || !isState(name):
 			case was == nil:
 				changed = changed.WithReplaced(p, nil)
+				k.release(p)
 				k.note(who, name, "")
 			case valueOf(was) != valueOf(p):
 				changed = changed.WithReplaced(p, p.WithAttr("value", valueOf(was)))
 				k.note(who, name, valueOf(was))
 			}
+		}
+		if changed != set && len(changed.Children) == 0 && !slices.ContainsFunc(old.All(tag), func(s *cib.Element) bool { return s.ID() == set.ID() }) && !k.referenced[set.ID()] {
+			k.release(set)
+			changed = nil
 		}
 		e = e.WithReplaced(set, changed)
 	}
@@ -267,7 +333,7 @@ func (k *keeper) carry(who string, old, e *cib.Element, tag string, isState func
 			if name := p.Get("name"); !isState(name) || pairNamed(e, tag, name) != nil {
 				continue
 			}
-			e = withPair(e, p, set, set == old.First(tag))
+			e = k.withPair(e, p, set, old)
 			k.note(who, p.Get("name"), valueOf(p))
 		}
 	}
@@ -275,19 +341,25 @@ func (k *keeper) carry(who string, old, e *cib.Element, tag string, isState func
 }
 
 // withPair adds a pair to the set of e that corresponds to the one it comes from, or else to a new one.
-func withPair(e, pair, from *cib.Element, first bool) *cib.Element {
+func (k *keeper) withPair(e, pair, from, old *cib.Element) *cib.Element {
 	sets := plainSets(e, from.Name)
 	i := slices.IndexFunc(sets, func(s *cib.Element) bool { return s.ID() == from.ID() })
 	if i < 0 && from.Name != "cluster_property_set" { // agents find their set of options by its id
 		i = slices.IndexFunc(sets, func(s *cib.Element) bool { return s.Get("score") == from.Get("score") })
 	}
-	switch {
-	case i >= 0:
-		return e.WithReplaced(sets[i], sets[i].WithChild(pair))
-	case first:
-		return e.WithChildren(append([]*cib.Element{from.WithChildren(pair)}, e.Children...)...)
+	if i >= 0 {
+		return e.WithReplaced(sets[i], withChildAt(sets[i], k.withFreeIDs(pair), slices.Index(from.Children, pair)))
 	}
-	return e.WithChild(from.WithChildren(pair))
+	// Earlier sets win, so the first stays before the others, and any other comes after them.
+	at, others := slices.Index(old.Children, from), e.All(from.Name)
+	switch {
+	case len(others) == 0:
+	case from == old.First(from.Name):
+		at = min(at, slices.Index(e.Children, others[0]))
+	default:
+		at = max(at, slices.Index(e.Children, others[len(others)-1])+1)
+	}
+	return withChildAt(e, k.withFreeIDs(from.WithChildren(pair)), at)
 }
 
 // note tells of a value that stays. The author of a declared configuration expects that of all

@@ -1,0 +1,190 @@
+package cibcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/client"
+	changes "github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/plan"
+)
+
+// firstResults bounds the wait for checks. A rollback is often urgent.
+const firstResults = 30 * time.Second
+
+// rollback is one use of the command. The steps before the change only make it gentler, so their
+// failure does not prevent it: a rollback is the way out of a configuration that does not work.
+type rollback struct {
+	env          *cli.Env
+	version, why string
+	dryRun       bool
+	stopTimeout  time.Duration
+	old          *cib.Element
+}
+
+func newRollback(env *cli.Env) *cobra.Command {
+	r := &rollback{env: env}
+	c := &cobra.Command{
+		Use:   "rollback VERSION",
+		Short: "make the configuration what it was, as a new version",
+		Long: `rollback shows the differences and what would start, stop or move, and then makes
+the change. A running resource that VERSION lacks is stopped first, in order.
+
+The cluster keeps its nodes. Standby, maintenance, temporary moves, drained servers
+and promotion scores stay as they are.`,
+		Example: "  quorate cib log\n  quorate cib rollback --dry-run 0.17",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r.version, r.why = args[0], cmp.Or(r.why, "rollback to "+args[0])
+			return r.run(cmd)
+		},
+	}
+	c.Flags().StringVar(&r.why, "why", "", "the reason, which the log shows")
+	c.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "show the change and what the cluster would do; change nothing")
+	c.Flags().DurationVar(&r.stopTimeout, "timeout", 10*time.Minute, "how long to wait for resources to stop before they are removed")
+	return c
+}
+
+func (r *rollback) run(cmd *cobra.Command) error {
+	var live *cib.Element
+	err := with(cmd, r.env, func(ctx context.Context, c *client.Client) (err error) {
+		if r.old, err = document(ctx, c, r.version); err == nil {
+			live, err = c.Document(ctx)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	change, kept := r.change(live)
+	printKept(r.env, kept)
+	switch op, err := r.op(change); {
+	case err != nil:
+		return err
+	case op == nil:
+		fmt.Fprintf(r.env.Stdout, "The configuration is that of %s already.\n", r.version)
+		return nil
+	}
+	if err := r.show(change); err != nil {
+		return &cli.Exit{Code: cli.ExitCode(err), Err: unchanged(err)}
+	}
+	if r.dryRun {
+		fmt.Fprintln(r.env.Stdout, "This was a dry run: nothing was changed.")
+		return nil
+	}
+	if err := r.prepare(cmd.Context(), change); err != nil {
+		return err
+	}
+	for try := 1; ; try++ { // an agent may set a promotion score at any moment
+		if err = with(cmd, r.env, r.store); !runner.Again(err, try) {
+			break
+		}
+	}
+	if err == nil {
+		fmt.Fprintf(r.env.Stdout, "Rolled back to %s. To undo: quorate cib rollback %s\n", r.version, cib.VersionOf(live).Configuration())
+	}
+	return err
+}
+
+// change leads from a live document to the old configuration with the present state and status.
+func (r *rollback) change(live *cib.Element) (_ *changes.Change, kept []string) {
+	want, kept := plan.KeepState(live, plan.Lasting(r.old), plan.Snapshot) // tickets are stored with a version, and stay as they are
+	if status := live.First("status"); status != nil {
+		want = want.WithChild(status)
+	}
+	return &changes.Change{Live: live, Want: want}, kept
+}
+
+// op is the edit, or nil. Unlike that of a plan, it also brings back the attributes of <cib>.
+func (r *rollback) op(c *changes.Change) (*cib.Op, error) {
+	return plan.Change(plan.Lasting(c.Live), plan.Lasting(c.Want), r.why)
+}
+
+// stops is the step that stops what the change removes, or nil.
+func stops(c *changes.Change) *changes.Change {
+	first, _ := c.StopDropped(time.Now()) // a configuration that cannot be scheduled stops nothing
+	return first
+}
+
+func (r *rollback) show(c *changes.Change) error {
+	assumed := *c
+	assumed.AssumeChecksPass()
+	p, err := plan.Preview(assumed.Live, assumed.Want, false)
+	if err != nil {
+		return err
+	}
+	printDifferences(r.env, cib.VersionOf(c.Live).Configuration(), plan.Diff(c.Live, c.Want))
+	printKept(r.env, assumed.Notes)
+	if p == nil {
+		return nil
+	}
+	title := "The cluster would then:"
+	if step := stops(&assumed); step != nil {
+		if first, _ := plan.Preview(step.Live, step.Want, false); first != nil { // otherwise that step will fail, or change nothing
+			printActions(r.env, "Before the removal, the cluster would:", first.Result)
+			if p, err = plan.Preview(first.After(), assumed.Want, false); err != nil {
+				return err
+			}
+			title = "After it, the cluster would:"
+		}
+	}
+	printActions(r.env, title, p.Result)
+	return nil
+}
+
+// prepare runs the checks that the old configuration brings back, whose rules would stop a healthy
+// resource for want of a result. Then it stops what will be removed.
+func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
+	checks, stopping := changes.MissingChecks(c.Live, r.old).Want != c.Live, stops(c) != nil
+	if !checks && !stopping {
+		return nil
+	}
+	run := &runner.Runner{Env: r.env, Force: true, Timeout: firstResults, Why: r.why}
+	if err := run.Permitted(ctx, func(*cib.Element) (*changes.Change, error) { return c, nil }); err != nil {
+		return &cli.Exit{Code: cli.ExitCode(err), Err: unchanged(err)}
+	}
+	if checks {
+		if _, err := run.Run(ctx, func(root *cib.Element) (*changes.Change, error) { return changes.MissingChecks(root, r.old), nil }); err != nil {
+			fmt.Fprintln(r.env.Stderr, "warning: resources may stop until their checks have a result:", err)
+		}
+	}
+	if !stopping {
+		return nil
+	}
+	run.Timeout = r.stopTimeout
+	// What stops on the way is reported as a failure, so the document tells whether the step has worked.
+	_, failure := run.Run(ctx, func(root *cib.Element) (*changes.Change, error) {
+		now, _ := r.change(root)
+		return cmp.Or(stops(now), &changes.Change{Title: "Stop what is removed", Live: root, Want: root}), nil
+	})
+	if cli.ExitCode(failure) == cli.ExitTimeout {
+		fmt.Fprintln(r.env.Stderr, "warning:", failure)
+	}
+	return nil
+}
+
+func (r *rollback) store(ctx context.Context, c *client.Client) error {
+	live, err := c.Document(ctx)
+	if err != nil {
+		return err
+	}
+	change, _ := r.change(live)
+	op, err := r.op(change)
+	if op == nil || err != nil {
+		return err
+	}
+	if err := edit(ctx, r.env, c, *op); err != nil {
+		return err
+	}
+	if left := stops(change); left != nil {
+		fmt.Fprintf(r.env.Stderr, "warning: %s: not done before the removal; see quorate status\n", left.Title)
+	}
+	return nil
+}
