@@ -139,26 +139,26 @@ func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 		return nil, err
 	}
 	want, kept := plan.KeepState(live, r.root, plan.Snapshot)
-	plan, err := plan.New(live, want, false)
+	p, err := plan.New(live, want, false)
 	if err != nil {
 		return nil, err
 	}
 	for _, note := range kept {
 		r.say("note: %s", plain.Line(note))
 	}
-	if plan == nil {
+	if p == nil {
 		r.say("The cluster has this configuration already.")
 		return nil, nil
 	}
-	r.say("Changes to configuration %s:", plan.For)
-	for _, d := range plan.Differences {
+	r.say("Changes to configuration %s:", p.For)
+	for _, d := range p.Differences {
 		r.say("  %s", d)
 	}
-	if len(plan.Result.Summary()) > 0 {
+	if len(p.Result.Summary()) > 0 {
 		r.say("The cluster would then:")
-		plan.Result.SummaryText(r.env.Stdout)
+		plan.WriteSteps(r.env.Stdout, p.Result)
 	}
-	return plan, nil
+	return p, nil
 }
 
 // missingSecrets returns the saved secrets that the cluster has no value for. It

@@ -115,7 +115,7 @@ func printActions(env *cli.Env, title string, res *pengine.Result) {
 	if len(res.Summary()) == 0 {
 		fmt.Fprintln(env.Stdout, "  * leave every resource as it is")
 	}
-	res.SummaryText(env.Stdout)
+	plan.WriteSteps(env.Stdout, res)
 	for _, m := range slices.Concat(res.Errors, res.Warnings) {
 		fmt.Fprintf(env.Stderr, "note: %s\n", m)
 	}
