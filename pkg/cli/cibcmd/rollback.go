@@ -27,6 +27,8 @@ type rollback struct {
 	dryRun       bool
 	stopTimeout  time.Duration
 	old          *cib.Element
+	// stopped: the step that stops resources has been stored.
+	stopped bool
 }
 
 func newRollback(env *cli.Env) *cobra.Command {
@@ -87,8 +89,12 @@ func (r *rollback) run(cmd *cobra.Command) error {
 			break
 		}
 	}
-	if err == nil {
-		fmt.Fprintf(r.env.Stdout, "Rolled back to %s. To undo: quorate cib rollback %s\n", r.version, cib.VersionOf(live).Configuration())
+	undo := "quorate cib rollback " + cib.VersionOf(live).Configuration()
+	switch {
+	case err == nil:
+		fmt.Fprintf(r.env.Stdout, "Rolled back to %s. To undo: %s\n", r.version, undo)
+	case r.stopped:
+		return fmt.Errorf("%w\nThe step that stops resources was stored. Repeat the command, or undo that step: %s", err, undo)
 	}
 	return err
 }
@@ -160,11 +166,12 @@ func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
 	}
 	run.Timeout = r.stopTimeout
 	// What stops on the way is reported as a failure, so the document tells whether the step has worked.
-	_, failure := run.Run(ctx, func(root *cib.Element) (*changes.Change, error) {
+	report, failure := run.Run(ctx, func(root *cib.Element) (*changes.Change, error) {
 		now, _ := r.change(root)
 		return cmp.Or(stops(now), &changes.Change{Title: "Stop what is removed", Live: root, Want: root}), nil
 	})
-	if cli.ExitCode(failure) == cli.ExitTimeout {
+	late := cli.ExitCode(failure) == cli.ExitTimeout
+	if r.stopped = report != nil || late; late {
 		fmt.Fprintln(r.env.Stderr, "warning:", failure)
 	}
 	return nil
