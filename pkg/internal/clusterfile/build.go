@@ -95,6 +95,9 @@ func (f *File) imagined() *cib.Element {
 			}
 		}
 	}
+	if len(names) == 0 { // some checks ask the scheduler, which places nothing without a node
+		names = []string{"some-node"}
+	}
 	nodes := cib.New("nodes")
 	for _, name := range names {
 		nodes = nodes.WithChild(cib.New("node", "id", "node:"+name, "uname", name))

@@ -194,6 +194,9 @@ func (x *exporter) operationSettings(p *cib.Element, name agentmeta.Name, d edit
 	usual := edit.Operations(p.WithChildren(suggested))
 	for _, setting := range edit.Operations(p) {
 		op, rest, _ := strings.Cut(setting.Name, ".")
+		if rest == "interval" && setting.Value == "0" {
+			continue
+		}
 		op, _, _ = strings.Cut(op, "(")
 		if plain := (edit.Pair{Name: op + "." + rest, Value: setting.Value}); !slices.Contains(usual, setting) && !slices.ContainsFunc(d.Ops, func(p edit.Pair) bool { return p.Name == plain.Name }) {
 			d.Ops = append(d.Ops, plain)
@@ -208,7 +211,7 @@ func (x *exporter) operationList(p *cib.Element) *value {
 	for _, op := range p.First("operations").All("op") {
 		v := flow().set("name", text(op.Get("name")))
 		for _, a := range op.Attrs {
-			if a.Name != "id" && a.Name != "name" && a != (cib.Attr{Name: "interval", Value: "0s"}) {
+			if a.Name != "id" && a.Name != "name" && (a.Name != "interval" || !once(op)) {
 				v.set(a.Name, text(a.Value))
 			}
 		}

@@ -72,6 +72,11 @@ func (m matcher) joined(e *cib.Element) []*cib.Element {
 	return children
 }
 
+// once reports whether an element is an operation that does not recur.
+func once(e *cib.Element) bool {
+	return e.Name == "op" && (e.Get("interval") == "0" || e.Get("interval") == "0s")
+}
+
 // meaning is equal for two elements that differ only in anonymous ids, comments, vacant elements
 // and an order that decides nothing.
 func (m matcher) meaning(e *cib.Element) string {
@@ -80,7 +85,7 @@ func (m matcher) meaning(e *cib.Element) string {
 	}
 	var parts []string
 	for _, a := range e.Attrs {
-		if a.Name != "id" || !m.anonymous(e) {
+		if (a.Name != "id" || !m.anonymous(e)) && (a.Name != "interval" || !once(e)) {
 			parts = append(parts, fmt.Sprintf("%s=%q", a.Name, a.Value))
 		}
 	}
@@ -92,6 +97,9 @@ func (m matcher) meaning(e *cib.Element) string {
 			return cmp.Compare(a.Name, b.Name)
 		case unordered(e):
 			return cmp.Compare(a.ID(), b.ID())
+		case a.Name == "op": // only the order of the recurring ones shows in a transition
+			rank := func(op *cib.Element) string { return map[bool]string{true: op.Get("name")}[once(op)] }
+			return cmp.Compare(rank(a), rank(b))
 		case a.Name == "nvpair" && a.Get("id-ref")+b.Get("id-ref") == "":
 			return cmp.Compare(a.Get("name"), b.Get("name"))
 		}
