@@ -74,7 +74,11 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 		go func() { later(adminAnswer(d.describeNode(), nil)) }()
 	case admin.Restart:
 		d.serveRestart(func(code int, text string) { go later(&client.Response{Code: code, Error: text}) })
-	case admin.EditHACF:
+	case admin.Describe:
+		go func() {
+			later(adminAnswer(&admin.Reply{Host: admin.ThisHost(d.opts.Self, string(d.reloader.hacf))}, nil))
+		}()
+	case admin.EditHACF, admin.SetTimers:
 		go func() { later(adminAnswer(d.editHACF(from, &r))) }()
 	case admin.TestAlert:
 		go func() { later(adminAnswer(nil, d.observer.alerts.test(r.Alert))) }()
@@ -143,7 +147,7 @@ func (d *Daemon) copyHistory() (*admin.Reply, error) {
 	return &admin.Reply{History: b.Bytes()}, err
 }
 
-// editHACF writes voters and addresses into this node's ha.cf, unless the daemon
+// editHACF writes voters and addresses, or timers, into this node's ha.cf, unless the daemon
 // would refuse the result. The text before is kept as ha.cf.previous.
 func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
 	adminFiles.Lock()
@@ -165,7 +169,7 @@ func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := admin.Rewrite(string(old), r.Voters, r.Addresses)
+	what, text, err := d.editedHACF(string(old), r)
 	if err != nil {
 		return nil, err
 	}
@@ -178,14 +182,27 @@ func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
 	if err != nil {
 		return nil, cli.Exitf(cli.ExitConfig, "%s", strings.ReplaceAll(err.Error(), draft, path))
 	}
+	if _, err := admin.Timing(conf); err != nil {
+		return nil, cli.Exitf(cli.ExitConfig, "%s: %w", path, err)
+	}
 	running := d.info.conf
 	reply := &admin.Reply{Stale: !slices.Equal(admin.Addresses(conf), admin.Addresses(running)) || r.Voters != nil && conf.Digest() != running.Digest()}
 	if r.DryRun || text == string(old) {
 		return reply, nil
 	}
-	d.log.Info(fmt.Sprintf("updating the nodes and links in %s, as root on %s asks", path, from))
-	if err := atomicfile.Durable(path+".previous", old, fi.Mode().Perm()); err != nil {
-		return nil, err
+	d.log.Info(fmt.Sprintf("updating the %s in %s, as root on %s asks", what, path, from))
+	return reply, admin.Replace(path, old, text, fi.Mode().Perm())
+}
+
+// editedHACF returns what a request changes, and the text with that change.
+func (d *Daemon) editedHACF(old string, r *admin.Request) (what, text string, err error) {
+	if r.Action == admin.EditHACF {
+		text, err = admin.Rewrite(old, r.Voters, r.Addresses)
+		return "nodes and links", text, err
 	}
-	return reply, atomicfile.Durable(path, []byte(text), fi.Mode().Perm())
+	// The restart that follows would also load an edit that was in no plan.
+	if text = admin.WithTimers(old, r.Timers); !admin.SameDirectives(text, admin.WithTimers(string(d.reloader.hacf), r.Timers)) {
+		err = cli.Exitf(cli.ExitConfig, "ha.cf was edited after the daemon had read it; run quorate reload there, or undo the edit")
+	}
+	return "timers", text, err
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/peinput"
@@ -342,8 +343,7 @@ const stackName = "quorate"
 // newTiming derives the periods of a configuration. Whether a node uses its
 // watchdog matters to the others, so what counts is what the file says.
 func newTiming(conf *hacf.Config) (agree.Timing, error) {
-	t, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime,
-		Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""})
+	t, err := admin.Timing(conf)
 	if err != nil {
 		return t, fmt.Errorf("%s: %w", conf.File, err)
 	}

@@ -50,6 +50,12 @@ func parseTime(s string) (d time.Duration, extended bool, err error) {
 	return time.Duration(ns).Round(time.Millisecond), extended, nil
 }
 
+// Time reads a time as ha.cf has it, and reports whether it is one, and above zero.
+func Time(s string) (d time.Duration, ok bool) {
+	d, _, err := parseTime(s)
+	return d, err == nil && d > 0
+}
+
 // parseBool reads true|on|yes|y|1 and false|off|no|n|0 in any case.
 func parseBool(s string) (v, ok bool) {
 	switch strings.ToLower(s) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -16,9 +15,6 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/admin"
 )
-
-// stepTimeout bounds each wait for the cluster.
-const stepTimeout = 3 * time.Minute
 
 // cluster is the running cluster, as the commands that change its members use it.
 type cluster struct {
@@ -64,24 +60,9 @@ func (c *cluster) document(ctx context.Context) (*cib.Element, error) {
 	return cib.Parse([]byte(resp.XML), "live CIB")
 }
 
-// retry repeats a step while its error is one that passes, or any if again is nil.
-func retry(ctx context.Context, step func() error, again func(error) bool) error {
-	for deadline := time.Now().Add(stepTimeout); ; {
-		err := step()
-		if err == nil || again != nil && !again(err) || time.Now().After(deadline) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-}
-
 // await waits for quorum and for a condition on the status.
 func (c *cluster) await(ctx context.Context, what string, reached func() bool) error {
-	return retry(ctx, func() error {
+	return admin.Retry(ctx, func() error {
 		if err := c.look(ctx); err != nil {
 			return err
 		}
@@ -128,7 +109,7 @@ func (c *cluster) running(name string) bool {
 
 // changeVoter makes a change, and waits until this node has it.
 func (c *cluster) changeVoter(ctx context.Context, change ccm.VoterChange) error {
-	if err := retry(ctx, func() error {
+	if err := admin.Retry(ctx, func() error {
 		_, err := c.do(ctx, client.Request{Verb: client.VerbVoter, Voter: &change})
 		return err
 	}, func(err error) bool { return cli.ExitCode(err) == cli.ExitTimeout }); err != nil {
@@ -179,28 +160,8 @@ func (c *cluster) updateFiles(ctx context.Context, req admin.Request) error {
 
 // restart restarts a member's daemon in place and waits until it has a lease again.
 func (c *cluster) restart(ctx context.Context, node string) error {
-	var before, now *admin.Reply
-	inspect := func() (err error) {
-		ctx, cancel := context.WithTimeout(ctx, time.Second) // a question to a restarting daemon is lost
-		defer cancel()
-		now, err = c.call(ctx, node, admin.Request{Action: admin.Inspect})
-		if err == nil && (!now.Ready || before != nil && now.Started.Equal(before.Started)) {
-			err = cli.Exitf(cli.ExitTimeout, "%s did not restart and rejoin; see its log", node)
-		}
-		return err
-	}
-	if err := retry(ctx, inspect, nil); err != nil {
-		return err
-	}
-	before = now
-	waiting, refused := context.WithCancelCause(ctx)
-	defer refused(nil)
-	go func() { // only a refusal is sure to be answered
-		if _, err := c.call(waiting, node, admin.Request{Action: admin.Restart}); cli.ExitCode(err) == cli.ExitConfig {
-			refused(err)
-		}
-	}()
-	if err := retry(waiting, inspect, nil); err != nil {
+	call := func(ctx context.Context, req admin.Request) (*admin.Reply, error) { return c.call(ctx, node, req) }
+	if err := admin.RestartMember(ctx, node, call); err != nil {
 		return err
 	}
 	return c.await(ctx, node+" to rejoin", func() bool { return c.status.View.Has(node) })

@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -45,43 +46,88 @@ or a fence device (quorate fence add) before you trust this pair with data.`
 // NewInit returns "quorate init".
 func NewInit(env *cli.Env) *cobra.Command {
 	var o *options
+	var file, key string
+	var asJSON bool
 	c := &cobra.Command{
-		Use:   "init NAME[=ADDRESS] NAME[=ADDRESS]...",
+		Use:   "init {NAME[=ADDRESS] NAME[=ADDRESS]... | --file FILE}",
 		Short: "write ha.cf and authkeys for a new cluster",
 		Long: `init writes ha.cf and authkeys (mode 600, with a new key that encrypts all cluster
 traffic), shows them, and prints the command that does the same on the other nodes.
 NAME is what uname -n prints on a node. ADDRESS is its address or host name on the
-heartbeat network; without it NAME is resolved. Existing files are never overwritten.`,
+heartbeat network; without it NAME is resolved.
+
+With --file, a cluster file gives the nodes, links, timers and key; run it on each node.
+
+init can be repeated. Files that agree stay unchanged; another key, or the files of
+another cluster, are refused. Only timers are updated, and only while no daemon runs.`,
 		Example: `  quorate init alice bob carol
   quorate init alice=10.0.0.1 bob=10.0.0.2 --arbiter witness=10.0.0.9
+  quorate init --file cluster.yaml
   quorate init --undo`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.undo {
 				return o.remove()
 			}
-			p, err := o.plan(cmd.Context(), args)
-			if err != nil {
-				return cli.Exitf(cli.ExitUsage, "quorate init: %w", err)
+			if file != "" && len(args) > 0 || file == "" && key != "" {
+				return cli.Exitf(cli.ExitUsage, "give either the nodes, or --file and perhaps --authkey")
 			}
-			if err := o.put(p); err != nil {
-				return err
+			if asJSON {
+				quiet := *env
+				quiet.Stdout, o.env = env.Stderr, &quiet
 			}
-			if !o.dryRun {
-				fmt.Fprintf(env.Stdout, "\nRun this on each other node. The token contains the cluster key, so keep it private:\n\n  quorate join %s\n\nThen start all nodes: quorate run, or systemctl start quorate.\n", p.Token())
-				if p.arbiter != "" {
-					fmt.Fprintf(env.Stdout, "On %s start this instead: quorate arbiter\n", p.arbiter)
+			var out outcome
+			var w *wish
+			var err error
+			if file == "" {
+				w, err = o.wishOfArguments(cmd.Context(), args)
+			} else {
+				w, err = o.wishOfFile(cmd.Context(), file, key)
+			}
+			if err == nil {
+				out, err = o.converge(cmd.Context(), w)
+			}
+			if asJSON {
+				if err != nil {
+					out.Error = err.Error()
 				}
+				return errors.Join(err, json.NewEncoder(env.Stdout).Encode(out))
 			}
-			if len(p.Nodes) == 2 {
-				fmt.Fprintln(env.Stderr, pairWarning)
+			if err == nil && !o.dryRun {
+				o.nextSteps(w, out, file != "")
 			}
-			return nil
+			return err
 		},
 	}
 	o = newOptions(env, c)
 	c.Flags().StringVarP(&o.iface, "interface", "i", "", "network interface of the heartbeats, the same on all nodes (default: the one with this node's address, else eth0)")
 	c.Flags().StringVar(&o.arbiter, "arbiter", "", "a further machine, `NAME[=ADDRESS]`, that votes and runs no resources")
+	c.Flags().StringVarP(&file, "file", "f", "", "take the cluster from this YAML `FILE` (- is standard input)")
+	c.Flags().StringVar(&key, "authkey", "", "a `REFERENCE` to the key, file:///PATH or env://NAME, in place of the file's authkey")
+	c.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON, and all else on standard error")
+	c.MarkFlagsMutuallyExclusive("file", "interface")
+	c.MarkFlagsMutuallyExclusive("file", "arbiter")
+	c.MarkFlagsMutuallyExclusive("json", "undo")
 	return c
+}
+
+// nextSteps says what follows init.
+func (o *options) nextSteps(w *wish, out outcome, fromFile bool) {
+	switch {
+	case out.Token != "":
+		fmt.Fprintf(o.env.Stdout, "\nRun this on each other node. The token contains the cluster key, so keep it private:\n\n  quorate join %s\n", out.Token)
+	case out.Changed:
+		fmt.Fprintln(o.env.Stdout, "\nRun the same command, with the same key, on each other node.")
+	}
+	if !out.Changed {
+		return
+	}
+	fmt.Fprintln(o.env.Stdout, "\nThen start all nodes: quorate run, or systemctl start quorate.")
+	if w.Arbiter != nil {
+		fmt.Fprintf(o.env.Stdout, "On %s start this instead: quorate arbiter\n", w.Arbiter.Name)
+	}
+	if fromFile {
+		fmt.Fprintln(o.env.Stdout, "When they have formed a cluster, give the file to quorate apply on one node.")
+	}
 }
 
 // plan makes the plan that the arguments of init describe.
@@ -149,24 +195,38 @@ input, which keeps the key out of the shell's history and the process list.`,
 	return c
 }
 
+// name returns the name of this machine.
+func (o *options) name() (string, error) {
+	if o.self != "" {
+		return o.self, nil
+	}
+	return os.Hostname()
+}
+
+// lists refuses a plan that lacks this machine.
+func (p *Plan) lists(self string) error {
+	if p.Has(self) {
+		return nil
+	}
+	var names []string
+	for _, n := range p.Nodes {
+		names = append(names, n.Name)
+	}
+	return cli.Exitf(cli.ExitUsage, "this machine is %s (uname -n), which is none of the nodes %s; to add it to a running cluster, run on a member: quorate node add %[1]s=ADDRESS", self, strings.Join(names, ", "))
+}
+
 // put shows and writes the files of a plan.
 func (o *options) put(p *Plan) error {
-	self := o.self
-	if self == "" {
-		h, err := os.Hostname()
-		if err != nil {
-			return err
-		}
-		self = h
+	self, err := o.name()
+	if err == nil {
+		err = p.lists(self)
 	}
-	if !p.Has(self) {
-		var names []string
-		for _, n := range p.Nodes {
-			names = append(names, n.Name)
-		}
-		return cli.Exitf(cli.ExitUsage, "this machine is %s (uname -n), which is none of the nodes %s; to add it to a running cluster, run on a member: quorate node add %[1]s=ADDRESS", self, strings.Join(names, ", "))
+	if err != nil {
+		return err
 	}
+	var written []string
 	for _, f := range p.files() {
+		written = append(written, filepath.Join(o.dir, f.name))
 		fmt.Fprintf(o.env.Stdout, "# %s\n%s\n", filepath.Join(o.dir, f.name), f.shown)
 	}
 	if o.dryRun {
@@ -186,7 +246,7 @@ func (o *options) put(p *Plan) error {
 		_, undone := undo(o.dir)
 		return cli.Exitf(cli.ExitConfig, "the daemon would refuse this ha.cf, which was removed again: %w", errors.Join(err, undone))
 	}
-	fmt.Fprintf(o.env.Stdout, "Written, mode 600: %s and %s.\n", filepath.Join(o.dir, "ha.cf"), filepath.Join(o.dir, "authkeys"))
+	fmt.Fprintf(o.env.Stdout, "Written, mode 600: %s.\n", strings.Join(written, " and "))
 	return nil
 }
 

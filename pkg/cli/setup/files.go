@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/internal/bounded"
@@ -25,7 +26,7 @@ func (p *Plan) files() []file {
 	if text, ok := p.copied["haresources"]; ok {
 		files = append(files, file{"haresources", string(text), string(text)})
 	}
-	return files
+	return slices.DeleteFunc(files, func(f file) bool { return slices.Contains(p.kept, f.name) })
 }
 
 // write puts the files into the directory, all or none. One that is there is left,

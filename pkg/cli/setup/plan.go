@@ -25,6 +25,7 @@ type Plan struct {
 	signOnly bool              // from an older release, whose key does not encrypt
 	longLog  bool              // from an older release, whose ha.cf has no style of the log
 	copied   map[string][]byte // for a later node: the files of a member, by name
+	kept     []string          // the files that exist, and stay
 }
 
 // NewPlan makes a plan with a key of 32 random bytes. nodes are NAME=ADDRESS.
@@ -38,11 +39,7 @@ func NewPlan(nodes []string, iface string) (*Plan, error) {
 		}
 		p.Nodes = append(p.Nodes, Node{strings.ToLower(name), addr})
 	}
-	secret := make([]byte, 32)
-	if _, err := rand.Read(secret); err != nil {
-		return nil, err
-	}
-	p.Secret = base64.RawURLEncoding.EncodeToString(secret)
+	p.Secret = newSecret()
 	for _, n := range p.Nodes {
 		if seen[n.Name] || seen[n.Address] {
 			return nil, fmt.Errorf("[%s=%s]: the name or the address is there twice", n.Name, n.Address)
@@ -50,6 +47,12 @@ func NewPlan(nodes []string, iface string) (*Plan, error) {
 		seen[n.Name], seen[n.Address] = true, true
 	}
 	return p, p.check()
+}
+
+func newSecret() string {
+	secret := make([]byte, 32)
+	rand.Read(secret) // never fails
+	return base64.RawURLEncoding.EncodeToString(secret)
 }
 
 func (p *Plan) check() error {

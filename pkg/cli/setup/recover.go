@@ -92,7 +92,7 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 // than the membership layer knows.
 func (c *cluster) mayRecover(ctx context.Context, gone []string, local *admin.Reply, ignoreRejected bool) error {
 	began, rejected, told := time.Now(), c.rejected(), false
-	if err := retry(ctx, func() error {
+	if err := admin.Retry(ctx, func() error {
 		_, err := c.call(ctx, "", admin.Request{Action: admin.Recover, Gone: gone, DryRun: true})
 		return err
 	}, func(err error) bool {
@@ -143,7 +143,7 @@ func (c *cluster) rejected() (n uint64) {
 // dismiss passes on the administrator's word that a node is off, so that nothing
 // waits for its fencing, and deletes it from the configuration.
 func (c *cluster) dismiss(ctx context.Context, name string) error {
-	if err := retry(ctx, func() error { // until the new DC is ready
+	if err := admin.Retry(ctx, func() error { // until the new DC is ready
 		root, err := c.document(ctx)
 		if err != nil || nodeEntry(root, name) == nil {
 			return err

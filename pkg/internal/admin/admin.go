@@ -28,6 +28,9 @@ const (
 	Restart      Action = "restart"
 	MergeSecrets Action = "merge-secrets"
 	TestAlert    Action = "test-alert"
+	// Describe and SetTimers are no fields of Inspect and EditHACF, so that an older member refuses them.
+	Describe  Action = "describe"
+	SetTimers Action = "set-timers"
 )
 
 // Actions of the local daemon only.
@@ -45,6 +48,8 @@ type Request struct {
 	// Voters and Addresses are for EditHACF; see [Rewrite].
 	Voters    agree.Voters `json:"voters,omitempty"`
 	Addresses []string     `json:"addresses,omitempty"`
+	// Timers is for SetTimers, which writes them into ha.cf for the next restart.
+	Timers Timers `json:"timers,omitempty"`
 	// Alert is for TestAlert.
 	Alert string `json:"alert,omitempty"`
 	// Gone is for Recover.
@@ -69,6 +74,8 @@ type Reply struct {
 	// Stale answers EditHACF: the daemon runs with other voters or links than the
 	// file now has.
 	Stale bool `json:"stale,omitempty"`
+	// Host answers Describe, with the ha.cf that the daemon runs by.
+	Host *Host `json:"host,omitempty"`
 	// History is a copy of history.db.
 	History []byte `json:"history,omitempty"`
 }

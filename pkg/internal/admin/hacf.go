@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"io/fs"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/hacf"
 )
 
@@ -31,6 +33,14 @@ func Rewrite(text string, voters agree.Voters, addresses []string) (string, erro
 		lines = withAddress(lines, a)
 	}
 	return strings.Join(lines, "\n") + "\n", nil
+}
+
+// Replace gives an ha.cf a new text, and keeps the old one as ha.cf.previous.
+func Replace(path string, old []byte, text string, mode fs.FileMode) error {
+	if err := atomicfile.Durable(path+".previous", old, mode); err != nil {
+		return err
+	}
+	return atomicfile.Durable(path, []byte(text), mode)
 }
 
 // Addresses lists the targets of the ucast lines.

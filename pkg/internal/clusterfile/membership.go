@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/edit"
 )
 
-// Member is a node or an arbiter. Without Addresses its name is resolved.
+// Member is a node or an arbiter. Without Addresses its name is resolved, unless [Membership.HasLinks].
 type Member struct {
 	Name      string
 	Addresses []string
@@ -24,6 +24,10 @@ type Membership struct {
 	Directives []string
 	// Key is a reference to the cluster's key; see [ReadReference].
 	Key string
+
+	// at has the lines of the keys that a file has, such as "timers.deadtime"; directiveLines those of Directives.
+	at             map[string]int
+	directiveLines []int
 }
 
 // memberOf reads NAME or NAME=ADDRESS.
@@ -39,6 +43,16 @@ func memberOf(word string) Member {
 func (f *File) Membership() Membership {
 	top := f.top
 	m := Membership{Interface: top.get("interface").str(), Timers: pairsOf(top.get("timers")), Directives: top.get("ha.cf").strings(), Key: top.get("authkey").str()}
+	m.at = map[string]int{}
+	for _, key := range top.all() {
+		m.at[key.name] = key.line
+	}
+	for _, key := range top.get("timers").all() {
+		m.at["timers."+key.name] = key.line
+	}
+	for _, item := range top.get("ha.cf").list() {
+		m.directiveLines = append(m.directiveLines, item.line)
+	}
 	for _, item := range top.get("nodes").list() {
 		member := memberOf(item.text)
 		member.Line = item.line
