@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/lvs"
 )
 
@@ -11,7 +12,7 @@ import (
 var sections = []string{"crm_config", "nodes", "resources", "constraints", "rsc_defaults", "op_defaults", "fencing-topology", "acls", "tags", "alerts"}
 
 // timerNames are the timers of ha.cf that the file has keys for.
-var timerNames = []string{"keepalive", "warntime", "deadtime", "initdead"}
+var timerNames = admin.TimerNames
 
 // addressKeys are the keys of a resource that a virtual service has too, for its address.
 var addressKeys = []string{"prefer", "avoid", "failback", "notify"}

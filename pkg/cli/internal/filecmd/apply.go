@@ -57,7 +57,7 @@ func (a *applier) run(ctx context.Context) (err error) {
 	if a.client, err = client.Dial(a.Env.RunDir); err != nil {
 		return err
 	}
-	defer a.client.Close()
+	defer func() { a.client.Close() }()
 	for try, done := 1, false; !done; {
 		if done, err = a.step(ctx); runner.Again(err, try) {
 			try, done = try+1, false
@@ -256,6 +256,12 @@ func (a *applier) prepare(ctx context.Context, w *work) error {
 		if err := w.host.make(ctx); err != nil {
 			return err
 		}
+		again, err := client.Dial(a.Env.RunDir) // the daemon has restarted
+		if err != nil {
+			return err
+		}
+		a.client.Close()
+		a.client = again
 	}
 	return a.storeSecrets(ctx, w.secrets)
 }

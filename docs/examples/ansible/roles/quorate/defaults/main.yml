@@ -1,0 +1,21 @@
+# The cluster file, on the control machine.
+quorate_file: cluster.yaml
+
+# The cluster's key, which you must set. Make one with: head -c 32 /dev/urandom | base64
+quorate_key: ""
+
+# The name of the package in the nodes' repositories. Empty: Quorate is installed already.
+quorate_package: ""
+quorate_program: quorate
+
+# Where the nodes keep their copies of the file and the key.
+quorate_directory: /etc/ha.d
+
+# For machines without systemd: a shell command that starts the daemon, or the arbiter, and returns.
+quorate_start_command: ""
+
+# Whether apply may remove the resources, virtual services and alerts that the file lacks.
+quorate_allow_removal: false
+
+# How many seconds a node may take to get quorum.
+quorate_quorum_timeout: 180

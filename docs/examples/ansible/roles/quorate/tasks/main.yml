@@ -1,0 +1,36 @@
+- name: Check that there is a key
+  ansible.builtin.assert:
+    that: quorate_key | length > 0
+    fail_msg: "Set quorate_key. Make one with: head -c 32 /dev/urandom | base64"
+    quiet: true
+
+- name: Install Quorate
+  ansible.builtin.package:
+    name: "{{ quorate_package }}"
+  register: quorate_installed
+  when: quorate_package | length > 0
+
+- name: Copy the key
+  ansible.builtin.copy:
+    content: "{{ quorate_key }}\n"
+    dest: "{{ quorate_directory }}/cluster.key"
+    mode: "0600"
+  register: quorate_key_copy
+  no_log: true
+  diff: false
+
+- name: Copy the cluster file
+  ansible.builtin.copy:
+    src: "{{ quorate_file }}"
+    dest: "{{ quorate_directory }}/cluster.yaml"
+    mode: "0644"
+
+# Check mode has copied nothing. There the file comes on standard input, and a node
+# that still lacks the program or the key has nothing more to tell.
+- name: Set up the node
+  ansible.builtin.import_tasks: node.yml
+  vars:
+    quorate_source: "{{ '-' if ansible_check_mode else 'cluster.yaml' }}"
+    quorate_input: "{{ lookup('ansible.builtin.file', quorate_file, rstrip=false) if ansible_check_mode else '' }}"
+    quorate_flags: "{{ ['--json'] + (['--dry-run'] if ansible_check_mode else []) }}"
+  when: not (ansible_check_mode and (quorate_installed is changed or quorate_key_copy is changed))

@@ -1,0 +1,147 @@
+package e2e
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/released"
+)
+
+// epochAndStarts returns the version of the configuration, and the last start or stop of each resource on each node.
+func (c *cluster) epochAndStarts(name string) (int, string) {
+	c.t.Helper()
+	root, err := cib.ParseText(c.ok(name, "cibadmin", "-Q"), "live CIB")
+	must(c.t, err)
+	epoch, err := strconv.Atoi(root.Get("epoch"))
+	must(c.t, err)
+	var calls []string
+	for _, node := range root.First("status").All("node_state") {
+		for _, r := range node.Path("lrm", "lrm_resources").All("lrm_resource") {
+			for _, op := range r.All("lrm_rsc_op") {
+				if what := op.Get("operation"); what == "start" || what == "stop" {
+					calls = append(calls, strings.Join([]string{node.Get("uname"), r.ID(), what, op.Get("call-id")}, " "))
+				}
+			}
+		}
+	}
+	if slices.Sort(calls); len(calls) == 0 {
+		c.t.Fatal("no resource has been started")
+	}
+	return epoch, strings.Join(calls, "\n")
+}
+
+const membersFile = `nodes:
+  litsha21: 192.168.68.201
+  litsha22: 192.168.68.202
+  litsha23: 192.168.68.203
+timers: {keepalive: 500ms, deadtime: 4}
+authkey: file://key
+fence: disable
+resources:
+  vip: {agent: IPaddr, params: {ip: 192.168.71.205}, prefer: litsha21}
+  counted: {agent: "heartbeat:counted", with: vip}
+`
+
+// withFile runs quorate with these arguments and a file, and wants an exit code and texts.
+func (c *cluster) withFile(name, file, args string, code int, texts ...string) {
+	c.t.Helper()
+	c.write(name, "/etc/ha.d/c.yaml", file, 0o644)
+	r := c.runWithin(3*patience, name, "sh", "-c", "quorate "+args+" /etc/ha.d/c.yaml")
+	if r.code != code || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(r.out+r.err, text) }) {
+		c.t.Fatalf("want exit code %d and %q: %v", code, texts, r)
+	}
+}
+
+// sameExport wants one export from all nodes, which changes nothing on any.
+func (c *cluster) sameExport(names ...string) string {
+	c.t.Helper()
+	first := c.ok(names[0], "quorate", "export")
+	for _, name := range names {
+		if other := c.ok(name, "quorate", "export"); other != first {
+			c.t.Fatalf("%s exports\n%s\nand %s\n%s", names[0], first, name, other)
+		}
+		c.withFile(name, first, "apply", 0, "Nothing to change")
+		c.withFile(name, first, "init --json --file", 0, `"changed":false`)
+	}
+	return first
+}
+
+// TestMembershipFromFile makes a cluster from a file, and changes its timers under running resources.
+func TestMembershipFromFile(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	for _, name := range directors {
+		c.ok(name, "rm", "/etc/ha.d/ha.cf", "/etc/ha.d/authkeys")
+		c.write(name, "/etc/ha.d/key", ansibleKey+"\n", 0o600)
+		c.write(name, "/etc/ha.d/resource.d/counted", countedService, 0o755)
+		c.withFile(name, membersFile, "init --json --file", 0, `"changed":true`)
+	}
+	c.form()
+	c.withFile("litsha22", membersFile, "apply", 0)
+	c.owned(floating, "litsha21")
+	if out := c.sameExport(directors...); !strings.Contains(out, "litsha23: 192.168.68.203\ninterface: eth1\n") || strings.Contains(out, "ha.cf") {
+		t.Errorf("the export is not short:\n%s", out)
+	}
+	change := func(from, to string) string { return strings.Replace(membersFile, from, to, 1) }
+	c.withFile("litsha21", change("litsha23", "litsha24"), "apply", 78, "quorate node add litsha24=192.168.68.203", "quorate node remove litsha23")
+	c.withFile("litsha21", change("68.203", "71.203"), "apply", 78, "c.yaml:4", "no node sends heartbeats to 192.168.71.203")
+	c.withFile("litsha21", membersFile+"ha.cf: [ping 192.168.71.1]\n", "apply", 78, "c.yaml:11", "lacks")
+
+	sampler := c.lab.NewSampler(floating, pollEvery/10)
+	defer sampler.Stop()
+	faster := change("500ms, deadtime: 4", "200ms, deadtime: 3") + "options: {batch-limit: 7}\n"
+	c.withFile("litsha21", faster, "init --json --file", 0, `"changed":false`, "quorate apply")
+	c.withFile("litsha21", faster, "apply --exit-code --dry-run", 10, "deadtime: 4 -> 3")
+	c.ok("litsha23", "sh", "-c", "echo debug 1 >>/etc/ha.d/ha.cf")
+	c.withFile("litsha21", faster, "apply", 78, "litsha23", "was edited")
+	c.ok("litsha23", "sed", "-i", "$d", "/etc/ha.d/ha.cf")
+	c.withFile("litsha21", faster, "apply", 0, "litsha23: the new timers are in force")
+	for _, name := range directors {
+		c.want(name, 0, "3\n", "cl_status", "hbparameter", "-p", "deadtime")
+		c.withFile(name, faster, "init --json --file", 0, `"changed":false`)
+	}
+	c.withFile("litsha23", faster, "apply", 0, "Nothing to change")
+	c.undisturbed(sampler, "litsha21")
+	c.startedOnce("litsha21", "counted")
+
+	c.stop("litsha23")
+	c.formed("litsha21", "litsha22")
+	c.withFile("litsha21", membersFile, "apply", 69, "no answer from litsha23")
+	c.withFile("litsha21", faster, "apply", 0, "Nothing to change", "litsha23 is not a member")
+	c.ok("litsha21", "quorate", "node", "remove", "litsha23")
+	pair := strings.Replace(faster, "  litsha23: 192.168.68.203\n", "", 1)
+	c.withFile("litsha22", pair, "apply", 0, "Nothing to change", "also has")
+	c.withFile("litsha22", pair, "init --json --file", 0, `"changed":false`)
+	c.sameExport("litsha21", "litsha22")
+}
+
+// TestExportOfHandWrittenFiles has nodes that each send to the others only, on two links, and a secret in ha.cf.
+func TestExportOfHandWrittenFiles(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	both := hacf + "ucast eth0 192.168.71.201\nucast eth0 192.168.71.202\nucast eth0 192.168.71.203\nenv db_password=hunter2\n"
+	for i, name := range directors {
+		c.write(name, "/etc/ha.d/ha.cf", regexp.MustCompile(`ucast.*20`+strconv.Itoa(i+1)+"\n").ReplaceAllString(both, ""), 0o600)
+	}
+	c.form()
+	c.ok("litsha21", "quorate", "fence", "disable")
+	out := c.sameExport(directors...)
+	if strings.Contains(out, "hunter2") || !strings.Contains(out, "litsha21: [192.168.71.201, 192.168.68.201]") || !strings.Contains(out, "- ping litrout71_vip") {
+		t.Errorf("export:\n%s", out)
+	}
+}
+
+// TestTimersBesideAnOlderMember: a member that cannot take timers is named, and nobody gets them.
+func TestTimersBesideAnOlderMember(t *testing.T) {
+	t.Parallel()
+	c := releasedCluster(t, released.All[len(released.All)-1], nil)
+	c.upgradeInPlace("litsha21")
+	c.formed(directors...)
+	file := "nodes: {litsha21: 192.168.68.201, litsha22: 192.168.68.202, litsha23: 192.168.68.203}\nfence: disable\ntimers: {deadtime: 2}\n"
+	c.withFile("litsha21", file, "apply", 78, "an older version runs on litsha22", "litsha23 runs an older version")
+	c.want("litsha21", 0, "deadtime 1\n", "grep", "^deadtime", "/etc/ha.d/ha.cf")
+}
