@@ -117,13 +117,15 @@ func TestMembershipFromFile(t *testing.T) {
 	c.withFile("litsha22", pair, "apply", 0, "Nothing to change", "also has")
 	c.withFile("litsha22", pair, "init --json --file", 0, `"changed":false`)
 	c.sameExport("litsha21", "litsha22")
+	c.ok("litsha21", "quorate", "node", "add", "litsha24=192.168.68.204")
+	c.withFile("litsha22", strings.Replace(pair, "timers", "  litsha24: 192.168.68.204\ntimers", 1), "init --json --file", 0, `"changed":false`)
 }
 
 // TestExportOfHandWrittenFiles has nodes that each send to the others only, on two links, and a secret in ha.cf.
 func TestExportOfHandWrittenFiles(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	both := hacf + "ucast eth0 192.168.71.201\nucast eth0 192.168.71.202\nucast eth0 192.168.71.203\nenv db_password=hunter2\n"
+	both := hacf + "ucast eth0 192.168.71.201\nucast eth0 192.168.71.202\nucast eth0 192.168.71.203\nenv db_password=hunter2\napiauth cib uid=daemon\n"
 	for i, name := range directors {
 		c.write(name, "/etc/ha.d/ha.cf", regexp.MustCompile(`ucast.*20`+strconv.Itoa(i+1)+"\n").ReplaceAllString(both, ""), 0o600)
 	}
@@ -132,6 +134,21 @@ func TestExportOfHandWrittenFiles(t *testing.T) {
 	out := c.sameExport(directors...)
 	if strings.Contains(out, "hunter2") || !strings.Contains(out, "litsha21: [192.168.71.201, 192.168.68.201]") || !strings.Contains(out, "- ping litrout71_vip") {
 		t.Errorf("export:\n%s", out)
+	}
+	const administrator = "setpriv --reuid=1 --regid=1 --clear-groups quorate "
+	if r := c.sh("litsha22", administrator+"export"); r.code != 0 || !strings.Contains(r.out, "litsha23") || strings.Contains(r.out, "192.168") || !strings.Contains(r.err, "only root") {
+		t.Errorf("the export of an administrator: %v", r)
+	}
+	slower := strings.Replace(out, "deadtime: 1", "deadtime: 2", 1)
+	for _, try := range []struct {
+		file, flags string
+		code        int
+		text        string
+	}{{out, "", 0, "Nothing to change"}, {slower, "--dry-run", 0, "deadtime: 1 -> 2"}, {slower, "--json", 77, `"changed": false`}} {
+		c.write("litsha22", "/etc/ha.d/c.yaml", try.file, 0o644)
+		if r := c.sh("litsha22", administrator+"apply - </etc/ha.d/c.yaml "+try.flags); r.code != try.code || !strings.Contains(r.out, try.text) || !strings.Contains(r.err, "not compared") {
+			t.Errorf("apply %s by an administrator: %v", try.flags, r)
+		}
 	}
 }
 

@@ -252,8 +252,8 @@ func (a *applier) prepare(ctx context.Context, w *work) error {
 		}
 	}
 	if a.prepared = true; len(w.host.lines) > 0 {
-		a.result.Changed = true
-		if err := w.host.make(ctx); err != nil {
+		err := w.host.make(ctx)
+		if a.result.Changed = cli.ExitCode(err) != cli.ExitNoPerm; err != nil {
 			return err
 		}
 		again, err := client.Dial(a.Env.RunDir) // the daemon has restarted

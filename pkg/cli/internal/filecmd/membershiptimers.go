@@ -76,7 +76,7 @@ func (s *survey) planTimers(ctx context.Context, want admin.Timers) (change host
 	for _, node := range stale {
 		_, err := admin.Call(ctx, s.env.RunDir, node, admin.Request{Action: admin.SetTimers, Timers: want, DryRun: true})
 		switch cli.ExitCode(err) {
-		case cli.ExitOK:
+		case cli.ExitOK, cli.ExitNoPerm: // any administrator may see the plan
 		case cli.ExitUsage:
 			return change, cli.Exitf(cli.ExitConfig, "the timers cannot change while an older version runs on %s: upgrade that first. Nothing was changed.", node)
 		default:
@@ -122,7 +122,9 @@ func timerDiff(want admin.Timers, have map[string]admin.Timers, nodes []string) 
 // setTimers changes one node after the other, and stops at the first that fails.
 func (s *survey) setTimers(ctx context.Context, want admin.Timers, nodes []string) error {
 	for i, node := range nodes {
-		if err := s.setTimersOn(ctx, node, want); err != nil {
+		if err := s.setTimersOn(ctx, node, want); cli.ExitCode(err) == cli.ExitNoPerm {
+			return fmt.Errorf("the timers cannot change: %w", err)
+		} else if err != nil {
 			return fmt.Errorf("%s: %w\nThe new timers are not known to be in force on %s; apply the file again to finish", node, err, strings.Join(nodes[i:], ", "))
 		}
 		fmt.Fprintf(s.env.Stdout, "%s: the new timers are in force.\n", node)
