@@ -162,3 +162,31 @@ func TestTimersBesideAnOlderMember(t *testing.T) {
 	c.withFile("litsha21", file, "apply", 78, "an older version runs on litsha22", "litsha23 runs an older version")
 	c.want("litsha21", 0, "deadtime 1\n", "grep", "^deadtime", "/etc/ha.d/ha.cf")
 }
+
+// TestArbiterFromFile: the export names the arbiter, and init gives it the timers that apply cannot.
+func TestArbiterFromFile(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	file := "nodes: {litsha21: 192.168.68.201, litsha22: 192.168.68.202}\narbiter: litsha23=192.168.68.203\ntimers: {deadtime: 3}\nauthkey: file://key\nfence: disable\n"
+	for _, name := range directors {
+		c.ok(name, "rm", "/etc/ha.d/ha.cf", "/etc/ha.d/authkeys")
+		c.write(name, "/etc/ha.d/key", ansibleKey, 0o600)
+		c.withFile(name, file, "init --json --file", 0, `"arbiter":`+strconv.FormatBool(name == "litsha23"))
+	}
+	_, err := c.nodes["litsha23"].Start("quorate", "arbiter")
+	must(t, err)
+	c.names = directors[:2]
+	c.form()
+	c.says("litsha21", []string{"cl_status", "nodestatus", "litsha23"}, "active")
+	c.withFile("litsha21", file, "apply", 0)
+	if out := c.sameExport(c.names...); !strings.Contains(out, "arbiter: litsha23=192.168.68.203\n") {
+		t.Errorf("export:\n%s", out)
+	}
+	slower := strings.Replace(file, "deadtime: 3", "deadtime: 4", 1)
+	c.withFile("litsha22", slower, "apply", 0, "litsha21: the new timers", "the arbiter litsha23 keeps its timers")
+	c.withFile("litsha23", slower, "init --json --file", 0, `"changed":true`)
+	// The Ansible role learns in this way that an arbiter runs.
+	if r := c.run("litsha23", "quorate", "status"); r.code > 1 {
+		t.Error(r)
+	}
+}
