@@ -138,6 +138,12 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 			} else {
 				s.checkActive(r, n, h)
 			}
+		case h.task == tDemote && h.xml.Get("crm-debug-origin") == "quorate" && h.xml.Get("rc-code") == "0":
+			// Our executor demotes with the parameters of the start. If the restart for a changed
+			// parameter is interrupted after its demotion, only this entry still tells of it.
+			asStart := *h
+			asStart.task, asStart.xml = tStart, h.xml.WithAttr("operation", tStart).WithAttr("operation_key", r.historyID()+"_start_0")
+			s.checkActive(r, n, &asStart)
 		}
 	}
 }

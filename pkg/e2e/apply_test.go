@@ -85,3 +85,23 @@ func TestApplyFile(t *testing.T) {
 	apply(head, 0, "--yes")
 	did("stop app stop volume")
 }
+
+// The agent changes its score while it demotes, which interrupts the transition of the restart.
+func TestPromotedInstanceGetsAChangedParameter(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	c := newCluster(t)
+	c.form()
+	c.ok(node, "quorate", "fence", "disable")
+	c.ok(node, "quorate", "resource", "add", "db", "ocf:quorate:Stateful", "--promotable")
+	stops := func() int { return len(matching(c.log(c.dc()), "Initiating action", "db_stop_0")) }
+	out := c.ok(node, "quorate", "resource", "set", "db", "--force", "unpromoted_score=6")
+	if n := stops(); n != 3 {
+		t.Errorf("%d of 3 instances were restarted: %s", n, out)
+	}
+	_, primary, _ := strings.Cut(out, "promoted on ")
+	out = c.ok(node, "quorate", "resource", "move", "db", c.other(strings.TrimSpace(primary)))
+	if stops() != 3 || !strings.Contains(out, "demote db") {
+		t.Errorf("a demotion alone must restart nothing: %s", out)
+	}
+}

@@ -303,7 +303,7 @@ func observable(ops []operation, before, after []fileEntry) (out []string) {
 // agents then did. QUORATE_SEED picks other edits.
 func TestPlanPredicts(t *testing.T) {
 	t.Parallel()
-	edits := 11
+	edits := 12
 	if os.Getenv("QUORATE_LONG") != "" {
 		edits = 100
 	}

@@ -130,6 +130,7 @@ type action struct {
 	Action   string `json:"action"`
 	Resource string `json:"resource"`
 	Details  string `json:"details"`
+	Reason   string `json:"reason,omitempty"`
 }
 
 func (r result) print(w io.Writer, failure error) error {

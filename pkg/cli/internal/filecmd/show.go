@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pkg/internal/clusterfile"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/plain"
@@ -61,27 +58,30 @@ func (a *applier) printKept(w *work) {
 }
 
 func (a *applier) printActions(title string, res *pengine.Result) {
-	steps := res.Summary()
+	if res == nil {
+		return
+	}
+	steps := plan.Steps(res)
 	if len(steps) == 0 {
 		return
 	}
 	fmt.Fprintln(a.Env.Stdout, title)
-	res.SummaryText(a.Env.Stdout)
+	plan.WriteSteps(a.Env.Stdout, res)
 	for _, s := range steps {
-		a.result.Actions = append(a.result.Actions, action{strings.ToLower(s.Kind), s.Resource, strings.Join(strings.Fields(s.Details), " ")})
+		a.result.Actions = append(a.result.Actions, action{strings.ToLower(s.Kind), s.Resource, strings.Join(strings.Fields(s.Details), " "), s.Reason})
 	}
 }
 
 // afterStops returns the transition of the stops, and that of the change on the status that they leave.
 func afterStops(stops *edit.Change, p *edit.Proposal) (first, then *pengine.Result, err error) {
-	withStatus := func(root, of *cib.Element) *cib.Element {
-		return root.WithReplaced(root.First("status"), of.First("status"))
-	}
-	now, stopped := time.Now(), withStatus(stops.Want, p.Live)
-	if first, err = pengine.Schedule(stopped, now, pengine.Options{LocalOnly: true}); err != nil {
+	stopped := p.Live
+	before, err := plan.Preview(p.Live, stops.Want, false)
+	if err != nil {
 		return nil, nil, err
 	}
-	stopped, _, _ = simulate.Run(stopped, first.Graph, simulate.Options{Now: now, Known: first.Knows})
+	if before != nil { // else they are disabled already, and the change itself shows their stops
+		first, stopped = before.Result, before.After()
+	}
 	second, err := plan.Preview(stopped, p.Want, false)
 	if err != nil {
 		return nil, nil, err

@@ -185,7 +185,7 @@ func (r *Runner) preview(p *edit.Proposal) {
 	r.printNotes(p)
 	if len(p.Steps) > 0 {
 		fmt.Fprintln(out, "The cluster would then:")
-		p.Plan.Result.SummaryText(out)
+		plan.WriteSteps(out, p.Plan.Result)
 	} else if len(p.Requests) == 0 {
 		fmt.Fprintln(out, "No resource would be started or stopped.")
 	}
