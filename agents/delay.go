@@ -7,7 +7,7 @@ import (
 
 // newDelay makes the agent whose actions take time, for tests and to hold back
 // what follows in a group.
-func newDelay() *standard {
+func newDelay() delay {
 	start, stop, monitor := stateActions("Delay")
 	after := func(param string, f action) action {
 		return func(ctx context.Context, c *request) error {
@@ -21,7 +21,7 @@ func newDelay() *standard {
 			return f(ctx, c)
 		}
 	}
-	return &standard{
+	return delay{&standard{
 		meta: metaData{
 			name: "Delay", shortdesc: "Waits for a defined timespan",
 			longdesc: "Each action waits for a number of seconds. It remembers in a file whether it was started.",
@@ -36,5 +36,12 @@ func newDelay() *standard {
 		actions: map[string]action{
 			"start": after("startdelay", start), "stop": after("stopdelay", stop), "monitor": after("mondelay", monitor),
 		},
-	}
+	}}
+}
+
+type delay struct{ *standard }
+
+// Release implements [Releaser]: a wait guards nothing, so it is no reason to reset a node.
+func (delay) Release(env Env) error {
+	return dropState(stateFile(&Env{Instance: env.Instance, RunDir: env.RunDir}, "Delay"))
 }

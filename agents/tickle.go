@@ -10,9 +10,13 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
+	"time"
 
+	"github.com/quorate/quorate/pkg/realtime"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
@@ -83,9 +87,33 @@ func (b *portBlock) remember(ctx context.Context, c *request) error {
 		return err
 	}
 	if script := c.str("sync_script"); script != "" {
-		_, err = c.command(ctx, "sh", "-c", script+" "+shellQuote(b.tickleFile()))
+		return copyToPeers(ctx, script+" "+shellQuote(b.tickleFile()))
 	}
-	return err
+	return nil
+}
+
+// syncWait is how long a stop waits for the sync_script. In a partition the script hangs, and a stop
+// that waited for it would get the node reset.
+const syncWait = 500 * time.Millisecond
+
+// copyToPeers runs a command, and lets it go on in the background if it is slow.
+func copyToPeers(ctx context.Context, command string) error {
+	cmd := exec.Command("/bin/sh", "-c", command)
+	cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Setsid: true}
+	if err := realtime.Start(cmd); err != nil {
+		return err
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	select {
+	case err := <-ended:
+		if err != nil {
+			return fmt.Errorf("sync_script: %w", err)
+		}
+	case <-ctx.Done():
+	case <-time.After(syncWait):
+	}
+	return nil
 }
 
 // reset ends the connections of the ports on this node.

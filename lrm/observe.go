@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ const observePause = 20 * time.Millisecond
 
 func isMount(op *Op) bool {
 	_, forcible := agents.LookupReleaser(op.Class, op.Provider, op.Type)
-	return forcible && !agents.IsAddress(op.Class, op.Provider, op.Type)
+	return forcible && op.Type == "Filesystem"
 }
 
 // observe asks the kernel or systemd about a file system or a unit. If it is present, the
@@ -115,6 +116,10 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	case agents.Understood(op.Class, op.Provider, op.Type, op.Params):
 		if op.StopKilled {
 			r.Seen, r.ExitReason = l.removeAddress(op)
+		} else if !op.NeverRan && lostInterface(op) {
+			if r.Seen, r.ExitReason = l.removeAddress(op); r.Seen == Present {
+				r.RC = ErrGeneric
+			}
 		}
 	case op.StopKilled || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
 		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
@@ -130,6 +135,17 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
 		l.awaitSpared(ctx, op, unit)
 	}
+}
+
+// lostInterface reports whether no interface has the name that an address was started on. The scripts
+// then look for the address in vain, although the interface may only have been renamed.
+func lostInterface(op *Op) bool {
+	name, _, _ := strings.Cut(op.Params["nic"], ":")
+	if name == "" {
+		return false
+	}
+	_, err := net.InterfaceByName(name)
+	return err != nil
 }
 
 // stopsOneProcess are the OCF agents that look only at one process. That of "anything" may be a

@@ -180,3 +180,12 @@ func TestEndedChecksLeaveNoRecord(t *testing.T) {
 		t.Errorf("%v, %v", left, err)
 	}
 }
+
+func TestForceEndsADelay(t *testing.T) {
+	r := newRig(t, nil)
+	delay := Op{Resource: "r1", Class: "ocf", Provider: "quorate", Type: "Delay", Name: "start", Timeout: 10 * time.Second, Params: map[string]string{"startdelay": "0", "stopdelay": "1000"}}
+	r.do(delay)
+	if err := Force(t.Context(), r.cfg, delay); err != nil {
+		t.Error(err)
+	}
+}

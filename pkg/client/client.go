@@ -106,6 +106,7 @@ func (c *Client) Do(ctx context.Context, req *Request) (*Response, error) {
 	stop := context.AfterFunc(ctx, func() { c.conn.Close() })
 	defer stop()
 	defer c.watch()()
+	defer c.watchLease(req)()
 	if _, err := c.conn.Write(b); err != nil {
 		return nil, c.lost(ctx, err)
 	}

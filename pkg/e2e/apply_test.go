@@ -94,7 +94,7 @@ func TestPromotedInstanceGetsAChangedParameter(t *testing.T) {
 	c.form()
 	c.ok(node, "quorate", "fence", "disable")
 	c.ok(node, "quorate", "resource", "add", "db", "ocf:quorate:Stateful", "--promotable")
-	stops := func() int { return len(matching(c.log(c.dc()), "Initiating action", "db_stop_0")) }
+	stops := func() int { return len(matching(c.log(c.dc(c.members()...)), "Initiating action", "db_stop_0")) }
 	out := c.ok(node, "quorate", "resource", "set", "db", "--force", "unpromoted_score=6")
 	if n := stops(); n != 3 {
 		t.Errorf("%d of 3 instances were restarted: %s", n, out)
