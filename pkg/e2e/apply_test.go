@@ -80,6 +80,12 @@ func TestApplyFile(t *testing.T) {
 	renamed := head + strings.Replace(disk, "disk", "volume", 1) + checked
 	apply(renamed, 78)
 	did("")
+	c.ok(node, "quorate", "node", "maintenance", node)
+	before = versions()
+	if apply(renamed, 78, "--yes"); versions() != before {
+		t.Error("a removal that cannot be made has left a stop behind")
+	}
+	c.ok(node, "quorate", "node", "online", node)
 	apply(renamed, 0, "--yes")
 	did("stop app stop disk start volume hunter2 start app")
 	apply(head, 0, "--yes")

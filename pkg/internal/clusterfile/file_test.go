@@ -180,6 +180,42 @@ func TestSecretsAreReferences(t *testing.T) {
 	}
 }
 
+func TestSecretsInSeveralSets(t *testing.T) {
+	const head = "resources:\n  x:\n    element: primitive\n    class: lsb\n    type: x\n    contains:\n"
+	const ruled = "      - {element: instance_attributes, contains: [{element: rule, id: r, score: 0, contains: [{element: expression, attribute: n, operation: defined}]}], values: {passwd: '%s'}}\n"
+	const plain = "      - {element: instance_attributes, values: {passwd: '%s'}}\n"
+	c := newCluster(t)
+	if _, err := c.build(fmt.Sprintf(head+ruled+plain, "env://A", "env://B")); err == nil || !strings.Contains(err.Error(), "only one value") {
+		t.Errorf("two references: %v", err)
+	}
+	c.apply(fmt.Sprintf(head+ruled+plain, "plain://ruled", "plain://general"))
+	if c.apply(fmt.Sprintf(head+plain, "cib://")); !strings.Contains(c.root.String(), `"general"`) {
+		t.Error(c.root)
+	}
+	c.apply(fmt.Sprintf(head+plain+plain, "plain://first", "plain://second"))
+	if _, err := c.build(fmt.Sprintf(head+plain, "cib://")); err == nil || !strings.Contains(err.Error(), "not clear which") {
+		t.Errorf("one of two sets: %v", err)
+	}
+}
+
+func TestAReferenceUnderAnyName(t *testing.T) {
+	c := newCluster(t)
+	if r, err := c.build("resources: {x: {agent: Dummy, params: {fake: 'secret:env://DSN'}}}"); err != nil || r.Secrets[0].Reference != "env://DSN" {
+		t.Error(r, err)
+	}
+	c.apply("resources: {x: {agent: Dummy, params: {fake: 'plain://file:///x'}}}")
+	roundTrip(t, c.root, c.catalog)
+}
+
+func TestMaintenanceDoesNotEndWithARename(t *testing.T) {
+	c := newCluster(t)
+	c.apply("{fence: disable, resources: {x: {agent: Dummy, group: g}, g: {meta: {maintenance: true}}}}")
+	r, err := c.build("{fence: disable, resources: {x: {agent: Dummy, group: h}}}")
+	if err != nil || len(edit.Replacement("", c.root, r.Want).Objections) != 1 {
+		t.Errorf("no objection: %v", err)
+	}
+}
+
 func TestErrorsHaveLineAndRemedy(t *testing.T) {
 	const x = "resources:\n  x:\n    agent: Dummy\n"
 	const web = "lvs:\n  web:\n    address: 192.0.2.1:80\n    real: 10.0.0.1\n"
@@ -194,6 +230,7 @@ func TestErrorsHaveLineAndRemedy(t *testing.T) {
 		x + "    params: fake=1\n":                                   "f:4: error: params cannot be a single value",
 		x + "    params:\n      fak: 1\n":                            "f:5: error: resource x:",
 		x + "    params: {passwd: abc}\n":                            "f:4: error: passwd of x looks like a secret",
+		x + "    params:\n      fake: env://X\n":                     "f:5: error: fake of x could be a reference",
 		x + "    clone: maybe\n":                                     "f:4: error: clone cannot be \"maybe\" (write true or false)",
 		x + "    prefer: d\n":                                        "f:4: error: x: node \"d\" not found",
 		x + "    prefer: a=high\n":                                   "f:2: error:",

@@ -26,6 +26,8 @@ const (
 	inStore, inCIB = secretstore.Placeholder, "cib://"
 	// notSecret begins a value that only looks like a secret or a reference.
 	notSecret = "plain://"
+	// IsSecret goes before a reference where the name does not suggest a secret, so that it could be a URL.
+	IsSecret = "secret:"
 
 	referenceRemedy = "write file:///PATH or env://NAME, or lrm:// if the cluster has stored it"
 )
@@ -41,7 +43,30 @@ type Secret struct {
 }
 
 func isReference(s string) bool {
-	return s == inStore || strings.HasPrefix(s, fromFile) || strings.HasPrefix(s, fromEnv)
+	return s == inStore || isRead(s)
+}
+
+// isRead reports whether apply has to read what a reference refers to.
+func isRead(s string) bool { return strings.HasPrefix(s, fromFile) || strings.HasPrefix(s, fromEnv) }
+
+// sameCount reports whether two documents have as many values that only their order tells apart.
+func sameCount(at slot, a, b map[slot]string) bool {
+	for at.number = 1; ; at.number++ {
+		_, inA := a[at]
+		if _, inB := b[at]; !inA || !inB {
+			return inA == inB
+		}
+	}
+}
+
+// need notes a secret. The store has one value for each name of a resource.
+func (b *builder) need(s Secret, first map[secretstore.Entry]Secret) (isNew bool) {
+	other, known := first[s.Entry]
+	if known && other.Reference != s.Reference {
+		b.add(s.Line, "use one reference, or a resource for each value", "%s has another reference in line %d, but the store has only one value for it", s.What, other.Line)
+	}
+	first[s.Entry] = s
+	return !known
 }
 
 // Stored reports whether the file leaves the value to the cluster's store.
@@ -92,24 +117,27 @@ func isPath(name, value string) bool {
 // slot is a place for a value that two versions of a configuration have in common.
 type slot struct {
 	owner, tag, name, attribute string
-	// number tells apart the values of one name in several sets.
+	// rule is the id of the rule of its set. number tells apart the values that have all else in common.
+	rule   string
 	number int
 }
 
 // mapValues applies f to every attribute but ids. owner is the nearest element with an id that means something.
 func mapValues(root *cib.Element, f func(at slot, owner, e *cib.Element, value string) string) *cib.Element {
 	count := map[slot]int{}
-	var visit func(e, owner *cib.Element, set string) *cib.Element
-	visit = func(e, owner *cib.Element, set string) *cib.Element {
+	var visit func(e, owner *cib.Element, set, rule string) *cib.Element
+	visit = func(e, owner *cib.Element, set, rule string) *cib.Element {
 		if isSet(e.Name) {
-			set = e.Name
+			if set, rule = e.Name, ""; e.First("rule") != nil {
+				rule = e.First("rule").ID()
+			}
 		} else if !(matcher{}).anonymous(e) {
 			owner = e
 		}
 		out := e
 		for _, a := range e.Attrs {
 			if a.Name != "id" {
-				at := slot{owner: owner.Name + " " + owner.ID(), tag: set + " " + e.Name, name: e.Get("name"), attribute: a.Name}
+				at := slot{owner: owner.Name + " " + owner.ID(), tag: set + " " + e.Name, name: e.Get("name"), attribute: a.Name, rule: rule}
 				count[at]++
 				at.number = count[at]
 				out = out.WithAttr(a.Name, f(at, owner, e, a.Value))
@@ -117,12 +145,12 @@ func mapValues(root *cib.Element, f func(at slot, owner, e *cib.Element, value s
 		}
 		children := slices.Clone(e.Children)
 		for i, c := range children {
-			children[i] = visit(c, owner, set)
+			children[i] = visit(c, owner, set, rule)
 		}
 		return out.WithChildren(children...)
 	}
 	conf := root.First("configuration")
-	return root.WithReplaced(conf, visit(conf, conf, ""))
+	return root.WithReplaced(conf, visit(conf, conf, "", ""))
 }
 
 func valuesIn(root *cib.Element) map[slot]string {
@@ -142,7 +170,7 @@ func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
 		case known && (shown != value || value == mask.Hidden) && !isPath(at.name, value):
 			hidden = append(hidden, strings.TrimSpace(at.name+" of "+owner.ID()))
 			return inCIB
-		case value == inCIB || strings.HasPrefix(value, notSecret):
+		case value == inCIB || strings.HasPrefix(value, notSecret) || isRead(strings.TrimPrefix(value, IsSecret)):
 			return notSecret + value
 		}
 		return value
@@ -151,25 +179,35 @@ func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
 
 // resolveSecrets gives the references the values that the CIB has for them, and refuses secrets in the file.
 func (b *builder) resolveSecrets(want *cib.Element) *cib.Element {
-	live := valuesIn(b.live)
+	live, wanted, first := valuesIn(b.live), valuesIn(want), map[secretstore.Entry]Secret{}
 	return mapValues(b.withLines(want, "", 0), func(at slot, owner, e *cib.Element, value string) string {
 		what := strings.TrimSpace(at.name + " of " + owner.ID())
 		_, _, ofService := lvs.SecretSetting(at.name)
 		storable := owner.Name == "primitive" && at.attribute == "value" && (at.tag == "instance_attributes nvpair" || ofService && owner.ID() == lvs.DirectorID) &&
 			!agents.IsAddress(owner.Get("class"), owner.Get("provider"), owner.Get("type"))
 		named := at.attribute == "value" && e.Name == "nvpair" && mask.Secret(at.name)
+		if rest, marked := strings.CutPrefix(value, IsSecret); marked && isRead(rest) {
+			named, value = true, rest
+		}
 		switch old, has := live[at]; {
 		case strings.HasPrefix(value, notSecret):
 			return value[len(notSecret):]
+		case value == inCIB && has && !sameCount(at, live, wanted):
+			b.add(e.Line, "keep the sets as they are, or give the value", "%s is in several sets, and it is not clear which of them %s stands for", what, inCIB)
 		case value == inCIB && has:
 			return old
 		case value == inCIB && !b.offline:
-			b.add(e.Line, "write file:///PATH or env://NAME for a secret, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, what)
+			b.add(e.Line, "write secret:file:///PATH or secret:env://NAME, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, what)
 		case storable && (value == inStore || named && isReference(value)):
-			if value != inStore || old != inStore {
-				b.Secrets = append(b.Secrets, Secret{Entry: secretstore.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line})
+			s := Secret{Entry: secretstore.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line}
+			if b.need(s, first) && (value != inStore || old != inStore) {
+				b.Secrets = append(b.Secrets, s)
 			}
 			return inStore
+		case isRead(value) && storable:
+			b.add(e.Line, "put "+IsSecret+" before it to have it read, or "+notSecret+" if it is the value itself", "%s could be a reference to a secret, or a URL", what)
+		case isRead(value):
+			b.add(e.Line, "put "+notSecret+" before it if it is the value itself", "%s cannot be a reference: only the parameters of agents other than addresses can be secret", what)
 		case named && value != "" && value != inCIB && value != inStore && !isPath(at.name, value):
 			remedy := "if it is no secret, put " + notSecret + " before it"
 			if storable {

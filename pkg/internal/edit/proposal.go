@@ -3,6 +3,7 @@ package edit
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -45,7 +46,7 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 	}
 	if c.Guarded && !partial {
 		c.Objections = append(c.Objections, c.unchecked(p.Result)...)
-		for _, r := range casualties(p.Result) {
+		for _, r := range c.newCasualties(p.Result) {
 			if _, err := Find(c.Want, r.ID); err != nil && isGenerated(c.Live, r.ID) || c.meantToStop(r.ID) {
 				continue
 			}
@@ -55,6 +56,22 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 		}
 	}
 	return &Proposal{Change: c, Plan: p, Steps: p.Result.Summary()}, nil
+}
+
+// newCasualties leaves out the resources that are being stopped whether or not the change is made.
+func (c *Change) newCasualties(res *pengine.Result) []health.Resource {
+	list := casualties(res)
+	if len(list) == 0 {
+		return nil
+	}
+	anyway, err := pengine.Schedule(c.Live, res.Now, pengine.Options{LocalOnly: true})
+	if err != nil {
+		return list
+	}
+	due := casualties(anyway)
+	return slices.DeleteFunc(list, func(r health.Resource) bool {
+		return slices.ContainsFunc(due, func(d health.Resource) bool { return d.ID == r.ID })
+	})
 }
 
 // casualties returns the running resources that a transition leaves running nowhere.

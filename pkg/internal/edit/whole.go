@@ -178,7 +178,28 @@ func (c *Change) StopDropped(now time.Time) (*Change, error) {
 func Replacement(title string, live, want *cib.Element) *Change {
 	c := &Change{Title: title, Live: live, Want: want, Guarded: true, whole: true}
 	c.keepFenceable()
+	c.keepUnmanaged()
 	return c
+}
+
+// unmanagedBy returns the resources of a chain that keep the cluster away from its last one.
+func unmanagedBy(chain []*cib.Element) []*cib.Element {
+	return slices.DeleteFunc(slices.Clone(chain), func(e *cib.Element) bool {
+		maintenance, _ := cib.ParseBool(Value(e, "meta_attributes", "maintenance")) // unset is false
+		return !maintenance && !isFalse(Value(e, "meta_attributes", "is-managed"))
+	})
+}
+
+// keepUnmanaged objects if a resource leaves maintenance only because it leaves its group or clone.
+func (c *Change) keepUnmanaged() {
+	for _, holder := range unmanagedBy(Resources(c.Live)) {
+		for _, e := range resourcesIn(holder)[1:] {
+			chain := c.ancestors(e.ID())
+			if e.Name == "primitive" && len(chain) > 0 && len(unmanagedBy(chain)) == 0 && !slices.ContainsFunc(chain, func(x *cib.Element) bool { return x.ID() == holder.ID() }) {
+				c.Objections = append(c.Objections, fmt.Sprintf("%s is unmanaged as a part of %s, and would be managed again outside it", e.ID(), holder.ID()))
+			}
+		}
+	}
 }
 
 // meantToStop reports whether a replacement removes or disables a primitive.

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/internal/notify"
+	"github.com/quorate/quorate/pkg/internal/plan"
 	"github.com/quorate/quorate/pkg/internal/readiness"
 )
 
@@ -36,6 +37,11 @@ type applier struct {
 	result result
 	// shown: the plan has been printed. prepared: the changes outside the CIB are made.
 	shown, prepared bool
+	// expected is the configuration that the plan was shown for, with the steps since. asked: a person has agreed to that plan.
+	expected *cib.Element
+	asked    bool
+	// agreed are the removals that have been confirmed.
+	agreed []string
 	// checks and stops are the steps before the change, once they have been made.
 	checks, stops *edit.Change
 }
@@ -48,6 +54,9 @@ type work struct {
 	secrets []secret
 	// checks and stops are the steps that must come first, or nil.
 	checks, stops *edit.Change
+	// hindrances are the objections to the stops. again: the plan replaces an earlier one.
+	hindrances []string
+	again      bool
 }
 
 func (a *applier) run(ctx context.Context) (err error) {
@@ -116,8 +125,39 @@ func (a *applier) workOut(ctx context.Context) (*work, error) {
 			return nil, err
 		}
 	}
-	w.stops, err = w.change.StopDropped(time.Now())
-	return w, err
+	if w.again = a.shown && !sameIntent(a.expected, live); w.again {
+		a.shown, a.expected = false, nil
+		fmt.Fprintln(a.Env.Stdout, "Somebody else has changed the configuration meanwhile. This is left to do:")
+	}
+	return w, w.planStops()
+}
+
+func sameIntent(a, b *cib.Element) bool {
+	a, _ = plan.WithoutState(a)
+	b, _ = plan.WithoutState(b)
+	return len(plan.Diff(a, b)) == 0
+}
+
+// planStops leaves out a step that would not have its effect: it would stop the resources at some later time.
+func (w *work) planStops() (err error) {
+	if w.stops, err = w.change.StopDropped(time.Now()); w.stops == nil || w.stops.Want == w.stops.Live {
+		return err
+	}
+	first, err := plan.Preview(w.stops.Live, w.stops.Want, false)
+	if first == nil {
+		return err
+	}
+	left, err := (&edit.Change{Live: first.After(), Want: w.Want}).StopDropped(time.Now())
+	if left != nil {
+		w.stops, w.hindrances = nil, []string{left.Title + ": the cluster cannot do that now, as in maintenance or on a lost node, and it must come before the removal"}
+		return err
+	}
+	for _, id := range stoppedPrimaries(first.Result) {
+		if _, gone := edit.Find(w.Want, id); gone == nil {
+			w.hindrances = append(w.hindrances, id+" depends on what is removed: it would stop, and might be promoted on another node afterwards. To avoid that, first apply a file that only lacks the constraint")
+		}
+	}
+	return err
 }
 
 // step makes the next step, and reports whether it was the last.
@@ -181,6 +221,7 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 			return nil, err
 		}
 	}
+	objections = slices.Clone(w.hindrances)
 	for _, d := range w.Mistakes {
 		objections = append(objections, d.String())
 	}
@@ -225,20 +266,20 @@ func removed(c *edit.Change) (names []string) {
 	return names
 }
 
-// confirm asks before a removal that has not been agreed to yet.
-func (a *applier) confirm(w *work) error {
-	names := removed(w.change)
-	agreed := a.prepared && !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(a.result.Removes, name) })
-	if len(names) == 0 || agreed {
-		return nil
+// confirm asks before a removal that has not been agreed to yet, and before a new plan if it has asked for the last.
+func (a *applier) confirm(w *work) (err error) {
+	names := slices.DeleteFunc(removed(w.change), func(name string) bool { return !w.again && slices.Contains(a.agreed, name) })
+	switch {
+	case a.yes, len(names) == 0 && !(w.again && a.asked):
+	case !prompt.Possible(a.Env):
+		return cli.Exitf(cli.ExitConfig, "%s lacks %s. Add that to the file, or remove it with --yes.", a.file.Name, strings.Join(names, ", "))
+	case len(names) == 0:
+		err = prompt.Confirm(a.Env, "Go on?")
+	default:
+		err, a.asked = prompt.Confirm(a.Env, "Remove "+strings.Join(names, ", ")+"?"), true
 	}
-	switch a.result.Removes = names; {
-	case a.yes:
-		return nil
-	case prompt.Possible(a.Env):
-		return prompt.Confirm(a.Env, "Remove "+strings.Join(names, ", ")+"?")
-	}
-	return cli.Exitf(cli.ExitConfig, "%s lacks %s. Add that to the file, or remove it with --yes.", a.file.Name, strings.Join(names, ", "))
+	a.agreed = append(a.agreed, names...)
+	return err
 }
 
 // prepare makes the changes that are not in the CIB.
@@ -277,6 +318,7 @@ func (a *applier) first(ctx context.Context, c *edit.Change, made func()) error 
 		return err
 	}
 	made()
+	a.expected = c.Want
 	a.result.Changed = true
 	if report, err := a.Await(ctx, a.client, p); report == nil {
 		return err

@@ -68,7 +68,7 @@ func Write(ctx context.Context, env *cli.Env, root *cib.Element, members cluster
 		fmt.Fprintln(env.Stderr, "note: set at run time, and not in the file:", plain.Line(note))
 	}
 	if len(out.Hidden) > 0 {
-		fmt.Fprintf(env.Stderr, "note: cib:// stands for what may be a secret: %s. This cluster keeps those values; for a new one, write file:///PATH or env://NAME.\n", plain.Line(strings.Join(out.Hidden, ", ")))
+		fmt.Fprintf(env.Stderr, "note: cib:// stands for what may be a secret: %s. This cluster keeps those values; for a new one, write secret:file:///PATH or secret:env://NAME.\n", plain.Line(strings.Join(out.Hidden, ", ")))
 	}
 	_, err = env.Stdout.Write(out.Text)
 	return err

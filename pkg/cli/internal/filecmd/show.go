@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/clusterfile"
 	"github.com/quorate/quorate/pkg/internal/edit"
@@ -24,7 +25,10 @@ func (a *applier) show(ctx context.Context, w *work, p *edit.Proposal) error {
 			lines = append(lines, edit.DiffLine{Sign: "~", Text: "the stored secret: " + s.what})
 		}
 	}
-	a.shown, a.result.Changed, a.result.Removes = true, a.DryRun, removed(w.change)
+	if !a.result.Changed { // else the result keeps the plan of what has been done
+		a.result = result{}
+	}
+	a.shown, a.expected, a.result.Changed, a.result.Removes = true, w.change.Live, a.result.Changed || a.DryRun, removed(w.change)
 	for _, l := range lines {
 		a.result.Diff = append(a.result.Diff, l.Sign+" "+l.Text)
 		fmt.Fprintln(out, l.Sign, l.Text)
@@ -42,10 +46,10 @@ func (a *applier) show(ctx context.Context, w *work, p *edit.Proposal) error {
 		if err != nil {
 			return err
 		}
-		a.printActions("Before the removal, the cluster would:", first)
+		a.printActions("Before the removal, the cluster would:", first, w.Want)
 		title, res = "After it, the cluster would:", then
 	}
-	if a.printActions(title, res); len(a.result.Actions) == 0 {
+	if a.printActions(title, res, w.Want); len(a.result.Actions) == 0 {
 		fmt.Fprintln(out, "No resource would be started or stopped.")
 	}
 	return nil
@@ -57,7 +61,7 @@ func (a *applier) printKept(w *work) {
 	}
 }
 
-func (a *applier) printActions(title string, res *pengine.Result) {
+func (a *applier) printActions(title string, res *pengine.Result, want *cib.Element) {
 	if res == nil {
 		return
 	}
@@ -67,9 +71,30 @@ func (a *applier) printActions(title string, res *pengine.Result) {
 	}
 	fmt.Fprintln(a.Env.Stdout, title)
 	plan.WriteSteps(a.Env.Stdout, res)
+	for _, id := range stoppedPrimaries(res) {
+		if _, err := edit.Find(want, id); err == nil {
+			fmt.Fprintf(a.Env.Stdout, "note: the promoted instance of %s stops. The scores that its agent then sets decide where it is promoted, which may be another node than this plan shows.\n", id)
+		}
+	}
 	for _, s := range steps {
 		a.result.Actions = append(a.result.Actions, action{strings.ToLower(s.Kind), s.Resource, strings.Join(strings.Fields(s.Details), " "), s.Reason})
 	}
+}
+
+// stoppedPrimaries returns the primitives whose promoted instance a transition stops.
+func stoppedPrimaries(res *pengine.Result) (ids []string) {
+	for _, demote := range res.Graph.Actions {
+		if demote.Kind != pengine.RscOp || demote.Operation != "demote" || demote.Primitive == nil {
+			continue
+		}
+		id, _, _ := strings.Cut(demote.Primitive.ID, ":")
+		if !slices.Contains(ids, id) && slices.ContainsFunc(res.Graph.Actions, func(a *pengine.GraphAction) bool {
+			return a.Operation == "stop" && a.Node == demote.Node && a.Primitive != nil && a.Primitive.ID == demote.Primitive.ID
+		}) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // afterStops returns the transition of the stops, and that of the change on the status that they leave.

@@ -75,7 +75,7 @@ func same(t *testing.T, file, xml string) {
 		}
 		root = empty.WithReplaced(empty.First("configuration"), root)
 	}
-	f, err := clusterfile.Parse("file", []byte(regexp.MustCompile(`file:///etc/quorate-secrets/[\w.-]+`).ReplaceAllString(file, "cib://")))
+	f, err := clusterfile.Parse("file", []byte(regexp.MustCompile(`(secret:)?file:///etc/quorate-secrets/[\w.-]+`).ReplaceAllString(file, "cib://")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ respawn root /usr/local/bin/report password=hunter5
 	contains(t, file, "  n1:", "  n2:", "deadtime: 20", "- bcast eth1\n", "ip: 192.0.2.10")
 	contains(t, report, "line 8 of ha.cf (respawn)", "write the password of stonith_")
 	hides(t, file)
-	tells(t, file, report, "cib://", "cib:// stands for")
+	contains(t, file, "secret:file:///etc/quorate-secrets/stonith_")
 }
 
 func TestSecretOfRunningClusterStays(t *testing.T) {

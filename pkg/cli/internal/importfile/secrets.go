@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/clusterfile"
+	"github.com/quorate/quorate/pkg/internal/mask"
 )
 
 const (
@@ -25,12 +26,12 @@ const (
 // probe is a reference that identifies the ith secret of a file.
 func probe(i int) string { return fmt.Sprint("env://IMPORTED_", i) }
 
-var anyProbe = regexp.MustCompile(`env://IMPORTED_\d+`)
+var anyProbe = regexp.MustCompile(clusterfile.IsSecret + `env://IMPORTED_\d+`)
 
 // referToFiles replaces cib:// by a reference to a file wherever apply reads one, and says what to fill in.
 func referToFiles(ctx context.Context, text string, live *cib.Element, catalog *agentmeta.Catalog) (_ string, notes []string) {
 	parts := strings.Split(text, inCIB)
-	secrets := secretsOf(ctx, join(parts, probe), catalog)
+	secrets := secretsOf(ctx, join(parts, func(i int) string { return clusterfile.IsSecret + probe(i) }), catalog)
 	line := 1
 	text = join(parts, func(i int) string {
 		line += strings.Count(parts[i], "\n")
@@ -49,6 +50,9 @@ func referToFiles(ctx context.Context, text string, live *cib.Element, catalog *
 		s := secrets[at]
 		path := secretsDir + url.QueryEscape(s.Entry.Resource+"."+s.Entry.Name)
 		notes = append(notes, fmt.Sprintf("line %d: write the %s into %s (mode 600), on the node where you run quorate apply", line, s.What, path))
+		if !mask.Secret(s.Entry.Name) {
+			return clusterfile.IsSecret + "file://" + path
+		}
 		return "file://" + path
 	})
 	return text, notes
