@@ -10,9 +10,9 @@ import (
 const toldAgent = `#!/bin/sh
 state=/run/told-$OCF_RESOURCE_INSTANCE
 case $1 in
-meta-data) echo '<resource-agent name="Told"><version>1.0</version><parameters><parameter name="password"><content type="string"/></parameter></parameters><actions><action name="monitor" interval="5s" timeout="20s"/></actions></resource-agent>';;
+meta-data) echo '<resource-agent name="Told"><version>1.0</version><parameters><parameter name="password"><content type="string"/></parameter><parameter name="url"><content type="string"/></parameter></parameters><actions><action name="monitor" interval="5s" timeout="20s"/></actions></resource-agent>';;
 start) echo start $OCF_RESOURCE_INSTANCE $OCF_RESKEY_password >>/run/told; touch $state;;
-stop) echo stop $OCF_RESOURCE_INSTANCE >>/run/told; rm -f $state;;
+stop) [ -e /run/told-stuck ] && exit 1; echo stop $OCF_RESOURCE_INSTANCE >>/run/told; rm -f $state;;
 monitor) [ -e $state ] || exit 7;;
 esac
 `
@@ -74,6 +74,7 @@ func TestApplyFile(t *testing.T) {
 	checked := strings.Replace(app, "group: g", "group: g, check: 'shell:true'", 1)
 	apply(head+disk+checked, 0)
 	apply(head+disk+strings.Replace(checked, "true", "false", 1), 78)
+	apply(head+disk+strings.Replace(checked, "true", `"test ! -e /etc/ha.d/secret"`, 1), 78) // fails only on the owner
 	apply(head+disk+checked, 0, "--dry-run", "--exit-code")
 	did("")
 
@@ -90,6 +91,19 @@ func TestApplyFile(t *testing.T) {
 	did("stop app stop disk start volume hunter2 start app")
 	apply(head, 0, "--yes")
 	did("stop app stop volume")
+
+	found := head + "  x: {agent: ocf:test:Told, params: {url: 'secret:file://secret'}}\n"
+	apply(found, 0)
+	c.write(node, "/etc/ha.d/secret", "hunter3\n", 0o600)
+	apply(found, 78)
+
+	// A removed resource whose stop has failed cannot be probed again.
+	for _, name := range c.members() {
+		c.ok(name, "touch", "/run/told-stuck")
+	}
+	c.ok(node, "cibadmin", "-D", "-X", `<primitive id="x"/>`)
+	c.says(node, []string{"quorate", "status"}, "stop it by hand, then run: quorate resource retry --force x")
+	c.want(node, 78, "", "quorate", "resource", "retry", "x")
 }
 
 // The agent changes its score while it demotes, which interrupts the transition of the restart.

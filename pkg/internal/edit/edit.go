@@ -148,7 +148,7 @@ func (r Request) change(ctx context.Context, root *cib.Element, catalog *agentme
 	}
 	e, err := Find(root, r.Resource)
 	if err != nil && r.Do == Retry && hasHistory(root, r.Resource) { // removed, but its stop has failed
-		e, err = cib.New("primitive", "id", r.Resource), nil
+		e, err = cib.New("primitive", "id", r.Resource), c.keepRemoved(r.Resource, now)
 	}
 	if err != nil {
 		return c, err

@@ -68,6 +68,21 @@ func (c *Change) retry(e *cib.Element, node string) error {
 	return nil
 }
 
+// keepRemoved objects to forgetting a removed resource that may still run. Without its definition
+// nothing probes or stops it again, and what replaces it would start beside it.
+func (c *Change) keepRemoved(id string, now time.Time) error {
+	res, err := pengine.Schedule(c.Live, now, pengine.Options{StatusOnly: true, LocalOnly: true})
+	if err != nil {
+		return err
+	}
+	for _, instances := range health.Primitives(res) {
+		if r := health.Describe(instances); r.ID == id && len(r.Nodes) > 0 {
+			c.Objections = append(c.Objections, fmt.Sprintf("%s is no longer configured, so it would count as stopped without another stop or probe; stop it by hand on %s first", id, strings.Join(r.Nodes, ", ")))
+		}
+	}
+	return nil
+}
+
 // hasHistory reports whether any node has results of a primitive on record.
 func hasHistory(root *cib.Element, id string) bool {
 	return slices.ContainsFunc(root.First("status").All("node_state"), func(state *cib.Element) bool {

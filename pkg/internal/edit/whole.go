@@ -2,6 +2,7 @@ package edit
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -178,25 +179,25 @@ func (c *Change) StopDropped(now time.Time) (*Change, error) {
 func Replacement(title string, live, want *cib.Element) *Change {
 	c := &Change{Title: title, Live: live, Want: want, Guarded: true, whole: true}
 	c.keepFenceable()
-	c.keepUnmanaged()
+	c.keepHeldBack()
 	return c
 }
 
-// unmanagedBy returns the resources of a chain that keep the cluster away from its last one.
-func unmanagedBy(chain []*cib.Element) []*cib.Element {
+// heldBack returns the resources of a chain that are unmanaged or disabled.
+func heldBack(chain []*cib.Element) []*cib.Element {
 	return slices.DeleteFunc(slices.Clone(chain), func(e *cib.Element) bool {
 		maintenance, _ := cib.ParseBool(Value(e, "meta_attributes", "maintenance")) // unset is false
-		return !maintenance && !isFalse(Value(e, "meta_attributes", "is-managed"))
+		return !maintenance && !Disabled(e) && !isFalse(Value(e, "meta_attributes", "is-managed"))
 	})
 }
 
-// keepUnmanaged objects if a resource leaves maintenance only because it leaves its group or clone.
-func (c *Change) keepUnmanaged() {
-	for _, holder := range unmanagedBy(Resources(c.Live)) {
+// keepHeldBack objects if a resource leaves maintenance, or starts again, only because it leaves its group or clone.
+func (c *Change) keepHeldBack() {
+	for _, holder := range heldBack(Resources(c.Live)) {
 		for _, e := range resourcesIn(holder)[1:] {
 			chain := c.ancestors(e.ID())
-			if e.Name == "primitive" && len(chain) > 0 && len(unmanagedBy(chain)) == 0 && !slices.ContainsFunc(chain, func(x *cib.Element) bool { return x.ID() == holder.ID() }) {
-				c.Objections = append(c.Objections, fmt.Sprintf("%s is unmanaged as a part of %s, and would be managed again outside it", e.ID(), holder.ID()))
+			if e.Name == "primitive" && len(chain) > 0 && len(heldBack(chain)) == 0 && !slices.ContainsFunc(chain, func(x *cib.Element) bool { return x.ID() == holder.ID() }) {
+				c.Objections = append(c.Objections, fmt.Sprintf("%s is stopped or unmanaged as a part of %s, and would not stay so outside it", e.ID(), holder.ID()))
 			}
 		}
 	}
@@ -237,4 +238,15 @@ func (c *Change) ChecksRunningResources() bool {
 		chain := c.ancestors(x.Get("rsc"))
 		return len(chain) > 0 && slices.ContainsFunc(withFollowers(c.Want, resourcesIn(chain[0])), func(e *cib.Element) bool { _, err := Find(c.Live, e.ID()); return err == nil })
 	})
+}
+
+// Failbacks tells of the moves that a new or changed failback will cause after its delay, and so after any plan.
+func (c *Change) Failbacks() (notes []string) {
+	before, after := failbacks(c.Live), failbacks(c.Want)
+	for _, id := range slices.Sorted(maps.Keys(after)) {
+		if _, err := Find(c.Live, id); err == nil && after[id] != before[id] && after[id].policy != never && after[id].nodes != "" {
+			notes = append(notes, fmt.Sprintf("If %s runs elsewhere, it will move to %s once that has been steady for %s.", id, strings.ReplaceAll(after[id].nodes, " ", " or "), after[id].policy))
+		}
+	}
+	return notes
 }

@@ -330,6 +330,9 @@ func dependents(conf *cib.Element) map[string][]string {
 // judge adds the findings about one resource.
 func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []Failure) {
 	first, retry := instances[0], "remove the cause, then run: quorate resource retry "+r.ID
+	if first.Orphan() {
+		retry = "it is no longer configured: stop it by hand, then run: quorate resource retry --force " + r.ID
+	}
 	const outcomeLater = "wait; quorate events --follow shows the outcome"
 	outage := Down
 	if first.Class() == "stonith" {

@@ -40,6 +40,8 @@ type applier struct {
 	// expected is the configuration that the plan was shown for, with the steps since. asked: a person has agreed to that plan.
 	expected *cib.Element
 	asked    bool
+	// plan is the one that was shown last.
+	plan *edit.Proposal
 	// agreed are the removals that have been confirmed.
 	agreed []string
 	// checks and stops are the steps before the change, once they have been made.
@@ -216,12 +218,24 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 	if err != nil {
 		return nil, err
 	}
+	objections = slices.Clone(w.hindrances)
+	if a.shown && a.checks != nil && a.stops == nil {
+		if steps := unforeseen(p, a.plan); len(steps) > 0 {
+			fmt.Fprintln(a.Env.Stdout, "The new checks do not pass everywhere, so the plan is another:")
+			a.shown, objections = false, append(objections, "with the results of the new checks, the cluster would also "+strings.Join(steps, ", "))
+		}
+	}
 	if !a.shown {
 		if err := a.show(ctx, w, p); err != nil {
 			return nil, err
 		}
+		a.plan = p
 	}
-	objections = slices.Clone(w.hindrances)
+	for _, s := range w.secrets {
+		if s.running {
+			objections = append(objections, fmt.Sprintf("%s changes while %s runs, so its monitor and stop would get the new value; stop it first", s.what, s.Resource))
+		}
+	}
 	for _, d := range w.Mistakes {
 		objections = append(objections, d.String())
 	}

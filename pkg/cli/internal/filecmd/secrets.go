@@ -4,11 +4,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/clusterfile"
+	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/internal/notify"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
@@ -17,6 +21,17 @@ import (
 type secret struct {
 	secretstore.Entry
 	what string
+	// running: it replaces the value of a running resource, and may be more than a password. An agent may
+	// find its service by such a value.
+	running bool
+}
+
+func runs(live *cib.Element, id string) bool {
+	res, err := pengine.Schedule(live, time.Now(), pengine.Options{StatusOnly: true, LocalOnly: true})
+	return err != nil || slices.ContainsFunc(health.Primitives(res), func(instances []pengine.Resource) bool {
+		r := health.Describe(instances)
+		return r.ID == id && len(r.Nodes) > 0
+	})
 }
 
 func (a *applier) stored(ctx context.Context) (secretstore.Set, error) {
@@ -52,7 +67,7 @@ func (a *applier) newSecrets(ctx context.Context, live *cib.Element, wanted []cl
 			} else if s.Entry.Value != have && s.Reference == "" && !known {
 				out = append(out, secret{Entry: s.Entry})
 			} else if s.Entry.Value != have {
-				out = append(out, secret{s.Entry, s.What})
+				out = append(out, secret{s.Entry, s.What, have != "" && s.Alert == nil && !mask.Secret(s.Entry.Name) && runs(live, s.Entry.Resource)})
 			}
 		}
 	}

@@ -33,7 +33,7 @@ func (a *applier) show(ctx context.Context, w *work, p *edit.Proposal) error {
 		a.result.Diff = append(a.result.Diff, l.Sign+" "+l.Text)
 		fmt.Fprintln(out, l.Sign, l.Text)
 	}
-	for _, note := range slices.Concat(w.Notes, p.Notes) {
+	for _, note := range slices.Concat(w.Notes, p.Notes, w.change.Failbacks()) {
 		fmt.Fprintln(out, note)
 	}
 	a.printKept(w)
@@ -79,6 +79,24 @@ func (a *applier) printActions(title string, res *pengine.Result, want *cib.Elem
 	for _, s := range steps {
 		a.result.Actions = append(a.result.Actions, action{strings.ToLower(s.Kind), s.Resource, strings.Join(strings.Fields(s.Details), " "), s.Reason})
 	}
+}
+
+// unforeseen returns the steps of a plan that stop, move or demote something, and that an earlier plan did not have.
+func unforeseen(p, earlier *edit.Proposal) (out []string) {
+	disturbs := func(of *edit.Proposal) (list []string) {
+		for _, x := range of.Plan.Result.Graph.Actions {
+			if x.Kind == pengine.RscOp && x.Primitive != nil && slices.Contains([]string{"stop", "demote", "migrate_to"}, x.Operation) {
+				id, _, _ := strings.Cut(x.Primitive.ID, ":")
+				list = append(list, fmt.Sprintf("%s %s on %s", x.Operation, id, x.Node))
+			}
+		}
+		return list
+	}
+	if p.Plan == nil || earlier.Plan == nil {
+		return nil
+	}
+	known := disturbs(earlier)
+	return slices.DeleteFunc(disturbs(p), func(step string) bool { return slices.Contains(known, step) })
 }
 
 // stoppedPrimaries returns the primitives whose promoted instance a transition stops.
