@@ -214,3 +214,32 @@ func TestAKilledCheckDoesNotUndoARelease(t *testing.T) {
 		t.Errorf("active after the killed %s: %v", check.Op().Name, active)
 	}
 }
+
+// The script that stops app may be on the file system.
+func TestForceUnmountsAfterALateStop(t *testing.T) {
+	for _, stopEnds := range []bool{true, false} {
+		s := &stopping{NewCore(4, func(Result) {}), time.Unix(2, 0)}
+		for _, r := range [][2]string{{"fs", "Filesystem"}, {"app", "app"}, {"db", "db"}} {
+			s.Submit(Op{Resource: r[0], Class: "ocf", Provider: "heartbeat", Type: r[1], Name: "start"}, s.now, nil)
+			s.end(s.Tick(s.now)[0], OK)
+		}
+		rule := StopRule{Begin: s.now, Force: s.now.Add(2 * time.Second), StopTimeout: time.Minute}
+		s.StopBy(StopPlan{Rule: func(*Op, bool) StopRule { return rule }, Requires: func(id string) []string {
+			return map[string][]string{"app": {"fs"}, "db": {"app", "fs"}}[id]
+		}}, s.now)
+		s.after(t, 0, Unobserved) // the stop of db, which hangs
+		late := s.after(t, 2*time.Second, Unobserved)
+		if len(late) != 1 || late[0].Op().Resource != "app" || s.seq.item("fs").forced {
+			t.Fatalf("at the time of force %d stops begin, and the file system is forced: %v", len(late), s.seq.item("fs").forced)
+		}
+		if stopEnds {
+			s.end(late[0], OK)
+			s.after(t, 0, DeviceFree)
+		} else {
+			s.after(t, maxLending, DeviceFree)
+		}
+		if s.seq.item("fs") != nil {
+			t.Errorf("the stop ends: %v; the file system is not released", stopEnds)
+		}
+	}
+}

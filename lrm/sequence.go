@@ -122,6 +122,8 @@ const (
 	// force they go on. No deadline is further from its force than that.
 	proofPause = 50 * time.Millisecond
 	proofWait  = 15 * time.Second
+	// maxLending bounds [sequence.lendsFiles], so that half of the time after force is left for the unmount.
+	maxLending = 500 * time.Millisecond
 	// leastStopTimeout is for a stop whose configured timeout is not known.
 	leastStopTimeout = 20 * time.Second
 )
@@ -281,6 +283,7 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		c.conclude(it, ReleasedByDemote, now)
 	case !s.urgent && !it.committed():
 		it.done = true
+	case a != nil && !it.forced && s.hurried(it) && s.lendsFiles(it, now):
 	case a != nil && !it.forced && (it.unfinished || s.hurried(it) && (it.failure != nil || s.reached(it.Force, now) || s.overran(it, now))):
 		c.useForce(it)
 	case it.forced && s.plan.final && s.reached(it.Force.Add(2*killWait), now):
@@ -318,6 +321,23 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		it.repeated, it.early = it.forced, slices.ContainsFunc(it.users, func(user *stopItem) bool { return !user.done })
 		c.issue(it, "stop", it.StopTimeout, now)
 	}
+}
+
+// lendsFiles reports whether force spares a file system a little longer. The stop of a dependant that
+// begins only after force may need a script on it, and without that stop the node resets.
+func (s *sequence) lendsFiles(it *stopItem, now time.Time) bool {
+	if !isMount(&it.op) || it.unfinished || it.failure != nil || now.Before(it.Force) {
+		return false
+	}
+	return it.usedByLateStop(now) && !s.reached(it.Force.Add(min(it.Force.Sub(it.Begin)/4, maxLending)), now)
+}
+
+// usedByLateStop reports whether a service depends on an item whose stop begins, or has begun, after force.
+func (it *stopItem) usedByLateStop(now time.Time) bool {
+	return slices.ContainsFunc(it.users, func(user *stopItem) bool {
+		late := !user.Address && !isMount(&user.op) && !user.Force.IsZero() && !now.Before(user.Force) && (user.own == nil || user.repeated)
+		return !user.done && (late || user.usedByLateStop(now))
+	})
 }
 
 // overran reports whether the sequence's own stop has had its configured timeout, and runs on
