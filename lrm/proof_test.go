@@ -109,7 +109,9 @@ func (s *stopping) after(t *testing.T, d time.Duration, seen Observation) []*Exe
 		if len(force) == 0 {
 			return s.Tick(s.now)
 		}
-		s.Forced(Result{Op: force[0], RC: NotRunning, Seen: seen}, s.now)
+		for _, op := range force {
+			s.Forced(Result{Op: op, RC: NotRunning, Seen: seen}, s.now)
+		}
 	}
 }
 

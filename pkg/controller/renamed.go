@@ -1,9 +1,11 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
@@ -165,12 +167,38 @@ func (m *Machine) namesake(a *pengine.GraphAction) (node, resource string) {
 			same := rsc.Get("type") == a.Primitive.Type
 			replaced := a.Operation == "start" && slices.ContainsFunc(rsc.Children, failedStop) &&
 				agents.IsAddress(rsc.Get("class"), rsc.Get("provider"), rsc.Get("type")) == m.rules.Resources[configuredName(a.Primitive.ID)].Address
-			if (same || replaced) && m.removed(id) && m.mayBeRenamed(a, n) || same && (m.removed(id) || m.outdatedByRules(rsc)) && m.changedSince(a) {
+			if (same || replaced) && m.removed(id) && (m.mayBeRenamed(a, n) || m.precededBy(rsc, a)) || same && (m.removed(id) || m.outdatedByRules(rsc)) && m.changedSince(a) {
 				return mem.Name, id
 			}
 		}
 	}
 	return "", ""
+}
+
+// precededBy reports whether the resource that an action starts had stopped before a removed one began, or
+// ran with its parameters. A rename may then have been undone: under stop-orphan-resources=false the
+// history of the earlier name stays.
+func (m *Machine) precededBy(removed *cib.Element, a *pengine.GraphAction) bool {
+	id, began, found := a.Primitive.ID, lastOp(removed), false
+	if !m.rules.Resources[configuredName(id)].Exclusive(false) {
+		return false
+	}
+	when := func(op *cib.Element) int64 {
+		t, _ := strconv.ParseInt(op.Get("last-rc-change"), 10, 64) // without a time it is the earliest
+		return t
+	}
+	for _, n := range m.dc.nodes {
+		rsc := cmp.Or(n.hist.rsc[id], n.last[id])
+		if !hasRun(rsc) {
+			continue
+		}
+		stop := lastOp(rsc)
+		if mayBeActive(rsc) || when(stop) > when(began) && stop.Get("op-digest") != began.Get("op-digest") {
+			return false
+		}
+		found = true
+	}
+	return found
 }
 
 // explainUnstopped has the status say why the first action that waits for such a resource does.

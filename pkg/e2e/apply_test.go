@@ -125,3 +125,17 @@ func TestPromotedInstanceGetsAChangedParameter(t *testing.T) {
 		t.Errorf("a demotion alone must restart nothing: %s", out)
 	}
 }
+
+// The history of the first name stays under this option, but it does not show that the two are different services.
+func TestUndoneRenameWaitsForTheOtherName(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	c := newCluster(t)
+	c.form()
+	for _, name := range []string{"first", "second"} {
+		c.write(node, "/etc/ha.d/c.yaml", "{fence: disable, options: {stop-orphan-resources: false}, resources: {"+name+": {agent: 'ocf:quorate:Dummy'}}}", 0o644)
+		c.ok(node, "quorate", "apply", "--yes", "/etc/ha.d/c.yaml")
+	}
+	c.ok(node, "cibadmin", "-R", "-o", "resources", "-X", `<resources><primitive id="first" class="ocf" provider="quorate" type="Dummy"/></resources>`)
+	c.says(node, []string{"crm_mon", "-1"}, "first waits: second was removed")
+}

@@ -8,15 +8,20 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // Diff compares two documents as files, without secrets. It is not empty if they differ.
 func Diff(ctx context.Context, before, after *cib.Element, catalog *agentmeta.Catalog) (out []edit.DiffLine) {
 	var files []*value
+	use := forDiff
+	if a, b := lvs.Stored(before).SyncID, lvs.Stored(after).SyncID; a != b && a != 0 && b != 0 {
+		use = forDiffOfSync
+	}
 	for _, root := range []*cib.Element{before, after} {
 		root, _ = withReferences(cib.WithoutStatus(root))
-		if top, err := describe(ctx, root, catalog, Membership{}); err == nil {
+		if top, err := describe(ctx, root, catalog, Membership{}, use); err == nil {
 			files = append(files, top)
 		}
 	}

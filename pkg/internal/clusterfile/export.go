@@ -27,7 +27,7 @@ func Export(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, 
 	out := new(Exported)
 	root, out.State = plan.WithoutState(cib.WithoutStatus(root))
 	root, out.Hidden = withReferences(withoutStarted(root))
-	top, err := describe(ctx, root, catalog, m)
+	top, err := describe(ctx, root, catalog, m, forNewCluster)
 	if err == nil {
 		out.Text, err = top.yaml()
 	}
@@ -72,12 +72,23 @@ const (
 // object names a child of a section of the configuration.
 type object struct{ section, id string }
 
+// purpose says what a description may leave to the cluster that it is made of.
+type purpose int
+
+const (
+	forNewCluster purpose = iota
+	// forDiff leaves out the names of generated addresses and the sync id; forDiffOfSync only the names.
+	forDiff
+	forDiffOfSync
+)
+
 type exporter struct {
 	matcher
 	ctx     context.Context
 	root    *cib.Element
 	catalog *agentmeta.Catalog
 	members Membership
+	use     purpose
 	forms   map[object]form
 	// services and serving tell whether virtual services, and checks and failback, have their short forms.
 	services, serving bool
@@ -88,8 +99,8 @@ type exporter struct {
 }
 
 // describe returns the shortest file that builds to a configuration that means the same as root.
-func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, m Membership) (*value, error) {
-	x := &exporter{matcher: newMatcher(root), ctx: ctx, root: root, catalog: catalog, members: m, forms: map[object]form{}, serving: true, primitives: map[string]*value{}}
+func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, m Membership, use purpose) (*value, error) {
+	x := &exporter{matcher: newMatcher(root), ctx: ctx, root: root, catalog: catalog, members: m, use: use, forms: map[object]form{}, serving: true, primitives: map[string]*value{}}
 	setup, err := lvs.Read(root)
 	x.services = err == nil && len(setup.Services) > 0
 	for {
@@ -103,6 +114,7 @@ func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog
 		}
 		switch {
 		case x.lengthen(missing):
+		case x.spellOutAddresses():
 		case x.serving:
 			x.serving = false
 		case x.services:
@@ -126,7 +138,7 @@ func (x *exporter) rebuild(top *value) (*cib.Element, error) {
 		return nil, err
 	}
 	live := x.root
-	if director := lvs.Director(live); director != nil {
+	if director := lvs.Director(live); director != nil && x.use == forNewCluster {
 		live = mapTree(live, func(e *cib.Element) *cib.Element {
 			if e == director {
 				return e.WithChildren()
@@ -135,7 +147,7 @@ func (x *exporter) rebuild(top *value) (*cib.Element, error) {
 		})
 	}
 	b := f.builder(x.ctx, live, x.catalog)
-	b.newNames = true
+	b.newNames = x.use == forNewCluster
 	built := b.build()
 	return built, b.err()
 }
@@ -176,6 +188,17 @@ func (x *exporter) lengthen(list []object) (changed bool) {
 		}
 		if changed {
 			break
+		}
+	}
+	return changed
+}
+
+// spellOutAddresses gives the addresses of virtual services entries of their own, and reports whether any had none.
+// A new cluster might call them otherwise, and then not find what a constraint names.
+func (x *exporter) spellOutAddresses() (changed bool) {
+	for _, top := range x.children("resources") {
+		if x.isImplied(top) {
+			x.forms[object{"resources", top.ID()}], changed = short, true
 		}
 	}
 	return changed

@@ -299,7 +299,7 @@ func (x *exporter) virtualServices(w *written) {
 			}
 		}
 		if i == 0 {
-			if v.setText("sync", setup.Sync); setup.SyncID != 0 && setup.SyncID != setup.UsualSyncID() {
+			if v.setText("sync", setup.Sync); x.use == forDiffOfSync || x.use == forNewCluster && setup.SyncID != 0 && setup.SyncID != setup.UsualSyncID() {
 				v.setText("sync-id", strconv.Itoa(setup.SyncID))
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -146,6 +147,27 @@ func TestStateStaysUnlessTheFileNamesIt(t *testing.T) {
 	out, err := Export(t.Context(), c.root, c.catalog, Membership{})
 	if err != nil || string(out.Text) != sample(t) || len(out.State) != 3 {
 		t.Errorf("%v, %q\n%s", err, out.State, out.Text)
+	}
+}
+
+func TestDrainOutlastsAChangeOfPort(t *testing.T) {
+	c := newCluster(t)
+	c.apply("lvs: {web: {address: '192.0.2.1:80', real: [10.0.0.1 drained=yes, 10.0.0.2]}}")
+	c.apply("lvs: {web: {address: '192.0.2.1:81', real: [10.0.0.1, 10.0.0.2]}}")
+	if got := fmt.Sprint(lvs.Stored(c.root).Services[0].Reals); got != "[10.0.0.1 drained=yes 10.0.0.2]" {
+		t.Error(got)
+	}
+}
+
+func TestServiceLeavesASharedAddress(t *testing.T) {
+	const text = "resources: {app: {agent: Dummy, with: a}}\nlvs:\n  a: {address: '192.0.2.%d:80', real: 10.0.0.1, prefer: b}\n  b2: {address: '192.0.2.1:443', real: 10.0.0.1}\n"
+	c := newCluster(t)
+	c.apply(fmt.Sprintf(text, 1))
+	if diff := c.apply(fmt.Sprintf(text, 2)); strings.Contains(diff, "element") || strings.Contains(diff, "sync-id") {
+		t.Error(diff)
+	}
+	if out := string(roundTrip(t, c.root, c.catalog)); strings.Contains(out, "element") {
+		t.Error(out)
 	}
 }
 

@@ -249,7 +249,7 @@ func (k *keeper) drains(old, director *cib.Element) *cib.Element {
 			if err != nil || !strings.Contains(name, ".real.") || k.declared && server.Drained {
 				continue
 			}
-			was, _ := lvs.ParseReal(valueOf(pairNamed(old, "meta_attributes", name))) // a new server is not drained
+			was := formerServer(old, name, server)
 			if server.Drained != was.Drained {
 				server.Drained = was.Drained
 				changed = changed.WithReplaced(p, p.WithAttr("value", server.String()))
@@ -259,6 +259,24 @@ func (k *keeper) drains(old, director *cib.Element) *cib.Element {
 		director = director.WithReplaced(set, changed)
 	}
 	return director
+}
+
+// formerServer returns what a real server was in the old director. Its name has its port, which
+// changes with that of the service; then a drained server with its address stands for it.
+func formerServer(old *cib.Element, name string, server lvs.Real) (was lvs.Real) {
+	if p := pairNamed(old, "meta_attributes", name); p != nil {
+		was, _ = lvs.ParseReal(valueOf(p)) // what cannot be read is not drained
+		return was
+	}
+	service, _, _ := strings.Cut(name, ".real.")
+	for _, set := range plainSets(old, "meta_attributes") {
+		for _, p := range set.All("nvpair") {
+			if r, err := lvs.ParseReal(valueOf(p)); err == nil && strings.HasPrefix(p.Get("name"), service+".real.") && r.Addr.Addr() == server.Addr.Addr() && r.Drained {
+				return r
+			}
+		}
+	}
+	return was
 }
 
 // moves keeps the temporary moves and bans of the resources that remain.

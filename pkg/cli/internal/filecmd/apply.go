@@ -199,9 +199,9 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 	case w.Want == w.change.Live:
 		return true, nil
 	case w.checks != nil:
-		return false, a.first(ctx, w.checks, func() { a.checks = w.change })
+		return false, a.first(ctx, w, w.checks, func() { a.checks = w.change })
 	case w.stops != nil && (a.stops == nil || a.stops.Title != w.stops.Title && w.stops.Want != w.stops.Live):
-		return false, a.first(ctx, w.stops, func() { a.stops = w.stops })
+		return false, a.first(ctx, w, w.stops, func() { a.stops = w.stops })
 	case w.stops != nil && !a.Force:
 		return false, fmt.Errorf("%s: not done, so nothing is removed; see quorate status", w.stops.Title)
 	}
@@ -323,7 +323,7 @@ func (a *applier) prepare(ctx context.Context, w *work) error {
 
 // first makes a step that precedes the change, and waits for it. What it stops on the way is no
 // failure: the next step sees whether it has had its effect.
-func (a *applier) first(ctx context.Context, c *edit.Change, made func()) error {
+func (a *applier) first(ctx context.Context, w *work, c *edit.Change, made func()) error {
 	p, err := edit.Propose(ctx, c, nil, false)
 	if err == nil {
 		err = a.Store(ctx, a.client, p)
@@ -332,6 +332,9 @@ func (a *applier) first(ctx context.Context, c *edit.Change, made func()) error 
 		return err
 	}
 	made()
+	if c == w.stops {
+		fmt.Fprintln(a.Env.Stdout, "  (if this is interrupted, apply the file again, or undo the stop with quorate resource start)")
+	}
 	a.expected = c.Want
 	a.result.Changed = true
 	if report, err := a.Await(ctx, a.client, p); report == nil {
