@@ -77,14 +77,17 @@ func newBeater(cluster uint64, t agree.Timing, a alarm, clock func() int64, send
 // runner calls it.
 func (b *beater) vouch(beat *agree.Beat) {
 	v := &vouched{beat: *beat, at: b.clock()}
-	if old := b.said.Load(); old != nil {
+	old := b.said.Load()
+	if old != nil {
 		v.news = old.news
 	}
-	if !beat.Routine {
+	// The first must not wait for a period: a restarted daemon has only the rest of the old lease, which may be shorter.
+	urgent := !beat.Routine || old == nil
+	if urgent {
 		v.news++
 	}
 	b.said.Store(v)
-	if !beat.Routine {
+	if urgent {
 		b.alarm.wake()
 	}
 }

@@ -2,6 +2,7 @@ package ccm
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -204,6 +205,22 @@ func TestLateBeatsAreCounted(t *testing.T) {
 		time.Sleep(time.Second)
 		if len(sent) != n {
 			t.Error("beats after stop")
+		}
+	})
+}
+
+// A restarted daemon may have less of its old lease left than its new interval between heartbeats.
+func TestFirstBeatLeavesAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun, sent := time.Now(), make(chan time.Duration, 1)
+		clock := func() int64 { return int64(time.Since(begun)) }
+		b := newBeater(1, agree.Timing{Beat: time.Minute, Deadtime: 5 * time.Minute}, newTimerAlarm(), clock, func([]byte) { sent <- time.Since(begun) }, new(Lateness), slog.New(slog.DiscardHandler))
+		b.start()
+		defer b.stop()
+		synctest.Wait()
+		b.vouch(&agree.Beat{Routine: true})
+		if after := <-sent; after != 0 {
+			t.Errorf("it left after %v", after)
 		}
 	})
 }

@@ -56,6 +56,7 @@ func (m *Machine) documentAlone(banned []string) *cib.Element {
 	s.member, s.online, s.attrs, s.hist = true, true, maps.Clone(m.attrs), m.historyAlone()
 	delete(s.attrs, "maintenance") // it counts only once a quorum knows of it
 	root := Compose(m.config.WithChildren(m.config.First("configuration")), []*cib.Element{s.element()}, true, s.id)
+	root = withNode(root, s.id, m.cfg.Self)
 	config := root.First("configuration")
 	options := cib.New("cluster_property_set", "id", "cib-bootstrap-options")
 	values := pengine.ClusterOptions(root, m.now)
@@ -74,6 +75,17 @@ func (m *Machine) documentAlone(banned []string) *cib.Element {
 	}
 	rest := slices.DeleteFunc(slices.Clone(config.Children), func(e *cib.Element) bool { return e.Name == "crm_config" || e.Name == "constraints" })
 	return root.WithReplaced(config, config.WithChildren(append(rest, cib.New("crm_config").WithChild(options), cib.New("constraints").WithChildren(constraints...))...))
+}
+
+// withNode lists a node that the configuration lacks, as that of the other half of a pair may. The
+// policy engine would plan nothing for it, not even a stop.
+func withNode(root *cib.Element, id, name string) *cib.Element {
+	config := root.First("configuration")
+	nodes := config.First("nodes")
+	if nodes == nil || slices.ContainsFunc(nodes.All("node"), func(n *cib.Element) bool { return n.ID() == id }) {
+		return root
+	}
+	return root.WithReplaced(config, config.WithReplaced(nodes, nodes.WithChild(cib.New("node", "id", id, "uname", name))))
 }
 
 // historyAlone leaves out the failed starts and stops that a later operation has made up for. They

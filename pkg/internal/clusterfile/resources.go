@@ -268,10 +268,23 @@ func (b *builder) relate(draft *edit.Draft, root *cib.Element, e entry) {
 				continue
 			}
 		}
-		if err := draft.Set(e.name, d); err != nil {
+		if name := b.absentNode(slices.Concat(d.Prefer, d.Avoid)); name != "" {
+			b.add(f.line, "start its daemon first", "%s: %s has never joined the cluster", e.name, name)
+		} else if err := draft.Set(e.name, d); err != nil {
 			b.fail(f.line, e.name, err)
 		}
 	}
+}
+
+// absentNode returns one of the nodes, given as NODE or NODE=SCORE, that the file lists and the CIB does not yet.
+func (b *builder) absentNode(words []string) string {
+	for _, word := range words {
+		name, _, _ := strings.Cut(word, "=")
+		if b.top.get("nodes").get(name) != nil && !slices.ContainsFunc(b.live.Path("configuration", "nodes").All("node"), func(n *cib.Element) bool { return strings.EqualFold(n.Get("uname"), name) }) {
+			return name
+		}
+	}
+	return ""
 }
 
 // amendment puts a key of an entry without an agent into d.

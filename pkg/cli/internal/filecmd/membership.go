@@ -122,6 +122,9 @@ type hostChange struct {
 // planMembership compares that part of a file with the running cluster. It fails for a difference that apply cannot make.
 func planMembership(ctx context.Context, env *cli.Env, f *clusterfile.File, root *cib.Element) (hostChange, error) {
 	m := f.Membership()
+	if m.Key != "" {
+		fmt.Fprintln(env.Stderr, "note: apply neither compares nor changes the authkey; quorate init --file compares it")
+	}
 	if len(m.Voters())+len(m.Timers) == 0 && !m.NamesLinks() {
 		return hostChange{}, nil
 	}

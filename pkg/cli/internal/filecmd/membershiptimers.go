@@ -130,7 +130,7 @@ func (s *survey) setTimers(ctx context.Context, want admin.Timers, nodes []strin
 		fmt.Fprintf(s.env.Stdout, "%s: the new timers are in force.\n", node)
 	}
 	for _, name := range s.Arbiters {
-		fmt.Fprintf(s.env.Stderr, "warning: the arbiter %s keeps its timers: run quorate init --file there, and restart it\n", name)
+		fmt.Fprintf(s.env.Stderr, "warning: apply does not change the timers of the arbiter %s: if you have not yet, run quorate init --file there and restart it\n", name)
 	}
 	return nil
 }
