@@ -157,6 +157,7 @@ func (x *exporter) primitive(p *cib.Element, d edit.Definition) *value {
 	var v *value
 	if _, full := agentmeta.ParseName(d.Agent); full && x.added(p.ID(), d) != nil {
 		v = block().setText("agent", d.Agent).set("params", pairsValue(edit.Pairs(p, "instance_attributes"))).setText("group", d.Group)
+		v.set("utilization", pairsValue(edit.Pairs(p, "utilization")))
 		if d.Clone {
 			v.setText("clone", "true")
 		} else if d.Promotable {

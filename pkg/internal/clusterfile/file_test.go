@@ -150,6 +150,22 @@ func TestStateStaysUnlessTheFileNamesIt(t *testing.T) {
 	}
 }
 
+func TestHealthAndUtilization(t *testing.T) {
+	const text = `nodes: {a: {attributes: {"#health-site": red}}, b: , c: }
+defaults: {meta: {target-role: Stopped}}
+resources:
+  vm: {agent: "ocf:heartbeat:VirtualDomain", operations: [], utilization: {cpu: 2, disks: 1}}
+`
+	c := newCluster(t)
+	c.apply(text)
+	if out := string(roundTrip(t, c.root, c.catalog)); !strings.Contains(out, "#health-site") || !strings.Contains(out, "utilization: {disks: 1}") {
+		t.Error(out)
+	}
+	if diff := c.apply(strings.NewReplacer(`"#health-site": red`, "", "cpu: 2, ", "", "target-role: Stopped", "").Replace(text)); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestDrainOutlastsAChangeOfPort(t *testing.T) {
 	c := newCluster(t)
 	c.apply("lvs: {web: {address: '192.0.2.1:80', real: [10.0.0.1 drained=yes, 10.0.0.2]}}")
@@ -260,7 +276,8 @@ func TestErrorsHaveLineAndRemedy(t *testing.T) {
 		x + "    check: htp\n":                                       "f:4: error: x: check \"htp\"",
 		x + "    group: x\n":                                         "f:4: error: the name x is taken in line 2",
 		x + "    op: {stop.timeout: x}\n":                            "f:4: error: operation x-stop",
-		x + "    notify: !vault abc\n":                               "f:4: error: the tag !vault",
+		x + "    notify: !vault abc\n":                               "f:4: error: a tag means nothing",
+		x + "    notify: *hunter2\n":                                 "f:4: error: this is not YAML: no anchor has the name that",
 		x + "    notify: “/bin/tell”\n":                              "f:4: error: there is a typographic space or quote",
 		x + "\tgroup: g\n":                                           "f:4: error: this is not YAML",
 		x + "---\n" + x:                                              "f:4: error: a second document",

@@ -41,6 +41,7 @@ func resourceKeys() []key {
 		{"agent", "a type, such as IPaddr, or a full name, such as systemd:nginx. Without it, the entry changes a group, a clone or the address of a virtual service", aText},
 		{"params", "the parameters of the agent", pairs},
 		{"meta", "meta attributes", pairs},
+		{"utilization", "what it takes of a node's capacity", pairs},
 		{"op", "settings of operations, such as monitor.interval: 5s", pairs},
 		{"operations", "all operations, in place of those that the agent suggests", &shape{items: &shape{each: aText, needs: "name"}}},
 		{"prefer", "nodes to prefer, as NODE or NODE=SCORE", someText},

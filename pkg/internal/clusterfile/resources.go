@@ -102,7 +102,7 @@ func (b *builder) define(base *cib.Element, entries []entry) (tops []*cib.Elemen
 			tops = append(tops, b.element(e.value, e.name))
 			continue
 		}
-		for _, key := range []string{"params", "meta"} {
+		for _, key := range []string{"params", "meta", "utilization"} {
 			b.noteLines(e.name, e.get(key))
 		}
 		for _, f := range e.get("op").all() {
@@ -125,6 +125,14 @@ func (b *builder) define(base *cib.Element, entries []entry) (tops []*cib.Elemen
 		}
 		b.remark(e, c.Objections, c.Notes)
 		top := c.Want.Path("configuration", "resources").Children[0]
+		if v := e.get("utilization"); v != nil {
+			top = mapTree(top, func(p *cib.Element) *cib.Element {
+				if p.Name != "primitive" || p.ID() != e.name {
+					return p
+				}
+				return p.WithChild(newSet("utilization", p.ID()+"-utilization", v.fields))
+			})
+		}
 		if joins {
 			tops[at] = top
 			continue

@@ -60,6 +60,12 @@ func syntaxError(source []byte, err error, p *problems) {
 		line, _ = strconv.Atoi(head[len("line "):]) // 0 stands for the whole file
 		message = rest
 	}
+	if _, name, quoted := strings.Cut(message, "'"); quoted && line == 0 { // the name of an alias may be a password
+		name, _, _ = strings.Cut(name, "'")
+		if before, _, found := bytes.Cut(source, []byte("*"+name)); found {
+			line, message = 1+bytes.Count(before, []byte("\n")), "no anchor has the name that follows the *"
+		}
+	}
 	remedy := "look at this line and the next ones: indent with spaces, put a space after a key's colon, and quote a value that begins with [, {, *, &, % or @ or contains \": \""
 	for i, text := range slices.Backward(strings.Split(string(source), "\n")) {
 		switch indent := text[:len(text)-len(strings.TrimLeft(text, " \t"))]; {
@@ -93,7 +99,7 @@ func (r *reader) read(n *yaml.Node, depth int) *value {
 		return v
 	}
 	if n.Style&yaml.TaggedStyle != 0 && n.Tag != "!!str" {
-		r.p.add(n.Line, "quote a value that begins with !", "the tag %s means nothing here", n.Tag)
+		r.p.add(n.Line, "quote a value that begins with !", "a tag means nothing here") // it may be a password
 	}
 	switch n.Kind {
 	case yaml.AliasNode:

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -131,7 +132,7 @@ func (k *keeper) merge(from, want *cib.Element) *cib.Element {
 	})
 	section("resources", func(old, e *cib.Element) *cib.Element { return k.resources(resourcesByID(old), e, ids) })
 	section("rsc_defaults", func(old, e *cib.Element) *cib.Element {
-		return k.carry("every resource", old, e, "meta_attributes", func(name string) bool { return name != "target-role" && slices.Contains(k.meta, name) })
+		return k.carry("every resource", old, e, "meta_attributes", func(name string) bool { return slices.Contains(k.meta, name) })
 	})
 	section("constraints", func(_, e *cib.Element) *cib.Element { return k.moves(from, want, e, ids) })
 	return want.WithReplaced(want.First("configuration"), conf)
@@ -168,11 +169,26 @@ func (k *keeper) nodes(old, e *cib.Element) *cib.Element {
 			continue
 		}
 		n = k.carry(node.Get("uname"), nodeNamed(old, node), n.WithAttr("id", node.ID()).WithAttr("uname", node.Get("uname")), "instance_attributes", func(name string) bool {
+			if k.stripping && !k.listing && isHealth(name) { // a new cluster must avoid that node too
+				return false
+			}
 			return !k.edited && (name != "site-name" && k.reserved(name) || !k.read(name) && pairNamed(node, "instance_attributes", name) != nil)
 		})
+		if !k.edited && !k.live.Path("configuration", "resources").Walk(func(r *cib.Element) bool { return r.Get("type") != "NodeUtilization" }) {
+			n = k.carry(node.Get("uname"), nodeNamed(old, node), n, "utilization", measured(node))
+		}
 		out = out.WithReplaced(node, n)
 	}
 	return out
+}
+
+func isHealth(attribute string) bool { return strings.HasPrefix(attribute, "#health") }
+
+// measured tests for the utilization of an element that the agents NodeUtilization and VirtualDomain write.
+func measured(e *cib.Element) func(string) bool {
+	return func(name string) bool {
+		return slices.Contains([]string{"cpu", "host_memory", "hv_memory"}, name) && pairNamed(e, "utilization", name) != nil
+	}
 }
 
 // withFreeIDs renames what, in an element that is carried over, has an id that is in use. The ids
@@ -230,6 +246,9 @@ func (k *keeper) resources(old map[string]*cib.Element, e *cib.Element, ids map[
 		ids[r.ID()], r = true, k.resources(old, r, ids)
 		if was := old[r.ID()]; was != nil || k.stripping { // a resource that comes back has no other state than its own
 			r = k.carry(r.ID(), was, r, "meta_attributes", func(name string) bool { return slices.Contains(k.meta, name) })
+			if r.Get("type") == "VirtualDomain" {
+				r = k.carry(r.ID(), was, r, "utilization", measured(cmp.Or(was, r)))
+			}
 		}
 		if r.ID() == lvs.DirectorID {
 			r = k.drains(old[r.ID()], r)
@@ -386,8 +405,11 @@ func (k *keeper) withPair(e, pair, from, old *cib.Element) *cib.Element {
 func (k *keeper) note(who, name, value string) {
 	on, _ := cib.ParseBool(value) // what is no truth value is off
 	holds := map[string]bool{"standby": on, "maintenance": on, "maintenance-mode": on, "stop-all-resources": on, "is-managed": !on, "target-role": !strings.EqualFold(value, "Started")}
+	if isHealth(name) {
+		holds[name] = value != "green" && value != "0"
+	}
 	switch held, known := holds[name]; {
-	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing || k.reserved(name)):
+	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing || strings.HasPrefix(name, "master-")):
 	case value == "":
 		k.notes = append(k.notes, fmt.Sprintf("%s stays without %s", who, name))
 	default:

@@ -132,7 +132,7 @@ func TestKeepState(t *testing.T) {
 		{"other meta attribute", onResource("priority=1"), onResource(), want, want, ""},
 		{"resource that comes back", sections{}, onResource("is-managed=false"), want, want, ""},
 		{"defaults", inDefaults("is-managed=false"), sections{}, live, live, "every resource keeps"},
-		{"default role", inDefaults("target-role=Stopped"), sections{}, want, want, ""},
+		{"default role", inDefaults("target-role=Stopped"), sections{}, want, live, ""},
 		{"cluster maintenance", onCluster("maintenance-mode=true"), onCluster(), live, live, "the cluster keeps maintenance-mode=true"},
 		{"old cluster maintenance", onCluster(), onCluster("maintenance-mode=true"), live, want, "stays without maintenance-mode"},
 		{"all stopped", onCluster("stop-all-resources=true"), onCluster(), want, live, ""},

@@ -58,7 +58,9 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		failures := health.Failures(res)
 		for id := range ids {
 			for _, f := range failures[id] {
-				if !slices.Contains(before[id], f) && !fresh[f] {
+				// The text of an old failure changes with the parameters that it quotes.
+				old := func(b health.Failure) bool { return b.Node == f.Node && b.At.Equal(f.At) && b.Call == f.Call }
+				if !slices.ContainsFunc(before[id], old) && !fresh[f] {
 					if fresh[f] = true; printed[f.Text] {
 						return nil, fmt.Errorf("%s keeps failing. The change is stored; fix the cause, then: quorate resource retry %[1]s", id)
 					}
