@@ -206,6 +206,50 @@ func (s *scheduler) assignInstances(r *resource) {
 			done++
 		}
 	}
+	if s.opts.LocalOnly && r.isAnonClone() {
+		keepInPlace(r.instances())
+	}
+}
+
+// keepInPlace exchanges the nodes of anonymous instances so that none leaves a node which gets another.
+// With unequal scores for the nodes, Pacemaker 2.1.5 has healthy instances trade places in every transition.
+func keepInPlace(instances []*resource) {
+	for again := true; again; {
+		again = false
+		for _, c := range instances {
+			own := soleNode(c)
+			if len(c.running) != 1 || c.is(rFailed) || own == nil || own == c.running[0] {
+				continue
+			}
+			i := slices.IndexFunc(instances, func(o *resource) bool {
+				return soleNode(o) == c.running[0] && !slices.Contains(o.running, c.running[0])
+			})
+			if i >= 0 && len(c.children) == len(instances[i].children) {
+				exchangeNodes(c, instances[i])
+				again = true
+			}
+		}
+	}
+}
+
+// soleNode returns the node of a managed instance that is to run as a whole, or nil.
+func soleNode(r *resource) *node {
+	switch {
+	case r.is(rOrphan) || !r.is(rManaged):
+		return nil
+	case r.variant == primitiveVariant:
+		return r.assigned
+	case len(r.children) == 0 || slices.ContainsFunc(r.children, func(m *resource) bool { return soleNode(m) != soleNode(r.children[0]) }):
+		return nil
+	}
+	return soleNode(r.children[0])
+}
+
+func exchangeNodes(a, b *resource) {
+	a.assigned, b.assigned, a.allowed, b.allowed = b.assigned, a.assigned, b.allowed, a.allowed
+	for i := range a.children {
+		exchangeNodes(a.children[i], b.children[i])
+	}
 }
 
 func (s *scheduler) assignInstance(clone, r *resource, prefer *node, all bool) bool {

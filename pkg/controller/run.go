@@ -221,6 +221,12 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	m.advance()
 }
 
+// stopsSurplus reports whether an action stops an instance beyond clone-max.
+func stopsSurplus(a *pengine.GraphAction) bool {
+	most := a.Param("CRM_meta_clone_max")
+	return a.Kind == pengine.RscOp && a.Operation == "stop" && most != "" && number(a.Param("CRM_meta_clone")) >= number(most)
+}
+
 func (m *Machine) endTransition() {
 	d := m.dc
 	m.info("tengine", "run_graph: %v", d.engine)
@@ -241,6 +247,11 @@ func (m *Machine) endTransition() {
 	if deletes := func(a *pengine.GraphAction) bool { return a.Operation == "delete" }; d.wanted == "" &&
 		slices.ContainsFunc(d.engine.Graph().Actions, deletes) && !slices.ContainsFunc(stuck, deletes) {
 		d.wanted = "the history of a resource was deleted"
+	}
+	// The policy engine picks surplus instances by their order, and places the others by score only
+	// afterwards. That must follow now, and not at a recheck when nobody expects it.
+	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, stopsSurplus) {
+		d.wanted = "surplus instances of a clone were stopped"
 	}
 	if d.wanted == "" && len(stuck) == 0 {
 		m.dismissBlocked(d.engine.Graph())

@@ -139,3 +139,40 @@ func TestUndoneRenameWaitsForTheOtherName(t *testing.T) {
 	c.ok(node, "cibadmin", "-R", "-o", "resources", "-X", `<resources><primitive id="first" class="ocf" provider="quorate" type="Dummy"/></resources>`)
 	c.says(node, []string{"crm_mon", "-1"}, "first waits: second was removed")
 }
+
+func TestInstancesDoNotTradePlaces(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	c := newCluster(t)
+	c.form()
+	for _, instances := range []string{"2", "3"} {
+		c.write(node, "/etc/ha.d/c.yaml", "{fence: disable, resources: {d: {agent: Dummy, clone: true, meta: {clone-max: "+instances+"}, prefer: [litsha21=10, litsha22=20, litsha23=30]}}}", 0o644)
+		if out := c.ok(node, "quorate", "apply", "--timeout", "40s", "/etc/ha.d/c.yaml"); strings.Contains(out, "stop d") || strings.Contains(out, "Move") {
+			t.Error(out)
+		}
+	}
+}
+
+// The instance that is surplus by its order has the best score, so a second transition brings it back.
+func TestPlanShowsTheTransitionThatFollows(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	c := newCluster(t)
+	for _, name := range directors {
+		c.agents(name, nil)
+		c.write(name, "/var/lib/Told", toldAgent, 0o755)
+		c.ok(name, "cp", "/var/lib/Told", "/usr/lib/ocf/resource.d/test/Told")
+	}
+	c.form()
+	for _, name := range directors {
+		c.ok(node, "crm_attribute", "-N", name, "-l", "forever", "-n", "master-d", "-v", name[len(name)-1:]+"0")
+	}
+	var out string
+	for _, instances := range []string{"3", "2"} {
+		c.write(node, "/etc/ha.d/c.yaml", "{fence: disable, resources: {d: {agent: 'ocf:test:Told', promotable: true, operations: [], meta: {clone-max: "+instances+"}}}}", 0o644)
+		out = c.ok(node, "quorate", "apply", "--timeout", "40s", "/etc/ha.d/c.yaml")
+	}
+	if !strings.Contains(out, "promoted on litsha23") || strings.Contains(out, "promote d on litsha22") && !strings.Contains(out, "And after that:") {
+		t.Error(out)
+	}
+}

@@ -157,6 +157,7 @@ func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 	if len(p.Result.Summary()) > 0 {
 		r.say("The cluster would then:")
 		plan.WriteSteps(r.env.Stdout, p.Result)
+		plan.WriteSequel(r.env.Stdout, p)
 	}
 	return p, nil
 }

@@ -85,6 +85,7 @@ func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
 	}
 	printDifferences(env, p.For, p.Differences)
 	printActions(env, "The cluster would then:", p.Result)
+	plan.WriteSequel(env.Stdout, (*plan.Plan)(p))
 	for _, f := range p.Findings {
 		fmt.Fprintln(env.Stderr, f)
 	}

@@ -142,6 +142,7 @@ func (r *rollback) show(c *changes.Change) error {
 		}
 	}
 	printActions(r.env, title, p.Result)
+	plan.WriteSequel(r.env.Stdout, p)
 	return nil
 }
 

@@ -34,6 +34,8 @@ type serving struct {
 	holdsJoin bool
 	// announced is the number of the last view after whose new members the fronts were announced.
 	announced uint64
+	// served is when [Node.serve] last ran.
+	served time.Time
 }
 
 // front is an [exclusion.Front] on this node.
@@ -181,7 +183,11 @@ func (n *Node) serve(now time.Time) {
 	if replan {
 		n.act(now)
 	}
-	if !alone {
+	// While this node was paused, one without quorum may have drawn the clients and left again.
+	if paused := !s.served.IsZero() && now.Sub(s.served) > n.cfg.Means.Timing.Deadtime/8+s.fronts[0].Step; paused {
+		s.announced = 0
+	}
+	if s.served = now; !alone {
 		n.announceAfterJoin()
 	}
 	if alone || n.hasFront() { // with a short deadtime, a lifetime ends before the lease

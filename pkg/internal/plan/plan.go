@@ -5,6 +5,7 @@ package plan
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -79,6 +80,22 @@ func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
 func (p *Plan) After() *cib.Element {
 	root, _, _ := simulate.Run(p.after, p.Result.Graph, simulate.Options{Now: p.Result.Now, Known: p.Result.Knows})
 	return root
+}
+
+// Sequel returns the transition that follows the plan's without a further cause, if that stops or
+// demotes something; else nil. The policy engine does not always reach the end in one.
+func (p *Plan) Sequel() *pengine.Result {
+	disturbs := func(a *pengine.GraphAction) bool {
+		return a.Kind == pengine.RscOp && (a.Operation == "stop" || a.Operation == "demote")
+	}
+	if !slices.ContainsFunc(p.Result.Graph.Actions, disturbs) {
+		return nil
+	}
+	next, err := pengine.Schedule(p.After(), p.Result.Now, pengine.Options{LocalOnly: true})
+	if err != nil || !slices.ContainsFunc(next.Graph.Actions, disturbs) {
+		return nil
+	}
+	return next
 }
 
 // Op is the change itself, refused by the cluster if the configuration has moved.

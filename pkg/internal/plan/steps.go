@@ -47,3 +47,11 @@ func firstNode(res *pengine.Result, c pengine.Change) string {
 	}
 	return ""
 }
+
+// WriteSequel prints [Plan.Sequel], if there is one.
+func WriteSequel(w io.Writer, p *Plan) {
+	if next := p.Sequel(); next != nil {
+		fmt.Fprintln(w, "And after that:")
+		WriteSteps(w, next)
+	}
+}

@@ -40,16 +40,17 @@ func (a *applier) show(ctx context.Context, w *work, p *edit.Proposal) error {
 	if p.Plan == nil {
 		return nil
 	}
-	title, res := "The cluster would then:", p.Plan.Result
+	title, last := "The cluster would then:", p.Plan
 	if w.stops != nil {
 		first, then, err := afterStops(w.stops, p)
 		if err != nil {
 			return err
 		}
 		a.printActions("Before the removal, the cluster would:", first, w.Want)
-		title, res = "After it, the cluster would:", then
+		title, last = "After it, the cluster would:", then
 	}
-	if a.printActions(title, res, w.Want); len(a.result.Actions) == 0 {
+	a.printActions(title, last.Result, w.Want)
+	if a.printActions("And after that:", last.Sequel(), w.Want); len(a.result.Actions) == 0 {
 		fmt.Fprintln(out, "No resource would be started or stopped.")
 	}
 	return nil
@@ -116,7 +117,7 @@ func stoppedPrimaries(res *pengine.Result) (ids []string) {
 }
 
 // afterStops returns the transition of the stops, and that of the change on the status that they leave.
-func afterStops(stops *edit.Change, p *edit.Proposal) (first, then *pengine.Result, err error) {
+func afterStops(stops *edit.Change, p *edit.Proposal) (first *pengine.Result, then *plan.Plan, err error) {
 	stopped := p.Live
 	before, err := plan.Preview(p.Live, stops.Want, false)
 	if err != nil {
@@ -129,5 +130,5 @@ func afterStops(stops *edit.Change, p *edit.Proposal) (first, then *pengine.Resu
 	if err != nil {
 		return nil, nil, err
 	}
-	return first, second.Result, nil
+	return first, second, nil
 }

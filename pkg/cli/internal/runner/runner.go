@@ -186,6 +186,7 @@ func (r *Runner) preview(p *edit.Proposal) {
 	if len(p.Steps) > 0 {
 		fmt.Fprintln(out, "The cluster would then:")
 		plan.WriteSteps(out, p.Plan.Result)
+		plan.WriteSequel(out, p.Plan)
 	} else if len(p.Requests) == 0 {
 		fmt.Fprintln(out, "No resource would be started or stopped.")
 	}
