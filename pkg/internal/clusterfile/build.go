@@ -65,6 +65,7 @@ func (f *File) Build(ctx context.Context, live *cib.Element, catalog *agentmeta.
 		return nil, err
 	}
 	want, b.Kept = plan.KeepState(b.live, want, plan.Declared)
+	want = b.withoutEmptied(want)
 	m, old := newMatcher(b.live, want), b.live.First("configuration")
 	conf := m.adopt(old, want.First("configuration"))
 	if conf != old {
@@ -80,6 +81,25 @@ func (f *File) Build(ctx context.Context, live *cib.Element, catalog *agentmeta.
 		b.judge()
 	}
 	return &b.Result, b.err()
+}
+
+// withoutEmptied removes the node attributes to which the file gives an empty value. Leaving one out would keep it.
+func (b *builder) withoutEmptied(root *cib.Element) *cib.Element {
+	nodes := root.Path("configuration", "nodes")
+	for _, member := range b.top.get("nodes").all() {
+		for _, node := range nodes.All("node") {
+			if !strings.EqualFold(node.Get("uname"), member.name) {
+				continue
+			}
+			nodes = nodes.WithReplaced(node, mapTree(node, func(set *cib.Element) *cib.Element {
+				return set.WithChildren(slices.DeleteFunc(slices.Clone(set.Children), func(p *cib.Element) bool {
+					v := member.get("attributes").get(p.Get("name"))
+					return set.Name == "instance_attributes" && p.Name == "nvpair" && v != nil && v.text == "" && p.Get("value") == ""
+				})...)
+			}))
+		}
+	}
+	return withSection(root, nodes)
 }
 
 // imagined is an empty cluster with the nodes of the file or, if it lists none, those that it mentions.

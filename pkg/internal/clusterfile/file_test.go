@@ -166,6 +166,24 @@ resources:
 	}
 }
 
+func TestNodeAttributesThatARuleReads(t *testing.T) {
+	const text = `nodes: {a: {attributes: {%s}}, b: , c: }
+resources: {x: {agent: Dummy}}
+cib: {constraints: [{element: rsc_location, id: l, rsc: x, contains: [{element: rule, score: 1, contains: [
+  {element: expression, attribute: rack, operation: defined}, {element: expression, attribute: pg-data-status, operation: defined}]}]}]}`
+	c := newCluster(t)
+	c.apply(fmt.Sprintf(text, "rack: one, pg-data-status: LATEST"))
+	if out := string(roundTrip(t, c.root, c.catalog)); !strings.Contains(out, "rack: one") || strings.Contains(out, "LATEST") {
+		t.Error(out)
+	}
+	if diff := c.apply(fmt.Sprintf(text, "")); diff != "" {
+		t.Error(diff)
+	}
+	if c.apply(fmt.Sprintf(text, `rack: ""`)); strings.Contains(c.root.String(), `name="rack"`) || !strings.Contains(c.root.String(), "LATEST") {
+		t.Error(c.root)
+	}
+}
+
 func TestDrainOutlastsAChangeOfPort(t *testing.T) {
 	c := newCluster(t)
 	c.apply("lvs: {web: {address: '192.0.2.1:80', real: [10.0.0.1 drained=yes, 10.0.0.2]}}")

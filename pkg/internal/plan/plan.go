@@ -79,7 +79,19 @@ func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
 // step is planned on that.
 func (p *Plan) After() *cib.Element {
 	root, _, _ := simulate.Run(p.after, p.Result.Graph, simulate.Options{Now: p.Result.Now, Known: p.Result.Knows})
-	return root
+	return root.WithReplaced(root.First("status"), withoutRestartDigests(root.First("status")))
+}
+
+// withoutRestartDigests removes the digests that a simulation leaves outdated.
+func withoutRestartDigests(e *cib.Element) *cib.Element {
+	if e == nil {
+		return nil
+	}
+	children := make([]*cib.Element, len(e.Children))
+	for i, c := range e.Children {
+		children[i] = withoutRestartDigests(c)
+	}
+	return e.WithoutAttr("op-restart-digest").WithChildren(children...)
 }
 
 // Sequel returns the transition that follows the plan's without a further cause, if that stops or

@@ -172,7 +172,10 @@ func (k *keeper) nodes(old, e *cib.Element) *cib.Element {
 			if k.stripping && !k.listing && isHealth(name) { // a new cluster must avoid that node too
 				return false
 			}
-			return !k.edited && (name != "site-name" && k.reserved(name) || !k.read(name) && pairNamed(node, "instance_attributes", name) != nil)
+			if k.declared && !k.listing { // an agent may have set it, even if a rule reads it
+				return true
+			}
+			return !k.edited && (name != "site-name" && k.reserved(name) || agentWrites(name) || !k.read(name) && pairNamed(node, "instance_attributes", name) != nil)
 		})
 		if !k.edited && !k.live.Path("configuration", "resources").Walk(func(r *cib.Element) bool { return r.Get("type") != "NodeUtilization" }) {
 			n = k.carry(node.Get("uname"), nodeNamed(old, node), n, "utilization", measured(node))
@@ -180,6 +183,12 @@ func (k *keeper) nodes(old, e *cib.Element) *cib.Element {
 		out = out.WithReplaced(node, n)
 	}
 	return out
+}
+
+// agentWrites tells the permanent attributes in which well-known agents record the state of replication.
+func agentWrites(attribute string) bool {
+	return strings.HasSuffix(attribute, "-data-status") || strings.HasSuffix(attribute, "-xlog-loc") || strings.HasSuffix(attribute, "-master-baseline") ||
+		strings.HasPrefix(attribute, "hana_") || strings.HasPrefix(attribute, "lpa_")
 }
 
 func isHealth(attribute string) bool { return strings.HasPrefix(attribute, "#health") }
@@ -409,7 +418,7 @@ func (k *keeper) note(who, name, value string) {
 		holds[name] = value != "green" && value != "0"
 	}
 	switch held, known := holds[name]; {
-	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing || strings.HasPrefix(name, "master-")):
+	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing && (!k.read(name) || k.reserved(name) || agentWrites(name)) || strings.HasPrefix(name, "master-")):
 	case value == "":
 		k.notes = append(k.notes, fmt.Sprintf("%s stays without %s", who, name))
 	default:

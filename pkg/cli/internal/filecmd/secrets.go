@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/clusterfile"
+	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/internal/notify"
@@ -24,6 +25,12 @@ type secret struct {
 	// running: it replaces the value of a running resource, and may be more than a password. An agent may
 	// find its service by such a value.
 	running bool
+}
+
+// fromStore reports whether a resource takes that parameter from the store now.
+func fromStore(live *cib.Element, e secretstore.Entry) bool {
+	r, err := edit.Find(live, e.Resource)
+	return err == nil && !r.Walk(func(p *cib.Element) bool { return p.Get("name") != e.Name || p.Get("value") != secretstore.Placeholder })
 }
 
 func runs(live *cib.Element, id string) bool {
@@ -67,7 +74,7 @@ func (a *applier) newSecrets(ctx context.Context, live *cib.Element, wanted []cl
 			} else if s.Entry.Value != have && s.Reference == "" && !known {
 				out = append(out, secret{Entry: s.Entry})
 			} else if s.Entry.Value != have {
-				out = append(out, secret{s.Entry, s.What, have != "" && s.Alert == nil && !mask.Secret(s.Entry.Name) && runs(live, s.Entry.Resource)})
+				out = append(out, secret{s.Entry, s.What, have != "" && s.Alert == nil && fromStore(live, s.Entry) && !mask.Secret(s.Entry.Name) && runs(live, s.Entry.Resource)})
 			}
 		}
 	}
