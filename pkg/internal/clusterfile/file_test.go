@@ -170,10 +170,11 @@ func TestNodeAttributesThatARuleReads(t *testing.T) {
 	const text = `nodes: {a: {attributes: {%s}}, b: , c: }
 resources: {x: {agent: Dummy}}
 cib: {constraints: [{element: rsc_location, id: l, rsc: x, contains: [{element: rule, score: 1, contains: [
-  {element: expression, attribute: rack, operation: defined}, {element: expression, attribute: pg-data-status, operation: defined}]}]}]}`
+  {element: expression, attribute: rack, operation: defined}, {element: expression, attribute: pg-data-status, operation: defined},
+  {element: expression, attribute: master-site, operation: defined}]}]}]}`
 	c := newCluster(t)
-	c.apply(fmt.Sprintf(text, "rack: one, pg-data-status: LATEST"))
-	if out := string(roundTrip(t, c.root, c.catalog)); !strings.Contains(out, "rack: one") || strings.Contains(out, "LATEST") {
+	c.apply(fmt.Sprintf(text, "rack: one, master-site: a, pg-data-status: LATEST"))
+	if out := string(roundTrip(t, c.root, c.catalog)); !strings.Contains(out, "rack: one, master-site: a") || strings.Contains(out, "LATEST") {
 		t.Error(out)
 	}
 	if diff := c.apply(fmt.Sprintf(text, "")); diff != "" {
@@ -181,6 +182,19 @@ cib: {constraints: [{element: rsc_location, id: l, rsc: x, contains: [{element: 
 	}
 	if c.apply(fmt.Sprintf(text, `rack: ""`)); strings.Contains(c.root.String(), `name="rack"`) || !strings.Contains(c.root.String(), "LATEST") {
 		t.Error(c.root)
+	}
+}
+
+func TestDRBDsConstraintIsState(t *testing.T) {
+	const text = "{fence: disable, resources: {%s: {agent: Stateful, promotable: true}}}"
+	c := newCluster(t)
+	c.apply(fmt.Sprintf(text, "d"))
+	c.root = appendTo(c.root, "constraints", cib.New("rsc_location", "id", "drbd-fence-by-handler-r0-d-clone", "rsc", "d-clone", "role", "Promoted", "node", "b", "score", "-INFINITY"))
+	if diff, out := c.apply(fmt.Sprintf(text, "d")), string(roundTrip(t, c.root, c.catalog)); diff != "" || strings.Contains(out, "drbd") {
+		t.Error(diff, out)
+	}
+	if r, err := c.build(fmt.Sprintf(text, "renamed")); err != nil || len(edit.Replacement("", c.root, r.Want).Objections) != 1 {
+		t.Errorf("a rename loses it without an objection: %v", err)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 // Draft builds a whole configuration by the steps of Set. What follows from several of them is
@@ -180,6 +181,11 @@ func Replacement(title string, live, want *cib.Element) *Change {
 	c := &Change{Title: title, Live: live, Want: want, Guarded: true, whole: true}
 	c.keepFenceable()
 	c.keepHeldBack()
+	for _, x := range constraints(live) {
+		if _, err := c.findConstraint(x.ID()); err != nil && plan.FencesDRBD(x) {
+			c.Objections = append(c.Objections, fmt.Sprintf("the constraint %s would be lost, which keeps outdated DRBD data from being promoted", x.ID()))
+		}
+	}
 	return c
 }
 
@@ -207,7 +213,12 @@ func (c *Change) keepHeldBack() {
 func (c *Change) meantToStop(id string) bool {
 	all, _ := cib.ParseBool(Value(c.Want.Path("configuration", "crm_config"), "cluster_property_set", "stop-all-resources")) // unset is false
 	chain := c.ancestors(id)
-	return c.whole && (all || len(chain) == 0 || slices.ContainsFunc(chain, Disabled))
+	// Joining a group that an operator has stopped says nothing of the kind.
+	joinsStopped := func(e *cib.Element) bool {
+		old, _ := Find(c.Live, e.ID()) // nil is not disabled
+		return Disabled(old) && !slices.ContainsFunc(resourcesIn(old), func(x *cib.Element) bool { return x.ID() == id })
+	}
+	return c.whole && (all || len(chain) == 0 || slices.ContainsFunc(chain, func(e *cib.Element) bool { return Disabled(e) && !joinsStopped(e) }))
 }
 
 // IsCloneOption reports whether Set puts a meta attribute of a primitive on the clone around it.

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -82,7 +83,17 @@ type keeper struct {
 
 func newKeeper(live, want *cib.Element) *keeper {
 	before, after := pengine.UsedAttributes(live), pengine.UsedAttributes(want)
-	k := &keeper{live: live, reserved: pengine.UsedAttributes(nil), read: func(name string) bool { return before(name) || after(name) }}
+	k := &keeper{live: live, read: func(name string) bool { return before(name) || after(name) }}
+	known, resources := pengine.UsedAttributes(nil), resourcesByID(live.Path("configuration", "resources"))
+	maps.Copy(resources, resourcesByID(want.Path("configuration", "resources")))
+	k.reserved = func(name string) bool {
+		// A rule may read a name that only looks like a promotion score, such as master-site.
+		if id, score := strings.CutPrefix(name, "master-"); score && (namedByRule(live, name) || namedByRule(want, name)) {
+			id, _, _ = strings.Cut(id, ":")
+			return resources[id] != nil
+		}
+		return known(name)
+	}
 	k.options = append(ownOptions(), "maintenance-mode")
 	for _, set := range live.Path("configuration", "crm_config").All("cluster_property_set") {
 		for _, p := range set.All("nvpair") { // agents such as mysql keep their data in sets of their own
@@ -92,6 +103,12 @@ func newKeeper(live, want *cib.Element) *keeper {
 		}
 	}
 	return k
+}
+
+func namedByRule(root *cib.Element, attribute string) bool {
+	return !root.First("configuration").Walk(func(e *cib.Element) bool {
+		return !slices.ContainsFunc(e.Attrs, func(a cib.Attr) bool { return strings.HasSuffix(a.Name, "attribute") && a.Value == attribute })
+	})
 }
 
 func ownOptions() []string {
@@ -307,10 +324,33 @@ func formerServer(old *cib.Element, name string, server lvs.Real) (was lvs.Real)
 	return was
 }
 
+// FencesDRBD reports whether DRBD's fence handler has set a constraint, to keep outdated data from being promoted.
+func FencesDRBD(constraint *cib.Element) bool {
+	return strings.HasPrefix(constraint.ID(), "drbd-fence-by-handler")
+}
+
+func runTimeConstraints(root *cib.Element) []*cib.Element {
+	moves := Temporary(root, "", "", true)
+	return slices.DeleteFunc(root.Path("configuration", "constraints").All("rsc_location"), func(c *cib.Element) bool { return !FencesDRBD(c) && !slices.Contains(moves, c) })
+}
+
+// moveNote says that a constraint stays, or is not made.
+func moveNote(c *cib.Element, stays bool) string {
+	switch {
+	case FencesDRBD(c) && stays:
+		return fmt.Sprintf("DRBD's constraint %s stays; its handler removes it when the data is up to date", c.ID())
+	case FencesDRBD(c):
+		return fmt.Sprintf("DRBD's constraint %s is not made again", c.ID())
+	case stays:
+		return fmt.Sprintf("the move or ban %s stays; quorate resource clear %s ends it", c.ID(), c.Get("rsc"))
+	}
+	return fmt.Sprintf("the move or ban %s is not made; quorate resource move makes one", c.ID())
+}
+
 // moves keeps the temporary moves and bans of the resources that remain.
 func (k *keeper) moves(from, want, e *cib.Element, ids map[string]bool) *cib.Element {
-	present := slices.DeleteFunc(Temporary(from, "", "", true), func(c *cib.Element) bool { return !ids[c.Get("rsc")] })
-	for _, c := range Temporary(want, "", "", true) {
+	present := slices.DeleteFunc(runTimeConstraints(from), func(c *cib.Element) bool { return !ids[c.Get("rsc")] })
+	for _, c := range runTimeConstraints(want) {
 		i := slices.IndexFunc(present, func(p *cib.Element) bool { return p.ID() == c.ID() })
 		switch {
 		case i >= 0 && (k.declared || cib.Equal(c, present[i])):
@@ -318,13 +358,13 @@ func (k *keeper) moves(from, want, e *cib.Element, ids map[string]bool) *cib.Ele
 		case !k.declared:
 			k.release(c)
 			if e = e.WithReplaced(c, nil); i < 0 {
-				k.notes = append(k.notes, fmt.Sprintf("the move or ban %s is not made; quorate resource move makes one", c.ID()))
+				k.notes = append(k.notes, moveNote(c, false))
 			}
 		}
 	}
 	for _, c := range present {
 		e = withChildAt(e, k.withFreeIDs(c), slices.Index(from.Path("configuration", "constraints").Children, c))
-		k.notes = append(k.notes, fmt.Sprintf("the move or ban %s stays; quorate resource clear %s ends it", c.ID(), c.Get("rsc")))
+		k.notes = append(k.notes, moveNote(c, true))
 	}
 	return e
 }
@@ -418,7 +458,7 @@ func (k *keeper) note(who, name, value string) {
 		holds[name] = value != "green" && value != "0"
 	}
 	switch held, known := holds[name]; {
-	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing && (!k.read(name) || k.reserved(name) || agentWrites(name)) || strings.HasPrefix(name, "master-")):
+	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing && (!k.read(name) || k.reserved(name) || agentWrites(name)) || strings.HasPrefix(name, "master-") && k.reserved(name)):
 	case value == "":
 		k.notes = append(k.notes, fmt.Sprintf("%s stays without %s", who, name))
 	default:
