@@ -69,17 +69,21 @@ func (m *Machine) mayInherit(a *pengine.GraphAction, others []*cib.Element) bool
 func (m *Machine) afterChanges(g *pengine.Graph) {
 	barrier := &pengine.GraphAction{ID: nextID(g), Kind: pengine.PseudoEvent, Operation: "stopped", Key: "changed_resources_stopped"}
 	var changed []*cib.Element
+	stops := map[agentOn][]int{}
 	for _, a := range g.Actions {
 		if n := m.dc.byName(a.Node); n != nil && a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil {
 			rsc := n.hist.rsc[a.Primitive.ID]
 			if m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false) && (hasRun(rsc) && m.removed(rsc.ID()) || outdated(rsc, pengine.OpDigest(params(a), false))) {
 				barrier.Inputs, changed = append(barrier.Inputs, a.ID), append(changed, rsc)
+				place := agentOn{a.Node, a.Primitive.Type}
+				stops[place] = append(stops[place], a.ID)
 			}
 		}
 	}
 	if len(changed) == 0 {
 		return
 	}
+	probeAfter(g, stops, barrier.Inputs) // a new resource with the former parameters would be found running
 	before, needed := ancestors(g, barrier.Inputs), false
 	for _, a := range g.Actions {
 		if !before[a.ID] && m.mayInherit(a, changed) {

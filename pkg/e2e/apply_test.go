@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -173,6 +174,24 @@ func TestPlanShowsTheTransitionThatFollows(t *testing.T) {
 		out = c.ok(node, "quorate", "apply", "--timeout", "40s", "/etc/ha.d/c.yaml")
 	}
 	if !strings.Contains(out, "promoted on litsha23") || strings.Contains(out, "promote d on litsha22") && !strings.Contains(out, "And after that:") {
+		t.Error(out)
+	}
+}
+
+// A probe of the new resource before the old one has stopped would find the address, and it would never be started.
+func TestNewResourceTakesAFormerAddress(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	const file = `{fence: disable, resources: {ip: {agent: IPaddr, params: {ip: %s}, group: g, prefer: litsha21},
+  app: {agent: "ocf:quorate:Delay", params: {startdelay: 0, mondelay: 0, stopdelay: 1}, group: g}, %s}}`
+	c := newCluster(t)
+	c.form()
+	var out string
+	for _, text := range []string{fmt.Sprintf(file, "192.168.71.50", ""), fmt.Sprintf(file, "192.168.71.51", "heir: {agent: IPaddr, params: {ip: 192.168.71.50}, prefer: litsha21}")} {
+		c.write(node, "/etc/ha.d/c.yaml", text, 0o644)
+		out = c.ok(node, "quorate", "apply", "/etc/ha.d/c.yaml")
+	}
+	if !strings.Contains(out, "start heir on "+node) || strings.Contains(out, "failed") {
 		t.Error(out)
 	}
 }
