@@ -183,7 +183,7 @@ func TestArbiterFromFile(t *testing.T) {
 		t.Errorf("export:\n%s", out)
 	}
 	slower := strings.Replace(file, "deadtime: 3", "deadtime: 4", 1)
-	c.withFile("litsha22", slower, "apply", 0, "litsha21: the new timers", "the arbiter litsha23 keeps its timers")
+	c.withFile("litsha22", slower, "apply", 0, "litsha21: the new timers", "does not change the timers of the arbiter litsha23")
 	c.withFile("litsha23", slower, "init --json --file", 0, `"changed":true`)
 	// The Ansible role learns in this way that an arbiter runs.
 	if r := c.run("litsha23", "quorate", "status"); r.code > 1 {

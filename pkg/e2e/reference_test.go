@@ -112,12 +112,32 @@ var questions = []string{"hbstatus", "hbstatus -m", "rscstatus", "rscstatus -m",
 	"hblinkstatus slave6 eth7", "nodestatus nobody", "listhblinks nobody", "nonsense", "hbparameter -p keepalive", "hbparameter -p deadtime", "hbparameter -p deadping",
 	"hbparameter -p udpport", "hbparameter -p baud", "hbparameter -p hopfudge", "hbparameter -p cluster", "hbparameter -p auto_failback", "hbparameter -p watchdog", "hbparameter -m -p initdead"}
 
-// play is what happens on both sides: a start, a death and a return, and with all also
+// startedSide returns a side with both daemons started. Heartbeat now and then loses the message by which its
+// scripts ask for an address, and never takes that; it then gets new nodes.
+func startedSide(t *testing.T, theirs bool) *side {
+	for try := 1; ; try++ {
+		s, lost := newSide(t, theirs), false
+		s.begin(slave5)
+		s.begin(slave6)
+		begun := time.Now()
+		s.until("both addresses are taken", func() (bool, string) {
+			taken := len(s.lab.Sample(first51)) > 0 && len(s.lab.Sample(second52)) > 0
+			lost = !taken && try < 3 && slices.ContainsFunc(s.names[:], func(name string) bool {
+				return s.run(name, "grep", "-q", "Message with zero fields", "/var/log/ha-log").code == 0
+			})
+			return taken || lost, ""
+		})
+		if !lost {
+			s.moved("both start", slave6, slave5)
+			s.took["both start"] = time.Since(begun)
+			return s
+		}
+	}
+}
+
+// play is what happens on both sides after the start: a death and a return, and with all also
 // what an administrator commands.
 func (s *side) play(all bool) {
-	s.begin(slave5)
-	s.begin(slave6)
-	s.moved("both start", slave6, slave5)
 	commands := [][]string{{s.daemon, "-s"}}
 	for _, q := range questions {
 		commands = append(commands, append([]string{s.status}, strings.Fields(q)...))
@@ -206,8 +226,8 @@ func TestDebiansHeartbeat(t *testing.T) {
 	}
 	var theirs, ours *side
 	t.Run("both", func(t *testing.T) {
-		t.Run("Heartbeat", func(t *testing.T) { t.Parallel(); theirs = newSide(t, true); theirs.play(all) })
-		t.Run("here", func(t *testing.T) { t.Parallel(); ours = newSide(t, false); ours.play(all) })
+		t.Run("Heartbeat", func(t *testing.T) { t.Parallel(); theirs = startedSide(t, true); theirs.play(all) })
+		t.Run("here", func(t *testing.T) { t.Parallel(); ours = startedSide(t, false); ours.play(all) })
 	})
 	if t.Failed() {
 		return
