@@ -115,7 +115,7 @@ func newFarm(t *testing.T) *farm {
 	var wg sync.WaitGroup
 	specs := make([]vm.Spec, len(directors))
 	for i, name := range directors {
-		specs[i] = vm.Spec{Name: name, Disk: 32, Memory: 192, Modules: []string{"ip_vs"}, Programs: []string{"bash"}, Loadable: []string{"ip_vs_*", "nf_tables*", "nft_*"},
+		specs[i] = vm.Spec{Name: name, Disk: 32, Memory: 256, Modules: []string{"ip_vs"}, Programs: []string{"bash"}, Loadable: []string{"ip_vs_*", "nf_tables*", "nft_*"},
 			Texts: map[string]string{"/etc/hosts": hosts, "/etc/ha.d/authkeys": authkeys, "/etc/ha.d/HA_CONFIG.sh": haConfig(t)},
 			Links: []lab.Link{link("eth0", "public", fmt.Sprintf("192.168.71.%d/24", 201+i)), link("eth1", "heartbeat", fmt.Sprintf("192.168.68.%d/24", 201+i))}}
 		maps.Copy(specs[i].Texts, monFiles(t))

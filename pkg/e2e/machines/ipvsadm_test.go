@@ -50,7 +50,7 @@ func TestIPVSAdmAnswers(t *testing.T) {
 	}
 	s := newSite(t, "public")
 	const theirs, ours = "/usr/sbin/ipvsadm", "/lab/bin/ipvsadm"
-	s.machine(vm.Spec{Name: "director", Memory: 192, Modules: []string{"ip_vs"}, Loadable: []string{"ip_vs_*"}, Links: []lab.Link{link("eth0", "public", "192.168.71.201/24")},
+	s.machine(vm.Spec{Name: "director", Memory: 256, Modules: []string{"ip_vs"}, Loadable: []string{"ip_vs_*"}, Links: []lab.Link{link("eth0", "public", "192.168.71.201/24")},
 		Packages: []string{"ipvsadm", "libnl-3-200", "libnl-genl-3-200", "libpopt0"},
 		Texts:    map[string]string{"/session": strings.ReplaceAll(strings.Join(lines, "\n"), "~ ", "") + "\n"}})
 	if t.Failed() {

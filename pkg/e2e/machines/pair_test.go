@@ -59,7 +59,7 @@ func newPair(t *testing.T, c couple) *pair {
 	}
 	var boots sync.WaitGroup
 	for i, name := range c.names {
-		spec := vm.Spec{Name: name, Disk: 32, Memory: 192,
+		spec := vm.Spec{Name: name, Disk: 32, Memory: 256,
 			Texts: map[string]string{"/etc/hosts": hosts, "/etc/ha.d/authkeys": "auth 1\n1 crc\n", "/etc/init.d/" + c.script: service},
 			Links: []lab.Link{link("eth0", "public", fmt.Sprintf("%s.%d/24", c.net, 101+i)), link("eth1", "second", fmt.Sprintf("10.1.1.%d/24", 101+i))}}
 		if c.haresources != "" {

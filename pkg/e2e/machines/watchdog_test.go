@@ -25,7 +25,7 @@ type watched struct {
 func newWatched(t *testing.T, args ...string) *watched {
 	s := newSite(t, "public", "heartbeat")
 	w := &watched{site: s}
-	w.m = s.machine(vm.Spec{Name: "litsha21", Disk: 32, Loadable: []string{"softdog"}, Memory: 192,
+	w.m = s.machine(vm.Spec{Name: "litsha21", Disk: 32, Loadable: []string{"softdog"}, Memory: 256,
 		Links: []lab.Link{link("eth0", "public", "192.168.71.201/24"), link("eth1", "heartbeat", "192.168.68.201/24")}})
 	if w.m == nil {
 		t.FailNow()

@@ -16,7 +16,7 @@ import (
 type Spec struct {
 	// Name is the host name; empty means "machine".
 	Name string
-	// Memory is in megabytes; 0 means 160.
+	// Memory is in megabytes; 0 means 224.
 	Memory int
 	// Modules are loaded at boot, in this order, each after what it needs. A name may
 	// be a pattern, such as ip_vs_*.
@@ -57,7 +57,7 @@ type Spec struct {
 
 // Defaults and limits of a machine.
 const (
-	defaultMemory = 160
+	defaultMemory = 224
 	// consolePort is the serial port of the kernel's console; those before it are for
 	// cables.
 	consolePort = 3
