@@ -284,3 +284,6 @@ func (l *netLab) needNft() {
 		l.t.Skip("SKIPPED: nft is missing, so packets cannot be dropped: apt-get install nftables")
 	}
 }
+
+// /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
+func init() { runtime.LockOSThread() }

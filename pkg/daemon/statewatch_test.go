@@ -50,3 +50,6 @@ func TestUnwritableStateDirectory(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+// /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
+func init() { runtime.LockOSThread() }

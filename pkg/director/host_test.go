@@ -111,3 +111,6 @@ func TestSyncInterface(t *testing.T) {
 		}
 	}
 }
+
+// /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
+func init() { runtime.LockOSThread() }

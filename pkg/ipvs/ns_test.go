@@ -146,3 +146,6 @@ func newWorld(t *testing.T) *world {
 	in(t, w.director, func() error { return ip([]string{"addr", "add", "10.88.9.1/32", "dev", "lo"}) })
 	return w
 }
+
+// /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
+func init() { runtime.LockOSThread() }

@@ -172,3 +172,6 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 }
+
+// /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
+func init() { runtime.LockOSThread() }

@@ -176,3 +176,6 @@ func TestLossOfCarrierIsNotedAtOnce(t *testing.T) {
 		}
 	}
 }
+
+// /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
+func init() { runtime.LockOSThread() }

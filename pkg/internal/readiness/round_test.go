@@ -74,7 +74,10 @@ func (s scene) build(t testing.TB) (Round, *cib.Element, string) {
 		if target, link := strings.CutPrefix(text, "->"); link && err == nil {
 			err = os.Symlink(fill(target), path)
 		} else if err == nil {
-			err = os.WriteFile(path, []byte(fill(text)), mode)
+			if !strings.HasPrefix(text, "-----BEGIN") { // Base64 may spell DIR
+				text = fill(text)
+			}
+			err = os.WriteFile(path, []byte(text), mode)
 		}
 		if err != nil {
 			t.Fatal(err)

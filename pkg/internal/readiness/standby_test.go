@@ -129,3 +129,6 @@ func TestRouteThatDiscards(t *testing.T) {
 		}
 	}
 }
+
+// /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
+func init() { runtime.LockOSThread() }
