@@ -21,6 +21,8 @@ type serving struct {
 	since time.Time
 	// settled, if not zero, is when a node that has quorum again hands its fronts over to the DC.
 	settled time.Time
+	// inquorate is since when the view has had no quorum, or zero.
+	inquorate time.Time
 	// stale tells that the policy engine has to be asked again.
 	stale bool
 	// rests are the primitives that have failed to start or stop, and when they get another try.
@@ -257,9 +259,16 @@ func (n *Node) tellChange(f *front) {
 // followQuorum begins and ends the time in which this node decides alone.
 func (n *Node) followQuorum(now time.Time) {
 	s := &n.serving
-	end, _ := n.leaseEnd(now)
+	end, had := n.leaseEnd(now)
+	if n.view.Quorum {
+		s.inquorate = time.Time{}
+	} else if s.inquorate.IsZero() {
+		s.inquorate = now
+	}
+	// A node that has lost its disk confirms leases but cannot vote, so a lease can outlast the quorum.
+	noDC := had && !s.inquorate.IsZero() && now.Sub(s.inquorate) >= n.cfg.Means.Timing.Deadtime
 	switch {
-	case !end.IsZero() && s.since.IsZero():
+	case (!end.IsZero() || noDC) && s.since.IsZero():
 		if !slices.Contains(n.rules.Nodes, n.self) {
 			return
 		}
