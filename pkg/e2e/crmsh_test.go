@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -46,7 +47,10 @@ func TestCrmsh(t *testing.T) {
 		}
 		return root.First("configuration")
 	}
-	steps, compared := 0, 0
+	steps, compared, all := 0, 0, os.Getenv("QUORATE_LONG") != ""
+	if !all {
+		t.Log("SKIPPED: most comparisons with Debian's commands; QUORATE_LONG=1 makes them all")
+	}
 	for line := range strings.Lines(testdata(t, "crmsh.txt")) {
 		if line[0] == '#' {
 			continue
@@ -59,7 +63,7 @@ func TestCrmsh(t *testing.T) {
 		if (our.code != 0) != fails || !strings.Contains(our.out, want) || strings.Contains(our.err, "Traceback") {
 			t.Errorf("want failure %v and %q: %v", fails, want, our)
 		}
-		if steps++; liveOnly {
+		if steps++; liveOnly || !all && steps%4 != 0 && !strings.Contains(line, "sh1") { // those of the shadow build on each other
 			continue
 		}
 		compared++

@@ -22,7 +22,7 @@ list) printf 'litsha21,\nlitsha22,\nlitsha23,\n'; exit 0;;
 esac
 rm -f "$switch/answer"
 echo "$action $plug" >"$switch/new" && mv "$switch/new" "$switch/request"
-until test -e "$switch/answer"; do sleep 0.02; done
+until test -s "$switch/answer"; do sleep 0.02; done
 read -r answer <"$switch/answer"
 test "$answer" = ok || { echo "the switch says: $answer" >&2; exit 1; }
 `
@@ -180,7 +180,7 @@ reset|on|off) ;;
 esac
 rm -f "$switch/answer"
 echo "$1 $2" >"$switch/new" && mv "$switch/new" "$switch/request"
-until test -e "$switch/answer"; do sleep 0.02; done
+until test -s "$switch/answer"; do sleep 0.02; done
 grep -q '^ok$' "$switch/answer"
 `
 

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/internal/plan"
 	"github.com/quorate/quorate/pkg/internal/readiness"
@@ -153,6 +154,9 @@ func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 	r.say("Changes to configuration %s:", p.For)
 	for _, d := range p.Differences {
 		r.say("  %s", d)
+	}
+	for _, text := range edit.Replacement("", live, want).Objections {
+		r.say("warning: %s", plain.Line(text))
 	}
 	if len(p.Result.Summary()) > 0 {
 		r.say("The cluster would then:")

@@ -128,6 +128,9 @@ func (r *rollback) show(c *changes.Change) error {
 	}
 	printDifferences(r.env, cib.VersionOf(c.Live).Configuration(), plan.Diff(c.Live, c.Want))
 	printKept(r.env, assumed.Notes)
+	for _, text := range changes.Replacement("", c.Live, c.Want).Objections {
+		fmt.Fprintln(r.env.Stderr, "warning:", text)
+	}
 	if p == nil {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
-	"github.com/quorate/quorate/pkg/internal/lvs"
 	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/internal/options"
 )
@@ -155,68 +153,6 @@ func (k *keeper) merge(from, want *cib.Element) *cib.Element {
 	return want.WithReplaced(want.First("configuration"), conf)
 }
 
-func nodeNamed(section *cib.Element, node *cib.Element) *cib.Element {
-	for _, n := range section.All("node") {
-		if strings.EqualFold(n.Get("uname"), node.Get("uname")) {
-			return n
-		}
-	}
-	return nil
-}
-
-// nodes keeps the cluster's own list. An attribute that no rule reads counts as an agent's.
-func (k *keeper) nodes(old, e *cib.Element) *cib.Element {
-	live := k.live.Path("configuration", "nodes")
-	if live.First("node") == nil {
-		return e
-	}
-	for _, n := range e.All("node") {
-		if nodeNamed(live, n) == nil {
-			k.notes = append(k.notes, fmt.Sprintf("%s is not a node of this cluster and is left out; quorate node add adds nodes", n.Get("uname")))
-		}
-	}
-	out := live
-	for _, node := range live.All("node") {
-		n := nodeNamed(e, node)
-		if n == nil {
-			if k.edited && e.First("node") != nil {
-				k.notes = append(k.notes, fmt.Sprintf("%s stays a node of this cluster; quorate node remove removes nodes", node.Get("uname")))
-			}
-			out = out.WithReplaced(node, k.withFreeIDs(node))
-			continue
-		}
-		n = k.carry(node.Get("uname"), nodeNamed(old, node), n.WithAttr("id", node.ID()).WithAttr("uname", node.Get("uname")), "instance_attributes", func(name string) bool {
-			if k.stripping && !k.listing && isHealth(name) { // a new cluster must avoid that node too
-				return false
-			}
-			if k.declared && !k.listing { // an agent may have set it, even if a rule reads it
-				return true
-			}
-			return !k.edited && (name != "site-name" && k.reserved(name) || agentWrites(name) || !k.read(name) && pairNamed(node, "instance_attributes", name) != nil)
-		})
-		if !k.edited && !k.live.Path("configuration", "resources").Walk(func(r *cib.Element) bool { return r.Get("type") != "NodeUtilization" }) {
-			n = k.carry(node.Get("uname"), nodeNamed(old, node), n, "utilization", measured(node))
-		}
-		out = out.WithReplaced(node, n)
-	}
-	return out
-}
-
-// agentWrites tells the permanent attributes in which well-known agents record the state of replication.
-func agentWrites(attribute string) bool {
-	return strings.HasSuffix(attribute, "-data-status") || strings.HasSuffix(attribute, "-xlog-loc") || strings.HasSuffix(attribute, "-master-baseline") ||
-		strings.HasPrefix(attribute, "hana_") || strings.HasPrefix(attribute, "lpa_")
-}
-
-func isHealth(attribute string) bool { return strings.HasPrefix(attribute, "#health") }
-
-// measured tests for the utilization of an element that the agents NodeUtilization and VirtualDomain write.
-func measured(e *cib.Element) func(string) bool {
-	return func(name string) bool {
-		return slices.Contains([]string{"cpu", "host_memory", "hv_memory"}, name) && pairNamed(e, "utilization", name) != nil
-	}
-}
-
 // withFreeIDs renames what, in an element that is carried over, has an id that is in use. The ids
 // of nodes and of moves have a meaning, and stay.
 func (k *keeper) withFreeIDs(e *cib.Element) *cib.Element {
@@ -245,128 +181,6 @@ func (k *keeper) release(e *cib.Element) {
 // withChildAt inserts a child. State goes where it is now, so that keeping it makes no difference.
 func withChildAt(e, child *cib.Element, i int) *cib.Element {
 	return e.WithChildren(slices.Insert(slices.Clone(e.Children), min(i, len(e.Children)), child)...)
-}
-
-func isResource(e *cib.Element) bool {
-	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Name)
-}
-
-func resourcesByID(section *cib.Element) map[string]*cib.Element {
-	out := map[string]*cib.Element{}
-	section.Walk(func(e *cib.Element) bool {
-		if isResource(e) {
-			out[e.ID()] = e
-		}
-		return true
-	})
-	return out
-}
-
-// resources keeps the state of the resources in e, and notes their ids.
-func (k *keeper) resources(old map[string]*cib.Element, e *cib.Element, ids map[string]bool) *cib.Element {
-	children := slices.Clone(e.Children)
-	for i, r := range children {
-		if !isResource(r) {
-			continue
-		}
-		ids[r.ID()], r = true, k.resources(old, r, ids)
-		if was := old[r.ID()]; was != nil || k.stripping { // a resource that comes back has no other state than its own
-			r = k.carry(r.ID(), was, r, "meta_attributes", func(name string) bool { return slices.Contains(k.meta, name) })
-			if r.Get("type") == "VirtualDomain" {
-				r = k.carry(r.ID(), was, r, "utilization", measured(cmp.Or(was, r)))
-			}
-		}
-		if r.ID() == lvs.DirectorID {
-			r = k.drains(old[r.ID()], r)
-		}
-		children[i] = r
-	}
-	return e.WithChildren(children...)
-}
-
-// drains keeps the real servers that were drained out of service, and the others in it.
-func (k *keeper) drains(old, director *cib.Element) *cib.Element {
-	for _, set := range director.All("meta_attributes") {
-		changed := set
-		for _, p := range set.All("nvpair") {
-			name := p.Get("name")
-			server, err := lvs.ParseReal(p.Get("value"))
-			if err != nil || !strings.Contains(name, ".real.") || k.declared && server.Drained {
-				continue
-			}
-			was := formerServer(old, name, server)
-			if server.Drained != was.Drained {
-				server.Drained = was.Drained
-				changed = changed.WithReplaced(p, p.WithAttr("value", server.String()))
-				k.notes = append(k.notes, fmt.Sprintf("real server %s of %s stays %s", server.Addr.Addr(), strings.Split(name, ".")[1], map[bool]string{true: "drained", false: "in service"}[was.Drained]))
-			}
-		}
-		director = director.WithReplaced(set, changed)
-	}
-	return director
-}
-
-// formerServer returns what a real server was in the old director. Its name has its port, which
-// changes with that of the service; then a drained server with its address stands for it.
-func formerServer(old *cib.Element, name string, server lvs.Real) (was lvs.Real) {
-	if p := pairNamed(old, "meta_attributes", name); p != nil {
-		was, _ = lvs.ParseReal(valueOf(p)) // what cannot be read is not drained
-		return was
-	}
-	service, _, _ := strings.Cut(name, ".real.")
-	for _, set := range plainSets(old, "meta_attributes") {
-		for _, p := range set.All("nvpair") {
-			if r, err := lvs.ParseReal(valueOf(p)); err == nil && strings.HasPrefix(p.Get("name"), service+".real.") && r.Addr.Addr() == server.Addr.Addr() && r.Drained {
-				return r
-			}
-		}
-	}
-	return was
-}
-
-// FencesDRBD reports whether DRBD's fence handler has set a constraint, to keep outdated data from being promoted.
-func FencesDRBD(constraint *cib.Element) bool {
-	return strings.HasPrefix(constraint.ID(), "drbd-fence-by-handler")
-}
-
-func runTimeConstraints(root *cib.Element) []*cib.Element {
-	moves := Temporary(root, "", "", true)
-	return slices.DeleteFunc(root.Path("configuration", "constraints").All("rsc_location"), func(c *cib.Element) bool { return !FencesDRBD(c) && !slices.Contains(moves, c) })
-}
-
-// moveNote says that a constraint stays, or is not made.
-func moveNote(c *cib.Element, stays bool) string {
-	switch {
-	case FencesDRBD(c) && stays:
-		return fmt.Sprintf("DRBD's constraint %s stays; its handler removes it when the data is up to date", c.ID())
-	case FencesDRBD(c):
-		return fmt.Sprintf("DRBD's constraint %s is not made again", c.ID())
-	case stays:
-		return fmt.Sprintf("the move or ban %s stays; quorate resource clear %s ends it", c.ID(), c.Get("rsc"))
-	}
-	return fmt.Sprintf("the move or ban %s is not made; quorate resource move makes one", c.ID())
-}
-
-// moves keeps the temporary moves and bans of the resources that remain.
-func (k *keeper) moves(from, want, e *cib.Element, ids map[string]bool) *cib.Element {
-	present := slices.DeleteFunc(runTimeConstraints(from), func(c *cib.Element) bool { return !ids[c.Get("rsc")] })
-	for _, c := range runTimeConstraints(want) {
-		i := slices.IndexFunc(present, func(p *cib.Element) bool { return p.ID() == c.ID() })
-		switch {
-		case i >= 0 && (k.declared || cib.Equal(c, present[i])):
-			present = slices.Delete(present, i, i+1)
-		case !k.declared:
-			k.release(c)
-			if e = e.WithReplaced(c, nil); i < 0 {
-				k.notes = append(k.notes, moveNote(c, false))
-			}
-		}
-	}
-	for _, c := range present {
-		e = withChildAt(e, k.withFreeIDs(c), slices.Index(from.Path("configuration", "constraints").Children, c))
-		k.notes = append(k.notes, moveNote(c, true))
-	}
-	return e
 }
 
 // plainSets are those that always apply. A set with a rule is never state.

@@ -171,7 +171,7 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 	if w.Want == w.change.Live && len(w.host.lines)+len(w.secrets) == 0 {
 		a.printKept(w)
 		fmt.Fprintf(a.Env.Stdout, "Nothing to change: the cluster is as %s describes it.\n", a.file.Name)
-		return true, nil
+		return true, a.warnOfFailures(w.change.Live)
 	}
 	objections, err := a.review(ctx, w)
 	if err != nil {
@@ -259,7 +259,7 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 	return objections, nil
 }
 
-// removed names the resources, virtual services and alerts that a change removes.
+// removed names the resources, virtual services, alerts and ACL users that a change removes.
 func removed(c *edit.Change) (names []string) {
 	after := lvs.Stored(c.Want)
 	for _, s := range lvs.Stored(c.Live).Services {
@@ -275,6 +275,13 @@ func removed(c *edit.Change) (names []string) {
 	for _, e := range c.Live.Path("configuration", "alerts").All("alert") {
 		if !slices.ContainsFunc(c.Want.Path("configuration", "alerts").All("alert"), func(x *cib.Element) bool { return x.ID() == e.ID() }) {
 			names = append(names, "alert "+e.ID())
+		}
+	}
+	for _, tag := range []string{"acl_target", "acl_group"} {
+		for _, e := range c.Live.Path("configuration", "acls").All(tag) {
+			if !slices.ContainsFunc(c.Want.Path("configuration", "acls").All(tag), func(x *cib.Element) bool { return x.ID() == e.ID() }) {
+				names = append(names, "the rights of "+e.ID())
+			}
 		}
 	}
 	return names

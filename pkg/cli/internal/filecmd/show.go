@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/clusterfile"
 	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
@@ -60,6 +62,20 @@ func (a *applier) printKept(w *work) {
 	for _, note := range w.Kept {
 		fmt.Fprintln(a.Env.Stdout, "note:", plain.Line(note))
 	}
+}
+
+// warnOfFailures keeps a configuration that is as it should be from passing for a cluster that works.
+func (a *applier) warnOfFailures(live *cib.Element) error {
+	res, err := pengine.Schedule(live, time.Now(), pengine.Options{StatusOnly: true, LocalOnly: true})
+	if err != nil {
+		return err
+	}
+	for _, instances := range health.Primitives(res) {
+		if r := health.Describe(instances); r.State != health.Running && r.State != health.Disabled && r.State != health.Unmanaged {
+			fmt.Fprintf(a.Env.Stderr, "warning: %s is %s; see quorate why %[1]s\n", r.ID, r.State)
+		}
+	}
+	return nil
 }
 
 func (a *applier) printActions(title string, res *pengine.Result, want *cib.Element) {
