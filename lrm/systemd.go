@@ -213,7 +213,8 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 		case err != nil:
 			return r, err
 		case s.running():
-			if r.Op.Interval > 0 && !r.Op.Unmanaged { // the cluster may have adopted it
+			// The cluster may have adopted it. A probe without a key is not the DC's.
+			if (r.Op.Interval > 0 || r.Op.TransitionKey != "") && !r.Op.Unmanaged {
 				if err := l.takeUnit(ctx, b, unit); err != nil {
 					l.cfg.Logger.Debug(fmt.Sprintf("%s lacks the cluster's settings: %v", unit, err))
 				}

@@ -69,7 +69,7 @@ func Explain(code int, words string, why error) error {
 // Words is the text of an error as the reader of this Env gets it.
 func (env *Env) Words(err error) string {
 	var x *Explained
-	if errors.As(err, &x) && !env.Explains() {
+	if errors.As(err, &x) && !env.Explains() && ExitCode(err) != ExitConfig { // nobody can fix a refused document without the cause
 		return x.Words
 	}
 	return err.Error()

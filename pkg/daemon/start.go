@@ -217,9 +217,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if s.plan != nil {
 		extra = append(extra, v1Env(s.conf, o)...)
 	} else {
-		for _, v := range s.conf.Env {
-			extra = append(extra, "HA_"+v.Name+"="+v.Value)
-		}
+		extra = append(extra, environment(s.conf)...)
 	}
 	var d *Daemon
 	checker := newReadinessChecker()
@@ -462,10 +460,7 @@ func (d *Daemon) startClients(ctx context.Context) (stop func(inOrder bool)) {
 			}
 			continue
 		}
-		env := append(os.Environ(), "HA_CURHOST="+d.opts.Self)
-		for _, e := range d.info.conf.Env {
-			env = append(env, "HA_"+e.Name+"="+e.Value)
-		}
+		env := slices.Concat(os.Environ(), []string{"HA_CURHOST=" + d.opts.Self}, environment(d.info.conf))
 		own, cancel := context.WithCancel(ctx)
 		ended := make(chan struct{})
 		go func() {

@@ -174,10 +174,7 @@ func v1Env(conf *hacf.Config, o Options) []string {
 	if conf.Log.Debug > 0 {
 		env = append(env, fmt.Sprintf("HA_DEBUG=%d", conf.Log.Debug))
 	}
-	for _, e := range conf.Env {
-		env = append(env, "HA_"+e.Name+"="+e.Value)
-	}
-	return env
+	return append(env, environment(conf)...)
 }
 
 // running writes the line of a script that is about to be called. Any goroutine

@@ -93,6 +93,14 @@ func TestApplyFile(t *testing.T) {
 	apply(head, 0, "--yes")
 	did("stop app stop volume")
 
+	broken := head + "  y: {agent: ocf:test:Told, avoid: [litsha21, litsha22, litsha23]}\n"
+	c.write(node, "/etc/ha.d/c.yaml", broken, 0o644)
+	c.run(node, "quorate", "apply", "--force", "/etc/ha.d/c.yaml")
+	if out := apply(broken, 0); !strings.Contains(out, "warning: y is stopped") {
+		t.Errorf("a repeated apply hides that y does not run: %s", out)
+	}
+	apply(head, 0, "--yes")
+
 	found := head + "  x: {agent: ocf:test:Told, params: {url: 'secret:file://secret'}}\n"
 	apply(found, 0)
 	c.write(node, "/etc/ha.d/secret", "hunter3\n", 0o600)

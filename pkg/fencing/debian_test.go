@@ -161,3 +161,14 @@ func FuzzTargets(f *testing.F) {
 		}
 	})
 }
+
+func TestConfiguredNodename(t *testing.T) {
+	for _, c := range []struct {
+		parameter, hosts, want string
+	}{{"plug", "n2 n3", "host"}, {"nodename", "n3", "host"}, {"nodename", "n2 n3", "n3"}, {"nodename", "", "n3"}} {
+		o := Order{Target: "n3", Port: "n3", Agent: "fence_test", Params: map[string]string{"nodename": "host", "pcmk_host_list": c.hosts}}
+		if got := o.parameters(abilities{parameters: map[string]bool{c.parameter: true}})["nodename"]; got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

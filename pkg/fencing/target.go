@@ -11,8 +11,13 @@ import (
 func (o *Order) parameters(can abilities) map[string]string {
 	params := map[string]string{}
 	maps.Copy(params, o.Params)
-	params["nodename"] = o.Target
-	if argument := o.argument(can); argument != "none" {
+	// For fence_pve, nodename is the hypervisor. Where nothing else names the target, as for
+	// fence_kdump, a fixed one would count another node as fenced.
+	argument := o.argument(can)
+	if params["nodename"] == "" || argument == "none" && !strings.EqualFold(SoleHost(o.Params), shortName(o.Target)) {
+		params["nodename"] = o.Target
+	}
+	if argument != "none" {
 		delete(params, can.synonym(argument))
 		params[argument] = o.port(can)
 	}

@@ -118,7 +118,7 @@ func (p *parser) oneLine(text string) {
 	} else {
 		p.cfg.params[name] = rest
 	}
-	if d.whole {
+	if d.whole || name == "env" && strings.HasPrefix(rest, "agent.") { // a value such as no_proxy has commas
 		d.set(p, rest)
 		return
 	}

@@ -229,8 +229,13 @@ func (p *parser) metrics(v string) {
 
 func (p *parser) env(v string) {
 	name, value, ok := strings.Cut(v, "=")
-	if !ok || name == "" || strings.Trim(strings.ToUpper(name), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
+	bare, verbatim := strings.CutPrefix(name, "agent.")
+	if !ok || bare == "" || strings.Trim(strings.ToUpper(bare), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
 		p.invalid(v, "Invalid env [%s]: it is not NAME=VALUE", v)
+		return
+	}
+	if verbatim && (bare == "PATH" || strings.HasPrefix(bare, "OCF_")) {
+		p.invalid(v, "Invalid env [%s]: the cluster sets PATH and OCF_ variables itself", v)
 		return
 	}
 	// The style is no directive of its own, because older versions refuse those that they do

@@ -46,7 +46,7 @@ func bindDefinition(c *cobra.Command) *definitionFlags {
 	f.StringSliceVar(&d.Avoid, "avoid", nil, "never run on this `NODE`")
 	f.StringSliceVar(&d.With, "with", nil, "run only where this `RESOURCE` runs")
 	f.StringSliceVar(&d.Apart, "apart", nil, "never run where this `RESOURCE` runs")
-	f.StringSliceVar(&d.After, "after", nil, "start after this `RESOURCE`, and stop before it")
+	f.StringSliceVar(&d.After, "after", nil, "start after this `RESOURCE`, and stop before it; RESOURCE:promote only starts after that action, RESOURCE:demote only stops after it")
 	return d
 }
 

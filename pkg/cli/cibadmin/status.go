@@ -24,12 +24,20 @@ func splitPatch(ctx context.Context, env *cli.Env, op cib.Op) (patch *cib.Elemen
 			rest = append(rest, c)
 		}
 	}
-	if len(status) == 0 {
+	version := op.XML.First("version")
+	if len(status) == 0 && version == nil {
 		return op.XML, nil, nil
 	}
 	before, err := load(ctx, env)
 	if err != nil {
 		return nil, nil, err
+	}
+	if version != nil {
+		// Only the live document has the version and the digest that the patch means.
+		if _, err := cib.ApplyPatch(before, op.XML); err != nil {
+			return nil, nil, err
+		}
+		rest[slices.Index(rest, version)], op.XML = storedVersions(version), op.XML.WithoutAttr("digest")
 	}
 	after, err := cib.ApplyPatch(before, op.XML.WithChildren(status...))
 	if err != nil {
@@ -65,6 +73,14 @@ func splitPatch(ctx context.Context, env *cli.Env, op cib.Op) (patch *cib.Elemen
 		patch = op.XML.WithChildren(rest...)
 	}
 	return patch, attrs, nil
+}
+
+// storedVersions returns the <version> of a patch as the stored configuration counts, which has no status updates.
+func storedVersions(version *cib.Element) *cib.Element {
+	for _, v := range slices.Concat(version.All("source"), version.All("target")) {
+		version = version.WithReplaced(v, v.WithAttr("num_updates", "0"))
+	}
+	return version
 }
 
 // attributes are the transient attributes of a node_state, by name.

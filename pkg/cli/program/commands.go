@@ -135,6 +135,7 @@ func commands() []entry {
 		{name: "moncmd", group: balancing, new: mon.NewClient},
 		{name: "monshow", group: balancing, new: mon.NewShow},
 
+		{name: "pacemakerd", group: standIns, new: standin.NewPacemakerd},
 		{name: "pacemaker-based", group: standIns, new: standin.New("based")},
 		{name: "pacemaker-controld", group: standIns, new: standin.New("controld")},
 		{name: "pacemaker-fenced", group: standIns, new: standin.New("fenced")},

@@ -157,3 +157,28 @@ func TestOptionsOfPacemaker1(t *testing.T) {
 	useShadow(t, append(options, "pacemaker-3.9", "none")...)
 	answers(t, 0, "not found", "crm_resource", "-r", "app", "--meta", "-g", "resource-stickiness")
 }
+
+func TestEmptyArguments(t *testing.T) {
+	useShadow(t)
+	answers(t, 0, "", "crm_attribute", "", "", "-N", "n1", "-n", "score", "-v", "150")
+	answers(t, 0, "value=150", "crm_attribute", "-N", "n1", "-n", "score", "-G", "")
+	answers(t, 0, "n1", "crm_node", "", "-p")
+	answers(t, 0, "<resources>", "cibadmin", "", "-Q", "-o", "resources")
+	answers(t, cli.ExitUsage, "", "crm_attribute", "stray", "-N", "n1", "-n", "score", "-v", "150")
+}
+
+func TestRefusedDocumentNamesItsCause(t *testing.T) {
+	useShadow(t)
+	answers(t, cli.ExitConfig, "colour", "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="x" class="lsb" type="x" colour="red"/>`)
+}
+
+func TestPacemakerd(t *testing.T) {
+	answers(t, 0, "Pacemaker 2.1.5\n", "pacemakerd", "-$")
+	answers(t, 0, "\n Supporting v3.16.1: ", "pacemakerd", "--features")
+	answers(t, cli.ExitUsage, "quorate run", "pacemakerd")
+}
+
+func TestFenceSBDIsAMistake(t *testing.T) {
+	path := useShadow(t, "</resources>", `<primitive id="d" class="stonith" type="fence_sbd"/></resources>`)
+	answers(t, cli.ExitConfig, "proves nothing", "crm_verify", "--strict", "-x", path)
+}

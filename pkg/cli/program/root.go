@@ -84,8 +84,22 @@ func (e entry) build(env *cli.Env) *cobra.Command {
 	if !c.Runnable() {
 		c.Args, c.RunE = unknownCommand, func(c *cobra.Command, _ []string) error { return c.Help() }
 	}
+	if e.group == pacemaker && e.name != "cibsecret" && c.RunE != nil { // a secret may be empty
+		ignoreEmptyArguments(c)
+	}
 	c.CompletionOptions.DisableDefaultCmd = true
 	return c
+}
+
+// ignoreEmptyArguments lets agents pass quoted shell variables that are unset, as Pacemaker's commands do.
+func ignoreEmptyArguments(c *cobra.Command) {
+	for _, f := range []*func(*cobra.Command, []string) error{&c.RunE, (*func(*cobra.Command, []string) error)(&c.Args)} {
+		if with := *f; with != nil {
+			*f = func(c *cobra.Command, args []string) error {
+				return with(c, slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "" }))
+			}
+		}
+	}
 }
 
 // standalone constructs the command without the root above it.

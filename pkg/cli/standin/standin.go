@@ -76,3 +76,27 @@ func MetaData(name string) *cib.Element {
 	return cib.New("resource-agent", "name", "pacemaker-"+name, "version", Compatible).WithChildren(
 		result.Texts("version", "1.1"), text("longdesc", titles[name]), text("shortdesc", titles[name]), params)
 }
+
+// NewPacemakerd returns the stand-in of pacemakerd, which agents ask for the version.
+func NewPacemakerd(env *cli.Env) *cobra.Command {
+	var ver, features bool
+	c := &cobra.Command{
+		Use:   "pacemakerd --version | --features",
+		Short: "the version of Pacemaker whose interfaces agents find here",
+		Args:  cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			switch {
+			case features:
+				fmt.Fprintf(env.Stdout, "Pacemaker %s (Build: quorate-%s)\n Supporting v%s: %s\n", Compatible, version.Version, version.FeatureSet, version.Features)
+			case ver:
+				fmt.Fprintf(env.Stdout, "Pacemaker %s\nImplemented by %s\n", Compatible, cli.Version())
+			default:
+				return cli.Exitf(cli.ExitUsage, "pacemakerd: --version or --features is expected; the daemon of the cluster is \"quorate run\"")
+			}
+			return nil
+		},
+	}
+	c.Flags().BoolVarP(&ver, "version", "$", false, "print the version")
+	c.Flags().BoolVarP(&features, "features", "F", false, "print the version and the features")
+	return c
+}

@@ -48,7 +48,7 @@ func resourceKeys() []key {
 		{"avoid", "nodes never to run on", someText},
 		{"with", "run only where these resources run", someText},
 		{"apart", "never run where these resources run", someText},
-		{"after", "start after these resources, and stop before them", someText},
+		{"after", "start after these resources, and stop before them; NAME:promote only starts after that action, NAME:demote only stops after it", someText},
 		{"group", "the group; its members start in the order of the file", aText},
 		{"clone", "run it on every node", aTruth},
 		{"promotable", "run it on every node, and promote one", aTruth},

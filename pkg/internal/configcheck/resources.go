@@ -67,6 +67,9 @@ func (c *checker) primitive(ctx context.Context, e *cib.Element, inherited []pai
 		}
 		name, own = agentmeta.NameOf(t), append(own, c.pairs(t.All("instance_attributes")...)...)
 	}
+	if name.Class == "stonith" && (name.Type == "fence_sbd" || name.Type == "external/sbd") {
+		c.add(diag.Error, e, e, "%s only writes a message to a disk, and no sbd daemon on the target acts on it, so its success proves nothing; use a power fence device or a watchdog", name.Type)
+	}
 	a := c.agent(ctx, e, name)
 	if a == nil {
 		c.operations(e, nil)

@@ -76,6 +76,10 @@ func (c *Change) location(own *cib.Element, word, target string) (*cib.Element, 
 
 // relation colocates or orders two resources. A promotable clone stands for its promoted instance.
 func (c *Change) relation(own *cib.Element, word, target string) (*cib.Element, error) {
+	action := ""
+	if word == "after" {
+		target, action, _ = strings.Cut(target, ":")
+	}
 	if _, err := Find(c.Want, target); err != nil {
 		return nil, err
 	}
@@ -89,6 +93,9 @@ func (c *Change) relation(own *cib.Element, word, target string) (*cib.Element, 
 	id := own.ID() + "-" + word + "-" + other.ID()
 	if word == "after" {
 		e := cib.New("rsc_order", "id", id, "first", other.ID(), "then", own.ID())
+		if action != "" {
+			return oneWay(e, action, Promotable(other))
+		}
 		if Promotable(other) {
 			e = e.WithAttr("first-action", "promote").WithAttr("then-action", "start")
 		}
@@ -105,6 +112,18 @@ func (c *Change) relation(own *cib.Element, word, target string) (*cib.Element, 
 		e = e.WithAttr("rsc-role", "Promoted")
 	}
 	return e, nil
+}
+
+// oneWay makes an ordering wait for one action, without the reverse for the opposite action.
+func oneWay(order *cib.Element, action string, promotable bool) (*cib.Element, error) {
+	then := map[string]string{"start": "start", "promote": "start", "stop": "stop", "demote": "stop"}[action]
+	switch {
+	case then == "":
+		return nil, fmt.Errorf("%w: %.40q is no action; write start, promote, demote or stop after the colon", ErrInvalid, action)
+	case then != action && !promotable:
+		return nil, fmt.Errorf("%w: %s is not promotable, so nothing can follow its %s", ErrInvalid, order.Get("first"), action)
+	}
+	return order.WithAttr("id", order.ID()+"-"+action).WithAttr("first-action", action).WithAttr("then-action", then).WithAttr("symmetrical", "false"), nil
 }
 
 func constraints(root *cib.Element) []*cib.Element {

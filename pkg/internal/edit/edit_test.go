@@ -40,6 +40,9 @@ func TestRequests(t *testing.T) {
 		not  string
 	}{
 		"follows the promoted instance": {add(Definition{Agent: "Dummy", With: []string{"db"}, After: []string{"db"}}), []string{`with-rsc="ms" score="INFINITY" with-rsc-role="Promoted"`, `first-action="promote"`, `name="monitor"`}, "error"},
+		"stops after the demotion":      {add(Definition{Agent: "Dummy", After: []string{"db:promote", "db:demote"}}), []string{`first-action="promote" then-action="start" symmetrical="false"`, `first-action="demote" then-action="stop" symmetrical="false"`}, "error"},
+		"nothing to promote":            {add(Definition{Agent: "Dummy", After: []string{"web:promote"}}), []string{"not promotable"}, "+"},
+		"no such action":                {add(Definition{Agent: "Dummy", After: []string{"db:halt"}}), []string{"no action"}, "+"},
 		"monitors both roles":           {add(Definition{Agent: "Stateful", Promotable: true}), []string{`role="Promoted"`, `role="Unpromoted"`}, "error"},
 		"cloned group":                  {add(Definition{Agent: "Dummy", Group: "h", Clone: true, Avoid: []string{"B"}}), []string{`rsc="h-clone" node="b" score="-INFINITY"`}, "error"},
 		"cloned address":                {add(Definition{Agent: "IPaddr", Clone: true, Params: []Pair{{"ip", "192.0.2.1"}}}), []string{"every node at once"}, "error"},

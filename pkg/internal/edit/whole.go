@@ -93,7 +93,7 @@ func PlacementOf(root, x *cib.Element) (Placement, bool) {
 		build, words = c.location, map[string]string{"prefers": "prefer", "avoids": "avoid"}
 		targets = []string{x.Get("node"), x.Get("node") + "=" + strings.TrimPrefix(x.Get("score"), "-")}
 	case "rsc_order":
-		id, targets, words = x.Get("then"), []string{x.Get("first")}, map[string]string{"after": "after"}
+		id, targets, words = x.Get("then"), []string{x.Get("first"), x.Get("first") + ":" + x.Get("first-action")}, map[string]string{"after": "after"}
 	}
 	for inID, word := range words {
 		if !strings.HasPrefix(x.ID(), id+"-"+inID+"-") {

@@ -30,6 +30,11 @@ cp "$doc"/examples/quorate*.service "$core/lib/systemd/system"
 
 "$bin" cib schemas "$compat/share/pacemaker"
 ln -s ../../bin/quorate "$compat/lib/heartbeat/haresources2cib.py"
+# Only a package can exclude Heartbeat's, whose removal stops the unit of this name.
+if [ "$core" != "$compat" ]; then
+	mkdir -p "$compat/lib/systemd/system"
+	ln -s quorate.service "$compat/lib/systemd/system/heartbeat.service"
+fi
 for c in $("$bin" --list); do
 	ln -s quorate "$compat/bin/$c"
 	ln -s ../bin/quorate "$compat/sbin/$c"

@@ -89,6 +89,9 @@ func (c *command) run(ctx context.Context) error {
 		root, remarks := withReleaseTimeouts(c.root, c.cibFile)
 		conv.root, conv.findings = root, append(conv.findings, remarks...)
 	}
+	for _, file := range environmentFiles {
+		conv.findings = append(conv.findings, lostVariables(file)...)
+	}
 	var key file
 	if !c.asYAML {
 		key = conv.authkeys(filepath.Join(c.configDir, "authkeys"))

@@ -71,6 +71,10 @@ func (c *conversion) checkResource(r *cib.Element) {
 	if u, ok := unsupportedAgents[strings.TrimSuffix(r.Get("type"), ".service")]; ok {
 		refuse(r, u[0], u[1])
 	}
+	if r.Get("type") == "drbd" {
+		c.inCIB(diag.Warning, r.Line, "until quorate-compat is installed, begin the handlers in drbd.conf with PATH=/run/heartbeat/bin:$PATH",
+			"if DRBD has fence handlers for resource %s, the kernel starts them with the system's PATH, where cibadmin is Pacemaker's", r.ID())
+	}
 	if class := r.Get("class"); class == "nagios" || class == "upstart" {
 		refuse(r, "has the class "+class+", which is not supported", "use an OCF agent or a systemd unit")
 	}

@@ -207,3 +207,16 @@ func TestVirtualMachineGetsTimeToStop(t *testing.T) {
 		t.Errorf("release-timeout %q; digests %s, want %s", release, got, want)
 	}
 }
+
+func TestWhatAgentsAndHandlersLose(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/env", []byte("# a=b\nPCMK_debug=no\nexport https_proxy=http://u:hunter2@p\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(lostVariables(dir+"/env"), lostVariables(dir+"/none")); strings.Count(got, "warning") != 1 || !strings.Contains(got, ":3: ") || !strings.Contains(got, "env agent.https_proxy=") || strings.Contains(got, "hunter2") {
+		t.Error(got)
+	}
+	if _, said := run(t, dir, pair, document(`<primitive id="r" class="ocf" provider="linbit" type="drbd"/>`)); !strings.Contains(said, "PATH=/run/heartbeat/bin") {
+		t.Error(said)
+	}
+}

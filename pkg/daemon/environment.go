@@ -1,0 +1,19 @@
+package daemon
+
+import (
+	"strings"
+
+	"github.com/quorate/quorate/pkg/hacf"
+)
+
+// environment returns the variables that the env lines of ha.cf give to agents and other children.
+func environment(conf *hacf.Config) (env []string) {
+	for _, e := range conf.Env {
+		name, verbatim := strings.CutPrefix(e.Name, "agent.")
+		if !verbatim {
+			name = "HA_" + name
+		}
+		env = append(env, name+"="+e.Value)
+	}
+	return env
+}
