@@ -18,7 +18,8 @@ func external(ctx context.Context, r *run) error {
 	words := append(strings.Fields(r.Command), r.Args[:]...)
 	name := words[0]
 	if r.Shell {
-		return r.execute(ctx, name, append([]string{"/bin/sh", "-c", r.Command, "check"}, r.Args[:]...))
+		// Among the shell's arguments, the command would be found by its own "pgrep -f".
+		return r.execute(ctx, name, append([]string{"/bin/sh", "-c", `eval "unset _CMD; $_CMD"`, "sh"}, r.Args[:]...), "_CMD="+r.Command)
 	}
 	// A Perl script for external-perl need not be executable.
 	if fi, err := os.Stat(name); err == nil && fi.Mode()&0o111 == 0 {
@@ -33,8 +34,9 @@ const weightless = 2
 // execute runs a program in a process group of its own, so that a timeout kills its
 // children too. The error leaves out the arguments: they may hold a password, and the
 // whole cluster sees it.
-func (r *run) execute(ctx context.Context, name string, words []string) error {
+func (r *run) execute(ctx context.Context, name string, words []string, env ...string) error {
 	c := exec.CommandContext(ctx, words[0], words[1:]...)
+	c.Env = append(os.Environ(), env...)
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
 	c.WaitDelay = time.Second

@@ -34,6 +34,10 @@ func TestEndOfCheckKillsChildren(t *testing.T) {
 	}
 }
 
+func TestCommandDoesNotFindItself(t *testing.T) {
+	verdict(t, Spec{Kind: External, Shell: true, Command: `grep -q no-such-daemon /proc/$$/cmdline /proc/$$/comm; exit $?`}, "exit status 1")
+}
+
 func TestDatagram(t *testing.T) {
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {

@@ -49,7 +49,7 @@ func TestKeepalived(t *testing.T) {
 		"is served without quorum: its node keeps it, and the last node takes it when nobody answers for it; let it guard no data",
 		`10.0.0.11:80 weight=2 check='http:/health status=200-299 expect="\A(?![\s\S]*?(?:out of order))" timeout=5s' check="tcp timeout=3s"`,
 		"10.0.0.12:80 check=none", "eth2", "192.0.2.10:80", "10.0.0.99:8080 method=nat", "1s", "yes",
-		"13 notify_master", "18 @^n1", "20 authentication", "21 auth_pass", "23 192.0.2.10/24", "37 virtual_server", "40 lb_kind", "51 TCP_CHECK", "54 wieght",
+		"13 notify_master", "18 @^n1", "20 authentication", "21 auth_pass", "23 192.0.2.10/24", "33 10.1.0.0/16", "33 10.1.0.0/16", "34 10.2.0.0/16", "34 10.2.0.0/16", "37 virtual_server", "40 lb_kind", "51 TCP_CHECK", "54 wieght",
 	}
 	if diff := cmp.Diff(want, got); diff != "" || strings.Contains(fmt.Sprint(p.Notes), "hunter2") {
 		t.Error(diff, p.Notes)

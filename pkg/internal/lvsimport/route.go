@@ -25,7 +25,8 @@ var routeFlags = map[string][]string{
 // route takes a route whole or not at all: a part of one would be another route.
 func route(s *statement, g *Group) {
 	words := append([]string{s.keyword}, s.rest()...)
-	if slices.Contains(words, "no_track") {
+	tracked := !slices.Contains(words, "no_track")
+	if !tracked {
 		s.remark(Changed, "no_track is left out: the cluster monitors every route, and restores it")
 		words = slices.DeleteFunc(words, func(w string) bool { return w == "no_track" })
 	}
@@ -35,6 +36,27 @@ func route(s *statement, g *Group) {
 		return
 	}
 	g.Routes = append(g.Routes, params)
+	s.remark(Changed, "a node that cannot add the route leaves the later ones out, and gets no further try before quorate resource retry")
+	if tracked {
+		trackDevice(s, g, params)
+	}
+}
+
+// trackDevice keeps a group off the nodes where the interface of a route is down, as keepalived does.
+func trackDevice(s *statement, g *Group, params []string) {
+	for pair := range slices.Chunk(params, 2) {
+		if pair[0] != "device" {
+			continue
+		}
+		watched := slices.ContainsFunc(g.Addresses, func(a Address) bool { return a.NIC == pair[1] })
+		if t := interfaceTrack(pair[1]); !watched && !slices.Contains(g.Tracks, t) {
+			g.Tracks = append(g.Tracks, t)
+		}
+		return
+	}
+	if slices.Contains(params, "gateway") || slices.Contains(params, "nexthops") {
+		s.remark(Changed, "its interface is not tracked; name it with dev or track_interface")
+	}
 }
 
 func routeParams(words []string) (params []string, err error) {

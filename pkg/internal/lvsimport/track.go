@@ -34,9 +34,7 @@ func (k *keepalived) tracks(s *statement, g *Group, weighted bool) {
 	}
 	whole := func(t Track) []Track { return []Track{t} }
 	for _, use := range s.entries("track_interface") {
-		t := everySecond(use.keyword)
-		t.Interface, t.Timeout = use.keyword, time.Second
-		add(use, t, whole)
+		add(use, interfaceTrack(use.keyword), whole)
 	}
 	for _, use := range s.entries("track_script") {
 		if t, ok := defined(use, k.top.named("vrrp_script", use.keyword), "vrrp_script", k.trackScript); ok {
@@ -59,6 +57,12 @@ func (k *keepalived) tracks(s *statement, g *Group, weighted bool) {
 // everySecond is a track that keepalived learns of at once, and the agent by looking.
 func everySecond(name string) Track {
 	return Track{Name: name, Interval: time.Second, Timeout: 10 * time.Second, Rise: 1, Fall: 1}
+}
+
+func interfaceTrack(name string) Track {
+	t := everySecond(name)
+	t.Interface, t.Timeout = name, time.Second
+	return t
 }
 
 // defined reads the block that a line of a track list names.

@@ -58,6 +58,14 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
+func TestInterfaceOfARouteIsTracked(t *testing.T) {
+	for line, want := range map[string]int{"10.1.0.0/16 dev eth7\n10.2.0.0/16 dev eth7": 1, "10.1.0.0/16 dev eth7 no_track": 0, "10.1.0.0/16 dev eth0": 0, "10.1.0.0/16 via 10.0.0.1": 0} {
+		if got := imported(t, instanceWith("virtual_routes {\n"+line+"\n}")).Groups[0].Tracks; len(got) != want || want > 0 && got[0].Interface != "eth7" {
+			t.Errorf("%s: %v", line, got)
+		}
+	}
+}
+
 func TestAnnouncements(t *testing.T) {
 	for _, c := range []struct{ global, own, want string }{
 		{"vrrp_garp_interval 0\nvrrp_gna_interval 0", "", ",,5s,,"},
