@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -173,4 +174,39 @@ func TestRollbackToACheck(t *testing.T) {
 	if sampler.Stop(); len(sampler.History()) != 1 {
 		t.Errorf("the address did not stay: %v", sampler.History())
 	}
+}
+
+// The first check has been replaced twice, so that its name now belongs to another test.
+func TestRollbackToAFailingCheck(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	c := newCluster(t)
+	c.form()
+	c.ok(node, "quorate", "fence", "disable")
+	c.ok(node, "quorate", "resource", "add", "d", "ocf:quorate:Dummy", "--prefer", node)
+	var versions []string
+	for _, file := range []string{"/run/a", "/run/b", "/run/c"} {
+		for _, name := range c.members() {
+			c.ok(name, "touch", file)
+		}
+		c.ok(node, "quorate", "resource", "set", "d", "--check", `shell:"test -e `+file+`"`)
+		versions = append(versions, strings.Fields(c.ok(node, "quorate", "cib", "log", "-n", "1"))[0])
+	}
+	before := c.ok(node, "quorate", "export")
+	c.ok(node, "rm", "/run/a", "/run/b")
+	for _, v := range versions[:2] {
+		c.refuses(node, "would also stop d on "+node, "quorate", "cib", "rollback", v)
+		c.ok(node, "crm_resource", "--wait")
+	}
+	c.ok(node, "touch", "/run/a")
+	if after := c.ok(node, "quorate", "export"); after != before {
+		t.Errorf("a refused rollback has left\n%s", after)
+	}
+	c.ok(node, "quorate", "cib", "rollback", versions[0])
+	c.ok(node, "crm_resource", "--wait")
+	if stops := matching(c.log(c.dc(c.members()...)), "Initiating action", " d_stop_0"); len(stops) > 0 {
+		t.Errorf("d was stopped: %q", stops)
+	}
+	c.ok(node, "quorate", "cib", "rollback", "--force", versions[1])
+	c.says(node, []string{"crm_resource", "--locate", "-r", "d"}, "running on: "+c.other(node))
 }

@@ -155,7 +155,8 @@ func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 	for _, d := range p.Differences {
 		r.say("  %s", d)
 	}
-	for _, text := range edit.Replacement("", live, want).Objections {
+	c := edit.Replacement("", live, want)
+	for _, text := range append(c.Objections, c.Untried()...) {
 		r.say("warning: %s", plain.Line(text))
 	}
 	if len(p.Result.Summary()) > 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	changes "github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
@@ -84,6 +85,7 @@ func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
 		return nil
 	}
 	printDifferences(env, p.For, p.Differences)
+	printKept(env, (&changes.Change{Live: live, Want: want}).Untried())
 	printActions(env, "The cluster would then:", p.Result)
 	plan.WriteSequel(env.Stdout, (*plan.Plan)(p))
 	for _, f := range p.Findings {

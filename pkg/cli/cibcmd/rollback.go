@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	changes "github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/plan"
@@ -19,14 +22,16 @@ import (
 // firstResults bounds the wait for checks. A rollback is often urgent.
 const firstResults = 30 * time.Second
 
-// rollback is one use of the command. The steps before the change only make it gentler, so their
-// failure does not prevent it: a rollback is the way out of a configuration that does not work.
+// rollback is one use of the command. It is the way out of a configuration that does not work, so
+// only the results of the old checks can prevent it.
 type rollback struct {
-	env          *cli.Env
-	version, why string
-	dryRun       bool
-	stopTimeout  time.Duration
-	old          *cib.Element
+	env           *cli.Env
+	version, why  string
+	dryRun, force bool
+	stopTimeout   time.Duration
+	old           *cib.Element
+	// shown is the plan that was printed.
+	shown *plan.Plan
 	// stopped: the step that stops resources has been stored.
 	stopped bool
 }
@@ -50,6 +55,7 @@ and promotion scores stay as they are.`,
 	}
 	c.Flags().StringVar(&r.why, "why", "", "the reason, which the log shows")
 	c.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "show the change and what the cluster would do; change nothing")
+	c.Flags().BoolVar(&r.force, "force", false, "go on if checks that come back fail, and stop or move more than the plan shows")
 	c.Flags().DurationVar(&r.stopTimeout, "timeout", 10*time.Minute, "how long to wait for resources to stop before they are removed")
 	return c
 }
@@ -127,7 +133,8 @@ func (r *rollback) show(c *changes.Change) error {
 		return err
 	}
 	printDifferences(r.env, cib.VersionOf(c.Live).Configuration(), plan.Diff(c.Live, c.Want))
-	printKept(r.env, assumed.Notes)
+	printKept(r.env, slices.Concat(assumed.Notes, c.Failbacks()))
+	r.shown = p
 	for _, text := range changes.Replacement("", c.Live, c.Want).Objections {
 		fmt.Fprintln(r.env.Stderr, "warning:", text)
 	}
@@ -152,7 +159,11 @@ func (r *rollback) show(c *changes.Change) error {
 // prepare runs the checks that the old configuration brings back, whose rules would stop a healthy
 // resource for want of a result. Then it stops what will be removed.
 func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
-	checks, stopping := changes.MissingChecks(c.Live, r.old).Want != c.Live, stops(c) != nil
+	trial, err := changes.NewTrial(c.Live, r.old)
+	if err != nil {
+		return err
+	}
+	checks, stopping := trial.Needed(), stops(c) != nil
 	if !checks && !stopping {
 		return nil
 	}
@@ -161,8 +172,8 @@ func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
 		return &cli.Exit{Code: cli.ExitCode(err), Err: unchanged(err)}
 	}
 	if checks {
-		if _, err := run.Run(ctx, func(root *cib.Element) (*changes.Change, error) { return changes.MissingChecks(root, r.old), nil }); err != nil {
-			fmt.Fprintln(r.env.Stderr, "warning: resources may stop until their checks have a result:", err)
+		if err := r.tryChecks(ctx, run, trial); err != nil {
+			return err
 		}
 	}
 	if !stopping {
@@ -179,6 +190,42 @@ func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
 		fmt.Fprintln(r.env.Stderr, "warning:", failure)
 	}
 	return nil
+}
+
+// tryChecks runs the old checks, and refuses to go on if their results make the plan untrue.
+func (r *rollback) tryChecks(ctx context.Context, run *runner.Runner, trial *changes.Trial) error {
+	if _, err := run.Run(ctx, func(root *cib.Element) (_ *changes.Change, err error) {
+		again, err := changes.NewTrial(root, r.old)
+		if err != nil {
+			return nil, err
+		}
+		trial = again
+		return &trial.Change, nil
+	}); err != nil {
+		fmt.Fprintln(r.env.Stderr, "warning: not all checks have a result:", err)
+	}
+	doc, err := source.Load(ctx, r.env, source.Source{})
+	if err != nil {
+		return err
+	}
+	c, _ := r.change(doc.Root)
+	trial.Results(c)
+	p, err := plan.Preview(c.Live, c.Want, false)
+	if err != nil {
+		return err
+	}
+	steps := plan.Unforeseen(p, r.shown)
+	if len(steps) == 0 {
+		return nil
+	}
+	if printActions(r.env, "The checks do not pass everywhere, so the cluster would:", p.Result); r.force {
+		return nil
+	}
+	undo := &runner.Runner{Env: r.env, Force: true, NoWait: true, Why: r.why}
+	if _, err := undo.Run(context.WithoutCancel(ctx), trial.Abandon); err != nil {
+		fmt.Fprintln(r.env.Stderr, "warning: those checks stay, although nothing needs them:", err)
+	}
+	return cli.Exitf(cli.ExitConfig, "Not rolled back: with the results of the checks of %s, the cluster would also %s.\nIf this is intended, add --force.", r.version, strings.Join(steps, ", "))
 }
 
 func (r *rollback) store(ctx context.Context, c *client.Client) error {

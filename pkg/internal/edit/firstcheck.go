@@ -2,6 +2,7 @@ package edit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
@@ -54,27 +55,36 @@ func (c *Change) AbandonChecks(root *cib.Element) (*Change, error) {
 
 // AssumeChecksPass makes the status say that the new checks pass on every node, for a preview.
 func (c *Change) AssumeChecksPass() {
-	var passes []Pair
-	for _, t := range c.NewChecks() {
-		passes = append(passes, Pair{attributeOf(t), "ok"})
+	var names []string
+	for _, t := range slices.Concat(c.NewChecks(), c.redefinedChecks()) {
+		names = append(names, attributeOf(t))
 	}
+	if len(names) > 0 && c.Live.First("status") != nil {
+		c.assume(names, func(*cib.Element, string) string { return "ok" })
+		c.Notes = append(c.Notes, "The new checks would run first. This preview assumes that they pass on every node.")
+	}
+}
+
+// assume replaces transient attributes in the status of both documents. value gets each <node_state>.
+func (c *Change) assume(names []string, value func(state *cib.Element, name string) string) {
 	status := c.Live.First("status")
-	if len(passes) == 0 || status == nil {
-		return
-	}
 	for _, state := range status.All("node_state") {
 		set := cib.New("instance_attributes", "id", "assumed-"+state.ID())
-		for _, p := range passes {
-			set = set.WithChild(cib.New("nvpair", "id", set.ID()+"-"+p.Name, "name", p.Name, "value", p.Value))
+		for _, name := range names {
+			set = set.WithChild(cib.New("nvpair", "id", set.ID()+"-"+name, "name", name, "value", value(state, name)))
 		}
-		if old := state.First("transient_attributes"); old != nil {
-			status = status.WithReplaced(state, state.WithReplaced(old, old.WithChild(set)))
-		} else {
+		old := state.First("transient_attributes")
+		if old == nil {
 			status = status.WithReplaced(state, state.WithChild(cib.New("transient_attributes", "id", state.ID()).WithChild(set)))
+			continue
 		}
+		sets := []*cib.Element{set}
+		for _, s := range old.Children {
+			sets = append(sets, s.WithChildren(slices.DeleteFunc(slices.Clone(s.Children), func(p *cib.Element) bool { return slices.Contains(names, p.Get("name")) })...))
+		}
+		status = status.WithReplaced(state, state.WithReplaced(old, old.WithChildren(sets...)))
 	}
 	c.Live, c.Want = c.Live.WithReplaced(c.Live.First("status"), status), c.Want.WithReplaced(c.Want.First("status"), status)
-	c.Notes = append(c.Notes, "The new checks would run first. This preview assumes that they pass on every node.")
 }
 
 // unchecked objects to new rules that ban a resource from its node only because the check has
@@ -98,19 +108,4 @@ func (c *Change) unchecked(res *pengine.Result) (objections []string) {
 		}
 	}
 	return objections
-}
-
-// MissingChecks returns the change of root that adds, as they are, the clones of checks that
-// only want has. A configuration that replaces this one then finds their results.
-func MissingChecks(root, want *cib.Element) *Change {
-	c := &Change{Title: "Start the checks of that configuration", Live: root, Want: root}
-	for _, clone := range want.Path("configuration", "resources").All("clone") {
-		isNew := func(e *cib.Element) bool { _, err := Find(root, e.ID()); return err != nil }
-		if p := clone.First("primitive"); p != nil && p.Get("type") == "Track" && isNew(clone) && isNew(p) {
-			all := c.Want.Path("configuration", "resources")
-			c.replace(all, all.WithChild(clone))
-			c.Subject = clone.ID()
-		}
-	}
-	return c
 }

@@ -55,3 +55,22 @@ func WriteSequel(w io.Writer, p *Plan) {
 		WriteSteps(w, next)
 	}
 }
+
+// Unforeseen returns the steps of a plan that stop, move or demote something other than a check,
+// and that an earlier plan did not have. A nil plan has no steps.
+func Unforeseen(p, earlier *Plan) []string {
+	disturbs := func(of *Plan) (list []string) {
+		if of == nil {
+			return nil
+		}
+		for _, x := range of.Result.Graph.Actions {
+			if x.Kind == pengine.RscOp && x.Primitive != nil && x.Primitive.Type != "Track" && slices.Contains([]string{"stop", "demote", "migrate_to"}, x.Operation) {
+				id, _, _ := strings.Cut(x.Primitive.ID, ":")
+				list = append(list, fmt.Sprintf("%s %s on %s", x.Operation, id, x.Node))
+			}
+		}
+		return list
+	}
+	known := disturbs(earlier)
+	return slices.DeleteFunc(disturbs(p), func(step string) bool { return slices.Contains(known, step) })
+}

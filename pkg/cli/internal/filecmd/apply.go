@@ -197,7 +197,7 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 	}
 	switch {
 	case w.Want == w.change.Live:
-		return true, nil
+		return true, a.warnOfFailures(w.change.Live)
 	case w.checks != nil:
 		return false, a.first(ctx, w, w.checks, func() { a.checks = w.change })
 	case w.stops != nil && (a.stops == nil || a.stops.Title != w.stops.Title && w.stops.Want != w.stops.Live):
@@ -220,7 +220,7 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 	}
 	objections = slices.Clone(w.hindrances)
 	if a.shown && a.checks != nil && a.stops == nil {
-		if steps := unforeseen(p, a.plan); len(steps) > 0 {
+		if steps := plan.Unforeseen(p.Plan, a.plan.Plan); len(steps) > 0 {
 			fmt.Fprintln(a.Env.Stdout, "The new checks do not pass everywhere, so the plan is another:")
 			a.shown, objections = false, append(objections, "with the results of the new checks, the cluster would also "+strings.Join(steps, ", "))
 		}

@@ -98,24 +98,6 @@ func (a *applier) printActions(title string, res *pengine.Result, want *cib.Elem
 	}
 }
 
-// unforeseen returns the steps of a plan that stop, move or demote something, and that an earlier plan did not have.
-func unforeseen(p, earlier *edit.Proposal) (out []string) {
-	disturbs := func(of *edit.Proposal) (list []string) {
-		for _, x := range of.Plan.Result.Graph.Actions {
-			if x.Kind == pengine.RscOp && x.Primitive != nil && slices.Contains([]string{"stop", "demote", "migrate_to"}, x.Operation) {
-				id, _, _ := strings.Cut(x.Primitive.ID, ":")
-				list = append(list, fmt.Sprintf("%s %s on %s", x.Operation, id, x.Node))
-			}
-		}
-		return list
-	}
-	if p.Plan == nil || earlier.Plan == nil {
-		return nil
-	}
-	known := disturbs(earlier)
-	return slices.DeleteFunc(disturbs(p), func(step string) bool { return slices.Contains(known, step) })
-}
-
 // stoppedPrimaries returns the primitives whose promoted instance a transition stops.
 func stoppedPrimaries(res *pengine.Result) (ids []string) {
 	for _, demote := range res.Graph.Actions {

@@ -23,7 +23,7 @@
   ansible.builtin.copy:
     src: "{{ quorate_file }}"
     dest: "{{ quorate_directory }}/cluster.yaml"
-    mode: "0644"
+    mode: "0600"
 
 # Check mode has copied nothing. There the file comes on standard input, and a node
 # that still lacks the program or the key has nothing more to tell.
