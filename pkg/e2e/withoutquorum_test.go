@@ -210,3 +210,14 @@ func TestRollbackToAFailingCheck(t *testing.T) {
 	c.ok(node, "quorate", "cib", "rollback", "--force", versions[1])
 	c.says(node, []string{"crm_resource", "--locate", "-r", "d"}, "running on: "+c.other(node))
 }
+
+func TestLastNodeServesWithoutALifetime(t *testing.T) {
+	t.Parallel()
+	a, b, last := directors[0], directors[1], directors[2]
+	c := newCluster(t)
+	c.form()
+	c.ok(a, "quorate", "fence", "disable")
+	c.ok(a, "quorate", "resource", "add", "vip", "IPaddr", "ip="+floating.String(), "--prefer", a, "--without-quorum", "serve", "--meta", "address-lifetime=false")
+	c.powerCycle(a, b)
+	c.says(last, []string{"ip", "-o", "address", "show", "to", floating.String()}, "valid_lft forever")
+}

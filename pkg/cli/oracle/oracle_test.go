@@ -115,8 +115,11 @@ func ours(words []string) said {
 	var out, errs bytes.Buffer
 	env := &cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}
 	code := cli.Run(env, commands[words[0]](env), words[1:])
-	return said{code: code, out: out.String(), err: errs.String()}
+	return said{code: code, out: out.String(), err: cause.ReplaceAllString(errs.String(), "")}
 }
+
+// cause is the line that follows a refusal here, and only with -V in Debian's commands.
+var cause = regexp.MustCompile(`(?m)^the configuration would not be valid: .*\n`)
 
 // changing are the attributes that tell of the call: its time and its words.
 var changing = regexp.MustCompile(` request="[^"]*"|<last_update [^>]*>`)
