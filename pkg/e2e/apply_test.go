@@ -12,7 +12,7 @@ const toldAgent = `#!/bin/sh
 state=/run/told-$OCF_RESOURCE_INSTANCE
 case $1 in
 meta-data) echo '<resource-agent name="Told"><version>1.0</version><parameters><parameter name="password"><content type="string"/></parameter><parameter name="url"><content type="string"/></parameter></parameters><actions><action name="monitor" interval="5s" timeout="20s"/></actions></resource-agent>';;
-start) echo start $OCF_RESOURCE_INSTANCE $OCF_RESKEY_password >>/run/told; touch $state;;
+start) echo start $OCF_RESOURCE_INSTANCE $OCF_RESKEY_password >>/run/told; touch $state; while [ -e /run/told-slow ]; do sleep 0.05; done;;
 stop) [ -e /run/told-stuck ] && exit 1; echo stop $OCF_RESOURCE_INSTANCE >>/run/told; rm -f $state;;
 monitor) [ -e $state ] || exit 7;;
 esac
@@ -92,6 +92,16 @@ func TestApplyFile(t *testing.T) {
 	did("stop app stop disk start volume hunter2 start app")
 	apply(head, 0, "--yes")
 	did("stop app stop volume")
+
+	// The status shows a start only after a second.
+	c.ok(node, "touch", "/run/told-slow")
+	apply(head+"  z: {agent: ocf:test:Told, prefer: "+node+"}\n", 0, "--no-wait")
+	c.says(node, []string{"cat", "/run/told"}, "start z")
+	if out := apply(head, 0, "--dry-run"); !strings.Contains(out, "Before the removal") {
+		t.Errorf("a resource that is starting is not stopped first: %s", out)
+	}
+	c.ok(node, "rm", "/run/told-slow")
+	apply(head, 0, "--yes")
 
 	broken := head + "  y: {agent: ocf:test:Told, avoid: [litsha21, litsha22, litsha23]}\n"
 	c.write(node, "/etc/ha.d/c.yaml", broken, 0o644)

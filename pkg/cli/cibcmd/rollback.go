@@ -64,6 +64,7 @@ func (r *rollback) run(cmd *cobra.Command) error {
 	var live *cib.Element
 	err := with(cmd, r.env, func(ctx context.Context, c *client.Client) (err error) {
 		if r.old, err = document(ctx, c, r.version); err == nil {
+			runner.AwaitStarts(ctx, c)
 			live, err = c.Document(ctx)
 		}
 		return err

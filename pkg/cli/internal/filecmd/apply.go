@@ -100,6 +100,7 @@ func (a *applier) explain(ctx context.Context, stored bool, err error) error {
 }
 
 func (a *applier) workOut(ctx context.Context) (*work, error) {
+	runner.AwaitStarts(ctx, a.client)
 	live, err := wholeDocument(ctx, a.client)
 	if err != nil {
 		return nil, err

@@ -107,6 +107,17 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 	return r.outcome(ctx, c, ids)
 }
 
+// startsShow is a little longer than the DC takes to show a start that is under way.
+const startsShow = 1300 * time.Millisecond
+
+// AwaitStarts returns when the status shows the starts that have begun. A plan made before
+// that would take their resources for stopped.
+func AwaitStarts(ctx context.Context, c *client.Client) {
+	for begun := time.Now(); busy(ctx, c) != nil && time.Since(begun) < startsShow; {
+		time.Sleep(pollEvery)
+	}
+}
+
 // busy returns a line unless the DC is known to be idle.
 func busy(ctx context.Context, c *client.Client) []string {
 	if st, err := c.Status(ctx); err == nil {
