@@ -66,7 +66,26 @@ func takesOver(a *pengine.GraphAction) bool {
 
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
-	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "")
+	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "") || m.handsOver(a)
+}
+
+// handsOver reports whether an action is the stop in a move of what is served without quorum, while
+// the start has to wait for lost nodes. The owner goes on serving meanwhile; one of two owners does not.
+func (m *Machine) handsOver(a *pengine.GraphAction) bool {
+	if len(m.view.Lost) == 0 || a.Operation != "stop" || a.Primitive == nil || m.rules == nil || !m.rules.Resources[configuredName(a.Primitive.ID)].Serves {
+		return false
+	}
+	moves := false
+	for _, other := range m.dc.engine.Graph().Actions {
+		if other.Kind != pengine.RscOp || other.Primitive == nil || other.Primitive.ID != a.Primitive.ID || other.Node == a.Node {
+			continue
+		}
+		if other.Operation == "stop" {
+			return false
+		}
+		moves = moves || other.Operation == "start"
+	}
+	return moves
 }
 
 // blocker returns a function that names the node for which an action waits although all lost
@@ -79,6 +98,9 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		removed[i], former[i] = m.holdsRemoved(unproven[i]), m.heldWithFormer(node, unproven[i])
 	}
 	return func(a *pengine.GraphAction) string {
+		if a.Kind == pengine.RscOp && a.Operation == "stop" && !m.incomingAt(a) {
+			return ""
+		}
 		for i, t := range unproven {
 			node := m.view.Lost[i]
 			switch {

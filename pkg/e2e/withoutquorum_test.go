@@ -221,3 +221,23 @@ func TestLastNodeServesWithoutALifetime(t *testing.T) {
 	c.powerCycle(a, b)
 	c.says(last, []string{"ip", "-o", "address", "show", "to", floating.String()}, "valid_lft forever")
 }
+
+// The preferred node brings quorum back, and its start waits for the lease of the third.
+func TestOwnerServesUntilTheStartMayBegin(t *testing.T) {
+	t.Parallel()
+	a, b, last := directors[0], directors[1], directors[2]
+	c := newCluster(t)
+	for _, name := range directors {
+		c.write(name, "/etc/ha.d/ha.cf", calm, 0o600)
+	}
+	c.form()
+	c.ok(a, "quorate", "fence", "disable")
+	c.ok(a, "quorate", "resource", "add", "vip", "IPaddr", "ip="+floating.String(), "--prefer", a, "--without-quorum", "serve")
+	c.powerCycle(a, b)
+	c.onlyOn(floating, last)
+	c.start(a)
+	c.onlyOn(floating, a)
+	if waits := matching(c.log(c.dc(a, last)), "waiting with", "vip_start_0"); len(waits) > 0 {
+		t.Errorf("the address was stopped before its start could begin: %q", waits)
+	}
+}
