@@ -16,6 +16,8 @@ type Change struct {
 	// Details tells nodes and roles; Reason is empty or starts with "due to"
 	// or is "blocked"; for node actions it is quoted.
 	Details, Reason string
+	// Blocked tells that the step is wanted, but cannot be taken.
+	Blocked bool
 }
 
 // Summary returns what the transition changes, as the tools list it.
@@ -267,5 +269,5 @@ func (s *scheduler) change(r *resource, kind string, from, to *node, a, source *
 	case blocked:
 		reason = "blocked"
 	}
-	return Change{kind, r.id, d, reason}
+	return Change{kind, r.id, d, reason, blocked}
 }

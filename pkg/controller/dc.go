@@ -250,6 +250,10 @@ func (m *Machine) fromMember(from string, msg *message) {
 		n.ownStops = msg.OwnStops
 		m.joined(n, msg)
 		return
+	case msgRejoin:
+		m.news("crmd", "%s was out of the membership for a time: all members join again", from)
+		m.View(m.now, m.view)
+		return
 	case msgShutdown:
 		if n.attrs["shutdown"] == "" {
 			m.news("crmd", "handle_shutdown_request: %s wants to leave: its resources move away first", from)

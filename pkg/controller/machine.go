@@ -237,6 +237,10 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		m.dc = nil
 		clear(m.strikes)
 		m.follow()
+		// The DC has not seen this node leave, as with a full disk, and lacks its results since then.
+		if m.round > 0 && !old.Quorum {
+			m.send(v.DC, &message{Kind: msgRejoin})
+		}
 	}
 	m.do(StatusChanged{})
 	held := m.future

@@ -32,6 +32,7 @@ const (
 
 	msgStatusLost = "status_lost"     // member to DC: a delta is missing, send the whole status
 	msgForgetMany = "lrm_forget_many" // anyone to member: lrm_forget for several resources
+	msgRejoin     = "rejoin"          // member to DC: I was out of this view for a time, ask everyone anew
 	msgForgotten  = "lrm_forgotten"   // member to DC: the answer to that
 )
 

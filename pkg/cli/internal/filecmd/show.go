@@ -93,7 +93,7 @@ func (a *applier) printActions(title string, res *pengine.Result, want *cib.Elem
 			fmt.Fprintf(a.Env.Stdout, "note: the promoted instance of %s stops. The scores that its agent then sets decide where it is promoted, which may be another node than this plan shows.\n", id)
 		}
 	}
-	for _, s := range steps {
+	for _, s := range slices.DeleteFunc(steps, func(s pengine.Change) bool { return s.Blocked }) {
 		a.result.Actions = append(a.result.Actions, action{strings.ToLower(s.Kind), s.Resource, strings.Join(strings.Fields(s.Details), " "), s.Reason})
 	}
 }
