@@ -207,8 +207,14 @@ func TestRollbackToAFailingCheck(t *testing.T) {
 	if stops := matching(c.log(c.dc(c.members()...)), "Initiating action", " d_stop_0"); len(stops) > 0 {
 		t.Errorf("d was stopped: %q", stops)
 	}
+	// The plan restarts d for its parameter, and the check would turn that into a move.
+	c.ok(node, "quorate", "resource", "set", "d", "state=/run/other")
+	c.refuses(node, "would also stop d on "+node, "quorate", "cib", "rollback", versions[1])
 	c.ok(node, "quorate", "cib", "rollback", "--force", versions[1])
-	c.says(node, []string{"crm_resource", "--locate", "-r", "d"}, "running on: "+c.other(node))
+	c.until("d has moved", func() (bool, string) {
+		r := c.run(node, "crm_resource", "--locate", "-r", "d")
+		return strings.Contains(r.out, "running on: ") && !strings.Contains(r.out, node), r.String()
+	})
 }
 
 func TestLastNodeServesWithoutALifetime(t *testing.T) {

@@ -45,7 +45,8 @@ func run(t *testing.T, argv ...string) string {
 func TestLintian(t *testing.T) {
 	t.Parallel()
 	core, compat := debs(t)
-	run(t, "lintian", "--fail-on", "error", "--suppress-tags", "statically-linked-binary", core, compat)
+	// heartbeat.service is a link into the other package, where lintian does not follow it.
+	run(t, "lintian", "--fail-on", "error", "--suppress-tags", "statically-linked-binary,service-file-is-not-a-file", core, compat)
 }
 
 func TestRPM(t *testing.T) {

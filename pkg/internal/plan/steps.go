@@ -57,20 +57,31 @@ func WriteSequel(w io.Writer, p *Plan) {
 }
 
 // Unforeseen returns the steps of a plan that stop, move or demote something other than a check,
-// and that an earlier plan did not have. A nil plan has no steps.
-func Unforeseen(p, earlier *Plan) []string {
-	disturbs := func(of *Plan) (list []string) {
-		if of == nil {
-			return nil
+// and that an earlier plan did not have, or had only as a part of a restart. A nil plan has no steps.
+func Unforeseen(p, earlier *Plan) (steps []string) {
+	now, before := p.operations(), earlier.operations()
+	for _, op := range now {
+		start := operation{"start", op.resource, op.node}
+		switch {
+		case !slices.Contains([]string{"stop", "demote", "migrate_to"}, op.name):
+		case !slices.Contains(before, op), op.name == "stop" && slices.Contains(before, start) && !slices.Contains(now, start):
+			steps = append(steps, fmt.Sprintf("%s %s on %s", op.name, op.resource, op.node))
 		}
-		for _, x := range of.Result.Graph.Actions {
-			if x.Kind == pengine.RscOp && x.Primitive != nil && x.Primitive.Type != "Track" && slices.Contains([]string{"stop", "demote", "migrate_to"}, x.Operation) {
-				id, _, _ := strings.Cut(x.Primitive.ID, ":")
-				list = append(list, fmt.Sprintf("%s %s on %s", x.Operation, id, x.Node))
-			}
-		}
-		return list
 	}
-	known := disturbs(earlier)
-	return slices.DeleteFunc(disturbs(p), func(step string) bool { return slices.Contains(known, step) })
+	return steps
+}
+
+type operation struct{ name, resource, node string }
+
+func (p *Plan) operations() (ops []operation) {
+	if p == nil {
+		return nil
+	}
+	for _, x := range p.Result.Graph.Actions {
+		if x.Kind == pengine.RscOp && x.Primitive != nil && x.Primitive.Type != "Track" {
+			id, _, _ := strings.Cut(x.Primitive.ID, ":")
+			ops = append(ops, operation{x.Operation, id, x.Node})
+		}
+	}
+	return ops
 }
