@@ -7,11 +7,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
-func isResource(e *cib.Element) bool {
-	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Name)
-}
+func isResource(e *cib.Element) bool { return plan.IsResource(e) }
 
 // resourcesIn returns the resources in an element, itself included.
 func resourcesIn(e *cib.Element) []*cib.Element { return appendResources(nil, e) }

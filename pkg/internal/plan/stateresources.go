@@ -10,14 +10,15 @@ import (
 	"github.com/quorate/quorate/pkg/internal/lvs"
 )
 
-func isResource(e *cib.Element) bool {
+// IsResource reports whether an element is a resource of any kind.
+func IsResource(e *cib.Element) bool {
 	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Name)
 }
 
 func resourcesByID(section *cib.Element) map[string]*cib.Element {
 	out := map[string]*cib.Element{}
 	section.Walk(func(e *cib.Element) bool {
-		if isResource(e) {
+		if IsResource(e) {
 			out[e.ID()] = e
 		}
 		return true
@@ -29,7 +30,7 @@ func resourcesByID(section *cib.Element) map[string]*cib.Element {
 func (k *keeper) resources(old map[string]*cib.Element, e *cib.Element, ids map[string]bool) *cib.Element {
 	children := slices.Clone(e.Children)
 	for i, r := range children {
-		if !isResource(r) {
+		if !IsResource(r) {
 			continue
 		}
 		ids[r.ID()], r = true, k.resources(old, r, ids)
