@@ -49,9 +49,10 @@ func vgTags(ctx context.Context, c *request) ([]string, error) {
 	return strings.FieldsFunc(strings.TrimSpace(out), func(r rune) bool { return r == ',' }), nil
 }
 
-// activeVolumes counts the active volumes of the group, and all.
+// activeVolumes counts the active volumes of the group, and all. Those that LVM does not activate
+// with their group, such as thin snapshots, are left out.
 func activeVolumes(ctx context.Context, c *request) (active, all int, err error) {
-	out, err := c.command(ctx, "lvs", "--noheadings", "-o", "lv_active", c.str("volgrpname"))
+	out, err := c.command(ctx, "lvs", "--noheadings", "-o", "lv_active", "-S", "lv_skip_activation=0", c.str("volgrpname"))
 	if exitCode(err) == 5 {
 		return 0, 0, nil
 	}
@@ -107,7 +108,7 @@ func lvmStop(ctx context.Context, c *request) error {
 	vg := c.str("volgrpname")
 	tags, err := vgTags(ctx, c)
 	if se := (*specError)(nil); errors.As(err, &se) && se.rc == ocfErrInstalled {
-		return nil // what this node does not see is not active here
+		return unmapVolumes(ctx, c, vg)
 	}
 	if err != nil {
 		return err
@@ -118,6 +119,9 @@ func lvmStop(ctx context.Context, c *request) error {
 	if active, _, err := activeVolumes(ctx, c); err != nil || active > 0 {
 		return errors.Join(err, fmt.Errorf("%d volumes of group %s are active still", active, vg))
 	}
+	if err := unmapVolumes(ctx, c, vg); err != nil {
+		return err
+	}
 	if tag := c.str("tag"); c.yes("exclusive") && slices.Contains(tags, tag) {
 		_, err = c.command(ctx, "vgchange", "--deltag", tag, vg)
 	}
@@ -125,17 +129,29 @@ func lvmStop(ctx context.Context, c *request) error {
 }
 
 func lvmMonitor(ctx context.Context, c *request) error {
-	if _, err := program("lvs"); err != nil && c.isProbe() {
+	mapped, err := mappedVolumes(c.str("volgrpname"))
+	if err != nil {
+		return err
+	}
+	if _, err := program("lvs"); err != nil && c.isProbe() && len(mapped) == 0 {
 		return errNotRunning
+	}
+	// While DRBD holds all writes, a question to LVM would time out.
+	file, volumes := stateFileIn(c, "LVM"), strings.Join(mapped, " ")
+	if whole, _, _ := readState(file); whole != "" && whole == volumes && c.CheckLevel < 10 {
+		return nil
 	}
 	active, all, err := activeVolumes(ctx, c)
 	switch {
 	case err != nil:
 		return err
+	case active == 0 && len(mapped) > 0:
+		return fmt.Errorf("LVM finds no active volume of group %s, but the kernel has %s", c.str("volgrpname"), volumes)
 	case active == 0:
 		return errNotRunning
 	case active < all && !c.yes("partial_activation"):
 		return fmt.Errorf("%d of %d volumes of group %s are active", active, all, c.str("volgrpname"))
 	}
+	_ = writeState(file, volumes) // without it the next monitor asks LVM again
 	return nil
 }

@@ -1,6 +1,9 @@
 package agents
 
 import (
+	"errors"
+	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -46,4 +49,22 @@ func TestLVM(t *testing.T) {
 	}
 	none := map[string]string{"volgrpname": "none"}
 	life(t, "LVM", none, step{"validate-all", 5}, step{"start", 5}, step{"monitor", 7}, step{"stop", 0})
+}
+
+// A group whose disks are gone is not stopped while the kernel has its volumes.
+func TestLVMWithoutItsDisks(t *testing.T) {
+	old := blockDevices
+	blockDevices = t.TempDir()
+	defer func() { blockDevices = old }()
+	for i, d := range [][2]string{{"my--vg-files", "LVM-a"}, {"my--vg--old-files", "LVM-b"}, {"my--vg-plain", "CRYPT-c"}} {
+		dir := fmt.Sprintf("%s/dm-%d/dm/", blockDevices, i)
+		must(t, errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"name", []byte(d[0]+"\n"), 0o644), os.WriteFile(dir+"uuid", []byte(d[1]+"\n"), 0o644)))
+	}
+	commands := maps.Clone(lvmCommands)
+	commands["dmsetup"] = `[ "$*" = "remove my--vg-files" ] && [ -e $STATE/closed ] && rm -r ` + blockDevices + "/dm-0"
+	dir := standIn(t, "the kernel has no device mapper", commands)
+	p := map[string]string{"volgrpname": "my-vg"}
+	life(t, "LVM", p, step{"monitor", 1}, step{"stop", 1})
+	must(t, os.WriteFile(dir+"/state/closed", nil, 0o600))
+	life(t, "LVM", p, step{"stop", 0}, step{"monitor", 7})
 }

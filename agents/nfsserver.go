@@ -38,13 +38,17 @@ func newNFSServer() *standard {
 				{name: "nfs_smnotify_retry_time", typ: "integer", shortdesc: "Minutes the telling is repeated"},
 				{name: "nfs_ip", typ: "string", shortdesc: "Addresses of the server", longdesc: "Floating addresses of the server, separated by commas, by which the clients know it."},
 				{name: "nfs_shared_infodir", typ: "string", shortdesc: "Directory for what the server remembers", longdesc: "Directory on the disk that moves with the server; it is mounted at /var/lib/nfs."},
+				{name: "nfs_server_scope", typ: "string", shortdesc: "Name of the server for NFSv4 clients", longdesc: "Name by which NFSv4 clients recognize the server after a move, and so reclaim their locks. By default that of the first node that used nfs_shared_infodir."},
 				{name: "rpcpipefs_dir", typ: "string", def: "/var/lib/nfs/rpc_pipefs", shortdesc: "Mount point of the RPC filesystem"},
 			},
-			actions: usualActions("40s", "20s", "20s", "10s"),
+			actions: usualActions("90s", "60s", "20s", "10s"),
 		},
 		check: func(c *request) error {
 			if d := c.str("nfs_shared_infodir"); d != "" && !filepath.IsAbs(d) {
 				return badSpec("nfs_shared_infodir=%q is not an absolute path", d)
+			}
+			if len(c.str("nfs_server_scope")) > 64 {
+				return badSpec("nfs_server_scope is longer than 64 bytes")
 			}
 			return nil
 		},
@@ -78,6 +82,25 @@ func nfsMonitor(ctx context.Context, c *request) error {
 	return nil
 }
 
+func nfsUnderSystemd(c *request) bool {
+	_, err := os.Stat(systemdRun)
+	return c.str("nfs_init_script") == "" && err == nil
+}
+
+// nfsStopUnits stops the server's unit, whose start may still be under way. With a shared directory
+// it also stops the helpers that outlive it: they would keep the clients' records on the wrong disk.
+func nfsStopUnits(ctx context.Context, c *request) error {
+	if !nfsUnderSystemd(c) {
+		return nil
+	}
+	args := []string{"systemctl", "stop", "nfs-server.*"} // a pattern may match no unit
+	if c.str("nfs_shared_infodir") != "" {
+		args = append(args, "nfsdcld.*", "rpc-statd.*", "var-lib-nfs-rpc_pipefs.*")
+	}
+	_, err := c.command(ctx, args...)
+	return err
+}
+
 // nfsService starts or stops the server the way this node does it.
 func nfsService(ctx context.Context, c *request, verb string) error {
 	script := c.str("nfs_init_script")
@@ -86,9 +109,9 @@ func nfsService(ctx context.Context, c *request, verb string) error {
 			script = s
 		}
 	}
-	_, err := os.Stat(systemdRun)
+	var err error
 	switch {
-	case c.str("nfs_init_script") == "" && err == nil:
+	case nfsUnderSystemd(c):
 		_, err = c.command(ctx, "systemctl", verb, "nfs-server")
 		return err
 	case script != "":
@@ -148,7 +171,14 @@ func nfsStart(ctx context.Context, c *request) error {
 	if nfsMonitor(ctx, c) == nil {
 		return nil
 	}
+	if err := nfsStopUnits(ctx, c); err != nil {
+		return err
+	}
 	if err := nfsBind(c); err != nil {
+		return err
+	}
+	scope, err := nfsScope(c)
+	if err != nil {
 		return err
 	}
 	if err := nfsService(ctx, c, "start"); err != nil {
@@ -156,6 +186,9 @@ func nfsStart(ctx context.Context, c *request) error {
 	}
 	if !until(ctx, c.opTimeout(40*time.Second)-time.Second, 50*time.Millisecond, func() bool { return nfsMonitor(ctx, c) == nil }) {
 		return errors.New("the NFS server was started, but neither the kernel nor its init script says that it runs")
+	}
+	if err := setNFSScope(scope); err != nil {
+		return err
 	}
 	if err := nfsNotify(ctx, c); err != nil {
 		c.info("clients were not told of the restart: %v", err)
@@ -196,6 +229,9 @@ func nfsStop(ctx context.Context, c *request) error {
 		if !until(ctx, c.stopPatience(20*time.Second), 50*time.Millisecond, func() bool { return nfsMonitor(ctx, c) == errNotRunning }) {
 			return errors.New("the NFS server was stopped, but its threads run still")
 		}
+	}
+	if err := nfsStopUnits(ctx, c); err != nil {
+		return err
 	}
 	// Only what was mounted from there: the machine may have its own mount.
 	if dir := c.str("nfs_shared_infodir"); dir == "" || !sameDevice(dir, nfsInfo) {

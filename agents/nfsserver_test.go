@@ -36,6 +36,9 @@ func TestNFSServer(t *testing.T) {
 	if _, err := os.Stat(shared + "/sm/client"); err != nil {
 		t.Errorf("what the server remembers is not on the disk that moves: %v", err)
 	}
+	if host, _ := os.Hostname(); strings.TrimSpace(read(shared+"/scope")) != host {
+		t.Errorf("the server's name on the disk is %q, want %q", read(shared+"/scope"), host)
+	}
 	life(t, "nfsserver", p, step{"stop", 0})
 	if list, err := filepath.Glob(nfsInfo + "/*"); err != nil || len(list) > 0 {
 		t.Errorf("%s holds %v after the stop", nfsInfo, list)
