@@ -77,6 +77,10 @@ func (c *check) checkRunning(ctx context.Context, s *service) {
 		c.checkMounted()
 		return
 	}
+	if c.op.Type == "drbd" && c.real.Class == "ocf" && c.param("drbd_resource", "") != "" {
+		c.askDRBD(ctx)
+		return
+	}
 	if c.hangs(ctx, s) || s == nil || c.real.Class != "ocf" || !c.settled() {
 		return
 	}
