@@ -3,12 +3,12 @@ package e2e
 import (
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/pkg/internal/manual"
 	"github.com/quorate/quorate/pkg/lab"
 )
 
@@ -56,7 +56,6 @@ func (m *manualLab) startBMCs(addresses, user, password string) {
 }
 
 var (
-	indentedBlock = regexp.MustCompile(`(?m)^(?:On (.*):\n)?\n((?:    .*\n)+)`)
 	// A line names its machines by a prompt or by a comment.
 	linePlace = regexp.MustCompile(`^(\w+)# |# on ([\w ]+)`)
 	joinToken = regexp.MustCompile(`(?m)^\s*(?:quorate join )?(\S{100,})$`)
@@ -68,14 +67,12 @@ type manualBlock struct{ place, text string }
 // blocks returns the indented blocks under a heading.
 func (m *manualLab) blocks(file, heading string) (out []manualBlock) {
 	m.t.Helper()
-	page, err := os.ReadFile("../../" + file)
-	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	for _, b := range indentedBlock.FindAllStringSubmatch(section, -1) {
-		out = append(out, manualBlock{b[1], strings.ReplaceAll(b[2][4:], "\n    ", "\n")})
+	blocks, err := manual.Blocks("../../"+file, heading)
+	if err != nil {
+		m.t.Fatal(err)
 	}
-	if len(out) == 0 {
-		m.t.Fatalf("%s has no commands under %q (%v)", file, heading, err)
+	for _, b := range blocks {
+		out = append(out, manualBlock{b.Place, b.Text})
 	}
 	return out
 }

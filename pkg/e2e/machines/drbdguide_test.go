@@ -1,99 +1,205 @@
 package machines
 
 import (
-	"fmt"
+	"context"
 	"os"
-	"regexp"
+	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lab"
+	"github.com/quorate/quorate/pkg/internal/manual"
 	"github.com/quorate/quorate/pkg/lab/vm"
 )
 
-// TestDRBDGuide follows docs/drbd.md with real DRBD, systemd and watchdogs. The cluster must have
-// no finding, with QUORATE_LONG=1 for ten minutes, and must name a standby that cannot take over.
-func TestDRBDGuide(t *testing.T) {
-	const units = "/etc/systemd/system/"
-	guide, err := os.ReadFile("../../../docs/drbd.md")
+// smallMariaDB makes the server fit the machine and its disk.
+const smallMariaDB = "[mariadbd]\ninnodb_buffer_pool_size = 16M\ninnodb_log_file_size = 8M\nkey_buffer_size = 1M\naria_pagecache_buffer_size = 4M\nskip_name_resolve\n"
+
+// installMariaDB gives a machine the files of Debian's mariadb-server that a server needs.
+func installMariaDB(t *testing.T) func(*vm.Spec) {
+	root, err := vm.Unpacked("mariadb-server")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newSite(t, "public", "second")
-	bin, _ := program(t)
-	c := mirrored(couple{names: [2]string{"n1", "n2"}})
-	var boots sync.WaitGroup
-	for i, name := range c.names {
-		spec := vm.Spec{Name: name, Files: map[string]string{"/usr/bin/quorate": bin}, Loadable: []string{"softdog"},
-			Links: []lab.Link{link("eth0", "public", fmt.Sprintf("192.0.2.%d/24", 1+i)), link("eth1", "second", fmt.Sprintf("10.1.1.%d/24", 101+i))},
-			Texts: map[string]string{
-				units + "www.service":     "[Service]\nExecStart=/usr/bin/busybox httpd -f -p 80 -h /srv\n",
-				units + "quorate.service": "[Service]\nType=notify\nExecStart=/usr/bin/quorate run\nKillMode=process\n",
-			}}
-		c.adapt(i, &spec)
-		boots.Go(func() { s.server(spec) })
+	return func(spec *vm.Spec) {
+		spec.Packages = append(spec.Packages, "mariadb-server-core", "mariadb-client-core", "mariadb-common", "mysql-common")
+		for _, file := range []string{"/usr/bin/mariadbd-safe", "/usr/bin/mariadbd-safe-helper", "/lib/systemd/system/mariadb.service", "/etc/mysql/mariadb.conf.d/50-server.cnf"} {
+			spec.Files[file] = filepath.Join(root, file)
+		}
+		spec.Symlinks["/etc/mysql/my.cnf"] = "mariadb.cnf"
+		spec.Texts["/etc/mysql/mariadb.conf.d/80-small.cnf"] = smallMariaDB
+		spec.Texts["/usr/lib/sysusers.d/mysql.conf"] = "u mysql -\n"
 	}
-	s.node("n3", link("eth0", "public", "192.0.2.3/24"))
-	boots.Wait()
-	if t.Failed() {
-		return
-	}
-	t.Cleanup(func() { s.keepJournals(c.names[:]...) })
+}
 
-	join := regexp.MustCompile(`quorate join \S+`).FindString(s.ok("n1", "quorate", "init", "n1=192.0.2.1", "n2=192.0.2.2", "--arbiter", "n3=192.0.2.3"))
-	for _, name := range []string{"n2", "n3"} {
-		s.ok(name, strings.Fields(join)...)
+// rows is a client on the arbiter's machine that commits numbered rows.
+type rows struct {
+	s            *storage
+	mu           sync.Mutex
+	acknowledged []string
+}
+
+func (r *rows) sql(ctx context.Context, statement string) (string, bool) {
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	res, err := r.s.nodes["n3"].Exec(ctx, "mariadb", "--no-defaults", "--connect-timeout=3", "-h192.0.2.10", "-uclient", "-psecret", "-BNe", statement, "shop")
+	return string(res.Stdout) + string(res.Stderr), err == nil && res.Code == 0
+}
+
+func commitRows(s *storage) *rows {
+	s.says(s.owner(), "ready", "mariadb", "-e", `create database if not exists shop; create table if not exists shop.orders (id int primary key);
+grant all on shop.* to client identified by 'secret'; select 'ready'`)
+	r := &rows{s: s}
+	go func() {
+		for id, ctx := 1, s.t.Context(); ctx.Err() == nil; id++ {
+			if _, ok := r.sql(ctx, "insert into orders values ("+strconv.Itoa(id)+")"); ok {
+				r.mu.Lock()
+				r.acknowledged = append(r.acknowledged, strconv.Itoa(id))
+				r.mu.Unlock()
+			}
+			time.Sleep(500 * time.Millisecond)
+		}
+	}()
+	s.t.Cleanup(func() { s.t.Logf("%d rows were acknowledged", len(r.list())) })
+	return r
+}
+
+func (r *rows) list() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.acknowledged)
+}
+
+func (r *rows) progress() {
+	r.s.t.Helper()
+	before := len(r.list())
+	// The first may have been committed earlier.
+	r.s.until("new rows are committed", func() (bool, string) { return len(r.list()) > before+1, "none" })
+}
+
+func (r *rows) verify(string) {
+	r.s.t.Helper()
+	want := r.list()
+	var stored string
+	r.s.until("the rows can be read", func() (ok bool, _ string) {
+		stored, ok = r.sql(r.s.t.Context(), "select id from orders")
+		return ok, stored
+	})
+	r.s.requireAll(want, stored)
+}
+
+// requireAll requires each acknowledged write among the words of stored.
+func (s *storage) requireAll(acknowledged []string, stored string) {
+	s.t.Helper()
+	has := strings.Fields(stored)
+	slices.Sort(has)
+	if lost := slices.DeleteFunc(acknowledged, func(id string) bool { _, found := slices.BinarySearch(has, id); return found }); len(lost) > 0 {
+		s.t.Fatalf("acknowledged writes are lost: %v", lost)
 	}
-	for _, name := range []string{"n1", "n2", "n3"} { // an emulated machine is too slow for the usual timers
-		s.ok(name, "sh", "-ec", `sed -i '/^keepalive\|^warntime\|^deadtime\|^initdead/d' /etc/ha.d/ha.cf; printf 'keepalive 2\ndeadtime 30\nwatchdog /dev/watchdog\n' >>/etc/ha.d/ha.cf`)
+}
+
+// newDatabase follows docs/drbd.md until the cluster runs MariaDB.
+func newDatabase(t *testing.T, install func(*vm.Spec), replace ...string) *storage {
+	s := newStorage(t, "/srv/db", install)
+	s.form()
+	for _, heading := range []string{"Mirror a disk", "Create the database", "Hand it to the cluster"} {
+		s.follow("drbd.md", heading, replace...)
 	}
-	for i, name := range c.names {
-		s.ok(name, "sh", "-exc", c.prepare+"mkdir -p /srv; drbdadm up r0", "prepare", fmt.Sprint(101+i))
+	return s
+}
+
+// TestDRBDGuide follows docs/drbd.md with real DRBD, MariaDB, systemd and watchdogs, and commits rows through faults.
+func TestDRBDGuide(t *testing.T) {
+	s := newDatabase(t, installMariaDB(t))
+	w := commitRows(s)
+	s.stayWhole()
+	s.follow("drbd.md", "Switch over")
+	s.takesOver(w, "n2")
+	s.whole()
+	s.endure(w)
+}
+
+// TestDRBDSplitBrain causes a split brain by force, and follows the guide's recovery in both directions.
+func TestDRBDSplitBrain(t *testing.T) {
+	s := newDatabase(t, installMariaDB(t))
+	w := commitRows(s)
+	split := func() (owner, standby string) {
+		s.whole()
+		owner = s.owner()
+		standby = peerOf(owner)
+		s.ok(owner, "quorate", "node", "standby", standby)
+		s.disconnect(w, owner)
+		s.ok(standby, "sh", "-ec", `drbdadm up r0; drbdsetup disk-options 0 --fencing=dont-care; drbdadm primary --force r0
+mount /dev/drbd0 /mnt; touch /mnt/forced; umount /mnt; drbdadm down r0`)
+		s.must(s.machines[owner].Mend())
+		s.ok(owner, "quorate", "node", "online", standby)
+		s.says(owner, "cs:StandAlone", "cat", "/proc/drbd")
+		if seen := s.on(owner, "quorate status --json"); noFinding.MatchString(seen) {
+			t.Errorf("no finding in a split brain: %s", seen)
+		}
+		return owner, standby
 	}
-	s.says("n1", "ds:UpToDate/UpToDate", "cat", "/proc/drbd")
-	if _, err := s.nodes["n3"].Start("/lab/bin/quorate", "arbiter"); err != nil {
+	const recovery = "Recover from a split brain"
+
+	owner, standby := split()
+	s.follow("drbd.md", recovery, "n1", owner, "n2", standby)
+	s.whole()
+	w.verify(owner)
+	s.ok(owner, "test", "!", "-e", "/srv/db/forced")
+
+	owner, standby = split()
+	s.ok(owner, "quorate", "resource", "set", "r0", "--meta", "target-role=Unpromoted")
+	s.follow("drbd.md", recovery, "n2", owner, "n1", standby)
+	s.says(owner, "ds:UpToDate/UpToDate", "cat", "/proc/drbd")
+	s.ok(owner, "quorate", "resource", "start", "r0")
+	w.progress()
+	s.whole()
+	s.ok(s.owner(), "test", "-e", "/srv/db/forced")
+}
+
+// TestDRBDLinbit is the guide with LINBIT's agent in place of the built-in one.
+func TestDRBDLinbit(t *testing.T) {
+	agents, err := vm.Unpacked("resource-agents")
+	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range c.names {
-		s.ok(name, "sh", "-ec", "drbdadm down r0; systemctl start dbus quorate")
+	const library = "/usr/lib/ocf/lib/heartbeat/"
+	files, err := os.ReadDir(agents + library)
+	if err != nil {
+		t.Fatal(err)
 	}
-	s.says("n1", "n1, n2, n3 (arbiter) online", "quorate", "status")
-	for _, command := range regexp.MustCompile(`(?m)^    quorate .*`).FindAllString(string(guide), -1) {
-		s.ok("n1", "sh", "-c", strings.ReplaceAll(command, "nginx", "www"))
-	}
-	owner, standby := "n1", "n2"
-	if !strings.Contains(s.ok(owner, "cat", "/proc/mounts"), " /srv ") {
-		owner, standby = standby, owner
-	}
-	s.ok(owner, "sh", "-c", "echo mirrored >/srv/index.html")
-	s.says("n3", "mirrored", "curl", "-sm2", "http://192.0.2.10/")
-
-	clean := func(name, command string) (bool, string) {
-		out, code := s.run(name, "quorate", command, "--json")
-		return code == 0 && regexp.MustCompile(`"findings": *\[\]`).MatchString(out), out
-	}
-	s.until("no finding", func() (bool, string) { return clean(standby, "doctor") })
-	if os.Getenv("QUORATE_LONG") != "" {
-		for round := range 20 {
-			time.Sleep(30 * time.Second)
-			if ok, seen := clean(c.names[round%2], "status"); !ok {
-				t.Fatalf("a finding after %d s: %s", 30*(round+1), seen)
-			}
+	mariadb := installMariaDB(t)
+	s := newDatabase(t, func(spec *vm.Spec) {
+		mariadb(spec)
+		for _, f := range files {
+			spec.Files[library+f.Name()] = agents + library + f.Name()
 		}
+	}, "ocf:quorate:drbd", "ocf:linbit:drbd --meta notify=true")
+	w := commitRows(s)
+	s.stayWhole()
+	s.endure(w)
+}
+
+// TestDRBDHaresources is the guide's line of haresources.
+func TestDRBDHaresources(t *testing.T) {
+	line, err := manual.Blocks("../../../docs/drbd.md", "With haresources")
+	if err != nil {
+		t.Fatal(err)
 	}
-	s.step("the unit is masked on the standby", func() {
-		s.ok(standby, "systemctl", "mask", "--runtime", "www")
-		s.ok(standby, "mv", units+"www.service", "/run/")
-		s.ok(standby, "systemctl", "daemon-reload")
-		s.says(owner, "masked", "quorate", "doctor")
-		s.ok(standby, "sh", "-ec", "mv /run/www.service "+units+"; systemctl unmask --runtime www")
-		s.until("no finding", func() (bool, string) { return clean(owner, "doctor") })
-	})
-	s.step("a failover", func() {
-		s.ok(owner, "quorate", "node", "standby", owner)
-		s.says(standby, " /srv ", "cat", "/proc/mounts")
-		s.says("n3", "mirrored", "curl", "-sm2", "http://192.0.2.10/")
-	})
+	s := newStorage(t, "/srv/db", installMariaDB(t))
+	s.haresources = true
+	s.follow("drbd.md", "Mirror a disk", "disk { fencing", "# ", "fence-peer ", "# ", "after-resync-target", "# ")
+	s.follow("drbd.md", "Create the database")
+	s.ok("n1", "drbdadm", "secondary", "r0")
+	for _, name := range []string{"n1", "n2", "n3"} {
+		s.write(name, "/etc/ha.d/haresources", line[0].Text)
+		s.ok(name, "sh", "-ec", `sed -i '/^crm \|^pacemaker /d' /etc/ha.d/ha.cf; printf 'auto_failback off\nrelease_timeout 60\n' >>/etc/ha.d/ha.cf`)
+	}
+	s.form()
+	w := commitRows(s)
+	s.whole()
+	s.endure(w)
 }

@@ -19,9 +19,10 @@ mount -t devtmpfs dev /dev
 modprobe -a virtio_pci virtio_blk overlay
 mkdir /persistent
 until mount -t ext4 /dev/vda /persistent; do sleep 0.1; done
-chmod -R a+r /etc/systemd
+chmod -R a+r /etc/systemd /etc/mysql || :
 # Generators and unused units make each reload take seconds under emulation.
-rm -rf /lib/systemd/system-generators /lib/systemd/system/timers.target.wants /lib/systemd/system/multi-user.target.wants/systemd-*
+mv /lib/systemd/system-generators /lib/systemd/all-generators
+rm -rf /lib/systemd/system/timers.target.wants /lib/systemd/system/multi-user.target.wants/systemd-*
 sed -i /^hacl/d /etc/passwd /etc/group
 for d in usr etc; do
 	mkdir -p /persistent/$d.upper /persistent/$d.work
@@ -35,7 +36,7 @@ exec /lib/systemd/systemd
 // server boots a machine with systemd, its bus and dpkg, and nothing of Quorate.
 func (s *site) server(spec vm.Spec) *vm.Machine {
 	s.t.Helper()
-	spec.Systemd, spec.Memory, spec.Disk = true, 448, 256
+	spec.Systemd, spec.Memory, spec.Disk = true, max(spec.Memory, 448), 256
 	spec.Loadable = append(spec.Loadable, "overlay")
 	spec.Packages = append(spec.Packages, "dbus", "dbus-daemon", "dbus-system-bus-common", "libdbus-1-3")
 	spec.Programs = append(spec.Programs, "dpkg", "dpkg-deb", "dpkg-split", "tar", "ldconfig")

@@ -1,3 +1,3 @@
-// Package manual has only tests. They keep pages of docs/ in agreement with the
-// code: the fields of the JSON output, and the example agents.
+// Package manual keeps pages of docs/ in agreement with the code. Its tests check the fields
+// of the JSON output and the example agents; [Blocks] gives other tests a guide's commands.
 package manual

@@ -103,11 +103,10 @@ func (m *Machine) make() error {
 		return nil
 	}
 	disk := m.file("disk")
-	if err := os.WriteFile(disk, nil, 0o600); err != nil {
-		return err
-	}
-	if err := os.Truncate(disk, int64(m.spec.Disk)<<20); err != nil {
-		return err
+	for file, size := range map[string]int{disk: m.spec.Disk, m.file("data"): m.spec.DataDisk} {
+		if err := errors.Join(os.WriteFile(file, nil, 0o600), os.Truncate(file, int64(size)<<20)); err != nil {
+			return err
+		}
 	}
 	if out, err := exec.Command("mkfs.ext4", "-q", "-F", disk).CombinedOutput(); err != nil {
 		return fmt.Errorf("mkfs.ext4: %w: %s", err, out)
@@ -252,6 +251,9 @@ func (m *Machine) hardware() []string {
 		// What the machine has written is in a file, and safe when the machine dies: it need not
 		// wait for the disk of this computer.
 		args = append(args, "-drive", "if=none,id=disk,format=raw,cache=unsafe,file="+m.file("disk"), "-device", "virtio-blk-pci,drive=disk")
+	}
+	if m.spec.DataDisk > 0 {
+		args = append(args, "-drive", "if=none,id=data,format=raw,cache=unsafe,file="+m.file("data"), "-device", "virtio-blk-pci,drive=data")
 	}
 	return args
 }

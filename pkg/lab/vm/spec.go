@@ -50,6 +50,8 @@ type Spec struct {
 	// Disk is the size in megabytes of a disk with /etc/ha.d, /var/lib and /var/log, which
 	// is all that survives a reset; 0 means none.
 	Disk int
+	// DataDisk is the size in megabytes of a second, empty disk, /dev/vdb. It needs Disk.
+	DataDisk int
 	// Dir takes the machine's console, disk and the output of its programs; empty
 	// means a new directory, which Close removes.
 	Dir string

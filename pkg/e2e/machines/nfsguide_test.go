@@ -1,0 +1,97 @@
+package machines
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pkg/lab"
+	"github.com/quorate/quorate/pkg/lab/vm"
+)
+
+// installNFS gives a machine Debian's LVM and NFS server, and what their packages set up.
+func installNFS(spec *vm.Spec) {
+	spec.Packages = append(spec.Packages, "udev", "lvm2", "dmsetup", "libdevmapper1.02.1", "libdevmapper-event1.02.1", "libaio1",
+		"nfs-kernel-server", "nfs-common", "libnfsidmap1", "libevent-core-2.1-7", "rpcbind", "libtirpc-common")
+	spec.Loadable = append(spec.Loadable, "dm_mod", "nfsd")
+	spec.Symlinks["/etc/systemd/system/systemd-udev-trigger.service"] = "/dev/null" // it would double the time of a boot
+	for _, name := range []string{"rpc-pipefs-generator", "nfs-server-generator"} {
+		spec.Symlinks["/etc/systemd/system-generators/"+name] = "/lib/systemd/all-generators/" + name
+	}
+	spec.Symlinks["/etc/nfs.conf"] = "/usr/share/nfs-common/conffiles/nfs.conf"
+	spec.Symlinks["/etc/idmapd.conf"] = "/usr/share/nfs-common/conffiles/idmapd.conf"
+	spec.Texts["/usr/lib/sysusers.d/nfs.conf"] = "u statd -\nu _rpc -\n"
+	spec.Texts["/usr/lib/tmpfiles.d/nfs.conf"] = "d /var/lib/nfs/sm - statd\nd /var/lib/nfs/sm.bak - statd\nf /var/lib/nfs/etab\n"
+}
+
+// nfsWriter holds a lock on one file for ever and appends to it. In each round it also creates,
+// locks and removes another. Whatever it prints but "acknowledged" is an error.
+const nfsWriter = `exec 2>&1 9>>/mnt/log
+flock 9
+i=0
+while sleep 0.5; do
+	i=$((i+1))
+	echo $i >&9 && sync /mnt/log && flock /mnt/$i true && rm /mnt/$i && echo acknowledged $i || echo failed $i
+done`
+
+var acknowledgement = regexp.MustCompile(`acknowledged (\d+)\n`)
+
+// files is a machine that writes over NFS.
+type files struct {
+	s      *storage
+	writer *vm.Process
+}
+
+// list returns the acknowledged writes, and fails the test if the client has seen an error.
+func (f files) list() (acknowledged []string) {
+	f.s.t.Helper()
+	said, err := os.ReadFile(f.writer.Log)
+	f.s.must(err)
+	for _, m := range acknowledgement.FindAllSubmatch(said, -1) {
+		acknowledged = append(acknowledged, string(m[1]))
+	}
+	if rest := acknowledgement.ReplaceAllString(string(said), ""); strings.Contains(rest, "\n") {
+		f.s.t.Fatalf("the client has seen an error:\n%s%s", rest, f.s.ok("client", "dmesg"))
+	}
+	return acknowledged
+}
+
+func (f files) progress() {
+	f.s.t.Helper()
+	before := len(f.list())
+	f.s.until("the client writes", func() (bool, string) { return len(f.list()) > before+1, "it waits" })
+}
+
+func (f files) verify(owner string) {
+	f.s.t.Helper()
+	f.s.requireAll(f.list(), f.s.ok(owner, "cat", "/srv/nfs/share/log"))
+	f.s.ok(owner, "sh", "-c", `grep "POSIX .* WRITE .*:$(stat -c %i /srv/nfs/share/log) " /proc/locks`)
+}
+
+// TestNFSGuide follows docs/nfs.md with real DRBD, LVM and the kernel's NFS server, and writes and locks files through faults.
+func TestNFSGuide(t *testing.T) {
+	s := newStorage(t, "/srv/nfs", installNFS)
+	s.form()
+	s.follow("drbd.md", "Mirror a disk")
+	for _, heading := range []string{"Prepare the nodes", "Create the volume", "Hand it to the cluster"} {
+		s.follow("nfs.md", heading)
+	}
+	client := s.boot(vm.Spec{Name: "client", Modules: []string{"nfsv4"}, Programs: []string{"mount", "flock"}, Packages: []string{"nfs-common", "libnfsidmap1", "libevent-core-2.1-7", "libdevmapper1.02.1", "libtirpc-common"},
+		Links: []lab.Link{link("eth0", "public", "192.0.2.100/24")}})
+	if client == nil {
+		return
+	}
+	s.follow("nfs.md", "Mount it")
+	writer, err := client.Start("sh", "-c", nfsWriter)
+	s.must(err)
+	w := files{s, writer}
+	w.progress()
+	s.stayWhole()
+	s.follow("nfs.md", "Switch over")
+	s.takesOver(w, "n2")
+	w.verify("n2")
+	s.whole()
+	s.endure(w)
+	t.Logf("%d writes were acknowledged", len(w.list()))
+}

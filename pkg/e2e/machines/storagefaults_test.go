@@ -1,0 +1,158 @@
+package machines
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+var (
+	faultCount = flag.Int("faults", 2, "how many faults each storage guide meets")
+	faultSeed  = flag.Uint64("seed", 1, "the seed of their order")
+)
+
+// workload is a client that writes all the time, and knows what was acknowledged.
+type workload interface {
+	// progress waits for a new acknowledged write.
+	progress()
+	// verify requires every acknowledged write in the data that a server has.
+	verify(owner string)
+}
+
+// storageFault is done to a whole cluster, and undone before it returns.
+type storageFault struct {
+	name string
+	// needsHandler tells that only DRBD's fence handler keeps the data through it.
+	needsHandler bool
+	do           func(s *storage, w workload, owner, standby string)
+}
+
+var storageFaults = []storageFault{
+	{"the primary loses power", false, func(s *storage, w workload, owner, standby string) {
+		s.must(s.machines[owner].Kill())
+		s.takesOver(w, standby)
+		s.powerOn(owner)
+	}},
+	{"the primary loses power and returns at once", false, func(s *storage, _ workload, owner, _ string) {
+		s.must(s.machines[owner].Kill())
+		s.powerOn(owner)
+	}},
+	{"the secondary loses power", false, func(s *storage, w workload, _, standby string) {
+		s.must(s.machines[standby].Kill())
+		w.progress()
+		s.powerOn(standby)
+	}},
+	{"both lose power", false, func(s *storage, _ workload, owner, standby string) {
+		s.must(s.machines[owner].Kill())
+		s.must(s.machines[standby].Kill())
+		s.powerOn(standby)
+		s.powerOn(owner)
+	}},
+	{"the primary's public link fails", false, func(s *storage, w workload, owner, standby string) {
+		s.must(s.machines[owner].Cut("eth0"))
+		s.takesOver(w, standby)
+		s.must(s.machines[owner].Mend())
+	}},
+	{"the secondary's public link fails", false, func(s *storage, w workload, owner, standby string) {
+		s.must(s.machines[standby].Cut("eth0"))
+		s.says(owner, standby+" offline", "quorate", "status")
+		w.progress()
+		s.must(s.machines[standby].Mend())
+	}},
+	{"the replication link fails", false, func(s *storage, w workload, owner, _ string) {
+		s.disconnect(w, owner)
+		s.must(s.machines[owner].Mend())
+	}},
+	{"both links of the primary fail", true, func(s *storage, w workload, owner, standby string) {
+		s.must(s.machines[owner].Cut())
+		s.takesOver(w, standby)
+		s.must(s.machines[owner].Mend())
+	}},
+	{"the replication link fails, then the primary loses power", true, func(s *storage, w workload, owner, standby string) {
+		s.disconnect(w, owner)
+		s.must(s.machines[owner].Kill())
+		s.until("the cluster has given the primary up", func() (bool, string) {
+			time.Sleep(2 * time.Second)
+			seen := s.on(standby, "quorate crm_mon -1")
+			return strings.Contains(seen, "OFFLINE: [ "+owner) && !strings.Contains(seen, "UNCLEAN"), seen
+		})
+		s.powerOn(owner)
+	}},
+	{"a planned move", false, func(s *storage, w workload, owner, standby string) {
+		if s.haresources {
+			s.ok(owner, "quorate", "hb_standby")
+		} else {
+			s.ok(owner, "sh", "-ec", "quorate resource move r0 "+standby+"; quorate resource clear r0")
+		}
+		s.takesOver(w, standby)
+	}},
+	{"the primary reboots", false, func(s *storage, _ workload, owner, _ string) { s.reboot(owner) }},
+	{"the secondary reboots", false, func(s *storage, _ workload, _, standby string) { s.reboot(standby) }},
+}
+
+func (s *storage) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *storage) powerOn(name string) {
+	s.t.Helper()
+	s.must(s.machines[name].Boot(s.patience()))
+}
+
+func (s *storage) reboot(name string) {
+	s.t.Helper()
+	m := s.machines[name]
+	boots := m.Boots()
+	_, err := m.Start("reboot")
+	s.must(err)
+	s.must(m.AwaitBoot(s.patience(), boots+1))
+}
+
+func (s *storage) takesOver(w workload, name string) {
+	s.t.Helper()
+	s.until(name+" takes over", func() (bool, string) {
+		time.Sleep(time.Second)
+		return s.mounts(name), s.on(name, "cat /proc/drbd")
+	})
+	w.progress()
+}
+
+// disconnect breaks the replication link, and waits until the primary has writes that the secondary lacks.
+func (s *storage) disconnect(w workload, owner string) {
+	s.t.Helper()
+	s.must(s.machines[owner].Cut("eth1"))
+	s.says(owner, "cs:WFConnection", "cat", "/proc/drbd")
+	w.progress()
+	if seen := s.on(owner, "quorate status --json"); !s.haresources && noFinding.MatchString(seen) {
+		s.t.Errorf("no finding while the secondary is out of date: %s", seen)
+	}
+}
+
+// endure does the faults in a seeded order, each kind once before any is repeated. After each, the
+// cluster must become whole without help, serve, and have every acknowledged write.
+func (s *storage) endure(w workload) {
+	s.t.Helper()
+	defer s.watchMounts()()
+	kinds := slices.DeleteFunc(slices.Clone(storageFaults), func(f storageFault) bool { return f.needsHandler && s.haresources })
+	random := rand.New(rand.NewPCG(*faultSeed, 0))
+	w.progress()
+	for i := 0; i < *faultCount && !s.t.Failed(); i++ {
+		if i%len(kinds) == 0 {
+			random.Shuffle(len(kinds), func(a, b int) { kinds[a], kinds[b] = kinds[b], kinds[a] })
+		}
+		f, owner := kinds[i%len(kinds)], s.owner()
+		s.t.Logf("%s fault %d: %s (the primary is %s)", time.Now().Format(time.TimeOnly), i+1, f.name, owner)
+		s.step(fmt.Sprint("fault ", i+1), func() {
+			f.do(s, w, owner, peerOf(owner))
+			s.whole()
+			w.progress()
+			w.verify(s.owner())
+		})
+	}
+}
