@@ -26,18 +26,20 @@ type duty struct {
 }
 
 // shot is a node that devices have fenced in one of its lives; lost tells that it was no
-// member then.
+// member then. storage tells that it was only cut off from its storage: it may be unfenced
+// within the same life, so once it is lost it is fenced again.
 type shot struct {
-	life uint64
-	at   time.Time
-	lost bool
+	storage bool
+	life    uint64
+	at      time.Time
+	lost    bool
 }
 
 // take has an order carried out. Work that is under way, or has ended, for an order that
 // comes once more is not done twice, nor does the cluster end a life twice that has just ended.
 func (m *Machine) take(key string, o *fencing.Order) {
 	d, s := m.duties[o.Name()], m.shot[o.Target]
-	dead := o.Final && o.Client == fencingClient && s.life == m.lives[o.Target] && m.now.Sub(s.at) <= m.believed()
+	dead := o.Final && !s.storage && o.Client == fencingClient && s.life == m.lives[o.Target] && m.now.Sub(s.at) <= m.believed()
 	by := asker{o.Client, o.Origin}
 	// A request that an older DC has had too, and which is met: it ended the present life.
 	met := d != nil && o.Again && d.failure == "" && slices.Contains(d.by, by) && d.life == m.lives[o.Target] && !m.fences.Outlived(o.Target, d.life)
@@ -88,7 +90,7 @@ func (m *Machine) Struck(now time.Time, o *fencing.Order, err error) {
 		m.warn("stonith-ng", "%s failed: %v", o.Name(), err)
 	} else if o.Final {
 		m.info("stonith-ng", "%s is done", o.Name())
-		m.shot[o.Target] = shot{d.life, now, m.view.Quorum && !m.view.Has(o.Target)}
+		m.shot[o.Target] = shot{life: d.life, at: now, lost: m.view.Quorum && !m.view.Has(o.Target), storage: o.Unfences}
 		if o.Target == m.view.DC { // it cannot tell the others
 			m.fences.Add(m.withLastFailure(fencing.Event{Target: o.Target, Action: o.Action, Status: fencing.Success, Delegate: m.cfg.Self, Client: o.Client, Origin: o.Origin, Completed: now.Unix()}))
 		}
@@ -114,7 +116,7 @@ func (m *Machine) fallen(v ccm.View) {
 	}
 	for n, s := range m.shot {
 		switch {
-		case m.lives[n] != s.life, s.lost && v.Has(n), !s.lost && m.now.Sub(s.at) > m.believed():
+		case m.lives[n] != s.life, s.lost && v.Has(n), !s.lost && m.now.Sub(s.at) > m.believed(), s.storage && !v.Has(n):
 			delete(m.shot, n)
 		case !v.Has(n):
 			m.fences.SetDown(n, v.Instance.Number)

@@ -202,6 +202,9 @@ func (m *Machine) mergedFencing() {
 			n.dirty()
 		}
 	}
+	for _, mem := range m.view.Members {
+		m.readmit(mem.Name)
+	}
 	m.dropReleased()
 }
 
@@ -213,12 +216,20 @@ func (m *Machine) takeFencing(h *fencing.History) {
 	}
 }
 
+// reaction is the option fence-reaction: stop, panic or "".
+func (m *Machine) reaction() string {
+	if r := m.option("fence-reaction"); r == "stop" || r == "panic" {
+		return r
+	}
+	return ""
+}
+
 // outlived does what the option fence-reaction says on a node that learns of its own
 // fencing, which only a wrong word of an administrator can have been. Without the
 // option what runs twice is mended like anything that does.
 func (m *Machine) outlived() {
-	reaction := m.option("fence-reaction")
-	if m.left || reaction != "stop" && reaction != "panic" || !m.fences.Outlived(m.cfg.Self, m.lives[m.cfg.Self]) {
+	reaction := m.reaction()
+	if m.left || reaction == "" || !m.fences.Outlived(m.cfg.Self, m.lives[m.cfg.Self]) {
 		return
 	}
 	m.warn("crmd", "an administrator had confirmed that this node is down, and what it ran may run elsewhere: it stops everything and leaves (fence-reaction=%s)", reaction)
@@ -234,7 +245,7 @@ func (m *Machine) installed(v ccm.View) {
 	names := make([]string, len(v.Members))
 	for i, x := range v.Members {
 		names[i] = x.Name
-		if m.fences.IsDown(x.Name) && x.Incarnation != 0 && x.Incarnation == m.lives[x.Name] && m.fences.Refute(x.Name, x.Incarnation, x.Name+" was not down: the same life of its daemon is back") && v.DC == m.cfg.Self {
+		if m.fences.IsDown(x.Name) && x.Incarnation != 0 && x.Incarnation == m.lives[x.Name] && !m.survivesFencing(x.Name) && m.fences.Refute(x.Name, x.Incarnation, x.Name+" was not down: the same life of its daemon is back") && v.DC == m.cfg.Self {
 			m.warn("tengine", "%s was confirmed to be down, but it was not: the same life of its daemon is back; what it runs may run elsewhere too, which is mended now", x.Name)
 		}
 		m.lives[x.Name] = x.Incarnation

@@ -150,6 +150,11 @@ func (m *Machine) order(s *strike) {
 	for _, mem := range m.view.Members {
 		add(mem.Name)
 	}
+	if o.Action == "on" && fencing.Reserves(o.Agent) { // another node would register itself under the target's key
+		if s.others = nil; m.view.Has(s.target) {
+			s.others = []string{s.target}
+		}
+	}
 	if len(s.others) == 0 {
 		m.orderFailed(s, "no member may use "+o.Device+" for it")
 		return
@@ -175,6 +180,7 @@ func (m *Machine) hand(s *strike) {
 	m.strikeSerial++
 	s.key = m.cfg.TransitionerID + ":" + strconv.FormatUint(m.strikeSerial, 10)
 	s.deadline = m.now.Add(o.Patience())
+	m.bar(o)
 	m.info("stonith-ng", "Requesting that %s perform %q action targeting %s using %s", s.at, o.Action, o.Target, o.Device)
 	m.send(s.at, &message{Kind: msgFence, TransitionKey: s.key, Order: o})
 }
@@ -206,7 +212,7 @@ func (m *Machine) struck(key, failure string) {
 		}
 		return
 	}
-	m.fenced(s)
+	m.fenced(s, o.Unfences)
 }
 
 // orderFailed tries the next member, then the next step; if nothing is left the
@@ -293,18 +299,22 @@ func (m *Machine) record(s *strike, status, reason string) {
 }
 
 // fenced is what happens when the devices have done everything. What a lost node ran
-// may start; a member is waited for until it is lost.
-func (m *Machine) fenced(s *strike) {
+// may start; a member is waited for until it is lost. storage tells that the last device
+// has only cut it off.
+func (m *Machine) fenced(s *strike, storage bool) {
 	m.info("tengine", "tengine_stonith_callback: %s of %s by %s: OK", s.action, s.target, s.at)
 	e := fencing.Event{Target: s.target, Action: s.action, Delegate: s.at, Client: s.client, Origin: s.origin}
 	switch {
 	case s.action == "on":
+		if storage {
+			m.fences.SetBarred(s.target, false)
+		}
 		m.record(s, fencing.Success, "")
 		m.unfenced(s)
 		m.endStrike(s)
 	case m.view.Has(s.target):
 		s.done = m.now
-		m.shot[s.target] = shot{life: s.life, at: m.now}
+		m.shot[s.target] = shot{life: s.life, at: m.now, storage: storage}
 		m.record(s, fencing.Success, "")
 		m.do(Fenced{m.fences.Events[0]})
 		m.reconsider(s.target)
@@ -322,7 +332,7 @@ func (m *Machine) unfenced(s *strike) {
 	if n == nil {
 		return
 	}
-	attrs := map[string]*string{"#node-unfenced": ptr(itoa64(m.now.Unix()))}
+	attrs := map[string]*string{unfencedAttr: ptr(itoa64(m.now.Unix()))}
 	if a := s.cause; a != nil {
 		attrs["#digests-all"], attrs["#digests-secure"] = ptr(a.Param("CRM_meta_digests_all")), ptr(a.Param("CRM_meta_digests_secure"))
 	}
@@ -353,6 +363,7 @@ func (m *Machine) strikeTick() {
 				m.warn("tengine", "%s lives on, though the fence devices have reported %s of it: check what they switch; they are asked again", target, s.action)
 				m.fences.Refute(target, s.life, target+" was not down: it lives on")
 				m.tellFencing()
+				m.readmit(target)
 				m.want(target + " was not fenced")
 			}
 		case s.failed() && !s.again.IsZero() && !m.now.Before(s.again) && s.wanted && m.dc.devices != nil:

@@ -125,7 +125,7 @@ func (t *fenceTester) yield(ctx context.Context, cancel context.CancelCauseFunc)
 }
 
 func (t *fenceTester) probe(ctx context.Context, x *fenceTest) {
-	err := fencing.Probe(ctx, &x.order)
+	err := fencing.Probe(ctx, t.d.here(x.order))
 	before := x.Error
 	x.At, x.Error = time.Now(), ""
 	x.NotListed = errors.Is(err, fencing.ErrUnknownTarget) && x.order.Check != "none"

@@ -24,16 +24,22 @@ var errReturned = errors.New("given up, for the node is a member again")
 
 // strike has a fence device do something; the answer comes back as a call.
 func (d *Daemon) strike(ctx context.Context, o fencing.Order) {
-	err := fencing.Perform(ctx, &o)
+	err := fencing.Perform(ctx, d.here(o))
 	d.call(func() { d.machine.Struck(time.Now(), &o, err) })
 	for _, on := range o.Then {
 		if err != nil {
 			return
 		}
-		if failed := fencing.Perform(ctx, &on); failed != nil {
+		if failed := fencing.Perform(ctx, d.here(on)); failed != nil {
 			d.log.Warn(fmt.Sprintf("%s is off, but may not come back by itself: %v", o.Target, failed), "component", "stonith-ng")
 		}
 	}
+}
+
+// here returns an order as this node carries it out.
+func (d *Daemon) here(o fencing.Order) *fencing.Order {
+	o.Self, o.RunDir = d.opts.Self, d.opts.RunDir
+	return &o
 }
 
 // confirmDown serves VerbConfirm: the DC takes the word.

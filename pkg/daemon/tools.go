@@ -12,7 +12,7 @@ import (
 // toolLinks are the commands that resource agents call. They get them as links
 // to this program in a folder of their own, so that they reach this daemon
 // whatever else is installed.
-var toolLinks = []string{"attrd_updater", "cibadmin", "cl_status", "crm_attribute", "crm_diff", "crm_failcount", "crm_master", "crm_mon", "crm_node",
+var toolLinks = []string{"attrd_updater", "cibadmin", "cl_status", "corosync-cmapctl", "crm_attribute", "crm_diff", "crm_failcount", "crm_master", "crm_mon", "crm_node",
 	"crm_resource", "crm_simulate", "crm_standby", "crm_ticket", "crm_verify", "crmadmin", "pacemakerd", "stonith_admin"}
 
 // toolsDir makes the folder of the commands for agents in the run directory and

@@ -24,6 +24,9 @@ type History struct {
 	Leaving map[string]bool `json:"leaving,omitempty"`
 	// Stops are the failed stops for which nodes were fenced. The list is replaced, never modified.
 	Stops []FailedStop `json:"stops,omitempty"`
+	// Access counts how often each node has lost and regained access to its storage: it is odd
+	// while the node must be unfenced. As it only grows, the greater of two counts is the newer.
+	Access map[string]uint64 `json:"access,omitempty"`
 }
 
 // Add remembers an event. It takes the place of one that was pending for the same
@@ -142,6 +145,25 @@ func (h *History) IsDown(node string) bool {
 	return ok && number > h.Seen[node]
 }
 
+// Barred reports whether a device may have cut a node off from its storage since it was last unfenced.
+func (h *History) Barred(node string) bool { return h.Access[node]%2 == 1 }
+
+// SetBarred notes whether a node is [History.Barred], and reports whether that is news.
+func (h *History) SetBarred(node string, barred bool) bool {
+	if h.Barred(node) == barred {
+		return false
+	}
+	h.countAccess(node, h.Access[node]+1)
+	return true
+}
+
+func (h *History) countAccess(node string, count uint64) {
+	if h.Access == nil {
+		h.Access = map[string]uint64{}
+	}
+	h.Access[node] = max(h.Access[node], count)
+}
+
 // Merge takes over what another node knows. What one of them knows to be down
 // counts unless the other has seen the node as a member since.
 func (h *History) Merge(o *History) {
@@ -165,6 +187,9 @@ func (h *History) Merge(o *History) {
 	h.Stops = withStops(h.Stops, o.Stops...)
 	h.Events, h.Forgotten = events, max(h.Forgotten, o.Forgotten)
 	h.order()
+	for node, count := range o.Access {
+		h.countAccess(node, count)
+	}
 	for node, number := range o.Down {
 		if number > h.Down[node] {
 			h.SetDown(node, number)
@@ -183,5 +208,5 @@ func (h *History) Merge(o *History) {
 
 // Clone returns a copy that shares nothing which is changed.
 func (h *History) Clone() *History {
-	return &History{Stops: h.Stops, Events: slices.Clone(h.Events), Forgotten: h.Forgotten, Down: maps.Clone(h.Down), Seen: maps.Clone(h.Seen), Leaving: maps.Clone(h.Leaving)}
+	return &History{Stops: h.Stops, Events: slices.Clone(h.Events), Forgotten: h.Forgotten, Down: maps.Clone(h.Down), Seen: maps.Clone(h.Seen), Leaving: maps.Clone(h.Leaving), Access: maps.Clone(h.Access)}
 }

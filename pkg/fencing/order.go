@@ -37,6 +37,13 @@ type Order struct {
 	Then  []Order `json:"then,omitempty"`
 	// EndsReboot marks an order of Then. It is skipped where "on" would undo the fence.
 	EndsReboot bool `json:"ends_reboot,omitempty"`
+	// Unfences tells that the device only takes the target's access, and must give it back later.
+	Unfences bool `json:"unfences,omitempty"`
+
+	// Self is the node that carries the order out, RunDir the run directory of its daemon.
+	// That node fills them in.
+	Self   string `json:"-"`
+	RunDir string `json:"-"`
 
 	// On are the nodes on which the device is active, Banned those that may not use it.
 	On     []string `json:"on,omitempty"`

@@ -43,13 +43,16 @@ func Perform(ctx context.Context, o *Order) error {
 	if err := o.known(ctx, can, params); err != nil {
 		return err
 	}
+	if err := o.mayRunHere(ctx, can, params); err != nil {
+		return err
+	}
 	action := o.Action
 	if action == "reboot" && len(can.actions) > 0 && !can.actions[action] && params["pcmk_reboot_action"] == "" {
 		action = "off"
 	}
 	var err error
 	for try := 0; try < max(o.Tries, 1) && (try == 0 || ctx.Err() == nil); try++ {
-		if _, err = Ask(ctx, o.Agent, action, params); err == nil {
+		if _, err = o.ask(ctx, action, params); err == nil {
 			return nil
 		}
 	}
@@ -87,7 +90,7 @@ func (o *Order) known(ctx context.Context, can abilities, params map[string]stri
 	}
 	switch check {
 	case "dynamic-list":
-		out, err := Ask(ctx, o.Agent, "list", o.Params)
+		out, err := o.ask(ctx, "list", o.Params)
 		if err != nil {
 			return fmt.Errorf("%s: which nodes it knows: %w", o.Name(), err)
 		}
@@ -100,7 +103,7 @@ func (o *Order) known(ctx context.Context, can abilities, params map[string]stri
 	case "status":
 		// Whether the node is on or off, an agent that knows it says 0 or 2.
 		var exit *exec.ExitError
-		if _, err := Ask(ctx, o.Agent, "status", params); err != nil && (!errors.As(err, &exit) || exit.ExitCode() != 2) {
+		if _, err := o.ask(ctx, "status", params); err != nil && (!errors.As(err, &exit) || exit.ExitCode() != 2) {
 			return fmt.Errorf("%s: whether the device knows it: %w", o.Name(), err)
 		}
 	}
@@ -122,7 +125,7 @@ func describe(ctx context.Context, agent string) abilities {
 	}
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
-	can := abilities{actions: map[string]bool{}, parameters: map[string]bool{}}
+	can := abilities{actions: map[string]bool{}, parameters: map[string]bool{}, unfences: Reserves(agent)}
 	out, err := Ask(ctx, agent, "metadata", nil)
 	if err != nil {
 		return can // it is asked as most are
@@ -159,13 +162,18 @@ func Hide(said string, params map[string]string, all bool) string {
 // that it started are killed. The error is ErrNoAgent, or says how it ended and what
 // it said.
 func Ask(ctx context.Context, agent, action string, params map[string]string) (string, error) {
+	return ask(ctx, agent, action, params)
+}
+
+// ask is Ask with more variables in the agent's environment.
+func ask(ctx context.Context, agent, action string, params map[string]string, env ...string) (string, error) {
 	call, err := NewCall(agent, action, params)
 	if err != nil {
 		return "", err
 	}
 	var out, errs bounded.Buffer
 	cmd := exec.CommandContext(ctx, call.Path, call.Args...)
-	cmd.Env = append(os.Environ(), call.Env...)
+	cmd.Env = slices.Concat(os.Environ(), call.Env, env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second

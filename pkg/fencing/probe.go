@@ -28,13 +28,13 @@ func Probe(ctx context.Context, o *Order) error {
 				return err
 			}
 		}
-		_, err := Ask(ctx, o.Agent, "status", params)
+		_, err := o.ask(ctx, "status", params)
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 2 {
 			return fmt.Errorf("%w (%w)", ErrPoweredOff, err)
 		}
 		return err
 	}
-	if _, err := Ask(ctx, o.Agent, "monitor", o.Params); err != nil || !can.actions["list"] {
+	if _, err := o.ask(ctx, "monitor", o.Params); err != nil || !can.actions["list"] {
 		return err
 	}
 	listed := *o

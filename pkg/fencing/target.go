@@ -5,6 +5,8 @@ import (
 	"maps"
 	"strings"
 	"unicode"
+
+	"github.com/quorate/quorate/pkg/internal/scsikey"
 )
 
 // parameters are those of the device, and the target as its agent wants it named.
@@ -12,9 +14,9 @@ func (o *Order) parameters(can abilities) map[string]string {
 	params := map[string]string{}
 	maps.Copy(params, o.Params)
 	// For fence_pve, nodename is the hypervisor. Where nothing else names the target, as for
-	// fence_kdump, a fixed one would count another node as fenced.
+	// fence_kdump, a fixed one would count another node as fenced. fence_scsi prefers it to the plug.
 	argument := o.argument(can)
-	if params["nodename"] == "" || argument == "none" && !strings.EqualFold(SoleHost(o.Params), shortName(o.Target)) {
+	if params["nodename"] == "" || (argument == "none" || o.Agent == scsikey.Agent) && !strings.EqualFold(SoleHost(o.Params), shortName(o.Target)) {
 		params["nodename"] = o.Target
 	}
 	if argument != "none" {

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/plain"
@@ -47,6 +48,10 @@ func newFenceAdd(env *cli.Env) *cobra.Command {
 	c.Flags().StringArrayVar(&d.Targets, "node", nil, "a node that it fences, as `NODE[=PLUG]`; without any, the device is asked")
 	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		d.Agent = "stonith:" + strings.TrimPrefix(args[1], "stonith:")
+		provides := slices.ContainsFunc(d.meta, func(word string) bool { return strings.HasPrefix(word, "provides=") })
+		if fencing.Reserves(strings.TrimPrefix(d.Agent, "stonith:")) && !provides {
+			d.meta = append(d.meta, "provides=unfencing")
+		}
 		return d.apply(ctx, r, edit.Add, args[0], args[2:])
 	})
 }

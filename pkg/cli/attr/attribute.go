@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/cli/standin"
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
 )
@@ -69,13 +70,17 @@ func newCall(env *cli.Env, use, short, long string, run func(*call, context.Cont
 
 // NewCrmAttribute returns the command crm_attribute.
 func NewCrmAttribute(env *cli.Env) *cobra.Command {
-	var promotion *string
+	var promotion, list *string
+	var all bool
 	cmd, c := newCall(env, "crm_attribute [-N NODE] [-t SECTION] -n NAME {-G | -v VALUE | -D}", "query and change options of the cluster and attributes of nodes",
 		`crm_attribute queries (-G), sets (-v) or deletes (-D) an option of the cluster or,
 with -N, an attribute of a node: a permanent one, or with -l reboot one that
 vanishes when the node leaves. -p means the promotion score of a resource and is
 what agents use. With CIB_file in the environment it works on that file.`,
 		func(c *call, ctx context.Context) error {
+			if list != nil {
+				return standin.ListOptions(c.t, *list, all, "cluster")
+			}
 			if promotion != nil {
 				return c.score(ctx, *promotion, "reboot")
 			}
@@ -96,6 +101,8 @@ what agents use. With CIB_file in the environment it works on that file.`,
 	f.FuncP("default", "d", "with -G: the `VALUE` to print if it is not set", func(v string) error { c.fallback = &v; return nil })
 	f.StringVarP(&c.section, "type", "t", "", "`SECTION`: crm_config, rsc_defaults, op_defaults, tickets, nodes, status")
 	f.BoolVarP(&c.utilization, "utilization", "z", false, "a utilization attribute of the node; transient with -l reboot")
+	f.Func("list-options", "describe the options of this `TYPE`: cluster", func(v string) error { list = &v; return nil })
+	f.BoolVar(&all, "all", false, "--list-options: advanced and deprecated ones too")
 	return cmd
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/diff"
 	"github.com/quorate/quorate/pkg/cli/h2ccmd"
 	"github.com/quorate/quorate/pkg/cli/internal/alertcmd"
+	"github.com/quorate/quorate/pkg/cli/internal/cmapctl"
 	"github.com/quorate/quorate/pkg/cli/internal/filecmd"
 	"github.com/quorate/quorate/pkg/cli/internal/pcmkimport"
 	"github.com/quorate/quorate/pkg/cli/ipvsadm"
@@ -140,6 +141,8 @@ func commands() []entry {
 		{name: "pacemaker-controld", group: standIns, new: standin.New("controld")},
 		{name: "pacemaker-fenced", group: standIns, new: standin.New("fenced")},
 		{name: "pacemaker-schedulerd", group: standIns, new: standin.New("schedulerd")},
+
+		{name: "corosync-cmapctl", group: forAgents, new: cmapctl.New},
 
 		{name: guard.Command, group: internal, run: runGuard},
 		{name: lab.InitArg, group: internal, run: func(_ *cli.Env, args []string) int { return lab.InitMain(args) }},

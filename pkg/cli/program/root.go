@@ -26,6 +26,7 @@ var (
 	heartbeat = group{title: "Heartbeat's commands (also without \"quorate\"):", linked: true}
 	balancing = group{title: "Load balancing (also without \"quorate\"):", linked: true}
 	standIns  = group{linked: true} // called by crmsh and pcs
+	forAgents = group{}             // linked only in the agents' directory: pcs needs the package that owns the name
 	internal  = group{}             // called by the program itself
 )
 

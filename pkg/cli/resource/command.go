@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/cli/standin"
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
 )
@@ -40,6 +41,7 @@ type call struct {
 	options                              []string
 	args                                 []string
 	promoted, expired, force, recursive  bool
+	all                                  bool
 	// sets is the tag of the sets of attributes that are meant.
 	sets string
 
@@ -78,6 +80,7 @@ var commands = map[string]struct {
 	"list-ocf-providers":    {0, (*call).providers},
 	"list-agents":           {0, (*call).agents},
 	"list-ocf-alternatives": {0, (*call).alternatives},
+	"list-options":          {0, (*call).listOptions},
 	"show-metadata":         {0, (*call).metadata},
 	"query-xml":             {needsResource, (*call).queryXML},
 	"query-xml-raw":         {needsResource, (*call).queryXML},
@@ -140,6 +143,10 @@ func (c *call) run(ctx context.Context) error {
 		}
 	}
 	return commands[c.command].do(c, ctx)
+}
+
+func (c *call) listOptions(context.Context) error {
+	return standin.ListOptions(c.t, c.arg, c.all, "fencing", "primitive")
 }
 
 // needs returns what the command needs with these options, or why they do not suit it.

@@ -44,6 +44,7 @@ func (c *call) flags(f *pflag.FlagSet) {
 	for _, x := range []struct{ name, short, usage string }{
 		{"list-agents", "", "list the agents of `STANDARD[:PROVIDER]`"},
 		{"list-ocf-alternatives", "", "list the providers that have this `AGENT`"},
+		{"list-options", "", "describe the options of this `TYPE`: fencing (parameters of all devices) or primitive (meta attributes)"},
 		{"show-metadata", "", "print what the agent `CLASS:PROVIDER:TYPE` says of itself"},
 		{"get-parameter", "g", "print the parameter `NAME` of the resource"},
 		{"set-parameter", "p", "give the parameter `NAME` of the resource the value of -v"},
@@ -76,6 +77,7 @@ func (c *call) flags(f *pflag.FlagSet) {
 	f.BoolVar(&c.promoted, "promoted", false, "-M, -B, -U: of the promoted role only")
 	cli.Alias(f, "promoted", "master", "")
 	f.BoolVarP(&c.expired, "expired", "e", false, "-U: what has expired only")
+	f.BoolVar(&c.all, "all", false, "--list-options: advanced and deprecated ones too")
 	f.StringVar(&c.class, "class", "", "--validate, --force-*: `CLASS` of the agent")
 	f.StringVar(&c.provider, "provider", "", "--validate, --force-*: `PROVIDER` of the agent")
 	f.StringVar(&c.agent, "agent", "", "--validate, --force-*: `TYPE` of the agent")

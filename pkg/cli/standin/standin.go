@@ -57,24 +57,34 @@ func New(name string) func(env *cli.Env) *cobra.Command {
 
 // MetaData returns what a program says of its options, as a resource agent does.
 func MetaData(name string) *cib.Element {
-	text := func(tag, s string) *cib.Element { return result.Texts(tag, s).WithAttr("lang", "en") }
-	params := cib.New("parameters")
+	var params []*cib.Element
 	for _, o := range options.Of(name) {
-		content := cib.New("content", "type", o.Type)
-		if o.Default != "" || name == "fenced" {
-			content = content.WithAttr("default", o.Default)
-		}
-		long := o.Meaning
-		if o.Allowed != nil {
-			long += "  Allowed values: " + strings.Join(o.Allowed, ", ")
-		}
-		for _, v := range o.Allowed {
-			content = content.WithChild(cib.New("option", "value", v))
-		}
-		params = params.WithChild(cib.New("parameter", "name", o.Name).WithChildren(text("longdesc", long), text("shortdesc", o.Meaning), content))
+		params = append(params, parameter(o, name == "fenced"))
 	}
-	return cib.New("resource-agent", "name", "pacemaker-"+name, "version", Compatible).WithChildren(
-		result.Texts("version", "1.1"), text("longdesc", titles[name]), text("shortdesc", titles[name]), params)
+	return agent("pacemaker-"+name, titles[name], params)
+}
+
+func english(tag, text string) *cib.Element { return result.Texts(tag, text).WithAttr("lang", "en") }
+
+// parameter describes an option in the form of OCF. emptyDefault writes a default even if there is none.
+func parameter(o options.Option, emptyDefault bool) *cib.Element {
+	content := cib.New("content", "type", o.Type)
+	if o.Default != "" || emptyDefault {
+		content = content.WithAttr("default", o.Default)
+	}
+	long := o.Meaning
+	if o.Allowed != nil {
+		long += "  Allowed values: " + strings.Join(o.Allowed, ", ")
+	}
+	for _, v := range o.Allowed {
+		content = content.WithChild(cib.New("option", "value", v))
+	}
+	return cib.New("parameter", "name", o.Name).WithChildren(english("longdesc", long), english("shortdesc", o.Meaning), content)
+}
+
+func agent(name, title string, params []*cib.Element) *cib.Element {
+	return cib.New("resource-agent", "name", name, "version", Compatible).WithChildren(
+		result.Texts("version", "1.1"), english("longdesc", title), english("shortdesc", title), cib.New("parameters").WithChildren(params...))
 }
 
 // NewPacemakerd returns the stand-in of pacemakerd, which agents ask for the version.

@@ -183,7 +183,9 @@ func (c *call) registered(ctx context.Context, host string) error {
 		var may []*devices.Device
 		list, may = conf.For(host)
 		for _, d := range may {
-			switch err := fencing.Knows(ctx, new(conf.Order(d, host, "off"))); {
+			o := conf.Order(d, host, "off")
+			o.RunDir = c.env.RunDir
+			switch err := fencing.Knows(ctx, &o); {
 			case err == nil:
 				list = append(list, d)
 			case !errors.Is(err, fencing.ErrUnknownTarget):

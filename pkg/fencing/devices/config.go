@@ -81,6 +81,7 @@ func Read(root *cib.Element, res *pengine.Result) *Config {
 	}
 	c.find(res.Top(), wrong)
 	c.readLevels(root, wrong)
+	c.checkReservations(wrong)
 	return c
 }
 

@@ -48,7 +48,7 @@ func (c *Config) Orders(node, action string) (steps [][]fencing.Order) {
 func (c *Config) Order(d *Device, node, action string) fencing.Order {
 	a := d.Action(action)
 	o := fencing.Order{Target: node, Action: action, Device: d.ID, Agent: d.Agent, Params: d.Params, Argument: d.Argument(),
-		Timeout: a.Timeout, Tries: a.Tries, On: d.On, Banned: d.Banned, Limit: d.Limit, Check: none}
+		Timeout: a.Timeout, Tries: a.Tries, On: d.On, Banned: d.Banned, Limit: d.Limit, Check: none, Unfences: d.Unfences}
 	var reach Reach
 	if reach, o.Port = d.Reach(node); reach == Unknown {
 		o.Check = d.Check

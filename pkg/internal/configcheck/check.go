@@ -59,7 +59,7 @@ func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) (
 	}
 	c.found = append(c.found, NodeClashes(root)...)
 	c.clusterOptions(root)
-	c.meta(c.config.First("rsc_defaults"), resourceOptions)
+	c.meta(c.config.First("rsc_defaults"), resourceOptions())
 	c.meta(c.config.First("op_defaults"), operationOptions)
 	if resources := c.config.First("resources"); resources != nil {
 		c.resources(ctx, resources, nil)

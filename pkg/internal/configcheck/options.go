@@ -36,11 +36,11 @@ var (
 	deviceOptions = sync.OnceValue(func() options {
 		return append(namesOf(table.Device()), "provides", "priority", "stonith-timeout")
 	})
-	resourceOptions = options(strings.Fields(`target-role is-managed maintenance priority critical resource-stickiness requires provides
-		migration-threshold failure-timeout release-timeout multiple-active restart-type allow-migrate allow-unhealthy-nodes description
-		clone-max clone-min clone-node-max globally-unique interleave notify ordered collocated promotable
-		promoted-max promoted-node-max master-max master-node-max container container-attribute-target
-		remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate netwatch carrier-hold address-lifetime without-quorum`))
+	resourceOptions = sync.OnceValue(func() options {
+		return append(namesOf(table.Primitive()), strings.Fields(`description clone-max clone-min clone-node-max globally-unique interleave
+			notify ordered collocated promotable promoted-max promoted-node-max master-max master-node-max container container-attribute-target
+			remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate`)...)
+	})
 	operationOptions = options(strings.Fields(`timeout interval interval-origin start-delay on-fail enabled record-pending
 		role role_after_failure requires description depth OCF_CHECK_LEVEL`))
 )
@@ -73,7 +73,7 @@ func (c *checker) meta(object *cib.Element, known options) {
 func (c *checker) option(object *cib.Element, p pair, known options) {
 	if !slices.Contains(known, p.name) {
 		hint, severity := didYouMean(p.name, known), diag.Warning
-		if hint == "" && object.Name == "cluster_property_set" && slices.Contains(resourceOptions, strings.TrimPrefix(p.name, "default-")) {
+		if hint == "" && object.Name == "cluster_property_set" && slices.Contains(resourceOptions(), strings.TrimPrefix(p.name, "default-")) {
 			hint = "; set " + strings.TrimPrefix(p.name, "default-") + " in rsc_defaults"
 		}
 		if hint == "" {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli/standin"
+	table "github.com/quorate/quorate/pkg/internal/options"
 )
 
 var updatePage = flag.Bool("update", false, "rewrite the tables of docs/options.md")
@@ -51,26 +52,6 @@ var (
 		"stonith-timeout": unusedRow("Use the cluster option, or `pcmk_reboot_timeout`."),
 	}
 	resourceRows = map[string]optionRow{
-		"target-role":           {resourceSection, "Started, Stopped, Promoted, Unpromoted", "`Started`", "The state to keep it in. `Started` allows promotion, and `Unpromoted` forbids it."},
-		"is-managed":            {resourceSection, "boolean", "`true`", "If false, it is monitored but neither started nor stopped. It then [moves only after fencing or confirmation](exclusion.md#policies-and-maintenance)."},
-		"maintenance":           {resourceSection, "boolean", "`false`", "If true, it is unmanaged and not monitored either."},
-		"priority":              {resourceSection, "score", "`0`", "Resources with a higher priority are placed first, which matters when not all can run."},
-		"critical":              {resourceSection, "boolean", "`true`", "If false, it stops at its `migration-threshold` instead of making the resource that it is colocated with move."},
-		"resource-stickiness":   {resourceSection, "score", "`0`; 1 in a clone", "Added to the score of the node on which it runs, so that it stays there."},
-		"requires":              {resourceSection, "nothing, quorum, fencing, unfencing", "by the set-up", "What its start waits for. The default is `unfencing` if a device provides that, else `fencing`. For fence devices, and with fencing off, it is `quorum`; with fencing off and `no-quorum-policy=ignore`, other resources require `nothing`."},
-		"provides":              {resourceSection, "unfencing", "", "On a fence device: a node must be given access by it before it starts resources."},
-		"migration-threshold":   {resourceSection, "score", "`INFINITY`", "After this many failures on a node it is banned from there. 0 turns the limit off."},
-		"failure-timeout":       {resourceSection, "time", "`0`", "How long after the last failure the fail count is cleared; 0 means never."},
-		"release-timeout":       {resourceSection, "time, up to 24 h", "the option `stonith-watchdog-timeout`, else `release_timeout` of ha.cf, else the [stop bound](exclusion.md#leases-and-deadlines)", "[How long it may take to stop](exclusion.md#give-a-service-time-to-stop) after its node has lost quorum. Its takeover waits that long."},
-		"multiple-active":       {resourceSection, "stop_start, stop_only, stop_unexpected, block", "`stop_start`", "If it is found on several nodes: stop all and start one, stop all, stop all but the expected one, or leave it unmanaged."},
-		"restart-type":          {resourceSection, "ignore, restart", "`ignore`", "Deprecated. With `restart`, an optional ordering also restarts it with the resource that it follows."},
-		"allow-migrate":         {resourceSection, "boolean", "`false`", "Whether it moves by the agent's `migrate_to` and `migrate_from`, without a restart."},
-		"allow-unhealthy-nodes": {resourceSection, "boolean", "`false`", "Whether negative scores from `node-health-strategy` are ignored for it."},
-		"netwatch":              {resourceSection, "boolean", "`true`", "For an address: whether it is [restored when deleted, and moved on loss of carrier](agents.md#deleted-addresses-and-loss-of-carrier)."},
-		"without-quorum":        {resourceSection, "`stop`, `serve`", "`stop`", "For an address: whether a node [serves it without quorum](without-quorum.md)."},
-		"address-lifetime":      {resourceSection, "boolean", "`true`", "For an address: whether it has a [lifetime](exclusion.md#address-lifetimes), by which the kernel removes it if daemon and guard both fail."},
-		"carrier-hold":          {resourceSection, "time", "`500ms`", "For an address: how long its interface may be without carrier before it moves."},
-
 		"clone-max":         {cloneSection, "integer", "the number of nodes", "How many instances of a clone run."},
 		"clone-min":         {cloneSection, "integer", "`0`", "How many instances must be able to run before resources that are ordered after the clone start."},
 		"clone-node-max":    {cloneSection, "integer", "`1`", "How many instances run on one node. More than 1 needs `globally-unique`."},
@@ -114,9 +95,12 @@ func realDefault(name string) string {
 	}
 	return map[string]string{
 		"dc-version": "none", "cluster-infrastructure": "none",
-		"concurrent-fencing": "`false`; true in schema 4.0",
-		"pcmk_host_argument": "plug, or port if the agent has no plug",
-		"pcmk_host_check":    "static-list with a list or map; else dynamic-list or status, as the agent allows",
+		"resource-stickiness": "`0`; 1 in a clone",
+		"requires":            "by the set-up",
+		"release-timeout":     "the option `stonith-watchdog-timeout`, else `release_timeout` of ha.cf, else the [stop bound](exclusion.md#leases-and-deadlines)",
+		"concurrent-fencing":  "`false`; true in schema 4.0",
+		"pcmk_host_argument":  "plug, or port if the agent has no plug",
+		"pcmk_host_check":     "static-list with a list or map; else dynamic-list or status, as the agent allows",
 	}[name]
 }
 
@@ -141,6 +125,18 @@ func publishedRows(section string, programs ...string) map[string]optionRow {
 	return rows
 }
 
+func primitiveRows() map[string]optionRow {
+	rows := map[string]optionRow{}
+	for _, o := range table.Primitive() {
+		def := o.Default
+		if def != "" {
+			def = "`" + def + "`"
+		}
+		rows[o.Name] = optionRow{resourceSection, cmp.Or(strings.Join(o.Allowed, ", "), o.Type), cmp.Or(realDefault(o.Name), def), o.Markdown}
+	}
+	return rows
+}
+
 // optionTables returns a table for each section, with a row for every name that the check accepts.
 func optionTables(t *testing.T) map[string]string {
 	lines := map[string][]string{}
@@ -150,7 +146,7 @@ func optionTables(t *testing.T) map[string]string {
 		published, own map[string]optionRow
 	}{
 		{"cluster option", clusterOptions(), publishedRows(clusterSection, "based", "controld", "schedulerd"), clusterRows},
-		{"meta attribute", resourceOptions, nil, resourceRows},
+		{"meta attribute", resourceOptions(), primitiveRows(), resourceRows},
 		{"operation", operationOptions, nil, operationRows},
 		{"fence device", deviceOptions(), publishedRows(deviceSection, "fenced"), deviceRows},
 	} {

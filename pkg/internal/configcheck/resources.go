@@ -53,7 +53,7 @@ func (c *checker) resources(ctx context.Context, parent *cib.Element, inherited 
 		default: // the agent of a bundle is in its container
 			continue
 		}
-		c.meta(e, resourceOptions)
+		c.meta(e, resourceOptions())
 	}
 }
 
@@ -200,7 +200,7 @@ func (c *checker) unknown(e *cib.Element, name agentmeta.Name, a *agentmeta.Agen
 		}
 		switch {
 		case slices.Contains(known, p.name):
-		case slices.Contains(resourceOptions, p.name):
+		case slices.Contains(resourceOptions(), p.name):
 			c.add(diag.Warning, e, p.at, "%s is a meta attribute and has no effect as a parameter", p.name)
 		default:
 			c.add(diag.Warning, e, p.at, "%s has no parameter %.60q%s", name, p.name, didYouMean(p.name, known))

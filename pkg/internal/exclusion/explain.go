@@ -46,7 +46,13 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 			guarantee = "not guaranteed: if force is not enough, nothing resets the node"
 		}
 	}
-	if r.Fencing && r.Device {
+	switch {
+	case r.Fencing && r.StorageOnly:
+		worst += "; a fence device may cut it off from its storage"
+		if guarantee == "guaranteed" && rule.Exclusive(true) && (!rule.Plain() || apart) {
+			guarantee = "guaranteed only for writes to the fenced storage: a fenced node keeps running, and the takeover does not wait for its stop"
+		}
+	case r.Fencing && r.Device:
 		worst += "; a fence device may power it off"
 	}
 	switch {

@@ -52,6 +52,8 @@ type Rules struct {
 	Policy string
 	// Fencing is stonith-enabled; Device tells that a device may be able to fence the node.
 	Fencing, Device bool
+	// StorageOnly tells that a device may succeed by only cutting the node off from its storage.
+	StorageOnly bool
 	// Watchdog tells that the node has one. The caller of [Read] sets it.
 	Watchdog bool
 	// Maintenance is that of the cluster, or the node's permanent attribute.
@@ -110,7 +112,8 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 		return nil, err
 	}
 	fence := devices.Read(root, res)
-	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(fence.Orders(node, fence.Action)) > 0,
+	steps := fence.Orders(node, fence.Action)
+	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
 		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false

@@ -85,8 +85,8 @@ func (c *command) run(ctx context.Context) error {
 	}
 	conv := convert(c.input)
 	if diag.Refusal(conv.findings) == nil {
-		conv.findings = append(conv.findings, source.Mistakes(ctx, c.root, c.cibFile)...)
-		root, remarks := withReleaseTimeouts(c.root, c.cibFile)
+		conv.findings = append(conv.findings, source.Mistakes(ctx, conv.root, c.cibFile)...)
+		root, remarks := withReleaseTimeouts(conv.root, c.cibFile)
 		conv.root, conv.findings = root, append(conv.findings, remarks...)
 	}
 	for _, file := range environmentFiles {

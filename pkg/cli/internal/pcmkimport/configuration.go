@@ -26,7 +26,6 @@ var unsupportedAgents = map[string][2]string{
 	"remote":           {"is a remote node, and Pacemaker Remote is not supported", stay},
 	"fence_watchdog":   {"is Pacemaker's stand-in for the watchdog", "remove it and its fencing levels first; stonith-watchdog-timeout then applies to every node"},
 	"corosync-notifyd": {"needs Corosync", "remove it first; alert agents report the same events"},
-	"fence_scsi":       {"uses fence_scsi, which asks Corosync for the keys of the nodes", "replace it by fence_mpath or a power fence device first"},
 	"fence_sbd":        {"fences through sbd disks, which are not supported", "replace it by a power fence device or by watchdog-only sbd first"},
 	"external/sbd":     {"fences through sbd disks, which are not supported", "replace it by a power fence device or by watchdog-only sbd first"},
 }

@@ -52,6 +52,7 @@ func convert(in input) *conversion {
 	c.directive("logfacility", "daemon")
 	c.directive("crm", "yes")
 	c.checkConfiguration()
+	c.keepKeys()
 	c.checkStatus()
 	if diag.Refusal(c.findings) == nil {
 		if _, _, err := hacf.Parse(strings.NewReader(c.hacf.String()), "ha.cf"); err != nil {
