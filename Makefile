@@ -51,6 +51,10 @@ campaign: build ## measure fail-over, false alarms and costs of a real cluster f
 chaos: build ## inject 300 random faults under PostgreSQL and judge by the data; needs root (CHAOS="-short" for two minutes)
 	$(GO) run ./pkg/campaign/main $(CHAOS) -parts chaos
 
+.PHONY: rejoin
+rejoin: ## interrupt and refuse the rebuilds of PostgreSQL servers in real clusters; needs root
+	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 30m -v -run '^TestRejoin' ./pkg/campaign
+
 .PHONY: agent-table
 agent-table: ## take real services from a node in every way of the table in docs/exclusion.md, and print it; needs root
 	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 40m -v -run '^TestAgentTable$$' ./pkg/e2e

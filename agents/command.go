@@ -36,6 +36,8 @@ type invocation struct {
 	as string
 	// shown is what messages call it, by default its arguments.
 	shown string
+	// user is who it runs as, by default this process' user.
+	user *syscall.Credential
 }
 
 // command runs a program to its end and returns what it printed to its standard
@@ -54,6 +56,9 @@ func (c *request) invoke(ctx context.Context, v invocation) (string, error) {
 	cmd.Stdin = strings.NewReader(v.input)
 	cmd.Args[0] = cmp.Or(v.as, cmd.Args[0])
 	cmd.Env = v.env
+	if v.user != nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: v.user}
+	}
 	cmd.Dir, cmd.WaitDelay = "/", time.Second
 	out, said, err := realtime.Output(cmd)
 	if cmd.Process == nil {

@@ -194,7 +194,7 @@ func (l *LRM) awaitSpared(ctx context.Context, op *Op, unit string) {
 
 // withProcesses are the built-in agents, and the scripts of the same names, that start a
 // daemon. The others only change settings of the kernel or files.
-var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql"}
+var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql", "pgsqlms"}
 
 // stopNeedsService are the OCF agents whose stop fails for a service that was killed. pgsqlms
 // recovers a crashed server only by starting it, which a node without a lease must not do.

@@ -102,7 +102,7 @@ func (k *chaosCluster) powerOn(ctx context.Context) (err error) {
 	if err := k.postgres.install(ctx); err != nil {
 		return err
 	}
-	if k.rack, err = rack.New(nodes, k.postgres.afterBoot); err != nil {
+	if k.rack, err = rack.New(nodes, nil); err != nil {
 		return err
 	}
 	if err := k.each(k.names, (*rack.Machine).StartDaemon); err != nil {
@@ -204,7 +204,6 @@ func (k *chaosCluster) takenOver(ctx context.Context, victim string) error {
 func (k *chaosCluster) recovered(ctx context.Context) error {
 	atRest := func() error { return k.atRest(ctx, k.names) }
 	return k.await(ctx, "full recovery", k.working("", workloads...), atRest,
-		func() error { return k.postgres.rebuildDiverged(ctx) },
 		func() error { return k.postgres.redundant(ctx) }, atRest)
 }
 

@@ -39,6 +39,7 @@ const (
 	resetsVictim      // and without a device the victim may reset itself
 	fencesOnly        // harmless, unless a device fences the victim
 	stopsAll          // everything may stop; no node is reset
+	losesAll          // everything stops; a device may fence a node that boots late
 	blips             // harmless with a device, else like stopsAll
 )
 
@@ -53,7 +54,7 @@ type chaosKind struct {
 
 func (k chaosKind) justifies(s setup, cause rack.Cause) bool {
 	if s == withDevice {
-		return cause == rack.ByDevice && (k.harm == losesVictim || k.harm == resetsVictim || k.harm == fencesOnly)
+		return cause == rack.ByDevice && (k.harm == losesVictim || k.harm == resetsVictim || k.harm == fencesOnly || k.harm == losesAll)
 	}
 	return k.harm == resetsVictim
 }
@@ -66,7 +67,7 @@ func (k chaosKind) mayStop(s setup, w target, onVictim bool) bool {
 		return w == atWriter
 	case fencesOnly:
 		return s == withDevice && onVictim
-	case stopsAll:
+	case stopsAll, losesAll:
 		return true
 	case blips:
 		return s != withDevice
@@ -82,6 +83,8 @@ type chaosFault struct {
 
 var chaosKinds = []chaosKind{
 	{name: "crash", harm: losesVictim, inject: injection.crash},
+	{name: "quick-reboot", harm: losesVictim, inject: injection.quickReboot, target: atPrimary},
+	{name: "power-failure", harm: losesAll, inject: injection.powerFailure},
 	{name: "partition", harm: losesVictim, inject: injection.partition},
 	{name: "heartbeat-link", harm: losesVictim, inject: injection.heartbeatLink},
 	{name: "one-way", harm: losesVictim, inject: injection.oneWay},
@@ -197,6 +200,21 @@ func (in injection) shortPartition() error { return in.outage([]string{in.node.N
 
 func (in injection) crash() error {
 	in.node.PowerCycle(in.span(0.2, 2))
+	return nil
+}
+
+// quickReboot has the primary back before a standby is promoted, or during the promotion.
+func (in injection) quickReboot() error {
+	in.node.PowerCycle(in.span(0, 0.2))
+	return nil
+}
+
+// powerFailure takes all nodes down together. The victim may boot so late that the others begin without it.
+func (in injection) powerFailure() error {
+	for _, name := range in.others(in.node.Name()) {
+		in.rack.Machine(name).PowerCycle(chaosDeadtime / 3)
+	}
+	in.node.PowerCycle(in.span(0.3, 3))
 	return nil
 }
 

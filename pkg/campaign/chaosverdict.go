@@ -74,7 +74,7 @@ func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
 	k.judged = time.Now()
 	v.took = k.judged.Sub(since)
 	v.acknowledged, v.outage = k.postgres.clients.commits(since, k.judged)
-	v.rebuilds = int(k.postgres.rebuilds.Swap(0))
+	v.rebuilds = k.postgres.rebuilt()
 
 	writers, err := k.disk.Runs(writerID)
 	v.err = errors.Join(v.err, err)
@@ -87,7 +87,7 @@ func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
 		if r.At.After(since) && !r.At.After(k.judged) {
 			k.logf("%v", r)
 			v.resets = append(v.resets, r)
-			if r.Node != v.victim || !f.justifies(k.setup, r.Cause) {
+			if r.Node != v.victim && f.harm != losesAll || !f.justifies(k.setup, r.Cause) {
 				v.needlessResets = append(v.needlessResets, r)
 			}
 		}

@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,21 +8,19 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
-	"sync/atomic"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/lab"
 )
 
 const (
 	pafAgent = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
 	pgHome   = "/var/lib/pg"
 	pgData   = pgHome + "/data"
-	pgLog    = pgHome + "/postgresql.log"
+	pgAside  = pgData + ".rejoin"
 
 	// A commit needs one of the two standbys. fsync is off because the page cache
 	// of a lab survives a crash anyway. Without tcp_user_timeout a standby would back
@@ -65,13 +62,14 @@ func postgresXML(bin string, release time.Duration) string {
 	}
 	return `<clone id="pg-clone"><meta_attributes id="pg-meta">
 <nvpair id="pg-promotable" name="promotable" value="true"/><nvpair id="pg-notifies" name="notify" value="true"/>` + meta + `</meta_attributes>
-<primitive id="pg" class="ocf" provider="heartbeat" type="pgsqlms"><instance_attributes id="pg-params">
+<primitive id="pg" class="ocf" provider="quorate" type="pgsqlms"><instance_attributes id="pg-params">
 <nvpair id="pg-bindir" name="bindir" value="` + bin + `"/><nvpair id="pg-data" name="pgdata" value="` + pgData + `"/><nvpair id="pg-host" name="pghost" value="/tmp"/>
+<nvpair id="pg-keep" name="keep" value="1"/>
 </instance_attributes><operations>
 <op id="pg-start" name="start" interval="0" timeout="60s"/><op id="pg-stop" name="stop" interval="0" timeout="60s"/>
 <op id="pg-promote" name="promote" interval="0" timeout="30s"/><op id="pg-demote" name="demote" interval="0" timeout="120s"/>
 <op id="pg-notify" name="notify" interval="0" timeout="60s"/>
-<op id="pg-primary" name="monitor" interval="3s" timeout="30s" role="Promoted"/><op id="pg-standby" name="monitor" interval="15s" timeout="30s" role="Unpromoted"/>
+<op id="pg-primary" name="monitor" interval="3s" timeout="30s" role="Promoted"/><op id="pg-standby" name="monitor" interval="5s" timeout="30s" role="Unpromoted"/>
 </operations></primitive></clone>` + addressXML("pg-ip", primaryIP)
 }
 
@@ -87,12 +85,12 @@ func findPostgres() (string, error) {
 	return filepath.Dir(found[len(found)-1]), nil
 }
 
-// postgres does the work of the database's administrator.
+// postgres installs the database and watches it. It repairs nothing.
 type postgres struct {
 	k        *cluster
 	bin      string
 	clients  *pgClients
-	rebuilds atomic.Int64
+	rebuilds int
 }
 
 // script runs shell commands as postgres.
@@ -134,70 +132,21 @@ echo "include '$HOME/node.conf'" >>data/postgresql.conf`); err != nil {
 	return nil
 }
 
-// rebuild replaces the data of a stopped server with a copy of the primary's, as
-// soon as there is a primary.
-func (p *postgres) rebuild(ctx context.Context, node string) error {
-	err := p.script(ctx, node, `rm -rf copy
-until PGCONNECT_TIMEOUT=2 pg_basebackup -h `+primaryIP.String()+` -D copy -X fetch -c fast --no-sync --no-manifest 2>basebackup.log; do sleep 0.3; done
-touch copy/standby.signal; rm -rf data; mv copy data
-cat postgresql.log >>postgresql.old.log; : >postgresql.log`)
-	if err != nil {
-		return fmt.Errorf("rebuild the former primary: %w", err)
+// rebuilt returns how many servers the cluster has rebuilt since the last call. The agent numbers
+// the data that it sets aside.
+func (p *postgres) rebuilt() int {
+	before := p.rebuilds
+	p.rebuilds = 0
+	for _, n := range p.k.Nodes {
+		last := 0
+		dirs, _ := filepath.Glob(n.Disk(pgAside, "old-*")) // the pattern is valid
+		for _, dir := range dirs {
+			number, _ := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), "old-"))
+			last = max(last, number)
+		}
+		p.rebuilds += last
 	}
-	p.rebuilds.Add(1)
-	return nil
-}
-
-// afterBoot rebuilds a server that went down as the primary. PAF can neither stop
-// nor demote such a server, so this must precede the start of the daemon.
-func (p *postgres) afterBoot(ctx context.Context, n *lab.Node) error {
-	// A node's few process IDs are reused at once after a boot.
-	if err := os.RemoveAll(n.Disk(pgData, "postmaster.pid")); err != nil {
-		return err
-	}
-	if _, err := os.Stat(n.Disk(pgData, "backup_label")); err == nil {
-		return nil // rebuilt and not yet started
-	}
-	crashedPrimary := regexp.MustCompile(`cluster state: +(in production|shutting down)`)
-	res, err := n.Exec(ctx, p.bin+"/pg_controldata", pgData)
-	if err != nil || !crashedPrimary.Match(res.Stdout) {
-		return err
-	}
-	return p.rebuild(ctx, n.Name())
-}
-
-// rebuildDiverged rebuilds each former primary whose own log says that it cannot
-// follow the new one.
-func (p *postgres) rebuildDiverged(ctx context.Context) error {
-	for _, name := range p.k.names {
-		n := p.k.Nodes[name]
-		log, err := os.ReadFile(n.Disk(pgLog))
-		if err != nil {
-			return err
-		}
-		if !bytes.Contains(log, []byte("forked off")) {
-			continue
-		}
-		if !bytes.Contains(log, []byte("selected new timeline")) {
-			return fmt.Errorf("the server on %s has diverged without having been the primary", name)
-		}
-		manage := func(verb string) func() error {
-			return func() error {
-				return p.k.command(ctx, name, program, "crm_resource", verb, "-r", "pg-clone", "-N", name)
-			}
-		}
-		stopped := func() error {
-			_, err := p.k.until(ctx, "the stop of the diverged server on "+name, chaosPoll, func() (bool, string) {
-				_, err := os.Stat(n.Disk(pgData, "postmaster.pid"))
-				return err != nil && p.k.atRest(ctx, p.k.names) == nil, "it runs, or the cluster is busy"
-			})
-			return err
-		}
-		if err := steps(manage("--ban"), stopped, func() error { return p.rebuild(ctx, name) }, manage("--cleanup"), manage("--clear")); err != nil {
-			return err
-		}
-	}
-	return nil
+	return p.rebuilds - before
 }
 
 // redundant checks that both standbys replicate and that PAF would promote either.

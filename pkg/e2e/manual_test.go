@@ -98,12 +98,22 @@ func TestManualPostgreSQL(t *testing.T) {
 	replicating("n2")
 	m.script("n2", sql("insert into t values (20)"))
 
+	// The standbys do not get this row, so n2 cannot follow the next primary.
+	m.script("n2", "pkill -STOP -f 'postgres: walsende[r]'; "+sql("set synchronous_commit = local; insert into t values (4000)"))
 	m.powerCycle("n2")
-	m.script(m.ownedByOther(address, "n2"), sql("insert into t values (300)"))
+	primary := m.ownedByOther(address, "n2")
+	m.script(primary, sql("insert into t values (300)"))
 	if power := m.ok("outside", "sh", "-c", "paste /var/lib/n?/switched"); strings.TrimSpace(power) != "1\t101\t1" {
 		t.Errorf("the BMCs were switched %q, want one reboot of n2", power)
 	}
 	m.script("n2", packaged)
-	m.follow(guide, "Rebuild a crashed primary")
+	m.start("n2") // as the unit does at boot
+	m.eventuallyPrints("n2", "quorate status", "ha.rejoin/old-1")
 	m.eventuallyPrints("n2", sql("select sum(n) from t"), "321")
+	m.follow(guide, "After a crash")
+
+	standby := map[string]string{"n1": "n3", "n3": "n1"}[primary]
+	m.stop(standby)
+	m.script(standby, m.blocks(guide, "Rebuild by hand")[0].text)
+	m.eventuallyPrints(standby, sql("select sum(n) from t"), "321")
 }

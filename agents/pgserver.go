@@ -1,0 +1,306 @@
+package agents
+
+import (
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"os/exec"
+	osuser "os/user"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// pgServer is this node's PostgreSQL server, which is asked and run by PostgreSQL's own tools.
+type pgServer struct{ *request }
+
+func (s pgServer) data(name ...string) string {
+	return filepath.Join(append([]string{s.str("pgdata")}, name...)...)
+}
+
+// account returns the server's user, and the environment for its programs.
+func (s pgServer) account() (*syscall.Credential, []string, error) {
+	cred, err := Credential(s.str("system_user"))
+	if err != nil {
+		return nil, nil, err
+	}
+	u, err := osuser.Lookup(s.str("system_user"))
+	if err != nil {
+		return nil, nil, err
+	}
+	return cred, append(os.Environ(), "HOME="+u.HomeDir), nil
+}
+
+// asOwner runs f with the file permissions of the server's user. That user controls the
+// directories, and could otherwise lead root to any file by a link.
+func (s pgServer) asOwner(f func() error) error {
+	cred, _, err := s.account()
+	if err != nil {
+		return err
+	}
+	done := make(chan error)
+	go func() {
+		runtime.LockOSThread() // never unlocked, so the thread ends with the goroutine
+		err := errors.Join(unix.Setfsgid(int(cred.Gid)), unix.Setfsuid(int(cred.Uid)))
+		if err == nil {
+			err = f()
+		}
+		done <- err
+	}()
+	return <-done
+}
+
+// tool runs one of PostgreSQL's programs as the server's user.
+func (s pgServer) tool(ctx context.Context, name string, args ...string) (string, error) {
+	cred, env, err := s.account()
+	if err != nil {
+		return "", err
+	}
+	return s.invoke(ctx, invocation{args: append([]string{filepath.Join(s.str("bindir"), name)}, args...),
+		env: append(env, "LC_ALL=C"), user: cred, shown: name})
+}
+
+// processes returns the server's processes, which all work in the data directory, and whether
+// the postmaster is among them. The pid file alone may be from before a reboot.
+func (s pgServer) processes() (running bool, all []int) {
+	dir, err := os.Stat(s.data())
+	if err != nil {
+		return false, nil
+	}
+	text, _ := readNamed(s.data("postmaster.pid")) // without it there is no postmaster
+	postmaster, _, _ := strings.Cut(string(text), "\n")
+	procs, _ := filepath.Glob("/proc/[0-9]*")
+	for _, proc := range procs {
+		if name, _ := os.ReadFile(proc + "/comm"); string(name) != "postgres\n" && string(name) != "postmaster\n" {
+			continue
+		}
+		pid, _ := strconv.Atoi(filepath.Base(proc)) // the pattern has chosen numbers
+		named := filepath.Base(proc) == postmaster
+		// Without CAP_SYS_PTRACE, as in a container, the directory cannot be seen.
+		if cwd, err := os.Stat(proc + "/cwd"); err == nil && os.SameFile(cwd, dir) || named && errors.Is(err, fs.ErrPermission) {
+			running, all = running || named, append(all, pid)
+		}
+	}
+	return running, all
+}
+
+// kill ends what is left of the server.
+func (s pgServer) kill(ctx context.Context) error {
+	var left []int
+	if !until(ctx, 10*time.Second, 20*time.Millisecond, func() bool {
+		_, left = s.processes()
+		for _, pid := range left {
+			_ = unix.Kill(pid, unix.SIGKILL) // gone already is as good
+		}
+		return len(left) == 0
+	}) {
+		return fmt.Errorf("the processes %v of %s do not end although killed", left, s.data())
+	}
+	return nil
+}
+
+// hidden is the suffix of a history file that a starting server is not to see.
+const hidden = ".hidden"
+
+// tidy removes the traces of a crash from the directory of a server that does not run.
+func (s pgServer) tidy() error { return errors.Join(dropState(s.data("postmaster.pid")), s.unhide()) }
+
+func (s pgServer) unhide() (err error) {
+	files, _ := filepath.Glob(s.data("pg_wal", "*.history"+hidden)) // pgCheck allows no pattern in the path
+	for _, file := range files {
+		err = errors.Join(err, os.Rename(file, strings.TrimSuffix(file, hidden)))
+	}
+	return err
+}
+
+func historyName(timeline uint64) string { return fmt.Sprintf("%08X.history", timeline) }
+
+func readHistory(dir string, timeline uint64) (timelineHistory, error) {
+	if timeline == 1 {
+		return nil, nil
+	}
+	text, err := readNamed(filepath.Join(dir, "pg_wal", historyName(timeline)))
+	if err != nil {
+		return nil, err
+	}
+	return parseHistory(timeline, string(text))
+}
+
+// foreignHistories returns the files of later timelines that the data cannot follow.
+func (s pgServer) foreignHistories(local pgStored) (files []string) {
+	for timeline := local.at.timeline + 1; ; timeline++ {
+		h, err := readHistory(s.data(), timeline)
+		if err != nil {
+			return files // PostgreSQL looks no further either
+		}
+		if !local.leadsTo(pgLineage{at: walPosition{timeline, math.MaxUint64}, history: h}) {
+			files = append(files, s.data("pg_wal", historyName(timeline)))
+		}
+	}
+}
+
+// startWithout starts the server as a standby. PostgreSQL refuses to start once it has fetched the
+// history of a timeline that it cannot follow, but the server must take part in elections: it may
+// have commits that the other survivor lacks. The files are put back for a promotion, which then
+// takes a new number.
+func (s pgServer) startWithout(ctx context.Context, histories []string) error {
+	cred, env, err := s.account()
+	if err != nil {
+		return err
+	}
+	if err := s.asOwner(func() error {
+		err := os.WriteFile(s.data("standby.signal"), nil, 0o600)
+		for _, file := range histories {
+			err = errors.Join(err, os.Rename(file, file+hidden))
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, filepath.Join(s.str("bindir"), "pg_ctl"), "--pgdata", s.data(), "--wait", "--timeout", "86400", "start")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: cred}
+	if err = s.passThrough(cmd, env); err != nil {
+		err = fmt.Errorf("%s does not start as a standby, see the server's log: pg_ctl: %w", s.data(), err)
+	}
+	return errors.Join(err, s.asOwner(s.unhide))
+}
+
+// stored reads the control file of a directory.
+func (s pgServer) stored(ctx context.Context, dir string) (pgStored, error) {
+	text, err := s.tool(ctx, "pg_controldata", dir)
+	if err != nil {
+		return pgStored{}, err
+	}
+	local, err := parseControlData(text)
+	if err == nil {
+		local.history, err = readHistory(dir, local.at.timeline)
+	}
+	return local, err
+}
+
+// query sends commands over one connection that takes SQL and replication commands. Each
+// must return one row; the result is all their fields, of which there must be so many.
+func (s pgServer) query(ctx context.Context, server []string, fields int, commands ...string) ([]string, error) {
+	args := append([]string{"--no-psqlrc", "--no-password", "--csv", "--tuples-only", "--set=ON_ERROR_STOP=1"}, server...)
+	for _, c := range commands {
+		args = append(args, "--command="+c)
+	}
+	out, err := s.tool(ctx, "psql", args...)
+	if err != nil {
+		return nil, err
+	}
+	r := csv.NewReader(strings.NewReader(out))
+	r.FieldsPerRecord = -1
+	rows, err := r.ReadAll()
+	if all := slices.Concat(rows...); err == nil && len(all) == fields {
+		return all, nil
+	}
+	return nil, fmt.Errorf("psql has answered %.200q to %s", out, commands[0])
+}
+
+const queryOptions = "dbname=postgres replication=database"
+
+// pgStandby is the running local server. Its position is what it has replayed.
+type pgStandby struct {
+	pgLineage
+	received  uint64
+	streaming bool
+}
+
+var errReplaying = errors.New("the server has not replayed its own WAL to the end")
+
+func (s pgServer) standby(ctx context.Context) (pgStandby, error) {
+	// The replayed position is read before its timeline, so that it is never beyond that timeline's end.
+	f, err := s.query(ctx, []string{"--host=" + s.str("pghost"), "--port=" + s.str("pgport"), "--dbname=" + queryOptions}, 8,
+		"select pg_is_in_recovery(), pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn(), exists (select from pg_stat_wal_receiver where status = 'streaming')",
+		"IDENTIFY_SYSTEM")
+	switch {
+	case err != nil:
+		return pgStandby{}, err
+	case f[0] != "t":
+		return pgStandby{}, errors.New("the server is not a standby")
+	case f[1] == "":
+		return pgStandby{}, errReplaying
+	}
+	received, err1 := parseWALPosition(f[5], f[1])
+	replayed, err2 := parseWALPosition(f[5], f[2])
+	history, err3 := readHistory(s.data(), replayed.timeline)
+	return pgStandby{pgLineage{f[4], replayed, history}, received.lsn, f[3] == "t"}, errors.Join(err1, err2, err3)
+}
+
+func (s pgServer) setting(ctx context.Context, name string) (string, error) {
+	value, err := s.tool(ctx, "postgres", "-C", name, "-D", s.data())
+	return strings.TrimSpace(value), err
+}
+
+var unfitConninfo = regexp.MustCompile(`^postgres(ql)?://|(^|[\s'])(ssl)?password\s*=`)
+
+// source returns the options by which a tool connects to where the server replicates from.
+func (s pgServer) source(ctx context.Context, more string) ([]string, error) {
+	conninfo, err := s.setting(ctx, "primary_conninfo")
+	if err != nil {
+		return nil, err
+	}
+	if conninfo == "" || unfitConninfo.MatchString(conninfo) {
+		return nil, errors.New("primary_conninfo must have the form keyword=value, with a passfile in place of a password, which the process list would show")
+	}
+	// Under the node's name PAF would take a copy for a standby. Keepalives end a copy whose source has died.
+	return []string{"--dbname=" + conninfo + " application_name=quorate_rejoin connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=5 " + more}, nil
+}
+
+// errNoPrimary is the usual state of affairs during a failover.
+var errNoPrimary = errors.New("no primary answers")
+
+// primary asks the server that this one is to replicate from.
+func (s pgServer) primary(ctx context.Context) (p pgPrimary, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	server, err := s.source(ctx, queryOptions)
+	if err != nil {
+		return p, err
+	}
+	f, err := s.query(ctx, server, 7, "select pg_is_in_recovery(), pg_size_bytes(current_setting('wal_segment_size')), pg_has_role('pg_monitor', 'usage')", "IDENTIFY_SYSTEM")
+	switch {
+	case err != nil:
+		return p, fmt.Errorf("%w: %w", errNoPrimary, err)
+	case f[0] != "f":
+		return p, fmt.Errorf("%w: primary_conninfo leads to a standby", errNoPrimary)
+	case f[2] != "t":
+		return p, errors.New("the user of primary_conninfo may not inspect the primary: grant pg_monitor to it")
+	}
+	p.system = f[3]
+	if p.at, err = parseWALPosition(f[4], f[5]); err != nil {
+		return p, err
+	}
+	segmentSize, err := strconv.ParseUint(f[1], 10, 32)
+	if err != nil {
+		return p, err
+	}
+	if p.at.timeline > 1 {
+		if f, err = s.query(ctx, server, 2, fmt.Sprint("TIMELINE_HISTORY ", p.at.timeline)); err != nil {
+			return p, fmt.Errorf("%w: %w", errNoPrimary, err)
+		}
+		if p.history, err = parseHistory(p.at.timeline, f[1]); err != nil {
+			return p, err
+		}
+	}
+	if archive, err := s.setting(ctx, "restore_command"); err != nil || archive != "" {
+		return p, err // what the primary has removed comes from the archive
+	}
+	if f, err = s.query(ctx, server, 1, `select name from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$' order by substr(name, 9) collate "C" limit 1`); err != nil {
+		return p, fmt.Errorf("%w: %w", errNoPrimary, err)
+	}
+	p.oldestWAL, err = parseSegmentName(f[0], segmentSize)
+	return p, err
+}

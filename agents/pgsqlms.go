@@ -1,0 +1,243 @@
+package agents
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/pkg/realtime"
+)
+
+// newPgsqlms makes the agent that wraps PAF's script of the same name. The script does all that
+// concerns a running server; this agent adds what it leaves to the administrator. It has to be a
+// wrapper, because the script's probe already fails on a crashed server, and so does its stop.
+func newPgsqlms() *standard {
+	return &standard{
+		separate: true,
+		meta: metaData{
+			name: "pgsqlms", shortdesc: "PostgreSQL under PAF, with servers that rejoin by themselves",
+			longdesc: "Runs ocf:heartbeat:pgsqlms. In addition it starts a crashed server as a standby, and replaces data that cannot follow the primary with a new copy. The old data is kept in PGDATA.rejoin.",
+			params: []metaParam{
+				{name: "bindir", typ: "string", required: true, shortdesc: "Directory of PostgreSQL's programs"},
+				{name: "pgdata", typ: "string", required: true, unique: true, shortdesc: "Data directory"},
+				{name: "pghost", typ: "string", def: "/var/run/postgresql", shortdesc: "Directory of the server's socket"},
+				{name: "pgport", typ: "integer", def: "5432", shortdesc: "Port of the server"},
+				{name: "system_user", typ: "string", def: "postgres", shortdesc: "User that the server runs as"},
+				{name: "maxlag", typ: "integer", def: "0", shortdesc: "Lag in bytes beyond which a standby is not promoted; 0 is no limit"},
+				{name: "keep", typ: "integer", def: "0", reloadable: true, shortdesc: "Number of old data directories to keep; 0 keeps all"},
+				{name: "max_rate", typ: "integer", def: "0", reloadable: true, shortdesc: "Speed of a copy in kB/s, from 32; 0 is no limit"},
+			},
+			actions: []metaAction{
+				{name: "start", timeout: "300s"}, {name: "stop", timeout: "60s"},
+				{name: "promote", timeout: "30s"}, {name: "demote", timeout: "120s"},
+				{name: "monitor", timeout: "20s", interval: "15s", depth: "0", role: "Promoted"},
+				{name: "monitor", timeout: "20s", interval: "16s", depth: "0", role: "Unpromoted"},
+				{name: "notify", timeout: "60s"}, {name: "reload-agent", timeout: "20s"},
+				{name: "validate-all", timeout: "20s"}, {name: "meta-data", timeout: "5s"},
+			},
+		},
+		check: pgCheck,
+		actions: map[string]action{
+			"start": pgAction(pgServer.start), "stop": pgAction(pgServer.stop), "monitor": pgAction(pgServer.monitor),
+			"promote": pgAction(pgServer.promote), "demote": pgAction(pgServer.demote), "notify": pgAction(pgServer.notify),
+			"reload-agent": pgAction(pgServer.endRejoin), rejoinAction: pgAction(pgServer.rejoin),
+			"validate-all": func(ctx context.Context, c *request) error { return pgServer{c}.paf(ctx, "validate-all") },
+		},
+	}
+}
+
+// plainPath is what can be given to PAF, which puts its paths into shell commands.
+var plainPath = regexp.MustCompile(`^(/[\w.+@-]+)+/?$`)
+
+func pgCheck(c *request) error {
+	for _, name := range []string{"bindir", "pgdata"} {
+		if !plainPath.MatchString(c.str(name)) {
+			return badSpec("%s=%q is not an absolute path of letters, digits and _.+@-", name, c.str(name))
+		}
+	}
+	for _, name := range []string{"datadir", "start_opts", "recovery_template"} {
+		if c.Params[name] != "" {
+			return badSpec("%s is not supported: keep postgresql.conf in pgdata, or use ocf:heartbeat:pgsqlms", name)
+		}
+	}
+	if n := c.num("max_rate"); n != 0 && (n < 32 || n > 1<<20) {
+		return badSpec("max_rate=%d is neither 0 nor between 32 and 1048576", n)
+	}
+	return nil
+}
+
+func pgAction(f func(pgServer, context.Context) error) action {
+	return func(ctx context.Context, c *request) error { return f(pgServer{c}, ctx) }
+}
+
+// ocfDegraded is the result of a monitor that is shown in the status and not recovered.
+const ocfDegraded = 190
+
+// paf runs an action of the script and returns its exit code as the outcome.
+func (s pgServer) paf(ctx context.Context, action string) error {
+	script, err := s.pafScript()
+	if err != nil {
+		return err
+	}
+	err = s.passThrough(exec.CommandContext(ctx, script, action), s.environ())
+	if rc := exitCode(err); rc > 0 {
+		return &specError{rc: rc} // the script has given its reason
+	}
+	return err
+}
+
+func (s pgServer) pafScript() (string, error) {
+	script := filepath.Join(cmp.Or(os.Getenv("OCF_ROOT"), "/usr/lib/ocf"), "resource.d/heartbeat/pgsqlms")
+	if _, err := program(script); err != nil {
+		return "", notInstalled("%v: install resource-agents-paf", err)
+	}
+	return script, nil
+}
+
+// passThrough runs a program with the agent's own output, which a server that it starts may keep open.
+func (s pgServer) passThrough(cmd *exec.Cmd, env []string) error {
+	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = env, "/", s.Stdout, s.Stderr, time.Second
+	if err := realtime.Run(cmd); !errors.Is(err, exec.ErrWaitDelay) {
+		return err
+	}
+	return nil
+}
+
+// start never makes the server writable: only a promotion does.
+func (s pgServer) start(ctx context.Context) error {
+	if _, err := s.pafScript(); err != nil {
+		return err
+	}
+	if running, _ := s.processes(); !running {
+		if err := s.startStandby(ctx); err != nil {
+			return err
+		}
+	}
+	if err := s.paf(ctx, "start"); err != nil {
+		return err
+	}
+	return s.beginRejoin()
+}
+
+// startStandby starts a server that the script would refuse or fail to start, and leaves any other to it.
+func (s pgServer) startStandby(ctx context.Context) error {
+	if err := errors.Join(s.endRejoin(ctx), s.kill(ctx)); err != nil {
+		return err
+	}
+	if err := s.adoptCopy(ctx); err != nil {
+		return err
+	}
+	if err := s.asOwner(s.tidy); err != nil {
+		return err
+	}
+	if exists(s.data("backup_label")) {
+		return nil // a new copy, whose control file is still the primary's
+	}
+	local, err := s.stored(ctx, s.data())
+	if err != nil {
+		return err
+	}
+	if local.wasPrimary {
+		// Two servers that were promoted without knowing of each other number their timelines
+		// alike, and PostgreSQL may not notice that it replays records of the wrong one.
+		if p, err := s.primary(ctx); err == nil && p.system == local.system && p.at.timeline <= local.at.timeline {
+			return fmt.Errorf("this server was the primary on timeline %d, and another one is now on timeline %d: %s", local.at.timeline, p.at.timeline, chooseByHand)
+		}
+	}
+	foreign := s.foreignHistories(local)
+	if !local.crashed && len(foreign) == 0 {
+		return nil
+	}
+	s.info("starting %s as a standby from its own WAL (crashed: %t, diverged: %t)", s.data(), local.crashed, len(foreign) > 0)
+	return s.startWithout(ctx, foreign)
+}
+
+func (s pgServer) stop(ctx context.Context) error {
+	// Nothing that goes wrong with a copy is a reason to leave the server running.
+	rejoin := s.endRejoin(ctx)
+	if running, _ := s.processes(); running {
+		orderly, cancel := context.WithTimeout(ctx, s.stopPatience(time.Minute))
+		defer cancel()
+		if err := s.paf(orderly, "stop"); err != nil {
+			s.info("the orderly stop has failed, so the server is killed; its next start recovers it")
+		}
+	}
+	return errors.Join(rejoin, s.kill(ctx))
+}
+
+func (s pgServer) monitor(ctx context.Context) error {
+	switch running, all := s.processes(); {
+	case len(all) == 0:
+		return errNotRunning
+	case !running:
+		return fmt.Errorf("the postmaster of %s has ended and left the processes %v", s.data(), all)
+	}
+	if err := s.paf(ctx, "monitor"); err != nil || s.isProbe() {
+		return err
+	}
+	return s.superviseRejoin(ctx)
+}
+
+func (s pgServer) promote(ctx context.Context) error {
+	if running, _ := s.processes(); !running {
+		return fmt.Errorf("no server runs on %s", s.data())
+	}
+	if err := s.endRejoin(ctx); err != nil {
+		return err
+	}
+	return s.paf(ctx, "promote")
+}
+
+func (s pgServer) demote(ctx context.Context) error {
+	if running, _ := s.processes(); !running {
+		return s.kill(ctx)
+	}
+	return s.paf(ctx, "demote")
+}
+
+// notify keeps the script from starting a crashed primary as a primary, and corrects its election.
+func (s pgServer) notify(ctx context.Context) error {
+	if running, _ := s.processes(); !running {
+		return nil
+	}
+	if s.Params["CRM_meta_notify_type"] != "pre" || s.Params["CRM_meta_notify_operation"] != "promote" {
+		return s.paf(ctx, "notify")
+	}
+	// A server that has just started must first find the end of its own WAL.
+	var local pgStandby
+	var err error
+	until(ctx, s.opTimeout(time.Minute)/2, 200*time.Millisecond, func() bool {
+		local, err = s.standby(ctx)
+		return !errors.Is(err, errReplaying)
+	})
+	return errors.Join(s.paf(ctx, "notify"), s.publishPosition(ctx, local, err))
+}
+
+// publishPosition replaces the position by which PAF elects the next primary. PAF takes the timeline
+// of the last checkpoint and the last record received, which after a restart is the start of a WAL
+// segment. After a power failure it could thus elect a server that lacks acknowledged commits.
+func (s pgServer) publishPosition(ctx context.Context, local pgStandby, unknown error) error {
+	attribute := []string{"attrd_updater", "--private", "--lifetime", "reboot", "--name", "lsn_location-" + s.Instance}
+	if unknown != nil { // the promotion then waits, and fails
+		_, err := s.command(ctx, append(attribute, "--delete")...)
+		return errors.Join(unknown, err)
+	}
+	value := fmt.Sprintf("%d#%d", local.at.timeline, max(local.at.lsn, local.received))
+	if _, err := s.command(ctx, append(attribute, "--update", value)...); err != nil {
+		return err
+	}
+	if !until(ctx, s.opTimeout(time.Minute), 50*time.Millisecond, func() bool {
+		out, _ := s.command(ctx, append(attribute, "--query")...)
+		return strings.Contains(out, `value="`+value+`"`)
+	}) {
+		return fmt.Errorf("the position %s was not published", value)
+	}
+	return nil
+}

@@ -1,0 +1,196 @@
+package campaign
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/internal/rack"
+)
+
+// rejoinTrial is a chaos cluster in which a test arranges what random faults rarely do.
+type rejoinTrial struct {
+	*chaosCluster
+	t *testing.T
+}
+
+func newRejoinTrial(t *testing.T) rejoinTrial {
+	if _, err := findPostgres(); err != nil || os.Getenv("QUORATE_LONG") == "" {
+		t.Skip("SKIPPED: it takes minutes; it needs QUORATE_LONG=1, or:", err)
+	}
+	c := &campaign{Options: Options{Binary: buildProgram(t)}}
+	k, err := c.newChaosCluster(t.Context(), withNeither)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if logs := k.dismantle(t.Failed()); t.Failed() {
+			t.Log("the logs are in", logs)
+		}
+	})
+	return rejoinTrial{k, t}
+}
+
+func (r rejoinTrial) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// run runs commands as root.
+func (r rejoinTrial) run(node, line string) {
+	r.t.Helper()
+	r.must(r.command(r.t.Context(), node, "sh", "-ec", line))
+}
+
+// eventually repeats a command line until it succeeds.
+func (r rejoinTrial) eventually(node, line string) {
+	r.t.Helper()
+	r.must(r.await(r.t.Context(), line+" on "+node, func() error { return r.command(r.t.Context(), node, "sh", "-ec", line) }))
+}
+
+func (r rejoinTrial) sql(node, commands string) {
+	r.t.Helper()
+	r.must(r.postgres.script(r.t.Context(), node, "psql -h /tmp -v ON_ERROR_STOP=1 <<'END'\n"+commands+"\nEND"))
+}
+
+func (r rejoinTrial) roles() (primary, first, second string) {
+	primary = r.holders(time.Time{})[atPrimary]
+	return primary, r.others(primary)[0], r.others(primary)[1]
+}
+
+// judge runs the steps as a fault that may stop anything, and expects a full recovery.
+func (r rejoinTrial) judge(steps func()) verdict {
+	r.t.Helper()
+	v := r.try(r.t.Context(), chaosFault{chaosKind: chaosKind{name: r.t.Name(), harm: stopsAll, target: atPrimary,
+		inject: func(injection) error { steps(); return nil }}})
+	if r.t.Log(v); len(v.violations()) > 0 {
+		r.t.FailNow()
+	}
+	return v
+}
+
+// powerOff leaves a machine off until the test cycles its power again.
+func powerOff(m *rack.Machine) { m.PowerCycle(time.Hour) }
+
+// A standby that is behind the primary's WAL is refused a copy for lack of room. Then its
+// copy is interrupted in each way, and the last attempt succeeds.
+func TestRejoinAfterInterruptedCopies(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, late, other := r.roles()
+	const (
+		huge      = pgData + "/base/5/huge"
+		untouched = "test -e " + pgData + "/original; test ! -e " + pgAside + "/old-1"
+	)
+	// Each attempt is recognized by the lack of the mark that was put into the one before.
+	copying := func() {
+		t.Helper()
+		r.eventually(late, fmt.Sprintf("cd %s/partial; test -e backup_label; test ! -e seen; pgrep pg_basebackup; touch seen", pgAside))
+		r.run(late, untouched)
+	}
+	v := r.judge(func() {
+		r.run(primary, "quorate resource set pg max_rate=32; crm_standby -v on -N "+late)
+		r.eventually(late, "test ! -e "+pgData+"/postmaster.pid")
+		r.run(late, "touch "+pgData+"/original")
+		r.sql(primary, strings.Repeat("insert into ledger values (0); select pg_switch_wal();\n", 70)+"checkpoint; checkpoint;")
+		r.run(primary, "truncate -s 4T "+huge+"; crm_standby -v off -N "+late)
+		r.eventually(primary, "crm_mon -1 | grep 'not rebuilt: a copy needs'")
+		r.run(primary, "rm "+huge)
+		copying()
+
+		r.rack.Machine(late).PowerCycle(time.Second)
+		copying()
+		r.eventually(primary, "crm_mon -1 | grep 'copying the primary'")
+
+		r.run(primary, "crm_standby -v on -N "+late)
+		r.eventually(late, "! pgrep 'pg_basebackup|postgres'")
+		r.run(primary, "crm_standby -v off -N "+late)
+		copying()
+
+		r.must(r.rack.Machine(late).Cut())
+		r.eventually(late, "! pgrep 'pg_basebackup|postgres'")
+		r.must(r.rack.Machine(late).Mend())
+		copying()
+
+		// At this rate a copy takes minutes, for which the promotion must not wait.
+		powerOff(r.rack.Machine(primary))
+		r.eventually(other, `test "$(psql -h /tmp -U postgres -Atc 'select pg_is_in_recovery()')" = f`)
+		copying()
+		r.rack.Machine(primary).PowerCycle(0)
+		r.run(other, "quorate resource set pg max_rate=0")
+	})
+	r.run(late, "test -e "+pgAside+"/old-1/original; test ! -e "+pgData+"/original")
+	if v.rebuilds == 0 {
+		t.Error("no rebuild was counted")
+	}
+
+	// A power failure between the two moves of an exchange leaves no data directory.
+	r.judge(func() {
+		powerOff(r.rack.Machine(late))
+		disk := r.Nodes[late].Disk
+		r.must(errors.Join(os.RemoveAll(disk(pgAside, "ready")), os.Rename(disk(pgData), disk(pgAside, "ready"))))
+		r.rack.Machine(late).PowerCycle(0)
+	})
+}
+
+// After a power failure the election must find the one standby that has the last commits,
+// although the other has the better score.
+func TestRejoinElectsByStoredWAL(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, lagging, current := r.roles()
+	r.judge(func() {
+		r.sql(primary, "select pg_switch_wal(); create table marker ()") // so that both end in the same segment
+		r.eventually(lagging, "psql -h /tmp -U postgres -c 'table marker'")
+		r.run(lagging, "pkill -STOP -f 'postgres: walreceive[r]'")
+		r.must(r.await(t.Context(), "more commits", r.working("", atPrimary)))
+		r.must(r.await(t.Context(), "more commits", r.working("", atPrimary)))
+		// Without its postmaster's answer, the primary's monitor cannot change the scores again.
+		r.run(primary, "pkill -STOP -x postgres")
+		r.run(current, fmt.Sprintf("crm_attribute -n master-pg -N %s -v 1000; crm_attribute -n master-pg -N %s -v 500", lagging, current))
+		powerOff(r.rack.Machine(primary))
+		r.rack.Machine(lagging).PowerCycle(time.Second)
+		r.rack.Machine(current).PowerCycle(time.Second)
+		r.must(r.await(t.Context(), "a new primary", r.working(primary, atPrimary)))
+		r.rack.Machine(primary).PowerCycle(0)
+	})
+}
+
+// A standby has records that the next primary lacks. It fetches the new timeline's history,
+// with which PostgreSQL would not start again, and must still survive a restart.
+func TestRejoinOfDivergedStandby(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, ahead, behind := r.roles()
+	standby := func(node string) {
+		t.Helper()
+		r.run(primary, "crm_standby -v on -N "+node)
+		r.eventually(node, "test ! -e "+pgData+"/postmaster.pid")
+	}
+	r.judge(func() {
+		// Without its table the client has no row acknowledged that could be lost with the records.
+		r.run(primary, "quorate resource set pg max_rate=32")
+		r.sql(primary, "alter table ledger rename to closed")
+		r.eventually(behind, "psql -h /tmp -U postgres -c 'select count(*) from closed'")
+		standby(behind)
+		r.sql(primary, "create table unshared ()")
+		standby(ahead)
+		powerOff(r.rack.Machine(primary))
+		r.run(behind, "crm_attribute -n master-pg -v 1000; crm_standby -v off")
+		r.eventually(behind, "ip address | grep "+primaryIP.String())
+
+		r.sql(behind, "set synchronous_commit = local; alter table closed rename to ledger")
+		r.run(behind, "crm_standby -v off -N "+ahead)
+		r.eventually(ahead, "crm_mon -1 | grep 'copying the primary'; grep 'forked off' "+pgHome+"/postgresql.log")
+		r.rack.Machine(primary).PowerCycle(0)
+		r.must(r.await(t.Context(), "three members", func() error { return r.atRest(t.Context(), r.names) }))
+		r.rack.Machine(ahead).PowerCycle(time.Second)
+		r.eventually(ahead, "pgrep pg_basebackup")
+		r.run(behind, "quorate resource set pg max_rate=0")
+	})
+	for _, node := range []string{primary, ahead} {
+		r.run(node, "test -e "+pgAside+"/old-1/PG_VERSION")
+	}
+}
