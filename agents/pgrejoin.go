@@ -89,7 +89,10 @@ func (s pgServer) superviseRejoin(ctx context.Context) error {
 		return err
 	}
 	if pid == 0 {
-		if local, err := s.standby(ctx); err == nil && local.streaming {
+		switch local, err := s.standby(ctx); {
+		case err != nil && !errors.Is(err, errReplaying):
+			return &specError{rc: ocfDegraded, msg: fmt.Sprintf("the position of this standby is unknown, which holds up an election: %v", err)}
+		case local.streaming:
 			return nil
 		}
 		return s.beginRejoin()

@@ -126,12 +126,15 @@ func (s pgServer) unhide() (err error) {
 
 func historyName(timeline uint64) string { return fmt.Sprintf("%08X.history", timeline) }
 
-func readHistory(dir string, timeline uint64) (timelineHistory, error) {
+func (s pgServer) history(dir string, timeline uint64) (timelineHistory, error) {
 	if timeline == 1 {
 		return nil, nil
 	}
-	text, err := readNamed(filepath.Join(dir, "pg_wal", historyName(timeline)))
-	if err != nil {
+	var text []byte
+	if err := s.asOwner(func() (err error) {
+		text, err = readNamed(filepath.Join(dir, "pg_wal", historyName(timeline)))
+		return err
+	}); err != nil {
 		return nil, err
 	}
 	return parseHistory(timeline, string(text))
@@ -140,7 +143,7 @@ func readHistory(dir string, timeline uint64) (timelineHistory, error) {
 // foreignHistories returns the files of later timelines that the data cannot follow.
 func (s pgServer) foreignHistories(local pgStored) (files []string) {
 	for timeline := local.at.timeline + 1; ; timeline++ {
-		h, err := readHistory(s.data(), timeline)
+		h, err := s.history(s.data(), timeline)
 		if err != nil {
 			return files // PostgreSQL looks no further either
 		}
@@ -184,7 +187,7 @@ func (s pgServer) stored(ctx context.Context, dir string) (pgStored, error) {
 	}
 	local, err := parseControlData(text)
 	if err == nil {
-		local.history, err = readHistory(dir, local.at.timeline)
+		local.history, err = s.history(dir, local.at.timeline)
 	}
 	return local, err
 }
@@ -235,7 +238,7 @@ func (s pgServer) standby(ctx context.Context) (pgStandby, error) {
 	}
 	received, err1 := parseWALPosition(f[5], f[1])
 	replayed, err2 := parseWALPosition(f[5], f[2])
-	history, err3 := readHistory(s.data(), replayed.timeline)
+	history, err3 := s.history(s.data(), replayed.timeline)
 	return pgStandby{pgLineage{f[4], replayed, history}, received.lsn, f[3] == "t"}, errors.Join(err1, err2, err3)
 }
 

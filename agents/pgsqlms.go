@@ -202,12 +202,13 @@ func (s pgServer) demote(ctx context.Context) error {
 	return s.paf(ctx, "demote")
 }
 
-// notify keeps the script from starting a crashed primary as a primary, and corrects its election.
+// notify corrects the script's election. The script uses other notifications than those of a
+// promotion only to start crashed servers, a primary as a primary, so it does not get them.
 func (s pgServer) notify(ctx context.Context) error {
-	if running, _ := s.processes(); !running {
+	if running, _ := s.processes(); !running || s.Params["CRM_meta_notify_operation"] != "promote" {
 		return nil
 	}
-	if s.Params["CRM_meta_notify_type"] != "pre" || s.Params["CRM_meta_notify_operation"] != "promote" {
+	if s.Params["CRM_meta_notify_type"] != "pre" {
 		return s.paf(ctx, "notify")
 	}
 	// A server that has just started must first find the end of its own WAL.

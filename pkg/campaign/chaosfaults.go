@@ -84,6 +84,7 @@ type chaosFault struct {
 var chaosKinds = []chaosKind{
 	{name: "crash", harm: losesVictim, inject: injection.crash},
 	{name: "quick-reboot", harm: losesVictim, inject: injection.quickReboot, target: atPrimary},
+	{name: "diverge+crash", harm: losesVictim, inject: injection.divergeAndCrash, target: atPrimary},
 	{name: "power-failure", harm: losesAll, inject: injection.powerFailure},
 	{name: "partition", harm: losesVictim, inject: injection.partition},
 	{name: "heartbeat-link", harm: losesVictim, inject: injection.heartbeatLink},
@@ -203,9 +204,19 @@ func (in injection) crash() error {
 	return nil
 }
 
-// quickReboot has the primary back before a standby is promoted, or during the promotion.
+// quickReboot has the primary back before a standby is promoted.
 func (in injection) quickReboot() error {
 	in.node.PowerCycle(in.span(0, 0.2))
+	return nil
+}
+
+// divergeAndCrash gives the primary records that no standby has. It is back before, during or after the promotion.
+func (in injection) divergeAndCrash() error {
+	const unsent = `for pid in $(psql -h /tmp -Atc 'select pid from pg_stat_replication'); do kill -STOP $pid || :; done; psql -h /tmp -c checkpoint`
+	if err := in.postgres.script(in.ctx, in.node.Name(), unsent); err != nil {
+		return err
+	}
+	in.node.PowerCycle(in.span(1, 7))
 	return nil
 }
 

@@ -93,22 +93,22 @@ func TestRejoinAfterInterruptedCopies(t *testing.T) {
 		r.run(late, untouched)
 	}
 	v := r.judge(func() {
-		r.run(primary, "quorate resource set pg max_rate=32; crm_standby -v on -N "+late)
+		r.run(primary, "quorate resource set pg max_rate=32; quorate crm_standby -v on -N "+late)
 		r.eventually(late, "test ! -e "+pgData+"/postmaster.pid")
 		r.run(late, "touch "+pgData+"/original")
 		r.sql(primary, strings.Repeat("insert into ledger values (0); select pg_switch_wal();\n", 70)+"checkpoint; checkpoint;")
-		r.run(primary, "truncate -s 4T "+huge+"; crm_standby -v off -N "+late)
-		r.eventually(primary, "crm_mon -1 | grep 'not rebuilt: a copy needs'")
+		r.run(primary, "truncate -s 4T "+huge+"; quorate crm_standby -v off -N "+late)
+		r.eventually(primary, "quorate crm_mon -1 | grep 'not rebuilt: a copy needs'")
 		r.run(primary, "rm "+huge)
 		copying()
 
 		r.rack.Machine(late).PowerCycle(time.Second)
 		copying()
-		r.eventually(primary, "crm_mon -1 | grep 'copying the primary'")
+		r.eventually(primary, "quorate crm_mon -1 | grep 'copying the primary'")
 
-		r.run(primary, "crm_standby -v on -N "+late)
+		r.run(primary, "quorate crm_standby -v on -N "+late)
 		r.eventually(late, "! pgrep 'pg_basebackup|postgres'")
-		r.run(primary, "crm_standby -v off -N "+late)
+		r.run(primary, "quorate crm_standby -v off -N "+late)
 		copying()
 
 		r.must(r.rack.Machine(late).Cut())
@@ -145,12 +145,12 @@ func TestRejoinElectsByStoredWAL(t *testing.T) {
 	r.judge(func() {
 		r.sql(primary, "select pg_switch_wal(); create table marker ()") // so that both end in the same segment
 		r.eventually(lagging, "psql -h /tmp -U postgres -c 'table marker'")
-		r.run(lagging, "pkill -STOP -f 'postgres: walreceive[r]'")
+		r.eventually(lagging, "kill -STOP $(psql -h /tmp -U postgres -Atc 'select pid from pg_stat_wal_receiver')")
 		r.must(r.await(t.Context(), "more commits", r.working("", atPrimary)))
 		r.must(r.await(t.Context(), "more commits", r.working("", atPrimary)))
 		// Without its postmaster's answer, the primary's monitor cannot change the scores again.
-		r.run(primary, "pkill -STOP -x postgres")
-		r.run(current, fmt.Sprintf("crm_attribute -n master-pg -N %s -v 1000; crm_attribute -n master-pg -N %s -v 500", lagging, current))
+		r.run(primary, "kill -STOP $(head -1 "+pgData+"/postmaster.pid)")
+		r.run(current, fmt.Sprintf("quorate crm_attribute -n master-pg -N %s -v 1000; quorate crm_attribute -n master-pg -N %s -v 500", lagging, current))
 		powerOff(r.rack.Machine(primary))
 		r.rack.Machine(lagging).PowerCycle(time.Second)
 		r.rack.Machine(current).PowerCycle(time.Second)
@@ -166,7 +166,7 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 	primary, ahead, behind := r.roles()
 	standby := func(node string) {
 		t.Helper()
-		r.run(primary, "crm_standby -v on -N "+node)
+		r.run(primary, "quorate crm_standby -v on -N "+node)
 		r.eventually(node, "test ! -e "+pgData+"/postmaster.pid")
 	}
 	r.judge(func() {
@@ -178,12 +178,12 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 		r.sql(primary, "create table unshared ()")
 		standby(ahead)
 		powerOff(r.rack.Machine(primary))
-		r.run(behind, "crm_attribute -n master-pg -v 1000; crm_standby -v off")
+		r.run(behind, "quorate crm_attribute -n master-pg -v 1000; quorate crm_standby -v off")
 		r.eventually(behind, "ip address | grep "+primaryIP.String())
 
 		r.sql(behind, "set synchronous_commit = local; alter table closed rename to ledger")
-		r.run(behind, "crm_standby -v off -N "+ahead)
-		r.eventually(ahead, "crm_mon -1 | grep 'copying the primary'; grep 'forked off' "+pgHome+"/postgresql.log")
+		r.run(behind, "quorate crm_standby -v off -N "+ahead)
+		r.eventually(ahead, "quorate crm_mon -1 | grep 'copying the primary'; grep 'forked off' "+pgHome+"/postgresql.log")
 		r.rack.Machine(primary).PowerCycle(0)
 		r.must(r.await(t.Context(), "three members", func() error { return r.atRest(t.Context(), r.names) }))
 		r.rack.Machine(ahead).PowerCycle(time.Second)

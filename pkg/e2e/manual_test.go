@@ -65,7 +65,7 @@ func TestManualAdministration(t *testing.T) {
 }
 
 // TestManualPostgreSQL writes a row before a switchover, before a crash and after
-// it, and finds all three on the rebuilt node.
+// it, and finds all three on the node that has rejoined and on one rebuilt by hand.
 func TestManualPostgreSQL(t *testing.T) {
 	const guide = "docs/postgresql.md"
 	needs(t, "/usr/lib/postgresql/15/bin/initdb", "/usr/lib/ocf/resource.d/heartbeat/pgsqlms")
@@ -99,7 +99,7 @@ func TestManualPostgreSQL(t *testing.T) {
 	m.script("n2", sql("insert into t values (20)"))
 
 	// The standbys do not get this row, so n2 cannot follow the next primary.
-	m.script("n2", "pkill -STOP -f 'postgres: walsende[r]'; "+sql("set synchronous_commit = local; insert into t values (4000)"))
+	m.script("n2", "kill -STOP $("+sql("select pid from pg_stat_replication")+"); "+sql("set synchronous_commit = local; insert into t values (4000)"))
 	m.powerCycle("n2")
 	primary := m.ownedByOther(address, "n2")
 	m.script(primary, sql("insert into t values (300)"))
