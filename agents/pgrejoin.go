@@ -141,7 +141,7 @@ func (s pgServer) rejoin(ctx context.Context) error {
 			err = s.report(ocfDegraded, "does not replicate: %v", err)
 		default:
 			retry = min(2*retry, 5*time.Minute) // each attempt may be a whole copy, which loads the primary
-			pause, err = retry, s.report(ocfDegraded, "not rebuilt: %v", err)
+			pause, err = retry, s.report(ocfDegraded, "cannot rejoin: %v", err)
 		}
 		if err != nil {
 			return err
@@ -150,7 +150,7 @@ func (s pgServer) rejoin(ctx context.Context) error {
 	return nil
 }
 
-// rejoinStep judges the server by two successive looks at it, and has a copy made if it needs one.
+// rejoinStep judges the server by two successive looks at it, and lets it replicate or has a copy made.
 func (s pgServer) rejoinStep(ctx context.Context, previous, local pgStandby) (replicates bool, err error) {
 	p, err := s.primary(ctx)
 	if err != nil {
@@ -166,7 +166,7 @@ func (s pgServer) rejoinStep(ctx context.Context, previous, local pgStandby) (re
 	case why != "":
 		return false, s.provideCopy(ctx, p, why)
 	}
-	return local.streaming && previous.streaming && local.at.timeline == p.at.timeline, dropState(s.reportFile())
+	return local.streaming && previous.streaming && local.at.timeline == p.at.timeline, errors.Join(s.openGate(), dropState(s.reportFile()))
 }
 
 // provideCopy sees to it that a copy of the primary is ready, and then asks for the restart.

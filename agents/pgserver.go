@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/atomicfile"
 )
 
 // pgServer is this node's PostgreSQL server, which is asked and run by PostgreSQL's own tools.
@@ -153,15 +155,23 @@ func (s pgServer) foreignHistories(local pgStored) (files []string) {
 	}
 }
 
-// startWithout starts the server as a standby. PostgreSQL refuses to start once it has fetched the
-// history of a timeline that it cannot follow, but the server must take part in elections: it may
-// have commits that the other survivor lacks. The files are put back for a promotion, which then
-// takes a new number.
+// gateFile lets the server connect to others. A diverged standby must not reach the primary: it
+// would report its own position, and so acknowledge commits that it has not received. libpq reads
+// this file, named as its service file, at each attempt, and fails while it is missing.
+func (s pgServer) gateFile() string { return stateFileIn(s.request, "pgsqlms-may-replicate") }
+
+func (s pgServer) openGate() error { return atomicfile.Write(s.gateFile(), []byte("[quorate]\n")) }
+
+// startWithout starts the server as a standby, behind the gate. PostgreSQL refuses to start with
+// the history of a timeline that it cannot follow, but the server must take part in elections: it
+// may have commits that the other survivor lacks. The files are put back for a promotion, which
+// then takes a new number.
 func (s pgServer) startWithout(ctx context.Context, histories []string) error {
 	cred, env, err := s.account()
-	if err != nil {
+	if err := errors.Join(err, dropState(s.gateFile())); err != nil {
 		return err
 	}
+	env = append(env, "PGSERVICE=quorate", "PGSERVICEFILE="+s.gateFile())
 	if err := s.asOwner(func() error {
 		err := os.WriteFile(s.data("standby.signal"), nil, 0o600)
 		for _, file := range histories {

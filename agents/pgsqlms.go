@@ -126,7 +126,7 @@ func (s pgServer) start(ctx context.Context) error {
 	return s.beginRejoin()
 }
 
-// startStandby starts a server that the script would refuse or fail to start, and leaves any other to it.
+// startStandby starts the server from its own WAL, except that it leaves a new one to the script.
 func (s pgServer) startStandby(ctx context.Context) error {
 	if err := errors.Join(s.endRejoin(ctx), s.kill(ctx)); err != nil {
 		return err
@@ -151,12 +151,15 @@ func (s pgServer) startStandby(ctx context.Context) error {
 			return fmt.Errorf("this server was the primary on timeline %d, and another one is now on timeline %d: %s", local.at.timeline, p.at.timeline, chooseByHand)
 		}
 	}
-	foreign := s.foreignHistories(local)
-	if !local.crashed && len(foreign) == 0 {
-		return nil
+	if local.crashed {
+		s.info("%s has crashed, and is recovered as a standby", s.data())
+	} else if local.wasPrimary {
+		const noSuchAttribute = 105
+		if _, err := s.command(ctx, "crm_master", "--lifetime", "forever", "--quiet", "--get-value"); exitCode(err) == noSuchAttribute {
+			return nil // the script gives the first primary its first score
+		}
 	}
-	s.info("starting %s as a standby from its own WAL (crashed: %t, diverged: %t)", s.data(), local.crashed, len(foreign) > 0)
-	return s.startWithout(ctx, foreign)
+	return s.startWithout(ctx, s.foreignHistories(local))
 }
 
 func (s pgServer) stop(ctx context.Context) error {
@@ -192,7 +195,10 @@ func (s pgServer) promote(ctx context.Context) error {
 	if err := s.endRejoin(ctx); err != nil {
 		return err
 	}
-	return s.paf(ctx, "promote")
+	if err := s.paf(ctx, "promote"); err != nil {
+		return err
+	}
+	return s.openGate() // for the connections that a primary makes, such as those of postgres_fdw
 }
 
 func (s pgServer) demote(ctx context.Context) error {

@@ -31,6 +31,7 @@ hba_file = '` + pgHome + `/hba.conf'
 primary_conninfo = 'host=%s application_name=%s tcp_user_timeout=1000'
 synchronous_standby_names = 'ANY 1 (*)'
 wal_keep_size = 64MB
+tcp_keepalives_idle = 5
 wal_sender_timeout = 2s
 wal_receiver_timeout = 2s
 wal_retrieve_retry_interval = 300ms

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -98,7 +99,7 @@ func TestRejoinAfterInterruptedCopies(t *testing.T) {
 		r.run(late, "touch "+pgData+"/original")
 		r.sql(primary, strings.Repeat("insert into ledger values (0); select pg_switch_wal();\n", 70)+"checkpoint; checkpoint;")
 		r.run(primary, "truncate -s 4T "+huge+"; quorate crm_standby -v off -N "+late)
-		r.eventually(primary, "quorate crm_mon -1 | grep 'not rebuilt: a copy needs'")
+		r.eventually(primary, "quorate crm_mon -1 | grep 'cannot rejoin: a copy needs'")
 		r.run(primary, "rm "+huge)
 		copying()
 
@@ -159,8 +160,8 @@ func TestRejoinElectsByStoredWAL(t *testing.T) {
 	})
 }
 
-// A standby has records that the next primary lacks. It fetches the new timeline's history,
-// with which PostgreSQL would not start again, and must still survive a restart.
+// A standby has records that the next primary lacks. It must acknowledge no commit, and
+// survive a restart with the new timeline's history, with which PostgreSQL would not start.
 func TestRejoinOfDivergedStandby(t *testing.T) {
 	r := newRejoinTrial(t)
 	primary, ahead, behind := r.roles()
@@ -175,19 +176,26 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 		r.sql(primary, "alter table ledger rename to closed")
 		r.eventually(behind, "psql -h /tmp -U postgres -c 'select count(*) from closed'")
 		standby(behind)
-		r.sql(primary, "create table unshared ()")
+		r.sql(primary, "create table unshared as select generate_series(1, 2000)")
 		standby(ahead)
 		powerOff(r.rack.Machine(primary))
 		r.run(behind, "quorate crm_attribute -n master-pg -v 1000; quorate crm_standby -v off")
 		r.eventually(behind, "ip address | grep "+primaryIP.String())
 
+		acknowledged := len(r.postgres.clients.acknowledged())
 		r.sql(behind, "set synchronous_commit = local; alter table closed rename to ledger")
 		r.run(behind, "quorate crm_standby -v off -N "+ahead)
-		r.eventually(ahead, "quorate crm_mon -1 | grep 'copying the primary'; grep 'forked off' "+pgHome+"/postgresql.log")
+		r.eventually(ahead, "quorate crm_mon -1 | grep 'copying the primary'")
 		r.rack.Machine(primary).PowerCycle(0)
 		r.must(r.await(t.Context(), "three members", func() error { return r.atRest(t.Context(), r.names) }))
+		const history = pgData + "/pg_wal/00000003.history"
+		r.must(exec.Command("cp", "-p", r.Nodes[behind].Disk(history), r.Nodes[ahead].Disk(history)).Run())
 		r.rack.Machine(ahead).PowerCycle(time.Second)
 		r.eventually(ahead, "pgrep pg_basebackup")
+		r.eventually(primary, "pgrep pg_basebackup")
+		if n := len(r.postgres.clients.acknowledged()) - acknowledged; n > 0 {
+			t.Errorf("%d commits were acknowledged while both standbys had diverged", n)
+		}
 		r.run(behind, "quorate resource set pg max_rate=0")
 	})
 	for _, node := range []string{primary, ahead} {
