@@ -179,7 +179,7 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 		r.sql(primary, "create table unshared as select generate_series(1, 2000)")
 		standby(ahead)
 		powerOff(r.rack.Machine(primary))
-		r.run(behind, "quorate crm_attribute -n master-pg -v 1000; quorate crm_standby -v off")
+		r.run(behind, "quorate crm_attribute -n master-pg -v 1000 -N "+behind+"; quorate crm_standby -v off")
 		r.eventually(behind, "ip address | grep "+primaryIP.String())
 
 		acknowledged := len(r.postgres.clients.acknowledged())
