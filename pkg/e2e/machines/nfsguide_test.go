@@ -82,7 +82,7 @@ func TestNFSGuide(t *testing.T) {
 	if client == nil {
 		return
 	}
-	s.follow("nfs.md", "Mount it")
+	s.follow("nfs.md", "Mount it", "mount -t", "/usr/bin/mount -t") // not the one that the shell has built in
 	writer, err := client.Start("sh", "-c", nfsWriter)
 	s.must(err)
 	w := files{s, writer}
