@@ -100,10 +100,15 @@ vm-packages:
 	@dpkg -s $(VM_PACKAGES) >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(VM_PACKAGES) >/dev/null; }
 
 lab-vm: vm-packages ## run the tests that need a kernel of their own, in emulated machines (VM_TESTS=NAME for one, VM_FLAGS=-short for a short form); installs QEMU if it is missing
-	QUORATE_VM=1 $(GO) test -count=1 -p 1 -timeout 40m -v -run '$(VM_TESTS)' $(VM_FLAGS) ./pkg/lab/vm ./pkg/e2e/machines
+	QUORATE_VM=1 $(GO) test -count=1 -p 1 -timeout 6h -v -run '$(VM_TESTS)' $(VM_FLAGS) ./pkg/lab/vm ./pkg/e2e/machines
 ifeq ($(VM_TESTS),.)
 	$(MAKE) lab-kernel
 endif
+
+STORAGE_FAULTS ?= 30
+.PHONY: storage
+storage: vm-packages ## follow the DRBD and NFS guides in emulated machines, and judge STORAGE_FAULTS faults on each by the data; takes hours
+	QUORATE_VM=1 $(GO) test -count=1 -timeout 12h -v -run '^Test(DRBD(Guide|Linbit|Haresources|SplitBrain)|NFSGuide)$$' ./pkg/e2e/machines -faults $(STORAGE_FAULTS)
 
 # The machine has all that these tests need, so no skip is allowed.
 KERNEL_VM = $(GO) run github.com/quorate/quorate/pkg/lab/vm/exec --modules ip_vs,veth,dummy,nf_tables,tcp_diag --loadable 'ip_vs_*,nft_*,softdog' --programs ip,nft

@@ -8,10 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/pkg/lazyre"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -54,11 +54,11 @@ func newPgsqlms() *standard {
 }
 
 // plainPath is what can be given to PAF, which puts its paths into shell commands.
-var plainPath = regexp.MustCompile(`^(/[\w.+@-]+)+/?$`)
+var plainPath = lazyre.Pattern{Expr: `^(/[\w.+@-]+)+/?$`}
 
 func pgCheck(c *request) error {
 	for _, name := range []string{"bindir", "pgdata"} {
-		if !plainPath.MatchString(c.str(name)) {
+		if !plainPath.Get().MatchString(c.str(name)) {
 			return badSpec("%s=%q is not an absolute path of letters, digits and _.+@-", name, c.str(name))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
@@ -19,7 +20,7 @@ const guaranteed = agree.Guaranteed
 // missing; layer is what the membership layer says.
 func (d *Daemon) exclusion(layer string) string {
 	text := d.setUpExclusion(layer)
-	for _, why := range append(d.node.Unguarded(), d.node.Lingering()...) {
+	for _, why := range slices.Concat(d.node.Unguarded(), d.node.Lingering(), d.node.StorageFenced()) {
 		if text == guaranteed {
 			text = "not guaranteed: " + why
 		} else {

@@ -22,7 +22,7 @@ type mountWatch struct {
 }
 
 func (w *mountWatch) look() bool {
-	resets := len(slices.DeleteFunc(w.m.Events(), func(e vm.Event) bool { return e.Name != "RESET" }))
+	resets := len(slices.DeleteFunc(w.m.Events(), func(e vm.Event) bool { return e.Name != "RESET" && e.Name != vm.PowerCut }))
 	if info, err := os.Stat(w.m.Console()); err == nil && info.Size() != w.size {
 		console, _ := os.ReadFile(w.m.Console())
 		if lines := mountLine.FindAllSubmatch(console, -1); len(lines) > w.lines {
@@ -30,7 +30,7 @@ func (w *mountWatch) look() bool {
 		}
 		w.size = info.Size()
 	}
-	if resets > w.resets || !w.m.Up() {
+	if resets > w.resets {
 		w.resets, w.mounted = resets, false
 	}
 	return w.mounted

@@ -10,3 +10,11 @@ func (n *Node) Lingering() []string {
 	}
 	return nil
 }
+
+// StorageFenced returns the reason, if there is one, why fencing this node would not stop its services.
+func (n *Node) StorageFenced() []string {
+	if n.rules.Fencing && n.rules.StorageOnly && !n.OnlyAddresses() {
+		return []string{"a fence device only cuts a node off from its storage, so a service that writes elsewhere may run twice"}
+	}
+	return nil
+}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -295,8 +296,12 @@ func (m *Machine) Kill() error {
 		return fmt.Errorf("machine %s: %w", m.spec.Name, ErrDown)
 	}
 	r.cmd.Process.Kill()
+	defer m.heard(Event{Name: PowerCut, At: time.Now()})
 	return m.ended(context.Background(), r)
 }
+
+// PowerCut names the [Event] of [Machine.Kill].
+const PowerCut = "POWER_CUT"
 
 // Shutdown powers the machine off in order.
 func (m *Machine) Shutdown(ctx context.Context) error {
