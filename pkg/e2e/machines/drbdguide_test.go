@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/manual"
 	"github.com/quorate/quorate/pkg/lab/vm"
 )
 
@@ -185,19 +184,20 @@ func TestDRBDLinbit(t *testing.T) {
 
 // TestDRBDHaresources is the guide's line of haresources.
 func TestDRBDHaresources(t *testing.T) {
-	line, err := manual.Blocks("../../../docs/drbd.md", "With haresources")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := newStorage(t, "/srv/db", installMariaDB(t))
+	mariadb := installMariaDB(t)
+	s := newStorage(t, "/srv/db", func(spec *vm.Spec) {
+		mariadb(spec)
+		spec.Packages = append(spec.Packages, "mariadb-server", "sysvinit-utils")
+		spec.Texts["/etc/mysql/debian-start"] = "#!/bin/sh\n# Debian's checks of all tables would take minutes.\n"
+		spec.Texts["/etc/systemd/system/mariadb.service.d/slow.conf"] = "[Service]\nExecStart=\nExecStart=/usr/sbin/mariadbd\n" // without the recovery of Galera
+	})
 	s.haresources = true
 	s.follow("drbd.md", "Mirror a disk", "disk { fencing", "# ", "fence-peer ", "# ", "after-resync-target", "# ")
 	s.follow("drbd.md", "Create the database")
-	s.ok("n1", "drbdadm", "secondary", "r0")
 	for _, name := range []string{"n1", "n2", "n3"} {
-		s.write(name, "/etc/ha.d/haresources", line[0].Text)
-		s.ok(name, "sh", "-ec", `sed -i '/^crm \|^pacemaker /d' /etc/ha.d/ha.cf; printf 'auto_failback off\nrelease_timeout 60\n' >>/etc/ha.d/ha.cf`)
+		s.ok(name, "sed", "-i", `/^crm \|^pacemaker /d`, "/etc/ha.d/ha.cf")
 	}
+	s.follow("drbd.md", "With haresources")
 	s.form()
 	w := commitRows(s)
 	s.whole()

@@ -22,7 +22,7 @@ type mountWatch struct {
 }
 
 func (w *mountWatch) look() bool {
-	resets := len(slices.DeleteFunc(w.m.Events(), func(e vm.Event) bool { return e.Name != "RESET" && e.Name != vm.PowerCut }))
+	resets := len(slices.DeleteFunc(w.m.Events(), func(e vm.Event) bool { return !endsRun(e) }))
 	if info, err := os.Stat(w.m.Console()); err == nil && info.Size() != w.size {
 		console, _ := os.ReadFile(w.m.Console())
 		if lines := mountLine.FindAllSubmatch(console, -1); len(lines) > w.lines {

@@ -4,7 +4,6 @@ import (
 	"crypto/md5"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,14 +20,20 @@ const (
 	sharedDisk  = "/dev/sda"
 )
 
-// serveDisk has tgt export a file system. The file system ends
+// serveDisk has the kernel's iSCSI target export a file system to everybody. The file system ends
 // before the disk does, which leaves room for trial writes.
-const serveDisk = `export PATH=/var/lib:$PATH
-truncate -s 32M /var/lib/disk.img
+const serveDisk = `truncate -s 32M /var/lib/disk.img
 mkfs.ext4 -q /var/lib/disk.img 24M
-tgtadm --op new --mode target --tid 1 --targetname ` + iscsiTarget + `
-tgtadm --op new --mode logicalunit --tid 1 --lun 1 --backing-store /var/lib/disk.img
-tgtadm --op bind --mode target --tid 1 --initiator-address ALL
+mount -t configfs none /sys/kernel/config
+cd /sys/kernel/config/target
+disk=$PWD/core/fileio_0/disk group=iscsi/` + iscsiTarget + `/tpgt_1
+mkdir -p /var/target/pr $disk $group/lun/lun_0 $group/np/10.1.1.9:3260
+echo fd_dev_name=/var/lib/disk.img,fd_dev_size=33554432 >$disk/control
+echo 1 >$disk/enable
+ln -s $disk $group/lun/lun_0/disk
+cd $group/attrib
+echo 0 | tee authentication demo_mode_write_protect
+echo 1 | tee generate_node_acls cache_dynamic_acls ../enable
 `
 
 // trialBlock is where the trial writes go, in blocks of 4 kB.
@@ -67,10 +72,6 @@ func TestSCSI(t *testing.T) {
 	}
 	_, recipe, _ := strings.Cut(string(guide), "\n## Fence by SCSI reservations\n")
 	recipe, _, _ = strings.Cut(recipe, "\n#")
-	tgt, err := vm.Unpacked("tgt")
-	if err != nil {
-		t.Fatal(err)
-	}
 	s := newSite(t, "lan", "san")
 	s.slow = 2 * time.Minute // a run of the agent takes half a minute, and some steps need several
 	names := []string{"n1", "n2"}
@@ -86,25 +87,12 @@ func TestSCSI(t *testing.T) {
 		})
 	}
 	s.node("n3", link("eth0", "lan", "192.0.2.3/24"))
-	storage := s.node("storage", link("eth0", "san", "10.1.1.9/24"))
+	s.boot(vm.Spec{Name: "storage", Modules: []string{"iscsi_target_mod", "target_core_file"}, Programs: []string{"mkfs.ext4"}, Links: []lab.Link{link("eth0", "san", "10.1.1.9/24")}})
 	boots.Wait()
 	if t.Failed() {
 		return
 	}
 	s.step("the disk is attached", func() {
-		for _, name := range []string{"tgtd", "tgtadm"} { // the node does not see the cache of packages
-			binary, err := os.ReadFile(filepath.Join(tgt, "usr/sbin", name))
-			if err == nil {
-				err = os.WriteFile(storage.Disk("/var/lib/"+name), binary, 0o755)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-		if _, err := storage.Start("/var/lib/tgtd", "--foreground"); err != nil {
-			t.Fatal(err)
-		}
-		s.says("storage", "State: ready", "/var/lib/tgtadm", "--op", "show", "--mode", "system")
 		s.ok("storage", "sh", "-ec", serveDisk)
 		for _, name := range names {
 			s.ok(name, "sh", "-ec", "mkdir -p /srv /run/lock; iscsid; iscsiadm -m discovery -t sendtargets -p 10.1.1.9; iscsiadm -m node --login")
@@ -220,7 +208,7 @@ func TestSCSI(t *testing.T) {
 		if log := s.ok(owner, "sh", "-ec", "echo back >>/srv/log; sync; cat /srv/log"); log != "before\nafter\nback\n" {
 			t.Errorf("the file holds %q", log)
 		}
-		t.Log(s.run(other, "sh", "-c", "quorate status; quorate why data; stonith_admin --history '*'"))
+		s.says(other, "not guaranteed: a fence device only cuts a node off from its storage", "quorate", "status")
 	})
 	s.step("the keys of an imported cluster", func() {
 		configure(owner, "quorate resource set disk pcmk_nodelist=n2,gone,n1 --force")

@@ -142,11 +142,16 @@ func (s *storage) state() string {
 func (s *storage) whole() {
 	s.t.Helper()
 	s.until("both disks are up to date", func() (bool, string) {
+		for _, name := range servers {
+			if s.revive(name) {
+				s.t.Errorf("%s has reset without need", name)
+			}
+		}
 		seen := s.state()
 		return strings.Count(seen, "cs:Connected") == 2 && strings.Count(seen, "ds:UpToDate/UpToDate") == 2, seen
 	})
 	s.until("the cluster has no finding", func() (bool, string) {
-		time.Sleep(2 * time.Second) // each look takes processor time from the servers
+		time.Sleep(5 * time.Second) // each look takes processor time from the servers
 		seen := s.on("n1", "quorate status --json")
 		return noFinding.MatchString(seen), seen
 	})

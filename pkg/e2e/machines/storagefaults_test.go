@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/lab/vm"
 )
 
 var (
@@ -69,7 +71,9 @@ var storageFaults = []storageFault{
 	{"both links of the primary fail", true, func(s *storage, w workload, owner, standby string) {
 		s.must(s.machines[owner].Cut())
 		s.takesOver(w, standby)
-		s.must(s.machines[owner].Mend())
+		if !s.revive(owner) {
+			s.t.Fatalf("%s has not reset, although its writes could not end", owner)
+		}
 	}},
 	{"the replication link fails, then the primary loses power", true, func(s *storage, w workload, owner, standby string) {
 		s.disconnect(w, owner)
@@ -108,11 +112,27 @@ func (s *storage) powerOn(name string) {
 func (s *storage) reboot(name string) {
 	s.t.Helper()
 	m := s.machines[name]
-	boots := m.Boots()
 	_, err := m.Start("reboot")
 	s.must(err)
-	s.must(m.AwaitBoot(s.patience(), boots+1))
+	s.until(name+" has shut down", func() (bool, string) { return s.revive(name), "it runs" })
 }
+
+// revive boots a server from cold if it has reset itself, and reports whether it had. After a warm
+// reset the emulator still guards the pages that held code, and a boot can take many minutes.
+func (s *storage) revive(name string) bool {
+	s.t.Helper()
+	m := s.machines[name]
+	events := slices.DeleteFunc(m.Events(), func(e vm.Event) bool { return !endsRun(e) })
+	if len(events) == 0 || events[len(events)-1].Name == vm.PowerCut {
+		return false
+	}
+	s.t.Logf("%s has reset at %s", name, events[len(events)-1].At.Format(time.TimeOnly))
+	s.must(m.Kill())
+	s.powerOn(name)
+	return true
+}
+
+func endsRun(e vm.Event) bool { return e.Name == "RESET" || e.Name == vm.PowerCut }
 
 func (s *storage) takesOver(w workload, name string) {
 	s.t.Helper()
