@@ -136,9 +136,7 @@ mount /dev/drbd0 /mnt; touch /mnt/forced; umount /mnt; drbdadm down r0`)
 		s.must(s.machines[owner].Mend())
 		s.ok(owner, "quorate", "node", "online", standby)
 		s.says(owner, "cs:StandAlone", "cat", "/proc/drbd")
-		if seen := s.on(owner, "quorate status --json"); noFinding.MatchString(seen) {
-			t.Errorf("no finding in a split brain: %s", seen)
-		}
+		s.says(owner, "r0 could be promoted nowhere", "quorate", "status")
 		return owner, standby
 	}
 	const recovery = "Recover from a split brain"
