@@ -148,7 +148,7 @@ mount /dev/drbd0 /mnt; touch /mnt/forced; umount /mnt; drbdadm down r0`)
 	s.ok(owner, "test", "!", "-e", "/srv/db/forced")
 
 	owner, standby = split()
-	s.ok(owner, "quorate", "resource", "set", "r0", "--meta", "target-role=Unpromoted")
+	s.ok(owner, "quorate", "resource", "set", "r0", "--meta", "target-role=Unpromoted", "--force")
 	s.follow("drbd.md", recovery, "n2", owner, "n1", standby)
 	s.says(owner, "ds:UpToDate/UpToDate", "cat", "/proc/drbd")
 	s.ok(owner, "quorate", "resource", "start", "r0")

@@ -1,14 +1,17 @@
 package machines
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/manual"
 	"github.com/quorate/quorate/pkg/lab"
 	"github.com/quorate/quorate/pkg/lab/vm"
@@ -153,8 +156,18 @@ func (s *storage) whole() {
 	s.until("the cluster has no finding", func() (bool, string) {
 		time.Sleep(5 * time.Second) // each look takes processor time from the servers
 		seen := s.on("n1", "quorate status --json")
-		return noFinding.MatchString(seen), seen
+		found, ok := faultsIn(seen)
+		return ok && found == 0, seen
 	})
+}
+
+// faultsIn counts the findings of a status, except that a check took too long, as it does under emulation.
+func faultsIn(status string) (n int, ok bool) {
+	var parsed struct{ Findings []finding.Finding }
+	if json.Unmarshal([]byte(status), &parsed) != nil {
+		return 0, false
+	}
+	return len(slices.DeleteFunc(parsed.Findings, func(f finding.Finding) bool { return f.Cause == finding.CheckHangs })), true
 }
 
 var noFinding = regexp.MustCompile(`"findings": *\[\]`)

@@ -149,7 +149,8 @@ func (s *storage) disconnect(w workload, owner string) {
 	s.must(s.machines[owner].Cut("eth1"))
 	s.says(owner, "cs:WFConnection", "cat", "/proc/drbd")
 	w.progress()
-	if seen := s.on(owner, "quorate status --json"); !s.haresources && noFinding.MatchString(seen) {
+	seen := s.on(owner, "quorate status --json")
+	if found, _ := faultsIn(seen); found == 0 && !s.haresources {
 		s.t.Errorf("no finding while the secondary is out of date: %s", seen)
 	}
 }
