@@ -19,8 +19,11 @@ type rejoinTrial struct {
 }
 
 func newRejoinTrial(t *testing.T) rejoinTrial {
-	if _, err := findPostgres(); err != nil || os.Getenv("QUORATE_LONG") == "" {
-		t.Skip("SKIPPED: it takes minutes; it needs QUORATE_LONG=1, or:", err)
+	if os.Getenv("QUORATE_LONG") == "" {
+		t.Skip("SKIPPED: it takes minutes; it needs QUORATE_LONG=1, which make rejoin sets")
+	}
+	if _, err := findPostgres(); err != nil {
+		t.Skip("SKIPPED:", err)
 	}
 	c := &campaign{Options: Options{Binary: buildProgram(t)}}
 	k, err := c.newChaosCluster(t.Context(), withNeither)

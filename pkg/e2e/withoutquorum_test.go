@@ -114,20 +114,30 @@ func TestTwoOwnersWithoutQuorum(t *testing.T) {
 
 	g.ok("n3", "nft", `add table netdev dead; add chain netdev dead in { type filter hook ingress device eth0 priority 0; policy drop; }`)
 	must(t, g.nodes["n3"].CutOneWay(lab.Outbound, "eth0"))
+	// Whichever of n1 and n2 notices the silence first takes an address.
+	onOneOf := func(a netip.Addr, choices ...string) (found string) {
+		t.Helper()
+		g.until(fmt.Sprintf("%s on one of %q", a, choices), func() (bool, string) {
+			found = strings.Join(g.lab.Sample(a), " ")
+			return slices.Contains(choices, found), found
+		})
+		return found
+	}
 	for _, a := range addresses {
-		g.onlyOn(a, "n1", "n3")
+		onOneOf(a, "n1 n3", "n2 n3")
 	}
 	g.ok("n3", "nft", "delete table netdev dead")
 	must(t, g.nodes["n3"].Mend("eth0"))
+	var owner string
 	for _, a := range addresses {
-		g.onlyOn(a, "n1")
+		owner = onOneOf(a, "n1", "n2")
 	}
 	g.ok("client", "ping", "-c1", "-W5", addresses[0].String())
 
 	// An owner without carrier serves nobody, and must not bring the address back with its cable.
-	must(t, g.nodes["n1"].Cut("eth0"))
+	must(t, g.nodes[owner].Cut("eth0"))
 	for _, a := range addresses {
-		g.onlyOn(a, "n2")
+		onOneOf(a, slices.DeleteFunc(slices.Clone(g.names), func(name string) bool { return name == owner })...)
 	}
 }
 
