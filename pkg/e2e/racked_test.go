@@ -163,7 +163,7 @@ func (c *racked) verify() {
 	c.sampler.Stop()
 	neverTwice(c.t, c.sampler)
 	for _, w := range c.setup.writers {
-		if runs := c.runs(w.ID); workload.Overlap(runs) > 0 {
+		if runs := c.rack.UntilReset(c.runs(w.ID)); workload.Overlap(runs) > 0 {
 			c.t.Errorf("%s had two writers for %v: %v", w.ID, workload.Overlap(runs), runs)
 		}
 	}

@@ -51,7 +51,7 @@ func (m *Machine) serveFencing(f *os.File) {
 		plug, answer, _ := strings.Cut(lines.Text(), " ")
 		code := "1\n"
 		if target := m.rack.machines[plug]; target != nil && !m.rack.DeviceFails.Load() {
-			target.reset(ByDevice, "for "+m.Name())
+			target.reset(time.Now(), ByDevice, "for "+m.Name())
 			code = "0\n"
 		}
 		m.rack.report(os.WriteFile(m.Disk(answer), []byte(code), 0o600))
@@ -60,8 +60,9 @@ func (m *Machine) serveFencing(f *os.File) {
 
 func (m *Machine) serveResets(f *os.File) {
 	for lines := bufio.NewScanner(f); lines.Scan(); {
-		if m.Up() {
-			m.reset(BySelf, lines.Text())
+		written, err := f.Stat()
+		if m.rack.report(err); err == nil && m.Up() {
+			m.reset(written.ModTime(), BySelf, lines.Text())
 		}
 	}
 }
@@ -81,7 +82,7 @@ func (m *Machine) serveWatchdog(f *os.File) {
 			return
 		}
 		m.mu.Lock()
-		expired, timeout := n == 0 && !m.dogExpires.IsZero(), m.dogTimeout
+		expired, due, timeout := n == 0 && !m.dogExpires.IsZero(), m.dogExpires, m.dogTimeout
 		m.dogExpires = time.Time{}
 		if n > 0 && buf[n-1] != 'V' && m.Up() {
 			m.dogExpires = time.Now().Add(timeout)
@@ -89,7 +90,7 @@ func (m *Machine) serveWatchdog(f *os.File) {
 		_ = f.SetReadDeadline(m.dogExpires)
 		m.mu.Unlock()
 		if expired {
-			m.reset(ByWatchdog, fmt.Sprintf("no keepalive for %v", timeout))
+			m.reset(due, ByWatchdog, fmt.Sprintf("no keepalive for %v", timeout))
 		}
 	}
 }

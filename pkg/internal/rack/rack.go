@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/workload"
 	"github.com/quorate/quorate/pkg/lab"
 )
 
@@ -50,7 +51,9 @@ const (
 
 // Reset is one reset of a machine.
 type Reset struct {
-	At     time.Time
+	At time.Time
+	// Due is when hardware would have reset the node. On a busy computer the rack is later.
+	Due    time.Time
 	Node   string
 	Cause  Cause
 	Detail string
@@ -102,6 +105,19 @@ func (r *Rack) Resets() []Reset {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.resets)
+}
+
+// UntilReset returns the runs without the writes that a node made only because its reset was late.
+func (r *Rack) UntilReset(runs []workload.Run) []workload.Run {
+	runs = slices.Clone(runs)
+	for _, reset := range r.Resets() {
+		for i, run := range runs {
+			if run.Node == reset.Node && run.First.Before(reset.Due) && run.Last.After(reset.Due) && run.Last.Before(reset.At.Add(bootDelay)) {
+				runs[i].Last = reset.Due
+			}
+		}
+	}
+	return runs
 }
 
 // Err returns what has gone wrong in the background, such as a failed boot or a
@@ -246,9 +262,9 @@ func (m *Machine) boot(ctx context.Context) error {
 	return m.StartDaemon()
 }
 
-func (m *Machine) reset(cause Cause, detail string) {
+func (m *Machine) reset(due time.Time, cause Cause, detail string) {
 	m.rack.mu.Lock()
-	m.rack.resets = append(m.rack.resets, Reset{time.Now(), m.Name(), cause, detail})
+	m.rack.resets = append(m.rack.resets, Reset{time.Now(), due, m.Name(), cause, detail})
 	m.rack.mu.Unlock()
 	m.PowerCycle(bootDelay)
 }
