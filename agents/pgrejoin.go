@@ -169,8 +169,24 @@ func (s pgServer) rejoinStep(ctx context.Context, previous, local pgStandby) (re
 	return local.streaming && previous.streaming && local.at.timeline == p.at.timeline, errors.Join(s.openGate(), dropState(s.reportFile()))
 }
 
+// lowerScore puts outdated data behind every standby that replicates. A former primary would keep
+// the highest score until the new primary's next monitor, and for good if that dies first. The
+// score stays positive, as it may be the only one that can then begin an election.
+func (s pgServer) lowerScore(ctx context.Context) error {
+	score := []string{"crm_master", "--lifetime", "forever", "--quiet"}
+	out, _ := s.command(ctx, append(score, "--get-value")...) // it fails where there is none
+	if n, _ := strconv.Atoi(strings.TrimSpace(out)); n <= 1 {
+		return nil
+	}
+	_, err := s.command(ctx, append(score, "--update", "1")...)
+	return err
+}
+
 // provideCopy sees to it that a copy of the primary is ready, and then asks for the restart.
 func (s pgServer) provideCopy(ctx context.Context, p pgPrimary, why string) error {
+	if err := s.lowerScore(ctx); err != nil {
+		return err
+	}
 	if !s.copyOf(ctx, p) {
 		if err := s.asOwner(s.prepareCopy); err != nil {
 			return err
