@@ -5,7 +5,6 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math"
 	"os"
 	"os/exec"
@@ -71,45 +70,6 @@ func (s pgServer) tool(ctx context.Context, name string, args ...string) (string
 	}
 	return s.invoke(ctx, invocation{args: append([]string{filepath.Join(s.str("bindir"), name)}, args...),
 		env: append(env, "LC_ALL=C"), user: cred, shown: name})
-}
-
-// processes returns the server's processes, which all work in the data directory, and whether
-// the postmaster is among them. The pid file alone may be from before a reboot.
-func (s pgServer) processes() (running bool, all []int) {
-	dir, err := os.Stat(s.data())
-	if err != nil {
-		return false, nil
-	}
-	text, _ := readNamed(s.data("postmaster.pid")) // without it there is no postmaster
-	postmaster, _, _ := strings.Cut(string(text), "\n")
-	procs, _ := filepath.Glob("/proc/[0-9]*")
-	for _, proc := range procs {
-		if name, _ := os.ReadFile(proc + "/comm"); string(name) != "postgres\n" && string(name) != "postmaster\n" {
-			continue
-		}
-		pid, _ := strconv.Atoi(filepath.Base(proc)) // the pattern has chosen numbers
-		named := filepath.Base(proc) == postmaster
-		// Without CAP_SYS_PTRACE, as in a container, the directory cannot be seen.
-		if cwd, err := os.Stat(proc + "/cwd"); err == nil && os.SameFile(cwd, dir) || named && errors.Is(err, fs.ErrPermission) {
-			running, all = running || named, append(all, pid)
-		}
-	}
-	return running, all
-}
-
-// kill ends what is left of the server.
-func (s pgServer) kill(ctx context.Context) error {
-	var left []int
-	if !until(ctx, 10*time.Second, 20*time.Millisecond, func() bool {
-		_, left = s.processes()
-		for _, pid := range left {
-			_ = unix.Kill(pid, unix.SIGKILL) // gone already is as good
-		}
-		return len(left) == 0
-	}) {
-		return fmt.Errorf("the processes %v of %s do not end although killed", left, s.data())
-	}
-	return nil
 }
 
 // hidden is the suffix of a history file that a starting server is not to see.
