@@ -7,17 +7,18 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/ccm/internal/rawsys"
+	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // alarm is how the beater waits.
 type alarm interface {
 	// enter is called once by the goroutine that will wait.
 	enter()
-	// wait returns after the time, in nanoseconds, or when woken.
-	wait(ns int64)
-	// wake ends the present wait, or the next. It never waits.
-	wake()
+	// set makes the alarm go off after the time, in nanoseconds, and no longer when it was to.
+	// It does not wake the goroutine that waits.
+	set(ns int64)
+	// wait returns when the alarm goes off, or sooner.
+	wait()
 }
 
 // threadAlarm waits in the kernel on a thread of its own, so that its end does
@@ -25,9 +26,9 @@ type alarm interface {
 type threadAlarm struct{ fd int }
 
 func newThreadAlarm() (*threadAlarm, error) {
-	fd, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
+	fd, err := unix.TimerfdCreate(unix.CLOCK_BOOTTIME, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK)
 	if err != nil {
-		return nil, fmt.Errorf("eventfd: %w", err)
+		return nil, fmt.Errorf("timerfd: %w", err)
 	}
 	return &threadAlarm{fd: fd}, nil
 }
@@ -35,45 +36,23 @@ func newThreadAlarm() (*threadAlarm, error) {
 // enter keeps the thread.
 func (a *threadAlarm) enter() { runtime.LockOSThread() }
 
-func (a *threadAlarm) wait(ns int64) {
-	if ns <= 0 {
-		return
-	}
-	if rawsys.Readable(a.fd, time.Duration(ns)) {
-		var b [8]byte
-		unix.Read(a.fd, b[:])
-	}
+func (a *threadAlarm) set(ns int64) {
+	// It fails only for a closed descriptor or a negative time. Zero would turn the timer off.
+	_ = unix.TimerfdSettime(a.fd, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(max(ns, 1))}, nil)
 }
 
-func (a *threadAlarm) wake() {
-	one := [8]byte{7: 1}
-	unix.Write(a.fd, one[:]) // full means: already woken
+// wait leaves the descriptor readable until the next set.
+func (a *threadAlarm) wait() {
+	_ = realtime.Poll([]unix.PollFd{{Fd: int32(a.fd), Events: unix.POLLIN}}, time.Hour) // the caller looks at the time
 }
 
 func (a *threadAlarm) close() { unix.Close(a.fd) }
 
 // timerAlarm waits by a timer, which tests can make virtual.
-type timerAlarm struct{ woken chan struct{} }
+type timerAlarm struct{ timer *time.Timer }
 
-func newTimerAlarm() *timerAlarm { return &timerAlarm{woken: make(chan struct{}, 1)} }
+func newTimerAlarm() *timerAlarm { return &timerAlarm{time.NewTimer(time.Hour)} }
 
-func (a *timerAlarm) enter() {}
-
-func (a *timerAlarm) wait(ns int64) {
-	if ns <= 0 {
-		return
-	}
-	t := time.NewTimer(time.Duration(ns))
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-a.woken:
-	}
-}
-
-func (a *timerAlarm) wake() {
-	select {
-	case a.woken <- struct{}{}:
-	default:
-	}
-}
+func (a *timerAlarm) enter()       {}
+func (a *timerAlarm) set(ns int64) { a.timer.Reset(time.Duration(ns)) }
+func (a *timerAlarm) wait()        { <-a.timer.C }

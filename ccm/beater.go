@@ -3,6 +3,7 @@ package ccm
 import (
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -10,9 +11,9 @@ import (
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
-// beater sends the beats of this node, each with the time at which it leaves. It
-// has a thread of its own and waits for nobody: not for the runner, which may be
-// busy with a large state, nor for the disk.
+// beater sends the beats of this node, each with the time at which it leaves. As a
+// rule it does so when the runner gives it one. When the runner is busy with a large
+// state, or waits for the disk, a thread of the beater's own stands in.
 //
 // It only repeats what the runner has said, and only as long as the runner is
 // alive: a beat was true when the runner vouched for it, and one that nobody has
@@ -29,22 +30,22 @@ type beater struct {
 	stages   *Lateness
 	log      *slog.Logger
 
-	said atomic.Pointer[vouched]
-	quit atomic.Bool
+	// mu is held only to send, which never waits.
+	mu sync.Mutex
+	// said is the heartbeat that the runner gave last, at vouchedAt; routineAt is when it last gave one without news.
+	said                 *agree.Beat
+	vouchedAt, routineAt int64
+	// last is the time in the latest heartbeat, and due that of the next.
+	last, due    int64
+	silent, quit bool
+	buf          []byte
+
 	done chan struct{}
 	// late is set when a beat left too late, and taken by the runner.
 	late atomic.Bool
 
 	sent, lateBeats, withheld atomic.Uint64
 	worst                     atomic.Int64
-}
-
-// vouched is a beat and when the runner vouched for it.
-type vouched struct {
-	beat agree.Beat
-	at   int64
-	// news counts the beats that had to leave at once.
-	news uint64
 }
 
 // BeatStats tells how well this node beats.
@@ -73,87 +74,95 @@ func newBeater(cluster uint64, t agree.Timing, a alarm, clock func() int64, send
 		alarm: a, stages: late, log: log, done: make(chan struct{})}
 }
 
-// vouch gives the beater what to repeat from now on; news leave at once. Only the
-// runner calls it.
+// vouch gives the beater what to repeat from now on, and sends it. Only the runner calls it.
 func (b *beater) vouch(beat *agree.Beat) {
-	v := &vouched{beat: *beat, at: b.clock()}
-	old := b.said.Load()
-	if old != nil {
-		v.news = old.news
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	first, now := b.said == nil, b.clock()
+	// After a slow write the runner hands over the heartbeats of all the periods that it took.
+	backlog := !first && beat.Routine && now-b.routineAt < b.period/4
+	if beat.Routine {
+		b.routineAt = now
 	}
-	// The first must not wait for a period: a restarted daemon has only the rest of the old lease, which may be shorter.
-	urgent := !beat.Routine || old == nil
-	if urgent {
-		v.news++
+	said := *beat
+	b.said, b.vouchedAt = &said, now
+	if b.quit || backlog {
+		return
 	}
-	b.said.Store(v)
-	if urgent {
-		b.alarm.wake()
+	if first {
+		b.due = now
 	}
+	b.next(now)
+	b.alarm.set(b.period + b.grace())
 }
+
+// grace is how long the thread lets the runner send a heartbeat that is due. Waking the thread for
+// each would cost more than the heartbeat. It is half the time that an acknowledgement may take, at most.
+func (b *beater) grace() int64 { return min(b.period/8, int64(10*time.Millisecond)) }
 
 // start begins to beat.
 func (b *beater) start() {
 	go func() {
 		defer close(b.done)
 		b.alarm.enter()
-		b.run()
+		for b.alarm.wait(); b.standIn(); b.alarm.wait() {
+		}
 	}()
 }
 
 // stop ends the beats. None is sent after it returns.
 func (b *beater) stop() {
-	if b.quit.CompareAndSwap(false, true) {
-		b.alarm.wake()
+	b.mu.Lock()
+	if !b.quit {
+		b.quit = true
+		b.alarm.set(0)
 	}
+	b.mu.Unlock()
 	<-b.done
 }
 
-func (b *beater) run() {
-	var buf []byte
-	var news uint64
-	var last int64
-	silent := false
-	due := b.clock()
-	for !b.quit.Load() {
-		v, now := b.said.Load(), b.clock()
-		if v == nil {
-			due = now + b.period
-			b.alarm.wait(b.period)
-			continue
-		}
-		isDue, isNews := now >= due, v.news != news
-		if isDue {
-			b.measure(now - due)
-			b.stages.Note(StageBeat, now, now-due)
-			if due += b.period; due <= now {
-				due = now + b.period
-			}
-		}
-		switch hung := now-v.at > b.patience; {
-		case !isDue && !isNews:
-		case hung:
-			b.withheld.Add(1)
-			if !silent {
-				silent = true
-				b.tell("this node is silent from now on: its membership layer, or its disk, has not answered for %v", time.Duration(now-v.at))
-			}
-		default:
-			if silent {
-				silent = false
-				b.tell("this node beats again")
-			}
-			// Two beats never carry the same time, or the second would be taken for
-			// the first.
-			last = max(now, last+1)
-			v.beat.Sent = last // v is read by this goroutine alone
-			buf = agree.Append(buf[:0], b.cluster, &v.beat)
-			b.send(buf)
-			b.sent.Add(1)
-		}
-		news = v.news
-		b.alarm.wait(due - b.clock())
+// standIn sends the heartbeat that the runner has missed, and reports whether to go on.
+func (b *beater) standIn() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch now := b.clock(); {
+	case b.quit:
+		return false
+	case b.said == nil:
+		b.alarm.set(b.period)
+	case now < b.due:
+		b.alarm.set(b.due - now + b.grace())
+	default:
+		b.next(now)
+		b.alarm.set(b.due - b.clock())
 	}
+	return true
+}
+
+// next sends a heartbeat, unless the runner hangs. The one after it is due in a period.
+func (b *beater) next(now int64) {
+	b.measure(now - b.due)
+	b.stages.Note(StageBeat, now, now-b.due)
+	b.due = now + b.period
+	if waited := now - b.vouchedAt; waited > b.patience {
+		b.withheld.Add(1)
+		if !b.silent {
+			b.silent = true
+			b.tell("this node is silent from now on: its membership layer, or its disk, has not answered for %v", time.Duration(waited))
+		}
+		return
+	}
+	if b.silent {
+		b.silent = false
+		b.tell("this node beats again")
+	}
+	// Two beats never carry the same time, or the second would be taken for
+	// the first.
+	b.last = max(now, b.last+1)
+	b.said.Sent = b.last
+	b.buf = agree.Append(b.buf[:0], b.cluster, b.said)
+	b.send(b.buf)
+	b.sent.Add(1)
 }
 
 // measure notes how late a beat is.

@@ -167,11 +167,7 @@ type oversleeper struct {
 	extra atomic.Int64
 }
 
-func (o *oversleeper) wait(ns int64) {
-	if ns > 0 {
-		o.timerAlarm.wait(ns + o.extra.Load())
-	}
-}
+func (o *oversleeper) set(ns int64) { o.timerAlarm.set(ns + o.extra.Load()) }
 
 // TestLateBeatsAreCounted: the beater knows that it was late.
 func TestLateBeatsAreCounted(t *testing.T) {

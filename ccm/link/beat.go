@@ -16,8 +16,8 @@ type beats struct {
 	cluster uint32 // constant
 	plan    atomic.Pointer[beatPlan]
 
-	// The rest belongs to the caller of Broadcast, which holds mu. The beats have
-	// one sender, so nobody waits for mu but who says farewell.
+	// The rest belongs to the caller of Broadcast, which holds mu. The beats leave
+	// one at a time, so nobody waits for mu but who says farewell.
 	mu   sync.Mutex
 	keys *Keys
 	auth *authenticator

@@ -129,9 +129,8 @@ func (t *Transport) newLife(p *peer, f *received) {
 	t.beginSession(p)
 }
 
-// detect finds the paths that have been silent for deadtime. now is when the
-// present tick was due, so that frames that wait in the channels of a node that
-// was itself late are heard first.
+// detect finds the paths that have been silent for deadtime. Frames that wait in
+// the channels of a node that was itself late must be heard first.
 func (t *Transport) detect(now int64) {
 	changed := false
 	for _, p := range t.peers {
@@ -188,6 +187,21 @@ func (t *Transport) nextDeath() (first int64) {
 		}
 	}
 	return first
+}
+
+// nextLook is when detect is wanted next. A look comes grace before each death, so that a node
+// that was paused until just then has the time to read what came in meanwhile.
+func (t *Transport) nextLook(now, grace int64) int64 {
+	next := now + int64(min(t.cfg.Deadtime*3/4, 500*time.Millisecond))
+	if death := t.nextDeath(); death-now > grace {
+		next = min(next, death-grace)
+	} else if death != 0 {
+		next = min(next, death)
+	}
+	if initdead := t.born + int64(t.cfg.Initdead) + 1; initdead > now {
+		next = min(next, initdead)
+	}
+	return next
 }
 
 // checkActive makes this node active when it has heard all, or waited initdead.

@@ -12,13 +12,10 @@ import (
 func (t *Transport) run(ctx context.Context) {
 	defer close(t.done)
 	defer close(t.events)
-	every := min(max(t.cfg.Deadtime/10, 10*time.Millisecond), 500*time.Millisecond)
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	due := time.NewTimer(time.Hour)
-	defer due.Stop()
-	var dueAt int64
-	last, waited := ccm.Boottime(), false
+	grace := int64(min(max(t.cfg.Deadtime/10, 10*time.Millisecond), 500*time.Millisecond))
+	look := time.NewTimer(0)
+	defer look.Stop()
+	lookAt, waited := ccm.Boottime(), false
 	for {
 		// What is urgent goes before what is merely there.
 		select {
@@ -75,24 +72,16 @@ func (t *Transport) run(ctx context.Context) {
 			for _, p := range t.peers {
 				t.dirty[p] = true
 			}
-		case <-tick.C:
+		case <-look.C:
 			now := ccm.Boottime()
 			// A node that was late itself first hears what came in meanwhile.
-			if late := now-last >= int64(2*every); !late || waited {
-				t.detect(now)
-				waited = false
+			if waited = !waited && now-lookAt >= grace/2; waited {
+				lookAt = now + grace
 			} else {
-				waited = true
-			}
-			last = now
-			// What ends its time before the next tick is told in time.
-			if dueAt = t.nextDeath(); dueAt != 0 && dueAt < now+int64(every) {
-				due.Reset(time.Duration(max(0, dueAt-now)))
-			}
-		case <-due.C:
-			if now := ccm.Boottime(); now-dueAt < int64(every/2) { // else the tick sees to it
 				t.detect(now)
+				lookAt = t.nextLook(now, grace)
 			}
+			look.Reset(time.Duration(lookAt - now))
 		}
 		t.pump()
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // run watches the lease until there is nothing to watch any more. It keeps the thread it
@@ -117,8 +118,7 @@ func (p *process) wait(due int64) (died bool) {
 		fds = append(fds, unix.PollFd{Fd: int32(p.timer), Events: unix.POLLIN})
 	}
 	for {
-		ts := unix.NsecToTimespec(max(0, due-ccm.Boottime()))
-		if _, err := unix.Ppoll(fds, &ts, nil); err == unix.EINTR {
+		if realtime.Poll(fds, time.Duration(max(0, due-ccm.Boottime()))) == unix.EINTR {
 			continue
 		}
 		if fds[0].Revents == 0 {
