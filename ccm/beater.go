@@ -144,7 +144,7 @@ func (b *beater) next(now int64) {
 	b.measure(now - b.due)
 	b.stages.Note(StageBeat, now, now-b.due)
 	b.due = now + b.period
-	if waited := now - b.vouchedAt; waited > b.patience {
+	if waited := now - b.vouchedAt; waited > b.patience+b.grace() {
 		b.withheld.Add(1)
 		if !b.silent {
 			b.silent = true

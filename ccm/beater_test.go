@@ -181,8 +181,8 @@ func TestLateBeatsAreCounted(t *testing.T) {
 		b := newBeater(1, timing, a, bubbleClock, func([]byte) { sent = append(sent, time.Now()) }, nil, nil)
 		b.vouch(&agree.Beat{})
 		b.start()
-		time.Sleep(timing.Beat + time.Millisecond)
-		if s := b.stats(); s.Late != 0 || s.Sent != 3 && s.Sent != 2 {
+		time.Sleep(timing.Beat + time.Duration(b.grace()) + time.Millisecond)
+		if s := b.stats(); s.Late != 0 || s.Sent != 2 {
 			t.Fatalf("in time, but %+v", s)
 		}
 		a.extra.Store(int64(150 * time.Millisecond))
@@ -219,4 +219,47 @@ func TestFirstBeatLeavesAtOnce(t *testing.T) {
 			t.Errorf("it left after %v", after)
 		}
 	})
+}
+
+// The thread sleeps while the runner is on time, and keeps the period when the runner is not.
+func TestThreadOnlyStandsIn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const period, grace = 60 * time.Millisecond, 7500 * time.Microsecond
+		begun, sent := time.Now(), make(chan time.Duration, 100)
+		clock := func() int64 { return int64(time.Since(begun)) }
+		a := &countedAlarm{timerAlarm: newTimerAlarm()}
+		b := newBeater(1, agree.Timing{Beat: period, Deadtime: 5 * period}, a, clock, func([]byte) { sent <- time.Since(begun) }, new(Lateness), slog.New(slog.DiscardHandler))
+		b.start()
+		for range 3 {
+			b.vouch(&agree.Beat{Routine: true})
+			time.Sleep(period)
+		}
+		if n := a.rings.Load(); n != 0 {
+			t.Errorf("the thread was woken %d times although the runner was on time", n)
+		}
+		time.Sleep(period + period/2) // a slow write, after which the runner hands over what has piled up
+		for range 2 {
+			b.vouch(&agree.Beat{Routine: true})
+		}
+		b.vouch(&agree.Beat{})
+		b.stop()
+		close(sent)
+		var got []time.Duration
+		for at := range sent {
+			got = append(got, at)
+		}
+		if want := []time.Duration{0, period, 2 * period, 3*period + grace, 4*period + grace, 9 * period / 2, 9 * period / 2}; !slices.Equal(got, want) {
+			t.Errorf("heartbeats left at %v, want %v", got, want)
+		}
+	})
+}
+
+type countedAlarm struct {
+	*timerAlarm
+	rings atomic.Int64
+}
+
+func (a *countedAlarm) wait() {
+	a.timerAlarm.wait()
+	a.rings.Add(1)
 }
