@@ -143,6 +143,12 @@ func TestPromotedInstanceGetsAChangedParameter(t *testing.T) {
 	if stops() != 3 || !strings.Contains(out, "demote db") {
 		t.Errorf("a demotion alone must restart nothing: %s", out)
 	}
+
+	// What stops with a resource that the user has demoted is no failure of the command.
+	c.ok(node, "quorate", "resource", "add", "app", "ocf:quorate:Dummy", "--with", "db", "--after", "db")
+	if out := c.ok(node, "quorate", "resource", "set", "db", "--meta", "target-role=Unpromoted", "--force"); !strings.Contains(out, "app is stopped") {
+		t.Errorf("the dependent's stop is not told: %s", out)
+	}
 }
 
 // The history of the first name stays under this option, but it does not show that the two are different services.

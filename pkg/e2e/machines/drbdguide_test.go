@@ -193,7 +193,7 @@ func TestDRBDHaresources(t *testing.T) {
 	s.follow("drbd.md", "Mirror a disk", "disk { fencing", "# ", "fence-peer ", "# ", "after-resync-target", "# ")
 	s.follow("drbd.md", "Create the database")
 	for _, name := range []string{"n1", "n2", "n3"} {
-		s.ok(name, "sed", "-i", `/^crm \|^pacemaker /d`, "/etc/ha.d/ha.cf")
+		s.ok(name, "sed", "-i", `/^crm\s/d`, "/etc/ha.d/ha.cf")
 	}
 	s.follow("drbd.md", "With haresources")
 	s.form()

@@ -42,6 +42,22 @@ func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
 	return ids
 }
 
+// Dependents returns the primitives that the plan stops because the change demotes
+// what they need. That they do not run afterwards is no failure of the change.
+func (p *Proposal) Dependents() map[string]bool {
+	ids := map[string]bool{}
+	heldBack := func(e *cib.Element) bool {
+		return slices.Contains([]string{"unpromoted", "slave"}, strings.ToLower(Value(e, "meta_attributes", "target-role")))
+	}
+	if p.Plan == nil || !slices.ContainsFunc(p.ancestors(p.Subject), heldBack) {
+		return ids
+	}
+	for _, r := range casualties(p.Plan.Result) {
+		ids[r.ID] = true
+	}
+	return ids
+}
+
 // Operation is an action of an agent.
 type Operation struct{ Name, Resource, Node string }
 

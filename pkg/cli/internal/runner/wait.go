@@ -104,7 +104,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		}
 		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
 	}
-	return r.outcome(ctx, c, ids)
+	return r.outcome(ctx, c, ids, p.Dependents())
 }
 
 // startsShow is a little longer than the DC takes to show a start that is under way.
@@ -128,8 +128,9 @@ func busy(ctx context.Context, c *client.Client) []string {
 	return []string{"the cluster's actions"}
 }
 
-// outcome prints the state of the primitives. It is an error if one should run and does not.
-func (r *Runner) outcome(ctx context.Context, c *client.Client, ids map[string]bool) (*health.Report, error) {
+// outcome prints the state of the primitives. It is an error if one should run and does not,
+// unless it is among the dependents of what the user has demoted.
+func (r *Runner) outcome(ctx context.Context, c *client.Client, ids, dependents map[string]bool) (*health.Report, error) {
 	report, err := health.Glance(ctx, c)
 	if err != nil {
 		return nil, err
@@ -146,7 +147,7 @@ func (r *Runner) outcome(ctx context.Context, c *client.Client, ids map[string]b
 			text = fmt.Errorf("%s\n  fix: %s", f.Text, f.Remedy)
 		}
 		switch {
-		case f.Code == "resource-down" && ids[f.Subject], f.Code == "no-quorum":
+		case f.Code == "resource-down" && ids[f.Subject] && !dependents[f.Subject], f.Code == "no-quorum":
 			failed = append(failed, text)
 		case f.Code == "no-fence-device":
 			causes = append(causes, text)
