@@ -38,7 +38,9 @@ type beater struct {
 	// last is the time in the latest heartbeat, and due that of the next.
 	last, due    int64
 	silent, quit bool
-	buf          []byte
+	// pause is [BeatStats.Pause], and pauseAt its time.
+	pause, pauseAt int64
+	buf            []byte
 
 	done chan struct{}
 	// late is set when a beat left too late, and taken by the runner.
@@ -58,6 +60,8 @@ type BeatStats struct {
 	Sent, Late, Withheld uint64
 	// Worst is the longest time a beat left after it was due.
 	Worst time.Duration
+	// Pause is how late a heartbeat was PauseAge ago. It gives way to a longer one, or after a day to the next.
+	Pause, PauseAge time.Duration
 	// Stages tell how late what concerns beats and leases was, step by step.
 	Stages []StageLateness
 	// Class is the scheduling class of this process, for users.
@@ -141,7 +145,7 @@ func (b *beater) standIn() bool {
 
 // next sends a heartbeat, unless the runner hangs. The one after it is due in a period.
 func (b *beater) next(now int64) {
-	b.measure(now - b.due)
+	b.measure(now, now-b.due)
 	b.stages.Note(StageBeat, now, now-b.due)
 	b.due = now + b.period
 	if waited := now - b.vouchedAt; waited > b.patience+b.grace() {
@@ -166,7 +170,10 @@ func (b *beater) next(now int64) {
 }
 
 // measure notes how late a beat is.
-func (b *beater) measure(late int64) {
+func (b *beater) measure(now, late int64) {
+	if late >= b.pause || now-b.pauseAt > int64(24*time.Hour) {
+		b.pause, b.pauseAt = max(late, 0), now
+	}
 	if late > b.worst.Load() {
 		b.worst.Store(late)
 	}
@@ -182,6 +189,9 @@ func (b *beater) tell(format string, args ...any) {
 }
 
 func (b *beater) stats() BeatStats {
-	return BeatStats{Period: time.Duration(b.period), Sent: b.sent.Load(), Late: b.lateBeats.Load(), Withheld: b.withheld.Load(),
+	b.mu.Lock()
+	pause, age := b.pause, b.clock()-b.pauseAt
+	b.mu.Unlock()
+	return BeatStats{Pause: time.Duration(pause), PauseAge: time.Duration(age), Period: time.Duration(b.period), Sent: b.sent.Load(), Late: b.lateBeats.Load(), Withheld: b.withheld.Load(),
 		Worst: time.Duration(b.worst.Load()), Class: realtime.Class(), Stages: b.stages.All(b.clock())}
 }

@@ -23,7 +23,7 @@ type Timing struct {
 	StopBound time.Duration
 	// Margin covers different clock rates and late timers: 5 % of deadtime up to
 	// 1 s, from there rising to 700 ms at 5 s, and 2 % of deadtime where that is
-	// more.
+	// more. It is at least 5 ms.
 	Margin time.Duration
 	// Watchdog (W) is 0 without one; whole seconds otherwise, at least L + S. It fires
 	// by W + a after the base of the lease, and not before everything can be released.
@@ -49,6 +49,10 @@ type TimingOptions struct {
 // timers that fire late (rule 31).
 const MaxDrift = 0.01
 
+// A timer is not more punctual because the heartbeats are faster, so the margin has a floor. At
+// minDeadtime that leaves just enough of the stop bound to remove an address.
+const minDeadtime, minMargin = 25 * time.Millisecond, 5 * time.Millisecond
+
 // ErrTiming indicates periods that cannot work.
 var ErrTiming = errors.New("timing refused")
 
@@ -59,14 +63,14 @@ func NewTiming(o TimingOptions) (Timing, error) {
 		return Timing{}, fmt.Errorf("keepalive %v and deadtime %v: both must be above zero: %w", o.Keepalive, o.Deadtime, ErrTiming)
 	case o.Deadtime <= 2*o.Keepalive:
 		return Timing{}, fmt.Errorf("deadtime %v must be more than twice keepalive %v, or one lost beat kills a node: %w", o.Deadtime, o.Keepalive, ErrTiming)
-	case o.Deadtime < 100*time.Millisecond:
-		return Timing{}, fmt.Errorf("deadtime %v is below 100ms, less than schedulers and disks keep to: %w", o.Deadtime, ErrTiming)
+	case o.Deadtime < minDeadtime:
+		return Timing{}, fmt.Errorf("deadtime %v is below %v, less than schedulers and disks keep to: %w", o.Deadtime, minDeadtime, ErrTiming)
 	}
 	d := o.Deadtime
 	t := Timing{Keepalive: o.Keepalive, Deadtime: d}
 	t.Beat = min(o.Keepalive, d/5)
 	t.EchoAge = between(d, 300*time.Millisecond)
-	t.Margin = max(between(d, 700*time.Millisecond), 2*time.Duration(MaxDrift*float64(d)))
+	t.Margin = max(between(d, 700*time.Millisecond), 2*time.Duration(MaxDrift*float64(d)), minMargin)
 	t.Lease = 3*(d/5) + t.EchoAge
 	t.StopBound = d - t.Lease - t.Margin
 	if o.StopBound > 0 {
@@ -164,3 +168,6 @@ func (t Timing) Drift() time.Duration {
 
 // Slack is what rule 31 leaves for timers that fire late.
 func (t Timing) Slack() time.Duration { return t.Takeover - t.Lease - t.StopBound - t.Drift() }
+
+// PauseLimit is the longest pause of a node that leaves it its lease even if a heartbeat is lost too.
+func (t Timing) PauseLimit() time.Duration { return t.Lease - 2*t.Beat }

@@ -45,7 +45,7 @@ func TestTimingTable(t *testing.T) {
 // Rule 31 holds for every pair of timers, and takeover is deadtime unless the
 // user asks for more.
 func TestTimingKeepsRule31(t *testing.T) {
-	for _, d := range []time.Duration{100, 300, 700, 1000, 1500, 2000, 3000, 5000, 8000, 10000, 30000, 120000} {
+	for _, d := range []time.Duration{25, 30, 100, 300, 700, 1000, 1500, 2000, 3000, 5000, 8000, 10000, 30000, 120000} {
 		for _, share := range []time.Duration{3, 5, 10, 50} {
 			for _, stop := range []time.Duration{0, d / 2, 3 * d} {
 				d := d * time.Millisecond

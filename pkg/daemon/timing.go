@@ -17,15 +17,16 @@ import (
 
 // NewTimingCommand returns "quorate timing".
 func NewTimingCommand(env *cli.Env) *cobra.Command {
-	var keepalive, deadtime time.Duration
+	var keepalive, deadtime, measure time.Duration
 	var watchdog bool
 	dir := DefaultConfigDir
 	c := &cobra.Command{
-		Use:   "timing [--keepalive TIME --deadtime TIME [--watchdog]]",
+		Use:   "timing [--keepalive TIME --deadtime TIME [--watchdog]] [--measure TIME]",
 		Short: "the time budget that keepalive and deadtime leave",
 		Long: `timing prints the periods that follow from keepalive and deadtime, of ha.cf or as
 given: how long a node's lease lasts, how much of deadtime is left to stop
-resources, and when another node takes over. Values that cannot work are refused.`,
+resources, and when another node takes over. Values that cannot work are refused.
+It warns if this machine pauses for longer than the timers allow.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var t agree.Timing
@@ -38,12 +39,20 @@ resources, and when another node takes over. Values that cannot work are refused
 			if err != nil {
 				return &cli.Exit{Code: cli.ExitConfig, Err: err}
 			}
-			return printTiming(env.Stdout, t)
+			if err := printTiming(env.Stdout, t); err != nil {
+				return err
+			}
+			if t.Deadtime < time.Second && !cmd.Flags().Changed("measure") {
+				measure = time.Second
+			}
+			printPauses(cmd.Context(), env, t, measure)
+			return nil
 		},
 	}
 	f := c.Flags()
 	f.DurationVar(&keepalive, "keepalive", hacf.DefaultKeepalive, "interval of heartbeats")
 	f.DurationVar(&deadtime, "deadtime", hacf.DefaultDeadtime, "silence after which a node is dead")
+	f.DurationVar(&measure, "measure", 0, "how long to measure this machine's pauses (default 1s below a deadtime of 1s)")
 	f.BoolVar(&watchdog, "watchdog", false, "with a watchdog")
 	f.StringVar(&dir, "config-dir", dir, "directory of ha.cf")
 	return c
@@ -88,6 +97,7 @@ func printTiming(w io.Writer, t agree.Timing) error {
 	row("takeover", "T", t.Takeover, "from the last acknowledgement until another node takes over")
 	row("drift", "", t.Drift(), fmt.Sprintf("of it for clocks that differ in their rates by %g %%", agree.MaxDrift*100))
 	row("left", "", t.Slack(), "T - (L + S)(1 + drift): for timers that fire late")
+	row("pause", "", t.PauseLimit(), "L - 2k: how long a node may stand still and keep its lease")
 	row("lifetime", "", time.Duration(addressLifetime(t, 0))*time.Second, "of an address in the kernel, should daemon and guard both be gone")
 	if err := tw.Flush(); err != nil {
 		return err

@@ -45,8 +45,10 @@ func (in inspector) hacf() *hacf.Config {
 		in.badFile(err)
 		return nil
 	}
-	if _, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
+	if timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
 		in.badFile(fmt.Errorf("%s: %w", conf.File, err))
+	} else if in.Status != nil {
+		in.Findings = append(in.Findings, health.LongPause(in.Name, timing, in.Status.Beats.Pause, in.Status.Beats.PauseAge)...)
 	}
 	in.Files["ha.cf"], in.Digest, in.Settings = fingerprint(conf.Digest()), conf.Digest(), conf.Params()
 	if _, err := os.Stat(conf.Watchdog); conf.Watchdog != "" && err != nil {
