@@ -186,15 +186,14 @@ func TestDRBDHaresources(t *testing.T) {
 	s := newStorage(t, "/srv/db", func(spec *vm.Spec) {
 		mariadb(spec)
 		spec.Packages = append(spec.Packages, "mariadb-server", "sysvinit-utils")
+		spec.Programs = append(spec.Programs, "mariadb-admin") // the init script asks for it
+		spec.Texts["/etc/mysql/debian.cnf"] = "[client]\nuser = root\n"
 		spec.Texts["/etc/mysql/debian-start"] = "#!/bin/sh\n# Debian's checks of all tables would take minutes.\n"
 		spec.Texts["/etc/systemd/system/mariadb.service.d/slow.conf"] = "[Service]\nExecStart=\nExecStart=/usr/sbin/mariadbd\n" // without the recovery of Galera
 	})
 	s.haresources = true
 	s.follow("drbd.md", "Mirror a disk", "disk { fencing", "# ", "fence-peer ", "# ", "after-resync-target", "# ")
 	s.follow("drbd.md", "Create the database")
-	for _, name := range []string{"n1", "n2", "n3"} {
-		s.ok(name, "sed", "-i", `/^crm\s/d`, "/etc/ha.d/ha.cf")
-	}
 	s.follow("drbd.md", "With haresources")
 	s.form()
 	w := commitRows(s)

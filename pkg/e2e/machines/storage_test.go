@@ -94,6 +94,9 @@ func (s *storage) form() {
 	s.says("n1", "n1, n2, n3 (arbiter) online", "quorate", "status")
 }
 
+// placeWords leaves the names of "a client" or "n1, n2 and n3".
+var placeWords = strings.NewReplacer("a ", "", " and ", " ", ",", "")
+
 // follow runs the commands under a heading of a page, after the replacements old, new, ...
 func (s *storage) follow(page, heading string, replace ...string) {
 	s.t.Helper()
@@ -104,7 +107,7 @@ func (s *storage) follow(page, heading string, replace ...string) {
 	r := strings.NewReplacer(append(replace, "quorate resource add", "quorate resource add "+slowOperations)...)
 	s.step(heading, func() {
 		for _, b := range blocks {
-			for name := range strings.SplitSeq(r.Replace(strings.TrimPrefix(b.Place, "a ")), " and ") {
+			for name := range strings.FieldsSeq(r.Replace(placeWords.Replace(b.Place))) {
 				s.ok(name, "sh", "-ec", r.Replace(b.Text)+"sync")
 			}
 		}
