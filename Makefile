@@ -55,6 +55,11 @@ chaos: build ## inject 300 random faults under PostgreSQL and judge by the data;
 rejoin: ## interrupt and refuse the rebuilds of PostgreSQL servers in real clusters; needs root
 	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 30m -v -run '^TestRejoin' ./pkg/campaign
 
+STEADY ?= 30m
+.PHONY: figures
+figures: ## measure failover, false takeovers and idle cost beside keepalived and Pacemaker; needs root, a quiet machine and an hour and a half
+	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 4h -v -run '^TestBesideKeepalived$$|^TestFalseTakeovers$$|^TestBesidePacemaker$$/idle' ./pkg/e2e -steady $(STEADY)
+
 .PHONY: agent-table
 agent-table: ## take real services from a node in every way of the table in docs/exclusion.md, and print it; needs root
 	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 40m -v -run '^TestAgentTable$$' ./pkg/e2e

@@ -1,11 +1,14 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/lab"
 )
 
 // contender is one cluster manager on a lab of its own, driven by its own commands.
@@ -45,13 +48,16 @@ func (c *contender) do(command string, args ...string) string {
 	return r.out + r.err
 }
 
+func (c *contender) usageOf(name string) lab.Usage {
+	u, err := c.nodes[name].Usage()
+	must(c.t, err)
+	return u
+}
+
 // usage is the CPU time of all nodes, agents and commands included, and the memory of the largest.
 func (c *contender) usage() (cpu time.Duration, megabytes int64) {
 	for _, name := range directors {
-		u, err := c.nodes[name].Usage()
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		u := c.usageOf(name)
 		cpu, megabytes = cpu+u.CPU, max(megabytes, u.RSS>>20)
 	}
 	return cpu, megabytes
@@ -82,16 +88,10 @@ func TestBesidePacemaker(t *testing.T) {
 	if os.Getenv("QUORATE_LONG") == "" {
 		t.Skip("SKIPPED: a measurement of some minutes; it needs QUORATE_LONG=1")
 	}
-	for _, product := range []string{"pacemaker", "quorate"} {
-		t.Run("idle/"+product, func(t *testing.T) {
-			const window = 30 * time.Second
-			c := newContender(t, product, 300*time.Millisecond)
-			c.measure("settle", func() {})
-			before, _ := c.usage()
-			time.Sleep(window)
-			after, megabytes := c.usage()
-			t.Logf("%d ms of CPU a minute on each node, %d MB", (after-before).Milliseconds()*int64(time.Minute/window)/int64(len(directors)), megabytes)
-		})
+	for range 5 {
+		for _, product := range []string{"pacemaker", "quorate"} {
+			t.Run("idle/"+product, func(t *testing.T) { newContender(t, product, 300*time.Millisecond).idle() })
+		}
 	}
 	for _, n := range []int{100, 1000} {
 		for _, product := range []string{"pacemaker", "quorate"} {
@@ -100,10 +100,48 @@ func TestBesidePacemaker(t *testing.T) {
 	}
 }
 
+func floatingPrimitive() string {
+	return `<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="ip-a">` +
+		`<nvpair id="ip-a1" name="ip" value="` + floating.String() + `"/></instance_attributes></primitive>`
+}
+
+// idle logs the CPU time of each node while the DC has an address, and then the time that the DC's crash takes.
+func (c *contender) idle() {
+	const window = 30 * time.Second
+	dc := strings.TrimSpace(c.do("crmadmin", "-Dq"))
+	c.measure("settle", func() {
+		c.do("cibadmin", "-C", "-o", "resources", "-X", floatingPrimitive())
+		c.do("crm_resource", "-M", "-r", "ip", "-N", dc)
+	})
+	c.owned(floating, dc)
+	used := map[string]time.Duration{}
+	for _, name := range directors {
+		used[name] = -c.usageOf(name).CPU
+	}
+	time.Sleep(window)
+	for _, name := range directors {
+		u := c.usageOf(name)
+		c.t.Logf("%s (the DC: %v): %v of CPU a minute, %d MB", name, name == dc, (used[name]+u.CPU)*(time.Minute/window), u.RSS>>20)
+	}
+	c.t.Logf("crash of the DC: the address is back after %v", c.crash(dc))
+}
+
+// crash returns how long another node takes to have the address.
+func (c *contender) crash(victim string) time.Duration {
+	sampler := c.lab.NewSampler(floating, 2*time.Millisecond)
+	defer sampler.Stop()
+	ctx, cancel := context.WithTimeout(c.t.Context(), 15*patience)
+	defer cancel()
+	crashed := time.Now()
+	must(c.t, c.nodes[victim].Crash())
+	at, err := sampler.Wait(ctx, func(owners []string) bool { return len(owners) == 1 && owners[0] != victim })
+	must(c.t, err)
+	return at.Sub(crashed).Round(time.Millisecond)
+}
+
 func (c *contender) work(n int) {
 	victim := directors[2]
-	resources := `<resources><primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="ip-a">` +
-		`<nvpair id="ip-a1" name="ip" value="` + floating.String() + `"/></instance_attributes></primitive>`
+	resources := "<resources>" + floatingPrimitive()
 	for i := range n {
 		resources += fmt.Sprintf(`<primitive id="d%d" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="d%[1]d-m" name="monitor" interval="1h" timeout="60s"/></operations></primitive>`, i)
 	}
@@ -119,13 +157,5 @@ func (c *contender) work(n int) {
 
 	c.owned(floating, victim)
 	dc := strings.TrimSpace(c.do("crmadmin", "-Dq"))
-	crashed := time.Now()
-	if err := c.nodes[victim].Crash(); err != nil {
-		c.t.Fatal(err)
-	}
-	c.until("the address on "+directors[0], func() (bool, string) {
-		owners := c.lab.Sample(floating)
-		return len(owners) == 1 && owners[0] == directors[0], fmt.Sprint(owners)
-	})
-	c.t.Logf("crash (of the DC: %v): the address is back after %.2f s", dc == victim, time.Since(crashed).Seconds())
+	c.t.Logf("crash (of the DC: %v): the address is back after %v", dc == victim, c.crash(victim))
 }

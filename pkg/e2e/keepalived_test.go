@@ -12,70 +12,107 @@ import (
 	"github.com/quorate/quorate/pkg/lab"
 )
 
-// TestBesideKeepalived measures Debian's keepalived and Quorate in turn, on the same
-// network and with equal timers: a heartbeat each second, and a node dead after three. It
-// logs the longest gap in a client's pings, and how long two nodes had the address.
-func TestBesideKeepalived(t *testing.T) {
+// timers are settings under which keepalived and Quorate give a node up after about the same time.
+type timers struct{ advert, keepalive, deadtime time.Duration }
+
+var (
+	usualTimers = timers{time.Second, time.Second, 3 * time.Second}
+	shortTimers = timers{100 * time.Millisecond, 60 * time.Millisecond, 300 * time.Millisecond}
+	// shortestTimers are the least that each accepts.
+	shortestTimers = timers{10 * time.Millisecond, 5 * time.Millisecond, 25 * time.Millisecond}
+)
+
+func needKeepalived(t *testing.T) {
+	t.Helper()
 	if _, err := os.Stat("/usr/sbin/keepalived"); err != nil || os.Getenv("QUORATE_LONG") == "" {
 		t.Skip("SKIPPED: a measurement of some minutes; it needs QUORATE_LONG=1 and keepalived")
 	}
-	const rounds, shortHold = 5, "carrier-hold=50ms"
+}
+
+// TestBesideKeepalived measures Debian's keepalived and Quorate in turn, on the same
+// network and with equal timers. It logs the longest gap in a client's pings, and how
+// long two nodes had the address.
+func TestBesideKeepalived(t *testing.T) {
+	needKeepalived(t)
 	for _, fault := range []string{"crash", "cable pull", "dead port", "heartbeat switch lost", "two of three down", "failback", "planned move"} {
-		outages, doubles := map[string][]time.Duration{}, map[string][]time.Duration{}
-		for round := range rounds {
-			products := []string{"keepalived", "quorate"}
-			if fault == "cable pull" {
-				products = append(products, "quorate "+shortHold)
-			}
-			for _, product := range products {
-				t.Run(fault+"/"+product, func(t *testing.T) {
-					g := newLVSLab(t)
-					if product == "keepalived" {
-						g.startKeepalived(fault == "failback")
-					} else {
-						g.startQuorate()
-					}
-					if product != "keepalived" {
-						g.quorate("lvs set web --without-quorum serve", 0, "")
-					}
-					if product != "keepalived" && fault == "failback" {
-						g.quorate("resource set web --prefer n1", 0, "")
-					}
-					if strings.HasSuffix(product, shortHold) {
-						g.quorate("resource set web --meta "+shortHold, 0, "")
-					}
-					outage, double := g.measureFault(fault, product == "keepalived", time.Duration(round)*time.Second/rounds)
-					outages[product], doubles[product] = append(outages[product], outage), append(doubles[product], double)
-					if product != "keepalived" && double > 0 {
-						t.Errorf("two nodes had the address for %v", double)
-					}
-				})
-			}
+		t.Run(fault, func(t *testing.T) { compareFault(t, fault, usualTimers, 5) })
+	}
+	// Shorter outages vary more in proportion.
+	t.Run("short timers", func(t *testing.T) { compareFault(t, "crash", shortTimers, 9) })
+	t.Run("shortest timers", func(t *testing.T) { compareFault(t, "crash", shortestTimers, 9) })
+}
+
+func compareFault(t *testing.T, fault string, set timers, rounds int) {
+	const shortHold = "carrier-hold=50ms"
+	products := []string{"keepalived", "quorate"}
+	if fault == "cable pull" {
+		products = append(products, "quorate "+shortHold)
+	}
+	outages, doubles := map[string][]time.Duration{}, map[string][]time.Duration{}
+	for round := range rounds {
+		for _, product := range products {
+			t.Run(product, func(t *testing.T) {
+				g := startProduct(t, product == "keepalived", set, fault == "failback")
+				if strings.HasSuffix(product, shortHold) {
+					g.quorate("resource set web --meta "+shortHold, 0, "")
+				}
+				outage, double := g.measureFault(fault, product == "keepalived", time.Duration(round)*set.advert/time.Duration(rounds))
+				outages[product], doubles[product] = append(outages[product], outage), append(doubles[product], double)
+				if product != "keepalived" && double > 0 {
+					t.Errorf("two nodes had the address for %v", double)
+				}
+			})
 		}
-		load, _ := os.ReadFile("/proc/loadavg")
-		for product, list := range outages {
-			slices.Sort(list)
-			t.Logf("%s, %s: outage %v, two owners %v (load %.4s)", fault, product, list, doubles[product], load)
-		}
+	}
+	load, _ := os.ReadFile("/proc/loadavg")
+	for product, list := range outages {
+		slices.Sort(list)
+		t.Logf("%s at deadtime %v, %s: outage %v, two owners %v (load %.4s)", fault, set.deadtime, product, list, doubles[product], load)
 	}
 }
 
-func (g *guideLab) startQuorate() {
+// startProduct makes three directors that keep the virtual address. With the usual timers Quorate
+// has a virtual service on it; otherwise it has the address alone, as keepalived has.
+func startProduct(t *testing.T, keepalived bool, set timers, failback bool) *guideLab {
+	g := newLVSLab(t)
+	switch {
+	case keepalived:
+		g.startKeepalived(set.advert, failback)
+	case set == usualTimers:
+		g.startQuorate()
+		g.quorate("lvs set web --without-quorum serve", 0, "")
+	default:
+		g.formWith(set)
+		g.quorate("resource add web IPaddr ip=192.0.2.10", 0, "")
+	}
+	if !keepalived && failback {
+		g.quorate("resource set web --prefer n1", 0, "")
+	}
+	return g
+}
+
+func (g *guideLab) formWith(set timers) {
 	for _, name := range g.names {
-		g.write(name, "/etc/ha.d/ha.cf", "node n1 n2 n3\nucast eth2 10.0.1.1\nucast eth2 10.0.1.2\nucast eth2 10.0.1.3\nkeepalive 1\ndeadtime 3\ninitdead 6\ncrm yes\n", 0o600)
+		g.write(name, "/etc/ha.d/ha.cf", fmt.Sprintf("node n1 n2 n3\nucast eth2 10.0.1.1\nucast eth2 10.0.1.2\nucast eth2 10.0.1.3\nkeepalive %dms\ndeadtime %dms\ninitdead 6\ncrm yes\n",
+			set.keepalive.Milliseconds(), set.deadtime.Milliseconds()), 0o600)
 		g.write(name, "/etc/ha.d/authkeys", authkeys, 0o600)
 	}
 	g.form()
 	g.quorate("fence disable", 0, "")
+}
+
+func (g *guideLab) startQuorate() {
+	g.formWith(usualTimers)
 	g.quorate("lvs add web 192.0.2.10:80 --real 10.0.0.11 --real 10.0.0.12", 0, "")
 }
 
 // startKeepalived uses high priorities, which make VRRP's skew time short, and sends its
-// advertisements on the clients' network, where it notices most.
-func (g *guideLab) startKeepalived(preempt bool) {
-	const conf = "vrrp_instance web {\ninterface eth0\nvirtual_router_id 1\npriority %d\nadvert_int 1\n%s\nvirtual_ipaddress {\n192.0.2.10/24\n}\n}\n"
+// advertisements on the clients' network, where it notices most. Like Quorate it runs in the real-time class.
+func (g *guideLab) startKeepalived(advert time.Duration, preempt bool) {
+	const conf = "global_defs {\nvrrp_version 3\nvrrp_rt_priority 1\n}\n" +
+		"vrrp_instance web {\ninterface eth0\nvirtual_router_id 1\npriority %d\nadvert_int %g\n%s\nvirtual_ipaddress {\n192.0.2.10/24\n}\n}\n"
 	for i, name := range g.names {
-		g.write(name, "/var/lib/keepalived.conf", fmt.Sprintf(conf, 250-20*i, map[bool]string{false: "nopreempt"}[preempt]), 0o644)
+		g.write(name, "/var/lib/keepalived.conf", fmt.Sprintf(conf, 250-20*i, advert.Seconds(), map[bool]string{false: "nopreempt"}[preempt]), 0o644)
 		g.runKeepalived(name)
 	}
 }
