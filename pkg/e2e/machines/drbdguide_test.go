@@ -186,7 +186,7 @@ func TestDRBDHaresources(t *testing.T) {
 	s := newStorage(t, "/srv/db", func(spec *vm.Spec) {
 		mariadb(spec)
 		spec.Packages = append(spec.Packages, "mariadb-server", "sysvinit-utils")
-		spec.Programs = append(spec.Programs, "mariadb-admin") // the init script asks for it
+		spec.Programs = append(spec.Programs, "mariadb-admin", "run-parts") // with the second, the init script calls systemd
 		spec.Texts["/etc/mysql/debian.cnf"] = "[client]\nuser = root\n"
 		spec.Texts["/etc/mysql/debian-start"] = "#!/bin/sh\n# Debian's checks of all tables would take minutes.\n"
 		spec.Texts["/etc/systemd/system/mariadb.service.d/slow.conf"] = "[Service]\nExecStart=\nExecStart=/usr/sbin/mariadbd\n" // without the recovery of Galera
