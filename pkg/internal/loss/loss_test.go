@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -90,4 +91,20 @@ func FuzzServe(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		_ = Serve(strings.NewReader(text), io.Discard) // any error will do, but no panic
 	})
+}
+
+// After hb_standby a node has an attribute that lowers its score, and can take the line back.
+func TestStandbyInHaresourcesIsNoFailedCheck(t *testing.T) {
+	rule := []string{`name="connections" value="7"`, `name="standby-g" value="1"`,
+		`node="a" score="9"/>`, `><rule id="r" score="-5"><expression id="e" attribute="standby-g" operation="eq" value="1"/></rule></rsc_location>`}
+	marker := []string{`<cluster_property_set id="o">`, `<cluster_property_set id="haresources"><nvpair id="m" name="` + controller.OptionHaresources + `" value="1"/>`}
+	for want, replace := range [][]string{append(marker, rule...), rule} {
+		a, err := Analyze(input(t, replace...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(a.Unfit) != want {
+			t.Errorf("unfit are %+v, want %d", a.Unfit, want)
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/plan"
+	v1 "github.com/quorate/quorate/pkg/v1"
 )
 
 // Reason is why one node would not take over.
@@ -28,6 +29,9 @@ type Reason struct {
 
 // unfit returns the online nodes that a check or a promotion score speaks against.
 func (c *cluster) unfit() (out []Reason) {
+	if v1.Marker(c.Root) != "" {
+		return nil // the attributes of haresources mode record hb_standby and hb_takeover, not checks
+	}
 	seen := map[[2]string]bool{}
 	for _, id := range c.judged {
 		first := c.instances[id][0]
