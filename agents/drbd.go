@@ -20,7 +20,7 @@ func newDRBD() *standard {
 			params: []metaParam{
 				{name: "drbd_resource", typ: "string", required: true, unique: true, shortdesc: "Name of the DRBD resource"},
 				{name: "drbdconf", typ: "string", def: "/etc/drbd.conf", shortdesc: "Configuration file of DRBD"},
-				{name: "adjust_master_score", typ: "string", def: "0 10 1000 10000", shortdesc: "Promotion scores", longdesc: "Four numbers that do not fall: the score with consistent data of unknown age; with good data on a peer only; with good local data while a peer is unknown; with good local data that is known to be the newest."},
+				{name: "adjust_master_score", typ: "string", def: "0 10 1000 10000", shortdesc: "Promotion scores", longdesc: "Four numbers that do not fall: the score with consistent data of unknown age; with good data on a peer only; with good local data while a peer is unknown; with good local data that is known to be the newest. A secondary with an inconsistent or outdated disk has -INFINITY."},
 				{name: "stop_outdates_secondary", typ: "boolean", def: "false", shortdesc: "Mark the data outdated on a stop", longdesc: "Whether the stop of a secondary marks its data as outdated while a peer is primary."},
 				{name: "ignore_missing_notifications", typ: "boolean", def: "false", shortdesc: "Run without notifications", longdesc: "Accepted for compatibility: the agent needs no notifications."},
 				{name: "wfc_timeout", typ: "integer", def: "5", shortdesc: "Seconds a start waits for peers"},
@@ -116,6 +116,10 @@ func drbdLook(ctx context.Context, c *request) (s drbdState, up bool, err error)
 func drbdScore(c *request, s *drbdState) string {
 	if isTrue(c.str("remove_master_score_if_peer_primary")) && s.role != "Primary" && s.primaryPeer() {
 		return ""
+	}
+	// Only this score outweighs a move, which would stop a working primary for a node without data.
+	if s.role != "Primary" && s.stale() {
+		return "-INFINITY"
 	}
 	scores, err := drbdScores(c)
 	if n := s.score(); n > 0 && err == nil { // it was checked before

@@ -79,6 +79,9 @@ func TestDRBD(t *testing.T) {
 	last("1000")
 	set("Inconsistent", "Connected", "Primary", "UpToDate")
 	do("monitor", 0)
+	last("-INFINITY")
+	set("Diskless", "Connected", "Primary", "UpToDate")
+	do("monitor", 0)
 	last("10")
 	set("Consistent", "Connecting", "Unknown", "DUnknown")
 	do("monitor", 0)
@@ -123,7 +126,7 @@ response helper name:r0 helper:before-resync-target status:0
 change connection name:r0 peer-node-id:1 conn-name:beta connection:Connected role:Primary
 change device name:r0 volume:0 minor:0 disk:Inconsistent
 change peer-device name:r0 peer-node-id:1 conn-name:beta volume:0 replication:SyncTarget peer-disk:UpToDate
-`, "10"},
+`, "-INFINITY"},
 	{`change device name:r0 volume:0 minor:0 disk:UpToDate
 change peer-device name:r0 peer-node-id:1 conn-name:beta volume:0 replication:Established
 `, "10000"},

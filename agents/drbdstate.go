@@ -158,6 +158,11 @@ func (s *drbdState) score() int {
 	return 0
 }
 
+// stale tells whether a local disk is known to lack writes.
+func (s *drbdState) stale() bool {
+	return slices.Contains(s.disks, "Inconsistent") || slices.Contains(s.disks, "Outdated")
+}
+
 // primaryPeer tells whether another node is promoted.
 func (s *drbdState) primaryPeer() bool {
 	for _, p := range s.peers {

@@ -47,11 +47,11 @@ func (m *Machine) knownStatus() map[string]*cib.Element {
 	return m.shownNodes()
 }
 
-// showPendingAfter is how long a transition runs before the status shows its starts under way.
+// showPendingAfter is how long a transition runs before the status shows its operations under way.
 // Most end sooner, and would only double the updates of the status.
 const showPendingAfter = time.Second
 
-// showPending enters the starts and promotions that take a while: their service may be active already.
+// showPending enters the changes of role that take a while: their service may have begun or ceased to work already.
 func (m *Machine) showPending() {
 	d := m.dc
 	if d.engine == nil || m.now.Sub(d.scheduled) < showPendingAfter {
@@ -59,7 +59,7 @@ func (m *Machine) showPending() {
 	}
 	for _, a := range d.engine.Running() {
 		_, sent := d.deadline[a.ID]
-		if n := d.byName(a.Node); sent && n != nil && a.Primitive != nil && (a.Operation == "start" || a.Operation == "promote") {
+		if n := d.byName(a.Node); sent && n != nil && a.Primitive != nil && slices.Contains([]string{"start", "promote", "demote", "stop"}, a.Operation) {
 			if op := m.commanded(a); d.inFlight(a.Node, op.Resource, op.Key()) == "" {
 				n.hist.merge(pendingRecord(n.uname, &op, pendingCall))
 				m.touched(n)

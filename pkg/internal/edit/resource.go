@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/loss"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -139,6 +140,10 @@ func (c *Change) move(e *cib.Element, r Request, now time.Time) error {
 			reason = w.Scores[i].Sentence
 		}
 		c.Objections = append(c.Objections, reason)
+	} else if Promotable(e) && res.Postponed()[e.ID()].Node != name {
+		if reason := loss.ObjectToPromotion(c.Want, res, e.ID(), name, now); reason != "" {
+			c.Objections = append(c.Objections, reason)
+		}
 	}
 	return nil
 }

@@ -89,6 +89,7 @@ func TestFailover(t *testing.T) {
 		web       = `<group id="web">` + primitive("vip") + primitive("www") + `</group>`
 		onA       = location("home", "web", "a", "100")
 		db        = `<clone id="dbs">` + set("meta_attributes", "m", "promotable", "true") + primitive("db") + `</clone>`
+		drbd      = strings.Replace(db, "Stateful", "drbd", 1)
 		withDB    = `<rsc_colocation id="with" rsc="web" with-rsc="dbs" with-rsc-role="Promoted" score="INFINITY"/>`
 		tracker   = `<clone id="tracks">` + primitive("track") + `</clone>`
 		onlyA     = location("x", "web", "b", "-INFINITY") + location("y", "web", "c", "-INFINITY")
@@ -181,6 +182,14 @@ func TestFailover(t *testing.T) {
 			findings: "degraded no-failover program,warning unfit program", goes: "none to promote"},
 		{name: "promotion banned", scene: scene{nodes: "a b", resources: db, attributes: "a:master-db=10 b:master-db=5", constraints: `<rsc_location id="l" rsc="dbs" role="Promoted" node="b" score="-INFINITY"/>`},
 			findings: "degraded no-failover constraint", says: "b: location l forbids its promotion", goes: "none to promote"},
+		{name: "DRBD's fence constraint", scene: scene{nodes: "a b", resources: db, attributes: "a:master-db=10 b:master-db=5",
+			constraints: `<rsc_location id="drbd-fence-by-handler-r0" rsc="dbs"><rule id="drbd-fence-by-handler-r0-rule" role="Master" score="-INFINITY"><expression id="e" attribute="#uname" operation="ne" value="a"/></rule></rsc_location>`},
+			findings: "degraded no-failover not-replicating", says: "b: DRBD has marked its data as out of date", goes: "none to promote"},
+		{name: "DRBD is up to date", scene: scene{nodes: "a b", resources: drbd, attributes: "a:master-db=10000 b:master-db=1000"}, goes: "promote on b"},
+		{name: "DRBD resyncs", scene: scene{nodes: "a b", resources: drbd, attributes: "a:master-db=10000 b:master-db=-INFINITY"},
+			findings: "degraded no-failover not-replicating", says: "b: db: its DRBD disk is not up to date", goes: "none to promote"},
+		{name: "DRBD resyncs under LINBIT's agent", scene: scene{nodes: "a b", resources: drbd, attributes: "a:master-db=10000 b:master-db=10"},
+			findings: "degraded no-failover not-replicating", says: "b: db: its DRBD disk is not up to date", goes: "none to promote"},
 		{name: "a pair that needs a majority", scene: scene{nodes: "a b", resources: web}, change: func(in *Input) { in.Local.Observed.Quorum = []string{"majority"} },
 			findings: "degraded no-failover quorum-lost", says: "if a or b is lost, so is quorum", goes: "nowhere (no quorum)"},
 		{name: "the survivor reaches no ping node", scene: scene{nodes: "a b", resources: web, constraints: onA},

@@ -367,6 +367,8 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		}
 	case Running:
 		switch top := first.Outermost(); {
+		case r.Action == demoting:
+			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is being demoted on "+strings.Join(r.ActionOn, ", ")+", and may not serve", outcomeLater)
 		case len(r.Promoted) > 0:
 		case r.Action == promoting:
 			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is being promoted on "+strings.Join(r.ActionOn, ", "), outcomeLater)

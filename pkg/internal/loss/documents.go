@@ -21,7 +21,7 @@ func (c *cluster) hinder() {
 	var bans []*cib.Element
 	for _, n := range c.nodes {
 		node := n.Name()
-		for _, o := range c.Obstacles[node] {
+		for _, o := range slices.Concat(c.Obstacles[node], c.withoutData(n)) {
 			if c.instances[o.Resource] == nil {
 				continue
 			}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -97,7 +96,7 @@ func FuzzServe(f *testing.F) {
 func TestStandbyInHaresourcesIsNoFailedCheck(t *testing.T) {
 	rule := []string{`name="connections" value="7"`, `name="standby-g" value="1"`,
 		`node="a" score="9"/>`, `><rule id="r" score="-5"><expression id="e" attribute="standby-g" operation="eq" value="1"/></rule></rsc_location>`}
-	marker := []string{`<cluster_property_set id="o">`, `<cluster_property_set id="haresources"><nvpair id="m" name="` + controller.OptionHaresources + `" value="1"/>`}
+	marker := []string{`<cluster_property_set id="o">`, `<cluster_property_set id="haresources">`}
 	for want, replace := range [][]string{append(marker, rule...), rule} {
 		a, err := Analyze(input(t, replace...))
 		if err != nil {

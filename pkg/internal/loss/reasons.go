@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/plan"
-	v1 "github.com/quorate/quorate/pkg/v1"
 )
 
 // Reason is why one node would not take over.
@@ -29,7 +28,7 @@ type Reason struct {
 
 // unfit returns the online nodes that a check or a promotion score speaks against.
 func (c *cluster) unfit() (out []Reason) {
-	if v1.Marker(c.Root) != "" {
+	if c.fromHaresources() {
 		return nil // the attributes of haresources mode record hb_standby and hb_takeover, not checks
 	}
 	seen := map[[2]string]bool{}
@@ -58,6 +57,11 @@ func (c *cluster) unfit() (out []Reason) {
 	return slices.DeleteFunc(out, func(r Reason) bool { return r.early })
 }
 
+// fromHaresources looks for the set of options by which package v1 marks its configurations.
+func (c *cluster) fromHaresources() bool {
+	return slices.ContainsFunc(c.Root.Path("configuration", "crm_config").All("cluster_property_set"), func(set *cib.Element) bool { return set.ID() == "haresources" })
+}
+
 func (c *cluster) failedCheck(id string, n pengine.Node, constraint string) Reason {
 	r := Reason{Node: n.Name(), Resource: id, Cause: finding.CheckFails, early: len(c.settling[n.Name()]) > 0,
 		Remedy: fmt.Sprintf("repair on %s what sets %s", n.Name(), strings.Join(c.watches[constraint], ", "))}
@@ -71,60 +75,6 @@ func (c *cluster) failedCheck(id string, n pengine.Node, constraint string) Reas
 	}
 	r.Text = fmt.Sprintf("%s (location %s)", strings.Join(values, ", "), constraint)
 	return r
-}
-
-// lowScore reports whether the promotion score of a node is negative or missing.
-func (c *cluster) lowScore(id string, n pengine.Node) (Reason, bool) {
-	r := Reason{Node: n.Name(), Resource: id, Cause: finding.PromotionScore, Remedy: fmt.Sprintf("check on %s that %s replicates and is up to date", n.Name(), id)}
-	value, set := n.Attrs()[scorePrefix+id]
-	for _, x := range c.instances[id] { // the instances of a unique clone have their own
-		if own, ok := n.Attrs()[scorePrefix+x.ID()]; ok {
-			value, set = own, true
-		}
-	}
-	if !set && !slices.Contains(c.plan[id].active, n.Name()) {
-		r, _ = c.noReplica(id, n.Name())
-		return r, true
-	}
-	if !set {
-		r.Text, r.early = id+" has no promotion score", c.settles(id, n.Name()) || !c.runsOn(id, n.Name())
-		return r, true
-	}
-	r.Text = fmt.Sprintf("the promotion score of %s is %s", id, value)
-	if meaning := c.replication(id, n, value); meaning != "" {
-		// A standby connects only after the promotion, and is scored by the primary's next monitor.
-		r.Text, r.early = fmt.Sprintf("%s %s (promotion score %s)", id, meaning, value), c.settles(id, n.Name())
-		r.Remedy = fmt.Sprintf("see the server's log on %s, and check primary_conninfo, its password and pg_hba.conf", n.Name())
-	}
-	return r, strings.HasPrefix(value, "-")
-}
-
-// noReplica is the reason of a node without an instance. capped tells that clone-max allows no further one.
-func (c *cluster) noReplica(id, node string) (_ Reason, capped bool) {
-	clone, active := c.instances[id][0].Outermost(), c.plan[id].active
-	r := Reason{Node: node, Resource: id, Cause: finding.PromotionScore, Text: "no replica of " + id + " runs there", Remedy: "quorate why " + clone.ID() + " " + node}
-	most := clone.Meta()["clone-max"]
-	if capped = most != "" && number(most) <= int64(len(active)) && !slices.Contains(active, node); capped {
-		r.Text, r.Remedy = r.Text+", because clone-max is "+most, "raise or remove clone-max of "+clone.ID()
-	}
-	return r, capped
-}
-
-// replication says what a PostgreSQL agent means by a negative score, or returns "".
-func (c *cluster) replication(id string, n pengine.Node, score string) string {
-	const disconnected = "does not replicate: it is not connected to the primary"
-	switch agent, status := c.instances[id][0].Type(), n.Attrs()[id+"-data-status"]; {
-	case !strings.HasPrefix(score, "-"):
-	case agent == "pgsqlms" && score == "-1000", agent == "pgsql" && status == "DISCONNECT":
-		return disconnected
-	case agent == "pgsqlms" && score == "-1":
-		return "does not replicate yet: it is starting up or being copied"
-	case agent == "pgsqlms":
-		return "lags behind the primary by more than maxlag"
-	case agent == "pgsql" && status != "":
-		return "has the replication state " + status
-	}
-	return ""
 }
 
 // inquiry finds the reasons for the failures of one loss.
@@ -224,6 +174,9 @@ func (q *inquiry) named(r Reason, n pengine.Node, x pengine.Contribution) (_ Rea
 		}
 		r.Text = fmt.Sprintf("%s (location %s)", strings.Join(values, ", "), x.ID)
 		r.Remedy = "set the attribute there; to tie " + id + " to a node, name the nodes in its constraints"
+	case x.Kind == "location" && plan.FencesDRBD(cib.New("rsc_location", "id", x.ID)):
+		r.Cause, r.Text = finding.NotReplicating, "DRBD has marked its data as out of date, by "+x.ID
+		r.Remedy = "repair the replication; DRBD removes that constraint when the node has caught up, and removing it earlier can lose writes"
 	case x.Kind == "location" && q.failed[id] == Demoted && q.forbidsPromotion(x.ID):
 		r.Text, r.Remedy = "location "+x.ID+" forbids its promotion", "remove that constraint, or ban "+id+" from the node altogether"
 	default:

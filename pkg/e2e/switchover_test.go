@@ -1,0 +1,51 @@
+package e2e
+
+import "testing"
+
+// slowRoles is a promotable agent whose demotion and stop last while a file exists.
+const slowRoles = `#!/bin/sh
+state=/run/roles
+linger() { while [ -e /run/slow-$1 ]; do sleep 0.05; done; }
+case $1 in
+meta-data) echo '<resource-agent name="Roles"><version>1.0</version><parameters/><actions><action name="promote" timeout="300s"/><action name="demote" timeout="300s"/><action name="stop" timeout="300s"/></actions></resource-agent>';;
+start) echo 0 >$state;;
+promote) echo 8 >$state;;
+demote) linger demote; echo 0 >$state;;
+stop) linger stop; rm -f $state;;
+monitor) [ -e $state ] || exit 7; exit $(cat $state);;
+esac
+`
+
+// A move outweighs every finite promotion score, so the command must heed it. The service is
+// out from the beginning of a demotion or stop, so the status must show these.
+func TestSwitchover(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	for _, name := range c.members() {
+		c.agents(name, nil)
+		c.write(name, "/var/lib/Roles", slowRoles, 0o755)
+		c.ok(name, "cp", "/var/lib/Roles", "/usr/lib/ocf/resource.d/test/Roles")
+	}
+	c.form()
+	primary, behind, fit := c.members()[0], c.members()[1], c.members()[2]
+	status := []string{"quorate", "status"}
+	for name, score := range map[string]string{primary: "1001", behind: "-1000", fit: "1000"} {
+		c.ok(name, "crm_attribute", "-N", name, "-l", "reboot", "-n", "master-db", "--update="+score)
+	}
+	c.ok(primary, "quorate", "fence", "disable")
+	c.ok(primary, "quorate", "resource", "add", "db", "ocf:test:Roles", "--promotable")
+	c.says(primary, status, "promoted on "+primary)
+	c.want(primary, 78, "", "quorate", "resource", "move", "db", behind)
+
+	c.ok(primary, "touch", "/run/slow-demote")
+	c.ok(primary, "quorate", "resource", "move", "db", fit, "--no-wait")
+	c.says(fit, status, "db is being demoted on "+primary)
+	c.ok(primary, "rm", "/run/slow-demote")
+	c.says(fit, status, "promoted on "+fit)
+
+	c.ok(behind, "touch", "/run/slow-stop")
+	c.ok(primary, "quorate", "node", "standby", behind, "--no-wait")
+	c.says(fit, status, "stopping on "+behind)
+	c.ok(behind, "rm", "/run/slow-stop")
+	c.says(fit, status, "running on "+primary+", "+fit+"; promoted on "+fit)
+}
