@@ -189,7 +189,7 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 		r.sql(behind, "set synchronous_commit = local; alter table closed rename to ledger")
 		r.run(behind, "quorate crm_standby -v off -N "+ahead)
 		r.eventually(ahead, "quorate crm_mon -1 | grep 'copying the primary'")
-		r.run(ahead, "test $(quorate crm_attribute -n master-pg -G -q) -le 1")
+		r.run(ahead, "test $(quorate crm_attribute -n master-pg -G -q -d 0) -le 1")
 		r.rack.Machine(primary).PowerCycle(0)
 		r.must(r.await(t.Context(), "three members", func() error { return r.atRest(t.Context(), r.names) }))
 		const history = pgData + "/pg_wal/00000003.history"

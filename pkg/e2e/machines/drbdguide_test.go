@@ -121,23 +121,23 @@ func TestDRBDGuide(t *testing.T) {
 	s.endure(w)
 }
 
-// resyncSlowly requires that a secondary which is catching up counts as no standby, and is not promoted.
-func (s *storage) resyncSlowly() {
+// pauseResync requires that a secondary which is catching up counts as no standby, and is not promoted.
+func (s *storage) pauseResync(w workload) {
 	s.t.Helper()
 	s.whole()
 	owner := s.owner()
 	standby := peerOf(owner)
-	s.ok(standby, "sh", "-ec", "drbdadm disconnect r0; drbdsetup disk-options 0 --resync-rate=50k")
-	s.ok(owner, "dd", "if=/dev/zero", "of="+s.mount+"/filler", "bs=1M", "count=40", "conv=fsync")
+	s.ok(standby, "drbdadm", "disconnect", "r0")
+	s.ok(owner, "drbdadm", "pause-sync", "r0")
+	w.progress()
 	s.ok(standby, "drbdadm", "connect", "r0")
-	s.says(standby, "cs:SyncTarget", "cat", "/proc/drbd")
+	s.says(standby, "ds:Inconsistent/UpToDate", "cat", "/proc/drbd")
 	s.says(owner, "r0 could be promoted nowhere", "quorate", "status")
 	s.says(owner, "disk is not up to date", "quorate", "resource", "move", "r0", standby, "--dry-run")
 	if out := s.on(owner, "quorate resource move r0 "+standby); !strings.Contains(out, "refused") || s.owner() != owner {
 		s.t.Fatalf("a move during the resync: %s", out)
 	}
-	s.ok(standby, "drbdsetup", "disk-options", "0", "--resync-rate=100M")
-	s.ok(owner, "rm", s.mount+"/filler")
+	s.ok(owner, "drbdadm", "resume-sync", "r0")
 	s.whole()
 }
 
@@ -145,7 +145,7 @@ func (s *storage) resyncSlowly() {
 func TestDRBDSplitBrain(t *testing.T) {
 	s := newDatabase(t, installMariaDB(t))
 	w := commitRows(s)
-	s.resyncSlowly()
+	s.pauseResync(w)
 	split := func() (owner, standby string) {
 		s.whole()
 		owner = s.owner()
@@ -198,7 +198,7 @@ func TestDRBDLinbit(t *testing.T) {
 	}, "ocf:quorate:drbd", "ocf:linbit:drbd --meta notify=true")
 	w := commitRows(s)
 	s.stayWhole()
-	s.resyncSlowly()
+	s.pauseResync(w)
 	s.endure(w)
 }
 
