@@ -5,7 +5,6 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"os/exec"
 	osuser "os/user"
@@ -72,48 +71,8 @@ func (s pgServer) tool(ctx context.Context, name string, args ...string) (string
 		env: append(env, "LC_ALL=C"), user: cred, shown: name})
 }
 
-// hidden is the suffix of a history file that a starting server is not to see.
-const hidden = ".hidden"
-
 // tidy removes the traces of a crash from the directory of a server that does not run.
 func (s pgServer) tidy() error { return errors.Join(dropState(s.data("postmaster.pid")), s.unhide()) }
-
-func (s pgServer) unhide() (err error) {
-	files, _ := filepath.Glob(s.data("pg_wal", "*.history"+hidden)) // pgCheck allows no pattern in the path
-	for _, file := range files {
-		err = errors.Join(err, os.Rename(file, strings.TrimSuffix(file, hidden)))
-	}
-	return err
-}
-
-func historyName(timeline uint64) string { return fmt.Sprintf("%08X.history", timeline) }
-
-func (s pgServer) history(dir string, timeline uint64) (timelineHistory, error) {
-	if timeline == 1 {
-		return nil, nil
-	}
-	var text []byte
-	if err := s.asOwner(func() (err error) {
-		text, err = readNamed(filepath.Join(dir, "pg_wal", historyName(timeline)))
-		return err
-	}); err != nil {
-		return nil, err
-	}
-	return parseHistory(timeline, string(text))
-}
-
-// foreignHistories returns the files of later timelines that the data cannot follow.
-func (s pgServer) foreignHistories(local pgStored) (files []string) {
-	for timeline := local.at.timeline + 1; ; timeline++ {
-		h, err := s.history(s.data(), timeline)
-		if err != nil {
-			return files // PostgreSQL looks no further either
-		}
-		if !local.leadsTo(pgLineage{at: walPosition{timeline, math.MaxUint64}, history: h}) {
-			files = append(files, s.data("pg_wal", historyName(timeline)))
-		}
-	}
-}
 
 // gateFile lets the server connect to others. A diverged standby must not reach the primary: it
 // would report its own position, and so acknowledge commits that it has not received. libpq reads
@@ -124,8 +83,7 @@ func (s pgServer) openGate() error { return atomicfile.Write(s.gateFile(), []byt
 
 // startWithout starts the server as a standby, behind the gate. PostgreSQL refuses to start with
 // the history of a timeline that it cannot follow, but the server must take part in elections: it
-// may have commits that the other survivor lacks. The files are put back for a promotion, which
-// then takes a new number.
+// may have commits that the other survivor lacks. The files are put back afterwards.
 func (s pgServer) startWithout(ctx context.Context, histories []string) error {
 	cred, env, err := s.account()
 	if err := errors.Join(err, dropState(s.gateFile())); err != nil {
@@ -135,7 +93,7 @@ func (s pgServer) startWithout(ctx context.Context, histories []string) error {
 	if err := s.asOwner(func() error {
 		err := os.WriteFile(s.data("standby.signal"), nil, 0o600)
 		for _, file := range histories {
-			err = errors.Join(err, os.Rename(file, file+hidden))
+			err = errors.Join(err, hide(file))
 		}
 		return err
 	}); err != nil {
@@ -191,7 +149,10 @@ type pgStandby struct {
 	streaming bool
 }
 
-var errReplaying = errors.New("the server has not replayed its own WAL to the end")
+var (
+	errReplaying  = errors.New("the server has not replayed its own WAL to the end")
+	errNotStandby = errors.New("the server is not a standby")
+)
 
 func (s pgServer) standby(ctx context.Context) (pgStandby, error) {
 	// The replayed position is read before its timeline, so that it is never beyond that timeline's end.
@@ -202,7 +163,7 @@ func (s pgServer) standby(ctx context.Context) (pgStandby, error) {
 	case err != nil:
 		return pgStandby{}, err
 	case f[0] != "t":
-		return pgStandby{}, errors.New("the server is not a standby")
+		return pgStandby{}, errNotStandby
 	case f[1] == "":
 		return pgStandby{}, errReplaying
 	}

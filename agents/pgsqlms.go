@@ -144,9 +144,12 @@ func (s pgServer) startStandby(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.releaseTimeline(ctx, local.system); err != nil {
+		return err
+	}
 	if local.wasPrimary {
-		// Two servers that were promoted without knowing of each other number their timelines
-		// alike, and PostgreSQL may not notice that it replays records of the wrong one.
+		// A server that was promoted by hand may have repeated a timeline's number,
+		// and PostgreSQL may not notice that it replays records of the wrong one.
 		if p, err := s.primary(ctx); err == nil && p.system == local.system && p.at.timeline <= local.at.timeline {
 			return fmt.Errorf("this server was the primary on timeline %d, and another one is now on timeline %d: %s", local.at.timeline, p.at.timeline, chooseByHand)
 		}
@@ -195,10 +198,18 @@ func (s pgServer) promote(ctx context.Context) error {
 	if err := s.endRejoin(ctx); err != nil {
 		return err
 	}
+	local, err := s.standby(ctx)
+	if err == nil {
+		err = s.reserveTimeline(ctx, local.pgLineage)
+	}
+	if err != nil && !errors.Is(err, errNotStandby) {
+		return err
+	}
 	if err := s.paf(ctx, "promote"); err != nil {
 		return err
 	}
-	return s.openGate() // for the connections that a primary makes, such as those of postgres_fdw
+	// The gate also governs the connections that a primary makes, such as those of postgres_fdw.
+	return errors.Join(s.openGate(), s.asOwner(func() error { return dropState(s.reservationFile()) }))
 }
 
 func (s pgServer) demote(ctx context.Context) error {

@@ -88,9 +88,11 @@ func FuzzPostgreSQLTexts(f *testing.F) {
 	f.Add("1\t0/5000A0\tno recovery target specified\n\n# a note\n2\t1/0\tno recovery target specified\n")
 	f.Add(controlData("in production", "0/0", 0))
 	f.Add("000000020000000100000003")
+	f.Add(nodesWith("3@7"))
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = parseControlData(text)
 		_, _ = parseSegmentName(text, 16<<20)
+		_, _ = parseReservations(text, "timeline-pg", "7")
 		h, err := parseHistory(2, text)
 		if l := (pgLineage{"7", walPosition{2, 1}, h}); err == nil && (len(h) == 0 || !l.leadsTo(l)) {
 			t.Errorf("the history %v does not lead to itself", h)

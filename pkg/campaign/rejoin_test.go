@@ -189,7 +189,7 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 		r.sql(behind, "set synchronous_commit = local; alter table closed rename to ledger")
 		r.run(behind, "quorate crm_standby -v off -N "+ahead)
 		r.eventually(ahead, "quorate crm_mon -1 | grep 'copying the primary'")
-		r.run(ahead, "test $(quorate crm_attribute -n master-pg -G -q -d 0) -le 1")
+		r.run(ahead, "test $(quorate crm_attribute -n master-pg -l forever -G -q) -le 1")
 		r.rack.Machine(primary).PowerCycle(0)
 		r.must(r.await(t.Context(), "three members", func() error { return r.atRest(t.Context(), r.names) }))
 		const history = pgData + "/pg_wal/00000003.history"
@@ -205,4 +205,31 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 	for _, node := range []string{primary, ahead} {
 		r.run(node, "test -e "+pgAside+"/old-1/PG_VERSION")
 	}
+}
+
+// A primary fails before anyone has followed it, and its successor does not know of it. After a
+// power failure the first has more WAL, but none of the commits that the second acknowledged.
+func TestRejoinAfterTwoPromotionsFromOneTimeline(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, unfollowed, witness := r.roles()
+	r.judge(func() {
+		r.run(primary, "quorate crm_standby -v on -N "+witness)
+		r.eventually(witness, "test ! -e "+pgData+"/postmaster.pid")
+		powerOff(r.rack.Machine(primary))
+		r.eventually(unfollowed, "ip address | grep "+primaryIP.String())
+		r.sql(unfollowed, "set synchronous_commit = local; create table unshared as select generate_series(1, 500000); checkpoint")
+		powerOff(r.rack.Machine(unfollowed))
+
+		r.rack.Machine(primary).PowerCycle(0)
+		r.eventually(witness, "quorate crm_attribute -n master-pg -v 1000 -N "+primary+"; quorate crm_standby -v off")
+		r.must(r.await(t.Context(), "commits on the second timeline", r.working(unfollowed, atPrimary)))
+		r.eventually(witness, "test $(quorate crm_attribute -n master-pg -l forever -G -q) -gt 1")
+
+		powerOff(r.rack.Machine(primary))
+		r.rack.Machine(witness).PowerCycle(time.Second)
+		r.rack.Machine(unfollowed).PowerCycle(0)
+		r.eventually(witness, "quorate crm_mon -1 | grep 'pg-ip.*Started'")
+		r.rack.Machine(primary).PowerCycle(0)
+	})
+	r.run(unfollowed, "test -e "+pgAside+"/old-1/PG_VERSION")
 }
