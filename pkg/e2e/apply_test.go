@@ -24,8 +24,7 @@ func TestApplyFile(t *testing.T) {
 	c := newCluster(t)
 	for _, name := range c.members() {
 		c.agents(name, nil)
-		c.write(name, "/var/lib/Told", toldAgent, 0o755)
-		c.ok(name, "cp", "/var/lib/Told", "/usr/lib/ocf/resource.d/test/Told")
+		c.addAgent(name, "Told", toldAgent)
 	}
 	c.form()
 	const head = "fence: disable\nresources:\n"
@@ -185,8 +184,7 @@ func TestPlanShowsTheTransitionThatFollows(t *testing.T) {
 	c := newCluster(t)
 	for _, name := range directors {
 		c.agents(name, nil)
-		c.write(name, "/var/lib/Told", toldAgent, 0o755)
-		c.ok(name, "cp", "/var/lib/Told", "/usr/lib/ocf/resource.d/test/Told")
+		c.addAgent(name, "Told", toldAgent)
 	}
 	c.form()
 	for _, name := range directors {

@@ -32,9 +32,15 @@ func (c *cluster) agents(node string, scripts map[string]string) {
 cd /usr/lib/ocf/resource.d; mkdir heartbeat pacemaker test; for p in heartbeat pacemaker; do mount --bind /run/ocf/$p $p; done`)
 	for name, body := range scripts {
 		text := "#!/bin/sh\ncase $1 in meta-data) exit 3;; monitor) [ -e /run/$OCF_RESOURCE_INSTANCE ] && exit 0; exit 7;; stop) rm -f /run/$OCF_RESOURCE_INSTANCE; exit 0;; start) :;; *) exit 3;; esac\n" + body + "\n"
-		c.write(node, "/var/lib/test-"+name, text, 0o755)
-		c.ok(node, "cp", "/var/lib/test-"+name, "/usr/lib/ocf/resource.d/test/"+name)
+		c.addAgent(node, name, text)
 	}
+}
+
+// addAgent installs a whole script in the directory that agents has made.
+func (c *cluster) addAgent(node, name, script string) {
+	c.t.Helper()
+	c.write(node, "/var/lib/test-"+name, script, 0o755)
+	c.ok(node, "cp", "/var/lib/test-"+name, "/usr/lib/ocf/resource.d/test/"+name)
 }
 
 // replace makes a text the configuration; NODES stands for the nodes.

@@ -23,8 +23,7 @@ func TestSwitchover(t *testing.T) {
 	c := newCluster(t)
 	for _, name := range c.members() {
 		c.agents(name, nil)
-		c.write(name, "/var/lib/Roles", slowRoles, 0o755)
-		c.ok(name, "cp", "/var/lib/Roles", "/usr/lib/ocf/resource.d/test/Roles")
+		c.addAgent(name, "Roles", slowRoles)
 	}
 	c.form()
 	primary, behind, fit := c.members()[0], c.members()[1], c.members()[2]

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/h2c"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/internal/options"
 )
 
 // Scores of the rules; see the package's remarks.
@@ -143,7 +144,7 @@ func (p *Plan) location(l *Line) *cib.Element {
 
 // Names by which a configuration is known to be made from haresources.
 const (
-	optionSet    = "haresources"
+	optionSet    = options.HaresourcesSet
 	digestOption = controller.OptionHaresources
 )
 

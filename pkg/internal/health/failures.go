@@ -24,6 +24,8 @@ type Failure struct {
 	Call string `json:"-"`
 
 	operation, outcome string
+	// tolerated tells that a monitor has found the resource degraded, which is not recovered.
+	tolerated bool
 }
 
 func (f Failure) sentence(nodes ...string) string {
@@ -52,6 +54,7 @@ func Failures(res *pengine.Result) map[string][]Failure {
 		x := Failure{Resource: f.Resource.XMLID(), Node: f.Node.Name(), At: time.Unix(int64(number("last-rc-change")), 0), Call: f.Op.Get("call-id"),
 			Unusable: op == "probe" && (rc == lrm.ErrInstalled || rc == lrm.ErrArgs)}
 		x.operation, x.outcome = op, "("+outcome+")"
+		x.tolerated = op == "monitor" && (rc == lrm.Degraded || rc == lrm.DegradedPromoted)
 		if reason := strings.Join(strings.Fields(f.Op.Get("exit-reason")), " "); reason != "" {
 			x.outcome += ": " + reason
 		}

@@ -81,6 +81,18 @@ func TestAssess(t *testing.T) {
 	}
 }
 
+// A standby that is being rebuilt reports itself degraded, and has no cause that anyone could remove.
+func TestDegradedResourceIsNotSaidToNeedRepair(t *testing.T) {
+	root, err := cib.Parse([]byte(strings.Replace(pair, "</lrm_resource>", `<lrm_rsc_op id="db_last_failure_0" operation_key="db_monitor_1000" operation="monitor" interval="1000" call-id="6" rc-code="190" op-status="0" transition-key="1:0:0:x" last-rc-change="9990"/></lrm_resource>`, 1)), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Assess(Input{Root: root, Local: statusOf("a", "b"), Members: []*client.Status{statusOf("b", "a")}, Now: time.Unix(10000, 0)})
+	if err != nil || len(r.Findings) != 1 || !strings.HasPrefix(r.Findings[0].Remedy, "it is not restarted") {
+		t.Errorf("%+v, %v", r.Findings, err)
+	}
+}
+
 func TestSentences(t *testing.T) {
 	on := func(node, outcome string) Failure {
 		return Failure{Resource: "db", Node: node, operation: "start", outcome: outcome}

@@ -393,14 +393,18 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 	}
 	for _, f := range failures {
 		count, limit := r.FailCounts[f.Node], int(first.MigrationThreshold())
+		remedy := retry
+		if f.tolerated {
+			remedy = "it is not restarted for that; when the condition has ended, clear this with: quorate resource retry " + r.ID
+		}
 		switch {
 		case f.Unusable && Banned(first, f.Node):
 		case f.Unusable, limit > 0 && count >= limit:
 			a.Findings.Add(Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: %s", r.ID, f.Node, f.Text), retry)
 		case a.Now.Sub(f.At) < recentFailure:
-			a.Findings.Add(Degraded, "resource-failed", r.ID, f.Text, retry)
+			a.Findings.Add(Degraded, "resource-failed", r.ID, f.Text, remedy)
 		default:
-			a.Findings.Add(Warning, "resource-failed", r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text, retry)
+			a.Findings.Add(Warning, "resource-failed", r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text, remedy)
 		}
 	}
 }

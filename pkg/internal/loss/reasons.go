@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/options"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -57,9 +58,8 @@ func (c *cluster) unfit() (out []Reason) {
 	return slices.DeleteFunc(out, func(r Reason) bool { return r.early })
 }
 
-// fromHaresources looks for the set of options by which package v1 marks its configurations.
 func (c *cluster) fromHaresources() bool {
-	return slices.ContainsFunc(c.Root.Path("configuration", "crm_config").All("cluster_property_set"), func(set *cib.Element) bool { return set.ID() == "haresources" })
+	return slices.ContainsFunc(c.Root.Path("configuration", "crm_config").All("cluster_property_set"), func(set *cib.Element) bool { return set.ID() == options.HaresourcesSet })
 }
 
 func (c *cluster) failedCheck(id string, n pengine.Node, constraint string) Reason {

@@ -34,6 +34,9 @@ func (o Option) Own() bool {
 	return o.Name == "dc-version" || o.Name == "cluster-infrastructure" || o.Name == "have-watchdog"
 }
 
+// HaresourcesSet is the id of the set of options that marks a configuration as made from haresources.
+const HaresourcesSet = "haresources"
+
 // Cluster returns the cluster options. One that several programs use is listed for each.
 func Cluster() []Option { return slices.Concat(Of("based"), Of("controld"), Of("schedulerd")) }
 
