@@ -98,7 +98,7 @@ func (s pgServer) unhide() (err error) {
 	return err
 }
 
-// reservationFile holds the number that a promotion is taking. Unlike the rest of the data
+// reservationFile holds the number of this server's latest promotion. Unlike the rest of the data
 // directory, pg_wal is not copied to other servers.
 func (s pgServer) reservationFile() string { return s.data("pg_wal", "quorate_promotion") }
 
@@ -188,17 +188,15 @@ func (s pgServer) reserveTimeline(ctx context.Context, local pgLineage) error {
 // releaseTimeline gives back the number of a promotion that did not happen, as after a lost election,
 // because a recovery from an archive does not look beyond a missing number. No server may be running.
 func (s pgServer) releaseTimeline(ctx context.Context, system string) error {
-	text, err := s.readOwn(s.reservationFile())
-	if errors.Is(err, fs.ErrNotExist) {
+	text, _ := s.readOwn(s.reservationFile())
+	number, _ := strconv.ParseUint(text, 10, 32)
+	// PostgreSQL writes the history before the first record of a timeline.
+	if _, err := s.readOwn(historyFile(s.data(), number)); number == 0 || !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	number, _ := strconv.ParseUint(text, 10, 32) // 0 matches no attribute
-	// PostgreSQL writes the history before the first record of a timeline.
-	if _, err := s.readOwn(historyFile(s.data(), number)); errors.Is(err, fs.ErrNotExist) {
-		if own, _ := s.ownReservation(ctx, "--query"); number > 0 && own == reservation(system, number) {
-			if _, err := s.ownReservation(ctx, "--update", reservation(system, number-1)); err != nil {
-				s.info("timeline %d stays unused: %v", number, err)
-			}
+	if own, _ := s.ownReservation(ctx, "--query"); own == reservation(system, number) {
+		if _, err := s.ownReservation(ctx, "--update", reservation(system, number-1)); err != nil {
+			s.info("timeline %d stays unused: %v", number, err)
 		}
 	}
 	return s.asOwner(func() error { return dropState(s.reservationFile()) })

@@ -57,3 +57,23 @@ func TestHistoryWithPlaceholders(t *testing.T) {
 		t.Errorf("%v are left, want only the real history", left)
 	}
 }
+
+func TestOthersCanElect(t *testing.T) {
+	for _, c := range []struct {
+		active, stop, start, promote string
+		want                         bool
+	}{
+		{"n1 n2 n3", "", "", "n2", true},
+		{"n1 n2 n3", "n2", "n2", "n3", true},
+		{"n1 n2 n3", "", "", "n1", false},
+		{"n1 n2 n3", "n3", "", "n2", false},
+		{"n1 n2", "", "", "n2", false},
+		{"n1 n2", "", "n2", "n2", false},
+	} {
+		if got := othersCanElect(map[string]string{"CRM_meta_on_node": "n1", "CRM_meta_clone_max": "3",
+			"CRM_meta_notify_active_uname": c.active, "CRM_meta_notify_stop_uname": c.stop,
+			"CRM_meta_notify_start_uname": c.start, "CRM_meta_notify_promote_uname": c.promote}); got != c.want {
+			t.Errorf("%+v: %t", c, got)
+		}
+	}
+}

@@ -79,6 +79,10 @@ func (s pgServer) tidy() error { return errors.Join(dropState(s.data("postmaster
 // this file, named as its service file, at each attempt, and fails while it is missing.
 func (s pgServer) gateFile() string { return stateFileIn(s.request, "pgsqlms-may-replicate") }
 
+func (s pgServer) gateVariables() []string {
+	return []string{"PGSERVICE=quorate", "PGSERVICEFILE=" + s.gateFile()}
+}
+
 func (s pgServer) openGate() error { return atomicfile.Write(s.gateFile(), []byte("[quorate]\n")) }
 
 // startWithout starts the server as a standby, behind the gate. PostgreSQL refuses to start with
@@ -89,7 +93,7 @@ func (s pgServer) startWithout(ctx context.Context, histories []string) error {
 	if err := errors.Join(err, dropState(s.gateFile())); err != nil {
 		return err
 	}
-	env = append(env, "PGSERVICE=quorate", "PGSERVICEFILE="+s.gateFile())
+	env = append(env, s.gateVariables()...)
 	if err := s.asOwner(func() error {
 		err := os.WriteFile(s.data("standby.signal"), nil, 0o600)
 		for _, file := range histories {

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lazyre"
@@ -81,12 +80,12 @@ func pgAction(f func(pgServer, context.Context) error) action {
 const ocfDegraded = 190
 
 // paf runs an action of the script and returns its exit code as the outcome.
-func (s pgServer) paf(ctx context.Context, action string) error {
+func (s pgServer) paf(ctx context.Context, action string, env ...string) error {
 	script, err := s.pafScript()
 	if err != nil {
 		return err
 	}
-	err = s.passThrough(exec.CommandContext(ctx, script, action), s.environ())
+	err = s.passThrough(exec.CommandContext(ctx, script, action), append(s.environ(), env...))
 	if rc := exitCode(err); rc > 0 {
 		return &specError{rc: rc} // the script has given its reason
 	}
@@ -208,54 +207,16 @@ func (s pgServer) promote(ctx context.Context) error {
 	if err := s.paf(ctx, "promote"); err != nil {
 		return err
 	}
-	// The gate also governs the connections that a primary makes, such as those of postgres_fdw.
-	return errors.Join(s.openGate(), s.asOwner(func() error { return dropState(s.reservationFile()) }))
+	return s.openGate() // for the connections that a primary makes, such as those of postgres_fdw
 }
 
 func (s pgServer) demote(ctx context.Context) error {
 	if running, _ := s.processes(); !running {
 		return s.kill(ctx)
 	}
-	return s.paf(ctx, "demote")
-}
-
-// notify corrects the script's election. The script uses other notifications than those of a
-// promotion only to start crashed servers, a primary as a primary, so it does not get them.
-func (s pgServer) notify(ctx context.Context) error {
-	if running, _ := s.processes(); !running || s.Params["CRM_meta_notify_operation"] != "promote" {
-		return nil
-	}
-	if s.Params["CRM_meta_notify_type"] != "pre" {
-		return s.paf(ctx, "notify")
-	}
-	// A server that has just started must first find the end of its own WAL.
-	var local pgStandby
-	var err error
-	until(ctx, s.opTimeout(time.Minute)/2, 200*time.Millisecond, func() bool {
-		local, err = s.standby(ctx)
-		return !errors.Is(err, errReplaying)
-	})
-	return errors.Join(s.paf(ctx, "notify"), s.publishPosition(ctx, local, err))
-}
-
-// publishPosition replaces the position by which PAF elects the next primary. PAF takes the timeline
-// of the last checkpoint and the last record received, which after a restart is the start of a WAL
-// segment. After a power failure it could thus elect a server that lacks acknowledged commits.
-func (s pgServer) publishPosition(ctx context.Context, local pgStandby, unknown error) error {
-	attribute := []string{"attrd_updater", "--private", "--lifetime", "reboot", "--name", "lsn_location-" + s.Instance}
-	if unknown != nil { // the promotion then waits, and fails
-		_, err := s.command(ctx, append(attribute, "--delete")...)
-		return errors.Join(unknown, err)
-	}
-	value := fmt.Sprintf("%d#%d", local.at.timeline, max(local.at.lsn, local.received))
-	if _, err := s.command(ctx, append(attribute, "--update", value)...); err != nil {
+	// The script starts the server again. Its own connections pass the gate too, so that is open.
+	if err := s.openGate(); err != nil {
 		return err
 	}
-	if !until(ctx, s.opTimeout(time.Minute), 50*time.Millisecond, func() bool {
-		out, _ := s.command(ctx, append(attribute, "--query")...)
-		return strings.Contains(out, `value="`+value+`"`)
-	}) {
-		return fmt.Errorf("the position %s was not published", value)
-	}
-	return nil
+	return s.paf(ctx, "demote", s.gateVariables()...)
 }

@@ -39,7 +39,7 @@ type manual struct {
 	removed string
 	// history: "node:resource=state …" with the states started, promoted, a
 	// failed operation as monitor!1 (10 s monitor, return code 1) or start!5,
-	// watched (started, with a 10 s monitor) and forgotten; what is not named was probed as stopped.
+	// watched (started, with a 10 s monitor), forgotten and cleaned (forgotten while active); what is not named was probed as stopped.
 	history string
 	// tickets is XML.
 	tickets string
@@ -192,6 +192,9 @@ func historyXML(p *cib.Element, state string) string {
 	provider := ""
 	if v := p.Get("provider"); v != "" {
 		provider = fmt.Sprintf(` provider="%s"`, v)
+	}
+	if state == "cleaned" {
+		return fmt.Sprintf(`<lrm_resource id="%s" class="%s"%s type="%s" %s="true"/>`, p.ID(), p.Get("class"), provider, p.Get("type"), pengine.ForgottenAttribute)
 	}
 	lock := ""
 	if s, ok := strings.CutPrefix(state, "locked"); ok {

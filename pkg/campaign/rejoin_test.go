@@ -233,3 +233,17 @@ func TestRejoinAfterTwoPromotionsFromOneTimeline(t *testing.T) {
 	})
 	r.run(unfollowed, "test -e "+pgAside+"/old-1/PG_VERSION")
 }
+
+// A primary that loses its public link has records that it could not send. It must not win the
+// election with them, nor acknowledge the new primary's commits when the link returns.
+func TestRejoinAfterLossOfCarrier(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, _, _ := r.roles()
+	r.judge(func() {
+		r.must(r.rack.Machine(primary).Cut("eth0"))
+		r.must(r.await(t.Context(), "commits on another node", r.working(primary, atPrimary)))
+		r.run(primary, "grep -qz PGSERVICEFILE /proc/$(head -1 "+pgData+"/postmaster.pid)/environ; ! find /run/ -name '*may-replicate*' | grep .")
+		r.must(r.rack.Machine(primary).Mend())
+	})
+	r.run(primary, "test -e "+pgAside+"/old-1/PG_VERSION")
+}

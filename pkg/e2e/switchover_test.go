@@ -1,18 +1,21 @@
 package e2e
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
-// slowRoles is a promotable agent whose demotion and stop last while a file exists.
+// slowRoles is a promotable agent whose demotion, stop and monitor last while a file exists.
 const slowRoles = `#!/bin/sh
 state=/run/roles
 linger() { while [ -e /run/slow-$1 ]; do sleep 0.05; done; }
 case $1 in
-meta-data) echo '<resource-agent name="Roles"><version>1.0</version><parameters/><actions><action name="promote" timeout="300s"/><action name="demote" timeout="300s"/><action name="stop" timeout="300s"/></actions></resource-agent>';;
+meta-data) echo '<resource-agent name="Roles"><version>1.0</version><parameters/><actions><action name="promote" timeout="300s"/><action name="demote" timeout="300s"/><action name="stop" timeout="300s"/><action name="monitor" timeout="300s" interval="10s"/></actions></resource-agent>';;
 start) echo 0 >$state;;
 promote) echo 8 >$state;;
 demote) linger demote; echo 0 >$state;;
 stop) linger stop; rm -f $state;;
-monitor) [ -e $state ] || exit 7; exit $(cat $state);;
+monitor) linger monitor; [ -e $state ] || exit 7; exit $(cat $state);;
 esac
 `
 
@@ -47,4 +50,34 @@ func TestSwitchover(t *testing.T) {
 	c.says(fit, status, "stopping on "+behind)
 	c.ok(behind, "rm", "/run/slow-stop")
 	c.says(fit, status, "running on "+primary+", "+fit+"; promoted on "+fit)
+}
+
+// Until its probe returns, a resource that was cleaned up looks stopped to the scheduler.
+func TestRetryLeavesDependentsRunning(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	for _, name := range c.members() {
+		c.agents(name, map[string]string{"Counted": "touch /run/$OCF_RESOURCE_INSTANCE; echo started >>/run/starts"})
+		c.addAgent(name, "Roles", slowRoles)
+	}
+	c.form()
+	primary := c.members()[1]
+	status := []string{"quorate", "status"}
+	c.ok(primary, "crm_attribute", "-l", "reboot", "-n", "master-disk", "--update=10")
+	c.ok(primary, "quorate", "fence", "disable")
+	c.ok(primary, "quorate", "resource", "add", "disk", "ocf:test:Roles", "--promotable", "--meta", "notify=true")
+	c.ok(primary, "quorate", "resource", "add", "db", "ocf:test:Counted", "--with", "disk", "--after", "disk", "--force")
+	c.says(primary, []string{"cat", "/run/starts"}, "started")
+
+	c.ok(primary, "touch", "/run/slow-monitor")
+	c.ok(primary, "quorate", "resource", "retry", "disk", "--no-wait")
+	// This takes further decisions while the probe is in flight.
+	c.ok(primary, "quorate", "resource", "add", "other", "Dummy", "--no-wait")
+	c.says(primary, []string{"crm_resource", "--locate", "-r", "other"}, "is running on")
+	c.ok(primary, "rm", "/run/slow-monitor")
+	c.says(primary, status, "promoted on "+primary)
+	c.ok(primary, "crm_resource", "--wait")
+	if starts := c.ok(primary, "cat", "/run/starts"); strings.Count(starts, "started") != 1 {
+		t.Errorf("db was restarted: %q", starts)
+	}
 }
