@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -57,7 +56,7 @@ func TestRetryLeavesDependentsRunning(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	for _, name := range c.members() {
-		c.agents(name, map[string]string{"Counted": "touch /run/$OCF_RESOURCE_INSTANCE; echo started >>/run/starts"})
+		c.agents(name, nil)
 		c.addAgent(name, "Roles", slowRoles)
 	}
 	c.form()
@@ -66,8 +65,10 @@ func TestRetryLeavesDependentsRunning(t *testing.T) {
 	c.ok(primary, "crm_attribute", "-l", "reboot", "-n", "master-disk", "--update=10")
 	c.ok(primary, "quorate", "fence", "disable")
 	c.ok(primary, "quorate", "resource", "add", "disk", "ocf:test:Roles", "--promotable", "--meta", "notify=true")
-	c.ok(primary, "quorate", "resource", "add", "db", "ocf:test:Counted", "--with", "disk", "--after", "disk", "--force")
-	c.says(primary, []string{"cat", "/run/starts"}, "started")
+	c.ok(primary, "quorate", "resource", "add", "db", "Dummy", "--with", "disk", "--after", "disk")
+	lastStart := []string{"cibadmin", "--query", "--xpath", "//lrm_rsc_op[@operation_key='db_start_0']"}
+	c.says(primary, lastStart, `rc-code="0"`)
+	before := c.ok(primary, lastStart...)
 
 	c.ok(primary, "touch", "/run/slow-monitor")
 	c.ok(primary, "quorate", "resource", "retry", "disk", "--no-wait")
@@ -77,7 +78,7 @@ func TestRetryLeavesDependentsRunning(t *testing.T) {
 	c.ok(primary, "rm", "/run/slow-monitor")
 	c.says(primary, status, "promoted on "+primary)
 	c.ok(primary, "crm_resource", "--wait")
-	if starts := c.ok(primary, "cat", "/run/starts"); strings.Count(starts, "started") != 1 {
-		t.Errorf("db was restarted: %q", starts)
+	if after := c.ok(primary, lastStart...); after != before {
+		t.Errorf("db was restarted: its last start was\n%s\nand is\n%s", before, after)
 	}
 }
