@@ -169,7 +169,7 @@ func (s pgServer) rejoinStep(ctx context.Context, previous, local pgStandby) (re
 	return local.streaming && previous.streaming && local.at.timeline == p.at.timeline, errors.Join(s.openGate(), dropState(s.reportFile()))
 }
 
-// lowerScore puts outdated data behind every standby that replicates. A former primary would keep
+// lowerScore puts data that may be outdated behind every standby that replicates. A former primary would keep
 // the highest score until the new primary's next monitor, and for good if that dies first. The
 // score stays positive, as it may be the only one that can then begin an election.
 func (s pgServer) lowerScore(ctx context.Context) error {

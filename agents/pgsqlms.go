@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lazyre"
@@ -121,6 +122,11 @@ func (s pgServer) start(ctx context.Context) error {
 	}
 	if err := s.paf(ctx, "start"); err != nil {
 		return err
+	}
+	if strings.TrimSpace(s.Params["CRM_meta_notify_promoted_uname"]) != "" {
+		if err := s.lowerScore(ctx); err != nil {
+			s.info("the promotion score from before this start stays until the primary's next monitor: %v", err)
+		}
 	}
 	return s.beginRejoin()
 }

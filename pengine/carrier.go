@@ -24,6 +24,8 @@ type carrierBan struct {
 	evicts bool
 	// waits says that the node would work, but is better used later.
 	waits bool
+	// role limits the ban to one role.
+	role role
 }
 
 // followCarrier returns the plan that keeps addresses off nodes without carrier, as far
@@ -34,7 +36,7 @@ func (s *scheduler) followCarrier() *scheduler {
 		trial := newScheduler(s.root, s.now, s.opts)
 		trial.unpack()
 		for _, b := range bans {
-			trial.addLocation(&location{id: b.id, rsc: trial.rscByID[b.resource], nodes: []nodeWeight{{trial.byName[b.node], -Infinity}}})
+			trial.addLocation(&location{id: b.id, rsc: trial.rscByID[b.resource], role: b.role, nodes: []nodeWeight{{trial.byName[b.node], -Infinity}}})
 		}
 		trial.plan()
 		harmed := s.harmedBy(trial)
@@ -74,7 +76,7 @@ func (s *scheduler) carrierBans() (bans []carrierBan) {
 			}
 		}
 	}
-	return append(bans, s.staleBans()...)
+	return slices.Concat(bans, s.staleBans(), s.replicaBans())
 }
 
 // relax drops at least one ban: the suspects first, and of those first the waits and then

@@ -247,3 +247,18 @@ func TestRejoinAfterLossOfCarrier(t *testing.T) {
 	})
 	r.run(primary, "test -e "+pgAside+"/old-1/PG_VERSION")
 }
+
+// The target of a move crashes. When it returns, it gets the role back only after it has caught up.
+func TestRejoinWhileAMoveIsInForce(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, other, _ := r.roles()
+	r.judge(func() {
+		r.run(other, "quorate resource move pg "+primary)
+		powerOff(r.rack.Machine(primary))
+		r.must(r.await(t.Context(), "a new primary", r.working(primary, atPrimary)))
+		r.run(other, "quorate resource retry pg --no-wait")
+		r.rack.Machine(primary).PowerCycle(0)
+		r.eventually(other, "quorate crm_mon -1 | grep 'pg-ip.*Started "+primary+"'")
+		r.run(other, "! quorate crm_mon -1 | grep 'pg promote on "+primary+"'; quorate resource clear pg")
+	})
+}

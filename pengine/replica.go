@@ -1,0 +1,41 @@
+package pengine
+
+import "slices"
+
+// replicaID is the id of a location that keeps a replica from being promoted before it is up to date.
+const replicaID = "not known to be up to date"
+
+// leastCurrentScore is the lowest promotion score by which the built-in pgsqlms and drbd say that data is current.
+const leastCurrentScore = 2
+
+// replicaBans keeps the promoted role from a replica that has not started or not caught up, while
+// another one has. A preference, as that of a move, outweighs the agent's score, and would else take
+// the role from a working primary whenever the preferred node returns with old data.
+func (s *scheduler) replicaBans() (bans []carrierBan) {
+	for _, clone := range s.resources {
+		if !clone.is(rPromotable) || !clone.is(rManaged) || !slices.ContainsFunc(clone.children, (*resource).promotesReplica) {
+			continue
+		}
+		current := func(n *node) bool {
+			return slices.ContainsFunc(clone.children, func(r *resource) bool {
+				return slices.Contains(r.running, n) && n.canRun() &&
+					(r.role == rolePromoted || parseScore(n.attrs["master-"+baseID(r.id)]) >= leastCurrentScore)
+			})
+		}
+		if !slices.ContainsFunc(s.nodes, current) {
+			continue
+		}
+		for _, n := range s.nodes {
+			if n.canRun() && !current(n) {
+				bans = append(bans, carrierBan{resource: clone.id, node: n.uname, id: replicaID, role: rolePromoted})
+			}
+		}
+	}
+	return bans
+}
+
+// promotesReplica reports whether the plan newly promotes this instance of such an agent.
+func (r *resource) promotesReplica() bool {
+	return r.provider == "quorate" && (r.typ == "pgsqlms" || r.typ == "drbd") && !r.is(rUnique) &&
+		r.next == rolePromoted && (r.role != rolePromoted || !slices.Contains(r.running, r.assigned))
+}
