@@ -259,6 +259,7 @@ func TestRejoinWhileAMoveIsInForce(t *testing.T) {
 		r.run(other, "quorate resource retry pg --no-wait")
 		r.rack.Machine(primary).PowerCycle(0)
 		r.eventually(other, "quorate crm_mon -1 | grep 'pg-ip.*Started "+primary+"'")
-		r.run(other, "! quorate crm_mon -1 | grep 'pg promote on "+primary+"'; quorate resource clear pg")
+		r.run(other, `status=$(quorate crm_mon -1); ! echo "$status" | grep 'pg promote on `+primary+`'`)
+		r.run(other, "quorate resource clear pg")
 	})
 }
