@@ -48,7 +48,7 @@ func AddressOf(agent string, param func(name string) string) (a netip.Addr) {
 	return a
 }
 
-func (s *scheduler) directorBans(n *node) (bans []carrierBan) {
+func (s *scheduler) directorBans(n *node) (bans []softBan) {
 	var visit func([]*resource)
 	visit = func(list []*resource) {
 		for _, r := range list {
@@ -58,9 +58,9 @@ func (s *scheduler) directorBans(n *node) (bans []carrierBan) {
 			visit(r.children)
 			a := AddressOf(r.typ, func(name string) string { return s.parameters(r, n)[name] })
 			if reason := n.attrs[UnfitAttribute(a)]; a.IsValid() && reason != "" && r.is(rManaged) {
-				bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: unfitID + reason, evicts: slices.Contains(r.running, n)})
+				bans = append(bans, softBan{resource: r.id, node: n.uname, id: unfitID + reason, evicts: slices.Contains(r.running, n)})
 			} else if a.IsValid() && n.attrs[ResumedAttribute] != "" && r.is(rManaged) && len(r.running) > 0 && !slices.Contains(r.running, n) {
-				bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: resumedID})
+				bans = append(bans, softBan{resource: r.id, node: n.uname, id: resumedID})
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func (s *scheduler) directorBans(n *node) (bans []carrierBan) {
 
 // notReadyBans keeps the addresses of directors from moving to a node whose director is
 // not ready, or is only about to start.
-func (s *scheduler) notReadyBans(n *node) (bans []carrierBan) {
+func (s *scheduler) notReadyBans(n *node) (bans []softBan) {
 	clone := s.rscByID[DirectorClone]
 	if clone == nil || !slices.ContainsFunc(clone.children, func(r *resource) bool { return r.assigned == n }) {
 		return nil
@@ -90,7 +90,7 @@ func (s *scheduler) notReadyBans(n *node) (bans []carrierBan) {
 	}
 	for _, c := range s.colocations {
 		if r := c.dependent; c.primary == clone && r.is(rManaged) && !r.isClone() && !slices.Contains(r.running, n) && (!starts || len(r.running) > 0) {
-			bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: notReadyID + reason, waits: true})
+			bans = append(bans, softBan{resource: r.id, node: n.uname, id: notReadyID + reason, waits: true})
 		}
 	}
 	return bans
@@ -104,7 +104,7 @@ func (r *Result) Postponed() map[string]Postponement { return r.s.postponed }
 
 // notePostponed records the moves that the plan without bans makes and this one does not.
 // No event follows the start of an older director, so the plan is soon made again.
-func (s *scheduler) notePostponed(unbanned *scheduler, bans []carrierBan) {
+func (s *scheduler) notePostponed(unbanned *scheduler, bans []softBan) {
 	for _, b := range bans {
 		if !b.waits {
 			continue

@@ -11,7 +11,7 @@ const leastCurrentScore = 2
 // replicaBans keeps the promoted role from a replica that has not started or not caught up, while
 // another one has. A preference, as that of a move, outweighs the agent's score, and would else take
 // the role from a working primary whenever the preferred node returns with old data.
-func (s *scheduler) replicaBans() (bans []carrierBan) {
+func (s *scheduler) replicaBans() (bans []softBan) {
 	for _, clone := range s.resources {
 		if !clone.is(rPromotable) || !clone.is(rManaged) || !slices.ContainsFunc(clone.children, (*resource).promotesReplica) {
 			continue
@@ -27,7 +27,7 @@ func (s *scheduler) replicaBans() (bans []carrierBan) {
 		}
 		for _, n := range s.nodes {
 			if n.canRun() && !current(n) {
-				bans = append(bans, carrierBan{resource: clone.id, node: n.uname, id: replicaID, role: rolePromoted})
+				bans = append(bans, softBan{resource: clone.id, node: n.uname, id: replicaID, role: rolePromoted})
 			}
 		}
 	}

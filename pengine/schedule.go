@@ -51,7 +51,7 @@ func Schedule(root *cib.Element, now time.Time, opts Options) (_ *Result, err er
 	switch {
 	case !opts.StatusOnly:
 		s.plan()
-		s = s.followCarrier()
+		s = s.applySoftBans()
 	case opts.Constraints:
 		// What a lost ticket blocks counts as failed to nobody.
 		total, disabled, blocked := (&Result{s: s}).Counts()

@@ -11,7 +11,7 @@ const staleID = "no fresh result of "
 
 // staleBans keeps resources from moving to a node on the strength of a pass of the agent Track
 // that no monitor renews, as after maintenance. What runs on that node already stays.
-func (s *scheduler) staleBans() (bans []carrierBan) {
+func (s *scheduler) staleBans() (bans []softBan) {
 	seen := map[string]bool{}
 	var visit func([]*resource)
 	visit = func(list []*resource) {
@@ -26,7 +26,7 @@ func (s *scheduler) staleBans() (bans []carrierBan) {
 				if name := s.parameters(t, n)["name"]; n.canRun() && n.attrs[name] == "ok" && n.awaitsMonitor(baseID(t.id)) {
 					for _, r := range s.readersOf(name) {
 						if r.is(rManaged) && !r.top().isClone() && r.runsOnlyOff(n) {
-							bans = append(bans, carrierBan{resource: r.id, node: n.uname, id: staleID + name, waits: !t.is(rMaintenance)})
+							bans = append(bans, softBan{resource: r.id, node: n.uname, id: staleID + name, waits: !t.is(rMaintenance)})
 						}
 					}
 				}
