@@ -81,16 +81,25 @@ func (c *check) checkRunning(ctx context.Context, s *service) {
 		c.askDRBD(ctx)
 		return
 	}
-	if c.hangs(ctx, s) || s == nil || c.real.Class != "ocf" || !c.settled() {
+	if c.hangs(ctx, s) || s == nil || c.real.Class != "ocf" {
 		return
 	}
+	var ask func(context.Context)
 	switch c.op.Type {
 	case "redis":
-		c.askRedis(ctx, s)
+		ask = func(ctx context.Context) { c.askRedis(ctx, s) }
 	case "mysql", "mariadb":
-		c.askMariaDB(ctx)
+		ask = c.askMariaDB
 	case "pgsql", "pgsqlms":
-		c.askPostgres(ctx)
+		ask = c.askPostgres
+	default:
+		return
+	}
+	if c.settled() {
+		ask(ctx)
+	} else if c.role.follows() {
+		c.lasts("unasked") // a symptom brings the next round forward
+		c.unknown(finding.NotYetChecked, "its replication is checked %s after a start or promotion", grace)
 	}
 }
 

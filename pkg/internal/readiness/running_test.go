@@ -17,6 +17,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 // running is a resource that has long been running on b, beside a primary on a.
@@ -28,7 +29,9 @@ type running struct {
 	copies int
 	// patient lets the time of grace pass between two checks.
 	patient bool
-	last    Checked
+	// young: it has only just started.
+	young bool
+	last  Checked
 }
 
 var replica = role{runs: true, promotable: true, primaries: []string{"a"}}
@@ -38,7 +41,9 @@ func (r *running) look() string {
 	if err != nil {
 		r.Fatal(err)
 	}
-	r.last.Steady = 1
+	if !r.young {
+		r.last.Steady = 1
+	}
 	for symptom := range r.last.Symptoms {
 		if r.patient {
 			r.last.Symptoms[symptom] = 1
@@ -385,5 +390,15 @@ func TestALongAnswerIsKeptWhole(t *testing.T) {
 	answer, ok := checkOn("10.0.0.1", "pgsql", nil).command(t.Context(), nil, "seq", "10000")
 	if !ok || !strings.HasPrefix(answer, "1\n2\n") || lastLine(answer) != "10000" {
 		t.Errorf("got %v, %.20q", ok, answer)
+	}
+}
+
+func TestYoungReplicaIsNotYetChecked(t *testing.T) {
+	r := &running{T: t, agent: "pgsqlms", role: replica, young: true}
+	if got := r.look(); len(r.last.Unchecked) != 1 || r.last.Unchecked[0].Cause != finding.NotYetChecked {
+		t.Errorf("a replica that was not asked passes for checked: %s", got)
+	}
+	if !(Memory{"x": r.last}).Suspicious() {
+		t.Error("the next round is not brought forward")
 	}
 }
