@@ -2,8 +2,8 @@ package pengine
 
 import "slices"
 
-// ForgottenAttribute of an lrm_resource without results tells that a cleanup has erased the
-// history of a resource that may be active. It is probed whatever resource-discovery says.
+// ForgottenAttribute of an lrm_resource without results tells that a cleanup or a new daemon has erased
+// the history of a resource that may be active. It is probed whatever resource-discovery says.
 const ForgottenAttribute = "quorate-forgotten"
 
 // forgottenOn reports whether a resource, or a part of it, has that mark on a node.

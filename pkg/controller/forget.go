@@ -73,6 +73,12 @@ func (m *Machine) eraseHistory(name string) {
 	m.do(Forget{name})
 }
 
+// Inherits tells that an earlier daemon has left a resource active. Its history went with that
+// daemon, so it gets the same mark, and what depends on it keeps running until it is probed.
+func (m *Machine) Inherits(op lrm.Op) {
+	m.hist.set(pendingRecord(m.cfg.Self, &op, pendingCall).WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
+}
+
 // IsFailure tells whether an attribute counts or dates failures. These are the
 // controller's: it changes them without the attribute manager.
 func IsFailure(attr string) bool { resource, _ := failureParts(attr); return resource != "" }

@@ -18,6 +18,17 @@ monitor) linger monitor; [ -e $state ] || exit 7; exit $(cat $state);;
 esac
 `
 
+// countedStops is an agent that lists its stops in a file.
+const countedStops = `#!/bin/sh
+state=/run/counted-$OCF_RESOURCE_INSTANCE
+case $1 in
+meta-data) echo '<resource-agent name="Counted"><version>1.0</version><parameters/><actions/></resource-agent>';;
+start) touch $state;;
+stop) echo $OCF_RESOURCE_INSTANCE >>/run/stops; rm -f $state;;
+monitor) [ -e $state ] || exit 7;;
+esac
+`
+
 // A move outweighs every finite promotion score, so the command must heed it. The service is
 // out from the beginning of a demotion or stop, so the status must show these.
 func TestSwitchover(t *testing.T) {
@@ -51,13 +62,23 @@ func TestSwitchover(t *testing.T) {
 	c.says(fit, status, "running on "+primary+", "+fit+"; promoted on "+fit)
 }
 
-// Until its probe returns, a resource that was cleaned up looks stopped to the scheduler.
 func TestRetryLeavesDependentsRunning(t *testing.T) {
+	dependentsOutlastProbe(t, "quorate", "resource", "retry", "disk", "--no-wait")
+}
+
+func TestRestartLeavesDependentsRunning(t *testing.T) {
+	dependentsOutlastProbe(t, "quorate", "restart")
+}
+
+// dependentsOutlastProbe runs a command on the primary that erases its history. Until the probe
+// returns, the promoted instance looks stopped to the scheduler.
+func dependentsOutlastProbe(t *testing.T, command ...string) {
 	t.Parallel()
 	c := newCluster(t)
 	for _, name := range c.members() {
 		c.agents(name, nil)
 		c.addAgent(name, "Roles", slowRoles)
+		c.addAgent(name, "Counted", countedStops)
 	}
 	c.form()
 	primary := c.members()[1]
@@ -65,20 +86,20 @@ func TestRetryLeavesDependentsRunning(t *testing.T) {
 	c.ok(primary, "crm_attribute", "-l", "reboot", "-n", "master-disk", "--update=10")
 	c.ok(primary, "quorate", "fence", "disable")
 	c.ok(primary, "quorate", "resource", "add", "disk", "ocf:test:Roles", "--promotable", "--meta", "notify=true")
-	c.ok(primary, "quorate", "resource", "add", "db", "Dummy", "--with", "disk", "--after", "disk")
-	lastStart := []string{"cibadmin", "--query", "--xpath", "//lrm_rsc_op[@operation_key='db_start_0']"}
-	c.says(primary, lastStart, `rc-code="0"`)
-	before := c.ok(primary, lastStart...)
+	c.ok(primary, "quorate", "resource", "add", "db", "ocf:test:Counted", "--with", "disk", "--after", "disk")
+	c.ok(primary, "quorate", "resource", "add", "app", "ocf:test:Counted", "--after", "disk", "--prefer", c.members()[2])
 
 	c.ok(primary, "touch", "/run/slow-monitor")
-	c.ok(primary, "quorate", "resource", "retry", "disk", "--no-wait")
+	c.ok(primary, command...)
 	// This takes further decisions while the probe is in flight.
 	c.ok(primary, "quorate", "resource", "add", "other", "Dummy", "--no-wait")
 	c.says(primary, []string{"crm_resource", "--locate", "-r", "other"}, "is running on")
 	c.ok(primary, "rm", "/run/slow-monitor")
 	c.says(primary, status, "promoted on "+primary)
 	c.ok(primary, "crm_resource", "--wait")
-	if after := c.ok(primary, lastStart...); after != before {
-		t.Errorf("db was restarted: its last start was\n%s\nand is\n%s", before, after)
+	for _, name := range c.members() {
+		if stops := c.ok(name, "sh", "-c", "touch /run/stops; cat /run/stops"); stops != "" {
+			t.Errorf("%s has stopped %s", name, stops)
+		}
 	}
 }

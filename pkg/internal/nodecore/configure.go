@@ -102,6 +102,9 @@ func (n *Node) inherit() {
 	n.unprobed = map[string]bool{}
 	for _, l := range n.host.Held() {
 		n.unprobed[l.Op.Resource] = true
+		if l.Op.Class != "stonith" && !l.Op.Incoming {
+			n.Controller.Inherits(l.Op)
+		}
 		if l.Promoted && n.rules.Resources[exclusion.Base(l.Op.Resource)].Demote > 0 { // its stop may fail before any probe
 			n.Controller.InheritsPromoted(l.Op.Resource)
 		}
