@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -81,6 +82,9 @@ func drbdadm(ctx context.Context, c *request, args ...string) (string, error) {
 // moduleDir is there while the kernel has DRBD.
 var moduleDir = "/sys/module/drbd"
 
+// drbdDevices matches the devices of all resources that are up.
+var drbdDevices = "/sys/block/drbd*"
+
 // Codes of drbdsetup: not known, and no module.
 const (
 	drbdUnknown  = 10
@@ -155,7 +159,10 @@ func drbdStart(ctx context.Context, c *request) error {
 
 func drbdStop(ctx context.Context, c *request) error {
 	if _, err := program("drbdsetup"); err != nil {
-		return nil // where it is not installed it does not run
+		if devices, _ := filepath.Glob(drbdDevices); len(devices) > 0 { // the pattern is valid
+			return fmt.Errorf("the kernel has DRBD devices, and %s may be among them: %v", c.str("drbd_resource"), err)
+		}
+		return nil
 	}
 	if err := drbdForsaken(ctx, c); err != nil {
 		return err

@@ -262,3 +262,18 @@ change device name:r0 volume:0 minor:1 disk:Failed`, 0},
 		t.Errorf("one peer is taken for %d", len(s.peers))
 	}
 }
+
+func TestDRBDStopWithoutItsTools(t *testing.T) {
+	dir, usual := t.TempDir(), drbdDevices
+	t.Setenv("PATH", dir)
+	drbdDevices = dir + "/drbd*"
+	t.Cleanup(func() { drbdDevices = usual })
+	a, _ := Lookup("ocf", "linbit", "drbd")
+	for devices, want := range []int{0, 1} {
+		var said strings.Builder
+		if rc := a.Run(t.Context(), "stop", Env{Instance: "r0", Params: map[string]string{"drbd_resource": "r0"}, RunDir: rundir(t), Stdout: &said, Stderr: &said}); rc != want {
+			t.Errorf("with %d devices stop returned %d, want %d: %s", devices, rc, want, said.String())
+		}
+		must(t, os.MkdirAll(dir+"/drbd0", 0o755))
+	}
+}

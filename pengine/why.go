@@ -143,7 +143,7 @@ func (r *Result) Why(rsc string) *Why {
 		w.Running = union(w.Running, m.Running)
 		w.Nodes = union(w.Nodes, m.Nodes)
 	}
-	w.Sentence = s.cloneSentence(rsc, w)
+	w.Sentence = s.cloneSentence(rsc, found[0].top(), w)
 	return w
 }
 

@@ -148,7 +148,7 @@ func (s *scheduler) decide(r *resource, w *Why) {
 		}
 		return
 	case cloneVariant:
-		w.Sentence = s.cloneSentence(r.id, w)
+		w.Sentence = s.cloneSentence(r.id, r, w)
 		return
 	case bundleVariant:
 		w.Sentence = s.bundleSentence(r, w)

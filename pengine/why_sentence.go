@@ -2,6 +2,7 @@ package pengine
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
@@ -127,7 +128,7 @@ func (s *scheduler) groupSentence(r *resource, w *Why) string {
 	return r.id + strings.TrimPrefix(lead.Sentence, lead.Resource) + fmt.Sprintf(" (by its first member %s)", lead.Resource)
 }
 
-func (s *scheduler) cloneSentence(name string, w *Why) string {
+func (s *scheduler) cloneSentence(name string, clone *resource, w *Why) string {
 	on := 0
 	for _, m := range w.Members {
 		if len(m.Nodes) > 0 && m.Blocked == "" {
@@ -146,6 +147,8 @@ func (s *scheduler) cloneSentence(name string, w *Why) string {
 	}
 	if len(promoted) > 0 {
 		where += ", promoted on " + strings.Join(promoted, ", ")
+	} else if clone.variant == cloneVariant && clone.is(rPromotable) && !slices.ContainsFunc(clone.children, func(in *resource) bool { return in.state(false) == rolePromoted }) {
+		where += "; none can be promoted (" + s.promotionObstacles(clone) + ")"
 	}
 	return fmt.Sprintf("%s: %d of %d instances run, on %s", name, on, len(w.Members), where)
 }

@@ -107,6 +107,8 @@ func (c *readinessChecker) learn(r lrm.Result) {
 		c.retried = true
 	case r.Op.Name == "start" && r.Status == lrm.Done && r.RC == lrm.OK:
 		c.last.Readiness.Obstacles = slices.DeleteFunc(slices.Clone(c.last.Readiness.Obstacles), about) // statuses share the old list
+	case r.Op.Name == "promote" && r.Status == lrm.Done && r.RC == lrm.OK:
+		c.retried = true // what was found concerns a standby
 	}
 }
 

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 )
 
@@ -11,7 +12,7 @@ linger() { while [ -e /run/slow-$1 ]; do sleep 0.05; done; }
 case $1 in
 meta-data) echo '<resource-agent name="Roles"><version>1.0</version><parameters/><actions><action name="promote" timeout="300s"/><action name="demote" timeout="300s"/><action name="stop" timeout="300s"/><action name="monitor" timeout="300s" interval="10s"/></actions></resource-agent>';;
 start) echo 0 >$state;;
-promote) echo 8 >$state;;
+promote) if [ -e /run/refuse ]; then crm_master -l reboot --update=-INFINITY; exit 1; fi; echo 8 >$state;;
 demote) linger demote; echo 0 >$state;;
 stop) linger stop; rm -f $state;;
 monitor) linger monitor; [ -e $state ] || exit 7; exit $(cat $state);;
@@ -60,6 +61,12 @@ func TestSwitchover(t *testing.T) {
 	c.says(fit, status, "stopping on "+behind)
 	c.ok(behind, "rm", "/run/slow-stop")
 	c.says(fit, status, "running on "+primary+", "+fit+"; promoted on "+fit)
+
+	c.ok(primary, "touch", "/run/refuse")
+	if r := c.run(fit, "quorate", "resource", "move", "db", primary); r.code != 1 || !strings.Contains(r.String(), "db has not moved") {
+		t.Errorf("a move whose promotion failed: %v", r)
+	}
+	c.says(fit, status, "promoted on "+fit)
 }
 
 func TestRetryLeavesDependentsRunning(t *testing.T) {

@@ -127,8 +127,26 @@ func newMove(env *cli.Env) *cobra.Command {
 			}
 			req.Span = fmt.Sprintf("PT%.0fS", span.Seconds())
 		}
-		return do(ctx, r, req)
+		report, err := r.Do(ctx, req)
+		if err != nil || report == nil || r.Force {
+			return err
+		}
+		return checkMoved(report.Resources, req.Resource, req.Node)
 	})
+}
+
+// checkMoved fails if a resource has settled elsewhere, as after a failed start or a lost promotion score.
+func checkMoved(resources []health.Resource, id, node string) error {
+	for _, x := range resources {
+		at := x.Nodes
+		if len(x.Promoted) > 0 {
+			at = x.Promoted
+		}
+		if x.Within(id) && len(at) > 0 && !slices.ContainsFunc(at, func(n string) bool { return strings.EqualFold(n, node) }) {
+			return fmt.Errorf("%[1]s has not moved to %[2]s; see quorate why %[1]s. The move is stored and may take effect later; to withdraw it: quorate resource clear %[1]s", id, node)
+		}
+	}
+	return nil
 }
 
 func newRemove(env *cli.Env) *cobra.Command {

@@ -119,3 +119,20 @@ func TestBlockedResourceNamesItsOwnFailure(t *testing.T) {
 		t.Errorf("got %+v, %v; want %q", r, err, want)
 	}
 }
+
+func TestMissingPromotionHasACause(t *testing.T) {
+	for constraint, want := range map[string]string{
+		"": "a: its agent has set no promotion score",
+		`<rsc_location id="l" rsc="m" role="Promoted" node="a" score="10"/>`: "its promotion on a is planned",
+	} {
+		text := strings.NewReplacer("<resources>", `<resources><master id="m">`, "</resources><constraints/>", "</master></resources><constraints>"+constraint+"</constraints>").Replace(pair)
+		root, err := cib.Parse([]byte(text), "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := Assess(Input{Root: root, Local: statusOf("a", "b"), Members: []*client.Status{statusOf("b", "a")}, Now: time.Unix(10000, 0), Explain: true})
+		if err != nil || len(r.Findings) != 1 || !strings.Contains(r.Findings[0].Text, want) {
+			t.Errorf("%+v, %v; want %q", r, err, want)
+		}
+	}
+}

@@ -169,7 +169,6 @@ func Describe(instances []pengine.Resource) Resource {
 	return out
 }
 
-// lostNodes are the nodes that are not online and may still run an instance.
 // Unreleased returns the lost nodes that may still run a managed primitive, given its instances.
 // No plan shows the stop that they make by themselves.
 func Unreleased(instances []pengine.Resource) (nodes []string) {
@@ -182,6 +181,7 @@ func Unreleased(instances []pengine.Resource) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
+// lostNodes are the nodes that are not online and may still run an instance.
 func lostNodes(r pengine.Resource) []string {
 	names := r.UnknownOn()
 	for _, n := range r.Running() {
@@ -376,7 +376,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		case r.Action == starting: // a promotion waits for all starts
 			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
 		default:
-			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node", "quorate why "+top.ID())
+			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node"+a.whyUnpromoted(r.ID, top.ID()), "quorate why "+top.ID())
 		}
 	}
 	for _, x := range instances {
@@ -445,6 +445,20 @@ func (a *assessment) whyStopped(id string) string {
 		}
 	}
 	return ""
+}
+
+// whyUnpromoted is whyStopped for the clone of a primitive, or says where a promotion is planned.
+func (a *assessment) whyUnpromoted(id, clone string) string {
+	reason := a.whyStopped(clone)
+	if reason == "" {
+		return ""
+	}
+	for _, x := range a.explained.Graph.Actions {
+		if x.Operation == "promote" && x.Primitive != nil && strings.HasPrefix(x.Primitive.ID+":", id+":") {
+			return " yet: its promotion on " + x.Node + " is planned"
+		}
+	}
+	return reason
 }
 
 // leftoverBans reports what "move" and "ban" have left behind without an end date.

@@ -74,6 +74,11 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		} else {
 			outstanding := edit.Outstanding(res, ids)
 			journal.Expect(outstanding)
+			for _, n := range res.Nodes() { // the plan does not show that a takeover waits for this
+				if len(outstanding) > 0 && !n.Online() && n.Unclean() {
+					ops = append(ops, fmt.Sprintf("%s, or for proof that the lost node %s has stopped its resources", outstanding[0], n.Name()))
+				}
+			}
 			for _, op := range outstanding {
 				ops = append(ops, op.String())
 			}
