@@ -209,12 +209,23 @@ func (s *sim) tidy(tries int) {
 				again()
 			}
 		})
+		if s.checks.broken && slices.ContainsFunc(s.nodes, (*node).repeatsKilledStop) {
+			again()
+		}
 		for _, name := range s.order {
 			if s.checks.broken {
 				s.cleanup(name)
 			}
 		}
 		s.logf(n, "the operator tidies up")
+	})
+}
+
+// repeatsKilledStop reports whether a resource whose stop was killed is being stopped again. A
+// cleanup confirms nothing meanwhile, so the status will ask for another.
+func (n *node) repeatsKilledStop() bool {
+	return n.d != nil && slices.ContainsFunc(n.instances(), func(i *instance) bool {
+		return len(i.killedAs) > 0 && i.op != nil && !i.op.over && i.op.exec.Op().Name == "stop"
 	})
 }
 
