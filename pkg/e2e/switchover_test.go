@@ -67,6 +67,15 @@ func TestSwitchover(t *testing.T) {
 		t.Errorf("a move whose promotion failed: %v", r)
 	}
 	c.says(fit, status, "promoted on "+fit)
+
+	c.ok(fit, "quorate", "resource", "clear", "db")
+	c.ok(behind, "crm_attribute", "-l", "reboot", "-n", "master-db", "--update=1")
+	c.ok(fit, "quorate", "node", "online", behind)
+	c.ok(behind, "touch", "/run/refuse")
+	c.ok(fit, "touch", "/run/refuse")
+	if r := c.run(fit, "quorate", "resource", "move", "db", behind); r.code != 1 || !strings.Contains(r.String(), "db has not moved") {
+		t.Errorf("a move after which nothing is promoted: %v", r)
+	}
 }
 
 func TestRetryLeavesDependentsRunning(t *testing.T) {

@@ -131,18 +131,21 @@ func newMove(env *cli.Env) *cobra.Command {
 		if err != nil || report == nil || r.Force {
 			return err
 		}
-		return checkMoved(report.Resources, req.Resource, req.Node)
+		return checkMoved(report, req.Resource, req.Node)
 	})
 }
 
-// checkMoved fails if a resource has settled elsewhere, as after a failed start or a lost promotion score.
-func checkMoved(resources []health.Resource, id, node string) error {
-	for _, x := range resources {
+// checkMoved fails if a resource has settled elsewhere or is promoted nowhere, as after a failed start or promotion.
+func checkMoved(report *health.Report, id, node string) error {
+	for _, x := range report.Resources {
+		if !x.Within(id) || len(x.Nodes) == 0 { // the runner has reported what should run and does not
+			continue
+		}
 		at := x.Nodes
-		if len(x.Promoted) > 0 {
+		if len(x.Promoted) > 0 || slices.ContainsFunc(report.Findings, func(f health.Finding) bool { return f.Code == "not-promoted" && f.Subject == x.ID }) {
 			at = x.Promoted
 		}
-		if x.Within(id) && len(at) > 0 && !slices.ContainsFunc(at, func(n string) bool { return strings.EqualFold(n, node) }) {
+		if !slices.ContainsFunc(at, func(n string) bool { return strings.EqualFold(n, node) }) {
 			return fmt.Errorf("%[1]s has not moved to %[2]s; see quorate why %[1]s. The move is stored and may take effect later; to withdraw it: quorate resource clear %[1]s", id, node)
 		}
 	}
