@@ -56,7 +56,7 @@ function draw({ blocks, order }) {
   // What is explained may have changed, too; it costs the cluster's node a computation.
   refresh ||= setTimeout(() => {
     refresh = 0;
-    if (side.open && !$(".options, .editor", side)) look(looking, true);
+    if (side.open && !editing()) look(looking, true);
   }, 2000);
 }
 
@@ -168,13 +168,17 @@ function fill(dialog, content) {
   $("[autofocus]", body)?.focus();
 }
 
+const editing = () => $(".options, .editor", side);
+
 // look shows the answer to a question; again leaves the reader's choices as they are.
 async function look(question, again) {
   if (!question) return; // the last one had no answer
   looking = question;
+  const before = editing();
   try {
     const html = await (await call(question)).text();
     if (looking !== question || (again && !side.open)) return;
+    if (again && editing() && !before) return; // a form has arrived meanwhile, and may already hold input
     if (again && document.activeElement?.closest(".act")) $(".explain", side)?.replaceWith($(".explain", element(`<div>${html}</div>`)));
     else {
       const open = again ? [...side.querySelectorAll("details")].map((d) => d.open) : [];
