@@ -2,10 +2,12 @@ package agents
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -51,4 +53,48 @@ func setNFSScope(scope string) error {
 		return fmt.Errorf("naming the NFS server %s: %w", scope, err)
 	}
 	return nil
+}
+
+func nfsDropIn(name string) string { return filepath.Join(systemdRun, "nfs-server.service.d", name) }
+
+// nfsScopeFile has the name while the cluster runs the server. systemd reads only files named *.conf.
+func nfsScopeFile() string { return nfsDropIn("quorate-scope") }
+
+// keepNFSScope has the unit start the server under the same name when an administrator or an upgrade
+// restarts it. The drop-in stays after a stop, without effect, because a reload of systemd is slow.
+func keepNFSScope(ctx context.Context, c *request, scope string) error {
+	if scope == "" || !nfsUnderSystemd(c) {
+		return nil
+	}
+	unshare, err := program("unshare")
+	if err != nil {
+		return err
+	}
+	unit, err := c.command(ctx, "systemctl", "cat", "nfs-server")
+	if err != nil {
+		return err
+	}
+	var start string
+	for line := range strings.Lines(strings.ReplaceAll(unit, "\\\n", " ")) {
+		if command, ok := strings.CutPrefix(strings.TrimSpace(line), "ExecStart="); ok && command != "" && !strings.Contains(command, nfsScopeFile()) {
+			start = command
+		}
+	}
+	if !filepath.IsAbs(start) || !strings.Contains(start, "rpc.nfsd") {
+		return fmt.Errorf("the unit's command %q is not rpc.nfsd", start)
+	}
+	if err := os.MkdirAll(nfsDropIn(""), 0o755); err != nil {
+		return err
+	}
+	text := fmt.Sprintf(`[Service]
+ExecStart=
+ExecStart=%s --uts sh -c 'test ! -e %s || cat %[2]s >/proc/sys/kernel/hostname; exec "$$@"' sh %s`, unshare, nfsScopeFile(), start)
+	if err := atomicfile.Write(nfsScopeFile(), []byte(scope+"\n")); err != nil || strings.Contains(unit, text) {
+		return err
+	}
+	if err := atomicfile.Write(nfsDropIn("zz-quorate.conf"), []byte(text+"\n")); err != nil {
+		return err
+	}
+	_, err = c.command(ctx, "systemctl", "daemon-reload")
+	return err
 }

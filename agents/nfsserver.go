@@ -190,6 +190,9 @@ func nfsStart(ctx context.Context, c *request) error {
 	if err := setNFSScope(scope); err != nil {
 		return err
 	}
+	if err := keepNFSScope(ctx, c, scope); err != nil {
+		c.info("clients would lose their locks at a restart of nfs-server: %v", err)
+	}
 	if err := nfsNotify(ctx, c); err != nil {
 		c.info("clients were not told of the restart: %v", err)
 	}
@@ -233,6 +236,7 @@ func nfsStop(ctx context.Context, c *request) error {
 	if err := nfsStopUnits(ctx, c); err != nil {
 		return err
 	}
+	_ = os.Remove(nfsScopeFile()) // a name that stays does no harm
 	// Only what was mounted from there: the machine may have its own mount.
 	if dir := c.str("nfs_shared_infodir"); dir == "" || !sameDevice(dir, nfsInfo) {
 		return nil

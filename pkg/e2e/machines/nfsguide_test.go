@@ -91,6 +91,11 @@ func TestNFSGuide(t *testing.T) {
 	s.follow("nfs.md", "Switch over")
 	s.takesOver(w, "n2")
 	w.verify("n2")
+	s.step("an upgrade restarts the server", func() {
+		s.ok("n2", "sh", "-ec", "quorate node maintenance n2; systemctl restart nfs-server; quorate node online n2")
+		w.progress()
+		w.verify("n2")
+	})
 	s.whole()
 	s.endure(w)
 	t.Logf("%d writes were acknowledged", len(w.list()))
