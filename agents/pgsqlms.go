@@ -80,11 +80,19 @@ func pgAction(f func(pgServer, context.Context) error) action {
 // ocfDegraded is the result of a monitor that is shown in the status and not recovered.
 const ocfDegraded = 190
 
+// withoutConfiguration is for the actions that start no server. The script tests the configuration
+// files before each action, so a mistake in them would stop a server that has not even loaded it.
+// No server could start with these options, because it would admit nobody. The script's shell fills in the name.
+const withoutConfiguration = `-c config_file=/dev/null -c hba_file=/dev/null -c "primary_conninfo=application_name=${OCF_RESKEY_CRM_meta_on_node:-$(crm_node -n)}"`
+
 // paf runs an action of the script and returns its exit code as the outcome.
 func (s pgServer) paf(ctx context.Context, action string, env ...string) error {
 	script, err := s.pafScript()
 	if err != nil {
 		return err
+	}
+	if action != "start" && action != "demote" && action != "validate-all" {
+		env = append(env, "OCF_RESKEY_start_opts="+withoutConfiguration)
 	}
 	err = s.passThrough(exec.CommandContext(ctx, script, action), append(s.environ(), env...))
 	if rc := exitCode(err); rc > 0 {
@@ -147,6 +155,9 @@ func (s pgServer) startStandby(ctx context.Context) error {
 	}
 	local, err := s.stored(ctx, s.data())
 	if err != nil {
+		return err
+	}
+	if err := s.testConfiguration(ctx); err != nil {
 		return err
 	}
 	if err := s.releaseTimeline(ctx, local.system); err != nil {
@@ -220,9 +231,20 @@ func (s pgServer) demote(ctx context.Context) error {
 	if running, _ := s.processes(); !running {
 		return s.kill(ctx)
 	}
+	if err := s.testConfiguration(ctx); err != nil {
+		return err
+	}
 	// The script starts the server again. Its own connections pass the gate too, so that is open.
 	if err := s.openGate(); err != nil {
 		return err
 	}
 	return s.paf(ctx, "demote", s.gateVariables()...)
+}
+
+// testConfiguration names a mistake that the script would blame on the setting that it asks for.
+func (s pgServer) testConfiguration(ctx context.Context) error {
+	if _, err := s.setting(ctx, "port"); err != nil {
+		return fmt.Errorf("the server could not start with its configuration: %w", err)
+	}
+	return nil
 }

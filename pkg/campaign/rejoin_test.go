@@ -263,3 +263,24 @@ func TestRejoinWhileAMoveIsInForce(t *testing.T) {
 		r.run(other, "quorate resource clear pg")
 	})
 }
+
+// A mistake in a file that the servers have not loaded stops none of them, and holds up no failover.
+func TestRejoinWithMistakeInConfiguration(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, first, second := r.roles()
+	const (
+		conf        = pgData + "/postgresql.conf"
+		sameProcess = "head -1 " + pgData + "/postmaster.pid | cmp - /tmp/pid"
+	)
+	r.judge(func() {
+		for _, node := range []string{first, second} {
+			r.run(node, "head -1 "+pgData+"/postmaster.pid >/tmp/pid; echo 'work_mme = 4MB' >>"+conf)
+			r.eventually(node, "quorate doctor | grep '"+node+".*work_mme'")
+		}
+		r.rack.Machine(primary).PowerCycle(time.Second)
+		r.eventually(first, "quorate status | grep 'promoted on \\("+first+"\\|"+second+"\\)'")
+		for _, node := range []string{first, second} {
+			r.run(node, sameProcess+"; sed -i /work_mme/d "+conf)
+		}
+	})
+}
