@@ -114,6 +114,8 @@ func fateOf(e loss.Effect) string {
 		return "not taken over, because the configuration allows no other node"
 	case loss.Nowhere:
 		return "running nowhere (" + health.Reasons(e.Reasons) + ")"
+	case loss.Unfit:
+		return "taken over by an unfit node (" + health.Reasons(e.Reasons) + ")"
 	case loss.Demoted:
 		return "promoted nowhere (" + health.Reasons(e.Reasons) + ")"
 	}

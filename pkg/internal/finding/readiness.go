@@ -28,6 +28,15 @@ type Obstacle struct {
 	// Text names neither the node nor the resource.
 	Text   string `json:"text"`
 	Remedy string `json:"remedy,omitempty"`
+	// Starts tells that the start may succeed, although the cause usually makes it fail.
+	Starts bool `json:"starts,omitempty"`
+}
+
+// Unnoticed reports whether the start or promotion may succeed in spite of the obstacle.
+// The cluster then tries no other node.
+func (o Obstacle) Unnoticed() bool {
+	return o.Starts || o.HindersPromotion() ||
+		slices.Contains([]Cause{ContentMissing, CertificateExpired, OtherFilesystem, RouteMissing, ForwardingBlocked, PortBlocked}, o.Cause)
 }
 
 // The causes of an Obstacle.

@@ -66,6 +66,8 @@ func (f *Failover) Summary() string {
 		return "nowhere"
 	case f.Outcome == loss.Demoted:
 		return "none to promote"
+	case f.Outcome == loss.Unfit:
+		return strings.Join(f.To, ", ") + " (unfit)"
 	case f.Outcome == loss.Undecided:
 		return "not known yet"
 	}
@@ -188,8 +190,11 @@ func (a *assessment) stranded(l Loss, named map[[2]string]bool) {
 			}
 		}
 		what := "would run nowhere"
-		if g.outcome == loss.Demoted {
+		switch g.outcome {
+		case loss.Demoted:
 			what = "could be promoted nowhere"
+		case loss.Unfit:
+			what = "would go to an unfit node"
 		}
 		f.Text, f.Remedy = fmt.Sprintf("if %s is lost, %s %s (%s)", l.Node, few(ids), what, g.reasons), cmp.Or(f.Remedy, "quorate why "+l.Node)
 		a.Findings.Put(f)

@@ -98,6 +98,10 @@ func TestFailover(t *testing.T) {
 		unlessSet = func(name, operation, value string) string {
 			return fmt.Sprintf(`<rsc_location id="check" rsc="web"><rule id="check-rule" score="-INFINITY"><expression id="e" attribute=%q operation=%q value=%q/></rule></rsc_location>`, name, operation, value)
 		}
+		unnoticed = func(member int, o finding.Obstacle) func(*Input) {
+			return func(in *Input) { in.Members[member].Observed.Readiness.Obstacles = []finding.Obstacle{o} }
+		}
+		deadPort = finding.Obstacle{Resource: "www", Cause: finding.NoNetwork, Text: "no answer", Starts: true}
 		obstacle = func(id string, nodes ...string) func(*Input) {
 			return func(in *Input) {
 				for _, st := range in.statuses() {
@@ -129,6 +133,15 @@ func TestFailover(t *testing.T) {
 		}, findings: "degraded not-checked ", says: "MTU", goes: "b (not checked)"},
 		{name: "one candidate unfit", scene: scene{resources: web, constraints: onA}, change: obstacle("www", "b"),
 			findings: "warning unfit program", says: "b could not take over www: no nginx", goes: "c"},
+		{name: "the first choice would start and not work", scene: scene{resources: web, constraints: onA}, change: unnoticed(0, deadPort),
+			findings: "degraded no-failover no-network,warning unfit no-network", says: "if a is lost, www would go to an unfit node (b: www: no answer)", goes: "b (unfit)"},
+		{name: "the second choice would start and not work", scene: scene{resources: web, constraints: onA}, change: unnoticed(1, deadPort), findings: "warning unfit no-network", goes: "b"},
+		{name: "a failed start leads to a node where it would not work", scene: scene{resources: web, constraints: onA, nodes: "a b c d"},
+			change:   func(in *Input) { obstacle("www", "b")(in); unnoticed(1, deadPort)(in) },
+			findings: "degraded no-failover no-network,warning unfit program,warning unfit no-network", goes: "c (unfit)"},
+		{name: "the best score is that of a stale replica", scene: scene{resources: db, attributes: "a:master-db=9 b:master-db=5 c:master-db=1"},
+			change:   unnoticed(0, finding.Obstacle{Resource: "db", Cause: finding.NotReplicating}),
+			findings: "degraded no-failover not-replicating,warning unfit not-replicating", goes: "b (unfit)"},
 		{name: "both unfit", scene: scene{resources: web, constraints: onA}, change: obstacle("www", "b", "c"),
 			findings: "degraded no-failover program,warning unfit program,warning unfit program", says: "if a is lost, www would run nowhere (b, c: www: no nginx)", goes: "nowhere"},
 		{name: "what it needs is unfit", scene: scene{nodes: "a b", resources: web, constraints: onA}, change: obstacle("vip", "b"),

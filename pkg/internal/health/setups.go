@@ -44,7 +44,13 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 				o, found = finding.Obstacle{Resource: r.ID, Cause: finding.OtherFilesystem, Remedy: unlessIntended("attach the same disk to both, and name it by UUID or by /dev/disk/by-id", r.ID),
 					Text: fmt.Sprintf("its device holds another file system (UUID %s) than the one that is mounted on %s (%s)", own, list[i].node, other)}, true
 			}
+			if open := list[i].Open; len(open) > 0 && !slices.ContainsFunc(open, func(port uint16) bool { return s.Blocked[port] == "" }) {
+				blocked := portBlocked(s.Setup, open[0], list[i].node) // the warning is among the differences
+				blocked.Remedy = unlessIntended(blocked.Remedy, r.ID)
+				obstacles[s.node] = append(obstacles[s.node], blocked)
+			}
 			if found {
+				o.Starts = true
 				obstacles[s.node] = append(obstacles[s.node], o)
 				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: s.node,
 					Text: fmt.Sprintf("%s could not take over %s: %s", s.node, r.ID, o.Text), Remedy: o.Remedy})
@@ -83,11 +89,16 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 		add(finding.OlderServer, "upgrade it", "its server has version %s, which may not read the data of version %s", dotted(standby.Version), dotted(active.Version))
 	}
 	for _, port := range active.Open {
-		if rule := standby.Blocked[port]; rule != "" {
-			add(finding.PortBlocked, fmt.Sprintf("allow TCP port %d there", port), "its firewall drops TCP port %d, which is open on %s: %s", port, node, rule)
+		if standby.Blocked[port] != "" {
+			out = append(out, portBlocked(standby, port, node))
 		}
 	}
 	return out
+}
+
+func portBlocked(standby finding.Setup, port uint16, active string) finding.Obstacle {
+	return finding.Obstacle{Resource: standby.Resource, Cause: finding.PortBlocked, Remedy: fmt.Sprintf("allow TCP port %d there", port),
+		Text: fmt.Sprintf("its firewall drops TCP port %d, which is open on %s: %s", port, active, standby.Blocked[port])}
 }
 
 func differingFiles(standby, active finding.Setup) string {

@@ -24,6 +24,10 @@ type cluster struct {
 	// hindered is Root with a ban for each obstacle, and obstacles the reason behind each such ban.
 	hindered  *cib.Element
 	obstacles map[string]Reason
+	// actual has only the bans that a failed start would lead to; it is nil if those are all.
+	// unnoticed has, by resource and node, an obstacle that fails no operation.
+	actual    *cib.Element
+	unnoticed map[[2]string]Reason
 	// watches has the transient attributes that a location constraint or one of its rules reads.
 	watches map[string][]string
 	// reads has the other attributes that they read, but for the built-in ones.

@@ -17,8 +17,8 @@ const scorePrefix = "master-"
 // hinder turns obstacles into bans, which is what the failed start would lead to. An obstacle
 // stops nothing that already runs on its node; there it prevents only a promotion.
 func (c *cluster) hinder() {
-	c.obstacles = map[string]Reason{}
-	var bans []*cib.Element
+	c.obstacles, c.unnoticed = map[string]Reason{}, map[[2]string]Reason{}
+	var bans, noticed []*cib.Element
 	for _, n := range c.nodes {
 		node := n.Name()
 		for _, o := range slices.Concat(c.Obstacles[node], c.withoutData(n)) {
@@ -38,16 +38,28 @@ func (c *cluster) hinder() {
 				}
 				ban = ban.WithAttr("role", "Promoted")
 			}
+			reason := Reason{Node: node, Resource: o.Resource, Cause: o.Cause, Text: o.Resource + ": " + o.Text, Remedy: o.Remedy}
 			if _, known := c.obstacles[id]; !known {
-				c.obstacles[id] = Reason{Node: node, Resource: o.Resource, Cause: o.Cause, Text: o.Resource + ": " + o.Text, Remedy: o.Remedy}
+				c.obstacles[id] = reason
 				bans = append(bans, ban)
+			}
+			if key := [2]string{o.Resource, node}; o.Unnoticed() {
+				c.unnoticed[key] = cmp.Or(c.unnoticed[key], reason)
+			} else if !c.runsOn(o.Resource, node) && !slices.ContainsFunc(noticed, func(e *cib.Element) bool { return e.ID() == id }) {
+				noticed = append(noticed, ban)
 			}
 		}
 	}
-	c.hindered = c.Root
-	if len(bans) > 0 {
-		c.hindered = withSection(c.Root, "constraints", func(e *cib.Element) *cib.Element { return e.WithChildren(slices.Concat(e.Children, bans)...) })
+	if c.hindered = withBans(c.Root, bans); len(noticed) < len(bans) {
+		c.actual = withBans(c.Root, noticed)
 	}
+}
+
+func withBans(root *cib.Element, bans []*cib.Element) *cib.Element {
+	if len(bans) == 0 {
+		return root
+	}
+	return withSection(root, "constraints", func(e *cib.Element) *cib.Element { return e.WithChildren(slices.Concat(e.Children, bans)...) })
 }
 
 // withSection returns a document in which a section of the configuration is changed.

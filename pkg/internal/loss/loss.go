@@ -55,6 +55,7 @@ const (
 	Tied      Outcome = "tied"      // it stops or stays unpromoted, as the configuration demands
 	Nowhere   Outcome = "nowhere"   // it stops, although the configuration allows another node
 	Demoted   Outcome = "demoted"   // no instance is promoted, although the configuration allows one
+	Unfit     Outcome = "unfit"     // it goes to a node where it would not work, although another is fit
 	Undecided Outcome = "undecided" // an agent that has only just started has yet to say
 )
 
@@ -64,12 +65,14 @@ type Effect struct {
 	Outcome  Outcome `json:"outcome"`
 	// To are the nodes on which it is then started, promoted or left running.
 	To []string `json:"to,omitempty"`
-	// Reasons has one entry for each other node, with Nowhere and Demoted.
+	// Reasons has one entry for each other node, with Nowhere and Demoted, and for each unfit one of To.
 	Reasons []Reason `json:"reasons,omitempty"`
 }
 
 // Fails reports whether a failover that the configuration asks for would not work.
-func (e Effect) Fails() bool { return e.Outcome == Nowhere || e.Outcome == Demoted }
+func (e Effect) Fails() bool {
+	return e.Outcome == Nowhere || e.Outcome == Demoted || e.Outcome == Unfit
+}
 
 // Analyze works out the loss of each online node.
 func Analyze(in Input) (*Analysis, error) {
@@ -84,6 +87,9 @@ func Analyze(in Input) (*Analysis, error) {
 			continue
 		}
 		l, err := c.lose(n)
+		if err == nil {
+			err = c.redirect(l)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -125,6 +131,35 @@ func (c *cluster) lose(n pengine.Node) (Loss, error) {
 		c.explain(res, l)
 	}
 	return l, err
+}
+
+// redirect replaces the best destinations by those that the cluster would choose, which knows nothing of the checks.
+func (c *cluster) redirect(l Loss) error {
+	if c.actual == nil || len(l.Effects) == 0 {
+		return nil
+	}
+	root, _, err := simulate.Inject(c.actual, simulate.Events{NodeDown: []string{l.Node}, Now: c.Now})
+	if err != nil {
+		return err
+	}
+	res, err := schedule(root, c.Now, false)
+	if err != nil {
+		return err
+	}
+	after := placesOf(res)
+	for i, best := range l.Effects {
+		e := effect(best.Resource, l.Node, c.plan[best.Resource], after[best.Resource])
+		if e.Outcome != best.Outcome || e.Outcome != Moves && e.Outcome != Promotes {
+			continue
+		}
+		for _, node := range e.To {
+			if reason, unfit := c.unnoticed[[2]string{e.Resource, node}]; unfit {
+				e.Outcome, e.Reasons = Unfit, append(e.Reasons, reason)
+			}
+		}
+		l.Effects[i] = e
+	}
+	return nil
 }
 
 // effect has no outcome for a resource that the loss leaves alone.

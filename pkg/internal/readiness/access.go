@@ -113,6 +113,7 @@ func (c *check) needWritable(what, path string, as account) {
 		c.needAccess(dir, c.needPath("directory of the "+what, dir), as, mayWrite|mayEnter)
 	}
 	c.needSpace(path)
+	c.needUnprotected(path)
 }
 
 // needData reports the first file below a data directory that the service's user cannot use.

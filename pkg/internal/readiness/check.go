@@ -44,6 +44,8 @@ type check struct {
 	// unitUser is the user of a unit, and unitDirectories are those that systemd creates for it.
 	unitUser        account
 	unitDirectories []string
+	// unit is nil unless systemd runs the service.
+	unit unit
 	// ownPath, ownLibraries: the service may look for programs or libraries elsewhere than this process does.
 	ownPath, ownLibraries bool
 	// freeBind: the service may listen on an address that the node does not have.
@@ -59,6 +61,7 @@ func (c *check) run(ctx context.Context) {
 	c.ctx, c.absent = ctx, c.waitsFor()
 	if c.address.IsValid() {
 		c.checkAddress(ctx)
+		c.checkTracked(ctx)
 		return
 	}
 	script := readText(c.script)

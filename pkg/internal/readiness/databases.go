@@ -174,6 +174,7 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 		st := c.needPath("data directory", data)
 		c.needAccess(data, st, who, mayUse)
 		c.needSpace(data)
+		c.needUnprotected(data)
 		if st != nil && c.ok() {
 			c.needData(data, 2, who, mysqlRights(data))
 			// MySQL's own scripts and Galera fill an empty directory.

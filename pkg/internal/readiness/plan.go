@@ -53,6 +53,8 @@ type resource struct {
 	// needs are the resources that start before it, directly; with those that it must run beside,
 	// and apart those that it must not.
 	needs, with, apart []*resource
+	// trackers are the checks of local servers that an address follows.
+	trackers []*resource
 }
 
 // vacant reports whether nothing of the resource may be active on this node.
@@ -135,6 +137,7 @@ func newPlan(root *cib.Element, self string, held []string) (*plan, error) {
 		p.resources = append(p.resources, r)
 	}
 	relate(root.First("configuration"), members)
+	p.track(root.First("configuration"), members)
 	p.chooseCompared()
 	for changed := true; changed; {
 		changed = false

@@ -37,7 +37,7 @@ const postgresQuery = `select json_build_object(
 'Signals', current_setting('server_version_num')::int >= 120000,
 'PassFile', substring(current_setting('primary_conninfo', true) from '(?:^|\s)passfile\s*=\s*''?(/[\w./-]+)''?(?:\s|$)'),
 'HasPassword', current_setting('primary_conninfo', true) ~ '(^|\s)(password|service)\s*=',
-'Followers', (select json_agg(distinct application_name) from pg_stat_replication where state <> 'backup'),
+'Followers', (select json_agg(distinct application_name) from pg_stat_replication where state not in ('backup', 'startup')),
 'ReadOnly', (select setting = 'on' and source in ('configuration file', 'command line') from pg_settings where name = 'default_transaction_read_only'),
 'Senders', current_setting('max_wal_senders')::int,
 'Limits', (select json_object_agg(name, setting::int) from pg_settings where name ~ '^max_(connections|worker_processes|wal_senders|prepared_transactions|locks_per_transaction)$'),
@@ -127,8 +127,8 @@ func (c *check) askPostgres(ctx context.Context) {
 		c.unanswered()
 		return
 	}
-	answer, ok := c.ask(ctx, who, []string{"PGHOST=" + host, "PGPORT=" + c.param("pgport", "5432"), "PGUSER=" + owner, "PGDATABASE=" + database, "PGAPPNAME=quorate",
-		"PGOPTIONS=-c statement_timeout=2s"}, psql, "-XqAtw", "-c", postgresQuery)
+	client := []string{psql, "-XqAtw", "--host=" + host, "--port=" + c.param("pgport", "5432"), "--username=" + owner, "--dbname=" + database, "-c"}
+	answer, ok := c.ask(ctx, who, postgresEnv(), append(client, postgresQuery)...)
 	var state postgresState
 	// Warnings of the client may come first.
 	if !ok || json.NewDecoder(strings.NewReader(answer[max(0, strings.Index(answer, `{"Standby"`)):])).Decode(&state) != nil {
@@ -140,8 +140,14 @@ func (c *check) askPostgres(ctx context.Context) {
 	}
 	c.judgePostgres(state)
 	if u, err := user.Lookup(owner); err == nil && c.role.promotable {
-		c.judgePassFile(state, cmp.Or(state.PassFile, filepath.Join(u.HomeDir, ".pgpass")), account{owner, who})
+		if c.judgePassFile(state, cmp.Or(state.PassFile, filepath.Join(u.HomeDir, ".pgpass")), account{owner, who}); c.ok() && len(c.Found) == 0 {
+			c.reconnect(ctx, state, who, client)
+		}
 	}
+}
+
+func postgresEnv() []string {
+	return []string{"PGAPPNAME=quorate", "PGOPTIONS=-c statement_timeout=2s"}
 }
 
 func (c *check) judgePostgres(s postgresState) {
@@ -202,7 +208,7 @@ func (c *check) judgePassFile(s postgresState, file string, as account) {
 		problem = fmt.Sprintf("the password file %s has mode %04o, so PostgreSQL ignores it", file, st.Mode().Perm())
 	}
 	if problem != "" {
-		c.problem(finding.Warning, finding.Permissions, c.say("give %s the owner %s and mode 600", file, as.name), "its next connection to a primary would fail: %s", problem)
+		c.problem(c.levelWithout(s), finding.Permissions, c.say("give %s the owner %s and mode 600", file, as.name), "its next connection to a primary would fail: %s", problem)
 	}
 }
 
@@ -210,8 +216,8 @@ func (c *check) judgePrimary(s postgresState) {
 	if need, _ := syncStandbys(s.SyncNames); s.Synchronous < need && (c.lasts("standbys") || s.Waits) {
 		c.problem(finding.Degraded, finding.WritesBlocked, "repair the standbys, or correct the setting or their application_name",
 			"commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d replicate", s.SyncNames, need, s.Synchronous)
-	} else if c.role.promoted && c.param("rep_mode", "none") != "sync" && c.copies > 1 && s.Eligible == need && need >= c.copies-1 && c.lasts("spare") {
-		c.problem(finding.Degraded, finding.TooFewStandbys, "wait for fewer standbys, or add one",
+	} else if c.role.promoted && c.param("rep_mode", "none") != "sync" && c.copies > 1 && need > 0 && s.Eligible == need && c.lasts("spare") {
+		c.problem(finding.Degraded, finding.TooFewStandbys, "bring back or add a standby, or wait for fewer",
 			"if a standby is lost, commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and no more replicate", s.SyncNames, need)
 	}
 	if s.Unarchived != "" {

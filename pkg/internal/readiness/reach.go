@@ -76,6 +76,7 @@ func (c *check) noteSilence(l *link) {
 		c.fault(finding.NoNetwork, "check the VLAN and the switch ports of both nodes; if all standbys report this, begin with "+c.activeOn,
 			"it gets no ARP answer on %s for %s, which is active on %s. Either %s is cut off from that network, or %[3]s is; in that case %[4]s may be fit, and the address is unreachable now",
 			l.Name, c.address, c.activeOn, c.Node)
+		c.Obstacles[len(c.Obstacles)-1].Starts = true
 	default:
 		c.unknown(finding.NotCheckable, "%s is active on %s, but has just failed to answer ARP on %s", c.address, c.activeOn, l.Name)
 	}

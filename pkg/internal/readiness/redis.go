@@ -36,6 +36,7 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 		if _, set := settings["save"]; !set || get("save") != "" || get("appendonly") == "yes" {
 			c.needAccess(data, st, as, mayUse)
 			c.needSpace(data)
+			c.needUnprotected(data)
 		}
 		// A dump is replaced by renaming; only the journal is written in place.
 		dump, journal := cmp.Or(get("dbfilename"), "dump.rdb"), cmp.Or(get("appendfilename"), "appendonly.aof")

@@ -212,6 +212,15 @@ pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2 ap
 	set("5433", "set primary_conninfo = 'host=a.invalid hostaddr=192.0.2.1 password=hunter2 application_name=b'")
 	b.finds("nothing")
 	set("5433", "reset primary_slot_name")
+	sh(`psql -c "alter role postgres password 'hunter2'"; sed -i /192.0.2/s/trust/scram-sha-256/ a/pg_hba.conf; pg_ctl -D a reload`)
+	b.finds("nothing")
+	sh(`psql -c "alter role postgres password 'rotated'"`)
+	b.finds("password authentication failed")
+	sh(`sed -i /192.0.2/s/scram-sha-256/trust/ a/pg_hba.conf; pg_ctl -D a reload`)
+	b.finds("nothing")
+	a.copies = 3 // the third runs, and does not replicate
+	a.finds("if a standby is lost, commits hang")
+	a.copies = 0
 	b.copies = 0
 	set("5433", "set default_transaction_read_only = on")
 	b.finds("default_transaction_read_only is on")

@@ -48,7 +48,7 @@ func (p *plan) chooseCompared() {
 		_, known := services[r.op.Type]
 		switch {
 		case r.exempt():
-		case left > 0 && (known || r.op.Class == "systemd" || r.op.Class == "service"):
+		case left > 0 && (known || len(r.trackers) > 0 || r.op.Class == "systemd" || r.op.Class == "service"):
 			r.compared = true
 			left--
 		case volumes > 0 && r.directory != "" && r.op.Params["CRM_meta_clone_max"] == "":

@@ -148,11 +148,56 @@ func (c *check) checkUnit(name string) (command []string, ok bool) {
 		if pid := u.literal("PIDFile"); filepath.IsAbs(pid) && !c.madeByStart(pid) {
 			c.expectPath("directory of the pid file", filepath.Dir(pid), account{})
 		}
-		for _, file := range u["EnvironmentFile"] {
-			if !strings.ContainsAny(file, "%*?[") {
-				c.needPath("environment file", file)
+	}
+	for _, file := range u["EnvironmentFile"] { // systemd reads them before ExecStartPre too
+		if !strings.ContainsAny(file, "%*?[") && (len(u["RequiresMountsFor"]) == 0 || below(file, "/etc")) {
+			c.needPath("environment file", file)
+		}
+	}
+	c.unit = u
+	return u.command(), true
+}
+
+// protects returns the setting that makes a path read-only for the service, or "". The longest path decides.
+func (u unit) protects(path string) (setting string) {
+	if strings.ContainsAny(strings.Join(slices.Concat(u["ReadWritePaths"], u["ReadWriteDirectories"]), ""), `%"'\`) ||
+		len(u["TemporaryFileSystem"]) > 0 || strings.HasPrefix(strings.TrimLeft(strings.Join(u["ExecStart"], ""), "-@:"), "+") {
+		return ""
+	}
+	path = resolve(path)
+	longest := 0
+	apply := func(by string, lists ...string) {
+		for dir := range strings.FieldsSeq(strings.Join(lists, " ")) {
+			if dir = resolve(strings.TrimLeft(dir, "-+")); len(dir) >= longest && (dir == "/" || below(path, dir)) {
+				longest, setting = len(dir), by
 			}
 		}
 	}
-	return u.command(), true
+	switch level := u.literal("ProtectSystem"); {
+	case level == "strict":
+		apply("ProtectSystem", "/")
+		apply("", "/home /root") // left to ProtectHome
+	case level == "full":
+		apply("ProtectSystem", "/usr /boot /etc")
+	case isTrue(level):
+		apply("ProtectSystem", "/usr /boot")
+	}
+	if level := u.literal("ProtectHome"); level != "" && !isFalse(level) {
+		apply("ProtectHome", "/home /root")
+	}
+	if level := u.literal("PrivateTmp"); level != "" && !isFalse(level) || isTrue(u.literal("DynamicUser")) {
+		apply("", "/tmp /var/tmp")
+	}
+	for _, name := range []string{"ReadOnlyPaths", "ReadOnlyDirectories", "InaccessiblePaths"} {
+		apply(name, u[name]...)
+	}
+	apply("", slices.Concat(u["ReadWritePaths"], u["ReadWriteDirectories"])...)
+	return setting
+}
+
+// needUnprotected checks that the unit lets its service write to a path.
+func (c *check) needUnprotected(path string) {
+	if setting := c.unit.protects(path); setting != "" && filepath.IsAbs(path) && !c.madeByStart(path) {
+		c.fault(finding.NotWritable, "choose another place, or add it to ReadWritePaths with: systemctl edit "+c.op.Type, "%s of its unit forbids writing to %s", setting, path)
+	}
 }

@@ -1,0 +1,38 @@
+package readiness
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestServerThatAnAddressFollows(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	nginx, err := findProgram("nginx")
+	if err != nil {
+		t.Skip("SKIPPED: nginx is not installed")
+	}
+	succeeds(t, "sh", "-ec", `mount -t tmpfs none /mnt; ip address add 192.0.2.1/24 dev lo
+echo 'pid /mnt/pid; error_log /mnt/log; events {} http { access_log off; server { listen 8080; listen 127.0.0.1:8081; } }' >/mnt/conf
+`+nginx+` -c /mnt/conf; until pgrep -f '^nginx: worker'; do sleep 0.1; done; echo 'lisen 80;' >>/mnt/conf
+nft 'table inet f { chain in { type filter hook input priority 0; tcp dport 8080-8081 drop; }; }'`)
+	for _, check := range [][]string{{"check=process", "request=nginx"}, {"check=http", "port=8081"}} {
+		round, root, _ := scene{
+			resources:   primitive("vip", "ocf:quorate:IPaddr", "ip=192.0.2.10", "nic=lo") + primitive("t", "ocf:quorate:Track", append(check, "name=up")...),
+			constraints: `<rsc_location id="l" rsc="vip"><rule id="r" score="-5"><expression id="e" attribute="up" operation="ne" value="ok"/></rule></rsc_location>`,
+		}.build(t)
+		round.DigestKey = []byte("key")
+		result, err := round.Run(t.Context(), root)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s := result.Readiness.Setups; len(s) != 1 || len(s[0].Blocked) != 1 || s[0].Blocked[8080] == "" || s[0].Files["/mnt/conf"] == nil {
+			t.Errorf("%v: the setups are %+v", check, s)
+		}
+		if !strings.Contains(fmt.Sprint(result.Found), `unknown directive "lisen"`) || len(result.Readiness.Obstacles) > 0 {
+			t.Errorf("%v: found %v and %v", check, result.Found, result.Readiness.Obstacles)
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package readiness
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestUnitProtectsPaths(t *testing.T) {
+	for _, c := range []struct{ settings, path, want string }{
+		{"", "/srv/log", ""},
+		{"ProtectSystem=strict\nReadWritePaths=-/srv/a /srv/b", "/srv/log", "ProtectSystem"},
+		{"ProtectSystem=strict\nReadWritePaths=-/srv/a /srv/b", "/srv/a/log", ""},
+		{"ProtectSystem=strict\nReadWritePaths=/srv/%i", "/srv/a/log", ""},
+		{"ProtectSystem=strict\nPrivateTmp=yes", "/tmp/log", ""},
+		{"ProtectSystem=strict\nExecStart=+/bin/x", "/srv/log", ""},
+		{"ProtectSystem=true", "/etc/log", ""},
+		{"ProtectSystem=full", "/etc/log", "ProtectSystem"},
+		{"ProtectHome=true", "/home/db", "ProtectHome"},
+		{"ReadWritePaths=/srv\nReadOnlyPaths=/srv/a", "/srv/a/log", "ReadOnlyPaths"},
+	} {
+		u := unit{}
+		u.parse("[Service]\n" + c.settings)
+		if got := u.protects(c.path); got != c.want {
+			t.Errorf("%s under %q: got %q, want %q", c.path, c.settings, got, c.want)
+		}
+	}
+}
+
+func TestUnitWithPreparationNeedsEnvironmentAndLog(t *testing.T) {
+	defer func(dirs []string) { unitDirs = dirs }(unitDirs)
+	_, _, dir := scene{files: map[string]string{"u.service": "[Service]\nExecStartPre=/bin/true\nEnvironmentFile=DIR/gone\nReadOnlyPaths=DIR"}}.build(t)
+	unitDirs = []string{dir}
+	c := &check{round: &round{plan: &plan{}}, resource: &resource{}, ctx: t.Context()}
+	c.checkUnit("u")
+	c.needWritable("log", dir+"/log", account{})
+	if got := fmt.Sprint(c.Obstacles); !strings.Contains(got, "environment file") || !strings.Contains(got, "ReadOnlyPaths") {
+		t.Error(got)
+	}
+}
