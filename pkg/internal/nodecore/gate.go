@@ -3,6 +3,7 @@ package nodecore
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
@@ -74,10 +75,36 @@ func (n *Node) command(e controller.Execute) {
 	n.pub.deferred, n.pub.dirty = append(n.pub.deferred, e), true
 }
 
+// postponed is a start that waits for the owner of a served address to join; see [Node.awaitOwner].
+// In the executor it could not be withdrawn before the next join, and the DC would see two owners.
+type postponed struct {
+	controller.Execute
+	until time.Time
+}
+
 func (n *Node) activate(e controller.Execute) {
 	n.endSearch()
+	if wait := n.awaitOwner(&e.Op); wait > 0 {
+		n.postponed = append(n.postponed, postponed{e, n.host.Now().Add(wait)})
+		return
+	}
+	n.handOver(e)
+}
+
+// resume executes the postponed starts whose time has come.
+func (n *Node) resume(now time.Time) {
+	n.postponed = slices.DeleteFunc(n.postponed, func(p postponed) bool {
+		if now.Before(p.until) {
+			return false
+		}
+		n.handOver(p.Execute)
+		return true
+	})
+}
+
+func (n *Node) handOver(e controller.Execute) {
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
-	e.Op.Unrecorded, e.Op.StartDelay = n.pub.guardErr, max(e.Op.StartDelay, n.awaitOwner(&e.Op))
+	e.Op.Unrecorded = n.pub.guardErr
 	n.host.Execute(e.Op)
 }
 
@@ -106,9 +133,9 @@ func (n *Node) admit(ok func(*lrm.Op) bool) {
 	})
 }
 
-// refuse gives up operations that wait for a publication.
+// refuse gives up operations that wait for a publication or for an owner.
 func (n *Node) refuse(why string, which func(controller.Execute) bool) {
-	n.pub.deferred = slices.DeleteFunc(n.pub.deferred, func(e controller.Execute) bool {
+	refused := func(e controller.Execute) bool {
 		if !which(e) {
 			return false
 		}
@@ -116,5 +143,7 @@ func (n *Node) refuse(why string, which func(controller.Execute) bool) {
 		n.pub.dirty = true
 		n.Controller.Refused(n.host.Now(), &e.Op, why)
 		return true
-	})
+	}
+	n.pub.deferred = slices.DeleteFunc(n.pub.deferred, refused)
+	n.postponed = slices.DeleteFunc(n.postponed, func(p postponed) bool { return refused(p.Execute) })
 }

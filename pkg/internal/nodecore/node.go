@@ -82,6 +82,7 @@ type Node struct {
 	maintenance bool // the transient attribute
 
 	gate      gate
+	postponed []postponed
 	pub       publisher
 	release   release
 	search    search
@@ -230,6 +231,7 @@ func (n *Node) View(v ccm.View) {
 		n.goesOnWithout = len(v.Lost) > 0
 	}
 	n.gate.prune(v.Instance)
+	n.refuse("the view that commanded it has ended", func(e controller.Execute) bool { return e.Instance != v.Instance })
 	n.Controller.View(now, v)
 	n.Edits.View(now, v)
 	n.CheckLease()

@@ -159,6 +159,7 @@ func (n *Node) Probed(name string, links claim.Links) {
 
 // serve does what is due for the fronts.
 func (n *Node) serve(now time.Time) {
+	n.resume(now)
 	n.followFronts()
 	s := &n.serving
 	if len(s.fronts) == 0 {
@@ -423,6 +424,9 @@ func (n *Node) nextServe(now time.Time) (next time.Time) {
 		if !t.IsZero() && (next.IsZero() || t.Before(next)) {
 			next = t
 		}
+	}
+	for _, p := range n.postponed {
+		at(p.until)
 	}
 	for _, f := range s.fronts {
 		at(f.Next(claim.Self{Quorum: s.since.IsZero()}))
