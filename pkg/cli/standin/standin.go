@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/result"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/internal/options"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -90,6 +91,7 @@ func agent(name, title string, params []*cib.Element) *cib.Element {
 // NewPacemakerd returns the stand-in of pacemakerd, which agents ask for the version.
 func NewPacemakerd(env *cli.Env) *cobra.Command {
 	var ver, features bool
+	var out *tool.Tool
 	c := &cobra.Command{
 		Use:   "pacemakerd --version | --features",
 		Short: "the version of Pacemaker whose interfaces agents find here",
@@ -97,6 +99,12 @@ func NewPacemakerd(env *cli.Env) *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			switch {
 			case features:
+				list := cib.New("features")
+				for name := range strings.FieldsSeq(version.Features) {
+					list = list.WithChild(result.Texts("feature", name))
+				}
+				out.Schemaless = false
+				out.Add(cib.New("pacemakerd", "version", Compatible, "build", "quorate-"+version.Version, "feature_set", version.FeatureSet).WithChild(list))
 				fmt.Fprintf(env.Stdout, "Pacemaker %s (Build: quorate-%s)\n Supporting v%s: %s\n", Compatible, version.Version, version.FeatureSet, version.Features)
 			case ver:
 				fmt.Fprintf(env.Stdout, "Pacemaker %s\nImplemented by %s\n", Compatible, cli.Version())
@@ -106,6 +114,7 @@ func NewPacemakerd(env *cli.Env) *cobra.Command {
 			return nil
 		},
 	}
+	out = tool.Forms(c, env)
 	c.Flags().BoolVarP(&ver, "version", "$", false, "print the version")
 	c.Flags().BoolVarP(&features, "features", "F", false, "print the version and the features")
 	return c

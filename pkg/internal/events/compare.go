@@ -153,7 +153,7 @@ func placements(was, is *summary, started string) (out []string) {
 		case r.State == health.Pending, r.State != o.State && (r.State == health.Blocked || r.State == health.Failed):
 			note(r.ID, string(r.State)+" on", r.Nodes)
 			continue
-		case len(from) == 1 && len(to) == 1:
+		case len(from) == 1 && len(to) == 1 && len(o.Promoted)+len(r.Promoted) == 0: // a replica has data of its own
 			note(r.ID, "moved "+from[0]+" ->", to)
 		default:
 			// Nobody has seen a resource stop on a node that is gone.
