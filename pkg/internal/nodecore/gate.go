@@ -59,6 +59,7 @@ func (n *Node) command(e controller.Execute) {
 		n.execute(e.Op)
 		return
 	}
+	n.noticeLeaseEnd()
 	if !n.departure.began.IsZero() {
 		n.Controller.Refused(n.host.Now(), &e.Op, "this node is leaving")
 		return
@@ -93,6 +94,9 @@ func (n *Node) activate(e controller.Execute) {
 
 // resume executes the postponed starts whose time has come.
 func (n *Node) resume(now time.Time) {
+	if len(n.postponed) > 0 {
+		n.noticeLeaseEnd()
+	}
 	n.postponed = slices.DeleteFunc(n.postponed, func(p postponed) bool {
 		if now.Before(p.until) {
 			return false
@@ -100,6 +104,15 @@ func (n *Node) resume(now time.Time) {
 		n.handOver(p.Execute)
 		return true
 	})
+}
+
+// noticeLeaseEnd comes before a start, which after a pause may be read before any timer. The gate would
+// refuse it, but the resource would count as active until then, and past its deadline that means a reset.
+// An executor that knows of the end of the lease refuses at once.
+func (n *Node) noticeLeaseEnd() {
+	if end := n.host.Lease().Stop; !end.IsZero() && !n.host.Now().Before(end) {
+		n.CheckLease()
+	}
 }
 
 func (n *Node) handOver(e controller.Execute) {
@@ -124,6 +137,9 @@ func (n *Node) covered(op *lrm.Op) bool {
 
 // admit executes the operations that waited for a publication and satisfy ok.
 func (n *Node) admit(ok func(*lrm.Op) bool) {
+	if len(n.pub.deferred) > 0 {
+		n.noticeLeaseEnd()
+	}
 	n.pub.deferred = slices.DeleteFunc(n.pub.deferred, func(e controller.Execute) bool {
 		if !ok(&e.Op) {
 			return false
