@@ -117,6 +117,13 @@ func TestDRBDGuide(t *testing.T) {
 	s.stayWhole()
 	s.follow("drbd.md", "Switch over")
 	s.takesOver(w, "n2")
+	s.step("the wrong handler is reported", func() {
+		s.ok("n2", "sed", "-i", "s/unfence-peer /after-resync-target /", "/etc/drbd.d/r0.res")
+		s.says("n2", "rename the handler", "quorate", "doctor")
+		s.ok("n2", "sh", "-ec", "sed -i 's/after-resync-target /unfence-peer /' /etc/drbd.d/r0.res; sync")
+	})
+	s.whole()
+	s.step("the link flaps", func() { s.flap(w, "n2", "n1") })
 	s.whole()
 	s.endure(w)
 }
@@ -214,7 +221,7 @@ func TestDRBDHaresources(t *testing.T) {
 		spec.Texts["/etc/systemd/system/mariadb.service.d/slow.conf"] = "[Service]\nExecStart=\nExecStart=/usr/sbin/mariadbd\n" // without the recovery of Galera
 	})
 	s.haresources = true
-	s.follow("drbd.md", "Mirror a disk", "disk { fencing", "# ", "fence-peer ", "# ", "after-resync-target", "# ")
+	s.follow("drbd.md", "Mirror a disk", "disk { fencing", "# ", "fence-peer ", "# ", "unfence-peer", "# ")
 	s.follow("drbd.md", "Create the database")
 	s.follow("drbd.md", "With haresources")
 	s.form()

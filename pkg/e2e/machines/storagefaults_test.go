@@ -68,6 +68,7 @@ var storageFaults = []storageFault{
 		s.disconnect(w, owner)
 		s.must(s.machines[owner].Mend())
 	}},
+	{"the replication link fails again as the resync ends", true, (*storage).flap},
 	{"both links of the primary fail", true, func(s *storage, w workload, owner, standby string) {
 		s.must(s.machines[owner].Cut())
 		s.takesOver(w, standby)
@@ -153,6 +154,20 @@ func (s *storage) disconnect(w workload, owner string) {
 	if found, _ := faultsIn(seen); found == 0 && !s.haresources {
 		s.t.Errorf("no finding while the secondary is out of date: %s", seen)
 	}
+}
+
+// flap requires that the handler which ends one disconnection leaves the constraint of the next alone.
+func (s *storage) flap(w workload, owner, standby string) {
+	s.t.Helper()
+	s.disconnect(w, owner)
+	s.must(s.machines[owner].Mend())
+	s.ok(standby, "sh", "-c", "until grep -q ds:UpToDate/UpToDate /proc/drbd; do sleep 0.05; done")
+	s.disconnect(w, owner)
+	for _, name := range servers {
+		s.ok(name, "sh", "-c", "while grep -qs 'fence-[p]eer' /proc/[0-9]*/cmdline; do sleep 1; done")
+	}
+	s.ok(owner, "sh", "-c", "quorate constraint list | grep drbd-fence-by-handler")
+	s.must(s.machines[owner].Mend())
 }
 
 // endure does the faults in a seeded order, each kind once before any is repeated. After each, the

@@ -6,7 +6,11 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/lazyre"
 )
+
+// lateUnfence matches a handler that runs on the secondary, where nothing orders it before the primary's next fence-peer.
+var lateUnfence = lazyre.Pattern{Expr: `(?m)^\s*after-resync-target\s.*crm-unfence-peer`}
 
 // askDRBD asks the kernel for the state of the disks, which opens no device. DRBD's word is
 // final, so a symptom need not last.
@@ -14,6 +18,12 @@ func (c *check) askDRBD(ctx context.Context) {
 	answer, ok := c.ask(ctx, nil, nil, "drbdadm", "-c", c.param("drbdconf", "/etc/drbd.conf"), "dstate", c.param("drbd_resource", ""))
 	if !ok {
 		return
+	}
+	if c.role.promoted {
+		if config, _ := c.ask(ctx, nil, nil, "drbdadm", "-c", c.param("drbdconf", "/etc/drbd.conf"), "dump", c.param("drbd_resource", "")); lateUnfence.Get().MatchString(config) {
+			c.problem(finding.Warning, finding.NotValid, "rename the handler to unfence-peer on both nodes",
+				"crm-unfence-peer is the handler after-resync-target, so a link that fails twice in a row can leave outdated data free to be promoted")
+		}
 	}
 	stale, alone, ok := parseDiskStates(answer)
 	const remedy = "see drbdadm status and dmesg there"
