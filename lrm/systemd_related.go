@@ -140,3 +140,18 @@ func (b *bus) withHandlers(ctx context.Context, units []string) ([]string, error
 	}
 	return units, nil
 }
+
+// unloadedRequirement returns a service or socket without which a unit cannot start and which systemd
+// cannot load, with its load state, or "". Mounts and devices are left out: they may appear later.
+func (b *bus) unloadedRequirement(ctx context.Context, unit string) (other, load string) {
+	needed, _ := b.related(ctx, unit, "Requires", "Requisite", "BindsTo") // this only explains; the start decides
+	for _, other := range needed {
+		if !strings.HasSuffix(other, ".service") && !strings.HasSuffix(other, ".socket") {
+			continue
+		}
+		if s, _ := b.state(ctx, other); s.load != "" && s.load != "loaded" && s.stopped() {
+			return other, s.load
+		}
+	}
+	return "", ""
+}

@@ -369,3 +369,17 @@ func TestUnitThatAnotherMayStartIsNotReleased(t *testing.T) {
 		}
 	}
 }
+
+func TestValidationNamesAMissingRequirement(t *testing.T) {
+	f, address := privateBus(t)
+	for relation, want := range map[string]string{"Requires": "unit data.mount requires web.service, which is not-found", "Wants": ""} {
+		f.mu.Lock()
+		f.relation = relation
+		delete(f.units, "web.service")
+		f.mu.Unlock()
+		op := Op{Resource: "u", Class: "systemd", Type: "data.mount", Name: "validate-all", Timeout: time.Minute}
+		if r, _, _ := Once(t.Context(), Config{SystemBus: address}, op); r.ExitReason != want {
+			t.Errorf("%s: %+v", relation, r)
+		}
+	}
+}

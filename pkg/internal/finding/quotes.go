@@ -13,6 +13,7 @@ var quotesNothing = []Cause{AgentMissing, SecretMissing, ProgramMissing, NoNetwo
 // summaries stand in for the texts that are hidden. A cause without one is shown by its name.
 var summaries = map[Cause]string{
 	BackendMissing: "nothing listens where it passes requests to", NameUnresolved: "the name of another node cannot be resolved",
+	NotReloaded: "its configuration has changed since it was loaded", ConfigDiffers: "its configuration differs",
 	ConfigTest: "its configuration test fails", NotValid: "it is not valid there", NotReplicating: "it does not replicate",
 	FileMissing: "a file or directory is missing", UserMissing: "a user or group is missing", Permissions: "a file has the wrong owner or mode",
 	NotWritable: "a file system is full or read-only", ImageMissing: "its image is missing", KeyMismatch: "a TLS key does not match its certificate",
@@ -46,6 +47,7 @@ func (r Readiness) WithoutQuotes() *Readiness {
 		for port := range s.Blocked {
 			shown.Blocked[port] = rootSees
 		}
+		shown.Running, shown.Listening = s.Running, s.Listening
 		shown.Admitted, shown.Shut, shown.Unreachable = s.Admitted, s.Shut, s.Unreachable
 		shown.Usable, shown.Unusable = s.Usable, map[string]Obstacle{}
 		for key, o := range s.Unusable {

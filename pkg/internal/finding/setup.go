@@ -29,6 +29,9 @@ type Setup struct {
 	// Admitted are the service's TCP ports that the firewall lets in, and Shut those of Blocked on which an active service listens.
 	Admitted []uint16 `json:"admitted,omitempty"`
 	Shut     []uint16 `json:"shut,omitempty"`
+	// Running: it is a proxy that runs on standbys too, and Listening are its ports at the floating address.
+	Running   bool     `json:"running,omitempty"`
+	Listening []uint16 `json:"listening,omitempty"`
 	// Unreachable: all its ports are shut, and its floating address serves nothing else.
 	Unreachable bool `json:"unreachable,omitempty"`
 }
@@ -50,3 +53,6 @@ const NameUnresolved Cause = "name-unresolved"
 
 // CompareAttribute is the meta attribute that, if false, exempts a resource from that comparison.
 const CompareAttribute = "compare-nodes"
+
+// NotReloaded is the cause of a Problem of a server whose configuration has changed since it read it.
+const NotReloaded Cause = "not-reloaded"

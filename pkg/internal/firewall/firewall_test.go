@@ -16,6 +16,8 @@ func TestFirewall(t *testing.T) {
 		"": Accepts,
 		nft("accept", `iifname != "lo" tcp dport 80 counter drop`):                 Drops,
 		nft("accept", "tcp dport 1-1024 reject with tcp reset"):                    Drops,
+		nft("drop", "ip daddr 10.0.0.1 tcp dport 80 accept"):                       Drops,
+		nft("drop", "ip daddr 10.0.0.0/24 tcp dport 80 accept"):                    Unsure,
 		nft("accept", "ip daddr 10.0.0.9 tcp dport 80 drop"):                       Drops,
 		nft("accept", "ip saddr 192.0.2.1 tcp dport 80 drop"):                      Accepts,
 		nft("accept", "tcp dport 80 ct count over 20 drop"):                        Accepts,

@@ -239,6 +239,7 @@ func (c connection) match(words []string) (m matched) {
 		case word == "ip daddr":
 			if !meets(c.isFloating) {
 				m.some = true
+				applies = negated || slices.ContainsFunc(strings.Split(words[i], ","), c.mayBeFloating)
 			}
 		default:
 			m.some = true
@@ -262,4 +263,10 @@ func inRange(port uint16, text string) bool {
 // isFloating reports whether an address is the only floating one. Of several, any may be the service's.
 func (c connection) isFloating(text string) bool {
 	return len(c.floating) == 1 && c.floating[0].String() == strings.TrimSuffix(text, "/32")
+}
+
+// mayBeFloating is false for a single address that is not a floating one, such as the node's own.
+func (c connection) mayBeFloating(text string) bool {
+	ip, err := netip.ParseAddr(strings.TrimSuffix(text, "/32"))
+	return err != nil || len(c.floating) == 0 || slices.Contains(c.floating, ip)
 }

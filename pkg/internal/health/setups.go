@@ -44,6 +44,10 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 				o, found = finding.Obstacle{Resource: r.ID, Cause: finding.OtherFilesystem, Remedy: unlessIntended("attach the same disk to both, and name it by UUID or by /dev/disk/by-id", r.ID),
 					Text: fmt.Sprintf("its device holds another file system (UUID %s) than the one that is mounted on %s (%s)", own, list[i].node, other)}, true
 			}
+			if missing := silentPorts(s.Setup, list[i].Setup); len(missing) > 0 && len(missing) == len(list[i].Listening) {
+				o := notListening(s.Setup, missing[0], list[i].node)
+				obstacles[s.node] = append(obstacles[s.node], o)
+			}
 			if open := list[i].Open; len(open) > 0 && !slices.ContainsFunc(open, func(port uint16) bool { return s.Blocked[port] == "" }) {
 				blocked := portBlocked(s.Setup, open[0], list[i].node) // the warning is among the differences
 				blocked.Remedy = unlessIntended(blocked.Remedy, r.ID)
@@ -88,12 +92,28 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 		dotted := func(v []int) string { return strings.ReplaceAll(strings.Trim(fmt.Sprint(v), "[]"), " ", ".") }
 		add(finding.OlderServer, "upgrade it", "its server has version %s, which may not read the data of version %s", dotted(standby.Version), dotted(active.Version))
 	}
+	if o, found := unusable(standby, active, finding.ConfigDiffers); found {
+		out = append(out, o)
+	}
+	if missing := silentPorts(standby, active); len(missing) > 0 {
+		out = append(out, notListening(standby, missing[0], node))
+	}
 	for _, port := range active.Open {
 		if standby.Blocked[port] != "" {
 			out = append(out, portBlocked(standby, port, node))
 		}
 	}
 	return out
+}
+
+// silentPorts are those on which only the proxy of the active node listens.
+func silentPorts(standby, active finding.Setup) []uint16 {
+	return slices.DeleteFunc(slices.Clone(active.Listening), func(port uint16) bool { return !standby.Running || slices.Contains(standby.Listening, port) })
+}
+
+func notListening(standby finding.Setup, port uint16, active string) finding.Obstacle {
+	return finding.Obstacle{Resource: standby.Resource, Cause: finding.WrongPort, Starts: true, Remedy: "correct the address that it binds to, or reload it",
+		Text: fmt.Sprintf("its server would not listen on TCP port %d of the address, as it does on %s", port, active)}
 }
 
 func portBlocked(standby finding.Setup, port uint16, active string) finding.Obstacle {

@@ -9,7 +9,7 @@ import (
 
 func TestSetups(t *testing.T) {
 	type files = map[string][]string
-	active := finding.Setup{Resource: "r", Active: true, Basis: "k", Files: files{"/a": {"1", "2"}, "/b": {"3"}}, Owners: map[string]string{"db": "1:1"}, Version: []int{10, 11}, Open: []uint16{80},
+	active := finding.Setup{Resource: "r", Active: true, Basis: "k", Files: files{"/a": {"1", "2"}, "/b": {"3"}}, Owners: map[string]string{"db": "1:1"}, Version: []int{10, 11}, Open: []uint16{80}, Listening: []uint16{80, 443},
 		Settings: files{"port": {"1"}, "dir": {"2"}, "save": {"3"}}, Usable: []string{"root"}}
 	for name, c := range map[string]struct {
 		standby finding.Setup
@@ -24,6 +24,8 @@ func TestSetups(t *testing.T) {
 		"unusable on both": {finding.Setup{Unusable: map[string]finding.Obstacle{"other": {Cause: finding.Permissions, Text: "denied"}}}, ""},
 		"uid":              {finding.Setup{Owners: map[string]string{"db": "2:1"}}, "uid:gid 2:1, but 1:1 on a"},
 		"older":            {finding.Setup{Version: []int{10, 5}}, "version 10.5, which may not read the data of version 10.11"},
+		"a port less":      {finding.Setup{Running: true, Listening: []uint16{80}}, "would not listen on TCP port 443"},
+		"asynchronous":     {finding.Setup{Unusable: map[string]finding.Obstacle{"root": {Cause: finding.ConfigDiffers, Text: "no wait"}}}, "as a is: no wait"},
 		"firewall drops":   {finding.Setup{Blocked: map[uint16]string{80: "the rule"}}, "TCP port 80, which is open on a: the rule"},
 	} {
 		in := scene{resources: primitive("r"), constraints: location("l", "r", "a", "100")}.input(t)

@@ -42,7 +42,8 @@ func (c *cluster) lowScore(id string, n pengine.Node) (Reason, bool) {
 	r.Text = fmt.Sprintf("the promotion score of %s is %s", id, value)
 	if meaning := c.replication(id, n, value); meaning != "" {
 		// A standby connects only after the promotion, and is scored by the primary's next monitor.
-		r.Text, r.early = fmt.Sprintf("%s %s (promotion score %s)", id, meaning, value), c.settles(id, n.Name())
+		r.Text, r.early = fmt.Sprintf("%s %s (promotion score %s)", id, meaning, value), c.settles(id, n.Name()) ||
+			slices.ContainsFunc(c.plan[id].promoted, func(node string) bool { return c.settles(id, node) })
 		r.Remedy = fmt.Sprintf("see the server's log on %s, and check primary_conninfo, its password and pg_hba.conf", n.Name())
 	}
 	return r, strings.HasPrefix(value, "-")

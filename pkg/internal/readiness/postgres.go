@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/internal/finding"
@@ -45,6 +46,8 @@ const postgresQuery = `select json_build_object(
 'Data', current_setting('data_directory'),
 'Listen', current_setting('listen_addresses'),
 'HBA', current_setting('hba_file'),
+'Loaded', pg_conf_load_time(),
+'Sources', (select json_agg(distinct sourcefile) from pg_file_settings where sourcefile !~ '(recovery|rep_mode)[.]conf$'),
 'BadLine', (select min(line_number) from pg_hba_file_rules where error is not null and type is null),
 'Rules', (select json_agg(json_build_object('Type', type, 'Users', user_name, 'Address', address, 'Mask', netmask, 'Method', auth_method, 'Rejects', auth_method = 'reject'))
   from pg_hba_file_rules where type <> 'local' and 'replication' = any(database)),
@@ -74,6 +77,9 @@ type postgresState struct {
 	HasPassword    bool
 	Behind         float64
 	Listen, HBA    string
+	// Loaded is when it last read HBA and Sources, the files of its settings.
+	Loaded  time.Time
+	Sources []string
 	// BadLine is the first invalid line of the file HBA, and Rules are its lines for replication over TCP.
 	BadLine int
 	Rules   []hbaRule
@@ -140,7 +146,8 @@ func (c *check) askPostgres(ctx context.Context) {
 	}
 	c.judgePostgres(state)
 	if u, err := user.Lookup(owner); err == nil && c.role.promotable {
-		if c.judgePassFile(state, cmp.Or(state.PassFile, filepath.Join(u.HomeDir, ".pgpass")), account{owner, who}); c.ok() && len(c.Found) == 0 {
+		found := len(c.Found)
+		if c.judgePassFile(state, cmp.Or(state.PassFile, filepath.Join(u.HomeDir, ".pgpass")), account{owner, who}); c.ok() && len(c.Found) == found {
 			c.reconnect(ctx, state, who, client)
 		}
 	}
@@ -154,12 +161,14 @@ func (c *check) judgePostgres(s postgresState) {
 	if s.BadLine > 0 {
 		c.fault(finding.ConfigTest, "correct it; the view pg_hba_file_rules says what is wrong", "line %d of %s is invalid", s.BadLine, s.HBA)
 	}
+	c.describeWaiting(s)
 	switch {
 	case s.Standby && c.role.follows():
 		c.judgeStandby(s)
 		c.judgePromotion(s)
 		c.needStandbySignal(s)
 		c.judgeFollowing(s)
+		c.unchangedSince(s.Loaded, append(s.Sources, s.HBA))
 	case !s.Standby && (c.role.promoted || !c.role.promotable):
 		c.judgePrimary(s)
 		if c.role.promoted {

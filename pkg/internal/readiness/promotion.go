@@ -47,6 +47,19 @@ func (c *check) judgePromotion(s postgresState) {
 	}
 }
 
+// describeWaiting notes for the comparison whether commits wait for a standby. The survivor of a pair has none to wait for.
+func (c *check) describeWaiting(s postgresState) {
+	const key = "synchronous commit"
+	switch {
+	case c.Setup == nil || c.Setup.Unusable == nil || c.copies < 3 || c.param("rep_mode", "none") == "sync":
+	case s.SyncNames != "":
+		c.Setup.Usable = append(c.Setup.Usable, key)
+	default:
+		c.Setup.Unusable[key] = finding.Obstacle{Cause: finding.ConfigDiffers, Remedy: "set synchronous_standby_names and synchronous_commit as on the primary, and reload",
+			Text: "after its promotion commits would wait for no standby, so the next failover could lose some"}
+	}
+}
+
 // excuseStandbys notes what a primary knows against the obstacles of its standbys; see [finding.Readiness.Refutes].
 func (c *check) excuseStandbys(s postgresState) {
 	note := func(cause finding.Cause, text string) {

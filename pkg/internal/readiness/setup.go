@@ -98,6 +98,9 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 		if t != nil {
 			c.describePaths(t, family)
 			c.describeBackends(t, family)
+			if plain && c.role.runs {
+				c.needReload(t, family, c.named())
+			}
 		}
 		if !slices.ContainsFunc(c.resources, func(p *resource) bool {
 			return p.op.Type == "portblock" || unknown(p) && slices.Contains(p.with, c.resource)

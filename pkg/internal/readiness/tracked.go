@@ -57,6 +57,7 @@ func (c *check) checkTracked(ctx context.Context) {
 	c.Setup = &finding.Setup{Resource: c.id, Active: c.provides}
 	listening := listeners()
 	var s *service
+	var servers []process
 	for _, p := range c.host.processes() {
 		named := slices.ContainsFunc(c.trackers, func(t *resource) bool { return t.trackedProcess() == p.name })
 		if !named && !isProxy(p.name) || !p.neighbor() {
@@ -68,6 +69,7 @@ func (c *check) checkTracked(ctx context.Context) {
 		})
 		if named || slices.ContainsFunc(own, c.asks) {
 			c.servedBy(own)
+			servers = append(servers, p)
 			if s == nil {
 				s = c.proxyOf(p)
 			}
@@ -80,19 +82,39 @@ func (c *check) checkTracked(ctx context.Context) {
 	}
 	c.describePorts(ctx, "")
 	c.Setup.Unreachable = false // the address may be meant for something else
+	if c.Setup.Running = s != nil; c.Setup.Running {
+		for _, at := range c.ports {
+			c.Setup.Listening = append(c.Setup.Listening, at.Port())
+		}
+		c.Setup.Listening = slices.Compact(slices.Sorted(slices.Values(c.Setup.Listening)))
+	} else if servers == nil {
+		s = c.stoppedProxy()
+	}
 	first := slices.IndexFunc(c.resources, func(o *resource) bool { return o.compared && !o.disabled && slices.Equal(o.trackers, c.trackers) })
 	if s == nil || c.resources[first] != c.resource { // one address speaks for all that follow the server
 		return
 	}
 	name := filepath.Base(s.program)
-	c.digestFiles(s, name)
-	// The running server is unaffected, so the address could still move here.
+	// Where the address may go is decided by the health check, so these faults are no obstacles.
 	before := len(c.Obstacles)
 	c.server(ctx, s)
 	for _, o := range c.Obstacles[before:] {
 		c.problem(finding.Warning, o.Cause, o.Remedy, "%s could not start again: %s", name, o.Text)
 	}
+	if c.Setup.Running {
+		c.needReload(c.digestFiles(s, name), name, servers)
+	}
 	c.Obstacles = c.Obstacles[:before]
+}
+
+// stoppedProxy returns the proxy that a check names, with its usual configuration, or nil.
+func (c *check) stoppedProxy() *service {
+	for _, t := range c.trackers {
+		if s := services[t.trackedProcess()]; isProxy(t.trackedProcess()) && s.configFlag != "" && exists(s.config) {
+			return &s
+		}
+	}
+	return nil
 }
 
 func (c *check) asks(l listener) bool {

@@ -2,8 +2,12 @@ package readiness
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 func TestServerThatAnAddressFollows(t *testing.T) {
@@ -28,11 +32,25 @@ nft 'table inet f { chain in { type filter hook input priority 0; tcp dport 8080
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s := result.Readiness.Setups; len(s) != 1 || len(s[0].Blocked) != 1 || s[0].Blocked[8080] == "" || s[0].Files["/mnt/conf"] == nil {
+		if s := result.Readiness.Setups; len(s) != 1 || len(s[0].Blocked) != 1 || s[0].Blocked[8080] == "" || s[0].Files["/mnt/conf"] == nil || fmt.Sprint(s[0].Listening) != "[8080]" {
 			t.Errorf("%v: the setups are %+v", check, s)
 		}
 		if !strings.Contains(fmt.Sprint(result.Found), `unknown directive "lisen"`) || len(result.Readiness.Obstacles) > 0 {
 			t.Errorf("%v: found %v and %v", check, result.Found, result.Readiness.Obstacles)
+		}
+	}
+}
+
+func TestProxyOlderThanItsConfiguration(t *testing.T) {
+	file, first := t.TempDir(), process{pid: 1}
+	for want, changed := range []time.Time{first.started().Add(-time.Minute), time.Now()} {
+		if err := os.Chtimes(file, changed, changed); err != nil {
+			t.Fatal(err)
+		}
+		c := onNodeB()
+		c.Setup, c.Memory["x"].Symptoms["reload"] = &finding.Setup{}, 1
+		if c.needReload(&tree{files: []string{file}}, "haproxy", []process{first}); len(c.Found) != want {
+			t.Errorf("changed at %v: %v", changed, c.Found)
 		}
 	}
 }
