@@ -70,6 +70,9 @@ func TestReplicationError(t *testing.T) {
 	if got := replicationError(refusedLogin + "x [3] LOG:  started streaming WAL from primary\n"); got != "" {
 		t.Errorf("after the repair: %s", got)
 	}
+	if got := replicationError(refusedLogin + "x [3] LOG:  received fast shutdown request\n"); got != "" {
+		t.Errorf("after a stop: %s", got)
+	}
 }
 
 func FuzzQuotations(f *testing.F) {

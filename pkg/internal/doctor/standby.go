@@ -50,7 +50,7 @@ func tail(path string) string {
 }
 
 // replicationError returns the last error of the WAL receiver in a log, unless streaming began
-// after it. Other lines are never quoted, because they may hold queries or passwords.
+// or the server was stopped after it. Other lines are never quoted, because they may hold queries or passwords.
 func replicationError(log string) (why string) {
 	starts := []string{"could not connect to the primary", "could not receive data from WAL stream", "could not start WAL streaming", "database system identifier differs", "highest timeline"}
 	for line := range strings.Lines(log) {
@@ -58,7 +58,7 @@ func replicationError(log string) (why string) {
 		switch {
 		case slices.ContainsFunc(starts, func(s string) bool { return strings.HasPrefix(message, s) }):
 			why = strings.Join(strings.Fields(message), " ")
-		case strings.Contains(line, "LOG:  started streaming WAL"):
+		case strings.Contains(line, "LOG:  started streaming WAL"), strings.HasSuffix(line, " shutdown request\n"):
 			why = ""
 		}
 	}

@@ -213,6 +213,8 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	if log := settings["log-bin"]; filepath.IsAbs(log) && settings["skip-log-bin"] == "" {
 		c.needWritable("binary log", strings.TrimSuffix(log, filepath.Ext(log))+".index", who)
 	}
+	c.needRunDirectory("socket", settings["socket"], who)
+	c.needRunDirectory("pid file", settings["pid-file"], who)
 	c.expectWrites(settings)
 	if settings["skip-ssl"] == "" {
 		c.needCertificate(settings["ssl-cert"], who)

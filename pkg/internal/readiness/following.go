@@ -29,6 +29,17 @@ func (c *check) judgeFollowing(s postgresState) {
 	}
 }
 
+// missesAddress reports whether a standby replicates from a floating address on which it would not listen itself.
+func (c *check) missesAddress(s postgresState) bool {
+	for name := range strings.SplitSeq(s.Listen, ",") {
+		name = strings.Trim(name, ` "`)
+		if ip, err := netip.ParseAddr(name); name == s.Target || ip.IsUnspecified() || err != nil && name != "localhost" && !c.isNodeName(name) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(c.resources, func(r *resource) bool { return r.address.String() == s.Target && slices.Contains(r.with, c.resource) })
+}
+
 // isFixedHost reports whether a host is known to be another node itself. Any other may be a proxy, or a name that moves.
 func (c *check) isFixedHost(host string) bool {
 	host = strings.ToLower(host)

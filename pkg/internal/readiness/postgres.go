@@ -145,6 +145,7 @@ func (c *check) askPostgres(ctx context.Context) {
 		c.explainPause(ctx, who, state)
 	}
 	c.judgePostgres(state)
+	c.unchangedSince(state.Loaded, append(state.Sources, state.HBA), c.role.follows())
 	if u, err := user.Lookup(owner); err == nil && c.role.promotable {
 		found := len(c.Found)
 		if c.judgePassFile(state, cmp.Or(state.PassFile, filepath.Join(u.HomeDir, ".pgpass")), account{owner, who}); c.ok() && len(c.Found) == found {
@@ -168,7 +169,6 @@ func (c *check) judgePostgres(s postgresState) {
 		c.judgePromotion(s)
 		c.needStandbySignal(s)
 		c.judgeFollowing(s)
-		c.unchangedSince(s.Loaded, append(s.Sources, s.HBA))
 	case !s.Standby && (c.role.promoted || !c.role.promotable):
 		c.judgePrimary(s)
 		if c.role.promoted {
@@ -193,6 +193,8 @@ func (c *check) judgeStandby(s postgresState) {
 	}
 	if onlyLocal(s.Listen) {
 		c.fault(finding.AdmitsNoPeers, "set listen_addresses as on the primary, and restart it", "listen_addresses is '%s', so after a promotion no client or standby could connect", s.Listen)
+	} else if c.missesAddress(s) {
+		c.fault(finding.AdmitsNoPeers, "set listen_addresses to '*', and restart it", "listen_addresses is '%s', so after a promotion nobody could connect to %s", s.Listen, s.Target)
 	} else if s.BadLine == 0 && !admitsPeers(s.Rules, s.User, c.host.networkOf(s.Sender)) {
 		c.fault(finding.AdmitsNoPeers, "add the primary's line for replication to it, and reload", "%s has no replication line that admits the other nodes%s, so after a promotion no standby could connect",
 			s.HBA, strings.TrimSuffix(" as "+s.User, " as "))

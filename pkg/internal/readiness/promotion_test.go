@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -61,4 +62,14 @@ func FuzzSyncStandbys(f *testing.F) {
 			t.Errorf("%d of %q", need, names)
 		}
 	})
+}
+
+func TestStandbyListensOnTheFloatingAddress(t *testing.T) {
+	for listen, ok := range map[string]bool{"*": true, "0.0.0.0": true, "db.example": true, "10.0.0.2, 10.0.0.9": true, "localhost,10.0.0.2": false, "b": false} {
+		c := onNodeB()
+		c.resources = []*resource{{address: netip.MustParseAddr("10.0.0.9"), with: []*resource{c.resource}}}
+		if c.missesAddress(postgresState{Listen: listen, Target: "10.0.0.9"}) == ok {
+			t.Errorf("%q: want fit = %v", listen, ok)
+		}
+	}
 }

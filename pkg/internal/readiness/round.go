@@ -64,6 +64,8 @@ type Checked struct {
 	// Steady is since when it has run here with the same roles, and Symptoms since when each has been seen.
 	Steady   int64            `json:"b,omitempty"`
 	Symptoms map[string]int64 `json:"y,omitempty"`
+	// Loaded is the configuration that its running server was last known to have read.
+	Loaded loadedConfig `json:"l,omitzero"`
 	// Denied: its database does not let the check log in.
 	Denied bool `json:"n,omitempty"`
 	// Hung is the session in which the check did not end.
@@ -123,7 +125,7 @@ func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
 		if !rsc.candidate {
 			continue
 		}
-		c := &check{round: r, resource: rsc, Checked: Checked{Digest: rsc.digest()}}
+		c := &check{round: r, resource: rsc, Checked: Checked{Digest: rsc.digest(), Loaded: o.Memory[rsc.id].Loaded}}
 		c.locate()
 		if out.Readiness.Obstacles = append(out.Readiness.Obstacles, c.Obstacles...); len(c.Obstacles) > 0 || rsc.disabled {
 			continue

@@ -198,8 +198,8 @@ pg_ctl -D a -l a.log start; pg_basebackup -d 'host=192.0.2.1 password=hunter2 ap
 	sh(`psql -p 5433 -c 'select pg_wal_replay_pause()'`)
 	b.finds("pg_wal_replay_resume")
 	sh(`psql -p 5433 -c 'select pg_wal_replay_resume()'`)
-	sh(`sleep 1.1; echo '# edited' >>b/pg_hba.conf`) // the check allows a second
-	b.finds("pg_hba.conf has changed since the server read it")
+	sh(`sleep 1.1; echo 'local all app reject' >>b/pg_hba.conf`) // the check allows a second
+	b.finds("pg_hba.conf is newer than the last reload")
 	sh(`pg_ctl -D b reload; rm b/standby.signal`)
 	b.finds("b/standby.signal has been deleted")
 	sh(`touch b/standby.signal`)

@@ -99,7 +99,7 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 			c.describePaths(t, family)
 			c.describeBackends(t, family)
 			if plain && c.role.runs {
-				c.needReload(t, family, c.named())
+				c.needReload(s, family, c.named())
 			}
 		}
 		if !slices.ContainsFunc(c.resources, func(p *resource) bool {

@@ -76,6 +76,7 @@ func (c *check) checkTracked(ctx context.Context) {
 		}
 	}
 	c.servedBy(slices.DeleteFunc(listening, func(l listener) bool { return !c.asks(l) }))
+	c.stalls(ctx, func(p process) bool { return slices.Contains(servers, p) })
 	// A notify program or an unknown agent may open the firewall or write the files at a takeover.
 	if c.besideUnknown()[c.resource] || slices.ContainsFunc(c.resources, func(o *resource) bool { return o.op.Type == "portblock" }) {
 		return
@@ -102,7 +103,8 @@ func (c *check) checkTracked(ctx context.Context) {
 		c.problem(finding.Warning, o.Cause, o.Remedy, "%s could not start again: %s", name, o.Text)
 	}
 	if c.Setup.Running {
-		c.needReload(c.digestFiles(s, name), name, servers)
+		c.digestFiles(s, name)
+		c.needReload(s, name, servers)
 	}
 	c.Obstacles = c.Obstacles[:before]
 }

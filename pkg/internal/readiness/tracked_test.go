@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -42,15 +43,20 @@ nft 'table inet f { chain in { type filter hook input priority 0; tcp dport 8080
 }
 
 func TestProxyOlderThanItsConfiguration(t *testing.T) {
-	file, first := t.TempDir(), process{pid: 1}
-	for want, changed := range []time.Time{first.started().Add(-time.Minute), time.Now()} {
-		if err := os.Chtimes(file, changed, changed); err != nil {
+	file, first := t.TempDir()+"/conf", process{pid: 1}
+	c := onNodeB()
+	c.Setup, c.Memory["x"].Symptoms["reload"] = &finding.Setup{}, 1
+	changed := first.started().Add(-time.Minute)
+	for _, step := range []struct {
+		text     string
+		findings int
+	}{{"maxconn 1", 0}, {"# a comment\nmaxconn 1", 0}, {"maxconn 2", 1}, {"maxconn 1", 0}} {
+		if err := errors.Join(os.WriteFile(file, []byte(step.text), 0o600), os.Chtimes(file, changed, changed)); err != nil {
 			t.Fatal(err)
 		}
-		c := onNodeB()
-		c.Setup, c.Memory["x"].Symptoms["reload"] = &finding.Setup{}, 1
-		if c.needReload(&tree{files: []string{file}}, "haproxy", []process{first}); len(c.Found) != want {
-			t.Errorf("changed at %v: %v", changed, c.Found)
+		c.Found, changed = nil, time.Now()
+		if c.needReload(&service{config: file}, "haproxy", []process{first}); len(c.Found) != step.findings {
+			t.Errorf("%q: %v", step.text, c.Found)
 		}
 	}
 }

@@ -201,3 +201,16 @@ func (c *check) needUnprotected(path string) {
 		c.fault(finding.NotWritable, "choose another place, or add it to ReadWritePaths with: systemctl edit "+c.op.Type, "%s of its unit forbids writing to %s", setting, path)
 	}
 }
+
+// needRunDirectory checks the directory of a socket or pid file, also below /run, if the unit has no way to create it.
+func (c *check) needRunDirectory(what, path string, as account) {
+	dir, user := filepath.Dir(path), c.unit.literal("User")
+	if user == "" || user == "root" || c.prepares || len(c.unit["RuntimeDirectory"]) > 0 || !filepath.IsAbs(path) || !c.ok() || c.waits(dir, c.provider(dir)) {
+		return
+	}
+	if st, err := os.Stat(dir); err != nil {
+		c.fault(finding.FileMissing, "create it, as on the other nodes; systemd-tmpfiles --create may do so", "the directory %s of the %s does not exist", dir, what)
+	} else if problem := denied(dir, st, as, mayWrite|mayEnter); problem != "" {
+		c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "%s", problem)
+	}
+}

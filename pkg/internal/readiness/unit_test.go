@@ -38,3 +38,14 @@ func TestUnitWithPreparationNeedsEnvironmentAndLog(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestRunDirectoryThatNothingCreates(t *testing.T) {
+	for settings, ok := range map[string]bool{"User=mysql": false, "User=mysql\nRuntimeDirectory=no-such": true, "": true} {
+		c := onNodeB()
+		c.unit = unit{}
+		c.unit.parse("[Service]\n" + settings)
+		if c.needRunDirectory("socket", "/run/no-such/socket", account{}); c.ok() != ok {
+			t.Errorf("%q: %v", settings, c.Obstacles)
+		}
+	}
+}
