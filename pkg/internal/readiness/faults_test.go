@@ -95,6 +95,7 @@ func TestRedis(t *testing.T) {
 		return scene{resources: primitive("r", "ocf:heartbeat:redis", "config=DIR/redis.conf", "user=root"), files: withAgents(map[string]string{"redis.conf": "port 0\ndir DIR\n" + lines + "\n"})}
 	}
 	faults{
+		"a replica":       {redis("replicaof 192.0.2.1 6379"), "r:read-only-default", "replicaof"},
 		"healthy":         {redis("maxmemory 1gb"), "", ""},
 		"typo":            {redis("requirepas hunter2"), "r:config-test", "requirepas in"},
 		"no directory":    {redis("dir DIR/gone"), "r:file-missing", "data directory"},

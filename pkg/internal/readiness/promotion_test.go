@@ -73,3 +73,13 @@ func TestStandbyListensOnTheFloatingAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestDelayedStandbyThatCommitsWouldWaitFor(t *testing.T) {
+	for copies, findings := range map[int]int{3: 1, 4: 0} {
+		c := thirdStandby("pgsqlms")
+		c.copies = copies
+		if c.judgeFollowing(postgresState{Standby: true, Delayed: true, SyncNames: "*"}); len(c.Found) != findings {
+			t.Errorf("of %d: %v", copies, c.Found)
+		}
+	}
+}

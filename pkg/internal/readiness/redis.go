@@ -31,6 +31,10 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 	settings := map[string][]string{}
 	readConfig(s.config, func(words []string) { settings[strings.ToLower(words[0])] = words[1:] })
 	get := func(name string) string { return strings.Join(settings[name], " ") }
+	if source := cmp.Or(get("replicaof"), get("slaveof")); source != "" && !strings.EqualFold(source, "no one") && c.op.Params["CRM_meta_clone_max"] == "" {
+		c.doubts = append(c.doubts, finding.Obstacle{Resource: c.id, Cause: finding.ReadOnlyDefault, Remedy: "remove that line",
+			Text: "its configuration has replicaof, so it would start as a replica and refuse writes"})
+	}
 	data, log := get("dir"), get("logfile")
 	if st := c.needPath("data directory", data); st != nil {
 		if _, set := settings["save"]; !set || get("save") != "" || get("appendonly") == "yes" {

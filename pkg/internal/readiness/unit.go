@@ -11,7 +11,7 @@ import (
 )
 
 // unitDirs are where systemd looks for units, in the order of precedence.
-var unitDirs = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"}
+var unitDirs = []string{"/etc/systemd/system.control", "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"}
 
 // unit has the values of each setting in the section Service. Whether systemd has loaded
 // the unit is for validate-all to say.
