@@ -209,7 +209,11 @@ func (s *sim) tidy(tries int) {
 				again()
 			}
 		})
-		if s.checks.broken && slices.ContainsFunc(s.nodes, (*node).repeatsKilledStop) {
+		// A node that the DC still lists may be waiting for a new view, and no cleanup reaches it.
+		missesCleanup := func(x *node) bool {
+			return x.repeatsKilledStop() || x.d != nil && !x.arbiter && n.d.view.Has(x.name) && !x.d.view.Quorum
+		}
+		if s.checks.broken && slices.ContainsFunc(s.nodes, missesCleanup) {
 			again()
 		}
 		for _, name := range s.order {
