@@ -34,10 +34,12 @@ func (c *check) describePaths(t *tree, family string) {
 	worker := c.worker(t, family)
 	c.Setup.Unusable = map[string]finding.Obstacle{}
 	seen := map[string]bool{}
-	for _, st := range t.statements {
+	// Document roots come first, so that the bound on the paths does not leave them out.
+	roots := slices.DeleteFunc(slices.Clone(t.statements), func(st statement) bool { return !slices.Contains(servesFrom, st.words[0]) })
+	for _, st := range slices.Concat(roots, t.statements) {
 		directive, as := st.words[0], worker
 		// These name URLs and patterns, or a directory that need not be used.
-		if st.conditional || creates.Get().MatchString(directive) || directive == "location" || directive[0] == '<' {
+		if st.conditional || creates.Get().MatchString(directive) || directive == "location" || strings.Contains(directive, "icon") || directive[0] == '<' {
 			continue
 		}
 		if isProxy(family) && opensAsRoot.Get().MatchString(directive) {
@@ -49,6 +51,9 @@ func (c *check) describePaths(t *tree, family string) {
 				paths = append(paths, filepath.Join(word, "index.html"), filepath.Join(word, "index.php"))
 			}
 			for i, path := range paths {
+				if i == 0 && seen[path] {
+					break
+				}
 				if len(seen) < maxSetupPaths && !seen[path] && c.comparable(path) {
 					seen[path] = true
 					if !c.describePath(directive, path, as) && i == 0 {

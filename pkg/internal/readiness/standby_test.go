@@ -132,3 +132,18 @@ func TestRouteThatDiscards(t *testing.T) {
 
 // /proc/self shows the namespaces of the first thread, which cannot end, so no test may run on it.
 func init() { runtime.LockOSThread() }
+
+func TestDocumentRootOfDebiansApache(t *testing.T) {
+	const config, root = "/etc/apache2/apache2.conf", "/var/www/html"
+	if !exists(config) {
+		t.Skip("SKIPPED: apache2 is not installed")
+	}
+	if !isolate(t) {
+		return
+	}
+	succeeds(t, "mount", "-t", "tmpfs", "-o", "mode=700", "none", root)
+	c := checkOn("10.0.0.1", "apache2", nil)
+	if c.describePaths(c.readTree(config), "apache"); c.Setup.Unusable[c.keyed(root)].Cause != "permissions" {
+		t.Errorf("unusable are only %v", c.Setup.Unusable)
+	}
+}
