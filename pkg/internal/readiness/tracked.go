@@ -156,9 +156,25 @@ func (c *check) proxyOf(p process) *service {
 	// A server in a container has other files, and variables come from an environment that the test lacks.
 	ours, _ := os.Stat(s.config)
 	theirs, _ := os.Stat(p.path("root") + s.config)
-	if !filepath.IsAbs(s.config) || !os.SameFile(ours, theirs) || p.name == "haproxy" && strings.Contains(readText(s.config), "${") || p.name == "nginx" && slices.Contains(words, "-p") {
+	if !rootsOwn(s.config) || !os.SameFile(ours, theirs) || p.name == "haproxy" && strings.Contains(readText(s.config), "${") || p.name == "nginx" && slices.Contains(words, "-p") {
 		return nil
 	}
 	s.program = program
 	return &s
+}
+
+// rootsOwn reports whether only root can change what a path leads to. A process can execute a setuid
+// program between two looks at it, so its owner alone does not prove who wrote its command line.
+func rootsOwn(path string) bool {
+	if !filepath.IsAbs(path) || filepath.Clean(path) != path || below(path, "/proc") || below(path, "/dev") {
+		return false
+	}
+	for _, path := range []string{path, resolve(path)} {
+		for ; path != "/"; path = filepath.Dir(path) {
+			if st, err := os.Stat(path); err != nil || st.Sys().(*syscall.Stat_t).Uid != 0 || st.Mode()&0o022 != 0 {
+				return false
+			}
+		}
+	}
+	return true
 }

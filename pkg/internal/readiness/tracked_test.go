@@ -19,7 +19,7 @@ func TestServerThatAnAddressFollows(t *testing.T) {
 	if err != nil {
 		t.Skip("SKIPPED: nginx is not installed")
 	}
-	succeeds(t, "sh", "-ec", `mount -t tmpfs none /mnt; ip address add 192.0.2.1/24 dev lo
+	succeeds(t, "sh", "-ec", `umask 022; mount -t tmpfs -o mode=755 none /mnt; ip address add 192.0.2.1/24 dev lo
 echo 'pid /mnt/pid; error_log /mnt/log; events {} http { access_log off; server { listen 8080; listen 127.0.0.1:8081; } }' >/mnt/conf
 `+nginx+` -c /mnt/conf; until pgrep -f '^nginx: worker'; do sleep 0.1; done; echo 'lisen 80;' >>/mnt/conf
 nft 'table inet f { chain in { type filter hook input priority 0; tcp dport 8080-8081 drop; }; }'`)
@@ -38,6 +38,14 @@ nft 'table inet f { chain in { type filter hook input priority 0; tcp dport 8080
 		}
 		if !strings.Contains(fmt.Sprint(result.Found), `unknown directive "lisen"`) || len(result.Readiness.Obstacles) > 0 {
 			t.Errorf("%v: found %v and %v", check, result.Found, result.Readiness.Obstacles)
+		}
+	}
+	for _, change := range []string{"chown nobody /mnt/conf", "chown root /mnt/conf; chmod 777 /mnt"} {
+		succeeds(t, "sh", "-ec", change)
+		for _, p := range readProcesses() {
+			if s := onNodeB().proxyOf(p); s != nil && s.config == "/mnt/conf" {
+				t.Errorf("root would test the file after %s", change)
+			}
 		}
 	}
 }
