@@ -191,7 +191,7 @@ func drbdStop(ctx context.Context, c *request) error {
 		err = fmt.Errorf("drbdadm down succeeded, but the kernel knows %s still", c.str("drbd_resource"))
 	}
 	c.promotionScore("")
-	return err
+	return errors.Join(err, dropState(drbdFencedFile(c)))
 }
 
 // drbdChange repeats a command that may fail for a while until the role is there.
@@ -252,7 +252,7 @@ func drbdMonitor(ctx context.Context, c *request) error {
 		return errNotRunning
 	}
 	if !c.isProbe() {
-		if err := drbdFollowed(c); err != nil {
+		if err := errors.Join(drbdFollowed(c), drbdRepeatUnfence(ctx, c, s)); err != nil {
 			c.info("%v", err)
 		}
 	}

@@ -172,3 +172,13 @@ func (s *drbdState) primaryPeer() bool {
 	}
 	return false
 }
+
+// followsInSync tells whether this is the secondary of a primary, and every disk is known to be up to date.
+func (s *drbdState) followsInSync() bool {
+	for _, p := range s.peers {
+		if p.connection != "Connected" || !all(p.disks, "UpToDate") {
+			return false
+		}
+	}
+	return s.role == "Secondary" && s.primaryPeer() && all(s.disks, "UpToDate")
+}

@@ -125,6 +125,15 @@ func TestDRBDGuide(t *testing.T) {
 	s.whole()
 	s.step("the link flaps", func() { s.flap(w, "n2", "n1") })
 	s.whole()
+	s.step("the unfence handler fails once", func() {
+		const handler = "/usr/lib/drbd/crm-unfence-peer.sh"
+		s.disconnect(w, "n2")
+		s.ok("n2", "mv", handler, handler+".away")
+		s.must(s.machines["n2"].Mend())
+		s.says("n2", "unfence-peer r0 exit code 127", "dmesg")
+		s.ok("n2", "sh", "-ec", "mv "+handler+".away "+handler+"; sync; quorate constraint list | grep drbd-fence-by-handler")
+		s.whole()
+	})
 	s.endure(w)
 }
 

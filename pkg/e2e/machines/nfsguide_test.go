@@ -26,16 +26,19 @@ func installNFS(spec *vm.Spec) {
 }
 
 // nfsWriter holds a lock on one file for ever and appends to it. In each round it also creates,
-// locks and removes another. Whatever it prints but "acknowledged" is an error.
+// locks and removes another. Whatever it prints but "acknowledged" is an error, except for a repeatedRemoval.
 const nfsWriter = `exec 2>&1 9>>/mnt/log
 flock 9
 i=0
 while sleep 0.5; do
 	i=$((i+1))
-	echo $i >&9 && sync /mnt/log && flock /mnt/$i true && rm /mnt/$i && echo acknowledged $i || echo failed $i
+	echo $i >&9 && sync /mnt/log && flock /mnt/$i true && { rm /mnt/$i || test ! -e /mnt/$i; } && echo acknowledged $i || echo failed $i
 done`
 
 var acknowledgement = regexp.MustCompile(`acknowledged (\d+)\n`)
+
+// repeatedRemoval is the limit that the guide names: the kernel's server keeps no replies on disk, so a removal whose reply was lost is done twice.
+var repeatedRemoval = regexp.MustCompile(`rm: can't remove '/mnt/\d+': No such file or directory\n`)
 
 // files is a machine that writes over NFS.
 type files struct {
@@ -51,7 +54,7 @@ func (f files) list() (acknowledged []string) {
 	for _, m := range acknowledgement.FindAllSubmatch(said, -1) {
 		acknowledged = append(acknowledged, string(m[1]))
 	}
-	if rest := acknowledgement.ReplaceAllString(string(said), ""); strings.Contains(rest, "\n") {
+	if rest := acknowledgement.ReplaceAllString(repeatedRemoval.ReplaceAllString(string(said), ""), ""); strings.Contains(rest, "\n") {
 		f.s.t.Fatalf("the client has seen an error:\n%s%s", rest, f.s.ok("client", "dmesg"))
 	}
 	return acknowledged
@@ -98,5 +101,11 @@ func TestNFSGuide(t *testing.T) {
 	})
 	s.whole()
 	s.endure(w)
-	t.Logf("%d writes were acknowledged", len(w.list()))
+	said, err := os.ReadFile(writer.Log)
+	s.must(err)
+	repeated := len(repeatedRemoval.FindAll(said, -1))
+	t.Logf("%d writes were acknowledged, and %d removals repeated", len(w.list()), repeated)
+	if repeated > 1+*faultCount/10 {
+		t.Error("too many removals were repeated: a fault rarely meets one that is in flight")
+	}
 }

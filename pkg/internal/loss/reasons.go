@@ -177,7 +177,7 @@ func (q *inquiry) named(r Reason, n pengine.Node, x pengine.Contribution) (_ Rea
 	case x.Kind == "location" && plan.FencesDRBD(cib.New("rsc_location", "id", x.ID)):
 		r.Cause, r.Text = finding.NotReplicating, "DRBD has marked its data as out of date, by "+x.ID
 		r.Remedy = "repair the replication; DRBD removes that constraint when the node has caught up, and removing it earlier can lose writes. " +
-			"If both disks are UpToDate, run drbdadm disconnect and then connect on " + n.Name()
+			"If both disks have been UpToDate for minutes, run drbdadm disconnect and then connect on " + n.Name()
 	case x.Kind == "location" && q.failed[id] == Demoted && q.forbidsPromotion(x.ID):
 		r.Text, r.Remedy = "location "+x.ID+" forbids its promotion", "remove that constraint, or ban "+id+" from the node altogether"
 	default:
