@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -38,6 +39,8 @@ type Inspection struct {
 	MTU map[string]string `json:"mtu"`
 	// Unchecked is what the readiness checks could not tell.
 	Unchecked []finding.Obstacle `json:"unchecked,omitempty"`
+	// AtBoot tells whether systemd starts the daemon at boot. It is nil without systemd.
+	AtBoot *bool `json:"at_boot,omitempty"`
 	// Arbiter tells that ha.cf makes this host one. An arbiter has no socket to ask.
 	Arbiter bool `json:"-"`
 }
@@ -57,6 +60,10 @@ func Inspect(ctx context.Context, h Host) *Inspection {
 		in.network(ctx, conf, keys)
 	}
 	in.diskSpace()
+	if _, err := os.Stat("/run/systemd/system"); err == nil && !in.Arbiter {
+		enabled := slices.Contains(enabledUnits(), "quorate.service")
+		in.AtBoot = &enabled
+	}
 	if conf != nil && conf.CRM.Enabled() {
 		in.firstConfiguration()
 	}
@@ -92,6 +99,7 @@ func Merge(fs *health.Findings, all []*Inspection) {
 	for _, d := range differences(all, func(in *Inspection) map[string]string { return in.MTU }) {
 		fs.Add(health.Warning, "mtu", d.name, fmt.Sprintf("the MTU of %s differs between nodes: %s", d.name, d.text), "set the same MTU everywhere: ip link set "+d.name+" mtu N")
 	}
+	compareBoot(fs, all)
 	*fs = withoutEchoes(*fs)
 	fs.Sort()
 }

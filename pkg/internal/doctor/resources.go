@@ -67,10 +67,8 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 	if !slices.Contains([]string{"systemd", "service", "lsb", "heartbeat"}, r.Class()) {
 		return
 	}
-	wanted, _ := filepath.Glob("/etc/systemd/system/*.wants/*")
-	required, _ := filepath.Glob("/etc/systemd/system/*.requires/*")
-	for _, path := range append(wanted, required...) {
-		if unit := filepath.Base(path); unit == r.Type() || unit == r.Type()+".service" {
+	for _, unit := range enabledUnits() {
+		if unit == r.Type() || unit == r.Type()+".service" {
 			in.Findings.Add(health.Warning, "enabled-at-boot", r.XMLID(),
 				fmt.Sprintf("%s is managed by the cluster but also enabled in systemd on %s: after a reboot it would run twice", unit, in.Name), "on "+in.Name+": systemctl disable "+unit)
 		}
