@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/finding"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -21,7 +22,7 @@ func (c *cluster) hinder() {
 	var bans, noticed []*cib.Element
 	for _, n := range c.nodes {
 		node := n.Name()
-		for _, o := range slices.Concat(c.Obstacles[node], c.withoutData(n)) {
+		for _, o := range slices.Concat(c.Obstacles[node], c.withoutData(n), withoutCarrier(n)) {
 			if c.instances[o.Resource] == nil {
 				continue
 			}
@@ -53,6 +54,18 @@ func (c *cluster) hinder() {
 	if c.hindered = withBans(c.Root, bans); len(noticed) < len(bans) {
 		c.actual = withBans(c.Root, noticed)
 	}
+}
+
+// withoutCarrier returns an obstacle for each address whose interface has lost carrier. The scheduler still uses such a node as a last resort.
+func withoutCarrier(n pengine.Node) (out []finding.Obstacle) {
+	for word := range strings.FieldsSeq(n.Attrs()[pengine.NoCarrierAttribute]) {
+		if nic, ids, lost := strings.Cut(word, ":lost:"); lost {
+			for id := range strings.SplitSeq(ids, ",") {
+				out = append(out, finding.Obstacle{Resource: id, Cause: finding.NoNetwork, Starts: true, Text: nic + " is down or has no carrier", Remedy: "check the interface, the cable and the switch port"})
+			}
+		}
+	}
+	return out
 }
 
 func withBans(root *cib.Element, bans []*cib.Element) *cib.Element {

@@ -55,7 +55,7 @@ const (
 	Tied      Outcome = "tied"      // it stops or stays unpromoted, as the configuration demands
 	Nowhere   Outcome = "nowhere"   // it stops, although the configuration allows another node
 	Demoted   Outcome = "demoted"   // no instance is promoted, although the configuration allows one
-	Unfit     Outcome = "unfit"     // it goes to a node where it would not work, although another is fit
+	Unfit     Outcome = "unfit"     // it goes to a node where it would not work
 	Undecided Outcome = "undecided" // an agent that has only just started has yet to say
 )
 
@@ -65,7 +65,7 @@ type Effect struct {
 	Outcome  Outcome `json:"outcome"`
 	// To are the nodes on which it is then started, promoted or left running.
 	To []string `json:"to,omitempty"`
-	// Reasons has one entry for each other node, with Nowhere and Demoted, and for each unfit one of To.
+	// Reasons has one entry for each other node if none is fit, and otherwise for each unfit one of To.
 	Reasons []Reason `json:"reasons,omitempty"`
 }
 
@@ -149,7 +149,13 @@ func (c *cluster) redirect(l Loss) error {
 	after := placesOf(res)
 	for i, best := range l.Effects {
 		e := effect(best.Resource, l.Node, c.plan[best.Resource], after[best.Resource])
-		if e.Outcome != best.Outcome || e.Outcome != Moves && e.Outcome != Promotes {
+		if e.Outcome != Moves && e.Outcome != Promotes {
+			continue
+		}
+		if e.Outcome != best.Outcome {
+			if slices.ContainsFunc(best.Reasons, func(r Reason) bool { return slices.Contains(e.To, r.Node) && c.overlooks(r) }) {
+				l.Effects[i].Outcome, l.Effects[i].To = Unfit, e.To
+			}
 			continue
 		}
 		for _, node := range e.To {
@@ -160,6 +166,12 @@ func (c *cluster) redirect(l Loss) error {
 		l.Effects[i] = e
 	}
 	return nil
+}
+
+// overlooks reports whether a start or promotion would succeed in spite of a reason. DRBD itself refuses stale data.
+func (c *cluster) overlooks(r Reason) bool {
+	_, unnoticed := c.unnoticed[[2]string{r.Resource, r.Node}]
+	return unnoticed && c.instances[r.Resource][0].Type() != "drbd"
 }
 
 // effect has no outcome for a resource that the loss leaves alone.
