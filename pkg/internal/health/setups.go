@@ -44,6 +44,9 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 				o, found = finding.Obstacle{Resource: r.ID, Cause: finding.OtherFilesystem, Remedy: unlessIntended("attach the same disk to both, and name it by UUID or by /dev/disk/by-id", r.ID),
 					Text: fmt.Sprintf("its device holds another file system (UUID %s) than the one that is mounted on %s (%s)", own, list[i].node, other)}, true
 			}
+			if s.LocalOnly && !list[i].LocalOnly && len(list[i].Open) > 0 {
+				o, found = notListening(s.Setup, list[i].Open[0], list[i].node), true
+			}
 			if missing := silentPorts(s.Setup, list[i].Setup); len(missing) > 0 && len(missing) == len(list[i].Listening) {
 				o := notListening(s.Setup, missing[0], list[i].node)
 				obstacles[s.node] = append(obstacles[s.node], o)

@@ -25,6 +25,7 @@ func TestSetups(t *testing.T) {
 		"uid":              {finding.Setup{Owners: map[string]string{"db": "2:1"}}, "uid:gid 2:1, but 1:1 on a"},
 		"older":            {finding.Setup{Version: []int{10, 5}}, "version 10.5, which may not read the data of version 10.11"},
 		"a port less":      {finding.Setup{Running: true, Listening: []uint16{80}}, "would not listen on TCP port 443"},
+		"only loopback":    {finding.Setup{LocalOnly: true}, "b could not take over r: its server would not listen on TCP port 80"},
 		"asynchronous":     {finding.Setup{Unusable: map[string]finding.Obstacle{"root": {Cause: finding.ConfigDiffers, Text: "no wait"}}}, "as a is: no wait"},
 		"firewall drops":   {finding.Setup{Blocked: map[uint16]string{80: "the rule"}}, "TCP port 80, which is open on a: the rule"},
 	} {

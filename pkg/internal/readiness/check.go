@@ -50,6 +50,8 @@ type check struct {
 	ownPath, ownLibraries bool
 	// freeBind: the service may listen on an address that the node does not have.
 	freeBind bool
+	// localOnly: its configuration admits no connection from another machine.
+	localOnly bool
 	// prepares: its unit may create files before it starts the service.
 	prepares bool
 	// users and ports are those of the service, as far as the check has found them.

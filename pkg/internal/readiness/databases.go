@@ -225,6 +225,7 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 		return nil
 	}
 	c.testMariaDB(ctx, config)
+	c.localOnly = settings["skip-networking"] != "" && !isFalse(settings["skip-networking"]) || settings["bind-address"] != "" && onlyLocal(settings["bind-address"])
 	if settings["skip-networking"] != "" {
 		return nil
 	}

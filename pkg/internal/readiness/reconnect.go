@@ -14,11 +14,16 @@ const conninfoQuery = `select setting from pg_settings where name = 'primary_con
 // reconnect logs in to the primary as a PostgreSQL standby must after a failover. Its present connection
 // outlives a changed password, pg_hba.conf or certificate. client is a command line of psql that ends in -c.
 func (c *check) reconnect(ctx context.Context, s postgresState, owner *syscall.Credential, client []string) {
-	if !c.role.follows() || !s.Streams || s.Senders <= c.copies { // the login takes a WAL sender for a moment
+	if !c.role.follows() || !s.Streams {
+		return
+	}
+	if s.Senders <= c.copies {
+		c.unknown(finding.NotCheckable, "max_wal_senders leaves no room to test a new login to the primary")
 		return
 	}
 	conninfo, ok := c.ask(ctx, owner, postgresEnv(), append(client, conninfoQuery)...)
 	if conninfo = strings.TrimSpace(conninfo); !ok || conninfo == "" || strings.Contains(conninfo, "\n") {
+		c.unknown(finding.NotCheckable, "a new login to the primary is tested only if primary_conninfo can be read, and is no URI or service")
 		return
 	}
 	// The process list would show a password in an argument. An agent would take the node's name for the standby.

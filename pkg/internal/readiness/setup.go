@@ -94,6 +94,7 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 	// An agent of unknown effect may write the files or open the firewall.
 	unknown := func(p *resource) bool { return p.opaque() && p.op.Class != "systemd" }
 	if c.firstAbsent(unknown) == nil {
+		c.Setup.LocalOnly = c.localOnly
 		t := c.digestFiles(s, family)
 		if t != nil {
 			c.describePaths(t, family)

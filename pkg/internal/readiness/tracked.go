@@ -90,6 +90,8 @@ func (c *check) checkTracked(ctx context.Context) {
 		c.Setup.Listening = slices.Compact(slices.Sorted(slices.Values(c.Setup.Listening)))
 	} else if servers == nil {
 		s = c.stoppedProxy()
+	} else if name := servers[0].name; isProxy(name) && services[name].configFlag != "" {
+		c.unknown(finding.NotCheckable, "the configuration of %s is tested only if root has started it with one file that only root can change and that needs no variables", name)
 	}
 	first := slices.IndexFunc(c.resources, func(o *resource) bool { return o.compared && !o.disabled && slices.Equal(o.trackers, c.trackers) })
 	if s == nil || c.resources[first] != c.resource { // one address speaks for all that follow the server
