@@ -72,6 +72,8 @@ type Checked struct {
 	Hung int `json:"h,omitempty"`
 }
 
+func (c Checked) passed() bool { return c.At != 0 && c.Hung == 0 && len(c.Obstacles)+len(c.Found) == 0 }
+
 // Result is the outcome of a round.
 type Result struct {
 	Readiness finding.Readiness
@@ -146,6 +148,10 @@ func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
 	out.Readiness.At, out.Cost = time.Now(), cpuTime()
 	for _, rsc := range p.resources {
 		m := out.Memory[rsc.id]
+		// Checks have low priority, so a busy moment can delay one. The next round decides.
+		if m.Hung != 0 && !o.Asked && o.Memory[rsc.id].passed() {
+			m.Unchecked = []finding.Obstacle{{Resource: rsc.id, Cause: finding.NotYetChecked, Text: "its check took too long, and will be repeated"}}
+		}
 		out.Readiness.Obstacles, out.Readiness.Unchecked = append(out.Readiness.Obstacles, m.Obstacles...), append(out.Readiness.Unchecked, m.Unchecked...)
 		out.Found = append(out.Found, m.Found...)
 	}
@@ -216,7 +222,7 @@ func (r *round) deepen(ctx context.Context, due []*check, memory Memory) {
 
 // within runs a deep check, and leaves it behind if it blocks in the kernel.
 func (c *check) within(ctx context.Context, limit time.Duration) Checked {
-	hung := Checked{Digest: c.Digest, Unchecked: []finding.Obstacle{{Resource: c.id, Cause: finding.CheckHangs,
+	hung := Checked{Digest: c.Digest, Loaded: c.Loaded, Unchecked: []finding.Obstacle{{Resource: c.id, Cause: finding.CheckHangs,
 		Text: fmt.Sprintf("its check did not end within %s", limit), Remedy: "look for a mount, device or name server that does not answer"}}}
 	hung.Hung, _ = unix.Getsid(0)
 	ctx, cancel := context.WithTimeout(ctx, limit)

@@ -242,6 +242,14 @@ func TestHungCheckIsNoFault(t *testing.T) {
 	if result, err := round.Run(t.Context(), root); err != nil || causes(result) != "?x:check-hangs" {
 		t.Errorf("got %v, %v", result, err)
 	}
+	round.Asked, round.Memory = false, Memory{"x": {At: 1}}
+	for _, want := range []string{"?x:not-yet-checked", "?x:check-hangs"} {
+		result, err := round.Run(t.Context(), root)
+		if err != nil || causes(result) != want {
+			t.Fatalf("after a check that passed: got %v, %v, want %s", result, err, want)
+		}
+		round.Memory = result.Memory
+	}
 }
 
 // A result lasts until the resource is checked again, but not beyond a change of it.
