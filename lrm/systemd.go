@@ -248,7 +248,7 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 		if err := l.takeUnit(ctx, b, unit); err != nil {
 			return r, err
 		}
-		return l.systemdJob(ctx, b, r, "StartUnit", unit, "active")
+		return l.startUnit(ctx, b, r, unit)
 	case "stop":
 		return l.stopUnit(ctx, b, r, unit)
 	case "reload", "reload-agent":

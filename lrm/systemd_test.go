@@ -32,6 +32,8 @@ type fakeSystemd struct {
 	wont, hang map[string]bool
 	// relation is the property of data.mount that names web.service, which under Wants stops when unneeded.
 	relation string
+	// exits: services are of Type=simple, and end once that has been asked.
+	exits bool
 	// stopModes are those of all stop jobs.
 	stopModes []string
 }
@@ -135,6 +137,12 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 
 func (u unitObject) Get(iface, name string) (dbus.Variant, *dbus.Error) {
 	all, _ := u.GetAll(iface)
+	u.f.mu.Lock()
+	defer u.f.mu.Unlock()
+	if name == "Type" && u.f.exits {
+		u.f.units[u.unit] = "failed"
+		return dbus.MakeVariant("simple"), nil
+	}
 	if v, ok := all[name]; ok {
 		return v, nil
 	}
@@ -381,5 +389,16 @@ func TestValidationNamesAMissingRequirement(t *testing.T) {
 		if r, _, _ := Once(t.Context(), Config{SystemBus: address}, op); r.ExitReason != want {
 			t.Errorf("%s: %+v", relation, r)
 		}
+	}
+}
+
+func TestUnitThatExitsAtOnceFailsItsStart(t *testing.T) {
+	f, address := privateBus(t)
+	f.mu.Lock()
+	f.exits = true
+	f.mu.Unlock()
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, t.TempDir() })
+	if res := r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: "start", Timeout: time.Minute}); res.RC != ErrGeneric || !strings.Contains(res.ExitReason, "right after its start") {
+		t.Errorf("%+v", res)
 	}
 }

@@ -51,7 +51,7 @@ host all all samenet trust
 `
 	postgresConstraints = `<rsc_colocation id="ip-with-primary" score="INFINITY" rsc="pg-ip" with-rsc="pg-clone" with-rsc-role="Promoted"/>
 <rsc_order id="promote-then-ip" first="pg-clone" first-action="promote" then="pg-ip" then-action="start" symmetrical="false"/>
-<rsc_order id="demote-then-ip" first="pg-clone" first-action="demote" then="pg-ip" then-action="stop" symmetrical="false"/>`
+<rsc_order id="demote-then-ip" kind="Optional" first="pg-clone" first-action="demote" then="pg-ip" then-action="stop" symmetrical="false"/>`
 )
 
 var primaryIP = netip.MustParseAddr("10.71.1.251")

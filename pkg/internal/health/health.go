@@ -191,6 +191,7 @@ func Assess(in Input) (*Report, error) {
 	a.deafPeers()
 	a.carriers()
 	a.resources()
+	a.blockedStops()
 	a.silentMembers()
 	a.failover()
 	a.leftoverBans()

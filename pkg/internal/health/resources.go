@@ -435,11 +435,7 @@ func Banned(r pengine.Resource, node string) bool {
 
 // whyStopped returns the policy engine's reason after a colon, or "".
 func (a *assessment) whyStopped(id string) string {
-	if a.Explain && a.explained == nil {
-		// The first run has accepted the same document.
-		a.explained, _ = pengine.Schedule(a.Root, a.Now, pengine.Options{Explain: true, LocalOnly: true})
-	}
-	if a.explained != nil {
+	if a.Explain && a.schedule() != nil {
 		if w := a.explained.Why(id); w != nil {
 			return ": " + w.Sentence
 		}

@@ -78,6 +78,8 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 	}
 	if text := differingFiles(standby, active); text != "" {
 		add(finding.ConfigDiffers, "make the files the same on both", "its configuration differs%s (%s)", differingSettings(standby, active), text)
+	} else if standby.Basis == active.Basis && standby.Access != "" && active.Access != "" && standby.Access != active.Access {
+		add(finding.ConfigDiffers, "make them the same on both", "its port, tls-port, protected-mode or requirepass differs")
 	}
 	if o, found := unusable(standby, active, finding.ContentMissing); found {
 		add(o.Cause, "copy it from "+node, "%s", o.Text)

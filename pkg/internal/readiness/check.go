@@ -52,6 +52,8 @@ type check struct {
 	freeBind bool
 	// localOnly: its configuration admits no connection from another machine.
 	localOnly bool
+	// access has the settings of Redis that decide whether a client gets in.
+	access string
 	// prepares: its unit may create files before it starts the service.
 	prepares bool
 	// users and ports are those of the service, as far as the check has found them.
@@ -92,6 +94,9 @@ func (c *check) run(ctx context.Context) {
 	c.describeSetup(ctx, s)
 	c.checkRunning(ctx, s)
 	c.resolvePeers(ctx)
+	if s == nil && !c.here && c.ok() && (c.real.Class == "systemd" || c.real.Class == "lsb" || c.op.Type == "anything") {
+		c.unknown(finding.NotCheckable, "no test of its program is known, so only a start would show all that it needs")
+	}
 	if c.here {
 		c.Unchecked = append(c.Unchecked, c.doubts...)
 	} else if c.ok() && !c.Offline {

@@ -74,6 +74,7 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 		return lastLine(output)
 	}
 	c.needPostgresFiles(data, config, who, setting)
+	c.needPreloaded(filepath.Join(args[0], "../../lib"), setting)
 	return localPort("", lastLine(output))
 }
 

@@ -65,6 +65,23 @@ func (c *check) describePaths(t *tree, family string) {
 	}
 }
 
+// describeWorkingDirectory notes whether a unit may write where it runs, which is where many programs keep their data.
+func (c *check) describeWorkingDirectory() {
+	dir := c.unit.literal("WorkingDirectory")
+	if len(c.DigestKey) == 0 || !c.comparable(dir) {
+		return
+	}
+	st, err := os.Stat(dir)
+	if err != nil {
+		return
+	}
+	if problem := denied(dir, st, c.unitUser, mayWrite|mayEnter); problem == "" {
+		c.Setup.Usable = []string{c.keyed(dir)}
+	} else {
+		c.Setup.Unusable = map[string]finding.Obstacle{c.keyed(dir): {Cause: finding.Permissions, Remedy: "correct it with chown or chmod, as on the other nodes", Text: c.say("%s", problem)}}
+	}
+}
+
 // comparable reports whether a word is a path that all nodes should have on their own disks.
 func (c *check) comparable(path string) bool {
 	top, _, nested := strings.Cut(strings.TrimPrefix(path, "/"), "/")

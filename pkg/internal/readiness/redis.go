@@ -35,6 +35,7 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 		c.doubts = append(c.doubts, finding.Obstacle{Resource: c.id, Cause: finding.ReadOnlyDefault, Remedy: "remove that line",
 			Text: "its configuration has replicaof, so it would start as a replica and refuse writes"})
 	}
+	c.access = strings.Join([]string{cmp.Or(get("port"), "6379"), cmp.Or(get("tls-port"), "0"), cmp.Or(get("protected-mode"), "yes"), get("requirepass")}, "\n")
 	data, log := get("dir"), get("logfile")
 	if st := c.needPath("data directory", data); st != nil {
 		if _, set := settings["save"]; !set || get("save") != "" || get("appendonly") == "yes" {

@@ -224,7 +224,9 @@ func (r *round) deepen(ctx context.Context, due []*check, memory Memory) {
 func (c *check) within(ctx context.Context, limit time.Duration) Checked {
 	hung := Checked{Digest: c.Digest, Loaded: c.Loaded, Unchecked: []finding.Obstacle{{Resource: c.id, Cause: finding.CheckHangs,
 		Text: fmt.Sprintf("its check did not end within %s", limit), Remedy: "look for a mount, device or name server that does not answer"}}}
-	hung.Hung, _ = unix.Getsid(0)
+	if hung.Hung, _ = unix.Getsid(0); hung.Hung == 0 {
+		hung.Hung = -1 // the session's leader is outside this PID namespace
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	done := make(chan struct{})

@@ -94,9 +94,16 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 	// An agent of unknown effect may write the files or open the firewall.
 	unknown := func(p *resource) bool { return p.opaque() && p.op.Class != "systemd" }
 	if c.firstAbsent(unknown) == nil {
-		c.Setup.LocalOnly = c.localOnly
+		c.Setup.LocalOnly = c.localOnly || (isProxy(family) || family == "redis") && s.config != "" && c.ok() && len(c.Unchecked) == 0 &&
+			!slices.ContainsFunc(c.ports, func(at netip.AddrPort) bool { return !at.Addr().IsLoopback() })
 		t := c.digestFiles(s, family)
+		if s == nil {
+			c.describeWorkingDirectory()
+		}
 		if t != nil {
+			if c.access != "" {
+				c.Setup.Access = c.keyed(c.access)
+			}
 			c.describePaths(t, family)
 			c.describeBackends(t, family)
 			if plain && c.role.runs {

@@ -114,3 +114,39 @@ func FuzzSetup(f *testing.F) {
 		preconditions(strings.ReplaceAll(text, "/", "")) // so that it reads no file
 	})
 }
+
+func TestPreloadedLibraries(t *testing.T) {
+	_, _, dir := scene{files: map[string]string{"plpgsql.so": "", "here.so": ""}}.build(t)
+	for list, ok := range map[string]bool{"": true, `here, "$libdir/here.so"`: true, "here,gone": false} {
+		c := checkOn("10.0.0.1", "pgsqlms", nil)
+		settings := map[string]string{"shared_preload_libraries": list, "dynamic_library_path": "$libdir"}
+		if c.needPreloaded(dir, func(name string) string { return settings[name] }); c.ok() != ok {
+			t.Errorf("%q: %v", list, c.Obstacles)
+		}
+	}
+}
+
+func TestProxyThatListensOnlyOnLoopback(t *testing.T) {
+	_, _, dir := scene{files: map[string]string{"conf": ""}}.build(t)
+	for at, want := range map[string]bool{"127.0.0.1:80": true, "0.0.0.0:80": false} {
+		c := checkOn("10.0.0.1", "nginx", nil)
+		c.ctx, c.ports = t.Context(), []netip.AddrPort{netip.MustParseAddrPort(at)}
+		if c.describeSetup(t.Context(), &service{config: dir + "/conf"}); c.Setup.LocalOnly != want {
+			t.Errorf("%s: got %+v", at, c.Setup)
+		}
+	}
+}
+
+func TestWorkingDirectoryThatTheUserCannotWrite(t *testing.T) {
+	for user, problems := range map[string]int{"root": 0, "nobody": 1} {
+		_, _, dir := scene{files: map[string]string{"u.service": "[Service]\nExecStart=/bin/true\nWorkingDirectory=/var/lib\nUser=" + user}}.build(t)
+		defer func(dirs []string) { unitDirs = dirs }(unitDirs)
+		unitDirs = []string{dir}
+		c := checkOn("10.0.0.1", "u", nil)
+		c.ctx = t.Context()
+		c.checkUnit("u")
+		if c.describeWorkingDirectory(); len(c.Setup.Unusable) != problems || len(c.Setup.Usable) != 1-problems {
+			t.Errorf("%s: got %+v", user, c.Setup)
+		}
+	}
+}

@@ -69,10 +69,10 @@ test -f "$CONFIG" || exit 0
 exit 3`}}
 	}
 	faults{
-		"healthy":         {script("#CONFIG=DIR/old"), "", ""},
+		"healthy":         {script("#CONFIG=DIR/old"), "?hp:not-checkable", ""},
 		"stale":           {script("CONFIG=DIR/old"), "hp:file-missing", "old does not exist"},
-		"conditional":     {script("if false; then\n CONFIG=DIR/old\nfi"), "", ""},
-		"needs the shell": {script("CONFIG=$(echo DIR/conf)"), "", ""},
+		"conditional":     {script("if false; then\n CONFIG=DIR/old\nfi"), "?hp:not-checkable", ""},
+		"needs the shell": {script("CONFIG=$(echo DIR/conf)"), "?hp:not-checkable", ""},
 	}.run(t)
 }
 

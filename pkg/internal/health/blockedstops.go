@@ -1,0 +1,52 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/pengine"
+)
+
+// schedule runs the whole policy engine, at most once.
+func (a *assessment) schedule() *pengine.Result {
+	if a.explained == nil {
+		// The first run has accepted the same document.
+		a.explained, _ = pengine.Schedule(a.Root, a.Now, pengine.Options{Explain: true, LocalOnly: true})
+	}
+	return a.explained
+}
+
+// blockedStops reports what is stuck on a former primary, waiting for a demotion that will not come.
+func (a *assessment) blockedStops() {
+	if !a.Quorum || a.partial() {
+		return
+	}
+	for _, order := range a.Root.Path("configuration", "constraints").All("rsc_order") {
+		if order.Get("first-action") != "demote" || order.Get("then-action") != "stop" || order.Get("kind") == "Optional" {
+			continue
+		}
+		var promoted []string
+		for _, r := range a.partsOf(order.Get("first")) {
+			promoted = append(promoted, r.Promoted...)
+		}
+		for _, r := range a.partsOf(order.Get("then")) {
+			if r.State != Running || len(r.Nodes) != 1 || slices.Contains(promoted, r.Nodes[0]) || a.schedule() == nil {
+				continue
+			}
+			if slices.ContainsFunc(a.explained.Summary(), func(c pengine.Change) bool { return c.Resource == r.ID && c.Blocked }) {
+				a.Findings.Add(Down, "resource-down", r.ID,
+					fmt.Sprintf("%s cannot leave %s: the ordering %s waits for a demotion of %s, which is not promoted there", r.ID, r.Nodes[0], order.ID(), order.Get("first")),
+					fmt.Sprintf(`cibadmin --modify --xml-text '<rsc_order id=%q kind="Optional"/>'`, order.ID()))
+			}
+		}
+	}
+}
+
+func (a *assessment) partsOf(id string) (out []Resource) {
+	for _, r := range a.Resources {
+		if r.ID == id || slices.Contains(r.Parents, id) {
+			out = append(out, r)
+		}
+	}
+	return out
+}
