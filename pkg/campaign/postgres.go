@@ -177,5 +177,11 @@ func (p *postgres) redundant(ctx context.Context) error {
 	if slices.Sort(scores); len(scores) != len(p.k.names) || scores[0] <= 1 || slices.Index(scores, 1001) != len(scores)-1 {
 		return fmt.Errorf("the promotion scores are %v", scores)
 	}
+	// A stop that a node began when its lease ended is in no transition, and the server answers until the agent gets to it.
+	for _, n := range p.k.Nodes {
+		if res, err := n.Exec(ctx, "ps", "-eo", "args"); err != nil || strings.Contains(string(res.Stdout), "pgsqlms stop") {
+			return errors.Join(errors.New("a server may be stopping"), err)
+		}
+	}
 	return nil
 }

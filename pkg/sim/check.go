@@ -21,6 +21,8 @@ type checker struct {
 	digests map[string]string
 	maxOpen agree.Ballot
 	history []logged
+	// incomplete are the views in which messages were dropped.
+	incomplete []ccm.Instance
 	// by are the views that committed the changes of history.
 	by []agree.Ballot
 	// acked are changes whose client was told that they are done.

@@ -201,6 +201,7 @@ func (w *network) missed(from, to *node) {
 		return
 	}
 	d, inc := from.d, to.d.inc
+	from.s.checks.incomplete = append(from.s.checks.incomplete, d.view.Instance)
 	from.daemonAfter(d, 0, func() { d.run(func() { d.m.Missed(from.local(), to.name, inc) }) })
 }
 

@@ -34,6 +34,10 @@ func (c *checker) disagreement() string {
 		if !dc.responds() || dc.arbiter || !dc.d.view.Quorum || dc.d.view.DC != dc.name || !c.connected(dc) {
 			continue
 		}
+		// The daemon replaces such a view at once, by the very rule that random views turn off.
+		if s.sc.RandomViews && slices.Contains(c.incomplete, dc.d.view.Instance) {
+			continue
+		}
 		want := dc.d.nodeStates()
 		for _, m := range dc.d.view.Members {
 			n := s.byName[m.Name]

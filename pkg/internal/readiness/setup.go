@@ -94,7 +94,7 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 	// An agent of unknown effect may write the files or open the firewall.
 	unknown := func(p *resource) bool { return p.opaque() && p.op.Class != "systemd" }
 	if c.firstAbsent(unknown) == nil {
-		c.Setup.LocalOnly = c.localOnly || (isProxy(family) || family == "redis") && s.config != "" && c.ok() && len(c.Unchecked) == 0 &&
+		c.Setup.LocalOnly = c.localOnly || (isProxy(family) || family == "redis") && s.config != "" && (c.Setup.Active || c.ok() && len(c.Unchecked) == 0) &&
 			!slices.ContainsFunc(c.ports, func(at netip.AddrPort) bool { return !at.Addr().IsLoopback() })
 		t := c.digestFiles(s, family)
 		if s == nil {

@@ -130,7 +130,7 @@ func TestProxyThatListensOnlyOnLoopback(t *testing.T) {
 	_, _, dir := scene{files: map[string]string{"conf": ""}}.build(t)
 	for at, want := range map[string]bool{"127.0.0.1:80": true, "0.0.0.0:80": false} {
 		c := checkOn("10.0.0.1", "nginx", nil)
-		c.ctx, c.ports = t.Context(), []netip.AddrPort{netip.MustParseAddrPort(at)}
+		c.ctx, c.compared, c.ports = t.Context(), true, []netip.AddrPort{netip.MustParseAddrPort(at)}
 		if c.describeSetup(t.Context(), &service{config: dir + "/conf"}); c.Setup.LocalOnly != want {
 			t.Errorf("%s: got %+v", at, c.Setup)
 		}
