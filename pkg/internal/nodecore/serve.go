@@ -27,7 +27,7 @@ type serving struct {
 	stale bool
 	// rests are the primitives that have failed to start or stop, and when they get another try.
 	rests map[string]time.Time
-	// stuck are those of them whose stop has failed. The policy engine would wait for an operator.
+	// stuck are the primitives whose last stop has failed. The policy engine would wait for an operator.
 	stuck map[string]bool
 	// paused is when the executor is asked again after a refusal.
 	paused time.Time
@@ -180,6 +180,7 @@ func (n *Node) serve(now time.Time) {
 		}
 		if alone && f.wanted != f.Holds() {
 			n.tellChange(f)
+			n.retryStops(f, now)
 			f.wanted, replan, s.stale = f.Holds(), true, s.stale || n.rules.Compete
 		}
 	}
@@ -211,8 +212,17 @@ func (n *Node) endRests(now time.Time) {
 			}
 		}
 		delete(s.rests, id)
-		delete(s.stuck, id)
 		s.stale = true
+	}
+}
+
+// retryStops schedules the stops of a front that failed while there was quorum. The policy engine would not repeat them.
+func (n *Node) retryStops(f *front, now time.Time) {
+	s := &n.serving
+	for _, id := range f.Primitives {
+		if !f.Holds() && s.stuck[id] && s.rests[id].IsZero() && !n.unmanaged()(id) {
+			s.rests[id] = now
+		}
 	}
 }
 
@@ -388,6 +398,9 @@ func (n *Node) act(now time.Time) {
 // served takes a result that may concern what is served without quorum.
 func (n *Node) served(r *lrm.Result) {
 	s, id := &n.serving, exclusion.Base(r.Op.Resource)
+	if len(s.fronts) > 0 && !r.Refused && r.Op.Interval == 0 && n.rules.Resources[id].Serves {
+		s.stuck[id] = r.Op.Name == "stop" && !r.Succeeded()
+	}
 	if s.since.IsZero() || !n.rules.Resources[id].Serves {
 		return
 	}
@@ -395,7 +408,7 @@ func (n *Node) served(r *lrm.Result) {
 	case r.Refused:
 		s.paused = n.host.Now().Add(s.fronts[0].Step)
 	case r.Op.Name != "monitor" && r.Status != lrm.Cancelled && !r.Succeeded():
-		s.rests[id], s.stuck[id] = n.host.Now().Add(rest), r.Op.Name == "stop"
+		s.rests[id] = n.host.Now().Add(rest)
 	}
 }
 
