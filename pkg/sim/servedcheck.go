@@ -136,7 +136,7 @@ func (c *checker) single(r *resource) {
 	case len(owners) < 2, s.lossy(), c.leftAlone(r),
 		!slices.ContainsFunc(owners, func(n *node) bool { return n.d == nil || !n.d.view.Quorum && !(c.unsafe && n.d.m.Lease().Valid) }),
 		slices.ContainsFunc(owners, func(n *node) bool {
-			return n.misbehaves() || c.excused(n.res[r.name]) || n.d != nil && !n.d.view.Quorum && n.regroups()
+			return n.misbehaves() || c.excused(n.res[r.name]) || n.d != nil && !n.hasDC() && n.regroups()
 		}):
 		r.single = s.now
 	case s.now-r.single > c.settling():
@@ -191,6 +191,12 @@ func (c *checker) available(f *front) {
 
 // regroups reports whether a node is between two views. With random views that may last, and its lease holds meanwhile.
 func (n *node) regroups() bool { return n.s.sc.RandomViews && n.d.m.Lease().Valid }
+
+// hasDC reports whether a node has quorum in a view that its DC still has, too.
+func (n *node) hasDC() bool {
+	dc := n.s.byName[n.d.view.DC]
+	return n.d.view.Quorum && dc != nil && dc.d != nil && dc.d.view.Instance == n.d.view.Instance
+}
 
 // probesHang reports whether an agent may delay the probes that a new daemon makes before it serves anything.
 func (n *node) probesHang() bool {
