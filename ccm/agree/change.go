@@ -42,6 +42,8 @@ func (m *Machine) mayPropose() error {
 		return nil
 	case m.view.Quorum:
 		return fmt.Errorf("the DC is %s: %w", m.view.DC, ErrNotDC)
+	case m.view.Event == EventNotPrimary:
+		return ErrChanging
 	case m.view.Reason == "":
 		return ErrNoQuorum
 	}

@@ -14,6 +14,8 @@ var (
 	ErrNotDC = errors.New("this node is not the DC")
 	// ErrNoQuorum indicates that the members of the view do not make a quorum.
 	ErrNoQuorum = errors.New("no quorum")
+	// ErrChanging is ErrNoQuorum between two views. Nothing was changed, and the next view may take the request.
+	ErrChanging = fmt.Errorf("the membership is changing: %w", ErrNoQuorum)
 	// ErrUnknown indicates that the view was lost before the outcome of a change
 	// was known; a retry with the same request id is answered once.
 	ErrUnknown = errors.New("outcome unknown")

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
@@ -80,6 +82,11 @@ func (h *coreHost) Propose(id string, op []byte, done func(error)) {
 		ctx, cancel := context.WithTimeout(h.life, member.EditTimeout)
 		defer cancel()
 		_, err := h.layer.Propose(ctx, id, op)
+		// A change of the membership may have begun since the event loop passed the edit on.
+		for errors.Is(err, agree.ErrChanging) && ctx.Err() == nil {
+			time.Sleep(10 * time.Millisecond)
+			_, err = h.layer.Propose(ctx, id, op)
+		}
 		done(err)
 	}()
 }

@@ -41,6 +41,8 @@ type Edits struct {
 	view    ccm.View
 	waiting map[string]waitingEdit
 	held    []heldEdit
+	// received are the edits of other nodes that arrived while the membership was changing.
+	received []func()
 }
 
 type waitingEdit struct {
@@ -120,6 +122,11 @@ func (e *Edits) View(now time.Time, v ccm.View) {
 	for _, h := range held {
 		e.EditWithin(now, h.bound, h.id, h.op, h.reply)
 	}
+	received := e.received
+	e.received = nil
+	for _, take := range received {
+		take()
+	}
 }
 
 // Tick answers the edits whose DC is gone or silent.
@@ -150,16 +157,24 @@ func (e *Edits) Message(from string, payload []byte) error {
 		}
 		return nil
 	}
+	e.take(from, m)
+	return nil
+}
+
+// take carries out another node's edit.
+func (e *Edits) take(from string, m editMessage) {
 	answer := func(err error) {
 		code, text := EditOutcome(err)
 		e.send(from, &editMessage{ID: m.ID, Done: true, Code: code, Error: text})
 	}
-	if e.view.DC != e.self {
+	switch {
+	case e.view.DC == e.self:
+		e.host.Propose(m.ID, m.Op, answer)
+	case e.view.Event == agree.EventNotPrimary && len(e.received) < maxHeld:
+		e.received = append(e.received, func() { e.take(from, m) })
+	default:
 		answer(ccm.ErrNotDC)
-		return nil
 	}
-	e.host.Propose(m.ID, m.Op, answer)
-	return nil
 }
 
 // Waiting is how many changes wait for the answer of the DC.

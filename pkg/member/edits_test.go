@@ -137,3 +137,17 @@ func TestLeaseEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestEditThatReachesTheDCBetweenTwoViews(t *testing.T) {
+	for dc, proposed := range map[string]int{"n1": 1, "n3": 0} {
+		h, now := &testHost{}, time.Unix(1, 0)
+		e := NewEdits("n1", h)
+		e.View(now, ccm.View{Event: agree.EventNotPrimary})
+		if err := e.Message("n2", []byte(`{"id":"x"}`)); err != nil || len(h.sent)+len(h.proposed) > 0 {
+			t.Fatalf("it did not wait: %+v, %v", h, err)
+		}
+		if e.View(now, ccm.View{Quorum: true, DC: dc}); len(h.proposed) != proposed || len(h.sent) != 1-proposed {
+			t.Errorf("with the DC %s: %+v", dc, h)
+		}
+	}
+}
