@@ -81,14 +81,21 @@ func (h *coreHost) Propose(id string, op []byte, done func(error)) {
 		}
 		ctx, cancel := context.WithTimeout(h.life, member.EditTimeout)
 		defer cancel()
-		_, err := h.layer.Propose(ctx, id, op)
-		// A change of the membership may have begun since the event loop passed the edit on.
-		for errors.Is(err, agree.ErrChanging) && ctx.Err() == nil {
-			time.Sleep(10 * time.Millisecond)
-			_, err = h.layer.Propose(ctx, id, op)
-		}
-		done(err)
+		done(inNextView(ctx, func() error {
+			_, err := h.layer.Propose(ctx, id, op)
+			return err
+		}))
 	}()
+}
+
+// inNextView repeats a request during a change of the membership, which may have begun since the event loop passed it on.
+func inNextView(ctx context.Context, request func() error) error {
+	err := request()
+	for errors.Is(err, agree.ErrChanging) && ctx.Err() == nil {
+		time.Sleep(10 * time.Millisecond)
+		err = request()
+	}
+	return err
 }
 
 func (h *coreHost) Certify(in ccm.Instance) {
