@@ -52,3 +52,10 @@ func assess(t *testing.T, in Input) *Report {
 	}
 	return r
 }
+
+func TestDifferencesShowWithoutQuotes(t *testing.T) {
+	all := finding.Readiness{Setups: []finding.Setup{{Basis: "k", Access: "1", LocalOnly: true}, {Basis: "k", Access: "2"}}}.WithoutQuotes().Setups
+	if !all[0].LocalOnly || len(differences(all[0], all[1], "a")) != 1 {
+		t.Errorf("an unprivileged account sees %+v", all)
+	}
+}
