@@ -65,7 +65,7 @@ func (n *Node) followFronts() {
 	if slices.EqualFunc(s.fronts, fronts, func(a *front, b exclusion.Front) bool { return reflect.DeepEqual(a.Front, b) }) {
 		return
 	}
-	*s = serving{rests: map[string]time.Time{}, stuck: map[string]bool{}}
+	*s = serving{rests: map[string]time.Time{}, stuck: s.stuck}
 	for _, f := range fronts {
 		s.fronts = append(s.fronts, &front{Front: f, Holder: claim.Holder{Timing: claim.TimingOf(n.cfg.Means.Timing.Deadtime)}})
 	}
@@ -398,8 +398,14 @@ func (n *Node) act(now time.Time) {
 // served takes a result that may concern what is served without quorum.
 func (n *Node) served(r *lrm.Result) {
 	s, id := &n.serving, exclusion.Base(r.Op.Resource)
-	if len(s.fronts) > 0 && !r.Refused && r.Op.Interval == 0 && n.rules.Resources[id].Serves {
-		s.stuck[id] = r.Op.Name == "stop" && !r.Succeeded()
+	switch {
+	case r.Refused || r.Op.Interval != 0:
+	case r.Op.Name != "stop" || r.Succeeded():
+		delete(s.stuck, id)
+	case s.stuck == nil:
+		s.stuck = map[string]bool{id: true}
+	default:
+		s.stuck[id] = true
 	}
 	if s.since.IsZero() || !n.rules.Resources[id].Serves {
 		return
