@@ -3,6 +3,7 @@ package lrm
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -13,11 +14,12 @@ const startWatch = time.Second
 // a failed monitor would restart it on the same node again and again.
 func (l *LRM) startUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
 	r, err := l.systemdJob(ctx, b, r, "StartUnit", unit, "active")
-	if err != nil || r.RC != OK {
+	if err != nil || r.RC != OK || !strings.HasSuffix(unit, ".service") {
 		return r, err
 	}
-	service, _ := b.properties(ctx, unit, systemdName+".Service", "Type") // other units have none
-	if kind, _ := service["Type"].Value().(string); kind != "simple" && kind != "exec" && kind != "idle" {
+	// A service whose type cannot be read is watched too.
+	service, err := b.properties(ctx, unit, systemdName+".Service", "Type")
+	if kind, _ := service["Type"].Value().(string); err == nil && kind != "simple" && kind != "exec" && kind != "idle" {
 		return r, nil
 	}
 	select {
