@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -76,6 +77,8 @@ type journalState struct {
 	flight map[int]journalLine
 	// torn is the length of a last line that a crash has left incomplete.
 	torn int64
+	// lines is the number of the last line that was applied, or 0 if reading cannot go on from there.
+	lines int
 }
 
 // activeLine is what the journal says of an active resource.
@@ -125,7 +128,10 @@ func newJournalState() journalState {
 	return journalState{active: map[string]activeLine{}, flight: map[int]journalLine{}}
 }
 
-func readJournal(file string) (journalState, error) {
+func readJournal(file string) (journalState, error) { return new(journalPrefix).read(file) }
+
+// read reads a journal, and parses only what follows the prefix if the file still begins with it.
+func (p *journalPrefix) read(file string) (journalState, error) {
 	s := newJournalState()
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -133,7 +139,7 @@ func readJournal(file string) (journalState, error) {
 	}
 	if err == nil {
 		defer f.Close()
-		err = s.read(bufio.NewReader(f))
+		s, err = p.extend(f)
 	}
 	if errors.Is(err, errDamaged) {
 		err = fmt.Errorf("%s: %w", file, err)
@@ -146,7 +152,7 @@ func readJournal(file string) (journalState, error) {
 
 // read applies all lines that can be read.
 func (s *journalState) read(r *bufio.Reader) (damage error) {
-	for n := 1; ; n++ {
+	for n := s.lines + 1; ; n++ {
 		text, err := r.ReadBytes('\n')
 		if err != nil && err != io.EOF {
 			return err
@@ -159,6 +165,9 @@ func (s *journalState) read(r *bufio.Reader) (damage error) {
 			return nil
 		case parsed:
 			s.apply(l)
+			if s.lines = n; err == io.EOF {
+				s.lines = 0 // its newline is still to come
+			}
 		case err == io.EOF:
 			s.torn = int64(len(text))
 		case damage == nil:
@@ -180,6 +189,7 @@ func (s *journalState) leftovers() []Leftover {
 			flying[l.Op.Resource] = true
 		}
 	}
+	out = slices.Grow(out, len(s.order))
 	for _, n := range s.order {
 		if !flying[n] {
 			out = append(out, Leftover{Op: *s.active[n].op, Active: true, Promoted: s.active[n].promoted})
@@ -238,7 +248,7 @@ func (j *journal) rewrite() error {
 	}
 	size := int64(len(text))
 	if _, err = f.Write(text); err == nil {
-		err = allocate(f, size+j.room())
+		err = allocate(f, 0, size+j.room())
 	}
 	if err == nil {
 		err = os.Rename(j.file+".new", j.file)
@@ -258,10 +268,16 @@ func (j *journal) rewrite() error {
 // Without those lines the guard would reset the node for resources that have stopped.
 func (j *journal) room() int64 { return 16<<10 + 4*j.live }
 
-// allocate sets room aside for a file, where its file system can.
-func allocate(f *os.File, size int64) error {
-	if err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, size); err != nil && !errors.Is(err, unix.EOPNOTSUPP) && !errors.Is(err, unix.EINTR) {
-		return &fs.PathError{Op: "reserve room for", Path: strings.TrimSuffix(f.Name(), ".new"), Err: err}
+// allocate sets room aside for a part of a file, where its file system can.
+func allocate(f *os.File, from, to int64) error {
+	const step = 256 << 10 // a signal undoes a call, so each must be short
+	for from < to {
+		switch err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, from, min(step, to-from)); {
+		case err == nil, errors.Is(err, unix.EOPNOTSUPP):
+			from += step
+		case !errors.Is(err, unix.EINTR):
+			return &fs.PathError{Op: "reserve room for", Path: strings.TrimSuffix(f.Name(), ".new"), Err: err}
+		}
 	}
 	return nil
 }
@@ -324,7 +340,7 @@ func (j *journal) ready() error {
 		return j.behind
 	}
 	if need := j.size + j.room(); need > j.reserved {
-		if err := allocate(j.f, need); err != nil {
+		if err := allocate(j.f, j.reserved, need); err != nil {
 			return err
 		}
 		j.reserved = need

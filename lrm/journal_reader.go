@@ -15,6 +15,7 @@ type JournalReader struct {
 	last *journalState
 	// settled is the file that last was read from, if any change would alter its date.
 	settled os.FileInfo
+	parsed  journalPrefix
 }
 
 // NewJournalReader returns a reader that has read nothing yet.
@@ -28,6 +29,12 @@ func (r *JournalReader) Read() ([]Leftover, error) {
 		damage = nil
 	}
 	return s.leftovers(), damage
+}
+
+// Follow keeps up with the file as [JournalReader.Read] does, and reports whether that would succeed.
+func (r *JournalReader) Follow() bool {
+	_, damage := r.read()
+	return damage == nil || r.last != nil
 }
 
 // Accept takes what can be read now for all that is active.
@@ -54,7 +61,7 @@ func (r *JournalReader) read() (journalState, error) {
 		return *r.last, nil
 	}
 	r.settled = nil
-	s, err := readJournal(r.file)
+	s, err := r.parsed.read(r.file)
 	if r.last != nil && len(r.last.order)+len(r.last.flight) > 0 {
 		_, since := os.Stat(r.file)
 		err = cmp.Or(err, missing, since) // no writer removes its journal

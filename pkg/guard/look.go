@@ -53,7 +53,10 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 	stop := p.state.Stop()
 	if now < stop && !p.watch.Pending() {
 		if p.petConfirmed(now); !p.orphaned {
-			p.held() // to have something to go by if the journal is lost
+			// Following it gives something to go by if the journal is lost.
+			if p.state.Enforced() && !p.journal().Follow() {
+				p.held() // logs why
+			}
 			return stop, 0
 		}
 	}
