@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -224,7 +223,7 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 	order.Held = d.lrm.Active()
 	result, cost, err := &readiness.Result{Readiness: finding.Readiness{At: time.Now()}}, time.Duration(0), error(nil)
 	if root, _ := d.current(); root != nil && !root.Path("configuration", "resources").Walk(func(e *cib.Element) bool { return e.Get("class") == "" }) {
-		result, cost, err = runRound(ctx, order, d.opts.RunDir)
+		result, cost, err = runRound(ctx, order, root, d.opts.RunDir)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -243,13 +242,12 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 }
 
 // runRound runs a round outside the real-time class, and returns the processor time that it took.
-func runRound(ctx context.Context, order readiness.Round, runDir string) (*readiness.Result, time.Duration, error) {
-	input, err := json.Marshal(order)
-	if err != nil {
-		return nil, 0, err
-	}
+func runRound(ctx context.Context, order readiness.Round, root *cib.Element, runDir string) (*readiness.Result, time.Duration, error) {
+	input, sender := io.Pipe()
+	defer input.Close()
+	go func() { sender.CloseWithError(order.Send(sender, root)) }()
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", "doctor", "--readiness")
-	cmd.Env, cmd.Stdin = append(os.Environ(), "HA_RUNDIR="+runDir, "GOMAXPROCS=1", "GOGC=400"), bytes.NewReader(input)
+	cmd.Env, cmd.Stdin = append(os.Environ(), "HA_RUNDIR="+runDir, "GOMAXPROCS=1", "GOGC=400"), input
 	// A check that outlived the daemon could hold a lock that a stop by the guard needs.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGTERM}
 	// On SIGTERM it kills the agents that it has started.

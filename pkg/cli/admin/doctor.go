@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/doctor"
@@ -58,9 +57,7 @@ Exit code: 0 nothing found, 1 warnings or degraded, 2 down.`}
 	forUser := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *round {
-			return readiness.Serve(c.Context(), env.Stdin, env.Stdout, func(ctx context.Context) (*cib.Element, error) {
-				return connected(ctx, env, func(ctx context.Context, c *client.Client) (*cib.Element, error) { return c.Document(ctx) })
-			})
+			return readiness.Serve(c.Context(), env.Stdin, env.Stdout)
 		}
 		if !*forMember {
 			return forUser(c, args)

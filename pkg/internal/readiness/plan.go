@@ -110,7 +110,7 @@ func newPlan(root *cib.Element, self string, held []string) (*plan, error) {
 	}
 	probed, busy := map[string]bool{}, map[string]bool{}
 	for _, e := range node.History().First("lrm_resources").All("lrm_resource") {
-		probed[e.ID()] = len(e.Children) > 0
+		probed[e.ID()] = len(e.Children) > 0 || e.Get(probedAttribute) != ""
 	}
 	for _, id := range held {
 		busy[Primitive(id)] = true
