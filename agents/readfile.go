@@ -17,8 +17,10 @@ func readNamed(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if null, err := os.Stat(os.DevNull); !fi.Mode().IsRegular() && (err != nil || !os.SameFile(fi, null)) {
-		return nil, fmt.Errorf("%s is not a regular file; check the name", path)
+	if !fi.Mode().IsRegular() {
+		if null, err := os.Stat(os.DevNull); err != nil || !os.SameFile(fi, null) {
+			return nil, fmt.Errorf("%s is not a regular file; check the name", path)
+		}
 	}
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {

@@ -55,7 +55,9 @@ func (m *Machine) sparePrimaries(root *cib.Element) *cib.Element {
 	states := mapElements(status.Children, func(state *cib.Element) *cib.Element {
 		list := resourcesOf(state)
 		for i, rsc := range list {
-			at := slices.IndexFunc(rsc.Children, func(op *cib.Element) bool { return op.Get(crashedAttribute) != "" })
+			at := slices.IndexFunc(rsc.Children, func(op *cib.Element) bool {
+				return op.Get("operation") == "promote" && op.Get(crashedAttribute) != ""
+			})
 			if at >= 0 && m.hasPrimary(rsc.ID()) {
 				list = slices.Clone(list)
 				list[i] = rsc.WithReplaced(rsc.Children[at], nil)

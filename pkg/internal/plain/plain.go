@@ -18,11 +18,16 @@ func Line(s string) string { return blank(s, "") }
 func Text(s string) string { return blank(s, "\n\t") }
 
 func blank(s, keep string) string {
-	return strings.Map(func(r rune) rune {
+	// Nearly every line of a log is printable ASCII, which needs no tables.
+	n := 0
+	for n < len(s) && (' ' <= s[n] && s[n] <= '~' || strings.IndexByte(keep, s[n]) >= 0) {
+		n++
+	}
+	return s[:n] + strings.Map(func(r rune) rune {
 		harmful := unicode.IsControl(r) || r > unicode.MaxLatin1 && unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 		if harmful && !strings.ContainsRune(keep, r) {
 			return ' '
 		}
 		return r
-	}, strings.ToValidUTF8(s, " "))
+	}, strings.ToValidUTF8(s[n:], " "))
 }
