@@ -32,10 +32,13 @@ type Setup struct {
 	// Running: it is a proxy that runs on standbys too, and Listening are its ports at the floating address.
 	Running   bool     `json:"running,omitempty"`
 	Listening []uint16 `json:"listening,omitempty"`
-	// Access is a digest of the ports, password and protected mode of Redis, which survives a rewrite of its file.
+	// Access is a digest of the ports, password, user names and protected mode of Redis, which survives a rewrite of its file.
 	Access string `json:"access,omitempty"`
 	// LocalOnly: by its configuration, it would accept no connection from another machine.
 	LocalOnly bool `json:"local_only,omitempty"`
+	// Binds are the TCP ports at which its configuration makes it listen on a floating address that it is tied to. BindsKnown: they have been read.
+	Binds      []uint16 `json:"binds,omitempty"`
+	BindsKnown bool     `json:"binds_known,omitempty"`
 	// Unreachable: all its ports are shut, and its floating address serves nothing else.
 	Unreachable bool `json:"unreachable,omitempty"`
 }

@@ -47,12 +47,17 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 			if s.LocalOnly && !list[i].LocalOnly && len(list[i].Open) > 0 {
 				o, found = notListening(s.Setup, list[i].Open[0], list[i].node), true
 			}
-			if missing := silentPorts(s.Setup, list[i].Setup); len(missing) > 0 && len(missing) == len(list[i].Listening) {
+			for _, port := range list[i].Binds {
+				if s.BindsKnown && !slices.Contains(s.Binds, port) && slices.Contains(list[i].Open, port) {
+					o, found = notListening(s.Setup, port, list[i].node), true
+				}
+			}
+			if missing := silentPorts(s.Setup, list[i].Setup); len(missing) > 0 {
 				o := notListening(s.Setup, missing[0], list[i].node)
 				obstacles[s.node] = append(obstacles[s.node], o)
 			}
-			if open := list[i].Open; len(open) > 0 && !slices.ContainsFunc(open, func(port uint16) bool { return s.Blocked[port] == "" }) {
-				blocked := portBlocked(s.Setup, open[0], list[i].node) // the warning is among the differences
+			if at := slices.IndexFunc(list[i].Open, func(port uint16) bool { return s.Blocked[port] != "" }); at >= 0 {
+				blocked := portBlocked(s.Setup, list[i].Open[at], list[i].node) // the warning is among the differences
 				blocked.Remedy = unlessIntended(blocked.Remedy, r.ID)
 				obstacles[s.node] = append(obstacles[s.node], blocked)
 			}
@@ -79,7 +84,7 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 	if text := differingFiles(standby, active); text != "" {
 		add(finding.ConfigDiffers, "make the files the same on both", "its configuration differs%s (%s)", differingSettings(standby, active), text)
 	} else if standby.Basis == active.Basis && standby.Access != "" && active.Access != "" && standby.Access != active.Access {
-		add(finding.ConfigDiffers, "make them the same on both", "its port, tls-port, protected-mode or requirepass differs")
+		add(finding.ConfigDiffers, "make them the same on both", "its port, tls-port, protected-mode, list of users or requirepass differs")
 	}
 	if o, found := unusable(standby, active, finding.ContentMissing); found {
 		add(o.Cause, "copy it from "+node, "%s", o.Text)

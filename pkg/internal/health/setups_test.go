@@ -9,7 +9,7 @@ import (
 
 func TestSetups(t *testing.T) {
 	type files = map[string][]string
-	active := finding.Setup{Resource: "r", Active: true, Basis: "k", Access: "1", Files: files{"/a": {"1", "2"}, "/b": {"3"}}, Owners: map[string]string{"db": "1:1"}, Version: []int{10, 11}, Open: []uint16{80}, Listening: []uint16{80, 443},
+	active := finding.Setup{Resource: "r", Active: true, Basis: "k", Access: "1", Files: files{"/a": {"1", "2"}, "/b": {"3"}}, Owners: map[string]string{"db": "1:1"}, Version: []int{10, 11}, Open: []uint16{80}, Binds: []uint16{80}, Listening: []uint16{80, 443},
 		Settings: files{"port": {"1"}, "dir": {"2"}, "save": {"3"}}, Usable: []string{"root"}}
 	for name, c := range map[string]struct {
 		standby finding.Setup
@@ -26,6 +26,8 @@ func TestSetups(t *testing.T) {
 		"older":            {finding.Setup{Version: []int{10, 5}}, "version 10.5, which may not read the data of version 10.11"},
 		"a port less":      {finding.Setup{Running: true, Listening: []uint16{80}}, "would not listen on TCP port 443"},
 		"only loopback":    {finding.Setup{LocalOnly: true}, "b could not take over r: its server would not listen on TCP port 80"},
+		"own address":      {finding.Setup{BindsKnown: true}, "b could not take over r: its server would not listen on TCP port 80"},
+		"a port more":      {finding.Setup{BindsKnown: true, Binds: []uint16{80, 81}}, ""},
 		"rewritten":        {finding.Setup{Basis: "k", Files: files{"/a": {}, "/b": {}}, Access: "2"}, "requirepass differs"},
 		"asynchronous":     {finding.Setup{Unusable: map[string]finding.Obstacle{"root": {Cause: finding.ConfigDiffers, Text: "no wait"}}}, "as a is: no wait"},
 		"firewall drops":   {finding.Setup{Blocked: map[uint16]string{80: "the rule"}}, "TCP port 80, which is open on a: the rule"},

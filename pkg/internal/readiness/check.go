@@ -52,6 +52,11 @@ type check struct {
 	freeBind bool
 	// localOnly: its configuration admits no connection from another machine.
 	localOnly bool
+	// binds is where MySQL or Redis would listen, if that is known. bindsByName: a server listens at a name, which is not resolved.
+	binds       []netip.AddrPort
+	bindsByName bool
+	// masked: its unit is, so nothing else is known of it.
+	masked bool
 	// access has the settings of Redis that decide whether a client gets in.
 	access string
 	// prepares: its unit may create files before it starts the service.

@@ -38,7 +38,7 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 		c.fault(finding.Permissions, c.say("chown -R %s: %s; chmod 700 %[2]s", name, data),
 			"the data directory %s belongs to %s and has mode %04o; PostgreSQL needs the owner %s and mode 0700 or 0750", data, ownerOf(st), st.Mode().Perm(), name)
 	}
-	c.needSpace(data)
+	c.needDataSpace(data)
 	c.explainDeath(data)
 	if c.ok() {
 		c.needAccess(data, st, who, mayUse)
@@ -174,7 +174,7 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	if !isTrue(c.param("enable_creation", "")) || exists(data) {
 		st := c.needPath("data directory", data)
 		c.needAccess(data, st, who, mayUse)
-		c.needSpace(data)
+		c.needDataSpace(data)
 		c.needUnprotected(data)
 		if st != nil && c.ok() {
 			c.needData(data, 2, who, mysqlRights(data))
@@ -230,6 +230,7 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	if settings["skip-networking"] != "" {
 		return nil
 	}
+	c.binds = c.bindsOf(strings.Split(cmp.Or(settings["bind-address"], "*"), ","), cmp.Or(settings["port"], "3306"))
 	return localPort(settings["bind-address"], cmp.Or(settings["port"], "3306"))
 }
 

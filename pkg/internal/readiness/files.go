@@ -139,3 +139,12 @@ func shortage(st *unix.Statfs_t) (lack, remedy string) {
 	}
 	return "", ""
 }
+
+// needDataSpace is needSpace for the data of a database. One that serves its clients from here is in trouble already.
+func (c *check) needDataSpace(dir string) {
+	before := len(c.Obstacles)
+	if c.needSpace(dir); len(c.Obstacles) > before && c.provides {
+		o := c.Obstacles[before]
+		c.problem(finding.Degraded, o.Cause, o.Remedy, "%s, so its writes and its stop may fail", o.Text)
+	}
+}

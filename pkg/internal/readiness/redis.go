@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/pkg/internal/finding"
@@ -29,18 +30,25 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 	}
 	c.needNamedFiles(s.config, as)
 	settings := map[string][]string{}
-	readConfig(s.config, func(words []string) { settings[strings.ToLower(words[0])] = words[1:] })
+	var users []string // a rewrite adds the default one, and changes how the rights are written
+	readConfig(s.config, func(words []string) {
+		settings[strings.ToLower(words[0])] = words[1:]
+		if strings.EqualFold(words[0], "user") && len(words) > 1 && words[1] != "default" {
+			users = append(users, words[1])
+		}
+	})
+	slices.Sort(users)
 	get := func(name string) string { return strings.Join(settings[name], " ") }
 	if source := cmp.Or(get("replicaof"), get("slaveof")); source != "" && !strings.EqualFold(source, "no one") && c.op.Params["CRM_meta_clone_max"] == "" {
 		c.doubts = append(c.doubts, finding.Obstacle{Resource: c.id, Cause: finding.ReadOnlyDefault, Remedy: "remove that line",
 			Text: "its configuration has replicaof, so it would start as a replica and refuse writes"})
 	}
-	c.access = strings.Join([]string{cmp.Or(get("port"), "6379"), cmp.Or(get("tls-port"), "0"), cmp.Or(get("protected-mode"), "yes"), get("requirepass")}, "\n")
+	c.access = strings.Join([]string{cmp.Or(get("port"), "6379"), cmp.Or(get("tls-port"), "0"), cmp.Or(get("protected-mode"), "yes"), get("requirepass"), strings.Join(users, " ")}, "\n")
 	data, log := get("dir"), get("logfile")
 	if st := c.needPath("data directory", data); st != nil {
 		if _, set := settings["save"]; !set || get("save") != "" || get("appendonly") == "yes" {
 			c.needAccess(data, st, as, mayUse)
-			c.needSpace(data)
+			c.needDataSpace(data)
 			c.needUnprotected(data)
 		}
 		// A dump is replaced by renaming; only the journal is written in place.
@@ -66,6 +74,7 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 	if len(bind) == 0 {
 		bind = []string{"*"}
 	}
+	c.binds = c.bindsOf(bind, cmp.Or(get("port"), "6379"), get("tls-port"))
 	for _, address := range bind {
 		if optional, ok := strings.CutPrefix(address, "-"); ok && optional != "127.0.0.1" || address == "::1" { // which older versions do without
 			continue

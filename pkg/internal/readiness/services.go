@@ -224,6 +224,8 @@ func (c *check) server(ctx context.Context, s *service) (ports []netip.AddrPort)
 			for text := range strings.SplitSeq(words[1], ",") {
 				if at, ok := parseListen(text); ok {
 					ports = append(ports, at)
+				} else if !strings.Contains(text, "/") && !strings.HasPrefix(text, "localhost") {
+					c.bindsByName = true
 				}
 			}
 		}

@@ -85,7 +85,7 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 	family := c.family(s)
 	// The instances of a plain clone have no standby and may well differ, except for those of a proxy that an address follows.
 	plain := c.op.Params["CRM_meta_clone_max"] != "" && c.op.Params["CRM_meta_promoted_max"] == ""
-	if !c.compared || c.Offline || plain && !isProxy(family) || s == nil && c.real.Class != "systemd" {
+	if !c.compared || c.Offline || plain && !isProxy(family) || s == nil && c.real.Class != "systemd" || c.masked {
 		return
 	}
 	c.Setup = &finding.Setup{Resource: c.id, Active: c.provides && (!plain || slices.ContainsFunc(c.resources, func(o *resource) bool {
@@ -94,8 +94,7 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 	// An agent of unknown effect may write the files or open the firewall.
 	unknown := func(p *resource) bool { return p.opaque() && p.op.Class != "systemd" }
 	if c.firstAbsent(unknown) == nil {
-		c.Setup.LocalOnly = c.localOnly || (isProxy(family) || family == "redis") && s.config != "" && (c.Setup.Active || c.ok() && len(c.Unchecked) == 0) &&
-			!slices.ContainsFunc(c.ports, func(at netip.AddrPort) bool { return !at.Addr().IsLoopback() })
+		c.describeBinds(s, family)
 		t := c.digestFiles(s, family)
 		if s == nil {
 			c.describeWorkingDirectory()

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -147,6 +148,17 @@ func TestWorkingDirectoryThatTheUserCannotWrite(t *testing.T) {
 		c.checkUnit("u")
 		if c.describeWorkingDirectory(); len(c.Setup.Unusable) != problems || len(c.Setup.Usable) != 1-problems {
 			t.Errorf("%s: got %+v", user, c.Setup)
+		}
+	}
+}
+
+func TestPortsAtTheFloatingAddress(t *testing.T) {
+	for bind, want := range map[string]string{"*": "true [6379]", "127.0.0.1 -10.0.0.9": "true [6379]", "127.0.0.1 10.0.0.1": "true []", "10.0.0.1 -::*": "true []", "db": "false []"} {
+		c := checkOn("10.0.0.1", "redis", nil)
+		c.with = []*resource{{address: netip.MustParseAddr("10.0.0.9")}}
+		c.resources, c.Setup, c.binds = []*resource{c.resource}, &finding.Setup{}, c.bindsOf(strings.Fields(bind), "6379", "")
+		if c.describeBinds(&service{}, "redis"); fmt.Sprint(c.Setup.BindsKnown, c.Setup.Binds) != want || c.Setup.LocalOnly {
+			t.Errorf("%s: got %+v, want %s", bind, c.Setup, want)
 		}
 	}
 }

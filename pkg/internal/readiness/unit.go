@@ -99,7 +99,7 @@ func readUnit(name string) (u unit, masked bool) {
 // other files than this process does.
 func (c *check) checkUnit(name string) (command []string, ok bool) {
 	u, masked := readUnit(name + ".service")
-	if masked {
+	if c.masked = masked; masked {
 		c.fault(finding.AgentMissing, "systemctl unmask "+name, "the unit %s.service is masked", name)
 	}
 	if masked || len(u["RootDirectory"])+len(u["RootImage"])+len(u["BindPaths"])+len(u["BindReadOnlyPaths"]) > 0 {
