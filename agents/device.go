@@ -49,17 +49,14 @@ func DeviceOf(params map[string]string) (Device, bool) {
 	}
 	d := Device{path}
 	nodes, err := d.nodes(false)
-	return d, err == nil && !slices.ContainsFunc(mountsOf(nodes), func(dir string) bool { return dir == "/" || slices.Contains(systemDirs, dir) })
+	return d, err == nil && !slices.ContainsFunc(mountsOf(nodes), isSystemDir)
 }
+
+func isSystemDir(dir string) bool { return dir == "/" || slices.Contains(systemDirs, dir) }
 
 // sourceOf returns the block device that is mounted on a directory, or "".
 func sourceOf(dir string) string {
-	m, mounted, _ := mountedOn(filepath.Clean(dir)) // an unreadable table names none
-	if !mounted {
-		if real, err := filepath.EvalSymlinks(dir); err == nil {
-			m, _, _ = mountedOn(real)
-		}
-	}
+	m := mountAt(dir)
 	if !strings.HasPrefix(m.source, "/dev/") {
 		return ""
 	}

@@ -145,8 +145,9 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	if op.Interval == 0 {
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
+		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
 	}
-	return was.Device != a.op.Device || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+	return was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

@@ -29,6 +29,9 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		l.kill(ctx, &r.Op)
 	case isMount(&op):
 		err := rel.Release(l.forceEnv(&op))
+		if err == nil {
+			err = l.mountOf(&op).Unmount(l.forceEnv(&op))
+		}
 		if dev, ok := l.deviceOf(&op); ok && err == nil {
 			err = dev.Unmount(l.forceEnv(&op))
 		}

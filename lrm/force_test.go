@@ -202,3 +202,29 @@ func TestStartSaysThatForceBreaksTheStop(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 }
+
+// A bind mount has no device that would show that the agent has missed it.
+func TestMountIsFoundWhenItsPathChanges(t *testing.T) {
+	for _, c := range []struct{ change, force string }{{"mv a moved", "true"}, {"ln -sfn b link", "true"}, {"mv a moved", "false"}} {
+		r, top := newRig(t, nil), t.TempDir()
+		sh := func(script string) error { return exec.Command("sh", "-c", `cd "$0" && `+script, top).Run() }
+		if err := sh("mkdir -p data/mark a/d b/d && ln -s a link && mount --bind data a/d"); err != nil {
+			t.Skipf("SKIPPED: nothing can be mounted: %v", err)
+		}
+		t.Cleanup(func() { _ = sh("umount */d") })
+		fs := Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
+			Params: map[string]string{"device": top + "/data", "directory": top + "/link/d", "options": "bind", "fstype": "none", "force_unmount": c.force}}
+		r.write(filepath.Join(r.root, "resource.d", "heartbeat", "Filesystem"), `[ $1 != stop ] || umount "$OCF_RESKEY_directory" || true`)
+		started := r.do(fs)
+		if err := sh(c.change); err != nil || !started.Succeeded() {
+			t.Fatalf("%v, %+v", err, started)
+		}
+		fs.Name = "stop"
+		if res, gone := r.do(fs), sh("ls -d */d/mark") != nil; res.Succeeded() != gone || gone != (c.force == "true") {
+			t.Errorf("%v: unmounted: %v; the stop: %+v", c, gone, res)
+		}
+		if r.force(t.Context(), started.Op); sh("ls -d */d/mark") == nil {
+			t.Errorf("%v: force has left the mount", c)
+		}
+	}
+}

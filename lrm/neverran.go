@@ -58,7 +58,7 @@ func (c *Core) prepare(op *Op) {
 		started = a.op
 	}
 	op.NeverRan, op.StartRC, op.StopKilled, op.Unit = !known || started.NeverRan, started.StartRC, started.StopKilled, started.Unit
-	op.StopLost, op.Device = started.StopLost, started.Device
+	op.StopLost, op.Device, op.Mount = started.StopLost, started.Device, started.Mount
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}

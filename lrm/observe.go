@@ -27,6 +27,11 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 	if unit := l.unitOf(op); unit != "" {
 		return l.observeUnit(ctx, unit)
 	}
+	if dir, err := l.mountOf(op).Dir(); err != nil {
+		return Present, "the table of mounts cannot be read: " + err.Error()
+	} else if dir != "" {
+		return Present, "it is mounted on " + dir
+	}
 	seen, how := l.observeDevice(ctx, op)
 	// In maintenance it may have been mounted again, under the same name from another device.
 	if now, ok := agents.DeviceOf(op.Params); ok && isMount(op) && seen != Present && op.Device != "" && now.Path() != op.Device {
@@ -76,6 +81,17 @@ func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
 	})
 }
 
+// mountOf returns the mount that a file system had when it was started or found, unless another resource has it now.
+func (l *LRM) mountOf(op *Op) agents.Mount {
+	if op.Mount == "" || slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
+		_, stopped := l.unmounted.Load(other.Resource)
+		return !stopped && other.Resource != op.Resource && other.Mount == op.Mount
+	}) {
+		return ""
+	}
+	return op.Mount
+}
+
 func mountedDevice(op *Op) (agents.Device, bool) {
 	if op.Device != "" {
 		return agents.DeviceOf(map[string]string{"device": op.Device})
@@ -107,6 +123,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	op := &r.Op
 	if r.Succeeded() && isMount(op) { // before the device is looked at, so that two stops cannot each leave that to the other
 		l.unmounted.Store(op.Resource, true)
+		l.unmountMoved(ctx, op)
 	}
 	switch {
 	case !r.Succeeded():
@@ -134,6 +151,19 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
 		l.awaitSpared(ctx, op, unit)
+	}
+}
+
+// unmountMoved unmounts what a successful stop has missed, because its path now leads elsewhere.
+func (l *LRM) unmountMoved(ctx context.Context, op *Op) {
+	if slices.Contains([]string{"false", "no", "off", "0"}, strings.ToLower(op.Params["force_unmount"])) {
+		return
+	}
+	mount, env, done := l.mountOf(op), l.forceEnv(op), make(chan error, 1)
+	go func() { done <- mount.Unmount(env) }() // it may hang on stalled storage
+	select {
+	case <-done: // the observation that follows shows a failure
+	case <-ctx.Done():
 	}
 }
 
@@ -204,6 +234,7 @@ var stopNeedsService = []string{"pgsqlms"}
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	if isMount(op) {
 		l.unmounted.Delete(op.Resource)
+		op.Mount = agents.MountOf(op.Params)
 		if dev, ok := agents.DeviceOf(op.Params); ok {
 			op.Device = dev.Path()
 		}

@@ -1,6 +1,10 @@
 package lrm
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
 
 // Return codes of resource agents (OCF Resource Agent API 1.1).
 const (
@@ -72,6 +76,8 @@ type Op struct {
 	// Device is the executor's too: where the device of a file system was when it was mounted. A link
 	// to it may vanish or change.
 	Device string `json:",omitempty"`
+	// Mount is the executor's too: the mount of a file system, whose path may come to lead elsewhere.
+	Mount agents.Mount `json:",omitempty"`
 	// StopLost is the executor's too: nobody saw how a start or stop of an earlier daemon ended, so the
 	// success of the next stop counts only when the processes of the service are gone.
 	StopLost bool `json:",omitempty"`

@@ -1,0 +1,60 @@
+package agents
+
+import (
+	"cmp"
+	"path/filepath"
+	"strings"
+)
+
+// Mount identifies a mount even after a directory above it was renamed, or a link to it was changed.
+// The empty value is no mount.
+type Mount string
+
+// The kernel reuses the numbers, so the identity has all else that cannot change.
+func (m mount) identity() Mount {
+	return Mount(strings.ToValidUTF8(strings.Join([]string{m.id, m.parent, m.what, filepath.Base(m.dir)}, " "), "?"))
+}
+
+// MountOf returns the present mount of a Filesystem resource with these parameters.
+func MountOf(params map[string]string) Mount {
+	m := mountAt(cmp.Or(params["directory"], params["2"]))
+	if m.dir == "" || isSystemDir(m.dir) {
+		return ""
+	}
+	return m.identity()
+}
+
+// Dir returns where the mount is now, or "" if it is gone.
+func (id Mount) Dir() (dir string, err error) {
+	if id == "" {
+		return "", nil
+	}
+	err = eachMount(func(m mount) bool {
+		if m.identity() == id {
+			dir = m.dir
+		}
+		return dir == ""
+	})
+	return dir, err
+}
+
+// Unmount takes the mount away by force, wherever it is.
+func (id Mount) Unmount(env Env) error {
+	dir, err := id.Dir()
+	if dir == "" {
+		return err
+	}
+	return forceUnmount(&env, dir)
+}
+
+// mountAt returns the uppermost mount on a directory, if any. The literal name comes first,
+// because resolving links would wait for a server that does not answer.
+func mountAt(dir string) mount {
+	m, mounted, _ := mountedOn(filepath.Clean(dir)) // an unreadable table names none
+	if !mounted {
+		if real, err := filepath.EvalSymlinks(dir); err == nil {
+			m, _, _ = mountedOn(real)
+		}
+	}
+	return m
+}
