@@ -65,11 +65,15 @@ func (n *Node) leaseEnd(now time.Time) (end time.Time, had bool) {
 // ends the hurry when it is back.
 func (n *Node) CheckLease() {
 	now, r, d := n.host.Now(), &n.release, &n.departure
-	if missed, ok := n.host.Intervened(); ok && !r.urgent {
+	end, had := n.leaseEnd(now)
+	switch missed, ok := n.host.Intervened(); {
+	case !ok:
+	case r.urgent && end.Sub(missed).Abs() < time.Millisecond:
+		r.plan = nil // a sequence that was paused with the daemon must catch up before a new lease ends its hurry
+	default:
 		n.logf(slog.LevelWarn, "crmd", "this daemon was not run in time: the guard has enforced the end of its lease")
 		n.stopBy(missed, n.plan.StopPlan(exclusion.Occasion{LeaseEnd: missed}))
 	}
-	end, had := n.leaseEnd(now)
 	if had && !end.IsZero() {
 		n.suicide(now, end)
 	}
