@@ -24,7 +24,7 @@ func (o *Options) foreground(env *cli.Env, parent context.Context, run func(ctx,
 		if err != nil {
 			return err
 		}
-		o.Self = self
+		o.Self, o.namedByHost = self, true
 	}
 	level := new(slog.LevelVar)
 	if o.Debug {

@@ -93,6 +93,8 @@ type Daemon struct {
 	outputs    map[string]*output // that nodes fetch, by node and name
 	children   sync.Map           // the programs of ha.cf that run, by path
 	noEvidence bool               // evidenceFile is known not to exist
+	// runDirSeen is when the run directory was last checked.
+	runDirSeen time.Time
 }
 
 // electorate is what the daemon asks of who votes; *ccm.Node is one.
@@ -196,6 +198,7 @@ func (d *Daemon) run(ctx context.Context) {
 			d.attrs.tick(peers)
 			d.node.Twins(twins(peers))
 			d.node.Tick()
+			d.watchRunDir(now)
 			d.saveAttributes()
 			d.saveEvidence()
 			d.v1.tick(now)

@@ -34,6 +34,8 @@ type Options struct {
 
 	// outlets are where the log goes beside standard error; nil: nowhere.
 	outlets *outlets
+	// namedByHost: Self is the host name at the start.
+	namedByHost bool
 }
 
 // Defaults of Options.

@@ -95,6 +95,10 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 			refused <- fmt.Errorf("no quorum has confirmed this node for %v: a restart now could cost its resources; try again", fresh.Round(time.Millisecond))
 			return
 		}
+		if err := d.restoreRunDir(); err != nil {
+			refused <- fmt.Errorf("the run directory is not complete, so a restart could cost the resources: %w; try again", err)
+			return
+		}
 		ready()
 		d.restarts = true
 		d.leave()

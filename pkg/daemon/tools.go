@@ -19,27 +19,31 @@ var toolLinks = []string{"attrd_updater", "cibadmin", "cl_status", "corosync-cma
 // returns its name, or "" when it cannot be made: then agents find what the
 // system has.
 func toolsDir(runDir string, log *slog.Logger) string {
-	self, err := os.Executable()
-	if err != nil {
-		log.Warn(fmt.Sprintf("the folder of commands for agents is not made: %v; agents use those of the system", err))
-		return ""
-	}
 	dir := filepath.Join(runDir, paths.Tools)
-	if err = os.MkdirAll(dir, 0o755); err == nil {
-		for _, name := range toolLinks {
-			link := filepath.Join(dir, name)
-			if to, readErr := os.Readlink(link); readErr == nil && to == self {
-				continue
-			}
-			_ = os.Remove(link)
-			if err = os.Symlink(self, link); err != nil {
-				break
-			}
-		}
-	}
-	if err != nil {
+	if err := linkTools(dir); err != nil {
 		log.Warn(fmt.Sprintf("the folder of commands for agents is not complete: %v; agents use those of the system", err))
 		return ""
 	}
 	return dir
+}
+
+func linkTools(dir string) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for _, name := range toolLinks {
+		link := filepath.Join(dir, name)
+		if to, err := os.Readlink(link); err == nil && to == self {
+			continue
+		}
+		_ = os.Remove(link)
+		if err := os.Symlink(self, link); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -105,7 +105,9 @@ func guarded(runDir string) bool {
 func previousState(runDir string) *State {
 	file := filepath.Join(runDir, pageFile)
 	open := fmt.Sprintf("/proc/%d/fd/%d", lockHolder(runDir), pageFD)
-	if to, err := os.Readlink(open); err == nil && strings.HasPrefix(to, "/memfd:"+pageName) && guarded(runDir) {
+	to, _ := os.Readlink(open) // no guard may run
+	_, removed := os.Stat(file)
+	if (strings.HasPrefix(to, "/memfd:"+pageName) || removed != nil && strings.Contains(to, pageFile)) && guarded(runDir) {
 		file = open
 	}
 	f, err := os.OpenFile(file, os.O_RDWR, 0)

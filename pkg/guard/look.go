@@ -53,6 +53,7 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 	stop := p.state.Stop()
 	if now < stop && !p.watch.Pending() {
 		if p.petConfirmed(now); !p.orphaned {
+			p.restoreLock(now)
 			// Following it gives something to go by if the journal is lost.
 			if p.state.Enforced() && !p.journal().Follow() {
 				p.held() // logs why

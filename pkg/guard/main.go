@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"runtime"
 	"sync/atomic"
 
@@ -58,6 +57,9 @@ type process struct {
 
 	told   Instructions // as read from the file toldBy
 	toldBy os.FileInfo
+	// lock is the file that shows that a guard runs, and lockSeen when it was last looked for.
+	lock     *os.File
+	lockSeen int64
 }
 
 // Main is the guard: args are the run directory and its settings as JSON. It
@@ -81,13 +83,7 @@ func Main(args []string, log *slog.Logger) int {
 	if err := realtime.Enter(set.Priority); err != nil {
 		log.Info(fmt.Sprintf("the guard runs in the normal class: %v", err))
 	}
-	lock, err := os.OpenFile(filepath.Join(args[0], lockName), os.O_RDWR|os.O_CREATE, 0o600)
-	if err == nil {
-		err = unix.Flock(int(lock.Fd()), unix.LOCK_EX)
-	}
-	if err == nil {
-		_, err = lock.WriteAt(append([]byte(fmt.Sprintf("%-10d", os.Getpid())), '\n'), 0)
-	}
+	lock, err := takeLock(args[0], unix.LOCK_EX)
 	var st *State
 	page := os.NewFile(pageFD, "guard state")
 	defer page.Close() // it stays open, for [Retire] to read
@@ -101,9 +97,9 @@ func Main(args []string, log *slog.Logger) int {
 		log.Error(err.Error())
 		return 1
 	}
-	defer lock.Close()
 	defer st.close()
-	p := &process{runDir: args[0], state: st, log: log, pipe: pipeFD}
+	p := &process{runDir: args[0], state: st, log: log, pipe: pipeFD, lock: lock}
+	defer func() { p.lock.Close() }()
 	if set.Watchdog != "" {
 		p.dog = &Watchdog{Path: set.Watchdog, Timeout: set.Timeout, Stands: set.Stands, f: os.NewFile(watchFD, set.Watchdog), fd: watchFD}
 	}

@@ -74,6 +74,7 @@ type Guard struct {
 	// daemon: it has to stop what it believes active.
 	Cut chan struct{}
 
+	told    *Instructions // what the file has
 	toldCut int64
 	petted  time.Time // when petFor last did
 	opts    Options
@@ -389,12 +390,16 @@ func (g *Guard) Instruct(in Instructions) error {
 	}
 	path := filepath.Join(g.opts.RunDir, keepName)
 	if old, err := bounded.ReadFile(path, bounded.State); err == nil && bytes.Equal(old, b) {
+		g.told = &in
 		return nil
 	}
 	if err := os.WriteFile(path+".new", b, 0o600); err != nil {
 		return err
 	}
-	return os.Rename(path+".new", path)
+	if err = os.Rename(path+".new", path); err == nil {
+		g.told = &in
+	}
+	return err
 }
 
 // Handover tells the guard that this program is about to be replaced in its
