@@ -105,13 +105,18 @@ func floatingPrimitive() string {
 		`<nvpair id="ip-a1" name="ip" value="` + floating.String() + `"/></instance_attributes></primitive>`
 }
 
+// prefer brings the address to a node. crm_resource --move would refuse if it is there already.
+func (c *contender) prefer(node string) {
+	c.do("cibadmin", "-C", "-o", "constraints", "-X", `<rsc_location id="prefer" rsc="ip" score="INFINITY" node="`+node+`"/>`)
+}
+
 // idle logs the CPU time of each node while the DC has an address, and then the time that the DC's crash takes.
 func (c *contender) idle() {
 	const window = 30 * time.Second
 	dc := strings.TrimSpace(c.do("crmadmin", "-Dq"))
 	c.measure("settle", func() {
 		c.do("cibadmin", "-C", "-o", "resources", "-X", floatingPrimitive())
-		c.do("crm_resource", "-M", "-r", "ip", "-N", dc)
+		c.prefer(dc)
 	})
 	c.owned(floating, dc)
 	used := map[string]time.Duration{}
@@ -152,7 +157,7 @@ func (c *contender) work(n int) {
 			c.t.Log(r) // Pacemaker's can lose its connection at 1,000 resources
 		}
 	})
-	c.measure("move the address", func() { c.do("crm_resource", "-M", "-r", "ip", "-N", victim) })
+	c.measure("move the address", func() { c.prefer(victim) })
 	c.measure("standby", func() { c.do("crm_attribute", "-N", directors[1], "-n", "standby", "-v", "on") })
 
 	c.owned(floating, victim)
