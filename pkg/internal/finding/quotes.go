@@ -49,7 +49,7 @@ func (r Readiness) WithoutQuotes() *Readiness {
 		}
 		shown.Running, shown.Listening = s.Running, s.Listening
 		shown.LocalOnly, shown.Access = s.LocalOnly, s.Access
-		shown.Binds, shown.BindsKnown = s.Binds, s.BindsKnown
+		shown.Binds, shown.BindsKnown, shown.Restricted = s.Binds, s.BindsKnown, s.Restricted
 		shown.Admitted, shown.Shut, shown.Unreachable = s.Admitted, s.Shut, s.Unreachable
 		shown.Usable, shown.Unusable = s.Usable, map[string]Obstacle{}
 		for key, o := range s.Unusable {

@@ -26,6 +26,8 @@ type Setup struct {
 	Open []uint16 `json:"open,omitempty"`
 	// Blocked has the firewall's rule for each of the service's TCP ports that it drops.
 	Blocked map[uint16]string `json:"blocked,omitempty"`
+	// Restricted are those that it drops except for the interfaces or clients from which it accepts everything.
+	Restricted []uint16 `json:"restricted,omitempty"`
 	// Admitted are the service's TCP ports that the firewall lets in, and Shut those of Blocked on which an active service listens.
 	Admitted []uint16 `json:"admitted,omitempty"`
 	Shut     []uint16 `json:"shut,omitempty"`

@@ -35,7 +35,7 @@ func TestFirewall(t *testing.T) {
 		f := chains{}
 		f.parseNft(text)
 		f.parseIptables(text)
-		if got, rule := f.judge(connection{80, []netip.Addr{netip.MustParseAddr("10.0.0.9")}}); got != want || (rule != "") != (want == Drops) {
+		if got, rule := f.judge(connection{port: 80, floating: []netip.Addr{netip.MustParseAddr("10.0.0.9")}}); got != want || (rule != "") != (want == Drops) {
 			t.Errorf("%s: got %d (%s), want %d", text, got, rule, want)
 		}
 	}
@@ -78,4 +78,19 @@ func FuzzRules(f *testing.F) {
 			t.Error("a port is dropped by no rule")
 		}
 	})
+}
+
+func TestClientOutsideTheTrustedNetworks(t *testing.T) {
+	for rules, want := range map[string]Verdict{
+		"iifname \"eth1\" accept\ntcp dport 443 accept": Drops,
+		"ip saddr 10.1.0.0/24 accept":                   Drops,
+		"iifname \"eth1\" accept\ntcp dport 80 accept":  Accepts,
+		"iifname \"eth0\" tcp dport @web accept":        Unsure,
+	} {
+		f := &Firewall{chains: chains{}}
+		f.chains.parseNft("table inet t {\nchain c {\ntype filter hook input priority 0; policy drop;\n" + rules + "\n}\n}\n")
+		if got, _ := f.JudgeUntrusted(80, nil); got != want {
+			t.Errorf("%s: got %v, want %v", rules, got, want)
+		}
+	}
 }

@@ -23,6 +23,8 @@ const (
 type connection struct {
 	port     uint16
 	floating []netip.Addr
+	// untrusted: no rule applies that accepts everything from some interfaces or clients.
+	untrusted bool
 }
 
 func (connection) hook() string { return "input" }
@@ -53,7 +55,12 @@ type rule struct {
 // Judge says what the firewall does with a new TCP connection over IPv4, from any client to a port
 // of one of some floating addresses. With [Drops] it returns the rule.
 func (f *Firewall) Judge(port uint16, floating []netip.Addr) (Verdict, string) {
-	return f.chains.judge(connection{port, floating})
+	return f.chains.judge(connection{port: port, floating: floating})
+}
+
+// JudgeUntrusted is [Firewall.Judge] for a client that is not on a network which the firewall trusts, such as that of the heartbeats.
+func (f *Firewall) JudgeUntrusted(port uint16, floating []netip.Addr) (Verdict, string) {
+	return f.chains.judge(connection{port, floating, true})
 }
 
 func (f chains) parseNft(text string) {
@@ -208,6 +215,8 @@ func (c connection) match(words []string) (m matched) {
 		}
 		applies := true
 		switch kind, _, _ := strings.Cut(word, " "); {
+		case word == "accept" && c.untrusted && (m.someInterfaces || slices.Contains(words, "saddr")) && !slices.Contains(words, "dport"):
+			return matched{}
 		case slices.Contains([]string{"accept", "drop", "reject", "return", "queue", "nfqueue"}, word):
 			m.action = word
 			return m

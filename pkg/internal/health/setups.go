@@ -111,6 +111,8 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 	for _, port := range active.Open {
 		if standby.Blocked[port] != "" {
 			out = append(out, portBlocked(standby, port, node))
+		} else if slices.Contains(standby.Restricted, port) {
+			add(finding.PortBlocked, "add a rule for the port", "its firewall drops TCP port %d, which is open on %s, except from the networks that it trusts for all ports", port, node)
 		}
 	}
 	return out

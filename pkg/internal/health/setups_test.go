@@ -28,6 +28,7 @@ func TestSetups(t *testing.T) {
 		"only loopback":    {finding.Setup{LocalOnly: true}, "b could not take over r: its server would not listen on TCP port 80"},
 		"own address":      {finding.Setup{BindsKnown: true}, "b could not take over r: its server would not listen on TCP port 80"},
 		"a port more":      {finding.Setup{BindsKnown: true, Binds: []uint16{80, 81}}, ""},
+		"trusted only":     {finding.Setup{Restricted: []uint16{80}}, "drops TCP port 80, which is open on a, except"},
 		"rewritten":        {finding.Setup{Basis: "k", Files: files{"/a": {}, "/b": {}}, Access: "2"}, "requirepass differs"},
 		"asynchronous":     {finding.Setup{Unusable: map[string]finding.Obstacle{"root": {Cause: finding.ConfigDiffers, Text: "no wait"}}}, "as a is: no wait"},
 		"firewall drops":   {finding.Setup{Blocked: map[uint16]string{80: "the rule"}}, "TCP port 80, which is open on a: the rule"},

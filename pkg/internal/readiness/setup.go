@@ -175,7 +175,17 @@ func (c *check) describePorts(ctx context.Context, family string) {
 		if listens {
 			served++
 		}
-		switch v, rule := c.firewall.Judge(port, floating); v {
+		v, rule := c.firewall.Judge(port, floating)
+		if v == firewall.Unsure {
+			if v, _ = c.firewall.JudgeUntrusted(port, floating); v == firewall.Drops {
+				c.Setup.Restricted, v = append(c.Setup.Restricted, port), firewall.Unsure
+			}
+		}
+		switch v {
+		case firewall.Unsure:
+			if !c.Setup.Active {
+				c.unknown(finding.NotCheckable, "its firewall may or may not admit the clients to TCP port %d", port)
+			}
 		case firewall.Drops:
 			if c.Setup.Blocked[port] = c.say("%.160s", rule); listens {
 				c.Setup.Shut = append(c.Setup.Shut, port)
