@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -174,7 +175,11 @@ func ask(ctx context.Context, agent, action string, params map[string]string, en
 	var out, errs bounded.Buffer
 	cmd := exec.CommandContext(ctx, call.Path, call.Args...)
 	cmd.Env = slices.Concat(os.Environ(), call.Env, env)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	// An agent that outlived the daemon could switch off a node that has joined again. The signal
+	// comes when the starting thread ends, so no other goroutine may have that meanwhile.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
 	cmd.Stdin, cmd.Stderr = strings.NewReader(call.Input), &errs
