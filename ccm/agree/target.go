@@ -52,9 +52,20 @@ func (m *Machine) target() uint64 {
 			if p.shunned > m.now {
 				m.targetUntil = min(m.targetUntil, p.shunned)
 			}
+			if m.returning(p) {
+				m.targetUntil = min(m.targetUntil, p.since+returnBeats*m.t.k)
+			}
 		}
 	}
 	return m.targetSet
+}
+
+// returnBeats is how many heartbeat intervals a returning node gets to hear all others and be heard by them.
+const returnBeats = 3
+
+// returning reports whether a node that has missed a view has only just been heard again.
+func (m *Machine) returning(p *peer) bool {
+	return p.alive && m.now < p.since+returnBeats*m.t.k && p.stamped.Less(m.stampedHere())
 }
 
 func (m *Machine) findTarget() uint64 {
@@ -87,6 +98,16 @@ func (m *Machine) findTarget() uint64 {
 	}
 	if full(cand) {
 		return cand
+	}
+	// Links come back one by one. A member that was left out meanwhile would be fenced.
+	settled := cand
+	for _, p := range m.order {
+		if m.returning(p) {
+			settled &^= p.bit
+		}
+	}
+	if full(settled) && m.quorate(settled) {
+		return settled
 	}
 	if bits.OnesCount64(cand) > exactTarget {
 		return m.thin(cand, mutual)
@@ -144,10 +165,11 @@ func (m *Machine) votesByBit() []int {
 }
 
 // better compares two fully connected sets: more votes, more members, holding
-// the DC, then the names.
+// the DC, more members of the last view, then the names.
 func (m *Machine) better(votes []int, a, b uint64) bool {
-	dc := m.bits[m.lastDC(a|b)]
-	rank := func(set uint64) [3]int {
+	newest, sitting := m.newestStamp(a | b)
+	dc := m.bits[newest.Proposer]
+	rank := func(set uint64) [4]int {
 		have, has := 0, 0
 		for x := set; x != 0; x &= x - 1 {
 			have += votes[bits.TrailingZeros64(x)]
@@ -155,7 +177,7 @@ func (m *Machine) better(votes []int, a, b uint64) bool {
 		if set&dc != 0 {
 			has = 1
 		}
-		return [3]int{have, bits.OnesCount64(set), has}
+		return [4]int{have, bits.OnesCount64(set), has, bits.OnesCount64(set & sitting)}
 	}
 	ra, rb := rank(a), rank(b)
 	if c := slices.Compare(ra[:], rb[:]); c != 0 {
@@ -166,13 +188,23 @@ func (m *Machine) better(votes []int, a, b uint64) bool {
 
 // lastDC is the proposer of the newest stamp among the nodes of the set.
 func (m *Machine) lastDC(set uint64) string {
-	newest := m.stampedHere()
+	newest, _ := m.newestStamp(set)
+	return newest.Proposer
+}
+
+// newestStamp returns the newest stamp among this node and those of the set, and the nodes that have it.
+func (m *Machine) newestStamp(set uint64) (newest Ballot, holders uint64) {
+	newest, holders = m.stampedHere(), m.self
 	for _, p := range m.order {
-		if p.bit&set != 0 && p.alive && newest.Less(p.stamped) {
-			newest = p.stamped
+		switch {
+		case p.bit&set == 0 || !p.alive:
+		case newest.Less(p.stamped):
+			newest, holders = p.stamped, p.bit
+		case newest == p.stamped:
+			holders |= p.bit
 		}
 	}
-	return newest.Proposer
+	return newest, holders
 }
 
 // quorate reports whether a target may become a view, as far as this node can
