@@ -65,7 +65,15 @@ const returnBeats = 3
 
 // returning reports whether a node that has missed a view has only just been heard again.
 func (m *Machine) returning(p *peer) bool {
-	return p.alive && m.now < p.since+returnBeats*m.t.k && p.stamped.Less(m.stampedHere())
+	return p.alive && m.now < p.since+returnBeats*m.t.k && m.stampOf(p).Less(m.stampedHere())
+}
+
+// stampOf is the stamp of a peer. One in this node's last view has that, though its heartbeats may not say so yet.
+func (m *Machine) stampOf(p *peer) Ballot {
+	if born, ok := m.rep.meta.Born[p.name]; ok && born.Incarnation == p.inc && p.stamped.Less(m.stampedHere()) {
+		return m.stampedHere()
+	}
+	return p.stamped
 }
 
 func (m *Machine) findTarget() uint64 {
@@ -200,7 +208,7 @@ func (m *Machine) newestStamp(set uint64) (newest Ballot, holders uint64) {
 		case p.bit&set == 0 || !p.alive:
 		case newest.Less(p.stamped):
 			newest, holders = p.stamped, p.bit
-		case newest == p.stamped:
+		case newest == m.stampOf(p):
 			holders |= p.bit
 		}
 	}
