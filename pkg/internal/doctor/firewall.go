@@ -82,6 +82,8 @@ func blockingRule(rules string, port int) (fallback string) {
 			return strings.TrimSpace(line)
 		case named && has("accept"):
 			return ""
+		case input && has("accept") && trustsNetwork(words):
+			return ""
 		case input && blocks && (has("policy") || has(":input") || words[0] == "drop" || words[0] == "reject" || slices.Index(words, "-j") == 2):
 			fallback = strings.TrimSpace(line) + " (and no rule accepts the port)"
 		}
@@ -110,4 +112,12 @@ func namesPort(words []string, port int) bool {
 		}
 	}
 	return false
+}
+
+// trustsNetwork reports whether a rule is about everything from an interface or address, which may be that of the heartbeats.
+func trustsNetwork(words []string) bool {
+	has := func(list ...string) bool {
+		return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(list, strings.Trim(w, `"`)) })
+	}
+	return has("-i", "-s", "iif", "iifname", "saddr") && !has("lo", "127.0.0.1", "127.0.0.1/32", "127.0.0.0/8", "tcp", "icmp", "dport", "--dport", "established")
 }
