@@ -77,8 +77,29 @@ func (m *Machine) migratingFrom(resource string) string {
 	return ""
 }
 
+// exemptFromAbort lets the rest of a migration follow a successful migrate_to even in an aborted
+// transition. If the resource is wanted elsewhere by then, half a migration would cost it a restart.
+func exemptFromAbort(g *pengine.Graph) {
+	for _, step := range [][2]string{{"migrate_to", "migrate_from"}, {"migrate_from", "stop"}} {
+		first := map[string]int{}
+		for _, a := range g.Actions {
+			if a.Kind == pengine.RscOp && a.Primitive != nil && a.Operation == step[0] {
+				first[a.Primitive.ID] = a.ID
+			}
+		}
+		for _, a := range g.Actions {
+			if a.Kind == pengine.RscOp && a.Primitive != nil && a.Operation == step[1] {
+				if id, ok := first[a.Primitive.ID]; ok && slices.Contains(a.Inputs, id) {
+					a.Priority = pengine.Infinity
+				}
+			}
+		}
+	}
+}
+
 // endMigrations adds a stop on the target of each migration that the graph does not finish.
 func (m *Machine) endMigrations(g *pengine.Graph) {
+	exemptFromAbort(g)
 	for _, mem := range m.view.Members {
 		n := m.dc.nodes[mem.Name]
 		for _, name := range slices.Sorted(maps.Keys(n.attrs)) {

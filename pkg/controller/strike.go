@@ -226,6 +226,7 @@ func (m *Machine) orderFailed(s *strike, failure string) {
 	}
 	if !s.wanted && !s.firm {
 		m.endStrike(s)
+		m.want("the fencing of " + s.target + " was given up") // which removes its pending entry
 		return
 	}
 	if len(s.others) > 0 {
