@@ -96,3 +96,11 @@ func TestMergeKnowsWhatTheDaemonHasReported(t *testing.T) {
 		t.Errorf("want the daemon's finding and the other mistake, once each: %+v", list)
 	}
 }
+
+func TestTrustedNetworkMayCarryTheHeartbeats(t *testing.T) {
+	for rule, blocks := range map[string]bool{"-i eth1": false, "-s 10.1.0.0/24": false, "-i lo": true, "-i eth1 -p tcp": true} {
+		if got := blockingRule(":INPUT DROP [0:0]\n-A INPUT "+rule+" -j ACCEPT\n", 694); (got != "") != blocks {
+			t.Errorf("%s: got %q", rule, got)
+		}
+	}
+}

@@ -61,6 +61,10 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 				blocked.Remedy = unlessIntended(blocked.Remedy, r.ID)
 				obstacles[s.node] = append(obstacles[s.node], blocked)
 			}
+			if o, differs := otherAccess(s.Setup, list[i].Setup); differs {
+				o.Remedy = unlessIntended(o.Remedy, r.ID)
+				obstacles[s.node] = append(obstacles[s.node], o)
+			}
 			if found {
 				o.Starts = true
 				obstacles[s.node] = append(obstacles[s.node], o)
@@ -83,8 +87,8 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 	}
 	if text := differingFiles(standby, active); text != "" {
 		add(finding.ConfigDiffers, "make the files the same on both", "its configuration differs%s (%s)", differingSettings(standby, active), text)
-	} else if standby.Basis == active.Basis && standby.Access != "" && active.Access != "" && standby.Access != active.Access {
-		add(finding.ConfigDiffers, "make them the same on both", "its port, tls-port, protected-mode, list of users or requirepass differs")
+	} else if o, differs := otherAccess(standby, active); differs {
+		out = append(out, o)
 	}
 	if o, found := unusable(standby, active, finding.ContentMissing); found {
 		add(o.Cause, "copy it from "+node, "%s", o.Text)
@@ -116,6 +120,13 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 		}
 	}
 	return out
+}
+
+// otherAccess reports whether the Redis of a standby would admit other clients.
+func otherAccess(standby, active finding.Setup) (finding.Obstacle, bool) {
+	o := finding.Obstacle{Resource: standby.Resource, Cause: finding.ConfigDiffers, Starts: true, Remedy: "make them the same on both",
+		Text: "its port, tls-port, protected-mode, list of users or requirepass differs"}
+	return o, standby.Basis != "" && standby.Basis == active.Basis && standby.Access != "" && active.Access != "" && standby.Access != active.Access
 }
 
 // silentPorts are those on which only the proxy of the active node listens.

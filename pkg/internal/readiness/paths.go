@@ -77,6 +77,7 @@ func (c *check) describeWorkingDirectory() {
 	}
 	if problem := denied(dir, st, c.unitUser, mayWrite|mayEnter); problem == "" {
 		c.Setup.Usable = []string{c.keyed(dir)}
+		c.describeEntries(dir)
 	} else {
 		c.Setup.Unusable = map[string]finding.Obstacle{c.keyed(dir): {Cause: finding.Permissions, Remedy: "correct it with chown or chmod, as on the other nodes", Text: c.say("%s", problem)}}
 	}
@@ -146,4 +147,31 @@ func (c *check) worker(t *tree, family string) account {
 		who.Groups = append(who.Groups, gid)
 	}
 	return account{name, who}
+}
+
+// describeEntries notes which of the first entries of a working directory the unit may write to. It may
+// need only to read them, so a difference is a warning.
+func (c *check) describeEntries(dir string) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return
+	}
+	defer f.Close()
+	names, _ := f.Readdirnames(30) // an empty directory has none
+	c.Setup.Unusable = map[string]finding.Obstacle{}
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		if !c.unitUser.limited() || !c.comparable(path) {
+			continue
+		}
+		st, err := os.Lstat(path)
+		if err != nil {
+			continue
+		}
+		if problem := denied(path, st, c.unitUser, mayWrite); problem == "" {
+			c.Setup.Usable = append(c.Setup.Usable, c.keyed(path))
+		} else {
+			c.Setup.Unusable[c.keyed(path)] = finding.Obstacle{Cause: finding.ConfigDiffers, Remedy: "correct it with chown or chmod, as on the other nodes", Text: c.say("%s", problem)}
+		}
+	}
 }

@@ -67,6 +67,10 @@ func (c *check) excuseStandbys(s postgresState) {
 	}
 	if s.ReadOnly {
 		note(finding.ReadOnlyDefault, "default_transaction_read_only is on for the primary, so it is taken as intended for the standbys")
+		if !c.exempt() {
+			c.problem(finding.Warning, finding.WritesBlocked, "turn it off and reload; if it is intended: quorate resource set "+c.id+" --meta compare-nodes=false",
+				"default_transaction_read_only is on, so the primary refuses writes")
+		}
 	}
 	if slices.ContainsFunc(s.Followers, func(name string) bool { return !c.isNodeName(name) }) {
 		note(finding.TooFewStandbys, "not every standby is named after a node, so their synchronous_standby_names cannot be checked")

@@ -38,7 +38,9 @@ func TestPrimaryExcusesStandbys(t *testing.T) {
 	}
 	for want, state := range map[bool]postgresState{false: {Followers: []string{"B", "db-c"}}, true: {Followers: []string{"b", "remote"}, ReadOnly: true}} {
 		primary := onNodeB()
-		primary.excuseStandbys(state)
+		if primary.excuseStandbys(state); (len(primary.Found) == 1) != state.ReadOnly {
+			t.Errorf("%+v: found %v", state, primary.Found)
+		}
 		for _, o := range standby.Obstacles {
 			if !o.HindersPromotion() || (&finding.Readiness{Unchecked: primary.Unchecked}).Refutes(o) != want {
 				t.Errorf("%v with %v: want refuted = %v", o, primary.Unchecked, want)

@@ -162,3 +162,26 @@ func TestPortsAtTheFloatingAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestDataFileThatTheUserCannotWrite(t *testing.T) {
+	c := checkOn("10.0.0.1", "u", nil)
+	c.ctx = t.Context()
+	c.unitUser = c.needUser("nobody")
+	c.describeEntries("/usr")
+	if o := c.Setup.Unusable[c.keyed("/usr/share")]; !strings.Contains(o.Text, "may not write to /usr/share") {
+		t.Errorf("got %+v", c.Setup)
+	}
+}
+
+func TestSecondExecStart(t *testing.T) {
+	for more, ok := range map[string]bool{"": false, "Type=oneshot": true, "ExecStart=": true} {
+		_, _, dir := scene{files: map[string]string{"u.service": "[Service]\nExecStart=/bin/true\n" + more + "\nExecStart=/bin/true"}}.build(t)
+		defer func(dirs []string) { unitDirs = dirs }(unitDirs)
+		unitDirs = []string{dir}
+		c := checkOn("10.0.0.1", "u", nil)
+		c.ctx = t.Context()
+		if c.checkUnit("u"); c.ok() != ok {
+			t.Errorf("%q: got %+v", more, c.Obstacles)
+		}
+	}
+}

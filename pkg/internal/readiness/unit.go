@@ -105,6 +105,9 @@ func (c *check) checkUnit(name string) (command []string, ok bool) {
 	if masked || len(u["RootDirectory"])+len(u["RootImage"])+len(u["BindPaths"])+len(u["BindReadOnlyPaths"]) > 0 {
 		return nil, false
 	}
+	if len(u["ExecStart"]) > 1 && u.literal("Type") != "oneshot" {
+		c.fault(finding.NotValid, "in a drop-in, put an empty ExecStart= before the new one", "the unit %s.service has more than one ExecStart, which systemd refuses", name)
+	}
 	if !isTrue(u.literal("DynamicUser")) {
 		as := c.needUser(u.literal("User"))
 		c.needGroup(u.literal("Group"))
