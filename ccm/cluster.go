@@ -68,6 +68,8 @@ type View struct {
 	// Arbiters are the voters that run nothing, sorted: those in the view and
 	// those outside. They are neither Members nor Lost.
 	Arbiters []string `json:",omitempty"`
+	// PresentArbiters are the arbiters in the view.
+	PresentArbiters []Member `json:"-"`
 	// Apart: the lost nodes may have a quorum of their own (twonodes), so that their
 	// silence proves nothing.
 	Apart bool `json:",omitempty"`

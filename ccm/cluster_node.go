@@ -210,10 +210,11 @@ func ViewOf(v agree.View) View {
 	out := View{Instance: Instance(v.Ballot), Quorum: v.Quorum, DC: v.DC, Event: v.Event, Reason: v.Reason, Cause: v.Cause, Arbiters: v.Arbiters, Apart: v.Apart, Older: v.Older, ExpiredFor: v.ExpiredFor,
 		Lost: slices.DeleteFunc(slices.Clone(v.Lost), arbiter)}
 	for _, x := range v.Members {
-		if arbiter(x.Name) {
-			continue
+		if m := (Member{Name: x.Name, Incarnation: x.Incarnation, BornOn: x.BornOn}); arbiter(x.Name) {
+			out.PresentArbiters = append(out.PresentArbiters, m)
+		} else {
+			out.Members = append(out.Members, m)
 		}
-		out.Members = append(out.Members, Member{Name: x.Name, Incarnation: x.Incarnation, BornOn: x.BornOn})
 	}
 	return out
 }

@@ -40,7 +40,7 @@ func (m *Machine) renewLease() {
 				at = -Never
 			}
 		}
-		if !m.inst.IsZero() && (!m.hasBase || at > m.base) && at > -Never {
+		if (!m.inst.IsZero() || m.cfg.Resumed && !m.meets()) && (!m.hasBase || at > m.base) && at > -Never {
 			m.hasBase, m.base = true, at
 		}
 		if at == m.now {

@@ -64,7 +64,8 @@ type Config struct {
 	// Plant leaves rules out. For tests of tests.
 	Plant Plant
 	// Resumed tells that the incarnation before this one had quorum until a moment ago. A tie
-	// is then broken without waiting for the nodes that were outside its view.
+	// is then broken without waiting for the nodes that were outside its view, and half of a
+	// pair goes on confirming its own lease.
 	Resumed bool
 }
 

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"time"
 
+	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm"
@@ -22,8 +24,13 @@ var DefaultArbiterDir = filepath.Join(paths.State, "arbiter")
 
 // RunArbiter is the third voter of two nodes: it promises views, keeps the
 // configuration on its disk, confirms leases, and runs nothing. It returns when
-// ctx has ended, or when it cannot start.
+// ctx has ended and the nodes can do without its vote, or when it cannot start.
 func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
+	return runArbiter(ctx, context.Background(), o, log)
+}
+
+// runArbiter is [RunArbiter]; when hurry ends too, it does not wait for the nodes.
+func runArbiter(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	s := new(settings)
 	conf, remarks, err := hacf.Load(filepath.Join(o.ConfigDir, "ha.cf"), o.Self, hacf.Options{})
 	report(log, remarks)
@@ -47,7 +54,8 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 	salvage(o.StateDir, log)
 	life, end := context.WithCancel(context.Background())
 	defer end()
-	cc, err := ccmConfig(life, s, o, nodecore.NewState(func() {}, func() {}), timing, log)
+	state := nodecore.NewState(func() {}, func() {})
+	cc, err := ccmConfig(life, s, o, state, timing, log)
 	if err != nil {
 		return err
 	}
@@ -77,6 +85,8 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 		}
 		break
 	}
+	keepVoting(hurry, node, log, &nodecore.LeavingArbiter{Self: ccm.Member{Name: o.Self, Incarnation: node.Incarnation()},
+		Deadtime: timing.Deadtime, Since: time.Now(), State: state, Host: arbiterHost{node}})
 	closing, cancel := context.WithTimeout(context.Background(), leaveBound)
 	defer cancel()
 	if err := node.Leave(closing, true); err != nil {
@@ -87,6 +97,36 @@ func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
 	}
 	log.Info("Arbiter " + o.Self + " shutdown complete.")
 	return nil
+}
+
+// arbiterHost implements [nodecore.ArbiterHost].
+type arbiterHost struct{ *ccm.Node }
+
+func (arbiterHost) NewID() string { return uuid.NewString() }
+
+// keepVoting returns when the arbiter can leave without hurrying the stops of a node.
+func keepVoting(hurry context.Context, node *ccm.Node, log *slog.Logger, leaving *nodecore.LeavingArbiter) {
+	poll := time.NewTicker(nodecore.ArbiterPoll)
+	defer poll.Stop()
+	for logged := ""; ; {
+		select {
+		case <-node.Receive():
+		case <-node.Done():
+			return
+		case <-hurry.Done():
+			return
+		case now := <-poll.C:
+			view, _ := node.View()
+			needed, awaited := leaving.Needed(now, view)
+			if !needed {
+				return
+			}
+			if awaited != "" && awaited != logged {
+				logged = awaited
+				log.Info("this arbiter keeps voting until " + awaited + ", which is leaving too, has stopped its resources")
+			}
+		}
+	}
 }
 
 // NewArbiterCommand returns "quorate arbiter".
@@ -105,8 +145,8 @@ it while the cluster runs), and the links must reach it. Its log goes to
 standard error.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return o.foreground(env, cmd.Context(), func(ctx, _ context.Context, log *slog.Logger) error {
-				return RunArbiter(ctx, o, log)
+			return o.foreground(env, cmd.Context(), func(ctx, hurry context.Context, log *slog.Logger) error {
+				return runArbiter(ctx, hurry, o, log)
 			})
 		},
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
-// evidenceFile is in the run directory while this node has quorum and some node is lost.
+// evidenceFile is in the run directory while this node has quorum and some node is lost, and in a pair.
 const evidenceFile = "evidence.json"
 
 // savedEvidence is its content. At is when it was last true, in nanoseconds of CLOCK_BOOTTIME.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
@@ -13,10 +14,24 @@ import (
 func (d *daemon) shutdown() {
 	d.asked = true
 	if d.ctl == nil {
-		d.Exit(false)
+		d.keepVoting(&nodecore.LeavingArbiter{Self: ccm.Member{Name: d.n.name, Incarnation: d.inc}, Deadtime: d.n.timing.Deadtime, Since: d.now(), State: d.app.rep, Host: d})
 		return
 	}
 	d.owner(d.node.Shutdown)
+}
+
+// keepVoting ends an arbiter when the nodes can do without it.
+func (d *daemon) keepVoting(a *nodecore.LeavingArbiter) {
+	d.n.daemonAfter(d, int64(nodecore.ArbiterPoll), func() {
+		if d.ending {
+			return
+		}
+		if needed, _ := a.Needed(d.now(), ccm.ViewOf(d.m.View())); needed {
+			d.keepVoting(a)
+		} else {
+			d.Exit(false)
+		}
+	})
 }
 
 // electorate does what the administrator does with hb_addnode and hb_delnode.

@@ -22,9 +22,7 @@ func (c *checker) noteStep(e *Step) {
 		return
 	case "stop", "shutdown":
 		c.lastStep, c.stoppedUntil = s.now, max(c.stoppedUntil, s.now+int64(e.lasts()+aftermath))
-		if n := s.byName[e.Node]; n == nil || !n.arbiter {
-			return
-		}
+		return
 	case "outage":
 		alone := s.now-c.lastStep > int64(2*s.sc.Deadtime) && !slices.ContainsFunc(s.sc.Steps, func(o Step) bool {
 			return o.Upon != "" || o.Verb != "expect" && o.At > e.At && o.At < e.At+2*s.sc.Deadtime

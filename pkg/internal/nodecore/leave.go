@@ -75,22 +75,22 @@ func (n *Node) stopsDone(now time.Time) {
 }
 
 // termsOf returns the terms of a member, unless an earlier incarnation published them.
-func (n *Node) termsOf(m ccm.Member) exclusion.Terms {
-	if t := n.state.Terms()[m.Name]; t.Incarnation == m.Incarnation {
+func (s *State) termsOf(m ccm.Member) exclusion.Terms {
+	if t := s.Terms()[m.Name]; t.Incarnation == m.Incarnation {
 		return t
 	}
 	return exclusion.Terms{}
 }
 
-// quorumLeaves reports whether the members that are leaving take the quorum with them.
-func (n *Node) quorumLeaves() bool {
+// quorumLeaves reports whether the members and arbiters that are leaving take the quorum with them.
+func (s *State) quorumLeaves(v ccm.View, quorumWithout func([]string) bool) bool {
 	var leaving []string
-	for _, m := range n.view.Members {
-		if n.termsOf(m).Leaving {
+	for _, m := range slices.Concat(v.Members, v.PresentArbiters) {
+		if s.termsOf(m).Leaving {
 			leaving = append(leaving, m.Name)
 		}
 	}
-	return len(leaving) > 0 && !n.host.QuorumWithout(leaving)
+	return len(leaving) > 0 && !quorumWithout(leaving)
 }
 
 // depart ends this node once its stops are done and nobody needs its vote.
@@ -103,36 +103,54 @@ func (n *Node) depart() {
 	n.host.Exit(d.suicide)
 }
 
-// needed reports whether a node that has been done for so long stays a member: until the
-// others know that it is done and, if the quorum goes with it, until those that leave too
-// have stopped everything and those that stay have published the time for their stops.
+// needed reports whether a node that has been done for so long stays a member.
 func (n *Node) needed(waited time.Duration) bool {
 	d := &n.departure
-	short := waited < 2*n.cfg.Means.Timing.Deadtime+5*time.Second
-	switch {
-	case waited >= votingBound, !n.view.Quorum && n.view.Event != agree.EventNotPrimary:
-		return false
-	case !n.pub.committed.Left:
-		return short
-	case d.hasty || len(n.pub.older) > 0:
-		return false
-	case !n.view.Quorum:
-		return true
-	case !n.quorumLeaves():
-		return false
+	needed, awaited := lastVote{self: n.self, state: n.state, view: n.view, quorumWithout: n.host.QuorumWithout, waited: waited,
+		deadtime: n.cfg.Means.Timing.Deadtime, announced: n.pub.committed.Left, hasty: d.hasty || len(n.pub.older) > 0}.needed()
+	if awaited != "" && d.awaited != awaited {
+		d.awaited = awaited
+		n.logf(slog.LevelInfo, "crmd", "this node keeps voting until %s, which is leaving too, has stopped its resources", awaited)
 	}
-	for _, m := range n.view.Members {
-		switch t := n.termsOf(m); {
-		case m.Name == n.self || t.Left:
+	return needed
+}
+
+// lastVote is the situation of a leaving voter that has nothing more to stop.
+type lastVote struct {
+	self             string
+	state            *State
+	view             ccm.View
+	quorumWithout    func([]string) bool
+	waited, deadtime time.Duration
+	// announced: the others know that it is done. hasty: it waits for no more than that.
+	announced, hasty bool
+}
+
+// needed reports whether it stays in the view: until the others know that it is done and, if the
+// quorum goes with it, until those that leave too have stopped everything and those that stay have
+// published the time for their stops. awaited is the leaving member that it waits for, if any.
+func (l lastVote) needed() (needed bool, awaited string) {
+	short := l.waited < 2*l.deadtime+5*time.Second
+	switch {
+	case l.waited >= votingBound, !l.view.Quorum && l.view.Event != agree.EventNotPrimary:
+		return false, ""
+	case !l.announced:
+		return short, ""
+	case l.hasty:
+		return false, ""
+	case !l.view.Quorum:
+		return true, ""
+	case !l.state.quorumLeaves(l.view, l.quorumWithout):
+		return false, ""
+	}
+	for _, m := range l.view.Members {
+		switch t := l.state.termsOf(m); {
+		case m.Name == l.self || t.Left:
 		case t.Leaving:
-			if d.awaited != m.Name {
-				d.awaited = m.Name
-				n.logf(slog.LevelInfo, "crmd", "this node keeps voting until %s, which is leaving too, has stopped its resources", m.Name)
-			}
-			return true
+			return true, m.Name
 		case !t.Ready && short:
-			return true
+			return true, ""
 		}
 	}
-	return false
+	return false, ""
 }

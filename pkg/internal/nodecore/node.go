@@ -3,6 +3,7 @@ package nodecore
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -42,10 +43,14 @@ func EvidenceLasts(pause, deadtime time.Duration) bool {
 
 // Evidence returns what a daemon that replaces this one should know of lost nodes, or nil.
 func (n *Node) Evidence() *fencing.History {
-	if !n.goesOnWithout {
-		return nil
+	switch {
+	case n.goesOnWithout:
+		return n.Controller.Evidence()
+	case n.selfSufficient && !n.Leaving():
+		// Its peer may have crashed unnoticed, and then nobody else can tell the next daemon that it was a member.
+		return &fencing.History{Seen: n.Controller.Evidence().Seen}
 	}
-	return n.Controller.Evidence()
+	return nil
 }
 
 // Node is one incarnation of a cluster node.
@@ -95,6 +100,8 @@ type Node struct {
 	twins     []string
 	// goesOnWithout tells that this node has quorum, or had it when it began to leave, and some node is lost.
 	goesOnWithout bool
+	// selfSufficient tells that this node is one of a pair, and would keep its quorum without the other.
+	selfSufficient bool
 	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
 	unreachable map[string]bool
 	unrecorded  error
@@ -229,6 +236,8 @@ func (n *Node) View(v ccm.View) {
 	if v.Quorum {
 		n.rejoined(v, now)
 		n.goesOnWithout = len(v.Lost) > 0
+		n.selfSufficient = len(v.Members) == 2 && len(v.Arbiters) == 0 &&
+			slices.ContainsFunc(v.Members, func(m ccm.Member) bool { return m.Name != n.self && n.host.QuorumWithout([]string{m.Name}) })
 	}
 	n.gate.prune(v.Instance)
 	n.refuse("the view that commanded it has ended", func(e controller.Execute) bool { return e.Instance != v.Instance })
@@ -283,7 +292,7 @@ func (n *Node) Tick() {
 	n.serve(now)
 	n.checkRecording()
 	if !n.view.Quorum && !n.Leaving() && !n.host.Lease().Valid && now.After(n.started.Add(n.cfg.Means.Timing.Deadtime)) {
-		n.goesOnWithout = false
+		n.goesOnWithout, n.selfSufficient = false, false
 	}
 	if at := n.rules.Expires; !at.IsZero() && now.After(at) || n.rulesWait && n.host.Lease().Valid {
 		n.readRules()

@@ -79,7 +79,7 @@ func (n *Node) exclusive() (ids []string) {
 // wanted returns the terms that this node should have now.
 func (n *Node) wanted() exclusion.Terms {
 	s := n.situation()
-	s.Unhurried = !s.Mixed && !n.departure.released && n.quorumLeaves()
+	s.Unhurried = !s.Mixed && !n.departure.released && n.state.quorumLeaves(n.view, n.host.QuorumWithout)
 	t := n.rules.Want(s, n.exclusive)
 	t.Leaving, t.Left = n.departure.asked || n.departure.released, n.departure.released
 	t.Unhurried, t.Ready = s.Unhurried, s.Unhurried && n.pub.committed.Unhurried

@@ -63,7 +63,7 @@ func (n *Node) Unguarded() (out []string) {
 		out = append(out, fmt.Sprintf("%s would start elsewhere after a failed stop; remove on-fail=ignore from the stop operation or the defaults", brief(ids)))
 	}
 	for _, m := range n.view.Members {
-		why := n.termsOf(m).Unguarded
+		why := n.state.termsOf(m).Unguarded
 		if m.Name == n.self {
 			why = n.unguarded()
 		}
@@ -162,7 +162,7 @@ func (n *Node) Findings() (out finding.List) {
 	out.Report(finding.Deadlines, n.self, n.warnings()...)
 	for _, m := range n.view.Members {
 		if m.Name != n.self {
-			out.Report(finding.Deadlines, m.Name, n.termsOf(m).Warnings...)
+			out.Report(finding.Deadlines, m.Name, n.state.termsOf(m).Warnings...)
 		}
 	}
 	if len(n.view.Older) > 0 {
