@@ -129,6 +129,27 @@ func TestArbiter(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("the arbiter's machine uses %.1f MB for %v", float64(u.RSS)/1e6, u.Commands)
+	c.sub("the arbiter waits for the stops of the last node", func(t *testing.T, c *cluster) {
+		last := pair[0]
+		c.stop(pair[1])
+		c.write(last, "/etc/ha.d/resource.d/slow", `#!/bin/sh
+case $1 in
+start) touch /run/slow;;
+stop) touch /run/stopping; while [ -e /run/slow ]; do sleep 0.1; done;;
+status) [ -e /run/slow ] && echo running || echo stopped;;
+esac
+`, 0o755)
+		c.ok(last, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="slow" class="heartbeat" type="slow"/>`)
+		c.says(last, []string{"ls", "/run/slow"})
+		c.signal(last, syscall.SIGTERM)
+		c.says(last, []string{"ls", "/run/stopping"})
+		c.signal("litarb", syscall.SIGTERM)
+		c.logged("litarb", "keeps voting until "+last)
+		c.want(last, 0, "1\n", "crm_node", "-q")
+		c.ok(last, "rm", "/run/slow")
+		c.ended(last)
+		c.ended("litarb")
+	})
 }
 
 // TestVoters: nodes are added to and removed from a running cluster; one that was
