@@ -87,6 +87,8 @@ type dc struct {
 	statusSerial uint64
 	resend       bool
 	noDeltas     bool // a member's version takes none
+
+	informed map[string]bool // the members that have confirmed [Machine.HandOver]; nil before it
 }
 
 // candidate is a configuration found on a member's disk.
@@ -269,6 +271,10 @@ func (m *Machine) fromMember(from string, msg *message) {
 			m.dcAttr(n, k, v)
 		}
 		return
+	case msgHandedOver:
+		if d.informed != nil {
+			d.informed[from] = true
+		}
 	case msgStatusLost:
 		d.resend, d.changed[from] = true, true
 	case msgForgotten:

@@ -27,6 +27,7 @@ func (Expire) effect() {}
 func (m *Machine) Exclusion(rules *exclusion.Rules, terms map[string]exclusion.Terms) {
 	m.noteEdits(rules)
 	m.rules, m.terms = rules, terms
+	m.confirmHandOver()
 }
 
 // Attributes returns the transient attributes of this node.

@@ -113,3 +113,13 @@ func (n *nodeStatus) lockedHistory() *history {
 	}
 	return h
 }
+
+// locksOf returns the locked resources of a node_state element, without their histories.
+func locksOf(state *cib.Element) (locks []*cib.Element) {
+	for _, rsc := range resourcesOf(state) {
+		if rsc.Get(lockAttribute) != "" {
+			locks = append(locks, rsc.WithChildren())
+		}
+	}
+	return locks
+}

@@ -274,12 +274,6 @@ func forPlanning(root *cib.Element) *cib.Element {
 		if e.Get(pengine.UnreleasedAttribute) == "" {
 			return e
 		}
-		var locks []*cib.Element
-		for _, rsc := range resourcesOf(e) {
-			if rsc.Get(lockAttribute) != "" {
-				locks = append(locks, rsc.WithChildren())
-			}
-		}
-		return withResources(e.WithoutAttr(pengine.UnreleasedAttribute), locks)
+		return withResources(e.WithoutAttr(pengine.UnreleasedAttribute), locksOf(e))
 	})...))
 }

@@ -118,6 +118,10 @@ type Machine struct {
 	terms   map[string]exclusion.Terms
 	absence absence
 
+	handingOver string // the leaving DC that waits for this member's confirmation
+	// callsBefore is added to the numbers of calls, so that they follow those of [Memory.Failed].
+	callsBefore int
+
 	fx []Effect
 }
 
@@ -193,7 +197,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 	m.view = v
 	m.noteAbsence(v)
 	if v.Instance != old.Instance {
-		m.round = 0
+		m.round, m.handingOver = 0, ""
 	}
 	if !v.Quorum || v.DC == "" {
 		m.dc = nil
@@ -294,7 +298,7 @@ func (m *Machine) handle(from string, msg *message) {
 		return // of a view that is over: its DC is not obeyed
 	}
 	switch msg.Kind {
-	case msgJoinOffer, msgJoinAck, msgCommand, msgAttrSet, msgStatus, msgDoShutdown, msgForgetFailure, msgFencing, msgFence:
+	case msgJoinOffer, msgJoinAck, msgCommand, msgAttrSet, msgStatus, msgDoShutdown, msgForgetFailure, msgFencing, msgFence, msgHandOver:
 		if from != m.view.DC {
 			m.warn("crmd", "%s from %s ignored: the DC is %s", msg.Kind, from, m.view.DC)
 			return

@@ -67,6 +67,9 @@ func (m *Machine) obey(msg *message) {
 		if msg.Order != nil {
 			m.take(msg.TransitionKey, msg.Order)
 		}
+	case msgHandOver:
+		m.handingOver = m.view.DC
+		m.confirmHandOver()
 	case msgDoShutdown:
 		if m.leaving {
 			m.leave()
@@ -213,6 +216,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		return
 	}
 	m.now = now
+	r.CallID += m.callsBefore
 	m.endFlight(r.Op.TransitionKey)
 	own := r.Op.TransitionKey == ""
 	if own && (r.Op.Name == "stop" || r.Op.Name == "demote" || r.Op.Name == "monitor") {

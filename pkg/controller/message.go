@@ -34,6 +34,8 @@ const (
 	msgForgetMany = "lrm_forget_many" // anyone to member: lrm_forget for several resources
 	msgRejoin     = "rejoin"          // member to DC: I was out of this view for a time, ask everyone anew
 	msgForgotten  = "lrm_forgotten"   // member to DC: the answer to that
+	msgHandOver   = "hand_over"       // leaving DC to member: confirm that you have my last status
+	msgHandedOver = "handed_over"     // member to DC: I have it
 )
 
 // message is one message between controllers. Every message carries the view

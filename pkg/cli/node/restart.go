@@ -65,13 +65,13 @@ func restart(ctx context.Context, env *cli.Env) error {
 }
 
 // restarted waits for the daemon that follows the one of that status, and for
-// its lease if that one had one.
+// its lease and quorum if that one had them.
 func restarted(ctx context.Context, env *cli.Env, old *client.Status) (*client.Status, error) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		s, err := client.StatusAt(ctx, env.RunDir)
-		if err == nil && !s.Started.Equal(old.Started) && (s.Lease.Valid || !old.Lease.Valid) {
+		if err == nil && !s.Started.Equal(old.Started) && (s.Lease.Valid || !old.Lease.Valid) && (s.View.Quorum || !old.View.Quorum) {
 			return s, nil
 		}
 		select {

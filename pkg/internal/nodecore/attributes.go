@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/attrd"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/member"
 	"github.com/quorate/quorate/pkg/version"
 )
@@ -21,11 +22,13 @@ type Attributes struct {
 	Written map[string]string `json:"written,omitempty"`
 	// Managed are those of the attribute manager, with dampening and values that wait.
 	Managed []attrd.Attribute `json:"managed,omitempty"`
+	// Controller is the rest of the status that a restart keeps.
+	Controller controller.Memory `json:"controller,omitzero"`
 }
 
 // Attributes returns the attributes of this node.
 func (n *Node) Attributes() Attributes {
-	return Attributes{n.Controller.Attributes(), n.attrs.Attributes()}
+	return Attributes{n.Controller.Attributes(), n.attrs.Attributes(), n.Controller.Memory()}
 }
 
 func (n *Node) restoreAttributes(saved Attributes) {

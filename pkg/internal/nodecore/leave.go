@@ -24,6 +24,7 @@ type departure struct {
 	hasty, suicide bool
 	awaited        string
 	over           bool
+	handingOver    time.Time // since when
 }
 
 // votingBound is how long a node whose own stops are done keeps voting for others.
@@ -96,11 +97,23 @@ func (s *State) quorumLeaves(v ccm.View, quorumWithout func([]string) bool) bool
 // depart ends this node once its stops are done and nobody needs its vote.
 func (n *Node) depart() {
 	d := &n.departure
-	if d.stopped.IsZero() || d.over || d.released && n.needed(n.host.Now().Sub(d.stopped)) {
+	if d.stopped.IsZero() || d.over || d.released && (n.needed(n.host.Now().Sub(d.stopped)) || n.handsOver()) {
 		return
 	}
 	d.over = true
 	n.host.Exit(d.suicide)
+}
+
+// handOverBound is how long a leaving DC waits for members that are dead or of an older version.
+const handOverBound = 2 * time.Second
+
+// handsOver reports whether this node, as the DC, still waits for members to confirm its last status.
+func (n *Node) handsOver() bool {
+	d, now := &n.departure, n.host.Now()
+	if d.handingOver.IsZero() {
+		d.handingOver = now
+	}
+	return len(n.pub.older) == 0 && now.Sub(d.handingOver) < handOverBound && !n.Controller.HandOver(now)
 }
 
 // needed reports whether a node that has been done for so long stays a member.

@@ -129,6 +129,10 @@ func (n *Node) Start() {
 	}
 	n.restoreAttributes(n.cfg.Inherited.Attributes)
 	n.configure()
+	// After a longer pause another site may hold the tickets. Without a plan, only a restart in place leaves a memory.
+	if in := n.cfg.Inherited; in.Plan == nil || n.started.Before(in.LeaseEnd) {
+		n.Controller.Resume(in.Attributes.Controller)
+	}
 	n.inherit()
 	n.reportIncoming("")
 }
