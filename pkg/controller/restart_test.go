@@ -60,7 +60,7 @@ func TestStartAfterARestartFollowsAnOldFailure(t *testing.T) {
 	w.repeatMonitor("n1", "ip")
 	w.pass(time.Second)
 	w.restartInPlace("n1")
-	w.configure(`interval="5s"`, `interval="5s"`)
+	w.configure(` on-fail="stop"`, "")
 	w.starts = nil
 	for range 2 {
 		w.view("n1", "n2", "n3")
