@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/atomicfile"
 )
 
 // Where an NFS server has its parts. Tests have others.
@@ -180,6 +182,9 @@ func nfsStart(ctx context.Context, c *request) error {
 	scope, err := nfsScope(c)
 	if err != nil {
 		return err
+	}
+	if scope != "" && exists(nfsDropIn("")) { // at a restart in place the address is here, and clients connect at once
+		_ = atomicfile.Write(nfsScopeFile(), []byte(scope+"\n")) // keepNFSScope reports a failure
 	}
 	if err := nfsService(ctx, c, "start"); err != nil {
 		return fmt.Errorf("starting the NFS server: %w", err)

@@ -326,14 +326,8 @@ func (s pgServer) outdated(ctx context.Context) (string, error) {
 // carrySettings gives the copy this node's own configuration, and makes it a standby's.
 func (s pgServer) carrySettings() error {
 	return s.asOwner(func() error {
-		for _, name := range []string{"postgresql.conf", "postgresql.auto.conf", "pg_hba.conf", "pg_ident.conf"} {
-			text, err := readNamed(s.data(name))
-			if err == nil {
-				err = atomicfile.Durable(s.aside(readyCopy, name), text, 0o600)
-			}
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
+		if err := copyPgSettings(s.data(), s.aside(readyCopy)); err != nil {
+			return err
 		}
 		return atomicfile.Durable(s.aside(readyCopy, "standby.signal"), nil, 0o600)
 	})

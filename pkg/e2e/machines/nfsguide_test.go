@@ -35,6 +35,14 @@ while sleep 0.5; do
 	echo $i >&9 && sync /mnt/log && flock /mnt/$i true && { rm /mnt/$i || test ! -e /mnt/$i; } && echo acknowledged $i || echo failed $i
 done`
 
+// nfsDirectoryMaker always has requests in flight that fail if they are carried out twice.
+const nfsDirectoryMaker = `exec 2>&1
+for w in a b c d; do
+	(mkdir /mnt/$w; i=0; while [ ! -e /tmp/enough ]; do i=$((i+1)); mkdir /mnt/$w/$i /mnt/$w/$i.d; rmdir /mnt/$w/$i /mnt/$w/$i.d; done) &
+done
+wait
+echo acknowledged 0`
+
 var acknowledgement = regexp.MustCompile(`acknowledged (\d+)\n`)
 
 // repeatedRemoval is the limit that the guide names: the kernel's server keeps no replies on disk, so a removal whose reply was lost is done twice.
@@ -91,9 +99,24 @@ func TestNFSGuide(t *testing.T) {
 	w := files{s, writer}
 	w.progress()
 	s.stayWhole()
+	maker, err := client.Start("sh", "-c", nfsDirectoryMaker)
+	s.must(err)
 	s.follow("nfs.md", "Switch over")
 	s.takesOver(w, "n2")
+	for _, node := range []string{"n1", "n2"} {
+		s.whole()
+		s.ok(node, "sh", "-ec", "quorate resource move r0 "+node+"; quorate resource clear r0")
+		s.takesOver(w, node)
+	}
+	s.ok("client", "touch", "/tmp/enough")
+	s.until("the last directory is made", func() (bool, string) { return len(files{s, maker}.list()) > 0, "it waits" })
 	w.verify("n2")
+	s.step("the server fails and is restarted", func() {
+		s.ok("n2", "rpc.nfsd", "0")
+		w.progress()
+		w.verify("n2")
+		s.ok("n2", "quorate", "resource", "retry", "server")
+	})
 	s.step("an upgrade restarts the server", func() {
 		s.ok("n2", "sh", "-ec", "quorate node maintenance n2; systemctl restart nfs-server; quorate node online n2")
 		w.progress()

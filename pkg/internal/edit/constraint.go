@@ -123,8 +123,8 @@ func oneWay(order *cib.Element, action string, promotable bool) (*cib.Element, e
 	case then != action && !promotable:
 		return nil, fmt.Errorf("%w: %s is not promotable, so nothing can follow its %s", ErrInvalid, order.Get("first"), action)
 	}
-	if action == "demote" {
-		// A mandatory ordering would block the stop for ever once the instance has stopped without a demotion.
+	if then == "stop" {
+		// A mandatory ordering could block the stop for ever once the other has stopped, as it may without a demotion.
 		order = order.WithAttr("kind", "Optional")
 	}
 	return order.WithAttr("id", order.ID()+"-"+action).WithAttr("first-action", action).WithAttr("then-action", then).WithAttr("symmetrical", "false"), nil

@@ -54,6 +54,7 @@ const postgresQuery = `select json_build_object(
 'SyncNames', case when current_setting('synchronous_commit') not in ('off', 'local') then current_setting('synchronous_standby_names') end,
 'Synchronous', (select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum')),
 'Eligible', (select count(*) from pg_stat_replication where sync_state <> 'async'),
+'Acknowledgers', (select json_agg(distinct application_name) from pg_stat_replication where sync_state <> 'async'),
 'Port', substring(current_setting('primary_conninfo', true) from '(?:^|\s)port\s*=\s*''?(\d+)'),
 'Waits', exists(select from pg_stat_activity where wait_event = 'SyncRep' and query_start < now() - interval '30 s'),
 'Unarchived', (select last_failed_wal from pg_stat_archiver
@@ -70,6 +71,8 @@ type postgresState struct {
 	Standby, Paused, Streams bool
 	// Delayed: it is meant to lag. Ships: it is meant to read an archive only.
 	Delayed, Ships bool
+	// Acknowledgers are the clients of replication whose word can complete a commit.
+	Acknowledgers []string
 	// Sender is the host that it streams from, as User.
 	Sender, User string
 	// Host and PassFile are those of primary_conninfo, and HasPassword tells that it needs no such file.
@@ -231,6 +234,7 @@ func (c *check) judgePrimary(s postgresState) {
 		c.problem(finding.Degraded, finding.TooFewStandbys, "bring back or add a standby, or wait for fewer",
 			"if a standby is lost, commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and no more replicate", s.SyncNames, need)
 	}
+	c.judgeAcknowledgers(s)
 	if s.Unarchived != "" {
 		c.problem(finding.Warning, finding.WALPilesUp, "see its log, and repair the command or the archive", "archive_command fails, so WAL piles up from %s on", s.Unarchived)
 	}

@@ -42,7 +42,7 @@ func (c *check) judgePromotion(s postgresState) {
 	}
 	// The wait gives the primary the time to refute this.
 	if have < need && c.lasts("names") {
-		c.fault(finding.TooFewStandbys, "name the other nodes in it or use *, or wait for fewer standbys, and reload",
+		c.fault(finding.TooFewStandbys, "name the other nodes in it, or wait for fewer standbys, and reload",
 			"after a promotion commits would hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d would be left", s.SyncNames, need, have)
 	}
 }
@@ -74,6 +74,17 @@ func (c *check) excuseStandbys(s postgresState) {
 	}
 	if slices.ContainsFunc(s.Followers, func(name string) bool { return !c.isNodeName(name) }) {
 		note(finding.TooFewStandbys, "not every standby is named after a node, so their synchronous_standby_names cannot be checked")
+	}
+}
+
+// judgeAcknowledgers looks for clients outside the cluster that could hold the only copy of a commit.
+// One that the setting names is intended. Only under pgsqlms is every standby named after its node.
+func (c *check) judgeAcknowledgers(s postgresState) {
+	need, names := syncStandbys(s.SyncNames)
+	outside := slices.DeleteFunc(slices.Clone(s.Acknowledgers), c.isNodeName)
+	if c.op.Type == "pgsqlms" && slices.Contains(names, "*") && len(outside) >= need && c.lasts("outsiders") {
+		c.problem(finding.Degraded, finding.TooFewStandbys, "replace the * in synchronous_standby_names with the names of the nodes, and reload; a standby's application_name must be its node's name",
+			"a failover could lose commits: %s acknowledges them, and is no node of the cluster", outside[0])
 	}
 }
 
