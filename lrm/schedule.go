@@ -232,6 +232,8 @@ func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
 		return r, false
 	}
 	changed := !t.rec.reported || r.RC != t.rec.last.RC || r.Status != t.rec.last.Status
+	// Other agents may put a changing figure into the reason, which would alert at every monitor.
+	changed = changed || r.RC == Degraded && t.op.Provider == "quorate" && r.ExitReason != t.rec.last.ExitReason
 	r.Recurring = t.rec.reported
 	if !changed {
 		r.LastRCChange = t.rec.last.LastRCChange

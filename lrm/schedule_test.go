@@ -23,3 +23,15 @@ func TestAddressesDoNotQueueBehindServices(t *testing.T) {
 		t.Errorf("order %v, want %v", order, want)
 	}
 }
+
+func TestNewReasonOfADegradedBuiltInIsReported(t *testing.T) {
+	for provider, want := range map[string]bool{"quorate": true, "heartbeat": false} {
+		op := Op{Resource: "pg", Provider: provider, Name: "monitor", Interval: time.Second}
+		s := newSchedule(1)
+		s.lanes[op.Resource] = &lane{}
+		run := &task{op: op, rec: &recurring{op: op, reported: true, last: Result{RC: Degraded, ExitReason: "copying"}}}
+		if _, got := s.finished(run, Result{RC: Degraded, ExitReason: "the copy has failed"}, time.Now()); got != want {
+			t.Errorf("%s: reported is %v", provider, got)
+		}
+	}
+}

@@ -284,3 +284,25 @@ func TestRejoinWithMistakeInConfiguration(t *testing.T) {
 		}
 	})
 }
+
+// The status follows a copy from its start to the reason of its failure.
+func TestRejoinSaysWhyACopyFails(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, first, second := r.roles()
+	const stray = pgData + "/stray.bak"
+	r.judge(func() {
+		r.run(primary, "quorate resource set pg max_rate=32")
+		r.must(r.rack.Machine(primary).Cut("eth0"))
+		r.must(r.await(t.Context(), "commits on another node", r.working(primary, atPrimary)))
+		r.must(r.rack.Machine(primary).Mend())
+		r.eventually(first, "quorate status | grep 'copying the primary'")
+		for _, node := range []string{first, second} {
+			r.run(node, "install -m 600 /dev/null "+stray)
+		}
+		r.run(first, "quorate resource set pg max_rate=0")
+		r.eventually(first, "quorate status | grep 'cannot rejoin.*stray.bak'")
+		for _, node := range []string{first, second} {
+			r.run(node, "rm "+stray)
+		}
+	})
+}
