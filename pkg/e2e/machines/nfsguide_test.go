@@ -36,12 +36,12 @@ while sleep 0.5; do
 done`
 
 // nfsDirectoryMaker always has requests in flight that fail if they are carried out twice.
-const nfsDirectoryMaker = `exec 2>&1
+const nfsDirectoryMaker = `exec >/tmp/making 2>&1
 for w in a b c d; do
 	(mkdir /mnt/$w; i=0; while [ ! -e /tmp/enough ]; do i=$((i+1)); mkdir /mnt/$w/$i /mnt/$w/$i.d; rmdir /mnt/$w/$i /mnt/$w/$i.d; done) &
 done
 wait
-echo acknowledged 0`
+mv /tmp/making /tmp/made`
 
 var acknowledgement = regexp.MustCompile(`acknowledged (\d+)\n`)
 
@@ -99,7 +99,7 @@ func TestNFSGuide(t *testing.T) {
 	w := files{s, writer}
 	w.progress()
 	s.stayWhole()
-	maker, err := client.Start("sh", "-c", nfsDirectoryMaker)
+	_, err = client.Start("sh", "-c", nfsDirectoryMaker)
 	s.must(err)
 	s.follow("nfs.md", "Switch over")
 	s.takesOver(w, "n2")
@@ -108,8 +108,9 @@ func TestNFSGuide(t *testing.T) {
 		s.ok(node, "sh", "-ec", "quorate resource move r0 "+node+"; quorate resource clear r0")
 		s.takesOver(w, node)
 	}
-	s.ok("client", "touch", "/tmp/enough")
-	s.until("the last directory is made", func() (bool, string) { return len(files{s, maker}.list()) > 0, "it waits" })
+	if said := s.ok("client", "sh", "-c", "touch /tmp/enough; until [ -e /tmp/made ]; do sleep 0.2; done; cat /tmp/made"); said != "" {
+		t.Errorf("planned moves gave the client errors:\n%s", said)
+	}
 	w.verify("n2")
 	s.step("the server fails and is restarted", func() {
 		s.ok("n2", "rpc.nfsd", "0")
