@@ -250,6 +250,7 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 	t := e.task
 	c.judge(&result)
 	c.judgeRole(&result)
+	c.tolerate(t, &result)
 	if t.probed != nil {
 		result = c.answerProbe(e, &result)
 	} else if c.reviewProbe(t, &result, e) {

@@ -116,3 +116,41 @@ func TestProbeAsksForWhatRuns(t *testing.T) {
 		t.Errorf("after a failed stop the probe asks for %v", got)
 	}
 }
+
+// The DC would take the answer for a release, although the stop has not begun.
+func TestInterruptedProbeDoesNotRelease(t *testing.T) {
+	for _, rc := range []int{NotRunning, ErrInstalled, ErrArgs, ErrConfigured} {
+		b := newBench(t)
+		b.does(Op{Resource: "r", Name: "start"}, Done, OK)
+		b.c.Forget("r")
+		b.c.Submit(Op{Resource: "r", Name: "monitor"}, b.now, nil)
+		out := b.c.Tick(b.now)
+		b.c.BeginRelease(ReleaseRules{})
+		b.c.Finished(out[0], Result{Op: *out[0].Op(), Status: Done, RC: rc}, b.now)
+		if b.last.Status != Cancelled || !b.last.Refused || len(b.c.Active()) != 1 {
+			t.Errorf("code %d is reported as %+v; active: %v", rc, b.last, b.c.Active())
+		}
+	}
+}
+
+func TestTolerantProbe(t *testing.T) {
+	op := Op{Resource: "r", Name: "start"}
+	for _, c := range []struct {
+		left     Leftover
+		rc, want int
+	}{
+		{Leftover{Op: op}, ErrGeneric, OK},
+		{Leftover{Op: op}, NotRunning, OK},
+		{Leftover{Op: op}, RunningPromoted, RunningPromoted},
+		{Leftover{Op: op}, FailedPromoted, RunningPromoted},
+		{Leftover{Op: op, Promoted: true}, ErrGeneric, RunningPromoted},
+		{Leftover{Op: op, InFlight: true}, ErrGeneric, ErrGeneric},
+		{Leftover{Op: Op{Resource: "r", RoleLost: true}}, OK, FailedPromoted},
+	} {
+		b := newBench(t)
+		b.c.Inherit(c.left)
+		if b.does(Op{Resource: "r", Name: "monitor", Tolerant: true}, Done, c.rc); b.last.RC != c.want || len(b.c.Active()) != 1 {
+			t.Errorf("%+v: code %d, active: %v", c, b.last.RC, b.c.Active())
+		}
+	}
+}

@@ -60,6 +60,22 @@ func (c *Core) judge(r *Result) {
 	}
 }
 
+// tolerate has a failed [Op.Tolerant] probe report the resource as active in the role that it had.
+func (c *Core) tolerate(t *task, r *Result) {
+	a := c.active.m[t.op.Resource]
+	if a == nil || !t.op.Tolerant || !probe(&t.op) || t.cut || r.Status == Cancelled || r.Status == Done && running(r.RC) && r.RC != FailedPromoted {
+		return
+	}
+	if a.doubtful || a.cleaned || a.op.NeverRan || a.op.StopKilled || a.op.RoleLost || a.op.Incoming {
+		return
+	}
+	wasPromoted := a.promoted || r.RC == FailedPromoted
+	r.ExitReason = fmt.Sprintf("its probe has failed (code %d), which the settings of its monitor tolerate: %s", r.RC, r.ExitReason)
+	if r.RC, r.Status, r.Op.Unreachable = OK, Done, a.op.Unreachable; wasPromoted {
+		r.RC = RunningPromoted
+	}
+}
+
 // reviewProbe deals with a probe that does not find a resource which is active here without a
 // proof of its release. It reports whether the execution goes on with a stop, whose outcome
 // then answers the probe.
@@ -67,7 +83,9 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 	name := t.op.Resource
 	a := c.active.m[name]
 	switch {
-	case a == nil || a.op.Incoming || t.void || t.cut || !probe(&t.op) || r.Status == Cancelled || !absent(r):
+	case a == nil || a.op.Incoming || t.void || !probe(&t.op) || r.Status == Cancelled || !absent(r):
+	case t.cut: // it answered before it could be killed, and there is no time to check the answer
+		r.Status = Cancelled
 	case r.Status != Done || r.RC != NotRunning:
 		if !a.op.NeverRan && !a.confirmed { // the policy engine would take such an answer for "stopped"
 			r.ExitReason = fmt.Sprintf("it has run here, and its agent cannot be asked (code %d): %s", r.RC, r.ExitReason)

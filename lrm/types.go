@@ -86,6 +86,8 @@ type Op struct {
 	RoleLost bool `json:",omitempty"`
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
+	// Tolerant tells a probe of an active resource to leave a failure to the recurring monitor.
+	Tolerant bool `json:"-"`
 	// WithoutLease lets an operation pass while everything is being stopped: a probe, or one on
 	// what is served without quorum.
 	WithoutLease bool `json:"-"`

@@ -22,3 +22,21 @@ func (r Resource) FencesOnFailure() bool {
 	}
 	return slices.ContainsFunc(keys, func(k opKey) bool { return r.s.operation(r.r, k.task, k.interval).meta["on-fail"] == "fence" })
 }
+
+// ToleratesFailure reports whether a primitive has recurring monitors for a role, and each of them
+// is disabled or has an on-fail that leaves it running.
+func (r Resource) ToleratesFailure(promoted bool) (found bool) {
+	for _, op := range r.r.opsXML {
+		interval := parseInterval(op)
+		role := parseRole(op.Get("role"))
+		if op.Get("name") != tMonitor || interval <= 0 || role == roleStopped || (role == rolePromoted) != promoted {
+			continue
+		}
+		onFail := r.s.operation(r.r, tMonitor, interval).onFail
+		if onFail != failIgnore && onFail != failBlock && r.s.findOp(r.r, tMonitor, interval, false) != nil {
+			return false
+		}
+		found = true
+	}
+	return found
+}

@@ -3,6 +3,7 @@ package controller
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -65,4 +66,14 @@ func (m *Machine) Resume(saved Memory) {
 			m.callsBefore = max(m.callsBefore, int(number(op.Get("call-id"))))
 		}
 	}
+}
+
+// OnlyMonitorsFailed reports whether this node counts no failure of any other operation of a resource.
+func (m *Machine) OnlyMonitorsFailed(resource string) bool {
+	for attr := range m.attrs {
+		if _, operation := failureParts(attr); failureOf(attr, resource) && !strings.HasPrefix(operation, "monitor_") {
+			return false
+		}
+	}
+	return true
 }

@@ -77,6 +77,8 @@ type Rules struct {
 	Problems []string
 	// Waived are the primitives that start elsewhere although their stop has failed.
 	Waived []string
+	// Tolerant are the primitives that a failed monitor leaves running, and TolerantPromoted likewise when promoted.
+	Tolerant, TolerantPromoted []string
 	// Fronts are served without quorum. Served has the primitives of their top-level resources and of
 	// the clones that they need. Tops are all top-level resources, and Nodes the candidates in their order.
 	Fronts      []Front
@@ -204,6 +206,12 @@ func (r *Rules) add(p pengine.Resource, here pengine.Node, everywhere bool) {
 	r.Resources[id], r.Varied = rule, r.Varied || rule.Unmanaged || rule.ByStop || rule.Release > 0
 	if rule.Exclusive(true) && p.IgnoresFailedStop() {
 		r.Waived = append(r.Waived, id)
+	}
+	if p.ToleratesFailure(false) {
+		r.Tolerant = append(r.Tolerant, id)
+	}
+	if rule.Demote > 0 && p.ToleratesFailure(true) {
+		r.TolerantPromoted = append(r.TolerantPromoted, id)
 	}
 	if rule.Unmanaged {
 		r.unmanaged = append(r.unmanaged, id)

@@ -112,6 +112,21 @@ func (n *Node) inherit() {
 	n.reportUnprobed()
 }
 
+// tolerate notes the inherited resources that a failed monitor leaves running. A probe runs the same
+// check under another on-fail, so a restart of the daemon would stop them.
+func (n *Node) tolerate() {
+	n.tolerated = map[string]bool{}
+	for _, l := range n.host.Held() {
+		tolerant := n.rules.Tolerant
+		if l.Promoted {
+			tolerant = n.rules.TolerantPromoted
+		}
+		if slices.Contains(tolerant, exclusion.Base(l.Op.Resource)) && n.Controller.OnlyMonitorsFailed(l.Op.Resource) {
+			n.tolerated[l.Op.Resource] = true
+		}
+	}
+}
+
 // reportUnprobed records as running what was inherited and what the DC may not probe for,
 // because it was removed from the configuration or resource-discovery forbids it. The node may
 // learn of that only when it joins.

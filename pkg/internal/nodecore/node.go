@@ -107,6 +107,8 @@ type Node struct {
 	unrecorded  error
 	// unprobed are the inherited resources of which the controller has no result yet.
 	unprobed map[string]bool
+	// tolerated are those of them whose probe is [lrm.Op.Tolerant].
+	tolerated map[string]bool
 }
 
 // New returns a node that does nothing before [Node.Start].
@@ -132,6 +134,7 @@ func (n *Node) Start() {
 	// After a longer pause another site may hold the tickets. Without a plan, only a restart in place leaves a memory.
 	if in := n.cfg.Inherited; in.Plan == nil || n.started.Before(in.LeaseEnd) {
 		n.Controller.Resume(in.Attributes.Controller)
+		n.tolerate()
 	}
 	n.inherit()
 	n.reportIncoming("")
