@@ -133,7 +133,7 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, "replace").Store(&job); err != nil {
 		var e dbus.Error
 		if errors.As(err, &e) && e.Name == noUnit {
-			if other, _ := b.unloadedRequirement(ctx, unit); other != "" {
+			if other, _ := b.brokenRequirement(ctx, unit); other != "" {
 				unit = other + ", which " + unit + " requires"
 			}
 			return "", fmt.Errorf("systemd unit %s: %w", unit, ErrNotFound)
@@ -237,8 +237,12 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 		if s.load != "loaded" {
 			return done(ErrConfigured, "unit %s is %s", unit, s.load)
 		}
-		if other, load := b.unloadedRequirement(ctx, unit); other != "" {
-			return done(ErrConfigured, "unit %s requires %s, which is %s", unit, other, load)
+		if other, state := b.brokenRequirement(ctx, unit); other != "" {
+			rc := ErrConfigured
+			if strings.HasSuffix(other, ".mount") { // it appears if another resource mounts the file system
+				rc = ErrInstalled
+			}
+			return done(rc, "unit %s requires %s, which is %s", unit, other, state)
 		}
 		return done(OK, "")
 	case "start":

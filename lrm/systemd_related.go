@@ -141,16 +141,25 @@ func (b *bus) withHandlers(ctx context.Context, units []string) ([]string, error
 	return units, nil
 }
 
-// unloadedRequirement returns a service or socket without which a unit cannot start and which systemd
-// cannot load, with its load state, or "". Mounts and devices are left out: they may appear later.
-func (b *bus) unloadedRequirement(ctx context.Context, unit string) (other, load string) {
-	needed, _ := b.related(ctx, unit, "Requires", "Requisite", "BindsTo") // this only explains; the start decides
-	for _, other := range needed {
-		if !strings.HasSuffix(other, ".service") && !strings.HasSuffix(other, ".socket") {
-			continue
-		}
-		if s, _ := b.state(ctx, other); s.load != "" && s.load != "loaded" && s.stopped() {
-			return other, s.load
+// brokenRequirement returns a unit without which another cannot start, directly or not, and its state, or "".
+// It is one that systemd cannot load, or a mount that has failed. Devices are left out: they may appear later.
+func (b *bus) brokenRequirement(ctx context.Context, unit string) (other, state string) {
+	stopped := []string{unit}
+	for i := 0; i < len(stopped); i++ {
+		needed, _ := b.related(ctx, stopped[i], "Requires", "Requisite", "BindsTo") // this only explains; the start decides
+		for _, other := range needed {
+			if path.Ext(other) == ".device" || slices.Contains(stopped, other) {
+				continue
+			}
+			switch s, _ := b.state(ctx, other); {
+			case s.load == "" || !s.stopped():
+			case s.load != "loaded":
+				return other, s.load
+			case s.active == "failed" && path.Ext(other) == ".mount":
+				return other, s.active
+			default:
+				stopped = append(stopped, other)
+			}
 		}
 	}
 	return "", ""

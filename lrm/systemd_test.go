@@ -132,7 +132,7 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant("sub-" + active),
 		"Before":           dbus.MakeVariant([]string{"quorate.service"}),
 		"StopWhenUnneeded": dbus.MakeVariant(u.f.relation == "Wants"),
-		u.f.relation:       dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}}[u.unit])}, nil
+		u.f.relation:       dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}, "slow.service": {"data.mount"}}[u.unit])}, nil
 }
 
 func (u unitObject) Get(iface, name string) (dbus.Variant, *dbus.Error) {
@@ -388,6 +388,29 @@ func TestValidationNamesAMissingRequirement(t *testing.T) {
 		op := Op{Resource: "u", Class: "systemd", Type: "data.mount", Name: "validate-all", Timeout: time.Minute}
 		if r, _, _ := Once(t.Context(), Config{SystemBus: address}, op); r.ExitReason != want {
 			t.Errorf("%s: %+v", relation, r)
+		}
+	}
+}
+
+func TestValidationLooksAtRequiredMounts(t *testing.T) {
+	f, address := privateBus(t)
+	for _, c := range []struct {
+		units map[string]string
+		rc    int
+		says  string
+	}{
+		{map[string]string{"data.mount": "inactive", "web.service": "failed"}, OK, ""},
+		{map[string]string{"data.mount": "failed"}, ErrInstalled, "data.mount, which is failed"},
+		{map[string]string{}, ErrInstalled, "data.mount, which is not-found"},
+		{map[string]string{"data.mount": "inactive"}, ErrConfigured, "web.service, which is not-found"},
+	} {
+		c.units["slow.service"] = "inactive"
+		f.mu.Lock()
+		f.relation, f.units = "Requires", c.units
+		f.mu.Unlock()
+		op := Op{Resource: "u", Class: "systemd", Type: "slow", Name: "validate-all", Timeout: time.Minute}
+		if r, _, _ := Once(t.Context(), Config{SystemBus: address}, op); r.RC != c.rc || !strings.HasSuffix(r.ExitReason, c.says) {
+			t.Errorf("%v: %+v", c.units, r)
 		}
 	}
 }

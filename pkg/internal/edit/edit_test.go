@@ -41,6 +41,7 @@ func TestRequests(t *testing.T) {
 	}{
 		"follows the promoted instance": {add(Definition{Agent: "Dummy", With: []string{"db"}, After: []string{"db"}}), []string{`with-rsc="ms" score="INFINITY" with-rsc-role="Promoted"`, `first-action="promote"`, `name="monitor"`}, "error"},
 		"stops after the demotion":      {add(Definition{Agent: "Dummy", After: []string{"db:promote", "db:demote"}}), []string{`first-action="promote" then-action="start" symmetrical="false"`, `kind="Optional" first-action="demote" then-action="stop" symmetrical="false"`}, "error"},
+		"stops after the stop":          {add(Definition{Agent: "Dummy", After: []string{"web:stop"}}), []string{`kind="Optional" first-action="stop" then-action="stop"`}, "error"},
 		"nothing to promote":            {add(Definition{Agent: "Dummy", After: []string{"web:promote"}}), []string{"not promotable"}, "+"},
 		"no such action":                {add(Definition{Agent: "Dummy", After: []string{"db:halt"}}), []string{"no action"}, "+"},
 		"monitors both roles":           {add(Definition{Agent: "Stateful", Promotable: true}), []string{`role="Promoted"`, `role="Unpromoted"`}, "error"},

@@ -63,6 +63,22 @@ func TestComparedFiles(t *testing.T) {
 	}
 }
 
+func TestAlterSystemIsCompared(t *testing.T) {
+	digest := func(text string) string {
+		_, _, dir := scene{files: map[string]string{"postgresql.conf": "port = 5432", alteredFile: "# Do not edit\n" + text}}.build(t)
+		c := checkOn("10.0.0.1", "pgsqlms", map[string]string{"pgdata": dir})
+		c.digestFiles(&service{}, "pgsql")
+		return fmt.Sprint(c.Setup.Files[dir+"/"+alteredFile], c.Setup.Settings)
+	}
+	const ssl, memory = "ssl = 'on'\n", "work_mem = '8MB'\n"
+	if digest(ssl) == digest("") {
+		t.Error("a setting on one node makes no difference")
+	}
+	if digest(ssl+memory) != digest(memory+"primary_conninfo = 'host=x'\n"+ssl) {
+		t.Error("the order or a setting for replication makes a difference")
+	}
+}
+
 func TestUntested(t *testing.T) {
 	files := map[string]string{}
 	for _, name := range []string{"a", "b"} {
