@@ -3,7 +3,6 @@ package controller
 import (
 	"slices"
 
-	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -35,9 +34,7 @@ func (m *Machine) anyStopMustWait() bool {
 			return true
 		}
 		for id, rsc := range n.hist.rsc {
-			failure := n.hist.failure(id)
-			failed := failure != nil && !slices.Contains([]int64{lrm.OK, lrm.RunningPromoted}, number(failure.Get("rc-code"))) // a probe that found it is no failure
-			if mayBeActive(rsc) && (failed || m.rules.Resources[configuredName(id)].Unmanaged) {
+			if mayBeActive(rsc) && (n.hist.hasFailed(id) || m.rules.Resources[configuredName(id)].Unmanaged) {
 				return true
 			}
 		}

@@ -119,6 +119,7 @@ type Machine struct {
 	absence absence
 
 	handingOver string // the leaving DC that waits for this member's confirmation
+	unmanaged   unmanaged
 	// callsBefore is added to the numbers of calls, so that they follow those of [Memory.Failed].
 	callsBefore int
 

@@ -116,6 +116,7 @@ func (m *Machine) schedule() {
 	d.wanted = ""
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
 	m.blockStops()
+	m.reprobe()
 	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.sparePrimaries(forPlanning(m.Document())), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
 	if m.interval("priority-fencing-delay", 0) > 0 {
 		e.Before = m.before

@@ -67,3 +67,23 @@ func TestMaintenanceOverARestart(t *testing.T) {
 	c.ok(owner, "crm_resource", "--meta", "-r", "app", "-p", "failure-timeout", "-v", "300s")
 	c.says(owner, []string{"crm_mon", "-1"}, "Retries:", "app on "+owner+": 1 failure, forgotten in 4m", "(failure-timeout 5m0s)")
 }
+
+func TestEndOfMaintenanceFindsWhatWasMoved(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	for _, name := range c.members() {
+		c.agents(name, nil)
+		c.addAgent(name, "Counted", countedStops)
+	}
+	c.form()
+	home, other := c.members()[1], c.members()[2]
+	c.ok(home, "quorate", "fence", "disable")
+	c.ok(home, "quorate", "resource", "add", "db", "ocf:test:Counted", "--prefer", home)
+	for _, set := range []string{"crm_attribute -n maintenance-mode", "crm_attribute -n maintenance -N " + home, "crm_resource -r db --meta -p maintenance"} {
+		c.ok(home, "sh", "-c", set+" -v true && crm_resource --wait && rm /run/counted-db")
+		c.ok(other, "sh", "-c", "touch /run/counted-db; : >/run/stops; "+set+" -v false")
+		c.says(other, []string{"cat", "/run/stops"}, "db")
+		c.says(home, []string{"ls", "/run"}, "counted-db")
+		c.ok(home, "crm_resource", "--wait")
+	}
+}

@@ -86,6 +86,12 @@ func (c *check) judgeAcknowledgers(s postgresState) {
 		c.problem(finding.Degraded, finding.TooFewStandbys, "replace the * in synchronous_standby_names with the names of the nodes, and reload; a standby's application_name must be its node's name",
 			"a failover could lose commits: %s acknowledges them, and is no node of the cluster", outside[0])
 	}
+	for _, node := range c.role.maintained {
+		if c.op.Type == "pgsqlms" && need == 1 && len(s.Acknowledgers) > 1 && slices.Contains(s.Acknowledgers, node) {
+			c.problem(finding.Degraded, finding.TooFewStandbys, "end its maintenance, or put it in standby mode instead",
+				"a failover could lose commits: %s acknowledges them, and in maintenance it takes no part in the election", node)
+		}
+	}
 }
 
 // isNodeName ignores case, as PostgreSQL does in the names of standbys.

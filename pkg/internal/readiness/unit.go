@@ -102,7 +102,7 @@ func (c *check) checkUnit(name string) (command []string, ok bool) {
 	if c.masked = masked; masked {
 		c.fault(finding.AgentMissing, "systemctl unmask "+name, "the unit %s.service is masked", name)
 	}
-	if masked || len(u["RootDirectory"])+len(u["RootImage"])+len(u["BindPaths"])+len(u["BindReadOnlyPaths"]) > 0 {
+	if masked || len(u["RootDirectory"])+len(u["RootImage"]) > 0 || u.movesFiles() {
 		return nil, false
 	}
 	if len(u["ExecStart"]) > 1 && u.literal("Type") != "oneshot" {
@@ -161,10 +161,22 @@ func (c *check) checkUnit(name string) (command []string, ok bool) {
 	return u.command(), true
 }
 
+// movesFiles reports whether a bind mount shows the service files under another path.
+// A device or the like is none: Debian's HAProxy has /dev/log in its chroot.
+func (u unit) movesFiles() bool {
+	for bind := range strings.FieldsSeq(strings.Join(slices.Concat(u["BindPaths"], u["BindReadOnlyPaths"]), " ")) {
+		paths := strings.Split(strings.TrimPrefix(bind, "-"), ":")
+		if len(paths) > 1 && paths[0] != paths[1] && !strings.Contains(paths[1], "/dev/") {
+			return true
+		}
+	}
+	return false
+}
+
 // protects returns the setting that makes a path read-only for the service, or "". The longest path decides.
 func (u unit) protects(path string) (setting string) {
 	if strings.ContainsAny(strings.Join(slices.Concat(u["ReadWritePaths"], u["ReadWriteDirectories"]), ""), `%"'\`) ||
-		len(u["TemporaryFileSystem"]) > 0 || strings.HasPrefix(strings.TrimLeft(strings.Join(u["ExecStart"], ""), "-@:"), "+") {
+		len(u["TemporaryFileSystem"])+len(u["BindPaths"]) > 0 || strings.HasPrefix(strings.TrimLeft(strings.Join(u["ExecStart"], ""), "-@:"), "+") {
 		return ""
 	}
 	path = resolve(path)

@@ -49,3 +49,11 @@ func TestRunDirectoryThatNothingCreates(t *testing.T) {
 		}
 	}
 }
+
+func TestBindMountsThatMoveFiles(t *testing.T) {
+	for bind, want := range map[string]bool{"/dev/log:/var/lib/haproxy/dev/log": false, "-/srv /etc:/etc:rbind": false, "/srv /srv/conf:/etc/haproxy": true} {
+		if got := (unit{"BindReadOnlyPaths": {bind}}).movesFiles(); got != want {
+			t.Errorf("%s: %v", bind, got)
+		}
+	}
+}
