@@ -69,9 +69,17 @@ func (s pgServer) abstains(ctx context.Context, local pgStandby) bool {
 	if err != nil || !slices.Contains(slices.Collect(maps.Values(carriers)), notReturned) || !othersCanElect(s.Params) {
 		return false
 	}
-	if begun, _ := s.readOwn(s.reservationFile()); begun != strconv.FormatUint(local.at.timeline, 10) {
-		return false
-	}
+	return s.hasBegun(local.at.timeline) && s.synchronous(ctx)
+}
+
+// hasBegun reports whether this server was the primary of a timeline.
+func (s pgServer) hasBegun(timeline uint64) bool {
+	begun, _ := s.readOwn(s.reservationFile())
+	return begun == strconv.FormatUint(timeline, 10)
+}
+
+// synchronous reports whether the configuration files are known to make commits wait for a standby.
+func (s pgServer) synchronous(ctx context.Context) bool {
 	standbys, err1 := s.setting(ctx, "synchronous_standby_names")
 	commit, err2 := s.setting(ctx, "synchronous_commit")
 	return err1 == nil && err2 == nil && standbys != "" && slices.Contains([]string{"on", "remote_write", "remote_apply"}, commit)
@@ -79,9 +87,29 @@ func (s pgServer) abstains(ctx context.Context, local pgStandby) bool {
 
 // othersCanElect reports from a notification whether another node is to be promoted, and every instance is running.
 func othersCanElect(params map[string]string) bool {
-	nodes := func(what string) []string { return strings.Fields(params["CRM_meta_notify_"+what+"_uname"]) }
-	running := slices.DeleteFunc(nodes("active"), func(n string) bool { return slices.Contains(nodes("stop"), n) })
-	running = slices.Compact(slices.Sorted(slices.Values(append(running, nodes("start")...))))
 	self := params["CRM_meta_on_node"]
-	return self != "" && !slices.Contains(nodes("promote"), self) && strconv.Itoa(len(running)) == params["CRM_meta_clone_max"]
+	return self != "" && !slices.Contains(notified(params, "promote"), self) && strconv.Itoa(len(electors(params))) == params["CRM_meta_clone_max"]
+}
+
+func notified(params map[string]string, what string) []string {
+	return strings.Fields(params["CRM_meta_notify_"+what+"_uname"])
+}
+
+// electors returns the nodes whose servers are compared before a promotion.
+func electors(params map[string]string) []string {
+	running := slices.DeleteFunc(notified(params, "active"), func(n string) bool { return slices.Contains(notified(params, "stop"), n) })
+	return slices.Compact(slices.Sorted(slices.Values(append(running, notified(params, "start")...))))
+}
+
+// refuseAlone keeps a standby from winning an election in which no other server takes part. Another
+// standby may have acknowledged the last commits, and new ones would wait for one anyway.
+func (s pgServer) refuseAlone(ctx context.Context, local pgStandby) error {
+	if servers, _ := strconv.Atoi(s.Params["CRM_meta_clone_max"]); servers < 3 || len(electors(s.Params)) != 1 || !s.synchronous(ctx) {
+		return nil
+	}
+	taken, err := s.reservations(ctx, local.system)
+	if err != nil || len(taken) == 0 || s.hasBegun(local.at.timeline) && slices.Max(taken) <= local.at.timeline {
+		return err // without one, it is the first primary or the last
+	}
+	return errors.New("this standby may lack acknowledged commits, and no other server is there to compare: bring one back, or empty synchronous_standby_names")
 }

@@ -216,6 +216,9 @@ func (s pgServer) promote(ctx context.Context) error {
 	}
 	local, err := s.standby(ctx)
 	if err == nil {
+		err = s.refuseAlone(ctx, local)
+	}
+	if err == nil {
 		err = s.reserveTimeline(ctx, local.pgLineage)
 	}
 	if err != nil && !errors.Is(err, errNotStandby) {

@@ -96,6 +96,10 @@ func (n *Node) MayStart(in Instance) error {
 // stuck. Another member becomes the DC then; the lease is not touched.
 func (n *Node) SetFit(fit bool) { n.inbox.put(func() { n.m.SetFit(n.clock(), fit) }) }
 
+// SetOwner tells whether this node runs something that another would have to take over.
+// Of two members that cannot hear each other, such a one stays.
+func (n *Node) SetOwner(owner bool) { n.inbox.put(func() { n.m.SetOwner(owner) }) }
+
 // Send implements [Cluster].
 func (n *Node) Send(to string, payload []byte) {
 	payload = slices.Clone(payload)

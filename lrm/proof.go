@@ -95,8 +95,8 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 		}
 	case t.op.Class == "heartbeat" && !a.doubtful && !a.op.StopKilled && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
-	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged && a.cleaned:
-		// Only a failed probe spoke for it, or the administrator answers for it.
+	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged && (a.cleaned || t.op.Class == "stonith"):
+		// Only a failed probe spoke for it, it holds nothing, or the administrator answers for it.
 		delete(c.active.m, name)
 		c.note(journalLine{Inactive: name})
 	case t.op.Unmanaged:

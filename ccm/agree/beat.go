@@ -15,7 +15,7 @@ func (m *Machine) newLife(p *peer, inc uint64) {
 	m.targetOK = false
 	p.firstInc = cmp.Or(p.firstInc, inc)
 	p.inc, p.profile, p.beaten = inc, profile{}, false
-	p.sent, p.shunned = -1<<62, 0
+	p.sent, p.shunned, p.stake = -1<<62, 0, stakeUnknown
 	p.row, p.open = 0, Ballot{}
 }
 
@@ -50,9 +50,11 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 		}
 		p.alive, p.since, m.targetOK = true, m.now, false
 		m.arrived()
+		m.repeatStake()
 		m.event(PeerEvent{Name: p.name, Incarnation: p.inc, Alive: true, Reason: "beats"})
 	}
 	p.ever, p.beaten, p.extended = true, true, false
+	m.targetOK = m.targetOK && !m.fading(p)
 	p.heard = max(p.heard, at)
 	p.sent = b.Sent
 	if m.stamped.Less(b.Stamped) {
@@ -137,6 +139,7 @@ func (m *Machine) settleBeat() {
 			b.Open = m.round.ballot
 		}
 		m.attachProfile(b)
+		m.sendStake()
 		m.datagram("", b)
 	}
 	m.wake(m.nextBeat)

@@ -44,6 +44,7 @@ func (m *Machine) handle(in Input) {
 		m.onBeat(p, msg, in.At)
 		return
 	case *Echo:
+		m.takeStake(p, msg)
 		m.onEcho(p, msg)
 		return
 	}

@@ -129,6 +129,7 @@ type peer struct {
 	free bool
 	// shunned until: it beats and does not do its part.
 	shunned int64
+	stake   stake
 	refused int64 // when a removed node was last told so
 	// conf is when we last gave it an echo (rule 7); released tells that it has
 	// let go of everything since.
@@ -203,6 +204,7 @@ type Machine struct {
 	leaseOK   bool
 	leaving   *leave
 	unfit     bool
+	stake     ownStake
 	nextBeat  int64
 	beatNow   bool
 	lastBeat  int64

@@ -71,6 +71,8 @@ func (h *coreHost) Send(to string, payload []byte)    { h.outbox.Send(to, payloa
 func (h *coreHost) SendControl(e controller.Send)     { h.outbox.Send(e.To, nodecore.ControlPayload(e)) }
 func (h *coreHost) Shun(node string, d time.Duration) { h.layer.Shun(node, d) }
 
+func (h *coreHost) SetOwner(owner bool) { h.layer.SetOwner(owner) }
+
 func (h *coreHost) Propose(id string, op []byte, done func(error)) {
 	go func() {
 		if c, ok := nodecore.DecodeVoter(op); ok {

@@ -62,6 +62,8 @@ func (d *daemon) QuorumWithout(names []string) bool {
 
 func (d *daemon) Shun(node string, long time.Duration) { d.m.Shun(d.n.local(), node, int64(long)) }
 
+func (d *daemon) SetOwner(owner bool) { d.m.SetOwner(owner) }
+
 func (d *daemon) Send(to string, payload []byte) {
 	d.mail(to, func(x *daemon) {
 		if err := x.node.Message(d.n.name, payload); err != nil {

@@ -52,6 +52,7 @@ type Membership interface {
 	// Certify asks which lost nodes have no lease; the answer is [Node.Certified].
 	Certify(ccm.Instance)
 	Shun(node string, d time.Duration)
+	SetOwner(bool)
 }
 
 // Executor is the local resource manager; results go to [Node.Result].

@@ -109,6 +109,7 @@ type Node struct {
 	unprobed map[string]bool
 	// tolerated are those of them whose probe is [lrm.Op.Tolerant].
 	tolerated map[string]bool
+	ownership ownership
 }
 
 // New returns a node that does nothing before [Node.Start].
@@ -270,6 +271,7 @@ func (n *Node) Result(r *lrm.Result) {
 	} else if n.Controller.Expected(r.Op.Resource) {
 		defer func() { n.reportIncoming(told) }()
 	}
+	n.ownership.current = false
 	n.served(r)
 	if n.noteReach(r); n.searched(r) {
 		return
@@ -310,6 +312,7 @@ func (n *Node) Tick() {
 	n.retryEdits(now)
 	n.repeatFences(now)
 	n.announceWatchdog(now)
+	n.tellOwnership(now)
 }
 
 // NextTick is how soon [Node.Tick] is wanted.
