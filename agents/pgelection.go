@@ -9,13 +9,19 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // notify corrects the script's election. The script uses other notifications than those of a
 // promotion only to start crashed servers, a primary as a primary, so it does not get them.
 func (s pgServer) notify(ctx context.Context) error {
-	if running, _ := s.processes(); !running || s.Params["CRM_meta_notify_operation"] != "promote" {
+	if s.Params["CRM_meta_notify_operation"] != "promote" {
 		return nil
+	}
+	if running, _ := s.processes(); !running { // its position from an earlier election must not count in this one
+		_, err := s.command(ctx, s.pafAttribute(positionAttribute, "--delete")...)
+		return err
 	}
 	if s.Params["CRM_meta_notify_type"] != "pre" {
 		return s.paf(ctx, "notify")
@@ -34,9 +40,8 @@ func (s pgServer) notify(ctx context.Context) error {
 // of the last checkpoint and the last record received, which after a restart is the start of a WAL
 // segment. After a power failure it could thus elect a server that lacks acknowledged commits.
 func (s pgServer) publishPosition(ctx context.Context, local pgStandby, unknown error) error {
-	attribute := []string{"attrd_updater", "--private", "--lifetime", "reboot", "--name", "lsn_location-" + s.Instance}
 	if unknown != nil { // the promotion then waits, and fails
-		_, err := s.command(ctx, append(attribute, "--delete")...)
+		_, err := s.command(ctx, s.pafAttribute(positionAttribute, "--delete")...)
 		return errors.Join(unknown, err)
 	}
 	value := fmt.Sprintf("%d#%d", local.at.timeline, max(local.at.lsn, local.received))
@@ -48,14 +53,26 @@ func (s pgServer) publishPosition(ctx context.Context, local pgStandby, unknown 
 		s.info("this former primary has lost its network, and leaves the election to the standbys")
 		value = "0#0"
 	}
-	if _, err := s.command(ctx, append(attribute, "--update", value)...); err != nil {
+	return s.publish(ctx, positionAttribute, value)
+}
+
+// The private node attributes of PAF's election: a server's position, and the nodes to compare.
+const positionAttribute, electorsAttribute = "lsn_location", "nodes"
+
+// pafAttribute returns a command for one of them.
+func (s pgServer) pafAttribute(name string, args ...string) []string {
+	return append([]string{"attrd_updater", "--private", "--lifetime", "reboot", "--name", name + "-" + s.Instance}, args...)
+}
+
+func (s pgServer) publish(ctx context.Context, name, value string) error {
+	if _, err := s.command(ctx, s.pafAttribute(name, "--update", value)...); err != nil {
 		return err
 	}
 	if !until(ctx, s.opTimeout(time.Minute), 50*time.Millisecond, func() bool {
-		out, _ := s.command(ctx, append(attribute, "--query")...)
+		out, _ := s.command(ctx, s.pafAttribute(name, "--query")...)
 		return strings.Contains(out, `value="`+value+`"`)
 	}) {
-		return fmt.Errorf("the position %s was not published", value)
+		return fmt.Errorf("%s=%s was not published", name, value)
 	}
 	return nil
 }
@@ -101,15 +118,37 @@ func electors(params map[string]string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(append(running, notified(params, "start")...))))
 }
 
+// settleElectors leaves out the nodes in maintenance. They get no notification, so the script would wait
+// for their positions in vain, or take those of an earlier election.
+func (s pgServer) settleElectors(ctx context.Context, local pgStandby) error {
+	all := electors(s.Params)
+	present := slices.DeleteFunc(slices.Clone(all), func(node string) bool {
+		return node != s.Params["CRM_meta_on_node"] && slices.ContainsFunc([]string{"forever", "reboot"}, func(lifetime string) bool {
+			value, err := s.command(ctx, "crm_attribute", "--node", node, "--lifetime", lifetime, "--name", "maintenance", "--query", "--quiet")
+			on, _ := cib.ParseBool(strings.TrimSpace(value)) // anything else is false
+			return err == nil && on
+		})
+	})
+	if len(present) == 1 {
+		if err := s.refuseAlone(ctx, local); err != nil {
+			return err
+		}
+	}
+	if len(present) == len(all) {
+		return nil
+	}
+	return s.publish(ctx, electorsAttribute, strings.Join(present, " "))
+}
+
 // refuseAlone keeps a standby from winning an election in which no other server takes part. Another
 // standby may have acknowledged the last commits, and new ones would wait for one anyway.
 func (s pgServer) refuseAlone(ctx context.Context, local pgStandby) error {
-	if servers, _ := strconv.Atoi(s.Params["CRM_meta_clone_max"]); servers < 3 || len(electors(s.Params)) != 1 || !s.synchronous(ctx) {
+	if servers, _ := strconv.Atoi(s.Params["CRM_meta_clone_max"]); servers < 3 || !s.synchronous(ctx) {
 		return nil
 	}
 	taken, err := s.reservations(ctx, local.system)
 	if err != nil || len(taken) == 0 || s.hasBegun(local.at.timeline) && slices.Max(taken) <= local.at.timeline {
 		return err // without one, it is the first primary or the last
 	}
-	return errors.New("this standby may lack acknowledged commits, and no other server is there to compare: bring one back, or empty synchronous_standby_names")
+	return errors.New("this standby may lack acknowledged commits, and no other server is there to compare: bring one back or end its maintenance, or empty synchronous_standby_names")
 }

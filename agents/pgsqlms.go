@@ -216,7 +216,7 @@ func (s pgServer) promote(ctx context.Context) error {
 	}
 	local, err := s.standby(ctx)
 	if err == nil {
-		err = s.refuseAlone(ctx, local)
+		err = s.settleElectors(ctx, local)
 	}
 	if err == nil {
 		err = s.reserveTimeline(ctx, local.pgLineage)

@@ -26,6 +26,13 @@ const (
 	stubbornFor = 300 * time.Millisecond
 )
 
+// detachNotifyingAfter is detachAfter for an operation that notifications follow, because they are lost with its transition.
+const detachNotifyingAfter = 30 * time.Second
+
+func notifies(a *pengine.GraphAction) bool {
+	return a.Operation != "monitor" && a.Param("CRM_meta_notify_"+a.Operation+"_uname") != ""
+}
+
 // detach takes what an aborted transition has begun out of it, so that nothing
 // unrelated waits for a slow operation. It reports whether the transition can end.
 func (m *Machine) detach() bool {
@@ -35,7 +42,7 @@ func (m *Machine) detach() bool {
 	}
 	running := d.engine.Running()
 	for _, a := range running {
-		if !m.detachable(a) {
+		if !m.detachable(a) || notifies(a) && m.now.Sub(d.aborted) < detachNotifyingAfter {
 			return false
 		}
 	}

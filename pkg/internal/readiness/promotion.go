@@ -88,8 +88,8 @@ func (c *check) judgeAcknowledgers(s postgresState) {
 	}
 	for _, node := range c.role.maintained {
 		if c.op.Type == "pgsqlms" && need == 1 && len(s.Acknowledgers) > 1 && slices.Contains(s.Acknowledgers, node) {
-			c.problem(finding.Degraded, finding.TooFewStandbys, "end its maintenance, or put it in standby mode instead",
-				"a failover could lose commits: %s acknowledges them, and in maintenance it takes no part in the election", node)
+			c.problem(finding.Degraded, finding.TooFewStandbys, "end its maintenance",
+				"a failover would wait, or could lose commits: %s acknowledges them, and in maintenance it takes no part in the election", node)
 		}
 	}
 }
