@@ -125,6 +125,8 @@ type PeerStatus struct {
 	Version int
 	// Unfit: it says that it cannot do a DC's work, for its disk is full.
 	Unfit bool `json:",omitempty"`
+	// Left: its last daemon has said that it ends.
+	Left bool `json:",omitempty"`
 	// HeardBy are the other nodes that say they hear it, sorted.
 	HeardBy []string `json:",omitempty"`
 	// ConfigDigest is the digest of the peer's ha.cf, "" if never heard.

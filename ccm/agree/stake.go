@@ -34,7 +34,7 @@ func (m *Machine) SetOwner(owner bool) { m.stake.owner = owner }
 func (m *Machine) sendStake() {
 	s, current := &m.stake, stakeIdle
 	switch {
-	case len(m.names) < 3:
+	case len(m.names) < 3, m.inst.IsZero():
 		return
 	case slices.ContainsFunc(m.order, func(p *peer) bool { return p.shunned > m.now }):
 		current = stakeUnknown // a member that does not do its part has to go, whatever it runs

@@ -163,6 +163,24 @@ func TestRejoinElectsByStoredWAL(t *testing.T) {
 	})
 }
 
+// The only standby with the last commits takes no part in the election until its maintenance ends.
+func TestRejoinWaitsForAStandbyInMaintenance(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, lagging, current := r.roles()
+	r.judge(func() {
+		r.run(primary, "quorate node maintenance "+current)
+		r.eventually(lagging, "kill -STOP $(psql -h /tmp -U postgres -Atc 'select pid from pg_stat_wal_receiver')")
+		r.must(r.await(t.Context(), "more commits", r.working("", atPrimary)))
+		r.must(r.await(t.Context(), "more commits", r.working("", atPrimary)))
+		powerOff(r.rack.Machine(primary))
+		r.run(lagging, "kill -KILL $(psql -h /tmp -U postgres -Atc 'select pid from pg_stat_wal_receiver')")
+		r.eventually(lagging, "quorate crm_mon -1 | grep 'may lack acknowledged commits'")
+		r.run(lagging, "quorate node online --no-wait "+current)
+		r.must(r.await(t.Context(), "a new primary", r.working(primary, atPrimary)))
+		r.rack.Machine(primary).PowerCycle(0)
+	})
+}
+
 // A standby has records that the next primary lacks. It must acknowledge no commit, and
 // survive a restart with the new timeline's history, with which PostgreSQL would not start.
 func TestRejoinOfDivergedStandby(t *testing.T) {

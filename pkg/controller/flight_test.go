@@ -296,3 +296,19 @@ func TestDependantWaitsForTheStartOfWhatBecameUnmanaged(t *testing.T) {
 	w.pass(time.Minute)
 	w.want("ip", "n1")
 }
+
+func TestNotificationsFollowAPromotionDespiteAChange(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.configure(`</resources>`, `<clone id="dbs"><meta_attributes id="dbs-m"><nvpair id="dbs-p" name="promotable" value="true"/><nvpair id="dbs-n" name="notify" value="true"/></meta_attributes><primitive id="db" class="ocf" provider="heartbeat" type="Stateful"/></clone></resources>`,
+		`<constraints>`, `<constraints><rsc_location id="home" rsc="dbs" role="Promoted" node="n2" score="50"/>`)
+	w.shared = map[string]bool{"db": true}
+	w.nodes["n2"].slow["db_promote_0"] = 10 * time.Second
+	w.view("n2", "n1", "n3")
+	w.pass(2 * time.Second)
+	before := w.ran("n3", "db_notify_0")
+	w.configure(`node="n1" score="200"`, `node="n1" score="100"`)
+	w.pass(20 * time.Second)
+	if after := w.ran("n3", "db_notify_0") - before; after != 1 {
+		t.Errorf("%d notifications after the promotion", after)
+	}
+}

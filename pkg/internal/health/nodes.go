@@ -114,6 +114,8 @@ func (a *assessment) absence(n Node) string {
 	}
 	p, opinion := peerOf(a.Local, n.Name), diagnosis(a.Local).Gossip[n.Name].Opinion
 	switch {
+	case p.Left && len(p.HeardBy) == 0:
+		return text + ": its daemon was shut down, and has not been heard since"
 	case heard(p) || len(p.HeardBy) > 0:
 		return text + ": it is alive, but cannot talk to every member"
 	case !slices.ContainsFunc(peers(a.Local), heard):

@@ -40,6 +40,8 @@ const postgresQuery = `select json_build_object(
 'HasPassword', current_setting('primary_conninfo', true) ~ '(^|\s)(password|service)\s*=',
 'Followers', (select json_agg(distinct application_name) from pg_stat_replication where state not in ('backup', 'startup')),
 'ReadOnly', (select setting = 'on' and source in ('configuration file', 'command line') from pg_settings where name = 'default_transaction_read_only'),
+'Full', (select count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+  - coalesce(current_setting('reserved_connections', true)::int, 0) from pg_stat_activity where backend_type = 'client backend'),
 'Senders', current_setting('max_wal_senders')::int,
 'Limits', (select json_object_agg(name, setting::int) from pg_settings where name ~ '^max_(connections|worker_processes|wal_senders|prepared_transactions|locks_per_transaction)$'),
 'Programs', (select setting from pg_config where name = 'BINDIR'),
@@ -104,6 +106,8 @@ type postgresState struct {
 	Followers []string
 	// ReadOnly: the server's own configuration, which is not replicated, makes transactions read-only.
 	ReadOnly bool
+	// Full: only reserved connections are left.
+	Full bool
 	// Senders is max_wal_senders, and Limits are the values of [primaryLimits].
 	Senders int
 	Limits  map[string]int
@@ -235,6 +239,9 @@ func (c *check) judgePrimary(s postgresState) {
 			"if a standby is lost, commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and no more replicate", s.SyncNames, need)
 	}
 	c.judgeAcknowledgers(s)
+	if s.Full {
+		c.problem(finding.Degraded, finding.ServiceHangs, "end idle or stuck sessions, or raise max_connections", "it refuses new clients, because all of max_connections are in use or reserved")
+	}
 	if s.Unarchived != "" {
 		c.problem(finding.Warning, finding.WALPilesUp, "see its log, and repair the command or the archive", "archive_command fails, so WAL piles up from %s on", s.Unarchived)
 	}
