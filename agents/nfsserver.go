@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -54,7 +55,7 @@ func newNFSServer() *standard {
 			}
 			return nil
 		},
-		actions: map[string]action{"start": nfsStart, "stop": nfsStop, "monitor": nfsMonitor, "validate-all": func(_ context.Context, c *request) error {
+		actions: map[string]action{"start": nfsStart, "stop": nfsStop, "monitor": nfsCheck, "validate-all": func(_ context.Context, c *request) error {
 			if s := c.str("nfs_init_script"); s != "" {
 				_, err := program(s)
 				return err
@@ -82,6 +83,26 @@ func nfsMonitor(ctx context.Context, c *request) error {
 		return errNotRunning
 	}
 	return nil
+}
+
+// nfsCheck also looks for the program that tells the kernel about exports. Without it clients hang
+// as soon as the kernel's cache expires. The wait allows for a restart of that program.
+func nfsCheck(ctx context.Context, c *request) error {
+	if err := nfsMonitor(ctx, c); err != nil || c.isProbe() || c.str("nfs_init_script") != "" {
+		return err
+	}
+	if !until(ctx, c.opTimeout(20*time.Second)/4, 200*time.Millisecond, nfsAnswersUpcalls) {
+		return errors.New("the NFS server runs without rpc.mountd, so its clients will hang")
+	}
+	return nil
+}
+
+func nfsAnswersUpcalls() bool {
+	names, _ := filepath.Glob("/proc/[0-9]*/comm") // the pattern is valid
+	return slices.ContainsFunc(names, func(file string) bool {
+		name, _ := os.ReadFile(file) // the process may have ended
+		return string(name) == "rpc.mountd\n" || string(name) == "nfsv4.exportd\n"
+	})
 }
 
 func nfsUnderSystemd(c *request) bool {

@@ -94,6 +94,8 @@ type stopItem struct {
 	failure                           *Result // of a stop that force had not disturbed
 	// forceAgain is when force is repeated on what is still present, zero for never.
 	forceAgain time.Time
+	// forcedAt is the end of the first force. After a freeze that is long after Force.
+	forcedAt time.Time
 	// stopAgain is when a stop that has failed after force is repeated.
 	stopAgain time.Time
 	// early: its last stop began before its dependants had ended. patient: the next one waits
@@ -289,7 +291,8 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 	case it.forced && s.plan.final && s.reached(it.Force.Add(2*killWait), now):
 		c.abandonOperations(it, false)
 		c.giveUp(it, now)
-	case !it.forceAgain.IsZero() && s.hurried(it) && s.reached(it.forceAgain, now):
+	case !it.forceAgain.IsZero() && (s.hurried(it) || isMount(&it.op)) && s.reached(it.forceAgain, now):
+		// A new lease does not excuse a missed deadline, and the stop of a file system waits for its users.
 		c.askForce(it)
 	case it.exhausted:
 		if it.forceAgain.IsZero() || !s.hurried(it) {

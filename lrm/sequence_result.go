@@ -50,7 +50,7 @@ func (c *Core) Forced(check Result, now time.Time) {
 	if it == nil || !it.forcing {
 		return
 	}
-	it.forcing = false
+	it.forcing, it.forcedAt = false, cmp.Or(it.forcedAt, now)
 	a := c.active.m[it.op.Resource]
 	if a != nil {
 		a.op.Unit = cmp.Or(a.op.Unit, check.Op.Unit)
@@ -69,7 +69,7 @@ func (c *Core) Forced(check Result, now time.Time) {
 	default:
 		it.begun = true
 		it.explain(check.ExitReason)
-		if check.Seen == Present && !c.seq.plan.final && now.Before(it.Force.Add(proofWait)) {
+		if check.Seen == Present && !c.seq.plan.final && (now.Before(it.Force.Add(proofWait)) || now.Before(it.forcedAt.Add(proofWait))) {
 			it.forceAgain = now.Add(proofPause)
 		}
 	}

@@ -118,6 +118,13 @@ func TestNFSGuide(t *testing.T) {
 		w.verify("n2")
 		s.ok("n2", "quorate", "resource", "retry", "server")
 	})
+	s.step("rpc.mountd dies", func() {
+		s.whole()
+		s.ok("n2", "sh", "-ec", "systemctl kill --signal=KILL nfs-mountd; exportfs -f")
+		w.progress()
+		w.verify("n2")
+		s.ok("n2", "quorate", "resource", "retry", "server")
+	})
 	s.step("an upgrade restarts the server", func() {
 		s.ok("n2", "sh", "-ec", "quorate node maintenance n2; systemctl restart nfs-server; quorate node online n2")
 		w.progress()

@@ -85,3 +85,13 @@ func TestDelayedStandbyThatCommitsWouldWaitFor(t *testing.T) {
 		}
 	}
 }
+
+func TestAcknowledgerInMaintenance(t *testing.T) {
+	for maintained, want := range map[string]int{"a": 1, "b": 0} {
+		c := onNodeB()
+		c.op.Type, c.role.maintained = "pgsqlms", []string{maintained}
+		if c.judgeAcknowledgers(postgresState{SyncNames: "ANY 1 (*)", Acknowledgers: []string{"a", "db-c"}}); len(c.Found) != want {
+			t.Errorf("%s: %v", maintained, c.Found)
+		}
+	}
+}
