@@ -78,6 +78,16 @@ func (r rejoinTrial) judge(steps func()) verdict {
 	return v
 }
 
+// promoteAlone lets the only running standby be promoted by the steps, as the guide says.
+func (r rejoinTrial) promoteAlone(node string, steps func()) {
+	r.t.Helper()
+	r.run(node, `echo "synchronous_standby_names = ''" >>`+pgData+"/postgresql.auto.conf")
+	steps()
+	r.eventually(node, "ip address | grep "+primaryIP.String())
+	r.sql(node, "alter system reset synchronous_standby_names; select pg_reload_conf()")
+	r.eventually(node, "psql -h /tmp -U postgres -c 'show synchronous_standby_names' | grep ANY")
+}
+
 // powerOff leaves a machine off until the test cycles its power again.
 func powerOff(m *rack.Machine) { m.PowerCycle(time.Hour) }
 
@@ -200,8 +210,9 @@ func TestRejoinOfDivergedStandby(t *testing.T) {
 		r.sql(primary, "create table unshared as select generate_series(1, 2000)")
 		standby(ahead)
 		powerOff(r.rack.Machine(primary))
-		r.run(behind, "quorate crm_attribute -n master-pg -v 1000 -N "+behind+"; quorate crm_standby -v off")
-		r.eventually(behind, "ip address | grep "+primaryIP.String())
+		r.promoteAlone(behind, func() {
+			r.run(behind, "quorate crm_attribute -n master-pg -v 1000 -N "+behind+"; quorate crm_standby -v off")
+		})
 
 		acknowledged := len(r.postgres.clients.acknowledged())
 		r.sql(behind, "set synchronous_commit = local; alter table closed rename to ledger")
@@ -233,8 +244,7 @@ func TestRejoinAfterTwoPromotionsFromOneTimeline(t *testing.T) {
 	r.judge(func() {
 		r.run(primary, "quorate crm_standby -v on -N "+witness)
 		r.eventually(witness, "test ! -e "+pgData+"/postmaster.pid")
-		powerOff(r.rack.Machine(primary))
-		r.eventually(unfollowed, "ip address | grep "+primaryIP.String())
+		r.promoteAlone(unfollowed, func() { powerOff(r.rack.Machine(primary)) }) // without a reload, its commits still wait
 		r.sql(unfollowed, "set synchronous_commit = local; create table unshared as select generate_series(1, 500000); checkpoint")
 		powerOff(r.rack.Machine(unfollowed))
 

@@ -66,14 +66,7 @@ func (n *Node) leaseEnd(now time.Time) (end time.Time, had bool) {
 func (n *Node) CheckLease() {
 	now, r, d := n.host.Now(), &n.release, &n.departure
 	end, had := n.leaseEnd(now)
-	switch missed, ok := n.host.Intervened(); {
-	case !ok:
-	case r.urgent && end.Sub(missed).Abs() < time.Millisecond:
-		r.plan = nil // a sequence that was paused with the daemon must catch up before a new lease ends its hurry
-	default:
-		n.logf(slog.LevelWarn, "crmd", "this daemon was not run in time: the guard has enforced the end of its lease")
-		n.stopBy(missed, n.plan.StopPlan(exclusion.Occasion{LeaseEnd: missed}))
-	}
+	n.noticeIntervention(end)
 	if had && !end.IsZero() {
 		n.suicide(now, end)
 	}
@@ -92,6 +85,21 @@ func (n *Node) CheckLease() {
 	if len(n.serving.fronts) > 0 {
 		n.followQuorum(now)
 	}
+}
+
+// noticeIntervention has the stop sequence finish what the guard has begun. end is that of the lease, zero while it holds.
+func (n *Node) noticeIntervention(end time.Time) (intervened bool) {
+	r := &n.release
+	switch missed, ok := n.host.Intervened(); {
+	case !ok:
+		return false
+	case r.urgent && end.Sub(missed).Abs() < time.Millisecond:
+		r.plan = nil // a sequence that was paused with the daemon must catch up before a new lease ends its hurry
+	default:
+		n.logf(slog.LevelWarn, "crmd", "this daemon was not run in time: the guard has enforced the end of its lease")
+		n.stopBy(missed, n.plan.StopPlan(exclusion.Occasion{LeaseEnd: missed}))
+	}
+	return true
 }
 
 // follow gives the stop sequence the present plan, if that is news.

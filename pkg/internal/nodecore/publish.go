@@ -101,6 +101,9 @@ func (n *Node) publish() {
 		n.refuse("this node has no lease", func(controller.Execute) bool { return true })
 		return
 	}
+	if n.noticeIntervention(time.Time{}) { // under longer deadlines, nothing would stop what the guard has killed
+		n.host.Later(n.CheckLease)
+	}
 	if p.sent != nil {
 		if !p.acked || stored.Serial < p.sent.Serial {
 			return
