@@ -102,7 +102,7 @@ func TestDoctorNetwork(t *testing.T) {
 	}, (*cluster).doctorFindsNothing)
 
 	c.stop(faulty)
-	c.doctorNames("litsha21", "node-down", "litsha23 is offline: no member hears it")
+	c.doctorNames("litsha21", "node-down", "litsha23 is offline: its daemon was shut down")
 	c.plantEach([]plantedMistake{
 		{name: "daemon down, firewall", plant: dropOnInput + "udp dport 694 drop", undo: dropNothing, ask: faulty, code: "firewall", text: "udp dport 694 drop"},
 		{name: "daemon down, wrong key", plant: changeAuthKey, ask: faulty, code: "wrong-key", text: "192.168.68.201"},

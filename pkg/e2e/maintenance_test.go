@@ -87,11 +87,3 @@ func TestEndOfMaintenanceFindsWhatWasMoved(t *testing.T) {
 		c.ok(home, "crm_resource", "--wait")
 	}
 }
-
-func TestStatusTellsAShutdownFromACrash(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t)
-	c.form()
-	c.ok(c.members()[2], "quorate", "stop")
-	c.says(c.members()[0], []string{"sh", "-c", "quorate status --all || true"}, "its daemon was shut down")
-}
