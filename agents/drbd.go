@@ -76,7 +76,8 @@ func drbdScores(c *request) (out [4]string, err error) {
 // drbdadm runs a command of the administrator's tool on the resource.
 func drbdadm(ctx context.Context, c *request, args ...string) (string, error) {
 	all := append([]string{"drbdadm", "-c", c.str("drbdconf")}, args...)
-	return c.command(ctx, append(all, c.str("drbd_resource"))...)
+	out, err := c.command(ctx, append(all, c.str("drbd_resource"))...)
+	return out, drbdWithoutFiles(ctx, c, args[0], c.str("drbd_resource"), err)
 }
 
 // moduleDir is there while the kernel has DRBD.

@@ -16,10 +16,12 @@ type drbdTarget struct {
 }
 
 func (t drbdTarget) adm(ctx context.Context, command string) (string, error) {
+	args := []string{"drbdadm", command, t.name}
 	if t.stacked {
-		return t.c.command(ctx, "drbdadm", "-S", command, t.name)
+		args = slices.Insert(args, 1, "-S")
 	}
-	return t.c.command(ctx, "drbdadm", command, t.name)
+	out, err := t.c.command(ctx, args...)
+	return out, drbdWithoutFiles(ctx, t.c, command, t.name, err)
 }
 
 // roles returns the distinct local roles of the resources.
@@ -29,6 +31,15 @@ func (t drbdTarget) roles(ctx context.Context) ([]string, error) {
 	for _, pair := range strings.Fields(out) {
 		role, _, _ := strings.Cut(pair, "/")
 		roles = append(roles, role)
+	}
+	if err != nil && len(roles) == 0 { // a mistake in its files has the same exit code as a resource that is down
+		states, unknown := drbdInKernel(ctx, t.c, t.name)
+		if unknown != nil && exists(moduleDir) {
+			return nil, unknown
+		}
+		for _, s := range states {
+			roles, err = append(roles, s.role), nil
+		}
 	}
 	if unconfigured(err) {
 		roles, err = append(roles, "Unconfigured"), nil

@@ -57,3 +57,26 @@ func TestArgumentsAsShipped(t *testing.T) {
 		}
 	}
 }
+
+// A mistake in DRBD's files neither hides a primary nor keeps it from being given up.
+func TestDRBDWithMistakeInFiles(t *testing.T) {
+	dir := standIn(t, "the kernel has no DRBD", map[string]string{"drbdadm": `exit 10`, "drbdsetup": `cd $STATE; case "$*" in
+"events2 --now "*) [ -e role ] || exit 10; echo "exists resource name:r0 role:$(cat role)"; echo "exists device name:r0 volume:0 minor:3 disk:UpToDate";;
+"secondary $(cat object)") echo Secondary >role;;
+"down r0") rm role;;
+*) exit 1;; esac`})
+	defer func(old string) { moduleDir = old }(moduleDir)
+	moduleDir = dir + "/state"
+	must(t, os.MkdirAll(moduleDir, 0o755))
+	set := func(file, text string) { must(t, os.WriteFile(moduleDir+"/"+file, []byte(text+"\n"), 0o600)) }
+	for version, object := range map[string]string{"8.4.11": "3", "9.2.5": "r0"} {
+		set("version", version)
+		set("object", object)
+		set("role", "Primary")
+		life(t, "drbddisk", nil, step{"monitor", 0}, step{"stop", 0}, step{"monitor", 7})
+		set("role", "Primary")
+		life(t, "drbd", map[string]string{"drbd_resource": "r0"}, step{"monitor", 8}, step{"demote", 0}, step{"monitor", 0}, step{"stop", 0}, step{"monitor", 7})
+	}
+	set("role", "") // an answer without a role is not "stopped"
+	life(t, "drbddisk", nil, step{"monitor", 1})
+}

@@ -12,7 +12,9 @@ type drbdState struct {
 	role string // Primary, Secondary, Unknown
 	// disks are the local disk states, one a volume.
 	disks []string
-	peers map[string]*drbdPeer
+	// minors are the numbers of their devices.
+	minors []string
+	peers  map[string]*drbdPeer
 }
 
 // drbdPeer is another node of the resource.
@@ -93,7 +95,7 @@ func (v *drbdView) state() (s drbdState, ok bool, err error) {
 		case "resource":
 			s.role, ok = o["role"], true
 		case "device":
-			s.disks = append(s.disks, o["disk"])
+			s.disks, s.minors = append(s.disks, o["disk"]), append(s.minors, o["minor"])
 		case "connection":
 			p := peer(o)
 			p.connection, p.role = o["connection"], o["role"]

@@ -75,8 +75,8 @@ func serveMail(c net.Conn, mails chan<- string) {
 			data = true
 			say("354 go on")
 		case line == "QUIT":
+			mails <- all // before the reply, or the client's next mail could overtake this one
 			say("221 bye")
-			mails <- all
 			return
 		default:
 			say("250 ok")

@@ -296,6 +296,9 @@ func mountMonitor(_ context.Context, c *request) error {
 	if dev := c.str("device"); strings.HasPrefix(dev, "/dev/") && strings.HasPrefix(m.source, "/dev/") && !sameDevice(dev, m.source) {
 		return fmt.Errorf("%s is mounted on %s, not %s", m.source, dir, dev)
 	}
+	if under, ok := coveredBy(m); ok && !sameDevice(c.str("device"), m.source) {
+		return fmt.Errorf("%s is mounted over %s on %s", m.source, under.source, dir)
+	}
 	if c.CheckLevel >= 10 && !deviceless(c) {
 		if err := readSome(m.source); err != nil {
 			return fmt.Errorf("reading %s, mounted on %s: %w", m.source, dir, err)

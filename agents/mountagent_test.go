@@ -134,5 +134,6 @@ func TestFilesystemInAFile(t *testing.T) {
 	if rc := a.Run(t.Context(), "monitor", Env{Instance: "fs", Params: p, CheckLevel: 20, Stderr: t.Output()}); rc != 0 {
 		t.Errorf("monitor of level 20 returned %d", rc)
 	}
-	life(t, "Filesystem", p, step{"stop", 0}, step{"monitor", 7})
+	must(t, exec.Command("mount", "-t", "tmpfs", "cover", dir).Run())
+	life(t, "Filesystem", p, step{"monitor", 1}, step{"stop", 0}, step{"monitor", 7})
 }

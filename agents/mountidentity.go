@@ -58,3 +58,12 @@ func mountAt(dir string) mount {
 	}
 	return m
 }
+
+// coveredBy returns the file system on a block device that a mount of another one hides.
+func coveredBy(top mount) (under mount, found bool) {
+	_ = eachMount(func(m mount) bool { // an unreadable table names none
+		under, found = m, m.id == top.parent && m.dir == top.dir && m.source != top.source && strings.HasPrefix(m.source, "/dev/")
+		return !found
+	})
+	return under, found
+}

@@ -1,6 +1,7 @@
 package agents
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,17 +92,37 @@ func nfsCheck(ctx context.Context, c *request) error {
 	if err := nfsMonitor(ctx, c); err != nil || c.isProbe() || c.str("nfs_init_script") != "" {
 		return err
 	}
-	if !until(ctx, c.opTimeout(20*time.Second)/4, 200*time.Millisecond, nfsAnswersUpcalls) {
+	comes := func(programs ...string) bool {
+		return until(ctx, min(5*time.Second, c.opTimeout(20*time.Second)/4), 200*time.Millisecond, func() bool { return anyRuns(programs...) })
+	}
+	if !comes("rpc.mountd", "nfsv4.exportd") {
 		return errors.New("the NFS server runs without rpc.mountd, so its clients will hang")
 	}
+	if exists(nfsTrackerFile(c)) && !comes(nfsTracker) {
+		return errors.New("nfsdcld has ended, so new clients would lose their locks in a failover")
+	}
+	noteNFSTracker(c)
 	return nil
 }
 
-func nfsAnswersUpcalls() bool {
+// nfsTracker records the clients that may reclaim their locks. A server that starts without it has other ways.
+const nfsTracker = "nfsdcld"
+
+func nfsTrackerFile(c *request) string { return stateFileIn(c, nfsTracker) }
+
+func noteNFSTracker(c *request) {
+	if !exists(nfsTrackerFile(c)) && anyRuns(nfsTracker) {
+		if err := writeState(nfsTrackerFile(c), ""); err != nil {
+			c.info("the end of nfsdcld would go unnoticed: %v", err)
+		}
+	}
+}
+
+func anyRuns(programs ...string) bool {
 	names, _ := filepath.Glob("/proc/[0-9]*/comm") // the pattern is valid
 	return slices.ContainsFunc(names, func(file string) bool {
 		name, _ := os.ReadFile(file) // the process may have ended
-		return string(name) == "rpc.mountd\n" || string(name) == "nfsv4.exportd\n"
+		return slices.Contains(programs, strings.TrimSpace(string(name)))
 	})
 }
 
@@ -187,12 +208,28 @@ func nfsBind(c *request) error {
 	if err := unix.Mount(dir, nfsInfo, "", unix.MS_BIND, ""); err != nil {
 		return fmt.Errorf("mounting %s at %s: %w", dir, nfsInfo, err)
 	}
-	return nil
+	bound, _, err := mountedOn(nfsInfo)
+	return cmp.Or(err, writeState(nfsBindFile(c), bound.what))
+}
+
+// nfsBindFile tells what nfsBind has mounted, because the shared directory may lose its path, as by umount -l.
+func nfsBindFile(c *request) string { return stateFileIn(c, "nfsserver-bind") }
+
+func nfsIsBound(c *request, dir string) bool {
+	noted, _, _ := readState(nfsBindFile(c)) // an older version has left none
+	now, mounted, _ := mountedOn(nfsInfo)
+	return sameDevice(dir, nfsInfo) || mounted && now.what == noted
 }
 
 func nfsStart(ctx context.Context, c *request) error {
 	if nfsMonitor(ctx, c) == nil {
-		return nil
+		if bound, err := isMounted(nfsInfo); err != nil || bound || c.str("nfs_shared_infodir") == "" {
+			return cmp.Or(err, setNFSScope(c.str("nfs_server_scope")))
+		}
+		c.info("an NFS server runs without the clients' records, and is restarted")
+		if err := nfsStop(ctx, c); err != nil {
+			return err
+		}
 	}
 	if err := nfsStopUnits(ctx, c); err != nil {
 		return err
@@ -262,9 +299,10 @@ func nfsStop(ctx context.Context, c *request) error {
 	if err := nfsStopUnits(ctx, c); err != nil {
 		return err
 	}
-	_ = os.Remove(nfsScopeFile()) // a name that stays does no harm
+	_ = dropState(nfsTrackerFile(c)) // the next server usually has that program too
+	_ = os.Remove(nfsScopeFile())    // a name that stays does no harm
 	// Only what was mounted from there: the machine may have its own mount.
-	if dir := c.str("nfs_shared_infodir"); dir == "" || !sameDevice(dir, nfsInfo) {
+	if dir := c.str("nfs_shared_infodir"); dir == "" || !nfsIsBound(c, dir) {
 		return nil
 	}
 	list, err := mountsBelow(nfsInfo)

@@ -47,6 +47,17 @@ func TestNFSServer(t *testing.T) {
 	if got := read(dir + "/state/log"); got != want+want {
 		t.Errorf("log:\n%s", got)
 	}
+	must(t, os.WriteFile(nfsThreads, []byte("8\n"), 0o600)) // started by hand
+	life(t, "nfsserver", p, step{"start", 0})
+	if !exists(nfsInfo + "/sm/client") {
+		t.Error("a server was adopted without the clients' records")
+	}
+	must(t, unix.Mount("cover", shared, "tmpfs", 0, "")) // the path leads elsewhere
+	life(t, "nfsserver", p, step{"stop", 0})
+	must(t, unix.Unmount(shared, 0))
+	if exists(nfsInfo + "/sm/client") {
+		t.Error("the stop has left its bind mount")
+	}
 	must(t, os.Remove(dir+"/state/log"))
 	p = map[string]string{"nfs_init_script": dir + "/nfs", "nfs_no_notify": "true"}
 	life(t, "nfsserver", p, wholeLife...)

@@ -86,7 +86,8 @@ func (s pgServer) abstains(ctx context.Context, local pgStandby) bool {
 	if err != nil || !slices.Contains(slices.Collect(maps.Values(carriers)), notReturned) || !othersCanElect(s.Params) {
 		return false
 	}
-	return s.hasBegun(local.at.timeline) && s.synchronous(ctx)
+	waits, err := s.synchronous(ctx)
+	return err == nil && waits && s.hasBegun(local.at.timeline)
 }
 
 // hasBegun reports whether this server was the primary of a timeline.
@@ -95,11 +96,11 @@ func (s pgServer) hasBegun(timeline uint64) bool {
 	return begun == strconv.FormatUint(timeline, 10)
 }
 
-// synchronous reports whether the configuration files are known to make commits wait for a standby.
-func (s pgServer) synchronous(ctx context.Context) bool {
+// synchronous reports whether the configuration files make commits wait for a standby.
+func (s pgServer) synchronous(ctx context.Context) (bool, error) {
 	standbys, err1 := s.setting(ctx, "synchronous_standby_names")
 	commit, err2 := s.setting(ctx, "synchronous_commit")
-	return err1 == nil && err2 == nil && standbys != "" && slices.Contains([]string{"on", "remote_write", "remote_apply"}, commit)
+	return standbys != "" && slices.Contains([]string{"on", "remote_write", "remote_apply"}, commit), errors.Join(err1, err2)
 }
 
 // othersCanElect reports from a notification whether another node is to be promoted, and every instance is running.
@@ -122,13 +123,18 @@ func electors(params map[string]string) []string {
 // for their positions in vain, or take those of an earlier election.
 func (s pgServer) settleElectors(ctx context.Context, local pgStandby) error {
 	all := electors(s.Params)
+	var unknown error
 	present := slices.DeleteFunc(slices.Clone(all), func(node string) bool {
 		return node != s.Params["CRM_meta_on_node"] && slices.ContainsFunc([]string{"forever", "reboot"}, func(lifetime string) bool {
-			value, err := s.command(ctx, "crm_attribute", "--node", node, "--lifetime", lifetime, "--name", "maintenance", "--query", "--quiet")
+			value, err := s.command(ctx, "crm_attribute", "--node", node, "--lifetime", lifetime, "--name", "maintenance", "--query", "--quiet", "--default", "false")
+			unknown = errors.Join(unknown, err)
 			on, _ := cib.ParseBool(strings.TrimSpace(value)) // anything else is false
-			return err == nil && on
+			return on
 		})
 	})
+	if unknown != nil {
+		return fmt.Errorf("finding the nodes in maintenance: %w", unknown)
+	}
 	if len(present) == 1 {
 		if err := s.refuseAlone(ctx, local); err != nil {
 			return err
@@ -143,7 +149,10 @@ func (s pgServer) settleElectors(ctx context.Context, local pgStandby) error {
 // refuseAlone keeps a standby from winning an election in which no other server takes part. Another
 // standby may have acknowledged the last commits, and new ones would wait for one anyway.
 func (s pgServer) refuseAlone(ctx context.Context, local pgStandby) error {
-	if servers, _ := strconv.Atoi(s.Params["CRM_meta_clone_max"]); servers < 3 || !s.synchronous(ctx) {
+	if servers, _ := strconv.Atoi(s.Params["CRM_meta_clone_max"]); servers < 3 {
+		return nil
+	}
+	if waits, err := s.synchronous(ctx); err == nil && !waits { // files that cannot be read may ask for it
 		return nil
 	}
 	taken, err := s.reservations(ctx, local.system)

@@ -61,6 +61,9 @@ func (s pgServer) asOwner(f func() error) error {
 	return <-done
 }
 
+// sessionOptions keeps defaults that are meant for applications from failing the agent's queries.
+const sessionOptions = `PGOPTIONS=-c default_transaction_isolation=read\ committed -c statement_timeout=0 -c lock_timeout=0`
+
 // tool runs one of PostgreSQL's programs as the server's user.
 func (s pgServer) tool(ctx context.Context, name string, args ...string) (string, error) {
 	cred, env, err := s.account()
@@ -68,7 +71,7 @@ func (s pgServer) tool(ctx context.Context, name string, args ...string) (string
 		return "", err
 	}
 	return s.invoke(ctx, invocation{args: append([]string{filepath.Join(s.str("bindir"), name)}, args...),
-		env: append(env, "LC_ALL=C"), user: cred, shown: name})
+		env: append(env, "LC_ALL=C", sessionOptions), user: cred, shown: name})
 }
 
 // tidy removes the traces of a crash from the directory of a server that does not run.
@@ -146,6 +149,11 @@ func (s pgServer) query(ctx context.Context, server []string, fields int, comman
 
 const queryOptions = "dbname=postgres replication=database"
 
+// local returns the options by which a query reaches this node's server.
+func (s pgServer) local() []string {
+	return []string{"--host=" + s.str("pghost"), "--port=" + s.str("pgport"), "--dbname=" + queryOptions}
+}
+
 // pgStandby is the running local server. Its position is what it has replayed.
 type pgStandby struct {
 	pgLineage
@@ -160,7 +168,7 @@ var (
 
 func (s pgServer) standby(ctx context.Context) (pgStandby, error) {
 	// The replayed position is read before its timeline, so that it is never beyond that timeline's end.
-	f, err := s.query(ctx, []string{"--host=" + s.str("pghost"), "--port=" + s.str("pgport"), "--dbname=" + queryOptions}, 8,
+	f, err := s.query(ctx, s.local(), 8,
 		"select pg_is_in_recovery(), pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn(), exists (select from pg_stat_wal_receiver where status = 'streaming')",
 		"IDENTIFY_SYSTEM")
 	switch {

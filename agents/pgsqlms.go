@@ -94,11 +94,33 @@ func (s pgServer) paf(ctx context.Context, action string, env ...string) error {
 	if action != "start" && action != "demote" && action != "validate-all" {
 		env = append(env, "OCF_RESKEY_start_opts="+withoutConfiguration)
 	}
+	if !s.launches(action) || s.serializable(ctx) {
+		env = append(env, sessionOptions)
+	}
 	err = s.passThrough(exec.CommandContext(ctx, script, action), append(s.environ(), env...))
-	if rc := exitCode(err); rc > 0 {
+	if rc := exitCode(err); rc == ocfErrConfigured && action != "validate-all" {
+		// The script says so after any failed query, which would stop the servers of all nodes.
+		return &specError{rc: ocfErrGeneric}
+	} else if rc > 0 {
 		return &specError{rc: rc} // the script has given its reason
 	}
 	return err
+}
+
+// launches reports whether the script starts a server in an action. That server inherits the
+// environment, and would apply sessionOptions to the connections that it makes itself.
+func (s pgServer) launches(action string) bool {
+	if action != "start" {
+		return action == "demote"
+	}
+	running, _ := s.processes()
+	return !running
+}
+
+// serializable reports whether the files choose an isolation in which a standby answers no query.
+func (s pgServer) serializable(ctx context.Context) bool {
+	level, _ := s.setting(ctx, "default_transaction_isolation") // the start reports a mistake in them
+	return level == "serializable"
 }
 
 func (s pgServer) pafScript() (string, error) {
@@ -123,10 +145,15 @@ func (s pgServer) start(ctx context.Context) error {
 	if _, err := s.pafScript(); err != nil {
 		return err
 	}
+	if err := s.refuseStray(); err != nil {
+		return err
+	}
 	if running, _ := s.processes(); !running {
 		if err := s.startStandby(ctx); err != nil {
 			return err
 		}
+	} else if err := s.vetPrimary(ctx, false); err != nil {
+		return err
 	}
 	if err := s.paf(ctx, "start"); err != nil {
 		return err
@@ -167,6 +194,9 @@ func (s pgServer) startStandby(ctx context.Context) error {
 		// A server that was promoted by hand may have repeated a timeline's number,
 		// and PostgreSQL may not notice that it replays records of the wrong one.
 		if p, err := s.primary(ctx); err == nil && p.system == local.system && p.at.timeline <= local.at.timeline {
+			if !s.hasBegun(local.at.timeline) {
+				return s.markStray()
+			}
 			return fmt.Errorf("this server was the primary on timeline %d, and another one is now on timeline %d: %s", local.at.timeline, p.at.timeline, chooseByHand)
 		}
 	}
@@ -201,7 +231,17 @@ func (s pgServer) monitor(ctx context.Context) error {
 	case !running:
 		return fmt.Errorf("the postmaster of %s has ended and left the processes %v", s.data(), all)
 	}
+	if err := s.refuseStray(); err != nil {
+		return err
+	}
+	// The script's monitor of a primary sets the scores of all nodes, so a stray one must not reach it.
+	if err := s.vetMonitored(ctx); err != nil {
+		return err
+	}
 	if err := s.paf(ctx, "monitor"); err != nil || s.isProbe() {
+		if se := (*specError)(nil); errors.As(err, &se) && se.rc == ocfRunningPromoted && s.monitorsStandby() {
+			return cmp.Or(s.vetPrimary(ctx, true), err) // it was promoted between the two looks
+		}
 		return err
 	}
 	return s.superviseRejoin(ctx)
@@ -221,7 +261,10 @@ func (s pgServer) promote(ctx context.Context) error {
 	if err == nil {
 		err = s.reserveTimeline(ctx, local.pgLineage)
 	}
-	if err != nil && !errors.Is(err, errNotStandby) {
+	if errors.Is(err, errNotStandby) {
+		err = s.vetPrimary(ctx, true)
+	}
+	if err != nil {
 		return err
 	}
 	if err := s.paf(ctx, "promote"); err != nil {
@@ -233,6 +276,9 @@ func (s pgServer) promote(ctx context.Context) error {
 func (s pgServer) demote(ctx context.Context) error {
 	if running, _ := s.processes(); !running {
 		return s.kill(ctx)
+	}
+	if s.refuseStray() != nil { // as a standby it would take part in the election
+		return s.stop(ctx)
 	}
 	if err := s.testConfiguration(ctx); err != nil {
 		return err

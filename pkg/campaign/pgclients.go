@@ -29,6 +29,9 @@ type pgClients struct {
 	mu        sync.Mutex
 	acked     []commit
 	primaries []workload.Run
+	// byHand is a node on which a test has made a primary since some time. That is not the cluster's doing.
+	byHand      string
+	byHandSince time.Time
 }
 
 type commit struct {
@@ -101,7 +104,7 @@ func (c *pgClients) observe(ctx context.Context, n *lab.Node) {
 func (c *pgClients) primaryRuns() []workload.Run {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.primaries)
+	return slices.DeleteFunc(slices.Clone(c.primaries), func(r workload.Run) bool { return r.Node == c.byHand && r.First.After(c.byHandSince) })
 }
 
 func (c *pgClients) acknowledged() []commit {

@@ -334,3 +334,77 @@ func TestRejoinSaysWhyACopyFails(t *testing.T) {
 		}
 	})
 }
+
+// overlook keeps the next primaries of a node out of the verdict. The test must see to it that they end.
+func (r rejoinTrial) overlook(node string) {
+	c := r.postgres.clients
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byHand, c.byHandSince = node, time.Now()
+}
+
+// A standby that is promoted by hand must not replace the primary, nor win the next election.
+func TestRejoinRefusesAStandbyPromotedByHand(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, stray, _ := r.roles()
+	r.overlook(stray)
+	r.judge(func() {
+		r.run(primary, "head -1 "+pgData+"/postmaster.pid >/tmp/pid")
+		r.sql(stray, "select pg_promote()")
+		r.eventually(stray, "quorate crm_mon -1 | grep 'start.*made a primary by hand'; ! pgrep -x postgres")
+		r.run(primary, "head -1 "+pgData+"/postmaster.pid | cmp - /tmp/pid")
+
+		r.rack.Machine(primary).PowerCycle(time.Second)
+		r.eventually(stray, "quorate resource retry pg --no-wait")
+		r.must(r.await(t.Context(), "commits after the election", r.working(stray, atPrimary)))
+		r.must(r.postgres.script(t.Context(), stray, "rm -r data; pg_basebackup -c fast --no-slot -D data -h "+primaryIP.String()+"; touch data/standby.signal"))
+		r.run(stray, "quorate resource retry pg --no-wait")
+	})
+}
+
+// A former primary that is started by hand before the daemon must not get its role back.
+func TestRejoinOfAPrimaryStartedByHand(t *testing.T) {
+	r := newRejoinTrial(t)
+	former, other, _ := r.roles()
+	r.judge(func() {
+		powerOff(r.rack.Machine(former))
+		r.must(r.await(t.Context(), "a new primary", r.working(former, atPrimary)))
+		primary, _, _ := r.roles()
+		r.run(primary, "head -1 "+pgData+"/postmaster.pid >/tmp/pid; quorate crm_attribute -n maintenance -v true -N "+former)
+		r.rack.Machine(former).PowerCycle(0)
+		r.overlook(former)
+		r.eventually(former, "rm -f "+pgData+"/postmaster.pid")
+		r.must(r.postgres.script(t.Context(), former, "pg_ctl -l /dev/null start"))
+		r.run(other, "quorate crm_attribute -n master-pg -v 1001 -N "+former+"; quorate crm_attribute -n maintenance -D -N "+former)
+		r.eventually(former, `test "$(psql -h /tmp -U postgres -Atc 'select pg_is_in_recovery()')" = t`)
+		r.run(primary, "head -1 "+pgData+"/postmaster.pid | cmp - /tmp/pid")
+	})
+}
+
+// The only primary is accepted after maintenance, whoever has promoted it.
+func TestRejoinAfterASwitchoverByHand(t *testing.T) {
+	r := newRejoinTrial(t)
+	former, next, _ := r.roles()
+	r.judge(func() {
+		r.run(next, "quorate crm_attribute -n maintenance-mode -v true; quorate crm_resource --wait")
+		r.must(r.postgres.script(t.Context(), former, "pg_ctl stop"))
+		r.sql(next, "select pg_promote()")
+		r.run(next, "head -1 "+pgData+"/postmaster.pid >/tmp/pid; quorate crm_attribute -n master-pg -v 1001 -N "+next+"; quorate crm_attribute -n master-pg -v 1 -N "+former)
+		r.run(next, "quorate crm_resource --refresh; quorate crm_resource --wait; quorate crm_attribute -n maintenance-mode -D")
+		r.must(r.await(t.Context(), "commits on the new primary", r.working(former, atPrimary)))
+		r.run(next, "head -1 "+pgData+"/postmaster.pid | cmp - /tmp/pid")
+	})
+}
+
+// A default that a standby cannot answer queries with holds up neither a switchover nor a failover.
+func TestRejoinWithSerializableDefault(t *testing.T) {
+	r := newRejoinTrial(t)
+	primary, next, _ := r.roles()
+	r.judge(func() {
+		for _, node := range r.names {
+			r.sql(node, "alter system set default_transaction_isolation = serializable; select pg_reload_conf()")
+		}
+		r.run(primary, "quorate resource move pg "+next+"; quorate resource clear pg; ! quorate crm_mon -1 | grep -i failed")
+	})
+	r.judge(func() { r.rack.Machine(next).PowerCycle(time.Second) })
+}

@@ -134,6 +134,14 @@ func TestDRBDGuide(t *testing.T) {
 		s.ok("n2", "sh", "-ec", "mv "+handler+".away "+handler+"; sync; quorate constraint list | grep drbd-fence-by-handler")
 		s.whole()
 	})
+	s.step("a mistake in DRBD's files is reported, and holds up no stop", func() {
+		s.ok("n2", "cp", "/etc/drbd.d/r0.res", "/etc/drbd.d/copy.res")
+		s.says("n2", "drbdadm fails", "quorate", "doctor")
+		s.ok("n2", "quorate", "node", "standby", "n2")
+		s.takesOver(w, "n1")
+		s.ok("n2", "sh", "-ec", "test ! -e /sys/block/drbd0; rm /etc/drbd.d/copy.res; sync; quorate node online n2")
+		s.whole()
+	})
 	s.endure(w)
 }
 
