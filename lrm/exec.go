@@ -182,8 +182,10 @@ func failed(r Result, rc int, reason string) Result {
 
 // notRunnable is the result where there is no script to run.
 func notRunnable(r Result, err error) Result {
+	// A failed probe counts as a second copy, and would have the service restarted where it runs.
+	broken := errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.ELOOP)
 	switch {
-	case errors.Is(err, ErrNotFound), errors.Is(err, fencing.ErrNoAgent):
+	case errors.Is(err, ErrNotFound), errors.Is(err, fencing.ErrNoAgent), broken && probe(&r.Op):
 		r.RC, r.Status, r.ExitReason = ErrInstalled, Done, err.Error()
 		return r
 	case errors.Is(err, ErrClass):
@@ -307,6 +309,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 		}
 	}
 	if changesState(op) {
+		p.env = append(p.env, l.callMark(&t.op, t.callID))
 		p.began = func(pgid int) {
 			line := journalLine{Begin: t.callID, Group: pgid}
 			if st, err := readStat(pgid); err == nil {

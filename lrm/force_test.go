@@ -41,6 +41,12 @@ func TestStartSaysThatForceCannotReachTheService(t *testing.T) {
 
 // The stop of a dead daemon goes on, also when it prints, and the successor's begins after it.
 func TestSuccessorWaitsForAStop(t *testing.T) {
+	t.Run("recorded", func(t *testing.T) { successorWaits(t, `"group"`) })
+	t.Run("before the journal has its process", func(t *testing.T) { successorWaits(t, `"unknown"`) })
+}
+
+// successorWaits gives the field with the process another name in the journal.
+func successorWaits(t *testing.T, field string) {
 	r := newRig(t, nil)
 	r.script("svc", `cd "$HA_RSCTMP"; [ $1 = stop ] || exit 0
 [ -e there ] && { [ -e ended ] && exit 0 || exit 1; }
@@ -49,6 +55,13 @@ touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended`)
 	r.Execute(op("svc", "stop"))
 	eventually(t, "the stop runs", r.made)
 	r.Close()
+	text, err := os.ReadFile(r.journal.file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(r.journal.file, []byte(strings.ReplaceAll(string(text), `"group"`, field)), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	next := New(Config{OCFRoot: r.root, RunDir: r.run})
 	defer next.Close()
 	next.Execute(op("svc", "stop"))
@@ -60,7 +73,7 @@ touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended`)
 }
 
 // mountedImage starts a Filesystem on a loop device, with symbolic links as its device and directory.
-func mountedImage(t *testing.T, r *rig) (fs Op, dir string) {
+func mountedImage(t *testing.T, r *rig, params ...string) (fs Op, dir string) {
 	t.Helper()
 	image, dir, link := filepath.Join(r.root, "image"), filepath.Join(r.root, "real"), filepath.Join(r.root, "link")
 	if out, err := exec.Command("sh", "-c", `truncate -s 8M "$1" && mkfs.ext4 -q "$1" && mkdir "$2" && ln -s "$2" "$3" && ln -s "$1" "$1.link" && mount -o loop "$1" "$2"`, "sh", image, dir, link).CombinedOutput(); err != nil {
@@ -69,6 +82,9 @@ func mountedImage(t *testing.T, r *rig) (fs Op, dir string) {
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
 	fs = Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
 		Params: map[string]string{"device": image + ".link", "directory": link, "options": "loop", "fstype": "ext4"}}
+	for i := 0; i < len(params); i += 2 {
+		fs.Params[params[i]] = params[i+1]
+	}
 	r.write(filepath.Join(r.root, "resource.d", "heartbeat", "Filesystem"), `[ $1 != stop ] || umount "$OCF_RESKEY_directory" || true`)
 	if res := r.do(fs); !res.Succeeded() {
 		t.Fatalf("%+v", res)
@@ -79,7 +95,7 @@ func mountedImage(t *testing.T, r *rig) (fs Op, dir string) {
 // A file system is released when its device is free, not when its directory is.
 func TestBindMountKeepsAFileSystemActive(t *testing.T) {
 	r := newRig(t, nil)
-	fs, dir := mountedImage(t, r)
+	fs, dir := mountedImage(t, r, "force_unmount", "false")
 	bind := t.TempDir()
 	if err := unix.Mount(dir, bind, "", unix.MS_BIND, ""); err != nil {
 		t.Fatal(err)
@@ -226,5 +242,19 @@ func TestMountIsFoundWhenItsPathChanges(t *testing.T) {
 		if r.force(t.Context(), started.Op); sh("ls -d */d/mark") == nil {
 			t.Errorf("%v: force has left the mount", c)
 		}
+	}
+}
+
+func TestStopRemovesAStrayBindMount(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	bind := t.TempDir()
+	if err := unix.Mount(dir, bind, "", unix.MS_BIND, ""); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(bind, unix.MNT_DETACH) })
+	fs.Name, fs.Timeout = "stop", 12*time.Second
+	if r.Execute(fs); (<-r.Results()).Seen != DeviceFree || len(r.Active()) > 0 {
+		t.Error("the device is still in use")
 	}
 }

@@ -93,7 +93,7 @@ func (l *LRM) takeOver(old journalState) {
 		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})
 	}
 	for _, f := range old.flight {
-		if f.Op == nil || f.Group == 0 && f.Op.Name != "stop" {
+		if f = l.withProcess(f); f.Op == nil || f.Group == 0 && f.Op.Name != "stop" {
 			continue
 		}
 		st, err := readStat(f.Group)

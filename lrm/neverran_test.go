@@ -146,3 +146,19 @@ func TestDemoteUsesTheAgentAndParametersOfTheStart(t *testing.T) {
 		}
 	}
 }
+
+func TestProbeOfAnAgentThatCannotBeExecuted(t *testing.T) {
+	for _, started := range []bool{false, true} {
+		r := newRig(t, nil)
+		if r.script("svc", "exit 0"); started {
+			r.do(op("svc", "start"))
+		}
+		if err := os.Chmod(filepath.Join(r.root, "resource.d/test/svc"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		res := r.do(op("svc", "monitor"))
+		if absent := res.RC == ErrInstalled && res.Status == Done; absent == started || len(r.Active()) > 0 != started {
+			t.Errorf("started %t: rc %d, status %d, active %v", started, res.RC, res.Status, r.Active())
+		}
+	}
+}

@@ -123,7 +123,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	op := &r.Op
 	if r.Succeeded() && isMount(op) { // before the device is looked at, so that two stops cannot each leave that to the other
 		l.unmounted.Store(op.Resource, true)
-		l.unmountMoved(ctx, op)
+		l.unmountMissed(ctx, op)
 	}
 	switch {
 	case !r.Succeeded():
@@ -151,19 +151,6 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
 		l.awaitSpared(ctx, op, unit)
-	}
-}
-
-// unmountMoved unmounts what a successful stop has missed, because its path now leads elsewhere.
-func (l *LRM) unmountMoved(ctx context.Context, op *Op) {
-	if slices.Contains([]string{"false", "no", "off", "0"}, strings.ToLower(op.Params["force_unmount"])) {
-		return
-	}
-	mount, env, done := l.mountOf(op), l.forceEnv(op), make(chan error, 1)
-	go func() { done <- mount.Unmount(env) }() // it may hang on stalled storage
-	select {
-	case <-done: // the observation that follows shows a failure
-	case <-ctx.Done():
 	}
 }
 

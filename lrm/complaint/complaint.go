@@ -30,7 +30,7 @@ var phrases = []struct {
 	words  []string
 }{
 	{advice, []string{"for usage", "usage:", "--help", "for more information", "for details", "may have more information", "traceback (most recent"}},
-	{warning, []string{"warning:", "warning]", "[warn]", ":warn]", "warn:", "[notice]", "debug:", "could not reliably determine"}},
+	{warning, []string{"warning:", "warning]", "[warn]", ":warn]", "warn:", "[notice]", "debug:", "could not reliably determine", "ls: cannot access"}},
 	{verdict, []string{"test failed", "errors found in", "error(s) found in", "exited with error code"}},
 	{cause, []string{
 		"not found", "no such", "does not exist", "doesn't exist", "missing", "not installed", "denied", "not permitted", "refused",
