@@ -43,9 +43,9 @@ func UnfitAttribute(a netip.Addr) string {
 func AddressOf(agent string, param func(name string) string) (a netip.Addr) {
 	if agent == "IPaddr" || agent == "IPaddr2" || agent == "IPv6addr" {
 		text, _, _ := strings.Cut(cmp.Or(param("ip"), param("ipv6addr"), param("1")), "/")
-		a, _ = netip.ParseAddr(text)
+		a, _ = netip.ParseAddr(strings.TrimSpace(text))
 	}
-	return a
+	return a.Unmap() // as the agents do
 }
 
 func (s *scheduler) directorBans(n *node) (bans []softBan) {

@@ -456,7 +456,7 @@ func (s *scheduler) resourceState(r *resource, n *node, of onFail) {
 			s.warnf("resource %s is active on %s but no longer configured", r.id, n.uname).
 				as(logWarning, "process_rsc_state", "Detected active orphan %s running on %s", r.id, n.uname)
 		default:
-			s.warnf("resource %s must be stopped by hand on %s: it is no longer configured, and stop-orphan-resources is false", r.id, n.uname).
+			s.warnf("resource %s must be stopped by hand on %s: it is no longer configured, and a failed stop, maintenance or stop-orphan-resources=false keeps the cluster from stopping it", r.id, n.uname).
 				as(logWarning, "process_rsc_state", "Resource '%s' must be stopped manually on %s because cluster is configured not to stop active orphans", r.id, n.uname)
 		}
 		switch of {

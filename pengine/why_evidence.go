@@ -68,6 +68,9 @@ func (s *scheduler) startBlocked(r *resource) string {
 		case a.reason != "":
 			return a.reason
 		}
+		if i := slices.IndexFunc(r.running, func(n *node) bool { return n.unclean }); i >= 0 {
+			return r.running[i].uname + " may still be running it"
+		}
 		return a.node.uname + " cannot execute it"
 	}
 	return ""

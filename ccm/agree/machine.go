@@ -482,8 +482,3 @@ func (m *Machine) Exclusion() string {
 	}
 	return Guaranteed
 }
-
-// QuorumWithout reports whether the installed view keeps its quorum if these members leave.
-func (m *Machine) QuorumWithout(names []string) bool {
-	return m.has(func(n string) bool { return hasMember(m.instM, n) && !slices.Contains(names, n) })
-}

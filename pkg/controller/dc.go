@@ -56,6 +56,10 @@ type dc struct {
 	announced map[int]*pengine.GraphAction
 	// unstopped are the removed or changed resources that may be active and are not going to stop, by member.
 	unstopped map[string][]string
+	// rivals are the histories that a start or promotion of a primitive may have to wait for.
+	rivals map[string][]historyAt
+	// confined are the primitives of the clones that run on one node at a time.
+	confined map[string]bool
 	// cleared are the failures that transitions have cleared: the histories forget them
 	// when one is complete.
 	cleared []clearedFailure

@@ -26,6 +26,7 @@ func (Expire) effect() {}
 // published. Neither is modified.
 func (m *Machine) Exclusion(rules *exclusion.Rules, terms map[string]exclusion.Terms) {
 	m.noteEdits(rules)
+	m.noteRemovals(rules)
 	m.rules, m.terms = rules, terms
 	m.confirmHandOver()
 }
@@ -67,7 +68,7 @@ func takesOver(a *pengine.GraphAction) bool {
 
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
-	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "") || m.handsOver(a)
+	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "" || m.rival(a).node != "") || m.handsOver(a)
 }
 
 // handsOver reports whether an action is the stop in a move of what is served without quorum, while
@@ -110,7 +111,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 				if a.Node == node && t.Longest() > 0 {
 					return node
 				}
-			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), a.Operation == "promote" || a.Operation == "notify"):
+			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), promotes(a)):
 				return node
 			case removed[i] && a.Primitive != nil && m.mayBeRenamed(a, m.dc.byName(node)), m.waitsFor(a, former[i]):
 				return node
@@ -122,7 +123,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		case m.incomingAt(a):
 			return m.migratingFrom(a.Primitive.ID)
 		}
-		return cmp.Or(m.unstoppedNamesake(a), m.stuckNeighbour(a))
+		return cmp.Or(m.unstoppedNamesake(a), m.stuckNeighbour(a), m.rival(a).node)
 	}
 }
 

@@ -38,6 +38,9 @@ type Config struct {
 
 // Machine is the controller of one node. It is not safe for concurrent use.
 type Machine struct {
+	// orphans are the last rules of removed primitives.
+	orphans map[string]exclusion.Rule
+
 	// edited are the primitives whose parameters have changed since this daemon started.
 	edited map[string]bool
 
@@ -119,6 +122,7 @@ type Machine struct {
 	absence absence
 
 	handingOver string // the leaving DC that waits for this member's confirmation
+	admitted    bool   // the DC of this view has acknowledged this node's join
 	unmanaged   unmanaged
 	// callsBefore is added to the numbers of calls, so that they follow those of [Memory.Failed].
 	callsBefore int
@@ -136,7 +140,7 @@ func New(cfg Config) *Machine {
 	m := &Machine{
 		cfg: cfg, state: Starting,
 		config: cib.New("cib").WithChild(cib.New("configuration")),
-		hist:   newHistory(), promoted: map[string]bool{}, attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
+		hist:   newHistory(), promoted: map[string]bool{}, orphans: map[string]exclusion.Rule{}, attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
 		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{},
 		digests: map[string]digestCache{}, strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{},
 	}
@@ -198,7 +202,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 	m.view = v
 	m.noteAbsence(v)
 	if v.Instance != old.Instance {
-		m.round, m.handingOver = 0, ""
+		m.round, m.handingOver, m.admitted = 0, "", false
 	}
 	if !v.Quorum || v.DC == "" {
 		m.dc = nil

@@ -23,7 +23,7 @@ func (m *Machine) obey(msg *message) {
 		m.shownSerial = 0 // the DC starts again with a whole status
 		m.send(m.view.DC, m.joinRequest(msg.Digests))
 	case msgJoinAck:
-		m.offered = true
+		m.offered, m.admitted = true, true
 		m.takeFencing(msg.Fencing)
 		m.outlived()
 		if m.dc == nil {
@@ -134,6 +134,9 @@ func (m *Machine) command(c *Command) {
 		Name: c.Operation, Interval: ms(c.IntervalMS), Timeout: ms(c.TimeoutMS),
 		StartDelay: ms(c.StartDelayMS), Params: c.Params, TransitionKey: c.TransitionKey,
 	}
+	if m.rules != nil && m.removed(op.Resource) { // a DC that has started since the removal cannot know
+		op.Timeout = max(op.Timeout, m.lastTimeout(op.Resource, op.Name))
+	}
 	if presumes(&op) && c.OwnStops != nil && *c.OwnStops < m.ownStops {
 		// It may be about what has been stopped, or need it.
 		m.tellOwnStops()
@@ -222,7 +225,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	if own && (r.Op.Name == "stop" || r.Op.Name == "demote" || r.Op.Name == "monitor") {
 		m.ownStops++
 	}
-	e := m.hist.inOrder(record(m.cfg.Self, r))
+	e := m.hist.inOrder(m.markSingle(r, record(m.cfg.Self, r)))
 	if r.Op.Interval == 0 && r.RC == lrm.OK && (r.Op.Name == "stop" || own && r.Op.Name == "demote") {
 		// What was repeated while it ran is over.
 		m.dropRecurring(r.Op.Resource)

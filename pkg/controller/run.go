@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/transition"
 )
 
@@ -117,7 +118,7 @@ func (m *Machine) schedule() {
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
 	m.blockStops()
 	m.reprobe()
-	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.sparePrimaries(forPlanning(m.Document())), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
+	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.askForRoles(m.sparePrimaries(forPlanning(m.Document()))), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
 	if m.interval("priority-fencing-delay", 0) > 0 {
 		e.Before = m.before
 	}
@@ -131,11 +132,14 @@ type Decision struct {
 	Next time.Time
 	// Devices are the fence devices; nil where nothing is to be fenced.
 	Devices *devices.Config
+
+	// confined is a pointer so that decisions stay comparable.
+	confined *map[string]bool
 }
 
 // Decide takes out of a result of the policy engine what the controller needs.
 func Decide(e Schedule, res *pengine.Result) Decision {
-	d := Decision{Graph: res.Graph, Next: res.NextChange}
+	d := Decision{Graph: res.Graph, Next: res.NextChange, confined: new(exclusion.Confined(res))}
 	if slices.ContainsFunc(res.Graph.Actions, isFencing) {
 		d.Devices = devices.Read(e.Root, res)
 		headStarts(e, res.Graph)
@@ -190,11 +194,16 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
 	if m.rules != nil {
+		m.keepTimeouts(g)
 		m.noteUnstopped(g)
 		m.endMigrations(g)
 		m.afterRemovals(g)
 		m.afterChanges(g)
 		m.afterUnmounts(g)
+		m.afterFencing(g)
+		m.noteRivals(answer)
+		m.stopAsStarted(g)
+		m.explainRivals(g)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)

@@ -12,11 +12,12 @@ import (
 // lack its shutdown locks or, in a pair, take it for crashed and fence it.
 
 // HandOver sends a leaving DC's last status to the members, once in each view, and reports
-// whether all have confirmed it. A member of version 0.2.0 or older never does.
+// whether all have confirmed it. A member of version 0.2.0 or older never does. Any other node waits until it
+// has joined, because a DC that has just started does not know that it is leaving.
 func (m *Machine) HandOver(now time.Time) bool {
 	d := m.dc
 	if m.now = now; d == nil {
-		return m.view.Event != eventFlux
+		return m.view.Event != eventFlux && (m.admitted || !m.view.Quorum)
 	}
 	if len(d.waiting) > 0 {
 		return false

@@ -31,3 +31,22 @@ func TestLeavingDCHandsOverItsStatus(t *testing.T) {
 		t.Error("the next DC does not know that n1 leaves in order, with a lock")
 	}
 }
+
+// The DC of a pair would fence a peer that goes before it has said that it is leaving.
+func TestLeavingMemberJoinsANewDCFirst(t *testing.T) {
+	w := newWorld(t, "n1", "n2")
+	w.view("n1", "n2")
+	w.pass(time.Second)
+	dc, member := w.nodes["n1"].m, w.nodes["n2"].m
+	member.Shutdown(w.now)
+	w.pass(time.Second)
+	next := member.view
+	next.Instance.Number++
+	if member.View(w.now, next); member.HandOver(w.now) {
+		t.Fatal("it leaves before it has joined")
+	}
+	dc.View(w.now, next)
+	if w.settle(); !member.HandOver(w.now) {
+		t.Error("it still waits")
+	}
+}

@@ -101,6 +101,7 @@ type Daemon struct {
 type electorate interface {
 	ChangeVoter(ctx context.Context, requestID string, c ccm.VoterChange) error
 	Electorate() []ccm.Elector
+	QuorumWithout(names []string) bool
 	Beats() ccm.BeatStats
 	Disk() ccm.DiskState
 }

@@ -71,6 +71,9 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 	if err := d.reloader.admit(s.conf, s.plan); err != nil {
 		return err
 	}
+	if err := unwritable(d.opts.StateDir); err != nil {
+		return fmt.Errorf("a new daemon could not open its state: %w; make it writable first", err)
+	}
 	// What is under way should end first: a program that is not there cannot
 	// learn its result.
 	tick := time.NewTicker(20 * time.Millisecond)

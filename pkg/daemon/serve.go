@@ -190,6 +190,7 @@ func (d *Daemon) status() *client.Status {
 	}
 	s.WithoutQuorum, s.ServedHere, s.ServedElsewhere = d.node.Served()
 	s.Electorate = d.electorate.Electorate()
+	s.Indispensable = s.View.Quorum && !d.electorate.QuorumWithout([]string{s.Node})
 	addFindings(s, d.findings(s))
 	if !slices.ContainsFunc(s.Peers, func(p ccm.PeerStatus) bool { return p.Name == d.opts.Self }) {
 		s.Peers = slices.Insert(s.Peers, 0, ccm.PeerStatus{Name: d.opts.Self, Type: "normal", Status: "active"})

@@ -87,7 +87,7 @@ func TestEditCommands(t *testing.T) {
 		t.Fatalf("refusals and dry runs changed the configuration:\n%s", after)
 	}
 
-	run(0, "resource add slow Delay startdelay=1 stopdelay=0 mondelay=0 --group app --with vip --after vip", "slow is running on litsha21")
+	run(0, "resource add slow Delay startdelay=1 stopdelay=0 mondelay=0 --group app --with vip --after vip --meta release-timeout=20s", "slow is running on litsha21")
 	run(0, "resource add db Stateful --promotable", "promoted on")
 	run(0, "resource move vip litsha22 --for 1h", "vip is running on litsha22", "slow is running on litsha22")
 	run(0, "resource stop vip", "slow is disabled")

@@ -168,6 +168,8 @@ func (s *side) play(all bool) {
 	}
 	s.begin(slave6)
 	s.moved("it is back, auto_failback on", slave6, slave5)
+	// The addresses move before the peer is told, and the logs are compared.
+	s.says(slave5, []string{"cat", "/var/log/ha-log"}, "Other node completed standby takeover of foreign resources")
 	if all {
 		begun := time.Now()
 		ctx, cancel := context.WithTimeout(context.Background(), 3*patience)

@@ -33,3 +33,13 @@ func TestRestartUnderAnotherHostNameIsRefused(t *testing.T) {
 		t.Error(r)
 	}
 }
+
+func TestRestartWithAReadOnlyStateIsRefused(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	const script = `dir=$(dirname $(find /var/lib -name cluster.db)) && mount -o bind,ro $dir $dir && quorate restart`
+	if r := c.sh("litsha21", script); r.code == 0 || !strings.Contains(r.err, "make it writable first") {
+		t.Error(r)
+	}
+}

@@ -17,6 +17,8 @@ import (
 type daemon struct {
 	n   *node
 	inc uint64
+	// born is when it started.
+	born int64
 
 	// The runner.
 	m        *agree.Machine
@@ -61,7 +63,7 @@ type daemon struct {
 }
 
 func newDaemon(n *node, inc uint64, inherited nodecore.Inheritance) *daemon {
-	d := &daemon{n: n, inc: inc, waiting: map[uint64]func(outcome){}, executed: map[string]bool{}, doubtful: map[string]bool{}, spared: map[string]bool{}}
+	d := &daemon{n: n, born: n.s.now, inc: inc, waiting: map[uint64]func(outcome){}, executed: map[string]bool{}, doubtful: map[string]bool{}, spared: map[string]bool{}}
 	d.app = &app{s: n.s, rep: nodecore.NewState(d.stateChanged, d.stateChanged)}
 	if n.arbiter {
 		return d

@@ -84,6 +84,24 @@ func TestEachPolicyWithoutQuorum(t *testing.T) {
 	}
 }
 
+// What moves to the last node just before the quorum leaves gets its whole stop timeout too.
+func TestLastStartBeforeTheQuorumLeaves(t *testing.T) {
+	for seed := range uint64(40) {
+		sc, err := Parse([]byte("nodes 3\nresource db start 10ms stop 15s\nat 1m stop "+[]string{"n1", "n3"}[seed%2]+"\nat 3m stop n2\nend at 5m"), "x", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := Run(sc, Options{Seed: seed + 1, Trace: func(line string) {
+			if strings.Contains(line, "db was released by force") {
+				t.Errorf("seed %d: %s", seed+1, line)
+			}
+		}})
+		if err != nil || r.Violation != nil {
+			t.Fatalf("seed %d: %v %v", seed+1, err, r.Violation)
+		}
+	}
+}
+
 func TestFencedPairThatNeverMetWaits(t *testing.T) {
 	for _, setup := range []string{"services fencing device", "watchdog\nservices fencing on"} {
 		play(t, "nodes 2\n"+setup+" policy stop release-timeout 0s\nat 0s cut n1 n2 for 5m\nat 4m expect db nowhere\nsettle at 6m", 1)

@@ -21,6 +21,7 @@ func (s *sim) recoverOn(n *node) bool {
 		}
 		// What had reached only the lost nodes is missing now, as documented.
 		s.recovered = true
+		n.out, n.gone = false, false // its own removal may be part of that
 		s.checks.history, s.checks.by = nil, nil
 		clear(s.checks.acked)
 		s.checks.excuse("", 0)

@@ -154,7 +154,7 @@ func (c *checker) known(r *resource) {
 		r.known = s.now
 	case r.cached == owners[0], r.unheard && owners[0].d.m.Lease().Valid:
 		r.cached, r.known, r.unheard = owners[0], s.now, !sound
-	case s.now-r.known > c.settling():
+	case s.now-max(r.known, owners[0].d.born) > c.settling(): // a restart may fall between two checks
 		s.fail("arp", "%s is on %s, but for %s the clients have not been told", r.name, owners[0].name, seconds(time.Duration(s.now-r.known)))
 	}
 }
@@ -195,7 +195,7 @@ func (n *node) regroups() bool { return n.s.sc.RandomViews && n.d.m.Lease().Vali
 // hasDC reports whether a node has quorum in a view that its DC still has, too.
 func (n *node) hasDC() bool {
 	dc := n.s.byName[n.d.view.DC]
-	return n.d.view.Quorum && dc != nil && dc.d != nil && dc.d.view.Instance == n.d.view.Instance
+	return n.d.view.Quorum && dc != nil && dc.d != nil && dc.d.view.Quorum && dc.d.view.Instance == n.d.view.Instance
 }
 
 // probesHang reports whether an agent may delay the probes that a new daemon makes before it serves anything.

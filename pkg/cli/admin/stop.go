@@ -40,6 +40,9 @@ every member's daemon ends; arbiters keep running.`,
 
 func (s stopper) run(ctx context.Context) error {
 	c, err := client.Dial(s.env.RunDir)
+	if errors.Is(err, client.ErrDown) && isArbiter() {
+		fmt.Fprintln(s.env.Stderr, "note: this machine is an arbiter; stop that with: systemctl stop quorate-arbiter")
+	}
 	if errors.Is(err, client.ErrDown) && !s.all {
 		fmt.Fprintln(s.env.Stdout, "The daemon is not running.")
 		return nil
@@ -104,7 +107,7 @@ func costsQuorum(st *client.Status) bool {
 			left += e.Votes
 		}
 	}
-	return st.View.Quorum && len(st.View.Members) > 1 && voters > 2 && 2*left <= total
+	return st.View.Quorum && len(st.View.Members) > 1 && voters > 2 && (2*left <= total || st.Indispensable)
 }
 
 // await prints what is still active on the nodes, until the local daemon has ended.

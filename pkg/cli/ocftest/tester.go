@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/runnable"
 )
 
 // Return codes of OCF that the tests look for.
@@ -170,6 +171,9 @@ func (t *tester) description() {
 	if who := nobody(); who != nil {
 		if rc, _ := t.callAs(who, "meta-data"); rc != success {
 			t.fail(rc, "Your agent has too restrictive permissions: should be 755")
+			if err := runnable.Check(t.agent); err != nil {
+				fmt.Fprintf(t.err, "ocf-tester: not even root can run it: %v\n", err)
+			}
 		}
 	} else {
 		fmt.Fprintln(t.err, "ocf-tester: only root can test what others may do with the agent; left out")

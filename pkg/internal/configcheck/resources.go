@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/haresources"
@@ -114,18 +115,19 @@ func (c *checker) device(e *cib.Element, given []pair) {
 // It also finds what is no address, where no built-in agent has judged it.
 func (c *checker) address(e *cib.Element, a *agentmeta.Agent, given []pair) {
 	for _, p := range given {
-		if p.name != "ip" && p.name != "ipv6addr" {
+		if p.name != "ip" && p.name != "ipv6addr" && p.name != "1" {
 			continue
 		}
-		ip, err := netip.ParseAddr(p.value)
-		if mayBeName := strings.ContainsFunc(p.value, unicode.IsLetter) && !strings.Contains(p.value, "::"); err != nil && a.Builtin == nil && p.value != "" && !mayBeName {
+		_, err := netip.ParseAddr(p.value)
+		if mayBeName := strings.ContainsFunc(p.value, unicode.IsLetter) && !strings.Contains(p.value, "::"); err != nil && a.Builtin == nil && p.name != "1" && p.value != "" && !mayBeName {
 			hint := ""
 			if strings.Contains(p.value, "/") {
 				hint = "; the prefix length belongs in cidr_netmask"
 			}
 			c.add(diag.Warning, e, p.at, "%s=%.60q is not an IP address%s", p.name, p.value, hint)
 		}
-		if err != nil || ip.Is4() && ip.IsLinkLocalUnicast() {
+		ip := pengine.AddressOf("IPaddr", func(string) string { return p.value })
+		if !ip.IsValid() || ip.Is4() && ip.IsLinkLocalUnicast() {
 			continue
 		}
 		if i := slices.IndexFunc(given, func(p pair) bool { return p.name == "nic" }); i >= 0 && ip.IsLinkLocalUnicast() {

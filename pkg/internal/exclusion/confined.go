@@ -25,6 +25,19 @@ func confined(res *pengine.Result, top pengine.Resource, path ...string) bool {
 	})
 }
 
+// Confined returns the primitives of the clones that run on one node at a time.
+func Confined(res *pengine.Result) map[string]bool {
+	ids := map[string]bool{}
+	for _, top := range res.Top() {
+		if top.Kind() == pengine.Clone && confined(res, top) {
+			for _, p := range primitives(top) {
+				ids[p.XMLID()] = true
+			}
+		}
+	}
+	return ids
+}
+
 // openNodes counts the nodes on which location constraints let a resource run.
 func openNodes(res *pengine.Result, top pengine.Resource) (count int) {
 	on, unset := cib.ParseBool(res.Option("symmetric-cluster"))

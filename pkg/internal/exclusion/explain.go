@@ -23,6 +23,8 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 	case t.Serves:
 		deadline = "none: a node without quorum keeps it until another announces it, and takes it when nobody answers for it"
 		guarantee = "not guaranteed, as " + WithoutQuorum + "=" + Serve + " asks: two nodes have it while they cannot reach each other on its network"
+	case apart && r.Fencing:
+		deadline = "none: each half of a partitioned pair has quorum, so it moves only after fencing or stonith_admin --confirm"
 	case t.Keep:
 		deadline = "none: it keeps running without quorum, and moves only after fencing or stonith_admin --confirm"
 	case t.Deadline == 0:

@@ -29,7 +29,7 @@ func (o Obstacle) withoutQuotes() Obstacle {
 	if slices.Contains(quotesNothing, o.Cause) {
 		return o
 	}
-	return Obstacle{Resource: o.Resource, Cause: o.Cause, Starts: o.Starts, Text: cmp.Or(summaries[o.Cause], "a check reports "+string(o.Cause)) + "; " + rootSees}
+	return Obstacle{Resource: o.Resource, Cause: o.Cause, Starts: o.Starts, Traps: o.Traps, Text: cmp.Or(summaries[o.Cause], "a check reports "+string(o.Cause)) + "; " + rootSees}
 }
 
 // WithoutQuotes returns a copy that has nothing of what a service's files, test or server have said.

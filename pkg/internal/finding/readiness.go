@@ -30,6 +30,8 @@ type Obstacle struct {
 	Remedy string `json:"remedy,omitempty"`
 	// Starts tells that the start may succeed, although the cause usually makes it fail.
 	Starts bool `json:"starts,omitempty"`
+	// Traps tells that the service fails there in a way after which the cluster may try no other node.
+	Traps bool `json:"traps,omitempty"`
 }
 
 // Unnoticed reports whether the start or promotion may succeed in spite of the obstacle.

@@ -135,6 +135,8 @@ func TestFailover(t *testing.T) {
 			findings: "warning unfit program", says: "b could not take over www: no nginx", goes: "c"},
 		{name: "the first choice would start and not work", scene: scene{resources: web, constraints: onA}, change: unnoticed(0, deadPort),
 			findings: "degraded no-failover no-network,warning unfit no-network", says: "if a is lost, www would go to an unfit node (b: www: no answer)", goes: "b (unfit)"},
+		{name: "the first choice would fail and keep it", scene: scene{resources: web, constraints: onA}, change: unnoticed(0, finding.Obstacle{Resource: "www", Cause: finding.ConfigTest, Traps: true}),
+			findings: "degraded no-failover config-test,warning unfit config-test", goes: "b (unfit)"},
 		{name: "the second choice would start and not work", scene: scene{resources: web, constraints: onA}, change: unnoticed(1, deadPort), findings: "warning unfit no-network", goes: "b"},
 		{name: "a failed start leads to a node where it would not work", scene: scene{resources: web, constraints: onA, nodes: "a b c d"},
 			change:   func(in *Input) { obstacle("www", "b")(in); unnoticed(1, deadPort)(in) },

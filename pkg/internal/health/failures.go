@@ -32,6 +32,9 @@ func (f Failure) sentence(nodes ...string) string {
 	return fmt.Sprintf("%s of %s failed on %s %s", f.operation, f.Resource, strings.Join(nodes, ", "), f.outcome)
 }
 
+// Tolerated reports whether the resource still works, so that the cluster does nothing about it.
+func (f Failure) Tolerated() bool { return f.tolerated }
+
 // Failures returns the failures on online nodes, by the id of the primitive.
 func Failures(res *pengine.Result) map[string][]Failure {
 	out := map[string][]Failure{}

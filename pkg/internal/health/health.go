@@ -278,7 +278,7 @@ func (a *assessment) daemonProblems() {
 			if f.Cause == finding.HaCfDiffers {
 				f.Text += a.differingDirectives(f.Object)
 			}
-			if st != a.Local && !strings.HasPrefix(f.Text, f.Object+" on "+st.Node+": ") {
+			if st != a.Local && !strings.HasPrefix(f.Text, f.Object+" on "+st.Node+": ") && !strings.HasPrefix(f.Text, st.Node+": ") {
 				f.Text = "on " + st.Node + ": " + f.Text
 			}
 			a.Findings.Put(f)

@@ -28,6 +28,8 @@ type cluster struct {
 	// unnoticed has, by resource and node, an obstacle that fails no operation.
 	actual    *cib.Element
 	unnoticed map[[2]string]Reason
+	// traps has those that fail an operation, and may still keep the resource from going on to another node.
+	traps map[[2]string]Reason
 	// watches has the transient attributes that a location constraint or one of its rules reads.
 	watches map[string][]string
 	// reads has the other attributes that they read, but for the built-in ones.

@@ -18,7 +18,7 @@ const scorePrefix = "master-"
 // hinder turns obstacles into bans, which is what the failed start would lead to. An obstacle
 // stops nothing that already runs on its node; there it prevents only a promotion.
 func (c *cluster) hinder() {
-	c.obstacles, c.unnoticed = map[string]Reason{}, map[[2]string]Reason{}
+	c.obstacles, c.unnoticed, c.traps = map[string]Reason{}, map[[2]string]Reason{}, map[[2]string]Reason{}
 	var bans, noticed []*cib.Element
 	for _, n := range c.nodes {
 		node := n.Name()
@@ -46,6 +46,8 @@ func (c *cluster) hinder() {
 			}
 			if key := [2]string{o.Resource, node}; o.Unnoticed() {
 				c.unnoticed[key] = cmp.Or(c.unnoticed[key], reason)
+			} else if o.Traps && !c.runsOn(o.Resource, node) {
+				c.traps[key] = cmp.Or(c.traps[key], reason)
 			} else if !c.runsOn(o.Resource, node) && !slices.ContainsFunc(noticed, func(e *cib.Element) bool { return e.ID() == id }) {
 				noticed = append(noticed, ban)
 			}

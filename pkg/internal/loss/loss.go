@@ -159,7 +159,8 @@ func (c *cluster) redirect(l Loss) error {
 			continue
 		}
 		for _, node := range e.To {
-			if reason, unfit := c.unnoticed[[2]string{e.Resource, node}]; unfit {
+			key := [2]string{e.Resource, node}
+			if reason := cmp.Or(c.unnoticed[key], c.traps[key]); reason.Node != "" {
 				e.Outcome, e.Reasons = Unfit, append(e.Reasons, reason)
 			}
 		}

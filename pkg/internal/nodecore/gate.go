@@ -132,7 +132,7 @@ func (n *Node) execute(op lrm.Op) {
 func (n *Node) covered(op *lrm.Op) bool {
 	id := exclusion.Base(op.Resource)
 	rule := n.rules.Resources[id]
-	want := n.rules.Want(n.situation(), func() []string { return []string{id} })
+	want := n.rules.Want(n.outlook(), func() []string { return []string{id} })
 	return n.pub.current && (!rule.Exclusive(op.Name == "promote") || n.pub.inForce.Hold(id, rule.Address) >= want.Hold(id, rule.Address))
 }
 

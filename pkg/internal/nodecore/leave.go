@@ -107,7 +107,7 @@ func (n *Node) depart() {
 // handOverBound is how long a leaving DC waits for members that are dead or of an older version.
 const handOverBound = 2 * time.Second
 
-// handsOver reports whether this node, as the DC, still waits for members to confirm its last status.
+// handsOver reports whether this node still waits for the others to confirm its last status.
 func (n *Node) handsOver() bool {
 	d, now := &n.departure, n.host.Now()
 	if d.handingOver.IsZero() {

@@ -76,10 +76,16 @@ func (n *Node) exclusive() (ids []string) {
 	return ids
 }
 
-// wanted returns the terms that this node should have now.
-func (n *Node) wanted() exclusion.Terms {
+// outlook is the situation with what the other members have announced.
+func (n *Node) outlook() exclusion.Situation {
 	s := n.situation()
 	s.Unhurried = !s.Mixed && !n.departure.released && n.state.quorumLeaves(n.view, n.host.QuorumWithout)
+	return s
+}
+
+// wanted returns the terms that this node should have now.
+func (n *Node) wanted() exclusion.Terms {
+	s := n.outlook()
 	t := n.rules.Want(s, n.exclusive)
 	t.Leaving, t.Left = n.departure.asked || n.departure.released, n.departure.released
 	t.Unhurried, t.Ready = s.Unhurried, s.Unhurried && n.pub.committed.Unhurried

@@ -46,6 +46,8 @@ type front struct {
 	claim.Holder
 	// placed tells that the policy engine would run it here, and wanted that it was last asked to.
 	placed, wanted bool
+	// yielded tells that this node has given it up without quorum, and has not finished stopping it.
+	yielded bool
 	// links tells how many of its interfaces the last packet has left by.
 	links claim.Links
 	// awaited is by when the owner that this node has heard without quorum would have joined a new one.
@@ -182,7 +184,9 @@ func (n *Node) serve(now time.Time) {
 			n.tellChange(f)
 			n.retryStops(f, now)
 			f.wanted, replan, s.stale = f.Holds(), true, s.stale || n.rules.Compete
+			f.yielded = !f.Holds()
 		}
+		f.yielded = f.yielded && f.among(n.active())
 	}
 	if replan {
 		n.act(now)
@@ -244,7 +248,8 @@ func (n *Node) announceAfterJoin() {
 	s.announced = newest
 	active := n.active()
 	for _, f := range s.fronts {
-		if f.among(active) {
+		// Clients that were drawn to an address which is being removed would be left without it.
+		if going := f.yielded && !f.among(s.stuck); f.among(active) && !going {
 			n.host.Claim(f.Tops[0], claim.Send{Announcement: true}, 0)
 		}
 	}

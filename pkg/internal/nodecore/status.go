@@ -142,7 +142,7 @@ func (n *Node) warnings() (out []string) {
 		}
 		if took, allowed := n.slowStops[id], n.planFor(id).Allows(id); allowed > 0 && took > allowed {
 			out = append(out, fmt.Sprintf("a stop of %s took %v on %s, longer than its deadline allows: without quorum it is killed after %v; set its %s to %.0fs or more (release_timeout in ha.cf with \"crm no\")",
-				id, took.Round(10*time.Millisecond), n.self, allowed.Round(time.Millisecond), exclusion.ReleaseTimeout, math.Ceil(2*took.Seconds())))
+				id, took.Round(time.Millisecond), n.self, allowed.Round(time.Millisecond), exclusion.ReleaseTimeout, math.Ceil(2*took.Seconds())))
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.unreachable)) {

@@ -124,9 +124,21 @@ func (c *check) say(format string, args ...any) string {
 }
 
 func (c *check) fault(cause finding.Cause, remedy, format string, args ...any) {
-	if o := (finding.Obstacle{Resource: c.id, Cause: cause, Text: c.say(format, args...), Remedy: remedy}); !slices.Contains(c.Obstacles, o) {
+	if o := (finding.Obstacle{Resource: c.id, Cause: cause, Text: c.say(format, args...), Remedy: remedy, Traps: c.traps(cause)}); !slices.Contains(c.Obstacles, o) {
 		c.Obstacles = append(c.Obstacles, o)
 	}
+}
+
+// traps reports whether a start in spite of a fault may end otherwise than with a ban from this node.
+func (c *check) traps(cause finding.Cause) bool {
+	switch {
+	case cause == finding.AgentMissing:
+		return false
+	case c.real.Class == "lsb": // many scripts report success whatever their daemon does
+		return true
+	}
+	// This script takes a failed configuration test for a wrong parameter, which stops the resource on all nodes.
+	return c.script != "" && c.op.Type == "apache" && slices.Contains([]finding.Cause{finding.ConfigTest, finding.FileMissing, finding.UserMissing}, cause)
 }
 
 // unknown notes what cannot be checked. The first reason is enough.
@@ -188,6 +200,7 @@ func (c *check) validate(ctx context.Context) {
 		c.Unchecked = append(c.Unchecked, finding.Obstacle{Resource: c.id, Cause: finding.NotValid, Text: c.say("the agent's validate-all fails although it runs: %s", steady(reason))})
 	case !c.excused("the agent's validate-all", reason+"\n"+output) && !c.waits("the agent's validate-all", c.firstAbsent(c.mayHide)):
 		c.fault(finding.NotValid, "", "the agent's validate-all fails: %s", steady(reason))
+		c.Obstacles[len(c.Obstacles)-1].Traps = r.RC == lrm.ErrConfigured
 	}
 }
 
@@ -207,9 +220,10 @@ func (c *check) offersValidate(ctx context.Context) bool {
 // probe reports a service that is active although the cluster has not started it here.
 func (c *check) probe(ctx context.Context, s *service) bool {
 	system := c.real.Class == "systemd" || c.real.Class == "lsb" && !filepath.IsAbs(c.real.Type) && s != nil
+	asksKernel := c.real.Type == "nfsserver" && c.script == "" && c.param("nfs_init_script", "") == ""
 	// Nobody knows what the monitor of another agent costs, so it is not repeated unasked.
-	wanted := system || s != nil || c.Asked || len(c.Memory[c.id].Found) > 0
-	if !wanted || c.Offline || !c.vacant() || c.directory != "" || c.sharesState() {
+	wanted := system || s != nil || asksKernel || c.Asked || len(c.Memory[c.id].Found) > 0
+	if !wanted || c.Offline || !c.vacant() || c.directory != "" || !asksKernel && c.sharesState() {
 		return false
 	}
 	// What the cluster runs here under another name would be taken for this resource.

@@ -15,8 +15,9 @@ var lateUnfence = lazyre.Pattern{Expr: `(?m)^\s*after-resync-target\s.*crm-unfen
 // askDRBD asks the kernel for the state of the disks, which opens no device. DRBD's word is
 // final, so a symptom need not last.
 func (c *check) askDRBD(ctx context.Context) {
-	answer, ok := c.ask(ctx, nil, nil, "drbdadm", "-c", c.param("drbdconf", "/etc/drbd.conf"), "dstate", c.param("drbd_resource", ""))
+	answer, ok := c.command(ctx, nil, "drbdadm", "-c", c.param("drbdconf", "/etc/drbd.conf"), "dstate", c.param("drbd_resource", ""))
 	if !ok {
+		c.fault(finding.ConfigTest, "correct its files, and test them there with: drbdadm dump", "drbdadm fails: %s", c.explain(answer))
 		return
 	}
 	if c.role.promoted {

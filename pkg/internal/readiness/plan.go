@@ -165,7 +165,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 		alone: first.Instance() < 0 && first.Managed() && !res.Maintenance() && !node.Maintenance() && !isTrue(first.Meta()["allow-migrate"])}
 	for _, x := range instances {
 		if slices.ContainsFunc(x.Running(), func(n pengine.Node) bool { return n.Name() == node.Name() }) {
-			r.here, r.provides = true, !x.Failed() && (!top.Promotable() || x.Promoted())
+			r.here, r.provides = true, !x.Failed() && !x.Pending().OK() && (!top.Promotable() || x.Promoted())
 		}
 		r.copies += min(1, len(x.Running()))
 		r.here = r.here || x.Pending().OK() && x.Pending().Name() == node.Name()

@@ -162,7 +162,7 @@ func (c *check) askPostgres(ctx context.Context) {
 }
 
 func postgresEnv() []string {
-	return []string{"PGAPPNAME=quorate", "PGOPTIONS=-c statement_timeout=2s"}
+	return []string{"PGAPPNAME=quorate", `PGOPTIONS=-c statement_timeout=2s -c default_transaction_isolation=read\ committed`}
 }
 
 func (c *check) judgePostgres(s postgresState) {

@@ -47,7 +47,10 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 	data, log := get("dir"), get("logfile")
 	if st := c.needPath("data directory", data); st != nil {
 		if _, set := settings["save"]; !set || get("save") != "" || get("appendonly") == "yes" {
-			c.needAccess(data, st, as, mayUse)
+			known := len(c.Obstacles)
+			if c.needAccess(data, st, as, mayUse); len(c.Obstacles) > known && get("stop-writes-on-bgsave-error") != "no" {
+				c.Obstacles[known].Starts = true // it refuses writes only after the first snapshot has failed
+			}
 			c.needDataSpace(data)
 			c.needUnprotected(data)
 		}

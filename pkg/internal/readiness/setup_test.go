@@ -117,6 +117,20 @@ func TestUntested(t *testing.T) {
 	}
 }
 
+func TestApacheMonitorAsksAnotherServer(t *testing.T) {
+	for _, x := range []struct {
+		main, ports string
+		found       int
+	}{{"Include ports.conf", "Listen 8080", 1}, {"Include ports.conf", "Listen 80", 0}, {"ServerRoot DIR\nInclude ports.conf", "Listen 8080", 0}, {"Listen 8080", "", 0}} {
+		_, _, dir := scene{files: map[string]string{"conf": x.main, "ports.conf": x.ports}}.build(t)
+		c := checkOn("10.0.0.1", "apache", nil)
+		c.ctx, c.script, c.here = t.Context(), "/dev/null", true
+		if c.needUntested(&service{config: dir + "/conf"}); len(c.Found) != x.found {
+			t.Errorf("%+v: got %v", x, c.Found)
+		}
+	}
+}
+
 func FuzzSetup(f *testing.F) {
 	f.Add("table ip t {\nchain c {\ntype filter hook input\ntcp dport != 80 jump c\n}\n*filter\n:INPUT DROP\n-A INPUT ! -i lo -j INPUT\nbind 10.0.0.1; a=${b}")
 	f.Fuzz(func(t *testing.T, text string) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/lazyre"
 )
 
 // untested has, by service, the directives that name something which its start needs and its
@@ -67,7 +68,7 @@ func (c *check) needUntested(s *service) {
 	}
 	pair()
 	if family == "apache" && c.real.Class == "ocf" && !t.partial {
-		c.needStatusPort(t)
+		c.needStatusPort(s.config, t)
 	}
 }
 
@@ -98,9 +99,16 @@ func (c *check) needNamed(kind, directive, value string) {
 	}
 }
 
+var leadsToPort = lazyre.Pattern{Expr: `(?im)^\s*(listen\s|serverroot\s|include\w*\s+"?/)`}
+
 // needStatusPort checks that Apache listens where its agent's monitor will ask.
-func (c *check) needStatusPort(t *tree) {
-	u, err := url.Parse(c.param("statusurl", ""))
+func (c *check) needStatusPort(config string, t *tree) {
+	assumed := ""
+	// Without ServerRoot the script follows no relative Include, as that of Debian's ports.conf, and asks port 80.
+	if c.real.Class == "ocf" && c.script != "" && c.param("testconffile", "") == "" && !leadsToPort.Get().MatchString(readText(config)) {
+		assumed = "http://localhost"
+	}
+	u, err := url.Parse(c.param("statusurl", assumed))
 	if err != nil || u.Host == "" {
 		return
 	}
@@ -114,7 +122,13 @@ func (c *check) needStatusPort(t *tree) {
 			ports++
 		}
 	}
-	if ports > 0 && want != "" {
+	switch {
+	case ports == 0 || want == "":
+	case c.param("statusurl", "") == "" && c.here:
+		c.problem(finding.Degraded, finding.WrongPort, "set statusurl", "its monitor asks port 80, on which it does not listen, so it starts only where another server answers there")
+	case c.param("statusurl", "") == "":
+		c.differs(finding.WrongPort, "correct Listen, or set statusurl", "its configuration does not listen on port 80, which its monitor asks")
+	default:
 		c.differs(finding.WrongPort, "correct Listen in its configuration, as on the other nodes", "its configuration does not listen on port %s, which statusurl names", want)
 	}
 }

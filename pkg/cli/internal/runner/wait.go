@@ -61,7 +61,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 				// The text of an old failure changes with the parameters that it quotes.
 				old := func(b health.Failure) bool { return b.Node == f.Node && b.At.Equal(f.At) && b.Call == f.Call }
 				if !slices.ContainsFunc(before[id], old) && !fresh[f] {
-					if fresh[f] = true; printed[f.Text] {
+					if fresh[f] = true; printed[f.Text] && !f.Tolerated() {
 						return nil, fmt.Errorf("%s keeps failing. The change is stored; fix the cause, then: quorate resource retry %[1]s", id)
 					}
 					progress(f.Text)

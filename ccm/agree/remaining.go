@@ -1,0 +1,26 @@
+package agree
+
+import "slices"
+
+// QuorumWithout reports whether the installed view keeps its quorum if these members leave. It counts
+// neither on a voter that has missed two heartbeats, nor on an arbiter that only they can reach.
+func (m *Machine) QuorumWithout(names []string) bool {
+	stays := func(name string) bool {
+		p := m.peers[name]
+		return hasMember(m.instM, name) && !slices.Contains(names, name) && (name == m.cfg.Self || p != nil && p.alive && m.now-p.heard <= m.t.k*5/2)
+	}
+	return m.has(func(name string) bool {
+		return stays(name) && (!m.isArbiter(name) || slices.ContainsFunc(m.instM, func(o Member) bool {
+			return !m.isArbiter(o.Name) && stays(o.Name) && m.saysItHears(name, o.Name) && m.saysItHears(o.Name, name)
+		}))
+	})
+}
+
+// saysItHears reports whether this node or a peer has last reported that it hears another.
+func (m *Machine) saysItHears(listener, sender string) bool {
+	row := m.row()
+	if listener != m.cfg.Self {
+		row = m.peers[listener].row
+	}
+	return row&m.mask([]string{sender}) != 0
+}
