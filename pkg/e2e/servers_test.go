@@ -96,9 +96,10 @@ echo "unix_socket_directories = '/tmp'" >> /var/lib/servers/pg/postgresql.conf; 
 		c.ok("litsha22", "crm_standby", "-v", "on", "-N", "litsha21")
 		serve(t, c, "litsha22")
 		c.says("litsha22", []string{"crm_mon", "-1"}, all("litsha22")...)
-		// By program and not by name: the agents, which check the standby's readiness, have the servers' names.
-		if out := c.sh("litsha21", "readlink /proc/[0-9]*/exe").out; !strings.Contains(out, "quorate") || strings.Contains(out, "nginx") || strings.Contains(out, "apache2") || strings.Contains(out, "postgres") {
-			t.Errorf("still running on litsha21:\n%s", out)
-		}
+		// The standby's readiness checks run agents with the servers' names, and briefly "nginx -t".
+		c.until("no server runs on litsha21", func() (bool, string) {
+			out := c.sh("litsha21", "readlink /proc/[0-9]*/exe").out
+			return strings.Contains(out, "quorate") && !strings.Contains(out, "nginx") && !strings.Contains(out, "apache2") && !strings.Contains(out, "postgres"), out
+		})
 	})
 }
