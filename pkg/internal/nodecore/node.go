@@ -44,6 +44,8 @@ func EvidenceLasts(pause, deadtime time.Duration) bool {
 // Evidence returns what a daemon that replaces this one should know of lost nodes, or nil.
 func (n *Node) Evidence() *fencing.History {
 	switch {
+	case n.leftTogether:
+		// Both nodes would start again, each believing that the other is down.
 	case n.goesOnWithout:
 		return n.Controller.Evidence()
 	case n.selfSufficient && !n.Leaving():
@@ -100,6 +102,8 @@ type Node struct {
 	twins     []string
 	// goesOnWithout tells that this node has quorum, or had it when it began to leave, and some node is lost.
 	goesOnWithout bool
+	// leftTogether tells that the other half of a pair has left while this node was leaving too.
+	leftTogether bool
 	// selfSufficient tells that this node is one of a pair, and would keep its quorum without the other.
 	selfSufficient bool
 	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
@@ -244,6 +248,7 @@ func (n *Node) View(v ccm.View) {
 	if v.Quorum {
 		n.rejoined(v, now)
 		n.goesOnWithout = len(v.Lost) > 0
+		n.leftTogether = v.Apart && (n.leftTogether || n.leavesWith(v.Lost))
 		n.selfSufficient = len(v.Members) == 2 && len(v.Arbiters) == 0 &&
 			slices.ContainsFunc(v.Members, func(m ccm.Member) bool { return m.Name != n.self && n.host.QuorumWithout([]string{m.Name}) })
 	}
