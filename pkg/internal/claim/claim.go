@@ -84,6 +84,9 @@ const (
 	refresh = 8
 	// burst is how long the agent of a rival may go on announcing after its last notice.
 	burst = 2 * time.Second
+	// truce is how long an owner with quorum ignores announcements after it has answered one. It outlasts
+	// the answers of a second such owner, so that two of them do not go on for ever.
+	truce = 3 * burst
 )
 
 // Send is what a node has to send.
@@ -110,6 +113,8 @@ type Holder struct {
 	noticed, outranked time.Time
 	// rival is when a node that has to give way was last heard.
 	rival time.Time
+	// defended is when an owner with quorum last answered an announcement.
+	defended time.Time
 	// announced is the time of the last announcement; soon and again are those of the next two, or zero.
 	announced, soon, again time.Time
 }
@@ -162,6 +167,9 @@ func (h *Holder) Heard(now time.Time, s Self, c Claim) {
 		h.rival, h.answered, h.soon, h.again = now, 0, h.announced.Add(h.Step), now.Add(h.Period+h.Step)
 	case contested && c.Kind == Announcement:
 		h.soon, h.again = h.announced.Add(h.Step), now.Add(h.Period+h.Step)
+	case s.Quorum && c.Kind == Announcement && (h.defended.IsZero() || now.Sub(h.defended) >= truce):
+		// A node that has woken up may draw the clients and be gone before it sends a notice.
+		h.defended, h.soon, h.again = now, now, now.Add(burst)
 	case s.Quorum, contested && c.Kind == Answer:
 	case c.Kind != Answer:
 		// It gives way once the other answers: one whose port only sends could serve nobody.

@@ -114,6 +114,39 @@ func TestOwners(t *testing.T) {
 	}
 }
 
+func TestOwnerWithQuorumTakesTheClientsBack(t *testing.T) {
+	w := newNetwork(2)
+	owner, gone := w.nodes[0], w.nodes[1]
+	owner.Quorum, gone.Fit = true, false
+	w.give(0)
+	for range 2 {
+		w.run(truce)
+		for i := range 5 {
+			w.broadcast(gone, &Claim{Kind: Announcement}, false)
+			if w.run(200 * time.Millisecond); i == 0 && w.cache != owner {
+				t.Fatal("the first announcement is not answered")
+			}
+		}
+		if w.run(burst); w.cache != owner {
+			t.Fatal("the clients stay with the node that has gone")
+		}
+	}
+}
+
+func TestTwoOwnersWithQuorumFallSilent(t *testing.T) {
+	w := newNetwork(2)
+	for i, m := range w.nodes {
+		m.Quorum = true
+		w.give(i)
+	}
+	w.broadcast(w.nodes[1], &Claim{Kind: Announcement}, false)
+	w.run(truce)
+	w.cache = nil
+	if w.run(time.Minute); w.cache != nil {
+		t.Error("they go on announcing")
+	}
+}
+
 // A node whose port only sends takes the address, whatever its rank. Another serves the clients all the same.
 func TestPortThatOnlySends(t *testing.T) {
 	for _, c := range []struct{ owner, broken int }{{2, 0}, {0, 2}, {0, 0}} {
