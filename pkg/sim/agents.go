@@ -103,6 +103,7 @@ type operation struct {
 	begun bool // it has passed the gate
 	over  bool
 	idle  bool // a stop that finds the shutdown begun, and does nothing
+	hangs bool // it ends only when it is killed
 	// then is what waits for its end.
 	then  func()
 	moved bool // a migration whose guest has arrived
@@ -269,6 +270,7 @@ func (o *operation) begin() {
 		o.migrate(took * 2 / 3)
 	}
 	hangs := n.has(op.Resource, "hangs", op.Name)
+	o.hangs = hangs
 	if limit := int64(op.Timeout); limit > 0 && (hangs || took > limit) {
 		if op.Name == "stop" { // nobody kills it if its daemon is gone
 			o.x.after(limit, func() { o.done(true) })

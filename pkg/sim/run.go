@@ -211,7 +211,7 @@ func (s *sim) tidy(tries int) {
 		})
 		// A node that the DC still lists may be waiting for a new view, and no cleanup reaches it.
 		missesCleanup := func(x *node) bool {
-			return x.repeatsKilledStop() || x.d != nil && !x.arbiter && n.d.view.Has(x.name) && !x.d.view.Quorum
+			return x.stopsInVain() || x.d != nil && !x.arbiter && n.d.view.Has(x.name) && !x.d.view.Quorum
 		}
 		if s.checks.broken && slices.ContainsFunc(s.nodes, missesCleanup) {
 			again()
@@ -225,11 +225,11 @@ func (s *sim) tidy(tries int) {
 	})
 }
 
-// repeatsKilledStop reports whether a resource whose stop was killed is being stopped again. A
+// stopsInVain reports whether a stop hangs, or repeats one that was killed. A
 // cleanup confirms nothing meanwhile, so the status will ask for another.
-func (n *node) repeatsKilledStop() bool {
+func (n *node) stopsInVain() bool {
 	return n.d != nil && slices.ContainsFunc(n.instances(), func(i *instance) bool {
-		return len(i.killedAs) > 0 && i.op != nil && !i.op.over && i.op.exec.Op().Name == "stop"
+		return i.op != nil && (len(i.killedAs) > 0 || i.op.hangs) && !i.op.over && i.op.exec.Op().Name == "stop"
 	})
 }
 
