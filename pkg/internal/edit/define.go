@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/agentmeta"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
@@ -246,7 +247,11 @@ func address(e *cib.Element) string {
 	if !agents.IsAddress(e.Get("class"), e.Get("provider"), e.Get("type")) {
 		return ""
 	}
-	return cmp.Or(Value(e, "instance_attributes", "ip"), Value(e, "instance_attributes", "ipv6addr"))
+	a := pengine.AddressOf(e.Get("type"), func(name string) string { return Value(e, "instance_attributes", name) })
+	if !a.IsValid() {
+		return ""
+	}
+	return a.String()
 }
 
 // onOtherLinks reports whether two resources have one link-local address on different interfaces.

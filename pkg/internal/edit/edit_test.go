@@ -85,6 +85,16 @@ func TestRequests(t *testing.T) {
 	}
 }
 
+func TestSpellingsOfOneAddress(t *testing.T) {
+	for ip, want := range map[string]string{"192.0.2.1": "192.0.2.1", "::ffff:192.0.2.1": "192.0.2.1", "192.0.2.1/24 ": "192.0.2.1", "2001:DB8:0::1": "2001:db8::1", "": ""} {
+		e := cib.New("primitive", "class", "ocf", "provider", "heartbeat", "type", "IPaddr2").
+			WithChild(cib.New("instance_attributes", "id", "p").WithChild(cib.New("nvpair", "id", "ip", "name", "ip", "value", ip)))
+		if got := address(e); got != want {
+			t.Errorf("%q is taken for %q, want %q", ip, got, want)
+		}
+	}
+}
+
 func TestContainerGetsTimeToStop(t *testing.T) {
 	if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/podman"); err != nil {
 		t.Skip("SKIPPED: resource-agents is not installed")
