@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/halog"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // foreground runs a daemon until it ends: with the name of this node, its log on
@@ -31,10 +32,11 @@ func (o *Options) foreground(env *cli.Env, parent context.Context, run func(ctx,
 		level.Set(slog.LevelDebug)
 	}
 	frugal()
-	out := newLogQueue(env.Stderr)
-	defer out.close(logBound)
-	o.outlets = &outlets{terminal: out, detail: newLogQueue(detailFile(filepath.Join(o.StateDir, halog.DetailName)))}
-	defer o.outlets.detail.close(logBound)
+	bounded.OutliveLogReader()
+	out := bounded.NewLogQueue(env.Stderr)
+	defer out.Close(logBound)
+	o.outlets = &outlets{terminal: out, detail: bounded.NewLogQueue(detailFile(filepath.Join(o.StateDir, halog.DetailName)))}
+	defer o.outlets.detail.Close(logBound)
 	defer o.outlets.Turn(nil)
 	if err := run(ctx, hurry, newLogger(out, level, o.outlets)); err != nil {
 		return &cli.Exit{Code: exitStart, Err: err}

@@ -15,8 +15,12 @@ import (
 
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/halog"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/plain"
 )
+
+// logBound is how long the end of the daemon waits for its log to be taken.
+const logBound = time.Second
 
 // handler writes log lines in the shape of Heartbeat's log files:
 // ENTITY[PID]: YYYY/MM/DD_HH:MM:SS LEVEL: text.
@@ -33,9 +37,10 @@ type handler struct {
 type outlets struct {
 	halog.Switch
 	level    slog.LevelVar
-	terminal *logQueue // standard error, which is always one
+	terminal *bounded.LogQueue // standard error, which is always one
 	brief    atomic.Bool
-	detail   *logQueue // every line, beside a brief log
+	detail   *bounded.LogQueue        // every line, beside a brief log
+	files    atomic.Pointer[[]string] // of ha.cf
 }
 
 // style makes the log brief if ha.cf says so and does not ask for debugging.
@@ -48,8 +53,8 @@ func (o *outlets) style(conf *hacf.Config) {
 // flush waits for what has not been written yet, and closes the outlets of ha.cf.
 func (o *outlets) flush(within time.Duration) {
 	o.Off(within)
-	o.detail.flush(within)
-	o.terminal.flush(within)
+	o.detail.Flush(within)
+	o.terminal.Flush(within)
 }
 
 // open turns the outlets of ha.cf on.
@@ -61,6 +66,7 @@ func (o *outlets) open(conf *hacf.Config, stateDir string, log *slog.Logger) {
 		o.level.Set(slog.LevelDebug)
 	}
 	o.style(conf)
+	o.files.Store(&[]string{conf.Log.File, conf.Log.DebugFile})
 	o.Turn(halog.Open(conf.Log, halog.Options{Syslog: os.Getenv("HA_SYSLOG_SOCKET"), Logd: filepath.Join(stateDir, halog.LogdSocketName),
 		Stderr: os.Stderr, Unsent: func(r halog.Record) { _, _ = io.WriteString(o.terminal, logLine(r)) },
 		Say: func(level, text string) {

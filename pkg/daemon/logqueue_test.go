@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 // valve is a writer that can be shut.
@@ -26,32 +28,33 @@ func (v *valve) Write(p []byte) (int, error) {
 func TestBlockedLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := &valve{open: make(chan struct{})}
-		q := newLogQueue(v)
+		q := bounded.NewLogQueue(v)
 		log := NewLogger(q, slog.LevelInfo)
 		const lines = 40000
 		for i := range lines {
 			log.Info(fmt.Sprintf("line %d of a log that nobody reads", i))
 		}
 		begin := time.Now()
-		q2 := newLogQueue(&valve{open: make(chan struct{})})
+		v2 := &valve{open: make(chan struct{})}
+		q2 := bounded.NewLogQueue(v2)
 		q2.Write([]byte("never taken\n"))
-		q2.close(time.Second)
+		q2.Close(time.Second)
 		if d := time.Since(begin); d != time.Second {
 			t.Errorf("closing a blocked log took %v, want a second", d)
 		}
 		begin = time.Now()
-		q.flush(time.Second)
+		q.Flush(time.Second)
 		if d := time.Since(begin); d != time.Second {
 			t.Errorf("a blocked log holds up the end for %v, want a second", d)
 		}
 		close(v.open)
 		synctest.Wait()
 		log.Info("the end")
-		q.flush(time.Second)
+		q.Flush(time.Second)
 		if !strings.HasSuffix(v.b.String(), "the end\n") {
 			t.Error("what was logged last is lost with the process")
 		}
-		q.close(time.Second)
+		q.Close(time.Second)
 		text := v.b.String()
 		n := strings.Count(text, " of a log that nobody reads")
 		var lost int
@@ -63,6 +66,6 @@ func TestBlockedLog(t *testing.T) {
 		if !strings.HasSuffix(text, "the end\n") {
 			t.Error("the end is missing")
 		}
-		close(q2.w.(*valve).open) // lets its goroutine end
+		close(v2.open) // lets its goroutine end
 	})
 }

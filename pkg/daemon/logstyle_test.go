@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
 
 func TestLogStyles(t *testing.T) {
@@ -38,14 +39,14 @@ func TestLogStyles(t *testing.T) {
 		}
 		var shown bytes.Buffer
 		file := filepath.Join(t.TempDir(), "detail")
-		o := &outlets{detail: newLogQueue(detailFile(file))}
+		o := &outlets{detail: bounded.NewLogQueue(detailFile(file))}
 		o.style(conf)
 		log := newLogger(&shown, slog.LevelInfo, o)
 		log.With("component", "tengine").Info("step")
 		tellNews(log, "crmd", "news")
 		log.Warn("warning", "component", "crmd")
 		log.Info("link")
-		o.detail.close(time.Minute)
+		o.detail.Close(time.Minute)
 		detail, _ := os.ReadFile(file)
 		if texts(shown.String()) != c.shown || texts(string(detail)) != c.detail {
 			t.Errorf("%q: shown:\n%sdetail:\n%s", c.lines, &shown, detail)

@@ -91,6 +91,9 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 			return ctx.Err()
 		}
 	}
+	if file := stalled(d.writtenFiles(), stallBound); file != "" {
+		return fmt.Errorf("writes to %s hang, so a restart would hang too and cost the resources; try again when its file system works", file)
+	}
 	refused := make(chan error, 1)
 	d.call(func() {
 		st := d.guard.State

@@ -3,6 +3,7 @@ package program
 import (
 	"log/slog"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -158,7 +159,9 @@ func newMan(env *cli.Env) *cobra.Command {
 }
 
 func runGuard(env *cli.Env, args []string) int {
-	return guard.Main(args, daemon.NewLogger(guardLog(env.Stderr), slog.LevelInfo).With("component", "guard"))
+	log := newPromptLog(guardLog(env.Stderr))
+	defer log.Close(time.Second)
+	return guard.Main(args, daemon.NewLogger(log, slog.LevelInfo).With("component", "guard"))
 }
 
 func runAgent(env *cli.Env, args []string) int {

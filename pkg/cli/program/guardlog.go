@@ -3,9 +3,30 @@ package program
 import (
 	"io"
 	"os"
+	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/internal/bounded"
 )
+
+// linePatience is how long the guard waits for a line to be written. It may be the last before a reset.
+const linePatience = 20 * time.Millisecond
+
+// promptLog is a log that cannot keep the guard from its deadlines, even if its reader or disk hangs.
+type promptLog struct{ *bounded.LogQueue }
+
+func newPromptLog(w io.Writer) promptLog {
+	bounded.OutliveLogReader()
+	return promptLog{bounded.NewLogQueue(w)}
+}
+
+func (l promptLog) Write(line []byte) (int, error) {
+	if !l.Behind() {
+		defer l.Flush(linePatience)
+	}
+	return l.LogQueue.Write(line)
+}
 
 // guardLog returns where the guard writes. If standard error is a file, the guard closes it and
 // opens it for each line: the file may be on a file system of the cluster, whose stop kills its

@@ -1,22 +1,26 @@
-package daemon
+package bounded
 
 import (
 	"fmt"
 	"io"
+	"os"
+	"os/signal"
 	"sync"
+	"syscall"
 	"time"
 )
+
+// OutliveLogReader keeps the process running when the reader of its standard error has ended.
+// Ignoring the signal would do that too, but the programs that it starts would inherit it.
+func OutliveLogReader() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
 
 // maxLogQueue is how many bytes of log wait for whoever takes them.
 const maxLogQueue = 1 << 20
 
-// logBound is how long the end of the daemon waits for its log to be taken.
-const logBound = time.Second
-
-// logQueue lets nobody wait for the log: a terminal that is stopped or a disk
+// LogQueue lets nobody wait for the log: a terminal that is stopped or a disk
 // that does not answer must not stop the daemon. What does not fit is counted
 // and told.
-type logQueue struct {
+type LogQueue struct {
 	w io.Writer
 
 	mu      sync.Mutex
@@ -27,15 +31,16 @@ type logQueue struct {
 	closed  bool
 }
 
-func newLogQueue(w io.Writer) *logQueue {
-	q := &logQueue{w: w}
+// NewLogQueue returns a queue in front of w.
+func NewLogQueue(w io.Writer) *LogQueue {
+	q := &LogQueue{w: w}
 	q.changed = sync.NewCond(&q.mu)
 	go q.run()
 	return q
 }
 
 // Write implements io.Writer for whole lines. It never waits.
-func (q *logQueue) Write(line []byte) (int, error) {
+func (q *LogQueue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
@@ -48,7 +53,7 @@ func (q *logQueue) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func (q *logQueue) run() {
+func (q *LogQueue) run() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for {
@@ -71,18 +76,18 @@ func (q *logQueue) run() {
 	}
 }
 
-// close ends the queue when all is written, or when the time is over.
-func (q *logQueue) close(within time.Duration) {
+// Close ends the queue when all is written, or when the time is over.
+func (q *LogQueue) Close(within time.Duration) {
 	q.mu.Lock()
 	q.closed = true
 	q.changed.Broadcast()
 	q.mu.Unlock()
-	q.flush(within)
+	q.Flush(within)
 }
 
-// flush waits until all is written, or until the time is over: what waits is lost with
+// Flush waits until all is written, or until the time is over: what waits is lost with
 // the process.
-func (q *logQueue) flush(within time.Duration) {
+func (q *LogQueue) Flush(within time.Duration) {
 	over := false
 	t := time.AfterFunc(within, func() {
 		q.mu.Lock()
@@ -96,4 +101,11 @@ func (q *logQueue) flush(within time.Duration) {
 	for (len(q.waiting) > 0 || q.writing) && !over {
 		q.changed.Wait()
 	}
+}
+
+// Behind reports whether some lines have not been written yet.
+func (q *LogQueue) Behind() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.waiting) > 0 || q.writing
 }
