@@ -146,8 +146,9 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
+		a.op.Session = cmp.Or(op.Session, a.op.Session)
 	}
-	return was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+	return was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

@@ -98,8 +98,8 @@ func (l *LRM) kill(ctx context.Context, op *Op) {
 	short, cancel := context.WithTimeout(ctx, killWait)
 	l.findUnit(short, op)
 	cancel()
-	if unit := l.unitOf(op); unit != "" {
-		l.killUnit(ctx, op.Resource, unit)
+	if l.unitOf(op) != "" {
+		l.killUnit(ctx, op)
 	}
 	l.killProcesses(ctx, op.Resource)
 }

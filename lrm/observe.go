@@ -24,8 +24,8 @@ func isMount(op *Op) bool {
 // observe asks the kernel or systemd about a file system or a unit. If it is present, the
 // text says in what way.
 func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
-	if unit := l.unitOf(op); unit != "" {
-		return l.observeUnit(ctx, unit)
+	if l.unitOf(op) != "" {
+		return l.observeUnit(ctx, op)
 	}
 	if dir, err := l.mountOf(op).Dir(); err != nil {
 		return Present, "the table of mounts cannot be read: " + err.Error()
@@ -198,7 +198,7 @@ func mostOf(ctx context.Context) time.Time {
 // Those that stay are taken for left on purpose.
 func (l *LRM) awaitSpared(ctx context.Context, op *Op, unit string) {
 	for end := mostOf(ctx); ; {
-		if found, err := l.unitHasProcesses(ctx, unit); !found && err == nil {
+		if found, err := l.unitHasProcesses(ctx, op); !found && err == nil {
 			return
 		}
 		if time.Now().After(end) {
@@ -233,8 +233,9 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*killWait)
 	defer cancel()
 	l.findUnit(ctx, op)
-	if unit := l.unitOf(op); unit != "" {
-		found, _ := l.unitHasProcesses(ctx, unit) // what is unknown cannot be counted on
+	if l.unitOf(op) != "" {
+		l.noteSession(ctx, op)
+		found, _ := l.unitHasProcesses(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
 	} else {
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(l.processesOf(op.Resource)) == 0

@@ -162,29 +162,23 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 // runSystemd carries an operation on a unit out.
 func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 	op, unit := &r.Op, unitName(r.Op.Type)
-	b, err := l.dialSystemd(ctx)
-	if err == nil {
-		defer b.close()
-		r, err = l.systemdOp(ctx, b, r, unit)
-	}
+	missing, last := false, ""
+	err := l.withSystemd(ctx, func(b *bus) error {
+		done, err := l.systemdOp(ctx, b, r, unit)
+		if missing = errors.Is(err, ErrNotFound); err == nil { // the unit, not the bus
+			r = done
+		} else if ctx.Err() != nil {
+			last = b.lastState(unit)
+		}
+		return err
+	})
 	if err == nil {
 		return r
 	}
 	if ctx.Err() != nil {
-		last := ""
-		short, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		if b != nil {
-			if s, err := b.state(short, unit); err == nil {
-				last = fmt.Sprintf("unit %s is %s (%s)", unit, s.active, s.sub)
-				if left, _ := b.survivors(short, unit); s.stopped() {
-					last += left
-				}
-			}
-		}
 		return interrupted(r, context.Cause(ctx), "", last, "")
 	}
-	if errors.Is(err, ErrNotFound) && !(op.Name == "stop" && b == nil) {
+	if errors.Is(err, ErrNotFound) && (op.Name != "stop" || missing) {
 		if op.Name == "stop" || op.Name == "monitor" && op.Interval == 0 {
 			// What is not there does not run.
 			r.RC = map[string]int{"stop": OK, "monitor": ErrInstalled}[op.Name]
@@ -194,6 +188,21 @@ func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 		return notRunnable(r, err)
 	}
 	return failed(r, ErrGeneric, err.Error())
+}
+
+// lastState describes a unit whose operation has run out of time, or returns "".
+func (b *bus) lastState(unit string) string {
+	short, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	s, err := b.state(short, unit)
+	if err != nil {
+		return ""
+	}
+	last := fmt.Sprintf("unit %s is %s (%s)", unit, s.active, s.sub)
+	if left, _ := b.survivors(short, unit); s.stopped() {
+		last += left
+	}
+	return last
 }
 
 // systemdOp carries one operation out on a connection.

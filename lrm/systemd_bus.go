@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -60,6 +62,41 @@ func (l *LRM) dialSystemd(ctx context.Context) (*bus, error) {
 		return nil, err
 	}
 	return b.alsoEnding(giveUp), nil
+}
+
+// reexecPatience is how long systemd may be away. Upgrades of packages have it replace its program.
+const reexecPatience = 10 * time.Second
+
+// withSystemd calls f with a connection, and again with a new one if systemd or the bus has gone away meanwhile.
+func (l *LRM) withSystemd(ctx context.Context, f func(b *bus) error) error {
+	var awaySince time.Time
+	for {
+		b, err := l.dialSystemd(ctx)
+		away := err != nil && !awaySince.IsZero()
+		if err == nil {
+			err = f(b)
+			away = err != nil && (!b.conn.Connected() || unanswered(err))
+			b.close()
+		}
+		if awaySince.IsZero() {
+			awaySince = time.Now()
+		}
+		if !away || time.Since(awaySince) > reexecPatience {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(settlePause):
+		}
+	}
+}
+
+// unanswered reports whether an error is the bus's word that systemd has not taken or answered a call.
+func unanswered(err error) bool {
+	e, ok := errors.AsType[dbus.Error](err)
+	name, _ := strings.CutPrefix(e.Name, "org.freedesktop.DBus.Error.")
+	return ok && slices.Contains([]string{"NoReply", "Disconnected", "ServiceUnknown", "NameHasNoOwner"}, name)
 }
 
 // alsoEnding has the closing of the connection call a function.

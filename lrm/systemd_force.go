@@ -81,28 +81,25 @@ func (b *bus) processes(ctx context.Context, unit string) (pids []int, err error
 	return pids, nil
 }
 
-// eachUnit calls f for a unit and its parts until it fails.
-func (l *LRM) eachUnit(ctx context.Context, unit string, f func(b *bus, unit string) error) error {
-	b, err := l.dialSystemd(ctx)
-	if err != nil {
+// eachUnit calls f for the unit of a resource, its parts and its sessions until it fails.
+func (l *LRM) eachUnit(ctx context.Context, op *Op, f func(b *bus, unit string) error) error {
+	return l.withSystemd(ctx, func(b *bus) error {
+		units, err := b.withParts(ctx, l.unitOf(op))
+		if err == nil {
+			units, err = b.withHandlers(ctx, append(units, l.sessionsOf(ctx, b, op)...))
+		}
+		for i := 0; err == nil && i < len(units); i++ {
+			err = f(b, units[i])
+		}
 		return err
-	}
-	defer b.close()
-	units, err := b.withParts(ctx, unit)
-	if err == nil {
-		units, err = b.withHandlers(ctx, units)
-	}
-	for i := 0; err == nil && i < len(units); i++ {
-		err = f(b, units[i])
-	}
-	return err
+	})
 }
 
 // observeUnit reports whether a unit and its parts are stopped and empty. Processes that
 // KillMode= leaves behind on purpose allow no conclusion.
-func (l *LRM) observeUnit(ctx context.Context, unit string) (seen Observation, how string) {
+func (l *LRM) observeUnit(ctx context.Context, op *Op) (seen Observation, how string) {
 	seen = UnitEmpty
-	err := l.eachUnit(ctx, unit, func(b *bus, unit string) error {
+	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		left, err := b.unstopped(ctx, unit)
 		if err != nil || left != "" {
 			seen, how = Present, left
@@ -143,9 +140,9 @@ func (b *bus) unstopped(ctx context.Context, unit string) (string, error) {
 
 // unitHasProcesses reports whether there is anything in a unit for force to kill. Other units
 // than services are settings of the kernel.
-func (l *LRM) unitHasProcesses(ctx context.Context, unit string) (found bool, err error) {
-	found = !strings.HasSuffix(unit, ".service")
-	err = l.eachUnit(ctx, unit, func(b *bus, unit string) error {
+func (l *LRM) unitHasProcesses(ctx context.Context, op *Op) (found bool, err error) {
+	found = !strings.HasSuffix(l.unitOf(op), ".service")
+	err = l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		pids, err := b.processes(ctx, unit)
 		found = found || len(pids) > 0
 		return err
@@ -155,17 +152,17 @@ func (l *LRM) unitHasProcesses(ctx context.Context, unit string) (found bool, er
 
 // killUnit tells systemd to stop a unit, and kills its processes except a running ExecStop=.
 // That may be all that can end a container, or undo what a oneshot service did.
-func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
+func (l *LRM) killUnit(ctx context.Context, op *Op) {
 	ctx, cancel := context.WithTimeout(ctx, killWait)
 	defer cancel()
-	err := l.eachUnit(ctx, unit, func(b *bus, unit string) error {
+	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		// Without this job, Restart= would bring the service back.
 		// Where it is refused, as under RefuseManualStop=, the kill is all there is.
 		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
 		// It must not wait for the slow stop of a unit that is only ordered after this one.
 		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
 		if strings.HasSuffix(unit, ".mount") {
-			l.unmountUnit(ctx, b, resource, unit)
+			l.unmountUnit(ctx, b, op.Resource, unit)
 		}
 		isService := strings.HasSuffix(unit, ".service")
 		if !isService && !strings.HasSuffix(unit, ".scope") {
@@ -191,11 +188,11 @@ func (l *LRM) killUnit(ctx context.Context, resource, unit string) {
 				found = append(found, p)
 			}
 		}
-		l.killFound(resource, found)
+		l.killFound(op.Resource, found)
 		return nil
 	})
 	if err != nil {
-		l.cfg.Logger.Warn(fmt.Sprintf("killing the unit %s: %v", unit, err))
+		l.cfg.Logger.Warn(fmt.Sprintf("killing the unit %s: %v", l.unitOf(op), err))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 // stopUnit stops a unit, and succeeds only when its processes and its parts are gone.
 func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
+	sessions := l.sessionsOf(ctx, b, &r.Op) // while the main process still leads to them
 	// While quorate.service is stopping, the drop-in orders this job after the end of the
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.
@@ -34,6 +35,9 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		for _, job := range triggered { // if that is refused, the wait below fails
 			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, job, "replace")
 		}
+	}
+	for i := 0; err == nil && i < len(sessions); i++ {
+		err = b.endSession(ctx, sessions[i])
 	}
 	for err == nil && len(units) > 0 {
 		var left string

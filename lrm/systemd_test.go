@@ -36,6 +36,8 @@ type fakeSystemd struct {
 	exits bool
 	// stopModes are those of all stop jobs.
 	stopModes []string
+	// away is how many more calls get the bus's word that systemd has gone without an answer.
+	away int
 }
 
 func escaped(unit string) string {
@@ -55,6 +57,12 @@ func (f *fakeSystemd) path(unit string) dbus.ObjectPath {
 }
 
 func (f *fakeSystemd) LoadUnit(unit string) (dbus.ObjectPath, *dbus.Error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.away > 0 {
+		f.away--
+		return "", dbus.NewError("org.freedesktop.DBus.Error.NoReply", nil)
+	}
 	return f.path(unit), nil
 }
 
@@ -337,6 +345,19 @@ func TestAdoptedUnitGetsTheDropIn(t *testing.T) {
 	}
 }
 
+func TestOperationsOutlastAReexecOfSystemd(t *testing.T) {
+	f, address := privateBus(t)
+	cfg := Config{SystemBus: address, SystemdDir: t.TempDir()}
+	for _, name := range []string{"start", "monitor", "stop"} {
+		f.mu.Lock()
+		f.away = 5
+		f.mu.Unlock()
+		if r, _, _ := Once(t.Context(), cfg, Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Minute}); !r.Succeeded() {
+			t.Errorf("%s: %s", name, r.ExitReason)
+		}
+	}
+}
+
 func TestNoSystemBus(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.SystemBus = "unix:path=/nonexistent/bus" })
 	for name, rc := range map[string]int{"monitor": ErrInstalled, "start": ErrInstalled, "stop": ErrGeneric} {
@@ -371,7 +392,7 @@ func TestUnitThatAnotherMayStartIsNotReleased(t *testing.T) {
 			f.mu.Lock()
 			f.relation, f.units["web.service"] = relation, state
 			f.mu.Unlock()
-			if seen, how := bare(Config{SystemBus: address}).observeUnit(t.Context(), "data.mount"); (seen == Present) != (state == "active") {
+			if seen, how := bare(Config{SystemBus: address}).observeUnit(t.Context(), &Op{Class: "systemd", Type: "data.mount"}); (seen == Present) != (state == "active") {
 				t.Errorf("with an %s unit in %s: %v, %s", state, relation, seen, how)
 			}
 		}

@@ -22,6 +22,7 @@ type agentRow struct {
 
 var agentRows = []agentRow{
 	{"unit", "systemd unit", nil, installUnit},
+	{"session", "systemd unit with `PAMName=`", []string{"/etc/pam.d/su"}, installSessionUnit},
 	{"initscript", "init script under systemd", []string{"/lib/lsb/init-functions"}, installInitScript},
 	{"podman", "`podman`", []string{debianAgents + "podman", "/usr/bin/podman", "/usr/bin/crun"}, installPodman},
 	{"nginx", "`nginx`", []string{debianAgents + "nginx", "/usr/sbin/nginx"}, installNginx},
@@ -81,8 +82,8 @@ func (t tableTrial) name() string {
 }
 
 var shortTrials = []tableTrial{
-	{tableColumn{daemonKilled, quickStop}, []string{"unit", "nginx", "redis", "fs-builtin", "ip-lvs"}},
-	{tableColumn{partitioned, slowStop}, []string{"initscript"}},
+	{tableColumn{daemonKilled, quickStop}, []string{"unit", "session", "nginx", "redis", "fs-builtin", "ip-lvs"}},
+	{tableColumn{partitioned, slowStop}, []string{"initscript", "session"}},
 	{tableColumn{partitioned, slowStop}, []string{"podman"}},
 }
 

@@ -29,6 +29,12 @@ func installUnit(c *tableCluster, id string) tableService {
 	return c.writerService(id, "systemd:"+id)
 }
 
+// The main process is in a login session, and its worker outlives it there.
+func installSessionUnit(c *tableCluster, id string) tableService {
+	c.writeEverywhere(nodeUnits+id+".service", "[Service]\nUser=root\nPAMName=su\nExecStart=/bin/sh -c '"+c.writerCommand(id)+" serve & wait'\n")
+	return c.writerService(id, "systemd:"+id)
+}
+
 // Debian's init-functions hand each action to the unit that systemd generates for the
 // script. Its status is "not running" as soon as the stop has begun.
 func installInitScript(c *tableCluster, id string) tableService {
