@@ -129,10 +129,12 @@ func (s *scheduler) groupSentence(r *resource, w *Why) string {
 }
 
 func (s *scheduler) cloneSentence(name string, clone *resource, w *Why) string {
-	on := 0
+	on, verb := 0, "run"
 	for _, m := range w.Members {
 		if len(m.Nodes) > 0 && m.Blocked == "" {
-			on++
+			if on++; !slices.Equal(m.Running, m.Nodes) {
+				verb = "are to run"
+			}
 		}
 	}
 	if on == 0 {
@@ -150,7 +152,7 @@ func (s *scheduler) cloneSentence(name string, clone *resource, w *Why) string {
 	} else if clone.variant == cloneVariant && clone.is(rPromotable) && !slices.ContainsFunc(clone.children, func(in *resource) bool { return in.state(false) == rolePromoted }) {
 		where += "; none can be promoted (" + s.promotionObstacles(clone) + ")"
 	}
-	return fmt.Sprintf("%s: %d of %d instances run, on %s", name, on, len(w.Members), where)
+	return fmt.Sprintf("%s: %d of %d instances %s, on %s", name, on, len(w.Members), verb, where)
 }
 
 func firstReason(w *Why) string {

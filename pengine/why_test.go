@@ -126,3 +126,22 @@ func TestContributionsAddUpInEveryConformanceCase(t *testing.T) {
 	}
 	t.Logf("%d cases, %d score lines, %d contributions (%d replace the sum), %d actions", len(files), lines, terms, replaced, actions)
 }
+
+func TestWhyCallsNoPlannedInstanceRunning(t *testing.T) {
+	for want, history := range map[string]string{
+		"1 of 1 instances are to run, on a": "",
+		"1 of 1 instances run, on a": `<lrm_resource id="p" class="lsb" type="p"><lrm_rsc_op id="p_last_0" operation="start" operation_key="p_start_0"
+call-id="1" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:x"/></lrm_resource>`,
+	} {
+		root, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o">
+<nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes><node id="1" uname="a"/></nodes>
+<resources><clone id="c"><primitive id="p" class="lsb" type="p"/></clone></resources><constraints/></configuration>
+<status><node_state id="1" uname="a" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>`+history+`</lrm_resources></lrm></node_state></status></cib>`), "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := explained(t, root).Why("c").Sentence; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -133,7 +133,11 @@ func (m *Machine) addHeld(n *nodeStatus) {
 		return
 	}
 	m.config.Path("configuration", "resources").Walk(func(e *cib.Element) bool {
-		if e.Name == "primitive" && holds[e.ID()] > 0 {
+		switch {
+		case e.Name != "primitive" || holds[e.ID()] == 0:
+		case m.rules.Resources[e.ID()].Numbered: // a hold does not tell which instances
+			n.unreleased = append(n.unreleased, unknown(e.ID()))
+		default:
 			op := lrm.Op{Resource: e.ID(), Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type"), Name: "start"}
 			if !m.rules.Resources[e.ID()].Exclusive(false) {
 				op.Name = "promote"
@@ -175,9 +179,14 @@ func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
 	expired = expired && !(m.view.Apart && m.rules.Fencing)
 	for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
 		if !active[id] && (!expired || t.Hold(id, m.rules.Resources[id].Address) > 0) {
-			n.unreleased = append(n.unreleased, cib.New("lrm_resource", "id", id, pengine.UnreleasedAttribute, "true"))
+			n.unreleased = append(n.unreleased, unknown(id))
 		}
 	}
+}
+
+// unknown returns an entry for which [isUnknown] is true.
+func unknown(id string) *cib.Element {
+	return cib.New("lrm_resource", "id", id, pengine.UnreleasedAttribute, "true")
 }
 
 // isUnknown reports whether an entry only says that its node may or may not run the resource.

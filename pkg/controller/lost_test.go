@@ -246,6 +246,19 @@ func TestNewDCSaysWhatItDoesNotKnow(t *testing.T) {
 	w.wantReleased("ip")
 }
 
+// A hold names the primitive, and no instance of a globally unique clone has that name.
+func TestHeldInstancesOfAUniqueCloneAreUnknown(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.configure(`</resources>`, `<clone id="us"><meta_attributes id="us-m"><nvpair id="us-u" name="globally-unique" value="true"/></meta_attributes>
+<primitive id="u" class="ocf" provider="test" type="u"/></clone></resources>`)
+	w.publish(exclusion.Terms{Holds: map[string]time.Duration{"u": time.Hour}})
+	w.crash("n1", "n2", "n3")
+	w.awaitStatus("n2")
+	if got := w.shown("n3", "ip").text; strings.Count(got, "(ocf:test:u):\t Unknown (may run on n1)") != 3 || strings.Contains(got, "ORPHANED") {
+		t.Error(got)
+	}
+}
+
 // A service waits for the fence device, and an address does not.
 func TestUnknownLastsAsLongAsTheTakeoverWaits(t *testing.T) {
 	w := fencingWorld(t, "n1", "n2", "n3")

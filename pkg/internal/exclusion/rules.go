@@ -26,6 +26,8 @@ type Rule struct {
 	// Shared: no other node could take it over unless it is promoted. That is true of
 	// fence devices, and of anonymous clones with an instance for every node that are not confined to one.
 	Shared bool `json:"shared,omitempty"`
+	// Numbered: it is in a globally unique clone, whose instances have names of their own.
+	Numbered bool `json:"-"`
 	// Unmanaged also covers the maintenance of the resource and of the cluster.
 	Unmanaged bool `json:"unmanaged,omitempty"`
 	// Needed: an unmanaged primitive requires it, directly or not.
@@ -196,9 +198,10 @@ func (r *Rules) add(p pengine.Resource, here pengine.Node, everywhere bool) {
 	rule := Rule{Address: agents.IsAddress(p.Class(), p.Provider(), p.Type()), Unmanaged: !p.Managed(), Stop: p.Timeout("stop"),
 		Release: r.timeout(ReleaseTimeout+" of "+id, p.Meta()[ReleaseTimeout])}
 	rule.Shared = everywhere && !rule.Address || p.Class() == "stonith"
-	if top := p.Outermost(); rule.Address {
+	rule.Numbered = p.Outermost().Kind() == pengine.Clone && p.Outermost().Unique()
+	if rule.Address {
 		rule.NoLifetime = WithoutLifetime(p)
-		rule.ByStop = top.Kind() == pengine.Clone && top.Unique() || !agents.Understood(p.Class(), p.Provider(), p.Type(), p.Params(here))
+		rule.ByStop = rule.Numbered || !agents.Understood(p.Class(), p.Provider(), p.Type(), p.Params(here))
 	}
 	if p.Outermost().Promotable() {
 		rule.Demote = cmp.Or(p.Timeout("demote"), defaultTimeout)
