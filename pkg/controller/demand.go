@@ -28,6 +28,10 @@ func (m *Machine) byDevices(a *pengine.GraphAction, action string) bool {
 		delete(m.strikes, a.Node)
 		s = nil
 	}
+	if m.yields(a.Node) && (s == nil || s.key == "" && !s.firm && s.done.IsZero()) {
+		delete(m.strikes, a.Node)
+		return false
+	}
 	switch {
 	case s != nil: // the opposite, if under way, has to end first
 		if s.wanted = !opposite; s.queued {
@@ -47,6 +51,12 @@ func (m *Machine) byDevices(a *pengine.GraphAction, action string) bool {
 	m.dc.gate.parked = append(m.dc.gate.parked, a)
 	m.pending(s.target, s.action, s.waits(m))
 	return true
+}
+
+// yields reports whether this node is the leaving half of a pair, and has lost the other. It takes
+// nothing over, so fencing that one could only leave both without a node.
+func (m *Machine) yields(node string) bool {
+	return m.leaving && m.view.Apart && slices.Contains(m.view.Lost, node)
 }
 
 // unseen reports whether a lost node has not been a member since the cluster started.

@@ -105,6 +105,12 @@ func (m *Machine) fence(a *pengine.GraphAction) {
 	if m.byDevices(a, action) {
 		return
 	}
+	if m.yields(a.Node) {
+		m.news("tengine", "%s is lost and is not fenced, because this node is leaving", a.Node)
+		m.dc.gate.parked = append(m.dc.gate.parked, a)
+		m.leave() // the transition would wait for the fencing
+		return
+	}
 	can := "no fence device can reach it"
 	switch s := m.strikes[a.Node]; {
 	case s != nil:

@@ -51,6 +51,19 @@ func TestDeviceRecovers(t *testing.T) {
 	}
 }
 
+// The other half may be healthy, and would be the only node left.
+func TestLeavingHalfOfAPairFencesNobody(t *testing.T) {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2")
+	w.nodes["n1"].hang["ip_stop_0"] = true
+	w.nodes["n1"].m.Shutdown(w.now)
+	w.pass(time.Second)
+	w.crash("n2", "n1")
+	w.pass(10 * time.Second)
+	if w.shots(0); w.nodes["n1"].m.State() != Stopping {
+		t.Errorf("it does not leave, but is in %v", w.nodes["n1"].m.State())
+	}
+}
+
 // Failures of an earlier day do not count.
 func TestFailuresAreForgotten(t *testing.T) {
 	w := deviceWorld(t, "n1 n2 n3", "n1", "n2")
