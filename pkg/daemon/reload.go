@@ -28,7 +28,7 @@ type reloader struct {
 	opts  Options
 	log   *slog.Logger
 	links func() *link.Transport
-	keys  link.Keys
+	keys  atomic.Pointer[link.Keys]
 	conf  *hacf.Config // what the daemon runs by
 	plan  atomic.Pointer[v1.Plan]
 	hacf  []byte // the text that the daemon was started with
@@ -45,8 +45,9 @@ type reloader struct {
 
 func newReloader(o Options, s *settings, log *slog.Logger) *reloader {
 	r := &reloader{opts: o, log: log.With("component", "heartbeat"), links: func() *link.Transport { return s.links },
-		keys: s.keys, conf: s.conf, asked: make(chan func(string, bool, error))}
+		conf: s.conf, asked: make(chan func(string, bool, error))}
 	r.plan.Store(s.plan)
+	r.keys.Store(&s.keys)
 	warnOfPlan(&o, s.plan, r.log)
 	r.hacf, _ = bounded.ReadFile(filepath.Join(o.ConfigDir, "ha.cf"), bounded.Config)
 	if r.v1 = s.plan != nil; r.v1 {
@@ -92,17 +93,20 @@ func (r *reloader) reload() (text string, changed bool, err error) {
 		return "", false, err
 	}
 	text = path + " has not changed"
-	if !reflect.DeepEqual(*keys, r.keys) {
+	if !reflect.DeepEqual(keys, r.keys.Load()) {
+		if err := r.admitKeys(keys); err != nil {
+			return "", false, err
+		}
 		if err := r.links().SetKeys(*keys); err != nil {
 			return "", false, fmt.Errorf("%s: %w", path, err)
 		}
 		text = fmt.Sprintf("%s: key %d (%s) signs, %d key(s) are accepted", path, keys.Sign, keys.ByID[keys.Sign].Method, len(keys.ByID))
-		old, known := r.keys.ByID[keys.Sign]
+		old, known := r.keys.Load().ByID[keys.Sign]
 		if !known || !reflect.DeepEqual(old, keys.ByID[keys.Sign]) {
 			text += fmt.Sprintf("; key %d is new here and signs at once: nodes that do not have it yet drop what this node sends (first add it on all nodes and reload, then change the auth line)", keys.Sign)
 			r.log.Warn(fmt.Sprintf("Key %d is new here and signs at once: nodes that do not have it yet drop what this node sends", keys.Sign))
 		}
-		r.keys = *keys
+		r.keys.Store(keys)
 	}
 	return text + "; " + conf, changed, nil
 }

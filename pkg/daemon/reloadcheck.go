@@ -7,10 +7,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
@@ -35,6 +37,25 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 		ds = append(ds, f.In(filepath.Join(r.opts.ConfigDir, "haresources")))
 	}
 	return diag.Refusal(ds)
+}
+
+// admitKeys refuses keys with which this node could not hear its running peers.
+func (r *reloader) admitKeys(keys *link.Keys) error {
+	for id, old := range r.keys.Load().ByID {
+		if reflect.DeepEqual(old, keys.ByID[id]) {
+			return nil
+		}
+	}
+	if !slices.ContainsFunc(r.links().Peers(), func(p ccm.PeerStatus) bool { return runs(p, r.conf) && !r.removed(p) }) {
+		return nil
+	}
+	return fmt.Errorf("%s has none of the keys that the running nodes use; add the new key on all nodes before you remove the old one or, if this is intended, stop the daemon and start it again",
+		filepath.Join(r.opts.ConfigDir, "authkeys"))
+}
+
+// runs reports whether a peer is a live node or arbiter of a configuration.
+func runs(p ccm.PeerStatus, conf *hacf.Config) bool {
+	return p.Status != "dead" && p.Status != "init" && (conf.HasNode(p.Name) || conf.HasArbiter(p.Name))
 }
 
 // removed reports whether a peer was taken out of the cluster. It may still be running,
@@ -70,7 +91,7 @@ func isolating(old, conf *hacf.Config, peers []ccm.PeerStatus) (ds []diag.Diagno
 	}
 	live := 0
 	for _, p := range peers {
-		if p.Status == "dead" || p.Status == "init" || !old.HasNode(p.Name) && !old.HasArbiter(p.Name) {
+		if !runs(p, old) {
 			continue
 		}
 		if live++; !conf.HasNode(p.Name) && !conf.HasArbiter(p.Name) && conf.Autojoin == "none" {

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -68,7 +69,7 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 	if view, _ := d.cluster.View(); len(view.Older) > 0 && s.timing.Takeover != d.info.takeover {
 		return fmt.Errorf("%s: the timers cannot change while an older version runs on %s: upgrade that first", s.conf.File, strings.Join(view.Older, ", "))
 	}
-	if err := d.reloader.admit(s.conf, s.plan); err != nil {
+	if err := cmp.Or(d.reloader.admit(s.conf, s.plan), d.reloader.admitKeys(&s.keys)); err != nil {
 		return err
 	}
 	if err := unwritable(d.opts.StateDir); err != nil {

@@ -142,6 +142,7 @@ func TestKeyRotation(t *testing.T) {
 		}{
 			{"auth 2\n" + second, 0o644, "Bad permissions on keyfile [/etc/ha.d/authkeys]"},
 			{"auth 3\n" + second, 0o600, "Auth Key [3] not found"},
+			{"auth 1\n" + first, 0o600, "has none of the keys that the running nodes use"},
 		} {
 			c.write("litsha22", "/etc/ha.d/authkeys", bad.text, bad.mode)
 			r := c.run("litsha22", "quorate", "reload")
