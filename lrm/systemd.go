@@ -49,6 +49,9 @@ func (s unitState) stopped() bool { return s.active == "inactive" || s.active ==
 // noUnit is the error of systemd for a unit that does not exist.
 const noUnit = systemdName + ".NoSuchUnit"
 
+// unknownMethod is the error of an older systemd for a call that it lacks.
+const unknownMethod = "org.freedesktop.DBus.Error.UnknownMethod"
+
 // load returns the object of a unit, which systemd makes if it must.
 func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
 	var path dbus.ObjectPath

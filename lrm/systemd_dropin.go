@@ -23,7 +23,7 @@ func dropIn(unit string) string {
 	text := fmt.Sprintf("[Unit]\nDescription=Cluster Controlled %s\nBefore=quorate.service heartbeat.service pacemaker.service\n", strings.TrimSuffix(unit, ".service"))
 	switch filepath.Ext(unit) {
 	case ".service":
-		return text + "\n[Service]\nRestart=no\nRestartForceExitStatus=\n"
+		return text + "\n[Service]\nRestart=no\nRestartForceExitStatus=\nEnvironment=" + unitMark(unit) + "\n"
 	case ".mount", ".socket", ".timer", ".path":
 		return text
 	}

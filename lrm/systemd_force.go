@@ -86,7 +86,12 @@ func (l *LRM) eachUnit(ctx context.Context, op *Op, f func(b *bus, unit string) 
 	return l.withSystemd(ctx, func(b *bus) error {
 		units, err := b.withParts(ctx, l.unitOf(op))
 		if err == nil {
-			units, err = b.withHandlers(ctx, append(units, l.sessionsOf(ctx, b, op)...))
+			units, err = b.withHandlers(ctx, units)
+		}
+		if err == nil {
+			var sessions []string
+			sessions, err = l.sessionsOf(ctx, b, op)
+			units = append(units, sessions...)
 		}
 		for i := 0; err == nil && i < len(units); i++ {
 			err = f(b, units[i])
@@ -155,12 +160,15 @@ func (l *LRM) unitHasProcesses(ctx context.Context, op *Op) (found bool, err err
 func (l *LRM) killUnit(ctx context.Context, op *Op) {
 	ctx, cancel := context.WithTimeout(ctx, killWait)
 	defer cancel()
+	var stop []procStat // of all units, because su takes a command into a session
 	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
-		// Without this job, Restart= would bring the service back.
-		// Where it is refused, as under RefuseManualStop=, the kill is all there is.
-		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
-		// It must not wait for the slow stop of a unit that is only ordered after this one.
-		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
+		if !isSession(unit) { // its stop would end a stop command in it
+			// Without this job, Restart= would bring the service back.
+			// Where it is refused, as under RefuseManualStop=, the kill is all there is.
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+			// It must not wait for the slow stop of a unit that is only ordered after this one.
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
+		}
 		if strings.HasSuffix(unit, ".mount") {
 			l.unmountUnit(ctx, b, op.Resource, unit)
 		}
@@ -178,9 +186,8 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 			return err
 		}
 		control, _ := all["ControlPID"].Value().(uint32)
-		var stop []procStat
 		if s, err := b.state(ctx, unit); err == nil && (s.sub == "stop" || s.sub == "stop-post") {
-			stop = family(0, func(p *procStat) bool { return p.pid == int(control) })
+			stop = append(stop, family(0, func(p *procStat) bool { return p.pid == int(control) })...)
 		}
 		var found []procStat
 		for _, pid := range pids {

@@ -80,6 +80,13 @@ func (b *bus) triggeredBy(ctx context.Context, unit string) ([]string, error) {
 		return nil, err
 	}
 	// A reload of systemd makes it forget that the services of single connections belong to the socket.
+	name, _, _ = strings.Cut(name, "@")
+	connections, err := b.matching(ctx, name+"@*.service")
+	return append(units, connections...), err
+}
+
+// matching returns the loaded units whose names match a pattern.
+func (b *bus) matching(ctx context.Context, pattern string) (units []string, err error) {
 	var listed []struct {
 		Name, Description, Load, Active, Sub, Following string
 		Path                                            dbus.ObjectPath
@@ -87,9 +94,8 @@ func (b *bus) triggeredBy(ctx context.Context, unit string) ([]string, error) {
 		JobType                                         string
 		JobPath                                         dbus.ObjectPath
 	}
-	name, _, _ = strings.Cut(name, "@")
-	if err := b.manager.CallWithContext(ctx, systemdManager+".ListUnitsByPatterns", 0, []string{}, []string{name + "@*.service"}).Store(&listed); err != nil {
-		return nil, fmt.Errorf("%w: sessions of unit %s: %w", ErrSystemd, unit, err)
+	if err := b.manager.CallWithContext(ctx, systemdManager+".ListUnitsByPatterns", 0, []string{}, []string{pattern}).Store(&listed); err != nil {
+		return nil, fmt.Errorf("%w: listing the units %s: %w", ErrSystemd, pattern, err)
 	}
 	for _, u := range listed {
 		units = append(units, u.Name)

@@ -2,6 +2,10 @@ package lrm
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -10,17 +14,62 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
-// With PAMName=, or su in ExecStart=, logind moves the main process of a service into the scope of a
-// login session. Its children are then outside the unit, and systemd neither stops nor waits for them.
+// With PAMName= or su, logind moves processes of a service into the scope of a login session. They
+// are then outside the unit, and systemd neither stops nor waits for them.
 
-// sessionsOf returns the scopes that belong to a resource of class systemd: the one that it had when
-// it was started or found, and the one that it has now.
-func (l *LRM) sessionsOf(ctx context.Context, b *bus, op *Op) []string {
-	if l.resolved(op).Class != "systemd" {
-		return nil
+// sessionsOf returns the scopes that belong to a resource of class systemd. A unit that was started
+// without the drop-in has no mark, so only the session of its main process is known.
+func (l *LRM) sessionsOf(ctx context.Context, b *bus, op *Op) ([]string, error) {
+	unit := unitName(op.Type)
+	if l.resolved(op).Class != "systemd" || !strings.HasSuffix(unit, ".service") {
+		return nil, nil
 	}
-	now, _ := b.session(ctx, unitName(op.Type)) // the caller's next question reports a bus that fails
-	return slices.DeleteFunc(slices.Compact([]string{op.Session, now}), func(scope string) bool { return scope == "" })
+	ofMain, _ := b.session(ctx, unit) // the process may end between two questions
+	scopes, err := b.markedSessions(ctx, unit)
+	scopes = append(scopes, op.Session, ofMain)
+	slices.Sort(scopes)
+	return slices.DeleteFunc(slices.Compact(scopes), func(scope string) bool { return scope == "" }), err
+}
+
+// markedSessions returns the sessions with a process that has the mark of a service. Those of a
+// service whose KillMode= spares its children, as that of sshd does, are other people's logins.
+func (b *bus) markedSessions(ctx context.Context, unit string) (scopes []string, err error) {
+	all, err := b.matching(ctx, "session-*.scope")
+	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
+		return nil, nil
+	}
+	for i := 0; err == nil && i < len(all); i++ {
+		var pids []int
+		pids, err = b.processes(ctx, all[i])
+		if !slices.Contains(pids, os.Getpid()) && slices.ContainsFunc(pids, func(pid int) bool { return hasUnitMark(pid, unit) }) {
+			scopes = append(scopes, all[i])
+		}
+	}
+	if err != nil || len(scopes) == 0 {
+		return nil, err
+	}
+	s, err := b.service(ctx, unit)
+	if s.killMode == "process" || s.killMode == "none" {
+		return nil, err
+	}
+	return scopes, err
+}
+
+// unitMark is the entry that the drop-in adds to the environment of a service. A resource limit would
+// not do, because PAM resets those. The value is a hash, so that it needs no quoting.
+func unitMark(unit string) string {
+	h := fnv.New64a()
+	h.Write([]byte(unit))
+	return fmt.Sprintf("QUORATE_UNIT=%016x", h.Sum64())
+}
+
+func hasUnitMark(pid int, unit string) bool {
+	env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // it may have ended
+	return slices.Contains(strings.Split(string(env), "\x00"), unitMark(unit))
+}
+
+func isSession(unit string) bool {
+	return strings.HasPrefix(unit, "session-") && strings.HasSuffix(unit, ".scope")
 }
 
 // noteSession sets [Op.Session], because nothing leads to the scope once the main process has ended.
@@ -34,21 +83,28 @@ func (l *LRM) noteSession(ctx context.Context, op *Op) {
 	})
 }
 
-// endSession ends the processes of a session as systemd does those of a service. A stop of the
+// endSessions ends the processes of sessions as systemd does those of a service. A stop of the
 // scope would send SIGHUP too, and so kill a worker that is still flushing.
-func (b *bus) endSession(ctx context.Context, scope string) error {
-	signal := func(s syscall.Signal) { // if that is refused, the wait fails
-		b.manager.CallWithContext(ctx, systemdManager+".KillUnit", 0, scope, "all", int32(s))
+func (b *bus) endSessions(ctx context.Context, scopes []string) error {
+	signal := func(s syscall.Signal) {
+		for _, scope := range scopes { // if that is refused, the wait fails
+			b.manager.CallWithContext(ctx, systemdManager+".KillUnit", 0, scope, "all", int32(s))
+		}
 	}
 	signal(syscall.SIGTERM)
-	for end := mostOf(ctx); ; time.Sleep(settlePause) { // the next call fails when the time is over
-		if pids, err := b.processes(ctx, scope); err != nil || len(pids) == 0 {
+	for end := mostOf(ctx); len(scopes) > 0; {
+		switch pids, err := b.processes(ctx, scopes[0]); {
+		case err != nil: // also when the time is over
 			return err
-		}
-		if time.Now().After(end) {
+		case len(pids) == 0:
+			scopes = scopes[1:]
+			continue
+		case time.Now().After(end):
 			signal(syscall.SIGKILL)
 		}
+		time.Sleep(settlePause)
 	}
+	return nil
 }
 
 // session returns the login session that a running service has opened for its main process, or "".
@@ -68,7 +124,7 @@ func (b *bus) session(ctx context.Context, unit string) (string, error) {
 	}
 	err = b.conn.Object(systemdName, path).CallWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, systemdUnit, "Id").Store(&id)
 	scope, _ := id.Value().(string)
-	if !strings.HasPrefix(scope, "session-") || !strings.HasSuffix(scope, ".scope") {
+	if !isSession(scope) {
 		return "", err
 	}
 	// An older session is somebody's login, in which a process was started by hand.

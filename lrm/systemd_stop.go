@@ -13,7 +13,9 @@ import (
 
 // stopUnit stops a unit, and succeeds only when its processes and its parts are gone.
 func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	sessions := l.sessionsOf(ctx, b, &r.Op) // while the main process still leads to them
+	if now, _ := b.session(ctx, unit); now != "" { // while the main process still leads to it
+		r.Op.Session = now
+	}
 	// While quorate.service is stopping, the drop-in orders this job after the end of the
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.
@@ -36,8 +38,12 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, job, "replace")
 		}
 	}
-	for i := 0; err == nil && i < len(sessions); i++ {
-		err = b.endSession(ctx, sessions[i])
+	var sessions []string
+	if err == nil {
+		sessions, err = l.sessionsOf(ctx, b, &r.Op)
+	}
+	if err == nil {
+		err = b.endSessions(ctx, sessions)
 	}
 	for err == nil && len(units) > 0 {
 		var left string
@@ -85,7 +91,7 @@ func (b *bus) survivors(ctx context.Context, unit string) (string, error) {
 		return "", nil
 	}
 	list, err := b.processes(ctx, unit)
-	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == "org.freedesktop.DBus.Error.UnknownMethod" {
+	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
 		return "", nil
 	} else if err != nil || len(list) == 0 {
 		return "", err

@@ -29,10 +29,14 @@ func installUnit(c *tableCluster, id string) tableService {
 	return c.writerService(id, "systemd:"+id)
 }
 
-// The main process is in a login session, and its worker outlives it there.
+// The main process is in a login session, and its worker outlives it there. So does a second
+// worker, in a session to which the main process does not lead.
 func installSessionUnit(c *tableCluster, id string) tableService {
-	c.writeEverywhere(nodeUnits+id+".service", "[Service]\nUser=root\nPAMName=su\nExecStart=/bin/sh -c '"+c.writerCommand(id)+" serve & wait'\n")
-	return c.writerService(id, "systemd:"+id)
+	c.writeEverywhere(nodeUnits+id+".service", "[Service]\nUser=root\nPAMName=su\nExecStart=/bin/sh -c '"+c.writerCommand(id)+" serve & wait'\n"+
+		"ExecStartPost="+c.writerCommand(id+"-side")+" start\n")
+	service := c.writerService(id, "systemd:"+id)
+	service.writers = append(service.writers, c.records(id+"-side"))
+	return service
 }
 
 // Debian's init-functions hand each action to the unit that systemd generates for the
