@@ -63,7 +63,7 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 	}
 	for _, p := range s.Peers {
 		if p.Unfit {
-			out.Report(finding.DiskFull, p.Name, p.Name+" says that the file system of its state directory is full: it takes no changes and is not the DC; crm_mon there tells more")
+			out.Report(finding.DiskFull, p.Name, p.Name+" says that the file system of its state directory is full: it takes no changes, and is the DC only if no other member can be; crm_mon there tells more")
 			advise("free some space on " + p.Name)
 		}
 	}
