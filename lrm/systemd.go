@@ -90,6 +90,14 @@ func (b *bus) properties(ctx context.Context, unit, iface string, names ...strin
 	return all, nil
 }
 
+// realName returns the unit to which a name leads, or "" if that is not known. An alias may be
+// removed or changed while its unit runs, as by "systemctl disable".
+func (b *bus) realName(ctx context.Context, name string) string {
+	all, _ := b.properties(ctx, name, systemdUnit, "Id") // the operation reports a bus that fails
+	id, _ := all["Id"].Value().(string)
+	return id
+}
+
 // state asks for the state of a unit. One whose file was removed may still run.
 func (b *bus) state(ctx context.Context, unit string) (s unitState, err error) {
 	all, err := b.properties(ctx, unit, systemdUnit, "LoadState", "ActiveState", "SubState")
@@ -164,9 +172,13 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 
 // runSystemd carries an operation on a unit out.
 func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
-	op, unit := &r.Op, unitName(r.Op.Type)
+	op := &r.Op
 	missing, last := false, ""
 	err := l.withSystemd(ctx, func(b *bus) error {
+		if op.Unit == "" {
+			op.Unit = b.realName(ctx, unitName(op.Type))
+		}
+		unit := l.unitOf(op)
 		done, err := l.systemdOp(ctx, b, r, unit)
 		if missing = errors.Is(err, ErrNotFound); err == nil { // the unit, not the bus
 			r = done

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func (l *LRM) resolved(op *Op) *Op {
 // unitOf returns the unit that runs a resource, or "".
 func (l *LRM) unitOf(op *Op) string {
 	if l.resolved(op).Class == "systemd" {
-		return unitName(op.Type)
+		return cmp.Or(op.Unit, unitName(op.Type))
 	}
 	return op.Unit
 }
@@ -37,7 +38,7 @@ func (l *LRM) unitOf(op *Op) string {
 func (l *LRM) findUnit(ctx context.Context, op *Op) {
 	real := l.resolved(op)
 	if op.Class == "service" && real.Class == "systemd" { // an init script of that name may be installed later
-		op.Unit = unitName(op.Type)
+		op.Unit = l.unitOf(op)
 	}
 	if op.Unit != "" || real.Class != "lsb" && real.Class != "heartbeat" {
 		return

@@ -20,7 +20,7 @@ import (
 // sessionsOf returns the scopes that belong to a resource of class systemd. A unit that was started
 // without the drop-in has no mark, so only the session of its main process is known.
 func (l *LRM) sessionsOf(ctx context.Context, b *bus, op *Op) ([]string, error) {
-	unit := unitName(op.Type)
+	unit := l.unitOf(op)
 	if l.resolved(op).Class != "systemd" || !strings.HasSuffix(unit, ".service") {
 		return nil, nil
 	}
@@ -78,7 +78,7 @@ func (l *LRM) noteSession(ctx context.Context, op *Op) {
 		return
 	}
 	_ = l.withSystemd(ctx, func(b *bus) (err error) { // the stop looks again
-		op.Session, err = b.session(ctx, unitName(op.Type))
+		op.Session, err = b.session(ctx, l.unitOf(op))
 		return err
 	})
 }

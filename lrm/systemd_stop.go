@@ -20,7 +20,8 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.
 	b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
-	if err := l.returnUnit(ctx, b, unit); err != nil {
+	// An earlier version has put the drop-in under the alias.
+	if err := errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))); err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
 	}
 	if b.waitsForCluster(ctx, unit) {

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"bufio"
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -38,6 +39,8 @@ type fakeSystemd struct {
 	stopModes []string
 	// away is how many more calls get the bus's word that systemd has gone without an answer.
 	away int
+	// alias is the unit to which alias.service leads, if any.
+	alias string
 }
 
 func escaped(unit string) string {
@@ -62,6 +65,9 @@ func (f *fakeSystemd) LoadUnit(unit string) (dbus.ObjectPath, *dbus.Error) {
 	if f.away > 0 {
 		f.away--
 		return "", dbus.NewError("org.freedesktop.DBus.Error.NoReply", nil)
+	}
+	if unit == "alias.service" {
+		unit = cmp.Or(f.alias, "none.service")
 	}
 	return f.path(unit), nil
 }
@@ -138,6 +144,7 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 		load, active = "not-found", "inactive"
 	}
 	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant("sub-" + active),
+		"Id":               dbus.MakeVariant(u.unit),
 		"Before":           dbus.MakeVariant([]string{"quorate.service"}),
 		"StopWhenUnneeded": dbus.MakeVariant(u.f.relation == "Wants"),
 		u.f.relation:       dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}, "slow.service": {"data.mount"}}[u.unit])}, nil
@@ -329,6 +336,22 @@ func TestServiceThatChangesItsKindIsNotLeftRunning(t *testing.T) {
 	r.write(script, "exit 0")
 	if res := do("stop", time.Second); res.Succeeded() {
 		t.Errorf("the unit is left: %+v", res)
+	}
+}
+
+func TestUnitOutlivesItsAlias(t *testing.T) {
+	for _, later := range []string{"", "bad.service"} {
+		f, address := privateBus(t)
+		r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, t.TempDir() })
+		for _, step := range []struct{ alias, op, state string }{{"web.service", "start", "active"}, {later, "monitor", "active"}, {later, "stop", "inactive"}} {
+			f.mu.Lock()
+			f.alias = step.alias
+			f.mu.Unlock()
+			res := r.do(Op{Resource: "u", Class: "systemd", Type: "alias", Name: step.op, Timeout: time.Minute})
+			if res.RC != OK || f.is("web.service") != step.state {
+				t.Errorf("after a %s with the alias %q, the unit is %s: %+v", step.op, step.alias, f.is("web.service"), res)
+			}
+		}
 	}
 }
 

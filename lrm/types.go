@@ -67,7 +67,7 @@ type Op struct {
 	StartRC  int  `json:",omitempty"`
 	// StopKilled, Incoming, Unit and Unreachable are the executor's too. StopKilled: a stop was
 	// killed, so the success of the next one proves nothing. Incoming: a migration may still
-	// bring the resource here. Unit is the unit of systemd behind an init script. Unreachable:
+	// bring the resource here. Unit is the unit of systemd behind an init script or an alias. Unreachable:
 	// force would find none of its processes, or its agent cannot stop it after they were killed.
 	StopKilled  bool   `json:",omitempty"`
 	Incoming    bool   `json:",omitempty"`
