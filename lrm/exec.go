@@ -111,7 +111,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	switch {
 	case isBuiltin && !separate:
 		r = l.runBuiltin(ctx, agent, r)
-	case real.Class == "systemd":
+	case real.Class == "systemd", l.lostItsUnit(ctx, op):
 		r = l.runSystemd(ctx, r)
 	default:
 		r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params

@@ -48,7 +48,7 @@ func (c *Core) prepare(op *Op) {
 		op.inherit(&a.op)
 	}
 	if op.Name != "stop" {
-		if a := c.active.m[op.Resource]; a != nil && sameAgent(&a.op, op) && (op.Class == "systemd" || op.Class == "service") {
+		if a := c.active.m[op.Resource]; a != nil && sameAgent(&a.op, op) {
 			op.Unit = a.op.Unit
 		}
 		c.active.asStarted(op)

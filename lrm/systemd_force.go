@@ -36,31 +36,57 @@ func (l *LRM) unitOf(op *Op) string {
 // findUnit sets [Op.Unit] if the resource is an init script that systemd is running as a unit.
 // The unit must be seen at work: systemd also knows one for a script that bypasses it.
 func (l *LRM) findUnit(ctx context.Context, op *Op) {
-	real := l.resolved(op)
-	if op.Class == "service" && real.Class == "systemd" { // an init script of that name may be installed later
+	if op.Class == "service" && l.resolved(op).Class == "systemd" { // an init script of that name may be installed later
 		op.Unit = l.unitOf(op)
 	}
-	if op.Unit != "" || real.Class != "lsb" && real.Class != "heartbeat" {
+	if op.Unit != "" {
 		return
+	}
+	name := l.scriptUnit(op)
+	if name == "" {
+		return
+	}
+	_ = l.withSystemd(ctx, func(b *bus) error { // without systemd the script runs the service itself
+		s, err := b.state(ctx, name)
+		if err == nil && !s.stopped() {
+			op.Unit = cmp.Or(b.realName(ctx, name), name)
+		}
+		return err
+	})
+}
+
+// scriptUnit returns the name under which an init script would hand its actions to systemd, or "".
+func (l *LRM) scriptUnit(op *Op) string {
+	real := l.resolved(op)
+	if real.Class != "lsb" && real.Class != "heartbeat" {
+		return ""
 	}
 	file, _, _ := l.script(real) // a missing one fails below
 	file, err := filepath.EvalSymlinks(file)
 	if dir, _ := filepath.EvalSymlinks(l.cfg.LSBDir); err != nil || filepath.Dir(file) != dir {
-		return
+		return ""
 	}
 	text, _ := os.ReadFile(file) // unreadable is as empty
 	if !slices.ContainsFunc(initLibraries, func(lib string) bool { return bytes.Contains(text, []byte(lib)) }) {
-		return
+		return ""
 	}
-	b, err := l.dialSystemd(ctx)
-	if err != nil {
-		return
+	return strings.TrimSuffix(filepath.Base(file), ".sh") + ".service"
+}
+
+// lostItsUnit reports whether an init script would monitor or stop another unit than the one that
+// it has started, because its name was an alias that has been removed or changed.
+func (l *LRM) lostItsUnit(ctx context.Context, op *Op) (lost bool) {
+	if op.Unit == "" || op.Name != "stop" && op.Name != "monitor" {
+		return false
 	}
-	defer b.close()
-	unit := strings.TrimSuffix(filepath.Base(file), ".sh") + ".service"
-	if s, err := b.state(ctx, unit); err == nil && !s.stopped() {
-		op.Unit = unit
+	if name := l.scriptUnit(op); name != "" && name != op.Unit {
+		_ = l.withSystemd(ctx, func(b *bus) error { // the script reports a systemd that fails
+			now := b.realName(ctx, name)
+			lost = now != "" && now != op.Unit
+			return nil
+		})
 	}
+	return lost
 }
 
 // processes returns the members of a unit's cgroup.

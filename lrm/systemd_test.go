@@ -355,6 +355,22 @@ func TestUnitOutlivesItsAlias(t *testing.T) {
 	}
 }
 
+func TestUnitOutlivesTheAliasOfItsInitScript(t *testing.T) {
+	f, address := privateBus(t)
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, t.TempDir() })
+	r.write(filepath.Join(r.root, "init.d/alias"), ": /lib/lsb/init-functions; [ $1 = start ] || exit 3")
+	f.set("web.service", "active")
+	for _, step := range []struct{ alias, op, state string }{{"web.service", "start", "active"}, {"", "monitor", "active"}, {"", "stop", "inactive"}} {
+		f.mu.Lock()
+		f.alias = step.alias
+		f.mu.Unlock()
+		res := r.do(Op{Resource: "u", Class: "lsb", Type: "alias", Name: step.op, Timeout: time.Minute})
+		if res.RC != OK || f.is("web.service") != step.state {
+			t.Errorf("after a %s, the unit is %s: %+v", step.op, f.is("web.service"), res)
+		}
+	}
+}
+
 func TestAdoptedUnitGetsTheDropIn(t *testing.T) {
 	f, address := privateBus(t)
 	f.set("web.service", "active")
