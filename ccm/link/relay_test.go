@@ -92,6 +92,8 @@ func TestSerialRing(t *testing.T) {
 	t.Parallel()
 	nodes, cables := ring(t, 3, 4, true)
 	eventually(t, "all hear all", sees(nodes))
+	// At first they may hear each other only through the third node.
+	eventually(t, "the cable is in use", func() bool { return nodes[1].log.has("Link node3:" + cables[1].Ends[0] + " up.") })
 	cables[1].Cut()
 	eventually(t, "the cut is noticed", func() bool { return nodes[1].log.has("Link node3:" + cables[1].Ends[0] + " dead.") })
 	if !sees(nodes)() {
