@@ -234,7 +234,6 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	defer cancel()
 	l.findUnit(ctx, op)
 	if l.unitOf(op) != "" {
-		l.noteSession(ctx, op)
 		found, _ := l.unitHasProcesses(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
 	} else {

@@ -90,12 +90,12 @@ func (b *bus) properties(ctx context.Context, unit, iface string, names ...strin
 	return all, nil
 }
 
-// realName returns the unit to which a name leads, or "" if that is not known. An alias may be
-// removed or changed while its unit runs, as by "systemctl disable".
-func (b *bus) realName(ctx context.Context, name string) string {
-	all, _ := b.properties(ctx, name, systemdUnit, "Id") // the operation reports a bus that fails
+// realName returns the unit to which a name leads. An alias may be removed or changed while its
+// unit runs, as by "systemctl disable".
+func (b *bus) realName(ctx context.Context, name string) (string, error) {
+	all, err := b.properties(ctx, name, systemdUnit, "Id")
 	id, _ := all["Id"].Value().(string)
-	return id
+	return id, err
 }
 
 // state asks for the state of a unit. One whose file was removed may still run.
@@ -175,15 +175,11 @@ func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 	op := &r.Op
 	missing, last := false, ""
 	err := l.withSystemd(ctx, func(b *bus) error {
-		if op.Unit == "" {
-			op.Unit = b.realName(ctx, unitName(op.Type))
-		}
-		unit := l.unitOf(op)
-		done, err := l.systemdOp(ctx, b, r, unit)
+		done, err := l.onRealUnit(ctx, b, &r)
 		if missing = errors.Is(err, ErrNotFound); err == nil { // the unit, not the bus
 			r = done
 		} else if ctx.Err() != nil {
-			last = b.lastState(unit)
+			last = b.lastState(l.unitOf(op))
 		}
 		return err
 	})
@@ -203,6 +199,28 @@ func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 		return notRunnable(r, err)
 	}
 	return failed(r, ErrGeneric, err.Error())
+}
+
+// onRealUnit carries an operation out on the unit behind its name. It notes that unit and its session
+// in r also if it fails, because a second attempt may no longer find them.
+func (l *LRM) onRealUnit(ctx context.Context, b *bus, r *Result) (done Result, err error) {
+	op := &r.Op
+	if op.Unit == "" {
+		if op.Unit, err = b.realName(ctx, unitName(op.Type)); err != nil {
+			return *r, err
+		}
+	}
+	unit, hasSessions := l.unitOf(op), l.resolved(op).Class == "systemd"
+	if hasSessions && op.Name == "stop" {
+		if err := b.noteSession(ctx, op, unit); err != nil {
+			return *r, err
+		}
+	}
+	done, err = l.systemdOp(ctx, b, *r, unit)
+	if hasSessions && err == nil && done.RC == OK && (op.Name == "start" || probe(op)) {
+		err = b.noteSession(ctx, &done.Op, unit)
+	}
+	return done, err
 }
 
 // lastState describes a unit whose operation has run out of time, or returns "".

@@ -49,7 +49,8 @@ func (l *LRM) findUnit(ctx context.Context, op *Op) {
 	_ = l.withSystemd(ctx, func(b *bus) error { // without systemd the script runs the service itself
 		s, err := b.state(ctx, name)
 		if err == nil && !s.stopped() {
-			op.Unit = cmp.Or(b.realName(ctx, name), name)
+			op.Unit, err = b.realName(ctx, name)
+			op.Unit = cmp.Or(op.Unit, name)
 		}
 		return err
 	})
@@ -74,19 +75,21 @@ func (l *LRM) scriptUnit(op *Op) string {
 }
 
 // lostItsUnit reports whether an init script would monitor or stop another unit than the one that
-// it has started, because its name was an alias that has been removed or changed.
-func (l *LRM) lostItsUnit(ctx context.Context, op *Op) (lost bool) {
+// it has started, because its name was an alias that has been removed or changed. If systemd
+// does not say, the script is not trusted.
+func (l *LRM) lostItsUnit(ctx context.Context, op *Op) bool {
 	if op.Unit == "" || op.Name != "stop" && op.Name != "monitor" {
 		return false
 	}
 	if name := l.scriptUnit(op); name != "" && name != op.Unit {
-		_ = l.withSystemd(ctx, func(b *bus) error { // the script reports a systemd that fails
-			now := b.realName(ctx, name)
-			lost = now != "" && now != op.Unit
-			return nil
+		now := ""
+		err := l.withSystemd(ctx, func(b *bus) (err error) {
+			now, err = b.realName(ctx, name)
+			return err
 		})
+		return err != nil || now != op.Unit
 	}
-	return lost
+	return false
 }
 
 // processes returns the members of a unit's cgroup.

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,10 @@ func (l *LRM) sessionsOf(ctx context.Context, b *bus, op *Op) ([]string, error) 
 	if l.resolved(op).Class != "systemd" || !strings.HasSuffix(unit, ".service") {
 		return nil, nil
 	}
-	ofMain, _ := b.session(ctx, unit) // the process may end between two questions
+	ofMain, err := b.session(ctx, unit)
+	if err != nil {
+		return nil, err
+	}
 	scopes, err := b.markedSessions(ctx, unit)
 	scopes = append(scopes, op.Session, ofMain)
 	slices.Sort(scopes)
@@ -73,14 +77,10 @@ func isSession(unit string) bool {
 }
 
 // noteSession sets [Op.Session], because nothing leads to the scope once the main process has ended.
-func (l *LRM) noteSession(ctx context.Context, op *Op) {
-	if l.resolved(op).Class != "systemd" {
-		return
-	}
-	_ = l.withSystemd(ctx, func(b *bus) (err error) { // the stop looks again
-		op.Session, err = b.session(ctx, l.unitOf(op))
-		return err
-	})
+func (b *bus) noteSession(ctx context.Context, op *Op, unit string) error {
+	now, err := b.session(ctx, unit)
+	op.Session = cmp.Or(now, op.Session)
+	return err
 }
 
 // endSessions ends the processes of sessions as systemd does those of a service. A stop of the
@@ -107,6 +107,9 @@ func (b *bus) endSessions(ctx context.Context, scopes []string) error {
 	return nil
 }
 
+// noProcess are the errors by which the versions of systemd say that a process has ended.
+var noProcess = []string{systemdName + ".NoUnitForPID", noUnit, "org.freedesktop.DBus.Error.UnixProcessIdUnknown"}
+
 // session returns the login session that a running service has opened for its main process, or "".
 func (b *bus) session(ctx context.Context, unit string) (string, error) {
 	if !strings.HasSuffix(unit, ".service") {
@@ -119,8 +122,11 @@ func (b *bus) session(ctx context.Context, unit string) (string, error) {
 	}
 	var path dbus.ObjectPath
 	var id dbus.Variant
-	if err := b.manager.CallWithContext(ctx, systemdManager+".GetUnitByPID", 0, pid).Store(&path); err != nil {
-		return "", err
+	err = b.manager.CallWithContext(ctx, systemdManager+".GetUnitByPID", 0, pid).Store(&path)
+	if e, ok := errors.AsType[dbus.Error](err); ok && slices.Contains(noProcess, e.Name) {
+		return "", nil
+	} else if err != nil {
+		return "", fmt.Errorf("%w: the unit of process %d: %w", ErrSystemd, pid, err)
 	}
 	err = b.conn.Object(systemdName, path).CallWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, systemdUnit, "Id").Store(&id)
 	scope, _ := id.Value().(string)

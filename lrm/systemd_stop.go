@@ -13,9 +13,6 @@ import (
 
 // stopUnit stops a unit, and succeeds only when its processes and its parts are gone.
 func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	if now, _ := b.session(ctx, unit); now != "" { // while the main process still leads to it
-		r.Op.Session = now
-	}
 	// While quorate.service is stopping, the drop-in orders this job after the end of the
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.

@@ -41,6 +41,10 @@ type fakeSystemd struct {
 	away int
 	// alias is the unit to which alias.service leads, if any.
 	alias string
+	// inSession: web.service runs in fakeSession, which has a process until it gets a signal.
+	inSession bool
+	// refuse is a property or GetUnitByPID, whose next call fails.
+	refuse string
 }
 
 func escaped(unit string) string {
@@ -77,8 +81,6 @@ type unitProcess struct {
 	PID     uint32
 	Command string
 }
-
-func (f *fakeSystemd) GetUnitProcesses(string) ([]unitProcess, *dbus.Error) { return nil, nil }
 
 func (f *fakeSystemd) Subscribe() *dbus.Error { return nil }
 
@@ -154,6 +156,12 @@ func (u unitObject) Get(iface, name string) (dbus.Variant, *dbus.Error) {
 	all, _ := u.GetAll(iface)
 	u.f.mu.Lock()
 	defer u.f.mu.Unlock()
+	if err := u.f.refusal(name); err != nil {
+		return dbus.Variant{}, err
+	}
+	if name == "MainPID" && u.f.inSession && u.f.units[u.unit] == "active" {
+		return dbus.MakeVariant(uint32(fakePID)), nil
+	}
 	if name == "Type" && u.f.exits {
 		u.f.units[u.unit] = "failed"
 		return dbus.MakeVariant("simple"), nil
@@ -214,7 +222,7 @@ func privateBus(t *testing.T) (*fakeSystemd, string) {
 	if err := conn.Export(f, systemdPath, systemdManager); err != nil {
 		t.Fatal(err)
 	}
-	for _, u := range []string{"web.service", "bad.service", "slow.service", "data.mount", "none.service", "quorate.service"} {
+	for _, u := range []string{"web.service", "bad.service", "slow.service", "data.mount", "none.service", "quorate.service", fakeSession} {
 		if err := conn.Export(unitObject{f, u}, f.path(u), "org.freedesktop.DBus.Properties"); err != nil {
 			t.Fatal(err)
 		}
