@@ -86,6 +86,17 @@ func TestFlappingSharesAnEntry(t *testing.T) {
 	}
 }
 
+func TestKeptResourceHasNotRestarted(t *testing.T) {
+	s := cluster(t, 10, "a", "a", "b")
+	var err error
+	if s.Root, err = cib.Parse([]byte(strings.Replace(s.Root.String(), `call-id="1"`, `call-id="0"`, 1)), "test"); err != nil {
+		t.Fatal(err)
+	}
+	if got := watcher(t, "a")(s, Quiet); got != "[]" {
+		t.Error(got)
+	}
+}
+
 func TestLogIsBounded(t *testing.T) {
 	dir := t.TempDir()
 	log, _ := Open(dir)

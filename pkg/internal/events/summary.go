@@ -52,13 +52,14 @@ func (s *summary) node(name string) *nodeSummary {
 	return nil
 }
 
-// startKeys identifies the last successful start of each resource on each node.
+// startKeys identifies the last successful start of each resource on each node. One without a call
+// only stands for a resource that a restarted daemon has kept.
 func startKeys(res *pengine.Result) map[[2]string]string {
 	out := map[[2]string]string{}
 	for _, n := range res.Nodes() {
 		for _, r := range n.History().First("lrm_resources").All("lrm_resource") {
 			for _, op := range r.Children {
-				if op.Get("operation") == "start" && op.Get("rc-code") == "0" {
+				if op.Get("operation") == "start" && op.Get("rc-code") == "0" && op.Get("call-id") != "0" {
 					out[[2]string{r.ID(), n.Name()}] = op.Get("transition-key")
 				}
 			}
