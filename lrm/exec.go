@@ -108,6 +108,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = real.Params
+	before := l.beforeStop(op)
 	switch {
 	case isBuiltin && !separate:
 		r = l.runBuiltin(ctx, agent, r)
@@ -124,7 +125,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	r = concealSecrets(r, op, missing)
 	switch {
 	case op.Name == "stop":
-		l.checkStop(ctx, &r)
+		l.checkStop(ctx, &r, before)
 	case op.Name == "start" && !answered(&r):
 		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"golang.org/x/sys/unix"
 )
 
 // observePause is the time between two observations of a resource that is still present.
@@ -119,7 +118,7 @@ func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how stri
 
 // checkStop compares the result of a stop with what can be observed. An agent's umount
 // succeeds although a bind mount remains, and systemctl although processes do.
-func (l *LRM) checkStop(ctx context.Context, r *Result) {
+func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	op := &r.Op
 	if r.Succeeded() && isMount(op) { // before the device is looked at, so that two stops cannot each leave that to the other
 		l.unmounted.Store(op.Resource, true)
@@ -145,9 +144,8 @@ func (l *LRM) checkStop(ctx context.Context, r *Result) {
 			l.awaitProcesses(ctx, r)
 		}
 	}
-	// A service that is a unit by now may have been started by an init script.
-	if r.Succeeded() && (needsMark(op) || op.Class == "service" && l.resolved(op).Class == "systemd") {
-		l.endChildren(ctx, r)
+	if r.Succeeded() {
+		l.endLeft(ctx, r, before)
 	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
 		l.awaitSpared(ctx, op, unit)
@@ -163,26 +161,6 @@ func lostInterface(op *Op) bool {
 	}
 	_, err := net.InterfaceByName(name)
 	return err != nil
-}
-
-// stopsOneProcess are the OCF agents that look only at one process. That of "anything" may be a
-// wrapper of the server, and PostgreSQL's backends can go on writing after its main process was killed.
-// Web servers and databases are known by a pid file, which may be gone or have another name by now.
-var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms", "apache", "nginx", "mysql"}
-
-// endChildren ends the processes that a successful stop has left.
-func (l *LRM) endChildren(ctx context.Context, r *Result) {
-	for _, p := range l.processesOf(r.Op.Resource) {
-		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
-	}
-	for end := mostOf(ctx); len(l.processesOf(r.Op.Resource)) > 0 && ctx.Err() == nil; time.Sleep(proofPause) {
-		if time.Now().After(end) {
-			l.killProcesses(ctx, r.Op.Resource)
-		}
-	}
-	if left := l.processesOf(r.Op.Resource); len(left) > 0 {
-		r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, "these processes of its program do not end: "+describe(left, r.Op.hide)
-	}
 }
 
 // mostOf is when nine tenths of the time that a stop has left are over.
@@ -213,6 +191,11 @@ func (l *LRM) awaitSpared(ctx context.Context, op *Op, unit string) {
 // daemon. The others only change settings of the kernel or files.
 var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql", "pgsqlms"}
 
+func mayHaveProcesses(op *Op) bool {
+	_, builtin := agents.Lookup("ocf", "quorate", op.Type)
+	return op.Class != "stonith" && op.Provider != "pacemaker" && (!builtin || op.Class == "systemd" || slices.Contains(withProcesses, op.Type))
+}
+
 // stopNeedsService are the OCF agents whose stop fails for a service that was killed. pgsqlms
 // recovers a crashed server only by starting it, which a node without a lease must not do.
 var stopNeedsService = []string{"pgsqlms"}
@@ -226,8 +209,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 			op.Device = dev.Path()
 		}
 	}
-	_, builtin := agents.Lookup("ocf", "quorate", op.Type)
-	if op.Class == "stonith" || op.Provider == "pacemaker" || builtin && op.Class != "systemd" && !slices.Contains(withProcesses, op.Type) {
+	if !mayHaveProcesses(op) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*killWait)

@@ -51,6 +51,12 @@ func (l *LRM) takeUnit(ctx context.Context, b *bus, unit string) error {
 	return nil
 }
 
+// isTaken reports whether a unit is between takeUnit and returnUnit.
+func (l *LRM) isTaken(unit string) bool {
+	_, err := os.Stat(filepath.Join(l.cfg.SystemdDir, unit+".d", dropInName))
+	return err == nil
+}
+
 // returnUnit takes back what takeUnit did.
 func (l *LRM) returnUnit(ctx context.Context, b *bus, unit string) error {
 	dir, removed := filepath.Join(l.cfg.SystemdDir, unit+".d"), false

@@ -116,7 +116,7 @@ func (l *LRM) eachUnit(ctx context.Context, op *Op, f func(b *bus, unit string) 
 	return l.withSystemd(ctx, func(b *bus) error {
 		units, err := b.withParts(ctx, l.unitOf(op))
 		if err == nil {
-			units, err = b.withHandlers(ctx, units)
+			units, err = l.withHandlers(ctx, b, units)
 		}
 		if err == nil {
 			var sessions []string

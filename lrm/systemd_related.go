@@ -131,15 +131,15 @@ func (b *bus) firstActive(ctx context.Context, unit string, except []string, rel
 }
 
 // withHandlers adds the services that systemd starts when one of some units ends. A kill sets
-// them off, and they may start the unit again.
-func (b *bus) withHandlers(ctx context.Context, units []string) ([]string, error) {
+// them off, and they may start the unit again. One that runs as a resource has its own deadline.
+func (l *LRM) withHandlers(ctx context.Context, b *bus, units []string) ([]string, error) {
 	for _, unit := range units {
 		handlers, err := b.related(ctx, unit, "OnFailure", "OnSuccess")
 		if err != nil {
 			return nil, err
 		}
 		for _, handler := range handlers {
-			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) {
+			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) && !l.isTaken(handler) {
 				units = append(units, handler)
 			}
 		}

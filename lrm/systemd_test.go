@@ -446,6 +446,22 @@ func TestUnitThatAnotherMayStartIsNotReleased(t *testing.T) {
 	}
 }
 
+func TestForceLeavesAHandlerThatIsAResource(t *testing.T) {
+	for _, isResource := range []bool{false, true} {
+		f, address := privateBus(t)
+		f.relation = "OnFailure"
+		f.set("web.service", "active")
+		cfg := Config{SystemBus: address, SystemdDir: t.TempDir()}
+		if isResource {
+			Once(t.Context(), cfg, Op{Resource: "w", Class: "systemd", Type: "web", Name: "start", Timeout: time.Minute})
+		}
+		Kill(t.Context(), cfg, Op{Resource: "m", Class: "systemd", Type: "data.mount"})
+		if state := f.is("web.service"); (state == "active") != isResource {
+			t.Errorf("the handler is %s; it is a resource: %v", state, isResource)
+		}
+	}
+}
+
 func TestValidationNamesAMissingRequirement(t *testing.T) {
 	f, address := privateBus(t)
 	for relation, want := range map[string]string{"Requires": "unit data.mount requires web.service, which is not-found", "Wants": ""} {

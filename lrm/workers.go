@@ -1,0 +1,80 @@
+package lrm
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// stopsOneProcess are the OCF agents that look only at one process. That of "anything" may be a
+// wrapper of the server, and PostgreSQL's backends can go on writing after its main process was killed.
+// Web servers and databases are known by a pid file, which may be gone or have another name by now.
+var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms", "apache", "nginx", "mysql"}
+
+// beforeStop returns the processes by which [LRM.endLeft] tells the workers of a script's service.
+func (l *LRM) beforeStop(op *Op) []procStat {
+	if op.Name != "stop" || !mayHaveProcesses(op) || needsMark(op) || l.unitOf(op) != "" {
+		return nil
+	}
+	return l.processesOf(op.Resource)
+}
+
+// endLeft ends the processes of a service that a successful stop has left. Other agents than the
+// known ones may have launched a daemon that is shared, such as rpcbind, so only workers are ended.
+func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
+	op := &r.Op
+	left := func() []procStat { return l.processesOf(op.Resource) }
+	switch {
+	case needsMark(op), op.Class == "service" && l.resolved(op).Class == "systemd": // an init script may have started that one
+		endProcesses(ctx, r, left, func() { l.killProcesses(ctx, op.Resource) })
+	case len(before) > 0:
+		workers := func() []procStat { return workersAmong(left(), before) }
+		endProcesses(ctx, r, workers, func() { l.killFound(op.Resource, workers()) })
+	}
+}
+
+// workersAmong returns those of some processes whose parent has ended since an earlier look, with
+// their descendants. The parent of one that is newer than that look is known only by its group.
+func workersAmong(now, before []procStat) (workers []procStat) {
+	ended := slices.DeleteFunc(slices.Clone(before), func(p procStat) bool { return slices.ContainsFunc(now, p.same) })
+	lost := func(p procStat) bool {
+		if i := slices.IndexFunc(before, p.same); i >= 0 {
+			return slices.ContainsFunc(ended, func(e procStat) bool { return e.pid == before[i].ppid })
+		}
+		return !slices.ContainsFunc(now, func(q procStat) bool { return q.pid == p.ppid }) &&
+			slices.ContainsFunc(ended, func(e procStat) bool { return e.pgrp == p.pgrp })
+	}
+	for _, p := range now {
+		if lost(p) {
+			workers = append(workers, p)
+		}
+	}
+	for i := 0; i < len(workers); i++ {
+		for _, p := range now {
+			if p.ppid == workers[i].pid && !slices.ContainsFunc(workers, p.same) {
+				workers = append(workers, p)
+			}
+		}
+	}
+	return workers
+}
+
+// endProcesses asks some processes to end, kills them near the end of the stop's time, and fails
+// the stop if any remains.
+func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill func()) {
+	left := find()
+	for _, p := range left {
+		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
+	}
+	for end := mostOf(ctx); len(left) > 0 && ctx.Err() == nil; left = find() {
+		if time.Now().After(end) {
+			kill()
+		}
+		time.Sleep(proofPause)
+	}
+	if len(left) > 0 {
+		r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, "these processes of its program do not end: "+describe(left, r.Op.hide)
+	}
+}

@@ -1,0 +1,40 @@
+package lrm
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+func TestStopEndsWorkersAndLeavesASharedDaemon(t *testing.T) {
+	r := newRig(t, nil)
+	r.write(filepath.Join(r.run, "worker"), `trap "touch flushed; exit" TERM; touch there; while :; do sleep 0.01; done`)
+	r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; case $1 in
+start) sh -c 'echo $$ >pid; touch helps; while :; do sleep 0.01; done' &
+	until [ -e helps ]; do sleep 0.01; done
+	setsid sh -c 'echo $$ >master; sh worker & wait' & ;;
+stop) kill $(cat master); while grep -qs '^State:.[^Z]' /proc/$(cat master)/status; do sleep 0.01; done ;;
+esac`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	r.do(op("svc", "start"))
+	eventually(t, "the worker runs", r.made)
+	res := r.do(op("svc", "stop"))
+	if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() {
+		t.Errorf("%+v; the orderly end of the worker: %v", res, err)
+	}
+	if !alive(r.pid()) {
+		t.Error("the daemon that the start had launched beside the service was ended")
+	}
+}
+
+func TestWorkersAmong(t *testing.T) {
+	p := func(pid, parent, group int) procStat { return procStat{pid: pid, ppid: parent, pgrp: group} }
+	master, helper := p(10, 1, 9), p(20, 1, 20)
+	before := []procStat{master, p(11, 10, 11), p(12, 11, 11), helper, p(21, 20, 20)}
+	workers := []procStat{p(11, 1, 11), p(13, 1, 9), p(12, 11, 11)}
+	others := []procStat{helper, p(22, 20, 20), p(30, 1, 30)} // with a new child, and what the stop has launched
+	if got := workersAmong(slices.Concat(others, workers), before); !slices.Equal(got, workers) {
+		t.Errorf("%v, want %v", got, workers)
+	}
+}
