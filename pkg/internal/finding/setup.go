@@ -18,6 +18,8 @@ type Setup struct {
 	Unusable map[string]Obstacle `json:"unusable,omitempty"`
 	// Owners has "UID:GID" of the users whose data is on a file system of the cluster.
 	Owners map[string]string `json:"owners,omitempty"`
+	// DataShared: the service is a database that does not start on data of another uid, and its data directory is there.
+	DataShared bool `json:"data_shared,omitempty"`
 	// Version is the major version of a database server, such as 15 or 10.11.
 	Version []int `json:"version,omitempty"`
 	// UUID is that of the file system on the device of a Filesystem.

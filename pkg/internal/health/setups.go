@@ -65,6 +65,10 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 				o.Remedy = unlessIntended(o.Remedy, r.ID)
 				obstacles[s.node] = append(obstacles[s.node], o)
 			}
+			if o, _, uid := otherOwner(s.Setup, list[i].Setup, list[i].node); uid && s.DataShared { // the warning is among the differences
+				o.Remedy = unlessIntended(o.Remedy, r.ID)
+				obstacles[s.node] = append(obstacles[s.node], o)
+			}
 			if found {
 				o.Starts = true
 				obstacles[s.node] = append(obstacles[s.node], o)
@@ -96,11 +100,8 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 	if o, found := unusable(standby, active, finding.BackendMissing); found {
 		add(o.Cause, "start there what listens on "+node+", or make that a resource in the same group", "%s", o.Text)
 	}
-	for _, name := range slices.Sorted(maps.Keys(standby.Owners)) {
-		if own, other := standby.Owners[name], active.Owners[name]; other != "" && own != other {
-			add(finding.OwnerDiffers, "give the user the same numbers on all nodes, with usermod and groupmod",
-				"the user %s has uid:gid %s, but %s on %s, and the data is on a file system of the cluster", name, own, other, node)
-		}
+	if o, differs, _ := otherOwner(standby, active, node); differs {
+		out = append(out, o)
 	}
 	if len(standby.Version) > 0 && slices.Compare(standby.Version, active.Version) < 0 {
 		dotted := func(v []int) string { return strings.ReplaceAll(strings.Trim(fmt.Sprint(v), "[]"), " ", ".") }
@@ -120,6 +121,18 @@ func differences(standby, active finding.Setup, node string) (out []finding.Obst
 		}
 	}
 	return out
+}
+
+// otherOwner reports whether a user of the service has other numbers on a standby, and whether the uid is among them.
+func otherOwner(standby, active finding.Setup, node string) (o finding.Obstacle, differs, uid bool) {
+	for _, name := range slices.Sorted(maps.Keys(standby.Owners)) {
+		if own, other := standby.Owners[name], active.Owners[name]; other != "" && own != other {
+			number, _, _ := strings.Cut(own, ":")
+			return finding.Obstacle{Resource: standby.Resource, Cause: finding.OwnerDiffers, Remedy: "give the user the same numbers on all nodes, with usermod and groupmod",
+				Text: fmt.Sprintf("the user %s has uid:gid %s, but %s on %s, and the data is on a file system of the cluster", name, own, other, node)}, true, !strings.HasPrefix(other, number+":")
+		}
+	}
+	return o, false, false
 }
 
 // otherAccess reports whether the Redis of a standby would admit other clients.

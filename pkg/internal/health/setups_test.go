@@ -48,6 +48,19 @@ func TestSetups(t *testing.T) {
 	}
 }
 
+func TestDatabaseOfAnotherUIDCannotTakeOver(t *testing.T) {
+	for numbers, want := range map[string]Level{"2:1": Degraded, "1:2": Healthy} {
+		in := scene{resources: primitive("r"), constraints: location("l", "r", "a", "100")}.input(t)
+		in.Local.Observed.Readiness.Setups = []finding.Setup{{Resource: "r", Active: true, Owners: map[string]string{"db": "1:1"}}}
+		for _, m := range in.Members {
+			m.Observed.Readiness.Setups = []finding.Setup{{Resource: "r", DataShared: true, Owners: map[string]string{"db": numbers}}}
+		}
+		if r := assess(t, in); r.State != want {
+			t.Errorf("%s: %s: %v", numbers, r.State, r.Findings)
+		}
+	}
+}
+
 func assess(t *testing.T, in Input) *Report {
 	r, err := Assess(in)
 	if err != nil {

@@ -61,6 +61,8 @@ type check struct {
 	access string
 	// prepares: its unit may create files before it starts the service.
 	prepares bool
+	// dataShared: it is a database that must own its data directory, which is on a file system of the cluster.
+	dataShared bool
 	// users and ports are those of the service, as far as the check has found them.
 	users []account
 	ports []netip.AddrPort
@@ -69,7 +71,9 @@ type check struct {
 func (c *check) run(ctx context.Context) {
 	c.ctx, c.absent = ctx, c.waitsFor()
 	if c.address.IsValid() {
-		c.checkAddress(ctx)
+		if c.candidate {
+			c.checkAddress(ctx)
+		}
 		c.checkTracked(ctx)
 		return
 	}

@@ -29,7 +29,10 @@ func localPort(address, port string) []netip.AddrPort {
 func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 	name, data := c.param("system_user", c.param("pgdba", "postgres")), c.param("datadir", c.param("pgdata", "/var/lib/pgsql/data"))
 	ctl := c.param("pgctl", filepath.Join(c.param("bindir", "/usr/bin"), "pg_ctl"))
-	c.needProgram(ctl)
+	if c.needProgram(ctl) {
+		c.needPostgresPrograms(ctl)
+	}
+	c.dataShared = c.shared(data)
 	who, st := c.needUser(name), c.needPath("data directory", data)
 	if who.Credential == nil || st == nil || !c.ok() {
 		return nil
@@ -76,6 +79,26 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 	c.needPostgresFiles(data, config, who, setting)
 	c.needPreloaded(filepath.Join(args[0], "../../lib"), setting)
 	return localPort("", lastLine(output))
+}
+
+// needPostgresPrograms checks what pg_ctl and the agent call. The data directory may not be there for a test that would miss them.
+func (c *check) needPostgresPrograms(ctl string) {
+	if real := resolve(ctl); filepath.IsAbs(ctl) && filepath.Base(real) == "pg_ctl" { // a wrapper may find the server anywhere
+		c.needProgram(filepath.Join(filepath.Dir(real), "postgres"))
+	}
+	c.needProgram(c.psql())
+}
+
+// needMySQLServer checks the program that an agent names, and the server which that launches if it is the packages' wrapper.
+func (c *check) needMySQLServer() {
+	binary := c.param("binary", "")
+	if binary != "" && !c.needProgram(binary) {
+		return
+	}
+	wrapped := binary == "" || slices.Contains([]string{"mysqld_safe", "mariadbd-safe"}, strings.TrimPrefix(binary, "/usr/bin/"))
+	if _, err := findProgram("mysqld"); err != nil && wrapped && c.real.Class == "ocf" && c.installed("mariadbd") != "" {
+		c.needProgram("mariadbd")
+	}
 }
 
 func lastLine(output string) string {
@@ -146,9 +169,7 @@ func mysqlRights(data string) func(string) fs.FileMode {
 
 func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	config := c.param("config", c.present("/etc/mysql/my.cnf"))
-	if binary := c.param("binary", ""); binary != "" {
-		c.needProgram(binary)
-	}
+	c.needMySQLServer()
 	file := c.needPath("configuration file", config)
 	settings := map[string]string{}
 	var options *tree
@@ -169,6 +190,7 @@ func (c *check) mysql(ctx context.Context, _ *service) []netip.AddrPort {
 	if c.real.Class != "ocf" { // the agents pass theirs on the command line
 		name, data = cmp.Or(settings["user"], name), cmp.Or(settings["datadir"], data)
 	}
+	c.dataShared = c.shared(data)
 	who := c.needUser(name)
 	c.needGroup(c.param("group", ""))
 	if !isTrue(c.param("enable_creation", "")) || exists(data) {

@@ -142,3 +142,19 @@ func TestMariaDBReadLock(t *testing.T) {
 		}
 	}
 }
+
+func TestPostgresProgramsAreCheckedBeforeItsDiskIsMounted(t *testing.T) {
+	for _, missing := range []string{"postgres", "psql"} {
+		files := map[string]string{"resource.d/heartbeat/pgsql": agent("exit 0", "exit 7"), "pg_ctl": "#!/bin/sh", "postgres": "#!/bin/sh", "psql": "#!/bin/sh"}
+		delete(files, missing)
+		round, root, _ := scene{files: files, resources: group(primitive("fs", "ocf:quorate:Filesystem", "device=none", "fstype=tmpfs", "directory=DIR/disk"),
+			primitive("db", "ocf:heartbeat:pgsql", "pgctl=DIR/pg_ctl", "psql=DIR/psql", "pgdata=DIR/disk/data", "pgdba=root"))}.build(t)
+		result, err := round.Run(t.Context(), root)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(causes(result), "db:program-missing") || !strings.Contains(fmt.Sprint(result.Readiness.Obstacles), "/"+missing) {
+			t.Errorf("without %s: %v", missing, result.Readiness.Obstacles)
+		}
+	}
+}

@@ -128,12 +128,20 @@ type hbaRule struct {
 	Rejects                     bool
 }
 
+// psql returns the client that the agent uses.
+func (c *check) psql() string {
+	if c.op.Type == "pgsql" {
+		return c.param("psql", "/usr/bin/psql")
+	}
+	return filepath.Join(c.param("bindir", "/usr/bin"), "psql")
+}
+
 // askPostgres asks as the agents do: with psql, as the owner of the server.
 func (c *check) askPostgres(ctx context.Context) {
 	owner := c.param("system_user", c.param("pgdba", "postgres"))
-	psql, host, database := filepath.Join(c.param("bindir", "/usr/bin"), "psql"), c.param("pghost", "/var/run/postgresql"), "postgres"
+	psql, host, database := c.psql(), c.param("pghost", "/var/run/postgresql"), "postgres"
 	if c.op.Type == "pgsql" {
-		psql, host, database = c.param("psql", "/usr/bin/psql"), c.param("pghost", c.param("socketdir", "")), c.param("pgdb", "template1")
+		host, database = c.param("pghost", c.param("socketdir", "")), c.param("pgdb", "template1")
 	}
 	who, _ := agents.Credential(owner)
 	if who == nil {

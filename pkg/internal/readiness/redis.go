@@ -69,6 +69,7 @@ func (c *check) redis(ctx context.Context, s *service) (ports []netip.AddrPort) 
 	c.needWritable("log", log, as)
 	if c.real.Class != "ocf" { // the agent passes its own
 		c.needWritable("socket", get("unixsocket"), as)
+		c.needRunDirectory("socket", get("unixsocket"), as)
 	}
 	if c.logs = append(c.logs, log); c.ok() && s.program != "" && (log == "" || filepath.IsAbs(log)) {
 		c.testRedis(ctx, s, as)

@@ -124,7 +124,8 @@ func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
 	var due []*check
 	for _, rsc := range p.resources {
 		out.Found = append(out.Found, r.setByHand(rsc)...)
-		if !rsc.candidate {
+		// A failed health check bans its address, just when the server is worth a look.
+		if !rsc.candidate && !slices.ContainsFunc(rsc.trackers, func(t *resource) bool { return t.here }) {
 			continue
 		}
 		c := &check{round: r, resource: rsc, Checked: Checked{Digest: rsc.digest(), Loaded: o.Memory[rsc.id].Loaded}}

@@ -116,7 +116,7 @@ func (c *check) describeSetup(ctx context.Context, s *service) {
 		}
 	}
 	if !isProxy(family) && c.followsMount() {
-		c.Setup.Owners = map[string]string{}
+		c.Setup.Owners, c.Setup.DataShared = map[string]string{}, c.dataShared
 		for _, u := range c.users {
 			c.Setup.Owners[u.name] = fmt.Sprintf("%d:%d", u.Uid, u.Gid)
 		}

@@ -50,6 +50,28 @@ nft 'table inet f { chain in { type filter hook input priority 0; tcp dport 8080
 	}
 }
 
+func TestProxyThatIsDownIsTested(t *testing.T) {
+	if !isolate(t) {
+		return
+	}
+	if _, err := findProgram("nginx"); err != nil {
+		t.Skip("SKIPPED: nginx is not installed")
+	}
+	succeeds(t, "sh", "-ec", "mount -t tmpfs -o mode=755 none /etc/nginx; echo 'lisen 80;' >/etc/nginx/nginx.conf")
+	round, root, _ := scene{
+		resources:   primitive("vip", "ocf:quorate:IPaddr", "ip=192.0.2.10") + primitive("t", "ocf:quorate:Track", "check=process", "request=nginx", "name=up"),
+		constraints: `<rsc_location id="l" rsc="vip"><rule id="r" score="-INFINITY"><expression id="e" attribute="up" operation="ne" value="ok"/></rule></rsc_location>`,
+		active:      "t",
+	}.build(t)
+	result, err := round.Run(t.Context(), root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(fmt.Sprint(result.Found), `unknown directive "lisen"`) || len(result.Readiness.Obstacles) > 0 {
+		t.Errorf("found %v and %v", result.Found, result.Readiness.Obstacles)
+	}
+}
+
 func TestProxyOlderThanItsConfiguration(t *testing.T) {
 	file, first := t.TempDir()+"/conf", process{pid: 1}
 	c := onNodeB()

@@ -13,7 +13,7 @@ import (
 // unitDirs are where systemd looks for units, in the order of precedence.
 var unitDirs = []string{"/etc/systemd/system.control", "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"}
 
-// unit has the values of each setting in the section Service. Whether systemd has loaded
+// unit has the values of each setting in the section Service, and its needs from the section Unit. Whether systemd has loaded
 // the unit is for validate-all to say.
 type unit map[string][]string
 
@@ -29,7 +29,9 @@ func (u unit) parse(text string) {
 		switch name, value = strings.TrimSpace(name), strings.TrimSpace(value); {
 		case strings.HasPrefix(line, "["):
 			section = line
-		case !ok || section != "[Service]" || strings.HasPrefix(name, "#") || strings.HasPrefix(name, ";"):
+		case !ok || section != "[Service]" && (section != "[Unit]" || !isNeed(name)) || strings.HasPrefix(name, "#") || strings.HasPrefix(name, ";"):
+		case value == "" && conditionKind(name) != "":
+			maps.DeleteFunc(u, func(other string, _ []string) bool { return conditionKind(other) == conditionKind(name) })
 		case value == "":
 			delete(u, name)
 		default:
@@ -157,6 +159,7 @@ func (c *check) checkUnit(name string) (command []string, ok bool) {
 			c.needPath("environment file", file)
 		}
 	}
+	c.needConditions(u)
 	c.unit = u
 	return u.command(), true
 }
@@ -220,7 +223,7 @@ func (c *check) needUnprotected(path string) {
 // needRunDirectory checks the directory of a socket or pid file, also below /run, if the unit has no way to create it.
 func (c *check) needRunDirectory(what, path string, as account) {
 	dir, user := filepath.Dir(path), c.unit.literal("User")
-	if user == "" || user == "root" || c.prepares || len(c.unit["RuntimeDirectory"]) > 0 || !filepath.IsAbs(path) || !c.ok() || c.waits(dir, c.provider(dir)) {
+	if user == "" || user == "root" || c.prepares || c.unit.makesAtRunTime(dir) || !filepath.IsAbs(path) || !c.ok() || c.waits(dir, c.provider(dir)) {
 		return
 	}
 	if st, err := os.Stat(dir); err != nil {
@@ -228,4 +231,13 @@ func (c *check) needRunDirectory(what, path string, as account) {
 	} else if problem := denied(dir, st, as, mayWrite|mayEnter); problem != "" {
 		c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "%s", problem)
 	}
+}
+
+// makesAtRunTime reports whether RuntimeDirectory= may create a directory.
+func (u unit) makesAtRunTime(dir string) bool {
+	dir = strings.Replace(dir, "/var/run/", "/run/", 1)
+	return slices.ContainsFunc(strings.Fields(strings.Join(u["RuntimeDirectory"], " ")), func(name string) bool {
+		top, _, _ := strings.Cut(name, "/")
+		return strings.ContainsAny(name, `%:"'\`) || below(dir, "/run/"+top) || below(resolve(dir), "/run/"+top)
+	})
 }

@@ -40,7 +40,7 @@ func TestUnitWithPreparationNeedsEnvironmentAndLog(t *testing.T) {
 }
 
 func TestRunDirectoryThatNothingCreates(t *testing.T) {
-	for settings, ok := range map[string]bool{"User=mysql": false, "User=mysql\nRuntimeDirectory=no-such": true, "": true} {
+	for settings, ok := range map[string]bool{"User=mysql": false, "User=mysql\nRuntimeDirectory=no-such": true, "User=mysql\nRuntimeDirectory=other": false, "": true} {
 		c := onNodeB()
 		c.unit = unit{}
 		c.unit.parse("[Service]\n" + settings)
@@ -54,6 +54,22 @@ func TestBindMountsThatMoveFiles(t *testing.T) {
 	for bind, want := range map[string]bool{"/dev/log:/var/lib/haproxy/dev/log": false, "-/srv /etc:/etc:rbind": false, "/srv /srv/conf:/etc/haproxy": true} {
 		if got := (unit{"BindReadOnlyPaths": {bind}}).movesFiles(); got != want {
 			t.Errorf("%s: %v", bind, got)
+		}
+	}
+}
+
+func TestConditionsOfAUnit(t *testing.T) {
+	_, _, dir := scene{files: map[string]string{"there": ""}}.build(t)
+	for settings, ok := range map[string]bool{
+		"ConditionPathExists=DIR/there": true, "ConditionPathExists=DIR/gone": false, "AssertFileNotEmpty=DIR/gone": false,
+		"ConditionPathExists=!DIR/there": false, "ConditionPathExists=!DIR/gone": true, "ConditionPathExists=|DIR/gone": true, "ConditionPathExists=DIR/%i": true,
+		"ConditionPathExists=DIR/gone\nConditionHost=": true, "AssertPathExists=DIR/gone\nConditionHost=": false,
+		"ConditionPathExists=DIR/gone\nRequiresMountsFor=DIR": true, "ConditionPathExists=DIR/gone\nWants=network-online.target": false,
+	} {
+		c, u := onNodeB(), unit{}
+		u.parse("[Unit]\n" + strings.ReplaceAll(settings, "DIR", dir))
+		if c.needConditions(u); c.ok() != ok {
+			t.Errorf("%q: %v", settings, c.Obstacles)
 		}
 	}
 }
