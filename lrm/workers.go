@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -30,9 +31,30 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 	case needsMark(op), op.Class == "service" && l.resolved(op).Class == "systemd": // an init script may have started that one
 		endProcesses(ctx, r, left, func() { l.killProcesses(ctx, op.Resource) })
 	case len(before) > 0:
+		if now := awaitEffect(ctx, left, before); len(now) > 0 {
+			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although its stop has not ended %s [%d], which its agent had launched", op.Resource, clean(now[0].name), now[0].pid))
+		}
 		workers := func() []procStat { return workersAmong(left(), before) }
 		endProcesses(ctx, r, workers, func() { l.killFound(op.Resource, workers()) })
 	}
+}
+
+// effectPatience is how long a service may outlive a stop that only sends a signal. It is short because
+// it also delays the stop of an agent that has launched nothing but a shared daemon.
+const effectPatience = 2 * time.Second
+
+// awaitEffect waits until one of the topmost processes of an earlier look has ended. If none does, it returns them.
+func awaitEffect(ctx context.Context, find func() []procStat, before []procStat) []procStat {
+	tops := slices.DeleteFunc(slices.Clone(before), func(p procStat) bool {
+		return slices.ContainsFunc(before, func(q procStat) bool { return q.pid == p.ppid })
+	})
+	for end, most := time.Now().Add(effectPatience), mostOf(ctx); time.Now().Before(end) && time.Now().Before(most) && ctx.Err() == nil; time.Sleep(proofPause) {
+		now := find()
+		if slices.ContainsFunc(tops, func(p procStat) bool { return !slices.ContainsFunc(now, p.same) }) {
+			return nil
+		}
+	}
+	return tops
 }
 
 // workersAmong returns those of some processes whose parent has ended since an earlier look, with

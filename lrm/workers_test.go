@@ -8,23 +8,25 @@ import (
 )
 
 func TestStopEndsWorkersAndLeavesASharedDaemon(t *testing.T) {
-	r := newRig(t, nil)
-	r.write(filepath.Join(r.run, "worker"), `trap "touch flushed; exit" TERM; touch there; while :; do sleep 0.01; done`)
-	r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; case $1 in
+	for name, wait := range map[string]string{"a stop that waits": "while grep -qs '^State:.[^Z]' /proc/$(cat master)/status; do sleep 0.01; done", "one that does not": ""} {
+		r := newRig(t, nil)
+		r.write(filepath.Join(r.run, "worker"), `trap "touch flushed; exit" TERM; touch there; while :; do sleep 0.01; done`)
+		r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; case $1 in
 start) sh -c 'echo $$ >pid; touch helps; while :; do sleep 0.01; done' &
 	until [ -e helps ]; do sleep 0.01; done
-	setsid sh -c 'echo $$ >master; sh worker & wait' & ;;
-stop) kill $(cat master); while grep -qs '^State:.[^Z]' /proc/$(cat master)/status; do sleep 0.01; done ;;
+	setsid sh -c 'trap "sleep 0.2; exit" TERM; echo $$ >master; sh worker & wait' & ;;
+stop) kill $(cat master); `+wait+` ;;
 esac`)
-	t.Cleanup(func() { kill(r.processesOf("r1")) })
-	r.do(op("svc", "start"))
-	eventually(t, "the worker runs", r.made)
-	res := r.do(op("svc", "stop"))
-	if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() {
-		t.Errorf("%+v; the orderly end of the worker: %v", res, err)
-	}
-	if !alive(r.pid()) {
-		t.Error("the daemon that the start had launched beside the service was ended")
+		t.Cleanup(func() { kill(r.processesOf("r1")) })
+		r.do(op("svc", "start"))
+		eventually(t, "the worker runs", r.made)
+		res := r.do(op("svc", "stop"))
+		if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() {
+			t.Errorf("%s: %+v; the orderly end of the worker: %v", name, res, err)
+		}
+		if !alive(r.pid()) {
+			t.Errorf("%s has ended the daemon that the start had launched beside the service", name)
+		}
 	}
 }
 
