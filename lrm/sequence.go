@@ -352,12 +352,13 @@ func (s *sequence) overran(it *stopItem, now time.Time) bool {
 
 // awaited returns a dependant that has to stop first. One without a deadline gets half
 // of the time of a resource that has one. After force there is no time for one stop after the
-// other; only a file system still waits, because its agent would kill the stops of its users.
+// other, even with a new lease, which excuses no missed deadline. Only a file system still waits,
+// because its agent would kill the stops of its users.
 func (s *sequence) awaited(it *stopItem, now time.Time) *stopItem {
 	for _, user := range it.users {
 		switch {
 		case user.done:
-		case s.hurried(it) && it.forced && !it.patient && !isMount(&it.op) && user.forced && !user.forcing:
+		case it.forced && !it.patient && !isMount(&it.op) && user.forced && !user.forcing:
 		case s.hurried(it) && !it.Address && user.Force.IsZero() && s.reached(it.share(1, 2), now):
 		default:
 			return user
