@@ -57,16 +57,15 @@ func awaitEffect(ctx context.Context, find func() []procStat, before []procStat)
 	return tops
 }
 
-// workersAmong returns those of some processes whose parent has ended since an earlier look, with
-// their descendants. The parent of one that is newer than that look is known only by its group.
+// workersAmong returns those of some processes that have been orphaned since an earlier look, with
+// their descendants. What a stop launches itself is not among the processes of its service.
 func workersAmong(now, before []procStat) (workers []procStat) {
 	ended := slices.DeleteFunc(slices.Clone(before), func(p procStat) bool { return slices.ContainsFunc(now, p.same) })
 	lost := func(p procStat) bool {
 		if i := slices.IndexFunc(before, p.same); i >= 0 {
 			return slices.ContainsFunc(ended, func(e procStat) bool { return e.pid == before[i].ppid })
 		}
-		return !slices.ContainsFunc(now, func(q procStat) bool { return q.pid == p.ppid }) &&
-			slices.ContainsFunc(ended, func(e procStat) bool { return e.pgrp == p.pgrp })
+		return !slices.ContainsFunc(now, func(q procStat) bool { return q.pid == p.ppid })
 	}
 	for _, p := range now {
 		if lost(p) {

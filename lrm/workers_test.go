@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestStopEndsWorkersAndLeavesASharedDaemon(t *testing.T) {
@@ -34,9 +36,26 @@ func TestWorkersAmong(t *testing.T) {
 	p := func(pid, parent, group int) procStat { return procStat{pid: pid, ppid: parent, pgrp: group} }
 	master, helper := p(10, 1, 9), p(20, 1, 20)
 	before := []procStat{master, p(11, 10, 11), p(12, 11, 11), helper, p(21, 20, 20)}
-	workers := []procStat{p(11, 1, 11), p(13, 1, 9), p(12, 11, 11)}
-	others := []procStat{helper, p(22, 20, 20), p(30, 1, 30)} // with a new child, and what the stop has launched
+	workers := []procStat{p(11, 1, 11), p(13, 1, 13), p(12, 11, 11)}
+	others := []procStat{helper, p(22, 20, 20)} // with a new child
 	if got := workersAmong(slices.Concat(others, workers), before); !slices.Equal(got, workers) {
 		t.Errorf("%v, want %v", got, workers)
+	}
+}
+
+func TestStopEndsWhatTheServiceLaunchesDuringIt(t *testing.T) {
+	r := newRig(t, nil)
+	r.write(filepath.Join(r.run, "master"), `trap 'setsid sleep 1000 & exit' TERM; echo $$ >main; touch there; while :; do sleep 0.01; done`)
+	r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; case $1 in
+start) setsid sh master & ;;
+stop) kill $(cat main); while grep -qs '^State:.[^Z]' /proc/$(cat main)/status; do sleep 0.01; done; setsid sleep 1000 & echo $! >pid ;;
+esac`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	r.do(op("svc", "start"))
+	eventually(t, "the service runs", r.made)
+	res := r.do(op("svc", "stop"))
+	defer unix.Kill(r.pid(), unix.SIGKILL)
+	if left := r.processesOf("r1"); !res.Succeeded() || len(left) > 0 || !alive(r.pid()) {
+		t.Errorf("%s; left of the service: %v; what the stop has launched runs: %v", res.ExitReason, left, alive(r.pid()))
 	}
 }
