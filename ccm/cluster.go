@@ -129,6 +129,8 @@ type PeerStatus struct {
 	Left bool `json:",omitempty"`
 	// HeardBy are the other nodes that say they hear it, sorted.
 	HeardBy []string `json:",omitempty"`
+	// Deaf: it is heard, and says that it does not hear this node.
+	Deaf bool `json:",omitempty"`
 	// ConfigDigest is the digest of the peer's ha.cf, "" if never heard.
 	ConfigDigest string
 	// Slow: messages to it leave by a serial line now, which has no room for much.

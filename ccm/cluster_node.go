@@ -146,7 +146,7 @@ func (n *Node) Peers() []PeerStatus {
 			p.Type = "arbiter"
 		}
 		p.Version = n.versions[p.Name]
-		p.Unfit, p.Left, p.HeardBy = info.Alive && info.Unfit, info.Left, info.HeardBy
+		p.Unfit, p.Left, p.HeardBy, p.Deaf = info.Alive && info.Unfit, info.Left, info.HeardBy, info.Deaf
 		if p.Twin = cmp.Or(p.Twin, "an unknown address"); !info.Twin {
 			p.Twin = ""
 		}

@@ -14,6 +14,8 @@ type PeerInfo struct {
 	Unfit bool
 	// HeardBy are the others heard here that say they hear it, sorted.
 	HeardBy []string
+	// Deaf: it has been alive for a deadtime, and says that it does not hear this node.
+	Deaf bool
 	// Heard is when its last beat came, Confirmed the send time of the newest of
 	// our beats that it has echoed; 0: never.
 	Heard, Confirmed int64
@@ -35,6 +37,7 @@ func (m *Machine) Peers() []PeerInfo {
 				out[i].HeardBy = append(out[i].HeardBy, q.name)
 			}
 		}
+		out[i].Deaf = p.alive && p.row&m.self == 0 && m.now-p.since > m.deadtimeOf(p)
 		if p.ever {
 			out[i].Heard = p.heard
 		}

@@ -3,6 +3,8 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -112,6 +114,21 @@ func TestArbiter(t *testing.T) {
 		}
 		t.Logf("quorum is whole %v after the cut mends", c.whole(mended, pair...))
 		owner = next
+	})
+	c.sub("the arbiter does not hear the owner", func(t *testing.T, c *cluster) {
+		if _, err := exec.LookPath("nft"); err != nil {
+			t.Skip("SKIPPED: nft is not installed")
+		}
+		from := strings.TrimSpace(c.ok(owner, "sh", "-c", "ip -o -4 address show eth1 | sed 's,.*inet ,,; s,/.*,,'"))
+		c.ok("litarb", "sh", "-c", dropOnInput+"ip saddr "+from+" drop")
+		standby := pair[1-slices.Index(pair, owner)]
+		c.eventuallyPrints(standby, "quorate status", "the arbiter litarb does not hear "+owner, "if "+standby+" is lost, so is quorum")
+		c.ok("litarb", "sh", "-c", dropNothing)
+		c.until("the finding goes", func() (bool, string) {
+			out := c.sh(standby, "quorate status").out
+			return strings.Contains(out, "Nodes:") && !strings.Contains(out, "does not hear"), out
+		})
+		c.owned(floating, owner)
 	})
 	c.sub("the arbiter stops and returns", func(t *testing.T, c *cluster) {
 		c.stop("litarb")

@@ -240,7 +240,7 @@ func (a *assessment) quorumWithout(lost string) string {
 	for _, e := range st.Electorate {
 		if e.Votes > 0 {
 			voters[e.Name] = agree.Voter{Weight: e.Votes}
-			left[e.Name] = e.Name != lost && e.Counts && (st.View.Has(e.Name) || e.Arbiter && heard(peerOf(st, e.Name)))
+			left[e.Name] = e.Name != lost && e.Counts && (st.View.Has(e.Name) || e.Arbiter && a.votesWithout(e.Name, lost))
 		}
 	}
 	in := func(name string) bool { return left[name] }
@@ -255,6 +255,11 @@ func (a *assessment) quorumWithout(lost string) string {
 		}
 	}
 	return ""
+}
+
+// votesWithout reports whether an arbiter is heard, and hears the members that would be left without one.
+func (a *assessment) votesWithout(arbiter, lost string) bool {
+	return heard(peerOf(a.Local, arbiter)) && !slices.ContainsFunc(a.statuses(), func(st *client.Status) bool { return st.Node != lost && peerOf(st, arbiter).Deaf })
 }
 
 // lastVotes reports the nodes that quorum cannot do without.

@@ -91,6 +91,8 @@ func Network(st *client.Status) (fs Findings) {
 			fs.Put(strayFinding(Degraded, d.Strays[stray]))
 		case !heard(p) && len(p.HeardBy) > 0:
 			fs.Add(Degraded, "unreachable", p.Name, fmt.Sprintf("%s cannot hear %s, which is alive: it is heard by %s", st.Node, p.Name, strings.Join(p.HeardBy, ", ")), openPort(st, st.Node))
+		case p.Deaf && p.Type == "arbiter": // gossip reaches it through the others, and no view shows its loss
+			fs.Add(Degraded, "one-way", p.Name, fmt.Sprintf("one-way link: the arbiter %s does not hear %s, so it cannot vote for it", p.Name, st.Node), openPort(st, p.Name))
 		case heard(p) && deaf(st, p, opinion):
 			fs.Add(Degraded, "one-way", p.Name, fmt.Sprintf("one-way link: %s sends heartbeats but answers no probe, so it does not hear %s", p.Name, st.Node), openPort(st, p.Name))
 		}

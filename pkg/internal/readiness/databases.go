@@ -35,7 +35,7 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 	c.dataShared = c.shared(data)
 	who, st := c.needUser(name), c.needPath("data directory", data)
 	if who.Credential == nil || st == nil || !c.ok() {
-		return nil
+		return localPort("", c.param("pgport", "5432")) // where the agents look for it
 	}
 	if st.Sys().(*syscall.Stat_t).Uid != who.Uid || st.Mode().Perm()&0o027 != 0 {
 		c.fault(finding.Permissions, c.say("chown -R %s: %s; chmod 700 %[2]s", name, data),

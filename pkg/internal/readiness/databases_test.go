@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -156,5 +157,19 @@ func TestPostgresProgramsAreCheckedBeforeItsDiskIsMounted(t *testing.T) {
 		if !strings.Contains(causes(result), "db:program-missing") || !strings.Contains(fmt.Sprint(result.Readiness.Obstacles), "/"+missing) {
 			t.Errorf("without %s: %v", missing, result.Readiness.Obstacles)
 		}
+	}
+}
+
+func TestPostgresPortIsCheckedBeforeItsDiskIsMounted(t *testing.T) {
+	other, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	round, root, _ := scene{files: map[string]string{"resource.d/heartbeat/pgsql": agent("exit 0", "exit 7")},
+		resources: group(primitive("fs", "ocf:quorate:Filesystem", "device=none", "fstype=tmpfs", "directory=DIR/disk"),
+			primitive("db", "ocf:heartbeat:pgsql", "pgctl=/bin/true", "psql=/bin/true", "pgdata=DIR/disk/data", "pgdba=root", fmt.Sprint("pgport=", other.Addr().(*net.TCPAddr).Port)))}.build(t)
+	if result, err := round.Run(t.Context(), root); err != nil || !strings.Contains(causes(result), "db:port-taken") {
+		t.Errorf("%+v, %v", result, err)
 	}
 }

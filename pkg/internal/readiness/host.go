@@ -102,6 +102,9 @@ func (m mount) isOf(device string) bool {
 	if m.fstype == "autofs" {
 		return false
 	}
+	if filepath.IsAbs(device) && !strings.HasPrefix(device, "/dev/") {
+		device = resolve(device) // it may be a link to one
+	}
 	return !strings.HasPrefix(device, "/dev/") || resolve(device) == resolve(m.source)
 }
 
