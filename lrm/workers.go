@@ -35,6 +35,9 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although its stop has not ended %s [%d], which its agent had launched", op.Resource, clean(now[0].name), now[0].pid))
 		}
 		workers := func() []procStat { return workersAmong(left(), before) }
+		if found := workers(); len(found) > 0 {
+			l.cfg.Logger.Info(fmt.Sprintf("%s: ending %d process(es) that its stop has orphaned, among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))
+		}
 		endProcesses(ctx, r, workers, func() { l.killFound(op.Resource, workers()) })
 	}
 }

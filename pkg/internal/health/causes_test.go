@@ -70,3 +70,10 @@ func TestCausesByName(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceForADisabledMonitor(t *testing.T) {
+	r := assessed(t, Input{Root: parsed(t, `name="monitor"`, `name="monitor" enabled="false"`), Local: statusOf("a", "b"), Now: time.Unix(10000, 0)})
+	if len(r.Findings) == 0 || !strings.HasSuffix(r.Findings[len(r.Findings)-1].Remedy, "db --op monitor.enabled=true") {
+		t.Errorf("%+v", r.Findings)
+	}
+}

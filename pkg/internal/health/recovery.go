@@ -44,6 +44,11 @@ func (a *assessment) expectsMonitor(r pengine.Resource) bool {
 	return !a.partial() && r.Class() != "stonith" && !r.Orphan() && r.Managed()
 }
 
+func isDisabledMonitor(op *cib.Element) bool {
+	enabled, err := cib.ParseBool(op.Get("enabled"))
+	return op.Get("name") == "monitor" && err == nil && !enabled
+}
+
 func missingMonitor(r pengine.Resource) (fs Findings) {
 	id, roles := r.XMLID(), r.MonitoredRoles()
 	promoted := func(role string) bool {
@@ -52,6 +57,8 @@ func missingMonitor(r pengine.Resource) (fs Findings) {
 	}
 	top := r.Outermost()
 	switch {
+	case len(roles) == 0 && slices.ContainsFunc(r.Config().First("operations").All("op"), isDisabledMonitor):
+		fs.Add(Warning, "no-monitor", id, id+" has a disabled monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.enabled=true")
 	case len(roles) == 0:
 		fs.Add(Warning, "no-monitor", id, id+" has no monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.interval=10s")
 	case top.Promotable() && !slices.ContainsFunc(roles, promoted):

@@ -34,6 +34,10 @@ func (c *check) postgres(ctx context.Context, _ *service) []netip.AddrPort {
 	}
 	c.dataShared = c.shared(data)
 	who, st := c.needUser(name), c.needPath("data directory", data)
+	// Debian's psql looks there. The agent creates and corrects only a socketdir that it is given.
+	if c.op.Type == "pgsql" && c.param("pghost", c.param("socketdir", "")) == "" && below(resolve(ctl), "/usr/lib/postgresql") {
+		c.needSocketDirectory("/var/run/postgresql", who)
+	}
 	if who.Credential == nil || st == nil || !c.ok() {
 		return localPort("", c.param("pgport", "5432")) // where the agents look for it
 	}
@@ -106,20 +110,24 @@ func lastLine(output string) string {
 	return output[strings.LastIndexByte(output, '\n')+1:]
 }
 
+func (c *check) needSocketDirectory(dir string, who account) {
+	if !filepath.IsAbs(dir) || c.provider(dir) != nil {
+		return
+	}
+	if st, err := os.Stat(dir); err != nil {
+		c.fault(finding.FileMissing, "create it at each boot, as on the other nodes", "the directory of the socket %s does not exist", dir)
+	} else if problem := denied(dir, st, who, mayWrite|mayEnter); problem != "" {
+		c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "%s", problem)
+	}
+}
+
 // needPostgresFiles checks the files that the server opens only after it has read its configuration.
 func (c *check) needPostgresFiles(data, config string, who account, setting func(name string) string) {
 	hba := setting("hba_file")
 	c.needAccess(hba, c.needPath("file of client authentication", hba), who, mayRead)
 	if c.op.Type == "pgsqlms" { // the other agent creates them
 		for dir := range strings.SplitSeq(setting("unix_socket_directories"), ",") {
-			if dir = strings.Trim(dir, ` "`); !filepath.IsAbs(dir) || c.provider(dir) != nil {
-				continue
-			}
-			if st, err := os.Stat(dir); err != nil {
-				c.fault(finding.FileMissing, "create it at each boot, as on the other nodes", "the directory of the socket %s does not exist", dir)
-			} else if problem := denied(dir, st, who, mayWrite|mayEnter); problem != "" {
-				c.fault(finding.Permissions, "correct it with chown or chmod, as on the other nodes", "%s", problem)
-			}
+			c.needSocketDirectory(strings.Trim(dir, ` "`), who)
 		}
 	}
 	tls := false

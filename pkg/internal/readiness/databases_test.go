@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -171,5 +172,23 @@ func TestPostgresPortIsCheckedBeforeItsDiskIsMounted(t *testing.T) {
 			primitive("db", "ocf:heartbeat:pgsql", "pgctl=/bin/true", "psql=/bin/true", "pgdata=DIR/disk/data", "pgdba=root", fmt.Sprint("pgport=", other.Addr().(*net.TCPAddr).Port)))}.build(t)
 	if result, err := round.Run(t.Context(), root); err != nil || !strings.Contains(causes(result), "db:port-taken") {
 		t.Errorf("%+v, %v", result, err)
+	}
+}
+
+func TestSocketDirectoryOfDebiansPostgres(t *testing.T) {
+	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/pg_ctl")
+	if len(found) == 0 {
+		t.Skip("SKIPPED: PostgreSQL is not installed")
+	}
+	if !isolate(t) {
+		return
+	}
+	succeeds(t, "mount", "-t", "tmpfs", "none", "/run")
+	for socketdir, want := range map[string]bool{"": true, "/run/own": false} {
+		c := checkOn("10.0.0.1", "pgsql", nil)
+		c.ctx, c.revealed = t.Context(), map[string]string{"pgctl": found[0], "socketdir": socketdir}
+		if c.postgres(t.Context(), nil); strings.Contains(fmt.Sprint(c.Obstacles), "/var/run/postgresql does not exist") != want {
+			t.Errorf("socketdir=%s: %v", socketdir, c.Obstacles)
+		}
 	}
 }

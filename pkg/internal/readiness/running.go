@@ -79,7 +79,7 @@ func (c *check) checkRunning(ctx context.Context, s *service) {
 		c.Steady = time.Now().UnixMilli()
 	}
 	if c.directory != "" {
-		c.checkMounted()
+		c.checkMounted(ctx)
 		return
 	}
 	if c.op.Type == "drbd" && c.real.Class == "ocf" && c.param("drbd_resource", "") != "" {
@@ -189,11 +189,16 @@ func parseFields(text string) map[string]string {
 var countsInMemory = strings.Fields("ext2 ext3 ext4 xfs btrfs f2fs tmpfs")
 
 // checkMounted looks at a file system that the cluster has mounted here. It opens nothing on it.
-func (c *check) checkMounted() {
+func (c *check) checkMounted(ctx context.Context) {
 	dir, options := c.mountPoint(c.resource), strings.Split(c.param("options", ""), ",")
 	m, mounted := c.host.mounts[dir]
 	has := func(list []string, names ...string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(list, name) })
+	}
+	if !mounted { // the agent decides, because it may know the mount under another path
+		if r, _ := c.once(ctx, "monitor"); r.Status == lrm.Done && r.RC == lrm.NotRunning {
+			c.problem(finding.Degraded, finding.CannotMount, "stop what still uses it; the cluster recovers it after its next monitor", "%s is no longer mounted", dir)
+		}
 	}
 	if !mounted || has(options, "ro") || has([]string{m.fstype}, "iso9660", "udf", "squashfs", "erofs", "cramfs", "romfs", "overlay", "autofs") {
 		return

@@ -420,3 +420,10 @@ func TestYoungReplicaIsNotYetChecked(t *testing.T) {
 		t.Error("the next round is not brought forward")
 	}
 }
+
+func TestFileSystemThatWasUnmountedByHand(t *testing.T) {
+	round, root, _ := scene{resources: primitive("fs", "ocf:quorate:Filesystem", "device=none", "fstype=tmpfs", "directory=DIR"), active: "fs"}.build(t)
+	if result, err := round.Run(t.Context(), root); err != nil || causes(result) != "fs:cannot-mount" {
+		t.Errorf("%+v, %v", result, err)
+	}
+}
