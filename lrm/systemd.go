@@ -138,10 +138,14 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 	if err := b.manager.CallWithContext(ctx, systemdManager+".Subscribe", 0).Err; err != nil {
 		return "", fmt.Errorf("%w: subscribing to its signals: %w", ErrSystemd, err)
 	}
+	mode := "replace"
+	if method == "StopUnit" && b.waitsForCluster(ctx, unit) { // even the job of a stopped unit would wait
+		mode = "ignore-dependencies"
+	}
 	signals := make(chan *dbus.Signal, 64)
 	b.conn.Signal(signals)
 	var job dbus.ObjectPath
-	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, "replace").Store(&job); err != nil {
+	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, mode).Store(&job); err != nil {
 		var e dbus.Error
 		if errors.As(err, &e) && e.Name == noUnit {
 			if other, _ := b.brokenRequirement(ctx, unit); other != "" {

@@ -21,9 +21,6 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	if err := errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))); err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
 	}
-	if b.waitsForCluster(ctx, unit) {
-		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
-	}
 	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
 	if err != nil || r.RC != OK {
 		return r, err
@@ -34,6 +31,11 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		triggered, err = b.triggeredBy(ctx, units[i])
 		for _, job := range triggered { // if that is refused, the wait below fails
 			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, job, "replace")
+		}
+	}
+	for i := 1; err == nil && i < len(units); i++ {
+		if b.waitsForCluster(ctx, units[i]) {
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, units[i], "ignore-dependencies")
 		}
 	}
 	var sessions []string
@@ -54,17 +56,41 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	return r, err
 }
 
+// clusterUnits are the names under which systemd runs the daemon.
+var clusterUnits = []string{"quorate.service", "heartbeat.service"}
+
 // waitsForCluster reports whether the host's own settings order the stop of a unit after that of
-// the daemon, which is under way.
+// the daemon, which is under way. At shutdown that also holds through other units with a job: a socket
+// waits for sockets.target, and that for all ordinary services.
 func (b *bus) waitsForCluster(ctx context.Context, unit string) bool {
-	later, _ := b.related(ctx, unit, "Before") // the stop itself reports a bus that fails
-	return slices.ContainsFunc(later, func(other string) bool {
-		if other != "quorate.service" && other != "heartbeat.service" {
-			return false
-		}
-		s, err := b.state(ctx, other)
-		return err == nil && s.active == "deactivating"
+	leaving := slices.DeleteFunc(slices.Clone(clusterUnits), func(name string) bool {
+		s, err := b.state(ctx, name)
+		return err != nil || s.active != "deactivating"
 	})
+	seen := map[string]bool{unit: true}
+	for queue := []string{unit}; len(leaving) > 0 && len(queue) > 0; queue = queue[1:] {
+		later, _ := b.related(ctx, queue[0], "Before") // the stop itself reports a bus that fails
+		if slices.ContainsFunc(later, func(other string) bool { return slices.Contains(leaving, other) }) {
+			return true
+		}
+		for _, other := range later {
+			if !seen[other] && b.hasJob(ctx, other) {
+				queue = append(queue, other)
+			}
+			seen[other] = true
+		}
+	}
+	return false
+}
+
+func (b *bus) hasJob(ctx context.Context, unit string) bool {
+	var job struct {
+		ID   uint32
+		Path dbus.ObjectPath
+	}
+	all, err := b.properties(ctx, unit, systemdUnit, "Job")
+	v, known := all["Job"]
+	return err == nil && known && v.Store(&job) == nil && job.ID != 0
 }
 
 // serviceState holds properties of a service unit.

@@ -77,17 +77,33 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 
 func (in inspector) mountedAtBoot(id, directory string) {
 	text, _ := bounded.ReadFile("/etc/fstab", bounded.Config) // without one, nothing is mounted
-	if mounts(string(text), directory) {
+	switch {
+	case mounts(string(text), directory):
 		in.Findings.Add(health.Warning, "enabled-at-boot", id,
-			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto")
+			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto and leave out nofail")
+	case unmountsEarly(string(text), directory):
+		in.Findings.Add(health.Warning, "unmounted-early", id,
+			fmt.Sprintf("%s has the option nofail in /etc/fstab on %s: at shutdown systemd would unmount it while its services still write", directory, in.Name),
+			"remove the line or that option, then run systemctl daemon-reload")
 	}
 }
 
 // mounts reports whether an fstab mounts a directory at boot.
 func mounts(fstab, directory string) bool {
+	return hasEntry(fstab, directory, func(options []string) bool { return !slices.Contains(options, "noauto") })
+}
+
+// unmountsEarly reports whether an fstab takes from a mount the ordering that keeps it until the daemon has stopped.
+func unmountsEarly(fstab, directory string) bool {
+	return hasEntry(fstab, directory, func(options []string) bool {
+		return slices.Contains(options, "nofail") && !slices.Contains(options, "x-systemd.before=quorate.service")
+	})
+}
+
+func hasEntry(fstab, directory string, with func(options []string) bool) bool {
 	for line := range strings.Lines(fstab) {
 		f := append(strings.Fields(line), "defaults")
-		if len(f) > 3 && f[0][0] != '#' && filepath.Clean(strings.ReplaceAll(f[1], `\040`, " ")) == filepath.Clean(directory) && !slices.Contains(strings.Split(f[3], ","), "noauto") {
+		if len(f) > 3 && f[0][0] != '#' && filepath.Clean(strings.ReplaceAll(f[1], `\040`, " ")) == filepath.Clean(directory) && with(strings.Split(f[3], ",")) {
 			return true
 		}
 	}

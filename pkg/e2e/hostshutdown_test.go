@@ -1,0 +1,53 @@
+package e2e
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func shutdownCluster(t *testing.T) *tableCluster {
+	if os.Getuid() != 0 || os.Getenv("QUORATE_LAB_USERNS") != "" {
+		t.Skip("SKIPPED: systemd, containers and loop devices need root")
+	}
+	t.Parallel()
+	return newTableCluster(t, quickStop, installedRows(t, []string{"unit"}))
+}
+
+// TestNetworkMountOutlivesTheDaemon: at shutdown, systemd unmounts a file system after the active
+// units that it is ordered before. One of them must in turn wait for the daemon.
+func TestNetworkMountOutlivesTheDaemon(t *testing.T) {
+	c := shutdownCluster(t)
+	in := func(argv ...string) []string {
+		return strings.Fields(c.ok(holder, c.systemd[holder].entering(argv...)...))
+	}
+	in("sh", "-ec", "mkdir /run/share; mount -t tmpfs -o _netdev none /run/share")
+	var later []string
+	c.until("systemd knows a network mount", func() (bool, string) {
+		later = in("systemctl", "show", "--value", "-p", "Before", "run-share.mount")
+		return slices.Contains(later, "remote-fs.target"), strings.Join(later, " ")
+	})
+	earlier := in("systemctl", "show", "--value", "-p", "After", "quorate")
+	if !slices.ContainsFunc(later, func(unit string) bool {
+		return slices.Contains(earlier, unit) && in("systemctl", "show", "--value", "-p", "ActiveState", unit)[0] == "active"
+	}) {
+		t.Errorf("the mount is ordered before %v, and the daemon after %v", later, earlier)
+	}
+}
+
+// TestSocketStopsAtShutdown: the stop of a socket is ordered after that of the daemon, through two targets.
+func TestSocketStopsAtShutdown(t *testing.T) {
+	c := shutdownCluster(t)
+	for _, name := range directors {
+		c.ok(name, c.systemd[name].entering("sh", "-ec", `cd /etc/systemd/system; printf '[Socket]\nListenStream=7000\n' >v.socket; printf '[Service]\nExecStart=/bin/sleep 1000\n' >v.service
+printf '[Unit]\nDefaultDependencies=no\nConflicts=sockets.target basic.target quorate.service\n' >down.target; systemctl daemon-reload; systemctl start basic.target`)...)
+	}
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="v" class="systemd" type="v.socket"><operations><op id="v-stop" name="stop" interval="0" timeout="10min"/></operations></primitive>`)
+	c.says(bystander, []string{"crm_resource", "-W", "-r", "v"}, "running on: "+holder)
+	c.ok(holder, c.systemd[holder].entering("systemctl", "start", "--no-block", "down.target")...)
+	c.until("the socket has moved", func() (bool, string) {
+		out := c.run(bystander, "crm_resource", "-W", "-r", "v").out
+		return strings.Contains(out, "running on: ") && !strings.Contains(out, holder), out
+	})
+}
