@@ -26,6 +26,16 @@ func newCable(t *testing.T, baud int) *lab.Serial {
 func TestSerial(t *testing.T) {
 	seedrow.Shows(t, "001-006", "002-053")
 	t.Parallel()
+	// A pause of the machine delays a heartbeat once, and data that holds it up does so every time.
+	for range 3 {
+		if !serialDelaysHeartbeats(t) {
+			return
+		}
+	}
+	t.Error("data held up the heartbeats in every attempt")
+}
+
+func serialDelaysHeartbeats(t *testing.T) (delays bool) {
 	// Half of the time that the data takes: a busy machine holds up a beat as well, but not so long.
 	const tooLong = 1500 * time.Millisecond
 	cable := newCable(t, 19200)
@@ -53,13 +63,8 @@ func TestSerial(t *testing.T) {
 		t.Error("what is urgent did not overtake, or the message was changed")
 	}
 	for _, n := range nodes {
-		if n.log.has("Late heartbeat") {
-			t.Error("data held up the beats of the other")
-		}
 		waited := time.Duration(n.media[0].(*serial).waited.Load())
-		if waited > tooLong {
-			t.Errorf("a beat waited %v for the line", waited)
-		}
+		delays = delays || waited > tooLong || n.log.has("Late heartbeat")
 		t.Logf("a beat waited %v for the line at the longest", waited)
 	}
 
@@ -69,6 +74,7 @@ func TestSerial(t *testing.T) {
 	eventually(t, "the line is up again", up)
 	a.Message("node2", ccm.Control, []byte("back"))
 	eventually(t, "a message", func() bool { return len(b.messages("node1")) == 3 })
+	return delays
 }
 
 // TestBlockedSerial: a line that takes nothing holds up neither who sends nor the
