@@ -25,7 +25,7 @@ func (g *guideLab) startFRR(name, conf string) {
 // TestAnycast follows docs/anycast.md, and reads the routes of a router.
 func TestAnycast(t *testing.T) {
 	if _, err := os.Stat("/usr/lib/frr/bgpd"); err != nil || os.Getenv("QUORATE_LONG") == "" {
-		t.Skip("SKIPPED: it takes a minute; it needs QUORATE_LONG=1 and frr")
+		t.Skip("SKIPPED: it takes twelve minutes; it needs QUORATE_LONG=1 and frr")
 	}
 	t.Parallel()
 	const address = "198.51.100.10"
@@ -57,6 +57,7 @@ func TestAnycast(t *testing.T) {
 	paths("n1", "n2", "n3")
 	g.says("router", []string{"curl", "-sm2", "http://" + address + "/"}, "web")
 	g.says("n1", []string{"quorate", "lvs", "status"}, "on n1 on n2 on n3")
+	g.noFinding()
 
 	g.ok("n1", "ip", "route", "add", "unreachable", "10.0.0.8/29")
 	paths("n2", "n3")
