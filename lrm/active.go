@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"cmp"
+	"slices"
 	"sort"
 	"strings"
 )
@@ -147,8 +148,11 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
 		a.op.Session = cmp.Or(op.Session, a.op.Session)
+		if !probe(op) || a.op.Launched == nil { // a later probe would count orphans among them
+			a.op.Launched = op.Launched
+		}
 	}
-	return was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+	return !slices.Equal(was.Launched, a.op.Launched) || was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

@@ -61,7 +61,7 @@ func (c *Core) prepare(op *Op) {
 		started = a.op
 	}
 	op.NeverRan, op.StartRC, op.StopKilled, op.Unit = !known || started.NeverRan, started.StartRC, started.StopKilled, started.Unit
-	op.StopLost, op.Device, op.Mount, op.Session = started.StopLost, started.Device, started.Mount, started.Session
+	op.StopLost, op.Device, op.Mount, op.Session, op.Launched = started.StopLost, started.Device, started.Mount, started.Session, started.Launched
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}

@@ -24,7 +24,13 @@ func isMount(op *Op) bool {
 // text says in what way.
 func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 	if l.unitOf(op) != "" {
-		return l.observeUnit(ctx, op)
+		seen, how := l.observeUnit(ctx, op)
+		if seen != Present {
+			if device, text := l.observeDevice(ctx, op); device == Present {
+				return device, text
+			}
+		}
+		return seen, how
 	}
 	if dir, err := l.mountOf(op).Dir(); err != nil {
 		return Present, "the table of mounts cannot be read: " + err.Error()
@@ -67,12 +73,12 @@ func (l *LRM) observeDevice(ctx context.Context, op *Op) (Observation, string) {
 // deviceOf returns the block device of a file system that has run here, unless another
 // resource of this node is on it too.
 func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
-	if !isMount(op) || op.NeverRan {
+	if !mayHoldDevice(op) || op.NeverRan {
 		return agents.Device{}, false
 	}
 	dev, ok := mountedDevice(op)
 	return dev, ok && !slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
-		if _, stopped := l.unmounted.Load(other.Resource); stopped || other.Resource == op.Resource || !isMount(other) {
+		if _, stopped := l.unmounted.Load(other.Resource); stopped || other.Resource == op.Resource || !mayHoldDevice(other) {
 			return false
 		}
 		theirs, ok := mountedDevice(other)
@@ -120,7 +126,7 @@ func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how stri
 // succeeds although a bind mount remains, and systemctl although processes do.
 func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	op := &r.Op
-	if r.Succeeded() && isMount(op) { // before the device is looked at, so that two stops cannot each leave that to the other
+	if r.Succeeded() && mayHoldDevice(op) { // before the device is looked at, so that two stops cannot each leave that to the other
 		l.unmounted.Store(op.Resource, true)
 		l.unmountMissed(ctx, op)
 	}
@@ -137,7 +143,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 				r.RC = ErrGeneric
 			}
 		}
-	case op.StopKilled || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
+	case op.StopKilled || op.Device != "" || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
 		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
 		} else if r.Seen == Unobserved && op.StopLost {
@@ -219,6 +225,8 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 		found, _ := l.unitHasProcesses(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
 	} else {
-		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(l.processesOf(op.Resource)) == 0
+		found := l.processesOf(op.Resource)
+		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0
+		op.Launched = identities(topmost(found))
 	}
 }

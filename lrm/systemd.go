@@ -135,7 +135,8 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 			return "", fmt.Errorf("%w: %w", ErrSystemd, err)
 		}
 	}
-	if err := b.manager.CallWithContext(ctx, systemdManager+".Subscribe", 0).Err; err != nil {
+	err := b.manager.CallWithContext(ctx, systemdManager+".Subscribe", 0).Err
+	if e, _ := errors.AsType[dbus.Error](err); err != nil && e.Name != systemdName+".AlreadySubscribed" {
 		return "", fmt.Errorf("%w: subscribing to its signals: %w", ErrSystemd, err)
 	}
 	mode := "replace"
@@ -144,6 +145,7 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 	}
 	signals := make(chan *dbus.Signal, 64)
 	b.conn.Signal(signals)
+	defer b.conn.RemoveSignal(signals)
 	var job dbus.ObjectPath
 	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, mode).Store(&job); err != nil {
 		var e dbus.Error
@@ -292,11 +294,15 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 		}
 		return done(OK, "")
 	case "start":
-		if _, err := b.state(ctx, unit); err != nil {
+		s, err := b.state(ctx, unit)
+		if err != nil {
 			return r, err
 		}
 		if err := l.takeUnit(ctx, b, unit); err != nil {
 			return r, err
+		}
+		if isMountUnit(unit) && s.stopped() {
+			return l.startMountUnit(ctx, b, r, unit)
 		}
 		return l.startUnit(ctx, b, r, unit)
 	case "stop":

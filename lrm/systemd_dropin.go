@@ -24,7 +24,9 @@ func dropIn(unit string) string {
 	switch filepath.Ext(unit) {
 	case ".service":
 		return text + "\n[Service]\nRestart=no\nRestartForceExitStatus=\nEnvironment=" + unitMark(unit) + "\n"
-	case ".mount", ".socket", ".timer", ".path":
+	case ".mount":
+		return text + "\n" + noLazyUnmount
+	case ".socket", ".timer", ".path":
 		return text
 	}
 	return ""
@@ -32,7 +34,11 @@ func dropIn(unit string) string {
 
 // takeUnit tells systemd that the cluster controls a unit.
 func (l *LRM) takeUnit(ctx context.Context, b *bus, unit string) error {
-	file, text := filepath.Join(l.cfg.SystemdDir, unit+".d", dropInName), dropIn(unit)
+	return l.setDropIn(ctx, b, unit, dropIn(unit))
+}
+
+func (l *LRM) setDropIn(ctx context.Context, b *bus, unit, text string) error {
+	file := filepath.Join(l.cfg.SystemdDir, unit+".d", dropInName)
 	if old, _ := os.ReadFile(file); string(old) == text {
 		return nil
 	}

@@ -199,8 +199,8 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 			// It must not wait for the slow stop of a unit that is only ordered after this one.
 			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
 		}
-		if strings.HasSuffix(unit, ".mount") {
-			l.unmountUnit(ctx, b, op.Resource, unit)
+		if isMountUnit(unit) {
+			l.unmountUnit(ctx, b, op, unit)
 		}
 		isService := strings.HasSuffix(unit, ".service")
 		if !isService && !strings.HasSuffix(unit, ".scope") {
@@ -230,18 +230,5 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 	})
 	if err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("killing the unit %s: %v", l.unitOf(op), err))
-	}
-}
-
-// unmountUnit kills the users of a mount unit's file system and unmounts it, as for a Filesystem.
-func (l *LRM) unmountUnit(ctx context.Context, b *bus, resource, unit string) {
-	all, err := b.properties(ctx, unit, systemdName+".Mount", "Where")
-	dir, _ := all["Where"].Value().(string)
-	op := Op{Resource: resource, Class: "ocf", Provider: "quorate", Type: "Filesystem", Params: map[string]string{"directory": dir}}
-	if rel, can := l.releaser(&op); can && err == nil {
-		err = rel.Release(l.forceEnv(&op))
-	}
-	if err != nil {
-		l.cfg.Logger.Warn(fmt.Sprintf("unmounting the unit %s: %v", unit, err))
 	}
 }

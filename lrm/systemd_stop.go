@@ -17,13 +17,28 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.
 	b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
-	// An earlier version has put the drop-in under the alias.
-	if err := errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))); err != nil {
-		l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
+	warn := func(err error) {
+		if err != nil {
+			l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
+		}
+	}
+	if isMountUnit(unit) && l.isTaken(unit) { // the job may still be waiting for other units
+		warn(l.setDropIn(ctx, b, unit, noLazyUnmount))
+	} else { // an earlier version has put the drop-in under the alias
+		warn(errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))))
 	}
 	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
+	if err == nil && r.RC != OK && isMountUnit(unit) { // as a Filesystem ends its users, so that a shell costs no fencing
+		only := &Op{Resource: r.Op.Resource} // other mounts of the device get their grace afterwards
+		attempt(ctx, func() error { l.unmountUnit(ctx, b, only, unit); return nil })
+		r.ExitReason = ""
+		r, err = l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
+	}
 	if err != nil || r.RC != OK {
 		return r, err
+	}
+	if isMountUnit(unit) {
+		warn(l.returnUnit(ctx, b, unit))
 	}
 	units, err := b.withParts(ctx, unit)
 	for i := 0; err == nil && i < len(units); i++ {

@@ -31,12 +31,14 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 	case needsMark(op), op.Class == "service" && l.resolved(op).Class == "systemd": // an init script may have started that one
 		endProcesses(ctx, r, left, func() { l.killProcesses(ctx, op.Resource) })
 	case len(before) > 0:
-		if now := awaitEffect(ctx, left, before); len(now) > 0 {
+		unaffected := awaitEffect(ctx, left, before)
+		workers := func() []procStat { return workersAmong(left(), before, op.Launched) }
+		found := workers()
+		if now := without(unaffected, found); len(now) > 0 {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although its stop has not ended %s [%d], which its agent had launched", op.Resource, clean(now[0].name), now[0].pid))
 		}
-		workers := func() []procStat { return workersAmong(left(), before) }
-		if found := workers(); len(found) > 0 {
-			l.cfg.Logger.Info(fmt.Sprintf("%s: ending %d process(es) that its stop has orphaned, among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))
+		if len(found) > 0 {
+			l.cfg.Logger.Info(fmt.Sprintf("%s: ending %d orphaned process(es), among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))
 		}
 		endProcesses(ctx, r, workers, func() { l.killFound(op.Resource, workers()) })
 	}
@@ -48,9 +50,7 @@ const effectPatience = 2 * time.Second
 
 // awaitEffect waits until one of the topmost processes of an earlier look has ended. If none does, it returns them.
 func awaitEffect(ctx context.Context, find func() []procStat, before []procStat) []procStat {
-	tops := slices.DeleteFunc(slices.Clone(before), func(p procStat) bool {
-		return slices.ContainsFunc(before, func(q procStat) bool { return q.pid == p.ppid })
-	})
+	tops := topmost(before)
 	for end, most := time.Now().Add(effectPatience), mostOf(ctx); time.Now().Before(end) && time.Now().Before(most) && ctx.Err() == nil; time.Sleep(proofPause) {
 		now := find()
 		if slices.ContainsFunc(tops, func(p procStat) bool { return !slices.ContainsFunc(now, p.same) }) {
@@ -60,15 +60,38 @@ func awaitEffect(ctx context.Context, find func() []procStat, before []procStat)
 	return tops
 }
 
+// topmost returns those of some processes whose parent is not among them.
+func topmost(all []procStat) []procStat {
+	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool {
+		return slices.ContainsFunc(all, func(q procStat) bool { return q.pid == p.ppid })
+	})
+}
+
+func without(all, some []procStat) []procStat {
+	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool { return slices.ContainsFunc(some, p.same) })
+}
+
+func (p procStat) identity() string { return fmt.Sprintf("%d@%d", p.pid, p.startTime) }
+
+func identities(all []procStat) (ids []string) {
+	for _, p := range all {
+		ids = append(ids, p.identity())
+	}
+	return ids
+}
+
 // workersAmong returns those of some processes that have been orphaned since an earlier look, with
-// their descendants. What a stop launches itself is not among the processes of its service.
-func workersAmong(now, before []procStat) (workers []procStat) {
-	ended := slices.DeleteFunc(slices.Clone(before), func(p procStat) bool { return slices.ContainsFunc(now, p.same) })
+// their descendants. Once a process that the start had launched has ended, older orphans count too,
+// as after a crash. What a stop launches itself is not among the processes of its service.
+func workersAmong(now, before []procStat, launched []string) (workers []procStat) {
+	ended, tops, alive := without(before, now), topmost(now), identities(now)
+	launchedEnded := slices.ContainsFunc(launched, func(id string) bool { return !slices.Contains(alive, id) })
 	lost := func(p procStat) bool {
-		if i := slices.IndexFunc(before, p.same); i >= 0 {
-			return slices.ContainsFunc(ended, func(e procStat) bool { return e.pid == before[i].ppid })
+		i := slices.IndexFunc(before, p.same)
+		if i < 0 || launchedEnded && !slices.Contains(launched, p.identity()) {
+			return slices.ContainsFunc(tops, p.same)
 		}
-		return !slices.ContainsFunc(now, func(q procStat) bool { return q.pid == p.ppid })
+		return slices.ContainsFunc(ended, func(e procStat) bool { return e.pid == before[i].ppid })
 	}
 	for _, p := range now {
 		if lost(p) {

@@ -38,7 +38,7 @@ func TestWorkersAmong(t *testing.T) {
 	before := []procStat{master, p(11, 10, 11), p(12, 11, 11), helper, p(21, 20, 20)}
 	workers := []procStat{p(11, 1, 11), p(13, 1, 13), p(12, 11, 11)}
 	others := []procStat{helper, p(22, 20, 20)} // with a new child
-	if got := workersAmong(slices.Concat(others, workers), before); !slices.Equal(got, workers) {
+	if got := workersAmong(slices.Concat(others, workers), before, nil); !slices.Equal(got, workers) {
 		t.Errorf("%v, want %v", got, workers)
 	}
 }
@@ -57,5 +57,23 @@ esac`)
 	defer unix.Kill(r.pid(), unix.SIGKILL)
 	if left := r.processesOf("r1"); !res.Succeeded() || len(left) > 0 || !alive(r.pid()) {
 		t.Errorf("%s; left of the service: %v; what the stop has launched runs: %v", res.ExitReason, left, alive(r.pid()))
+	}
+}
+
+func TestStopEndsTheWorkersOfACrashedService(t *testing.T) {
+	r := newRig(t, nil)
+	r.write(filepath.Join(r.run, "master"), `echo $$ >main; until [ -e client ]; do sleep 0.01; done; setsid sleep 1000 & kill -9 $$`)
+	r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; case $1 in
+start) sleep 1000 & echo $! >pid; setsid sh -c 'sh master; touch there' & ;;
+esac`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	r.do(op("svc", "start"))
+	r.do(op("svc", "promote"))
+	r.write(filepath.Join(r.run, "client"), "")
+	eventually(t, "only the worker and the shared daemon run", func() bool { return r.made() && len(r.processesOf("r1")) == 2 })
+	r.do(op("svc", "monitor")) // a probe must not adopt the worker
+	res := r.do(op("svc", "stop"))
+	if left := r.processesOf("r1"); !res.Succeeded() || len(left) != 1 || left[0].pid != r.pid() {
+		t.Errorf("%s; left: %v, want only the shared daemon %d", res.ExitReason, left, r.pid())
 	}
 }
