@@ -88,6 +88,12 @@ func (op *Op) inherit(started *Op) {
 	op.Params = params
 }
 
+// locateAs takes over what an earlier operation has found out about where the resource is.
+func (op *Op) locateAs(earlier *Op) {
+	op.Unit, op.Session, op.Wrappers = earlier.Unit, earlier.Session, earlier.Wrappers
+	op.Device, op.Mount, op.Launched = earlier.Device, earlier.Mount, earlier.Launched
+}
+
 // ofOperation tells parameters that belong to an operation, not to the resource.
 func ofOperation(name string) bool {
 	return strings.HasPrefix(name, "CRM_meta_") && name != PreferBuiltin || name == checkLevel
@@ -148,11 +154,15 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
 		a.op.Session = cmp.Or(op.Session, a.op.Session)
+		if !probe(op) || a.op.Wrappers == nil {
+			a.op.Wrappers = op.Wrappers
+		}
 		if !probe(op) || a.op.Launched == nil { // a later probe would count orphans among them
 			a.op.Launched = op.Launched
 		}
 	}
-	return !slices.Equal(was.Launched, a.op.Launched) || was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+	return !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) ||
+		was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

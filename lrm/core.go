@@ -190,8 +190,9 @@ func (c *Core) Tick(now time.Time) (out []*Execution) {
 		if activates(t.op.Name) {
 			// The guard tells one activation from the next by the transition key.
 			a, op := c.active.m[t.op.Resource], t.op
-			op.StopKilled, op.Incoming, op.Unit, op.Unreachable, op.Launched = a.op.StopKilled, a.op.Incoming, a.op.Unit, a.op.Unreachable, a.op.Launched
-			op.StopLost, op.RoleLost, op.Device, op.Mount, op.Session = a.op.StopLost, a.op.RoleLost, a.op.Device, a.op.Mount, a.op.Session
+			op.StopKilled, op.Incoming, op.Unreachable = a.op.StopKilled, a.op.Incoming, a.op.Unreachable
+			op.StopLost, op.RoleLost = a.op.StopLost, a.op.RoleLost
+			op.locateAs(&a.op)
 			c.note(journalLine{Active: op.Resource, Op: &op, Promoted: a.promoted})
 			if err := c.unrecorded(&t.op); err != nil {
 				c.failUnrecorded(e, err, now)

@@ -108,6 +108,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = real.Params
+	l.awaitStoppable(ctx, op)
 	before := l.beforeStop(op)
 	switch {
 	case isBuiltin && !separate:

@@ -60,8 +60,8 @@ func (c *Core) prepare(op *Op) {
 	if known {
 		started = a.op
 	}
-	op.NeverRan, op.StartRC, op.StopKilled, op.Unit = !known || started.NeverRan, started.StartRC, started.StopKilled, started.Unit
-	op.StopLost, op.Device, op.Mount, op.Session, op.Launched = started.StopLost, started.Device, started.Mount, started.Session, started.Launched
+	op.NeverRan, op.StartRC, op.StopKilled, op.StopLost = !known || started.NeverRan, started.StartRC, started.StopKilled, started.StopLost
+	op.locateAs(&started)
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}

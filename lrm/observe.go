@@ -153,6 +153,9 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	if r.Succeeded() {
 		l.endLeft(ctx, r, before)
 	}
+	if r.Succeeded() && r.Seen == Unobserved && l.unitOf(op) != "" {
+		l.endUnstopped(ctx, r)
+	}
 	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
 		l.awaitSpared(ctx, op, unit)
 	}
@@ -224,6 +227,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	if l.unitOf(op) != "" {
 		found, _ := l.unitHasProcesses(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
+		l.noteWrappers(ctx, op)
 	} else {
 		found := l.processesOf(op.Resource)
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0

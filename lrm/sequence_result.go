@@ -37,7 +37,8 @@ func (c *Core) useForce(it *stopItem) {
 func (c *Core) askForce(it *stopItem) {
 	op := it.op
 	if a := c.active.m[op.Resource]; a != nil {
-		op.Unit, op.NeverRan, op.Device, op.Mount, op.Session = a.op.Unit, a.op.NeverRan, a.op.Device, a.op.Mount, a.op.Session
+		op.NeverRan = a.op.NeverRan
+		op.locateAs(&a.op)
 	}
 	op.Timeout, it.forcing, it.forceAgain = it.StopTimeout, true, time.Time{}
 	c.seq.force = append(c.seq.force, op)

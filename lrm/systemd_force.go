@@ -136,6 +136,9 @@ func (l *LRM) observeUnit(ctx context.Context, op *Op) (seen Observation, how st
 	seen = UnitEmpty
 	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		left, err := b.unstopped(ctx, unit)
+		if err == nil && left == "" && slices.Contains(op.Wrappers, unit) {
+			left, err = b.unstoppedWrapper(ctx, op)
+		}
 		if err != nil || left != "" {
 			seen, how = Present, left
 			return err
@@ -193,6 +196,7 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 	var stop []procStat // of all units, because su takes a command into a session
 	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		if !isSession(unit) { // its stop would end a stop command in it
+			b.killReload(ctx, unit)
 			// Without this job, Restart= would bring the service back.
 			// Where it is refused, as under RefuseManualStop=, the kill is all there is.
 			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")

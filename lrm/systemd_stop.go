@@ -68,6 +68,12 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 			time.Sleep(settlePause) // the next call fails when the time is over
 		}
 	}
+	if err == nil {
+		var left string
+		if left, err = b.unstoppedWrapper(ctx, &r.Op); left != "" {
+			r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, left
+		}
+	}
 	return r, err
 }
 

@@ -75,6 +75,8 @@ type Op struct {
 	Unreachable bool   `json:",omitempty"`
 	// Session is the executor's too: the scope of the login session that a unit has opened for its processes.
 	Session string `json:",omitempty"`
+	// Wrappers are the executor's too: the units of the resource whose service runs outside their cgroups.
+	Wrappers []string `json:",omitempty"`
 	// Launched is the executor's too: the topmost processes of a script's service after its start, each as PID@START.
 	Launched []string `json:",omitempty"`
 	// Device is the executor's too: where the device of a file system was when it was mounted. A link
