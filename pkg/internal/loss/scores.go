@@ -1,7 +1,6 @@
 package loss
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,8 +34,8 @@ func (c *cluster) lowScore(id string, n pengine.Node) (Reason, bool) {
 		r.Text, r.early = id+" has no promotion score", c.settles(id, n.Name()) || !c.runsOn(id, n.Name())
 		return r, true
 	}
-	if c.lacksData(id, n, value) {
-		r.Cause, r.Text, r.Remedy = finding.NotReplicating, id+": "+staleDisk, drbdRemedy(n.Name())
+	if o, lacks := c.lacksData(id, n, value); lacks {
+		r.Cause, r.Text, r.Remedy = o.Cause, id+": "+o.Text, o.Remedy
 		return r, true
 	}
 	r.Text = fmt.Sprintf("the promotion score of %s is %s", id, value)
@@ -75,37 +74,6 @@ func (c *cluster) replication(id string, n pengine.Node, score string) string {
 		return "has the replication state " + status
 	}
 	return ""
-}
-
-// lacksData reports whether the promotion score of a DRBD agent says that a node has no
-// up-to-date disk of its own. Such a node can be promoted only while its peer works.
-func (c *cluster) lacksData(id string, n pengine.Node, score string) bool {
-	r := c.instances[id][0]
-	if r.Type() != "drbd" {
-		return false
-	}
-	steps := strings.Fields(cmp.Or(r.Params(n)["adjust_master_score"], "0 10 1000 10000"))
-	value, err := cib.ParseScore(score)
-	return err == nil && len(steps) == 4 && int64(value) < number(steps[2]) // the third is the least for good local data
-}
-
-// withoutData returns an obstacle for each resource whose data a node lacks.
-func (c *cluster) withoutData(n pengine.Node) (out []finding.Obstacle) {
-	for _, id := range c.judged {
-		if c.instances[id][0].Type() != "drbd" {
-			continue
-		}
-		if score, set := c.score(id, n); set && c.lacksData(id, n, score) {
-			out = append(out, finding.Obstacle{Resource: id, Cause: finding.NotReplicating, Text: staleDisk, Remedy: drbdRemedy(n.Name())})
-		}
-	}
-	return out
-}
-
-const staleDisk = "its DRBD disk is not up to date"
-
-func drbdRemedy(node string) string {
-	return "see drbdadm status and dmesg on " + node + "; a running resync ends by itself"
 }
 
 // ObjectToPromotion says why a clone's promoted role should not be moved to a node, or returns "".
