@@ -253,7 +253,7 @@ func drbdMonitor(ctx context.Context, c *request) error {
 		return errNotRunning
 	}
 	if !c.isProbe() {
-		if err := errors.Join(drbdFollowed(c), drbdRepeatUnfence(ctx, c, s)); err != nil {
+		if err := errors.Join(drbdFollowed(c), drbdRepeatUnfence(ctx, c, s), drbdOutdateSplit(ctx, c, s)); err != nil {
 			c.info("%v", err)
 		}
 	}

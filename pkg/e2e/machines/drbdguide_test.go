@@ -181,6 +181,7 @@ mount /dev/drbd0 /mnt; touch /mnt/forced; umount /mnt; drbdadm down r0`)
 		s.must(s.machines[owner].Mend())
 		s.ok(owner, "quorate", "node", "online", standby)
 		s.says(owner, "cs:StandAlone", "cat", "/proc/drbd")
+		s.says(standby, "ds:Outdated/", "cat", "/proc/drbd")
 		s.says(owner, "r0 could be promoted nowhere", "quorate", "status")
 		return owner, standby
 	}
