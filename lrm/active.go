@@ -90,7 +90,7 @@ func (op *Op) inherit(started *Op) {
 
 // locateAs takes over what an earlier operation has found out about where the resource is.
 func (op *Op) locateAs(earlier *Op) {
-	op.Unit, op.Session, op.Wrappers = earlier.Unit, earlier.Session, earlier.Wrappers
+	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
 	op.Device, op.Mount, op.Launched = earlier.Device, earlier.Mount, earlier.Launched
 }
 
@@ -150,6 +150,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	was := a.op
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
 	if op.Interval == 0 {
+		a.op.WrapperFailed = false
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
@@ -161,7 +162,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 			a.op.Launched = op.Launched
 		}
 	}
-	return !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) ||
+	return !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
 		was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 

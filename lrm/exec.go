@@ -108,9 +108,11 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = real.Params
-	l.awaitStoppable(ctx, op)
+	obstacle := l.awaitStoppable(ctx, op)
 	before := l.beforeStop(op)
 	switch {
+	case obstacle != "":
+		r.RC, r.Status, r.Seen, r.ExitReason = ErrGeneric, Done, Present, obstacle
 	case isBuiltin && !separate:
 		r = l.runBuiltin(ctx, agent, r)
 	case real.Class == "systemd", l.lostItsUnit(ctx, op):

@@ -45,6 +45,10 @@ func (c *Core) judge(r *Result) {
 		a.op.StopKilled = true
 		c.noteActive(name)
 	}
+	if r.Op.WrapperFailed && !a.op.WrapperFailed {
+		a.op.WrapperFailed = true
+		c.noteActive(name)
+	}
 	// A forced unmount leaves the table of mounts before it has written everything.
 	it := c.seq.item(name)
 	unmounting := it != nil && it.forcing && isMount(&it.op)

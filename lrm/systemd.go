@@ -196,7 +196,7 @@ func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 		return interrupted(r, context.Cause(ctx), "", last, "")
 	}
 	if errors.Is(err, ErrNotFound) && (op.Name != "stop" || missing) {
-		if op.Name == "stop" || op.Name == "monitor" && op.Interval == 0 {
+		if op.Name == "stop" && !op.WrapperFailed || op.Name == "monitor" && op.Interval == 0 {
 			// What is not there does not run.
 			r.RC = map[string]int{"stop": OK, "monitor": ErrInstalled}[op.Name]
 			r.Status, r.ExitReason = Done, err.Error()

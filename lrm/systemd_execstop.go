@@ -71,7 +71,7 @@ func (b *bus) mayHaveMissedStop(ctx context.Context, unit string) (bool, error) 
 	return b.hasExecStop(ctx, unit)
 }
 
-// unstoppedWrapper describes a wrapper whose stop command has not succeeded, or returns "".
+// unstoppedWrapper describes a wrapper whose stop command has not succeeded, or returns "". It sets [Op.WrapperFailed].
 func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
 	for _, unit := range op.Wrappers {
 		if missed, err := b.mayHaveMissedStop(ctx, unit); err != nil {
@@ -87,17 +87,33 @@ func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
 		began, _ := times["InactiveExitTimestampMonotonic"].Value().(uint64)
 		active, _ := times["ActiveEnterTimestampMonotonic"].Value().(uint64)
 		if failedToRestart := began > active && s.result == "exit-code"; !failedToRestart {
+			op.WrapperFailed = true
 			return fmt.Sprintf("unit %s has failed (%s), and only a successful ExecStop= can end what it has started outside its cgroup", unit, s.result), err
 		}
+	}
+	if op.WrapperFailed {
+		return fmt.Sprintf("an earlier ExecStop= has failed; make sure that the service has ended, then run: crm_resource --cleanup --resource %s", op.Resource), nil
 	}
 	return "", nil
 }
 
+// unloadedWrapper describes an active wrapper that was masked or has lost its file, or returns "".
+// It must stay active: systemd would stop it without its ExecStop=.
+func (b *bus) unloadedWrapper(ctx context.Context, op *Op) string {
+	for _, unit := range op.Wrappers {
+		if s, err := b.state(ctx, unit); err == nil && s.running() && s.load != "loaded" {
+			return fmt.Sprintf("unit %s is %s, so systemd does not know its ExecStop=: unmask or restore it, and run systemctl daemon-reload", unit, s.load)
+		}
+	}
+	return ""
+}
+
 // awaitStoppable waits, for half of a stop's time at most, until no unit of a resource reloads
 // and no wrapper restarts. systemd skips ExecStop= if it is told to stop a unit in those states.
-func (l *LRM) awaitStoppable(ctx context.Context, op *Op) {
+// It returns why the stop must not be tried, or "".
+func (l *LRM) awaitStoppable(ctx context.Context, op *Op) (obstacle string) {
 	if op.Name != "stop" || l.unitOf(op) == "" {
-		return
+		return ""
 	}
 	end := time.Now().Add(time.Until(mostOf(ctx)) / 2)
 	_ = l.withSystemd(ctx, func(b *bus) error { // the stop itself reports a bus that fails
@@ -111,8 +127,10 @@ func (l *LRM) awaitStoppable(ctx context.Context, op *Op) {
 				time.Sleep(settlePause)
 			}
 		}
+		obstacle = b.unloadedWrapper(ctx, op)
 		return err
 	})
+	return obstacle
 }
 
 func (b *bus) wouldSkipStop(ctx context.Context, op *Op, unit string) bool {

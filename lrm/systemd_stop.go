@@ -13,6 +13,9 @@ import (
 
 // stopUnit stops a unit, and succeeds only when its processes and its parts are gone.
 func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
+	for _, wrapper := range r.Op.Wrappers { // under CollectMode=, systemd would forget its failure at once
+		b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, wrapper)
+	}
 	// While quorate.service is stopping, the drop-in orders this job after the end of the
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.

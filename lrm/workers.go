@@ -35,7 +35,7 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 		workers := func() []procStat { return workersAmong(left(), before, op.Launched) }
 		found := workers()
 		if now := without(unaffected, found); len(now) > 0 {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although its stop has not ended %s [%d], which its agent had launched", op.Resource, clean(now[0].name), now[0].pid))
+			l.cfg.Logger.Warn(fmt.Sprintf("the agent of %s reports a stop, but has not ended %s [%d], which it had launched", op.Resource, clean(now[0].name), now[0].pid))
 		}
 		if len(found) > 0 {
 			l.cfg.Logger.Info(fmt.Sprintf("%s: ending %d orphaned process(es), among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))

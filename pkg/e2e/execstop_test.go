@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 )
@@ -17,27 +16,31 @@ func TestExecStop(t *testing.T) {
 		wrapper = "Type=oneshot\nExecStart=systemd-run -u inner-%N " + service + "\n"
 		forking = "Type=forking\nGuessMainPID=no\nKillMode=process\nExecStart=setsid -f " + service + "\n"
 		stop    = "ExecStop=systemctl stop inner-%N\n"
+		reload  = "systemctl reload --no-block $u; until systemctl is-active $u | grep reloading; do sleep 0.05; done"
 	)
 	for _, row := range []struct {
-		id, unit      string
-		reloads, ends bool
+		id, unit, before string
+		ends             bool
 	}{
-		{"reloading", wrapper + stop + "ExecReload=sleep 2", true, true},
-		{"hanging", wrapper + stop + "ExecReload=sleep 1000", true, true},
-		{"spared", forking + "ExecStop=false", false, true},
-		{"failing", wrapper + "ExecStop=false", false, false},
-		{"killed", wrapper + "ExecStop=sleep 1000\nTimeoutStopSec=1", false, false},
+		{"reloading", wrapper + stop + "ExecReload=sleep 2", reload, true},
+		{"hanging", wrapper + stop + "ExecReload=sleep 1000", reload, true},
+		{"spared", forking + "ExecStop=false", "", true},
+		{"failing", wrapper + "ExecStop=false", "", false},
+		{"killed", wrapper + "ExecStop=sleep 1000\nTimeoutStopSec=1", "", false},
+		{"collected", wrapper + "ExecStop=false\n[Unit]\nCollectMode=inactive-or-failed", "", false},
+		{"removed", wrapper + stop, "rm /etc/systemd/system/$u.service; systemctl daemon-reload", false},
 	} {
 		runs := func() bool { return in("flock -sn /run/"+row.id+".lock true || echo held") == "held" }
 		in("cat >/etc/systemd/system/" + row.id + ".service <<END\n[Service]\nRemainAfterExit=yes\n" + row.unit + "\nEND")
 		c.ok(holder, "quorate", "resource", "add", row.id, "systemd:"+row.id, "--op", "stop.timeout=16s", "--force")
 		c.until(row.id+" runs", func() (bool, string) { return runs(), "no lock" })
-		if row.reloads {
-			in(fmt.Sprintf("systemctl reload --no-block %[1]s; until systemctl is-active %[1]s | grep reloading; do sleep 0.05; done", row.id))
-		}
+		in("u=" + row.id + "; " + row.before)
 		said := c.run(holder, "quorate", "resource", "stop", row.id)
 		if ended := !runs(); ended != row.ends || (said.code == 0) != ended {
 			t.Errorf("%s has ended: %v, want %v; the stop: %v", row.id, ended, row.ends, said)
 		}
 	}
+	in("systemctl reset-failed")
+	c.ok(holder, c.systemd[holder].entering("quorate", "restart")...)
+	c.says(bystander, []string{"crm_mon", "-1"}, "an earlier ExecStop= has failed")
 }
