@@ -314,7 +314,7 @@ func (u *udp) read(ctx context.Context, s *udpSocket, r *reader) error {
 			ifi, err := findInterface(u.iface)
 			switch {
 			case err != nil:
-				return fmt.Errorf("interface %s has vanished", u.iface)
+				return fmt.Errorf("looking for interface %s: %w", u.iface, err)
 			case ifi.Index != s.index:
 				return fmt.Errorf("interface %s was replaced", u.iface)
 			}
