@@ -149,15 +149,13 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	}
 	was := a.op
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
+	a.op.addWrappers(op.Wrappers...)
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
 		a.op.Session = cmp.Or(op.Session, a.op.Session)
-		if !probe(op) || a.op.Wrappers == nil {
-			a.op.Wrappers = op.Wrappers
-		}
 		if !probe(op) || a.op.Launched == nil { // a later probe would count orphans among them
 			a.op.Launched = op.Launched
 		}

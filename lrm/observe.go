@@ -227,7 +227,6 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	if l.unitOf(op) != "" {
 		found, _ := l.unitHasProcesses(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
-		l.noteWrappers(ctx, op)
 	} else {
 		found := l.processesOf(op.Resource)
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0

@@ -47,6 +47,7 @@ func (c *Core) judge(r *Result) {
 	}
 	if r.Op.WrapperFailed && !a.op.WrapperFailed {
 		a.op.WrapperFailed = true
+		a.op.addWrappers(r.Op.Wrappers...)
 		c.noteActive(name)
 	}
 	// A forced unmount leaves the table of mounts before it has written everything.

@@ -3,7 +3,6 @@ package lrm
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,56 +10,39 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hasExecStop reports whether a unit is a service with a stop command.
-func (b *bus) hasExecStop(ctx context.Context, unit string) (bool, error) {
+// unitCommand is an Exec line of a service with its last run (org.freedesktop.systemd1(5)).
+type unitCommand struct {
+	Path                                         string
+	Args                                         []string
+	MayFail                                      bool
+	Began, BeganMonotonic, Ended, EndedMonotonic uint64
+	PID                                          uint32
+	Code, Status                                 int32
+}
+
+// succeeded is false also if systemd has forgotten the run, as it does at a start or daemon-reload.
+func (c unitCommand) succeeded() bool {
+	const exited = 1 // CLD_EXITED
+	return c.Code == exited && (c.Status == 0 || c.MayFail)
+}
+
+// stopCommands returns the ExecStop= lines of a unit or, if it has none, its ExecStopPost= lines.
+func (b *bus) stopCommands(ctx context.Context, unit string) (commands []unitCommand, err error) {
 	if !strings.HasSuffix(unit, ".service") {
-		return false, nil
+		return nil, nil
 	}
-	all, err := b.properties(ctx, unit, systemdName+".Service", "ExecStop")
-	commands, _ := all["ExecStop"].Value().([][]any) // how the bus library hands over an array of structures
-	return len(commands) > 0, err
-}
-
-// isWrapper reports whether a unit is active without a process, also in its parts, and has a stop
-// command. What it has started, such as a container, runs elsewhere, so its empty cgroup proves nothing.
-func (b *bus) isWrapper(ctx context.Context, unit string) (bool, error) {
-	if has, err := b.hasExecStop(ctx, unit); !has {
-		return false, err
-	}
-	if s, err := b.state(ctx, unit); err != nil || !s.running() {
-		return false, err
-	}
-	parts, err := b.withParts(ctx, unit)
-	for _, part := range parts {
-		if pids, err := b.processes(ctx, part); err != nil || len(pids) > 0 {
-			return false, err
+	names := []string{"ExecStop", "ExecStopPost"}
+	all, err := b.properties(ctx, unit, systemdName+".Service", names...)
+	for _, name := range names {
+		if v, ok := all[name]; ok && err == nil && len(commands) == 0 {
+			err = v.Store(&commands)
 		}
 	}
-	return err == nil, err
+	return commands, err
 }
 
-// noteWrappers sets [Op.Wrappers]. A service in a known login session is none: force ends that.
-func (l *LRM) noteWrappers(ctx context.Context, op *Op) {
-	var found []string
-	inSession := false
-	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
-		inSession = inSession || isSession(unit)
-		is, err := b.isWrapper(ctx, unit)
-		if is {
-			found = append(found, unit)
-		}
-		return err
-	})
-	if err != nil { // what is unknown cannot be counted on
-		found = append(found, l.unitOf(op))
-	}
-	if !inSession || op.Unreachable {
-		op.Wrappers = found
-	}
-}
-
-// mayHaveMissedStop reports whether a unit with a stop command has failed. The job of a stop is "done"
-// also if that command has failed, was killed or was skipped.
+// mayHaveMissedStop reports whether a unit has failed, and its stop command is not known to have succeeded.
+// The job of a stop is "done" also if that command has failed, was killed or was skipped.
 func (b *bus) mayHaveMissedStop(ctx context.Context, unit string) (bool, error) {
 	s, err := b.state(ctx, unit)
 	if errors.Is(err, ErrNotFound) {
@@ -68,48 +50,17 @@ func (b *bus) mayHaveMissedStop(ctx context.Context, unit string) (bool, error) 
 	} else if err != nil || s.active != "failed" {
 		return false, err
 	}
-	return b.hasExecStop(ctx, unit)
-}
-
-// unstoppedWrapper describes a wrapper whose stop command has not succeeded, or returns "". It sets [Op.WrapperFailed].
-func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
-	for _, unit := range op.Wrappers {
-		if missed, err := b.mayHaveMissedStop(ctx, unit); err != nil {
-			return "", err
-		} else if !missed {
-			continue
-		}
-		s, err := b.service(ctx, unit)
-		if err != nil {
-			return "", err
-		}
-		times, err := b.properties(ctx, unit, systemdUnit, "InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic")
-		began, _ := times["InactiveExitTimestampMonotonic"].Value().(uint64)
-		active, _ := times["ActiveEnterTimestampMonotonic"].Value().(uint64)
-		if failedToRestart := began > active && s.result == "exit-code"; !failedToRestart {
-			op.WrapperFailed = true
-			return fmt.Sprintf("unit %s has failed (%s), and only a successful ExecStop= can end what it has started outside its cgroup", unit, s.result), err
-		}
+	commands, err := b.stopCommands(ctx, unit)
+	if len(commands) == 0 || err != nil {
+		return false, err
 	}
-	if op.WrapperFailed {
-		return fmt.Sprintf("an earlier ExecStop= has failed; make sure that the service has ended, then run: crm_resource --cleanup --resource %s", op.Resource), nil
-	}
-	return "", nil
-}
-
-// unloadedWrapper describes an active wrapper that was masked or has lost its file, or returns "".
-// It must stay active: systemd would stop it without its ExecStop=.
-func (b *bus) unloadedWrapper(ctx context.Context, op *Op) string {
-	for _, unit := range op.Wrappers {
-		if s, err := b.state(ctx, unit); err == nil && s.running() && s.load != "loaded" {
-			return fmt.Sprintf("unit %s is %s, so systemd does not know its ExecStop=: unmask or restore it, and run systemctl daemon-reload", unit, s.load)
-		}
-	}
-	return ""
+	service, err := b.service(ctx, unit)
+	// A command may exit with 0 at the SIGTERM of its timeout.
+	return service.result == "timeout" || !commands[len(commands)-1].succeeded(), err
 }
 
 // awaitStoppable waits, for half of a stop's time at most, until no unit of a resource reloads
-// and no wrapper restarts. systemd skips ExecStop= if it is told to stop a unit in those states.
+// and no wrapper starts. systemd skips ExecStop= if it is told to stop a unit in those states.
 // It returns why the stop must not be tried, or "".
 func (l *LRM) awaitStoppable(ctx context.Context, op *Op) (obstacle string) {
 	if op.Name != "stop" || l.unitOf(op) == "" {
@@ -130,16 +81,21 @@ func (l *LRM) awaitStoppable(ctx context.Context, op *Op) (obstacle string) {
 		obstacle = b.unloadedWrapper(ctx, op)
 		return err
 	})
+	l.noteWrappers(ctx, op, false)
 	return obstacle
 }
 
 func (b *bus) wouldSkipStop(ctx context.Context, op *Op, unit string) bool {
 	s, _ := b.state(ctx, unit)
 	if s.active == "reloading" {
-		has, _ := b.hasExecStop(ctx, unit)
-		return has
+		commands, _ := b.stopCommands(ctx, unit)
+		return len(commands) > 0
 	}
-	return s.active == "activating" && slices.Contains(op.Wrappers, unit)
+	if s.active != "activating" || op.NeverRan {
+		return false
+	}
+	may, _ := b.mayWrap(ctx, unit, slices.Contains(op.Wrappers, unit))
+	return may
 }
 
 // killReload kills the reload command of a unit, if one runs. The unit stays active.

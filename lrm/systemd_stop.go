@@ -19,7 +19,9 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	// While quorate.service is stopping, the drop-in orders this job after the end of the
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.
-	b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+	if len(r.Op.Wrappers) == 0 { // the daemon-reload below would erase how their stop commands ended
+		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+	}
 	warn := func(err error) {
 		if err != nil {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))

@@ -17,6 +17,7 @@ func TestExecStop(t *testing.T) {
 		forking = "Type=forking\nGuessMainPID=no\nKillMode=process\nExecStart=setsid -f " + service + "\n"
 		stop    = "ExecStop=systemctl stop inner-%N\n"
 		reload  = "systemctl reload --no-block $u; until systemctl is-active $u | grep reloading; do sleep 0.05; done"
+		emptied = "while grep -qs . /sys/fs/cgroup/system.slice/$u.service/cgroup.procs; do sleep 0.05; done"
 	)
 	for _, row := range []struct {
 		id, unit, before string
@@ -25,6 +26,10 @@ func TestExecStop(t *testing.T) {
 		{"reloading", wrapper + stop + "ExecReload=sleep 2", reload, true},
 		{"hanging", wrapper + stop + "ExecReload=sleep 1000", reload, true},
 		{"spared", forking + "ExecStop=false", "", true},
+		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
+		{"crashed", forking + "ExecStop=false", "systemctl kill $u; " + emptied + "; crm_resource --refresh -r $u", true},
+		{"late", wrapper + "ExecStart=setsid -f sleep 1000\nExecStop=false", "systemctl kill $u; " + emptied, false},
+		{"post", wrapper + "ExecStopPost=false", "", false},
 		{"failing", wrapper + "ExecStop=false", "", false},
 		{"killed", wrapper + "ExecStop=sleep 1000\nTimeoutStopSec=1", "", false},
 		{"collected", wrapper + "ExecStop=false\n[Unit]\nCollectMode=inactive-or-failed", "", false},
