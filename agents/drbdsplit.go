@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// ignoresPeers tells whether this secondary calls its data up to date, and has given up on all
+// ignoresPeers tells whether this secondary does not know its data to be old, and has given up on all
 // its peers or calls them outdated. One whose primary has just failed does neither.
 func (s *drbdState) ignoresPeers() bool {
 	for _, p := range s.peers {
@@ -16,7 +16,7 @@ func (s *drbdState) ignoresPeers() bool {
 			return false
 		}
 	}
-	return s.role == "Secondary" && all(s.disks, "UpToDate")
+	return s.role == "Secondary" && (all(s.disks, "UpToDate") || all(s.disks, "Consistent"))
 }
 
 // drbdOutdateSplit marks a secondary as outdated that ignores the cluster's primary, as after a split

@@ -174,11 +174,12 @@ func TestDRBDSplitBrain(t *testing.T) {
 		s.whole()
 		owner = s.owner()
 		standby = peerOf(owner)
-		s.ok(owner, "quorate", "node", "standby", standby)
-		s.disconnect(w, owner)
-		s.ok(standby, "sh", "-ec", `drbdadm up r0; drbdsetup disk-options 0 --fencing=dont-care; drbdadm primary --force r0
-mount /dev/drbd0 /mnt; touch /mnt/forced; umount /mnt; drbdadm down r0`)
-		s.must(s.machines[owner].Mend())
+		// After an orderly disconnection the handler is not called, so no constraint protects the data.
+		s.ok(owner, "quorate", "node", "maintenance", standby)
+		s.ok(standby, "sh", "-ec", `drbdadm disconnect r0; drbdadm primary --force r0
+mount /dev/drbd0 /mnt; touch /mnt/forced; umount /mnt; drbdadm secondary r0`)
+		w.progress()
+		s.ok(standby, "drbdadm", "connect", "r0")
 		s.ok(owner, "quorate", "node", "online", standby)
 		s.says(owner, "cs:StandAlone", "cat", "/proc/drbd")
 		s.says(standby, "ds:Outdated/", "cat", "/proc/drbd")
