@@ -85,6 +85,11 @@ const ocfDegraded = 190
 // No server could start with these options, because it would admit nobody. The script's shell fills in the name.
 const withoutConfiguration = `-c config_file=/dev/null -c hba_file=/dev/null -c "primary_conninfo=application_name=${OCF_RESKEY_CRM_meta_on_node:-$(crm_node -n)}"`
 
+// ScoreReceipt is a variable that names a file. In it crm_master keeps the score that it has stored, as the
+// answer to the next query. PAF polls until it reads its own value, so a change by another node
+// in between would time out the monitor of a healthy primary.
+const ScoreReceipt = "QUORATE_SCORE_RECEIPT"
+
 // paf runs an action of the script and returns its exit code as the outcome.
 func (s pgServer) paf(ctx context.Context, action string, env ...string) error {
 	script, err := s.pafScript()
@@ -96,6 +101,11 @@ func (s pgServer) paf(ctx context.Context, action string, env ...string) error {
 	}
 	if !s.launches(action) || s.serializable(ctx) {
 		env = append(env, sessionOptions)
+	}
+	if action == "monitor" || action == "promote" { // these set the scores of other nodes
+		if receipt := stateFileIn(s.request, "pgsqlms-score"); dropState(receipt) == nil { // a killed action may have left one
+			env = append(env, ScoreReceipt+"="+receipt)
+		}
 	}
 	err = s.passThrough(exec.CommandContext(ctx, script, action), append(s.environ(), env...))
 	if rc := exitCode(err); rc == ocfErrConfigured && action != "validate-all" {
