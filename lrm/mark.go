@@ -14,7 +14,15 @@ import (
 const markLimit = unix.RLIMIT_LOCKS
 
 // needsMark reports whether the stop of an agent proves nothing unless its processes are found.
-func needsMark(op *Op) bool { return op.Class == "ocf" && slices.Contains(stopsOneProcess, op.Type) }
+func needsMark(op *Op) bool {
+	switch op.Class {
+	case "ocf":
+		return slices.Contains(stopsOneProcess, op.Type)
+	case "lsb", "service", "heartbeat":
+		return slices.Contains(serverScripts, op.Type)
+	}
+	return false
+}
 
 // markOf is the limit that stands for a tag: too high to be one that somebody has set.
 func markOf(tag string) uint64 {

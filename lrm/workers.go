@@ -12,7 +12,10 @@ import (
 // stopsOneProcess are the OCF agents that look only at one process. That of "anything" may be a
 // wrapper of the server, and PostgreSQL's backends can go on writing after its main process was killed.
 // Web servers and databases are known by a pid file, which may be gone or have another name by now.
-var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms", "apache", "nginx", "mysql"}
+var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms", "apache", "nginx", "mysql", "rsyncd"}
+
+// serverScripts are the init scripts of such servers. They launch nothing that other services share.
+var serverScripts = []string{"postgresql", "apache2", "httpd", "nginx", "mariadb", "mysql", "mysqld", "redis-server", "rsync"}
 
 // beforeStop returns the processes by which [LRM.endLeft] tells the workers of a script's service.
 func (l *LRM) beforeStop(op *Op) []procStat {

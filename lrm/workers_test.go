@@ -77,3 +77,18 @@ esac`)
 		t.Errorf("%s; left: %v, want only the shared daemon %d", res.ExitReason, left, r.pid())
 	}
 }
+
+// Debian's script reports a stop while mysqld_safe is about to restart a crashed server.
+func TestStopOfAKnownServersInitScriptLeavesNothing(t *testing.T) {
+	r := newRig(t, nil)
+	r.write(filepath.Join(r.root, "init.d", "mariadb"), `cd `+r.run+`; exec >/dev/null 2>&1
+[ $1 != start ] || { sleep 0.1; env -i setsid sleep 1000 & echo $! >pid; }`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	for _, name := range []string{"start", "stop"} {
+		o := op("mariadb", name)
+		o.Class, o.Provider = "lsb", ""
+		if res := r.do(o); !res.Succeeded() || alive(r.pid()) != (name == "start") {
+			t.Errorf("%s: %q; the server runs: %v", name, res.ExitReason, alive(r.pid()))
+		}
+	}
+}
