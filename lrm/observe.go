@@ -28,6 +28,8 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 		if seen != Present {
 			if device, text := l.observeDevice(ctx, op); device == Present {
 				return device, text
+			} else if _, has := l.deviceOf(op); has && device == Unobserved {
+				return Unobserved, "" // an inactive mount unit may still be flushing, so only a stop is proof
 			}
 		}
 		return seen, how

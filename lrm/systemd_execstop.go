@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
 )
 
@@ -67,35 +68,65 @@ func (l *LRM) awaitStoppable(ctx context.Context, op *Op) (obstacle string) {
 		return ""
 	}
 	end := time.Now().Add(time.Until(mostOf(ctx)) / 2)
-	_ = l.withSystemd(ctx, func(b *bus) error { // the stop itself reports a bus that fails
-		units, err := b.withParts(ctx, l.unitOf(op))
-		for _, unit := range units {
-			for b.wouldSkipStop(ctx, op, unit) {
-				if time.Now().After(end) {
-					b.killReload(ctx, unit)
-					break
-				}
-				time.Sleep(settlePause)
+	for range busAttempts {
+		err := l.withSystemd(ctx, func(b *bus) (err error) {
+			obstacle, err = l.prepareStop(ctx, b, op, end)
+			if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
+				return nil // an old systemd cannot list the processes of a unit
 			}
+			if err != nil && !op.NeverRan {
+				obstacle = "it is not known whether systemd would run its stop command: " + err.Error()
+			}
+			return err
+		})
+		if ctx.Err() != nil || errors.Is(err, ErrNotFound) {
+			return "" // the stop itself reports that
 		}
-		obstacle = b.unloadedWrapper(ctx, op)
-		return err
-	})
-	l.noteWrappers(ctx, op, false)
+		if err == nil {
+			break
+		}
+		time.Sleep(settlePause)
+	}
 	return obstacle
 }
 
-func (b *bus) wouldSkipStop(ctx context.Context, op *Op, unit string) bool {
-	s, _ := b.state(ctx, unit)
+// busAttempts keeps one refused call from failing a stop.
+const busAttempts = 3
+
+// prepareStop is one attempt of [LRM.awaitStoppable].
+func (l *LRM) prepareStop(ctx context.Context, b *bus, op *Op, end time.Time) (obstacle string, err error) {
+	units, err := b.withParts(ctx, l.unitOf(op))
+	if err != nil {
+		return "", err
+	}
+	for len(units) > 0 {
+		switch skips, err := b.wouldSkipStop(ctx, op, units[0]); {
+		case err != nil && !errors.Is(err, ErrNotFound):
+			return "", err
+		case skips && time.Now().Before(end):
+			time.Sleep(settlePause)
+			continue
+		case skips:
+			b.killReload(ctx, units[0])
+		}
+		units = units[1:]
+	}
+	if obstacle, err = b.unloadedWrapper(ctx, op); obstacle != "" || err != nil {
+		return obstacle, err
+	}
+	return "", l.findWrappers(ctx, b, op, false)
+}
+
+func (b *bus) wouldSkipStop(ctx context.Context, op *Op, unit string) (bool, error) {
+	s, err := b.state(ctx, unit)
 	if s.active == "reloading" {
-		commands, _ := b.stopCommands(ctx, unit)
-		return len(commands) > 0
+		commands, err := b.stopCommands(ctx, unit)
+		return len(commands) > 0, err
 	}
 	if s.active != "activating" || op.NeverRan {
-		return false
+		return false, err
 	}
-	may, _ := b.mayWrap(ctx, unit, slices.Contains(op.Wrappers, unit))
-	return may
+	return b.mayWrap(ctx, unit, slices.Contains(op.Wrappers, unit))
 }
 
 // killReload kills the reload command of a unit, if one runs. The unit stays active.

@@ -195,7 +195,7 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 	defer cancel()
 	var stop []procStat // of all units, because su takes a command into a session
 	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
-		if !isSession(unit) && b.unloadedWrapper(ctx, op) == "" { // the stop of a session would end a stop command in it
+		if unloaded, err := b.unloadedWrapper(ctx, op); !isSession(unit) && unloaded == "" && err == nil { // the stop of a session would end a stop command in it
 			b.killReload(ctx, unit)
 			// Without this job, Restart= would bring the service back.
 			// Where it is refused, as under RefuseManualStop=, the kill is all there is.

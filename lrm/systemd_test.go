@@ -45,6 +45,8 @@ type fakeSystemd struct {
 	inSession bool
 	// refuse is a property or GetUnitByPID, whose next call fails.
 	refuse string
+	// wraps gives every service the settings of a wrapper, and masked masks it.
+	wraps, masked bool
 }
 
 func escaped(unit string) string {
@@ -161,6 +163,14 @@ func (u unitObject) Get(iface, name string) (dbus.Variant, *dbus.Error) {
 	}
 	if name == "MainPID" && u.f.inSession && u.f.units[u.unit] == "active" {
 		return dbus.MakeVariant(uint32(fakePID)), nil
+	}
+	switch {
+	case name == "ExecStop" && u.f.wraps:
+		return dbus.MakeVariant([]unitCommand{{Path: "/bin/true"}}), nil
+	case name == "RemainAfterExit":
+		return dbus.MakeVariant(u.f.wraps), nil
+	case name == "LoadState" && u.f.masked:
+		return dbus.MakeVariant("masked"), nil
 	}
 	if name == "Type" && u.f.exits {
 		u.f.units[u.unit] = "failed"

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -40,28 +41,30 @@ func (l *LRM) noteWrappers(ctx context.Context, op *Op, first bool) {
 	if l.unitOf(op) == "" {
 		return
 	}
-	err := l.withSystemd(ctx, func(b *bus) error {
-		units, err := b.withParts(ctx, l.unitOf(op))
-		var found []string
-		for _, unit := range units {
-			if is, err := b.isWrapper(ctx, unit, first); err != nil {
-				return err
-			} else if is {
-				found = append(found, unit)
-			}
-		}
-		if len(found) == 0 {
-			return err
-		}
-		sessions, err := l.sessionsOf(ctx, b, op)
-		if len(sessions) == 0 || op.Unreachable {
-			op.addWrappers(found...)
-		}
-		return err
-	})
+	err := l.withSystemd(ctx, func(b *bus) error { return l.findWrappers(ctx, b, op, first) })
 	if err != nil && first && op.Unreachable { // any other is noted by a monitor or the stop
 		op.addWrappers(l.unitOf(op))
 	}
+}
+
+func (l *LRM) findWrappers(ctx context.Context, b *bus, op *Op, first bool) error {
+	units, err := b.withParts(ctx, l.unitOf(op))
+	var found []string
+	for _, unit := range units {
+		if is, err := b.isWrapper(ctx, unit, first); err != nil {
+			return err
+		} else if is {
+			found = append(found, unit)
+		}
+	}
+	if len(found) == 0 {
+		return err
+	}
+	sessions, err := l.sessionsOf(ctx, b, op)
+	if len(sessions) == 0 || op.Unreachable {
+		op.addWrappers(found...)
+	}
+	return err
 }
 
 func (op *Op) addWrappers(units ...string) {
@@ -100,11 +103,13 @@ func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
 
 // unloadedWrapper describes an active wrapper that was masked or has lost its file, or returns "".
 // It must stay active: systemd would stop it without its ExecStop=.
-func (b *bus) unloadedWrapper(ctx context.Context, op *Op) string {
+func (b *bus) unloadedWrapper(ctx context.Context, op *Op) (string, error) {
 	for _, unit := range op.Wrappers {
-		if s, err := b.state(ctx, unit); err == nil && s.running() && s.load != "loaded" {
-			return fmt.Sprintf("unit %s is %s, so systemd does not know its ExecStop=: unmask or restore it, and run systemctl daemon-reload", unit, s.load)
+		if s, err := b.state(ctx, unit); err != nil && !errors.Is(err, ErrNotFound) {
+			return "", err
+		} else if s.running() && s.load != "loaded" {
+			return fmt.Sprintf("unit %s is %s, so systemd does not know its ExecStop=: unmask or restore it, and run systemctl daemon-reload", unit, s.load), nil
 		}
 	}
-	return ""
+	return "", nil
 }
