@@ -52,6 +52,7 @@ func TestCmapctl(t *testing.T) {
 	}
 	useShadow(t, "</resources>", device("a", "gone,n1")+"</resources>")
 	answers(t, 0, "nodelist.node.1.name (str) = n1\n", "corosync-cmapctl", "nodelist")
+	answers(t, 0, "= n1\nnodelist.node.1.name", "corosync-cmapctl", "nodelist", "nodelist.node")
 	answers(t, cli.ExitUsage, "answers only totem.cluster_name and nodelist", "corosync-cmapctl", "-g", "runtime.votequorum.two_node")
 	answers(t, 102, "", "corosync-cmapctl", "totem.cluster_name") // no daemon, so no name
 

@@ -33,18 +33,29 @@ in the device's parameter ` + scsikey.Parameter + `, or else is made from its na
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Second)
 			defer cancel()
-			switch key := strings.Join(args, " "); key {
-			case clusterNameKey:
-				return printClusterName(ctx, env)
-			case "nodelist", "nodelist.", "nodelist.node", "nodelist.node.":
-				return printNodes(ctx, env)
-			default:
-				return cli.Exitf(cli.ExitUsage, "%s: %q is not supported: this cluster runs Quorate, which answers only %s and nodelist; see crm_node --list and quorate status", scsikey.Command, key, clusterNameKey)
+			if len(args) == 0 {
+				return printKey(ctx, env, "")
 			}
+			for _, key := range args {
+				if err := printKey(ctx, env, key); err != nil {
+					return err
+				}
+			}
+			return nil
 		},
 	}
 	c.Flags().BoolP("get", "g", false, "print the key, as without this option")
 	return c
+}
+
+func printKey(ctx context.Context, env *cli.Env, key string) error {
+	switch key {
+	case clusterNameKey:
+		return printClusterName(ctx, env)
+	case "nodelist", "nodelist.", "nodelist.node", "nodelist.node.":
+		return printNodes(ctx, env)
+	}
+	return cli.Exitf(cli.ExitUsage, "%s: %q is not supported: this cluster runs Quorate, which answers only %s and nodelist; see crm_node --list and quorate status", scsikey.Command, key, clusterNameKey)
 }
 
 func printClusterName(ctx context.Context, env *cli.Env) error {
