@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/access"
 	"github.com/quorate/quorate/pkg/internal/apiserver"
 	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/version"
 )
 
@@ -192,6 +193,7 @@ func (d *Daemon) status() *client.Status {
 	s.Electorate = d.electorate.Electorate()
 	s.Indispensable = s.View.Quorum && !d.electorate.QuorumWithout([]string{s.Node})
 	addFindings(s, d.findings(s))
+	s.Lease.Exclusion = health.ExclusionBeside(s.Lease.Exclusion, s.Node, s.Findings...)
 	if !slices.ContainsFunc(s.Peers, func(p ccm.PeerStatus) bool { return p.Name == d.opts.Self }) {
 		s.Peers = slices.Insert(s.Peers, 0, ccm.PeerStatus{Name: d.opts.Self, Type: "normal", Status: "active"})
 	}

@@ -274,6 +274,7 @@ func (a *assessment) daemonProblems() {
 				continue
 			}
 			seen = append(seen, f)
+			a.Exclusion = ExclusionBeside(a.Exclusion, st.Node, f)
 			f.Found, f.Text = f.Text, f.Sentence()
 			if f.Cause == finding.HaCfDiffers {
 				f.Text += a.differingDirectives(f.Object)

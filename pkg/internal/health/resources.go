@@ -376,7 +376,11 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		case r.Action == starting: // a promotion waits for all starts
 			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
 		default:
-			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node"+a.whyUnpromoted(r.ID, top.ID()), "quorate why "+top.ID())
+			remedy := "quorate why " + top.ID()
+			if first.Type() == "drbd" {
+				remedy += "; if drbdadm status shows no UpToDate disk, bring back the other node, which may have newer data"
+			}
+			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node"+a.whyUnpromoted(r.ID, top.ID()), remedy)
 		}
 	}
 	for _, x := range instances {

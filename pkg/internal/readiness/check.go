@@ -240,7 +240,7 @@ func (c *check) probe(ctx context.Context, s *service) bool {
 	if r.Status != lrm.Done || r.RC != lrm.OK && r.RC != lrm.RunningPromoted {
 		return false
 	}
-	c.Found = append(c.Found, outside(c.id, fmt.Sprintf("%s (%s) is running on %s, where the cluster has not started it", c.id, c.agent, c.Node), "stop it on "+c.Node+", and keep it from starting at boot"))
+	c.Found = append(c.Found, outside(c.id, fmt.Sprintf("%s (%s) is running on %s, where the cluster has not started it", c.id, c.agent, c.Node), "stop it on "+c.Node+", and check whether it starts at boot or has survived its agent's stop"))
 	return true
 }
 
