@@ -52,6 +52,32 @@ func DeviceOf(params map[string]string) (Device, bool) {
 	return d, err == nil && !slices.ContainsFunc(mountsOf(nodes), isSystemDir)
 }
 
+// DeviceAt returns the device that is mounted on a directory, unless others may have a claim to it:
+// it has an older mount, or only a subdirectory or subvolume is mounted.
+func DeviceAt(dir string) (Device, bool) {
+	source := sourceOf(dir)
+	if source == "" || !strings.HasSuffix(mountAt(dir).what, "/") || slices.Index(mountsOf([]string{source}), dir) != 0 {
+		return Device{}, false
+	}
+	// A loop device that ends with the mount may get another file afterwards.
+	loop := "/sys/block/" + filepath.Base(source) + "/loop/"
+	if ends, _ := os.ReadFile(loop + "autoclear"); string(ends) == "1\n" {
+		file, _ := os.ReadFile(loop + "backing_file") // empty if it has ended meanwhile
+		source = strings.TrimSuffix(string(file), "\n")
+	}
+	return DeviceOf(map[string]string{"device": source})
+}
+
+// MountedOn reports whether the device is known to be the uppermost mount of a directory.
+func (d Device) MountedOn(dir string) bool {
+	source := sourceOf(dir)
+	if source == "" {
+		return false
+	}
+	nodes, _ := d.nodes(false)
+	return slices.ContainsFunc(nodes, func(node string) bool { return sameDevice(node, source) })
+}
+
 func isSystemDir(dir string) bool { return dir == "/" || slices.Contains(systemDirs, dir) }
 
 // sourceOf returns the block device that is mounted on a directory, or "".

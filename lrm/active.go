@@ -91,7 +91,7 @@ func (op *Op) inherit(started *Op) {
 // locateAs takes over what an earlier operation has found out about where the resource is.
 func (op *Op) locateAs(earlier *Op) {
 	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
-	op.Device, op.Mount, op.Launched = earlier.Device, earlier.Mount, earlier.Launched
+	op.Device, op.Devices, op.Mount, op.Launched = earlier.Device, earlier.Devices, earlier.Mount, earlier.Launched
 }
 
 // ofOperation tells parameters that belong to an operation, not to the resource.
@@ -160,7 +160,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 			a.op.Launched = op.Launched
 		}
 	}
-	return !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
+	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
 		was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 

@@ -109,6 +109,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	}
 	r.Op.Params = real.Params
 	obstacle := l.awaitStoppable(ctx, &r.Op)
+	if op.Name == "stop" {
+		l.beforeUnmount(op)
+	}
 	before := l.beforeStop(op)
 	switch {
 	case obstacle != "":
@@ -133,9 +136,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):
 		l.noteReach(ctx, &r.Op)
-		l.noteWrappers(ctx, &r.Op, op.Name == "start" || op.Unit == "")
+		l.noteParts(ctx, &r.Op, op.Name == "start" || op.Unit == "")
 	case op.Name == "monitor" && r.Succeeded(): // a unit may become a wrapper after its start has returned
-		l.noteWrappers(ctx, &r.Op, false)
+		l.noteParts(ctx, &r.Op, false)
 	}
 	r.ExecTime = time.Since(r.LastRun)
 	if learn, wait := wantsTraits(op); learn && r.Status == Done {

@@ -28,6 +28,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 	case !can:
 		l.kill(ctx, &r.Op)
 	case isMount(&op):
+		l.beforeUnmount(&op)
 		err := rel.Release(l.forceEnv(&op))
 		if err == nil {
 			err = l.mountOf(&op).Unmount(l.forceEnv(&op))

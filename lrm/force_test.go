@@ -258,3 +258,16 @@ func TestStopRemovesAStrayBindMount(t *testing.T) {
 		t.Error("the device is still in use")
 	}
 }
+
+func TestSnapshotThatTookTheNameNeedNotBeFree(t *testing.T) {
+	r := newRig(t, nil)
+	fs, _ := mountedImage(t, r)
+	snapshot, _ := mountedImage(t, newRig(t, nil))
+	r.noteReach(t.Context(), &fs)
+	fs.Params["device"] = snapshot.Params["device"]
+	if res := r.force(t.Context(), fs); res.Seen == Present {
+		eventually(t, "the first device is free", func() bool { seen, _ := r.observe(t.Context(), &fs); return seen == DeviceFree })
+	} else if res.Seen != DeviceFree {
+		t.Errorf("%+v", res)
+	}
+}

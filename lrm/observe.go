@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,11 +27,7 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 	if l.unitOf(op) != "" {
 		seen, how := l.observeUnit(ctx, op)
 		if seen != Present {
-			if device, text := l.observeDevice(ctx, op); device == Present {
-				return device, text
-			} else if _, has := l.deviceOf(op); has && device == Unobserved {
-				return Unobserved, "" // an inactive mount unit may still be flushing, so only a stop is proof
-			}
+			return l.observeUnitDevices(ctx, op, seen)
 		}
 		return seen, how
 	}
@@ -41,7 +38,8 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 	}
 	seen, how := l.observeDevice(ctx, op)
 	// In maintenance it may have been mounted again, under the same name from another device.
-	if now, ok := agents.DeviceOf(op.Params); ok && isMount(op) && seen != Present && op.Device != "" && now.Path() != op.Device {
+	_, unchanged := l.onFirstDevice.Load(op.Resource)
+	if now, ok := agents.DeviceOf(op.Params); ok && !unchanged && isMount(op) && seen != Present && op.Device != "" && now.Path() != op.Device {
 		renamed := *op
 		renamed.Device = ""
 		if other, text := l.observeDevice(ctx, &renamed); other == Present {
@@ -49,6 +47,19 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 		}
 	}
 	return seen, how
+}
+
+// beforeUnmount notes whether a file system is still mounted from the device of its start. Then it does
+// not matter where its name leads now, as to a snapshot with the same UUID.
+func (l *LRM) beforeUnmount(op *Op) {
+	if !isMount(op) || op.Device == "" || agents.MountOf(op.Params) == "" {
+		return
+	}
+	if dev, ok := mountedDevice(op); ok && dev.MountedOn(cmp.Or(op.Params["directory"], op.Params["2"])) {
+		l.onFirstDevice.Store(op.Resource, true)
+	} else {
+		l.onFirstDevice.Delete(op.Resource)
+	}
 }
 
 func (l *LRM) observeDevice(ctx context.Context, op *Op) (Observation, string) {
@@ -132,6 +143,11 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 		l.unmounted.Store(op.Resource, true)
 		l.unmountMissed(ctx, op)
 	}
+	for _, part := range unitDevices(op) {
+		if part != op && r.Succeeded() {
+			l.unmountMissed(ctx, part)
+		}
+	}
 	switch {
 	case !r.Succeeded():
 		if op.NeverRan && op.StartRC != 0 && len(l.processesOf(op.Resource)) > 0 {
@@ -145,7 +161,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 				r.RC = ErrGeneric
 			}
 		}
-	case op.StopKilled || op.Device != "" || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
+	case op.StopKilled || op.Device != "" || len(op.Devices) > 0 || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
 		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
 		} else if r.Seen == Unobserved && op.StopLost {
@@ -215,6 +231,7 @@ var stopNeedsService = []string{"pgsqlms"}
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	if isMount(op) {
 		l.unmounted.Delete(op.Resource)
+		l.onFirstDevice.Delete(op.Resource)
 		op.Mount = agents.MountOf(op.Params)
 		if dev, ok := agents.DeviceOf(op.Params); ok {
 			op.Device = dev.Path()

@@ -50,6 +50,9 @@ func (c *Core) judge(r *Result) {
 		a.op.addWrappers(r.Op.Wrappers...)
 		c.noteActive(name)
 	}
+	if a.op.addDevices(r.Op.Devices) {
+		c.noteActive(name)
+	}
 	// A forced unmount leaves the table of mounts before it has written everything.
 	it := c.seq.item(name)
 	unmounting := it != nil && it.forcing && isMount(&it.op)

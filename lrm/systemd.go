@@ -241,6 +241,12 @@ func (b *bus) lastState(unit string) string {
 	if left, _ := b.survivors(short, unit); s.stopped() {
 		last += left
 	}
+	parts, _ := b.withParts(short, unit)
+	for _, part := range parts {
+		if left, _ := b.unstopped(short, part); part != unit && left != "" {
+			return last + "; " + left
+		}
+	}
 	return last
 }
 

@@ -114,7 +114,7 @@ func (l *LRM) prepareStop(ctx context.Context, b *bus, op *Op, end time.Time) (o
 	if obstacle, err = b.unloadedWrapper(ctx, op); obstacle != "" || err != nil {
 		return obstacle, err
 	}
-	return "", l.findWrappers(ctx, b, op, false)
+	return "", l.examineParts(ctx, b, op, false)
 }
 
 func (b *bus) wouldSkipStop(ctx context.Context, op *Op, unit string) (bool, error) {

@@ -47,8 +47,10 @@ func (l *LRM) unmountUnit(ctx context.Context, b *bus, of *Op, unit string) {
 	if rel, can := l.releaser(&op); can && err == nil {
 		err = rel.Release(l.forceEnv(&op))
 	}
-	if dev, ok := l.deviceOf(of); ok && err == nil {
-		err = dev.Unmount(l.forceEnv(&op))
+	for _, part := range unitDevices(of) {
+		if dev, ok := l.deviceOf(part); ok && err == nil {
+			err = dev.Unmount(l.forceEnv(&op))
+		}
 	}
 	if err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("unmounting the unit %s: %v", unit, err))

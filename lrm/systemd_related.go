@@ -27,6 +27,11 @@ func (b *bus) related(ctx context.Context, unit string, relations ...string) (un
 // withParts returns a unit and those that systemd stops with it. The service of a unit such as
 // Debian's postgresql.service lives in its parts, which stop after it.
 func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
+	return b.parts(ctx, unit, false)
+}
+
+// parts is [bus.withParts]. shared adds the units that would stop only after other users of theirs.
+func (b *bus) parts(ctx context.Context, unit string, shared bool) ([]string, error) {
 	// Until this connection ends, the unit stays loaded. Otherwise systemd would load it and all
 	// its parts anew for each question about a stopped one. A refusal only costs that time.
 	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit)
@@ -43,8 +48,8 @@ func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
 		needed, err := b.related(ctx, units[i], "Requires", "Wants", "BindsTo")
 		for _, other := range needed {
 			unneeded := false
-			if err == nil && strings.HasSuffix(other, ".service") && !slices.Contains(units, other) && !slices.Contains(parts, other) {
-				unneeded, err = b.unneededWithout(ctx, other, units)
+			if err == nil && path.Ext(other) != ".slice" && path.Ext(other) != ".device" && !slices.Contains(units, other) && !slices.Contains(parts, other) {
+				unneeded, err = b.unneededWithout(ctx, other, units, shared)
 			}
 			if unneeded {
 				parts = append(parts, other)
@@ -104,26 +109,26 @@ func (b *bus) matching(ctx context.Context, pattern string) (units []string, err
 }
 
 // unneededWithout reports whether StopWhenUnneeded= stops a unit once some others have stopped.
-func (b *bus) unneededWithout(ctx context.Context, unit string, stopping []string) (bool, error) {
+func (b *bus) unneededWithout(ctx context.Context, unit string, stopping []string, shared bool) (bool, error) {
 	all, err := b.properties(ctx, unit, systemdUnit, "StopWhenUnneeded")
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}
-	if stops, _ := all["StopWhenUnneeded"].Value().(bool); !stops {
-		return false, err
+	if stops, _ := all["StopWhenUnneeded"].Value().(bool); !stops || shared {
+		return stops, err
 	}
 	user, err := b.firstActive(ctx, unit, stopping, "RequiredBy", "RequisiteOf", "WantedBy", "BoundBy", "UpheldBy")
 	return user == "" && err == nil, err
 }
 
-// firstActive returns a related unit that has not stopped and is none of some others, or "".
+// firstActive returns a related unit that has not stopped or waits to start, and is none of some others, or "".
 func (b *bus) firstActive(ctx context.Context, unit string, except []string, relations ...string) (string, error) {
 	others, err := b.related(ctx, unit, relations...)
 	for _, other := range others {
 		if slices.Contains(except, other) {
 			continue
 		}
-		if left, err := b.unstopped(ctx, other); err != nil || left != "" {
+		if left, err := b.unstopped(ctx, other); err != nil || left != "" || b.hasJob(ctx, other) {
 			return other, err
 		}
 	}

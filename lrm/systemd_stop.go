@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/godbus/dbus/v5"
 )
@@ -65,13 +64,8 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	if err == nil {
 		err = b.endSessions(ctx, sessions)
 	}
-	for err == nil && len(units) > 0 {
-		var left string
-		if left, err = b.unstopped(ctx, units[0]); left == "" {
-			units = units[1:]
-		} else {
-			time.Sleep(settlePause) // the next call fails when the time is over
-		}
+	if err == nil {
+		err = l.awaitParts(ctx, b, &r.Op, unit)
 	}
 	if err == nil {
 		var left string

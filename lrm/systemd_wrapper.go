@@ -35,20 +35,30 @@ func (b *bus) isWrapper(ctx context.Context, unit string, forking bool) (bool, e
 	return err == nil, err
 }
 
-// noteWrappers adds to [Op.Wrappers]. first tells that the resource has just been started or found.
+// noteParts adds to [Op.Wrappers] and [Op.Devices]. first tells that the resource has just been started or found.
 // A service in a known login session is no wrapper: force ends that.
-func (l *LRM) noteWrappers(ctx context.Context, op *Op, first bool) {
+func (l *LRM) noteParts(ctx context.Context, op *Op, first bool) {
 	if l.unitOf(op) == "" {
 		return
 	}
-	err := l.withSystemd(ctx, func(b *bus) error { return l.findWrappers(ctx, b, op, first) })
+	err := l.withSystemd(ctx, func(b *bus) error { return l.examineParts(ctx, b, op, first) })
 	if err != nil && first && op.Unreachable { // any other is noted by a monitor or the stop
 		op.addWrappers(l.unitOf(op))
 	}
 }
 
-func (l *LRM) findWrappers(ctx context.Context, b *bus, op *Op, first bool) error {
+func (l *LRM) examineParts(ctx context.Context, b *bus, op *Op, first bool) error {
 	units, err := b.withParts(ctx, l.unitOf(op))
+	mounts := units
+	if err == nil && op.Interval == 0 {
+		mounts, err = b.parts(ctx, l.unitOf(op), true)
+	}
+	if err == nil {
+		err = b.noteDevices(ctx, op, mounts)
+	}
+	if err != nil {
+		return err
+	}
 	var found []string
 	for _, unit := range units {
 		if is, err := b.isWrapper(ctx, unit, first); err != nil {
@@ -58,7 +68,7 @@ func (l *LRM) findWrappers(ctx context.Context, b *bus, op *Op, first bool) erro
 		}
 	}
 	if len(found) == 0 {
-		return err
+		return nil
 	}
 	sessions, err := l.sessionsOf(ctx, b, op)
 	if len(sessions) == 0 || op.Unreachable {

@@ -1,6 +1,9 @@
 package e2e
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // TestMountUnitFreesItsDevice: systemd calls a mount stopped while a user of a lazy unmount, or a bind mount, still has the device.
 func TestMountUnitFreesItsDevice(t *testing.T) {
@@ -19,5 +22,36 @@ printf '[Mount]\nWhat=/run/image\nWhere=/run/data\nOptions=loop\nLazyUnmount=yes
 		if left := in("losetup -j /run/image; find /run/systemd/system -name 'run-data*'"); left != "" {
 			t.Fatalf("after %q the stop has left %s", use, left)
 		}
+	}
+}
+
+// TestMountThatStopsWithAService: the stop of a service ends the users of its mount, and fails while the device is in use.
+func TestMountThatStopsWithAService(t *testing.T) {
+	c := shutdownCluster(t)
+	in := func(script string) string {
+		return c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...)
+	}
+	tie := func(how string) {
+		in(`printf '[Unit]\n` + how + `\n[Mount]\nWhat=/run/image\nWhere=/run/data\nOptions=loop\n' >/etc/systemd/system/run-data.mount; systemctl daemon-reload`)
+		c.ok(holder, "quorate", "resource", "start", "store", "--force")
+	}
+	in(`mknod /dev/loop-control c 10 237; for i in $(seq 0 63); do mknod /dev/loop$i b 7 $i; done
+truncate -s 8M /run/image; mkfs.ext4 -q /run/image; mkdir /run/backup
+printf '[Unit]\nRequiresMountsFor=/run/data\n[Service]\nExecStart=/bin/sleep 1000\n' >/etc/systemd/system/store.service; systemctl daemon-reload`)
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="store" class="systemd" type="store"><meta_attributes id="m"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>
+<operations><op id="store-stop" name="stop" interval="0" timeout="8s" on-fail="block"/></operations></primitive>`)
+	const user = "systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000"
+	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", user}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
+		tie(x.tie)
+		in("mountpoint /run/data; " + x.use)
+		c.ok(holder, "quorate", "resource", "stop", "store")
+		if left := in("losetup -j /run/image; systemctl --failed --no-legend list-units run-data.mount"); left != "" {
+			t.Fatalf("%+v: the stop has left %s", x, left)
+		}
+	}
+	tie("PartOf=store.service")
+	in(user + "; umount -l /run/data")
+	if out := c.ok(holder, "sh", "-c", "quorate resource stop store 2>&1; crm_mon -1"); !strings.Contains(out, "/run/image is still in use") {
+		t.Errorf("a stop beside a writer that it cannot find:\n%s", out)
 	}
 }
