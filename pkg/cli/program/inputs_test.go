@@ -173,7 +173,7 @@ func TestRefusedDocumentNamesItsCause(t *testing.T) {
 }
 
 func TestPacemakerd(t *testing.T) {
-	answers(t, 0, "Pacemaker 2.1.5\n", "pacemakerd", "-$")
+	answers(t, 0, "Pacemaker 2.1.5\n", "pacemakerd", "", "-$")
 	answers(t, 0, "\n Supporting v3.16.1: ", "pacemakerd", "--features")
 	answers(t, 0, `feature_set="3.16.1">`, "pacemakerd", "--features", "--output-as=xml")
 	answers(t, cli.ExitUsage, "quorate run", "pacemakerd")

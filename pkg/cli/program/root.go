@@ -85,7 +85,7 @@ func (e entry) build(env *cli.Env) *cobra.Command {
 	if !c.Runnable() {
 		c.Args, c.RunE = unknownCommand, func(c *cobra.Command, _ []string) error { return c.Help() }
 	}
-	if e.group == pacemaker && e.name != "cibsecret" && c.RunE != nil { // a secret may be empty
+	if (e.group == pacemaker || e.name == "pacemakerd") && e.name != "cibsecret" && c.RunE != nil { // a secret may be empty
 		ignoreEmptyArguments(c)
 	}
 	c.CompletionOptions.DisableDefaultCmd = true
