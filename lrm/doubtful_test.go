@@ -154,3 +154,16 @@ func TestTolerantProbe(t *testing.T) {
 		}
 	}
 }
+
+func TestStopOfAProbeHasItsOwnTimeout(t *testing.T) {
+	b := newBench(t)
+	b.does(Op{Resource: "r", Name: "start"}, Done, OK)
+	b.does(Op{Resource: "r", Name: "monitor", Timeout: time.Second, StopTimeout: time.Hour}, Done, NotRunning)
+	out := b.c.Tick(b.now)
+	if len(out) != 1 {
+		t.Fatalf("%d operations follow", len(out))
+	}
+	if op := out[0].Op(); op.Name != "stop" || op.Timeout != time.Hour {
+		t.Errorf("%s follows with the timeout %v", op.Name, op.Timeout)
+	}
+}

@@ -86,6 +86,11 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			return notRunnable(r, err)
 		}
 	}
+	if _, inherited := l.orphans[op.Resource]; inherited && probe(op) { // the time of that stop is not the probe's
+		wait, cancel := context.WithTimeout(ctx, op.StopTimeout-op.Timeout/2)
+		l.awaitOrphan(wait, op)
+		cancel()
+	}
 	if op.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, op.Timeout, errTimeout)

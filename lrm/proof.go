@@ -115,7 +115,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 	case t != c.seq.ownTask(name):
 		t.probed = new(*r)
 		t.op = releaseOp(t.op)
-		t.op.Timeout = max(t.op.Timeout, leastStopTimeout)
+		t.op.Timeout = max(t.op.Timeout, t.op.StopTimeout, leastStopTimeout)
 		c.prepare(&t.op)
 		c.note(journalLine{Begin: t.callID, Op: &t.op})
 		c.checks.due = append(c.checks.due, &Execution{task: t, promoted: e.promoted})

@@ -59,6 +59,9 @@ func (l *LRM) examineParts(ctx context.Context, b *bus, op *Op, first bool) erro
 	if err != nil {
 		return err
 	}
+	if !op.Unmanaged && (!probe(op) || op.TransitionKey != "") {
+		l.forbidLazyUnmount(ctx, b, mounts[1:])
+	}
 	var found []string
 	for _, unit := range units {
 		if is, err := b.isWrapper(ctx, unit, first); err != nil {

@@ -96,6 +96,8 @@ type Op struct {
 	RoleLost bool `json:",omitempty"`
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
+	// StopTimeout is that of the resource's stop, which a probe may have to wait for or to run.
+	StopTimeout time.Duration `json:"-"`
 	// Tolerant tells a probe of an active resource to leave a failure to the recurring monitor.
 	Tolerant bool `json:"-"`
 	// WithoutLease lets an operation pass while everything is being stopped: a probe, or one on

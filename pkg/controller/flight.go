@@ -132,6 +132,9 @@ func (m *Machine) inherit(n *nodeStatus, timeouts map[string]int64) {
 			}
 			key := op.Get("transition-key")
 			patience := time.Duration(timeouts[key])*time.Millisecond + m.interval("cluster-delay", time.Minute)
+			if op.Get("operation") == "monitor" && op.Get("interval") == "0" {
+				patience += m.stopsInProbe(e.ID())
+			}
 			m.dc.carried[key] = carriedOp{node: n.uname, resource: e.ID(), key: op.Get("operation_key"),
 				name: op.Get("operation"), deadline: m.now.Add(patience)}
 		}

@@ -322,7 +322,20 @@ func (m *Machine) patience(g *pengine.Graph, a *pengine.GraphAction) time.Durati
 			}
 		}
 	}
+	if isProbe(a) {
+		total += m.stopsInProbe(a.Primitive.ID)
+	}
 	return total + timeout(a) + m.startDelay(a)
+}
+
+// stopsInProbe is how much longer a probe may take: it waits for the stop of an earlier daemon, and
+// stops an active resource that it does not find. cluster-delay covers stops with the default timeout.
+func (m *Machine) stopsInProbe(id string) time.Duration {
+	const usual = 20 * time.Second
+	if m.rules == nil {
+		return 0
+	}
+	return 2 * max(0, m.rules.Resources[configuredName(id)].Stop-usual)
 }
 
 func metaMS(a *pengine.GraphAction, name string, def int64) time.Duration {

@@ -32,7 +32,7 @@ func TestMountThatStopsWithAService(t *testing.T) {
 		return c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...)
 	}
 	tie := func(how string) {
-		in(`printf '[Unit]\n` + how + `\n[Mount]\nWhat=/run/image\nWhere=/run/data\nOptions=loop\n' >/etc/systemd/system/run-data.mount; systemctl daemon-reload`)
+		in(`printf '[Unit]\n` + how + `\n[Mount]\nWhat=/run/image\nWhere=/run/data\nOptions=loop\nLazyUnmount=yes\n' >/etc/systemd/system/run-data.mount; systemctl daemon-reload`)
 		c.ok(holder, "quorate", "resource", "start", "store", "--force")
 	}
 	in(`mknod /dev/loop-control c 10 237; for i in $(seq 0 63); do mknod /dev/loop$i b 7 $i; done

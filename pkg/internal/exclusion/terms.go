@@ -55,7 +55,7 @@ type Terms struct {
 
 	// Warnings are shown in the status of every node.
 	Warnings []string `json:"warnings,omitempty"`
-	// Unguarded, if not empty, is why the node could not keep these terms if its daemon died.
+	// Unguarded, if not empty, is why the node might not keep these terms, for example if its daemon died.
 	Unguarded string `json:"unguarded,omitempty"`
 }
 

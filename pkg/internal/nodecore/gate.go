@@ -124,6 +124,7 @@ func (n *Node) handOver(e controller.Execute) {
 // execute hands over an operation that activates nothing.
 func (n *Node) execute(op lrm.Op) {
 	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
+	op.StopTimeout = n.rules.Resources[exclusion.Base(op.Resource)].Stop
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
 	n.host.Execute(op)
 }

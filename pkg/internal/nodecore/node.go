@@ -108,6 +108,7 @@ type Node struct {
 	selfSufficient bool
 	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
 	unreachable map[string]bool
+	mounts      unitMounts
 	unrecorded  error
 	// unprobed are the inherited resources of which the controller has no result yet.
 	unprobed map[string]bool
@@ -121,7 +122,7 @@ func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Deadtime, cfg.Controller.Initdead = cfg.Means.Timing.Deadtime, cfg.Means.Timing.Initdead
 	cfg.Controller.Evidence = cfg.Inherited.Evidence
 	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
-		unreachable: map[string]bool{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
+		unreachable: map[string]bool{}, mounts: unitMounts{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting = map[string]lrm.Op{}

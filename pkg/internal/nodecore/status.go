@@ -30,6 +30,7 @@ func (n *Node) noteStop(resource string, took time.Duration) {
 // noteReach follows which services force would not reach.
 func (n *Node) noteReach(r *lrm.Result) {
 	op := &r.Op
+	n.pub.dirty = n.mounts.note(r) || n.pub.dirty
 	switch id := exclusion.Base(op.Resource); {
 	case r.Refused || op.Interval > 0:
 	case op.Name == "stop" && r.Succeeded():
@@ -53,7 +54,7 @@ func (n *Node) unguarded() string {
 	if err := cmp.Or(n.unrecorded, n.pub.guardErr); err != nil {
 		return fmt.Sprintf("%s cannot record its resources for its guard, and starts none (%v); make room there, then run crm_resource --cleanup", n.self, err)
 	}
-	return ""
+	return n.mounts.unordered(n.rules)
 }
 
 // Unguarded returns the reasons, of the configuration and of the members, why exclusion is not
