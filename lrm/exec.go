@@ -128,6 +128,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	default:
 		r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params
 		r = l.runScript(ctx, t, r, file, args)
+		if l.stopWasCancelled(ctx, &r) {
+			r = l.runScript(ctx, t, r, file, args)
+		}
 		r.Op.Class, r.Op.Provider, r.Op.Params = op.Class, op.Provider, op.Params
 		if real.Class == "stonith" && op.Name == "start" && r.RC == OK && r.Status == Done {
 			l.devices.Store(op.Resource, true)

@@ -3,6 +3,11 @@ package lrm
 import (
 	"context"
 	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
 	"time"
 )
 
@@ -48,6 +53,7 @@ func (l *LRM) adoptStop(line journalLine, leader procStat) {
 	l.orphans[line.Op.Resource] = o
 	line.Begin = -leader.pid // no call of this process has that number
 	l.journal.write(line)
+	discardOutput(leader.pid)
 	go func() {
 		for {
 			if p, err := readStat(leader.pid); err != nil || !p.same(leader) || p.state == "Z" {
@@ -62,6 +68,29 @@ func (l *LRM) adoptStop(line journalLine, leader procStat) {
 			}
 		}
 	}()
+}
+
+// discardOutput reads what an adopted stop prints, or it would block. Its pipes may have other numbers
+// by now, but unlike those of a pipeline they are open in both directions; see [withReader].
+func discardOutput(pgid int) {
+	seen := map[string]bool{}
+	for _, p := range family(pgid, func(p *procStat) bool { return p.pgrp == pgid }) {
+		links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", p.pid)) // the pattern is valid
+		for _, link := range links {
+			name, _ := os.Readlink(link) // closed meanwhile is no pipe
+			if info, err := os.Lstat(link); err != nil || seen[name] || !strings.HasPrefix(name, "pipe:") || info.Mode()&0o600 != 0o600 {
+				continue
+			}
+			pipe, err := os.OpenFile(link, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+			if seen[name] = err == nil; err != nil {
+				continue
+			}
+			go func() {
+				defer pipe.Close()
+				_, _ = io.Copy(io.Discard, pipe)
+			}()
+		}
+	}
 }
 
 // awaitOrphan waits for the adopted stop of a resource, and reports whether it has ended. It

@@ -169,6 +169,7 @@ func withReader(w *os.File) *os.File {
 	if err != nil {
 		return w
 	}
+	_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETPIPE_SZ, 1<<20) // room until the guard or the next daemon reads it
 	_ = w.Close()
 	return os.NewFile(uintptr(fd), w.Name())
 }

@@ -324,6 +324,9 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 // systemdJob runs a job and looks at what came of it.
 func (l *LRM) systemdJob(ctx context.Context, b *bus, r Result, method, unit, want string) (Result, error) {
 	result, err := b.job(ctx, method, unit)
+	for result == "canceled" && method == "StopUnit" { // by the start of a unit that needs it, such as a backup
+		result, err = b.job(ctx, method, unit)
+	}
 	if err != nil {
 		return r, err
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/agents"
 )
@@ -80,35 +79,4 @@ func (l *LRM) observeUnitDevices(ctx context.Context, op *Op, seen Observation) 
 		}
 	}
 	return seen, ""
-}
-
-// awaitParts waits until a stopped unit's parts have stopped too. When only mounts are left,
-// it kills the users of those that systemd has given up on.
-func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error {
-	var forced []string
-	for {
-		units, err := b.withParts(ctx, unit) // asked anew, because another unit may have come to need a mount
-		if err != nil {
-			return err
-		}
-		var left []string
-		for _, part := range units {
-			if text, err := b.unstopped(ctx, part); err != nil {
-				return err
-			} else if text != "" {
-				left = append(left, part)
-			}
-		}
-		if len(left) == 0 {
-			for _, mount := range slices.Compact(forced) { // its failed unmount would pass for an obstacle to the next start
-				b.manager.CallWithContext(ctx, systemdManager+".ResetFailedUnit", 0, mount)
-			}
-			return nil
-		}
-		if !slices.ContainsFunc(left, func(part string) bool { return !isMountUnit(part) || b.hasJob(ctx, part) }) {
-			forced = append(forced, left[0])
-			attempt(ctx, func() error { l.unmountUnit(ctx, b, &Op{Resource: op.Resource}, left[0]); return nil })
-		}
-		time.Sleep(settlePause) // the next call fails when the time is over
-	}
 }

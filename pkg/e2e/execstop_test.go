@@ -25,6 +25,7 @@ func TestExecStop(t *testing.T) {
 	}{
 		{"reloading", wrapper + stop + "ExecReload=sleep 2", reload, true},
 		{"hanging", wrapper + stop + "ExecReload=sleep 1000", reload, true},
+		{"cancelled", wrapper + "ExecStop=systemctl start --no-block %N\nExecStop=sleep 2\n" + stop, "", true},
 		{"spared", forking + "ExecStop=false", "", true},
 		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
 		{"crashed", forking + "ExecStop=false", "systemctl kill $u; " + emptied + "; crm_resource --refresh -r $u", true},

@@ -1,0 +1,34 @@
+package lrm
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func TestAdoptedStopDoesNotBlockOnItsOutput(t *testing.T) {
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	writer = withReader(writer)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	stop := exec.CommandContext(ctx, "sh", "-c", `[ "$(head -c 5000000 /dev/zero | tee /dev/stderr | wc -c)" = 5000000 ]`)
+	stop.Stderr, stop.SysProcAttr = writer, &syscall.SysProcAttr{Setpgid: true}
+	if err := stop.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_, _ = reader.Close(), writer.Close()
+	leader, err := readStat(stop.Process.Pid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	newRig(t, nil).adoptStop(journalLine{Op: &Op{Resource: "r", Name: "stop"}}, leader)
+	if err := stop.Wait(); err != nil {
+		t.Errorf("the stop has hung, or has lost data of its own pipeline: %v", err)
+	}
+}
