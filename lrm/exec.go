@@ -117,6 +117,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	if op.Name == "stop" {
 		l.beforeUnmount(op)
 	}
+	defer l.keepStopping(ctx, r.Op)()
 	before := l.beforeStop(op)
 	switch {
 	case obstacle != "":
@@ -128,7 +129,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	default:
 		r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params
 		r = l.runScript(ctx, t, r, file, args)
-		if l.stopWasCancelled(ctx, &r) {
+		for i := 0; i < scriptRepeats && l.stopWasCancelled(ctx, &r); i++ {
 			r = l.runScript(ctx, t, r, file, args)
 		}
 		r.Op.Class, r.Op.Provider, r.Op.Params = op.Class, op.Provider, op.Params

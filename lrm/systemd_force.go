@@ -161,6 +161,11 @@ func (l *LRM) observeUnit(ctx context.Context, op *Op) (seen Observation, how st
 
 // unstopped says what is left of a unit, or returns "".
 func (b *bus) unstopped(ctx context.Context, unit string) (string, error) {
+	if starts, err := b.willStart(ctx, unit); starts { // asked first, because the end of the job changes the state
+		return fmt.Sprintf("unit %s has a job that starts it", unit), nil
+	} else if err != nil && !errors.Is(err, ErrNotFound) {
+		return "", err
+	}
 	s, err := b.state(ctx, unit)
 	if errors.Is(err, ErrNotFound) {
 		return "", nil

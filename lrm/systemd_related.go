@@ -128,7 +128,7 @@ func (b *bus) firstActive(ctx context.Context, unit string, except []string, rel
 		if slices.Contains(except, other) {
 			continue
 		}
-		if left, err := b.unstopped(ctx, other); err != nil || left != "" || b.hasJob(ctx, other) {
+		if left, err := b.unstopped(ctx, other); err != nil || left != "" {
 			return other, err
 		}
 	}

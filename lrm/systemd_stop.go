@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/godbus/dbus/v5"
 )
@@ -77,56 +76,6 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	return r, err
 }
 
-// awaitParts waits until a stopped unit's parts have stopped too. When systemd does no more about those
-// that are left, it repeats their stops, which a start may have cancelled, and at last kills the users of mounts.
-func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error {
-	var forced []string
-	for {
-		units, err := b.withParts(ctx, unit) // asked anew, because another unit may have come to need a mount
-		if err != nil {
-			return err
-		}
-		var left []string
-		for _, part := range units {
-			if text, err := b.unstopped(ctx, part); err != nil {
-				return err
-			} else if text != "" {
-				left = append(left, part)
-			}
-		}
-		if len(left) == 0 {
-			for _, mount := range slices.Compact(forced) { // its failed unmount would pass for an obstacle to the next start
-				b.manager.CallWithContext(ctx, systemdManager+".ResetFailedUnit", 0, mount)
-			}
-			return nil
-		}
-		switch others := slices.DeleteFunc(slices.Clone(left), isMountUnit); {
-		case slices.ContainsFunc(left, func(part string) bool { return b.hasJob(ctx, part) }):
-		case len(others) > 0:
-			if s, _ := b.state(ctx, others[0]); s.active == "active" { // the next look reports a bus that fails
-				b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, others[0], "replace")
-			}
-		default:
-			forced = append(forced, left[0])
-			attempt(ctx, func() error { l.unmountUnit(ctx, b, &Op{Resource: op.Resource}, left[0]); return nil })
-		}
-		time.Sleep(settlePause) // the next call fails when the time is over
-	}
-}
-
-// stopWasCancelled reports whether the stop of an init script has failed and has left its unit active or with a job.
-func (l *LRM) stopWasCancelled(ctx context.Context, r *Result) (cancelled bool) {
-	if r.Op.Name != "stop" || r.Op.Unit == "" || r.Status != Done || r.RC == OK {
-		return false
-	}
-	_ = l.withSystemd(ctx, func(b *bus) error { // if that is unknown, the failure stands
-		s, err := b.state(ctx, r.Op.Unit)
-		cancelled = err == nil && (!s.stopped() || b.hasJob(ctx, r.Op.Unit))
-		return err
-	})
-	return cancelled
-}
-
 // clusterUnits are the names under which systemd runs the daemon.
 var clusterUnits = []string{"quorate.service", "heartbeat.service"}
 
@@ -152,16 +101,6 @@ func (b *bus) waitsForCluster(ctx context.Context, unit string) bool {
 		}
 	}
 	return false
-}
-
-func (b *bus) hasJob(ctx context.Context, unit string) bool {
-	var job struct {
-		ID   uint32
-		Path dbus.ObjectPath
-	}
-	all, err := b.properties(ctx, unit, systemdUnit, "Job")
-	v, known := all["Job"]
-	return err == nil && known && v.Store(&job) == nil && job.ID != 0
 }
 
 // serviceState holds properties of a service unit.

@@ -50,3 +50,20 @@ func TestExecStop(t *testing.T) {
 	c.ok(holder, c.systemd[holder].entering("quorate", "restart")...)
 	c.says(bystander, []string{"crm_mon", "-1"}, "an earlier ExecStop= has failed")
 }
+
+// TestQueuedStartOfAPart: a part is inactive while the start that has replaced its stop waits for another unit.
+func TestQueuedStartOfAPart(t *testing.T) {
+	c := shutdownCluster(t)
+	in := func(script string) string {
+		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
+	}
+	in(`cd /etc/systemd/system; printf '[Unit]\nWants=part.service\n' >whole.target
+printf '[Service]\nType=oneshot\nExecStart=sh -c "! test -e /run/slow || sleep 1000"\n' >first.service
+printf '[Unit]\nPartOf=whole.target\nWants=first.service\nAfter=first.service\n[Service]\nExecStart=sleep 1000\nExecStop=systemctl start --no-block part\n' >part.service`)
+	c.ok(holder, "quorate", "resource", "add", "whole", "systemd:whole.target", "--force")
+	in("systemctl is-active part; touch /run/slow")
+	c.ok(holder, "quorate", "resource", "stop", "whole")
+	if got := in("systemctl show --value -p Job -p ActiveState part"); got != "inactive" {
+		t.Errorf("state and job of the part after the stop: %q", got)
+	}
+}

@@ -1,0 +1,139 @@
+package lrm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+)
+
+// scriptRepeats is how often the cancelled stop of an init script is repeated. Its exit code does not tell that from a lasting failure.
+const scriptRepeats = 5
+
+// unitJob is the property Job of a unit. Its ID is 0 if there is none.
+type unitJob struct {
+	ID   uint32
+	Path dbus.ObjectPath
+}
+
+func (b *bus) jobOf(ctx context.Context, unit string) (job unitJob, err error) {
+	all, err := b.properties(ctx, unit, systemdUnit, "Job")
+	if v, known := all["Job"]; known {
+		err = v.Store(&job)
+	}
+	return job, err
+}
+
+func (b *bus) hasJob(ctx context.Context, unit string) bool {
+	job, _ := b.jobOf(ctx, unit)
+	return job.ID != 0
+}
+
+// willStart reports whether a unit has a job that starts it.
+func (b *bus) willStart(ctx context.Context, unit string) (bool, error) {
+	for {
+		job, err := b.jobOf(ctx, unit)
+		if job.ID == 0 || err != nil {
+			return false, err
+		}
+		var kind string
+		err = b.conn.Object(systemdName, job.Path).CallWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, systemdName+".Job", "JobType").Store(&kind)
+		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == "org.freedesktop.DBus.Error.UnknownObject" {
+			continue // it has ended, or another has replaced it
+		} else if err != nil {
+			return false, fmt.Errorf("%w: job of unit %s: %w", ErrSystemd, unit, err)
+		}
+		return slices.Contains([]string{"start", "restart", "reload-or-start"}, kind), nil
+	}
+}
+
+// cancelStarts replaces the start jobs of some units by stops. A start that it misses keeps the unit from counting as stopped.
+func (b *bus) cancelStarts(ctx context.Context, op *Op, units []string) {
+	for _, unit := range units {
+		if starts, _ := b.willStart(ctx, unit); !starts {
+			continue
+		}
+		if skips, err := b.wouldSkipStop(ctx, op, unit); !skips && err == nil {
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+		}
+	}
+}
+
+// keepStopping cancels the starts of a unit and its parts until the returned function is called.
+// The start of any unit that wants one of them, such as a backup, replaces its stop.
+func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
+	if op.Name != "stop" || l.unitOf(&op) == "" {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(3 * settlePause):
+			}
+			_ = l.withSystemd(ctx, func(b *bus) error { // the stop itself reports a bus that fails
+				units, err := b.withParts(ctx, l.unitOf(&op))
+				b.cancelStarts(ctx, &op, units)
+				return err
+			})
+		}
+	}()
+	return func() { cancel(); <-done }
+}
+
+// awaitParts waits until a stopped unit's parts have stopped too. When systemd does no more about those
+// that are left, it repeats their stops, which a start may have cancelled, and at last kills the users of mounts.
+func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error {
+	var forced []string
+	for {
+		units, err := b.withParts(ctx, unit) // asked anew, because another unit may have come to need a mount
+		if err != nil {
+			return err
+		}
+		var left []string
+		for _, part := range units {
+			if text, err := b.unstopped(ctx, part); err != nil {
+				return err
+			} else if text != "" {
+				left = append(left, part)
+			}
+		}
+		if len(left) == 0 {
+			for _, mount := range slices.Compact(forced) { // its failed unmount would pass for an obstacle to the next start
+				b.manager.CallWithContext(ctx, systemdManager+".ResetFailedUnit", 0, mount)
+			}
+			return nil
+		}
+		switch others := slices.DeleteFunc(slices.Clone(left), isMountUnit); {
+		case slices.ContainsFunc(left, func(part string) bool { return b.hasJob(ctx, part) }):
+		case len(others) > 0:
+			if s, _ := b.state(ctx, others[0]); s.active == "active" { // the next look reports a bus that fails
+				b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, others[0], "replace")
+			}
+		default:
+			forced = append(forced, left[0])
+			attempt(ctx, func() error { l.unmountUnit(ctx, b, &Op{Resource: op.Resource}, left[0]); return nil })
+		}
+		time.Sleep(settlePause) // the next call fails when the time is over
+	}
+}
+
+// stopWasCancelled reports whether the stop of an init script has failed and has left its unit active or with a job.
+func (l *LRM) stopWasCancelled(ctx context.Context, r *Result) (cancelled bool) {
+	if r.Op.Name != "stop" || r.Op.Unit == "" || r.Status != Done || r.RC == OK {
+		return false
+	}
+	_ = l.withSystemd(ctx, func(b *bus) error { // if that is unknown, the failure stands
+		s, err := b.state(ctx, r.Op.Unit)
+		cancelled = err == nil && (!s.stopped() || b.hasJob(ctx, r.Op.Unit))
+		return err
+	})
+	return cancelled
+}
