@@ -126,16 +126,13 @@ func (p *process) run(ctx context.Context) (ended, error) {
 const groupAttempts = 3
 
 // Linux refuses to execute a file that is open for writing. An agent that is being replaced in
-// place is tried busyAttempts times, busyPause apart, before its operation fails.
-const (
-	busyAttempts = 50
-	busyPause    = 20 * time.Millisecond
-)
+// place is tried again after busyPause, for most of its operation's time.
+const busyPause = 50 * time.Millisecond
 
 // start starts the script. When the daemon has died, systemd removes the empty control groups of its
 // unit, just when the guard makes some for its stops; that must not count as a failure of the agent.
 func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd, *cgroup, error) {
-	for attempt, busy := 0, 0; ; {
+	for attempt, end := 0, mostOf(ctx); ; {
 		c := exec.Command(p.file, p.args...)
 		c.Env, c.Dir, c.Stdout, c.Stderr = p.env, "/", stdout, stderr
 		if p.stdin != "" {
@@ -153,8 +150,7 @@ func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd
 			return c, cg, nil
 		case cg.discard():
 			attempt++
-		case errors.Is(err, syscall.ETXTBSY) && busy < busyAttempts && ctx.Err() == nil:
-			busy++
+		case errors.Is(err, syscall.ETXTBSY) && time.Now().Before(end) && ctx.Err() == nil:
 			time.Sleep(busyPause)
 		default:
 			return c, cg, err

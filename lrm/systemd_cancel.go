@@ -34,31 +34,48 @@ func (b *bus) hasJob(ctx context.Context, unit string) bool {
 
 // willStart reports whether a unit has a job that starts it.
 func (b *bus) willStart(ctx context.Context, unit string) (bool, error) {
+	kind, err := b.jobType(ctx, unit)
+	return slices.Contains([]string{"start", "restart", "reload-or-start"}, kind), err
+}
+
+// isStopping reports whether systemd is known to be stopping a unit, or about to.
+func (b *bus) isStopping(ctx context.Context, unit string) bool {
+	kind, _ := b.jobType(ctx, unit)
+	s, _ := b.state(ctx, unit)
+	return kind == "stop" || s.active == "deactivating"
+}
+
+// jobType returns the type of a unit's job, or "".
+func (b *bus) jobType(ctx context.Context, unit string) (string, error) {
 	for {
 		job, err := b.jobOf(ctx, unit)
 		if job.ID == 0 || err != nil {
-			return false, err
+			return "", err
 		}
 		var kind string
 		err = b.conn.Object(systemdName, job.Path).CallWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, systemdName+".Job", "JobType").Store(&kind)
 		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == "org.freedesktop.DBus.Error.UnknownObject" {
 			continue // it has ended, or another has replaced it
 		} else if err != nil {
-			return false, fmt.Errorf("%w: job of unit %s: %w", ErrSystemd, unit, err)
+			return "", fmt.Errorf("%w: job of unit %s: %w", ErrSystemd, unit, err)
 		}
-		return slices.Contains([]string{"start", "restart", "reload-or-start"}, kind), nil
+		return kind, nil
 	}
 }
 
 // cancelStarts replaces the start jobs of some units by stops. A start that it misses keeps the unit from counting as stopped.
 func (b *bus) cancelStarts(ctx context.Context, op *Op, units []string) {
 	for _, unit := range units {
-		if starts, _ := b.willStart(ctx, unit); !starts {
-			continue
+		if starts, _ := b.willStart(ctx, unit); starts {
+			b.stopIfSafe(ctx, op, unit)
 		}
-		if skips, err := b.wouldSkipStop(ctx, op, unit); !skips && err == nil {
-			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
-		}
+	}
+}
+
+// stopIfSafe queues the stop of a unit unless systemd would skip its stop command now.
+func (b *bus) stopIfSafe(ctx context.Context, op *Op, unit string) {
+	if skips, err := b.wouldSkipStop(ctx, op, unit); !skips && err == nil {
+		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
 	}
 }
 
@@ -89,7 +106,7 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 }
 
 // awaitParts waits until a stopped unit's parts have stopped too. When systemd does no more about those
-// that are left, it repeats their stops, which a start may have cancelled, and at last kills the users of mounts.
+// that are left, as about an unneeded unit that waits for its restart, it stops them, and at last kills the users of mounts.
 func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error {
 	var forced []string
 	for {
@@ -112,11 +129,9 @@ func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error
 			return nil
 		}
 		switch others := slices.DeleteFunc(slices.Clone(left), isMountUnit); {
-		case slices.ContainsFunc(left, func(part string) bool { return b.hasJob(ctx, part) }):
+		case slices.ContainsFunc(left, func(part string) bool { return b.isStopping(ctx, part) }):
 		case len(others) > 0:
-			if s, _ := b.state(ctx, others[0]); s.active == "active" { // the next look reports a bus that fails
-				b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, others[0], "replace")
-			}
+			b.stopIfSafe(ctx, op, others[0])
 		default:
 			forced = append(forced, left[0])
 			attempt(ctx, func() error { l.unmountUnit(ctx, b, &Op{Resource: op.Resource}, left[0]); return nil })

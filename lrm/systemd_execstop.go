@@ -123,7 +123,7 @@ func (b *bus) wouldSkipStop(ctx context.Context, op *Op, unit string) (bool, err
 		commands, err := b.stopCommands(ctx, unit)
 		return len(commands) > 0, err
 	}
-	if s.active != "activating" || op.NeverRan {
+	if s.active != "activating" || s.sub == "auto-restart" || op.NeverRan {
 		return false, err
 	}
 	return b.mayWrap(ctx, unit, slices.Contains(op.Wrappers, unit))

@@ -52,12 +52,14 @@ func TestExecStop(t *testing.T) {
 }
 
 // TestQueuedStartOfAPart: a part is inactive while the start that has replaced its stop waits for another unit.
+// Nor does systemd stop an unneeded part that waits for its restart.
 func TestQueuedStartOfAPart(t *testing.T) {
 	c := shutdownCluster(t)
 	in := func(script string) string {
 		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
 	}
-	in(`cd /etc/systemd/system; printf '[Unit]\nWants=part.service\n' >whole.target
+	in(`cd /etc/systemd/system; printf '[Unit]\nWants=part.service crashed.service\n' >whole.target
+printf '[Unit]\nStopWhenUnneeded=yes\n[Service]\nExecStart=false\nRestart=always\nRestartSec=1000\n' >crashed.service
 printf '[Service]\nType=oneshot\nExecStart=sh -c "! test -e /run/slow || sleep 1000"\n' >first.service
 printf '[Unit]\nPartOf=whole.target\nWants=first.service\nAfter=first.service\n[Service]\nExecStart=sleep 1000\nExecStop=systemctl start --no-block part\n' >part.service`)
 	c.ok(holder, "quorate", "resource", "add", "whole", "systemd:whole.target", "--force")
