@@ -73,6 +73,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	agent, isBuiltin := l.builtin(&real)
 	var file string
 	var args []string
+	var absent error
 	separate := isBuiltin && (agents.Separate(agent) || callsScript(&real))
 	switch {
 	case separate:
@@ -81,9 +82,8 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		real.Class, real.Provider = "ocf", orQuorate(real.Provider)
 	case isBuiltin, real.Class == "systemd":
 	default:
-		var err error
-		if file, args, err = l.script(&real); err != nil {
-			return notRunnable(r, err)
+		if file, args, absent = l.script(&real); absent != nil && (!mustLaunch(op) || errors.Is(absent, ErrClass)) {
+			return notRunnable(r, absent)
 		}
 	}
 	if _, inherited := l.orphans[op.Resource]; inherited && probe(op) { // the time of that stop is not the probe's
@@ -98,6 +98,12 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	}
 	if op.Name != "meta-data" && !l.awaitOrphan(ctx, op) {
 		return interrupted(r, context.Cause(ctx), "", "the stop that an earlier daemon began has not ended", "")
+	}
+	if absent != nil {
+		l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s waits for its agent: %v", op.Resource, absent))
+		if file, args, absent = l.awaitScript(ctx, &real); absent != nil {
+			return notRunnable(r, absent)
+		}
 	}
 	// The right to start is asked for last, at the moment it is used.
 	if r, ok := l.gated(r); !ok {
@@ -314,7 +320,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 			said = said[1:]
 		}
 	}}
-	p := &process{file: file, args: args, env: l.environ(op), hide: op.hide}
+	p := &process{file: file, args: args, env: l.environ(op), hide: op.hide, mustLaunch: mustLaunch(op)}
 	p.tag = l.tagOf(op)
 	p.marks = p.tag != "" && needsMark(op)
 	p.env = append(p.env, serviceVariable+"="+p.tag)

@@ -35,6 +35,8 @@ type ended struct {
 
 // process is one run of a script.
 type process struct {
+	mustLaunch bool // see [mustLaunch]
+
 	file           string
 	args, env      []string
 	credential     *syscall.Credential // nil: this process' own
@@ -150,7 +152,7 @@ func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd
 			return c, cg, nil
 		case cg.discard():
 			attempt++
-		case errors.Is(err, syscall.ETXTBSY) && time.Now().Before(end) && ctx.Err() == nil:
+		case (p.mustLaunch || errors.Is(err, syscall.ETXTBSY)) && time.Now().Before(end) && ctx.Err() == nil:
 			time.Sleep(busyPause)
 		default:
 			return c, cg, err

@@ -519,7 +519,7 @@ esac`)
 func TestAgentThatIsBeingWrittenIsWaitedFor(t *testing.T) {
 	var writer *os.File
 	r := newRig(t, func(c *Config) {
-		c.Before = func(Op) { time.AfterFunc(30*busyPause, func() { _ = writer.Close() }) }
+		c.Before = func(Op) { time.AfterFunc(2*busyPause, func() { _ = writer.Close() }) }
 	})
 	r.script("svc", "exit 0")
 	writer, err := os.OpenFile(filepath.Join(r.root, "resource.d", "test", "svc"), os.O_WRONLY, 0)

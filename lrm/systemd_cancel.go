@@ -38,11 +38,11 @@ func (b *bus) willStart(ctx context.Context, unit string) (bool, error) {
 	return slices.Contains([]string{"start", "restart", "reload-or-start"}, kind), err
 }
 
-// isStopping reports whether systemd is known to be stopping a unit, or about to.
-func (b *bus) isStopping(ctx context.Context, unit string) bool {
-	kind, _ := b.jobType(ctx, unit)
-	s, _ := b.state(ctx, unit)
-	return kind == "stop" || s.active == "deactivating"
+// mayBeStopping reports whether systemd is stopping a unit, is about to, or does not say.
+func (b *bus) mayBeStopping(ctx context.Context, unit string) bool {
+	kind, jobErr := b.jobType(ctx, unit)
+	s, err := b.state(ctx, unit)
+	return jobErr != nil || err != nil || kind == "stop" || s.active == "deactivating"
 }
 
 // jobType returns the type of a unit's job, or "".
@@ -129,7 +129,7 @@ func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error
 			return nil
 		}
 		switch others := slices.DeleteFunc(slices.Clone(left), isMountUnit); {
-		case slices.ContainsFunc(left, func(part string) bool { return b.isStopping(ctx, part) }):
+		case slices.ContainsFunc(left, func(part string) bool { return b.mayBeStopping(ctx, part) }):
 		case len(others) > 0:
 			b.stopIfSafe(ctx, op, others[0])
 		default:

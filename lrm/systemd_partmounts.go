@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/agents"
 )
@@ -62,7 +63,7 @@ func unitDevices(op *Op) (each []*Op) {
 	}
 	for _, path := range slices.Sorted(maps.Keys(op.Devices)) {
 		part := &Op{Resource: op.Resource, Device: path}
-		if dev, ok := mountedDevice(part); ok && !dev.MountedOn(op.Devices[path]) {
+		if dev, ok := mountedDevice(part); !ok || !dev.MountedOn(op.Devices[path]) {
 			each = append(each, part)
 		}
 	}
@@ -74,9 +75,16 @@ func (l *LRM) observeUnitDevices(ctx context.Context, op *Op, seen Observation) 
 	for _, part := range unitDevices(op) {
 		if device, how := l.observeDevice(ctx, part); device == Present {
 			return Present, how
-		} else if _, has := l.deviceOf(part); has && device == Unobserved {
+		} else if _, has := l.deviceOf(part); has && device == Unobserved || lostImage(part) {
 			seen = Unobserved // it may still be flushing, so only a stop is proof
 		}
 	}
 	return seen, ""
+}
+
+// lostImage reports whether a mounted image file can no longer be found. Unlike a block device
+// that is gone, it may have been renamed and still be written to.
+func lostImage(op *Op) bool {
+	_, found := mountedDevice(op)
+	return !found && !strings.HasPrefix(op.Device, "/dev/")
 }

@@ -1,0 +1,55 @@
+package lrm
+
+import (
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// onWrite calls a function for each line of a log.
+type onWrite func()
+
+func (f onWrite) Write(line []byte) (int, error) { f(); return io.Discard.Write(line) }
+
+func TestStopWaitsForItsAgent(t *testing.T) {
+	for name, damage := range map[string]func(file string) error{
+		"missing":        os.Remove,
+		"not executable": func(file string) error { return os.Chmod(file, 0o600) },
+		"empty":          func(file string) error { return os.Truncate(file, 0) },
+		"no interpreter": func(file string) error { return os.WriteFile(file, []byte("#!/none\n"), 0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			repairs := make(chan func(), 1)
+			repair := func() {
+				select {
+				case f := <-repairs:
+					time.AfterFunc(2*busyPause, f)
+				default:
+				}
+			}
+			r := newRig(t, func(c *Config) {
+				c.Logger = slog.New(slog.NewTextHandler(onWrite(repair), nil))
+				c.Before = func(Op) { repair() }
+			})
+			r.script("svc", "exit 0")
+			r.script("svc.new", "exit 0")
+			r.do(op("svc", "start"))
+			file := filepath.Join(r.root, "resource.d", "test", "svc")
+			if err := damage(file); err != nil {
+				t.Fatal(err)
+			}
+			short := op("svc", "stop")
+			short.Timeout = 4 * busyPause
+			if res := r.do(short); res.Succeeded() {
+				t.Errorf("without an agent: %+v", res)
+			}
+			repairs <- func() { _ = os.Rename(file+".new", file) } // or the stop fails
+			if res := r.do(op("svc", "stop")); !res.Succeeded() {
+				t.Errorf("with an agent that returns: %+v", res)
+			}
+		})
+	}
+}
