@@ -11,6 +11,8 @@ import (
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
 // pair has db running on a.
@@ -90,6 +92,24 @@ func TestDegradedResourceIsNotSaidToNeedRepair(t *testing.T) {
 	r, err := Assess(Input{Root: root, Local: statusOf("a", "b"), Members: []*client.Status{statusOf("b", "a")}, Now: time.Unix(10000, 0)})
 	if err != nil || len(r.Findings) != 1 || !strings.HasPrefix(r.Findings[0].Remedy, "it is not restarted") {
 		t.Errorf("%+v, %v", r.Findings, err)
+	}
+}
+
+func TestFencedNodeRunsNoSecondCopy(t *testing.T) {
+	history := pair[strings.Index(pair, "<lrm "):strings.Index(pair, "</node_state>")]
+	root, err := cib.ParseText(strings.Replace(pair, "/></status>", ">"+history+"</node_state></status>", 1), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A node that has been heard since its fencing is not off.
+	for silence, twice := range map[time.Duration]bool{0: true, 4 * time.Second: false} {
+		a := statusOf("a", "b")
+		a.Peers[0].Links = []ccm.LinkStatus{{Name: "eth0", Up: true, Silence: silence}}
+		a.Fencing = []fencing.Event{{Target: "b", Action: "reboot", Status: fencing.Success, Completed: 9997}}
+		r, err := Assess(Input{Root: root, Local: a, Now: time.Unix(10000, 0)})
+		if err != nil || slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Code == "multiple-active" }) != twice {
+			t.Errorf("silent for %v: %+v, %v", silence, r, err)
+		}
 	}
 }
 

@@ -384,7 +384,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		}
 	}
 	for _, x := range instances {
-		if nodes := onlineNodes(x); len(nodes) > 1 {
+		if nodes := slices.DeleteFunc(onlineNodes(x), a.justFenced); len(nodes) > 1 {
 			a.Findings.Add(Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", "make sure that only the cluster starts it")
 		}
 	}
