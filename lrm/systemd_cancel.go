@@ -79,14 +79,14 @@ func (b *bus) stopIfSafe(ctx context.Context, op *Op, unit string) {
 	}
 }
 
-// keepStopping cancels the starts of a unit and its parts until the returned function is called.
+// keepStopping cancels the starts of a unit and its parts, and unblocks their stops, until the returned function is called.
 // The start of any unit that wants one of them, such as a backup, replaces its stop.
 func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 	if op.Name != "stop" || l.unitOf(&op) == "" {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
+	done, half := make(chan struct{}), time.Now().Add(time.Until(mostOf(ctx))/2)
 	go func() {
 		defer close(done)
 		for {
@@ -98,6 +98,7 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 			_ = l.withSystemd(ctx, func(b *bus) error { // the stop itself reports a bus that fails
 				units, err := b.withParts(ctx, l.unitOf(&op))
 				b.cancelStarts(ctx, &op, units)
+				l.unblockStops(ctx, b, units, time.Now().After(half))
 				return err
 			})
 		}

@@ -69,3 +69,22 @@ printf '[Unit]\nPartOf=whole.target\nWants=first.service\nAfter=first.service\n[
 		t.Errorf("state and job of the part after the stop: %q", got)
 	}
 }
+
+// TestStopBehindAnotherUnit: systemd holds a stop back while a unit with After= is stopping, even an unrelated one.
+func TestStopBehindAnotherUnit(t *testing.T) {
+	c := shutdownCluster(t)
+	in := func(script string) string {
+		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
+	}
+	in(`cd /etc/systemd/system
+unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\nExecStop=sh -c 'sleep $3; echo $1 >>/run/stopped'\n" >$1.service; }
+unit base Wants=part.service 0
+unit part 'PartOf=base.service\nAfter=base.service' 1
+unit outside 'After=base.service part.service' 1000`)
+	c.ok(holder, "quorate", "resource", "add", "base", "systemd:base", "--op", "stop.timeout=20s", "--force")
+	in("systemctl start outside; systemctl restart --no-block outside")
+	c.ok(holder, "quorate", "resource", "stop", "base")
+	if got := in("cat /run/stopped; systemctl kill outside"); got != "part\nbase" {
+		t.Errorf("stopped, in this order: %q", got)
+	}
+}
