@@ -98,7 +98,7 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 			_ = l.withSystemd(ctx, func(b *bus) error { // the stop itself reports a bus that fails
 				units, err := b.withParts(ctx, l.unitOf(&op))
 				b.cancelStarts(ctx, &op, units)
-				l.unblockStops(ctx, b, units, time.Now().After(half))
+				b.unblockStops(ctx, units, time.Now().After(half))
 				return err
 			})
 		}
