@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -97,6 +98,10 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 	}
 	refused := make(chan error, 1)
 	d.call(func() {
+		if d.node.ShuttingDown() { // the new program would not know, and start resources again
+			refused <- errors.New("the daemon is shutting down; start it when it has ended")
+			return
+		}
 		st := d.guard.State
 		if fresh := time.Duration(ccm.Boottime() - st.Stop() + int64(d.info.lease)); st.Valid() && len(d.lrm.Active()) > 0 && fresh > d.info.lease/2 {
 			refused <- fmt.Errorf("no quorum has confirmed this node for %v: a restart now could cost its resources; try again", fresh.Round(time.Millisecond))

@@ -45,9 +45,12 @@ func (n *Node) Hurry() {
 // Leaving reports whether this node has begun its last stops.
 func (n *Node) Leaving() bool { return !n.departure.began.IsZero() }
 
+// ShuttingDown reports whether this node was asked to leave, or has begun to.
+func (n *Node) ShuttingDown() bool { return n.departure.asked || n.Leaving() }
+
 // leavesWith reports whether this node is shutting down, and so was one of these nodes in the last view.
 func (n *Node) leavesWith(nodes []string) bool {
-	return (n.departure.asked || n.Leaving()) && slices.ContainsFunc(nodes, func(node string) bool { return n.Controller.Evidence().Leaving[node] })
+	return n.ShuttingDown() && slices.ContainsFunc(nodes, func(node string) bool { return n.Controller.Evidence().Leaving[node] })
 }
 
 func (n *Node) stopForGood() {

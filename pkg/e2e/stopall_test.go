@@ -1,0 +1,32 @@
+package e2e
+
+import (
+	"syscall"
+	"testing"
+)
+
+// TestRestartDuringShutdown: a node that only waits for the stops of others has no operation that would delay a restart.
+func TestRestartDuringShutdown(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner, idle = "litsha21", "litsha23"
+	c.stop("litsha22")
+	c.write(owner, "/etc/ha.d/resource.d/slow", `#!/bin/sh
+case $1 in
+start) touch /run/slow;;
+stop) touch /run/stopping; while [ -e /run/slow ]; do sleep 0.1; done;;
+status) [ -e /run/slow ] && echo running || echo stopped;;
+esac
+`, 0o755)
+	c.formed(owner, idle)
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", idle, "--op", "stop.timeout=10m", "--force")
+	c.ok(owner, "quorate", "resource", "stop", "vip")
+	c.signal(owner, syscall.SIGTERM)
+	c.says(owner, []string{"ls", "/run/stopping"})
+	c.signal(idle, syscall.SIGTERM)
+	c.logged(idle, "shutdown in progress")
+	c.expectExit(idle, 78, "quorate restart", "the daemon is shutting down")
+	c.ok(owner, "rm", "/run/slow")
+	c.ended(owner)
+	c.ended(idle)
+}
