@@ -99,7 +99,7 @@ func anythingStop(ctx context.Context, c *request) error {
 	}
 	patience := c.stopPatience(20 * time.Second)
 	if n, err := strconv.Atoi(c.str("stop_timeout")); err == nil {
-		patience = time.Duration(n) * time.Second
+		patience = min(time.Duration(n)*time.Second, c.opTimeout(time.Hour)*9/10) // the kill must come before the stop times out
 	}
 	end := time.Now().Add(patience)
 	if pid > 0 {
@@ -113,7 +113,8 @@ func anythingStop(ctx context.Context, c *request) error {
 			return err
 		}
 	}
-	return dropState(file)
+	c.dropLeftover(file)
+	return nil
 }
 
 // orphansOf returns the processes in the session of a program that has ended, given its pid file.

@@ -106,3 +106,17 @@ func TestPidOf(t *testing.T) {
 		t.Errorf("a file older than the process: %d, %v", pid, err)
 	}
 }
+
+// Neither a pid file that cannot be removed nor a stop_timeout that is too long may get the node fenced.
+func TestAnythingStopsOnAReadOnlyDisk(t *testing.T) {
+	ownMounts(t)
+	disk, out := t.TempDir(), filepath.Join(t.TempDir(), "out")
+	must(t, unix.Mount("none", disk, "tmpfs", 0, ""))
+	defer func() { must(t, unix.Unmount(disk, 0)) }()
+	p := map[string]string{"binfile": "/bin/sh", "cmdline_options": `-c 'trap "" TERM; echo deaf; exec sleep 5000'`, "logfile": out, "pidfile": disk + "/pid", "stop_timeout": "3000"}
+	life(t, "anything", p, step{"start", 0})
+	wait(t, "it ignores SIGTERM", func() bool { return read(out) != "" })
+	must(t, unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+	p["CRM_meta_timeout"] = "200"
+	life(t, "anything", p, step{"stop", 0}, step{"monitor", 7})
+}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
@@ -190,9 +189,7 @@ func apacheStop(ctx context.Context, c *request) error {
 	if group, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil && group > 1 {
 		s.killGroup(ctx, group)
 	}
-	if err := os.Remove(s.conf.pidFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
+	c.dropLeftover(s.conf.pidFile)
 	return nil
 }
 

@@ -3,7 +3,6 @@ package agents
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -59,7 +58,7 @@ func mysqlStop(ctx context.Context, c *request) error {
 		return errors.New("mysqld_safe does not end although killed")
 	}
 	pid, err := pidOf(c.str("pid"))
-	if err != nil {
+	if err != nil && len(servers) == 0 { // the file may be on a failed disk
 		return err
 	}
 	if pid > 0 && !slices.Contains(servers, pid) {
@@ -71,9 +70,7 @@ func mysqlStop(ctx context.Context, c *request) error {
 		}
 	}
 	for _, n := range []string{"pid", "socket"} {
-		if err := os.Remove(c.str(n)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+		c.dropLeftover(c.str(n))
 	}
 	c.leavesReplication(ctx)
 	return nil

@@ -54,6 +54,14 @@ func pidOf(file string) (int, error) {
 	return pid, nil
 }
 
+// dropLeftover removes the pid file or socket of a process that has ended. One that stays, as on a
+// disk that has turned read-only, does no harm, whereas a failed stop gets the node fenced.
+func (c *request) dropLeftover(file string) {
+	if err := dropState(file); err != nil {
+		c.info("%v", err)
+	}
+}
+
 // beginning is when a process began (proc_pid_stat(5), field 22 in hundredths of
 // a second since boot).
 func beginning(pid int) (time.Time, bool) {
