@@ -105,6 +105,10 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			return notRunnable(r, absent)
 		}
 	}
+	if obstacle := l.awaitPulledIn(ctx, op); obstacle != "" {
+		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, obstacle
+		return r
+	}
 	// The right to start is asked for last, at the moment it is used.
 	if r, ok := l.gated(r); !ok {
 		return r
@@ -151,6 +155,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):
 		l.noteReach(ctx, &r.Op)
+		l.notePulledIn(ctx, &r.Op)
 		l.noteParts(ctx, &r.Op, op.Name == "start" || op.Unit == "")
 	case op.Name == "monitor" && r.Succeeded(): // a unit may become a wrapper after its start has returned
 		l.noteParts(ctx, &r.Op, false)

@@ -88,3 +88,33 @@ unit outside 'After=base.service part.service' 1000`)
 		t.Errorf("stopped, in this order: %q", got)
 	}
 }
+
+// TestUnitThatRequiresAnotherResource: systemd would start the other one too, wherever the cluster runs it.
+func TestUnitThatRequiresAnotherResource(t *testing.T) {
+	c := shutdownCluster(t)
+	in := func(script string) string {
+		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
+	}
+	in(`cd /etc/systemd/system
+unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
+unit db; unit app Requires=db.service; unit indirect Wants=app.service; unit files RequiresMountsFor=/run/data
+unit first Wants=second.service; unit second
+printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
+	const add = "quorate resource add --force --op start.timeout=6s "
+	c.expectExit(holder, 0, add+"db systemd:db --meta target-role=Stopped")
+	c.expectExit(holder, 0, add+"data ocf:quorate:Filesystem device=none fstype=tmpfs directory=/run/data/ --meta target-role=Stopped")
+	c.expectExit(holder, 1, add+"indirect systemd:indirect", "would also start db.service")
+	c.expectExit(holder, 1, add+"files systemd:files", "would also start run-data.mount")
+	in("! systemctl is-active db run-data.mount")
+	c.expectExit(holder, 0, add+"second systemd:second --meta target-role=Stopped")
+	c.expectExit(holder, 0, add+"first systemd:first --meta target-role=Stopped")
+	c.expectExit(holder, 0, "quorate resource set second --after first --with first && quorate resource start first && quorate resource start db")
+	c.expectExit(holder, 0, add+"app systemd:app")
+	const remedy = "quorate resource set app --after db --with db"
+	c.eventuallyPrints(bystander, "crm_mon -1", remedy)
+	c.expectExit(holder, 0, remedy)
+	c.until("the warning goes", func() (bool, string) {
+		out := c.ok(bystander, "crm_mon", "-1")
+		return !strings.Contains(out, remedy), out
+	})
+}

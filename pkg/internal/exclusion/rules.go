@@ -95,6 +95,7 @@ type Rules struct {
 	Expires time.Time
 
 	unmanaged []string
+	unitNames map[string]string // of the primitives that may run on only one node
 }
 
 // ReleaseTimeout is the meta attribute that gives a resource longer to stop.
@@ -118,7 +119,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	fence := devices.Read(root, res)
 	steps := fence.Orders(node, fence.Action)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, unitNames: map[string]string{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -140,6 +141,9 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 			r.add(p, here, everywhere)
 			if device := deviceName(p, here); device != "" && top.Kind() != pengine.Clone {
 				onDevice[device] = append(onDevice[device], p.XMLID())
+			}
+			if name := unitName(p, here); name != "" && !everywhere && !r.Resources[p.XMLID()].Address {
+				r.unitNames[p.XMLID()] = name
 			}
 			if uniform[top.XMLID()] {
 				r.Digests[p.XMLID()] = pengine.OpDigest(p.Params(here), false)
@@ -172,6 +176,11 @@ func (r *Rules) eachNeeded(running func(id string) bool, f func(id string)) {
 			work = append(work, r.Requires[id]...)
 		}
 	}
+	r.withRequired(work, f)
+}
+
+// withRequired calls f for some primitives and all that they require, directly or not.
+func (r *Rules) withRequired(work []string, f func(id string)) {
 	for seen := map[string]bool{}; len(work) > 0; work = work[1:] {
 		if id := work[0]; !seen[id] {
 			seen[id], work = true, append(work, r.Requires[id]...)

@@ -87,6 +87,8 @@ func (a *assessment) nodes() {
 			remedy := fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", n.Name)
 			if a.Local != nil && !a.Local.View.Has(n.Name) && heard(peerOf(a.Local, n.Name)) {
 				remedy = "run quorate doctor on " + n.Name
+			} else if a.Local != nil && a.Local.View.Has(n.Name) && n.State == Unclean {
+				remedy = "quorate why " + n.Name
 			}
 			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), remedy)
 		}

@@ -42,6 +42,7 @@ func (n *Node) readRules() {
 		rules.Share(n.rules)
 	}
 	n.rules, n.pub.dirty, n.serving.stale = rules, true, true
+	n.sharedRules.Store(rules)
 	n.Controller.Exclusion(rules, n.state.Terms())
 	n.instruct(n.pub.inForce)
 }

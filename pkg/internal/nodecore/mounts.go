@@ -14,14 +14,19 @@ type unitMounts map[string][]string
 
 // note takes a result, and reports whether it has changed anything.
 func (m unitMounts) note(r *lrm.Result) bool {
-	id, devices := exclusion.Base(r.Op.Resource), slices.Sorted(maps.Keys(r.Op.Devices))
+	return noteWhileActive(m, r, slices.Sorted(maps.Keys(r.Op.Devices)))
+}
+
+// noteWhileActive keeps a list from a result until its primitive has stopped, and reports a change.
+func noteWhileActive(m map[string][]string, r *lrm.Result, list []string) bool {
+	id := exclusion.Base(r.Op.Resource)
 	before := m[id]
 	switch {
 	case r.Refused:
 	case r.Op.Name == "stop" && r.Succeeded(), r.Op.Interval == 0 && r.RC == lrm.NotRunning:
 		delete(m, id)
-	case len(devices) > 0:
-		m[id] = devices
+	case len(list) > 0:
+		m[id] = list
 	}
 	return !slices.Equal(before, m[id])
 }
@@ -38,24 +43,11 @@ func (m unitMounts) unordered(rules *exclusion.Rules) string {
 	for _, device := range slices.Sorted(maps.Keys(users)) {
 		ids := users[device]
 		leads := func(first string) bool {
-			return !slices.ContainsFunc(ids, func(id string) bool { return !slices.Contains(withNeeds(rules, id), first) })
+			return !slices.ContainsFunc(ids, func(id string) bool { return !rules.Needs(id, first) })
 		}
 		if len(ids) > 1 && !slices.ContainsFunc(ids, leads) {
 			return fmt.Sprintf("systemd mounts %s for each of %s, so a move can mount it on two nodes; put them in one group", device, brief(ids))
 		}
 	}
 	return ""
-}
-
-// withNeeds returns a primitive and all that it needs, directly or not.
-func withNeeds(rules *exclusion.Rules, id string) []string {
-	all := []string{id}
-	for i := 0; i < len(all); i++ {
-		for _, needed := range rules.Requires[all[i]] {
-			if !slices.Contains(all, needed) {
-				all = append(all, needed)
-			}
-		}
-	}
-	return all
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -109,7 +110,10 @@ type Node struct {
 	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
 	unreachable map[string]bool
 	mounts      unitMounts
+	pulled      pulledResources
 	unrecorded  error
+	// sharedRules are the rules for other goroutines.
+	sharedRules atomic.Pointer[exclusion.Rules]
 	// unprobed are the inherited resources of which the controller has no result yet.
 	unprobed map[string]bool
 	// tolerated are those of them whose probe is [lrm.Op.Tolerant].
@@ -122,7 +126,7 @@ func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Deadtime, cfg.Controller.Initdead = cfg.Means.Timing.Deadtime, cfg.Means.Timing.Initdead
 	cfg.Controller.Evidence = cfg.Inherited.Evidence
 	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
-		unreachable: map[string]bool{}, mounts: unitMounts{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
+		unreachable: map[string]bool{}, mounts: unitMounts{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting = map[string]lrm.Op{}

@@ -31,6 +31,7 @@ func (n *Node) noteStop(resource string, took time.Duration) {
 func (n *Node) noteReach(r *lrm.Result) {
 	op := &r.Op
 	n.pub.dirty = n.mounts.note(r) || n.pub.dirty
+	n.pub.dirty = n.pulled.note(r) || n.pub.dirty
 	switch id := exclusion.Base(op.Resource); {
 	case r.Refused || op.Interval > 0:
 	case op.Name == "stop" && r.Succeeded():
@@ -135,6 +136,9 @@ const maxWarnings = 10
 func (n *Node) warnings() (out []string) {
 	for _, name := range n.twins {
 		out = append(out, fmt.Sprintf("a second machine uses the name %s: it is ignored and runs nothing; shut it down, or give it its own name and an empty state directory", name))
+	}
+	if text := n.pulled.unordered(n.rules); text != "" {
+		out = append(out, text)
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.slowStops)) {
 		rule, known := n.rules.Resources[id]
