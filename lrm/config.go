@@ -49,9 +49,9 @@ type Config struct {
 	// resource active here (start, promote, migrate_from). An error refuses.
 	// It is called from several goroutines.
 	Gate func(op Op) error
-	// UnitOwners returns the other resources that systemd must not start with the unit of a
+	// UnitOwners returns the other resources that systemd might start with the unit of a
 	// given one, by their unit, init script or mount point. It is called from several goroutines.
-	UnitOwners func(resource string) map[string]string
+	UnitOwners func(resource string) map[string]UnitOwner
 	// Requires returns the resources which must be active while the given one
 	// is; StopAll then waits for nothing else. nil: one that was started
 	// after another had started is taken to need it. It is called with names

@@ -150,7 +150,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	r = concealSecrets(r, op, missing)
 	switch {
 	case op.Name == "stop":
-		l.checkStop(ctx, &r, before)
+		if l.checkStop(ctx, &r, before); r.Succeeded() && real.Class != "ocf" {
+			l.untie(op)
+		}
 	case op.Name == "start" && !answered(&r):
 		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):

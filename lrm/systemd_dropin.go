@@ -37,18 +37,23 @@ func (l *LRM) takeUnit(ctx context.Context, b *bus, unit string) error {
 	return l.setDropIn(ctx, b, unit, dropIn(unit))
 }
 
-func (l *LRM) setDropIn(ctx context.Context, b *bus, unit, text string) error {
-	file := filepath.Join(l.cfg.SystemdDir, unit+".d", dropInName)
+// writeDropIn reports whether the text is new.
+func (l *LRM) writeDropIn(ctx context.Context, b *bus, unit, name, text string) (bool, error) {
+	file := filepath.Join(l.cfg.SystemdDir, unit+".d", name)
 	if old, _ := os.ReadFile(file); string(old) == text {
-		return nil
+		return false, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return fmt.Errorf("unit %s: %w", unit, err)
+		return false, fmt.Errorf("unit %s: %w", unit, err)
 	}
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		return fmt.Errorf("unit %s: %w", unit, err)
+		return false, fmt.Errorf("unit %s: %w", unit, err)
 	}
-	if err := b.reload(ctx); err != nil {
+	return true, b.reload(ctx)
+}
+
+func (l *LRM) setDropIn(ctx context.Context, b *bus, unit, text string) error {
+	if changed, err := l.writeDropIn(ctx, b, unit, dropInName, text); !changed || err != nil {
 		return err
 	}
 	if s, err := b.service(ctx, unit); err == nil && s.restart != "" && s.restart != "no" {

@@ -5,19 +5,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 )
 
-// pulledUnit is a unit of another resource that systemd starts with some unit, unless it is up.
-type pulledUnit struct {
-	unit, resource string
-	up             bool
+// UnitOwner is a resource that may run on only one node, as another resource sees it.
+type UnitOwner struct {
+	Resource string
+	// Later: it is ordered after the other, so it has stopped before that starts.
+	Later bool
 }
 
-// pulledIn returns the units of other resources that an operation's unit wants or requires, directly or through stopped ones.
+// pulledUnit is a unit of another resource that systemd starts with some unit, unless it is up.
+type pulledUnit struct {
+	UnitOwner
+	unit string
+	up   bool
+}
+
+// pulledIn returns the units of other resources that an operation's unit wants, requires or triggers, directly or through stopped ones.
 func (l *LRM) pulledIn(ctx context.Context, op *Op) (pulled []pulledUnit, err error) {
 	if l.cfg.UnitOwners == nil || op.TransitionKey == "" {
 		return nil, nil
@@ -41,11 +51,11 @@ func (l *LRM) pulledIn(ctx context.Context, op *Op) (pulled []pulledUnit, err er
 	return pulled, err
 }
 
-func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]string) (pulled []pulledUnit, err error) {
+func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]UnitOwner) (pulled []pulledUnit, err error) {
 	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit) // as in parts
 	seen := map[string]bool{unit: true}
 	for queue := []string{unit}; len(queue) > 0; queue = queue[1:] {
-		needed, err := b.related(ctx, queue[0], "Requires", "Wants", "BindsTo", "Upholds")
+		needed, err := b.related(ctx, queue[0], "Requires", "Wants", "BindsTo", "Upholds", "Triggers")
 		if err != nil {
 			return nil, err
 		}
@@ -59,12 +69,14 @@ func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]strin
 				continue
 			}
 			owner, ownerErr := b.ownerOf(ctx, other, owners)
-			switch up := s.running() || s.active == "activating"; {
-			case err != nil || ownerErr != nil:
-				return nil, cmp.Or(err, ownerErr)
-			case owner != "":
-				pulled = append(pulled, pulledUnit{other, owner, up})
-			case !up:
+			if err := cmp.Or(err, ownerErr); err != nil {
+				return nil, err
+			}
+			up := s.running() || s.active == "activating"
+			if owner.Resource != "" {
+				pulled = append(pulled, pulledUnit{owner, other, up})
+			}
+			if !up {
 				queue = append(queue, other)
 			}
 		}
@@ -72,8 +84,8 @@ func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]strin
 	return pulled, nil
 }
 
-// ownerOf returns the resource that is a unit, has it as a part or has its mount point, or "".
-func (b *bus) ownerOf(ctx context.Context, unit string, owners map[string]string) (string, error) {
+// ownerOf returns the resource that is a unit, has it as a part or has its mount point, if any.
+func (b *bus) ownerOf(ctx context.Context, unit string, owners map[string]UnitOwner) (UnitOwner, error) {
 	names, err := b.related(ctx, unit, "Names", "PartOf")
 	if err == nil && isMountUnit(unit) {
 		var params map[string]string
@@ -81,11 +93,11 @@ func (b *bus) ownerOf(ctx context.Context, unit string, owners map[string]string
 		names = append(names, params["directory"])
 	}
 	for _, name := range names {
-		if owner := cmp.Or(owners[name], owners[strings.TrimSuffix(name, ".service")]); owner != "" {
+		if owner := cmp.Or(owners[name], owners[strings.TrimSuffix(name, ".service")]); owner.Resource != "" {
 			return owner, nil
 		}
 	}
-	return "", err
+	return UnitOwner{}, err
 }
 
 // awaitPulledIn waits, for half of a start's time at most, until the start would activate no other
@@ -94,24 +106,58 @@ func (l *LRM) awaitPulledIn(ctx context.Context, op *Op) (obstacle string) {
 	if op.Name != "start" {
 		return ""
 	}
-	isHere := func(p pulledUnit) bool { // one that has crashed here is stopped here before it moves
-		return p.up || slices.ContainsFunc(l.journal.activeOps(), func(o *Op) bool {
-			return o.Resource == p.resource && !o.NeverRan && (o.Name == "start" || o.Name != "stop" && o.Unit != "")
+	isSafe := func(p pulledUnit) bool { // one that has crashed here is stopped here before it moves
+		return p.up || p.Later || slices.ContainsFunc(l.journal.activeOps(), func(o *Op) bool {
+			return o.Resource == p.Resource && !o.NeverRan && (o.Name == "start" || o.Name != "stop" && o.Unit != "")
 		})
 	}
 	for end := time.Now().Add(time.Until(mostOf(ctx)) / 2); ; time.Sleep(settlePause) {
 		pulled, err := l.pulledIn(ctx, op)
-		switch pulled = slices.DeleteFunc(pulled, isHere); {
+		if err == nil {
+			err = l.tieLater(ctx, op, pulled)
+		}
+		switch pulled = slices.DeleteFunc(pulled, isSafe); {
 		case err != nil:
-			obstacle = "it is not known what systemd would start with it: " + err.Error()
+			obstacle = "systemd might start another resource with it: " + err.Error()
 		case len(pulled) == 0:
 			return ""
 		default:
-			obstacle = fmt.Sprintf("systemd would also start %s, whose resource %s does not run on this node; tie them: quorate resource set %s --after %[2]s --with %[2]s", pulled[0].unit, pulled[0].resource, op.Resource)
+			obstacle = fmt.Sprintf("systemd would also start %s, whose resource %s does not run on this node; tie them: quorate resource set %s --after %[2]s --with %[2]s", pulled[0].unit, pulled[0].Resource, op.Resource)
 		}
 		if ctx.Err() != nil || time.Now().After(end) {
 			return obstacle
 		}
+	}
+}
+
+// tieName is the name of the drop-ins that make other units parts of a resource.
+func tieName(op *Op) string { return "quorate-part-of-" + op.Resource + ".conf" }
+
+// tieLater makes the later resources that a unit pulls in parts of it. Nothing else would stop
+// them on this node if their own start never comes, as after a failure or without quorum.
+func (l *LRM) tieLater(ctx context.Context, op *Op, pulled []pulledUnit) error {
+	for _, p := range pulled {
+		if !p.Later || p.up {
+			continue
+		}
+		text := "[Unit]\nPartOf=" + cmp.Or(l.unitOf(op), l.scriptUnit(op)) + "\n"
+		err := l.withSystemd(ctx, func(b *bus) error {
+			_, err := l.writeDropIn(ctx, b, p.unit, tieName(op), text)
+			return err
+		})
+		if err != nil {
+			l.untie(op) // or the next attempt would take the file for loaded
+			return err
+		}
+	}
+	return nil
+}
+
+// untie undoes [LRM.tieLater] with the next reload of systemd, for which a stop may have no time.
+func (l *LRM) untie(op *Op) {
+	files, _ := filepath.Glob(filepath.Join(l.cfg.SystemdDir, "*.d", tieName(op)))
+	for _, file := range files {
+		_ = os.Remove(file) // one that stays goes at the next boot
 	}
 }
 
@@ -120,6 +166,6 @@ func (l *LRM) notePulledIn(ctx context.Context, op *Op) {
 	pulled, _ := l.pulledIn(ctx, op) // this only gives a warning; each start asks again
 	op.PullsIn = nil
 	for _, p := range pulled {
-		op.PullsIn = append(op.PullsIn, p.resource)
+		op.PullsIn = append(op.PullsIn, p.Resource)
 	}
 }

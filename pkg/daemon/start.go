@@ -237,7 +237,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 			addrs.before(op)
 		}, After: addrs.after, Lifetime: addrs.lifetime, LifetimeWithoutLease: addressLifetime(timing, 0), Insist: addrs.stopAgain, StopsKilled: guarding.unguarded,
 		SetAttribute: func(name, value string) { d.setAttribute(name, value) },
-		UnitOwners:   func(resource string) map[string]string { return d.node.UnitOwners(resource) },
+		UnitOwners:   func(resource string) map[string]lrm.UnitOwner { return d.node.UnitOwners(resource) },
 	}
 	if s.plan != nil {
 		executor.Began = func(op lrm.Op, pid int) { d.call(func() { d.v1.began(&op, pid) }) }

@@ -99,16 +99,22 @@ func TestUnitThatRequiresAnotherResource(t *testing.T) {
 unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
 unit db; unit app Requires=db.service; unit indirect Wants=app.service; unit files RequiresMountsFor=/run/data
 unit first Wants=second.service; unit second
+printf '[Timer]\nOnActiveSec=1\n' >app.timer
 printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 	const add = "quorate resource add --force --op start.timeout=6s "
 	c.expectExit(holder, 0, add+"db systemd:db --meta target-role=Stopped")
 	c.expectExit(holder, 0, add+"data ocf:quorate:Filesystem device=none fstype=tmpfs directory=/run/data/ --meta target-role=Stopped")
 	c.expectExit(holder, 1, add+"indirect systemd:indirect", "would also start db.service")
 	c.expectExit(holder, 1, add+"files systemd:files", "would also start run-data.mount")
+	c.expectExit(holder, 1, add+"timer systemd:app.timer", "would also start db.service")
+	c.expectExit(holder, 0, "quorate resource stop timer")
 	in("! systemctl is-active db run-data.mount")
 	c.expectExit(holder, 0, add+"second systemd:second --meta target-role=Stopped")
 	c.expectExit(holder, 0, add+"first systemd:first --meta target-role=Stopped")
 	c.expectExit(holder, 0, "quorate resource set second --after first --with first && quorate resource start first && quorate resource start db")
+	in("systemctl is-active second")
+	c.expectExit(holder, 0, "quorate resource stop first")
+	in("! systemctl is-active second && ! ls /run/systemd/system/second.service.d/*")
 	c.expectExit(holder, 0, add+"app systemd:app")
 	const remedy = "quorate resource set app --after db --with db"
 	c.eventuallyPrints(bystander, "crm_mon -1", remedy)

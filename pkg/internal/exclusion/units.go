@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -20,13 +21,12 @@ func unitName(p pengine.Resource, here pengine.Node) string {
 	return ""
 }
 
-// UnitOwners is [lrm.Config.UnitOwners]. A primitive that is ordered after the given one is left
-// out, because it has stopped before that starts.
-func (r *Rules) UnitOwners(id string) map[string]string {
-	owners := map[string]string{}
+// UnitOwners is [lrm.Config.UnitOwners].
+func (r *Rules) UnitOwners(id string) map[string]lrm.UnitOwner {
+	owners := map[string]lrm.UnitOwner{}
 	for other, name := range r.unitNames {
-		if !r.Needs(other, id) {
-			owners[name] = other
+		if other != id {
+			owners[name] = lrm.UnitOwner{Resource: other, Later: r.Needs(other, id)}
 		}
 	}
 	return owners

@@ -10,7 +10,7 @@ import (
 )
 
 // UnitOwners is [lrm.Config.UnitOwners]. Any goroutine may call it.
-func (n *Node) UnitOwners(resource string) map[string]string {
+func (n *Node) UnitOwners(resource string) map[string]lrm.UnitOwner {
 	if rules := n.sharedRules.Load(); rules != nil {
 		return rules.UnitOwners(exclusion.Base(resource))
 	}
