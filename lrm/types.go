@@ -111,6 +111,8 @@ type Op struct {
 
 	// told, if not zero, is the timeout that the agent is told in place of Timeout.
 	told time.Duration
+	// hurried tells an operation of a stop sequence that has a deadline.
+	hurried bool
 }
 
 // Key is RESOURCE_OPERATION_INTERVALms.
