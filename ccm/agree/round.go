@@ -68,6 +68,11 @@ func (m *Machine) think() {
 		m.wake(at)
 		return
 	}
+	// A node that receives nothing loses its peers one by one. If the last of them promised it
+	// a view, which cannot open, that one would stop confirming the leases of healthy nodes.
+	if slices.ContainsFunc(m.order, func(p *peer) bool { return p.bit&set != 0 && m.fading(p) }) {
+		return
+	}
 	m.propose(ms)
 }
 
