@@ -8,9 +8,7 @@ import (
 // TestExecStop: systemd reports a stop as done although ExecStop= was skipped, has failed or was killed.
 func TestExecStop(t *testing.T) {
 	c := shutdownCluster(t)
-	in := func(script string) string {
-		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
-	}
+	in := c.besideSystemd
 	const (
 		service = "flock /run/%N.lock sleep 1000"
 		wrapper = "Type=oneshot\nExecStart=systemd-run -u inner-%N " + service + "\n"
@@ -55,9 +53,7 @@ func TestExecStop(t *testing.T) {
 // Nor does systemd stop an unneeded part that waits for its restart.
 func TestQueuedStartOfAPart(t *testing.T) {
 	c := shutdownCluster(t)
-	in := func(script string) string {
-		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
-	}
+	in := c.besideSystemd
 	in(`cd /etc/systemd/system; printf '[Unit]\nWants=part.service crashed.service\n' >whole.target
 printf '[Unit]\nStopWhenUnneeded=yes\n[Service]\nExecStart=false\nRestart=always\nRestartSec=1000\n' >crashed.service
 printf '[Service]\nType=oneshot\nExecStart=sh -c "! test -e /run/slow || sleep 1000"\n' >first.service
@@ -73,9 +69,7 @@ printf '[Unit]\nPartOf=whole.target\nWants=first.service\nAfter=first.service\n[
 // TestStopBehindAnotherUnit: systemd holds a stop back while a unit with After= is stopping, even an unrelated one.
 func TestStopBehindAnotherUnit(t *testing.T) {
 	c := shutdownCluster(t)
-	in := func(script string) string {
-		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
-	}
+	in := c.besideSystemd
 	in(`cd /etc/systemd/system
 unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\nExecStop=sh -c 'sleep $3; echo $1 >>/run/stopped'\n" >$1.service; }
 unit base Wants=part.service 0
@@ -92,9 +86,7 @@ unit outside 'After=base.service part.service' 1000`)
 // TestUnitThatRequiresAnotherResource: systemd would start the other one too, wherever the cluster runs it.
 func TestUnitThatRequiresAnotherResource(t *testing.T) {
 	c := shutdownCluster(t)
-	in := func(script string) string {
-		return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
-	}
+	in := c.besideSystemd
 	in(`cd /etc/systemd/system
 unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
 unit db; unit app Requires=db.service; unit indirect Wants=app.service; unit files RequiresMountsFor=/run/data
@@ -123,4 +115,9 @@ printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 		out := c.ok(bystander, "crm_mon", "-1")
 		return !strings.Contains(out, remedy), out
 	})
+}
+
+// besideSystemd runs a script where the holder's systemd runs, and returns its output.
+func (c *cluster) besideSystemd(script string) string {
+	return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
 }

@@ -5,19 +5,22 @@ import (
 	"testing"
 )
 
+// heldStopScript is a service whose stop lasts until /run/slow is removed.
+const heldStopScript = `#!/bin/sh
+case $1 in
+start) touch /run/slow;;
+stop) touch /run/stopping; while [ -e /run/slow ]; do sleep 0.1; done;;
+status) [ -e /run/slow ] && echo running || echo stopped;;
+esac
+`
+
 // TestRestartDuringShutdown: a node that only waits for the stops of others has no operation that would delay a restart.
 func TestRestartDuringShutdown(t *testing.T) {
 	t.Parallel()
 	c := operatedCluster(t)
 	const owner, idle = "litsha21", "litsha23"
 	c.stop("litsha22")
-	c.write(owner, "/etc/ha.d/resource.d/slow", `#!/bin/sh
-case $1 in
-start) touch /run/slow;;
-stop) touch /run/stopping; while [ -e /run/slow ]; do sleep 0.1; done;;
-status) [ -e /run/slow ] && echo running || echo stopped;;
-esac
-`, 0o755)
+	c.write(owner, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
 	c.formed(owner, idle)
 	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", idle, "--op", "stop.timeout=10m", "--force")
 	c.ok(owner, "quorate", "resource", "stop", "vip")

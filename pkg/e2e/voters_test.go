@@ -149,13 +149,7 @@ func TestArbiter(t *testing.T) {
 	c.sub("the arbiter waits for the stops of the last node", func(t *testing.T, c *cluster) {
 		last := pair[0]
 		c.stop(pair[1])
-		c.write(last, "/etc/ha.d/resource.d/slow", `#!/bin/sh
-case $1 in
-start) touch /run/slow;;
-stop) touch /run/stopping; while [ -e /run/slow ]; do sleep 0.1; done;;
-status) [ -e /run/slow ] && echo running || echo stopped;;
-esac
-`, 0o755)
+		c.write(last, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
 		c.ok(last, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="slow" class="heartbeat" type="slow"/>`)
 		c.says(last, []string{"ls", "/run/slow"})
 		c.signal(last, syscall.SIGTERM)
