@@ -16,7 +16,7 @@ import (
 // UnitOwner is a resource that may run on only one node, as another resource sees it.
 type UnitOwner struct {
 	Resource string
-	// Later: it is ordered after the other, so it has stopped before that starts.
+	// Later: it is colocated with the other and ordered after it, so it has stopped before that starts.
 	Later bool
 }
 
@@ -45,8 +45,8 @@ func (l *LRM) pulledIn(ctx context.Context, op *Op) (pulled []pulledUnit, err er
 		pulled, err = b.pulledIn(ctx, unit, owners)
 		return err
 	})
-	if !reached { // without systemd a script runs the service itself, and the start of a unit fails
-		return nil, nil
+	if _, dirErr := os.Stat(l.cfg.SystemdDir); !reached && errors.Is(dirErr, os.ErrNotExist) {
+		return nil, nil // without systemd a script runs the service itself, and the start of a unit fails
 	}
 	return pulled, err
 }
@@ -122,7 +122,7 @@ func (l *LRM) awaitPulledIn(ctx context.Context, op *Op) (obstacle string) {
 		case len(pulled) == 0:
 			return ""
 		default:
-			obstacle = fmt.Sprintf("systemd would also start %s, whose resource %s does not run on this node; tie them: quorate resource set %s --after %[2]s --with %[2]s", pulled[0].unit, pulled[0].Resource, op.Resource)
+			obstacle = fmt.Sprintf("systemd would also start %s, whose resource %s does not run on this node; tie them: quorate resource set %s --after %[2]s --with %[2]s (without --after if they are ordered already)", pulled[0].unit, pulled[0].Resource, op.Resource)
 		}
 		if ctx.Err() != nil || time.Now().After(end) {
 			return obstacle

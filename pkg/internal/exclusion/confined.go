@@ -18,11 +18,14 @@ func confined(res *pengine.Result, top pengine.Resource, path ...string) bool {
 	if slices.Contains(path, top.XMLID()) {
 		return false
 	}
-	return slices.ContainsFunc(top.With(), func(with pengine.Attachment) bool {
-		other := with.Other.Outermost()
-		return with.Score >= pengine.Infinity && with.NodeAttr == "" && with.OwnRole != "Promoted" &&
-			(with.Role == "Promoted" && other.PromotedMax() == 1 || confined(res, other, append(path, top.XMLID())...))
-	})
+	return slices.ContainsFunc(top.With(), func(with pengine.Attachment) bool { return confines(res, with, append(path, top.XMLID())...) })
+}
+
+// confines reports whether a colocation leaves its dependent only one node.
+func confines(res *pengine.Result, with pengine.Attachment, path ...string) bool {
+	other := with.Other.Outermost()
+	return with.Score >= pengine.Infinity && with.NodeAttr == "" && with.OwnRole != "Promoted" &&
+		(with.Role == "Promoted" && other.PromotedMax() == 1 || confined(res, other, path...))
 }
 
 // Confined returns the primitives of the clones that run on one node at a time.

@@ -95,7 +95,8 @@ type Rules struct {
 	Expires time.Time
 
 	unmanaged []string
-	unitNames map[string]string // of the primitives that may run on only one node
+	unitNames map[string]string   // of the primitives that may run on only one node
+	anchors   map[string][]string // of the same primitives
 }
 
 // ReleaseTimeout is the meta attribute that gives a resource longer to stop.
@@ -119,7 +120,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	fence := devices.Read(root, res)
 	steps := fence.Orders(node, fence.Action)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, unitNames: map[string]string{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -143,7 +144,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 				onDevice[device] = append(onDevice[device], p.XMLID())
 			}
 			if name := unitName(p, here); name != "" && !everywhere && !r.Resources[p.XMLID()].Address {
-				r.unitNames[p.XMLID()] = name
+				r.unitNames[p.XMLID()], r.anchors[p.XMLID()] = name, anchors(res, p, nil)
 			}
 			if uniform[top.XMLID()] {
 				r.Digests[p.XMLID()] = pengine.OpDigest(p.Params(here), false)
