@@ -118,6 +118,6 @@ printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 }
 
 // besideSystemd runs a script where the holder's systemd runs, and returns its output.
-func (c *cluster) besideSystemd(script string) string {
+func (c *tableCluster) besideSystemd(script string) string {
 	return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
 }
