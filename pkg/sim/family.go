@@ -248,6 +248,9 @@ var families = append([]family{
 		g.add(Step{At: at, Verb: "isolate", Node: n[0], For: back})
 		at += back + g.span(-20, 10)
 		g.add(Step{At: at, Verb: "cut", Node: n[1], Peer: n[2], For: g.span(200, 300)})
+		if g.r.chance(2) { // or the returning node would confirm the third one itself
+			g.add(Step{At: at, Verb: "isolate", Node: n[2], For: g.span(200, 300)})
+		}
 		g.add(Step{At: at + g.span(0, 10), Verb: []string{"kill", "crash"}[g.r.below(2)], Node: n[1], For: g.span(1, 20)})
 	}},
 	// A change, then one that holds it loses its disk, and the other its power, while
