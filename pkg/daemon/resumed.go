@@ -17,7 +17,7 @@ const probation = 5 * time.Second
 func (d *Daemon) noteResumption(now, due time.Time) {
 	switch late := now.Sub(due); {
 	case !due.IsZero() && late > d.info.timing.Deadtime && now.After(d.probationEnds):
-		d.log.Warn(fmt.Sprintf("this daemon was not run for %v: no address returns to this node for %v", late.Round(100*time.Millisecond), probation))
+		d.log.Warn(fmt.Sprintf("this daemon was not run for %v: no address returns to this node for %v", late.Round(time.Millisecond), probation))
 		d.probationEnds, d.onProbation = now.Add(probation), true
 		d.node.SetAttribute(attrd.Update{Name: pengine.ResumedAttribute, Value: "true"})
 	case d.onProbation && now.After(d.probationEnds):

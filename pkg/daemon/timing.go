@@ -29,6 +29,9 @@ resources, and when another node takes over. Values that cannot work are refused
 It warns if this machine pauses for longer than the timers allow.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if measure < 0 {
+				return &cli.Exit{Code: cli.ExitUsage, Err: fmt.Errorf("--measure %v is negative: give a time such as 10m", measure)}
+			}
 			var t agree.Timing
 			var err error
 			if cmd.Flags().Changed("deadtime") || cmd.Flags().Changed("keepalive") {

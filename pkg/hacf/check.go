@@ -13,7 +13,7 @@ import (
 func (p *parser) finish() {
 	c := p.cfg
 	if c.Warntime < 0 {
-		c.Warntime = c.Deadtime / 2
+		c.Warntime = (c.Deadtime / 2).Truncate(time.Millisecond) // as fine as ha.cf can state it
 	}
 	deadpingSet := c.Deadping >= 0
 	if !deadpingSet {

@@ -131,8 +131,11 @@ func (p *parser) oneLine(text string) {
 		d.set(p, v)
 		// One refused value is enough: what follows it is usually a remark.
 		if len(p.diags) > n && p.diags[len(p.diags)-1].Severity == Error {
-			break
+			return
 		}
+	}
+	if len(values) > 1 && d.Syntax == "TIME" {
+		p.warnf("write one time, such as 1.5 or 300ms", "%s [%s] is several values; only the last counts", name, rest)
 	}
 }
 

@@ -178,7 +178,7 @@ func TestLists(t *testing.T) {
 	if !reflect.DeepEqual(c.Env, []EnvVar{{"X", "1"}, {"Y", "2"}}) || len(c.PingNodes) != 2 || !reflect.DeepEqual(c.PingGroups[0].Hosts, []string{"r3", "r4"}) {
 		t.Errorf("%+v", c)
 	}
-	if len(ds) != 0 {
+	if len(ds) != 1 || ds[0].Line != 3 { // a time is no list
 		t.Errorf("remarks: %v", ds)
 	}
 }

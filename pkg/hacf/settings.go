@@ -28,7 +28,7 @@ func (p *parser) time(v string, field func(*Config) *dur, positive bool) {
 		what := "is not a time"
 		switch {
 		case err == nil:
-			what = "must be more than zero"
+			what = "must be more than zero, in whole milliseconds"
 		case errors.Is(err, errOverAYear):
 			what = errOverAYear.Error()
 		}
