@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +24,10 @@ type pulledUnit struct {
 	UnitOwner
 	unit string
 	up   bool
+	// triggered: it is the job of the socket or timer that is started, and stops with that.
+	triggered bool
+	// awaited: a unit that would really start is ordered after it or bound to it.
+	awaited bool
 }
 
 // pulledIn returns the units of other resources that an operation's unit wants, requires or triggers, directly or through stopped ones.
@@ -53,11 +56,23 @@ func (l *LRM) pulledIn(ctx context.Context, op *Op) (pulled []pulledUnit, err er
 
 func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]UnitOwner) (pulled []pulledUnit, err error) {
 	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit) // as in parts
-	seen := map[string]bool{unit: true}
+	triggered, err := b.related(ctx, unit, "Triggers")
+	if err != nil {
+		return nil, err
+	}
+	var awaited []string
+	seen, held := map[string]bool{unit: true}, map[string]bool{}
 	for queue := []string{unit}; len(queue) > 0; queue = queue[1:] {
 		needed, err := b.related(ctx, queue[0], "Requires", "Wants", "BindsTo", "Upholds", "Triggers")
 		if err != nil {
 			return nil, err
+		}
+		if !held[queue[0]] && (queue[0] != unit || path.Ext(unit) != ".target") { // a target is after all that it wants
+			before, err := b.related(ctx, queue[0], "After", "BindsTo")
+			if err != nil {
+				return nil, err
+			}
+			awaited = append(awaited, before...)
 		}
 		for _, other := range needed {
 			if seen[other] || path.Ext(other) == ".device" {
@@ -74,12 +89,16 @@ func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]UnitO
 			}
 			up := s.running() || s.active == "activating"
 			if owner.Resource != "" {
-				pulled = append(pulled, pulledUnit{owner, other, up})
+				p := pulledUnit{UnitOwner: owner, unit: other, up: up, triggered: slices.Contains(triggered, other)}
+				pulled, held[other] = append(pulled, p), p.Later && !p.triggered
 			}
 			if !up {
 				queue = append(queue, other)
 			}
 		}
+	}
+	for i := range pulled {
+		pulled[i].awaited = held[pulled[i].unit] && slices.Contains(awaited, pulled[i].unit)
 	}
 	return pulled, nil
 }
@@ -106,58 +125,30 @@ func (l *LRM) awaitPulledIn(ctx context.Context, op *Op) (obstacle string) {
 	if op.Name != "start" {
 		return ""
 	}
+	l.removeHolds("*", op.Resource)
 	isSafe := func(p pulledUnit) bool { // one that has crashed here is stopped here before it moves
-		return p.up || p.Later || slices.ContainsFunc(l.journal.activeOps(), func(o *Op) bool {
+		return p.up || p.Later && !p.awaited || slices.ContainsFunc(l.journal.activeOps(), func(o *Op) bool {
 			return o.Resource == p.Resource && !o.NeverRan && (o.Name == "start" || o.Name != "stop" && o.Unit != "")
 		})
 	}
 	for end := time.Now().Add(time.Until(mostOf(ctx)) / 2); ; time.Sleep(settlePause) {
 		pulled, err := l.pulledIn(ctx, op)
 		if err == nil {
-			err = l.tieLater(ctx, op, pulled)
+			err = l.holdLater(ctx, op, pulled)
 		}
 		switch pulled = slices.DeleteFunc(pulled, isSafe); {
 		case err != nil:
 			obstacle = "systemd might start another resource with it: " + err.Error()
 		case len(pulled) == 0:
 			return ""
+		case pulled[0].Later:
+			return fmt.Sprintf("it needs %s, but the resource %s is ordered after it: put %[2]s before %s", pulled[0].unit, pulled[0].Resource, op.Resource)
 		default:
 			obstacle = fmt.Sprintf("systemd would also start %s, whose resource %s does not run on this node; tie them: quorate resource set %s --after %[2]s --with %[2]s (without --after if they are ordered already)", pulled[0].unit, pulled[0].Resource, op.Resource)
 		}
 		if ctx.Err() != nil || time.Now().After(end) {
 			return obstacle
 		}
-	}
-}
-
-// tieName is the name of the drop-ins that make other units parts of a resource.
-func tieName(op *Op) string { return "quorate-part-of-" + op.Resource + ".conf" }
-
-// tieLater makes the later resources that a unit pulls in parts of it. Nothing else would stop
-// them on this node if their own start never comes, as after a failure or without quorum.
-func (l *LRM) tieLater(ctx context.Context, op *Op, pulled []pulledUnit) error {
-	for _, p := range pulled {
-		if !p.Later || p.up {
-			continue
-		}
-		text := "[Unit]\nPartOf=" + cmp.Or(l.unitOf(op), l.scriptUnit(op)) + "\n"
-		err := l.withSystemd(ctx, func(b *bus) error {
-			_, err := l.writeDropIn(ctx, b, p.unit, tieName(op), text)
-			return err
-		})
-		if err != nil {
-			l.untie(op) // or the next attempt would take the file for loaded
-			return err
-		}
-	}
-	return nil
-}
-
-// untie undoes [LRM.tieLater] with the next reload of systemd, for which a stop may have no time.
-func (l *LRM) untie(op *Op) {
-	files, _ := filepath.Glob(filepath.Join(l.cfg.SystemdDir, "*.d", tieName(op)))
-	for _, file := range files {
-		_ = os.Remove(file) // one that stays goes at the next boot
 	}
 }
 
