@@ -151,7 +151,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	switch {
 	case op.Name == "stop":
 		if l.checkStop(ctx, &r, before); r.Succeeded() && real.Class != "ocf" {
-			l.removeHolds(op.Resource, "*")
+			l.removeHolds("*", holdName(op.Resource, "*"))
 		}
 	case op.Name == "start" && !answered(&r):
 		l.killStarted(op.Resource)

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -40,9 +41,17 @@ func (l *LRM) holdLater(ctx context.Context, op *Op, pulled []pulledUnit) error 
 	return nil
 }
 
-// removeHolds removes the drop-ins of a [holdName].
-func (l *LRM) removeHolds(by, on string) {
-	files, _ := filepath.Glob(filepath.Join(l.cfg.SystemdDir, "*.d", holdName(by, on)))
+// unhold lets a resource start. Its unit may be held under a name that the resource had before.
+func (l *LRM) unhold(op *Op) {
+	l.removeHolds("*", holdName("*", op.Resource))
+	if unit := cmp.Or(l.unitOf(op), l.scriptUnit(op)); unit != "" {
+		l.removeHolds(strings.ReplaceAll(unit, `\`, `\\`), holdName("*", "*"))
+	}
+}
+
+// removeHolds removes the drop-ins of a [holdName] from the units that match a pattern.
+func (l *LRM) removeHolds(units, name string) {
+	files, _ := filepath.Glob(filepath.Join(l.cfg.SystemdDir, units+".d", name))
 	for _, file := range files {
 		_ = os.Remove(file) // one that stays makes the start of its unit fail
 	}

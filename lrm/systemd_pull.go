@@ -125,7 +125,7 @@ func (l *LRM) awaitPulledIn(ctx context.Context, op *Op) (obstacle string) {
 	if op.Name != "start" {
 		return ""
 	}
-	l.removeHolds("*", op.Resource)
+	l.unhold(op)
 	isSafe := func(p pulledUnit) bool { // one that has crashed here is stopped here before it moves
 		return p.up || p.Later && !p.awaited || slices.ContainsFunc(l.journal.activeOps(), func(o *Op) bool {
 			return o.Resource == p.Resource && !o.NeverRan && (o.Name == "start" || o.Name != "stop" && o.Unit != "")

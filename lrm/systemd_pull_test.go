@@ -20,3 +20,17 @@ func TestInitScriptStartsUncheckedOnlyWithoutSystemd(t *testing.T) {
 		}
 	}
 }
+
+func TestStartRemovesOnlyItsOwnHolds(t *testing.T) {
+	_, address := privateBus(t)
+	dir := t.TempDir()
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, dir })
+	hold := func(unit, on string) string { return filepath.Join(dir, unit+".service.d", holdName("first", on)) }
+	for _, file := range []string{hold("web", "former"), hold("part", "u"), hold("other", "other")} {
+		r.write(file, "")
+	}
+	r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: "start", Timeout: time.Minute})
+	if left, _ := filepath.Glob(hold("*", "*")); len(left) != 1 || left[0] != hold("other", "other") {
+		t.Errorf("the holds that remain are %v", left)
+	}
+}
