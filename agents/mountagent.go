@@ -220,7 +220,7 @@ func unmountOrder(dirs []string) []string {
 	return visible
 }
 
-// termTries and killTries are how often processes are asked to end and killed,
+// termTries and killTries are how often, at least, processes are asked to end and killed,
 // a second apart.
 const (
 	termTries = 3
@@ -240,13 +240,18 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 		if on, e := isMounted(dir); e == nil && !on {
 			return nil
 		}
-		if se := (*specError)(nil); errors.As(err, &se) || isFalse(force) || try == termTries+killTries {
+		// A user that cannot or may not be killed often ends by itself, and a failed stop gets the node fenced.
+		exhausted := (isFalse(force) || try >= termTries+killTries) && time.Now().After(patience)
+		if se := (*specError)(nil); errors.As(err, &se) || exhausted {
 			return fmt.Errorf("unmounting %s: %w", dir, err)
 		}
 		if fast || try >= termTries {
 			sig, word = unix.SIGKILL, "KILL"
 		}
-		users := usersOf(dir)
+		var users []user
+		if !isFalse(force) {
+			users = usersOf(dir)
+		}
 		// The stop of another resource proves its release only if it is not killed.
 		others := slices.DeleteFunc(slices.Clone(users), func(u user) bool { return partOfStop(u.pid) })
 		if len(others) < len(users) && time.Now().Before(patience) {

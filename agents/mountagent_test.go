@@ -1,11 +1,13 @@
 package agents
 
 import (
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -94,7 +96,7 @@ func TestFilesystemStopsItsUsers(t *testing.T) {
 	must(t, c.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- c.Wait() }()
-	p["force_unmount"] = "false"
+	p["force_unmount"], p["CRM_meta_timeout"] = "false", "600"
 	if rc, said := call(t, "Filesystem", "stop", p); rc != 1 || !strings.Contains(said, "busy") {
 		t.Errorf("without force_unmount the stop returned %d: %s", rc, said)
 	}
@@ -105,6 +107,20 @@ func TestFilesystemStopsItsUsers(t *testing.T) {
 	}
 	if err := <-ended; err == nil || !strings.Contains(err.Error(), "terminated") {
 		t.Errorf("who used it: %v", err)
+	}
+}
+
+// A bound socket keeps a mount busy, and /proc does not show whose it is.
+func TestFilesystemWaitsForAUserThatItCannotKill(t *testing.T) {
+	ownMounts(t)
+	for _, force := range []string{"true", "false"} {
+		dir := t.TempDir()
+		p := map[string]string{"device": "tmpfs", "directory": dir, "fstype": "tmpfs", "force_unmount": force}
+		life(t, "Filesystem", p, step{"start", 0})
+		socket, err := net.Listen("unix", filepath.Join(dir, "s"))
+		must(t, err)
+		time.AfterFunc(3*time.Second, func() { _ = socket.Close() })
+		life(t, "Filesystem", p, step{"stop", 0}, step{"monitor", 7})
 	}
 }
 
