@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 )
@@ -32,11 +33,8 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		warn(errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))))
 	}
 	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
-	if err == nil && r.RC != OK && isMountUnit(unit) { // as a Filesystem ends its users, so that a shell costs no fencing
-		only := &Op{Resource: r.Op.Resource} // other mounts of the device get their grace afterwards
-		attempt(ctx, func() error { l.unmountUnit(ctx, b, only, unit); return nil })
-		r.ExitReason = ""
-		r, err = l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
+	if err == nil && r.RC != OK && isMountUnit(unit) {
+		r, err = l.stopBusyMount(ctx, b, r, unit)
 	}
 	if err != nil || r.RC != OK {
 		return r, err
@@ -74,6 +72,20 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		}
 	}
 	return r, err
+}
+
+// stopBusyMount ends the users of a mount unit, as a Filesystem does, and gives those that it
+// cannot end most of the stop's time, so that a shell or a short job costs no fencing.
+func (l *LRM) stopBusyMount(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
+	only := &Op{Resource: r.Op.Resource} // other mounts of the device get their grace afterwards
+	r.ExitReason = ""
+	for end := mostOf(ctx); ; time.Sleep(settlePause) {
+		attempt(ctx, func() error { l.unmountUnit(ctx, b, only, unit); return nil })
+		last, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
+		if err != nil || last.RC == OK || time.Now().After(end) {
+			return last, err
+		}
+	}
 }
 
 // clusterUnits are the names under which systemd runs the daemon.

@@ -15,7 +15,11 @@ func TestMountUnitFreesItsDevice(t *testing.T) {
 truncate -s 8M /run/image; mkfs.ext4 -q /run/image; mkdir /run/backup
 printf '[Mount]\nWhat=/run/image\nWhere=/run/data\nOptions=loop\nLazyUnmount=yes\n' >/etc/systemd/system/run-data.mount; systemctl daemon-reload`)
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="data" class="systemd" type="run-data.mount"><meta_attributes id="m"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
-	for _, use := range []string{"systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000", "mount --bind /run/data /run/backup"} {
+	// A loop device is a user that cannot be killed. It goes when systemd has run its third umount.
+	const unkillable = `truncate -s 1M /run/data/disk
+echo 'exec 3<$1; losetup -d $1; for i in 1 2 3; do last=$(systemctl show -p ExecUnmount run-data.mount); until now=$(systemctl show -p ExecUnmount run-data.mount); [ "$now" != "$last" ] && echo "$now" | grep -q status=32; do sleep .1; done; done' >/run/detach
+systemd-run sh /run/detach $(losetup -f --show /run/data/disk)`
+	for _, use := range []string{"systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000", "mount --bind /run/data /run/backup", unkillable} {
 		c.ok(holder, "quorate", "resource", "start", "data", "--force")
 		in("mountpoint /run/data; " + use)
 		c.ok(holder, "quorate", "resource", "stop", "data")
