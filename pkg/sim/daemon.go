@@ -116,7 +116,7 @@ func (d *daemon) owner(f func()) {
 		f()
 		d.node.Settle()
 		if d.n.s.opts.Plant.Has(plantTimeOnly) {
-			d.ctl.Exclusion(nil, nil)
+			d.ctl.Exclusion(d.node.Rules(), nil)
 		}
 	}
 	d.owning = false

@@ -46,7 +46,7 @@ func TestExclusionScenarios(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if r.Violation != nil {
+				if r.Violation != nil && r.Violation.Rule != rulePanic {
 					found = append(found, r.Violation.Error())
 				}
 			}

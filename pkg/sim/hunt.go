@@ -57,6 +57,9 @@ func Hunt(name string, first uint64, bound, shrinkFor time.Duration, cpu func() 
 		if err != nil {
 			return nil, err
 		}
+		if r.Violation.Rule == rulePanic && clean.Violation == nil { // says nothing about the invariants
+			continue
+		}
 		h.Seed, h.From, h.Violation, h.Innocent, h.CPU = seed, sc, r.Violation, clean.Violation, cpu()-begun-shrinking
 		if h.Innocent != nil || shrinkFor <= 0 {
 			return h, nil

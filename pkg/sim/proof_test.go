@@ -32,7 +32,7 @@ func TestReleaseOnlyOnProof(t *testing.T) {
 			if bug == "" {
 				return
 			}
-			if r, err := Run(sc, Options{Seed: 1, Plant: plants[bug]}); err != nil || r.Violation == nil {
+			if r, err := Run(sc, Options{Seed: 1, Plant: plants[bug]}); err != nil || r.Violation == nil || r.Violation.Rule == rulePanic {
 				t.Errorf("it also holds with the planted bug %s: %v", bug, err)
 			}
 		})

@@ -27,11 +27,14 @@ func Run(sc *Scenario, o Options) (*Result, error) {
 	return &s.stats, nil
 }
 
+// rulePanic is the rule of a violation that no invariant has found.
+const rulePanic = "panic"
+
 // play runs it to its end. A panic of the code that is simulated is a violation.
 func (s *sim) play() {
 	defer func() {
 		if p := recover(); p != nil {
-			s.fail("panic", "%v\n%s", p, debug.Stack())
+			s.fail(rulePanic, "%v\n%s", p, debug.Stack())
 			s.end()
 		}
 	}()

@@ -165,3 +165,6 @@ func (n *Node) announceWatchdog(now time.Time) {
 		n.OwnEdit("", "setting "+option, member.Identify(controller.Identify{Config: cib.New("crm_config").WithChild(set)}))
 	}
 }
+
+// Rules returns the rules of the configuration, or nil before the first. Any goroutine may call it.
+func (n *Node) Rules() *exclusion.Rules { return n.sharedRules.Load() }

@@ -11,7 +11,7 @@ import (
 
 // UnitOwners is [lrm.Config.UnitOwners]. Any goroutine may call it.
 func (n *Node) UnitOwners(resource string) map[string]lrm.UnitOwner {
-	if rules := n.sharedRules.Load(); rules != nil {
+	if rules := n.Rules(); rules != nil {
 		return rules.UnitOwners(exclusion.Base(resource))
 	}
 	return nil
