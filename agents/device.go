@@ -196,6 +196,12 @@ func (d Device) Unmount(env Env) error {
 	return err
 }
 
+// MountPoints returns the mounts of the device that this process can see.
+func (d Device) MountPoints() []string {
+	nodes, _ := d.nodes(false) // one that cannot be found has none
+	return mountsOf(nodes)
+}
+
 // mountsOf returns where block devices are mounted, the oldest mount first.
 func mountsOf(nodes []string) (dirs []string) {
 	_ = eachMount(func(m mount) bool { // an unreadable table names none

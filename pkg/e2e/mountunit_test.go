@@ -5,6 +5,9 @@ import (
 	"testing"
 )
 
+// snapshot keeps the file system frozen until a stop has waited for it for two seconds.
+const snapshot = `fsfreeze -f /run/data; systemd-run sh -c 'until pgrep -x --older 2 rmdir; do sleep .1; done; fsfreeze -u /run/data'`
+
 // TestMountUnitFreesItsDevice: systemd calls a mount stopped while a user of a lazy unmount, or a bind mount, still has the device.
 func TestMountUnitFreesItsDevice(t *testing.T) {
 	c := shutdownCluster(t)
@@ -19,7 +22,7 @@ printf '[Mount]\nWhat=/run/image\nWhere=/run/data\nOptions=loop\nLazyUnmount=yes
 	const unkillable = `truncate -s 1M /run/data/disk
 echo 'exec 3<$1; losetup -d $1; for i in 1 2 3; do last=$(systemctl show -p ExecUnmount run-data.mount); until now=$(systemctl show -p ExecUnmount run-data.mount); [ "$now" != "$last" ] && echo "$now" | grep -q status=32; do sleep .1; done; done' >/run/detach
 systemd-run sh /run/detach $(losetup -f --show /run/data/disk)`
-	for _, use := range []string{"systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000", "mount --bind /run/data /run/backup", unkillable} {
+	for _, use := range []string{"systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000", "mount --bind /run/data /run/backup", unkillable, snapshot} {
 		c.ok(holder, "quorate", "resource", "start", "data", "--force")
 		in("mountpoint /run/data; " + use)
 		c.ok(holder, "quorate", "resource", "stop", "data")
@@ -45,7 +48,7 @@ printf '[Unit]\nRequiresMountsFor=/run/data\n[Service]\nExecStart=/bin/sleep 100
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="store" class="systemd" type="store"><meta_attributes id="m"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>
 <operations><op id="store-stop" name="stop" interval="0" timeout="8s" on-fail="block"/></operations></primitive>`)
 	const user = "systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000"
-	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", user}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
+	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", user}, {"PartOf=store.service", snapshot}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
 		tie(x.tie)
 		in("mountpoint /run/data; " + x.use)
 		c.ok(holder, "quorate", "resource", "stop", "store")
