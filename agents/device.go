@@ -196,10 +196,10 @@ func (d Device) Unmount(env Env) error {
 	return err
 }
 
-// MountPoints returns the mounts of the device that this process can see.
+// MountPoints returns the mounts of the device that this process can reach.
 func (d Device) MountPoints() []string {
 	nodes, _ := d.nodes(false) // one that cannot be found has none
-	return mountsOf(nodes)
+	return slices.DeleteFunc(mountsOf(nodes), func(dir string) bool { return !d.MountedOn(dir) })
 }
 
 // mountsOf returns where block devices are mounted, the oldest mount first.

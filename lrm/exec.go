@@ -126,9 +126,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	obstacle := l.awaitStoppable(ctx, &r.Op)
 	if op.Name == "stop" {
 		l.beforeUnmount(op)
-		if obstacle == "" {
-			obstacle = awaitThaw(ctx, &r.Op)
-		}
+		l.awaitThaw(ctx, r.Op)
 	}
 	defer l.keepStopping(ctx, r.Op)()
 	before := l.beforeStop(op)

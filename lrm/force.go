@@ -26,9 +26,11 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 	}
 	switch _, located := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params); {
 	case !can:
+		l.thawBriefly(ctx, op)
 		l.kill(ctx, &r.Op)
 	case isMount(&op):
 		l.beforeUnmount(&op)
+		l.thawBriefly(ctx, op)
 		err := rel.Release(l.forceEnv(&op))
 		if err == nil {
 			err = l.mountOf(&op).Unmount(l.forceEnv(&op))

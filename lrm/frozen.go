@@ -2,11 +2,13 @@ package lrm
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -15,37 +17,94 @@ import (
 // The kernel unmounts a frozen file system, but keeps its device in use. The snapshot job that
 // froze it then has no path by which to thaw it, and the stop can never be proved.
 
-// partThawWait lets a write reach a frozen mount that stops with a service. The write keeps
-// that mount busy until it thaws, so the service need not wait.
-const partThawWait = time.Second
+// unitThawWait lets a write reach the frozen mount of a unit and keep it busy. The stop waits
+// no longer, because systemd may stop the snapshot job with the unit.
+const unitThawWait = time.Second
 
-// awaitThaw keeps a stop from unmounting a frozen file system. It returns why the stop cannot go on, or "".
-func awaitThaw(ctx context.Context, op *Op) string {
-	for _, device := range slices.Sorted(maps.Keys(op.Devices)) {
-		takesWrites(ctx, &Op{Device: device}, partThawWait)
+// fiThaw is the request FITHAW of linux/fs.h.
+const fiThaw = 0xC0045878
+
+// awaitThaw keeps a stop from unmounting a frozen file system, and thaws one that stays frozen for too long.
+func (l *LRM) awaitThaw(ctx context.Context, op Op) {
+	if !mayFreeze(&op) {
+		return
 	}
-	if op.Device == "" || takesWrites(ctx, op, time.Until(mostOf(ctx))) || ctx.Err() != nil {
-		return ""
+	writable := make(chan struct{})
+	go func() {
+		defer close(writable)
+		dirs := l.freezable(&op)
+		overdue := time.AfterFunc(time.Until(mostOf(ctx))*3/4, func() {
+			if ctx.Err() == nil {
+				l.thaw(&op)
+			}
+		})
+		defer overdue.Stop()
+		var writes sync.WaitGroup
+		for _, dir := range dirs {
+			writes.Go(func() { writeNothing(dir) })
+		}
+		writes.Wait()
+	}()
+	var enough <-chan time.Time
+	if !isMount(&op) {
+		enough = time.After(unitThawWait)
 	}
-	return "the file system on " + op.Device + " takes no writes: if it is frozen, thaw it with fsfreeze -u"
+	select {
+	case <-writable:
+	case <-enough:
+	case <-ctx.Done():
+	}
 }
 
-// takesWrites reports whether a write to the file system of a resource can begin within some time.
-func takesWrites(ctx context.Context, op *Op, within time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	of := *op
-	attempt(ctx, func() error {
-		dev, ok := mountedDevice(&of)
-		if !ok {
-			return nil
+// writeNothing waits, and keeps a mount busy, until it is thawed. Then the kernel refuses the long name.
+// No signal ends that wait, so in a thread of the daemon it would keep the daemon from exiting.
+func writeNothing(dir string) {
+	_ = exec.Command("rmdir", filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1))).Run()
+}
+
+// thaw ends a freeze that would otherwise cost a reset or fencing.
+func (l *LRM) thaw(op *Op) {
+	for _, dir := range l.freezable(op) {
+		fd, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			continue // the unmount reports what matters
 		}
-		for _, dir := range dev.MountPoints() {
-			// The kernel waits for the thaw before it refuses the name. No signal ends that wait,
-			// so in a thread of the daemon it would keep the daemon from exiting.
-			_ = exec.Command("rmdir", filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1))).Run()
+		err = unix.IoctlSetInt(fd, fiThaw, 0)
+		_ = unix.Close(fd)
+		if err == nil {
+			l.cfg.Logger.Warn(fmt.Sprintf("%s was frozen and has been thawed to stop %s: a snapshot under way may be inconsistent", dir, op.Resource))
 		}
-		return nil
-	})
-	return ctx.Err() == nil
+	}
+}
+
+// thawBriefly thaws before force, which stalled storage must not keep from killing.
+func (l *LRM) thawBriefly(ctx context.Context, op Op) {
+	if mayFreeze(&op) {
+		ctx, cancel := context.WithTimeout(ctx, settlePause)
+		defer cancel()
+		attempt(ctx, func() error { l.thaw(&op); return nil })
+	}
+}
+
+func mayFreeze(op *Op) bool { return mayHoldDevice(op) || len(op.Devices) > 0 }
+
+// freezable returns where the devices of a resource are mounted, or its bind mount of another resource's device.
+func (l *LRM) freezable(op *Op) []string {
+	if !isBindMount(op) {
+		return mountPoints(op)
+	}
+	dir, _ := l.mountOf(op).Dir() // the proof fails on an unreadable table
+	if slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool { return slices.Contains(mountPoints(other), dir) }) {
+		return []string{dir}
+	}
+	return nil
+}
+
+func mountPoints(op *Op) (dirs []string) {
+	for _, path := range slices.AppendSeq([]string{op.Device}, maps.Keys(op.Devices)) {
+		if dev, ok := mountedDevice(&Op{Device: path}); ok {
+			dirs = append(dirs, dev.MountPoints()...)
+		}
+	}
+	return dirs
 }

@@ -1,41 +1,65 @@
 package lrm
 
 import (
-	"os"
 	"os/exec"
-	"path/filepath"
-	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-func TestFrozenFileSystemStaysMountedUntilItThaws(t *testing.T) {
-	r := newRig(t, nil)
-	fs, dir := mountedImage(t, r)
+func freeze(t *testing.T, dir string) (thaw func() error) {
+	t.Helper()
 	if out, err := exec.Command("fsfreeze", "-f", dir).CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: nothing can be frozen: %v: %s", err, out)
 	}
-	thaw := func() error { return exec.Command("fsfreeze", "-u", dir).Run() }
+	thaw = func() error { return exec.Command("fsfreeze", "-u", dir).Run() }
 	t.Cleanup(func() { _ = thaw() })
+	return thaw
+}
 
-	fs.Name, fs.Timeout = "stop", 3*time.Second
-	if res := r.do(fs); res.Succeeded() || !strings.Contains(res.ExitReason, "fsfreeze -u") {
-		t.Errorf("a stop that the freeze outlasts: %+v", res)
+func TestStopWaitsForTheThaw(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	bind, target := fs, t.TempDir()
+	bind.Resource, bind.Params = "bind", map[string]string{"device": dir, "directory": target, "options": "bind"}
+	if err := unix.Mount(dir, target, "", unix.MS_BIND, ""); err != nil {
+		t.Fatal(err)
 	}
-	if err := Force(t.Context(), r.cfg, fs); err == nil {
-		t.Error("force has released it")
+	t.Cleanup(func() { _ = unix.Unmount(target, unix.MNT_DETACH) })
+	r.do(bind)
+	for _, c := range []struct {
+		op  Op
+		dir string
+	}{{bind, target}, {fs, dir}} {
+		thaw := freeze(t, c.dir)
+		c.op.Name, c.op.Timeout = "stop", time.Minute
+		r.Execute(c.op)
+		eventually(t, "the stop waits", func() bool { return exec.Command("pgrep", "-f", "^rmdir "+c.dir).Run() == nil })
+		if err := thaw(); err != nil {
+			t.Fatalf("the thaw of %s: %v", c.op.Resource, err)
+		}
+		if res := <-r.Results(); !res.Succeeded() {
+			t.Errorf("%+v", res)
+		}
 	}
+}
 
-	fs.Timeout = time.Minute
-	r.Execute(fs)
-	eventually(t, "the second stop is under way", func() bool { return len(r.InFlight()) == 1 })
-	if err := thaw(); err != nil {
-		t.Fatalf("the thaw: %v", err)
+func TestStopEndsALongFreeze(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	freeze(t, dir)
+	fs.Name, fs.Timeout = "stop", 6*time.Second
+	if res := r.do(fs); !res.Succeeded() || res.Seen != DeviceFree {
+		t.Errorf("%+v", res)
 	}
-	if res := <-r.Results(); !res.Succeeded() {
-		t.Errorf("a stop that outlasts the freeze: %+v", res)
-	}
-	if _, err := os.Stat(filepath.Join(dir, "lost+found")); err == nil {
-		t.Error("it is still mounted")
+}
+
+func TestForceEndsAFreeze(t *testing.T) {
+	r := newRig(t, nil)
+	_, dir := mountedImage(t, r)
+	freeze(t, dir)
+	if err := Force(t.Context(), r.cfg, *r.journal.activeOps()[0]); err != nil {
+		t.Error(err)
 	}
 }

@@ -32,8 +32,12 @@ func (l *LRM) unmountMissed(ctx context.Context, op *Op) {
 // managesBindMount reports whether another resource may be such a mount. That has a stop of its own.
 func (l *LRM) managesBindMount() bool {
 	return slices.ContainsFunc(l.journal.activeOps(), func(op *Op) bool {
-		return isMount(op) && strings.Contains(op.Params["options"]+op.Params["4"], "bind") || isMountUnit(op.Unit) && op.Device == "" || op.Params["nfs_shared_infodir"] != ""
+		return isBindMount(op) || isMountUnit(op.Unit) && op.Device == "" || op.Params["nfs_shared_infodir"] != ""
 	})
+}
+
+func isBindMount(op *Op) bool {
+	return isMount(op) && strings.Contains(op.Params["options"]+op.Params["4"], "bind")
 }
 
 // attempt runs an unmount, which may hang on stalled storage. The observation that follows shows a failure.

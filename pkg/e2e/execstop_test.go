@@ -90,7 +90,7 @@ func TestUnitThatRequiresAnotherResource(t *testing.T) {
 	in(`cd /etc/systemd/system
 unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
 unit db; unit app Requires=db.service; unit indirect Wants=app.service; unit files RequiresMountsFor=/run/data
-unit first Wants=second.service; unit second; unit early 'Wants=second.service\nAfter=second.service'
+second='sec\\x2dond.service'; unit first Wants=$second; unit 'sec\x2dond'; unit early "Wants=$second\nAfter=$second"
 printf '[Timer]\nOnActiveSec=1\n' >app.timer
 printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 	const add = "quorate resource add --force --op start.timeout=6s "
@@ -101,14 +101,14 @@ printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 	c.expectExit(holder, 1, add+"timer systemd:app.timer", "would also start db.service")
 	c.expectExit(holder, 0, "quorate resource stop timer")
 	in("! systemctl is-active db run-data.mount")
-	c.expectExit(holder, 0, add+"second systemd:second --meta target-role=Stopped")
+	c.expectExit(holder, 0, add+`second 'systemd:sec\x2dond' --meta target-role=Stopped`)
 	c.expectExit(holder, 0, add+"first systemd:first --meta target-role=Stopped")
 	c.expectExit(holder, 0, "quorate resource set second --after first --with first && quorate resource start first && quorate resource start db")
-	in("! systemctl is-active second")
+	in("! systemctl is-active 'sec\\x2dond'")
 	c.expectExit(holder, 0, "quorate resource start second")
-	in("systemctl is-active second")
+	in("systemctl is-active 'sec\\x2dond'")
 	c.expectExit(holder, 0, "quorate resource stop second && quorate resource stop first && quorate resource start first && quorate resource stop first")
-	in("! systemctl is-active second && ! ls /run/systemd/system/second.service.d/*")
+	in("! systemctl is-active 'sec\\x2dond' && ! ls /run/systemd/system/sec*ond.service.d/*")
 	c.expectExit(holder, 0, add+"early systemd:early --meta target-role=Stopped")
 	c.expectExit(holder, 1, "quorate resource set second --after early --with early && quorate resource start early", "put second before early")
 	c.expectExit(holder, 0, add+"app systemd:app")
