@@ -196,10 +196,18 @@ func (d Device) Unmount(env Env) error {
 	return err
 }
 
-// MountPoints returns the mounts of the device that this process can reach.
+// MountPoints returns the mounts of the device that this process can reach, and then those of
+// loop devices below them, whose files may be on it.
 func (d Device) MountPoints() []string {
 	nodes, _ := d.nodes(false) // one that cannot be found has none
-	return slices.DeleteFunc(mountsOf(nodes), func(dir string) bool { return !d.MountedOn(dir) })
+	dirs := slices.DeleteFunc(mountsOf(nodes), func(dir string) bool { return !d.MountedOn(dir) })
+	_ = eachMount(func(m mount) bool { // an unreadable table names none
+		if strings.HasPrefix(m.source, "/dev/loop") && slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(m.dir, dir+"/") }) {
+			dirs = append(dirs, m.dir)
+		}
+		return true
+	})
+	return dirs
 }
 
 // mountsOf returns where block devices are mounted, the oldest mount first.

@@ -27,6 +27,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 	switch _, located := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params); {
 	case !can:
 		l.thawBriefly(ctx, op)
+		time.AfterFunc(stuckAfterKill, func() { l.thawFor(op.Resource) })
 		l.kill(ctx, &r.Op)
 	case isMount(&op):
 		l.beforeUnmount(&op)

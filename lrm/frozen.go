@@ -21,6 +21,9 @@ import (
 // no longer, because systemd may stop the snapshot job with the unit.
 const unitThawWait = time.Second
 
+// stuckAfterKill is when a killed service should be gone. It is well within the second that force has.
+const stuckAfterKill = 300 * time.Millisecond
+
 // fiThaw is the request FITHAW of linux/fs.h.
 const fiThaw = 0xC0045878
 
@@ -72,7 +75,7 @@ func (l *LRM) thaw(op *Op) {
 		err = unix.IoctlSetInt(fd, fiThaw, 0)
 		_ = unix.Close(fd)
 		if err == nil {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s was frozen and has been thawed to stop %s: a snapshot under way may be inconsistent", dir, op.Resource))
+			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was frozen and has been thawed for a stop: a snapshot under way may be inconsistent", dir, op.Resource))
 		}
 	}
 }
@@ -83,6 +86,20 @@ func (l *LRM) thawBriefly(ctx context.Context, op Op) {
 		ctx, cancel := context.WithTimeout(ctx, settlePause)
 		defer cancel()
 		attempt(ctx, func() error { l.thaw(&op); return nil })
+	}
+}
+
+// thawFor thaws all file systems of the cluster if force has not released a service. It may be
+// in a write to any of them, which no signal ends, and the node is about to reset.
+func (l *LRM) thawFor(service string) {
+	active := l.journal.activeOps()
+	if !slices.ContainsFunc(active, func(op *Op) bool { return op.Resource == service }) {
+		return
+	}
+	for _, op := range active {
+		if mayFreeze(op) {
+			go l.thaw(op) // one on stalled storage must not hold up the rest
+		}
 	}
 }
 

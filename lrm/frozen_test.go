@@ -58,8 +58,25 @@ func TestStopEndsALongFreeze(t *testing.T) {
 func TestForceEndsAFreeze(t *testing.T) {
 	r := newRig(t, nil)
 	_, dir := mountedImage(t, r)
+	if out, err := exec.Command("sh", "-ec", `cd "$0"; truncate -s 1M image; mkfs.ext2 -q image; mkdir inner; mount -o loop image inner`, dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	freeze(t, dir+"/inner")
 	freeze(t, dir)
 	if err := Force(t.Context(), r.cfg, *r.journal.activeOps()[0]); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestForceThawsWhatAServiceWaitsFor(t *testing.T) {
+	r := newRig(t, nil)
+	_, dir := mountedImage(t, r)
+	r.script("app", "[ $1 != stop ] || touch "+dir+"/stopped")
+	r.do(op("app", "start"))
+	freeze(t, dir)
+	now := time.Now()
+	r.StopBy(StopPlan{Rule: func(op *Op, _ bool) StopRule {
+		return StopRule{Begin: now, Force: now, StopTimeout: time.Minute, Keep: op.Resource == "fs"}
+	}})
+	eventually(t, "the service is released", func() bool { return len(r.Active()) == 1 })
 }
