@@ -173,9 +173,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	}
 	if r.Succeeded() && r.Seen == Unobserved && l.unitOf(op) != "" {
 		l.endUnstopped(ctx, r)
-	}
-	if unit := l.unitOf(op); r.Succeeded() && r.Seen == Unobserved && strings.HasSuffix(unit, ".service") {
-		l.awaitSpared(ctx, op, unit)
+		l.awaitSpared(ctx, r)
 	}
 }
 
@@ -196,22 +194,6 @@ func mostOf(ctx context.Context) time.Time {
 		return deadline.Add(-time.Until(deadline) / 10)
 	}
 	return time.Now().Add(leastStopTimeout)
-}
-
-// awaitSpared gives the processes that KillMode= has spared most of the rest of the stop's time.
-// They may be a server that is still flushing, as in every unit generated from an init script.
-// Those that stay are taken for left on purpose.
-func (l *LRM) awaitSpared(ctx context.Context, op *Op, unit string) {
-	for end := mostOf(ctx); ; {
-		if found, err := l.unitHasProcesses(ctx, op); !found && err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although the KillMode of %s has left processes running", op.Resource, unit))
-			return
-		}
-		time.Sleep(proofPause)
-	}
 }
 
 // withProcesses are the built-in agents, and the scripts of the same names, that start a

@@ -60,6 +60,20 @@ func (b *bus) mayHaveMissedStop(ctx context.Context, unit string) (bool, error) 
 	return service.result == "timeout" || !commands[len(commands)-1].succeeded(), err
 }
 
+// endedWhileStarting reports whether a unit is stopped, and its last start has failed or was cancelled. systemd then skips ExecStop=.
+func (b *bus) endedWhileStarting(ctx context.Context, unit string) (bool, error) {
+	s, err := b.state(ctx, unit)
+	if errors.Is(err, ErrNotFound) {
+		return false, nil
+	} else if err != nil || !s.stopped() {
+		return false, err
+	}
+	times, err := b.properties(ctx, unit, systemdUnit, "InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic")
+	began, _ := times["InactiveExitTimestampMonotonic"].Value().(uint64)
+	active, _ := times["ActiveEnterTimestampMonotonic"].Value().(uint64)
+	return began > active, err
+}
+
 // awaitStoppable waits, for half of a stop's time at most, until no unit of a resource reloads
 // and no wrapper starts. systemd skips ExecStop= if it is told to stop a unit in those states.
 // It returns why the stop must not be tried, or "".
@@ -148,6 +162,9 @@ func (b *bus) killReload(ctx context.Context, unit string) {
 func (l *LRM) endUnstopped(ctx context.Context, r *Result) {
 	err := l.eachUnit(ctx, &r.Op, func(b *bus, unit string) error {
 		missed, err := b.mayHaveMissedStop(ctx, unit)
+		if !missed && err == nil && strings.HasSuffix(unit, ".service") {
+			missed, err = b.endedWhileStarting(ctx, unit)
+		}
 		if !missed {
 			return err
 		}

@@ -100,10 +100,8 @@ func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		times, err := b.properties(ctx, unit, systemdUnit, "InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic")
-		began, _ := times["InactiveExitTimestampMonotonic"].Value().(uint64)
-		active, _ := times["ActiveEnterTimestampMonotonic"].Value().(uint64)
-		if failedToRestart := began > active && s.result == "exit-code"; !failedToRestart {
+		unfinished, err := b.endedWhileStarting(ctx, unit)
+		if failedToRestart := unfinished && s.result == "exit-code"; !failedToRestart {
 			op.WrapperFailed = true
 			return fmt.Sprintf("unit %s has failed (%s), and only a successful stop command can end what it has started outside its cgroup", unit, s.result), err
 		}

@@ -25,6 +25,8 @@ func TestExecStop(t *testing.T) {
 		{"hanging", wrapper + stop + "ExecReload=sleep 1000", reload, true},
 		{"cancelled", wrapper + "ExecStop=systemctl start --no-block %N\nExecStop=sleep 2\n" + stop, "", true},
 		{"spared", forking + "ExecStop=false", "", true},
+		{"starting", forking + "ExecStartPost=sh -c '! rm /run/slow || exec sleep 1000'\nExecStop=fuser -k /run/%N.lock", "touch /run/slow; systemctl restart --no-block $u; while test -e /run/slow; do sleep 0.05; done", true},
+		{"healed", "ExecStart=" + service + "\nExecStop=false\n[Unit]\nOnFailure=heal.service", `printf '[Service]\nExecStart=sh -c "sleep 2; systemctl start healed"\n' >/etc/systemd/system/heal.service; systemctl daemon-reload`, true},
 		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
 		{"crashed", forking + "ExecStop=false", "systemctl kill $u; " + emptied + "; crm_resource --refresh -r $u", true},
 		{"late", wrapper + "ExecStart=setsid -f sleep 1000\nExecStop=false", "systemctl kill $u; " + emptied, false},
