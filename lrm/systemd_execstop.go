@@ -160,12 +160,20 @@ func (b *bus) killReload(ctx context.Context, unit string) {
 // endUnstopped ends what KillMode= has spared in units whose stop command may not have worked.
 // That can be the service itself, as in every unit generated from an init script.
 func (l *LRM) endUnstopped(ctx context.Context, r *Result) {
-	err := l.eachUnit(ctx, &r.Op, func(b *bus, unit string) error {
+	l.endProcessesOf(ctx, r, func(b *bus, ctx context.Context, unit string) (bool, error) {
 		missed, err := b.mayHaveMissedStop(ctx, unit)
 		if !missed && err == nil && strings.HasSuffix(unit, ".service") {
 			missed, err = b.endedWhileStarting(ctx, unit)
 		}
-		if !missed {
+		return missed, err
+	})
+}
+
+// endProcessesOf ends the processes in some units of a resource, or fails its stop.
+func (l *LRM) endProcessesOf(ctx context.Context, r *Result, choose func(*bus, context.Context, string) (bool, error)) {
+	err := l.eachUnit(ctx, &r.Op, func(b *bus, unit string) error {
+		chosen, err := choose(b, ctx, unit)
+		if !chosen {
 			return err
 		}
 		find := func() (found []procStat) {

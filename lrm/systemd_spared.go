@@ -7,26 +7,47 @@ import (
 	"time"
 )
 
-// awaitSpared gives the processes that KillMode= has spared, and those of OnFailure= services, most of
-// the rest of the stop's time. They may be a server that is still flushing, as in every unit generated
-// from an init script. Those that stay are taken for left on purpose, unless the unit has started again.
+// awaitSpared waits for the processes that KillMode= has spared, and those of OnFailure= services. They may
+// be a server that is still flushing, as in every unit generated from an init script. Spared ones that
+// stay are ended, because nothing tells a forgotten writer from a process that was left on purpose.
 func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
-	for end := mostOf(ctx); r.Succeeded(); time.Sleep(proofPause) {
+	end := mostOf(ctx)
+	patience := end.Add(-time.Until(end) / 3)
+	for ; r.Succeeded(); time.Sleep(proofPause) {
+		now := time.Now()
+		if now.After(patience) && !hasOtherInstances(&r.Op) {
+			if l.endProcessesOf(ctx, r, (*bus).isStopped); !r.Succeeded() {
+				return
+			}
+		}
 		found, findErr := l.partsHaveProcesses(ctx, &r.Op)
 		again, err := l.startedAgain(ctx, &r.Op) // asked last, because those processes may start it
 		switch {
 		case again:
 			l.stopAgain(ctx, r)
-		case !found && errors.Join(findErr, err) == nil, errors.Is(err, ErrNotFound):
+		case !found && errors.Join(findErr, err) == nil:
 			return
-		case time.Now().Before(end):
+		case now.Before(end):
 		case err != nil:
 			r.RC, r.ExitReason = ErrGeneric, "it is not known whether it has stayed stopped: "+err.Error()
 		default:
-			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although the KillMode of %s has left processes running", r.Op.Resource, l.unitOf(&r.Op)))
+			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although %s has left processes running", r.Op.Resource, l.unitOf(&r.Op)))
 			return
 		}
 	}
+}
+
+// hasOtherInstances reports whether a resource is a clone that may run on several nodes at once.
+func hasOtherInstances(op *Op) bool {
+	return op.Params["CRM_meta_clone"] != "" && op.Params["CRM_meta_clone_max"] != "1"
+}
+
+func (b *bus) isStopped(ctx context.Context, unit string) (bool, error) {
+	s, err := b.state(ctx, unit)
+	if errors.Is(err, ErrNotFound) {
+		return true, nil
+	}
+	return err == nil && s.stopped(), err
 }
 
 // startedAgain reports whether a unit that has stopped, or a part of it, is no longer stopped.

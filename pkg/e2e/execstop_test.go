@@ -27,6 +27,7 @@ func TestExecStop(t *testing.T) {
 		{"spared", forking + "ExecStop=false", "", true},
 		{"starting", forking + "ExecStartPost=sh -c '! rm /run/slow || exec sleep 1000'\nExecStop=fuser -k /run/%N.lock", "touch /run/slow; systemctl restart --no-block $u; while test -e /run/slow; do sleep 0.05; done", true},
 		{"healed", "ExecStart=" + service + "\nExecStop=false\n[Unit]\nOnFailure=heal.service", `printf '[Service]\nExecStart=sh -c "sleep 2; systemctl start healed"\n' >/etc/systemd/system/heal.service; systemctl daemon-reload`, true},
+		{"forgotten", forking + "ExecStop=true", "", true},
 		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
 		{"crashed", forking + "ExecStop=false", "systemctl kill $u; " + emptied + "; crm_resource --refresh -r $u", true},
 		{"late", wrapper + "ExecStart=setsid -f sleep 1000\nExecStop=false", "systemctl kill $u; " + emptied, false},
