@@ -391,6 +391,7 @@ func (c *Core) stopPending(resource string) bool {
 // issue queues an operation of the sequence's own.
 func (c *Core) issue(it *stopItem, name string, timeout time.Duration, now time.Time) {
 	op := it.op
+	op.Shared = op.Shared && it.Force.IsZero() // it may have got a deadline since its start
 	op.Name, op.Timeout, op.WithoutLease, op.hurried = name, timeout, false, c.seq.hurried(it)
 	// A stop that is killed can prove nothing, so force takes the place of its timeout.
 	if rest := it.Force.Add(proofWait).Sub(now); name == "stop" && c.seq.hurried(it) && !c.seq.plan.final && timeout > 0 && rest > timeout {

@@ -168,28 +168,3 @@ func (l *LRM) endUnstopped(ctx context.Context, r *Result) {
 		return missed, err
 	})
 }
-
-// endProcessesOf ends the processes in some units of a resource, or fails its stop.
-func (l *LRM) endProcessesOf(ctx context.Context, r *Result, choose func(*bus, context.Context, string) (bool, error)) {
-	err := l.eachUnit(ctx, &r.Op, func(b *bus, unit string) error {
-		chosen, err := choose(b, ctx, unit)
-		if !chosen {
-			return err
-		}
-		find := func() (found []procStat) {
-			var pids []int
-			pids, err = b.processes(ctx, unit)
-			for _, pid := range pids {
-				if p, err := readStat(pid); err == nil {
-					found = append(found, p)
-				}
-			}
-			return found
-		}
-		endProcesses(ctx, r, find, func() { l.killFound(r.Op.Resource, find()) })
-		return err
-	})
-	if err != nil && !errors.Is(err, ErrNotFound) && r.Succeeded() {
-		r.RC, r.ExitReason = ErrGeneric, "what its stop has left is not known: "+err.Error()
-	}
-}

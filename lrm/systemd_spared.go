@@ -15,7 +15,7 @@ func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
 	patience := end.Add(-time.Until(end) / 3)
 	for ; r.Succeeded(); time.Sleep(proofPause) {
 		now := time.Now()
-		if now.After(patience) && !hasOtherInstances(&r.Op) {
+		if now.After(patience) && !r.Op.Shared {
 			if l.endProcessesOf(ctx, r, (*bus).isStopped); !r.Succeeded() {
 				return
 			}
@@ -37,17 +37,36 @@ func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
 	}
 }
 
-// hasOtherInstances reports whether a resource is a clone that may run on several nodes at once.
-func hasOtherInstances(op *Op) bool {
-	return op.Params["CRM_meta_clone"] != "" && op.Params["CRM_meta_clone_max"] != "1"
-}
-
 func (b *bus) isStopped(ctx context.Context, unit string) (bool, error) {
 	s, err := b.state(ctx, unit)
 	if errors.Is(err, ErrNotFound) {
 		return true, nil
 	}
 	return err == nil && s.stopped(), err
+}
+
+// endProcessesOf ends the processes in some units of a resource, all at once, or fails its stop.
+func (l *LRM) endProcessesOf(ctx context.Context, r *Result, choose func(*bus, context.Context, string) (bool, error)) {
+	var err error
+	find := func() (found []procStat) {
+		err = l.eachUnit(ctx, &r.Op, func(b *bus, unit string) error {
+			if chosen, err := choose(b, ctx, unit); !chosen {
+				return err
+			}
+			pids, err := b.processes(ctx, unit)
+			for _, pid := range pids {
+				if p, err := readStat(pid); err == nil {
+					found = append(found, p)
+				}
+			}
+			return err
+		})
+		return found
+	}
+	endProcesses(ctx, r, find, func() { l.killFound(r.Op.Resource, find()) })
+	if err != nil && !errors.Is(err, ErrNotFound) && r.Succeeded() {
+		r.RC, r.ExitReason = ErrGeneric, "what its stop has left is not known: "+err.Error()
+	}
 }
 
 // startedAgain reports whether a unit that has stopped, or a part of it, is no longer stopped.

@@ -96,6 +96,8 @@ type Op struct {
 	// RoleLost is the executor's too: a promotion or demotion was killed, or a demotion has failed. It may
 	// still take effect, so a probe cannot tell the role.
 	RoleLost bool `json:",omitempty"`
+	// Shared tells that no other node takes the resource over, so its stop may leave what KillMode= spares.
+	Shared bool `json:",omitempty"`
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
 	// StopTimeout is that of the resource's stop, which a probe may have to wait for or to run.

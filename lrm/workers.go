@@ -118,7 +118,11 @@ func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill f
 	for _, p := range left {
 		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
 	}
-	for end := mostOf(ctx); len(left) > 0 && ctx.Err() == nil; left = find() {
+	end := mostOf(ctx)
+	if deadline, ok := ctx.Deadline(); ok && deadline.Sub(end) < time.Second { // the kill and its proof take time too
+		end = deadline.Add(-min(time.Second, time.Until(deadline)*3/4))
+	}
+	for ; len(left) > 0 && ctx.Err() == nil; left = find() {
 		if time.Now().After(end) {
 			kill()
 		}

@@ -118,6 +118,7 @@ func (n *Node) noticeLeaseEnd() {
 func (n *Node) handOver(e controller.Execute) {
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
 	e.Op.Unrecorded = n.pub.guardErr
+	e.Op.Shared = n.rules.Resources[exclusion.Base(e.Op.Resource)].Shared
 	n.host.Execute(e.Op)
 }
 
@@ -125,6 +126,7 @@ func (n *Node) handOver(e controller.Execute) {
 func (n *Node) execute(op lrm.Op) {
 	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
 	op.StopTimeout = n.rules.Resources[exclusion.Base(op.Resource)].Stop
+	op.Shared = n.rules.Resources[exclusion.Base(op.Resource)].Shared
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
 	n.host.Execute(op)
 }
