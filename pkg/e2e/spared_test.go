@@ -6,17 +6,19 @@ import "testing"
 func TestSparedProcesses(t *testing.T) {
 	c := shutdownCluster(t)
 	in := c.besideSystemd
+	// The workers end when all three have got SIGTERM.
 	in(`cd /etc/systemd/system; printf '[Unit]\nWants=w@1.service w@2.service w@3.service\n' >all.target
-echo '(trap "" TERM; exec flock -s /run/lock.w sleep 1000) & exec sleep 1000' >/run/master
+echo '(trap "echo >>/run/asked" TERM; flock -s 9; until [ "$(wc -l </run/asked)" = 3 ]; do sleep 0.3; done) 9>/run/lock.w & exec sleep 1000' >/run/master; : >/run/asked
 printf '[Unit]\nPartOf=all.target\n[Service]\nKillMode=process\nExecStart=sh /run/master\n' >w@.service`)
 	works := func() bool { return in("flock -n /run/lock.w true || echo held") == "held" }
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<clone id="all"><meta_attributes id="m"><nvpair id="max" name="clone-max" value="1"/></meta_attributes>
-<primitive id="w" class="systemd" type="all.target"><operations><op id="stop" name="stop" interval="0" timeout="6s"/></operations></primitive></clone>`)
+<primitive id="w" class="systemd" type="all.target"><operations><op id="stop" name="stop" interval="0" timeout="16s"/></operations></primitive></clone>`)
 	c.until("the workers run", func() (bool, string) { return works(), "no lock" })
 	c.ok(holder, "quorate", "resource", "stop", "all")
 	if works() {
 		t.Fatal("a single service has left workers")
 	}
+	in(": >/run/asked")
 	c.ok(holder, "crm_resource", "-r", "all", "--meta", "-d", "clone-max")
 	c.ok(holder, "crm_resource", "-r", "all", "--meta", "-d", "target-role")
 	c.until("the workers run again", func() (bool, string) { return works(), "no lock" })
