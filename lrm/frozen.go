@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // The kernel unmounts a frozen file system, but keeps its device in use. The snapshot job that
@@ -62,7 +64,7 @@ func (l *LRM) awaitThaw(ctx context.Context, op Op) {
 // writeNothing waits, and keeps a mount busy, until it is thawed. Then the kernel refuses the long name.
 // No signal ends that wait, so in a thread of the daemon it would keep the daemon from exiting.
 func writeNothing(dir string) {
-	_ = exec.Command("rmdir", filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1))).Run()
+	_ = realtime.Run(exec.Command("rmdir", filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1))))
 }
 
 // thaw ends a freeze that would otherwise cost a reset or fencing.

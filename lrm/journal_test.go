@@ -43,10 +43,11 @@ esac; exit 0`)
 	})
 	// The daemon dies here: what it would have written at its end is not there.
 	file := JournalFile(r.run)
-	b, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	var b []byte
+	eventually(t, "the journal has its process", func() bool { // under another run directory nothing else finds it
+		b, _ = os.ReadFile(file)
+		return strings.Contains(string(b), `"group":`+strconv.Itoa(pid))
+	})
 	crashed := t.TempDir()
 	torn := append(append([]byte{}, b...), `{"active":"torn","o`...)
 	if err := os.WriteFile(JournalFile(crashed), torn, 0o600); err != nil {
