@@ -79,14 +79,16 @@ func (b *bus) stopIfSafe(ctx context.Context, op *Op, unit string) {
 	}
 }
 
-// keepStopping cancels the starts of a unit and its parts, and unblocks their stops, until the returned function is called.
+// keepStopping cancels the starts of a unit and its parts, unblocks their stops and at last ends their handlers, until the returned function is called.
 // The start of any unit that wants one of them, such as a backup, replaces its stop.
 func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 	if op.Name != "stop" || l.unitOf(&op) == "" {
 		return func() {}
 	}
-	ctx, cancel := context.WithCancel(ctx)
 	done, half := make(chan struct{}), time.Now().Add(time.Until(mostOf(ctx))/2)
+	overdue := killTime(ctx)
+	late := overdue.Add(-time.Until(overdue) / 6)
+	ctx, cancel := withProofTime(ctx)
 	go func() {
 		defer close(done)
 		for {
@@ -99,6 +101,9 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 				units, err := b.withParts(ctx, l.unitOf(&op))
 				b.cancelStarts(ctx, &op, units)
 				b.unblockStops(ctx, units, time.Now().After(half))
+				if time.Now().After(late) {
+					l.endHandlers(ctx, b, &op, units, time.Now().After(overdue))
+				}
 				return err
 			})
 		}

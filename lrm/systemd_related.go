@@ -144,12 +144,16 @@ func (l *LRM) withHandlers(ctx context.Context, b *bus, units []string) ([]strin
 			return nil, err
 		}
 		for _, handler := range handlers {
-			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) && !l.isTaken(handler) {
+			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) && !l.runsAsResource(handler) {
 				units = append(units, handler)
 			}
 		}
 	}
 	return units, nil
+}
+
+func (l *LRM) runsAsResource(unit string) bool {
+	return l.isTaken(unit) || slices.ContainsFunc(l.journal.activeOps(), func(op *Op) bool { return op.Unit == unit })
 }
 
 // brokenRequirement returns a unit without which another cannot start, directly or not, and its state, or "".

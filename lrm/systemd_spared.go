@@ -1,10 +1,14 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // awaitSpared waits for the processes that KillMode= has spared, and those of OnFailure= services. They may
@@ -13,6 +17,8 @@ import (
 func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
 	end := mostOf(ctx)
 	patience := end.Add(-time.Until(end) / 3)
+	proof, cancel := withProofTime(ctx)
+	defer cancel()
 	for ; r.Succeeded(); time.Sleep(proofPause) {
 		now := time.Now()
 		if now.After(patience) && !r.Op.Shared {
@@ -20,19 +26,39 @@ func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
 				return
 			}
 		}
-		found, findErr := l.partsHaveProcesses(ctx, &r.Op)
-		again, err := l.startedAgain(ctx, &r.Op) // asked last, because those processes may start it
-		switch {
+		found, findErr := l.partsHaveProcesses(proof, &r.Op)
+		again, err := l.startedAgain(proof, &r.Op) // asked last, because those processes may start it
+		switch err = cmp.Or(findErr, err); {
 		case again:
 			l.stopAgain(ctx, r)
-		case !found && errors.Join(findErr, err) == nil:
+		case err == nil && !found:
 			return
-		case now.Before(end):
-		case err != nil:
-			r.RC, r.ExitReason = ErrGeneric, "it is not known whether it has stayed stopped: "+err.Error()
-		default:
+		case err == nil && r.Op.Shared && now.After(end):
 			l.cfg.Logger.Warn(fmt.Sprintf("%s counts as stopped, although %s has left processes running", r.Op.Resource, l.unitOf(&r.Op)))
 			return
+		case proof.Err() != nil:
+			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it is not known whether all its processes have ended: %v", cmp.Or(err, proof.Err()))
+		}
+	}
+}
+
+// endHandlers stops the OnFailure= and OnSuccess= services of some units, which may write to their data.
+// If that fails, their processes keep the stop from succeeding.
+func (l *LRM) endHandlers(ctx context.Context, b *bus, op *Op, units []string, overdue bool) {
+	all, err := l.withHandlers(ctx, b, slices.Clone(units))
+	if err != nil {
+		return
+	}
+	for _, handler := range all[len(units):] {
+		if left, _ := b.unstopped(ctx, handler); left == "" {
+			continue
+		}
+		if !b.mayBeStopping(ctx, handler) {
+			l.cfg.Logger.Warn(fmt.Sprintf("%s is stopped, because it would outlast the stop of %s", handler, op.Resource))
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, handler, "replace")
+		}
+		if overdue {
+			b.manager.CallWithContext(ctx, systemdManager+".KillUnit", 0, handler, "all", int32(unix.SIGKILL))
 		}
 	}
 }
@@ -47,13 +73,17 @@ func (b *bus) isStopped(ctx context.Context, unit string) (bool, error) {
 
 // endProcessesOf ends the processes in some units of a resource, all at once, or fails its stop.
 func (l *LRM) endProcessesOf(ctx context.Context, r *Result, choose func(*bus, context.Context, string) (bool, error)) {
+	proof, cancel := withProofTime(ctx)
+	defer cancel()
 	var err error
-	find := func() (found []procStat) {
-		err = l.eachUnit(ctx, &r.Op, func(b *bus, unit string) error {
-			if chosen, err := choose(b, ctx, unit); !chosen {
+	var found []procStat
+	find := func() []procStat {
+		found = nil
+		err = l.eachUnit(proof, &r.Op, func(b *bus, unit string) error {
+			if chosen, err := choose(b, proof, unit); !chosen {
 				return err
 			}
-			pids, err := b.processes(ctx, unit)
+			pids, err := b.processes(proof, unit)
 			for _, pid := range pids {
 				if p, err := readStat(pid); err == nil {
 					found = append(found, p)
@@ -63,7 +93,7 @@ func (l *LRM) endProcessesOf(ctx context.Context, r *Result, choose func(*bus, c
 		})
 		return found
 	}
-	endProcesses(ctx, r, find, func() { l.killFound(r.Op.Resource, find()) })
+	endProcesses(ctx, r, find, func() { l.killFound(r.Op.Resource, found) })
 	if err != nil && !errors.Is(err, ErrNotFound) && r.Succeeded() {
 		r.RC, r.ExitReason = ErrGeneric, "what its stop has left is not known: "+err.Error()
 	}

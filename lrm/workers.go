@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -118,10 +119,9 @@ func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill f
 	for _, p := range left {
 		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
 	}
-	end := mostOf(ctx)
-	if deadline, ok := ctx.Deadline(); ok && deadline.Sub(end) < time.Second { // the kill and its proof take time too
-		end = deadline.Add(-min(time.Second, time.Until(deadline)*3/4))
-	}
+	end := killTime(ctx)
+	ctx, cancel := withProofTime(ctx)
+	defer cancel()
 	for ; len(left) > 0 && ctx.Err() == nil; left = find() {
 		if time.Now().After(end) {
 			kill()
@@ -131,4 +131,32 @@ func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill f
 	if len(left) > 0 {
 		r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, "these processes of its program do not end: "+describe(left, r.Op.hide)
 	}
+}
+
+// killTime is when a stop kills what has not ended. It leaves time for the proof.
+func killTime(ctx context.Context) time.Time {
+	end := mostOf(ctx)
+	if deadline, ok := ctx.Deadline(); ok && deadline.Sub(end) < time.Second {
+		return deadline.Add(-min(time.Second, time.Until(deadline)*3/4))
+	}
+	return end
+}
+
+// proofTime is by how much the proof that killed processes are gone may exceed the timeout of a stop.
+// The kill is late by design, so a busy machine would otherwise be fenced for it. No deadline moves by this.
+const proofTime = 5 * time.Second
+
+// withProofTime returns a context that is cancelled with that of a stop, but expires later.
+func withProofTime(stop context.Context) (context.Context, context.CancelFunc) {
+	deadline, ok := stop.Deadline()
+	if !ok {
+		return context.WithCancel(stop)
+	}
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(stop), deadline.Add(proofTime))
+	context.AfterFunc(stop, func() {
+		if errors.Is(stop.Err(), context.Canceled) {
+			cancel()
+		}
+	})
+	return ctx, cancel
 }
