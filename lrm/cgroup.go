@@ -6,11 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 )
 
 // cgroup is a control group (v2) for one run of a script, by which everything it
@@ -44,8 +46,28 @@ var cgroupRoot = sync.OnceValue(func() string {
 	if _, err := os.Stat(filepath.Join(dir, "cgroup.kill")); err != nil && !(&cgroup{dir: dir}).discard() {
 		return ""
 	}
+	go removeAbandoned(filepath.Dir(dir), time.Now().Add(-time.Minute))
 	return dir
 })
+
+// removeAbandoned removes the empty groups of dead daemons and guards, which slow down every search for
+// a service. Recent ones stay: their owner may be in another PID namespace, and about to use them.
+func removeAbandoned(parent string, before time.Time) {
+	roots, _ := fs.Glob(os.DirFS(parent), "quorate-lrm-*") // the pattern is valid
+	for _, root := range roots {
+		if _, err := os.Stat("/proc/" + strings.TrimPrefix(root, "quorate-lrm-")); err == nil {
+			continue
+		}
+		entries, _ := fs.Glob(os.DirFS(parent), root+"/[0-9]*")
+		old := slices.DeleteFunc(append(entries, root), func(dir string) bool {
+			info, err := os.Stat(filepath.Join(parent, dir))
+			return err != nil || info.ModTime().After(before)
+		})
+		for _, dir := range old {
+			_ = syscall.Rmdir(filepath.Join(parent, dir)) // the kernel refuses one that has processes
+		}
+	}
+}
 
 // cgroup2Mount finds the mount point of the v2 hierarchy and what of it is
 // mounted there, in the text of /proc/self/mountinfo. A later mount may hide an earlier one.

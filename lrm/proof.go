@@ -1,6 +1,9 @@
 package lrm
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // Observation is what the kernel or systemd shows of a resource, whatever its agent says.
 type Observation int
@@ -115,7 +118,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 	case t != c.seq.ownTask(name):
 		t.probed = new(*r)
 		t.op = releaseOp(t.op)
-		t.op.Timeout = max(t.op.Timeout, t.op.StopTimeout, leastStopTimeout)
+		t.op.Timeout = max(cmp.Or(t.op.StopTimeout, t.op.Timeout), leastStopTimeout)
 		c.prepare(&t.op)
 		c.note(journalLine{Begin: t.callID, Op: &t.op})
 		c.checks.due = append(c.checks.due, &Execution{task: t, promoted: e.promoted})

@@ -184,17 +184,12 @@ func (b *bus) unstopped(ctx context.Context, unit string) (string, error) {
 // unitHasProcesses reports whether there is anything in a unit for force to kill. Other units
 // than services are settings of the kernel.
 func (l *LRM) unitHasProcesses(ctx context.Context, op *Op) (found bool, err error) {
-	found, err = l.partsHaveProcesses(ctx, op)
-	return found || !strings.HasSuffix(l.unitOf(op), ".service"), err
-}
-
-func (l *LRM) partsHaveProcesses(ctx context.Context, op *Op) (found bool, err error) {
 	err = l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		pids, err := b.processes(ctx, unit)
 		found = found || len(pids) > 0
 		return err
 	})
-	return found, err
+	return found || !strings.HasSuffix(l.unitOf(op), ".service"), err
 }
 
 // killUnit tells systemd to stop a unit, and kills its processes except a running ExecStop=.

@@ -138,8 +138,8 @@ func (b *bus) firstActive(ctx context.Context, unit string, except []string, rel
 // withHandlers adds the services that systemd starts when one of some units ends. A kill sets
 // them off, and they may start the unit again. One that runs as a resource has its own deadline.
 func (l *LRM) withHandlers(ctx context.Context, b *bus, units []string) ([]string, error) {
-	for _, unit := range units {
-		handlers, err := b.related(ctx, unit, "OnFailure", "OnSuccess")
+	for i := 0; i < len(units); i++ { // a handler may have handlers
+		handlers, err := b.related(ctx, units[i], "OnFailure", "OnSuccess")
 		if err != nil {
 			return nil, err
 		}

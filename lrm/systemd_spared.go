@@ -15,18 +15,18 @@ import (
 // be a server that is still flushing, as in every unit generated from an init script. Spared ones that
 // stay are ended, because nothing tells a forgotten writer from a process that was left on purpose.
 func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
-	end := mostOf(ctx)
+	began, end := time.Now(), mostOf(ctx)
 	patience := end.Add(-time.Until(end) / 3)
 	proof, cancel := withProofTime(ctx)
 	defer cancel()
-	for ; r.Succeeded(); time.Sleep(proofPause) {
+	for ; r.Succeeded(); time.Sleep(min(max(time.Since(began)/20, proofPause), 4*proofPause)) {
 		now := time.Now()
-		if now.After(patience) && !r.Op.Shared {
+		if !r.Op.Shared && (now.After(patience) || l.forcedWithin(r.Op.Resource, 2*now.Sub(began))) {
 			if l.endProcessesOf(ctx, r, (*bus).isStopped); !r.Succeeded() {
 				return
 			}
 		}
-		found, findErr := l.partsHaveProcesses(proof, &r.Op)
+		found, findErr := l.hasWorkLeft(proof, &r.Op)
 		again, err := l.startedAgain(proof, &r.Op) // asked last, because those processes may start it
 		switch err = cmp.Or(findErr, err); {
 		case again:
@@ -40,6 +40,34 @@ func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it is not known whether all its processes have ended: %v", cmp.Or(err, proof.Err()))
 		}
 	}
+}
+
+// forcedWithin reports whether a stop sequence is going to use force on a resource within some time.
+func (l *LRM) forcedWithin(resource string, d time.Duration) (soon bool) {
+	if l.gone == nil { // a single operation has no sequence
+		return false
+	}
+	l.ask(func() {
+		it := l.core.seq.item(resource)
+		soon = it != nil && l.core.seq.urgent && !it.Force.IsZero() && time.Until(it.Force) < d
+	})
+	return soon
+}
+
+// hasWorkLeft reports whether a unit of a resource has processes or is going to have some, like a
+// handler that waits for another unit or for its restart.
+func (l *LRM) hasWorkLeft(ctx context.Context, op *Op) (found bool, err error) {
+	err = l.eachUnit(ctx, op, func(b *bus, unit string) error {
+		starts, jobErr := b.willStart(ctx, unit)
+		pids, listErr := b.processes(ctx, unit)
+		s, err := b.state(ctx, unit)
+		found = found || starts || len(pids) > 0 || err == nil && !isSession(unit) && !s.stopped() && s.sub != "exited"
+		if errors.Is(err, ErrNotFound) {
+			return listErr
+		}
+		return cmp.Or(jobErr, listErr, err)
+	})
+	return found, err
 }
 
 // endHandlers stops the OnFailure= and OnSuccess= services of some units, which may write to their data.

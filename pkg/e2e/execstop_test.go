@@ -27,7 +27,8 @@ func TestExecStop(t *testing.T) {
 		{"spared", forking + "ExecStop=false", "", true},
 		{"starting", forking + "ExecStartPost=sh -c '! rm /run/slow || exec sleep 1000'\nExecStop=fuser -k /run/%N.lock", "touch /run/slow; systemctl restart --no-block $u; while test -e /run/slow; do sleep 0.05; done", true},
 		{"healed", "ExecStart=" + service + "\nExecStop=false\n[Unit]\nOnFailure=heal.service", `printf '[Service]\nExecStart=sh -c "sleep 2; systemctl start healed"\n' >/etc/systemd/system/heal.service; systemctl daemon-reload`, true},
-		{"handled", "ExecStart=" + service + "\n[Unit]\nOnSuccess=job.service", `printf '[Service]\nKillSignal=CONT\nExecStart=flock /run/handled.lock sleep 1000\n' >/etc/systemd/system/job.service; systemctl daemon-reload`, true},
+		{"handled", "ExecStart=" + service + "\n[Unit]\nOnSuccess=job.service", `printf '[Service]\nKillSignal=CONT\nExecStart=flock /run/handled.lock sleep 1000\n' >/etc/systemd/system/next.service
+printf '[Unit]\nOnSuccess=next.service\n[Service]\nExecStart=true\n' >/etc/systemd/system/job.service; systemctl daemon-reload`, true},
 		{"stubborn", "KillMode=none\nExecStart=env --ignore-signal=TERM " + service, "", true},
 		{"forgotten", forking + "ExecStop=true", "", true},
 		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
