@@ -164,6 +164,8 @@ type assessment struct {
 	unfenceable map[string]string
 	// histories has the nodes and resources whose history a partial view shows.
 	histories map[[2]string]bool
+	// probes has the primitives that are yet to be probed somewhere.
+	probes map[string]bool
 }
 
 // Assess judges a cluster. It is a pure function.

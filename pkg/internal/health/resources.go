@@ -27,7 +27,7 @@ const (
 	// Blocked: the cluster cannot recover it without help.
 	Blocked   ResourceState = "blocked"
 	Unmanaged ResourceState = "unmanaged"
-	// Unknown: this node has no quorum and cannot tell, or only a lost node may run it.
+	// Unknown: this node has no quorum and cannot tell, a probe is due, or only a lost node may run it.
 	Unknown ResourceState = "unknown"
 )
 
@@ -257,6 +257,9 @@ func (a *assessment) resources() {
 				r.State = Unknown
 			}
 			continue
+		}
+		if r.State == Stopped && a.unprobed(r.ID) {
+			r.State = Unknown
 		}
 		for _, n := range nodes {
 			if count, _ := instances[0].FailCount(n, true); count > 0 {
