@@ -187,12 +187,13 @@ func (d Device) Free() error {
 	return nil
 }
 
-// Unmount takes away by force all mounts of the device that this process can see.
+// Unmount takes away by force all mounts of the device that this process can see, and those that were unmounted lazily.
 func (d Device) Unmount(env Env) error {
 	nodes, err := d.nodes(false)
 	for _, dir := range slices.Backward(mountsOf(nodes)) {
 		err = errors.Join(err, forceUnmount(&env, dir))
 	}
+	d.killDetachedUsers(&env, nodes)
 	return err
 }
 

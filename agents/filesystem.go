@@ -59,15 +59,19 @@ func forceUnmount(env *Env, dir string) error {
 		if !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.EINVAL) || time.Now().After(deadline) {
 			return fmt.Errorf("unmounting %s: %w", below[0], err)
 		}
-		for _, u := range usersOf(dir) {
-			if !partOfStop(u.pid) {
-				env.info("%s uses %s and is killed", u.name, dir)
-				_ = unix.Kill(u.pid, unix.SIGKILL)
-			}
-		}
+		killUsers(env, dir, usersOf(dir))
 		leave(dir)
 		flags = unix.MNT_FORCE // a server that does not answer holds nobody up
 		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+func killUsers(env *Env, of string, users []user) {
+	for _, u := range users {
+		if !partOfStop(u.pid) {
+			env.info("%s uses %s and is killed", u.name, of)
+			_ = unix.Kill(u.pid, unix.SIGKILL)
+		}
 	}
 }
 
@@ -190,12 +194,19 @@ type user struct {
 // usersOf returns the processes, but for this one and the first, that work in the directory, run a
 // program of it, or have a file of it open or mapped. One in another mount namespace, as under
 // systemd's PrivateTmp=, counts if it has the same file system there.
-func usersOf(dir string) (out []user) {
+func usersOf(dir string) []user {
 	own, err := os.Readlink("/proc/self/ns/mnt")
 	if err != nil {
 		return nil
 	}
 	dirs := append(propagatedFrom(dir), dir)
+	return findUsers(func(proc, ns string) bool {
+		return slices.ContainsFunc(dirs, func(dir string) bool { return uses(proc, dir) && (ns == own || sameMount(proc, dir)) })
+	})
+}
+
+// findUsers chooses among the processes, but for this one and the first, by their folder of /proc and mount namespace.
+func findUsers(choose func(proc, ns string) bool) (out []user) {
 	procs, _ := filepath.Glob("/proc/[0-9]*")
 	for _, p := range procs {
 		pid, err := strconv.Atoi(filepath.Base(p))
@@ -209,7 +220,7 @@ func usersOf(dir string) (out []user) {
 				ns, err = os.Readlink(p + "/ns/mnt")
 			}
 		}
-		if err != nil || !slices.ContainsFunc(dirs, func(dir string) bool { return uses(p, dir) && (ns == own || sameMount(p, dir)) }) {
+		if err != nil || !choose(p, ns) {
 			continue
 		}
 		name, _ := os.ReadFile(p + "/comm") // it may have ended
@@ -270,9 +281,8 @@ func onMount(file, dir string) bool {
 	return mounted && unix.Statx(unix.AT_FDCWD, file, unix.AT_STATX_DONT_SYNC, unix.STATX_MNT_ID, &st) == nil && strconv.FormatUint(st.Mnt_id, 10) == m.id
 }
 
-// uses reports whether the process with this folder of /proc uses the directory.
-func uses(proc, dir string) bool {
-	below := func(path string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
+// fileLinks returns the links to the directories, program and open files of a process.
+func fileLinks(proc string) []string {
 	links := []string{proc + "/cwd", proc + "/root", proc + "/exe"}
 	fds, _ := filepath.Glob(proc + "/fd/*")
 	threads, _ := filepath.Glob(proc + "/task/*")
@@ -282,7 +292,13 @@ func uses(proc, dir string) bool {
 			fds = append(fds, own...)
 		}
 	}
-	for _, l := range append(links, fds...) {
+	return append(links, fds...)
+}
+
+// uses reports whether the process with this folder of /proc uses the directory.
+func uses(proc, dir string) bool {
+	below := func(path string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
+	for _, l := range fileLinks(proc) {
 		target, err := os.Readlink(l)
 		if err == nil && below(strings.TrimSuffix(target, " (deleted)")) || errors.Is(err, unix.ENAMETOOLONG) && onMount(l, dir) {
 			return true

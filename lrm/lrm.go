@@ -276,6 +276,9 @@ func (l *LRM) launch(e *Execution) {
 		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && answered(&r) && !futile(&r) && ctx.Err() == nil {
 			r = l.insist(ctx, e.task, r)
 		}
+		if held := e.task.op.cleanedUp; held != nil && probe(&r.Op) && absent(&r) {
+			l.noteRemains(ctx, &r, held)
+		}
 		r.QueueTime = waited
 		cancel(nil)
 		select {

@@ -51,6 +51,9 @@ func (c *Core) prepare(op *Op) {
 		if a := c.active.m[op.Resource]; a != nil && sameAgent(&a.op, op) {
 			op.Unit = a.op.Unit
 		}
+		if a := c.active.m[op.Resource]; a != nil && probe(op) && !a.op.NeverRan && (a.confirmed || a.cleaned && op.Unmanaged) {
+			op.cleanedUp = new(a.op)
+		}
 		c.active.asStarted(op)
 		return
 	}

@@ -92,13 +92,13 @@ func (c *Core) tolerate(t *task, r *Result) {
 // then answers the probe.
 func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 	name := t.op.Resource
-	a := c.active.m[name]
+	a, remains := c.active.m[name], r.Seen == Present
 	switch {
 	case a == nil || a.op.Incoming || t.void || !probe(&t.op) || r.Status == Cancelled || !absent(r):
 	case t.cut: // it answered before it could be killed, and there is no time to check the answer
 		r.Status = Cancelled
 	case r.Status != Done || r.RC != NotRunning:
-		if !a.op.NeverRan && !a.confirmed { // the policy engine would take such an answer for "stopped"
+		if !a.op.NeverRan && (!a.confirmed || remains) { // the policy engine would take such an answer for "stopped"
 			r.ExitReason = fmt.Sprintf("it has run here, and its agent cannot be asked (code %d): %s", r.RC, r.ExitReason)
 			if r.RC, r.Status = ErrGeneric, Done; a.promoted {
 				r.RC = FailedPromoted
@@ -106,17 +106,23 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 		}
 	case t.op.Class == "heartbeat" && !a.doubtful && !a.op.StopKilled && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
-	case a.op.NeverRan && a.op.StartRC == 0, a.confirmed, t.op.Unmanaged && (a.cleaned || t.op.Class == "stonith"):
+	case a.op.NeverRan && a.op.StartRC == 0, !remains && (a.confirmed || t.op.Unmanaged && (a.cleaned || t.op.Class == "stonith")):
 		// Only a failed probe spoke for it, it holds nothing, or the administrator answers for it.
 		delete(c.active.m, name)
 		c.note(journalLine{Inactive: name})
 	case t.op.Unmanaged:
-		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it was active here and is not found, but no stop has proved its end; if it has ended, run: crm_resource --cleanup --resource %s", name)
+		why := "no stop has proved its end"
+		if remains {
+			why = r.ExitReason
+		}
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it was active here and is not found, but %s; if it has ended, run: crm_resource --cleanup --resource %s", why, name)
 		if a.promoted {
 			r.RC = FailedPromoted
 		}
 	case t != c.seq.ownTask(name):
-		t.probed = new(*r)
+		if t.probed = new(*r); remains { // the stop decides about those
+			t.probed.Seen, t.probed.ExitReason = Unobserved, ""
+		}
 		t.op = releaseOp(t.op)
 		t.op.Timeout = max(cmp.Or(t.op.StopTimeout, t.op.Timeout), leastStopTimeout)
 		c.prepare(&t.op)

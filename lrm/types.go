@@ -98,6 +98,8 @@ type Op struct {
 	RoleLost bool `json:",omitempty"`
 	// Shared tells that no other node takes the resource over, so its stop may leave what KillMode= spares.
 	Shared bool `json:",omitempty"`
+	// cleanedUp is, in the probe after a cleanup, what was known of the resource.
+	cleanedUp *Op
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
 	// StopTimeout is that of the resource's stop, which a probe may have to wait for or to run.

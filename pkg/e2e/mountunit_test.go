@@ -48,7 +48,7 @@ printf '[Unit]\nRequiresMountsFor=/run/data\n[Service]\nExecStart=/bin/sleep 100
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="store" class="systemd" type="store"><meta_attributes id="m"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>
 <operations><op id="store-stop" name="stop" interval="0" timeout="8s" on-fail="block"/></operations></primitive>`)
 	const user = "systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000"
-	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", user}, {"PartOf=store.service", snapshot}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
+	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", user}, {"PartOf=store.service", user + "; umount -l /run/data"}, {"PartOf=store.service", snapshot}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
 		tie(x.tie)
 		in("mountpoint /run/data; " + x.use)
 		c.ok(holder, "quorate", "resource", "stop", "store")
@@ -57,7 +57,7 @@ printf '[Unit]\nRequiresMountsFor=/run/data\n[Service]\nExecStart=/bin/sleep 100
 		}
 	}
 	tie("PartOf=store.service")
-	in(user + "; umount -l /run/data")
+	in("systemd-run -p Type=forking unshare -m setsid -f sleep 1000")
 	if out := c.ok(holder, "sh", "-c", "quorate resource stop store 2>&1; crm_mon -1"); !strings.Contains(out, "/run/image is still in use") {
 		t.Errorf("a stop beside a writer that it cannot find:\n%s", out)
 	}

@@ -1,0 +1,54 @@
+package lrm
+
+import (
+	"context"
+	"fmt"
+)
+
+// noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
+// is plainly still there. What is merely unknown is left to the administrator, who has no other way out.
+func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
+	ctx, cancel := context.WithTimeout(ctx, leastStopTimeout)
+	defer cancel()
+	answer := make(chan string, 1)
+	go func() { answer <- l.remains(ctx, held) }() // stalled storage may not answer
+	select {
+	case text := <-answer:
+		if text != "" {
+			r.Seen, r.ExitReason = Present, text
+		}
+	case <-ctx.Done():
+		r.Seen, r.ExitReason = Present, "the search for what it has left did not end in time"
+	}
+}
+
+// remains describes something that a stop of the resource would have ended, or returns "".
+func (l *LRM) remains(ctx context.Context, op *Op) string {
+	if dir, _ := l.mountOf(op).Dir(); dir != "" {
+		return "it is mounted on " + dir
+	}
+	for _, part := range unitDevices(op) {
+		if dev, ok := l.deviceOf(part); ok {
+			if use := dev.Use(); use != "" {
+				return use
+			}
+		}
+	}
+	if op.Shared || !mayHaveProcesses(op) {
+		return ""
+	}
+	if unit := l.unitOf(op); unit != "" {
+		if found, _ := l.hasWorkLeft(ctx, op); found {
+			return fmt.Sprintf("unit %s has left processes or active parts", unit)
+		}
+		return ""
+	}
+	left := l.processesOf(op.Resource)
+	if !needsMark(op) {
+		left = workersAmong(left, left, op.Launched)
+	}
+	if len(left) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("its process %s [%d] still runs", clean(left[0].name), left[0].pid)
+}

@@ -1,0 +1,53 @@
+package lrm
+
+import (
+	"os/exec"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// refresh cleans up an unmanaged resource and returns its probe.
+func (r *rig) refresh(op Op) Result {
+	r.Forget(op.Resource)
+	op.Name, op.Unmanaged = "monitor", true
+	return r.do(op)
+}
+
+func TestLazyUnmountHidesNoUser(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	r.write(r.root+"/resource.d/heartbeat/Filesystem", `[ $1 = stop ] || exit 7`)
+	user := exec.Command("sleep", "1000")
+	user.Dir = dir
+	if err := user.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer user.Wait()
+	defer user.Process.Kill()
+	if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
+		t.Fatal(err)
+	}
+	if res := r.refresh(fs); res.RC != ErrGeneric {
+		t.Fatalf("the probe: %+v", res)
+	}
+	fs.Name, fs.Timeout = "stop", 8*time.Second
+	if res := r.do(fs); !res.Succeeded() || res.Seen != DeviceFree {
+		t.Errorf("the stop: %+v", res)
+	}
+}
+
+func TestRefreshHidesNoWorker(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("nginx", `[ $1 = start ] || exit 7; sleep 1000 &>/dev/null &`)
+	op := Op{Resource: "web", Class: "ocf", Provider: "test", Type: "nginx", Name: "start", Timeout: time.Minute}
+	r.do(op)
+	if res := r.refresh(op); res.RC != ErrGeneric || len(r.Active()) != 1 {
+		t.Errorf("with a worker: %+v", res)
+	}
+	r.killStarted(op.Resource)
+	if res := r.refresh(op); res.RC != NotRunning || len(r.Active()) != 0 {
+		t.Errorf("without one: %+v", res)
+	}
+}
