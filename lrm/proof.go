@@ -120,9 +120,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 			r.RC = FailedPromoted
 		}
 	case t != c.seq.ownTask(name):
-		if t.probed = new(*r); remains { // the stop decides about those
-			t.probed.Seen, t.probed.ExitReason = Unobserved, ""
-		}
+		t.probed = new(*r)
 		t.op = releaseOp(t.op)
 		t.op.Timeout = max(cmp.Or(t.op.StopTimeout, t.op.Timeout), leastStopTimeout)
 		c.prepare(&t.op)
@@ -142,8 +140,12 @@ func (c *Core) answerProbe(e *Execution, stop *Result) Result {
 	if !t.void {
 		c.believe(stop, e)
 	}
+	remains := ""
+	if r.Seen == Present { // the stop has decided about that
+		remains, r.Seen, r.ExitReason = r.ExitReason+" and ", Unobserved, ""
+	}
 	if t.op, t.probed = r.Op, nil; !stop.Succeeded() {
-		r.RC, r.ExitReason = ErrGeneric, "it was started here and is not found, but its stop fails: "+stop.ExitReason
+		r.RC, r.ExitReason = ErrGeneric, "it was started here and is not found, but "+remains+"its stop fails: "+stop.ExitReason
 	}
 	return r
 }

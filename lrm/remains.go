@@ -3,6 +3,7 @@ package lrm
 import (
 	"context"
 	"fmt"
+	"slices"
 )
 
 // noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
@@ -10,8 +11,8 @@ import (
 func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 	ctx, cancel := context.WithTimeout(ctx, leastStopTimeout)
 	defer cancel()
-	answer := make(chan string, 1)
-	go func() { answer <- l.remains(ctx, held) }() // stalled storage may not answer
+	answer, stopFailed := make(chan string, 1), !r.Op.Unmanaged
+	go func() { answer <- l.remains(ctx, held, stopFailed) }() // stalled storage may not answer
 	select {
 	case text := <-answer:
 		if text != "" {
@@ -23,7 +24,7 @@ func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 }
 
 // remains describes something that a stop of the resource would have ended, or returns "".
-func (l *LRM) remains(ctx context.Context, op *Op) string {
+func (l *LRM) remains(ctx context.Context, op *Op, stopFailed bool) string {
 	if dir, _ := l.mountOf(op).Dir(); dir != "" {
 		return "it is mounted on " + dir
 	}
@@ -44,7 +45,9 @@ func (l *LRM) remains(ctx context.Context, op *Op) string {
 		return ""
 	}
 	left := l.processesOf(op.Resource)
-	if !needsMark(op) {
+	alive := identities(left)
+	unaffected := stopFailed && !slices.ContainsFunc(op.Launched, func(id string) bool { return !slices.Contains(alive, id) })
+	if !needsMark(op) && !unaffected { // the rest may be a shared daemon
 		left = workersAmong(left, left, op.Launched)
 	}
 	if len(left) == 0 {

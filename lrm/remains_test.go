@@ -51,3 +51,22 @@ func TestRefreshHidesNoWorker(t *testing.T) {
 		t.Errorf("without one: %+v", res)
 	}
 }
+
+func TestCleanupHidesNoServer(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("own", `case $1 in start) sleep 1000 &>/dev/null & ;; stop) exit 1;; *) exit 7;; esac`)
+	do := func(name string) Result {
+		return r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "own", Name: name, Timeout: time.Minute})
+	}
+	do("start")
+	do("stop")
+	r.Forget("db")
+	if res := do("monitor"); res.RC != ErrGeneric {
+		t.Errorf("with its server: %+v", res)
+	}
+	r.killStarted("db")
+	r.Forget("db")
+	if res := do("monitor"); res.RC != NotRunning {
+		t.Errorf("without it: %+v", res)
+	}
+}

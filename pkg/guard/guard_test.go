@@ -203,8 +203,7 @@ func TestUnmanagedStays(t *testing.T) {
 	g.Stop()
 }
 
-// A guard that is stopped is noticed by the next confirmation of the lease and
-// replaced; the status says so meanwhile.
+// A guard that is stopped is replaced, also without a lease; the status says so meanwhile.
 func TestStoppedGuardIsReplaced(t *testing.T) {
 	run := t.TempDir()
 	g := startTest(t, Options{RunDir: run})
@@ -215,7 +214,6 @@ func TestStoppedGuardIsReplaced(t *testing.T) {
 	}
 	waitFor(t, "the status tells that it is stopped", func() bool { return strings.Contains(g.Missing(), "the guard has not looked") })
 	waitFor(t, "another guard", func() bool {
-		g.SetLease(ccm.Boottime() + int64(testLease))
 		pid := lockHolder(run)
 		return pid != 0 && pid != first
 	})

@@ -166,6 +166,7 @@ func Start(o Options) (*Guard, error) {
 		_, _ = unix.Wait4(old, &ws, 0, nil) // a child of this process, if it is the same
 	}
 	go g.watch(cmd)
+	go g.killWhenHung()
 	if o.Stop == 0 {
 		g.awaitReady()
 	}
@@ -318,8 +319,7 @@ func (g *Guard) pause() bool {
 }
 
 // SetLease notes the end of the lease, in nanoseconds of CLOCK_BOOTTIME. It costs
-// one store to memory, and a byte in a pipe where the guard waits for it. A
-// guard that has not looked for long is killed, so that another one begins.
+// one store to memory, and a byte in a pipe where the guard waits for it.
 func (g *Guard) SetLease(stop int64) {
 	p := g.State.p
 	p.stop.Store(stop)
@@ -335,16 +335,8 @@ func (g *Guard) SetLease(stop int64) {
 		default:
 		}
 	}
-	allowed := g.State.maxSilence()
 	if g.starting() {
 		g.petFor() // a quorum has just confirmed this node
-		allowed = max(allowed, startLimit)
-	}
-	if s := g.State.silence(); s > allowed {
-		if proc := g.proc.Swap(nil); proc != nil {
-			g.log.Error(fmt.Sprintf("the guard (pid %d) has not looked for %v: it is killed and replaced", proc.Pid, s.Round(time.Millisecond)))
-			_ = proc.Kill()
-		}
 	}
 }
 
