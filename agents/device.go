@@ -190,6 +190,7 @@ func (d Device) Free() error {
 // Unmount takes away by force all mounts of the device that this process can see, and those that were unmounted lazily.
 func (d Device) Unmount(env Env) error {
 	nodes, err := d.nodes(false)
+	unmountIdle(unmountOrder(mountsOf(nodes)))
 	for _, dir := range slices.Backward(mountsOf(nodes)) {
 		err = errors.Join(err, forceUnmount(&env, dir))
 	}
@@ -201,20 +202,44 @@ func (d Device) Unmount(env Env) error {
 // loop devices below them, whose files may be on it.
 func (d Device) MountPoints() []string {
 	nodes, _ := d.nodes(false) // one that cannot be found has none
-	dirs := slices.DeleteFunc(mountsOf(nodes), func(dir string) bool { return !d.MountedOn(dir) })
+	var loops []string
+	uppermost := map[string]string{}
 	_ = eachMount(func(m mount) bool { // an unreadable table names none
-		if strings.HasPrefix(m.source, "/dev/loop") && slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(m.dir, dir+"/") }) {
-			dirs = append(dirs, m.dir)
+		if uppermost[m.dir] = m.source; strings.HasPrefix(m.source, "/dev/loop") {
+			loops = append(loops, m.dir)
 		}
 		return true
 	})
+	isOwn := among(nodes)
+	dirs := slices.DeleteFunc(mountsOf(nodes), func(dir string) bool { return !isOwn(uppermost[dir]) })
+	for _, loop := range loops {
+		if !isOwn(uppermost[loop]) && slices.ContainsFunc(dirs, func(dir string) bool { return isBelow(loop, dir) }) {
+			dirs = append(dirs, loop)
+		}
+	}
 	return dirs
+}
+
+// among returns a test for whether the source of a mount is one of some block devices. It looks each source up once.
+func among(nodes []string) func(source string) bool {
+	known := map[string]bool{}
+	return func(source string) bool {
+		if _, ok := known[source]; !ok {
+			known[source] = strings.HasPrefix(source, "/dev/") && slices.ContainsFunc(nodes, func(node string) bool { return sameDevice(node, source) })
+		}
+		return known[source]
+	}
+}
+
+func isBelow(path, dir string) bool {
+	return len(path) > len(dir) && path[len(dir)] == '/' && strings.HasPrefix(path, dir)
 }
 
 // mountsOf returns where block devices are mounted, the oldest mount first.
 func mountsOf(nodes []string) (dirs []string) {
+	isOwn := among(nodes)
 	_ = eachMount(func(m mount) bool { // an unreadable table names none
-		if strings.HasPrefix(m.source, "/dev/") && slices.ContainsFunc(nodes, func(node string) bool { return sameDevice(node, m.source) }) {
+		if isOwn(m.source) {
 			dirs = append(dirs, m.dir)
 		}
 		return true

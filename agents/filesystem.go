@@ -53,6 +53,7 @@ func forceUnmount(env *Env, dir string) error {
 			return err
 		}
 		if err = unix.Unmount(below[0], flags); err == nil {
+			unmountIdle(below[1:])
 			continue
 		}
 		// EINVAL: the agent's stop was faster.
@@ -63,6 +64,13 @@ func forceUnmount(env *Env, dir string) error {
 		leave(dir)
 		flags = unix.MNT_FORCE // a server that does not answer holds nobody up
 		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+// unmountIdle unmounts some directories up to the first that refuses, without reading the table of mounts for each.
+func unmountIdle(dirs []string) {
+	for len(dirs) > 0 && unix.Unmount(dirs[0], 0) == nil {
+		dirs = dirs[1:]
 	}
 }
 

@@ -172,6 +172,9 @@ func fsck(ctx context.Context, c *request) error {
 	return nil
 }
 
+// manyMounts is the number of mounts above which a stop does without the helpers of umount(8) for inner ones.
+const manyMounts = 20
+
 func mountStop(ctx context.Context, c *request) error {
 	dir := mountPoint(c)
 	// What is mounted below goes first.
@@ -180,6 +183,10 @@ func mountStop(ctx context.Context, c *request) error {
 		return err
 	}
 	for _, m := range list {
+		// Starting umount(8) for each of hundreds of bind mounts would outlast a deadline.
+		if m != dir && len(list) > manyMounts && unix.Unmount(m, 0) == nil {
+			continue
+		}
 		if err := unmount(ctx, c, m, c.str("force_unmount"), c.yes("fast_stop")); err != nil {
 			return err
 		}
@@ -204,7 +211,7 @@ func mountsBelow(dir string) (out []string, err error) {
 func unmountOrder(dirs []string) []string {
 	var visible, hidden []string
 	for i, dir := range dirs {
-		if slices.ContainsFunc(dirs[i+1:], func(later string) bool { return strings.HasPrefix(dir, later+"/") }) {
+		if slices.ContainsFunc(dirs[i+1:], func(later string) bool { return isBelow(dir, later) }) {
 			hidden = append(hidden, dir)
 		} else {
 			visible = append(visible, dir)

@@ -26,6 +26,9 @@ const unitThawWait = time.Second
 // stuckAfterKill is when a killed service should be gone. It is well within the second that force has.
 const stuckAfterKill = 300 * time.Millisecond
 
+// thawWaiters bounds the processes that wait for a thaw, because a device may have hundreds of bind mounts.
+const thawWaiters = 8
+
 // fiThaw is the request FITHAW of linux/fs.h.
 const fiThaw = 0xC0045878
 
@@ -45,8 +48,8 @@ func (l *LRM) awaitThaw(ctx context.Context, op Op) {
 		})
 		defer overdue.Stop()
 		var writes sync.WaitGroup
-		for _, dir := range dirs {
-			writes.Go(func() { writeNothing(dir) })
+		for some := range slices.Chunk(dirs, len(dirs)/thawWaiters+1) {
+			writes.Go(func() { writeNothing(some) })
 		}
 		writes.Wait()
 	}()
@@ -63,8 +66,12 @@ func (l *LRM) awaitThaw(ctx context.Context, op Op) {
 
 // writeNothing waits, and keeps a mount busy, until it is thawed. Then the kernel refuses the long name.
 // No signal ends that wait, so in a thread of the daemon it would keep the daemon from exiting.
-func writeNothing(dir string) {
-	_ = realtime.Run(exec.Command("rmdir", filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1))))
+func writeNothing(dirs []string) {
+	cmd := exec.Command("rmdir")
+	for _, dir := range dirs {
+		cmd.Args = append(cmd.Args, filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1)))
+	}
+	_ = realtime.Run(cmd)
 }
 
 // thaw ends a freeze that would otherwise cost a reset or fencing.

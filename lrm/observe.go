@@ -226,7 +226,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	defer cancel()
 	l.findUnit(ctx, op)
 	if l.unitOf(op) != "" {
-		found, _ := l.unitHasProcesses(ctx, op) // what is unknown cannot be counted on
+		found, _ := l.canForceUnit(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
 	} else {
 		found := l.processesOf(op.Resource)

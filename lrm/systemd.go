@@ -54,6 +54,9 @@ const unknownMethod = "org.freedesktop.DBus.Error.UnknownMethod"
 
 // load returns the object of a unit, which systemd makes if it must.
 func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
+	if known, ok := b.objects.Load(unit); ok { // a call to the object loads the unit too
+		return known.(dbus.BusObject), nil
+	}
 	var path dbus.ObjectPath
 	if err := b.manager.CallWithContext(ctx, systemdManager+".LoadUnit", 0, unit).Store(&path); err != nil {
 		var e dbus.Error
@@ -62,7 +65,9 @@ func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
 		}
 		return nil, fmt.Errorf("%w: loading unit %s: %w", ErrSystemd, unit, err)
 	}
-	return b.conn.Object(systemdName, path), nil
+	obj := b.conn.Object(systemdName, path)
+	b.objects.Store(unit, obj)
+	return obj, nil
 }
 
 // properties returns some properties of a unit that belong to one interface, without those that

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -28,7 +29,8 @@ type bus struct {
 	conn    *dbus.Conn
 	manager dbus.BusObject
 	end     context.CancelFunc
-	direct  bool // by systemdSocket
+	direct  bool     // by systemdSocket
+	objects sync.Map // of units, by name
 }
 
 // dialSystemd connects to the system bus, at the address of the configuration or where the system
@@ -131,7 +133,7 @@ func dialBus(ctx context.Context, address string) (*bus, error) {
 		end()
 		return nil, fmt.Errorf("%w: the system bus at %s does not answer: %w", ErrSystemd, address, err)
 	}
-	return &bus{conn, conn.Object(systemdName, systemdPath), end, direct}, nil
+	return &bus{conn: conn, manager: conn.Object(systemdName, systemdPath), end: end, direct: direct}, nil
 }
 
 // awaken pings systemd until it answers. It leaves a message that it has read together with the

@@ -91,12 +91,13 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 	ctx, cancel := withProofTime(ctx)
 	go func() {
 		defer close(done)
-		for {
+		for pause := 3 * settlePause; ; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(3 * settlePause):
+			case <-time.After(pause):
 			}
+			began := time.Now()
 			_ = l.withSystemd(ctx, func(b *bus) error { // the stop itself reports a bus that fails
 				units, err := b.withParts(ctx, l.unitOf(&op))
 				b.cancelStarts(ctx, &op, units)
@@ -106,6 +107,7 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 				}
 				return err
 			})
+			pause = min(max(3*settlePause, 3*time.Since(began)), time.Second) // with many parts it would slow the stop down
 		}
 	}()
 	return func() { cancel(); <-done }

@@ -181,15 +181,19 @@ func (b *bus) unstopped(ctx context.Context, unit string) (string, error) {
 	return fmt.Sprintf("unit %s is %s (%s)%s", unit, s.active, s.sub, left), nil
 }
 
-// unitHasProcesses reports whether there is anything in a unit for force to kill. Other units
+// forcibleUnits is how many units force can be counted on to end and examine in its second.
+const forcibleUnits = 20
+
+// canForceUnit reports whether there is anything in a unit for force to kill, and time to do so. Other units
 // than services are settings of the kernel.
-func (l *LRM) unitHasProcesses(ctx context.Context, op *Op) (found bool, err error) {
+func (l *LRM) canForceUnit(ctx context.Context, op *Op) (found bool, err error) {
+	units := 0
 	err = l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		pids, err := b.processes(ctx, unit)
-		found = found || len(pids) > 0
+		found, units = found || len(pids) > 0, units+1
 		return err
 	})
-	return found || !strings.HasSuffix(l.unitOf(op), ".service"), err
+	return ctx.Err() == nil && units <= forcibleUnits && (found || !strings.HasSuffix(l.unitOf(op), ".service")), err
 }
 
 // killUnit tells systemd to stop a unit, and kills its processes except a running ExecStop=.

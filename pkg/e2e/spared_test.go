@@ -38,3 +38,11 @@ printf '[Service]\nKillMode=process\nExecStart=sh /run/master\n' >/etc/systemd/s
 	must(t, c.nodes[holder].Cut())
 	c.until("the worker has flushed", func() (bool, string) { got := in("cat /run/outcome"); return got == "flushed", got })
 }
+
+func TestManyPartsAreWarnedOf(t *testing.T) {
+	c := shutdownCluster(t)
+	c.besideSystemd(`cd /etc/systemd/system; { echo '[Unit]'; seq -f Wants=w@%g.service 20; } >many.target
+printf '[Unit]\nPartOf=many.target\n[Service]\nExecStart=sleep 1000\n' >w@.service`)
+	c.ok(holder, "quorate", "resource", "add", "many", "systemd:many.target", "--force")
+	c.says(bystander, []string{"crm_mon", "-1"}, "crm_resource --resource many --meta --set-parameter release-timeout")
+}
