@@ -190,7 +190,9 @@ func (d Device) Free() error {
 // Unmount takes away by force all mounts of the device that this process can see, and those that were unmounted lazily.
 func (d Device) Unmount(env Env) error {
 	nodes, err := d.nodes(false)
-	unmountIdle(unmountOrder(mountsOf(nodes)))
+	newest := mountsOf(nodes)
+	slices.Reverse(newest)
+	unmountIdle(newest)
 	for _, dir := range slices.Backward(mountsOf(nodes)) {
 		err = errors.Join(err, forceUnmount(&env, dir))
 	}

@@ -74,15 +74,6 @@ func unmountIdle(dirs []string) {
 	}
 }
 
-func killUsers(env *Env, of string, users []user) {
-	for _, u := range users {
-		if !partOfStop(u.pid) {
-			env.info("%s uses %s and is killed", u.name, of)
-			_ = unix.Kill(u.pid, unix.SIGKILL)
-		}
-	}
-}
-
 // leave gives up what this process has inherited in a directory: its output and its working directory.
 func leave(dir string) {
 	in := func(link string) bool {
@@ -99,26 +90,6 @@ func leave(dir string) {
 			}
 		}
 	}
-}
-
-// StopVariable is in the environment of every stop. Force spares such processes and their
-// descendants, because the success of a stop is what proves a release.
-const StopVariable = "QUORATE_STOP=1"
-
-func partOfStop(pid int) bool {
-	for depth := 0; pid > 1 && depth < 64; depth++ {
-		proc := "/proc/" + strconv.Itoa(pid)
-		env, _ := os.ReadFile(proc + "/environ") // it may have ended
-		if slices.Contains(strings.Split(string(env), "\x00"), StopVariable) {
-			return true
-		}
-		status, _ := os.ReadFile(proc + "/status")
-		_, parent, _ := strings.Cut(string(status), "\nPPid:")
-		if _, err := fmt.Sscan(parent, &pid); err != nil {
-			break
-		}
-	}
-	return false
 }
 
 // mount is one line of the table of mounts.
@@ -211,30 +182,6 @@ func usersOf(dir string) []user {
 	return findUsers(func(proc, ns string) bool {
 		return slices.ContainsFunc(dirs, func(dir string) bool { return uses(proc, dir) && (ns == own || sameMount(proc, dir)) })
 	})
-}
-
-// findUsers chooses among the processes, but for this one and the first, by their folder of /proc and mount namespace.
-func findUsers(choose func(proc, ns string) bool) (out []user) {
-	procs, _ := filepath.Glob("/proc/[0-9]*")
-	for _, p := range procs {
-		pid, err := strconv.Atoi(filepath.Base(p))
-		if err != nil || pid <= 1 || pid == os.Getpid() {
-			continue
-		}
-		ns, err := os.Readlink(p + "/ns/mnt")
-		if errors.Is(err, os.ErrNotExist) { // if only its main thread has ended, another shows its files
-			if threads, _ := filepath.Glob(p + "/task/*"); len(threads) > 1 {
-				p = slices.DeleteFunc(threads, func(t string) bool { return filepath.Base(t) == strconv.Itoa(pid) })[0]
-				ns, err = os.Readlink(p + "/ns/mnt")
-			}
-		}
-		if err != nil || !choose(p, ns) {
-			continue
-		}
-		name, _ := os.ReadFile(p + "/comm") // it may have ended
-		out = append(out, user{pid, fmt.Sprintf("%s [%d]", strings.TrimSpace(string(name)), pid)})
-	}
-	return out
 }
 
 // sameMount reports whether another process has on a directory what this one has.

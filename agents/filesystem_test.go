@@ -1,7 +1,9 @@
 package agents
 
 import (
+	"errors"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -73,13 +75,23 @@ func FuzzUnescapeMount(f *testing.F) {
 }
 
 func TestUnmountOrder(t *testing.T) {
-	for mounted, want := range map[string]string{
-		"/d /d/a /d/a/b":        "/d/a/b /d/a /d",
-		"/d /d/a/b /d/a":        "/d/a /d/a/b /d",
-		"/d /d/a/b /d/a /d/a/c": "/d/a/c /d/a /d/a/b /d",
-	} {
-		if got := strings.Join(unmountOrder(strings.Fields(mounted)), " "); got != want {
-			t.Errorf("%s are unmounted as %s, want %s", mounted, got, want)
+	ownMounts(t)
+	rnd, points := rand.New(rand.NewPCG(1, 1)), []string{"", "/a", "/a/b", "/a/b/c", "/a/c", "/ab"}
+	for range 50 {
+		dir := t.TempDir()
+		var mounted []string
+		for range 6 {
+			point := points[rnd.IntN(len(points))]
+			must(t, os.MkdirAll(dir+point, 0o755))
+			must(t, unix.Mount("tmpfs", dir+point, "tmpfs", 0, ""))
+			mounted = append(mounted, point)
+		}
+		order, err := mountsBelow(dir)
+		for _, point := range order {
+			err = errors.Join(err, unix.Unmount(point, 0))
+		}
+		if err != nil || len(order) != len(mounted) {
+			t.Fatalf("%q are unmounted as %q: %v", mounted, order, err)
 		}
 	}
 }

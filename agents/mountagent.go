@@ -196,35 +196,40 @@ func mountStop(ctx context.Context, c *request) error {
 
 // mountsBelow lists the mount points at and below a directory, the innermost
 // first, each as often as something is mounted on it.
-func mountsBelow(dir string) (out []string, err error) {
-	err = eachMount(func(m mount) bool {
-		if m.dir == dir || strings.HasPrefix(m.dir, dir+"/") {
-			out = append(out, m.dir)
+func mountsBelow(dir string) ([]string, error) {
+	var below []mount
+	err := eachMount(func(m mount) bool {
+		if m.dir == dir || isBelow(m.dir, dir) {
+			below = append(below, m)
 		}
 		return true
 	})
-	return unmountOrder(out), err
+	return unmountOrder(below), err
 }
 
-// unmountOrder sorts mount points, given the oldest first, so that the deepest come first. One that
-// a later mount on a directory above it hides follows that mount, as it cannot be reached before.
-func unmountOrder(dirs []string) []string {
-	var visible, hidden []string
-	for i, dir := range dirs {
-		if slices.ContainsFunc(dirs[i+1:], func(later string) bool { return isBelow(dir, later) }) {
-			hidden = append(hidden, dir)
-		} else {
-			visible = append(visible, dir)
+// unmountOrder lists the points of some mounts, each after those that are mounted on it. Of two on
+// the same one, that with the shorter path comes first, because it may hide the other.
+func unmountOrder(mounts []mount) (dirs []string) {
+	slices.SortStableFunc(mounts, func(a, b mount) int { return len(a.dir) - len(b.dir) })
+	children, known := map[string][]mount{}, map[string]bool{}
+	for _, m := range mounts {
+		children[m.parent], known[m.id] = append(children[m.parent], m), true
+	}
+	var visit func(mount)
+	visit = func(m mount) {
+		own := children[m.id]
+		delete(children, m.id) // a table that changes while it is read can repeat a number
+		for _, child := range own {
+			visit(child)
+		}
+		dirs = append(dirs, m.dir)
+	}
+	for _, m := range mounts {
+		if !known[m.parent] {
+			visit(m)
 		}
 	}
-	deepest := func(a, b string) int { return len(b) - len(a) }
-	slices.SortStableFunc(visible, deepest)
-	slices.SortStableFunc(hidden, deepest)
-	for _, dir := range hidden {
-		cover := slices.IndexFunc(visible, func(other string) bool { return strings.HasPrefix(dir, other+"/") })
-		visible = slices.Insert(visible, cover+1, dir)
-	}
-	return visible
+	return dirs
 }
 
 // termTries and killTries are how often, at least, processes are asked to end and killed,
@@ -270,9 +275,7 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 			c.info("sending signal %s to %s, which uses %s", word, u.name, dir)
 			_ = unix.Kill(u.pid, sig) // gone already is as good
 		}
-		gone := func() bool {
-			return !slices.ContainsFunc(users, func(u user) bool { return unix.Kill(u.pid, 0) == nil && !isZombie(u.pid) })
-		}
+		gone := func() bool { return !slices.ContainsFunc(users, user.runs) }
 		if !until(ctx, time.Second, 20*time.Millisecond, gone) && ctx.Err() != nil {
 			return fmt.Errorf("unmounting %s: interrupted while processes used it", dir)
 		}

@@ -333,7 +333,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	p.marks = p.tag != "" && needsMark(op)
 	p.env = append(p.env, serviceVariable+"="+p.tag)
 	if p.outlives = op.Name == "stop"; p.outlives {
-		p.env = append(p.env, agents.StopVariable)
+		p.env = append(p.env, agents.StopVariable, agents.StopCaller+strconv.Itoa(os.Getpid()))
 	}
 	p.stdout, p.stderr = l.outputs(op, out, errs)
 	if op.Class == "stonith" {
