@@ -81,3 +81,6 @@ func upTo(log []logged, seq uint64) []logged {
 	}
 	return log
 }
+
+// Rank implements [agree.Ranker].
+func (a *app) Rank() []byte { return a.rep.Rank() }
