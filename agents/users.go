@@ -71,24 +71,43 @@ func killUsers(env *Env, of string, users []user) {
 // descendants, because the success of a stop is what proves a release.
 const StopVariable = "QUORATE_STOP=1"
 
-// StopCaller, followed by a process id, names in the environment of a stop who waits for it. While that
-// process lives, only its descendants belong to the stop: the others are helpers that were left behind.
-const StopCaller = "QUORATE_STOP_CALLER="
+// StopID begins an entry of the environment that differs for each stop. What a stop leaves behind keeps
+// its environment, but is no longer spared.
+const StopID = "QUORATE_STOP_ID="
 
 func partOfStop(pid int) bool {
-	marked, caller := false, 0
-	for depth := 0; pid > 1 && pid != caller && depth < 64; depth++ {
+	id := ""
+	for depth := 0; pid > 1 && depth < 64; depth++ {
 		proc := "/proc/" + strconv.Itoa(pid)
-		env, _ := os.ReadFile(proc + "/environ") // it may have ended
-		for entry := range strings.SplitSeq(string(env), "\x00") {
-			marked = marked || entry == StopVariable
-			if number, ok := strings.CutPrefix(entry, StopCaller); ok {
-				caller, _ = strconv.Atoi(number) // anything else names nobody
+		if env := environOf(proc); slices.Contains(env, StopVariable) {
+			i := slices.IndexFunc(env, func(entry string) bool { return strings.HasPrefix(entry, StopID) })
+			if group, _ := unix.Getpgid(pid); i < 0 || mayBeAgent(group) { // an earlier version sets no id
+				return true
 			}
+			id = env[i]
 		}
 		pid = statusNumber(proc, "PPid")
 	}
-	return marked && (caller <= 0 || pid == caller || !user{pid: caller}.runs())
+	if id == "" {
+		return false
+	}
+	procs, _ := filepath.Glob("/proc/[0-9]*")
+	return slices.ContainsFunc(procs, func(proc string) bool {
+		pid, _ := strconv.Atoi(filepath.Base(proc)) // folders of /proc are numbers
+		return mayBeAgent(pid) && slices.Contains(environOf(proc), id)
+	})
+}
+
+// mayBeAgent reports whether a process runs and leads a process group but no session, as an agent does and no daemon.
+func mayBeAgent(pid int) bool {
+	group, _ := unix.Getpgid(pid) // it may have ended
+	session, _ := unix.Getsid(pid)
+	return pid > 0 && group == pid && session != pid && !isZombie(pid)
+}
+
+func environOf(proc string) []string {
+	env, _ := os.ReadFile(proc + "/environ") // it may have ended
+	return strings.Split(string(env), "\x00")
 }
 
 // statusNumber returns a field of a process's status file, or 0 if the process has ended.

@@ -4,38 +4,33 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strconv"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-func TestHelperIsNoPartOfAStop(t *testing.T) {
-	const sleeper, dead = `sh -c 'echo $$; read x <&3' 3<&0`, 99999999
-	for _, c := range []struct {
-		detached bool
-		caller   int
-		want     bool
-	}{{false, os.Getpid(), true}, {true, os.Getpid(), false}, {true, dead, true}} {
-		stop := exec.Command("sh", "-c", map[bool]string{true: "setsid -f "}[c.detached]+sleeper)
-		stop.Env = append(os.Environ(), StopVariable, StopCaller+strconv.Itoa(c.caller))
-		pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+func TestHelperIsSparedWhileItsStopRuns(t *testing.T) {
+	const helper = `sh -c 'echo $$; exec sleep 1000'`
+	for _, script := range []string{"setsid -f " + helper, "(" + helper + " &)"} {
+		stop := exec.Command("sh", "-c", `echo $( { `+script+`; } | head -1); cat`)
+		stop.Env, stop.SysProcAttr = append(os.Environ(), StopVariable, StopID+t.TempDir()), &unix.SysProcAttr{Setpgid: true}
+		in, err := stop.StdinPipe()
 		must(t, err)
-		ours, theirs := os.NewFile(uintptr(pair[0]), ""), os.NewFile(uintptr(pair[1]), "")
-		stop.Stdin, stop.Stdout = theirs, theirs
+		out, err := stop.StdoutPipe()
+		must(t, err)
 		must(t, stop.Start())
-		theirs.Close()
-		if c.detached {
-			must(t, stop.Wait())
-		}
 		var pid int
-		_, err = fmt.Fscan(ours, &pid)
+		_, err = fmt.Fscan(out, &pid)
 		must(t, err)
-		if partOfStop(pid) != c.want {
-			t.Errorf("%+v", c)
+		defer unix.Kill(pid, unix.SIGKILL)
+		if !until(t.Context(), time.Minute, time.Millisecond, func() bool { return partOfStop(pid) }) {
+			t.Errorf("%s is not spared during its stop", script)
 		}
-		ours.Close()
-		_ = stop.Wait() // it fails at the end of its input
+		in.Close()
+		if must(t, stop.Wait()); partOfStop(pid) {
+			t.Errorf("%s is spared after its stop", script)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -333,7 +334,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	p.marks = p.tag != "" && needsMark(op)
 	p.env = append(p.env, serviceVariable+"="+p.tag)
 	if p.outlives = op.Name == "stop"; p.outlives {
-		p.env = append(p.env, agents.StopVariable, agents.StopCaller+strconv.Itoa(os.Getpid()))
+		p.env = append(p.env, agents.StopVariable, agents.StopID+rand.Text())
 	}
 	p.stdout, p.stderr = l.outputs(op, out, errs)
 	if op.Class == "stonith" {

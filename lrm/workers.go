@@ -118,6 +118,7 @@ func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill f
 	left := find()
 	for _, p := range left {
 		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
+		_ = unix.Kill(p.pid, unix.SIGCONT) // a suspended one handles no signal
 	}
 	end := killTime(ctx)
 	ctx, cancel := withProofTime(ctx)
