@@ -71,43 +71,30 @@ func killUsers(env *Env, of string, users []user) {
 // descendants, because the success of a stop is what proves a release.
 const StopVariable = "QUORATE_STOP=1"
 
-// StopID begins an entry of the environment that differs for each stop. What a stop leaves behind keeps
-// its environment, but is no longer spared.
-const StopID = "QUORATE_STOP_ID="
+// StopRecord begins the entry of a stop's environment that names a symbolic link to the number of the
+// agent's process. When that has ended, what it has left behind is no longer spared.
+const StopRecord = "QUORATE_STOP_RECORD="
 
 func partOfStop(pid int) bool {
-	id := ""
 	for depth := 0; pid > 1 && depth < 64; depth++ {
 		proc := "/proc/" + strconv.Itoa(pid)
-		if env := environOf(proc); slices.Contains(env, StopVariable) {
-			i := slices.IndexFunc(env, func(entry string) bool { return strings.HasPrefix(entry, StopID) })
-			if group, _ := unix.Getpgid(pid); i < 0 || mayBeAgent(group) { // an earlier version sets no id
-				return true
-			}
-			id = env[i]
+		text, _ := os.ReadFile(proc + "/environ") // it may have ended
+		if env := strings.Split(string(text), "\x00"); slices.Contains(env, StopVariable) && !slices.ContainsFunc(env, namesEndedStop) {
+			return true
 		}
 		pid = statusNumber(proc, "PPid")
 	}
-	if id == "" {
+	return false
+}
+
+func namesEndedStop(entry string) bool {
+	link, ok := strings.CutPrefix(entry, StopRecord)
+	if !ok {
 		return false
 	}
-	procs, _ := filepath.Glob("/proc/[0-9]*")
-	return slices.ContainsFunc(procs, func(proc string) bool {
-		pid, _ := strconv.Atoi(filepath.Base(proc)) // folders of /proc are numbers
-		return mayBeAgent(pid) && slices.Contains(environOf(proc), id)
-	})
-}
-
-// mayBeAgent reports whether a process runs and leads a process group but no session, as an agent does and no daemon.
-func mayBeAgent(pid int) bool {
-	group, _ := unix.Getpgid(pid) // it may have ended
-	session, _ := unix.Getsid(pid)
-	return pid > 0 && group == pid && session != pid && !isZombie(pid)
-}
-
-func environOf(proc string) []string {
-	env, _ := os.ReadFile(proc + "/environ") // it may have ended
-	return strings.Split(string(env), "\x00")
+	number, _ := os.Readlink(link) // it is missing while the agent is being started
+	pid, err := strconv.Atoi(number)
+	return err == nil && !user{pid: pid}.runs()
 }
 
 // statusNumber returns a field of a process's status file, or 0 if the process has ended.

@@ -12,14 +12,16 @@ import (
 
 func TestHelperIsSparedWhileItsStopRuns(t *testing.T) {
 	const helper = `sh -c 'echo $$; exec sleep 1000'`
-	for _, script := range []string{"setsid -f " + helper, "(" + helper + " &)"} {
+	for _, script := range []string{"setsid -f " + helper, "(timeout 1000 " + helper + " &)"} {
 		stop := exec.Command("sh", "-c", `echo $( { `+script+`; } | head -1); cat`)
-		stop.Env, stop.SysProcAttr = append(os.Environ(), StopVariable, StopID+t.TempDir()), &unix.SysProcAttr{Setpgid: true}
+		link := t.TempDir() + "/stop"
+		stop.Env = append(os.Environ(), StopVariable, StopRecord+link)
 		in, err := stop.StdinPipe()
 		must(t, err)
 		out, err := stop.StdoutPipe()
 		must(t, err)
 		must(t, stop.Start())
+		must(t, os.Symlink(fmt.Sprint(stop.Process.Pid), link))
 		var pid int
 		_, err = fmt.Fscan(out, &pid)
 		must(t, err)

@@ -2,7 +2,6 @@ package lrm
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -334,7 +333,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	p.marks = p.tag != "" && needsMark(op)
 	p.env = append(p.env, serviceVariable+"="+p.tag)
 	if p.outlives = op.Name == "stop"; p.outlives {
-		p.env = append(p.env, agents.StopVariable, agents.StopID+rand.Text())
+		p.env = append(p.env, agents.StopVariable)
 	}
 	p.stdout, p.stderr = l.outputs(op, out, errs)
 	if op.Class == "stonith" {
@@ -360,6 +359,9 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 		done := func() {}
 		p.began = func(pgid int) { done = l.noteCheck(pgid) }
 		defer func() { done() }()
+	}
+	if op.Name == "stop" {
+		l.recordStop(p, op.Resource)
 	}
 	l.scripts.Store(true)
 	e, err := p.run(ctx)

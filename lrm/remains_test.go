@@ -70,3 +70,13 @@ func TestCleanupHidesNoServer(t *testing.T) {
 		t.Errorf("without it: %+v", res)
 	}
 }
+
+func TestForceKillsWhatAStopHasLeft(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	r.script("upload", "cd "+dir+"; timeout 100 sleep 100 &>/dev/null &")
+	r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "upload", Name: "stop", Timeout: time.Minute})
+	if err := Force(t.Context(), r.cfg, fs); err != nil {
+		t.Error(err)
+	}
+}
