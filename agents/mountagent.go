@@ -265,7 +265,7 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 			users = usersOf(dir)
 		}
 		// The stop of another resource proves its release only if it is not killed.
-		others := slices.DeleteFunc(slices.Clone(users), func(u user) bool { return partOfStop(u.pid) })
+		others := c.outsideStops(users)
 		if len(others) < len(users) && time.Now().Before(patience) {
 			if users = others; len(users) == 0 {
 				try--

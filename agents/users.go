@@ -57,7 +57,7 @@ func (u user) runs() bool { return unix.Kill(u.pid, 0) == nil && !isZombie(u.pid
 
 // killUsers spares stops, and gives the rest a moment to end, which saves another search.
 func killUsers(env *Env, of string, users []user) {
-	users = slices.DeleteFunc(users, func(u user) bool { return partOfStop(u.pid) })
+	users = env.outsideStops(users)
 	for _, u := range users {
 		env.info("%s uses %s and is killed", u.name, of)
 		_ = unix.Kill(u.pid, unix.SIGKILL)
@@ -65,36 +65,6 @@ func killUsers(env *Env, of string, users []user) {
 	for end := time.Now().Add(searchTime); slices.ContainsFunc(users, user.runs) && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
-}
-
-// StopVariable is in the environment of every stop. Force spares such processes and their
-// descendants, because the success of a stop is what proves a release.
-const StopVariable = "QUORATE_STOP=1"
-
-// StopRecord begins the entry of a stop's environment that names a symbolic link to the number of the
-// agent's process. When that has ended, what it has left behind is no longer spared.
-const StopRecord = "QUORATE_STOP_RECORD="
-
-func partOfStop(pid int) bool {
-	for depth := 0; pid > 1 && depth < 64; depth++ {
-		proc := "/proc/" + strconv.Itoa(pid)
-		text, _ := os.ReadFile(proc + "/environ") // it may have ended
-		if env := strings.Split(string(text), "\x00"); slices.Contains(env, StopVariable) && !slices.ContainsFunc(env, namesEndedStop) {
-			return true
-		}
-		pid = statusNumber(proc, "PPid")
-	}
-	return false
-}
-
-func namesEndedStop(entry string) bool {
-	link, ok := strings.CutPrefix(entry, StopRecord)
-	if !ok {
-		return false
-	}
-	number, _ := os.Readlink(link) // it is missing while the agent is being started
-	pid, err := strconv.Atoi(number)
-	return err == nil && !user{pid: pid}.runs()
 }
 
 // statusNumber returns a field of a process's status file, or 0 if the process has ended.

@@ -21,7 +21,7 @@ func TestHelperIsSparedWhileItsStopRuns(t *testing.T) {
 		out, err := stop.StdoutPipe()
 		must(t, err)
 		must(t, stop.Start())
-		must(t, os.Symlink(fmt.Sprint(stop.Process.Pid), link))
+		must(t, exec.Command("sh", "-c", `ln -s $0@$(cut -d' ' -f22 /proc/$0/stat) "$1"`, fmt.Sprint(stop.Process.Pid), link).Run())
 		var pid int
 		_, err = fmt.Fscan(out, &pid)
 		must(t, err)

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"os/exec"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -78,5 +79,22 @@ func TestForceKillsWhatAStopHasLeft(t *testing.T) {
 	r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "upload", Name: "stop", Timeout: time.Minute})
 	if err := Force(t.Context(), r.cfg, fs); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestForceSparesAStopWithoutEnvironment(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	r.script("flush", "cd "+dir+"; exec env -i sh -c ': >busy; while test -e busy; do sleep 0.05; done'")
+	r.Execute(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "flush", Name: "stop", Timeout: time.Minute})
+	eventually(t, "the stop works and is recorded", func() bool {
+		records, _ := filepath.Glob(r.run + "/.stop-*")
+		return len(records) > 0 && unix.Access(dir+"/busy", unix.F_OK) == nil
+	})
+	if Force(t.Context(), r.cfg, fs) == nil || unix.Unlink(dir+"/busy") != nil {
+		t.Error("the file system was unmounted")
+	}
+	if res := r.next(); !res.Succeeded() {
+		t.Errorf("%+v", res)
 	}
 }

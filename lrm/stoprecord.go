@@ -3,7 +3,6 @@ package lrm
 import (
 	"os"
 	"path/filepath"
-	"strconv"
 
 	"github.com/quorate/quorate/agents"
 )
@@ -22,6 +21,8 @@ func (l *LRM) recordStop(p *process, resource string) {
 	p.env = append(p.env, agents.StopRecord+link)
 	p.began = func(pid int) {
 		began(pid)
-		_ = os.Symlink(strconv.Itoa(pid), link)
+		if agent, err := readStat(pid); err == nil {
+			_ = os.Symlink(agent.identity(), link)
+		}
 	}
 }
