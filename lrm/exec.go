@@ -91,6 +91,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.awaitOrphan(wait, op)
 		cancel()
 	}
+	l.awaitUnordered(ctx, t, op)
 	if op.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, op.Timeout, errTimeout)

@@ -32,6 +32,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 	case isMount(&op):
 		l.beforeUnmount(&op)
 		l.thawBriefly(ctx, op)
+		l.recordWrapperStops(ctx)
 		err := rel.Release(l.forceEnv(&op))
 		if err == nil {
 			err = l.mountOf(&op).Unmount(l.forceEnv(&op))

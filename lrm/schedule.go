@@ -22,6 +22,8 @@ type task struct {
 	// began is when it was started; freed tells that it has given its slot back.
 	began time.Time
 	freed bool
+	// delayed tells that it is the stop of a file system, and waits for other stops.
+	delayed bool
 	// cut tells that a release of everything ends it.
 	cut bool
 	// void tells that its result no longer counts.

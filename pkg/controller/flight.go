@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -134,6 +135,8 @@ func (m *Machine) inherit(n *nodeStatus, timeouts map[string]int64) {
 			patience := time.Duration(timeouts[key])*time.Millisecond + m.interval("cluster-delay", time.Minute)
 			if op.Get("operation") == "monitor" && op.Get("interval") == "0" {
 				patience += m.stopsInProbe(e.ID())
+			} else if op.Get("operation") == "stop" {
+				patience += lrm.UnmountDelay(e.Get("type"))
 			}
 			m.dc.carried[key] = carriedOp{node: n.uname, resource: e.ID(), key: op.Get("operation_key"),
 				name: op.Get("operation"), deadline: m.now.Add(patience)}

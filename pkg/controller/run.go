@@ -324,6 +324,8 @@ func (m *Machine) patience(g *pengine.Graph, a *pengine.GraphAction) time.Durati
 	}
 	if isProbe(a) {
 		total += m.stopsInProbe(a.Primitive.ID)
+	} else if a.Operation == "stop" && a.Primitive != nil {
+		total += lrm.UnmountDelay(a.Primitive.Type)
 	}
 	return total + timeout(a) + m.startDelay(a)
 }
