@@ -36,12 +36,17 @@ func (l *LRM) awaitUnordered(ctx context.Context, t *task, op *Op) {
 	ctx, cancel := context.WithTimeout(ctx, UnmountDelay(op.Type))
 	defer cancel()
 	defer l.ask(func() { t.delayed = false })
-	began := time.Now()
 	var user *Op
-	for certain, lastStop := false, began; ctx.Err() == nil && time.Since(lastStop) < stopGap; time.Sleep(proofPause) {
+	for certain, lastStop := false, time.Now(); ctx.Err() == nil && time.Since(lastStop) < stopGap; time.Sleep(proofPause) {
 		var stopping []string
-		l.ask(func() { stopping = l.core.delay(t, user != nil, time.Now()) })
 		services := l.servicesBeside(op)
+		l.ask(func() {
+			now := time.Now()
+			stopping = l.core.delay(t, user != nil, now)
+			services = slices.DeleteFunc(services, func(s *Op) bool {
+				return !l.core.seq.mayAwait(op.Resource, s.Resource, certain || user == nil, now)
+			})
+		})
 		if !certain || l.forcedWithin(op.Resource, 0) || !slices.ContainsFunc(services, func(s *Op) bool { return s.Resource == user.Resource }) {
 			former := user
 			if user, certain = l.userOf(ctx, op, services); user == nil {
@@ -50,23 +55,51 @@ func (l *LRM) awaitUnordered(ctx context.Context, t *task, op *Op) {
 				l.cfg.Logger.Warn(fmt.Sprintf("%s is to stop, but %s uses it: put the two in a group, or order them", op.Resource, user.Resource))
 			}
 		}
-		if (!certain || user.Shared) && l.forcedWithin(op.Resource, time.Since(began)) {
-			return // the other half of the time is for the unmount
-		}
 		if len(stopping) > 0 && certain || slices.ContainsFunc(services, func(s *Op) bool { return s.Unreachable && slices.Contains(stopping, s.Resource) }) {
 			lastStop = time.Now()
 		}
 	}
 }
 
+// mayAwait reports whether the deadlines still let the stop of a file system wait for a service.
+func (s *sequence) mayAwait(mount, service string, certain bool, now time.Time) bool {
+	it, user := s.item(mount), s.item(service)
+	switch {
+	case it == nil || !s.urgent:
+		return true
+	case s.holdsUp(it, map[*stopItem]bool{}):
+		return false
+	case it.Force.IsZero():
+		return true
+	case user == nil || user.Force.IsZero():
+		return false
+	}
+	// Half of the time is kept if the user may have to be killed anyway, or if force proves no release.
+	return certain && it.op.Device != "" && !user.Force.After(it.Force) || now.Before(it.share(1, 2))
+}
+
+// holdsUp reports whether a resource with a deadline stops only after an item. Addresses and file
+// systems on devices do not count, because force releases them at once.
+func (s *sequence) holdsUp(it *stopItem, seen map[*stopItem]bool) bool {
+	seen[it] = true
+	return slices.ContainsFunc(s.items, func(next *stopItem) bool {
+		if seen[next] || next.done || !slices.Contains(next.users, it) {
+			return false
+		}
+		return !next.Address && next.op.Device == "" && !next.Force.IsZero() || s.holdsUp(next, seen)
+	})
+}
+
 // delay notes whether an execution waits for others. Then it holds no slot, and its timeout has not begun.
-// It returns the other resources whose stop or demotion is queued or under way, and does not wait too.
+// It returns the other resources that do not wait too, and whose stop, or a step towards it, is queued or under way.
 func (c *Core) delay(t *task, waits bool, now time.Time) (stopping []string) {
 	if t.delayed = waits; waits && !t.began.IsZero() {
 		c.sched.free(t)
 		t.began = now
 	}
-	stops := func(t *task) bool { return t != nil && (t.op.Name == "stop" || t.op.Name == "demote") }
+	stops := func(t *task) bool {
+		return t != nil && slices.Contains([]string{"stop", "demote", "notify", "migrate_to"}, t.op.Name)
+	}
 	for name, lane := range c.sched.lanes {
 		waiting := lane.current != nil && lane.current.delayed
 		if name != t.op.Resource && !waiting && (stops(lane.current) || slices.ContainsFunc(lane.queue, stops)) {

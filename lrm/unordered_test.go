@@ -64,3 +64,27 @@ func TestUnorderedServiceDoesNotDelayForce(t *testing.T) {
 	}})
 	eventually(t, "the file system is released", func() bool { return slices.Equal(r.Active(), []string{"r1"}) })
 }
+
+func TestDeadlinesLimitTheWaitOfAnUnmount(t *testing.T) {
+	begin := time.Now()
+	within := func(d time.Duration) StopRule { return StopRule{Begin: begin, Force: begin.Add(d)} }
+	for name, c := range map[string]struct {
+		user, below StopRule
+		elapsed     time.Duration
+		want        bool
+	}{
+		"same deadline":       {user: within(10), elapsed: 9, want: true},
+		"later deadline":      {user: within(20), elapsed: 4, want: true},
+		"half of the time":    {user: within(20), elapsed: 5},
+		"shared clone":        {},
+		"volume stops later":  {user: within(10), below: within(10)},
+		"address stops later": {user: within(10), below: StopRule{Address: true, Force: begin}, want: true},
+	} {
+		fs, user := &stopItem{op: Op{Device: "/dev/sdb"}, StopRule: within(10)}, &stopItem{StopRule: c.user}
+		s := &sequence{urgent: true, byName: map[string]*stopItem{"fs": fs, "user": user},
+			items: []*stopItem{{StopRule: c.below, users: []*stopItem{fs}}, fs, user}}
+		if got := s.mayAwait("fs", "user", true, begin.Add(c.elapsed)); got != c.want {
+			t.Errorf("%s: waits: %t", name, got)
+		}
+	}
+}
