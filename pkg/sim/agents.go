@@ -51,6 +51,8 @@ type instance struct {
 	rogue bool
 	// released: it was stopped at the end of the lease, and not begun since.
 	released bool
+	// doubtedUntil is how long commands may arrive from a DC that took it as active after a failed probe.
+	doubtedUntil int64
 	// stray: it was started at boot, and the cluster has not yet had the time to deal with it.
 	// overdue: it has outlived its deadline on a machine that nothing could reset.
 	stray, overdue bool
@@ -437,7 +439,10 @@ func (d *daemon) result(r lrm.Result) {
 			if r.Op.Name == "monitor" && r.Op.Interval == 0 {
 				d.doubtful[base(r.Op.Resource)] = true
 			}
-		} else if r.Status == lrm.Done {
+		} else if r.Status == lrm.Done && !(r.Op.WithoutLease && r.RC == lrm.NotRunning) { // no DC hears of that
+			if i := d.n.instance(r.Op.Resource); i != nil && i.takenAsActive() {
+				i.doubtedUntil = d.n.s.now + int64(time.Second)
+			}
 			delete(d.doubtful, base(r.Op.Resource))
 		}
 		if i := d.n.instance(r.Op.Resource); i != nil && r.Succeeded() {
