@@ -252,6 +252,7 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 	c.judge(&result)
 	c.judgeRole(&result)
 	c.tolerate(t, &result)
+	c.excuseIdle(&result)
 	if t.probed != nil {
 		result = c.answerProbe(e, &result)
 	} else if c.reviewProbe(t, &result, e) {

@@ -38,6 +38,14 @@ func futile(stop *Result) bool {
 	return stop.Op.NeverRan && stop.Op.StartRC != startKilled && rejected(stop)
 }
 
+// excuseIdle treats a rejected monitor of the Stopped role like a rejected probe. As a failure it would
+// count as a second copy, and restart the service on its node after every repetition.
+func (c *Core) excuseIdle(r *Result) {
+	if op := &r.Op; op.Name == "monitor" && op.Interval > 0 && op.TargetRC() == NotRunning && rejected(r) && c.active.m[op.Resource] == nil {
+		r.RC, r.Status = NotRunning, Done
+	}
+}
+
 // prepare completes an operation that is about to be executed. A stop is for the agent
 // and the parameters with which the resource became active, whatever was edited since.
 // So are the demotion and notifications before it: many agents refuse to stop a promoted instance.

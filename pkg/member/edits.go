@@ -137,9 +137,12 @@ func (e *Edits) Tick(now time.Time) {
 	for _, id := range slices.Sorted(maps.Keys(e.waiting)) {
 		w := e.waiting[id]
 		gone := (w.to != e.view.DC || w.incarnation != e.dcIncarnation()) && e.view.Event != agree.EventNotPrimary
-		if gone || now.After(w.until) {
+		if gone {
 			delete(e.waiting, id)
 			w.reply(EditOutcome(ccm.ErrUnknown))
+		} else if now.After(w.until) {
+			delete(e.waiting, id)
+			w.reply(EditOutcome(context.DeadlineExceeded))
 		}
 	}
 }
@@ -199,7 +202,9 @@ func EditOutcome(err error) (int, string) {
 		return exitcode.IOErr, "the configuration cannot be changed: the disk of the DC is full; nothing was changed"
 	case errors.Is(err, ccm.ErrNotDC):
 		return exitcode.Timeout, "the DC changed while the change was on its way: nothing was changed; try again"
-	case errors.Is(err, ccm.ErrUnknown), errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded):
+		return exitcode.Timeout, "no quorum has confirmed the change in time: whether it took effect is unknown; look with cibadmin -Q before you try again"
+	case errors.Is(err, ccm.ErrUnknown):
 		return exitcode.Timeout, "the view was lost before the change was on the disks of a quorum: whether it took effect is unknown; look with cibadmin -Q before you try again"
 	}
 	if errors.Is(err, ccm.ErrVoters) {
