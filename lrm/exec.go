@@ -366,6 +366,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	}
 	l.scripts.Store(true)
 	e, err := p.run(ctx)
+	r.unlaunched = !p.launched
 	if err != nil {
 		if errors.Is(err, os.ErrNotExist) {
 			return notRunnable(r, fmt.Errorf("%s or its interpreter: %w", file, ErrNotFound))

@@ -53,3 +53,21 @@ func TestStopWaitsForItsAgent(t *testing.T) {
 		})
 	}
 }
+
+func TestStopThatWasNotLaunchedWasNotKilled(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("app", "true")
+	r.do(op("app", "start"))
+	writer, err := os.OpenFile(r.root+"/resource.d/test/app", os.O_WRONLY, 0) // the kernel refuses to execute it now
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop := op("app", "stop")
+	stop.Timeout = time.Second
+	if res := r.do(stop); writer.Close() != nil || res.Succeeded() {
+		t.Skip("SKIPPED: this kernel executes a file that is open for writing")
+	}
+	if res := r.do(op("app", "stop")); !res.Succeeded() {
+		t.Errorf("%+v", res)
+	}
+}

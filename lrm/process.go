@@ -36,6 +36,7 @@ type ended struct {
 // process is one run of a script.
 type process struct {
 	mustLaunch bool // see [mustLaunch]
+	launched   bool
 
 	file           string
 	args, env      []string
@@ -73,6 +74,7 @@ func (p *process) run(ctx context.Context) (ended, error) {
 	}
 	pipes := []string{pipeName(outR), pipeName(errR)}
 	c, cg, err := p.start(ctx, outW, errW)
+	p.launched = err == nil
 	_, _ = outW.Close(), errW.Close()
 	if err != nil {
 		_, _ = outR.Close(), errR.Close()

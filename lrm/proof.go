@@ -44,7 +44,7 @@ func (c *Core) judge(r *Result) {
 	if r.Op.Name != "stop" || a == nil || r.Refused {
 		return
 	}
-	if !answered(r) && !a.op.StopKilled {
+	if !answered(r) && !r.unlaunched && !a.op.StopKilled {
 		a.op.StopKilled = true
 		c.noteActive(name)
 	}

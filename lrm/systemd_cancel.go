@@ -88,6 +88,7 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 	done, half := make(chan struct{}), time.Now().Add(time.Until(mostOf(ctx))/2)
 	overdue := killTime(ctx)
 	late := overdue.Add(-time.Until(overdue) / 6)
+	start, patience, asked := time.Now(), sparedUntil(ctx), map[int]bool{}
 	ctx, cancel := withProofTime(ctx)
 	go func() {
 		defer close(done)
@@ -102,6 +103,9 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 				units, err := b.withParts(ctx, l.unitOf(&op))
 				b.cancelStarts(ctx, &op, units)
 				b.unblockStops(ctx, units, time.Now().After(half))
+				if began.After(patience) || l.forcedWithin(op.Resource, 2*began.Sub(start)) {
+					b.endSurvivors(ctx, units, asked, began.After(overdue.Add(-pause)))
+				}
 				if time.Now().After(late) {
 					l.endHandlers(ctx, b, &op, units, time.Now().After(overdue))
 				}

@@ -16,7 +16,7 @@ import (
 // stay are ended, because nothing tells a forgotten writer from a process that was left on purpose.
 func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
 	began, end := time.Now(), mostOf(ctx)
-	patience := end.Add(-time.Until(end) / 3)
+	patience := sparedUntil(ctx)
 	proof, cancel := withProofTime(ctx)
 	defer cancel()
 	for ; r.Succeeded(); time.Sleep(min(max(time.Since(began)/20, proofPause), 4*proofPause)) {
@@ -38,6 +38,40 @@ func (l *LRM) awaitSpared(ctx context.Context, r *Result) {
 			return
 		case proof.Err() != nil:
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it is not known whether all its processes have ended: %v", cmp.Or(err, proof.Err()))
+		}
+	}
+}
+
+// sparedUntil is when a stop asks the processes to end that systemd has left.
+func sparedUntil(stop context.Context) time.Time {
+	end := mostOf(stop)
+	return end.Add(-time.Until(end) / 3)
+}
+
+// endSurvivors signals the processes that systemd has given up on, because they would fail the stop.
+// Each gets one SIGTERM, which asked records: under KillMode=mixed it has had none.
+func (b *bus) endSurvivors(ctx context.Context, units []string, asked map[int]bool, overdue bool) {
+	for _, unit := range units {
+		pids, _ := b.processes(ctx, unit) // the stop itself reports a bus that fails
+		if len(pids) == 0 {
+			continue
+		}
+		if stopped, _ := b.isStopped(ctx, unit); !stopped {
+			continue
+		}
+		left, _ := b.survivors(ctx, unit)
+		service, err := b.service(ctx, unit)
+		if left == "" || err != nil {
+			continue
+		}
+		for _, pid := range pids {
+			if pid > 0 && overdue && service.sendsKill {
+				_ = unix.Kill(pid, unix.SIGKILL) // gone already is as good
+			} else if pid > 0 && !asked[pid] {
+				asked[pid] = true
+				_ = unix.Kill(pid, unix.SIGTERM)
+				_ = unix.Kill(pid, unix.SIGCONT)
+			}
 		}
 	}
 }

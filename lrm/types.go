@@ -144,6 +144,8 @@ type Result struct {
 	Refused bool
 	// Seen is what was observed after force, or after a stop.
 	Seen Observation
+	// unlaunched tells that no process of the agent was started, so none can have been killed.
+	unlaunched bool
 }
 
 // Succeeded tells whether an operation was carried out and ended with [OK].

@@ -124,7 +124,13 @@ func (h *coreHost) Instruct(plan *exclusion.Plan) error {
 	return h.guard.Instruct(in)
 }
 
-func (h *coreHost) Pulse()     { h.guard.State.Begun(h.guard.State.Stop()) }
+// Pulse is withheld by a daemon that cannot run agents, so that the guard takes its stops over.
+func (h *coreHost) Pulse() {
+	if !outOfDescriptors() {
+		h.guard.State.Begun(h.guard.State.Stop())
+	}
+}
+
 func (h *coreHost) SelfFence() { h.guard.State.Fence() }
 
 func (h *coreHost) Intervened() (time.Time, bool) {

@@ -30,6 +30,8 @@ func TestExecStop(t *testing.T) {
 		{"handled", "ExecStart=" + service + "\n[Unit]\nOnSuccess=job.service", `printf '[Service]\nKillSignal=CONT\nExecStart=flock /run/handled.lock sleep 1000\n' >/etc/systemd/system/next.service
 printf '[Unit]\nOnSuccess=next.service\n[Service]\nExecStart=true\n' >/etc/systemd/system/job.service; systemctl daemon-reload`, true},
 		{"stubborn", "KillMode=none\nExecStart=env --ignore-signal=TERM " + service, "", true},
+		{"mixed", "KillMode=mixed\nSendSIGKILL=no\nExecStart=" + service, "", true},
+		{"survivor", "FinalKillSignal=CONT\nTimeoutStopSec=200ms\nExecStart=env --ignore-signal=TERM " + service, "", true},
 		{"forgotten", forking + "ExecStop=true", "", true},
 		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
 		{"crashed", forking + "ExecStop=false", "systemctl kill $u; " + emptied + "; crm_resource --refresh -r $u", true},
