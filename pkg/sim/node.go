@@ -157,6 +157,11 @@ func (n *node) holding() string {
 
 // kill ends the daemon without a word.
 func (n *node) kill(why string) {
+	for _, f := range n.s.fronts { // a whole life of the daemon may fall between two regular checks
+		for _, r := range f.addresses {
+			n.s.checks.single(r)
+		}
+	}
 	if n.d == nil {
 		return
 	}
