@@ -88,7 +88,7 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 	done, half := make(chan struct{}), time.Now().Add(time.Until(mostOf(ctx))/2)
 	overdue := killTime(ctx)
 	late := overdue.Add(-time.Until(overdue) / 6)
-	start, patience, asked := time.Now(), sparedUntil(ctx), map[int]bool{}
+	start, patience, asked := time.Now(), sparedUntil(ctx), map[string]bool{}
 	ctx, cancel := withProofTime(ctx)
 	go func() {
 		defer close(done)

@@ -49,8 +49,9 @@ func sparedUntil(stop context.Context) time.Time {
 }
 
 // endSurvivors signals the processes that systemd has given up on, because they would fail the stop.
-// Each gets one SIGTERM, which asked records: under KillMode=mixed it has had none.
-func (b *bus) endSurvivors(ctx context.Context, units []string, asked map[int]bool, overdue bool) {
+// SIGTERM could abort a final save. So it goes only to those that have had no signal, and once for
+// each unit, which asked records.
+func (b *bus) endSurvivors(ctx context.Context, units []string, asked map[string]bool, overdue bool) {
 	for _, unit := range units {
 		pids, _ := b.processes(ctx, unit) // the stop itself reports a bus that fails
 		if len(pids) == 0 {
@@ -64,11 +65,12 @@ func (b *bus) endSurvivors(ctx context.Context, units []string, asked map[int]bo
 		if left == "" || err != nil {
 			continue
 		}
+		ask := !asked[unit] && (service.killMode == "none" || service.killMode == "mixed" && service.result != "timeout")
+		asked[unit] = true
 		for _, pid := range pids {
 			if pid > 0 && overdue && service.sendsKill {
 				_ = unix.Kill(pid, unix.SIGKILL) // gone already is as good
-			} else if pid > 0 && !asked[pid] {
-				asked[pid] = true
+			} else if pid > 0 && ask {
 				_ = unix.Kill(pid, unix.SIGTERM)
 				_ = unix.Kill(pid, unix.SIGCONT)
 			}

@@ -31,7 +31,7 @@ func TestUnitsAndDevices(t *testing.T) {
 	const units, sleeps = "/etc/systemd/system/", "[Service]\nExecStart=/bin/sleep 9999\n"
 	s.server(vm.Spec{Name: "n1", Files: map[string]string{"/usr/bin/quorate": bin}, Loadable: []string{"softdog"},
 		Links: []lab.Link{link("eth0", "lan", "192.168.30.1/24")}, Texts: map[string]string{
-			units + "stubborn.service":            "[Service]\nExecStart=/bin/sh -c 'trap \"\" TERM; exec /bin/sleep 9999'\nSendSIGKILL=no\nTimeoutStopSec=200ms\n",
+			units + "stubborn.service":            sleeps + "KillSignal=SIGCONT\nSendSIGKILL=no\nTimeoutStopSec=200ms\n",
 			units + "sessions.service":            "[Service]\nExecStart=/bin/sh -c 'sleep 9999 & wait'\nKillMode=process\n",
 			units + "web.service":                 sleeps + "ExecReload=/bin/sleep 9999\nTimeoutStartSec=infinity\n",
 			units + "web.service.d/override.conf": "[Service]\nRestart=always\n",
