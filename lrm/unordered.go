@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -137,6 +138,9 @@ func (l *LRM) userOf(ctx context.Context, mount *Op, services []*Op) (user *Op, 
 		} else if services[i].Unreachable {
 			user = services[i]
 		}
+	}
+	if user == nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		l.cfg.Logger.Warn(fmt.Sprintf("the search for the users of %s did not end in time, so its stop waits only for services that are ordered after it", mount.Resource))
 	}
 	return user, false
 }

@@ -1,9 +1,11 @@
 package lrm
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -86,5 +88,16 @@ func TestDeadlinesLimitTheWaitOfAnUnmount(t *testing.T) {
 		if got := s.mayAwait("fs", "user", true, begin.Add(c.elapsed)); got != c.want {
 			t.Errorf("%s: waits: %t", name, got)
 		}
+	}
+}
+
+func TestUnfinishedSearchForUsersIsLogged(t *testing.T) {
+	var log strings.Builder
+	r := newRig(t, func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	mountedImage(t, r)
+	r.files.mu.Lock() // as by a search that hangs on stalled storage
+	defer r.files.mu.Unlock()
+	if user, _ := r.userOf(t.Context(), r.journal.activeOps()[0], []*Op{new(op("db", "start"))}); user != nil || !strings.Contains(log.String(), "the search for the users of fs") {
+		t.Errorf("user %v; log: %s", user, &log)
 	}
 }

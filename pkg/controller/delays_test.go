@@ -97,3 +97,26 @@ func TestClusterDelayBoundsTheWait(t *testing.T) {
 		}
 	}
 }
+
+// An unmount may wait for other stops before its timeout begins. A DC that gave up on it would fence a healthy node.
+func TestDCAllowsForTheWaitOfAnUnmount(t *testing.T) {
+	for _, newDC := range []bool{false, true} {
+		w := newWorld(t, "n1", "n2", "n3")
+		w.configure(`type="IPaddr"`, `type="Filesystem"`)
+		w.view("n2", "n1", "n3")
+		w.awaitOwners("ip", "n1")
+		w.nodes["n1"].hang["ip_stop_0"] = true
+		w.configure(`score="200"`, `score="-INFINITY"`)
+		if w.pass(time.Second); newDC {
+			w.nodes["n2"].up, w.expired["n2"] = false, true
+			w.view("n3", "n1")
+		}
+		const lost = "ip_stop_0 on n1 timed out"
+		if w.pass(lrm.UnmountDelay("Filesystem") + time.Minute); w.logged(lost) {
+			t.Errorf("new DC: %t; given up too early", newDC)
+		}
+		if w.pass(time.Minute); !w.logged(lost) {
+			t.Errorf("new DC: %t; not given up\n%s", newDC, strings.Join(w.log, "\n"))
+		}
+	}
+}
