@@ -120,5 +120,5 @@ func (q Quorum) Sentence(v Voters, in func(name string) bool) string {
 	case 2*have > total:
 		return "quorum: " + s
 	}
-	return "quorum: " + s + ", the tie broken by twonodes: exclusion not guaranteed"
+	return "quorum: " + s + ", the tie broken by twonodes: exclusion not guaranteed without fencing"
 }

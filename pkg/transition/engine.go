@@ -2,6 +2,7 @@ package transition
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/pengine"
 )
@@ -161,7 +162,11 @@ func (e *Engine) confirm(i int, ok bool) {
 	e.state[i] = confirmed
 	e.done++
 	for _, j := range e.next[i] {
-		if e.missing[j]--; e.missing[j] == 0 {
+		switch e.missing[j]--; {
+		case e.missing[j] > 0:
+		case e.graph.Actions[j].Operation == "migrate_from": // its guest may be suspended, so it takes the slot that has become free
+			e.ready = slices.Insert(e.ready, 0, j)
+		default:
 			e.ready = append(e.ready, j)
 		}
 	}

@@ -155,3 +155,27 @@ func TestMigrationLimit(t *testing.T) {
 		}
 	}
 }
+
+// A guest may be suspended between the two halves of its migration, so no other migration comes between them.
+func TestMigrationEndsBeforeTheNextBegins(t *testing.T) {
+	g := &pengine.Graph{}
+	for id := 1; id < 7; id += 2 {
+		to, from := act(id, pengine.RscOp), act(id+1, pengine.RscOp, id)
+		to.Operation, to.Node, from.Operation, from.Node = "migrate_to", "a", "migrate_from", "b"
+		to.Params = []pengine.Param{{Name: "CRM_meta_migrate_source", Value: "a"}, {Name: "CRM_meta_migrate_target", Value: "b"}}
+		from.Params = to.Params
+		g.Actions = append(g.Actions, to, from)
+	}
+	for _, limit := range []struct{ batch, migrations int }{{0, 1}, {1, 0}} {
+		e := New(g, limit.batch)
+		e.LimitMigrations(limit.migrations)
+		var order []*pengine.GraphAction
+		for next := e.Fire(); len(next) > 0; next = e.Fire() {
+			order = append(order, next...)
+			e.Confirm(next[0].ID, true)
+		}
+		if got := ids(order); got != "1 2 3 4 5 6 " {
+			t.Errorf("%+v: %s", limit, got)
+		}
+	}
+}
