@@ -67,12 +67,20 @@ func pgProcesses() (all []pgProcess) {
 // processes returns the server's processes, which all work in the data directory, and whether
 // the postmaster is among them. The pid file alone may be from before a reboot. The directory alone
 // is not enough either: a server goes on writing when that is renamed or hidden by a mount.
-func (s pgServer) processes() (running bool, all []int) {
-	dir, _ := os.Stat(s.data())                    // nothing is the same file as a missing one
-	text, _ := readNamed(s.data("postmaster.pid")) // the command line may still name the postmaster
+func (s pgServer) processes() (running bool, all []int) { return pgProcessesIn(s.data()) }
+
+// PostgresProcesses returns the processes of the PostgreSQL server with this data directory.
+func PostgresProcesses(data string) []int {
+	_, all := pgProcessesIn(filepath.Clean(data))
+	return all
+}
+
+func pgProcessesIn(data string) (running bool, all []int) {
+	dir, _ := os.Stat(data)                                     // nothing is the same file as a missing one
+	text, _ := readNamed(filepath.Join(data, "postmaster.pid")) // the command line may still name the postmaster
 	postmaster, _, _ := strings.Cut(string(text), "\n")
-	started := func(p pgProcess) bool { return p.given == s.data() && !p.foreign }
-	procs, names := pgProcesses(), []string{s.data()}
+	started := func(p pgProcess) bool { return p.given == data && !p.foreign }
+	procs, names := pgProcesses(), []string{data}
 	for _, p := range procs {
 		if started(p) && !p.opaque {
 			names = append(names, p.dir)

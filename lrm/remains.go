@@ -44,7 +44,7 @@ func (l *LRM) remains(ctx context.Context, op *Op, stopFailed bool) string {
 		}
 		return ""
 	}
-	left := l.processesOf(op.Resource)
+	left := l.leftBy(op)
 	alive := identities(left)
 	unaffected := stopFailed && !slices.ContainsFunc(op.Launched, func(id string) bool { return !slices.Contains(alive, id) })
 	if !needsMark(op) && !unaffected { // the rest may be a shared daemon

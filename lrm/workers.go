@@ -30,10 +30,13 @@ func (l *LRM) beforeStop(op *Op) []procStat {
 // known ones may have launched a daemon that is shared, such as rpcbind, so only workers are ended.
 func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 	op := &r.Op
-	left := func() []procStat { return l.processesOf(op.Resource) }
+	left := func() []procStat { return l.leftBy(op) }
 	switch {
 	case needsMark(op), op.Class == "service" && l.resolved(op).Class == "systemd": // an init script may have started that one
-		endProcesses(ctx, r, left, func() { l.killProcesses(ctx, op.Resource) })
+		endProcesses(ctx, r, left, func() {
+			l.killProcesses(ctx, op.Resource)
+			l.killFound(op.Resource, backendsOf(op))
+		})
 	case len(before) > 0:
 		unaffected := awaitEffect(ctx, left, before)
 		workers := func() []procStat { return workersAmong(left(), before, op.Launched) }
