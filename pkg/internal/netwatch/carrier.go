@@ -22,10 +22,12 @@ const (
 type watched struct {
 	name string
 	hold time.Duration
+	// only is set if the interface is useless for this one resource.
+	only string
 }
 
 func (w watched) compare(o watched) int {
-	return cmp.Or(cmp.Compare(w.name, o.name), cmp.Compare(w.hold, o.hold))
+	return cmp.Or(cmp.Compare(w.name, o.name), cmp.Compare(w.hold, o.hold), cmp.Compare(w.only, o.only))
 }
 
 // link is the state of an interface with the resources that need it.

@@ -98,7 +98,7 @@ func contains(e *cib.Element, match func(*cib.Element) bool) bool {
 }
 
 // links returns the interfaces that the addresses use, or would use.
-func (rs *resources) links(have present) (map[watched]link, error) {
+func (rs *resources) links(have present, abandoned map[string]string) (map[watched]link, error) {
 	list, err := netlink.LinkList()
 	if err != nil {
 		return nil, err
@@ -125,7 +125,9 @@ func (rs *resources) links(have present) (map[watched]link, error) {
 		if name := a.place(have, subnets, names); flags[name]&unix.IFF_UP != 0 {
 			a.last = name
 		}
-		if key := (watched{a.last, a.hold}); a.last != "" {
+		if name := abandoned[id]; name != "" {
+			links[watched{name, a.hold, id}] = link{resources: []string{id}}
+		} else if key := (watched{name: a.last, hold: a.hold}); a.last != "" {
 			links[key] = link{carrier: flags[a.last]&unix.IFF_LOWER_UP != 0, resources: append(links[key].resources, id)}
 		}
 	}

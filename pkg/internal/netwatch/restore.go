@@ -25,6 +25,10 @@ type held struct {
 	restored, logged time.Time
 	// hardware is the MAC address under which it was last seen.
 	hardware string
+	// apart tells that its network was on another interface from the beginning.
+	apart bool
+	// left is the interface on which it was abandoned.
+	left string
 }
 
 // followHardware announces the address when its interface has another MAC address. Neighbours
@@ -48,7 +52,7 @@ func (w *Watch) Before(op lrm.Op) {
 	if ip, ok := agents.AddressKey(op.Class, op.Provider, op.Type, op.Params); ok {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		delete(w.held, ip)
+		w.forget(ip)
 		w.busy[op.Resource] = ip
 	}
 }
@@ -78,7 +82,7 @@ func (w *Watch) After(r lrm.Result) {
 	case r.Op.Name == "stop":
 		delete(w.held, ip)
 	case monitor && h.resource == r.Op.Resource && r.Status == lrm.Done && r.RC == lrm.NotRunning:
-		delete(w.held, ip)
+		w.forget(ip)
 		// The cluster now believes it stopped, and may start it elsewhere.
 		if h.restored.After(r.LastRun) {
 			if err := agents.RemoveAddress(ip); err != nil {
@@ -86,6 +90,14 @@ func (w *Watch) After(r lrm.Result) {
 			}
 		}
 	}
+}
+
+// forget ends the watch of an address. The lock is held.
+func (w *Watch) forget(ip netip.Addr) {
+	if h := w.held[ip]; h != nil && h.left != "" { // its stop changes nothing in the kernel, so no event follows
+		w.poke()
+	}
+	delete(w.held, ip)
 }
 
 // followLease forgets the saved addresses if the lease may have lapsed since the last
@@ -145,12 +157,18 @@ func (w *Watch) restore() (present, error) {
 	if err != nil || !leased {
 		return all, err
 	}
+	own := w.ownAddresses(all)
 	for ip, h := range w.held {
 		switch saved, ok := all[ip]; {
 		case !w.watches(h):
 			h.saved = nil
+		case h.saved != nil && (!ok || !h.restored.IsZero() && saved.Interface == h.saved.Interface) && w.cfg.Managed(h.resource) && h.moved(own):
+			w.abandon(ip, h)
 		case ok:
-			h.saved = &saved
+			if h.saved == nil {
+				_, h.apart = networkOf(&saved, own)
+			}
+			h.saved, h.left = &saved, ""
 			h.followHardware(ip)
 		case h.saved != nil && w.cfg.Managed(h.resource):
 			w.restoreOne(ip, h)

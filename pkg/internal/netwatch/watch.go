@@ -128,7 +128,7 @@ func (w *Watch) scan() time.Duration {
 	if len(w.resources.watched) > 0 {
 		present, err := w.restore()
 		if err == nil {
-			links, err = w.resources.links(present)
+			links, err = w.resources.links(present, w.abandoned())
 		}
 		if err != nil {
 			w.cfg.Log.Warn(fmt.Sprintf("cannot read the network configuration: %v", err))

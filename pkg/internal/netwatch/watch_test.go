@@ -2,6 +2,7 @@ package netwatch
 
 import (
 	"log/slog"
+	"net"
 	"net/netip"
 	"runtime"
 	"strconv"
@@ -30,7 +31,7 @@ func TestCarrierIsDebounced(t *testing.T) {
 		{1000, false, unstable, 500}, {1499, false, unstable, 1}, {1500, false, lost, 0},
 		{2000, true, unstable, 2000}, {2100, false, unstable, 500}, {2200, true, unstable, 2000}, {4200, true, "", 0},
 	} {
-		value, next, _ := c.update(time.UnixMilli(step.ms), map[watched]link{{"eth0", defaultHold}: {step.carrier, []string{"b", "a"}}})
+		value, next, _ := c.update(time.UnixMilli(step.ms), map[watched]link{{name: "eth0", hold: defaultHold}: {step.carrier, []string{"b", "a"}}})
 		if value != step.value || next.Milliseconds() != step.nextMS {
 			t.Errorf("%+v: got %q, next in %v", step, value, next)
 		}
@@ -61,7 +62,23 @@ func (r *rig) addInterface() {
 	r.must(netlink.LinkSetUp(r.nic))
 }
 
-func (r *rig) address() *netlink.Addr { return &netlink.Addr{IPNet: netlink.NewIPNet(vip.AsSlice())} }
+func (r *rig) address() *netlink.Addr { return inNetwork(vip) }
+
+func inNetwork(ip netip.Addr) *netlink.Addr {
+	return &netlink.Addr{IPNet: &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(24, 32)}}
+}
+
+func (r *rig) bridge() netlink.Link {
+	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}
+	r.must(netlink.LinkAdd(bridge))
+	return bridge
+}
+
+func (r *rig) makePort() { r.must(netlink.LinkSetMaster(r.nic, r.bridge())) }
+
+func (r *rig) addOwn(l netlink.Link) {
+	r.must(netlink.AddrAdd(l, inNetwork(netip.AddrFrom4([4]byte{192, 0, 2, byte(100 + l.Attrs().Index)}))))
+}
 
 func (r *rig) delete() { r.must(netlink.AddrDel(r.nic, r.address())) }
 
@@ -131,6 +148,19 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 		{"lease renewed in time", true, func(r *rig) { r.now, r.leaseEnd = 5, 20; r.nextLeaseCheck(); r.now = 15; r.delete() }},
 		{"interface recreated", true, func(r *rig) { r.must(netlink.LinkDel(r.nic)); r.scan(); r.addInterface() }},
 		{"seen again under a new lease", true, func(r *rig) { r.now, r.leaseEnd = 15, 25; r.scan(); r.delete() }},
+		{"made a port", false, func(r *rig) { r.delete(); r.makePort() }},
+		{"made a port after the restore", false, func(r *rig) { r.delete(); r.scan(); r.makePort() }},
+		{"made a port, and never deleted", true, (*rig).makePort},
+		{"made a port during maintenance", true, func(r *rig) { r.delete(); r.scan(); r.unmanaged = true; r.makePort() }},
+		{"network moved after the restore", false, func(r *rig) { r.delete(); r.scan(); r.addOwn(r.bridge()) }},
+		{"network on a second interface too", true, func(r *rig) { r.delete(); r.addOwn(r.nic); r.addOwn(r.bridge()) }},
+		{"started apart from its network", true, func(r *rig) {
+			r.addOwn(r.bridge())
+			r.Before(operation("vip", "start"))
+			r.After(lrm.Result{Op: operation("vip", "start")})
+			r.scan()
+			r.delete()
+		}},
 		{"lease over", false, func(r *rig) { r.now = 10; r.delete() }},
 		{"lease lapsed and came back", false, func(r *rig) { r.delete(); r.now, r.leaseEnd = 15, 25 }},
 		{"withdrawn by the cluster", false, func(r *rig) { r.must(agents.RemoveAddress(vip)) }},
@@ -174,6 +204,15 @@ func TestLossOfCarrierIsNotedAtOnce(t *testing.T) {
 		if r.scan(); time.Now().After(end) {
 			t.Fatal("the return of the carrier is not noted")
 		}
+	}
+	r.delete()
+	r.makePort()
+	if r.scan(); len(without) != 1 {
+		t.Error("an abandoned address has carrier, so nothing would start it anew")
+	}
+	r.Before(operation("vip", "stop"))
+	if r.scan(); len(without) > 0 {
+		t.Error("it has no carrier after its stop")
 	}
 }
 
