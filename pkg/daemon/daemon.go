@@ -116,13 +116,14 @@ func (d *Daemon) call(f func()) {
 
 // run is the owner goroutine: one select over everything that happens. A first
 // end of ctx asks for an orderly leave; it returns when that is done.
-func (d *Daemon) run(ctx context.Context) {
+func (d *Daemon) run(ctx, life context.Context) {
 	defer close(d.done)
 	d.outbox.self, d.outbox.send = d.opts.Self, d.cluster.Send
 	defer d.outbox.view(ccm.View{})
 	left := make(chan struct{})
 	d.leave = sync.OnceFunc(func() { close(left) })
 	d.node.Start()
+	d.startNetwatch(life)
 	view, viewChanged := d.cluster.View()
 	d.takeView(ctx, view)
 	_, leaseChanged := d.cluster.Lease()

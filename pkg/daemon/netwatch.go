@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"context"
 	"log/slog"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/netwatch"
@@ -30,6 +32,14 @@ func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource
 	executor.Forcing = func(op lrm.Op) { w.Before(op); forcing(op) }
 	executor.After = func(r lrm.Result) { after(r); w.After(r) }
 	return w
+}
+
+// startNetwatch runs in the owner goroutine, before that takes its first view.
+func (d *Daemon) startNetwatch(life context.Context) {
+	d.netwatch.First(func(value string) {
+		d.node.SetAttribute(attrd.Update{Name: pengine.NoCarrierAttribute, Value: value, Delete: value == ""})
+	})
+	go d.netwatch.Run(life)
 }
 
 // configureNetwatch hands the watch the configuration, unless ha.cf turns it off.

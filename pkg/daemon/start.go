@@ -284,7 +284,6 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	d.alerts = newAlerts(log.With("component", "crmd"))
 	d.netwatch = network
 	d.configureNetwatch()
-	go network.Run(life)
 	d.watchNeighbours(life)
 	go d.file.run()
 	if s.conf.RecordInputs {
@@ -300,7 +299,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	go d.shareSecrets(life)
 	stopClients := d.startClients(life)
 	ready()
-	d.run(ctx)
+	d.run(ctx, life)
 	d.saveAttributes()
 	d.saveEvidence()
 	stopClients(!d.restarts) // a restart in place has no time: the lease runs

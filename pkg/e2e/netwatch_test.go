@@ -63,6 +63,21 @@ func TestNetwatch(t *testing.T) {
 				c.says(second, []string{"quorate", "why", "vip"}, "no carrier on eth0")
 			}
 
+			if mode == "quorate" {
+				c.ok(second, "quorate", "resource", "add", "app", "Dummy", "--with", "vip", "--after", "vip")
+				calls := func() string {
+					c.ok(second, "crm_resource", "--wait")
+					return c.sh(second, `cibadmin -Q --xpath "//node_state[@uname='`+second+`']//lrm_rsc_op[@id='app_last_0']" | grep -o 'call-id="[0-9]*"'`).out
+				}
+				before := calls()
+				c.stop(first)
+				c.start(first)
+				c.says(second, []string{"crm_attribute", "-N", first, "-l", "reboot", "-n", "no-carrier", "-G"}, "eth0:lost")
+				if after := calls(); after != before || after == "" {
+					t.Errorf("a node without carrier has joined; the service's last operation was %q and is %q", before, after)
+				}
+			}
+
 			do(c.nodes[second].Cut("eth0"))
 			c.says(first, []string{"crm_attribute", "-N", second, "-l", "reboot", "-n", "no-carrier", "-G"}, "eth0:lost")
 			c.ok(first, "crm_resource", "--wait")

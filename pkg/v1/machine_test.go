@@ -504,3 +504,19 @@ func TestReplacedInPlace(t *testing.T) {
 		t.Errorf("after: %v", again.set)
 	}
 }
+
+func TestTakeoverRetriesTheRestOfALine(t *testing.T) {
+	n := newNode(t, plan(t, lines, hacf.FailbackOn, false), false)
+	n.view("a")
+	n.runs("start IPaddr_10_0_0_1")
+	n.Takeover(n.now, "local")
+	var retried []string
+	for _, e := range n.Effects() {
+		if forget, ok := e.(Forget); ok {
+			retried = append(retried, forget.Resource)
+		}
+	}
+	if len(retried) != 1 || retried[0] != "web_10_0_0_1" {
+		t.Errorf("retried %q", retried)
+	}
+}

@@ -207,8 +207,9 @@ func (m *Machine) Takeover(now time.Time, scope string) (refused string) {
 		if m.cfg.Plan.Manual {
 			m.set(TakeAttribute(l.ID))
 		}
-		if !m.touched(l) {
-			for _, r := range l.Members {
+		moving := slices.ContainsFunc(l.Members, func(r string) bool { return m.moving[r] != "" })
+		for _, r := range l.Members {
+			if !moving && !m.active[r] {
 				m.do(Forget{r})
 			}
 		}

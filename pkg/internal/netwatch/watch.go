@@ -91,7 +91,6 @@ func (w *Watch) poke() {
 
 // Run watches until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
-	w.noteCarriers(nil) // an earlier daemon may have noted a loss, and this one may never scan
 	go w.listen(ctx)
 	var scanDue, leaseDue <-chan time.Time
 	for {
@@ -122,7 +121,16 @@ func after(d time.Duration) <-chan time.Time {
 
 // scan compares the kernel's state with what it should be, and returns when to do so
 // again without an event; 0 is never.
-func (w *Watch) scan() time.Duration {
+func (w *Watch) scan() time.Duration { return w.scanTo(w.cfg.Publish) }
+
+// First scans once before Run, and gives the attribute to publish instead of [Config.Publish]. A node must
+// have it when it joins: otherwise the DC stops services for a move that it then has to abandon.
+func (w *Watch) First(publish func(value string)) {
+	w.noteCarriers(nil) // an earlier daemon may have noted a loss, and this scan may fail
+	w.scanTo(publish)
+}
+
+func (w *Watch) scanTo(publish func(value string)) time.Duration {
 	w.resources.read(w.root.Load(), w.cfg.Self)
 	var links map[watched]link
 	if len(w.resources.watched) > 0 {
@@ -152,7 +160,7 @@ func (w *Watch) scan() time.Duration {
 	}
 	if value != w.published || w.cfg.Restarted {
 		w.published, w.cfg.Restarted = value, false
-		w.cfg.Publish(value)
+		publish(value)
 	}
 	return next
 }
