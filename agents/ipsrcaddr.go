@@ -1,6 +1,7 @@
 package agents
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,10 +74,10 @@ func newIPsrcaddr() *standard {
 			}),
 			"monitor": with(func(k *host, s srcSpec) error {
 				ok, err := s.isSource(k)
-				if err == nil && !ok {
-					return errNotRunning
+				if err != nil || !ok {
+					return cmp.Or[error](err, errNotRunning)
 				}
-				return err
+				return s.convert(k)
 			}),
 			"validate-all": with(func(*host, srcSpec) error { return nil }),
 		},
@@ -254,6 +255,20 @@ func (s srcSpec) removeCopies(k *host) error {
 		err = errors.Join(err, k.removeRoute(r))
 	}
 	return err
+}
+
+// convert puts copies in place of the changes that versions up to 0.2.0 made to the node's own
+// IPv4 routes, which the kernel would remove together with the address.
+func (s srcSpec) convert(k *host) error {
+	a, err := s.address(k)
+	if err != nil || a == nil || !s.ip.Is4() || a.flags&unix.IFA_F_SECONDARY == 0 { // no other address could be the source
+		return err
+	}
+	table, err := k.routesIn(family(s.ip), s.table)
+	if own := s.routes(table, s.dst, false); err != nil || len(own) == 0 || !s.isSourceOf(own[0]) {
+		return err
+	}
+	return errors.Join(s.removeCopies(k), s.resetSource(k, a), s.addCopies(k, a))
 }
 
 // resetSource gives the node's own routes that have the address as source the usual one.

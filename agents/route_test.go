@@ -162,6 +162,22 @@ func TestIPsrcaddrLeavesTheNodesOwn(t *testing.T) {
 	}
 }
 
+func TestIPsrcaddrConvertsTheRoutesOfAnOlderVersion(t *testing.T) {
+	routedPair(t)
+	r := newResource(t, "IPsrcaddr", "r", t.TempDir(), "ipaddress=192.168.10.51;destination=10.9.0.0/16")
+	ipCommand(t, "addr add dev qagent-a 192.168.10.51/24")
+	ipCommand(t, "route add 10.9.0.0/16 via 192.168.10.77 src 192.168.10.51")
+	ipCommand(t, "route replace 192.168.10.0/24 dev qagent-a proto kernel src 192.168.10.51")
+	r.do(step{"monitor", 0})
+	converted := allRoutes(t)
+	r.do(step{"monitor", 0})
+	wantRoutes(t, converted)
+	wantWay(t, "10.9.1.1", "src 192.168.10.51 ")
+	ipCommand(t, "addr del dev qagent-a 192.168.10.51/24")
+	wantWay(t, "10.9.1.1", "via 192.168.10.77 ")
+	wantWay(t, "192.168.10.77", "192.168.10.77 dev qagent-a ")
+}
+
 func TestIPsrcaddrFollowsTheRoute(t *testing.T) {
 	routedPair(t)
 	ipCommand(t, "addr add dev qagent-a 192.168.10.51/24")
