@@ -82,12 +82,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			for _, op := range outstanding {
 				ops = append(ops, op.String())
 			}
-			for _, instances := range health.Primitives(res) {
-				x, lost := instances[0], health.Unreleased(instances)
-				if ids[x.XMLID()] && len(lost) > 0 && (x.Orphan() || strings.EqualFold(x.Meta()["target-role"], "Stopped")) {
-					ops = append(ops, fmt.Sprintf("the stop of %s on %s, which is lost", x.XMLID(), strings.Join(lost, ", ")))
-				}
-			}
+			ops = append(ops, lostStops(res, ids)...)
 			for id, wait := range res.Postponed() {
 				if ids[id] || id == p.Subject {
 					ops = append(ops, wait.For+" on "+wait.Node)
@@ -110,6 +105,18 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
 	}
 	return r.outcome(ctx, c, ids, p.Dependents())
+}
+
+// lostStops returns the stops that lost nodes owe. The plan shows none of them, and no takeover
+// either while no member can run the resource. A clone that is to run does not wait for one instance.
+func lostStops(res *pengine.Result, ids map[string]bool) (ops []string) {
+	for _, instances := range health.Primitives(res) {
+		x, lost := instances[0], health.Unreleased(instances)
+		if ids[x.XMLID()] && len(lost) > 0 && (len(instances) == 1 || x.Orphan() || strings.EqualFold(x.Meta()["target-role"], "Stopped")) {
+			ops = append(ops, fmt.Sprintf("the stop of %s on %s, which is lost", x.XMLID(), strings.Join(lost, ", ")))
+		}
+	}
+	return ops
 }
 
 // startsShow is a little longer than the DC takes to show a start that is under way.

@@ -1,0 +1,30 @@
+package runner
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+)
+
+func TestWaitsForALostNodeWithoutAPlannedTakeover(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib have-quorum="1" validate-with="pacemaker-3.9"><configuration>
+<crm_config><cluster_property_set id="o"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="n1"/></nodes><resources><primitive id="db" class="lsb" type="db"/></resources><constraints/></configuration>
+<status><node_state id="1" uname="n1" in_ccm="false" crmd="offline" join="down" expected="member" quorate-unreleased="true">
+<lrm id="1"><lrm_resources><lrm_resource id="db" quorate-unreleased="true"/></lrm_resources></lrm></node_state></status></cib>`), "cib")
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := pengine.Schedule(root, time.Now(), pengine.Options{LocalOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, want := range map[string][]string{"db": {"the stop of db on n1, which is lost"}, "other": nil} {
+		if got := lostStops(res, map[string]bool{id: true}); !slices.Equal(got, want) {
+			t.Errorf("a change of %s waits for %q", id, got)
+		}
+	}
+}
