@@ -216,6 +216,10 @@ func (x *v1Mode) effects(ctx context.Context) {
 				if x.d.view.Quorum {
 					x.d.machine.Cleanup(time.Now(), e.Resource, "", "")
 				}
+			case v1.Reprobe:
+				if x.d.view.Quorum {
+					x.d.machine.Cleanup(time.Now(), e.Resource, x.d.opts.Self, "")
+				}
 			case v1.Die:
 				x.d.die()
 			}

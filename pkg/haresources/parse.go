@@ -3,6 +3,7 @@ package haresources
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -79,7 +80,7 @@ func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 	}
 	var groups []Group
 	var ds []diag.Diagnostic
-	keys := make(map[string]int)
+	keys, seen := make(map[string]int), make(map[string]int)
 	for _, l := range lines {
 		fail := func(s diag.Severity, remedy, format string, a ...any) {
 			ds = append(ds, diag.New(file, l.line, s, remedy, fmt.Sprintf(format, a...)))
@@ -126,10 +127,21 @@ func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 			continue
 		}
 		keys[g.Key()] = l.line
+		for _, res := range g.Resources {
+			command := strings.Join(res.Command(), "::")
+			if other := seen[command]; other != 0 && other != l.line && !slices.Contains(holdNothing, res.Script) {
+				fail(diag.Warning, "if it is a service, disk or address, join the lines",
+					"Resource [%s] is on line %d too, so it can run on two nodes, and one line's stop ends it for both", res.Text, other)
+			}
+			seen[command] = l.line
+		}
 		groups = append(groups, g)
 	}
 	return groups, ds, diag.Refusal(ds)
 }
+
+// holdNothing are the scripts that only notify or wait, so that several lines may have them.
+var holdNothing = []string{"AudibleAlarm", "Delay", "MailTo", "SendArp", "WinPopup"}
 
 func (r Resource) isAddress() bool {
 	return r.Script == "IPaddr" || r.Script == "IPaddr2" || r.Script == "IPv6addr"

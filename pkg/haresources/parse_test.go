@@ -232,3 +232,10 @@ func TestBadAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestResourceOnTwoLinesIsAWarning(t *testing.T) {
+	groups, ds, err := Parse(strings.NewReader("a 10.0.0.1 web db::x MailTo::root hook hook\nb 10.0.0.2 web db::y MailTo::root\n"), "h")
+	if err != nil || len(groups) != 2 || len(ds) != 1 || !strings.Contains(ds[0].String(), "h:2: warning: Resource [web] is on line 1 too") {
+		t.Errorf("%d lines, %v, %v", len(groups), ds, err)
+	}
+}

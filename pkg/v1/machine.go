@@ -67,6 +67,9 @@ type Machine struct {
 	pings     int
 	ipfail    ipfail
 	orphans   map[string]bool // lines that wait for hb_takeover
+
+	// failedStart are the resources whose stop is due after a failed start.
+	failedStart map[string]bool
 }
 
 // peer is another node.
@@ -88,7 +91,7 @@ type peer struct {
 // New returns the machine of a node that starts.
 func New(now time.Time, cfg Config) *Machine {
 	m := &Machine{cfg: cfg, now: now, begun: now, initial: true, pings: -1, peers: map[string]*peer{}, holder: map[string]string{}, active: map[string]bool{},
-		probed: map[string]bool{}, moving: map[string]string{}, gained: map[string]string{}, losing: map[string]bool{}, taking: map[string]string{}, stood: map[string]bool{}, orphans: map[string]bool{}, attrs: map[string]bool{}}
+		probed: map[string]bool{}, failedStart: map[string]bool{}, moving: map[string]string{}, gained: map[string]string{}, losing: map[string]bool{}, taking: map[string]string{}, stood: map[string]bool{}, orphans: map[string]bool{}, attrs: map[string]bool{}}
 	for _, n := range cfg.Nodes {
 		if n != cfg.Self {
 			m.peer(n)
@@ -397,6 +400,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		delete(m.moving, r.Op.Resource)
 		if r.Op.Name == "stop" && r.Status == lrm.Done && r.RC == lrm.OK {
 			delete(m.active, r.Op.Resource)
+			m.reprobeRepeated(&r.Op)
 		}
 		m.relinquished()
 		return
@@ -417,6 +421,11 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		m.active[r.Op.Resource] = true
 	case name == "start":
 		m.startFailed(l, place, r)
+		m.failedStart[r.Op.Resource] = true
+	case name == "stop" && ok && m.failedStart[r.Op.Resource]:
+		delete(m.failedStart, r.Op.Resource)
+		delete(m.active, r.Op.Resource)
+		m.reprobeRepeated(&r.Op)
 	case name == "stop" && ok, name == "monitor" && r.Status == lrm.Done && r.RC == lrm.NotRunning:
 		delete(m.active, r.Op.Resource)
 	case name == "monitor" && ok:
