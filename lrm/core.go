@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -237,6 +238,23 @@ func (c *Core) failUnrecorded(e *Execution, err error, now time.Time) {
 	}
 }
 
+// refuseToAdopt fails a probe that has found a resource which the guard cannot learn of. The cluster
+// would otherwise keep it here, where nothing stops it when the daemon fails.
+func (c *Core) refuseToAdopt(r *Result) {
+	op := &r.Op
+	if !probe(op) || r.Status != Done || !running(r.RC) || op.Unmanaged || op.Shared && !promoted(r.RC) || c.recorded == nil {
+		return
+	}
+	if err := c.recorded(); err != nil && !errors.As(err, new(reserveError)) {
+		r.ExitReason = fmt.Sprintf("%s was found running, but this node cannot record it for its guard: %v", op.Resource, err)
+		if promoted(r.RC) {
+			r.RC = FailedPromoted
+		} else {
+			r.RC = ErrGeneric
+		}
+	}
+}
+
 // noteActive writes the present state of an active resource to the journal.
 func (c *Core) noteActive(resource string) {
 	a := c.active.m[resource]
@@ -276,7 +294,10 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 		}
 		return
 	}
-	c.believe(&r, e)
+	unknown := c.active.m[t.op.Resource] == nil
+	if c.believe(&r, e); unknown {
+		c.refuseToAdopt(&r)
+	}
 	if c.intercepts(t, r, now) {
 		return
 	}

@@ -328,6 +328,11 @@ func (j *journal) write(l journalLine) {
 	}
 }
 
+// reserveError indicates a journal that is complete, but has no room for more resources.
+type reserveError struct{ error }
+
+func (e reserveError) Unwrap() error { return e.error }
+
 // ready returns nil if the file says all that the journal was given, and has room for the stops.
 func (j *journal) ready() error {
 	j.mu.Lock()
@@ -341,7 +346,7 @@ func (j *journal) ready() error {
 	}
 	if need := j.size + j.room(); need > j.reserved {
 		if err := allocate(j.f, j.reserved, need); err != nil {
-			return err
+			return reserveError{err}
 		}
 		j.reserved = need
 	}
