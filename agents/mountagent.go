@@ -108,8 +108,11 @@ func deviceless(c *request) bool {
 
 func mountStart(ctx context.Context, c *request) error {
 	dir, dev := mountPoint(c), c.str("device")
-	mounted, err := isMounted(dir)
+	m, mounted, err := mountedOn(dir)
 	if err != nil {
+		return err
+	}
+	if err := refuseForeign(ctx, c, m); err != nil {
 		return err
 	}
 	if mounted {
@@ -177,6 +180,9 @@ const manyMounts = 20
 
 func mountStop(ctx context.Context, c *request) error {
 	dir := mountPoint(c)
+	if wasRefused(c, dir) {
+		return nil
+	}
 	// What is mounted below goes first.
 	list, err := mountsBelow(dir)
 	if err != nil {
@@ -299,17 +305,17 @@ func isZombie(pid int) bool {
 	return len(f) > threads && (f[0] == "Z" || f[0] == "X") && (f[threads] == "0" || f[threads] == "1")
 }
 
-func mountMonitor(_ context.Context, c *request) error {
+func mountMonitor(ctx context.Context, c *request) error {
 	dir := mountPoint(c)
 	m, ok, err := mountedOn(dir)
 	if err != nil {
 		return err
 	}
-	if !ok {
+	if !ok || c.isProbe() && isForeign(ctx, c, m) {
 		return errNotRunning
 	}
-	if dev := c.str("device"); strings.HasPrefix(dev, "/dev/") && strings.HasPrefix(m.source, "/dev/") && !sameDevice(dev, m.source) {
-		return fmt.Errorf("%s is mounted on %s, not %s", m.source, dir, dev)
+	if err := wrongDevice(c, m); err != nil {
+		return err
 	}
 	if under, ok := coveredBy(m); ok && !sameDevice(c.str("device"), m.source) {
 		return fmt.Errorf("%s is mounted over %s on %s", m.source, under.source, dir)

@@ -1,0 +1,63 @@
+package agents
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// The directory of a Filesystem resource may hold another disk, such as one of the node's own.
+// The resource does not run there, and must neither use that disk nor unmount it.
+
+// wrongDevice fails if a mount is of another block device than the resource's.
+func wrongDevice(c *request, m mount) error {
+	if dev := c.str("device"); strings.HasPrefix(dev, "/dev/") && strings.HasPrefix(m.source, "/dev/") && !sameDevice(dev, m.source) {
+		return fmt.Errorf("%s is mounted on %s, not %s", m.source, m.dir, dev)
+	}
+	return nil
+}
+
+// isForeign reports whether a mount is proved to be another file system, which hides no disk. Another
+// device is no proof, because several can lead to one disk, as under multipath or DRBD.
+func isForeign(ctx context.Context, c *request, m mount) bool {
+	if wrongDevice(c, m) == nil {
+		return false
+	}
+	if _, covers := coveredBy(m); covers || len(mountsOf([]string{c.str("device")})) > 0 {
+		return false
+	}
+	uuid := func(dev string) string {
+		out, err := c.command(ctx, "blkid", "-p", "-u", "filesystem", "-s", "UUID", "-o", "value", dev)
+		if err != nil {
+			return ""
+		}
+		return strings.TrimSpace(out)
+	}
+	own, mounted := uuid(c.str("device")), uuid(m.source)
+	return own != "" && mounted != "" && own != mounted
+}
+
+// refuseForeign fails a start on a foreign mount, and notes that mount for the stop that follows. A stop
+// cannot judge by itself: the name of a device may have come to lead to another since it was mounted.
+func refuseForeign(ctx context.Context, c *request, m mount) error {
+	if !isForeign(ctx, c, m) {
+		_ = dropState(foreignNote(c)) // one that stays names another mount
+		return nil
+	}
+	return errors.Join(fmt.Errorf("%w: unmount it, or choose another directory", wrongDevice(c, m)), writeState(foreignNote(c), string(m.identity())))
+}
+
+// wasRefused reports whether the last start has refused the present mount of a directory.
+func wasRefused(c *request, dir string) bool {
+	noted, ok, _ := readState(foreignNote(c)) // without it the stop unmounts
+	if !ok {
+		return false
+	}
+	m := mountAt(dir)
+	return noted == string(m.identity()) && wrongDevice(c, m) != nil
+}
+
+func foreignNote(c *request) string {
+	return stateFile(&Env{Instance: c.Instance, RunDir: c.runDir()}, "Filesystem-foreign")
+}
