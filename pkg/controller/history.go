@@ -42,13 +42,26 @@ next:
 	for _, op := range add.Children {
 		for i, c := range children {
 			if c.ID() == op.ID() {
-				children[i] = op
+				if children[i] = op; op.Get("operation") == "monitor" {
+					children = withoutMigrationBefore(c, children)
+				}
 				continue next
 			}
 		}
 		children = append(children, op)
 	}
 	return add.WithChildren(children...)
+}
+
+// withoutMigrationBefore drops the migration that a stop has completed, when a probe replaces that stop.
+// The policy engine would take it for unfinished, and restart the resource at its next move.
+func withoutMigrationBefore(stop *cib.Element, ops []*cib.Element) []*cib.Element {
+	if stop.Get("operation") != "stop" || stop.Get("rc-code") != "0" || stop.Get("op-status") != "0" {
+		return ops
+	}
+	return slices.DeleteFunc(ops, func(op *cib.Element) bool {
+		return op.Get("operation") == "migrate_to" && op.Get("rc-code") == "0" && number(op.Get("call-id")) < number(stop.Get("call-id"))
+	})
 }
 
 // inOrder moves the change of a repeated operation to the next second where
