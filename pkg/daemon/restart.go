@@ -76,6 +76,9 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 	if err := unwritable(d.opts.StateDir); err != nil {
 		return fmt.Errorf("a new daemon could not open its state: %w; make it writable first", err)
 	}
+	if err := checkNewProgram(ctx); err != nil {
+		return err
+	}
 	// What is under way should end first: a program that is not there cannot
 	// learn its result.
 	tick := time.NewTicker(20 * time.Millisecond)

@@ -20,6 +20,9 @@ func (c *Change) nodeMode(name string, mode Action) error {
 	name = node.Get("uname")
 	c.Title = fmt.Sprintf("Set %s to %s", name, mode)
 	pairs := []Pair{{string(mode), "on"}}
+	if mode == Standby {
+		c.vacated = name
+	}
 	if mode == Online {
 		c.Title, pairs = "Set "+name+" active", []Pair{{Name: "standby"}, {Name: "maintenance"}}
 	}

@@ -97,6 +97,8 @@ type Change struct {
 	Notes []string
 	// whole: see [Replacement].
 	whole bool
+	// vacated is a node that all resources are to leave.
+	vacated string
 }
 
 // Change works a request out for a document. Only Add needs the catalog.

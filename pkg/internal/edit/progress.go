@@ -27,6 +27,11 @@ func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
 	for _, id := range p.Touched {
 		ids[id] = true
 	}
+	if n := before.FindNode(p.vacated); p.vacated != "" && n.OK() {
+		for _, r := range n.Running() {
+			ids[r.XMLID()] = true
+		}
+	}
 	due := map[[2]string]bool{}
 	for _, a := range before.Graph.Actions {
 		due[[2]string{primitiveOf(a), a.Operation}] = true

@@ -1,0 +1,36 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/pkg/realtime"
+)
+
+// checkNewProgram fails if this daemon's program has been replaced by a file that does not run.
+func checkNewProgram(ctx context.Context) error {
+	self, err := os.Executable()
+	if self = strings.TrimSuffix(self, deletedSuffix); err != nil {
+		return err
+	}
+	running, _ := os.Stat("/proc/self/exe") // nothing is the same file as a missing one
+	if installed, _ := os.Stat(self); os.SameFile(running, installed) {
+		return nil
+	}
+	return tryProgram(ctx, self)
+}
+
+func tryProgram(ctx context.Context, file string) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, file, "version")
+	cmd.Args[0] = "quorate"
+	if err := realtime.Run(cmd); err != nil {
+		return fmt.Errorf("the new program %s does not run: %w; install it again", file, err)
+	}
+	return nil
+}
