@@ -30,6 +30,8 @@ type address struct {
 	// last is where it last belonged. Network managers remove the addresses and routes
 	// of an interface without carrier, and then nothing else tells.
 	last string
+	// seen is set while that interface is virtual and up.
+	seen *sighting
 }
 
 // resources are the watched addresses of a configuration, by resource id.
@@ -98,17 +100,17 @@ func contains(e *cib.Element, match func(*cib.Element) bool) bool {
 }
 
 // links returns the interfaces that the addresses use, or would use.
-func (rs *resources) links(have present, abandoned map[string]string) (map[watched]link, error) {
+func (rs *resources) links(have present, abandoned map[string]string, byStop func(resource string) bool) (map[watched]link, error) {
 	list, err := netlink.LinkList()
 	if err != nil {
 		return nil, err
 	}
-	flags, names := map[string]uint32{}, map[int]string{}
+	flags, names, byName := map[string]uint32{}, map[int]string{}, map[string]netlink.Link{}
 	for _, l := range list {
 		at := l.Attrs()
 		names[at.Index] = at.Name
 		for _, name := range append(at.AltNames, at.Name) {
-			flags[name] = at.RawFlags
+			flags[name], byName[name] = at.RawFlags, l
 		}
 	}
 	subnets := map[netip.Prefix]string{}
@@ -125,6 +127,7 @@ func (rs *resources) links(have present, abandoned map[string]string) (map[watch
 		if name := a.place(have, subnets, names); flags[name]&unix.IFF_UP != 0 {
 			a.last = name
 		}
+		a.follow(byName[a.last], names, func() bool { return byStop(id) })
 		if name := abandoned[id]; name != "" {
 			links[watched{name, a.hold, id}] = link{resources: []string{id}}
 		} else if key := (watched{name: a.last, hold: a.hold}); a.last != "" {

@@ -54,6 +54,8 @@ func (w *Watch) Before(op lrm.Op) {
 		defer w.mu.Unlock()
 		w.forget(ip)
 		w.busy[op.Resource] = ip
+	} else {
+		w.noteStop(&op, true)
 	}
 }
 
@@ -61,6 +63,7 @@ func (w *Watch) Before(op lrm.Op) {
 func (w *Watch) After(r lrm.Result) {
 	ip, ok := agents.AddressKey(r.Op.Class, r.Op.Provider, r.Op.Type, r.Op.Params)
 	if !ok {
+		w.noteStop(&r.Op, false)
 		return
 	}
 	w.mu.Lock()

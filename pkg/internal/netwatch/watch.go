@@ -69,11 +69,17 @@ type Watch struct {
 	busy map[string]netip.Addr
 	// leaseEnd is the time up to which the lease is known to be unbroken.
 	leaseEnd int64
+
+	// stopsMu is not mu, because other resources than addresses must not wait for a scan.
+	stopsMu sync.Mutex
+	// stopping are those that are being stopped, and lastStop is when such a stop last ended.
+	stopping map[string]bool
+	lastStop time.Time
 }
 
 // New returns a watch that does nothing until Run is called.
 func New(cfg Config) *Watch {
-	return &Watch{cfg: cfg, wake: make(chan struct{}, 1), carriers: carriers{}, held: map[netip.Addr]*held{}, busy: map[string]netip.Addr{}}
+	return &Watch{cfg: cfg, wake: make(chan struct{}, 1), carriers: carriers{}, held: map[netip.Addr]*held{}, busy: map[string]netip.Addr{}, stopping: map[string]bool{}}
 }
 
 // Configure hands over a new configuration. It returns at once.
@@ -136,7 +142,7 @@ func (w *Watch) scanTo(publish func(value string)) time.Duration {
 	if len(w.resources.watched) > 0 {
 		present, err := w.restore()
 		if err == nil {
-			links, err = w.resources.links(present, w.abandoned())
+			links, err = w.resources.links(present, w.abandoned(), w.byStop)
 		}
 		if err != nil {
 			w.cfg.Log.Warn(fmt.Sprintf("cannot read the network configuration: %v", err))
