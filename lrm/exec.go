@@ -150,6 +150,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		}
 	}
 	r = concealSecrets(r, op, missing)
+	if !isBuiltin {
+		checkIPv6Monitor(&r)
+	}
 	switch {
 	case op.Name == "stop":
 		if l.checkStop(ctx, &r, before); r.Succeeded() && real.Class != "ocf" {

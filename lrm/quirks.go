@@ -1,0 +1,53 @@
+package lrm
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// Some of Debian's agents give answers that would get a healthy service restarted, or a healthy node fenced.
+
+// checkIPv6Monitor corrects a probe of Debian's IPv6addr, which also succeeds if another node answers for the address.
+func checkIPv6Monitor(r *Result) {
+	op := &r.Op
+	if op.Type != "IPv6addr" || op.Name != "monitor" || r.Status != Done || r.RC != OK || !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
+		return
+	}
+	ip, ok := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params)
+	lacks := func() bool {
+		have, err := net.InterfaceAddrs()
+		return err == nil && !slices.ContainsFunc(have, func(a net.Addr) bool {
+			n, ok := a.(*net.IPNet)
+			return ok && n.IP.Equal(ip.AsSlice())
+		})
+	}
+	if ok && op.TargetRC() == NotRunning && lacks() && lacks() { // a list that changes while it is read can skip one
+		r.RC = NotRunning
+	}
+}
+
+// endApacheWorkers ends the workers of a crashed Apache, for which its init script fails every stop.
+// It reports whether the stop is worth repeating.
+func (l *LRM) endApacheWorkers(ctx context.Context, stop Result) bool {
+	op := &stop.Op
+	if op.Name != "stop" || stop.Status != Done || stop.RC == OK || op.Type != "apache2" || !needsMark(op) || len(op.Launched) == 0 || l.unitOf(op) != "" {
+		return false
+	}
+	left := func() []procStat { return l.processesOf(op.Resource) }
+	found := left()
+	workers := identities(found)
+	if len(workers) == 0 || slices.ContainsFunc(op.Launched, func(id string) bool { return slices.Contains(workers, id) }) {
+		return false
+	}
+	l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed, and its main process is gone: its workers are ended, and the stop is repeated", op.Resource))
+	brief, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	endProcesses(brief, &stop, left, func() { l.killProcesses(ctx, op.Resource) })
+	awaitReaped(found)
+	return ctx.Err() == nil
+}

@@ -1,0 +1,44 @@
+package lrm
+
+import (
+	"net"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {
+	cases := map[string]int{"2001:db8::77": NotRunning}
+	if l, err := net.Listen("tcp6", "[::1]:0"); err == nil {
+		cases["::1"], _ = OK, l.Close()
+	}
+	for ip, want := range cases {
+		r := Result{Op: Op{Class: "ocf", Provider: "heartbeat", Type: "IPv6addr", Name: "monitor", TransitionKey: "1:1:7:dc", Params: map[string]string{"ipv6addr": ip}}}
+		if checkIPv6Monitor(&r); r.RC != want {
+			t.Errorf("%s: code %d, want %d", ip, r.RC, want)
+		}
+	}
+}
+
+func TestStopIsRepeatedWithoutTheWorkersOfACrashedApache(t *testing.T) {
+	for _, crashed := range []bool{true, false} {
+		r := newRig(t, nil)
+		r.write(filepath.Join(r.root, "init.d", "apache2"), `cd `+r.run+`; exec >/dev/null 2>&1 9>lock
+flock -n 9 || exit 1
+[ $1 = start ] || exit 0
+setsid sh -c 'sleep 1000 & echo $$ >pid; wait' &
+until [ -s pid ]; do sleep 0.01; done`)
+		t.Cleanup(func() { kill(r.processesOf("r1")) })
+		o := op("apache2", "start")
+		o.Class, o.Provider = "lsb", ""
+		if r.do(o); crashed {
+			_ = unix.Kill(r.pid(), unix.SIGKILL)
+			eventually(t, "the main process has ended", func() bool { return !alive(r.pid()) })
+		}
+		o.Name = "stop"
+		if res := r.do(o); res.Succeeded() != crashed {
+			t.Errorf("crashed: %t; %+v", crashed, res)
+		}
+	}
+}
