@@ -8,7 +8,7 @@ func TestSearchAfterAStartIsRepeated(t *testing.T) {
 		misses, found int
 	}{{"start", 0, 1}, {"migrate_from", 2, 1}, {"start", 100, 0}, {"monitor", 1, 0}} {
 		searches := 0
-		found := launchedBy(&Op{Name: c.op}, func(string) []procStat {
+		found := launchedBy(&Op{Name: c.op}, true, func(string) []procStat {
 			if searches++; searches <= c.misses {
 				return nil
 			}

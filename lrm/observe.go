@@ -229,18 +229,19 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 		found, _ := l.canForceUnit(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
 	} else {
-		found := launchedBy(op, l.processesOf)
+		_, builtin := l.builtin(op)
+		found := launchedBy(op, !builtin, l.processesOf)
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0
 		op.Launched = identities(topmost(found))
 	}
 }
 
-// launchedBy searches for the processes of a service. After a start or migration it repeats a search that finds none:
+// launchedBy searches for the processes of a service. After a script's start or migration it repeats a search that finds none:
 // a server may be detaching just then, and a process shows no environment while it executes a new program.
-func launchedBy(op *Op, search func(resource string) []procStat) []procStat {
+func launchedBy(op *Op, script bool, search func(resource string) []procStat) []procStat {
 	const repeats, pause = 2, 25 * time.Millisecond
 	found := search(op.Resource)
-	for i := 0; i < repeats && len(found) == 0 && op.Name != "monitor"; i++ {
+	for i := 0; i < repeats && len(found) == 0 && script && op.Name != "monitor"; i++ {
 		time.Sleep(pause)
 		found = search(op.Resource)
 	}
