@@ -143,6 +143,7 @@ func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error
 		switch others := slices.DeleteFunc(slices.Clone(left), isMountUnit); {
 		case slices.ContainsFunc(left, func(part string) bool { return b.mayBeStopping(ctx, part) }):
 		case len(others) > 0:
+			l.stopTriggers(ctx, b, op, others[0])
 			b.stopIfSafe(ctx, op, others[0])
 		default:
 			forced = append(forced, left[0])

@@ -56,7 +56,7 @@ func (l *LRM) pulledIn(ctx context.Context, op *Op) (pulled []pulledUnit, err er
 
 func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]UnitOwner) (pulled []pulledUnit, err error) {
 	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit) // as in parts
-	triggered, err := b.related(ctx, unit, "Triggers")
+	triggered, err := b.triggeredBy(ctx, unit)
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,8 @@ func (b *bus) triggeredBy(ctx context.Context, unit string) ([]string, error) {
 	}
 	all, err := b.properties(ctx, unit, systemdName+".Socket", "Accept")
 	if accepts, _ := all["Accept"].Value().(bool); errors.Is(err, ErrNotFound) || err == nil && !accepts {
-		return units, nil
+		siblings, err := b.siblingSockets(ctx, unit)
+		return append(siblings, units...), err
 	} else if err != nil {
 		return nil, err
 	}

@@ -183,6 +183,7 @@ func (l *LRM) stopAgain(ctx context.Context, r *Result) {
 		err := l.eachUnit(ctx, &r.Op, func(b *bus, unit string) error {
 			left, err := b.unstopped(ctx, unit)
 			if left != "" {
+				l.stopTriggers(ctx, b, &r.Op, unit)
 				b.stopIfSafe(ctx, &r.Op, unit)
 			}
 			return err

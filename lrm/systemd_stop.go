@@ -16,6 +16,10 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 	for _, wrapper := range r.Op.Wrappers { // under CollectMode=, systemd would forget its failure at once
 		b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, wrapper)
 	}
+	siblings, _ := b.siblingSockets(ctx, unit) // an error comes again with the parts
+	for _, socket := range siblings {
+		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, socket, "replace")
+	}
 	// While quorate.service is stopping, the drop-in orders this job after the end of the
 	// daemon, which waits for this job. It is queued first all the same, so that it loses
 	// no time and no Restart= applies; systemdJob joins it and reports any error.
@@ -33,6 +37,10 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		warn(errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))))
 	}
 	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
+	if err == nil && r.RC != OK && l.stopTriggers(ctx, b, &r.Op, unit) {
+		r.ExitReason = ""
+		r, err = l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
+	}
 	if err == nil && r.RC != OK && isMountUnit(unit) {
 		r, err = l.stopBusyMount(ctx, b, r, unit)
 	}
