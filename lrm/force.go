@@ -191,10 +191,7 @@ func (l *LRM) tagOf(op *Op) string {
 // tagged reports whether the environment of a process ties it to a resource. Services that
 // an older version started have no tag, and are known by the variables of OCF.
 func (l *LRM) tagged(pid int, tag, resource string) bool {
-	env, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	if err != nil {
-		return false
-	}
+	env := environOf(pid)
 	has := func(text string) bool { return bytes.Contains(env, []byte(text)) }
 	if has(serviceVariable + "=") {
 		return has(serviceVariable + "=" + tag + "\x00")

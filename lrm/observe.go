@@ -237,7 +237,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 }
 
 // launchedBy searches for the processes of a service. After a script's start or migration it repeats a search that finds none:
-// a server may be detaching just then, and a process shows no environment while it executes a new program.
+// a server may be detaching just then.
 func launchedBy(op *Op, script bool, search func(resource string) []procStat) []procStat {
 	const repeats, pause = 2, 25 * time.Millisecond
 	found := search(op.Resource)

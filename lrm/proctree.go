@@ -17,6 +17,8 @@ type procStat struct {
 	name, state     string
 	// startTime in ticks since boot tells a process from a later one of its number.
 	startTime uint64
+	// loading: it has the memory of a new program, but no code in it yet.
+	loading bool
 }
 
 // same tells whether both are one process.
@@ -42,7 +44,7 @@ func parseStat(s string) (procStat, error) {
 	if len(f) < 20 {
 		return procStat{}, fmt.Errorf("stat of a process is too short: %.80q", s)
 	}
-	p := procStat{name: s[open+1 : end], state: f[0]}
+	p := procStat{name: s[open+1 : end], state: f[0], loading: len(f) > 23 && f[20] != "0" && f[23] == "0"}
 	if p.state == "Z" && f[17] != "0" && f[17] != "1" { // only its main thread has ended
 		p.state = "S"
 	}

@@ -68,8 +68,7 @@ func unitMark(unit string) string {
 }
 
 func hasUnitMark(pid int, unit string) bool {
-	env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // it may have ended
-	return slices.Contains(strings.Split(string(env), "\x00"), unitMark(unit))
+	return slices.Contains(strings.Split(string(environOf(pid)), "\x00"), unitMark(unit))
 }
 
 func isSession(unit string) bool {

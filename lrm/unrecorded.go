@@ -2,7 +2,6 @@ package lrm
 
 import (
 	"bytes"
-	"os"
 	"strconv"
 
 	"golang.org/x/sys/unix"
@@ -27,8 +26,7 @@ func (l *LRM) withProcess(line journalLine) journalLine {
 		if session, _ := unix.Getsid(p.pid); p.pgrp != p.pid || session == p.pid {
 			return false
 		}
-		env, _ := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/environ") // it may have ended
-		return bytes.Contains(env, mark)
+		return bytes.Contains(environOf(p.pid), mark)
 	}
 	for _, p := range family(0, isScript) {
 		if isScript(&p) && (line.Group == 0 || p.startTime < line.Started) {
