@@ -274,7 +274,7 @@ func (l *LRM) launch(e *Execution) {
 	waited := time.Since(e.Queued())
 	go func() {
 		r := l.execute(ctx, e.task)
-		if l.endApacheWorkers(ctx, r) {
+		if l.clearForStop(ctx, r) {
 			r = l.execute(ctx, e.task)
 		}
 		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && answered(&r) && !futile(&r) && ctx.Err() == nil {

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/agents"
 )
 
@@ -31,11 +34,30 @@ func checkIPv6Monitor(r *Result) {
 	}
 }
 
-// endApacheWorkers ends the workers of a crashed Apache, for which its init script fails every stop.
-// It reports whether the stop is worth repeating.
-func (l *LRM) endApacheWorkers(ctx context.Context, stop Result) bool {
+// clearForStop removes what has made a stop fail, and reports whether that is worth repeating.
+func (l *LRM) clearForStop(ctx context.Context, r Result) bool {
+	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || l.endOrphanedWorkers(ctx, r))
+}
+
+// removeDeadInterface removes the interface of a resource if it has no carrier, without which its agent refuses to.
+func (l *LRM) removeDeadInterface(op *Op) bool {
+	made, ok := agents.StackedInterfaceOf(op.Type, op.Params)
+	if !ok {
+		return false
+	}
+	link, err := netlink.LinkByName(made.Name)
+	if err != nil || link.Type() != made.Kind || link.Attrs().RawFlags&unix.IFF_LOWER_UP != 0 {
+		return false
+	}
+	l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed, and %s has no carrier: it is removed, and the stop is repeated", op.Resource, made.Name))
+	return netlink.LinkDel(link) == nil
+}
+
+// endOrphanedWorkers ends the workers of a crashed server, for which an init script like that of Apache fails every stop.
+// An OCF agent may have replaced the main process on purpose, as in a demotion.
+func (l *LRM) endOrphanedWorkers(ctx context.Context, stop Result) bool {
 	op := &stop.Op
-	if op.Name != "stop" || stop.Status != Done || stop.RC == OK || op.Type != "apache2" || !needsMark(op) || len(op.Launched) == 0 || l.unitOf(op) != "" {
+	if op.Class == "ocf" || !needsMark(op) || len(op.Launched) == 0 || l.unitOf(op) != "" {
 		return false
 	}
 	left := func() []procStat { return l.processesOf(op.Resource) }

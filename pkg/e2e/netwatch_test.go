@@ -92,3 +92,31 @@ func TestNetwatch(t *testing.T) {
 		})
 	}
 }
+
+// TestInterfaceAsAResource: its parent's carrier counts before it exists, and it can stop without carrier.
+func TestInterfaceAsAResource(t *testing.T) {
+	if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/iface-macvlan"); err != nil {
+		t.Skip("SKIPPED: resource-agents is not installed")
+	}
+	t.Parallel()
+	const first, second = "litsha21", "litsha22"
+	c := newCluster(t, first, second)
+	for _, n := range c.members() {
+		c.write(n, "/etc/ha.d/ha.cf", "node litsha21 litsha22\nkeepalive 500ms\ndeadtime 10\ninitdead 20\nbcast eth1\ncrm yes\n", 0o600)
+	}
+	c.form()
+	c.replace(first, fmt.Sprintf(`<configuration>%s<resources><group id="g">
+<primitive id="mv" class="ocf" provider="heartbeat" type="iface-macvlan"><instance_attributes id="m">
+<nvpair id="device" name="device" value="eth0"/><nvpair id="name" name="name" value="mv0"/></instance_attributes></primitive>
+<primitive id="vip" class="ocf" provider="quorate" type="IPaddr2"><instance_attributes id="p">
+<nvpair id="ip" name="ip" value="%s"/><nvpair id="nic" name="nic" value="mv0"/><nvpair id="mask" name="cidr_netmask" value="32"/></instance_attributes></primitive>
+</group></resources><constraints><rsc_location id="l" rsc="g" node="%s" score="100"/></constraints></configuration>`, executorOptions, floating, first))
+	c.owned(floating, first)
+
+	must(t, c.nodes[second].Cut("eth0"))
+	c.says(first, []string{"crm_attribute", "-N", second, "-l", "reboot", "-n", "no-carrier", "-G"}, "eth0:lost")
+	must(t, c.nodes[second].Mend("eth0"))
+	must(t, c.nodes[first].Cut("eth0"))
+	c.owned(floating, second)
+	c.expectExit(first, 1, "ip link show mv0")
+}

@@ -38,6 +38,8 @@ type address struct {
 type resources struct {
 	root    *cib.Element
 	watched map[string]*address
+	// parents has the parent of each interface that a resource creates.
+	parents map[string]string
 }
 
 // read evaluates the configuration for this node, with its rules, templates and defaults.
@@ -46,7 +48,7 @@ func (rs *resources) read(root *cib.Element, self string) {
 		return
 	}
 	before := rs.watched
-	rs.root, rs.watched = root, map[string]*address{}
+	rs.root, rs.watched, rs.parents = root, map[string]*address{}, map[string]string{}
 	result, err := pengine.Schedule(addressesOnly(root), time.Now(), pengine.Options{StatusOnly: true})
 	if err != nil {
 		return // there are none
@@ -59,6 +61,9 @@ func (rs *resources) read(root *cib.Element, self string) {
 			continue
 		}
 		params := r.Params(node)
+		if made, ok := agents.StackedInterfaceOf(r.Type(), params); ok && made.Name != "" {
+			rs.parents[made.Name] = made.Parent
+		}
 		if ip, ok := agents.AddressOf(r.Class(), r.Provider(), r.Type(), params); ok {
 			a := &address{ip: ip, nic: agents.InterfaceOf(params)}
 			if old := before[r.XMLID()]; old != nil && old.ip == a.ip && old.nic == a.nic {
@@ -87,7 +92,10 @@ func addressesOnly(root *cib.Element) *cib.Element {
 		return nil
 	}
 	kept := all.WithChildren(slices.DeleteFunc(slices.Clone(all.Children), func(top *cib.Element) bool {
-		return !contains(top, func(e *cib.Element) bool { return isAddress(e) || e.Get("template") != "" })
+		return !contains(top, func(e *cib.Element) bool {
+			_, stacks := agents.StackedInterfaceOf(e.Get("type"), nil)
+			return stacks || isAddress(e) || e.Get("template") != ""
+		})
 	})...)
 	if !contains(kept, func(e *cib.Element) bool { return e.Get("id-ref") != "" }) {
 		conf = conf.WithReplaced(all, kept)
@@ -126,6 +134,8 @@ func (rs *resources) links(have present, abandoned map[string]string, byStop fun
 		// An interface that was never up has not failed: the agent brings it up.
 		if name := a.place(have, subnets, names); flags[name]&unix.IFF_UP != 0 {
 			a.last = name
+		} else if parent := rs.parents[name]; byName[parent] != nil && byName[name] == nil { // a start creates it
+			a.last = parent
 		}
 		a.follow(byName[a.last], names, func() bool { return byStop(id) })
 		if name := abandoned[id]; name != "" {
