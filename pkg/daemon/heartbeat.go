@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/realtime"
 )
@@ -25,6 +26,7 @@ import (
 const (
 	exitDead    = 1 // there is a pid file and no process
 	exitStopped = 3
+	exitUnknown = 4
 )
 
 // startWait is how long a daemon may take until it answers.
@@ -51,7 +53,7 @@ ha.cf says. -s tells whether it runs, -k stops it in order and waits for its end
 -r has it read its files anew, resources stay.
 
 Exit codes: 0 done, or it runs; of -s 1 it has died, 3 it does not run; 6 the
-configuration is wrong; 4 permission denied.`,
+configuration is wrong; 4 permission denied, or it does not answer.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
@@ -73,8 +75,13 @@ configuration is wrong; 4 permission denied.`,
 }
 
 func (h *heartbeat) run(ctx context.Context) error {
-	st := h.asked(ctx)
+	st, err := client.StatusAt(ctx, h.o.RunDir)
+	if err != nil && !errors.Is(err, client.ErrDown) && !errors.Is(err, client.ErrHung) { // it may have ended just now
+		st, err = client.StatusAt(ctx, h.o.RunDir)
+	}
 	switch {
+	case (h.status || h.stop) && err != nil && !errors.Is(err, client.ErrDown):
+		return cli.Exitf(exitUnknown, "heartbeat: %v", err)
 	case h.status && st != nil:
 		fmt.Fprintf(h.env.Stdout, "heartbeat OK [pid %d et al] is running on %s [%s]...\n", st.PID, host(), st.Node)
 		return nil
@@ -86,7 +93,7 @@ func (h *heartbeat) run(ctx context.Context) error {
 		return &cli.Exit{Code: exitStopped}
 	case h.stop && st == nil:
 		fmt.Fprintln(h.env.Stderr, "INFO: Heartbeat already stopped.")
-		return nil
+		return guard.AwaitRelease(ctx, h.o.RunDir, h.env.Stderr)
 	case h.stop:
 		return h.end(ctx, st.PID)
 	case h.reload && st != nil:
@@ -138,7 +145,7 @@ func (h *heartbeat) end(ctx context.Context, pid int) error {
 			return ctx.Err()
 		}
 	}
-	return nil
+	return guard.AwaitRelease(ctx, h.o.RunDir, h.env.Stderr)
 }
 
 // zombie reports whether a process has ended and its parent has not noticed.

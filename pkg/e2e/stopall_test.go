@@ -33,3 +33,19 @@ func TestRestartDuringShutdown(t *testing.T) {
 	c.ended(owner)
 	c.ended(idle)
 }
+
+// TestStopWithoutAnAnswer: a daemon that hangs or has died has not stopped its resources.
+func TestStopWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner, idle = "litsha21", "litsha23"
+	c.write(owner, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
+	c.ok(owner, "quorate", "resource", "stop", "vip")
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", idle, "--avoid", "litsha22", "--op", "stop.timeout=10m", "--meta", "release-timeout=10m", "--force")
+	c.signal(idle, syscall.SIGSTOP)
+	c.expectExit(idle, 4, "quorate heartbeat -s", "hangs")
+	c.signal(owner, syscall.SIGKILL)
+	c.says(owner, []string{"ls", "/run/stopping"})
+	c.expectExit(owner, 1, "quorate stop --timeout 100ms", "slow may still run here")
+	c.expectExit(owner, 0, "quorate heartbeat -k 2>/run/said & until grep waiting /run/said; do sleep 0.1; done; rm /run/slow; wait $!")
+}

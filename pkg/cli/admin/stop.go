@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
 
@@ -45,7 +47,7 @@ func (s stopper) run(ctx context.Context) error {
 	}
 	if errors.Is(err, client.ErrDown) && !s.all {
 		fmt.Fprintln(s.env.Stdout, "The daemon is not running.")
-		return nil
+		return s.awaitGuard(ctx, s.timeout)
 	}
 	if err != nil {
 		return err
@@ -70,6 +72,16 @@ func (s stopper) run(ctx context.Context) error {
 		return err
 	}
 	return s.await(ctx, in.Local.Node, nodes)
+}
+
+// awaitGuard waits for the stop of what the daemon has left if it has died.
+func (s stopper) awaitGuard(ctx context.Context, timeout time.Duration) error {
+	if s.dryRun || os.Getenv(client.EnvServer) != "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return guard.AwaitRelease(ctx, s.env.RunDir, s.env.Stdout)
 }
 
 // others returns the other nodes to stop, or why the stop is refused.
@@ -117,7 +129,7 @@ func (s stopper) await(ctx context.Context, self string, nodes []string) error {
 		root, err := connected(ctx, s.env, document)
 		if errors.Is(err, client.ErrDown) {
 			fmt.Fprintf(s.env.Stdout, "The daemon on %s has stopped.\n", self)
-			return nil
+			return s.awaitGuard(ctx, s.timeout-time.Since(begun))
 		}
 		report, err := health.Assess(health.Input{Root: root, Now: time.Now()})
 		if err != nil {
