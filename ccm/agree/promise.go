@@ -73,7 +73,9 @@ func (m *Machine) settleHeld() {
 	}
 	want := m.members(m.target())
 	for _, h := range m.held {
-		if sameMembers(want, h.p.Members) || m.planted(PlantAnyTarget|PlantDirected) {
+		wanted := sameMembers(want, h.p.Members) || m.planted(PlantAnyTarget|PlantDirected)
+		if wanted || m.defersTo(h) {
+			m.wantSet = m.wantSet && wanted // or its own next proposal would end that round
 			m.stepDown()
 			m.bind(h.p.Ballot, h.p.Members)
 			m.send(h.p.Ballot.Proposer, m.promise())
@@ -81,6 +83,28 @@ func (m *Machine) settleHeld() {
 		}
 		m.wake(h.until)
 	}
+}
+
+// defersTo reports whether a node without a view takes a proposal that conflicts with its target, because the
+// proposer knows the voters better. Ranking sets by outdated votes, it would otherwise block every view (rule 17).
+func (m *Machine) defersTo(h heldPropose) bool {
+	p, target, row := m.peers[h.p.Ballot.Proposer], m.target(), m.row()
+	if m.view.Event != EventInvalid || p == nil || p.bit&target == 0 {
+		return false
+	}
+	if newest, _ := m.newestStamp(row); p.stamped != newest || !m.stampedHere().Less(newest) && newest.Proposer != p.name {
+		return false
+	}
+	var proposed uint64
+	for _, x := range h.p.Members {
+		proposed |= m.bits[x.Name]
+	}
+	if proposed&^target == 0 || !sameMembers(m.members(proposed&row), h.p.Members) {
+		return false
+	}
+	settled := h.until - m.t.k/2 // connectivity may still be changing
+	m.wake(settled)
+	return m.now >= settled
 }
 
 func (m *Machine) onNack(msg *Nack) {
