@@ -6,8 +6,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
+	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -48,11 +51,12 @@ func newPortblock() *standard {
 					}
 					return err
 				}
+				wasLifted := unblockRuns(c) // asked twice, because that may start or stop meanwhile
 				blocked, err := b.blocked(ctx, c)
 				if err != nil {
 					return err
 				}
-				if blocked != b.block {
+				if lifted := b.block && (wasLifted || unblockRuns(c)); blocked != b.block && !lifted {
 					return errNotRunning
 				}
 				return nil
@@ -195,6 +199,17 @@ func (b *portBlock) apply(ctx context.Context, c *request, block bool) error {
 	return nil
 }
 
+// unblockRuns reports whether a resource with action=unblock is started here. It removes the rule
+// of the block at the head of its group, which has not failed by that.
+func unblockRuns(c *request) bool {
+	dir := c.runDir()
+	files, _ := fs.Glob(os.DirFS(dir), "portblock-*") // the pattern is valid
+	return slices.ContainsFunc(files, func(file string) bool {
+		action, _, _ := readState(filepath.Join(dir, file)) // its own monitor reports an error
+		return action == "unblock"
+	})
+}
+
 // movePort is start and stop.
 func movePort(ctx context.Context, c *request, start bool) error {
 	b, err := parseBlock(c)
@@ -210,6 +225,11 @@ func movePort(ctx context.Context, c *request, start bool) error {
 			c.info("connections: %v", err) // the ports are blocked nevertheless
 		}
 	}
+	if start { // first, for [unblockRuns]
+		if err := writeState(stateFileIn(c, "portblock"), c.str("action")); err != nil {
+			return err
+		}
+	}
 	if err := b.apply(ctx, c, b.block == start); err != nil {
 		return err
 	}
@@ -221,7 +241,7 @@ func movePort(ctx context.Context, c *request, start bool) error {
 		}
 	}
 	if start {
-		return writeState(stateFileIn(c, "portblock"), c.str("action"))
+		return nil
 	}
 	return dropState(stateFileIn(c, "portblock"))
 }

@@ -142,3 +142,25 @@ func TestTickleResetsTheClient(t *testing.T) {
 		t.Errorf("the client sees %v", err)
 	}
 }
+
+func TestPortblockAtBothEndsOfAGroup(t *testing.T) {
+	needNetwork(t)
+	if _, err := exec.LookPath("nft"); err != nil {
+		t.Skip("SKIPPED: nft is not installed (apt-get install nftables)")
+	}
+	dir := t.TempDir()
+	do := func(resource, action string, want int) {
+		t.Helper()
+		env := Env{Instance: resource, RunDir: dir, Stdout: t.Output(), Stderr: t.Output(), Params: map[string]string{"protocol": "tcp", "portno": "9", "action": resource}}
+		if rc := newPortblock().Run(t.Context(), action, env); rc != want {
+			t.Fatalf("%s of %s returned %d, want %d", action, resource, rc, want)
+		}
+	}
+	do("block", "start", 0)
+	do("unblock", "start", 0)
+	do("block", "monitor", 0)
+	do("unblock", "stop", 0)
+	do("block", "monitor", 0)
+	must(t, exec.Command("nft", "delete", "table", "inet", blockTable).Run())
+	do("block", "monitor", 7)
+}
