@@ -135,13 +135,14 @@ func (l *LRM) killFound(resource string, found []procStat) {
 
 // processesOf returns the live processes that operations of a resource have left running.
 func (l *LRM) processesOf(resource string) []procStat {
-	tag := l.serviceTag(resource)
+	tag, session := l.serviceTag(resource), l.detachedGroup(resource)
 	var pids []string
 	for _, g := range serviceCgroups(tag) {
 		pids = append(pids, g.members()...)
 	}
 	found := family(0, func(p *procStat) bool {
-		return slices.Contains(pids, strconv.Itoa(p.pid)) || marked(p.pid, tag) || l.tagged(p.pid, tag, resource)
+		return slices.Contains(pids, strconv.Itoa(p.pid)) || marked(p.pid, tag) || l.tagged(p.pid, tag, resource) ||
+			session != "" && autogroupOf(p.pid) == session
 	})
 	return slices.DeleteFunc(found, func(p procStat) bool { return p.state == "Z" || p.pid == os.Getpid() })
 }

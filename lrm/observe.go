@@ -230,6 +230,9 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 		op.Unreachable = !found
 	} else {
 		_, builtin := l.builtin(op)
+		if !builtin && detaches(op) {
+			l.noteDetached(op)
+		}
 		found := launchedBy(op, !builtin, l.processesOf)
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0
 		op.Launched = identities(topmost(found))

@@ -47,6 +47,8 @@ type process struct {
 	tag string
 	// marks tells that its processes get the tag as a resource limit too.
 	marks bool
+	// ownSession tells that it leads a session, and not only a process group.
+	ownSession bool
 	// outlives tells a script that has to go on if this process dies.
 	outlives bool
 	// hide takes secrets out of the command lines that are told after a timeout.
@@ -142,7 +144,7 @@ func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd
 		if p.stdin != "" {
 			c.Stdin = strings.NewReader(p.stdin)
 		}
-		c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: p.credential}
+		c.SysProcAttr = &syscall.SysProcAttr{Setpgid: !p.ownSession, Setsid: p.ownSession, Credential: p.credential}
 		cg := &cgroup{}
 		if attempt < groupAttempts {
 			cg = newCgroup(p.tag)

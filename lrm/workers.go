@@ -37,6 +37,9 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 			l.killProcesses(ctx, op.Resource)
 			l.killFound(op.Resource, backendsOf(op))
 		})
+		if r.Succeeded() {
+			l.forgetDetached(op.Resource)
+		}
 	case len(before) > 0:
 		unaffected := awaitEffect(ctx, left, before)
 		workers := func() []procStat { return workersAmong(left(), before, op.Launched) }
