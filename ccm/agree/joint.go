@@ -52,20 +52,6 @@ func (m *Machine) halfIsMissing() bool {
 	return false
 }
 
-// mayHaveSettled reports whether a set lacks only a quorum of the former voters, and an arbiter in it has
-// a newer state, in which they may no longer count. Arbiters do not propose, so this node has to ask.
-func (m *Machine) mayHaveSettled(set uint64) bool {
-	prior, v := m.prior(), m.voters()
-	if prior == nil || m.isRemoved() {
-		return false
-	}
-	in := func(name string) bool { return m.bits[name]&set != 0 && m.diskKnown(v, name) }
-	_, newest := m.newestStamp(set)
-	have, total := v.Votes(in)
-	return 2*have > total && !m.cfg.Quorum.Has(prior, in) &&
-		!slices.ContainsFunc(m.names, func(name string) bool { return m.bits[name]&newest != 0 && !m.isArbiter(name) })
-}
-
 // has reports whether the nodes for which in is true make a quorum, of the
 // present and of the former voters where a change is not settled.
 func (m *Machine) has(in func(name string) bool) bool {

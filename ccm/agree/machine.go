@@ -185,6 +185,7 @@ type Machine struct {
 	wantSet  bool
 	backoff  int64
 	failedM  []Member // what the last failed round proposed, and how often it failed
+	noQuorum refusedSet
 	failures int
 
 	inst    Ballot // the installed view

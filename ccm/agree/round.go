@@ -53,7 +53,7 @@ func (m *Machine) think() {
 		return
 	}
 	ms := m.members(set)
-	if !m.quorate(set) && !m.mayHaveSettled(set) || m.content(ms) {
+	if !m.quorate(set) && !m.asksArbiter(set) || m.content(ms) {
 		m.wantSet = false
 		return
 	}

@@ -13,6 +13,7 @@ func (m *Machine) adopt(s *Snapshot) {
 	for _, v := range []Voters{meta.Voters, meta.Prior} {
 		counts := func(n string) bool { return m.promiseCounts(r.promises[n], v[n], meta.Lists) }
 		if v != nil && !m.cfg.Quorum.Has(v, counts) {
+			m.noQuorum = refusedSet{r.members, r.promises[m.newest()].Stamped}
 			m.abandon("%s (only stores that were admitted count)", m.cfg.Quorum.Sentence(v, counts))
 			m.backoff = max(m.backoff, m.now+m.t.d)
 			return
