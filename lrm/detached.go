@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -26,7 +28,7 @@ func (l *LRM) detachedRecord(resource string) string {
 	return filepath.Join(l.cfg.RunDir, ".session-"+l.serviceTag(resource))
 }
 
-func detaches(op *Op) bool { return op.Class == "ocf" && op.Type == "anything" && op.Name == "start" }
+func detaches(op *Op) bool { return op.Class == "ocf" && op.Type == "anything" }
 
 // startDetached gives a start a session of its own, and records that.
 func (l *LRM) startDetached(p *process, resource string) {
@@ -38,9 +40,20 @@ func (l *LRM) startDetached(p *process, resource string) {
 }
 
 // noteDetached records the session in which a start has left the process of its pid file,
-// unless another process leads that, such as a login shell.
+// unless another process leads that, such as a login shell. What a probe finds may share its session,
+// as after a start by version 0.2.0, so that process and its descendants get the mark instead.
 func (l *LRM) noteDetached(op *Op) {
-	pid := pidIn(cmp.Or(op.Params["pidfile"], "/var/run/anything_"+op.Resource+".pid"))
+	file := cmp.Or(op.Params["pidfile"], "/var/run/anything_"+op.Resource+".pid")
+	pid := pidIn(file)
+	if op.Name != "start" {
+		found := family(0, func(p *procStat) bool { return p.pid == pid && isOlderThan(p, file) })
+		if !slices.ContainsFunc(found, func(p procStat) bool { return p.pid == os.Getpid() }) && len(l.processesOf(op.Resource)) == 0 {
+			for _, p := range found {
+				mark(p.pid, l.serviceTag(op.Resource))
+			}
+		}
+		return
+	}
 	leader, err := unix.Getsid(pid)
 	if err != nil || leader == 0 {
 		return
@@ -60,6 +73,17 @@ func (l *LRM) recordDetached(resource string, pid int) {
 	if err := os.Symlink(bootID()+group, l.detachedRecord(resource)); err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("the workers of %s may not be found: %v", resource, err))
 	}
+}
+
+// isOlderThan reports whether a process existed when a file was written. A younger one has only reused the number in it.
+func isOlderThan(p *procStat, file string) bool {
+	const tick, slack = 10 * time.Millisecond, time.Second
+	var up unix.Timespec
+	info, err := os.Stat(file)
+	if err != nil || unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) != nil {
+		return false
+	}
+	return time.Duration(up.Nano())-time.Duration(p.startTime)*tick+slack > time.Since(info.ModTime())
 }
 
 // pidIn returns the number in a pid file, or 0.

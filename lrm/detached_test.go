@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+	"time"
 )
 
 func TestWorkersAreFoundByTheSessionOfThePidFile(t *testing.T) {
@@ -53,5 +54,29 @@ func TestStartOfAnythingHasItsOwnSession(t *testing.T) {
 	}
 	if r.do(op("anything", "stop")); alive(r.pid()) || r.detachedGroup("r1") != "" {
 		t.Error("the stop has left the process or the record")
+	}
+}
+
+func TestProbeMarksWhatThePidFileNames(t *testing.T) {
+	for age, want := range map[time.Duration]int{0: 2, time.Hour: 0} {
+		r := newRig(t, nil)
+		cmd := exec.Command("sh", "-c", "sleep 1000 & echo $$ >pid; wait")
+		cmd.Dir, cmd.SysProcAttr = t.TempDir(), &syscall.SysProcAttr{Setpgid: true}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _, _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL), cmd.Wait() })
+		file := filepath.Join(cmd.Dir, "pid")
+		eventually(t, "the program is launched", func() bool { return pidIn(file) > 0 })
+		if err := os.Chtimes(file, time.Time{}, time.Now().Add(-age)); err != nil {
+			t.Fatal(err)
+		}
+		r.script("anything", "exit 0")
+		probe := op("anything", "monitor")
+		probe.Params = map[string]string{"pidfile": file}
+		r.do(probe)
+		if found := r.processesOf(probe.Resource); len(found) != want {
+			t.Errorf("with a pid file of age %v: found %v, want %d", age, found, want)
+		}
 	}
 }

@@ -366,7 +366,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	}
 	if op.Name == "stop" {
 		l.recordStop(p, op.Resource)
-	} else if detaches(op) && file != selfExe {
+	} else if detaches(op) && op.Name == "start" && file != selfExe {
 		l.startDetached(p, op.Resource)
 	}
 	l.scripts.Store(true)
