@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -101,16 +100,4 @@ func (d *Daemon) saveAttributes() {
 	if err != nil && d.sayOnce(err.Error()) {
 		d.log.Warn(fmt.Sprintf("a restart would lose the transient attributes of this node: %v", err))
 	}
-}
-
-// machineID identifies the running system: its boot, and in a container its network.
-func machineID() uint32 {
-	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return 0
-	}
-	network, _ := os.Readlink("/proc/self/ns/net") // a kernel without namespaces has one
-	h := fnv.New32a()
-	h.Write(append(boot, network...))
-	return max(1, h.Sum32())
 }

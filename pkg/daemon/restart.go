@@ -28,6 +28,8 @@ type handover struct {
 	// Watchdog is the descriptor of the open device Path, 0: none.
 	Watchdog int    `json:"watchdog,omitempty"`
 	Path     string `json:"path,omitempty"`
+	// SavesEvidence is false for version 0.2.0 and older.
+	SavesEvidence bool `json:"saves_evidence,omitempty"`
 
 	inPlace bool // there was a handover
 }
@@ -160,7 +162,7 @@ func (d *Daemon) execute(closing context.Context, node *ccm.Node, end func()) er
 		d.inputs.Close(closing)
 	}
 	end()
-	h := handover{Stop: d.guard.State.Stop(), Attributes: d.v1.attributes()}
+	h := handover{Stop: d.guard.State.Stop(), Attributes: d.v1.attributes(), SavesEvidence: true}
 	if d.watchdog != nil {
 		fd, err := d.watchdog.Keep()
 		if err != nil {

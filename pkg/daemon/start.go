@@ -28,6 +28,7 @@ import (
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/apiserver"
+	"github.com/quorate/quorate/pkg/internal/evidence"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/peinput"
 	v1 "github.com/quorate/quorate/pkg/v1"
@@ -180,7 +181,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	locateSecrets(o.StateDir)
 	again := takeHandover(log)
-	evidence := readEvidence(o.RunDir, timing.Deadtime) // before the wait for the stops of an earlier daemon
+	ofLost := readEvidence(o.RunDir, timing.Deadtime, again) // before the wait for the stops of an earlier daemon
 	guarding, err := startGuard(o, s, again, prio, ready, log.With("component", "guard"))
 	if err != nil {
 		return err
@@ -198,7 +199,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	cc.Resumed = evidence != nil
+	cc.Resumed = ofLost != nil
 	cc.OnLease = func(stop int64) {
 		watch.SetLease(stop)
 		addrs.confirmed()
@@ -265,7 +266,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		file: newCIBFile(o.StateDir, log), reloader: newReloader(o, s, log),
 	}
 	inherited, haresources := guarding.inheritance(o.RunDir, again, log)
-	inherited.Evidence = evidence
+	inherited.Evidence = ofLost
 	d.node = nodecore.New(nodecore.Config{Incarnation: node.Incarnation(), Means: guarding.means, Inherited: inherited,
 		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.NewString(), Version: version.Version, Stack: stackName, Candidate: text}},
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
@@ -384,7 +385,7 @@ func ccmConfig(life context.Context, s *settings, o Options, rep ccm.Replica, ti
 		return ccm.Config{}, err
 	}
 	return ccm.Config{
-		Node: o.Self, Machine: machineID(), Nodes: slices.Concat(s.conf.Nodes, s.conf.Arbiters), Arbiters: s.conf.Arbiters, Weights: s.conf.Weights,
+		Node: o.Self, Machine: evidence.MachineID(), Nodes: slices.Concat(s.conf.Nodes, s.conf.Arbiters), Arbiters: s.conf.Arbiters, Weights: s.conf.Weights,
 		Autojoin: s.conf.Autojoin != "none", Ping: len(s.conf.PingNodes)+len(s.conf.PingGroups) > 0,
 		StateDir: o.StateDir, Replica: rep, Work: withAllProcessors, Timing: timing, Quorum: plugins, ClusterID: s.conf.Cluster,
 		ConfigDigest: digestNumber(s.conf), Logger: log.With("component", "ccm"),

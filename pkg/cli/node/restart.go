@@ -49,11 +49,16 @@ func restart(ctx context.Context, env *cli.Env) error {
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "warning: the transient attributes of %s may not survive the restart: %v\n", old.Node, err)
 	}
+	discardEvidence, err := saveEvidence(ctx, c, env.RunDir, old)
+	if err != nil {
+		fmt.Fprintf(env.Stderr, "warning: after the restart, %s may ask you to confirm that its peer is off: %v\n", old.Node, err)
+	}
 	_, err = c.Do(ctx, &client.Request{Verb: client.VerbRestart})
 	c.Close()
 	// An answer that was lost may be that of a daemon that has begun.
 	if err != nil && cli.ExitCode(err) != cli.ExitDisconnect {
 		discard()
+		discardEvidence()
 		return err
 	}
 	s, err := restarted(ctx, env, old)

@@ -1,0 +1,60 @@
+// Package evidence reads and writes the file by which a daemon learns what the one before it knew of lost nodes.
+package evidence
+
+import (
+	"encoding/json"
+	"hash/fnv"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
+)
+
+// File exists while this node has quorum and some node is lost, and in a pair.
+func File(runDir string) string { return filepath.Join(runDir, "evidence.json") }
+
+// saved is its content. At is when it was last true, in nanoseconds of CLOCK_BOOTTIME.
+type saved struct {
+	Machine  uint32           `json:"machine"`
+	At       int64            `json:"at"`
+	Evidence *fencing.History `json:"evidence"`
+}
+
+// Read returns what the file says if that still holds, or nil.
+func Read(runDir string, deadtime time.Duration) *fencing.History {
+	var s saved
+	b, err := bounded.ReadFile(File(runDir), bounded.State)
+	if err != nil || json.Unmarshal(b, &s) != nil || s.Machine != MachineID() || !nodecore.EvidenceLasts(time.Duration(ccm.Boottime()-s.At), deadtime) {
+		return nil
+	}
+	return s.Evidence
+}
+
+// Write records what is true now. It does not sync, because the file matters only while this boot lasts.
+func Write(runDir string, known *fencing.History) error {
+	b, err := json.Marshal(saved{MachineID(), ccm.Boottime(), known})
+	if err != nil {
+		return err
+	}
+	file := File(runDir)
+	if err := os.WriteFile(file+".new", b, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(file+".new", file)
+}
+
+// MachineID identifies the running system: its boot, and in a container its network.
+func MachineID() uint32 {
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return 0
+	}
+	network, _ := os.Readlink("/proc/self/ns/net") // a kernel without namespaces has one
+	h := fnv.New32a()
+	h.Write(append(boot, network...))
+	return max(1, h.Sum32())
+}
