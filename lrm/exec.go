@@ -110,6 +110,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, obstacle
 		return r
 	}
+	if l.answerOccupied(ctx, &r) {
+		return r
+	}
 	// The right to start is asked for last, at the moment it is used.
 	if r, ok := l.gated(r); !ok {
 		return r

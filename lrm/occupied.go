@@ -1,0 +1,72 @@
+package lrm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// Two Filesystem resources may have one directory, to be used on different nodes. An agent that looks only
+// at the directory takes the mount of one for the other, and its stop then unmounts that.
+
+// occupant returns the other resource whose different device is mounted on the directory of a file system, or "".
+func (l *LRM) occupant(op *Op) string {
+	active := l.journal.activeOps()
+	if slices.ContainsFunc(active, func(o *Op) bool { return o.Resource == op.Resource && o.Mount != "" }) {
+		return "" // it has been mounted here itself
+	}
+	for _, other := range active {
+		if other.Mount != "" && directoryOf(other) == directoryOf(op) && namesOtherDevice(op, other) && other.Mount == agents.MountOf(op.Params) {
+			return other.Resource
+		}
+	}
+	return ""
+}
+
+func directoryOf(op *Op) string {
+	return strings.TrimRight(cmp.Or(op.Params["directory"], op.Params["2"]), "/")
+}
+
+// namesOtherDevice compares the device of a file system with that of a mounted one.
+// Names of different kinds, such as a label and a path, may mean one disk.
+func namesOtherDevice(op, mounted *Op) bool {
+	name := func(o *Op) string {
+		return strings.NewReplacer(`"`, "", " ", "").Replace(cmp.Or(o.Params["device"], o.Params["1"]))
+	}
+	own, other := name(op), name(mounted)
+	for _, kind := range []string{"UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=", "-U", "-L"} {
+		if a, b := strings.HasPrefix(own, kind), strings.HasPrefix(other, kind); a || b {
+			return a && b && !strings.EqualFold(own, other)
+		}
+	}
+	dev, found := agents.DeviceOf(op.Params)
+	return own != other && !(found && dev.MountedOn(directoryOf(op)))
+}
+
+// answerOccupied answers in place of the agent while a file system has an [LRM.occupant], and
+// reports whether it has. A start waits for most of its time, because the two may be trading nodes.
+func (l *LRM) answerOccupied(ctx context.Context, r *Result) bool {
+	op := &r.Op
+	if !isMount(op) || op.Name != "start" && op.Name != "monitor" && (op.Name != "stop" || !op.NeverRan) {
+		return false
+	}
+	other := l.occupant(op)
+	for end := mostOf(ctx); other != "" && op.Name == "start" && ctx.Err() == nil && time.Now().Before(end); other = l.occupant(op) {
+		time.Sleep(settlePause)
+	}
+	if other == "" {
+		return false
+	}
+	switch r.RC, r.Status = OK, Done; op.Name {
+	case "monitor":
+		r.RC = NotRunning
+	case "start":
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the resource %s has another device mounted on %s: keep the two on different nodes, or choose another directory", other, directoryOf(op))
+	}
+	return true
+}
