@@ -24,7 +24,9 @@ type LRM struct {
 	closeOnce sync.Once
 	// scripts tells that a script was executed.
 	scripts atomic.Bool
-	known   traitsCache
+	// busSlowAt is when the system bus last took longer than busPatience.
+	busSlowAt atomic.Pointer[time.Time]
+	known     traitsCache
 	// stdout and stderr get what the agent of [Once] prints; otherwise they are nil.
 	stdout, stderr *tail
 	// devices are the fencing devices that are active here, by resource.

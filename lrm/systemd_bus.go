@@ -21,6 +21,8 @@ const (
 	systemdSocket = "unix:path=/run/systemd/private"
 	// busPatience is short because a stop with a deadline connects several times.
 	busPatience = 100 * time.Millisecond
+	// busAvoidance is how long a bus that was slower than that comes second.
+	busAvoidance = 5 * time.Second
 )
 
 // bus is one connection to systemd. An operation has its own: operations are
@@ -40,13 +42,22 @@ func (l *LRM) dialSystemd(ctx context.Context) (*bus, error) {
 	if address := cmp.Or(l.cfg.SystemBus, os.Getenv("DBUS_SYSTEM_BUS_ADDRESS")); address != "" {
 		return dialBus(ctx, address)
 	}
+	return l.dialEither(ctx, dialBus)
+}
+
+func (l *LRM) dialEither(ctx context.Context, dial func(ctx context.Context, address string) (*bus, error)) (*bus, error) {
+	if slow := l.busSlowAt.Load(); slow != nil && time.Since(*slow) < busAvoidance {
+		if direct, err := dial(ctx, systemdSocket); err == nil {
+			return direct, nil
+		}
+	}
 	first, giveUp := context.WithCancel(ctx)
 	var b *bus
 	var err error
 	dialed := make(chan struct{})
 	go func() {
 		defer close(dialed)
-		b, err = dialBus(first, systemBus)
+		b, err = dial(first, systemBus)
 	}()
 	select {
 	case <-dialed:
@@ -54,8 +65,9 @@ func (l *LRM) dialSystemd(ctx context.Context) (*bus, error) {
 			return b.alsoEnding(giveUp), nil
 		}
 	case <-time.After(busPatience):
+		l.busSlowAt.Store(new(time.Now()))
 	}
-	if direct, err := dialBus(ctx, systemdSocket); err == nil {
+	if direct, err := dial(ctx, systemdSocket); err == nil {
 		giveUp()
 		return direct, nil
 	}
