@@ -29,19 +29,25 @@ func (b *bus) siblingSockets(ctx context.Context, socket string) ([]string, erro
 
 // stopTriggers stops the socket and path units of a service that has been started during its stop. With a waiting
 // client or file they would do so until the stop fails. It reports whether there were any.
-func (l *LRM) stopTriggers(ctx context.Context, b *bus, op *Op, service string) (found bool) {
+func (l *LRM) stopTriggers(ctx context.Context, b *bus, op *Op, service string) bool {
 	triggers, _ := b.related(ctx, service, "TriggeredBy") // the stop itself reports a bus that fails
-	for _, unit := range triggers {
-		if kind := path.Ext(unit); kind != ".socket" && kind != ".path" {
-			continue
-		}
-		if s, err := b.state(ctx, unit); err != nil || s.stopped() {
-			continue
-		}
-		if found = true; !b.mayBeStopping(ctx, unit) {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s is stopped, because it can start %s again during the stop of %s", unit, service, op.Resource))
-			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
+	triggers = slices.DeleteFunc(triggers, func(unit string) bool { return path.Ext(unit) != ".socket" && path.Ext(unit) != ".path" })
+	// Until the last has stopped, it can start the service and with that the others, also between two questions.
+	const mostPasses = 10
+	var stopped []string
+	for pass, quiet := 0, 0; pass < mostPasses && quiet < 2; pass++ {
+		quiet++
+		for _, unit := range triggers {
+			if left, _ := b.unstopped(ctx, unit); left == "" {
+				continue
+			}
+			if quiet = 0; !slices.Contains(stopped, unit) {
+				stopped = append(stopped, unit)
+				l.cfg.Logger.Warn(fmt.Sprintf("%s is stopped, because it can start %s again during the stop of %s", unit, service, op.Resource))
+			}
+			// The service may be slow to stop, or at shutdown the daemon, and this must wait for neither.
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "ignore-dependencies")
 		}
 	}
-	return found
+	return len(stopped) > 0
 }
