@@ -109,7 +109,7 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 		}
 		switch {
 		case !expired:
-		case t.Address && !l.InFlight, t.Deadline == 0:
+		case t.Address && (!l.InFlight || l.Op.Name == "stop"), t.Deadline == 0:
 			v.Hung = reached(max(alive, at(max(t.Begin, t.Deadline)))+int64(addressGrace)) || v.Hung
 		default:
 			// A daemon is hung if it stays silent for longer than the patience, or if it has not been

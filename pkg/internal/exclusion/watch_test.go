@@ -59,6 +59,21 @@ func TestGuardReplacesASilentDaemon(t *testing.T) {
 	}
 }
 
+// Only a start can bring back an address that the guard has removed, so only that makes a short silence dangerous.
+func TestSilenceDuringAnOperationOfAnAddress(t *testing.T) {
+	for _, c := range []struct {
+		op      string
+		silence time.Duration
+		hung    bool
+	}{{"start", 3 * time.Second, true}, {"stop", 3 * time.Second, false}, {"stop", time.Minute, true}} {
+		s := sight("ip", c.silence)
+		s.Pulse, s.Held[0].Op.Name, s.Held[0].InFlight = 0, c.op, true
+		if v := new(Watch).Look(samplePlan(t, false, false), s); v.Hung != c.hung || len(v.Withdraw) != 1 {
+			t.Errorf("%+v: %+v", c, v)
+		}
+	}
+}
+
 func TestWatchdogFiresByTheDeadline(t *testing.T) {
 	v := new(Watch).Look(samplePlan(t, false, true), sight("db", time.Second))
 	if got := time.Duration(v.PetUntil-leaseEnd) + means.Timing.Watchdog; got != time.Minute {
