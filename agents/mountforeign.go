@@ -27,15 +27,27 @@ func isForeign(ctx context.Context, c *request, m mount) bool {
 	if _, covers := coveredBy(m); covers || len(mountsOf([]string{c.str("device")})) > 0 {
 		return false
 	}
-	uuid := func(dev string) string {
-		out, err := c.command(ctx, "blkid", "-p", "-u", "filesystem", "-s", "UUID", "-o", "value", dev)
-		if err != nil {
-			return ""
-		}
-		return strings.TrimSpace(out)
-	}
-	own, mounted := uuid(c.str("device")), uuid(m.source)
+	own, mounted := uuidOf(ctx, c.str("device")), uuidOf(ctx, m.source)
 	return own != "" && mounted != "" && own != mounted
+}
+
+// MayBeMountedOn reports whether a directory has the device, or another with the same file system
+// UUID, which may be a second path to the same disk.
+func (d Device) MayBeMountedOn(ctx context.Context, dir string) bool {
+	if d.MountedOn(dir) {
+		return true
+	}
+	own := uuidOf(ctx, d.path)
+	return own != "" && own == uuidOf(ctx, sourceOf(dir)) || ctx.Err() != nil
+}
+
+// uuidOf returns the UUID of the file system on a device, or "" if none can be read.
+func uuidOf(ctx context.Context, dev string) string {
+	out, err := new(request).command(ctx, "blkid", "-p", "-u", "filesystem", "-s", "UUID", "-o", "value", dev)
+	if err != nil {
+		return ""
+	}
+	return strings.TrimSpace(out)
 }
 
 // refuseForeign fails a start on a foreign mount, and notes that mount for the stop that follows. A stop

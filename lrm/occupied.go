@@ -15,13 +15,13 @@ import (
 // at the directory takes the mount of one for the other, and its stop then unmounts that.
 
 // occupant returns the other resource whose different device is mounted on the directory of a file system, or "".
-func (l *LRM) occupant(op *Op) string {
+func (l *LRM) occupant(ctx context.Context, op *Op) string {
 	active := l.journal.activeOps()
 	if slices.ContainsFunc(active, func(o *Op) bool { return o.Resource == op.Resource && o.Mount != "" }) {
 		return "" // it has been mounted here itself
 	}
 	for _, other := range active {
-		if other.Mount != "" && directoryOf(other) == directoryOf(op) && namesOtherDevice(op, other) && other.Mount == agents.MountOf(op.Params) {
+		if other.Mount != "" && directoryOf(other) == directoryOf(op) && other.Mount == agents.MountOf(op.Params) && namesOtherDevice(ctx, op, other) {
 			return other.Resource
 		}
 	}
@@ -34,7 +34,7 @@ func directoryOf(op *Op) string {
 
 // namesOtherDevice compares the device of a file system with that of a mounted one.
 // Names of different kinds, such as a label and a path, may mean one disk.
-func namesOtherDevice(op, mounted *Op) bool {
+func namesOtherDevice(ctx context.Context, op, mounted *Op) bool {
 	name := func(o *Op) string {
 		return strings.NewReplacer(`"`, "", " ", "").Replace(cmp.Or(o.Params["device"], o.Params["1"]))
 	}
@@ -45,7 +45,7 @@ func namesOtherDevice(op, mounted *Op) bool {
 		}
 	}
 	dev, found := agents.DeviceOf(op.Params)
-	return own != other && !(found && dev.MountedOn(directoryOf(op)))
+	return own != other && !(found && dev.MayBeMountedOn(ctx, directoryOf(op)))
 }
 
 // answerOccupied answers in place of the agent while a file system has an [LRM.occupant], and
@@ -55,8 +55,8 @@ func (l *LRM) answerOccupied(ctx context.Context, r *Result) bool {
 	if !isMount(op) || op.Name != "start" && op.Name != "monitor" && (op.Name != "stop" || !op.NeverRan) {
 		return false
 	}
-	other := l.occupant(op)
-	for end := mostOf(ctx); other != "" && op.Name == "start" && ctx.Err() == nil && time.Now().Before(end); other = l.occupant(op) {
+	other := l.occupant(ctx, op)
+	for end := mostOf(ctx); other != "" && op.Name == "start" && ctx.Err() == nil && time.Now().Before(end); other = l.occupant(ctx, op) {
 		time.Sleep(settlePause)
 	}
 	if other == "" {
