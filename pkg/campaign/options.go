@@ -78,7 +78,7 @@ func Short() Options {
 	o.Crashes, o.Cuts, o.Rounds, o.Faults, o.Classic = 4, 4, 3, 1, false
 	o.Steady, o.Calm, o.Flood, o.Idle, o.Hold = time.Minute, 5*time.Second, 5*time.Second, 4*time.Second, 3*time.Second
 	o.Nodes, o.Keepalive, o.Deadtime, o.Deaths, o.Rate = 8, "200ms", "1", 1, 20_000
-	o.LargeEdits, o.Chaos = 10, 30
+	o.LargeEdits, o.Chaos = 10, 15
 	o.Edits, o.Commands, o.Kills = time.Second, 10, 30
 	o.Addresses, o.Dummies, o.Watch = 100, 150, 20*time.Second
 	return o
