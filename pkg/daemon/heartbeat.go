@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/pidfile"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -33,7 +34,7 @@ const (
 const startWait = 30 * time.Second
 
 // PIDFile is the file that holds the daemon's process while it runs.
-func PIDFile(runDir string) string { return runDir + ".pid" }
+func PIDFile(runDir string) string { return pidfile.OfDaemon(runDir) }
 
 // heartbeat is one call of that command.
 type heartbeat struct {

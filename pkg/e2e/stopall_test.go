@@ -47,5 +47,6 @@ func TestStopWithoutAnAnswer(t *testing.T) {
 	c.signal(owner, syscall.SIGKILL)
 	c.says(owner, []string{"ls", "/run/stopping"})
 	c.expectExit(owner, 1, "quorate stop --timeout 100ms", "slow may still run here")
+	c.expectExit(owner, 1, "chmod a+rw /run/heartbeat/quorate.sock; setpriv --reuid 65534 quorate stop", "repeat this as root")
 	c.expectExit(owner, 0, "quorate heartbeat -k 2>/run/said & until grep waiting /run/said; do sleep 0.1; done; rm /run/slow; wait $!")
 }

@@ -2,19 +2,28 @@ package guard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/pidfile"
 )
 
 // AwaitRelease waits until the guard has stopped what a dead daemon has left, and says so on progress. It fails if
-// something remains that the node's policy does not keep. Only root can see such resources.
+// something remains that the node's policy does not keep, or if this account cannot see that.
 func AwaitRelease(ctx context.Context, runDir string, progress io.Writer) error {
 	st := previousState(runDir)
 	if st == nil {
+		_, removed := os.Stat(pidfile.OfDaemon(runDir))
+		if removed == nil && errors.Is(unix.Access(filepath.Join(runDir, lockName), unix.R_OK), os.ErrPermission) {
+			return errors.New("the daemon has died, and only root can see whether its resources still run; repeat this as root")
+		}
 		return nil
 	}
 	defer st.close()

@@ -203,3 +203,6 @@ func End(ctx context.Context, file string, s syscall.Signal) error {
 	}
 	return nil
 }
+
+// OfDaemon returns the pid file of the cluster daemon, which removes it unless it dies.
+func OfDaemon(runDir string) string { return runDir + ".pid" }
