@@ -85,6 +85,7 @@ func (s *scheduler) plan() {
 	s.nodeCriteria()
 	for _, r := range s.resources {
 		s.checkpoint()
+		s.chooseSurplus(r)
 		s.internalConstraints(r)
 	}
 	s.sortColocations()

@@ -118,7 +118,7 @@ type Options struct {
 	// LocalOnly tells that nothing can be executed over connections to remote
 	// nodes and in bundles: they are left as they are, with a warning by id. It also overrides
 	// enable-startup-probes: only probes tell a DC what a daemon has kept over its restart.
-	// And anonymous instances do not trade places.
+	// And anonymous instances do not trade places, and a lower clone-max stops the least needed.
 	LocalOnly bool
 	// Sanitized tells that secrets in the CIB may have been hidden: parameters
 	// that a history calls private are not compared with it.
