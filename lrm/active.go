@@ -51,7 +51,7 @@ func (s *activeSet) begin(op *Op) bool {
 	s.clock++
 	if a := s.m[op.Resource]; a != nil {
 		a.op.Params, a.op.NeverRan, a.op.Incoming, a.confirmed = op.Params, false, op.Name == Incoming, false
-		a.promoted = a.promoted || op.Name == "promote"
+		a.promoted, a.op.Migrated = a.promoted || op.Name == "promote", false
 		return false
 	}
 	s.m[op.Resource] = &activeResource{op: *op, began: s.clock, promoted: op.Name == "promote"}
@@ -135,6 +135,9 @@ func (s *activeSet) end(r *Result) bool {
 	case a != nil && strings.HasPrefix(r.Op.Name, "reload") && known && r.RC == OK:
 		a.op.Params = r.Op.Params // a stop must let go of what it is now
 		return true
+	case a != nil && r.Op.Name == "migrate_to" && r.Succeeded():
+		a.op.Migrated = true
+		return true
 	case a != nil && a.ended == 0:
 		a.ended = s.clock
 	}
@@ -149,6 +152,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	}
 	was := a.op
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
+	a.op.Migrated = false
 	a.op.addWrappers(op.Wrappers...)
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
@@ -161,7 +165,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		}
 	}
 	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+		was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

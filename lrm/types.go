@@ -96,6 +96,8 @@ type Op struct {
 	// RoleLost is the executor's too: a promotion or demotion was killed, or a demotion has failed. It may
 	// still take effect, so a probe cannot tell the role.
 	RoleLost bool `json:",omitempty"`
+	// Migrated is the executor's too: the resource has migrated away, and only the stop that ends the migration is missing.
+	Migrated bool `json:",omitempty"`
 	// Shared tells that no other node takes the resource over, so its stop may leave what KillMode= spares.
 	Shared bool `json:",omitempty"`
 	// cleanedUp is, in the probe after a cleanup, what was known of the resource.
