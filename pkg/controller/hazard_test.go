@@ -29,6 +29,9 @@ func (w *world) configure(oldNew ...string) {
 	v := cib.VersionOf(root)
 	v.Epoch++
 	w.config = cib.WithVersion(root, v)
+	if w.beforeEdit != nil {
+		w.beforeEdit()
+	}
 	for _, n := range w.names() {
 		if w.nodes[n].up {
 			w.nodes[n].m.Configuration(w.now, w.config)

@@ -38,6 +38,9 @@ func merged(old, add *cib.Element) *cib.Element {
 		add = add.WithAttr(pengine.ForgottenAttribute, "true") // only a result takes its place
 	}
 	children := append([]*cib.Element(nil), old.Children...)
+	if agentIn(old) != agentIn(add) && hasRun(old) && slices.ContainsFunc(add.Children, stopsNow) && len(add.Children) == 1 {
+		add = old.WithChildren(add.Children...) // that runs the former agent, whichever its command names
+	}
 next:
 	for _, op := range add.Children {
 		for i, c := range children {
@@ -51,6 +54,11 @@ next:
 		children = append(children, op)
 	}
 	return add.WithChildren(children...)
+}
+
+// stopsNow reports whether an entry is a stop or demotion under way.
+func stopsNow(op *cib.Element) bool {
+	return op.Get("op-status") == "-1" && (op.Get("operation") == "stop" || op.Get("operation") == "demote")
 }
 
 // withoutMigrationBefore drops the migration that a stop has completed, when a probe replaces that stop.

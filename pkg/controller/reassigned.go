@@ -8,14 +8,25 @@ import (
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
-// A resource whose parameters have changed keeps its former address or disk until it has
+// A resource whose parameters or agent have changed keeps its former address, disk or unit until it has
 // stopped, and that may be another resource's by now. Histories hold only digests of
 // parameters, so whatever could have been given them waits.
 
-// outdated reports whether a resource may be active with other parameters than those of a digest.
-func outdated(rsc *cib.Element, digest string) bool {
-	if digest == "" || !hasRun(rsc) || !mayBeActive(rsc) {
+func agentIn(rsc *cib.Element) exclusion.Agent {
+	return exclusion.Agent{Class: rsc.Get("class"), Provider: rsc.Get("provider"), Type: rsc.Get("type")}
+}
+
+func agentFor(a *pengine.GraphAction) exclusion.Agent {
+	return exclusion.Agent{Class: a.Primitive.Class, Provider: a.Primitive.Provider, Type: a.Primitive.Type}
+}
+
+// outdated reports whether a resource may be active with another agent, or with other parameters than those of a digest.
+func outdated(rsc *cib.Element, agent exclusion.Agent, digest string) bool {
+	if !hasRun(rsc) || !mayBeActive(rsc) {
 		return false
+	}
+	if agent.Type != "" && agent != agentIn(rsc) {
+		return true
 	}
 	was := lastOp(rsc).Get("op-digest")
 	for _, op := range rsc.Children { // a stop under way is entered with the new parameters
@@ -23,13 +34,13 @@ func outdated(rsc *cib.Element, digest string) bool {
 			was = op.Get("op-digest")
 		}
 	}
-	return was != "" && was != digest
+	return digest != "" && was != "" && was != digest
 }
 
 // outdatedByRules is outdated for an exclusive resource and the present configuration.
 func (m *Machine) outdatedByRules(rsc *cib.Element) bool {
 	id := configuredName(rsc.ID())
-	return m.rules.Resources[id].Exclusive(false) && outdated(rsc, m.rules.Digests[id])
+	return m.rules.Resources[id].Exclusive(false) && outdated(rsc, m.rules.Agents[id], m.rules.Digests[id])
 }
 
 // exclusiveStart reports whether an action starts what may run on one node only.
@@ -37,14 +48,14 @@ func (m *Machine) exclusiveStart(a *pengine.GraphAction) bool {
 	return a.Kind == pengine.RscOp && a.Operation == "start" && a.Primitive != nil && m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false)
 }
 
-// ranBefore reports whether the resource of a start has been active, and whether with the same parameters.
+// ranBefore reports whether the resource of a start has been active, and whether with the same agent and parameters.
 func (m *Machine) ranBefore(a *pengine.GraphAction) (ran, same bool) {
 	digest := pengine.OpDigest(params(a), false)
 	for _, n := range m.dc.nodes {
 		for _, rsc := range []*cib.Element{n.hist.rsc[a.Primitive.ID], n.last[a.Primitive.ID]} {
 			if hasRun(rsc) {
 				ran = true
-				same = same || slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool {
+				same = same || agentIn(rsc) == agentFor(a) && slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool {
 					return showsActivity(op) && op.Get("op-status") != "-1" && op.Get("op-digest") == digest
 				})
 			}
@@ -73,9 +84,9 @@ func (m *Machine) afterChanges(g *pengine.Graph) {
 	for _, a := range g.Actions {
 		if n := m.dc.byName(a.Node); n != nil && a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil {
 			rsc := n.hist.rsc[a.Primitive.ID]
-			if m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false) && (hasRun(rsc) && m.removed(rsc.ID()) || outdated(rsc, pengine.OpDigest(params(a), false))) {
+			if m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false) && (hasRun(rsc) && m.removed(rsc.ID()) || outdated(rsc, agentFor(a), pengine.OpDigest(params(a), false))) {
 				barrier.Inputs, changed = append(barrier.Inputs, a.ID), append(changed, rsc)
-				place := agentOn{a.Node, a.Primitive.Type}
+				place := agentOn{a.Node, rsc.Get("type")}
 				stops[place] = append(stops[place], a.ID)
 			}
 		}
@@ -129,14 +140,15 @@ func (m *Machine) waitsFor(a *pengine.GraphAction, f formerHolds) bool {
 	return m.mayInherit(a, f.changed) || f.unknown && m.changedSince(a)
 }
 
-// noteEdits remembers whose parameters new rules change.
+// noteEdits remembers whose parameters or agent new rules change.
 func (m *Machine) noteEdits(rules *exclusion.Rules) {
 	if m.rules == nil || rules == nil || m.rules == rules {
 		return
 	}
 	edited := map[string]bool{}
-	for id, digest := range m.rules.Digests {
-		if _, stays := rules.Resources[id]; stays && (m.edited[id] || rules.Digests[id] != digest) {
+	for id, agent := range m.rules.Agents {
+		digest, uniform := m.rules.Digests[id]
+		if _, stays := rules.Resources[id]; stays && (m.edited[id] || rules.Agents[id] != agent || uniform && rules.Digests[id] != digest) {
 			edited[id] = true
 		}
 	}
@@ -150,5 +162,5 @@ func (m *Machine) changedSince(a *pengine.GraphAction) bool {
 		return false
 	}
 	ran, same := m.ranBefore(a)
-	return ran && !same
+	return (ran || m.edited[configuredName(a.Primitive.ID)]) && !same // a change of the agent deletes the histories
 }

@@ -20,6 +20,9 @@ import (
 // world is a cluster of machines in virtual time: messages arrive in order,
 // operations take their time, the policy engine is the real one.
 type world struct {
+	// beforeEdit runs before the nodes get a new configuration, which is when a daemon reads the rules.
+	beforeEdit func()
+
 	succeeds map[string][]string // what the orderings come to, for publish
 
 	t       *testing.T

@@ -49,6 +49,9 @@ func (r Rule) Exclusive(promoted bool) bool { return !r.Shared || promoted && r.
 // Plain reports whether the resource is an address that the kernel can prove to be gone.
 func (r Rule) Plain() bool { return r.Address && !r.ByStop }
 
+// Agent names the agent of a primitive.
+type Agent struct{ Class, Provider, Type string }
+
 // Rules are what a configuration says about the resources of one node.
 type Rules struct {
 	Policy string
@@ -73,6 +76,8 @@ type Rules struct {
 	// Digests are those of the primitives' parameters, as histories have them. Primitives whose
 	// parameters may differ by node or operation have none.
 	Digests map[string]string
+	// Agents are those of the primitives.
+	Agents map[string]Agent
 	// Varied tells that some resource is unmanaged, is [Rule.ByStop] or has a release-timeout.
 	Varied bool
 	// Problems are sentences about values that cannot be used.
@@ -120,7 +125,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	fence := devices.Read(root, res)
 	steps := fence.Orders(node, fence.Action)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, Agents: map[string]Agent{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -146,6 +151,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 			if name := unitName(p, here); name != "" && !everywhere && !r.Resources[p.XMLID()].Address {
 				r.unitNames[p.XMLID()], r.anchors[p.XMLID()] = name, anchors(res, p, nil)
 			}
+			r.Agents[p.XMLID()] = Agent{p.Class(), p.Provider(), p.Type()}
 			if uniform[top.XMLID()] {
 				r.Digests[p.XMLID()] = pengine.OpDigest(p.Params(here), false)
 			}
