@@ -3,6 +3,7 @@ package lrm
 import (
 	"cmp"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"sort"
 	"strings"
@@ -85,6 +86,11 @@ func (l *LRM) environ(op *Op) []string {
 		sort.Strings(names)
 		for _, n := range names {
 			env = append(env, "OCF_RESKEY_"+n+"="+p[n])
+		}
+	}
+	if op.Type == "MailTo" && op.Name == "stop" { // a mailer that waits for its relay during a partition would cost a reset
+		if setsid, err := exec.LookPath("setsid"); err == nil {
+			env = append(env, "MAILCMD="+setsid+" -f mail")
 		}
 	}
 	return append(env, l.cfg.ExtraEnv...)
