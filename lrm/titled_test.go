@@ -1,0 +1,37 @@
+package lrm
+
+import (
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+func TestProbeFindsAServerThatOverwritesItsEnvironment(t *testing.T) {
+	for _, c := range []struct {
+		agent, program string
+		leads          bool
+		want           int
+	}{{"nginx", "nginx", true, 2}, {"redis", "redis-server", true, 2}, {"nginx", "nginx", false, 0}, {"redis", "sshd", true, 0}} {
+		r, dir := newRig(t, nil), t.TempDir()
+		cmd := exec.Command("sh", "-c", `printf $0 >/proc/$$/comm; sleep 1000 & echo $$ >pid; wait`, c.program)
+		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setsid: c.leads, Setpgid: !c.leads}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _, _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL), cmd.Wait() })
+		if autogroupOf(cmd.Process.Pid) == "" && c.leads {
+			t.Skip("SKIPPED: this kernel has no CONFIG_SCHED_AUTOGROUP")
+		}
+		file, config := filepath.Join(dir, "pid"), filepath.Join(dir, "nginx.conf")
+		eventually(t, "the server is launched", func() bool { return pidIn(file) > 0 })
+		r.write(config, "# pid /run/other.pid;\nuser www-data; pid \""+file+"\";")
+		r.script(c.agent, "exit 0")
+		probe := op(c.agent, "monitor")
+		probe.Params = map[string]string{"configfile": config, "rundir": dir, "pidfile_name": "pid"}
+		r.do(probe)
+		if found := r.processesOf(probe.Resource); len(found) != c.want {
+			t.Errorf("%+v: found %v", c, found)
+		}
+	}
+}
