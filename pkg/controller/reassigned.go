@@ -29,10 +29,8 @@ func outdated(rsc *cib.Element, agent exclusion.Agent, digest string) bool {
 		return true
 	}
 	was := lastOp(rsc).Get("op-digest")
-	for _, op := range rsc.Children { // a stop under way is entered with the new parameters
-		if op.ID() == rsc.ID()+"_last_0" && showsActivity(op) && op.Get("operation") != "stop" {
-			was = op.Get("op-digest")
-		}
+	if op := lastResult(rsc); op != nil && showsActivity(op) && op.Get("operation") != "stop" {
+		was = op.Get("op-digest") // a stop under way is entered with the new parameters
 	}
 	return digest != "" && was != "" && was != digest
 }
@@ -71,8 +69,41 @@ func (m *Machine) mayInherit(a *pengine.GraphAction, others []*cib.Element) bool
 	}
 	_, same := m.ranBefore(a)
 	return slices.ContainsFunc(others, func(rsc *cib.Element) bool {
-		return rsc.ID() != a.Primitive.ID && (!same || rsc.Get("type") == a.Primitive.Type)
+		return rsc.ID() != a.Primitive.ID && (!same || rsc.Get("type") == a.Primitive.Type && !m.ranBeside(a, rsc))
 	})
+}
+
+// ranBeside reports whether the resource of a start has run, as it is now configured, since another began.
+// The two then hold different things.
+func (m *Machine) ranBeside(a *pengine.GraphAction, other *cib.Element) bool {
+	id, digest := a.Primitive.ID, pengine.OpDigest(params(a), false)
+	asNow := func(rsc *cib.Element) bool {
+		op := lastResult(rsc)
+		return hasRun(rsc) && op != nil && showsActivity(op) && op.Get("op-digest") == digest && agentIn(rsc) == agentFor(a)
+	}
+	began := number(lastResult(other).Get("last-rc-change"))
+	for _, n := range m.dc.nodes {
+		own, lost := n.hist.rsc[id], n.last[id]
+		if (n.hist.rsc[other.ID()] == other || slices.Contains(n.unreleased, other)) && !wasStarted(own) && !wasStarted(lost) {
+			continue // a probe there may have found the other
+		}
+		// The times come from two clocks, and a lost node's history has no end, so neither counts if the resource was edited last.
+		recent := asNow(own) && number(lastResult(own).Get("last-rc-change")) > began || asNow(lost) && mayBeActive(lost)
+		if asNow(own) && lastResult(own).Get("operation") != "stop" || recent && !m.editedSince(id, other.ID()) {
+			return true
+		}
+	}
+	return false
+}
+
+// lastResult returns the entry of the last start, stop, change of role or probe that has ended, or nil.
+func lastResult(rsc *cib.Element) *cib.Element {
+	for _, op := range rsc.All("lrm_rsc_op") {
+		if op.ID() == rsc.ID()+"_last_0" && op.Get("op-status") != "-1" {
+			return op
+		}
+	}
+	return nil
 }
 
 // afterChanges orders starts after the stops of resources that give up former parameters, be it
@@ -126,7 +157,7 @@ func (m *Machine) heldWithFormer(node string, t exclusion.Terms) (f formerHolds)
 		if _, held := t.Holds[id]; !held || !m.rules.Resources[id].Exclusive(false) {
 			continue
 		}
-		if known := hasRun(rsc); known && (m.removed(id) || m.outdatedByRules(rsc)) || !known && m.edited[id] {
+		if known := hasRun(rsc); known && (m.removed(id) || m.outdatedByRules(rsc)) || !known && m.edited[id] > 0 {
 			f.changed = append(f.changed, rsc)
 		} else if !known {
 			f.unknown = true
@@ -145,14 +176,25 @@ func (m *Machine) noteEdits(rules *exclusion.Rules) {
 	if m.rules == nil || rules == nil || m.rules == rules {
 		return
 	}
-	edited := map[string]bool{}
+	m.edits++
+	edited := map[string]int{}
 	for id, agent := range m.rules.Agents {
 		digest, uniform := m.rules.Digests[id]
-		if _, stays := rules.Resources[id]; stays && (m.edited[id] || rules.Agents[id] != agent || uniform && rules.Digests[id] != digest) {
-			edited[id] = true
+		switch _, stays := rules.Resources[id]; {
+		case !stays:
+		case rules.Agents[id] != agent || uniform && rules.Digests[id] != digest:
+			edited[id] = m.edits
+		case m.edited[id] > 0:
+			edited[id] = m.edited[id]
 		}
 	}
 	m.edited = edited
+}
+
+// editedSince reports whether a resource is known to have been edited, and not before the last edit of another.
+func (m *Machine) editedSince(id, other string) bool {
+	at := m.edited[configuredName(id)]
+	return at > 0 && at >= m.edited[configuredName(other)]
 }
 
 // changedSince reports whether a start has other parameters than its resource has run with. A
@@ -162,5 +204,5 @@ func (m *Machine) changedSince(a *pengine.GraphAction) bool {
 		return false
 	}
 	ran, same := m.ranBefore(a)
-	return (ran || m.edited[configuredName(a.Primitive.ID)]) && !same // a change of the agent deletes the histories
+	return (ran || m.edited[configuredName(a.Primitive.ID)] > 0) && !same // a change of the agent deletes the histories
 }

@@ -110,3 +110,33 @@ func TestOrderingWaitsForTheStopOnALostNode(t *testing.T) {
 	w.pass(time.Minute)
 	w.want("next", "")
 }
+
+// An address that has run beside the former one of a lost node cannot be that address.
+func TestUnchangedResourceMovesBesideAChangedOne(t *testing.T) {
+	w := twoAddresses(t)
+	terms := exclusion.Terms{Holds: map[string]time.Duration{"ip": exclusion.Unbounded}, ByStop: map[string]bool{"ip": true}}
+	w.beforeEdit = func() { w.publish(terms) }
+	w.publish(terms)
+	w.crash("n1", "n2", "n3")
+	w.expired["n1"] = true
+	w.configure(`"10.0.0.1"`, `"10.0.0.3"`)
+	w.pass(5 * time.Second)
+	w.configure(`rsc="other" node="n3"`, `rsc="other" node="n2"`)
+	w.awaitOwners("other", "n2")
+}
+
+// The history on n3 has the very parameters that come back, but from before they were lent.
+func TestParametersThatComeBackWaitForTheirStop(t *testing.T) {
+	w := twoAddresses(t)
+	w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
+	w.configure(`rsc="other" node="n3"`, `rsc="other" node="n2"`)
+	w.awaitOwners("other", "n2")
+	swap := []string{`"10.0.0.1"`, `"spare"`, `"10.0.0.2"`, `"10.0.0.1"`, `"spare"`, `"10.0.0.2"`}
+	w.configure(swap...)
+	w.pass(5 * time.Second)
+	w.nodes["n1"].slow["ip_stop_0"] = 10 * time.Second
+	w.configure(swap...)
+	w.pass(5 * time.Second)
+	w.want("other", "")
+	w.awaitOwners("other", "n2")
+}
