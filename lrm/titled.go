@@ -10,15 +10,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Redis and nginx overwrite their environment with a title. After su, or a start by version 0.2.0, they have
-// no mark either. But each leads a session of its own, in which its workers stay.
+// Redis and nginx overwrite their environment with a title, and Apache's init script clears it. After su, or a start
+// by version 0.2.0, they have no mark either. But each leads a session of its own, in which its workers stay.
 
 // noteTitled records the session of such a server, if its pid file names a process of that program.
 func (l *LRM) noteTitled(op *Op) {
 	var file, program string
 	switch script := op.Class != "ocf"; {
 	case op.Type == "nginx":
-		file, program = nginxPidFile(cmp.Or(op.Params["configfile"], "/etc/nginx/nginx.conf")), "nginx"
+		file, program = settingIn(cmp.Or(op.Params["configfile"], "/etc/nginx/nginx.conf"), nginxPid), "nginx"
+	case op.Type == "apache2" && script:
+		file, program = "/var/run/apache2/apache2.pid", "apache2"
 	case op.Type == "redis" && !script, op.Type == "redis-server" && script:
 		file, program = filepath.Join(cmp.Or(op.Params["rundir"], "/var/run/redis"), cmp.Or(op.Params["pidfile_name"], "redis-server.pid")), "redis-server"
 	default:
@@ -29,13 +31,25 @@ func (l *LRM) noteTitled(op *Op) {
 		return
 	}
 	// A site's own script may use another pid file, so what is found otherwise comes first.
-	if leader, err := unix.Getsid(p.pid); err == nil && leader == p.pid && len(l.processesOf(op.Resource)) == 0 {
+	if leader, err := unix.Getsid(p.pid); err == nil && leader == p.pid && !sharesSession(p) && len(l.processesOf(op.Resource)) == 0 {
 		l.recordDetached(op.Resource, p.pid)
 	}
 }
 
-// nginxPidFile returns the absolute path that a configuration gives the pid file, or "".
-func nginxPidFile(config string) string {
+// sharesSession reports whether another program runs in the session of a server, as when a script
+// has launched a job and then become the server.
+func sharesSession(server procStat) bool {
+	other := func(p *procStat) bool {
+		leader, _ := unix.Getsid(p.pid) // it may have ended
+		return leader == server.pid && p.name != server.name && p.state != "Z"
+	}
+	return len(family(0, other)) > 0
+}
+
+const nginxPid = `(?m)^(?:[^#\n]*[;}])?\s*pid\s+["']?(/[^\s"';]+)`
+
+// settingIn returns what the group of a regular expression matches in a configuration file, or "".
+func settingIn(config, pattern string) string {
 	f, err := os.OpenFile(config, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return ""
@@ -45,7 +59,7 @@ func nginxPidFile(config string) string {
 		return ""
 	}
 	text, _ := io.ReadAll(io.LimitReader(f, 1<<20)) // a part may be enough
-	if m := regexp.MustCompile(`(?m)^(?:[^#\n]*[;}])?\s*pid\s+["']?(/[^\s"';]+)`).FindSubmatch(text); m != nil {
+	if m := regexp.MustCompile(pattern).FindSubmatch(text); m != nil {
 		return string(m[1])
 	}
 	return ""

@@ -9,12 +9,15 @@ import (
 
 func TestProbeFindsAServerThatOverwritesItsEnvironment(t *testing.T) {
 	for _, c := range []struct {
-		agent, program string
-		leads          bool
-		want           int
-	}{{"nginx", "nginx", true, 2}, {"redis", "redis-server", true, 2}, {"nginx", "nginx", false, 0}, {"redis", "sshd", true, 0}} {
+		agent, program, child string
+		leads                 bool
+		want                  int
+	}{
+		{"nginx", "nginx", "nginx", true, 2}, {"redis", "redis-server", "redis-server", true, 2},
+		{"nginx", "nginx", "nginx", false, 0}, {"nginx", "nginx", "job", true, 0}, {"redis", "sshd", "sshd", true, 0},
+	} {
 		r, dir := newRig(t, nil), t.TempDir()
-		cmd := exec.Command("sh", "-c", `printf $0 >/proc/$$/comm; sleep 1000 & echo $$ >pid; wait`, c.program)
+		cmd := exec.Command("sh", "-c", `printf $0 >/proc/$$/comm; mkfifo never; (printf $1 >/proc/self/comm; echo $$ >pid; read x <never) & wait`, c.program, c.child)
 		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setsid: c.leads, Setpgid: !c.leads}
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)

@@ -73,7 +73,6 @@ func installRedis(c *tableCluster, id string) tableService {
 		writers: []writerHistory{c.watch(func(ctx context.Context, n *lab.Node) bool {
 			return answers(ctx, n, 6379, "SET key value\r\n", "+OK")
 		})},
-		warned: true,
 	}
 }
 
