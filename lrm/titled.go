@@ -36,12 +36,13 @@ func (l *LRM) noteTitled(op *Op) {
 	}
 }
 
-// sharesSession reports whether another program runs in the session of a server, as when a script
-// has launched a job and then become the server.
+// sharesSession reports whether more than a server and its workers run in its session, as when a script
+// has launched a job or a second server and then become the server.
 func sharesSession(server procStat) bool {
 	other := func(p *procStat) bool {
 		leader, _ := unix.Getsid(p.pid) // it may have ended
-		return leader == server.pid && p.name != server.name && p.state != "Z"
+		worker := p.name == server.name && p.ppid == server.pid && p.name != "redis-server" // which has none
+		return leader == server.pid && p.pid != server.pid && !worker && p.state != "Z"
 	}
 	return len(family(0, other)) > 0
 }

@@ -13,11 +13,12 @@ func TestProbeFindsAServerThatOverwritesItsEnvironment(t *testing.T) {
 		leads                 bool
 		want                  int
 	}{
-		{"nginx", "nginx", "nginx", true, 2}, {"redis", "redis-server", "redis-server", true, 2},
-		{"nginx", "nginx", "nginx", false, 0}, {"nginx", "nginx", "job", true, 0}, {"redis", "sshd", "sshd", true, 0},
+		{"nginx", "nginx", "nginx", true, 2}, {"redis", "redis-server", "", true, 1}, {"redis", "redis-server", "redis-server", true, 0},
+		{"nginx", "nginx", "nginx", false, 0}, {"nginx", "nginx", "job", true, 0}, {"redis", "sshd", "", true, 0},
 	} {
 		r, dir := newRig(t, nil), t.TempDir()
-		cmd := exec.Command("sh", "-c", `printf $0 >/proc/$$/comm; mkfifo never; (printf $1 >/proc/self/comm; echo $$ >pid; read x <never) & wait`, c.program, c.child)
+		cmd := exec.Command("sh", "-c", `printf $0 >/proc/$$/comm; mkfifo never; serve() { echo $$ >pid; read x <never; }
+if [ $1 ]; then (printf $1 >/proc/self/comm; serve) & wait; else serve; fi`, c.program, c.child)
 		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setsid: c.leads, Setpgid: !c.leads}
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
