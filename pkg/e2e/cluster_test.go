@@ -287,7 +287,7 @@ func (c *cluster) says(name string, argv []string, texts ...string) {
 				return false, r.String()
 			}
 		}
-		return true, ""
+		return len(texts) > 0 || r.code == 0, r.String() // without a text, only its success can be meant
 	})
 }
 

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
@@ -18,6 +20,24 @@ func (c *call) hold(ctx context.Context) (undo func(context.Context) error, err 
 		return c.holdByBan(ctx)
 	}
 	return c.holdByRole(ctx)
+}
+
+// undoPatience is how long the end of a hold waits for the daemon and its quorum.
+const undoPatience = time.Minute
+
+// persist repeats the end of a hold while the cluster cannot be reached, because the resource stays down without it.
+func (c *call) persist(ctx context.Context, undo func(context.Context) error) error {
+	for end, told := time.Now().Add(undoPatience), false; ; time.Sleep(lastPoll) {
+		err := undo(ctx)
+		if !slices.Contains([]int{exitcode.Quorum, exitcode.Disconnect, exitcode.Timeout}, exitcode.Of(err)) || time.Now().After(end) {
+			return err
+		}
+		if !told {
+			c.t.Infof("Waiting for the cluster, to let %s start again\n", c.id)
+			c.t.Flush()
+			told = true
+		}
+	}
 }
 
 // holdByBan keeps the clone off the node, by a constraint that --clear removes, but

@@ -51,7 +51,7 @@ func (c *call) restart(ctx context.Context) error {
 	if err == nil {
 		err = c.awaitStop(ctx, until, affected)
 	}
-	if failed := undo(context.WithoutCancel(ctx)); failed != nil {
+	if failed := c.persist(context.WithoutCancel(ctx), undo); failed != nil {
 		return errors.Join(err, fmt.Errorf("%s may still be kept from running, see quorate why %[1]s: %w", c.id, failed))
 	}
 	if err != nil {
@@ -162,7 +162,9 @@ func (c *call) awaitAll(ctx context.Context, until time.Time, what string, remai
 	var left []string
 	busy := time.Now()
 	_, err := c.await(ctx, until, func() (over bool, err error) {
-		if left, err = remaining(); err != nil || len(left) == 0 {
+		if c.root.Get("have-quorum") == "0" { // such a status does not show what runs elsewhere
+			left = []string{c.id}
+		} else if left, err = remaining(); err != nil || len(left) == 0 {
 			return true, err
 		}
 		todo, err := c.pending(nil)
