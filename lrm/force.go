@@ -128,6 +128,7 @@ func (l *LRM) killProcesses(ctx context.Context, resource string) {
 }
 
 func (l *LRM) killFound(resource string, found []procStat) {
+	l.killTracers(resource, found)
 	if kill(found); len(found) > 0 {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s: killed %d process(es), among them %s [%d]", resource, len(found), clean(found[0].name), found[0].pid))
 	}

@@ -19,6 +19,8 @@ type procStat struct {
 	startTime uint64
 	// loading: it has the memory of a new program, but no code in it yet.
 	loading bool
+	// forked: it has executed no program since it was forked.
+	forked bool
 }
 
 // same tells whether both are one process.
@@ -48,6 +50,9 @@ func parseStat(s string) (procStat, error) {
 	if p.state == "Z" && f[17] != "0" && f[17] != "1" { // only its main thread has ended
 		p.state = "S"
 	}
+	const forkNoExec = 0x40                     // PF_FORKNOEXEC
+	flags, _ := strconv.ParseUint(f[6], 10, 64) // unknown is as none
+	p.forked = flags&forkNoExec != 0
 	var err [4]error
 	p.pid, err[0] = strconv.Atoi(strings.TrimSpace(s[:open]))
 	p.ppid, err[1] = strconv.Atoi(f[1])

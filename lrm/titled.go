@@ -44,7 +44,7 @@ func sharesSession(server procStat) bool {
 		worker := p.name == server.name && p.ppid == server.pid && p.name != "redis-server" // which has none
 		return leader == server.pid && p.pid != server.pid && !worker && p.state != "Z"
 	}
-	return len(family(0, other)) > 0
+	return !server.forked && len(family(0, other)) > 0 // one that has detached itself has launched them all
 }
 
 const nginxPid = `(?m)^(?:[^#\n]*[;}])?\s*pid\s+["']?(/[^\s"';]+)`

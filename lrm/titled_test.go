@@ -39,3 +39,20 @@ if [ $1 ]; then (printf $1 >/proc/self/comm; serve) & wait; else serve; fi`, c.p
 		}
 	}
 }
+
+func TestDetachedServerOwnsAllOfItsSession(t *testing.T) {
+	cmd := exec.Command("perl", "-MPOSIX", "-e", `exit if fork; setsid; system "echo $$ >pid; exec sleep 1000"`)
+	cmd.Dir = t.TempDir()
+	if err := cmd.Run(); err != nil {
+		t.Skipf("SKIPPED: perl cannot be started: %v", err)
+	}
+	var server procStat
+	eventually(t, "the server has launched a helper", func() bool {
+		server, _ = readStat(pidIn(filepath.Join(cmd.Dir, "pid")))
+		return server.pid > 0
+	})
+	t.Cleanup(func() { _ = syscall.Kill(-server.pid, syscall.SIGKILL) })
+	if sharesSession(server) {
+		t.Error("its helper is taken for a stranger")
+	}
+}
