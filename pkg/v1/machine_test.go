@@ -520,3 +520,16 @@ func TestTakeoverRetriesTheRestOfALine(t *testing.T) {
 		t.Errorf("retried %q", retried)
 	}
 }
+
+func TestStandbyEndsWhenItsLineComesBack(t *testing.T) {
+	n := newNode(t, plan(t, lines, hacf.FailbackOff, false), false)
+	n.view("a", "b")
+	for range 2 {
+		n.runs("start IPaddr_10_0_0_1", "start web_10_0_0_1")
+		if refused := n.Standby(n.now, "all"); refused != "" {
+			t.Fatal(refused)
+		}
+		n.hears(t, message{Kind: msgReady})
+		n.runs("stop web_10_0_0_1", "stop IPaddr_10_0_0_1")
+	}
+}

@@ -17,6 +17,7 @@ func (m *Machine) acquiring(l *Line) {
 	}
 	m.unset(StandbyAttribute(l.ID)) // it is this node's again
 	delete(m.stood, l.ID)
+	m.cameBack(l.ID)
 	from := m.owner(l)
 	p := m.peers[from]
 	scope := m.taking[l.ID]

@@ -167,6 +167,14 @@ func (m *Machine) standbyProgress() {
 	m.info("Other node completed standby takeover of %s resources.", s.scope)
 }
 
+// cameBack ends a standby one of whose lines starts here again, as after a failed start on the other node.
+func (m *Machine) cameBack(id string) {
+	if s := m.standby; s != nil && s.granted && s.lines[id] {
+		m.warn("Standby request cancelled: no other node could start %s.", id)
+		m.standby = nil
+	}
+}
+
 func (m *Machine) standbyTimeout() {
 	s := m.standby
 	switch {
