@@ -14,7 +14,7 @@ import (
 // Two Filesystem resources may have one directory, to be used on different nodes. An agent that looks only
 // at the directory takes the mount of one for the other, and its stop then unmounts that.
 
-// occupant returns the other resource whose different device is mounted on the directory of a file system, or "".
+// occupant returns the other resource whose different device is mounted on or below the directory of a file system, or "".
 func (l *LRM) occupant(ctx context.Context, op *Op) string {
 	active := l.journal.activeOps()
 	if slices.ContainsFunc(active, func(o *Op) bool { return o.Resource == op.Resource && o.Mount != "" }) {
@@ -24,8 +24,19 @@ func (l *LRM) occupant(ctx context.Context, op *Op) string {
 		if other.Mount != "" && directoryOf(other) == directoryOf(op) && other.Mount == agents.MountOf(op.Params) && namesOtherDevice(ctx, op, other) {
 			return other.Resource
 		}
+		if op.Name != "monitor" && wouldCover(op, other) {
+			return other.Resource
+		}
 	}
 	return ""
+}
+
+// wouldCover reports whether mounting a file system would hide the mount of another resource, which could then not be unmounted.
+func wouldCover(op, other *Op) bool {
+	if other.Mount == "" || !strings.HasPrefix(directoryOf(other), directoryOf(op)+"/") {
+		return false
+	}
+	return agents.MountOf(op.Params) == "" && agents.MountOf(other.Params) == other.Mount
 }
 
 func directoryOf(op *Op) string {
@@ -66,7 +77,7 @@ func (l *LRM) answerOccupied(ctx context.Context, r *Result) bool {
 	case "monitor":
 		r.RC = NotRunning
 	case "start":
-		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the resource %s has another device mounted on %s: keep the two on different nodes, or choose another directory", other, directoryOf(op))
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the resource %s has another device mounted on or below %s: order the outer one first, keep the two on different nodes, or choose another directory", other, directoryOf(op))
 	}
 	return true
 }

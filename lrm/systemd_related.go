@@ -145,12 +145,18 @@ func (l *LRM) withHandlers(ctx context.Context, b *bus, units []string) ([]strin
 			return nil, err
 		}
 		for _, handler := range handlers {
-			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) && !l.runsAsResource(handler) {
+			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) && !l.runsAsResource(handler) && !l.neededBeyond(ctx, b, handler, units) {
 				units = append(units, handler)
 			}
 		}
 	}
 	return units, nil
+}
+
+// neededBeyond reports whether the stop of a unit would take down a resource that is not among some units.
+func (l *LRM) neededBeyond(ctx context.Context, b *bus, unit string, units []string) bool {
+	users, _ := b.related(ctx, unit, "RequiredBy", "BoundBy", "RequisiteOf") // if that is unknown, it is stopped
+	return slices.ContainsFunc(users, func(user string) bool { return !slices.Contains(units, user) && l.runsAsResource(user) })
 }
 
 func (l *LRM) runsAsResource(unit string) bool {

@@ -133,3 +133,20 @@ printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 func (c *tableCluster) besideSystemd(script string) string {
 	return strings.TrimSpace(c.ok(holder, c.systemd[holder].entering("sh", "-ec", script)...))
 }
+
+// TestHandlerThatAnotherResourceRequires: the stop of an OnFailure= service would take its users down.
+func TestHandlerThatAnotherResourceRequires(t *testing.T) {
+	c := shutdownCluster(t)
+	c.besideSystemd(`cd /etc/systemd/system
+unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
+unit helper; unit client Requires=helper.service; unit watched OnFailure=helper.service`)
+	for _, id := range []string{"client", "watched"} {
+		c.ok(holder, "quorate", "resource", "add", id, "systemd:"+id, "--op", "stop.timeout=16s", "--force")
+	}
+	const invocation = "systemctl show --value -p MainPID client"
+	before := c.besideSystemd(invocation)
+	c.ok(holder, "quorate", "resource", "stop", "watched")
+	if after := c.besideSystemd(invocation); after != before {
+		t.Errorf("the other resource had the process %s, and now %s", before, after)
+	}
+}

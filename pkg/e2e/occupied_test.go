@@ -18,3 +18,14 @@ func TestTwoFileSystemsWithOneDirectory(t *testing.T) {
 	c.expectExit(first, 0, "crm_resource --wait && ls /run/data/one")
 	c.ok(second, "ls", "/run/data/two")
 }
+
+// TestFileSystemDoesNotCoverAnother: a hidden mount cannot be unmounted, so its node would be fenced.
+func TestFileSystemDoesNotCoverAnother(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const node, add = "litsha21", "quorate resource add --force --op start.timeout=8s --avoid litsha22 --avoid litsha23"
+	c.expectExit(node, 0, add+" inner ocf:quorate:Filesystem fstype=tmpfs device=inner directory=/run/data/inner")
+	c.ok(node, "touch", "/run/data/inner/file")
+	c.expectExit(node, 1, add+" outer ocf:quorate:Filesystem fstype=tmpfs device=outer directory=/run/data", "the resource inner has another device mounted")
+	c.expectExit(node, 0, "crm_resource --wait && ls /run/data/inner/file && quorate resource stop inner")
+}
