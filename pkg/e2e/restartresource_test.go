@@ -20,3 +20,13 @@ func TestResourceRestartOutlivesItsDaemon(t *testing.T) {
 	c.start(idle)
 	c.says(owner, []string{"ls", "/run/slow"})
 }
+
+func TestStopThatIsUndoneFails(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner = "litsha21"
+	c.write(owner, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", "litsha22", "--avoid", "litsha23", "--op", "stop.timeout=10m", "--force")
+	c.expectExit(owner, 1, `quorate resource stop slow & until [ -e /run/stopping ]; do sleep 0.1; done
+quorate resource start slow --no-wait; rm /run/slow; wait $!`, "another command has undone this")
+}

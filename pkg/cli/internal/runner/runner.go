@@ -50,7 +50,30 @@ func (r *Runner) Bind(f *pflag.FlagSet) {
 
 // Do runs a request. See [Runner.Run].
 func (r *Runner) Do(ctx context.Context, req edit.Request) (*health.Report, error) {
-	return r.Run(ctx, func(root *cib.Element) (*edit.Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) })
+	work := func(root *cib.Element) (*edit.Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) }
+	report, err := r.Run(ctx, work)
+	if report != nil && err == nil && req.Do == edit.Stop {
+		err = r.stillStored(ctx, work)
+	}
+	return report, err
+}
+
+// stillStored fails if somebody has undone a change, as crm_resource --restart does with a stop.
+func (r *Runner) stillStored(ctx context.Context, work func(*cib.Element) (*edit.Change, error)) error {
+	doc, err := source.Load(ctx, r.Env, source.Source{})
+	if err != nil {
+		return err
+	}
+	change, err := work(doc.Root)
+	if errors.Is(err, edit.ErrUnknown) { // it has been removed
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if len(plan.Diff(plan.Lasting(change.Live), plan.Lasting(change.Want))) > 0 {
+		return fmt.Errorf("%s: another command has undone this; see quorate cib log", change.Title)
+	}
+	return nil
 }
 
 // Run makes the change that work returns for the live document. The report describes the
