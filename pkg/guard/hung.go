@@ -1,8 +1,14 @@
 package guard
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // wakeTime lets a guard run before it is judged. After a freeze of the whole machine it seems hung, and has urgent work.
@@ -21,6 +27,10 @@ func (g *Guard) killWhenHung() {
 		if suspect && silence > allowed && proc != nil && g.proc.CompareAndSwap(proc, nil) {
 			g.log.Error(fmt.Sprintf("the guard (pid %d) has not looked for %v: it is killed and replaced", proc.Pid, silence.Round(time.Millisecond)))
 			_ = proc.Kill() // gone already is as good
+			select {
+			case g.killed <- proc:
+			case <-g.quit:
+			}
 		}
 		suspect = silence > allowed
 		select {
@@ -28,6 +38,42 @@ func (g *Guard) killWhenHung() {
 			return
 		case <-time.After(max(limit-silence, wakeTime)):
 		}
+	}
+}
+
+// awaitEnd waits until a guard has ended. One that was killed does nothing more, but a debugger
+// or stalled storage may delay its end for ever, and it may keep its lock meanwhile.
+func (g *Guard) awaitEnd(cmd *exec.Cmd) error {
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	var overdue <-chan time.Time
+	for {
+		select {
+		case err := <-ended:
+			return err
+		case proc := <-g.killed:
+			if proc == cmd.Process {
+				overdue = time.After(killWait)
+			}
+		case <-overdue:
+			if guarded(g.opts.RunDir) && lockHolder(g.opts.RunDir) == cmd.Process.Pid {
+				_ = os.Remove(filepath.Join(g.opts.RunDir, lockName)) // otherwise the next guard waits for the lock
+			}
+			return errors.New("killed, but not yet gone")
+		}
+	}
+}
+
+// reap waits briefly for the killed guard of the earlier program in this process.
+func reap(pid int) {
+	gone := make(chan struct{})
+	go func() {
+		defer close(gone)
+		_, _ = unix.Wait4(pid, nil, 0, nil) // that of another process is no child
+	}()
+	select {
+	case <-gone:
+	case <-time.After(killWait):
 	}
 }
 

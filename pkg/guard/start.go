@@ -83,6 +83,7 @@ type Guard struct {
 	pipe    atomic.Pointer[os.File]
 	proc    atomic.Pointer[os.Process]
 	missing atomic.Pointer[string] // why no guard runs
+	killed  chan *os.Process       // a hung guard that has got SIGKILL
 	quit    chan struct{}
 	ended   chan struct{}
 }
@@ -150,7 +151,7 @@ func Start(o Options) (*Guard, error) {
 	st.p.fresh.Store(int64(o.Fresh))
 	st.p.pid.Store(int64(os.Getpid()))
 	st.SetEnforce(true)
-	g := &Guard{State: st, Cut: make(chan struct{}, 1), page: page, opts: o, log: o.Logger, quit: make(chan struct{}), ended: make(chan struct{})}
+	g := &Guard{State: st, Cut: make(chan struct{}, 1), page: page, opts: o, log: o.Logger, killed: make(chan *os.Process, 1), quit: make(chan struct{}), ended: make(chan struct{})}
 	old := 0
 	if o.Stop != 0 && guarded(o.RunDir) {
 		old = lockHolder(o.RunDir)
@@ -162,8 +163,7 @@ func Start(o Options) (*Guard, error) {
 	if old != 0 && old != cmd.Process.Pid {
 		// The new one waits for its lock: there is no moment without a guard.
 		_ = syscall.Kill(old, syscall.SIGKILL)
-		var ws unix.WaitStatus
-		_, _ = unix.Wait4(old, &ws, 0, nil) // a child of this process, if it is the same
+		reap(old)
 	}
 	go g.watch(cmd)
 	go g.killWhenHung()
@@ -280,7 +280,7 @@ func (g *Guard) watch(cmd *exec.Cmd) {
 	defer close(g.ended)
 	for {
 		begun := time.Now()
-		err := cmd.Wait()
+		err := g.awaitEnd(cmd)
 		g.proc.Store(nil)
 		select {
 		case <-g.quit:
