@@ -63,10 +63,11 @@ func (l *LRM) endOrphanedWorkers(ctx context.Context, stop Result) bool {
 	left := func() []procStat { return l.processesOf(op.Resource) }
 	found := left()
 	workers := identities(found)
-	if len(workers) == 0 || slices.ContainsFunc(op.Launched, func(id string) bool { return slices.Contains(workers, id) }) {
+	draining := op.Type == "apache2" && pidIn(apachePidFile) == 0 // a graceful stop removes the file first
+	if len(workers) == 0 || !draining && slices.ContainsFunc(op.Launched, func(id string) bool { return slices.Contains(workers, id) }) {
 		return false
 	}
-	l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed, and its main process is gone: its workers are ended, and the stop is repeated", op.Resource))
+	l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed, and its main process is gone or ending: its workers are ended, and the stop is repeated", op.Resource))
 	brief, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	endProcesses(brief, &stop, left, func() { l.killProcesses(ctx, op.Resource) })

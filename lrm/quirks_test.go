@@ -21,24 +21,27 @@ func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {
 	}
 }
 
-func TestStopIsRepeatedWithoutTheWorkersOfACrashedApache(t *testing.T) {
-	for _, crashed := range []bool{true, false} {
+func TestStopIsRepeatedWithoutTheWorkersOfAnEndingServer(t *testing.T) {
+	for _, c := range []struct {
+		script         string
+		crashed, stops bool
+	}{{"nginx", true, true}, {"nginx", false, false}, {"apache2", true, true}, {"apache2", false, pidIn(apachePidFile) == 0}} {
 		r := newRig(t, nil)
-		r.write(filepath.Join(r.root, "init.d", "apache2"), `cd `+r.run+`; exec >/dev/null 2>&1 9>lock
+		r.write(filepath.Join(r.root, "init.d", c.script), `cd `+r.run+`; exec >/dev/null 2>&1 9>lock
 flock -n 9 || exit 1
 [ $1 = start ] || exit 0
 setsid sh -c 'sleep 1000 & echo $$ >pid; wait' &
 until [ -s pid ]; do sleep 0.01; done`)
 		t.Cleanup(func() { kill(r.processesOf("r1")) })
-		o := op("apache2", "start")
+		o := op(c.script, "start")
 		o.Class, o.Provider = "lsb", ""
-		if r.do(o); crashed {
+		if r.do(o); c.crashed {
 			_ = unix.Kill(r.pid(), unix.SIGKILL)
 			eventually(t, "the main process has ended", func() bool { return !alive(r.pid()) })
 		}
 		o.Name = "stop"
-		if res := r.do(o); res.Succeeded() != crashed {
-			t.Errorf("crashed: %t; %+v", crashed, res)
+		if res := r.do(o); res.Succeeded() != c.stops {
+			t.Errorf("%+v: %+v", c, res)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func (l *LRM) noteTitled(op *Op) {
 	case op.Type == "nginx":
 		file, program = settingIn(cmp.Or(op.Params["configfile"], "/etc/nginx/nginx.conf"), nginxPid), "nginx"
 	case op.Type == "apache2" && script:
-		file, program = "/var/run/apache2/apache2.pid", "apache2"
+		file, program = apachePidFile, "apache2"
 	case op.Type == "redis" && !script, op.Type == "redis-server" && script:
 		file, program = filepath.Join(cmp.Or(op.Params["rundir"], "/var/run/redis"), cmp.Or(op.Params["pidfile_name"], "redis-server.pid")), "redis-server"
 	default:
@@ -46,6 +46,8 @@ func sharesSession(server procStat) bool {
 	}
 	return !server.forked && len(family(0, other)) > 0 // one that has detached itself has launched them all
 }
+
+const apachePidFile = "/var/run/apache2/apache2.pid"
 
 const nginxPid = `(?m)^(?:[^#\n]*[;}])?\s*pid\s+["']?(/[^\s"';]+)`
 
