@@ -161,6 +161,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		if l.checkStop(ctx, &r, before); r.Succeeded() && real.Class != "ocf" {
 			l.removeHolds("*", holdName(op.Resource, "*"))
 		}
+		r.Unmounted = l.unmountedWith(op)
 	case op.Name == "start" && !answered(&r):
 		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):

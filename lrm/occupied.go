@@ -33,10 +33,27 @@ func (l *LRM) occupant(ctx context.Context, op *Op) string {
 
 // wouldCover reports whether mounting a file system would hide the mount of another resource, which could then not be unmounted.
 func wouldCover(op, other *Op) bool {
-	if other.Mount == "" || !strings.HasPrefix(directoryOf(other), directoryOf(op)+"/") {
-		return false
+	return mountedBelow(other, op) && agents.MountOf(op.Params) == "" && agents.MountOf(other.Params) == other.Mount
+}
+
+func mountedBelow(inner, outer *Op) bool {
+	return inner.Mount != "" && strings.HasPrefix(directoryOf(inner), directoryOf(outer)+"/")
+}
+
+// unmountedWith returns [Result.Unmounted] for a stop.
+func (l *LRM) unmountedWith(stop *Op) (resources []string) {
+	if !isMount(stop) {
+		return nil
 	}
-	return agents.MountOf(op.Params) == "" && agents.MountOf(other.Params) == other.Mount
+	for _, inner := range l.journal.activeOps() {
+		if !mountedBelow(inner, stop) {
+			continue
+		}
+		if dir, _ := inner.Mount.Dir(); dir == "" { // a probe also settles what is unknown
+			resources = append(resources, inner.Resource)
+		}
+	}
+	return resources
 }
 
 func directoryOf(op *Op) string {

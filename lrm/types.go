@@ -146,6 +146,8 @@ type Result struct {
 	Refused bool
 	// Seen is what was observed after force, or after a stop.
 	Seen Observation
+	// Unmounted are the other active resources whose mounts the stop of a file system has taken with it.
+	Unmounted []string `json:"-"`
 	// unlaunched tells that no process of the agent was started, so none can have been killed.
 	unlaunched bool
 }
