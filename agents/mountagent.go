@@ -250,7 +250,7 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 	sig, word := unix.SIGTERM, "TERM"
 	patience := time.Now().Add(c.stopPatience(20 * time.Second))
 	for try := 0; ; try++ {
-		_, err := c.command(ctx, "umount", dir)
+		_, err := c.command(ctx, "umount", "-c", dir) // without -c it looks at the directory, whose server may hang
 		if err == nil {
 			c.info("unmounted %s successfully", dir)
 			return nil
