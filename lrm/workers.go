@@ -54,6 +54,12 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 	}
 }
 
+// webPatience is how long the leftovers of webServers may take to end. They have no data to save,
+// and the site is down meanwhile.
+const webPatience = 15 * time.Second
+
+var webServers = []string{"apache", "apache2", "httpd", "nginx"}
+
 // effectPatience is how long a service may outlive a stop that only sends a signal. It is short because
 // it also delays the stop of an agent that has launched nothing but a shared daemon.
 const effectPatience = 2 * time.Second
@@ -127,6 +133,9 @@ func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill f
 		_ = unix.Kill(p.pid, unix.SIGCONT) // a suspended one handles no signal
 	}
 	end := killTime(ctx)
+	if slices.Contains(webServers, r.Op.Type) && time.Until(end) > webPatience {
+		end = time.Now().Add(webPatience)
+	}
 	ctx, cancel := withProofTime(ctx)
 	defer cancel()
 	for ; len(left) > 0 && ctx.Err() == nil; left = find() {

@@ -1,10 +1,12 @@
 package lrm
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -90,5 +92,17 @@ func TestStopOfAKnownServersInitScriptLeavesNothing(t *testing.T) {
 		if res := r.do(o); !res.Succeeded() || alive(r.pid()) != (name == "start") {
 			t.Errorf("%s: %q; the server runs: %v", name, res.ExitReason, alive(r.pid()))
 		}
+	}
+}
+
+func TestLeftoverOfAWebServerDoesNotGetALongTimeout(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	defer cancel()
+	defer time.AfterFunc(time.Minute, cancel).Stop()
+	left, stop := []procStat{{pid: 1 << 30}}, Result{Op: op("apache2", "stop")} // no process has that number
+	endProcesses(ctx, &stop, func() []procStat { return left }, func() { left = nil })
+	if len(left) > 0 {
+		t.Error("it was not killed")
 	}
 }
