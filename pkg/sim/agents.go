@@ -359,7 +359,7 @@ func (o *operation) done(timeout bool) {
 		case fails:
 			r.RC = lrm.ErrGeneric
 		case i.rogue: // a second owner that the lie has caused is excused until one of them stops
-			i.rogue = i.elsewhere()
+			i.rogue = i.elsewhere() || i.promoted && slices.ContainsFunc(i.n.s.nodes, func(x *node) bool { return x != i.n && x.res[i.rsc.name].promoted })
 		}
 	case fails, op.Name == "migrate_to" && !o.moved, op.Name == "migrate_from" && !i.active:
 		r.RC = lrm.ErrGeneric

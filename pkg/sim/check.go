@@ -333,6 +333,9 @@ func (c *checker) commanded(d *daemon, op *lrm.Op) {
 		if r.set == i.rsc.set && d.n.res[r.name].stopFailed {
 			return // the stop is tried again when its failure has expired
 		}
+		if r.set == i.rsc.set && d.ctl.Attributes()["fail-count-"+r.name+"#start_0"] == "INFINITY" {
+			return // a failed start bans the node, however late the DC hears of it
+		}
 		if r.set == i.rsc.set && !d.n.res[r.name].active {
 			return // what belongs together is not complete here, and may be elsewhere
 		}
