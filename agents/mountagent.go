@@ -61,6 +61,9 @@ var journals = []string{"ext3", "ext4", "reiserfs", "xfs", "jfs", "btrfs", "bcac
 // resolves itself when mounting.
 func mountPoint(c *request) string {
 	dir := filepath.Clean(c.str("directory"))
+	if mounted, _ := isMounted(dir); mounted { // then it is no link, and a look at it could wait for a hung server
+		return dir
+	}
 	if real, err := filepath.EvalSymlinks(dir); err == nil {
 		return real
 	}
@@ -260,6 +263,11 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 		}
 		// A user that cannot or may not be killed often ends by itself, and a failed stop gets the node fenced.
 		exhausted := (isFalse(force) || try >= termTries+killTries) && time.Now().After(patience)
+		// A process that waits for a hung server is no visible user. Aborting its request is the last resort.
+		if exhausted && !isFalse(force) && forceUnmount(c.Env, dir) == nil {
+			c.info("unmounted %s by force", dir)
+			return nil
+		}
 		if se := (*specError)(nil); errors.As(err, &se) || exhausted {
 			return fmt.Errorf("unmounting %s: %w", dir, err)
 		}
