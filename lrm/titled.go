@@ -40,7 +40,7 @@ func (l *LRM) noteTitled(op *Op) {
 // has launched a job or a second server and then become the server.
 func sharesSession(server procStat) bool {
 	other := func(p *procStat) bool {
-		leader, _ := unix.Getsid(p.pid) // it may have ended
+		leader, _ := unix.Getsid(p.pid)                                                     // it may have ended
 		worker := p.name == server.name && p.ppid == server.pid && p.name != "redis-server" // which has none
 		return leader == server.pid && p.pid != server.pid && !worker && p.state != "Z"
 	}
