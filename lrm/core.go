@@ -113,6 +113,11 @@ func (c *Core) Forget(resource string) {
 		a.cleaned = true
 	}
 	c.dismiss(resource)
+	c.DropHistory(resource)
+}
+
+// DropHistory is [LRM.DropHistory].
+func (c *Core) DropHistory(resource string) {
 	delete(c.hist, resource)
 	c.lost(c.sched.endRecurring(resource))
 }

@@ -166,6 +166,11 @@ func (l *LRM) Forget(resource string) {
 	l.post(func() { l.core.Forget(resource) })
 }
 
+// DropHistory is [LRM.Forget] without the administrator's word that the next probe can be believed.
+func (l *LRM) DropHistory(resource string) {
+	l.post(func() { l.core.DropHistory(resource) })
+}
+
 // Active returns the resources believed active here, in the order of their
 // starts; also those whose start or stop failed.
 func (l *LRM) Active() (out []string) {

@@ -20,6 +20,9 @@ func play(t *testing.T, c *Core, story string) {
 		case "cleanup":
 			c.Forget("a")
 			continue
+		case "reprobe":
+			c.DropHistory("a")
+			continue
 		case "probe", "unmanaged":
 			o.Name, o.Unmanaged = "monitor", name == "unmanaged"
 		case "monitor":
@@ -68,6 +71,9 @@ func TestOnlyAProofReleases(t *testing.T) {
 		"start=0 cleanup probe=U":          {true, OK},
 		"start=0 cleanup unmanaged=U":      {true, OK},
 		"start=0 migrate_to=1 unmanaged=7": {true, ErrGeneric},
+
+		"start=0 reprobe unmanaged=7":            {true, ErrGeneric},
+		"start=0 stop=T reprobe probe=7 +stop=0": {true, ErrGeneric},
 
 		"start=0 migrate_to=0 unmanaged=7 +stop=0": {false, NotRunning},
 		"start=0 migrate_to=0 probe=0 unmanaged=7": {true, ErrGeneric},

@@ -40,6 +40,9 @@ type Cancel struct {
 // Forget asks the local resource manager to clean a resource's history.
 type Forget struct{ Resource string }
 
+// DropHistory is [Forget] where no administrator answers for the next probe.
+type DropHistory struct{ Resource string }
+
 // Schedule asks for a run of the policy engine on Root as of the time At; the answer
 // is Scheduled with the same Serial.
 type Schedule struct {
@@ -108,6 +111,7 @@ func (Send) effect()          {}
 func (Execute) effect()       {}
 func (Cancel) effect()        {}
 func (Forget) effect()        {}
+func (DropHistory) effect()   {}
 func (Schedule) effect()      {}
 func (Certify) effect()       {}
 func (AddNode) effect()       {}

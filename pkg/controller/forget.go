@@ -2,6 +2,7 @@ package controller
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,6 +59,23 @@ func (m *Machine) forgetFailures(resource, operation string) map[string]*string 
 // forgetOne cleans the history of a resource under the very name it is kept.
 func (m *Machine) forgetOne(name string) {
 	m.eraseHistory(name)
+	m.do(Forget{name})
+	m.reportErased(name)
+}
+
+// Reprobe has a resource probed again on this node. Unlike [Machine.Cleanup] it is not the
+// administrator's word, so fail counts stay, and so does a failed stop.
+func (m *Machine) Reprobe(now time.Time, name string) {
+	m.now = now
+	if rsc := m.hist.rsc[name]; rsc == nil || slices.ContainsFunc(rsc.Children, failedStop) {
+		return
+	}
+	m.eraseHistory(name)
+	m.do(DropHistory{name})
+	m.reportErased(name)
+}
+
+func (m *Machine) reportErased(name string) {
 	m.send(m.view.DC, &message{Kind: msgResult, Resource: name, TransitionKey: "cleanup",
 		OpKey: lrm.OpKey(name, "delete", 0), Resources: m.resourceText(name)})
 }
@@ -70,7 +88,6 @@ func (m *Machine) eraseHistory(name string) {
 	if rsc != nil && (mayBeActive(rsc) || rsc.Get(pengine.ForgottenAttribute) != "") && m.rules != nil && !m.removed(name) && len(m.view.Older) == 0 {
 		m.hist.set(rsc.WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
 	}
-	m.do(Forget{name})
 }
 
 // Inherits tells that an earlier daemon has left a resource active. Its history went with that

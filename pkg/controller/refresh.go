@@ -60,6 +60,7 @@ func (m *Machine) forgetMany(resources []string, operation string) {
 	report := &message{Kind: msgForgotten, Names: append(m.hist.instances(resources...), resources...), Attrs: map[string]*string{}}
 	for _, name := range report.Names {
 		m.eraseHistory(name)
+		m.do(Forget{name})
 		report.Resources = append(report.Resources, m.resourceText(name)...) // what is in flight
 	}
 	for _, resource := range resources {

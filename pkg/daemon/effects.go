@@ -293,7 +293,7 @@ func (d *Daemon) result(r *lrm.Result) {
 	for _, id := range r.Unmounted {
 		if d.view.Quorum { // until its next monitor, its users would write to the node's own disk
 			d.log.Warn(fmt.Sprintf("%s was unmounted with %s, and is probed again", id, r.Op.Resource))
-			d.machine.Cleanup(time.Now(), id, d.opts.Self, "")
+			d.machine.Reprobe(time.Now(), id)
 		}
 	}
 	d.node.Result(r)

@@ -131,6 +131,8 @@ func (h *coreHost) Pulse() {
 	}
 }
 
+func (h *coreHost) GuardMissing() bool { return h.guard.Missing() != "" }
+
 func (h *coreHost) SelfFence() { h.guard.State.Fence() }
 
 func (h *coreHost) Intervened() (time.Time, bool) {

@@ -218,7 +218,7 @@ func (x *v1Mode) effects(ctx context.Context) {
 				}
 			case v1.Reprobe:
 				if x.d.view.Quorum {
-					x.d.machine.Cleanup(time.Now(), e.Resource, x.d.opts.Self, "")
+					x.d.machine.Reprobe(time.Now(), e.Resource)
 				}
 			case v1.Die:
 				x.d.die()

@@ -236,6 +236,19 @@ func TestGuardStoppedAlone(t *testing.T) {
 		})
 	}
 	c.logged(owner, "has not looked for")
+	other := "litsha22"
+	if other == owner {
+		other = "litsha21"
+	}
+	for _, missing := range []bool{true, false} {
+		c.until("another member knows whether there is a guard", func() (bool, string) {
+			if missing { // one that dies at once is replaced only after a pause
+				c.sh(owner, "kill -KILL $(cat /var/run/heartbeat/guard.lock)")
+			}
+			r := c.sh(other, "crm_mon -1")
+			return strings.Contains(r.out, owner+" has no guard") == missing, r.String()
+		})
+	}
 	if h := s.History(); len(h) > 1 {
 		t.Errorf("the address moved: %v", h)
 	}

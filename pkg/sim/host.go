@@ -104,7 +104,8 @@ func (d *daemon) Cancel(resource, name string, interval time.Duration) {
 	d.x.dispatch()
 }
 
-func (d *daemon) Forget(resource string) { d.x.core.Forget(resource) }
+func (d *daemon) Forget(resource string)      { d.x.core.Forget(resource) }
+func (d *daemon) DropHistory(resource string) { d.x.core.DropHistory(resource) }
 func (d *daemon) SetLimits(actions int, _ float64) {
 	d.x.core.SetLimit(cmp.Or(actions, defaultActions))
 }
@@ -154,6 +155,8 @@ func (d *daemon) Instruct(plan *exclusion.Plan) error {
 
 func (d *daemon) Pulse()     { d.n.guard.pulse = d.n.local() }
 func (d *daemon) SelfFence() { d.n.guard.selfFence = true }
+
+func (d *daemon) GuardMissing() bool { return !d.n.guard.on && !d.n.arbiter }
 
 func (d *daemon) Intervened() (time.Time, bool) {
 	leaseEnd := d.n.guard.intervened

@@ -60,6 +60,7 @@ type Executor interface {
 	Execute(lrm.Op)
 	Cancel(resource, name string, interval time.Duration)
 	Forget(resource string)
+	DropHistory(resource string)
 	SetLimits(actions int, load float64)
 	Held() []lrm.Leftover
 	StopBy(lrm.StopPlan)
@@ -75,6 +76,8 @@ type Guard interface {
 	Instruct(*exclusion.Plan) error
 	// Pulse shows that this node is following the plan.
 	Pulse()
+	// GuardMissing reports whether the guard has died or hangs, and is not replaced yet.
+	GuardMissing() bool
 	// Intervened returns, once, the end of a lease whose deadline the guard has enforced.
 	Intervened() (leaseEnd time.Time, ok bool)
 	// SelfFence has the watchdog reset the machine when the daemon has ended.

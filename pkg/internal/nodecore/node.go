@@ -197,6 +197,8 @@ func (n *Node) effect(e controller.Effect) {
 	case controller.Forget:
 		n.host.Forget(e.Resource)
 		n.noteStop(e.Resource, 0)
+	case controller.DropHistory:
+		n.host.DropHistory(e.Resource)
 	case controller.Schedule:
 		n.host.Schedule(e)
 	case controller.Certify:

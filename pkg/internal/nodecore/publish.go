@@ -23,9 +23,11 @@ type publisher struct {
 	acked     bool
 	serial    uint64
 	dirty     bool // other terms may be wanted
-	retryAt   time.Time
-	older     []string // of the last view with quorum
-	guardErr  error
+	// guardMissing is published, because only this node can see it.
+	guardMissing bool
+	retryAt      time.Time
+	older        []string // of the last view with quorum
+	guardErr     error
 
 	// starting are the commands that may activate a resource and have no result, by
 	// transition key; deferred are those of them that wait for a publication.
@@ -89,7 +91,9 @@ func (n *Node) wanted() exclusion.Terms {
 	t := n.rules.Want(s, n.exclusive)
 	t.Leaving, t.Left = n.departure.asked || n.departure.released, n.departure.released
 	t.Unhurried, t.Ready = s.Unhurried, s.Unhurried && n.pub.committed.Unhurried
-	t.Unguarded = n.unguarded()
+	if t.Unguarded = n.unguarded(); t.Unguarded == "" && n.pub.guardMissing {
+		t.Unguarded = n.self + " has no guard to stop its resources if its daemon dies; see its log"
+	}
 	if t.Warnings = n.warnings(); t.Left {
 		t.Mode = ""
 	}

@@ -45,6 +45,9 @@ func (n *Node) noteReach(r *lrm.Result) {
 func (n *Node) checkRecording() {
 	err := n.host.Recording()
 	n.pub.dirty, n.unrecorded = n.pub.dirty || (err == nil) != (n.unrecorded == nil), err
+	if missing := n.host.GuardMissing(); missing != n.pub.guardMissing {
+		n.pub.guardMissing, n.pub.dirty = missing, true
+	}
 	if n.pub.guardErr != nil {
 		n.instruct(n.pub.inForce)
 	}
