@@ -93,7 +93,10 @@ func (l *LRM) environ(op *Op) []string {
 			env = append(env, "MAILCMD="+setsid+" -f mail")
 		}
 	}
-	return append(env, l.cfg.ExtraEnv...)
+	if env = append(env, l.cfg.ExtraEnv...); isFull(syslogSocket) { // a stop that waits for syslog would cost a reset
+		env = append(env, "HA_LOGFACILITY=")
+	}
+	return env
 }
 
 // checkNames refuses names that could lead out of the agents' folders, and

@@ -48,7 +48,7 @@ func (l *LRM) remains(ctx context.Context, op *Op, stopFailed bool) string {
 	alive := identities(left)
 	unaffected := stopFailed && !slices.ContainsFunc(op.Launched, func(id string) bool { return !slices.Contains(alive, id) })
 	if !needsMark(op) && !unaffected { // the rest may be a shared daemon
-		left = workersAmong(left, left, op.Launched)
+		left = append(workersAmong(left, left, op.Launched), namesakes(op, left)...)
 	}
 	if len(left) == 0 {
 		return ""

@@ -10,14 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// stopsOneProcess are the OCF agents that look only at one process. That of "anything" may be a
-// wrapper of the server, and PostgreSQL's backends can go on writing after its main process was killed.
-// Web servers and databases are known by a pid file, which may be gone or have another name by now.
-var stopsOneProcess = []string{"anything", "pgsql", "pgsqlms", "apache", "nginx", "mysql", "rsyncd"}
-
-// serverScripts are the init scripts of such servers. They launch nothing that other services share.
-var serverScripts = []string{"postgresql", "apache2", "httpd", "nginx", "mariadb", "mysql", "mysqld", "redis-server", "rsync"}
-
 // beforeStop returns the processes by which [LRM.endLeft] tells the workers of a script's service.
 func (l *LRM) beforeStop(op *Op) []procStat {
 	if op.Name != "stop" || !mayHaveProcesses(op) || needsMark(op) || l.unitOf(op) != "" {
@@ -42,13 +34,17 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 		}
 	case len(before) > 0:
 		unaffected := awaitEffect(ctx, left, before)
-		workers := func() []procStat { return workersAmong(left(), before, op.Launched) }
+		workers := func() []procStat {
+			now := left()
+			orphans := workersAmong(now, before, op.Launched)
+			return append(orphans, without(namesakes(op, now), orphans)...)
+		}
 		found := workers()
 		if now := without(unaffected, found); len(now) > 0 {
 			l.cfg.Logger.Warn(fmt.Sprintf("the agent of %s reports a stop, but has not ended %s [%d], which it had launched", op.Resource, clean(now[0].name), now[0].pid))
 		}
 		if len(found) > 0 {
-			l.cfg.Logger.Info(fmt.Sprintf("%s: ending %d orphaned process(es), among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))
+			l.cfg.Logger.Info(fmt.Sprintf("%s: ending %d remaining process(es), among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))
 		}
 		endProcesses(ctx, r, workers, func() { l.killFound(op.Resource, workers()) })
 	}
@@ -57,8 +53,6 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 // webPatience is how long the leftovers of webServers may take to end. They have no data to save,
 // and the site is down meanwhile.
 const webPatience = 15 * time.Second
-
-var webServers = []string{"apache", "apache2", "httpd", "nginx"}
 
 // effectPatience is how long a service may outlive a stop that only sends a signal. It is short because
 // it also delays the stop of an agent that has launched nothing but a shared daemon.

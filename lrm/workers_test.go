@@ -106,3 +106,17 @@ func TestLeftoverOfAWebServerDoesNotGetALongTimeout(t *testing.T) {
 		t.Error("it was not killed")
 	}
 }
+
+// A script that has lost its pid file reports a stop and does nothing.
+func TestStopEndsTheProgramWithTheScriptsName(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; [ $1 = start ] || exit 0
+cp /bin/sleep svc; ./svc 1000 & echo $! >pid
+(sleep 1000; true) &`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	r.do(op("svc", "start"))
+	res := r.do(op("svc", "stop"))
+	if left := r.processesOf("r1"); !res.Succeeded() || alive(r.pid()) || len(left) != 2 {
+		t.Errorf("%s; left: %v, want only the subshell and its daemon", res.ExitReason, left)
+	}
+}
