@@ -342,6 +342,7 @@ func TestResultsWaitForAReader(t *testing.T) {
 		for i := range 1000 {
 			l.Execute(act(fmt.Sprintf("r%d", i), "start"))
 		}
+		time.Sleep(time.Minute) // of the fake clock: a search for processes pauses for one that is loading a program
 		synctest.Wait()
 		if n := len(l.Active()); n != 1000 {
 			t.Errorf("%d started while nobody reads results", n)

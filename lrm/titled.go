@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -21,6 +22,8 @@ func (l *LRM) noteTitled(op *Op) {
 		file, program = settingIn(cmp.Or(op.Params["configfile"], "/etc/nginx/nginx.conf"), nginxPid), "nginx"
 	case op.Type == "apache2" && script:
 		file, program = apachePidFile, "apache2"
+	case op.Type == "apache" && !script:
+		file, program = pidFileOfApache(op.Params), "apache2"
 	case op.Type == "redis" && !script, op.Type == "redis-server" && script:
 		file, program = filepath.Join(cmp.Or(op.Params["rundir"], "/var/run/redis"), cmp.Or(op.Params["pidfile_name"], "redis-server.pid")), "redis-server"
 	default:
@@ -30,8 +33,14 @@ func (l *LRM) noteTitled(op *Op) {
 	if err != nil || p.name != program || !isOlderThan(&p, file) {
 		return
 	}
+	if marked(p.pid, l.serviceTag(op.Resource)) || autogroupOf(p.pid) == l.detachedGroup(op.Resource) {
+		return // this saves each monitor a search
+	}
+	if leader, err := unix.Getsid(p.pid); err != nil || leader != p.pid || sharesSession(p) {
+		return
+	}
 	// A site's own script may use another pid file, so what is found otherwise comes first.
-	if leader, err := unix.Getsid(p.pid); err == nil && leader == p.pid && !sharesSession(p) && len(l.processesOf(op.Resource)) == 0 {
+	if found := l.processesOf(op.Resource); len(found) == 0 || slices.ContainsFunc(found, p.same) {
 		l.recordDetached(op.Resource, p.pid)
 	}
 }
@@ -48,6 +57,17 @@ func sharesSession(server procStat) bool {
 }
 
 const apachePidFile = "/var/run/apache2/apache2.pid"
+
+// pidFileOfApache returns the pid file of the OCF agent's server if that is written out or Debian's, or "".
+func pidFileOfApache(params map[string]string) string {
+	const debianConfig, debianVariables = "/etc/apache2/apache2.conf", "/etc/apache2/envvars"
+	config := cmp.Or(params["configfile"], debianConfig)
+	file := settingIn(config, `(?mi)^\s*PidFile\s+"?(/[^\s"]+)`)
+	if file == "" && config == debianConfig && cmp.Or(params["envfiles"], debianVariables) == debianVariables {
+		return apachePidFile
+	}
+	return file
+}
 
 const nginxPid = `(?m)^(?:[^#\n]*[;}])?\s*pid\s+["']?(/[^\s"';]+)`
 

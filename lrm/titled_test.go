@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 )
 
 func TestProbeFindsAServerThatOverwritesItsEnvironment(t *testing.T) {
@@ -14,7 +15,7 @@ func TestProbeFindsAServerThatOverwritesItsEnvironment(t *testing.T) {
 		want                  int
 	}{
 		{"nginx", "nginx", "nginx", true, 2}, {"redis", "redis-server", "", true, 1}, {"redis", "redis-server", "redis-server", true, 0},
-		{"nginx", "nginx", "nginx", false, 0}, {"nginx", "nginx", "job", true, 0}, {"redis", "sshd", "", true, 0},
+		{"nginx", "nginx", "nginx", false, 0}, {"nginx", "nginx", "job", true, 0}, {"redis", "sshd", "", true, 0}, {"apache", "apache2", "apache2", true, 2},
 	} {
 		r, dir := newRig(t, nil), t.TempDir()
 		cmd := exec.Command("sh", "-c", `printf $0 >/proc/$$/comm; mkfifo never; serve() { echo $$ >pid; read x <never; }
@@ -29,13 +30,16 @@ if [ $1 ]; then (printf $1 >/proc/self/comm; serve) & wait; else serve; fi`, c.p
 		}
 		file, config := filepath.Join(dir, "pid"), filepath.Join(dir, "nginx.conf")
 		eventually(t, "the server is launched", func() bool { return pidIn(file) > 0 })
-		r.write(config, "# pid /run/other.pid;\nuser www-data; pid \""+file+"\";")
+		r.write(config, "# pid /run/other.pid;\nuser www-data; pid \""+file+"\";\nPidFile "+file)
 		r.script(c.agent, "exit 0")
 		probe := op(c.agent, "monitor")
 		probe.Params = map[string]string{"configfile": config, "rundir": dir, "pidfile_name": "pid"}
-		r.do(probe)
-		if found := r.processesOf(probe.Resource); len(found) != c.want {
-			t.Errorf("%+v: found %v", c, found)
+		for _, probe.Interval = range []time.Duration{0, time.Hour} { // a monitor finds what was restarted by hand
+			r.forgetDetached(probe.Resource)
+			r.do(probe)
+			if found := r.processesOf(probe.Resource); len(found) != c.want {
+				t.Errorf("%+v, interval %v: found %v", c, probe.Interval, found)
+			}
 		}
 	}
 }
