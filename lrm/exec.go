@@ -339,7 +339,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 			said = said[1:]
 		}
 	}}
-	p := &process{file: file, args: args, env: l.environ(op), hide: op.hide, mustLaunch: mustLaunch(op)}
+	p := &process{file: file, args: args, env: l.hideOtherApaches(ctx, op, l.environ(op)), hide: op.hide, mustLaunch: mustLaunch(op)}
 	p.tag = l.tagOf(op)
 	p.marks = p.tag != "" && needsMark(op)
 	p.env = append(p.env, serviceVariable+"="+p.tag)

@@ -19,7 +19,7 @@ func needsMark(op *Op) bool {
 	case "ocf":
 		return slices.Contains(stopsOneProcess, op.Type)
 	case "lsb", "service", "heartbeat":
-		return slices.Contains(serverScripts, op.Type)
+		return slices.Contains(serverScripts, op.Type) || isApacheScript(op)
 	}
 	return false
 }

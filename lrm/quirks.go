@@ -63,7 +63,7 @@ func (l *LRM) endOrphanedWorkers(ctx context.Context, stop Result) bool {
 	left := func() []procStat { return l.processesOf(op.Resource) }
 	found := left()
 	workers := identities(found)
-	draining := op.Type == "apache2" && pidIn(apachePidFile) == 0 // a graceful stop removes the file first
+	draining := isApacheScript(op) && pidIn(apachePidFile(op.Type)) == 0 // a graceful stop removes the file first
 	if len(workers) == 0 || !draining && slices.ContainsFunc(op.Launched, func(id string) bool { return slices.Contains(workers, id) }) {
 		return false
 	}

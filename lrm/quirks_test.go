@@ -25,7 +25,7 @@ func TestStopIsRepeatedWithoutTheWorkersOfAnEndingServer(t *testing.T) {
 	for _, c := range []struct {
 		script         string
 		crashed, stops bool
-	}{{"nginx", true, true}, {"nginx", false, false}, {"apache2", true, true}, {"apache2", false, pidIn(apachePidFile) == 0}} {
+	}{{"nginx", true, true}, {"nginx", false, false}, {"apache2", true, true}, {"apache2", false, pidIn(apachePidFile("apache2")) == 0}} {
 		r := newRig(t, nil)
 		r.write(filepath.Join(r.root, "init.d", c.script), `cd `+r.run+`; exec >/dev/null 2>&1 9>lock
 flock -n 9 || exit 1

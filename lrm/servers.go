@@ -15,9 +15,9 @@ var stopsOneProcess = []string{"anything", "apache", "asterisk", "dhcpd", "dovec
 	"pgsql", "pgsqlms", "postfix", "pound", "proftpd", "Pure-FTPd", "redis", "rsyncd", "slapd", "Squid", "tomcat", "varnish", "vsftpd", "zabbixserver"}
 
 // serverScripts are the init scripts of such servers. They launch nothing that other services share.
-var serverScripts = []string{"postgresql", "apache2", "httpd", "nginx", "mariadb", "mysql", "mysqld", "redis-server", "rsync"}
+var serverScripts = []string{"postgresql", "httpd", "nginx", "mariadb", "mysql", "mysqld", "redis-server", "rsync"}
 
-var webServers = []string{"apache", "apache2", "httpd", "nginx"}
+var webServers = []string{"apache", "httpd", "nginx"}
 
 // processNameLimit is the length to which Linux shortens the name of a process.
 const processNameLimit = 15

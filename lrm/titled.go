@@ -20,8 +20,8 @@ func (l *LRM) noteTitled(op *Op) {
 	switch script := op.Class != "ocf"; {
 	case op.Type == "nginx":
 		file, program = settingIn(cmp.Or(op.Params["configfile"], "/etc/nginx/nginx.conf"), nginxPid), "nginx"
-	case op.Type == "apache2" && script:
-		file, program = apachePidFile, "apache2"
+	case isApacheScript(op):
+		file, program = apachePidFile(op.Type), "apache2"
 	case op.Type == "apache" && !script:
 		file, program = pidFileOfApache(op.Params), "apache2"
 	case op.Type == "redis" && !script, op.Type == "redis-server" && script:
@@ -54,19 +54,6 @@ func sharesSession(server procStat) bool {
 		return leader == server.pid && p.pid != server.pid && !worker && p.state != "Z"
 	}
 	return !server.forked && len(family(0, other)) > 0 // one that has detached itself has launched them all
-}
-
-const apachePidFile = "/var/run/apache2/apache2.pid"
-
-// pidFileOfApache returns the pid file of the OCF agent's server if that is written out or Debian's, or "".
-func pidFileOfApache(params map[string]string) string {
-	const debianConfig, debianVariables = "/etc/apache2/apache2.conf", "/etc/apache2/envvars"
-	config := cmp.Or(params["configfile"], debianConfig)
-	file := settingIn(config, `(?mi)^\s*PidFile\s+"?(/[^\s"]+)`)
-	if file == "" && config == debianConfig && cmp.Or(params["envfiles"], debianVariables) == debianVariables {
-		return apachePidFile
-	}
-	return file
 }
 
 const nginxPid = `(?m)^(?:[^#\n]*[;}])?\s*pid\s+["']?(/[^\s"';]+)`

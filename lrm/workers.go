@@ -127,7 +127,7 @@ func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill f
 		_ = unix.Kill(p.pid, unix.SIGCONT) // a suspended one handles no signal
 	}
 	end := killTime(ctx)
-	if slices.Contains(webServers, r.Op.Type) && time.Until(end) > webPatience {
+	if (slices.Contains(webServers, r.Op.Type) || isApacheScript(&r.Op)) && time.Until(end) > webPatience {
 		end = time.Now().Add(webPatience)
 	}
 	ctx, cancel := withProofTime(ctx)
