@@ -65,12 +65,15 @@ func (l *LRM) noteDetached(op *Op) {
 
 // recordDetached writes the session of a process where the guard and a later daemon find it too.
 func (l *LRM) recordDetached(resource string, pid int) {
-	group := autogroupOf(pid)
+	l.recordGroup(resource, autogroupOf(pid), nil)
+}
+
+func (l *LRM) recordGroup(resource, group string, kept []string) {
 	if group == "" || group == autogroupOf(os.Getpid()) {
 		return
 	}
 	l.forgetDetached(resource)
-	if err := os.Symlink(bootID()+group, l.detachedRecord(resource)); err != nil {
+	if err := os.Symlink(bootID()+strings.Join(append(kept, group), " "), l.detachedRecord(resource)); err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("the workers of %s may not be found: %v", resource, err))
 	}
 }
@@ -103,11 +106,11 @@ func (l *LRM) forgetDetached(resource string) {
 	_ = os.Remove(l.detachedRecord(resource)) // one that stays names an empty session
 }
 
-// detachedGroup returns the recorded session of a resource, or "".
-func (l *LRM) detachedGroup(resource string) string {
-	record, err := os.Readlink(l.detachedRecord(resource))
-	if err != nil {
-		return ""
+// detachedGroups returns the recorded sessions of a resource.
+func (l *LRM) detachedGroups(resource string) []string {
+	record, _ := os.Readlink(l.detachedRecord(resource)) // most have none
+	if groups, thisBoot := strings.CutPrefix(record, bootID()); thisBoot {
+		return strings.Fields(groups)
 	}
-	return strings.TrimPrefix(record, bootID()) // that of an earlier boot matches no process
+	return nil
 }

@@ -49,10 +49,10 @@ func TestStartOfAnythingHasItsOwnSession(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("anything", "[ $1 = start ] || exit 0; env -i sleep 1000 >/dev/null 2>&1 & echo $! >"+r.run+"/pid")
 	r.do(op("anything", "start"))
-	if got, want := r.detachedGroup("r1"), autogroupOf(r.pid()); got != want || got == "" {
+	if got, want := r.detachedGroups("r1"), autogroupOf(r.pid()); len(got) != 1 || got[0] != want {
 		t.Errorf("recorded %q, want %q", got, want)
 	}
-	if r.do(op("anything", "stop")); alive(r.pid()) || r.detachedGroup("r1") != "" {
+	if r.do(op("anything", "stop")); alive(r.pid()) || len(r.detachedGroups("r1")) > 0 {
 		t.Error("the stop has left the process or the record")
 	}
 }

@@ -133,7 +133,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.awaitThaw(ctx, r.Op)
 	}
 	defer l.keepStopping(ctx, r.Op)()
-	before := l.beforeStop(op)
+	before, afterStop := l.beforeStop(op), l.watchTitled(*op, pidFilePatience)
 	switch {
 	case obstacle != "":
 		r.RC, r.Status, r.Seen, r.ExitReason = ErrGeneric, Done, Present, obstacle
@@ -158,6 +158,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	}
 	switch {
 	case op.Name == "stop":
+		afterStop()
 		if l.checkStop(ctx, &r, before); r.Succeeded() && real.Class != "ocf" {
 			l.removeHolds("*", holdName(op.Resource, "*"))
 		}

@@ -136,14 +136,14 @@ func (l *LRM) killFound(resource string, found []procStat) {
 
 // processesOf returns the live processes that operations of a resource have left running.
 func (l *LRM) processesOf(resource string) []procStat {
-	tag, session := l.serviceTag(resource), l.detachedGroup(resource)
+	tag, sessions := l.serviceTag(resource), l.detachedGroups(resource)
 	var pids []string
 	for _, g := range serviceCgroups(tag) {
 		pids = append(pids, g.members()...)
 	}
 	found := family(0, func(p *procStat) bool {
 		return slices.Contains(pids, strconv.Itoa(p.pid)) || marked(p.pid, tag) || l.tagged(p.pid, tag, resource) ||
-			session != "" && autogroupOf(p.pid) == session
+			len(sessions) > 0 && slices.Contains(sessions, autogroupOf(p.pid))
 	})
 	return slices.DeleteFunc(found, func(p procStat) bool { return p.state == "Z" || p.pid == os.Getpid() })
 }

@@ -36,7 +36,7 @@ func checkIPv6Monitor(r *Result) {
 
 // clearForStop removes what has made a stop fail, and reports whether that is worth repeating.
 func (l *LRM) clearForStop(ctx context.Context, r Result) bool {
-	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || l.endOrphanedWorkers(ctx, r))
+	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || l.endOrphanedWorkers(ctx, r) || l.shutDownMySQL(ctx, r))
 }
 
 // removeDeadInterface removes the interface of a resource if it has no carrier, without which its agent refuses to.
@@ -73,4 +73,28 @@ func (l *LRM) endOrphanedWorkers(ctx context.Context, stop Result) bool {
 	endProcesses(brief, &stop, left, func() { l.killProcesses(ctx, op.Resource) })
 	awaitReaped(found)
 	return ctx.Err() == nil
+}
+
+// shutDownMySQL asks a server by TERM for the orderly shutdown that its init script could not ask for,
+// which needs a free connection and a valid password. It reports whether the server has ended in the stop's time.
+func (l *LRM) shutDownMySQL(ctx context.Context, stop Result) bool {
+	op := &stop.Op
+	if op.Class == "ocf" || !needsMark(op) || l.unitOf(op) != "" {
+		return false
+	}
+	servers := func() []procStat {
+		return slices.DeleteFunc(l.processesOf(op.Resource), func(p procStat) bool { return p.name != "mariadbd" && p.name != "mysqld" })
+	}
+	found := servers()
+	for _, p := range found {
+		l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed: %s [%d] gets TERM, and the stop is repeated if it ends", op.Resource, p.name, p.pid))
+		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
+	}
+	for end := stop.LastRun.Add(op.Timeout); len(found) > 0 && ctx.Err() == nil && time.Now().Before(end); time.Sleep(proofPause) {
+		if len(servers()) == 0 {
+			awaitReaped(found)
+			return true
+		}
+	}
+	return false
 }

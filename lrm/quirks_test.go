@@ -45,3 +45,19 @@ until [ -s pid ]; do sleep 0.01; done`)
 		}
 	}
 }
+
+func TestMySQLWithoutAFreeConnectionIsShutDownBySignal(t *testing.T) {
+	r := newRig(t, nil)
+	r.write(filepath.Join(r.run, "mariadbd"), `trap "touch flushed; exit" TERM; touch there; while :; do sleep 0.01; done`)
+	r.write(filepath.Join(r.root, "init.d", "mariadb"), `cd `+r.run+`; exec >/dev/null 2>&1
+if [ $1 = start ]; then ./mariadbd & else [ -e flushed ]; fi`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	for _, name := range []string{"start", "stop"} {
+		o := op("mariadb", name)
+		o.Class, o.Provider = "lsb", ""
+		if res := r.do(o); !res.Succeeded() {
+			t.Fatalf("%s: %+v", name, res)
+		}
+		eventually(t, "the server has run", r.made)
+	}
+}

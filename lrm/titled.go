@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,8 +15,8 @@ import (
 // Redis and nginx overwrite their environment with a title, and Apache's init script clears it. After su, or a start
 // by version 0.2.0, they have no mark either. But each leads a session of its own, in which its workers stay.
 
-// noteTitled records the session of such a server, if its pid file names a process of that program.
-func (l *LRM) noteTitled(op *Op) {
+// untrackedServer returns such a server by its pid file, if it has a session to itself that is not recorded, and no mark.
+func (l *LRM) untrackedServer(op *Op) (procStat, bool) {
 	var file, program string
 	switch script := op.Class != "ocf"; {
 	case op.Type == "nginx":
@@ -27,21 +28,52 @@ func (l *LRM) noteTitled(op *Op) {
 	case op.Type == "redis" && !script, op.Type == "redis-server" && script:
 		file, program = filepath.Join(cmp.Or(op.Params["rundir"], "/var/run/redis"), cmp.Or(op.Params["pidfile_name"], "redis-server.pid")), "redis-server"
 	default:
-		return
+		return procStat{}, false
 	}
 	p, err := readStat(pidIn(file))
-	if err != nil || p.name != program || !isOlderThan(&p, file) {
-		return
+	if err != nil || p.name != program || !isOlderThan(&p, file) || marked(p.pid, l.serviceTag(op.Resource)) ||
+		slices.Contains(l.detachedGroups(op.Resource), autogroupOf(p.pid)) {
+		return p, false
 	}
-	if marked(p.pid, l.serviceTag(op.Resource)) || autogroupOf(p.pid) == l.detachedGroup(op.Resource) {
-		return // this saves each monitor a search
+	leader, err := unix.Getsid(p.pid)
+	return p, err == nil && leader == p.pid && !sharesSession(p)
+}
+
+// noteTitled records the session of such a server.
+func (l *LRM) noteTitled(op *Op) {
+	if p, ok := l.untrackedServer(op); ok {
+		// A site's own script may use another pid file, so what is found otherwise comes first.
+		if found := l.processesOf(op.Resource); len(found) == 0 || slices.ContainsFunc(found, p.same) {
+			l.recordDetached(op.Resource, p.pid)
+		}
 	}
-	if leader, err := unix.Getsid(p.pid); err != nil || leader != p.pid || sharesSession(p) {
-		return
+}
+
+// pidFilePatience is how long a stop waits for the files of its server, which may be on stalled storage.
+const pidFilePatience = 250 * time.Millisecond
+
+// watchTitled looks for a server that was restarted by hand before a stop. The returned function
+// records its session if the stop has ended it, which shows that it was the resource's.
+func (l *LRM) watchTitled(op Op, patience time.Duration) (afterStop func()) {
+	nothing := func() {}
+	if op.Name != "stop" || !needsMark(&op) || l.unitOf(&op) != "" {
+		return nothing
 	}
-	// A site's own script may use another pid file, so what is found otherwise comes first.
-	if found := l.processesOf(op.Resource); len(found) == 0 || slices.ContainsFunc(found, p.same) {
-		l.recordDetached(op.Resource, p.pid)
+	answer := make(chan func(), 1)
+	go func() {
+		p, ok := l.untrackedServer(&op)
+		group := autogroupOf(p.pid)
+		answer <- func() {
+			if now, err := readStat(p.pid); ok && (err != nil || !p.same(now) || now.state == "Z") {
+				l.recordGroup(op.Resource, group, l.detachedGroups(op.Resource))
+			}
+		}
+	}()
+	select {
+	case afterStop = <-answer:
+		return afterStop
+	case <-time.After(patience):
+		return nothing
 	}
 }
 

@@ -41,6 +41,21 @@ if [ $1 ]; then (printf $1 >/proc/self/comm; serve) & wait; else serve; fi`, c.p
 				t.Errorf("%+v, interval %v: found %v", c, probe.Interval, found)
 			}
 		}
+		if c.want < 2 {
+			continue
+		}
+		all, stop := r.processesOf(probe.Resource), op(c.agent, "stop")
+		stop.Params = probe.Params
+		r.forgetDetached(probe.Resource)
+		afterStop := r.watchTitled(stop, time.Minute)
+		if afterStop(); len(r.processesOf(probe.Resource)) > 0 {
+			t.Errorf("%+v: a server that the stop has not ended counts as the resource's", c)
+		}
+		kill(topmost(all))
+		eventually(t, "the worker of the stopped server is found", func() bool {
+			afterStop()
+			return len(r.processesOf(probe.Resource)) == 1
+		})
 	}
 }
 
