@@ -209,7 +209,7 @@ func (m *Machine) SetPlan(now time.Time, p *Plan) {
 	for i := range p.Lines {
 		l := &p.Lines[i]
 		known[l.ID] = true
-		if p.Manual && l.Node == m.cfg.Self && !m.elsewhere(l.ID) {
+		if p.Manual && l.Node == m.cfg.Self && !m.elsewhere(l.ID) && !m.orphans[l.ID] {
 			m.set(TakeAttribute(l.ID))
 		}
 	}
@@ -434,7 +434,10 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		}
 		m.active[r.Op.Resource] = true
 	}
-	m.probed[r.Op.Resource] = true
+	if !m.probed[r.Op.Resource] {
+		m.probed[r.Op.Resource] = true
+		m.lookForOrphans() // a restarted daemon knows only now what runs here
+	}
 	if !m.touched(l) {
 		delete(m.losing, l.ID)
 	}

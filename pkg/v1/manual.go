@@ -2,16 +2,17 @@ package v1
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/pkg/hacf"
 )
 
 // heldElsewhere is told that another node holds a line: where takeover is manual
 // this node may not take it by itself any more, but for what prefers it and is
-// to come back.
+// to come back, or is being handed over.
 func (m *Machine) heldElsewhere(id string) {
 	delete(m.orphans, id)
-	if !m.cfg.Plan.Manual {
+	if !m.cfg.Plan.Manual || m.taking[id] != "" {
 		return
 	}
 	l := m.byID(id)
@@ -34,7 +35,8 @@ func (m *Machine) lookForOrphans() {
 			delete(m.orphans, l.ID)
 			continue
 		}
-		if !m.orphans[l.ID] {
+		unknown := m.cfg.Inherited && slices.ContainsFunc(l.Members, func(r string) bool { return !m.probed[r] })
+		if !m.orphans[l.ID] && !unknown {
 			m.orphans[l.ID] = true
 			m.log(LevelCritical, "heartbeat", "%s", m.orphanSentence(l, owner))
 		}

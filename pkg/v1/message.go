@@ -108,6 +108,9 @@ func (m *Machine) resources(p *peer, msg *message) {
 	for _, id := range msg.Held {
 		now[id] = true
 		m.holder[id] = p.name
+		if msg.Stable { // any standby of that node is over
+			delete(m.taking, id)
+		}
 		m.heldElsewhere(id)
 	}
 	p.held = now

@@ -65,6 +65,9 @@ func (c *cluster) fromHaresources() bool {
 func (c *cluster) failedCheck(id string, n pengine.Node, constraint string) Reason {
 	r := Reason{Node: n.Name(), Resource: id, Cause: finding.CheckFails, early: len(c.settling[n.Name()]) > 0,
 		Remedy: fmt.Sprintf("repair on %s what sets %s", n.Name(), strings.Join(c.watches[constraint], ", "))}
+	if c.fromHaresources() {
+		r.Remedy = "run hb_takeover on " + n.Name() + " when it is to take over"
+	}
 	var values []string
 	for _, name := range c.watches[constraint] {
 		value, set := n.Attrs()[name]
