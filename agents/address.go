@@ -99,17 +99,15 @@ func (k *host) serves(ip netip.Addr) bool {
 func (k *host) place(s ipSpec) (netlink.Link, int, error) {
 	best, bestBits, bestMetric := 0, -1, 0
 	if s.nic == "" || s.bits < 0 {
-		routes, err := k.h.RouteList(nil, family(s.ip))
+		ip := s.ip.AsSlice()
+		routes, err := k.routesIn(family(s.ip), unix.RT_TABLE_MAIN, anyProtocol, func(r netlink.Route) bool { return r.Dst == nil || r.Dst.Contains(ip) })
 		if err != nil {
-			return nil, 0, fmt.Errorf("reading routes: %w", err)
+			return nil, 0, err
 		}
 		for _, r := range routes {
 			bits := 0
 			if r.Dst != nil {
 				bits, _ = r.Dst.Mask.Size()
-				if !r.Dst.Contains(s.ip.AsSlice()) {
-					continue
-				}
 			}
 			idx := r.LinkIndex
 			if idx == 0 && len(r.MultiPath) > 0 {

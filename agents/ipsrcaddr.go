@@ -63,7 +63,9 @@ func newIPsrcaddr() *standard {
 				if err != nil {
 					return err
 				}
-				if err := s.removeCopies(k); err != nil || a == nil {
+				copies, err := s.relevant(k, sourceProtocol)
+				copied := slices.ContainsFunc(copies, func(r netlink.Route) bool { return leadsTo(r, s.dst) && s.isSourceOf(r) })
+				if err = errors.Join(err, s.removeCopies(k)); err != nil || a == nil || copied {
 					return err
 				}
 				// Debian's agent and versions up to 0.2.0 changed the node's own routes.
@@ -146,6 +148,14 @@ func (s srcSpec) address(k *host) (*kernelAddr, error) {
 	return &list[0], nil
 }
 
+// relevant lists, of one protocol, the copies and the routes to the destination or to the address.
+func (s srcSpec) relevant(k *host, protocol netlink.RouteProtocol) ([]netlink.Route, error) {
+	ip, dst := s.ip.AsSlice(), s.dst.Addr().AsSlice()
+	return k.routesIn(family(s.ip), s.table, protocol, func(r netlink.Route) bool {
+		return r.Protocol == sourceProtocol || r.Dst == nil || r.Dst.Contains(ip) || r.Dst.Contains(dst)
+	})
+}
+
 // routes returns the routes to a destination without the copies: those with the lowest metric
 // and, unless all is set, with the metric and protocol asked for.
 func (s srcSpec) routes(table []netlink.Route, dst netip.Prefix, all bool) (out []netlink.Route) {
@@ -178,7 +188,7 @@ func (s srcSpec) covered(table []netlink.Route, r netlink.Route) bool {
 // isSource tells whether packets to the destination come from the address. A copy whose route
 // has changed or gone does not count, so that a restart makes a new one.
 func (s srcSpec) isSource(k *host) (bool, error) {
-	table, err := k.routesIn(family(s.ip), s.table)
+	table, err := s.relevant(k, anyProtocol)
 	own := s.routes(table, s.dst, false)
 	for _, x := range table {
 		if x.Protocol == sourceProtocol && s.isSourceOf(x) && leadsTo(x, s.dst) && !slices.ContainsFunc(table, func(r netlink.Route) bool {
@@ -210,7 +220,7 @@ func (s srcSpec) addCopies(k *host, a *kernelAddr) error {
 			return err
 		}
 	}
-	table, err := k.routesIn(family(s.ip), s.table)
+	table, err := s.relevant(k, anyProtocol)
 	if err != nil {
 		return err
 	}
@@ -233,7 +243,7 @@ func (s srcSpec) addCopies(k *host, a *kernelAddr) error {
 // removeCopies removes the copies for the destination, and that for the address's own network
 // unless it also serves a resource with another destination.
 func (s srcSpec) removeCopies(k *host) error {
-	table, err := k.routesIn(family(s.ip), s.table)
+	table, err := s.relevant(k, sourceProtocol)
 	var mine, subnet []netlink.Route
 	shared := false
 	for _, r := range table {
@@ -264,7 +274,7 @@ func (s srcSpec) convert(k *host) error {
 	if err != nil || a == nil || !s.ip.Is4() || a.flags&unix.IFA_F_SECONDARY == 0 { // no other address could be the source
 		return err
 	}
-	table, err := k.routesIn(family(s.ip), s.table)
+	table, err := s.relevant(k, anyProtocol)
 	if own := s.routes(table, s.dst, false); err != nil || len(own) == 0 || !s.isSourceOf(own[0]) {
 		return err
 	}
@@ -277,7 +287,7 @@ func (s srcSpec) resetSource(k *host, a *kernelAddr) error {
 	if err != nil {
 		return err
 	}
-	table, err := k.routesIn(family(s.ip), s.table)
+	table, err := s.relevant(k, anyProtocol)
 	if err != nil {
 		return err
 	}

@@ -118,7 +118,7 @@ func (u *routeUser) readClaims() error {
 // find returns the route of the kernel that is the wanted one, or nil. Unless it is claimed,
 // it must have that protocol.
 func (u *routeUser) find(protocol netlink.RouteProtocol) (found *netlink.Route, err error) {
-	list, err := u.k.routesBeside(u.want)
+	list, err := u.candidates(protocol)
 	lowest := u.want.Priority
 	if u.want.Family == netlink.FAMILY_V6 {
 		lowest = freeMetric(list, lowest)
@@ -134,6 +134,18 @@ func (u *routeUser) find(protocol netlink.RouteProtocol) (found *netlink.Route, 
 		}
 	}
 	return found, err
+}
+
+// candidates lists the routes that find must see. Those of other protocols matter only if one of
+// them is claimed, or for the metric of an unclaimed IPv6 route.
+func (u *routeUser) candidates(protocol netlink.RouteProtocol) ([]netlink.Route, error) {
+	if u.claim == "" || u.claim == noRoute || strings.Contains(u.claim, fmt.Sprintf(" proto %d ", int(protocol))) {
+		list, err := u.k.routesBeside(u.want, protocol)
+		if len(list) == 0 || u.want.Family == netlink.FAMILY_V4 || slices.ContainsFunc(list, func(x netlink.Route) bool { return routeKey(x) == u.claim }) {
+			return list, err
+		}
+	}
+	return u.k.routesBeside(u.want, anyProtocol)
 }
 
 // noRoute is the claim of a resource that has been started by this version, but has no route.
@@ -170,9 +182,9 @@ func (u *routeUser) reload() error {
 	if now, _, err := readState(u.file); err != nil || now == former {
 		return err
 	}
-	list, err := u.k.routesIn(u.want.Family, unix.RT_TABLE_UNSPEC)
-	if i := slices.IndexFunc(list, func(x netlink.Route) bool { return routeKey(x) == former }); i >= 0 {
-		return u.release(list[i])
+	list, err := u.k.routesIn(u.want.Family, unix.RT_TABLE_UNSPEC, anyProtocol, func(x netlink.Route) bool { return routeKey(x) == former })
+	if len(list) > 0 {
+		return u.release(list[0])
 	}
 	return err
 }

@@ -18,10 +18,24 @@ const (
 	sourceProtocol netlink.RouteProtocol = 114
 )
 
-// routesIn lists a routing table in the kernel's order, in a form that can be added again.
-func (k *host) routesIn(family, table int) (list []netlink.Route, err error) {
+const anyProtocol netlink.RouteProtocol = unix.RTPROT_UNSPEC
+
+// routesIn lists some routes of a table in the kernel's order, in a form that can be added again.
+// A router's table takes seconds to read, unless the kernel filters it by a protocol.
+func (k *host) routesIn(family, table int, protocol netlink.RouteProtocol, keep func(netlink.Route) bool) (list []netlink.Route, err error) {
+	if protocol != anyProtocol && k.h.SetStrictCheck(true) == nil { // Linux before 4.20 sends all
+		defer k.h.SetStrictCheck(false)
+	}
 	for range 10 {
-		if list, err = k.h.RouteListFiltered(family, &netlink.Route{Table: table}, netlink.RT_FILTER_TABLE); !errors.Is(err, netlink.ErrDumpInterrupted) {
+		list = nil
+		// The request names no table, because one that does not exist yet would be an error.
+		err = k.h.RouteListFilteredIter(family, &netlink.Route{Protocol: protocol}, netlink.RT_FILTER_TABLE, func(r netlink.Route) bool {
+			if (table == unix.RT_TABLE_UNSPEC || r.Table == table) && (protocol == anyProtocol || r.Protocol == protocol) && keep(r) {
+				list = append(list, r)
+			}
+			return true
+		})
+		if !errors.Is(err, netlink.ErrDumpInterrupted) {
 			break
 		}
 	}
@@ -37,18 +51,17 @@ func (k *host) routesIn(family, table int) (list []netlink.Route, err error) {
 	return list, nil
 }
 
-// routesBeside lists the routes with the table and destination of r.
-func (k *host) routesBeside(r netlink.Route) ([]netlink.Route, error) {
-	list, err := k.routesIn(r.Family, r.Table)
+// routesBeside lists the routes of a protocol with the table and destination of r.
+func (k *host) routesBeside(r netlink.Route, protocol netlink.RouteProtocol) ([]netlink.Route, error) {
 	dst := dstString(r.Dst, r.Family)
-	return slices.DeleteFunc(list, func(x netlink.Route) bool { return dstString(x.Dst, r.Family) != dst }), err
+	return k.routesIn(r.Family, r.Table, protocol, func(x netlink.Route) bool { return dstString(x.Dst, r.Family) == dst })
 }
 
 // addInFront adds a route so that it wins over others with its metric. IPv6 would
 // spread the traffic over them all, so there it takes the next lower metric that is free.
 func (k *host) addInFront(r netlink.Route) error {
 	if r.Family == netlink.FAMILY_V6 {
-		others, err := k.routesBeside(r)
+		others, err := k.routesBeside(r, anyProtocol)
 		if err != nil {
 			return err
 		}
@@ -77,18 +90,18 @@ func (k *host) removeRoute(r netlink.Route) error {
 	isIn := func(list []netlink.Route, r netlink.Route) bool {
 		return slices.ContainsFunc(list, func(x netlink.Route) bool { return routeKey(x) == routeKey(r) })
 	}
-	before, err := k.routesBeside(r)
+	before, err := k.routesBeside(r, r.Protocol)
 	now := before
 	for tries := len(before); err == nil && isIn(now, r); tries-- {
 		if err = k.h.RouteDel(&r); err == nil || errors.Is(err, unix.ESRCH) && tries > 0 {
-			now, err = k.routesBeside(r)
+			now, err = k.routesBeside(r, r.Protocol)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("removing the route to %s: %w", dstString(r.Dst, r.Family), err)
 	}
 	for _, x := range slices.Backward(before) {
-		if x.Protocol == r.Protocol && routeKey(x) != routeKey(r) && !isIn(now, x) {
+		if routeKey(x) != routeKey(r) && !isIn(now, x) {
 			err = errors.Join(err, k.addInFront(x))
 		}
 	}

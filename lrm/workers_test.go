@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -96,15 +97,16 @@ func TestStopOfAKnownServersInitScriptLeavesNothing(t *testing.T) {
 }
 
 func TestLeftoverOfAWebServerDoesNotGetALongTimeout(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-	defer cancel()
-	defer time.AfterFunc(time.Minute, cancel).Stop()
-	left, stop := []procStat{{pid: 1 << 30}}, Result{Op: op("apache2", "stop")} // no process has that number
-	endProcesses(ctx, &stop, func() []procStat { return left }, func() { left = nil })
-	if len(left) > 0 {
-		t.Error("it was not killed")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		defer time.AfterFunc(time.Minute, cancel).Stop()
+		left, stop := []procStat{{pid: 1 << 30}}, Result{Op: Op{Class: "lsb", Type: "apache2-b", Name: "stop"}} // no process has that number
+		endProcesses(ctx, &stop, func() []procStat { return left }, func() { left = nil })
+		if len(left) > 0 {
+			t.Error("it was not killed")
+		}
+	})
 }
 
 // A script that has lost its pid file reports a stop and does nothing.
