@@ -17,7 +17,7 @@ func unorderedService(t *testing.T) (r *rig, unmount Op, saved string) {
 	saved = filepath.Join(r.root, "saved")
 	r.script("db", `case $1 in
 start) cd `+dir+`; sleep 100 &>/dev/null & echo $! >`+saved+`.pid;;
-stop|demote) until test -e `+saved+`; do sleep 0.05; done; kill $(cat `+saved+`.pid);;
+stop|demote) until test -e `+saved+` || ! test -e "$0"; do sleep 0.05; done; kill $(cat `+saved+`.pid);;
 esac`)
 	r.do(op("db", "start"))
 	unmount.Name = "stop"

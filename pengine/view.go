@@ -166,6 +166,9 @@ func (n Node) Unclean() bool { return n.n.unclean }
 // Standby tells that the node may run nothing.
 func (n Node) Standby() bool { return n.n.standby }
 
+// StandbyOnFail reports whether an operation with on-fail=standby has put the node in standby.
+func (n Node) StandbyOnFail() bool { return n.n.standbyOnFail }
+
 // Maintenance tells that nothing is started or stopped on the node.
 func (n Node) Maintenance() bool { return n.n.maintenance }
 

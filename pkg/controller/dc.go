@@ -66,6 +66,7 @@ type dc struct {
 	// carried are the commands in flight that belong to no transition of now, by
 	// their keys: those of a transition that was given up, and of an older DC.
 	carried map[string]carriedOp
+	pins    pins
 	awaited []string // keys of those whose end must be known before anything is decided
 	refresh refresh
 	aborted time.Time // when the running transition was aborted
@@ -142,7 +143,8 @@ func (d *dc) byName(name string) *nodeStatus { return d.nodes[name] }
 func (m *Machine) becomeDC() {
 	m.rounds++
 	d := &dc{round: m.rounds, view: m.view, nodes: map[string]*nodeStatus{}, waiting: map[string]bool{}, silent: map[string]time.Duration{},
-		deadline: map[int]time.Time{}, adopted: map[string]int{}, carried: map[string]carriedOp{}, changed: map[string]bool{}, striking: map[string]string{}}
+		deadline: map[int]time.Time{}, adopted: map[string]int{}, carried: map[string]carriedOp{}, changed: map[string]bool{}, striking: map[string]string{},
+		pins: pins{over: map[string]bool{}}}
 	m.dc, d.recalled = d, m.recollections()
 	m.refreshNodes()
 	m.restoreLocks()

@@ -118,7 +118,7 @@ func (m *Machine) schedule() {
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
 	m.blockStops()
 	m.reprobe()
-	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.askForRoles(m.sparePrimaries(forPlanning(m.Document()))), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
+	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.pinMigrations(m.askForRoles(m.sparePrimaries(forPlanning(m.Document())))), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
 	if m.interval("priority-fencing-delay", 0) > 0 {
 		e.Before = m.before
 	}
@@ -181,6 +181,10 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.info("tengine", "the policy engine was asked %d times, and something changed each time before its answer came: what can begin at once of the last answer begins", d.ignored)
 	}
 	d.ignored = 0
+	if d.pins.dropUseless(g) {
+		m.want("a migration cannot be finished")
+		return
+	}
 	if why := m.unwanted(g); why != "" {
 		m.info("tengine", "%s is in flight and changes what was decided from: the policy engine decides again when its result is known", why)
 		if d.wanted == "" {
@@ -262,6 +266,9 @@ func (m *Machine) endTransition() {
 	// afterwards. That must follow now, and not at a recheck when nobody expects it.
 	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, stopsSurplus) {
 		d.wanted = "surplus instances of a clone were stopped"
+	}
+	if d.wanted == "" && d.pins.dropAll() {
+		d.wanted = "a migration was finished first"
 	}
 	if d.wanted == "" && len(stuck) == 0 {
 		m.dismissBlocked(d.engine.Graph())

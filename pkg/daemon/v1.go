@@ -138,7 +138,7 @@ func newV1(d *Daemon, shared *atomic.Pointer[v1.Plan], attributes []string) *v1M
 	}
 	x := &v1Mode{d: d, plan: plan, shared: shared, harc: newHarc(d.opts.ConfigDir, append(v1Env(conf, d.opts), "HA_RUNDIR="+d.opts.RunDir), d.log)}
 	x.m = v1.New(time.Now(), v1.Config{Self: d.opts.Self, Plan: plan, Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead,
-		Nodes: conf.Nodes, Ipfail: ipfail, Inherited: d.inherited != 0, Script: v1Script(d.opts.ConfigDir), Accounts: accountNumbers(), Attributes: attributes, PID: os.Getpid()})
+		Deadping: conf.Deadping, Nodes: conf.Nodes, Ipfail: ipfail, Inherited: d.inherited != 0, Script: v1Script(d.opts.ConfigDir), Accounts: accountNumbers(), Attributes: attributes, PID: os.Getpid()})
 	return x
 }
 

@@ -111,8 +111,10 @@ func (m *Machine) balance() {
 
 func (m *Machine) delay(scope string) {
 	f := &m.ipfail
-	f.due, f.scope = m.now.Add(2*m.cfg.Keepalive), scope
-	m.ipfailSays("Delayed giveup in %d seconds.", int(2*m.cfg.Keepalive/time.Second))
+	// The others may still count a ping node that failed just before this daemon started.
+	wait := 2*m.cfg.Keepalive + max(0, m.begun.Add(m.cfg.Deadping).Sub(m.now))
+	f.due, f.scope = m.now.Add(wait), scope
+	m.ipfailSays("Delayed giveup in %d seconds.", int(wait/time.Second))
 }
 
 func (m *Machine) abort(why string) {

@@ -20,6 +20,8 @@ type Config struct {
 	Plan *Plan
 	// Keepalive, Deadtime and Initdead are those of ha.cf.
 	Keepalive, Deadtime, Initdead time.Duration
+	// Deadping is how long a silent ping node still counts as reached.
+	Deadping time.Duration
 	// Nodes are the nodes of ha.cf.
 	Nodes []string
 	// Ipfail tells that ha.cf runs ipfail.

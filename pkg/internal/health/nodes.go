@@ -77,7 +77,11 @@ func (a *assessment) nodes() {
 	for _, n := range a.Nodes {
 		switch n.State {
 		case Standby:
-			a.Findings.Add(Warning, "standby", n.Name, n.Name+" is in standby and takes over nothing", "quorate node online "+n.Name)
+			fix := "quorate node online " + n.Name
+			if a.res.FindNode(n.Name).StandbyOnFail() {
+				fix = "crm_resource --cleanup --node " + n.Name
+			}
+			a.Findings.Add(Warning, "standby", n.Name, n.Name+" is in standby and takes over nothing", fix)
 		case Maintenance:
 			a.Findings.Add(Degraded, "maintenance", n.Name, n.Name+" is in maintenance: its resources are not monitored or recovered", "quorate node online "+n.Name)
 		case Offline, Unclean:

@@ -117,6 +117,9 @@ func (q *inquiry) reason(id string, n pengine.Node, path []string) Reason {
 	case !n.Online() || n.Unclean():
 		r.Cause, r.Text, r.Remedy = finding.NodeOut, "offline", "start "+node+" and its daemon"
 		return r
+	case n.StandbyOnFail():
+		r.Cause, r.Text, r.Remedy = finding.NodeOut, "in standby after a failure", "crm_resource --cleanup --node "+node
+		return r
 	case n.Standby():
 		r.Cause, r.Text, r.Remedy = finding.NodeOut, "in standby", "quorate node online "+node
 		return r
