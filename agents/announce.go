@@ -23,6 +23,8 @@ import (
 type announcer struct {
 	frames []func() error
 	close  func()
+	// setDeadline, if not nil, can end a write that waits for a stalled interface.
+	setDeadline func(time.Time) error
 }
 
 // send sends an announcement at once, and first its first frame.
@@ -80,8 +82,9 @@ func newARP(at *netlink.LinkAttrs, ip netip.Addr) (*announcer, error) {
 		}
 	}
 	return &announcer{
-		frames: []func() error{write(request), write(reply)},
-		close:  func() { _ = c.Close() },
+		frames:      []func() error{write(request), write(reply)},
+		close:       func() { _ = c.Close() },
+		setDeadline: c.SetWriteDeadline,
 	}, nil
 }
 
@@ -137,7 +140,8 @@ func newNA(at *netlink.LinkAttrs, ip netip.Addr) (*announcer, error) {
 			}
 			return nil
 		}},
-		close: func() { _ = c.Close() },
+		close:       func() { _ = c.Close() },
+		setDeadline: c.SetWriteDeadline,
 	}, nil
 }
 
@@ -185,6 +189,9 @@ func stopAnnouncing(ip netip.Addr) {
 func keepAnnouncing(ip netip.Addr, a *announcer, sent, count int, interval time.Duration, stillMine func() bool, done func()) {
 	stopAnnouncing(ip)
 	ctx, cancel := context.WithCancel(context.Background())
+	if a.setDeadline != nil {
+		context.AfterFunc(ctx, func() { _ = a.setDeadline(time.Unix(1, 0)) }) // the socket may be closed by then
+	}
 	n := &announcement{cancel: cancel, ended: make(chan struct{})}
 	running.Lock()
 	running.m[ip] = n

@@ -26,6 +26,11 @@ type procStat struct {
 // same tells whether both are one process.
 func (p procStat) same(q procStat) bool { return p.pid == q.pid && p.startTime == q.startTime }
 
+func (p procStat) runs() bool {
+	now, err := readStat(p.pid)
+	return err == nil && p.same(now) && now.state != "Z"
+}
+
 // readStat returns what is known of a process.
 func readStat(pid int) (procStat, error) {
 	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")

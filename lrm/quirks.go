@@ -82,16 +82,20 @@ func (l *LRM) shutDownMySQL(ctx context.Context, stop Result) bool {
 	if op.Class == "ocf" || !needsMark(op) || l.unitOf(op) != "" {
 		return false
 	}
-	servers := func() []procStat {
-		return slices.DeleteFunc(l.processesOf(op.Resource), func(p procStat) bool { return p.name != "mariadbd" && p.name != "mysqld" })
+	found := l.processesOf(op.Resource)
+	if len(found) == 0 && op.Type == "mariadb" && len(op.Launched) > 0 { // it may have been restarted by hand
+		const file = "/run/mysqld/mysqld.pid"
+		if p, err := readStat(pidIn(file)); err == nil && isOlderThan(&p, file) {
+			found = []procStat{p}
+		}
 	}
-	found := servers()
+	found = slices.DeleteFunc(found, func(p procStat) bool { return p.name != "mariadbd" && p.name != "mysqld" })
 	for _, p := range found {
 		l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed: %s [%d] gets TERM, and the stop is repeated if it ends", op.Resource, p.name, p.pid))
 		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
 	}
 	for end := stop.LastRun.Add(op.Timeout); len(found) > 0 && ctx.Err() == nil && time.Now().Before(end); time.Sleep(proofPause) {
-		if len(servers()) == 0 {
+		if !slices.ContainsFunc(found, procStat.runs) {
 			awaitReaped(found)
 			return true
 		}

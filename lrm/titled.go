@@ -64,7 +64,7 @@ func (l *LRM) watchTitled(op Op, patience time.Duration) (afterStop func()) {
 		p, ok := l.untrackedServer(&op)
 		group := autogroupOf(p.pid)
 		answer <- func() {
-			if now, err := readStat(p.pid); ok && (err != nil || !p.same(now) || now.state == "Z") {
+			if ok && !p.runs() {
 				l.recordGroup(op.Resource, group, l.detachedGroups(op.Resource))
 			}
 		}
