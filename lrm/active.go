@@ -85,8 +85,19 @@ func (op *Op) inherit(started *Op) {
 			params[k] = v
 		}
 	}
+	// The command for a removed or changed instance no longer says which one it was.
+	unique := started.Params["CRM_meta_globally_unique"] == "true"
+	for _, name := range cloneAttributes {
+		k := "CRM_meta_" + name
+		identifies := name == "globally_unique" || unique && name == "clone"
+		if v := started.Params[k]; v != "" && !probe(op) && (params[k] == "" || identifies) {
+			params[k] = v
+		}
+	}
 	op.Params = params
 }
+
+var cloneAttributes = []string{"clone", "globally_unique", "clone_max", "clone_node_max", "promoted_max", "promoted_node_max", "master_max", "master_node_max", "notify"}
 
 // locateAs takes over what an earlier operation has found out about where the resource is.
 func (op *Op) locateAs(earlier *Op) {

@@ -167,3 +167,17 @@ func TestStopOfAProbeHasItsOwnTimeout(t *testing.T) {
 		t.Errorf("%s follows with the timeout %v", op.Name, op.Timeout)
 	}
 }
+
+func TestStopOfARemovedInstanceSaysWhichItWas(t *testing.T) {
+	started := map[string]string{"CRM_meta_clone": "2", "CRM_meta_globally_unique": "true", "CRM_meta_clone_max": "3"}
+	for _, now := range []map[string]string{nil, {"CRM_meta_clone": "0", "CRM_meta_globally_unique": "false"}} {
+		b := newBench(t)
+		b.does(Op{Resource: "r:2", Name: "start", Params: started}, Done, OK)
+		b.does(Op{Resource: "r:2", Name: "stop", Params: now}, Done, OK)
+		for name, want := range started {
+			if got := b.last.Op.Params[name]; got != want {
+				t.Errorf("a stop with %v has %s=%q, want %q", now, name, got, want)
+			}
+		}
+	}
+}

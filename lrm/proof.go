@@ -80,6 +80,7 @@ func (c *Core) tolerate(t *task, r *Result) {
 	if a.doubtful || a.cleaned || a.op.NeverRan || a.op.StopKilled || a.op.RoleLost || a.op.Incoming {
 		return
 	}
+	r.Tolerated = true
 	wasPromoted := a.promoted || r.RC == FailedPromoted
 	r.ExitReason = fmt.Sprintf("its probe has failed (code %d), which the settings of its monitor tolerate: %s", r.RC, r.ExitReason)
 	if r.RC, r.Status, r.Op.Unreachable = OK, Done, a.op.Unreachable; wasPromoted {

@@ -148,6 +148,8 @@ type Result struct {
 	Seen Observation
 	// Unmounted are the other active resources whose mounts the stop of a file system has taken with it.
 	Unmounted []string `json:"-"`
+	// Tolerated tells that an [Op.Tolerant] probe has failed, although its code says otherwise.
+	Tolerated bool `json:"-"`
 	// unlaunched tells that no process of the agent was started, so none can have been killed.
 	unlaunched bool
 }

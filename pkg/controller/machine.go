@@ -127,6 +127,8 @@ type Machine struct {
 	unmanaged   unmanaged
 	// callsBefore is added to the numbers of calls, so that they follow those of [Memory.Failed].
 	callsBefore int
+	// failing is what remains of [Memory.Failing] until each resource is probed.
+	failing []*cib.Element
 
 	fx []Effect
 }

@@ -233,6 +233,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	if remembered(&r.Op) {
 		m.hist.merge(e)
 	}
+	m.restoreFailure(r)
 	m.noteRole(r)
 	m.info("crmd", "process_lrm_event: LRM operation %s (call=%d, rc=%d, status=%d) complete",
 		r.Op.Key(), r.CallID, r.RC, int(r.Status))
