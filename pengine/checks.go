@@ -143,7 +143,9 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 			// parameter is interrupted after its demotion, only this entry still tells of it.
 			asStart := *h
 			asStart.task, asStart.xml = tStart, h.xml.WithAttr("operation", tStart).WithAttr("operation_key", r.historyID()+"_start_0")
-			s.checkActive(r, n, &asStart)
+			if !s.ranAsConfigured(r, n, h) {
+				s.checkActive(r, n, &asStart)
+			}
 		}
 	}
 }
@@ -192,7 +194,7 @@ func (s *scheduler) opChanged(r *resource, n *node, h *opEntry) bool {
 		}
 	}
 	switch d := s.digestCompareAs(r, n, h.xml, s.isRescheduled(r, n, h)); {
-	case d == digestSame:
+	case d == digestSame, foundRunning(h.xml) && s.ranAsConfigured(r, n, h):
 	case s.opts.Sanitized && s.privateOnly(r, n, h.xml):
 	case d == digestRestart:
 		s.forceRestart(r, n, h)

@@ -14,7 +14,7 @@ func (r *resource) forgottenOn(n *node) bool {
 	return n.forgotten[r.id] || n.forgotten[baseID(r.id)] || slices.ContainsFunc(r.children, func(c *resource) bool { return c.forgottenOn(n) })
 }
 
-// holdForForgotten lets nothing that is tied to a forgotten resource stop or change its role
+// holdForForgotten lets nothing that is tied to a forgotten resource stop, change its role or be notified
 // before that has been probed. The plan takes it for stopped, and a probe that finds it active
 // ends the transition, so what depends on it stays as it is.
 func (s *scheduler) holdForForgotten() {
@@ -33,11 +33,12 @@ func (s *scheduler) holdForForgotten() {
 		waitFor[tied.find(p.rsc)] = append(waitFor[tied.find(p.rsc)], p)
 	}
 	for _, a := range s.actions {
-		if a.rsc == nil || a.rsc.variant != primitiveVariant || a.is(aPseudo) {
+		if a.rsc == nil {
 			continue
 		}
-		disturbs := len(a.rsc.running) > 0 && slices.Contains([]string{tStop, tDemote, tMigrateTo, tPromote}, a.task)
-		if disturbs {
+		announces := a.task == tNotify && a.notifyKey != nil && a.notifyKey.kind == "pre"
+		disturbs := a.rsc.variant == primitiveVariant && !a.is(aPseudo) && len(a.rsc.running) > 0 && slices.Contains([]string{tStop, tDemote, tMigrateTo, tPromote}, a.task)
+		if disturbs || announces {
 			for _, p := range waitFor[tied.find(a.rsc)] {
 				s.orderActions(p, a, oOptional)
 			}

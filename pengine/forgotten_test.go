@@ -24,6 +24,7 @@ func TestNothingTiedStopsBeforeAForgottenResourceIsProbed(t *testing.T) {
 		{manual{says: "ordered after a promotion", nodes: scores, resources: disk + b, constraints: withPromoted + afterPromote, history: "n1:a=cleaned n2:a=started n1:b=started"}, "b_stop_0", true},
 		{manual{says: "only colocated", resources: a + b, constraints: `<rsc_colocation id="with" rsc="b" with-rsc="a" score="INFINITY"/>`, history: "n2:a=cleaned n2:b=started"}, "b_stop_0", true},
 		{manual{says: "another instance would be promoted", nodes: "n1[master-a=10](standby=on) n2[master-a=10]", resources: disk, history: "n1:a=cleaned n2:a=started"}, "a_promote_0", true},
+		{manual{says: "a start that may not happen would be announced", nodes: scores, resources: disk, history: "n1:a=cleaned n2:a=started"}, "c_pre_notify_start_0", true},
 		{manual{says: "not tied", resources: a + b, constraints: bLeaves, history: "n1:a=cleaned n1:b=started"}, "b_stop_0", false},
 	} {
 		res, err := pengine.Schedule(c.document(t), time.Unix(1718452800, 0), pengine.Options{})

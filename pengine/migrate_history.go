@@ -119,7 +119,7 @@ func (s *scheduler) migrateToSucceeded(r *resource, n *node, h *opEntry) {
 	target := s.historyNode(targetName)
 	sourceNewer := s.changedAfter(r.id, n, h, true)
 	from := s.findHistoryOp(r.id, tMigrateFrom, target, sourceName, -1)
-	if from != nil && sourceNewer {
+	if sourceNewer && (from != nil || s.foundAgain(r, target)) {
 		return
 	}
 	targetNewer := s.newerAfterMigrate(r.id, target, h, from)

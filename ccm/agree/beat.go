@@ -11,6 +11,7 @@ import (
 func (m *Machine) newLife(p *peer, inc uint64) {
 	if p.alive {
 		m.dead(p, "restarted")
+		p.restartBy = min(m.now+m.t.d/5, p.heard+m.deadtimeOf(p))
 	}
 	m.targetOK = false
 	p.firstInc = cmp.Or(p.firstInc, inc)

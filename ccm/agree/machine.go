@@ -148,6 +148,9 @@ type peer struct {
 	echoB   Ballot
 	// absent tells that the incarnation before this one was going on without it.
 	absent bool
+
+	// restartBy is until when a view waits for it after its restart, or 0.
+	restartBy int64
 }
 
 // Machine is the protocol on one node. See the package comment.

@@ -92,6 +92,12 @@ func (m *Machine) arriving(set uint64) bool {
 			}
 		}
 	}
+	// A member that restarts may be slow to say whom it hears, and would be fenced if it were left out.
+	for _, p := range m.order {
+		if p.restartBy != 0 && p.bit&set == 0 && hasMember(m.instM, p.name) {
+			end = max(end, p.restartBy)
+		}
+	}
 	m.wake(end)
 	return m.now < end
 }

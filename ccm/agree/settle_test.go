@@ -222,3 +222,19 @@ func TestDetectionIsTheSameWith32Nodes(t *testing.T) {
 }
 
 func ms(d int64) string { return fmt.Sprintf("%.1f ms", float64(d)/1e6) }
+
+func TestRestartedMemberThatIsSlowToHearIsInEveryView(t *testing.T) {
+	s := newSim(1, 3, 0, false)
+	s.manual = true
+	s.start().run(s.now + 1000*msec)
+	before, c := s.maxOpen, s.node("c")
+	c.up, s.cut[0][2], s.cut[1][2] = false, true, true
+	s.run(s.now + 3*msec)
+	c.boot(false)
+	if s.run(s.now + int64(s.t.Deadtime)/6); s.maxOpen != before {
+		t.Errorf("the view %v was made without it", s.maxOpen)
+	}
+	if s.run(s.now + int64(s.t.Deadtime)); s.maxOpen == before {
+		t.Error("the others wait for a member that hears nothing")
+	}
+}
