@@ -181,3 +181,12 @@ func TestStopOfARemovedInstanceSaysWhichItWas(t *testing.T) {
 		}
 	}
 }
+
+func TestStopGetsItsOwnInstanceAttributes(t *testing.T) {
+	b := newBench(t)
+	b.does(Op{Resource: "r", Name: "start", Params: map[string]string{"file": "old"}, StopParams: map[string]string{"wait": "1", "mode": "slow"}}, Done, OK)
+	b.does(Op{Resource: "r", Name: "stop", Params: map[string]string{"file": "new"}, StopParams: map[string]string{"mode": "fast"}}, Done, OK)
+	if p := b.last.Op.Params; p["file"] != "old" || p["wait"] != "1" || p["mode"] != "fast" {
+		t.Errorf("the stop has %v", p)
+	}
+}

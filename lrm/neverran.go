@@ -78,6 +78,8 @@ func (c *Core) prepare(op *Op) {
 	}
 	if started.Params != nil {
 		op.inherit(&started)
+		maps.Copy(op.Params, started.StopParams)
+		maps.Copy(op.Params, op.StopParams)
 	}
 	if _, err := strconv.Atoi(levelOf(op)); err != nil && levelOf(op) != "" {
 		op.Params = maps.Clone(op.Params)

@@ -373,6 +373,9 @@ func (r Resource) Timeout(operation string) time.Duration {
 	return time.Duration(parseInt(r.s.operation(r.r, operation, 0).meta["timeout"])) * time.Millisecond
 }
 
+// StopParams returns the instance attributes of a primitive's stop operation. The caller must not change them.
+func (r Resource) StopParams() map[string]string { return r.s.operation(r.r, tStop, 0).params }
+
 // IgnoresFailedStop reports whether on-fail makes a failed stop count as a successful one.
 func (r Resource) IgnoresFailedStop() bool { return r.s.operation(r.r, tStop, 0).onFail == failIgnore }
 

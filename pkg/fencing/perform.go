@@ -179,8 +179,8 @@ func ask(ctx context.Context, agent, action string, params map[string]string, en
 	// comes when the starting thread ends, so no other goroutine may have that meanwhile.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
 	cmd.WaitDelay = time.Second
 	cmd.Stdin, cmd.Stderr = strings.NewReader(call.Input), &errs
 	cmd.Stdout = &out
