@@ -18,3 +18,12 @@ func (l *LRM) device(op *Op) (rc int, answered bool) {
 	}
 	return 0, false
 }
+
+// inheritDevices keeps active what an earlier daemon has started, so that nothing which depends on it restarts.
+func (l *LRM) inheritDevices(left []Leftover) {
+	for _, d := range left {
+		if d.Op.Class == "stonith" && d.Active && !d.InFlight && !d.Op.NeverRan {
+			l.devices.Store(d.Op.Resource, true)
+		}
+	}
+}

@@ -94,6 +94,7 @@ func New(cfg Config) *LRM {
 func (l *LRM) takeOver(old journalState) {
 	l.killChecks()
 	l.leftovers = old.leftovers()
+	l.inheritDevices(l.leftovers)
 	for _, n := range old.order {
 		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})
 	}
