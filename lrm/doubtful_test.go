@@ -185,8 +185,9 @@ func TestStopOfARemovedInstanceSaysWhichItWas(t *testing.T) {
 func TestStopGetsItsOwnInstanceAttributes(t *testing.T) {
 	b := newBench(t)
 	b.does(Op{Resource: "r", Name: "start", Params: map[string]string{"file": "old"}, StopParams: map[string]string{"wait": "1", "mode": "slow"}}, Done, OK)
+	b.c.SetStopParams(map[string]map[string]string{"r": {"wait": "2", "mode": "slow"}})
 	b.does(Op{Resource: "r", Name: "stop", Params: map[string]string{"file": "new"}, StopParams: map[string]string{"mode": "fast"}}, Done, OK)
-	if p := b.last.Op.Params; p["file"] != "old" || p["wait"] != "1" || p["mode"] != "fast" {
+	if p := b.last.Op.Params; p["file"] != "old" || p["wait"] != "2" || p["mode"] != "fast" {
 		t.Errorf("the stop has %v", p)
 	}
 }

@@ -124,7 +124,7 @@ func (s *scheduler) primitiveActions(r *resource) {
 		a.set(aPrintAlways)
 	}
 	switch {
-	case moving:
+	case moving, s.failedInMaintenance(r, current):
 	case r.is(rFailed):
 		if r.is(rStop) {
 			needStop = true

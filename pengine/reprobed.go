@@ -26,3 +26,10 @@ func (s *scheduler) ranAsConfigured(r *resource, n *node, h *opEntry) bool {
 		return paramDigest(s.digestParams(r, n, task, 0)) == h.xml.Get("op-digest")
 	})
 }
+
+// failedInMaintenance reports whether Quorate has recorded the failure of a resource in maintenance. Its
+// recovery would not be carried out, but would restart its dependants in every transition, as under Pacemaker.
+func (s *scheduler) failedInMaintenance(r *resource, n *node) bool {
+	return r.is(rFailed) && !r.is(rManaged) && !r.is(rBlocked) && n != nil &&
+		slices.ContainsFunc(s.historyOf(n, r.historyID()).All("lrm_rsc_op"), func(op *cib.Element) bool { return op.Get("crm-debug-origin") == "quorate" })
+}

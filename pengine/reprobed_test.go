@@ -45,3 +45,23 @@ func TestProbeOfARunningResourceRestartsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestFailureInMaintenanceRestartsNoDependant(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="n1" uname="n1"/></nodes><resources><group id="g">
+<primitive id="a" class="ocf" provider="t" type="W"><meta_attributes id="m"><nvpair id="mm" name="maintenance" value="true"/></meta_attributes></primitive>
+<primitive id="b" class="ocf" provider="t" type="W"/></group></resources><constraints/></configuration>
+<status><node_state id="n1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><lrm><lrm_resources>
+<lrm_resource id="a" class="ocf" provider="t" type="W"><lrm_rsc_op id="a_last_failure_0" operation="monitor" call-id="1" rc-code="1" transition-key="1:1:7:x" crm-debug-origin="quorate" op-status="0" interval="0" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/></lrm_resource>
+<lrm_resource id="b" class="ocf" provider="t" type="W"><lrm_rsc_op id="b_last_0" operation="start" call-id="2" rc-code="0" transition-key="1:1:0:x" crm-debug-origin="quorate" op-status="0" interval="0" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>`), "group")
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := pengine.Schedule(root, time.Unix(9, 0), pengine.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if slices.ContainsFunc(res.Graph.Actions, func(a *pengine.GraphAction) bool { return a.Key == "b_stop_0" }) {
+		t.Error("b is stopped")
+	}
+}

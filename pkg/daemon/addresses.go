@@ -43,6 +43,8 @@ type addresses struct {
 	mu   sync.Mutex
 	held map[string]netip.Addr // by resource
 	said string
+	// starting are the starts under way, by resource.
+	starting map[string]*lrm.Op
 	// ends is when the lifetime ends that an address was given last.
 	ends map[netip.Addr]int64
 	// gone are the resources whose lifetimes have ended, which were all there at goneAfter.
@@ -57,7 +59,7 @@ type addresses struct {
 const kernelSlack = 270 * time.Millisecond
 
 func newAddresses(state *guard.State, timing agree.Timing, log *slog.Logger) *addresses {
-	return &addresses{state: state, timing: timing, log: log, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), held: map[string]netip.Addr{}, ends: map[netip.Addr]int64{}}
+	return &addresses{state: state, timing: timing, log: log, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), held: map[string]netip.Addr{}, starting: map[string]*lrm.Op{}, ends: map[netip.Addr]int64{}}
 }
 
 // follow takes the plan that is in force.
@@ -251,6 +253,7 @@ func (a *addresses) complain(err error) {
 func (a *addresses) before(op lrm.Op) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	delete(a.starting, op.Resource)
 	if ip, ok := a.held[op.Resource]; ok {
 		delete(a.held, op.Resource)
 		delete(a.ends, ip)
@@ -260,6 +263,9 @@ func (a *addresses) before(op lrm.Op) {
 
 // after is [lrm.Config.After].
 func (a *addresses) after(r lrm.Result) {
+	if r.Op.Name == "start" {
+		a.before(r.Op) // ends watchStart
+	}
 	ok := r.Status == lrm.Done && r.RC == lrm.OK
 	switch r.Op.Name {
 	case "start", "monitor", "promote", "migrate_from":

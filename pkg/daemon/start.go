@@ -236,6 +236,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		Before: func(op lrm.Op) {
 			running(log, plan.Load(), script, &op)
 			addrs.before(op)
+			addrs.watchStart(&op)
 		}, After: addrs.after, Lifetime: addrs.lifetime, LifetimeWithoutLease: addressLifetime(timing, 0), Insist: addrs.stopAgain, StopsKilled: guarding.unguarded,
 		SetAttribute: func(name, value string) { d.setAttribute(name, value) },
 		UnitOwners:   func(resource string) map[string]lrm.UnitOwner { return d.node.UnitOwners(resource) },

@@ -156,6 +156,8 @@ func (d *daemon) Instruct(plan *exclusion.Plan) error {
 func (d *daemon) Pulse()     { d.n.guard.pulse = d.n.local() }
 func (d *daemon) SelfFence() { d.n.guard.selfFence = true }
 
+func (d *daemon) SetStopParams(changed map[string]map[string]string) { d.x.core.SetStopParams(changed) }
+
 func (d *daemon) GuardMissing() bool { return !d.n.guard.on && !d.n.arbiter }
 
 func (d *daemon) Intervened() (time.Time, bool) {

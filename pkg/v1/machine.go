@@ -159,6 +159,11 @@ func (m *Machine) touched(l *Line) bool {
 	return false
 }
 
+// unknown reports whether a restarted daemon has yet to probe a part of a line.
+func (m *Machine) unknown(l Line) bool {
+	return m.cfg.Inherited && slices.ContainsFunc(l.Members, func(r string) bool { return !m.probed[r] })
+}
+
 func (m *Machine) held() (out []string) {
 	for i := range m.cfg.Plan.Lines {
 		if l := &m.cfg.Plan.Lines[i]; m.holds(l) {
@@ -176,7 +181,7 @@ func (m *Machine) stable() bool {
 // Holding is the word of cl_status rscstatus: none, local, foreign, all or
 // transition.
 func (m *Machine) Holding() string {
-	if len(m.moving) > 0 || !m.view.Quorum && m.view.Event == agree.EventNotPrimary {
+	if len(m.moving) > 0 || !m.view.Quorum && m.view.Event == agree.EventNotPrimary || len(m.held()) == 0 && slices.ContainsFunc(m.cfg.Plan.Lines, m.unknown) {
 		return "transition"
 	}
 	local, foreign := 0, 0

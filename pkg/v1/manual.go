@@ -2,7 +2,6 @@ package v1
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/quorate/quorate/pkg/hacf"
 )
@@ -35,8 +34,7 @@ func (m *Machine) lookForOrphans() {
 			delete(m.orphans, l.ID)
 			continue
 		}
-		unknown := m.cfg.Inherited && slices.ContainsFunc(l.Members, func(r string) bool { return !m.probed[r] })
-		if !m.orphans[l.ID] && !unknown {
+		if !m.orphans[l.ID] && !m.unknown(*l) {
 			m.orphans[l.ID] = true
 			m.log(LevelCritical, "heartbeat", "%s", m.orphanSentence(l, owner))
 		}

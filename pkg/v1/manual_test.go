@@ -34,6 +34,9 @@ func TestRestartRaisesNoAlarmForALineThatRunsHere(t *testing.T) {
 	n.cfg.Inherited = true
 	n.view("a")
 	before := n.Problems()
+	if got := n.Holding(); got != "transition" {
+		t.Errorf("before the probe it holds %s", got)
+	}
 	n.runs("monitor IPaddr_10_0_0_2")
 	if after := n.Problems(); len(before)+len(after) > 0 {
 		t.Errorf("before the probe %q, after it %q", before, after)

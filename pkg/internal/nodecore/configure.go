@@ -41,10 +41,24 @@ func (n *Node) readRules() {
 		n.rulesWait = !n.host.Lease().Valid && rules.KeepServing(n.rules)
 		rules.Share(n.rules)
 	}
+	n.passStopParams(rules)
 	n.rules, n.pub.dirty, n.serving.stale = rules, true, true
 	n.sharedRules.Store(rules)
 	n.Controller.Exclusion(rules, n.state.Terms())
 	n.instruct(n.pub.inForce)
+}
+
+// passStopParams tells the executor of the stop parameters that new rules set or delete. A removed resource keeps its own.
+func (n *Node) passStopParams(rules *exclusion.Rules) {
+	changed := map[string]map[string]string{}
+	for id := range rules.Agents {
+		if rules.StopParams[id] != nil || n.rules != nil && n.rules.StopParams[id] != nil && !rules.Resources[id].Removed {
+			changed[id] = rules.StopParams[id]
+		}
+	}
+	if len(changed) > 0 {
+		n.host.SetStopParams(changed)
+	}
 }
 
 // recorded returns a function that tells the primitives which are active here or have a history on any node.

@@ -61,6 +61,7 @@ type Executor interface {
 	Cancel(resource, name string, interval time.Duration)
 	Forget(resource string)
 	DropHistory(resource string)
+	SetStopParams(changed map[string]map[string]string)
 	SetLimits(actions int, load float64)
 	Held() []lrm.Leftover
 	StopBy(lrm.StopPlan)

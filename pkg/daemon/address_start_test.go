@@ -1,0 +1,26 @@
+package daemon
+
+import (
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/lrm"
+)
+
+func TestAddressIsRenewedWhileItsStartLasts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAddresses(nil, agree.Timing{}, slog.New(slog.DiscardHandler))
+		start := lrm.Op{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Name: "start", Params: map[string]string{"ip": "192.0.2.77"}}
+		a.watchStart(&start)
+		if <-a.wake; !a.any.Load() {
+			t.Error("it is not renewed")
+		}
+		a.after(lrm.Result{Op: start, Status: lrm.Done, RC: lrm.ErrGeneric})
+		if time.Sleep(4 * startPoll); a.any.Load() {
+			t.Error("it is renewed after its start has failed")
+		}
+	})
+}
