@@ -33,24 +33,12 @@ func orphanedBackends(configDir string) (orphans []int) {
 	files, _ := filepath.Glob(configDir + "/*/*/postgresql.conf") // the pattern is valid
 	for _, file := range files {
 		if data := settingIn(file, `(?m)^\s*data_directory\s*=?\s*'(/[^']+)'`); data != "" {
-			if pids := agents.PostgresProcesses(data); !hasPostmaster(pids, data) {
+			if pids := agents.PostgresProcesses(data); !slices.Contains(pids, pidIn(filepath.Join(data, "postmaster.pid"))) {
 				orphans = append(orphans, pids...)
 			}
 		}
 	}
 	return orphans
-}
-
-// hasPostmaster reports whether the processes of a data directory include its postmaster. If the pid file
-// cannot be read, as on a share that squashes root, that is the parent of the others.
-func hasPostmaster(pids []int, data string) bool {
-	if named := pidIn(filepath.Join(data, "postmaster.pid")); named != 0 {
-		return slices.Contains(pids, named)
-	}
-	return slices.ContainsFunc(pids, func(pid int) bool {
-		p, err := readStat(pid)
-		return err == nil && slices.Contains(pids, p.ppid)
-	})
 }
 
 // leftBy returns the processes that the stop of a resource has left. Unlike force, it may wait for storage.

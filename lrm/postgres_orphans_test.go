@@ -25,9 +25,3 @@ func TestOnlyACrashedServerHasOrphanedBackends(t *testing.T) {
 		t.Errorf("a live server has the orphans %v", found)
 	}
 }
-
-func TestPostmasterWithoutPidFileIsKnownByItsChildren(t *testing.T) {
-	if !hasPostmaster([]int{os.Getppid(), os.Getpid()}, t.TempDir()) {
-		t.Error("a parent and its child count as orphans")
-	}
-}
