@@ -61,7 +61,7 @@ func areOtherApaches(ctx context.Context, servers []procStat, configDir string) 
 	own, _, err := realtime.Output(ask)
 	return err == nil && own != "" && !slices.ContainsFunc(servers, func(p procStat) bool {
 		if ns := pidNamespace(strconv.Itoa(p.pid)); ns != "" && ns != pidNamespace("self") {
-			return false
+			return p.pid == pidIn(own)
 		}
 		env := append([]byte{0}, environOf(p.pid)...)
 		// The directory identifies a server whose pid file was renamed in the configuration after its start.

@@ -172,7 +172,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	case op.Name == "monitor" && r.Succeeded(): // a unit may become a wrapper after its start has returned
 		l.noteParts(ctx, &r.Op, false)
 		if running(r.RC) && op.TargetRC() != NotRunning && needsMark(op) && l.unitOf(op) == "" {
-			l.noteTitled(op) // it may have been restarted by hand
+			l.noteTitled(ctx, op) // it may have been restarted by hand
 		}
 	}
 	r.ExecTime = time.Since(r.LastRun)

@@ -233,7 +233,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 		if !builtin && detaches(op) {
 			l.noteDetached(op)
 		}
-		l.noteTitled(op)
+		l.noteTitled(ctx, op)
 		found := launchedBy(op, !builtin, l.processesOf)
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0
 		op.Launched = identities(topmost(found))

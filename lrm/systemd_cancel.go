@@ -120,7 +120,7 @@ func (l *LRM) keepStopping(ctx context.Context, op Op) (end func()) {
 // awaitParts waits until a stopped unit's parts have stopped too. When systemd does no more about those
 // that are left, as about an unneeded unit that waits for its restart, it stops them, and at last kills the users of mounts.
 func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error {
-	var forced []string
+	mounted := len(op.Devices) > 0 // the failure of a mount that never came up stays visible
 	for {
 		units, err := b.withParts(ctx, unit) // asked anew, because another unit may have come to need a mount
 		if err != nil {
@@ -135,8 +135,10 @@ func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error
 			}
 		}
 		if len(left) == 0 {
-			for _, mount := range slices.Compact(forced) { // its failed unmount would pass for an obstacle to the next start
-				b.manager.CallWithContext(ctx, systemdManager+".ResetFailedUnit", 0, mount)
+			for _, part := range units {
+				if mounted && isMountUnit(part) { // its failed unmount would pass for an obstacle to the next start
+					b.manager.CallWithContext(ctx, systemdManager+".ResetFailedUnit", 0, part)
+				}
 			}
 			return nil
 		}
@@ -146,7 +148,7 @@ func (l *LRM) awaitParts(ctx context.Context, b *bus, op *Op, unit string) error
 			l.stopTriggers(ctx, b, op, others[0])
 			b.stopIfSafe(ctx, op, others[0])
 		default:
-			forced = append(forced, left[0])
+			mounted = true
 			attempt(ctx, func() error { l.unmountUnit(ctx, b, &Op{Resource: op.Resource}, left[0]); return nil })
 		}
 		time.Sleep(settlePause) // the next call fails when the time is over

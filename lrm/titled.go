@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -40,8 +41,20 @@ func (l *LRM) untrackedServer(op *Op) (procStat, bool) {
 }
 
 // noteTitled records the session of such a server.
-func (l *LRM) noteTitled(op *Op) {
-	if p, ok := l.untrackedServer(op); ok {
+func (l *LRM) noteTitled(ctx context.Context, op *Op) {
+	server := make(chan procStat, 1)
+	go func(op Op) {
+		defer close(server)
+		if p, ok := l.untrackedServer(&op); ok {
+			server <- p
+		}
+	}(*op)
+	select {
+	case <-ctx.Done(): // its files may be on stalled storage; the next monitor or stop looks again
+	case p, ok := <-server:
+		if !ok {
+			return
+		}
 		// A site's own script may use another pid file, so what is found otherwise comes first.
 		if found := l.processesOf(op.Resource); len(found) == 0 || slices.ContainsFunc(found, p.same) {
 			l.recordDetached(op.Resource, p.pid)

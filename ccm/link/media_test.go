@@ -136,8 +136,9 @@ func nameServer(t *testing.T) *net.Resolver {
 	}}
 }
 
-// flood sends packets from a node to an address as fast as it can until stop.
-func flood(l *netLab, from int, to string, packets [][]byte, stop <-chan struct{}) (sent *int, done *sync.WaitGroup) {
+// flood sends packets from a node to an address as fast as the victim discards them, until stop.
+// A faster sender would overflow the socket's queue whenever the host is busy, whatever the victim does.
+func flood(l *netLab, from int, victim *node, to string, packets [][]byte, stop <-chan struct{}) (sent *int, done *sync.WaitGroup) {
 	sent, done = new(int), &sync.WaitGroup{}
 	done.Go(func() {
 		l.thread(from)()
@@ -153,6 +154,14 @@ func flood(l *netLab, from int, to string, packets [][]byte, stop <-chan struct{
 			case <-stop:
 				return
 			default:
+			}
+			queued := *sent
+			for _, n := range victim.Drops() {
+				queued -= int(n)
+			}
+			if queued > 2000 {
+				time.Sleep(time.Millisecond)
+				continue
 			}
 			for range 100 {
 				c.Write(packets[*sent%len(packets)])
@@ -182,7 +191,7 @@ func TestGarbageFlood(t *testing.T) {
 		f.encode(nil, newAuthenticator(&wrong, clusterHash(l.prefix, ""))),
 	}
 	stop := make(chan struct{})
-	sent, done := flood(l, 3, "10.99.0.1:694", packets, stop)
+	sent, done := flood(l, 3, nodes[0], "10.99.0.1:694", packets, stop)
 	at := time.Now()
 	stays(t, 3*time.Second, "the link is up under the flood", func() bool { return nodes[0].up("node2", "eth0") })
 	close(stop)

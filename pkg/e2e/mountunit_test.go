@@ -48,7 +48,8 @@ printf '[Unit]\nRequiresMountsFor=/run/data\n[Service]\nExecStart=/bin/sleep 100
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="store" class="systemd" type="store"><meta_attributes id="m"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>
 <operations><op id="store-stop" name="stop" interval="0" timeout="8s" on-fail="block"/></operations></primitive>`)
 	const user = "systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000"
-	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", user}, {"PartOf=store.service", user + "; umount -l /run/data"}, {"PartOf=store.service", snapshot}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
+	const failedUnmount = "(cd /run/data; ! systemctl stop --job-mode=ignore-dependencies run-data.mount); umount /run/data"
+	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", failedUnmount}, {"PartOf=store.service", user}, {"PartOf=store.service", user + "; umount -l /run/data"}, {"PartOf=store.service", snapshot}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
 		tie(x.tie)
 		in("mountpoint /run/data; " + x.use)
 		c.ok(holder, "quorate", "resource", "stop", "store")
