@@ -81,7 +81,7 @@ gotest = $(GO) test -json -count=1 -vet=off -timeout 20m $(1) || echo "go test: 
 report = $(GO) run ./pkg/internal/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))
 tests.clusters  = $(call gotest,-parallel $(CLUSTERS) ./pkg/e2e)
 tests.rest      = $(call gotest,-p 3 $(LONGEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(LONGEST) $(QUICK) $(THREADED) ./pkg/e2e ./pkg/campaign)"))
-tests.threaded  = $(if $(RACE),CGO_ENABLED=1) $(call gotest,$(if $(RACE),-race) -p 3 -skip $(MEASURING) $(THREADED))
+tests.threaded  = $(if $(RACE),CGO_ENABLED=1 GORACE=atexit_sleep_ms=0) $(call gotest,$(if $(RACE),-race) -p 3 -skip $(MEASURING) $(THREADED))
 tests.raced     = QUORATE_E2E_RACE=1 $(call gotest,-run '^TestEdits$$' ./pkg/e2e)
 tests.measuring = $(call gotest,-p 1 -run $(MEASURING) ./ccm ./lrm ./pkg/guard) $(call gotest,./pkg/campaign)
 

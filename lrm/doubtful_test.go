@@ -182,12 +182,14 @@ func TestStopOfARemovedInstanceSaysWhichItWas(t *testing.T) {
 	}
 }
 
-func TestStopGetsItsOwnInstanceAttributes(t *testing.T) {
-	b := newBench(t)
-	b.does(Op{Resource: "r", Name: "start", Params: map[string]string{"file": "old"}, StopParams: map[string]string{"wait": "1", "mode": "slow"}}, Done, OK)
-	b.c.SetStopParams(map[string]map[string]string{"r": {"wait": "2", "mode": "slow"}})
-	b.does(Op{Resource: "r", Name: "stop", Params: map[string]string{"file": "new"}, StopParams: map[string]string{"mode": "fast"}}, Done, OK)
-	if p := b.last.Op.Params; p["file"] != "old" || p["wait"] != "2" || p["mode"] != "fast" {
-		t.Errorf("the stop has %v", p)
+func TestOperationsGetTheirOwnInstanceAttributes(t *testing.T) {
+	for _, name := range []string{"stop", "demote", "notify"} {
+		b := newBench(t)
+		b.does(Op{Resource: "r", Name: "start", Params: map[string]string{"file": "old"}, OwnParams: OwnParams{name: {"wait": "1", "mode": "slow"}}}, Done, OK)
+		b.c.SetOwnParams(map[string]OwnParams{"r": {name: {"wait": "2", "mode": "slow"}, "other": {"file": "other"}}})
+		b.does(Op{Resource: "r", Name: name, Params: map[string]string{"file": "new"}, OwnParams: OwnParams{name: {"mode": "fast"}}}, Done, OK)
+		if p := b.last.Op.Params; p["file"] != "old" || p["wait"] != "2" || p["mode"] != "fast" {
+			t.Errorf("%s has %v", name, p)
+		}
 	}
 }

@@ -53,7 +53,7 @@ func (c *Core) prepare(op *Op) {
 	op.NeverRan, op.StartRC = false, 0
 	if a := c.active.m[op.Resource]; a != nil && a.op.Params != nil && (op.Name == "demote" || op.Name == "notify") {
 		op.Class, op.Provider, op.Type = a.op.Class, a.op.Provider, a.op.Type
-		op.inherit(&a.op)
+		op.inheritWithOwn(&a.op)
 	}
 	if op.Name != "stop" {
 		if a := c.active.m[op.Resource]; a != nil && sameAgent(&a.op, op) {
@@ -77,9 +77,7 @@ func (c *Core) prepare(op *Op) {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}
 	if started.Params != nil {
-		op.inherit(&started)
-		maps.Copy(op.Params, started.StopParams)
-		maps.Copy(op.Params, op.StopParams)
+		op.inheritWithOwn(&started)
 	}
 	if _, err := strconv.Atoi(levelOf(op)); err != nil && levelOf(op) != "" {
 		op.Params = maps.Clone(op.Params)

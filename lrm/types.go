@@ -100,8 +100,8 @@ type Op struct {
 	Migrated bool `json:",omitempty"`
 	// Shared tells that no other node takes the resource over, so its stop may leave what KillMode= spares.
 	Shared bool `json:",omitempty"`
-	// StopParams are the instance attributes of the resource's stop operation. They are recorded for a stop that no DC commands.
-	StopParams map[string]string `json:",omitempty"`
+	// OwnParams are those of the resource's stop, demote and notify. They are recorded for operations that no DC commands.
+	OwnParams OwnParams `json:",omitempty"`
 	// cleanedUp is, in the probe after a cleanup, what was known of the resource.
 	cleanedUp *Op
 	// Unmanaged tells a probe that the resource must not be stopped.

@@ -373,8 +373,17 @@ func (r Resource) Timeout(operation string) time.Duration {
 	return time.Duration(parseInt(r.s.operation(r.r, operation, 0).meta["timeout"])) * time.Millisecond
 }
 
-// StopParams returns the instance attributes of a primitive's stop operation. The caller must not change them.
-func (r Resource) StopParams() map[string]string { return r.s.operation(r.r, tStop, 0).params }
+// OwnParams returns the instance attributes of a primitive's stop, demote and notify, by the names of those that have any.
+// The caller must not change them.
+func (r Resource) OwnParams() map[string]map[string]string {
+	own := map[string]map[string]string{}
+	for _, t := range []string{tStop, tDemote, tNotify} {
+		if params := r.s.operation(r.r, t, 0).params; len(params) > 0 {
+			own[t] = params
+		}
+	}
+	return own
+}
 
 // IgnoresFailedStop reports whether on-fail makes a failed stop count as a successful one.
 func (r Resource) IgnoresFailedStop() bool { return r.s.operation(r.r, tStop, 0).onFail == failIgnore }

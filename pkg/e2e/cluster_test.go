@@ -232,6 +232,9 @@ func (c *cluster) runWithin(d time.Duration, name string, argv ...string) result
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	defer cancel()
+	if os.Getenv(raced) != "" { // or each command would sleep for a second at its exit
+		argv = append([]string{"env", "GORACE=atexit_sleep_ms=0"}, argv...)
+	}
 	res, err := c.nodes[name].Exec(ctx, argv...)
 	if err != nil {
 		c.t.Fatalf("%s# %s: %v", name, strings.Join(argv, " "), err)

@@ -156,7 +156,7 @@ func (d *daemon) Instruct(plan *exclusion.Plan) error {
 func (d *daemon) Pulse()     { d.n.guard.pulse = d.n.local() }
 func (d *daemon) SelfFence() { d.n.guard.selfFence = true }
 
-func (d *daemon) SetStopParams(changed map[string]map[string]string) { d.x.core.SetStopParams(changed) }
+func (d *daemon) SetOwnParams(changed map[string]lrm.OwnParams) { d.x.core.SetOwnParams(changed) }
 
 func (d *daemon) GuardMissing() bool { return !d.n.guard.on && !d.n.arbiter }
 

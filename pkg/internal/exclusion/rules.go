@@ -76,8 +76,8 @@ type Rules struct {
 	// Digests are those of the primitives' parameters, as histories have them. Primitives whose
 	// parameters may differ by node or operation have none.
 	Digests map[string]string
-	// StopParams are the instance attributes of the stop operations that have any.
-	StopParams map[string]map[string]string
+	// OwnParams are the [lrm.Op.OwnParams] of the primitives that have any.
+	OwnParams map[string]lrm.OwnParams
 	// Agents are those of the primitives.
 	Agents map[string]Agent
 	// Varied tells that some resource is unmanaged, is [Rule.ByStop] or has a release-timeout.
@@ -127,7 +127,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	fence := devices.Read(root, res)
 	steps := fence.Orders(node, fence.Action)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, StopParams: map[string]map[string]string{}, Agents: map[string]Agent{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, OwnParams: map[string]lrm.OwnParams{}, Agents: map[string]Agent{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -154,8 +154,8 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 				r.unitNames[p.XMLID()], r.anchors[p.XMLID()] = name, anchors(res, p, nil)
 			}
 			r.Agents[p.XMLID()] = Agent{p.Class(), p.Provider(), p.Type()}
-			if own := p.StopParams(); len(own) > 0 {
-				r.StopParams[p.XMLID()] = own
+			if own := p.OwnParams(); len(own) > 0 {
+				r.OwnParams[p.XMLID()] = own
 			}
 			if uniform[top.XMLID()] {
 				r.Digests[p.XMLID()] = pengine.OpDigest(p.Params(here), false)

@@ -41,23 +41,23 @@ func (n *Node) readRules() {
 		n.rulesWait = !n.host.Lease().Valid && rules.KeepServing(n.rules)
 		rules.Share(n.rules)
 	}
-	n.passStopParams(rules)
+	n.passOwnParams(rules)
 	n.rules, n.pub.dirty, n.serving.stale = rules, true, true
 	n.sharedRules.Store(rules)
 	n.Controller.Exclusion(rules, n.state.Terms())
 	n.instruct(n.pub.inForce)
 }
 
-// passStopParams tells the executor of the stop parameters that new rules set or delete. A removed resource keeps its own.
-func (n *Node) passStopParams(rules *exclusion.Rules) {
-	changed := map[string]map[string]string{}
+// passOwnParams tells the executor of the operations' parameters that new rules set or delete. A removed resource keeps its own.
+func (n *Node) passOwnParams(rules *exclusion.Rules) {
+	changed := map[string]lrm.OwnParams{}
 	for id := range rules.Agents {
-		if rules.StopParams[id] != nil || n.rules != nil && n.rules.StopParams[id] != nil && !rules.Resources[id].Removed {
-			changed[id] = rules.StopParams[id]
+		if rules.OwnParams[id] != nil || n.rules != nil && n.rules.OwnParams[id] != nil && !rules.Resources[id].Removed {
+			changed[id] = rules.OwnParams[id]
 		}
 	}
 	if len(changed) > 0 {
-		n.host.SetStopParams(changed)
+		n.host.SetOwnParams(changed)
 	}
 }
 

@@ -119,7 +119,7 @@ func (n *Node) handOver(e controller.Execute) {
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
 	e.Op.Unrecorded = n.pub.guardErr
 	e.Op.Shared = n.rules.Resources[exclusion.Base(e.Op.Resource)].Shared
-	e.Op.StopParams = n.rules.StopParams[exclusion.Base(e.Op.Resource)]
+	e.Op.OwnParams = n.rules.OwnParams[exclusion.Base(e.Op.Resource)]
 	n.host.Execute(e.Op)
 }
 
@@ -128,7 +128,7 @@ func (n *Node) execute(op lrm.Op) {
 	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
 	op.StopTimeout = n.rules.Resources[exclusion.Base(op.Resource)].Stop
 	op.Shared = n.rules.Resources[exclusion.Base(op.Resource)].Shared
-	op.StopParams = n.rules.StopParams[exclusion.Base(op.Resource)]
+	op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
 	n.host.Execute(op)
 }

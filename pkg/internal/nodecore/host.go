@@ -61,7 +61,7 @@ type Executor interface {
 	Cancel(resource, name string, interval time.Duration)
 	Forget(resource string)
 	DropHistory(resource string)
-	SetStopParams(changed map[string]map[string]string)
+	SetOwnParams(changed map[string]lrm.OwnParams)
 	SetLimits(actions int, load float64)
 	Held() []lrm.Leftover
 	StopBy(lrm.StopPlan)

@@ -395,7 +395,7 @@ func (n *Node) act(now time.Time) {
 			n.serving.stale, n.serving.paused = true, now.Add(n.serving.fronts[0].Step)
 		} else if n.Controller.BeginAlone(op) {
 			op.Unrecorded = n.pub.guardErr
-			op.StopParams = n.rules.StopParams[exclusion.Base(op.Resource)]
+			op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
 			n.host.Execute(op)
 		}
 	}
