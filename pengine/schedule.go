@@ -113,6 +113,7 @@ func (s *scheduler) plan() {
 	}
 	s.orderConnections()
 	s.fencingAndShutdowns()
+	s.keepMountsOfUnmanaged()
 	s.applyOrders()
 	s.breakLoadLoops()
 	s.logInvalidOrders()
