@@ -257,3 +257,22 @@ func waitsForFencing(g *pengine.Graph, a *pengine.GraphAction) bool {
 		return slices.Contains(a.Inputs, b.ID) && waitsForFencing(g, b)
 	})
 }
+
+func TestRefusedRemovalStopsNothing(t *testing.T) {
+	s := newSite(t)
+	dummy := func(id string, attributes ...string) *cib.Element {
+		return cib.New("primitive", "id", id, "class", "ocf", "provider", "quorate", "type", "Dummy").WithChild(cib.New("instance_attributes", attributes...))
+	}
+	config := s.root.First("configuration")
+	root := s.root.WithReplaced(config, config.WithReplaced(config.First("resources"),
+		cib.New("resources").WithChildren(dummy("x", "id", "shared"), dummy("y", "id-ref", "shared"))))
+	for id, refused := range map[string]bool{"x": true, "y": false} {
+		c, err := StopForRemoval(root, id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err = Propose(t.Context(), c, s.catalog, false); (err != nil) != refused {
+			t.Errorf("the stop for the removal of %s: %v", id, err)
+		}
+	}
+}

@@ -99,6 +99,8 @@ type Change struct {
 	whole bool
 	// vacated is a node that all resources are to leave.
 	vacated string
+	// goal, if set, is the document that this change only prepares for. If that is refused, so is this.
+	goal *cib.Element
 }
 
 // Change works a request out for a document. Only Add needs the catalog.

@@ -32,6 +32,11 @@ type Proposal struct {
 // Propose previews a change, and adds the mistakes that it brings to its Objections.
 // With partial, the document is only what an account may read.
 func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial bool) (*Proposal, error) {
+	if c.goal != nil {
+		if _, err := plan.Preview(c.Live, c.goal, partial); err != nil {
+			return &Proposal{Change: c}, err
+		}
+	}
 	p, err := plan.Preview(c.Live, c.Want, partial)
 	if err != nil || p == nil {
 		return &Proposal{Change: c}, err

@@ -156,7 +156,7 @@ func StopForRemoval(root *cib.Element, id string) (*Change, error) {
 		return nil, err
 	}
 	e, _ := Find(root, id) // Removal has found it
-	c := &Change{Live: root, Want: root, Subject: id, Guarded: true, Objections: removal.Objections}
+	c := &Change{Live: root, Want: root, Subject: id, Guarded: true, Objections: removal.Objections, goal: removal.Want}
 	c.dropNeeds(e) // or they would stop with it
 	return c, c.stop(e)
 }
