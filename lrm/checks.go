@@ -35,7 +35,7 @@ func (l *LRM) killChecks() {
 		var noted procStat
 		if _, err := fmt.Sscanf(f.Name(), checkName, &noted.pid, &noted.startTime); err == nil {
 			if p, err := readStat(noted.pid); err == nil && p.same(noted) && p.state != "Z" {
-				killAll(p.pid, &cgroup{}, nil, func(string) string { return "" })
+				terminateAll(p.pid, &cgroup{}, nil, func(string) string { return "" })
 				l.cfg.Logger.Warn(fmt.Sprintf("killed %s [%d], a check that an earlier daemon had left running", clean(p.name), p.pid))
 			}
 		}

@@ -109,7 +109,7 @@ func (l *LRM) takeOver(old journalState) {
 				l.adoptStop(f, st)
 			}
 		} else if alive {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed %s", f.Op.Name, f.Op.Resource, killAll(f.Group, &cgroup{}, nil, f.Op.hide)))
+			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed %s", f.Op.Name, f.Op.Resource, terminateAll(f.Group, &cgroup{}, nil, f.Op.hide)))
 		} else if unix.Kill(-f.Group, unix.SIGKILL) == nil {
 			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed the rest of process group %d", f.Op.Name, f.Op.Resource, f.Group))
 		}

@@ -99,7 +99,11 @@ func (p *process) run(ctx context.Context) (ended, error) {
 	case werr = <-exited:
 	case <-ctx.Done():
 		e.cause = context.Cause(ctx)
-		e.tree = killAll(pgid, cg, pipes, p.hide)
+		if p.outlives { // a stop, after which force has no time to lose
+			e.tree = killAll(pgid, cg, pipes, p.hide)
+		} else {
+			e.tree = terminateAll(pgid, cg, pipes, p.hide)
+		}
 		select {
 		case werr = <-exited:
 		case <-time.After(killWait):
@@ -179,9 +183,36 @@ func withReader(w *os.File) *os.File {
 // killAll kills a process group with all its descendants and who else writes to its
 // pipes, and the control group for those that hid better. It returns who was killed.
 func killAll(pgid int, cg *cgroup, pipes []string, hide func(string) string) string {
-	inGroup := cg.members()
-	tree := family(pgid, func(p *procStat) bool { return p.pgrp == pgid || slices.Contains(inGroup, strconv.Itoa(p.pid)) })
+	tree := treeOf(pgid, cg, nil)
+	return killTree(pgid, cg, pipes, hide, tree, describe(tree, hide))
+}
+
+// trapWait is how long a script may clean up before it is killed.
+const trapWait = 100 * time.Millisecond
+
+// terminateAll is [killAll] after a TERM to the script, so that it can remove a lock which would fail its stop.
+// Its children get none, or a script that ignores it would go on as if they had finished.
+func terminateAll(pgid int, cg *cgroup, pipes []string, hide func(string) string) string {
+	tree := treeOf(pgid, cg, nil)
 	names := describe(tree, hide)
+	if len(tree) > 0 && tree[0].pid == pgid && unix.Kill(pgid, unix.SIGTERM) == nil {
+		for end := time.Now().Add(trapWait); tree[0].runs() && time.Now().Before(end); {
+			time.Sleep(time.Millisecond)
+		}
+		tree = treeOf(pgid, cg, tree)
+	}
+	return killTree(pgid, cg, pipes, hide, tree, names)
+}
+
+// treeOf returns the processes of a process group and of a control group, some known ones, and their descendants.
+func treeOf(pgid int, cg *cgroup, known []procStat) []procStat {
+	inGroup := cg.members()
+	return family(pgid, func(p *procStat) bool {
+		return p.pgrp == pgid || slices.Contains(inGroup, strconv.Itoa(p.pid)) || slices.ContainsFunc(known, p.same)
+	})
+}
+
+func killTree(pgid int, cg *cgroup, pipes []string, hide func(string) string, tree []procStat, names string) string {
 	_ = unix.Kill(-pgid, unix.SIGKILL) // gone already is as good
 	kill(tree)
 	cg.kill()

@@ -348,6 +348,22 @@ func TestTimeoutAfterARestartInPlace(t *testing.T) {
 	}
 }
 
+func TestInterruptedScriptMayCleanUp(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("locks", `[ $1 = meta-data ] && exit 3; trap 'echo unlocked; exit 0' TERM
+setsid sleep 300 >/dev/null 2>&1 & echo $! >$HA_RSCTMP/pid; : >$HA_RSCTMP/there; wait`)
+	o := op("locks", "start")
+	o.Timeout = 300 * time.Millisecond
+	eventually(t, "a trap in time, even on a busy machine", func() bool {
+		res := r.hangs(o, r.made)
+		if res.Status != TimedOut {
+			t.Fatalf("%+v", res)
+		}
+		return strings.Contains(res.Output, "unlocked")
+	})
+	eventually(t, "the end of its child", func() bool { return !alive(r.pid()) })
+}
+
 func TestFloodOfOutputIsBounded(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("flood", `echo "ocf-exit-reason:early" >&2; head -c 200000000 /dev/zero | tr '\0' x; echo; echo the end; exit 1`)
