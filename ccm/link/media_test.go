@@ -160,7 +160,7 @@ func flood(l *netLab, from int, victim *node, to string, packets [][]byte, stop 
 				queued -= int(n)
 			}
 			if queued > 2000 {
-				time.Sleep(time.Millisecond)
+				time.Sleep(time.Millisecond) // polls until the victim has caught up
 				continue
 			}
 			for range 100 {
