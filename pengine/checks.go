@@ -124,7 +124,7 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 	sortOps(ops)
 	start, stop := activeOps(ops)
 	if s.restartMustWait(r, n) && slices.ContainsFunc(ops[max(start, 0):], func(h *opEntry) bool { return s.callsForRestart(r, n, h) }) {
-		s.notef("the changed parameters of %s wait until the later members of %s are managed again", r.id, r.parent.id)
+		s.notef("the changed parameters of %s wait until the resources that need it are managed again", r.id)
 		return
 	}
 	for i, h := range ops {

@@ -89,6 +89,7 @@ func (s *scheduler) plan() {
 		s.internalConstraints(r)
 	}
 	s.sortColocations()
+	s.pinMountsOfUnmanaged()
 	s.configChanges()
 	s.sortByPreference()
 	s.scores = make([]ScoreLine, 0, len(s.all)*len(s.nodes))
@@ -113,7 +114,7 @@ func (s *scheduler) plan() {
 	}
 	s.orderConnections()
 	s.fencingAndShutdowns()
-	s.keepMountsOfUnmanaged()
+	s.blockPinnedStops()
 	s.applyOrders()
 	s.breakLoadLoops()
 	s.logInvalidOrders()

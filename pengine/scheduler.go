@@ -80,6 +80,8 @@ type scheduler struct {
 	params                      []Param
 	steps                       map[*resource]*step
 	stepOfLine                  []lineStep
+	// pinnedMounts are the file systems that stay where an unmanaged resource uses them.
+	pinnedMounts []*resource
 }
 
 // config holds the cluster options that the engine reads.

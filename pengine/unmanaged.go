@@ -13,9 +13,12 @@ func (r *resource) leftAloneOn(n *node) bool {
 	return slices.ContainsFunc(r.children, func(c *resource) bool { return c.leftAloneOn(n) })
 }
 
-// restartMustWait reports whether a later member of its group is unmanaged, which blocks the stop of a resource.
-// Planning its restart all the same would stop the members after that one and never start them.
+// restartMustWait reports whether an unmanaged resource blocks the stop of a resource, as a later member of its
+// group or as a user of its file system. Planning its restart all the same would stop other dependants and never start them.
 func (s *scheduler) restartMustWait(r *resource, n *node) bool {
+	if slices.Contains(s.pinnedMounts, r) {
+		return true
+	}
 	g := r.parent
 	if !s.opts.LocalOnly || !g.isGroup() || !g.ordered || !r.is(rManaged) || r.is(rFailed) {
 		return false
@@ -33,14 +36,14 @@ func (s *scheduler) callsForRestart(r *resource, n *node, h *opEntry) bool {
 	return d == digestRestart || d != digestSame && !reloads
 }
 
-// keepMountsOfUnmanaged blocks the stop of a file system for a standby or shutdown while an unmanaged resource
-// on that node is ordered after it, as a group would. The unmount would kill that resource.
-func (s *scheduler) keepMountsOfUnmanaged() {
+// pinMountsOfUnmanaged bans a file system from the other nodes while an unmanaged resource on its node is
+// ordered after it. The unmount would kill that resource.
+func (s *scheduler) pinMountsOfUnmanaged() {
 	if !s.opts.LocalOnly || !s.haveQuorum {
 		return
 	}
 	for _, n := range s.nodes {
-		if !n.online || n.unclean || n.standbyOnFail || !n.standby && !n.shutdown {
+		if !n.online || n.unclean || n.standbyOnFail {
 			continue
 		}
 		needed := s.neededByUnmanaged(n)
@@ -48,12 +51,28 @@ func (s *scheduler) keepMountsOfUnmanaged() {
 			continue
 		}
 		for _, r := range needed {
-			if r.is(rManaged) && !r.top().isClone() && (r.typ == "Filesystem" || strings.HasSuffix(r.typ, ".mount")) {
-				for _, a := range s.resourceActions(r, n, tStop, false) {
-					a.clear(aRunnable)
-					a.reason = "an unmanaged resource that needs it"
+			if !r.is(rManaged) || r.top().isClone() || len(r.running) > 1 || r.typ != "Filesystem" && !strings.HasSuffix(r.typ, ".mount") {
+				continue
+			}
+			s.pinnedMounts = append(s.pinnedMounts, r)
+			for _, other := range s.nodes {
+				if other != n {
+					s.locationScore(r, other, -Infinity, "needed-by-unmanaged")
 				}
 			}
+		}
+	}
+}
+
+// blockPinnedStops keeps a pinned file system that may not run on its node either, as a group would.
+func (s *scheduler) blockPinnedStops() {
+	for _, r := range s.pinnedMounts {
+		if r.assigned != nil {
+			continue
+		}
+		for _, a := range s.resourceActions(r, r.current(), tStop, false) {
+			a.clear(aRunnable)
+			a.reason = "an unmanaged resource that needs it"
 		}
 	}
 }

@@ -34,6 +34,9 @@ func TestWhatAnUnmanagedResourceNeeds(t *testing.T) {
 		"the disk is in a group":  {"on", group(disk) + db + web, `<rsc_order id="o" first="g" then="db"/>`, "start web, stop web"},
 		"an optional ordering":    {"on", disk + db + web, `<rsc_order id="o" first="disk" then="db" kind="Optional"/>`, "start disk, start web, stop disk, stop web"},
 		"a lost ticket":           {"on", disk + db + web, order + `<rsc_ticket id="t" rsc="disk" ticket="site"/>`, "start web, stop disk, stop web"},
+		"a dependant is banned":   {"off", disk + db + web, order + `<rsc_colocation id="c" rsc="web" with-rsc="disk" score="INFINITY"/><rsc_location id="l" rsc="web" node="n1" score="-INFINITY"/>`, "stop web"},
+		"a better node":           {"off", disk + db + web, order + `<rsc_colocation id="c" rsc="web" with-rsc="disk" score="INFINITY"/><rsc_location id="l" rsc="disk" node="n2" score="INFINITY"/>`, ""},
+		"an edit outside a group": {"off", edited + db + web, order + `<rsc_location id="l" rsc="web" node="n1" score="9"/>`, ""},
 		"an edit that is blocked": {"off", group(edited + db + web), "", ""},
 		"the same when managed":   {"off", group(edited + managed + web), "", "start db, start disk, start web, stop db, stop disk, stop web"},
 	} {
