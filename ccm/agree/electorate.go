@@ -97,7 +97,22 @@ func (m *Machine) nextVoters(c VoterChange) (Voters, error) {
 	}
 	old.Weight, old.Arbiter = c.Weight, c.Arbiter
 	next[c.Name] = old
+	if peer := m.unmetHalf(); is && peer != "" {
+		return nil, fmt.Errorf("%s has never joined and may have a quorum of its own; change votes when it is a member, or remove it: %w", peer, ErrVoters)
+	}
 	return next, next.check()
+}
+
+// unmetHalf names the node of a twonodes pair that has never been in a view, or is "". If each
+// half gave itself the majority, each would take the silence of the other for its end.
+func (m *Machine) unmetHalf() string {
+	v := m.rep.meta.Voters
+	for _, name := range v.Names() {
+		if v[name].Disk == "" && !hasMember(m.round.members, name) && !m.cfg.Quorum.Meets(v) {
+			return name
+		}
+	}
+	return ""
 }
 
 // autojoins reports whether a member without a vote is to get one by itself.
