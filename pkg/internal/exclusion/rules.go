@@ -201,6 +201,16 @@ func (r *Rules) withRequired(work []string, f func(id string)) {
 	}
 }
 
+// RequiredAmong returns those of the candidates that a primitive requires, directly or not.
+func (r *Rules) RequiredAmong(id string, candidates func() []string) []string {
+	if len(r.Requires[id]) == 0 {
+		return nil
+	}
+	required := map[string]bool{}
+	r.withRequired(slices.Clone(r.Requires[id]), func(id string) { required[id] = true })
+	return slices.DeleteFunc(candidates(), func(id string) bool { return !required[id] })
+}
+
 // primitives returns the primitives of a resource; of a clone, those of one instance.
 func primitives(x pengine.Resource) (out []pengine.Resource) {
 	if x.Kind() == pengine.Primitive {

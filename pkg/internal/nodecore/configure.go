@@ -88,6 +88,9 @@ func (n *Node) situation() exclusion.Situation {
 			for _, l := range n.host.Held() {
 				held[exclusion.Base(l.Op.Resource)] = true
 			}
+			for _, op := range n.pub.starting {
+				held[exclusion.Base(op.Resource)] = true
+			}
 		}
 		return held[id]
 	}

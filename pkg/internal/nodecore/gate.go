@@ -133,12 +133,21 @@ func (n *Node) execute(op lrm.Op) {
 	n.host.Execute(op)
 }
 
-// covered reports whether the published terms say what they should about a resource.
+// covered reports whether the published terms say what they should about a resource, and about
+// what it needs here: a file system with an earlier deadline would be due while its user still stops.
 func (n *Node) covered(op *lrm.Op) bool {
-	id := exclusion.Base(op.Resource)
-	rule := n.rules.Resources[id]
-	want := n.rules.Want(n.outlook(), func() []string { return []string{id} })
-	return n.pub.current && (!rule.Exclusive(op.Name == "promote") || n.pub.inForce.Hold(id, rule.Address) >= want.Hold(id, rule.Address))
+	ids := []string{exclusion.Base(op.Resource)}
+	if !n.pub.current || !n.rules.Resources[ids[0]].Exclusive(op.Name == "promote") {
+		return n.pub.current
+	}
+	if n.rules.Varied {
+		ids = append(ids, n.rules.RequiredAmong(ids[0], n.exclusive)...)
+	}
+	want := n.rules.Want(n.outlook(), func() []string { return ids })
+	return !slices.ContainsFunc(ids, func(id string) bool {
+		address := n.rules.Resources[id].Address
+		return n.pub.inForce.Hold(id, address) < want.Hold(id, address)
+	})
 }
 
 // admit executes the operations that waited for a publication and satisfy ok.
