@@ -260,7 +260,7 @@ func (o *operation) begin() {
 		o.inst.released, o.inst.forced, o.inst.stopFailed = false, false, false
 		o.inst.killedAs = slices.DeleteFunc(o.inst.killedAs, func(name string) bool { return name == op.Resource })
 		o.inst.stopKilled = o.inst.stopKilled && len(o.inst.killedAs) > 0
-	} else if op.TransitionKey == "" && op.Name != "monitor" {
+	} else if op.TransitionKey == "" && op.Name != "monitor" && !o.endsMigration() {
 		s.checks.stopping(o.inst, op.Name)
 	}
 	n.expireFaults()

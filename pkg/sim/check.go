@@ -260,7 +260,7 @@ func (c *checker) weigh(r *resource) {
 		return
 	}
 	old, there := c.doubled[r.name]
-	lied := slices.ContainsFunc(owners, func(n *node) bool { return n.spectre })
+	lied := slices.ContainsFunc(owners, func(n *node) bool { return n.spectre || s.now < n.believedOff })
 	switch {
 	case len(owners) > 1 && !there:
 		switch {

@@ -85,6 +85,7 @@ func (n *node) putsBack(i *instance) bool {
 // due to the false report.
 func (n *node) reappear() {
 	if n.spectre {
+		n.believedOff = n.s.now + int64(max(time.Minute, 2*n.timing.Deadtime)+n.timing.Takeover)
 		for _, i := range n.instances() {
 			i.rogue = i.rogue || i.active && n.survivesALie(i.rsc) || i.rsc.address && i.elsewhere() && n.putsBack(i)
 		}

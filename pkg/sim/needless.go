@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -70,6 +71,11 @@ func (c *checker) stopping(i *instance, op string) {
 	if c.stoppedUntil < c.s.now {
 		c.needs("%s begins a %s of %s by itself", i.n.name, op, i.name)
 	}
+}
+
+// endsMigration reports whether the guest of an operation has migrated away, so that a stop costs nothing.
+func (o *operation) endsMigration() bool {
+	return !o.inst.active && slices.ContainsFunc(o.x.core.Held(), func(l lrm.Leftover) bool { return l.Op.Resource == o.exec.Op().Resource && l.Op.Migrated })
 }
 
 // forcing checks that force is used only on what another node could take over.

@@ -55,6 +55,8 @@ type node struct {
 	gone     bool           // a recovery has taken it out
 	stopped  bool           // its daemon was stopped on request
 	spectre  bool           // a fence device said that it is off, and it lives on apart from the others
+	// believedOff is until when that report may still cause a takeover, although the node has rejoined.
+	believedOff int64
 }
 
 // local is what its clock shows.
@@ -129,7 +131,7 @@ func (n *node) crash() {
 	}
 	n.s.tell(n, "loses power%s", n.holding())
 	n.s.checks.noteServed(nil)
-	n.up, n.spectre = false, false
+	n.up, n.spectre, n.believedOff = false, false, 0
 	n.power++
 	n.d = nil
 	n.life++

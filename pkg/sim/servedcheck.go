@@ -139,9 +139,19 @@ func (c *checker) single(r *resource) {
 			return n.misbehaves() || c.excused(n.res[r.name]) || n.d != nil && !n.hasDC() && n.regroups()
 		}):
 		r.single = s.now
-	case s.now-r.single > c.settling():
+	case s.now-r.single > c.settling()+diskDelay(owners):
 		s.fail("twice", "%s has been on %s for %s, although they reach each other", r.name, nodeNames(owners), seconds(time.Duration(s.now-r.single)))
 	}
+}
+
+// diskDelay is how long a node with a full disk may wait for its write before it gives its view up.
+func diskDelay(nodes []*node) (delay int64) {
+	for _, n := range nodes {
+		if n.disk.full {
+			delay = max(delay, int64(n.timing.Deadtime))
+		}
+	}
+	return delay
 }
 
 // known checks that the clients come to know the only owner. One with quorum does not repeat
