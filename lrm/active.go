@@ -103,6 +103,7 @@ var cloneAttributes = []string{"clone", "globally_unique", "clone_max", "clone_n
 func (op *Op) locateAs(earlier *Op) {
 	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
 	op.Device, op.Devices, op.Mount, op.Launched = earlier.Device, earlier.Devices, earlier.Mount, earlier.Launched
+	op.DataDir = earlier.DataDir
 }
 
 // ofOperation tells parameters that belong to an operation, not to the resource.
@@ -169,6 +170,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		a.op.WrapperFailed = false
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
+		a.op.DataDir = cmp.Or(a.op.DataDir, op.DataDir)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
 		a.op.Session = cmp.Or(op.Session, a.op.Session)
 		if !probe(op) || a.op.Launched == nil { // a later probe would count orphans among them
@@ -176,7 +178,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		}
 	}
 	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+		was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

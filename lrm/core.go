@@ -19,6 +19,8 @@ type Core struct {
 	limit  int
 	// releases counts the releases of everything that are under way.
 	releases int
+	// repeatsPaused counts the callers of [LRM.PauseMonitors] that have not resumed them.
+	repeatsPaused int
 	// unstopped are the stops of a release that failed, until it is known whether
 	// force helped.
 	unstopped map[string]Result
@@ -179,7 +181,7 @@ func (c *Core) Tick(now time.Time) (out []*Execution) {
 	out = c.checks.take()
 	for tasks := c.sched.tick(now); len(tasks) > 0; tasks = tasks[1:] {
 		t := tasks[0]
-		if c.seq.pauses(t) {
+		if c.seq.pauses(t) || c.repeatsPaused > 0 && t.rec != nil && t.rec.reported {
 			c.sched.skip(t, now)
 			tasks = append(tasks, c.sched.tick(now)...)
 			continue

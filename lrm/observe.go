@@ -234,6 +234,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 			l.noteDetached(op)
 		}
 		l.noteTitled(ctx, op)
+		noteDataDir(ctx, op)
 		found := launchedBy(op, !builtin, l.processesOf)
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0
 		op.Launched = identities(topmost(found))

@@ -2,11 +2,37 @@ package lrm
 
 import (
 	"cmp"
+	"context"
 	"path/filepath"
 	"slices"
 
 	"github.com/quorate/quorate/agents"
 )
+
+// pgdataOf returns the data directory of a pgsql resource, and "" for any other.
+func pgdataOf(op *Op) string {
+	if op.Class != "ocf" || op.Type != "pgsql" {
+		return ""
+	}
+	return cmp.Or(op.Params["pgdata"], "/var/lib/pgsql/data")
+}
+
+// noteDataDir records where that path leads, because a link in it may change while the server runs.
+func noteDataDir(ctx context.Context, op *Op) {
+	path := pgdataOf(op)
+	if path == "" {
+		return
+	}
+	target := make(chan string, 1)
+	go func() {
+		dir, _ := filepath.EvalSymlinks(path) // "" leaves only the path to go by
+		target <- dir
+	}()
+	select {
+	case op.DataDir = <-target:
+	case <-ctx.Done(): // its storage is stalled
+	}
+}
 
 // backendsOf returns the PostgreSQL processes in the data directory of a pgsql resource or the init script. When their
 // postmaster has died, nothing else may lead to them: they overwrite their environment, and the
@@ -14,8 +40,12 @@ import (
 func backendsOf(op *Op) (found []procStat) {
 	var pids []int
 	switch {
-	case op.Class == "ocf" && op.Type == "pgsql":
-		pids = agents.PostgresProcesses(cmp.Or(op.Params["pgdata"], "/var/lib/pgsql/data"))
+	case pgdataOf(op) != "":
+		for _, dir := range slices.Compact([]string{pgdataOf(op), cmp.Or(op.DataDir, pgdataOf(op))}) {
+			pids = append(pids, agents.PostgresProcesses(dir)...)
+		}
+		slices.Sort(pids)
+		pids = slices.Compact(pids)
 	case op.Type == "postgresql" && needsMark(op):
 		pids = orphanedBackends("/etc/postgresql")
 	}

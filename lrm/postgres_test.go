@@ -8,6 +8,11 @@ import (
 )
 
 func TestStopOfPgsqlEndsTheBackendsInItsDataDirectory(t *testing.T) {
+	t.Run("through a link", func(t *testing.T) { stopPgsql(t, func(string) error { return nil }) })
+	t.Run("the link has gone", func(t *testing.T) { stopPgsql(t, os.RemoveAll) })
+}
+
+func stopPgsql(t *testing.T, change func(link string) error) {
 	r := newRig(t, nil)
 	r.script("pgsql", "exit 0")
 	data, link, program := t.TempDir(), filepath.Join(r.root, "data"), filepath.Join(r.root, "postgres")
@@ -31,6 +36,9 @@ func TestStopOfPgsqlEndsTheBackendsInItsDataDirectory(t *testing.T) {
 		o.Params = map[string]string{"pgdata": link + "/"}
 		if res := r.do(o); !res.Succeeded() {
 			t.Fatalf("%+v", res)
+		}
+		if err := change(link); err != nil {
+			t.Fatal(err)
 		}
 	}
 	if alive(backend) || !alive(otherServer) || !alive(otherProgram) {

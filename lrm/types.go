@@ -86,6 +86,8 @@ type Op struct {
 	Device string `json:",omitempty"`
 	// Devices are the executor's too: those of the mounts that stop with a unit, each with its mount point.
 	Devices map[string]string `json:",omitempty"`
+	// DataDir is the executor's too: where the pgdata of a pgsql resource led when it was started or first found.
+	DataDir string `json:",omitempty"`
 	// PullsIn is the executor's too: the other resources that a unit wants or requires.
 	PullsIn []string `json:"-"`
 	// Mount is the executor's too: the mount of a file system, whose path may come to lead elsewhere.

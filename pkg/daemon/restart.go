@@ -63,7 +63,7 @@ const idleBound = 10 * time.Second
 // ends run so that this program is executed anew with them. Resources stay: the
 // lease goes on, and if the new program has none of its own at its end, it or
 // the guard releases them. ready is called just before.
-func (d *Daemon) restart(ctx context.Context, ready func()) error {
+func (d *Daemon) restart(ctx context.Context, ready func()) (err error) {
 	d.log.Info(fmt.Sprintf("Restarting heartbeat pid %d in place: its files are read anew, resources stay", os.Getpid()))
 	s, err := readSettings(d.opts, d.log)
 	if err != nil {
@@ -81,11 +81,21 @@ func (d *Daemon) restart(ctx context.Context, ready func()) error {
 	if err := checkNewProgram(ctx); err != nil {
 		return err
 	}
+	deadline := time.Now().Add(idleBound)
+	// A monitor that takes longer is killed: refusing would let a slow one prevent every upgrade.
+	patience, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	resume := d.lrm.PauseMonitors(patience)
+	defer func() {
+		if err != nil {
+			resume()
+		}
+	}()
 	// What is under way should end first: a program that is not there cannot
 	// learn its result.
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for deadline := time.Now().Add(idleBound); ; {
+	for {
 		if len(d.lrm.InFlight()) == 0 {
 			break
 		}
