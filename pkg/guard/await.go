@@ -32,7 +32,7 @@ func AwaitRelease(ctx context.Context, runDir string, progress io.Writer) error 
 		return nil
 	}
 	if guard := lockHolder(runDir); guarded(runDir) {
-		fmt.Fprintf(progress, "The daemon has died; waiting for its guard to stop %s\n", strings.Join(p.left(), ", "))
+		fmt.Fprintf(progress, "The daemon has ended; waiting for its guard to stop %s\n", strings.Join(p.left(), ", "))
 		// A new daemon has another guard. If the time ends first, what is left is the error.
 		_ = pidfile.Await(ctx, func() bool { return len(p.left()) == 0 || lockHolder(runDir) != guard || !guarded(runDir) })
 	}
