@@ -89,7 +89,7 @@ func (s *scheduler) plan() {
 		s.internalConstraints(r)
 	}
 	s.sortColocations()
-	s.pinMountsOfUnmanaged()
+	defer s.keepNeeded()()
 	s.configChanges()
 	s.sortByPreference()
 	s.scores = make([]ScoreLine, 0, len(s.all)*len(s.nodes))
@@ -114,7 +114,6 @@ func (s *scheduler) plan() {
 	}
 	s.orderConnections()
 	s.fencingAndShutdowns()
-	s.blockPinnedStops()
 	s.applyOrders()
 	s.breakLoadLoops()
 	s.logInvalidOrders()

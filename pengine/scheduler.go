@@ -80,8 +80,8 @@ type scheduler struct {
 	params                      []Param
 	steps                       map[*resource]*step
 	stepOfLine                  []lineStep
-	// pinnedMounts are the file systems that stay where an unmanaged resource uses them.
-	pinnedMounts []*resource
+	// needed are the managed primitives that stay as they are for an unmanaged one.
+	needed []*resource
 }
 
 // config holds the cluster options that the engine reads.

@@ -3,7 +3,7 @@ package pengine
 // fencingAndShutdowns plans to fence unclean nodes and to shut down those that
 // asked for it.
 func (s *scheduler) fencingAndShutdowns() {
-	managed := false
+	managed := len(s.needed) > 0
 	for _, r := range s.resources {
 		managed = managed || r.is(rManaged)
 	}
@@ -80,6 +80,9 @@ func (s *scheduler) fencingAndShutdowns() {
 
 func (s *scheduler) shutdownOp(n *node) *action {
 	a := s.newGlobal("do_shutdown-"+n.uname, tShutdown, n, false)
+	if s.keepsNeeded(n) {
+		a.clear(aRunnable)
+	}
 	for _, r := range s.all {
 		for _, x := range r.actions {
 			if x.task != tStop || x.node != n || r.is(rMaintenance) || n.maintenance || r.flags&(rManaged|rBlocked) == 0 {

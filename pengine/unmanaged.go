@@ -1,9 +1,6 @@
 package pengine
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // leftAloneOn reports whether a resource, or a part of it, runs unmanaged on a node.
 func (r *resource) leftAloneOn(n *node) bool {
@@ -14,9 +11,9 @@ func (r *resource) leftAloneOn(n *node) bool {
 }
 
 // restartMustWait reports whether an unmanaged resource blocks the stop of a resource, as a later member of its
-// group or as a user of its file system. Planning its restart all the same would stop other dependants and never start them.
+// group or by an ordering. Planning its restart all the same would stop other dependants and never start them.
 func (s *scheduler) restartMustWait(r *resource, n *node) bool {
-	if slices.Contains(s.pinnedMounts, r) {
+	if slices.Contains(s.needed, r) {
 		return true
 	}
 	g := r.parent
@@ -36,55 +33,59 @@ func (s *scheduler) callsForRestart(r *resource, n *node, h *opEntry) bool {
 	return d == digestRestart || d != digestSame && !reloads
 }
 
-// pinMountsOfUnmanaged bans a file system from the other nodes while an unmanaged resource on its node is
-// ordered after it. The unmount would kill that resource.
-func (s *scheduler) pinMountsOfUnmanaged() {
-	if !s.opts.LocalOnly || !s.haveQuorum {
-		return
-	}
+// keepNeeded plans what an unmanaged resource needs on its node as if it were unmanaged too. An unmount or
+// the stop of a required unit would kill that resource, and the stop of a volume in use would fail.
+func (s *scheduler) keepNeeded() (restore func()) {
 	for _, n := range s.nodes {
-		if !n.online || n.unclean || n.standbyOnFail {
+		if !s.opts.LocalOnly || !s.haveQuorum || !n.online || n.unclean || n.standbyOnFail {
 			continue
 		}
-		needed := s.neededByUnmanaged(n)
-		if slices.ContainsFunc(needed, s.mustStop) {
-			continue
+		if needed := s.neededByUnmanaged(n); !slices.ContainsFunc(needed, s.mustStop) {
+			s.needed = append(s.needed, slices.DeleteFunc(needed, func(r *resource) bool { return !r.is(rManaged) })...)
 		}
-		for _, r := range needed {
-			if !r.is(rManaged) || r.top().isClone() || len(r.running) > 1 || r.typ != "Filesystem" && !strings.HasSuffix(r.typ, ".mount") {
-				continue
-			}
-			s.pinnedMounts = append(s.pinnedMounts, r)
-			for _, other := range s.nodes {
-				if other != n {
-					s.locationScore(r, other, -Infinity, "needed-by-unmanaged")
-				}
+	}
+	for _, r := range s.needed {
+		r.clear(rManaged)
+		s.holdSuccessors(r)
+	}
+	return func() {
+		for _, r := range s.needed {
+			if !s.cfg.fencing || s.haveFenceDevice {
+				r.set(rManaged)
 			}
 		}
 	}
 }
 
-// blockPinnedStops keeps a pinned file system that may not run on its node either, as a group would.
-func (s *scheduler) blockPinnedStops() {
-	for _, r := range s.pinnedMounts {
-		if r.assigned != nil {
-			continue
-		}
-		for _, a := range s.resourceActions(r, r.current(), tStop, false) {
-			a.clear(aRunnable)
-			a.reason = "an unmanaged resource that needs it"
+// holdSuccessors keeps stopped what is ordered to start after the stop of a resource, since that stop is not planned.
+func (s *scheduler) holdSuccessors(r *resource) {
+	for _, o := range s.orders {
+		if o.task2 == tStart && (o.task1 == tStop || o.task1 == tStopped) && o.flags&(oImpliesThen|oAsymmetrical) != 0 && o.rsc1 != nil && o.rsc2 != nil &&
+			(o.rsc1 == r || isParent(o.rsc1, r)) && o.rsc2.top() != r.top() && len(o.rsc2.location()) == 0 {
+			s.locationScore(o.rsc2, nil, -Infinity, "awaits-stop-of-"+r.id)
 		}
 	}
 }
 
-// mustStop reports whether a resource has failed or lost a ticket, which another site may get.
+// keepsNeeded reports whether a node has such a resource, for which its shutdown waits.
+func (s *scheduler) keepsNeeded(n *node) bool {
+	return slices.ContainsFunc(s.needed, func(r *resource) bool { return r.current() == n })
+}
+
+// mustStop reports whether a resource has failed, runs or is promoted too often, or has lost a ticket that another site may get.
 func (s *scheduler) mustStop(r *resource) bool {
 	for x := r; x != nil; x = x.parent {
 		if slices.ContainsFunc(s.ticketDeps[x], func(d *ticketDep) bool { return !d.ticket.granted || d.ticket.standby }) {
 			return true
 		}
 	}
-	return r.is(rFailed)
+	if clone := r.top(); r.role == rolePromoted && clone.isClone() {
+		primaries := slices.DeleteFunc(slices.Clone(clone.children), func(c *resource) bool { return c.state(true) != rolePromoted })
+		if len(primaries) > clone.promotedMax {
+			return true
+		}
+	}
+	return r.is(rFailed) || r.is(rOrphan) && r.is(rManaged) || len(r.running) > 1
 }
 
 // neededByUnmanaged returns the unmanaged primitives on a node, and those there that must start before them.
@@ -96,7 +97,8 @@ func (s *scheduler) neededByUnmanaged(n *node) []*resource {
 		if found[r] {
 			return
 		}
-		if found[r] = true; r.isPrimitive() && slices.Contains(r.running, n) {
+		standby := r.is(rManaged) && r.top().is(rPromotable) && r.role != rolePromoted // it may have to be promoted
+		if found[r] = true; r.isPrimitive() && slices.Contains(r.running, n) && !standby {
 			needed = append(needed, r)
 		}
 		for _, c := range r.children {
@@ -114,7 +116,8 @@ func (s *scheduler) neededByUnmanaged(n *node) []*resource {
 	const mandatory = oImpliesThen | oRunnableLeft
 	before := map[*resource][]*resource{}
 	for _, o := range s.orders {
-		if o.flags&mandatory == mandatory && o.rsc1 != nil && o.rsc2 != nil && o.task2 == tStart && !isParent(o.rsc1, o.rsc2) {
+		if o.flags&mandatory == mandatory && o.rsc1 != nil && o.rsc2 != nil && o.task2 == tStart && !isParent(o.rsc1, o.rsc2) &&
+			(!o.rsc1.top().is(rPromotable) || o.task1 == tPromote || o.task1 == tPromoted || o.rsc1.top() == o.rsc2.top()) {
 			before[o.rsc2] = append(before[o.rsc2], o.rsc1)
 		}
 	}

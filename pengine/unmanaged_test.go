@@ -37,6 +37,9 @@ func TestWhatAnUnmanagedResourceNeeds(t *testing.T) {
 		"a dependant is banned":   {"off", disk + db + web, order + `<rsc_colocation id="c" rsc="web" with-rsc="disk" score="INFINITY"/><rsc_location id="l" rsc="web" node="n1" score="-INFINITY"/>`, "stop web"},
 		"a better node":           {"off", disk + db + web, order + `<rsc_colocation id="c" rsc="web" with-rsc="disk" score="INFINITY"/><rsc_location id="l" rsc="disk" node="n2" score="INFINITY"/>`, ""},
 		"an edit outside a group": {"off", edited + db + web, order + `<rsc_location id="l" rsc="web" node="n1" score="9"/>`, ""},
+		"what the disk needs":     {"on", disk + db + web, order + `<rsc_order id="v" first="web" then="disk"/>`, ""},
+		"a clone that it needs":   {"on", disk + db + `<clone id="c">` + web + `</clone>`, order + `<rsc_order id="v" first="c" then="disk"/>`, "start web"},
+		"a successor":             {"on", group(disk) + db + web + `<primitive id="new" class="ocf" provider="t" type="W"/>`, order + `<rsc_order id="v" first="g" first-action="stop" then="new" then-action="start"/>`, "monitor new, monitor new, start web, stop web"},
 		"an edit that is blocked": {"off", group(edited + db + web), "", ""},
 		"the same when managed":   {"off", group(edited + managed + web), "", "start db, start disk, start web, stop db, stop disk, stop web"},
 	} {

@@ -42,6 +42,9 @@ func (s *scheduler) unscored(r *resource) string {
 // decision puts the placement of a primitive into words.
 func (s *scheduler) decision(r *resource, w *Why) (string, *Deciding) {
 	on := strings.Join(w.Running, ", ")
+	if slices.Contains(s.needed, r) {
+		return fmt.Sprintf("%s is left on %s: an unmanaged resource there needs it", r.id, on), nil
+	}
 	if !r.is(rManaged) {
 		if on == "" {
 			return fmt.Sprintf("%s stays stopped: %s", r.id, s.unscored(r)), nil
