@@ -59,13 +59,9 @@ func takeHandover(log *slog.Logger) (h handover) {
 // idleBound is how long a restart waits for operations under way.
 const idleBound = 10 * time.Second
 
-// restart reads the files of the administrator anew and, if they are in order,
-// ends run so that this program is executed anew with them. Resources stay: the
-// lease goes on, and if the new program has none of its own at its end, it or
-// the guard releases them. ready is called just before.
-func (d *Daemon) restart(ctx context.Context, ready func()) (err error) {
-	d.log.Info(fmt.Sprintf("Restarting heartbeat pid %d in place: its files are read anew, resources stay", os.Getpid()))
-	s, err := readSettings(d.opts, d.log)
+// successorCanRun checks the files and the program that a new daemon would start from.
+func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
+	s, err := readSettings(d.opts, log)
 	if err != nil {
 		return err
 	}
@@ -78,7 +74,16 @@ func (d *Daemon) restart(ctx context.Context, ready func()) (err error) {
 	if err := unwritable(d.opts.StateDir); err != nil {
 		return fmt.Errorf("a new daemon could not open its state: %w; make it writable first", err)
 	}
-	if err := checkNewProgram(ctx); err != nil {
+	return checkNewProgram(ctx)
+}
+
+// restart reads the files of the administrator anew and, if they are in order,
+// ends run so that this program is executed anew with them. Resources stay: the
+// lease goes on, and if the new program has none of its own at its end, it or
+// the guard releases them. ready is called just before.
+func (d *Daemon) restart(ctx context.Context, ready func()) (err error) {
+	d.log.Info(fmt.Sprintf("Restarting heartbeat pid %d in place: its files are read anew, resources stay", os.Getpid()))
+	if err := d.successorCanRun(ctx, d.log); err != nil {
 		return err
 	}
 	deadline := time.Now().Add(idleBound)
@@ -97,7 +102,13 @@ func (d *Daemon) restart(ctx context.Context, ready func()) (err error) {
 	defer tick.Stop()
 	for {
 		if len(d.lrm.InFlight()) == 0 {
-			break
+			// The files may have changed during the wait, and an operation may begin during the check.
+			if err := d.successorCanRun(ctx, slog.New(slog.DiscardHandler)); err != nil {
+				return err
+			}
+			if len(d.lrm.InFlight()) == 0 {
+				break
+			}
 		}
 		if time.Now().After(deadline) {
 			return fmt.Errorf("operations of resources are under way for %v; try again when they have ended", idleBound)
