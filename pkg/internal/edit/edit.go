@@ -89,6 +89,8 @@ type Change struct {
 	Requests []*client.Request
 	// Subject is the resource whose outcome matters even if nothing is planned for it.
 	Subject string
+	// Stops is the resource that must run nowhere afterwards, if any.
+	Stops string
 	// Guarded changes must not take down anything but the Subject.
 	Guarded bool
 	// Objections are reasons not to make the change, which the user may override.

@@ -35,7 +35,7 @@ func (c *Change) setRole(e *cib.Element, role string) {
 }
 
 func (c *Change) stop(e *cib.Element) error {
-	c.Title = "Stop " + e.ID()
+	c.Title, c.Stops = "Stop "+e.ID(), e.ID()
 	c.setRole(e, "Stopped")
 	return nil
 }

@@ -104,7 +104,16 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		}
 		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
 	}
-	return r.outcome(ctx, c, ids, p.Dependents())
+	report, err := r.outcome(ctx, c, ids, p.Dependents())
+	if err != nil || p.Stops == "" {
+		return report, err
+	}
+	for _, x := range report.Resources {
+		if x.Within(p.Stops) && len(x.Nodes) > 0 {
+			return report, fmt.Errorf("%s has not stopped. The change is stored, and takes effect when it can; see: quorate why %[1]s", x.ID)
+		}
+	}
+	return report, nil
 }
 
 // lostStops returns the stops that lost nodes owe. The plan shows none of them, and no takeover
