@@ -80,10 +80,14 @@ func (m *Machine) hasPrimary(resource string) bool {
 			continue
 		}
 		last, failure := lastOp(rsc), n.hist.failure(resource)
-		promoted := last.Get("operation") == "promote" && last.Get("rc-code") == "0" || last.Get("operation") == "monitor" && number(last.Get("rc-code")) == lrm.RunningPromoted
-		if promoted && (failure == nil || number(failure.Get("call-id")) <= number(last.Get("call-id"))) {
+		if leavesPromoted(last) && (failure == nil || number(failure.Get("call-id")) <= number(last.Get("call-id"))) {
 			return true
 		}
 	}
 	return false
+}
+
+// leavesPromoted tells the last operation of a primary.
+func leavesPromoted(last *cib.Element) bool {
+	return last.Get("operation") == "promote" && last.Get("rc-code") == "0" || last.Get("operation") == "monitor" && number(last.Get("rc-code")) == lrm.RunningPromoted
 }

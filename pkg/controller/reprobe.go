@@ -1,10 +1,12 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
 )
 
 // unmanaged is what the administrator was free to start by hand at the DC's last decision.
@@ -40,6 +42,7 @@ func (m *Machine) unmanagedNow() unmanaged {
 
 // reprobe has the next decision probe for resources whose maintenance has ended, where they were
 // stopped. No monitor runs there, so a service that was moved by hand would be started a second time.
+// Likewise where they were unpromoted: a monitor there may answer only after another instance is promoted.
 func (m *Machine) reprobe() {
 	ended := m.unmanaged
 	m.unmanaged = m.unmanagedNow()
@@ -63,22 +66,33 @@ func (m *Machine) reprobe() {
 	}
 	for _, mem := range m.view.Members {
 		n := m.dc.nodes[mem.Name]
-		before := len(n.hist.rsc)
-		for id := range n.hist.rsc {
-			if (ended.nodes[mem.Name] || ended.resources[configuredName(id)]) && !n.leaving && n.hist.merelyStopped(id) {
+		changed := false
+		for id, rsc := range maps.Clone(n.hist.rsc) {
+			switch {
+			case !ended.nodes[mem.Name] && !ended.resources[configuredName(id)], n.leaving, !n.hist.uneventful(id):
+			case !mayBeActive(rsc):
 				n.hist.forget(id)
+				changed = true
+			case m.unpromoted(rsc) && len(m.view.Older) == 0:
+				n.hist.set(rsc.WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
+				changed = true
 			}
 		}
-		if len(n.hist.rsc) < before {
+		if changed {
 			m.touched(n)
 		}
 	}
 }
 
-// merelyStopped reports whether a probe that does not find a resource would say all that its history does.
-func (h *history) merelyStopped(id string) bool {
+// unpromoted tells the history of an active instance of a promotable clone that is not its primary.
+func (m *Machine) unpromoted(rsc *cib.Element) bool {
+	return m.rules != nil && m.rules.Resources[configuredName(rsc.ID())].Demote > 0 && !leavesPromoted(lastOp(rsc))
+}
+
+// uneventful reports whether a probe would say all that the history of a resource does.
+func (h *history) uneventful(id string) bool {
 	rsc := h.rsc[id]
-	return len(rsc.Children) > 0 && !mayBeActive(rsc) && !h.hasFailed(id) &&
+	return len(rsc.Children) > 0 && !h.hasFailed(id) &&
 		!slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool { return op.Get("op-status") == "-1" })
 }
 

@@ -87,3 +87,33 @@ func TestEndOfMaintenanceFindsWhatWasMoved(t *testing.T) {
 		c.ok(home, "crm_resource", "--wait")
 	}
 }
+
+func TestPrimaryAndMaintenance(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	for _, name := range c.members() {
+		c.agents(name, nil)
+		c.addAgent(name, "Roles", slowRoles)
+		c.addAgent(name, "Counted", countedStops)
+	}
+	c.form()
+	home, other := c.members()[1], c.members()[2]
+	role := []string{"cat", "/run/roles"}
+	for name, score := range map[string]string{home: "100", other: "10"} {
+		c.ok(name, "crm_attribute", "-N", name, "-l", "reboot", "-n", "master-db", "-v", score)
+	}
+	c.ok(home, "quorate", "fence", "disable")
+	c.ok(home, "cibadmin", "-C", "-o", "resources", "-X", `<clone id="dbs"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes><primitive id="db" class="ocf" provider="test" type="Roles"/></clone>`)
+	c.says(home, role, "8")
+
+	// Without a monitor, only a probe finds the instance that was promoted by hand.
+	c.ok(other, "sh", "-c", "crm_resource --wait && crm_attribute -n maintenance-mode -v true && crm_resource --wait && echo 8 >/run/roles && crm_attribute -n maintenance-mode -v false")
+	c.says(other, role, "0")
+
+	c.ok(home, "quorate", "resource", "add", "app", "ocf:test:Counted", "--with", "dbs", "--after", "dbs")
+	c.ok(home, "quorate", "resource", "set", "app", "--meta", "maintenance=true")
+	c.ok(home, "sh", "-c", "crm_standby -v on && crm_resource --wait")
+	c.says(home, role, "8")
+	c.says(other, role, "0")
+	c.refuses(home, "db has not stopped", "quorate", "resource", "stop", "dbs", "--force")
+}
