@@ -164,7 +164,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	}
 	was := a.op
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
-	a.op.Migrated = false
+	a.op.Migrated, a.op.StopFailed = false, false
 	a.op.addWrappers(op.Wrappers...)
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
@@ -178,7 +178,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		}
 	}
 	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+		was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

@@ -72,6 +72,7 @@ func (c *Core) prepare(op *Op) {
 		started = a.op
 	}
 	op.NeverRan, op.StartRC, op.StopKilled, op.StopLost = !known || started.NeverRan, started.StartRC, started.StopKilled, started.StopLost
+	op.StopFailed = started.StopFailed
 	op.locateAs(&started)
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
@@ -121,7 +122,7 @@ func (c *Core) dismiss(resource string) {
 		c.note(journalLine{Inactive: resource})
 		return
 	}
-	a.confirmed, a.op.StopKilled, a.op.StopLost = true, false, false
+	a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.StopFailed = true, false, false, false
 	c.noteActive(resource)
 }
 

@@ -48,6 +48,10 @@ func (c *Core) judge(r *Result) {
 		a.op.StopKilled = true
 		c.noteActive(name)
 	}
+	if answered(r) && !r.Succeeded() && !a.op.StopFailed {
+		a.op.StopFailed = true
+		c.noteActive(name)
+	}
 	if r.Op.WrapperFailed && !a.op.WrapperFailed {
 		a.op.WrapperFailed = true
 		a.op.addWrappers(r.Op.Wrappers...)

@@ -98,3 +98,19 @@ func TestForceSparesAStopWithoutEnvironment(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 }
+
+func TestRepeatedStopHidesNoServer(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("own", `pid=`+r.root+`/own.pid; case $1 in start) sleep 1000 &>/dev/null & touch $pid;; stop) ! rm $pid;; esac`)
+	start, stop := op("own", "start"), op("own", "stop")
+	r.do(start)
+	for try := range 2 {
+		if res := r.do(stop); res.Succeeded() {
+			t.Errorf("stop %d with the server running: %+v", try+1, res)
+		}
+	}
+	r.killStarted(stop.Resource)
+	if res := r.do(stop); !res.Succeeded() {
+		t.Errorf("without it: %+v", res)
+	}
+}

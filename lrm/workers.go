@@ -41,7 +41,12 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 		}
 		found := workers()
 		if now := without(unaffected, found); len(now) > 0 {
-			l.cfg.Logger.Warn(fmt.Sprintf("the agent of %s reports a stop, but has not ended %s [%d], which it had launched", op.Resource, clean(now[0].name), now[0].pid))
+			text := fmt.Sprintf("the agent of %s reports a stop, but has not ended %s [%d], which it had launched", op.Resource, clean(now[0].name), now[0].pid)
+			if op.StopFailed {
+				r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, text+", and an earlier stop has failed"
+				return
+			}
+			l.cfg.Logger.Warn(text)
 		}
 		if len(found) > 0 {
 			l.cfg.Logger.Info(fmt.Sprintf("%s: ending %d remaining process(es), among them %s [%d]", op.Resource, len(found), clean(found[0].name), found[0].pid))
