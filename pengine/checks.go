@@ -104,6 +104,10 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 	if r.historyID() != e.ID() && r.id != e.ID() && baseID(r.id) != e.ID() {
 		return
 	}
+	if agentChanged(r, e) && slices.Contains(s.needed, r) && n == r.current() {
+		r.set(rOutdated)
+		return
+	}
 	if agentChanged(r, e) {
 		for _, x := range [][2]string{{"class", r.class}, {"provider", r.provider}, {"type", r.typ}} {
 			if was := e.Get(x[0]); was != x[1] {
@@ -125,6 +129,7 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 	start, stop := activeOps(ops)
 	if s.restartMustWait(r, n) && slices.ContainsFunc(ops[max(start, 0):], func(h *opEntry) bool { return s.callsForRestart(r, n, h) }) {
 		s.notef("the changed parameters of %s wait until the resources that need it are managed again", r.id)
+		r.set(rOutdated)
 		return
 	}
 	for i, h := range ops {

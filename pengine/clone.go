@@ -17,7 +17,8 @@ func (s *scheduler) assignClone(r *resource) {
 		s.assign(c.primary, nil)
 	}
 	for _, c := range r.withThis {
-		if !c.influences(nil) {
+		// These scores count for the promotion too, which would drive the dependant of a replica from the node it wants.
+		if !c.influences(nil) || s.opts.LocalOnly && c.primaryRole == roleUnpromoted {
 			continue
 		}
 		t := s.addColocated(c.dependent, r.allowed, c.attr, float64(c.score)/float64(Infinity), selectActive|selectNonNegative)

@@ -6,7 +6,7 @@ const duplicateOp = "Operation %s is duplicate of %s (do not use same name and i
 
 // recurring plans and cancels the recurring operations of a primitive.
 func (s *scheduler) recurring(r *resource) {
-	if r.is(rBlocked) || r.is(rMaintenance) {
+	if r.is(rBlocked) || r.is(rMaintenance) || r.is(rOutdated) {
 		return
 	}
 	var start *action

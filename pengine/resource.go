@@ -42,6 +42,8 @@ const (
 	rAllowRemotes
 	// rNeedsUnfencing: it runs only on nodes that were unfenced.
 	rNeedsUnfencing
+	// rOutdated: its restart for an edit waits, so a new monitor would check what it does not run yet.
+	rOutdated
 )
 
 // resource is a primitive, a group, a clone or an instance of one.

@@ -14,7 +14,7 @@ import (
 func TestWhatAnUnmanagedResourceNeeds(t *testing.T) {
 	const (
 		disk    = `<primitive id="disk" class="ocf" provider="t" type="Filesystem"/>`
-		edited  = `<primitive id="disk" class="ocf" provider="t" type="Filesystem"><instance_attributes id="i"><nvpair id="x" name="x" value="1"/></instance_attributes></primitive>`
+		edited  = `<primitive id="disk" class="ocf" provider="t" type="Filesystem"><instance_attributes id="i"><nvpair id="x" name="x" value="1"/></instance_attributes><operations><op id="w" name="monitor" interval="9s"/></operations></primitive>`
 		managed = `<primitive id="db" class="ocf" provider="t" type="W"/>`
 		db      = `<primitive id="db" class="ocf" provider="t" type="W"><meta_attributes id="m"><nvpair id="mm" name="maintenance" value="true"/></meta_attributes></primitive>`
 		web     = `<primitive id="web" class="ocf" provider="t" type="W"/>`
@@ -40,8 +40,9 @@ func TestWhatAnUnmanagedResourceNeeds(t *testing.T) {
 		"what the disk needs":     {"on", disk + db + web, order + `<rsc_order id="v" first="web" then="disk"/>`, ""},
 		"a clone that it needs":   {"on", disk + db + `<clone id="c">` + web + `</clone>`, order + `<rsc_order id="v" first="c" then="disk"/>`, "start web"},
 		"a successor":             {"on", group(disk) + db + web + `<primitive id="new" class="ocf" provider="t" type="W"/>`, order + `<rsc_order id="v" first="g" first-action="stop" then="new" then-action="start"/>`, "monitor new, monitor new, start web, stop web"},
+		"another agent":           {"off", group(strings.Replace(edited, "Filesystem", "Other", 1) + db + web), "", ""},
 		"an edit that is blocked": {"off", group(edited + db + web), "", ""},
-		"the same when managed":   {"off", group(edited + managed + web), "", "start db, start disk, start web, stop db, stop disk, stop web"},
+		"the same when managed":   {"off", group(edited + managed + web), "", "monitor disk, start db, start disk, start web, stop db, stop disk, stop web"},
 	} {
 		root, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
 <nodes><node id="n1" uname="n1"><instance_attributes id="a"><nvpair id="s" name="standby" value="`+c.standby+`"/></instance_attributes></node><node id="n2" uname="n2"/></nodes>
