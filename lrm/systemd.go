@@ -266,6 +266,11 @@ func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Res
 	}
 	switch r.Op.Name {
 	case "monitor", "status":
+		if probe(&r.Op) && r.Op.TransitionKey != "" && !r.Op.Unmanaged {
+			if err := b.endRestartLoop(ctx, unit); err != nil {
+				return r, err
+			}
+		}
 		s, err := b.settled(ctx, unit)
 		left := ""
 		if err == nil && s.stopped() {

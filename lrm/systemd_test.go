@@ -147,7 +147,8 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 	if _, ok := u.f.units[u.unit]; !ok {
 		load, active = "not-found", "inactive"
 	}
-	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant("sub-" + active),
+	active, sub, _ := strings.Cut(active, "/")
+	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant(cmp.Or(sub, "sub-"+active)),
 		"Id":               dbus.MakeVariant(u.unit),
 		"Before":           dbus.MakeVariant([]string{"quorate.service"}),
 		"StopWhenUnneeded": dbus.MakeVariant(u.f.relation == "Wants"),

@@ -193,3 +193,15 @@ func TestEventsAndMetrics(t *testing.T) {
 		t.Errorf("want one entry for the failover: %v, %v", list, err)
 	}
 }
+
+func TestStopOfAllWithALostOwner(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	owner, other := c.members()[1], c.members()[2]
+	c.ok(owner, "quorate", "fence", "disable")
+	c.ok(owner, "quorate", "resource", "add", "db", "ocf:quorate:Dummy", "--prefer", owner, "--meta", "release-timeout=1h")
+	c.powerCycle(owner)
+	c.says(other, []string{"crm_mon", "-1"}, "Started "+owner+" (UNCLEAN)")
+	c.refuses(other, "db may still run on "+owner, "quorate", "stop", "--all")
+}

@@ -71,7 +71,24 @@ func (s stopper) run(ctx context.Context) error {
 	if _, err := c.Do(ctx, &client.Request{Verb: client.VerbStop, Others: others}); err != nil && !daemonDown(err) {
 		return err
 	}
-	return s.await(ctx, in.Local.Node, nodes)
+	if err := s.await(ctx, in.Local.Node, nodes); err != nil || !s.all || len(in.Local.View.Lost) == 0 {
+		return err
+	}
+	return unreleased(in)
+}
+
+// unreleased fails if a lost node may run a resource, so that no script takes the cluster for stopped.
+func unreleased(in health.Input) error {
+	report, err := health.Assess(in)
+	if err != nil {
+		return err
+	}
+	for _, r := range report.Resources {
+		if len(r.Unreleased) > 0 {
+			return cli.Exitf(cli.ExitUnavailable, "%s may still run on %s, which is out of reach; stop it there", r.ID, strings.Join(r.Unreleased, ", "))
+		}
+	}
+	return nil
 }
 
 // awaitGuard waits for the stop of what the daemon has left if it has died.
