@@ -83,7 +83,7 @@ func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]UnitO
 			if errors.Is(err, ErrNotFound) || s.load == "masked" {
 				continue
 			}
-			owner, ownerErr := b.ownerOf(ctx, other, owners)
+			owner, ownerErr := b.ownerOf(ctx, other, unit, owners)
 			if err := cmp.Or(err, ownerErr); err != nil {
 				return nil, err
 			}
@@ -103,20 +103,23 @@ func (b *bus) pulledIn(ctx context.Context, unit string, owners map[string]UnitO
 	return pulled, nil
 }
 
-// ownerOf returns the resource that is a unit, has it as a part or has its mount point, if any.
-func (b *bus) ownerOf(ctx context.Context, unit string, owners map[string]UnitOwner) (UnitOwner, error) {
-	names, err := b.related(ctx, unit, "Names", "PartOf")
+// ownerOf returns the resource that is a unit, has its mount point or has it as a part, if any.
+// A part that the starting unit shares with later resources starts with the first of them.
+func (b *bus) ownerOf(ctx context.Context, unit, starting string, owners map[string]UnitOwner) (UnitOwner, error) {
+	names, err := b.related(ctx, unit, "Names")
 	if err == nil && isMountUnit(unit) {
 		var params map[string]string
 		params, err = b.mountParams(ctx, unit)
 		names = append(names, params["directory"])
 	}
-	for _, name := range names {
-		if owner := cmp.Or(owners[name], owners[strings.TrimSuffix(name, ".service")]); owner.Resource != "" {
+	wholes, partErr := b.related(ctx, unit, "PartOf")
+	for i, name := range slices.Concat(names, wholes) {
+		shared := i >= len(names) && slices.Contains(wholes, starting)
+		if owner := cmp.Or(owners[name], owners[strings.TrimSuffix(name, ".service")]); owner.Resource != "" && !(shared && owner.Later) {
 			return owner, nil
 		}
 	}
-	return UnitOwner{}, err
+	return UnitOwner{}, cmp.Or(err, partErr)
 }
 
 // awaitPulledIn waits, for half of a start's time at most, until the start would activate no other

@@ -99,6 +99,7 @@ func TestUnitThatRequiresAnotherResource(t *testing.T) {
 unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
 unit db; unit app Requires=db.service; unit indirect Wants=app.service; unit files RequiresMountsFor=/run/data
 second='sec\\x2dond.service'; unit first Wants=$second; unit 'sec\x2dond'; unit early "Wants=$second\nAfter=$second"
+unit helper 'PartOf=one.service two.service'; for u in one two; do unit $u 'Requires=helper.service\nAfter=helper.service'; done
 printf '[Timer]\nOnActiveSec=1\n' >app.timer
 printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 	const add = "quorate resource add --force --op start.timeout=6s "
@@ -119,6 +120,9 @@ printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 	in("! systemctl is-active 'sec\\x2dond' && ! ls /run/systemd/system/sec*ond.service.d/*")
 	c.expectExit(holder, 0, add+"early systemd:early --meta target-role=Stopped")
 	c.expectExit(holder, 1, "quorate resource set second --after early --with early && quorate resource start early", "put second before early")
+	c.expectExit(holder, 0, add+"one systemd:one --group both --meta target-role=Stopped")
+	c.expectExit(holder, 0, add+"two systemd:two --group both --meta target-role=Stopped")
+	c.expectExit(holder, 0, "quorate resource start both")
 	c.expectExit(holder, 0, add+"app systemd:app")
 	const remedy = "quorate resource set app --after db --with db"
 	c.eventuallyPrints(bystander, "crm_mon -1", remedy)

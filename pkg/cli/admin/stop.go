@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/guard"
@@ -79,13 +80,18 @@ func (s stopper) run(ctx context.Context) error {
 
 // unreleased fails if a lost node may run a resource, so that no script takes the cluster for stopped.
 func unreleased(in health.Input) error {
-	report, err := health.Assess(in)
+	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{LocalOnly: true})
 	if err != nil {
 		return err
 	}
-	for _, r := range report.Resources {
-		if len(r.Unreleased) > 0 {
+	for _, instances := range health.Primitives(res) {
+		if r := health.Describe(instances); len(r.Unreleased) > 0 {
 			return cli.Exitf(cli.ExitUnavailable, "%s may still run on %s, which is out of reach; stop it there", r.ID, strings.Join(r.Unreleased, ", "))
+		}
+	}
+	for _, n := range res.Nodes() {
+		if !n.Online() && n.Unclean() {
+			return cli.Exitf(cli.ExitUnavailable, "%s is out of reach and not known to be down; make sure that it runs nothing", n.Name())
 		}
 	}
 	return nil

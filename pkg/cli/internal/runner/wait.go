@@ -83,6 +83,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 				ops = append(ops, op.String())
 			}
 			ops = append(ops, lostStops(res, ids)...)
+			ops = append(ops, doubtedStops(initial, res, p.Stops)...)
 			for id, wait := range res.Postponed() {
 				if ids[id] || id == p.Subject {
 					ops = append(ops, wait.For+" on "+wait.Node)
@@ -123,6 +124,22 @@ func lostStops(res *pengine.Result, ids map[string]bool) (ops []string) {
 		x, lost := instances[0], health.Unreleased(instances)
 		if ids[x.XMLID()] && len(lost) > 0 && (len(instances) == 1 || x.Orphan() || strings.EqualFold(x.Meta()["target-role"], "Stopped")) {
 			ops = append(ops, fmt.Sprintf("the stop of %s on %s, which is lost", x.XMLID(), strings.Join(lost, ", ")))
+		}
+	}
+	return ops
+}
+
+// doubtedStops adds the lost nodes on which the state of a resource was unknown before it was disabled.
+// The status no longer shows that doubt afterwards.
+func doubtedStops(before, now *pengine.Result, id string) (ops []string) {
+	if id == "" {
+		return nil
+	}
+	for _, instances := range health.Primitives(before) {
+		for _, name := range instances[0].UnknownOn() {
+			if n := now.FindNode(name); n.OK() && !n.Online() && n.Unclean() && health.Describe(instances).Within(id) {
+				ops = append(ops, fmt.Sprintf("proof that %s does not run on %s, which is lost", instances[0].XMLID(), name))
+			}
 		}
 	}
 	return ops
