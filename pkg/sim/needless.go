@@ -131,6 +131,8 @@ func (i *instance) unprovable() bool {
 	switch {
 	case n.faulty[i.rsc.name] > n.s.now, i.expected:
 		return true
+	case n.hung == n.s.now && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Name == "monitor" }):
+		return true // the daemon has hung in the probe, and learns of it only after its deadline
 	case t.has(detached|filesystem) && n.hung > n.s.now && n.guard.woke > 0 && n.local()-n.guard.woke < int64(2*max(n.timing.StopBound, time.Second)):
 		return true // after a freeze, the grace is too short to replace a daemon that hangs
 	case t.has(detached|filesystem) && (i.active || n.s.now-i.ended < int64(n.timing.StopBound/10)):
