@@ -27,7 +27,7 @@ func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 	if op.Class == "ocf" && (op.Provider == "quorate" || op.Provider == "heartbeat" && op.Type == "IPaddr") {
 		return a, true
 	}
-	if op.Class == "heartbeat" && agents.IsAddress(op.Class, op.Provider, op.Type) {
+	if op.Class == "heartbeat" && (agents.IsAddress(op.Class, op.Provider, op.Type) || op.Type == "IPsrcaddr") { // its script would cost the node its routes
 		return a, true
 	}
 	_, _, err := l.script(op)

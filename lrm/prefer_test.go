@@ -25,3 +25,13 @@ func TestPreferred(t *testing.T) {
 		t.Error("the script stops what the built-in agent has started")
 	}
 }
+
+func TestScriptsThatHaresourcesPassesOver(t *testing.T) {
+	r := newRig(t, nil)
+	for name, want := range map[string]bool{"IPaddr": true, "IPsrcaddr": true, "Filesystem": false} {
+		r.write(r.root+"/rc.d/"+name, "exit 0")
+		if _, got := r.builtin(&Op{Class: "heartbeat", Type: name}); got != want {
+			t.Errorf("%s is built in: %t", name, got)
+		}
+	}
+}
