@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/cli"
 )
 
@@ -77,6 +79,12 @@ func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 	return checkNewProgram(ctx)
 }
 
+// idle reports whether no operation is under way. A monitor with a start-delay or interval-origin may
+// not begin for hours, and the next daemon gets it anew.
+func (d *Daemon) idle() bool {
+	return !slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
+}
+
 // restart reads the files of the administrator anew and, if they are in order,
 // ends run so that this program is executed anew with them. Resources stay: the
 // lease goes on, and if the new program has none of its own at its end, it or
@@ -101,12 +109,12 @@ func (d *Daemon) restart(ctx context.Context, ready func()) (err error) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if len(d.lrm.InFlight()) == 0 {
+		if d.idle() {
 			// The files may have changed during the wait, and an operation may begin during the check.
 			if err := d.successorCanRun(ctx, slog.New(slog.DiscardHandler)); err != nil {
 				return err
 			}
-			if len(d.lrm.InFlight()) == 0 {
+			if d.idle() {
 				break
 			}
 		}

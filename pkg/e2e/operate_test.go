@@ -205,3 +205,16 @@ func TestStopOfAllWithALostOwner(t *testing.T) {
 	c.says(other, []string{"crm_mon", "-1"}, "Started "+owner+" (UNCLEAN)")
 	c.refuses(other, "db may still run on "+owner, "quorate", "stop", "--all")
 }
+
+func TestNightlyMonitorHoldsNothingUp(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	owner := c.members()[1]
+	c.ok(owner, "quorate", "fence", "disable")
+	c.ok(owner, "sh", "-c", `cibadmin -C -o resources -X "<primitive id='db' class='ocf' provider='quorate' type='Dummy'><operations>
+<op id='nightly' name='monitor' interval='24h' interval-origin='$(date -ud 5hours +%FT%TZ)'/></operations></primitive>"`)
+	c.ok(owner, "crm_resource", "--wait")
+	c.ok(owner, "quorate", "resource", "move", "db", owner)
+	c.says(owner, []string{"quorate", "restart"})
+}

@@ -64,7 +64,7 @@ func (c *call) pending(names map[string]bool) (out []string, err error) {
 		return nil, err
 	}
 	for _, a := range slices.Backward(res.Graph.Actions) {
-		if !c.partial && a.Kind != pengine.PseudoEvent && (names == nil || a.Primitive != nil && names[a.Primitive.ID]) {
+		if !c.partial && a.Kind != pengine.PseudoEvent && !health.AtItsTime(a) && (names == nil || a.Primitive != nil && names[a.Primitive.ID]) {
 			out = append(out, fmt.Sprintf("\tAction %d: %s\ton %s", a.ID, cmp.Or(a.InternalKey, a.Key), a.Node))
 		}
 	}

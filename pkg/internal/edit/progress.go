@@ -90,7 +90,7 @@ func Outstanding(res *pengine.Result, ids map[string]bool) (ops []Operation) {
 		for _, input := range a.Inputs {
 			visit(input)
 		}
-		if id := primitiveOf(a); ids[id] {
+		if id := primitiveOf(a); ids[id] && !health.AtItsTime(a) {
 			ops = append(ops, Operation{a.Operation, id, a.Node})
 		}
 	}

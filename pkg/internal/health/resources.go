@@ -169,6 +169,11 @@ func Describe(instances []pengine.Resource) Resource {
 	return out
 }
 
+// AtItsTime tells a recurring operation that waits for its interval-origin, and so is no work to wait for.
+func AtItsTime(a *pengine.GraphAction) bool {
+	return a.Operation == "monitor" && a.Param("CRM_meta_interval_origin") != "" && !strings.HasSuffix(a.Key, "_0")
+}
+
 // Unreleased returns the lost nodes that may still run a managed primitive, given its instances.
 // No plan shows the stop that they make by themselves.
 func Unreleased(instances []pengine.Resource) (nodes []string) {
