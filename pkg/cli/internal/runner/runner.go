@@ -52,8 +52,8 @@ func (r *Runner) Bind(f *pflag.FlagSet) {
 func (r *Runner) Do(ctx context.Context, req edit.Request) (*health.Report, error) {
 	work := func(root *cib.Element) (*edit.Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) }
 	report, err := r.Run(ctx, work)
-	if report != nil && err == nil && req.Do == edit.Stop {
-		err = r.stillStored(ctx, work)
+	if report != nil && req.Do == edit.Stop {
+		err = cmp.Or(r.stillStored(ctx, work), err)
 	}
 	return report, err
 }
