@@ -203,6 +203,8 @@ func TestStopOfAllWithALostOwner(t *testing.T) {
 	c.ok(owner, "quorate", "resource", "add", "db", "ocf:quorate:Dummy", "--prefer", owner, "--meta", "release-timeout=1h")
 	c.powerCycle(owner)
 	c.says(other, []string{"crm_mon", "-1"}, "Started "+owner+" (UNCLEAN)")
+	c.ok(other, "crm_resource", "-r", "db", "--meta", "-p", "is-managed", "-v", "false")
+	c.refuses(other, "db has not stopped", "quorate", "resource", "stop", "db")
 	c.refuses(other, "db may still run on "+owner, "quorate", "stop", "--all")
 }
 

@@ -110,7 +110,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		return report, err
 	}
 	for _, x := range report.Resources {
-		if x.Within(p.Stops) && len(x.Nodes) > 0 {
+		if x.Within(p.Stops) && len(x.Nodes)+len(x.Unreleased) > 0 {
 			return report, fmt.Errorf("%s has not stopped. The change is stored, and takes effect when it can; see: quorate why %[1]s", x.ID)
 		}
 	}
