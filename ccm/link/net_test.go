@@ -206,6 +206,21 @@ func TestOneWayCutOfOneLink(t *testing.T) {
 	}
 }
 
+// Each direction has one link, and it is the one on which the sender hears nothing.
+func TestLinksOneWayInOppositeDirections(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 2, 2)
+	a, b := l.start(l.config(1)), l.start(l.config(2))
+	whole(t, []*node{a, b}, "eth0", "eth1")
+	l.block(2, "10.99.0.1")
+	l.block(1, "10.99.1.2")
+	eventually(t, "both links are reported down", func() bool { return !b.up("node1", "eth0") && !a.up("node2", "eth1") })
+	for i := range 3 {
+		send(t, a, b, ccm.Control, pattern(100_000, uint64(i)))
+		send(t, b, a, ccm.Control, pattern(100_000, uint64(i)))
+	}
+}
+
 // One node gives the other up, which does not notice: what the other sends
 // arrives whole, and what was queued for it is gone.
 func TestOneWayCut(t *testing.T) {

@@ -17,6 +17,9 @@ type inClass struct {
 	open    bool // a message has begun
 	ackDue  bool
 	xmit    uint32 // of the packet that came last
+
+	// repeated says that a packet came again, so an acknowledgement may have been lost.
+	repeated bool
 }
 
 // receiver is the receiving half of a stream: a machine without clock and
@@ -43,6 +46,7 @@ func (c *inClass) missing() (before, after uint64, ok bool) {
 func (r *receiver) take(p *packet) (done [][]byte, ok bool) {
 	c := &r.classes[p.class]
 	c.xmit, c.ackDue = p.xmit, true
+	c.repeated = c.repeated || p.seq < c.next
 	if p.seq < c.next || p.seq >= c.next+recvWindow {
 		return nil, true
 	}

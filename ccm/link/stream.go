@@ -208,7 +208,7 @@ func (t *Transport) sendReset(p *peer) {
 	b = binary.BigEndian.AppendUint64(b, p.life)
 	b = append(b, ackReset)
 	b = append(b, make([]byte, ackHeader-len(b))...)
-	t.each(p, p.dataIn.link, func(g *target, a netip.AddrPort) { t.put(kindAck, p, g, a, b) })
+	t.datagram(p.name, kindAck, b)
 }
 
 // ack sends the acknowledgements that are due to a peer.
@@ -236,10 +236,14 @@ func (t *Transport) ack(p *peer) {
 		}
 		t.scratch = b
 		// Back where the data came from: that way the sender learns which path
-		// works in both directions.
-		if x := p.dataIn; x != nil {
-			t.each(p, x.link, func(g *target, a netip.AddrPort) { t.put(kindAck, p, g, a, b) })
+		// works in both directions. There may be no such path, so data that came
+		// again is acknowledged on all of them.
+		for _, x := range p.paths {
+			if x == p.dataIn || c.repeated {
+				t.each(p, x.link, func(g *target, a netip.AddrPort) { t.put(kindAck, p, g, a, b) })
+			}
 		}
+		c.repeated = false
 	}
 }
 
@@ -317,7 +321,8 @@ func (t *Transport) pump() {
 	t.setTimer(now)
 }
 
-// putData transmits a packet: what got lost twice goes by every path.
+// putData transmits a packet: what got lost twice goes by every path. One on which
+// the peer is not heard may still reach it.
 func (t *Transport) putData(p *peer, x *path, k *packet) {
 	var flags byte
 	if k.first {
@@ -335,7 +340,7 @@ func (t *Transport) putData(p *peer, x *path, k *packet) {
 	b = append(b, k.data...)
 	t.scratch = b
 	for _, y := range p.paths {
-		if y == x || k.tries > 2 && y.up {
+		if y == x || k.tries > 2 {
 			t.each(p, y.link, func(g *target, a netip.AddrPort) { t.put(kindData, p, g, a, b) })
 		}
 	}
