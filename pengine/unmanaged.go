@@ -57,12 +57,24 @@ func (s *scheduler) keepNeeded() (restore func()) {
 	}
 }
 
-// holdSuccessors keeps stopped what is ordered to start after the stop of a resource, since that stop is not planned.
+// holdSuccessors defers the starts and promotions that are ordered after the stop or demotion of a resource,
+// since neither is planned.
 func (s *scheduler) holdSuccessors(r *resource) {
 	for _, o := range s.orders {
-		if o.task2 == tStart && (o.task1 == tStop || o.task1 == tStopped) && o.flags&(oImpliesThen|oAsymmetrical) != 0 && o.rsc1 != nil && o.rsc2 != nil &&
-			(o.rsc1 == r || isParent(o.rsc1, r)) && o.rsc2.top() != r.top() && len(o.rsc2.location()) == 0 {
-			s.locationScore(o.rsc2, nil, -Infinity, "awaits-stop-of-"+r.id)
+		releases := o.task1 == tStop || o.task1 == tStopped || r.role == rolePromoted && (o.task1 == tDemote || o.task1 == tDemoted)
+		if !releases || o.flags&(oImpliesThen|oAsymmetrical) == 0 || o.rsc1 == nil || o.rsc2 == nil ||
+			o.rsc1 != r && !isParent(o.rsc1, r) || o.rsc2.top() == r.top() {
+			continue
+		}
+		switch tag, top := "awaits-stop-of-"+r.id, o.rsc2.top(); {
+		case o.task2 == tStart && len(o.rsc2.location()) == 0:
+			s.locationScore(o.rsc2, nil, -Infinity, tag)
+		case o.task2 == tPromote && top.state(true) != rolePromoted:
+			ban := &location{id: tag, rsc: top, role: rolePromoted}
+			for _, n := range s.nodes {
+				ban.nodes = append(ban.nodes, nodeWeight{n: n, w: -Infinity})
+			}
+			top.locations = append(top.locations, ban)
 		}
 	}
 }

@@ -65,3 +65,48 @@ func TestWhatAnUnmanagedResourceNeeds(t *testing.T) {
 		}
 	}
 }
+
+// A promotable clone "old" is kept on a node in standby for an unmanaged resource, so what is to replace it must wait.
+func TestSuccessorOfAKeptPrimaryWaits(t *testing.T) {
+	clone := func(id string) string {
+		return fmt.Sprintf(`<master id="%s"><primitive id="%[1]s-db" class="ocf" provider="t" type="W"/></master>`, id)
+	}
+	history := func(id, operation string) string {
+		return fmt.Sprintf(`<lrm_resource id="%s" class="ocf" provider="t" type="W"><lrm_rsc_op id="%[1]s_last_0" operation="%s" call-id="1" rc-code="0"
+ transition-key="1:1:0:x" op-status="0" interval="0" op-digest="%s"/></lrm_resource>`, id, operation, pengine.OpDigest(nil, false))
+	}
+	state := func(node, old, app string) string {
+		return fmt.Sprintf(`<node_state id="%s" uname="%[1]s" in_ccm="true" crmd="online" join="member" expected="member"><lrm><lrm_resources>%s</lrm_resources></lrm></node_state>`,
+			node, history("old-db", old)+history("app", app)+history("new-db", "stop"))
+	}
+	planned := func(first, then string, managed bool) bool {
+		root, err := cib.Parse(fmt.Appendf(nil, `<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="n1" uname="n1"><instance_attributes id="a"><nvpair id="s" name="standby" value="on"/></instance_attributes></node><node id="n2" uname="n2"/></nodes>
+<resources>%s<primitive id="app" class="ocf" provider="t" type="W"><meta_attributes id="m"><nvpair id="mm" name="is-managed" value="%t"/></meta_attributes></primitive></resources>
+<constraints><rsc_order id="needs" first="old" first-action="promote" then="app" then-action="start"/><rsc_location id="l" rsc="new" role="Promoted" node="n2" score="9"/>
+<rsc_order id="replaces" first="old" first-action="%s" then="new" then-action="%s"/></constraints></configuration><status>%s</status></cib>`,
+			clone("old")+clone("new"), managed, first, then, state("n1", "promote", "start")+state("n2", "stop", "stop")), "cib")
+		if err != nil {
+			t.Fatal(err)
+		}
+		res, err := pengine.Schedule(root, time.Unix(9, 0), pengine.Options{LocalOnly: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, a := range res.Graph.Actions {
+			if a.Primitive != nil && a.Primitive.ID == "new-db" && a.Operation == then {
+				return true
+			}
+		}
+		return false
+	}
+	for _, first := range []string{"stop", "demote"} {
+		for _, then := range []string{"start", "promote"} {
+			for _, managed := range []bool{true, false} {
+				if got := planned(first, then, managed); got != managed {
+					t.Errorf("%s then %s, managed=%t: planned=%t", first, then, managed, got)
+				}
+			}
+		}
+	}
+}
