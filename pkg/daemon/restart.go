@@ -61,11 +61,14 @@ func takeHandover(log *slog.Logger) (h handover) {
 // idleBound is how long a restart waits for operations under way.
 const idleBound = 10 * time.Second
 
+// settingsError is a fault in the administrator's files, as opposed to a bad moment for a restart.
+type settingsError struct{ error }
+
 // successorCanRun checks the files and the program that a new daemon would start from.
 func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 	s, err := readSettings(d.opts, log)
 	if err != nil {
-		return err
+		return settingsError{err}
 	}
 	if view, _ := d.cluster.View(); len(view.Older) > 0 && s.timing.Takeover != d.info.takeover {
 		return fmt.Errorf("%s: the timers cannot change while an older version runs on %s: upgrade that first", s.conf.File, strings.Join(view.Older, ", "))
@@ -164,7 +167,10 @@ func (d *Daemon) restartLogged(ctx context.Context, ready func()) string {
 	if err == nil {
 		return ""
 	}
-	text := fmt.Sprintf("Config errors: Heartbeat pid %d NOT restarted: %v", os.Getpid(), err)
+	text := fmt.Sprintf("Heartbeat pid %d NOT restarted: %v", os.Getpid(), err)
+	if errors.As(err, new(settingsError)) {
+		text = "Config errors: " + text
+	}
 	d.log.Error(text)
 	return text
 }
