@@ -194,6 +194,19 @@ func TestEventsAndMetrics(t *testing.T) {
 	}
 }
 
+func TestStopNamesWhatKeepsRunning(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	owner := c.members()[1]
+	c.ok(owner, "quorate", "fence", "disable")
+	c.ok(owner, "quorate", "resource", "add", "db", "ocf:quorate:Dummy", "--prefer", owner)
+	c.ok(owner, "crm_resource", "-r", "db", "--meta", "-p", "is-managed", "-v", "false")
+	if r := c.run(owner, "quorate", "stop", "--all"); r.code != 0 || !strings.Contains(r.err, "db is unmanaged, and keeps running on "+owner) {
+		t.Errorf("want success with a warning: %v", r)
+	}
+}
+
 func TestStopOfAllWithALostOwner(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

@@ -63,6 +63,7 @@ func (s stopper) run(ctx context.Context) error {
 		return err
 	}
 	nodes := append([]string{in.Local.Node}, others...)
+	s.warnOfUnmanaged(in, nodes)
 	if s.dryRun {
 		fmt.Fprintf(s.env.Stdout, "Would stop %s (dry run)\n", strings.Join(nodes, ", "))
 		return nil
@@ -76,6 +77,21 @@ func (s stopper) run(ctx context.Context) error {
 		return err
 	}
 	return unreleased(in)
+}
+
+// warnOfUnmanaged names the resources that the stop of these nodes leaves running.
+func (s stopper) warnOfUnmanaged(in health.Input, nodes []string) {
+	report, err := health.Assess(health.Input{Root: in.Root, Now: time.Now()})
+	if err != nil {
+		return // a configuration that cannot be read must not prevent the stop
+	}
+	for _, r := range report.Resources {
+		for _, node := range r.Nodes {
+			if r.State == health.Unmanaged && slices.Contains(nodes, node) {
+				fmt.Fprintf(s.env.Stderr, "warning: %s is unmanaged, and keeps running on %s\n", r.ID, node)
+			}
+		}
+	}
 }
 
 // unreleased fails if a lost node may run a resource, so that no script takes the cluster for stopped.
@@ -163,7 +179,7 @@ func (s stopper) await(ctx context.Context, self string, nodes []string) error {
 			if r.State == health.Blocked || r.State == health.Failed {
 				line = fmt.Sprintf("  %s is %s; see quorate status", r.ID, r.Summary())
 			}
-			if !printed[line] && slices.ContainsFunc(r.Nodes, func(n string) bool { return slices.Contains(nodes, n) }) {
+			if !printed[line] && r.State != health.Unmanaged && slices.ContainsFunc(r.Nodes, func(n string) bool { return slices.Contains(nodes, n) }) {
 				printed[line] = true
 				fmt.Fprintln(s.env.Stdout, line)
 			}

@@ -9,10 +9,13 @@ import (
 	"github.com/quorate/quorate/pengine"
 )
 
-func TestWaitsForALostNodeWithoutAPlannedTakeover(t *testing.T) {
+// unknownOnLostNode plans a cluster whose lost node n1 may or may not run the resource db.
+func unknownOnLostNode(t *testing.T, targetRole string) *pengine.Result {
+	t.Helper()
 	root, err := cib.Parse([]byte(`<cib have-quorum="1" validate-with="pacemaker-3.9"><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
-<nodes><node id="1" uname="n1"/></nodes><resources><primitive id="db" class="lsb" type="db"/></resources><constraints/></configuration>
+<nodes><node id="1" uname="n1"/></nodes><resources><primitive id="db" class="lsb" type="db">
+<meta_attributes id="m"><nvpair id="r" name="target-role" value="`+targetRole+`"/></meta_attributes></primitive></resources><constraints/></configuration>
 <status><node_state id="1" uname="n1" in_ccm="false" crmd="offline" join="down" expected="member" quorate-unreleased="true">
 <lrm id="1"><lrm_resources><lrm_resource id="db" quorate-unreleased="true"/></lrm_resources></lrm></node_state></status></cib>`), "cib")
 	if err != nil {
@@ -22,6 +25,20 @@ func TestWaitsForALostNodeWithoutAPlannedTakeover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return res
+}
+
+func TestStopOfADisabledResourceWaitsForProof(t *testing.T) {
+	res := unknownOnLostNode(t, "Stopped")
+	for id, want := range map[string][]string{"db": {"proof that db does not run on n1, which is lost"}, "other": nil, "": nil} {
+		if got := doubtedStops(res, id); !slices.Equal(got, want) {
+			t.Errorf("the stop of %q waits for %q", id, got)
+		}
+	}
+}
+
+func TestWaitsForALostNodeWithoutAPlannedTakeover(t *testing.T) {
+	res := unknownOnLostNode(t, "Started")
 	for id, want := range map[string][]string{"db": {"the stop of db on n1, which is lost"}, "other": nil} {
 		if got := lostStops(res, map[string]bool{id: true}); !slices.Equal(got, want) {
 			t.Errorf("a change of %s waits for %q", id, got)

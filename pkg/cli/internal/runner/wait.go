@@ -83,7 +83,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 				ops = append(ops, op.String())
 			}
 			ops = append(ops, lostStops(res, ids)...)
-			ops = append(ops, doubtedStops(initial, res, p.Stops)...)
+			ops = append(ops, doubtedStops(res, p.Stops)...)
 			for id, wait := range res.Postponed() {
 				if ids[id] || id == p.Subject {
 					ops = append(ops, wait.For+" on "+wait.Node)
@@ -129,16 +129,20 @@ func lostStops(res *pengine.Result, ids map[string]bool) (ops []string) {
 	return ops
 }
 
-// doubtedStops adds the lost nodes on which the state of a resource was unknown before it was disabled.
-// The status no longer shows that doubt afterwards.
-func doubtedStops(before, now *pengine.Result, id string) (ops []string) {
-	if id == "" {
-		return nil
-	}
-	for _, instances := range health.Primitives(before) {
-		for _, name := range instances[0].UnknownOn() {
-			if n := now.FindNode(name); n.OK() && !n.Online() && n.Unclean() && health.Describe(instances).Within(id) {
-				ops = append(ops, fmt.Sprintf("proof that %s does not run on %s, which is lost", instances[0].XMLID(), name))
+// doubtedStops returns the proofs that lost nodes owe because the DC does not know whether they run
+// a part of the resource. The status does not show that doubt once the resource is disabled.
+func doubtedStops(res *pengine.Result, id string) (ops []string) {
+	for _, n := range res.Nodes() {
+		if id == "" || n.Online() || !n.Unclean() {
+			continue
+		}
+		unknown := map[string]bool{}
+		for _, e := range n.State().Path("lrm", "lrm_resources").All("lrm_resource") {
+			unknown[e.ID()] = e.Get(pengine.UnreleasedAttribute) != ""
+		}
+		for _, instances := range health.Primitives(res) {
+			if x := instances[0].XMLID(); unknown[x] && health.Describe(instances).Within(id) {
+				ops = append(ops, fmt.Sprintf("proof that %s does not run on %s, which is lost", x, n.Name()))
 			}
 		}
 	}
