@@ -272,6 +272,44 @@ func TestOtherSourceAddress(t *testing.T) {
 	stays(t, 2*time.Second, "node2 speaks and is heard", func() bool { return a.up("node2", "eth0") && b.up("node1", "eth0") })
 }
 
+// Heartbeats go to the configured address, so messages must get there too if the source address does not work.
+func TestUnreachableSourceAddress(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 2, 1)
+	l.needNft()
+	l.sh(`ip netns exec %s nft 'add table ip t; add chain ip t out { type filter hook postrouting priority 0; }; add rule ip t out udp dport 694 ip saddr set 10.99.0.200'`, l.ns(2))
+	a, b := l.start(l.config(1)), l.start(l.config(2))
+	whole(t, []*node{a, b}, "eth0")
+	sendDatagram(t, a, b)
+	send(t, a, b, ccm.Control, pattern(100_000, 1))
+	send(t, b, a, ccm.Control, pattern(100_000, 2))
+}
+
+func TestOnlyBroadcastsArrive(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 2, 1)
+	l.block(2, "10.99.0.1 ip daddr 10.99.0.2")
+	start := func(i int) *node {
+		c := l.config(i)
+		c.Media = []Medium{{Kind: "bcast", Iface: "eth0", Port: 694}}
+		return l.start(c)
+	}
+	a, b := start(1), start(2)
+	whole(t, []*node{a, b}, "eth0")
+	send(t, a, b, ccm.Control, pattern(100_000, 1))
+	send(t, b, a, ccm.Control, pattern(100_000, 2))
+	sendDatagram(t, a, b)
+}
+
+// sendDatagram repeats a datagram until it arrives.
+func sendDatagram(t *testing.T, a, b *node) {
+	t.Helper()
+	eventually(t, "datagram", func() bool {
+		a.Datagram(b.cfg.Self, []byte("echo"))
+		return b.count(func(e ccm.TransportEvent) bool { return string(e.Payload) == "echo" }) > 0
+	})
+}
+
 // Datagrams put in just before Close still leave.
 func TestFarewell(t *testing.T) {
 	t.Parallel()

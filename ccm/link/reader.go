@@ -87,6 +87,7 @@ func (r *reader) take(b []byte, m medium, src netip.AddrPort, at int64) bool {
 		return true
 	}
 	if f.to != "" && f.to != r.policy.self {
+		r.overhear(&f)
 		return true
 	}
 	if _, ok := r.policy.known[f.from]; !ok && !r.policy.autojoin {
@@ -113,6 +114,15 @@ func (r *reader) take(b []byte, m medium, src netip.AddrPort, at int64) bool {
 		r.sink.drops.add(errOverrun, m.link(), func() string { return "came from " + f.from })
 	}
 	return true
+}
+
+// overhear notes the number of a frame for another node, which would otherwise count as lost.
+func (r *reader) overhear(f *received) {
+	for _, s := range r.senders[f.from] {
+		if w := s.flows[f.flow]; w != nil && s.life == f.life {
+			w.see(f.seq)
+		}
+	}
 }
 
 // fresh tells new frames from replayed ones.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -73,11 +74,31 @@ func (t *Transport) each(p *peer, link string, send func(g *target, to netip.Add
 		return
 	}
 	for _, g := range t.targets {
-		if g.medium.link() == link && (g.shared || g.peer == "" && g.addr.IsValid()) {
+		if g.medium.link() == link && g.open() {
 			send(g, g.addr)
 		}
 	}
 }
+
+// putEverywhere sends a frame by all ways on which heartbeats may reach a peer. Those keep it a member
+// even if it cannot be reached on the link, or at the address, from which it is heard.
+func (t *Transport) putEverywhere(k kind, p *peer, payload []byte) {
+	var used []*target
+	for _, x := range p.paths {
+		t.each(p, x.link, func(g *target, a netip.AddrPort) {
+			used = append(used, g)
+			t.put(k, p, g, a, payload)
+		})
+	}
+	for _, g := range t.targets {
+		if g.open() && !slices.Contains(used, g) {
+			t.put(k, p, g, g.addr, payload)
+		}
+	}
+}
+
+// open reports whether any node may listen at a target.
+func (g *target) open() bool { return g.shared || g.peer == "" && g.addr.IsValid() }
 
 // datagram sends to one peer on every link.
 func (t *Transport) datagram(to string, k kind, payload []byte) {
@@ -89,9 +110,20 @@ func (t *Transport) datagram(to string, k kind, payload []byte) {
 		t.log.Error(fmt.Sprintf("A datagram of %d bytes to %s is too large and was not sent", len(payload), to))
 		return
 	}
+	if t.inDoubt(p) {
+		t.putEverywhere(k, p, payload)
+		return
+	}
 	for _, x := range p.paths {
 		t.each(p, x.link, func(g *target, a netip.AddrPort) { t.put(k, p, g, a, payload) })
 	}
+}
+
+// inDoubt reports whether the addresses from which a peer is heard may not reach it: messages
+// need retransmissions, or none of those addresses is configured.
+func (t *Transport) inDoubt(p *peer) bool {
+	configured := func(x *path) bool { return x.up && t.reached(p, x.link) }
+	return p.alive && (p.out != nil && p.out.retrying || !slices.ContainsFunc(p.paths, configured))
 }
 
 // resolved is the address of a host name.

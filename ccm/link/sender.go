@@ -48,6 +48,8 @@ type packet struct {
 	state packetState
 }
 
+func (p *packet) lostTwice() bool { return p.tries > 2 }
+
 type packetState byte
 
 const (
@@ -83,6 +85,9 @@ type sender struct {
 	sentAt       [1024]int64   // of the last transmissions, by number
 	backoff      uint
 	since        int64 // when the timer began to run
+
+	// retrying is set by a packet that was lost twice, until one arrives at its first try.
+	retrying bool
 }
 
 func newSender(stream uint32) *sender {
@@ -120,6 +125,7 @@ func (s *sender) next(now int64, size int, limit int) *packet {
 		s.sentAt[s.xmit%uint32(len(s.sentAt))] = now
 		p.xmit, p.state = s.xmit, inFlight
 		p.tries++
+		s.retrying = s.retrying || p.lostTwice()
 		return p
 	}
 	return nil
@@ -173,6 +179,7 @@ func (s *sender) acked(now int64, class ccm.Class, cum uint64, spans []span, xmi
 			s.inFlight--
 		}
 		p.state = isAcked
+		s.retrying = s.retrying && p.tries > 1
 		s.queued -= len(p.data)
 		p.data = nil
 		n++

@@ -208,7 +208,7 @@ func (t *Transport) sendReset(p *peer) {
 	b = binary.BigEndian.AppendUint64(b, p.life)
 	b = append(b, ackReset)
 	b = append(b, make([]byte, ackHeader-len(b))...)
-	t.datagram(p.name, kindAck, b)
+	t.putEverywhere(kindAck, p, b)
 }
 
 // ack sends the acknowledgements that are due to a peer.
@@ -238,12 +238,12 @@ func (t *Transport) ack(p *peer) {
 		// Back where the data came from: that way the sender learns which path
 		// works in both directions. There may be no such path, so data that came
 		// again is acknowledged on all of them.
-		for _, x := range p.paths {
-			if x == p.dataIn || c.repeated {
-				t.each(p, x.link, func(g *target, a netip.AddrPort) { t.put(kindAck, p, g, a, b) })
-			}
+		if c.repeated {
+			c.repeated = false
+			t.putEverywhere(kindAck, p, b)
+		} else if x := p.dataIn; x != nil {
+			t.each(p, x.link, func(g *target, a netip.AddrPort) { t.put(kindAck, p, g, a, b) })
 		}
-		c.repeated = false
 	}
 }
 
@@ -321,8 +321,7 @@ func (t *Transport) pump() {
 	t.setTimer(now)
 }
 
-// putData transmits a packet: what got lost twice goes by every path. One on which
-// the peer is not heard may still reach it.
+// putData transmits a packet: what got lost twice goes by every path.
 func (t *Transport) putData(p *peer, x *path, k *packet) {
 	var flags byte
 	if k.first {
@@ -339,11 +338,11 @@ func (t *Transport) putData(p *peer, x *path, k *packet) {
 	b = binary.BigEndian.AppendUint32(b, uint32(k.total))
 	b = append(b, k.data...)
 	t.scratch = b
-	for _, y := range p.paths {
-		if y == x || k.tries > 2 {
-			t.each(p, y.link, func(g *target, a netip.AddrPort) { t.put(kindData, p, g, a, b) })
-		}
+	if k.lostTwice() {
+		t.putEverywhere(kindData, p, b)
+		return
 	}
+	t.each(p, x.link, func(g *target, a netip.AddrPort) { t.put(kindData, p, g, a, b) })
 }
 
 // setTimer arms the retransmission timer for the peer that is due first.
