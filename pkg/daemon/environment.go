@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"path/filepath"
 	"strings"
 
 	"github.com/quorate/quorate/pkg/hacf"
@@ -16,4 +17,14 @@ func environment(conf *hacf.Config) (env []string) {
 		env = append(env, name+"="+e.Value)
 	}
 	return env
+}
+
+// agentStateDir returns the directory that ha.cf sets for the state of script agents, or "".
+func agentStateDir(conf *hacf.Config) (dir string) {
+	for _, v := range environment(conf) {
+		if value, ok := strings.CutPrefix(v, "HA_RSCTMP="); ok {
+			dir = filepath.Clean(value)
+		}
+	}
+	return dir
 }

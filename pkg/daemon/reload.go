@@ -39,6 +39,8 @@ type reloader struct {
 	restart func()
 	// peers are the nodes as the membership layer sees them.
 	peers func() []ccm.PeerStatus
+	// active lists the resources on this node; it is nil on an arbiter.
+	active func() []string
 	// setPlan takes a changed haresources.
 	setPlan func(*v1.Plan)
 }

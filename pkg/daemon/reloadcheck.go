@@ -33,6 +33,10 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 			ds = append(ds, diag.New(conf.File, lineOf(conf.File, "watchdog"), diag.Error, "correct the device or load its driver", err.Error()))
 		}
 	}
+	if r.active != nil && agentStateDir(conf) != agentStateDir(r.conf) && len(r.active()) > 0 {
+		ds = append(ds, diag.New(conf.File, lineOf(conf.File, "env"), diag.Error, "put the node in standby first",
+			"env RSCTMP cannot change while this node runs resources: agents would lose track of their services"))
+	}
 	for _, f := range configcheck.Added(planFindings(&r.opts, r.plan.Load()), planFindings(&r.opts, plan)) {
 		ds = append(ds, f.In(filepath.Join(r.opts.ConfigDir, "haresources")))
 	}

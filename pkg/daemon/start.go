@@ -272,7 +272,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.NewString(), Version: version.Version, Stack: stackName, Candidate: text}},
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
 	d.machine, d.edits = d.node.Controller, d.node.Edits
-	d.reloader.peers = d.cluster.Peers
+	d.reloader.peers, d.reloader.active = d.cluster.Peers, d.lrm.Active
 	d.reloader.restart = func() { d.restartLogged(life, func() {}) }
 	d.reloader.setPlan = func(p *v1.Plan) { d.call(func() { d.v1.replan(p) }) }
 	go d.reloader.run(life, hup)

@@ -153,6 +153,10 @@ func TestReloadKeepsResources(t *testing.T) {
 	if r := c.run(owner, "quorate", "restart"); r.code == 0 || !strings.Contains(r.err, "NOT restarted") {
 		t.Errorf("a bad file: %v", r)
 	}
+	c.write(owner, "/etc/ha.d/ha.cf", hacf+"env RSCTMP=/run/elsewhere\n", 0o600)
+	for _, command := range []string{"restart", "reload"} {
+		c.refuses(owner, "env RSCTMP cannot change", "quorate", command)
+	}
 	if h := s.History(); len(h) > 1 {
 		t.Errorf("the address moved in a restart: %v\n%s", h, c.log(owner))
 	}
