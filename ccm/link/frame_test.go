@@ -150,6 +150,22 @@ func testReader(k Keys) (*reader, *sink, *logBuffer) {
 	return newReader(s), s, log
 }
 
+func TestFramesForOthersAreNotLost(t *testing.T) {
+	r, s, _ := testReader(testKeys(2))
+	f := testFrame()
+	for _, to := range []string{"litsha22", "litsha23", "litsha22"} {
+		f.to, f.seq = to, f.seq+1
+		r.take(f.encode(nil, testAuth(2)), &udp{iface: "eth0"}, netip.AddrPort{}, 1)
+	}
+	if len(s.urgent) != 2 {
+		t.Fatalf("%d frames came through, want 2", len(s.urgent))
+	}
+	<-s.urgent
+	if last := <-s.urgent; last.skipped != 0 {
+		t.Errorf("%d frames count as lost", last.skipped)
+	}
+}
+
 func TestReaderDrops(t *testing.T) {
 	r, s, log := testReader(testKeys(2))
 	src := netip.MustParseAddrPort("10.0.0.9:694")
