@@ -108,11 +108,20 @@ func isolating(old, conf *hacf.Config, peers []ccm.PeerStatus) (ds []diag.Diagno
 	if conf.Cluster != old.Cluster {
 		refuse(lineOf(conf.File, "cluster"), "the running nodes call the cluster %q and would not talk to %q", old.Cluster, conf.Cluster)
 	}
-	if len(conf.Media) > 0 && !slices.ContainsFunc(old.Media, func(m hacf.Medium) bool { return keepsPath(old, conf, m, live) }) {
+	kept := map[string]bool{}
+	for _, m := range old.Media {
+		kept[m.Name()] = kept[m.Name()] || keepsPath(old, conf, m, live)
+	}
+	if len(conf.Media) > 0 && slices.ContainsFunc(peers, func(p ccm.PeerStatus) bool { return runs(p, old) && !heardOn(p, kept) }) {
 		changed := slices.IndexFunc(conf.Media, func(m hacf.Medium) bool { return !slices.ContainsFunc(old.Media, sameMedium(m)) })
 		refuse(conf.Media[max(0, changed)].Line, "no link that reaches all running nodes would stay as it is (interface, address, port); add the new link on all nodes before you remove the old one")
 	}
 	return ds
+}
+
+// heardOn reports whether one of the links is up for a peer.
+func heardOn(p ccm.PeerStatus, links map[string]bool) bool {
+	return slices.ContainsFunc(p.Links, func(l ccm.LinkStatus) bool { return l.Up && links[l.Name] })
 }
 
 func sameMedium(a hacf.Medium) func(hacf.Medium) bool {
