@@ -372,7 +372,7 @@ func (n *Node) release(rd *agree.Ready) {
 		case e.Datagram:
 			n.tr.Datagram(e.To, frame)
 		default:
-			n.tr.Message(e.To, Control, frame)
+			sendControl(n.tr, e.To, frame)
 		}
 	}
 	for _, e := range rd.Events {

@@ -127,3 +127,20 @@ type Life struct {
 	// Lateness takes how late frames are read and sent; nil takes nothing.
 	Lateness *Lateness
 }
+
+// repeater is a [Transport] that drops a message while an equal one is on its way.
+type repeater interface {
+	Repeat(to string, payload []byte)
+}
+
+// repeatSize is the size from which copies of a message are worth avoiding.
+const repeatSize = 256
+
+// sendControl sends a message of the agreement, which repeats whatever is not answered.
+func sendControl(tr Transport, to string, frame []byte) {
+	if r, ok := tr.(repeater); ok && len(frame) >= repeatSize {
+		r.Repeat(to, frame)
+		return
+	}
+	tr.Message(to, Control, frame)
+}

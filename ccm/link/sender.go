@@ -65,6 +65,7 @@ type outClass struct {
 	next     uint64
 	flight   []*packet // from the first that is not acknowledged
 	lost     []*packet
+	pending  pending
 }
 
 // sender is the sending half of a stream: a machine without clock and socket.
@@ -98,6 +99,7 @@ func newSender(stream uint32) *sender {
 func (s *sender) push(class ccm.Class, message []byte) {
 	c := &s.classes[class]
 	c.messages = append(c.messages, message)
+	c.pending.pushed++
 	s.queued += len(message)
 }
 
@@ -199,6 +201,9 @@ func (s *sender) acked(now int64, class ccm.Class, cum uint64, spans []span, xmi
 	}
 	done := 0
 	for done < len(c.flight) && c.flight[done].state == isAcked {
+		if c.flight[done].last {
+			c.pending.ack()
+		}
 		c.flight[done] = nil
 		done++
 	}
