@@ -27,6 +27,8 @@ func (c unitCommand) succeeded() bool {
 	return c.Code == exited && (c.Status == 0 || c.MayFail)
 }
 
+const invalidArgs = "org.freedesktop.DBus.Error.InvalidArgs"
+
 // stopCommands returns the ExecStop= lines of a unit or, if it has none, its ExecStopPost= lines.
 func (b *bus) stopCommands(ctx context.Context, unit string) (commands []unitCommand, err error) {
 	if !strings.HasSuffix(unit, ".service") {
@@ -34,6 +36,10 @@ func (b *bus) stopCommands(ctx context.Context, unit string) (commands []unitCom
 	}
 	names := []string{"ExecStop", "ExecStopPost"}
 	all, err := b.properties(ctx, unit, systemdName+".Service", names...)
+	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == invalidArgs {
+		// D-Bus cannot carry a command that is not UTF-8. So there is one, and its result is unknown.
+		return []unitCommand{{}}, nil
+	}
 	for _, name := range names {
 		if v, ok := all[name]; ok && err == nil && len(commands) == 0 {
 			err = v.Store(&commands)

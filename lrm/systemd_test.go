@@ -21,6 +21,8 @@ import (
 // are files in dir, jobs that take some time. It stands in for systemd, which
 // cannot be started here.
 type fakeSystemd struct {
+	notUTF8 bool // ExecStop= cannot be read
+
 	conn *dbus.Conn
 	dir  string
 
@@ -166,6 +168,8 @@ func (u unitObject) Get(iface, name string) (dbus.Variant, *dbus.Error) {
 		return dbus.MakeVariant(uint32(fakePID)), nil
 	}
 	switch {
+	case name == "ExecStop" && u.f.notUTF8:
+		return dbus.Variant{}, dbus.NewError(invalidArgs, nil)
 	case name == "ExecStop" && u.f.wraps:
 		return dbus.MakeVariant([]unitCommand{{Path: "/bin/true"}}), nil
 	case name == "RemainAfterExit":

@@ -23,3 +23,14 @@ func TestRefusedCallHidesNoWrapper(t *testing.T) {
 		}
 	}
 }
+
+func TestStopCommandThatIsNotUTF8(t *testing.T) {
+	f, address := privateBus(t)
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, t.TempDir() })
+	f.change(func() { f.notUTF8 = true })
+	for _, name := range []string{"start", "stop"} {
+		if res := r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Minute}); !res.Succeeded() {
+			t.Errorf("%s: %+v", name, res)
+		}
+	}
+}
