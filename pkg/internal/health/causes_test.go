@@ -77,3 +77,12 @@ func TestAdviceForADisabledMonitor(t *testing.T) {
 		t.Errorf("%+v", r.Findings)
 	}
 }
+
+func TestDeadDCIsDown(t *testing.T) {
+	local := statusOf("a", "b")
+	local.View.DC, local.Peers[0].Status = "b", "dead"
+	r := assessed(t, Input{Root: parsed(t), Local: local, Now: time.Unix(10000, 0)})
+	if len(r.Findings) == 0 || r.Findings[0].Level != Down || r.Findings[0].Code != "no-quorum" {
+		t.Errorf("%+v", r.Findings)
+	}
+}

@@ -242,6 +242,9 @@ func (a *assessment) quorum() {
 	if !a.Quorum {
 		a.Findings.Put(f)
 	}
+	if st := a.Local; a.Quorum && st != nil && slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Name == st.View.DC && p.Status == "dead" }) {
+		a.Findings.Put(noQuorum(st.Node, agree.CauseNotAgreed, "the DC "+st.View.DC+" does not answer and no other is agreed on: nothing is recovered, and this status is outdated"))
+	}
 	if a.res.Maintenance() {
 		a.Findings.Add(Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
 	}
