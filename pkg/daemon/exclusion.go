@@ -57,6 +57,9 @@ func (d *Daemon) resetProblems() (out []string) {
 	if d.opts.NoWatchdog && d.info.conf.Watchdog != "" && d.node.Fencing() {
 		out = append(out, cmp.Or(notEnforced(d.info.conf.Watchdog, true, nil), "the watchdog "+d.info.conf.Watchdog+" is not used (--no-watchdog)"))
 	}
+	if path := d.info.conf.Watchdog; path != "" && !d.opts.NoWatchdog && d.watchdog == nil {
+		out = append(out, fmt.Sprintf("the watchdog %s of %s cannot be used, so the next start will fail: fix what the log names, then run quorate restart", path, d.opts.Self))
+	}
 	for _, hook := range []string{guard.ResetFile, guard.StandIn} {
 		if os.Getenv(hook) != "" {
 			out = append(out, fmt.Sprintf("the test hook %s is set for the daemon of %s, so the machine may not really be reset: unset it and restart the daemon", hook, d.opts.Self))
@@ -108,6 +111,8 @@ func notEnforced(configured string, off bool, w *guard.Watchdog) string {
 	switch {
 	case configured != "" && off:
 		dog = fmt.Sprintf("the watchdog %s is not used (--no-watchdog)", configured)
+	case configured != "" && w == nil:
+		dog = fmt.Sprintf("the watchdog %s cannot be used", configured)
 	case w != nil && w.Stands:
 		dog = w.Path + " only stands in for a watchdog"
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/diag"
+	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/hacf"
 	"github.com/quorate/quorate/pkg/haresources"
 	"github.com/quorate/quorate/pkg/internal/bounded"
@@ -29,8 +29,8 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 	}
 	ds := isolating(r.conf, conf, slices.DeleteFunc(r.links().Peers(), r.removed))
 	if conf.Watchdog != r.conf.Watchdog && conf.Watchdog != "" && !r.opts.NoWatchdog {
-		if _, err := os.Stat(conf.Watchdog); err != nil {
-			ds = append(ds, diag.New(conf.File, lineOf(conf.File, "watchdog"), diag.Error, "correct the device or load its driver", err.Error()))
+		if err := guard.CheckWatchdog(conf.Watchdog, r.conf.Watchdog != ""); err != nil {
+			ds = append(ds, diag.New(conf.File, lineOf(conf.File, "watchdog"), diag.Error, "correct or free the device, or load its driver", err.Error()))
 		}
 	}
 	if r.active != nil && agentStateDir(conf) != agentStateDir(r.conf) && len(r.active()) > 0 {

@@ -372,7 +372,13 @@ func openWatchdog(o Options, s *settings, again handover, log *slog.Logger) (*gu
 		log.Warn(fmt.Sprintf("the watchdog %s of ha.cf is not used (--no-watchdog): exclusion is not enforced by it", path))
 		return nil, nil
 	}
-	return guard.OpenWatchdog(path, s.timing.Watchdog, log)
+	w, err := guard.OpenWatchdog(path, s.timing.Watchdog, log)
+	if err != nil && again.inPlace && again.Watchdog == 0 {
+		// The node has run without one until now, and an exit would stop its resources or get it fenced.
+		log.Error(fmt.Sprintf("%v; the daemon continues without it", err))
+		return nil, nil
+	}
+	return w, err
 }
 
 // leaveBound is how long the others may take to hear that this node leaves. A

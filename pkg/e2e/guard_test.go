@@ -357,6 +357,18 @@ exec /lab/bin/quorate run
 	}
 }
 
+func TestAddingABadWatchdogStopsNothing(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	node := c.members()[1]
+	c.write(node, "/etc/ha.d/ha.cf", hacf+"watchdog /var/lib\n", 0o600)
+	c.refuses(node, "it is no watchdog device", "quorate", "reload")
+	c.write(node, "/etc/ha.d/ha.cf", hacf+"watchdog /dev/null\n", 0o600)
+	c.ok(node, "quorate", "restart")
+	c.says(node, []string{"crm_mon", "-1"}, "the watchdog /dev/null of "+node+" cannot be used")
+}
+
 // A watchdog that is asked for and not there refuses the start with the remedy,
 // unless --no-watchdog does without, which the status tells. modprobe is a
 // command of the lab: no module is loaded.

@@ -30,17 +30,35 @@ func (d kernelDriver) timeout() (int, error) {
 
 // noWayOut reports whether the device is known to be impossible to stop.
 func (d kernelDriver) noWayOut() bool {
-	const miscMajor = 10 // /dev/watchdog, another name of the first device
 	var st unix.Stat_t
-	if unix.Fstat(int(d), &st) != nil {
-		return false
+	return unix.Fstat(int(d), &st) == nil && deviceAttribute(&st, "nowayout") == "1"
+}
+
+// CheckWatchdog returns what is seen to be wrong with a device without opening it, which would start it.
+// If the caller has a watchdog open, this may be another name of the same one.
+func CheckWatchdog(path string, hasOne bool) error {
+	var st unix.Stat_t
+	switch err := unix.Stat(path, &st); {
+	case err != nil:
+		return fmt.Errorf("watchdog %s: %w", path, err)
+	case os.Getenv(StandIn) != "" && st.Mode&unix.S_IFMT != unix.S_IFDIR:
+	case st.Mode&unix.S_IFMT != unix.S_IFCHR:
+		return fmt.Errorf("watchdog %s: %w", path, errNoWatchdog)
+	case !hasOne && deviceAttribute(&st, "state") == "active":
+		return fmt.Errorf("watchdog %s: another program has started it (see fuser %[1]s)", path)
 	}
+	return nil
+}
+
+// deviceAttribute returns an attribute of a watchdog in sysfs, or "".
+func deviceAttribute(st *unix.Stat_t, name string) string {
+	const miscMajor = 10 // /dev/watchdog, another name of the first device
 	dir := "/sys/class/watchdog/watchdog0"
 	if dev := uint64(st.Rdev); unix.Major(dev) != miscMajor {
 		dir = fmt.Sprintf("/sys/dev/char/%d:%d", unix.Major(dev), unix.Minor(dev))
 	}
-	b, _ := os.ReadFile(dir + "/nowayout")
-	return strings.TrimSpace(string(b)) == "1"
+	b, _ := os.ReadFile(dir + "/" + name)
+	return strings.TrimSpace(string(b))
 }
 
 // fitTimeout returns the timeout that the device really has after asking for limit.
