@@ -50,7 +50,9 @@ func (s *activeSet) begin(op *Op) bool {
 	}
 	s.clock++
 	if a := s.m[op.Resource]; a != nil {
-		a.op.Params, a.op.NeverRan, a.op.Incoming, a.confirmed = op.Params, false, op.Name == Incoming, false
+		// A migrate_from may fail or be killed while the guest is still on its way.
+		incoming := op.Name == Incoming || op.Name == "migrate_from" && a.op.Incoming
+		a.op.Params, a.op.NeverRan, a.op.Incoming, a.confirmed = op.Params, false, incoming, false
 		a.promoted, a.op.Migrated = a.promoted || op.Name == "promote", false
 		return false
 	}
