@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/bounded"
@@ -95,6 +96,9 @@ func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 		}
 		if len(words) == 0 {
 			continue
+		}
+		if !utf8.ValidString(l.text) {
+			fail(diag.Warning, "convert the file, and the paths that it names, to UTF-8", "This line is not UTF-8: scripts get U+FFFD in place of each invalid byte")
 		}
 		if !validNode(words[0]) {
 			fail(diag.Error, "a line is a node and its resources", "Bad nodename in %s [%s]", file, words[0])
