@@ -116,7 +116,8 @@ func eachMountOf(proc string, each func(mount) bool) error {
 	sc.Buffer(nil, 1<<20)
 	for sc.Scan() {
 		left, right, _ := strings.Cut(sc.Text(), " - ")
-		l, r := strings.Fields(left), strings.Fields(right)
+		// The kernel does not escape other white space, such as a no-break space.
+		l, r := strings.Split(left, " "), strings.Split(right, " ")
 		if len(l) < 5 || len(r) < 2 {
 			continue
 		}

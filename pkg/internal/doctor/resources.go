@@ -102,7 +102,7 @@ func unmountsEarly(fstab, directory string) bool {
 
 func hasEntry(fstab, directory string, with func(options []string) bool) bool {
 	for line := range strings.Lines(fstab) {
-		f := append(strings.Fields(line), "defaults")
+		f := append(strings.FieldsFunc(line, func(r rune) bool { return r <= ' ' }), "defaults")
 		if len(f) > 3 && f[0][0] != '#' && filepath.Clean(strings.ReplaceAll(f[1], `\040`, " ")) == filepath.Clean(directory) && with(strings.Split(f[3], ",")) {
 			return true
 		}

@@ -89,7 +89,7 @@ func parseMounts(table string) map[string]mount {
 	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 	out := map[string]mount{}
 	for line := range strings.Lines(table) {
-		if f := strings.Fields(line); len(f) > 2 {
+		if f := strings.Split(strings.TrimSuffix(line, "\n"), " "); len(f) > 2 {
 			out[unescape.Replace(f[1])] = mount{f[2], unescape.Replace(f[0]), strings.Join(f[3:min(4, len(f))], "")}
 		}
 	}
