@@ -40,7 +40,7 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 	for _, f := range configcheck.Added(planFindings(&r.opts, r.plan.Load()), planFindings(&r.opts, plan)) {
 		ds = append(ds, f.In(filepath.Join(r.opts.ConfigDir, "haresources")))
 	}
-	return diag.Refusal(ds)
+	return diag.Refusal(append(ds, renamedLines(r.plan.Load(), plan, filepath.Join(r.opts.ConfigDir, "haresources"))...))
 }
 
 // admitKeys refuses keys with which this node could not hear its running peers.

@@ -102,7 +102,7 @@ func (c *checker) device(e *cib.Element, given []pair) {
 	for _, p := range given {
 		switch {
 		case p.name == "pcmk_host_list":
-			for node := range strings.FieldsFuncSeq(p.value, func(r rune) bool { return strings.ContainsRune(" \t,;", r) }) {
+			for node := range strings.FieldsFuncSeq(p.value, func(r rune) bool { return strings.ContainsRune(" \t\n,;", r) }) {
 				c.nodeName(e, p.at, node)
 			}
 		case strings.HasPrefix(p.name, "pcmk_"):
