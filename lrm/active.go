@@ -126,7 +126,9 @@ func (s *activeSet) end(r *Result) bool {
 	name, a := r.Op.Resource, s.m[r.Op.Resource]
 	known := r.Status == Done
 	fine := known && running(r.RC)
-	if a != nil && r.Status != Cancelled && (fine || r.Op.Interval == 0) {
+	// A script without "status" is known to run by its start, which a probe that hangs does not refute.
+	unanswered := r.Op.Class == "heartbeat" && probe(&r.Op) && r.Status == TimedOut
+	if a != nil && r.Status != Cancelled && !unanswered && (fine || r.Op.Interval == 0) {
 		a.doubtful = !fine
 	}
 	if a != nil && known && probe(&r.Op) {

@@ -109,7 +109,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 				r.RC = FailedPromoted
 			}
 		}
-	case t.op.Class == "heartbeat" && !a.doubtful && !a.op.StopKilled && !hasStatus(r.Output):
+	case t.op.Class == "heartbeat" && !a.doubtful && !probe(&a.op) && !a.op.StopKilled && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
 	case a.op.NeverRan && a.op.StartRC == 0, !remains && (a.confirmed || t.op.Unmanaged && (a.cleaned || t.op.Class == "stonith")):
 		// Only a failed probe spoke for it, it holds nothing, or the administrator answers for it.
