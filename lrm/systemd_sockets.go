@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 )
 
 // siblingSockets returns the other sockets that the service of a socket starts for itself.
@@ -17,14 +18,42 @@ func (b *bus) siblingSockets(ctx context.Context, socket string) ([]string, erro
 	if err != nil || len(services) != 1 { // several are the services of single connections
 		return nil, err
 	}
-	pulled, err := b.related(ctx, services[0], "Requires", "Wants", "BindsTo")
+	sockets, err := b.ownSockets(ctx, services[0])
+	return slices.DeleteFunc(sockets, func(other string) bool { return other == socket }), err
+}
+
+// ownSockets returns the sockets that trigger a service and that its start starts.
+func (b *bus) ownSockets(ctx context.Context, service string) ([]string, error) {
+	pulled, err := b.related(ctx, service, "Requires", "Wants", "BindsTo")
 	if err != nil {
 		return nil, err
 	}
-	triggers, err := b.related(ctx, services[0], "TriggeredBy")
+	triggers, err := b.related(ctx, service, "TriggeredBy")
 	return slices.DeleteFunc(triggers, func(other string) bool {
-		return other == socket || path.Ext(other) != ".socket" || !slices.Contains(pulled, other)
+		return path.Ext(other) != ".socket" || !slices.Contains(pulled, other)
 	}), err
+}
+
+// listener is a Listen line of a socket unit.
+type listener struct{ Kind, Address string }
+
+// onDisk reports whether it is a file that may be on a file system of the cluster.
+func (l listener) onDisk() bool {
+	below := func(dir string) bool { return strings.HasPrefix(l.Address, dir) }
+	return below("/") && !slices.ContainsFunc([]string{"/run/", "/var/run/", "/dev/", "/proc/", "/sys/"}, below)
+}
+
+// stopSocketsOnDisk stops those of a service's own sockets that would keep a file system busy, unless
+// they are resources. systemd holds their files, and an unmount cannot kill it.
+func (l *LRM) stopSocketsOnDisk(ctx context.Context, b *bus, service string) {
+	sockets, _ := b.ownSockets(ctx, service) // the unmount reports what is missed here
+	for _, socket := range sockets {
+		var listeners []listener
+		all, _ := b.properties(ctx, socket, systemdName+".Socket", "Listen")
+		if v, ok := all["Listen"]; ok && v.Store(&listeners) == nil && slices.ContainsFunc(listeners, listener.onDisk) && !l.isTaken(socket) {
+			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, socket, "ignore-requirements")
+		}
+	}
 }
 
 // stopTriggers stops the socket and path units of a service that has been started during its stop. With a waiting
