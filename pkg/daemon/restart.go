@@ -74,7 +74,7 @@ func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 		return fmt.Errorf("%s: the timers cannot change while an older version runs on %s: upgrade that first", s.conf.File, strings.Join(view.Older, ", "))
 	}
 	if err := cmp.Or(d.reloader.admit(s.conf, s.plan), d.reloader.admitKeys(&s.keys)); err != nil {
-		return err
+		return settingsError{err}
 	}
 	if err := unwritable(d.opts.StateDir); err != nil {
 		return fmt.Errorf("a new daemon could not open its state: %w; make it writable first", err)

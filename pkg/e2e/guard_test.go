@@ -364,6 +364,7 @@ func TestAddingABadWatchdogStopsNothing(t *testing.T) {
 	node := c.members()[1]
 	c.write(node, "/etc/ha.d/ha.cf", hacf+"watchdog /var/lib\n", 0o600)
 	c.refuses(node, "it is no watchdog device", "quorate", "reload")
+	c.refuses(node, "Config errors: ", "quorate", "restart")
 	c.write(node, "/etc/ha.d/ha.cf", hacf+"watchdog /dev/null\n", 0o600)
 	c.ok(node, "quorate", "restart")
 	c.says(node, []string{"crm_mon", "-1"}, "the watchdog /dev/null of "+node+" cannot be used")
