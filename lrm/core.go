@@ -154,7 +154,7 @@ func (c *Core) Due() (time.Time, bool) {
 func (c *Core) Inherit(l Leftover) {
 	c.active.clock++
 	c.active.m[l.Op.Resource] = &activeResource{op: l.Op, began: c.active.clock, ended: c.active.clock, promoted: l.Promoted,
-		doubtful: l.InFlight || l.Op.StopLost}
+		doubtful: l.InFlight || l.Op.StopLost || l.Op.StartRC != 0 && l.Op.NeverRan}
 	if l.InFlight {
 		c.loseRole(&l.Op)
 	}

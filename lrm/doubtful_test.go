@@ -193,3 +193,21 @@ func TestOperationsGetTheirOwnInstanceAttributes(t *testing.T) {
 		}
 	}
 }
+
+// Only its start says that a script without "status" runs.
+func TestRestartRemembersThatAStartFailed(t *testing.T) {
+	for _, c := range []struct {
+		status Status
+		rc     int
+		runs   bool
+	}{{Done, OK, true}, {Done, ErrGeneric, false}, {TimedOut, ErrGeneric, false}} {
+		old, b := newBench(t), newBench(t)
+		old.does(Op{Resource: "r", Class: "heartbeat", Name: "start"}, c.status, c.rc)
+		b.c.Inherit(old.c.Held()[0])
+		b.does(Op{Resource: "r", Class: "heartbeat", Name: "monitor"}, Done, NotRunning)
+		next := b.c.Tick(b.now)
+		if stops := len(next) == 1 && next[0].Op().Name == "stop"; stops == c.runs || c.runs && b.last.RC != OK {
+			t.Errorf("%+v: the probe has code %d, and a stop follows: %v", c, b.last.RC, stops)
+		}
+	}
+}
