@@ -228,8 +228,18 @@ func (n *Node) Beats() BeatStats { return n.beater.stats() }
 
 // QuorumWithout reports whether the installed view keeps its quorum if these members leave.
 func (n *Node) QuorumWithout(names []string) bool {
+	return n.holds(func() bool { return n.m.QuorumWithout(names) })
+}
+
+// WouldLoseVote is [agree.Machine.WouldLoseVote].
+func (n *Node) WouldLoseVote(next agree.Config) bool {
+	return n.holds(func() bool { return n.m.WouldLoseVote(next) })
+}
+
+// holds evaluates a condition on the goroutine that owns the agreement. None holds on a closed node.
+func (n *Node) holds(condition func() bool) bool {
 	ch := make(chan bool, 1)
-	n.inbox.put(func() { ch <- n.m.QuorumWithout(names) })
+	n.inbox.put(func() { ch <- condition() })
 	select {
 	case has := <-ch:
 		return has

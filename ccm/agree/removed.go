@@ -11,6 +11,12 @@ func (m *Machine) listed(list uint64, free bool) bool {
 	return free || m.stamped.IsZero() || slices.Contains(m.rep.meta.Lists, list)
 }
 
+// WouldLoseVote reports whether this node would no longer count with the voters of another
+// configuration. Without quorum it cannot tell, because the others may have agreed on them.
+func (m *Machine) WouldLoseVote(next Config) bool {
+	return m.view.Quorum && m.listed(m.ownList, m.cfg.Autojoin) && !m.listed(next.voters().list(), next.Autojoin)
+}
+
 // wasRemoved reports whether a node was taken out of the cluster.
 func (m *Machine) wasRemoved(name string) bool {
 	_, found := slices.BinarySearch(m.rep.meta.Removed, name)

@@ -17,14 +17,16 @@ func (m *Machine) voters() Voters {
 	return m.seedVoters()
 }
 
-func (m *Machine) seedVoters() Voters {
+func (m *Machine) seedVoters() Voters { return m.cfg.voters() }
+
+func (c *Config) voters() Voters {
 	v := Voters{}
-	for _, n := range m.cfg.Nodes {
+	for _, n := range c.Nodes {
 		w := DefaultWeight
-		if x, ok := m.cfg.Weights[n]; ok {
+		if x, ok := c.Weights[n]; ok {
 			w = x
 		}
-		v[n] = Voter{Weight: w, Arbiter: slices.Contains(m.cfg.Arbiters, n)}
+		v[n] = Voter{Weight: w, Arbiter: slices.Contains(c.Arbiters, n)}
 	}
 	return v
 }

@@ -41,6 +41,8 @@ type reloader struct {
 	peers func() []ccm.PeerStatus
 	// active lists the resources on this node; it is nil on an arbiter.
 	active func() []string
+	// losesVote reports whether this node would no longer count with a file.
+	losesVote func(*hacf.Config) bool
 	// setPlan takes a changed haresources.
 	setPlan func(*v1.Plan)
 }

@@ -28,6 +28,10 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 		return err
 	}
 	ds := isolating(r.conf, conf, slices.DeleteFunc(r.links().Peers(), r.removed))
+	if r.losesVote != nil && r.losesVote(conf) {
+		ds = append(ds, diag.New(conf.File, lineOf(conf.File, "node"), diag.Error, "change the voters first, with quorate node add, quorate node remove or hb_addnode --weight",
+			"the cluster has not agreed on these node, arbiter and weight lines, so this node would lose its vote"))
+	}
 	if conf.Watchdog != r.conf.Watchdog && conf.Watchdog != "" && !r.opts.NoWatchdog {
 		if err := guard.CheckWatchdog(conf.Watchdog, r.conf.Watchdog != ""); err != nil {
 			ds = append(ds, diag.New(conf.File, lineOf(conf.File, "watchdog"), diag.Error, "correct or free the device, or load its driver", err.Error()))

@@ -273,6 +273,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
 	d.machine, d.edits = d.node.Controller, d.node.Edits
 	d.reloader.peers, d.reloader.active = d.cluster.Peers, d.lrm.Active
+	d.reloader.losesVote = func(conf *hacf.Config) bool { return node.WouldLoseVote(listedVoters(conf)) }
 	d.reloader.restart = func() { d.restartLogged(life, func() {}) }
 	d.reloader.setPlan = func(p *v1.Plan) { d.call(func() { d.v1.replan(p) }) }
 	go d.reloader.run(life, hup)
@@ -385,15 +386,21 @@ func openWatchdog(o Options, s *settings, again handover, log *slog.Logger) (*gu
 // node that left a moment before never answers.
 const leaveBound = time.Second
 
+// listedVoters is what ha.cf says about who votes.
+func listedVoters(conf *hacf.Config) agree.Config {
+	return agree.Config{Nodes: slices.Concat(conf.Nodes, conf.Arbiters), Arbiters: conf.Arbiters, Weights: conf.Weights, Autojoin: conf.Autojoin != "none"}
+}
+
 // ccmConfig is what the files mean to the membership layer.
 func ccmConfig(life context.Context, s *settings, o Options, rep ccm.Replica, timing agree.Timing, log *slog.Logger) (ccm.Config, error) {
 	plugins, err := quorumPlugins(s.conf)
 	if err != nil {
 		return ccm.Config{}, err
 	}
+	v := listedVoters(s.conf)
 	return ccm.Config{
-		Node: o.Self, Machine: evidence.MachineID(), Nodes: slices.Concat(s.conf.Nodes, s.conf.Arbiters), Arbiters: s.conf.Arbiters, Weights: s.conf.Weights,
-		Autojoin: s.conf.Autojoin != "none", Ping: len(s.conf.PingNodes)+len(s.conf.PingGroups) > 0,
+		Node: o.Self, Machine: evidence.MachineID(), Nodes: v.Nodes, Arbiters: v.Arbiters, Weights: v.Weights,
+		Autojoin: v.Autojoin, Ping: len(s.conf.PingNodes)+len(s.conf.PingGroups) > 0,
 		StateDir: o.StateDir, Replica: rep, Work: withAllProcessors, Timing: timing, Quorum: plugins, ClusterID: s.conf.Cluster,
 		ConfigDigest: digestNumber(s.conf), Logger: log.With("component", "ccm"),
 		Transport: func(l ccm.Life) (ccm.Transport, error) {

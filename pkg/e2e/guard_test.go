@@ -157,6 +157,12 @@ func TestReloadKeepsResources(t *testing.T) {
 	for _, command := range []string{"restart", "reload"} {
 		c.refuses(owner, "env RSCTMP cannot change", "quorate", command)
 	}
+	for _, line := range []string{"node stranger", "arbiter stranger", "weight " + owner + " 150"} {
+		c.write(owner, "/etc/ha.d/ha.cf", hacf+line+"\n", 0o600)
+		for _, command := range []string{"restart", "reload"} {
+			c.refuses(owner, "would lose its vote", "quorate", command)
+		}
+	}
 	if h := s.History(); len(h) > 1 {
 		t.Errorf("the address moved in a restart: %v\n%s", h, c.log(owner))
 	}
