@@ -52,7 +52,7 @@ func forceUnmount(env *Env, dir string) error {
 		if err != nil || len(below) == 0 {
 			return err
 		}
-		if err = unix.Unmount(below[0], flags); err == nil {
+		if err = unmountPath(below[0], flags); err == nil {
 			unmountIdle(below[1:])
 			continue
 		}
@@ -69,7 +69,7 @@ func forceUnmount(env *Env, dir string) error {
 
 // unmountIdle unmounts some directories up to the first that refuses, without reading the table of mounts for each.
 func unmountIdle(dirs []string) {
-	for len(dirs) > 0 && unix.Unmount(dirs[0], 0) == nil {
+	for len(dirs) > 0 && unmountPath(dirs[0], 0) == nil {
 		dirs = dirs[1:]
 	}
 }

@@ -192,8 +192,8 @@ func mountStop(ctx context.Context, c *request) error {
 		return err
 	}
 	for _, m := range list {
-		// Starting umount(8) for each of hundreds of bind mounts would outlast a deadline.
-		if m != dir && len(list) > manyMounts && unix.Unmount(m, 0) == nil {
+		// Starting umount(8) for each of hundreds of bind mounts would outlast a deadline, and it refuses very long paths.
+		if m != dir && (len(list) > manyMounts || len(m) >= unix.PathMax) && unmountPath(m, 0) == nil {
 			continue
 		}
 		if err := unmount(ctx, c, m, c.str("force_unmount"), c.yes("fast_stop")); err != nil {
