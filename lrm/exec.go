@@ -131,6 +131,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	if op.Name == "stop" {
 		l.beforeUnmount(op)
 		l.awaitThaw(ctx, r.Op)
+		defer l.stopListenersIfBusy(ctx, r.Op)()
 	}
 	defer l.keepStopping(ctx, r.Op)()
 	before, afterStop := l.beforeStop(op), l.watchTitled(*op, pidFilePatience)

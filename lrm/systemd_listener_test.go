@@ -1,10 +1,18 @@
 package lrm
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
 
-func TestListenersOnDisk(t *testing.T) {
-	for address, want := range map[string]bool{"/srv/db/control": true, "/runner/socket": true, "/run/docker.sock": false, "@abstract": false, "[::]:22": false} {
-		if got := (listener{Address: address}).onDisk(); got != want {
+func TestListenersBelowADirectory(t *testing.T) {
+	dir, link := t.TempDir(), t.TempDir()+"/link"
+	if err := os.Symlink(dir, link); err != nil {
+		t.Fatal(err)
+	}
+	for address, want := range map[string]bool{dir + "/db/control": true, link + "/control": true, dir + "2/control": false,
+		"/run/docker.sock": false, "@abstract": false, "[::]:22": false} {
+		if got := (listener{Address: address}).below(dir); got != want {
 			t.Errorf("%s: %t", address, got)
 		}
 	}

@@ -46,6 +46,7 @@ func (l *LRM) unmountUnit(ctx context.Context, b *bus, of *Op, unit string) {
 	op := Op{Resource: of.Resource, Class: "ocf", Provider: "quorate", Type: "Filesystem", Params: map[string]string{"directory": params["directory"]}}
 	if rel, can := l.releaser(&op); can && err == nil {
 		l.recordWrapperStops(ctx)
+		defer l.stopListenersIfBusy(ctx, op)()
 		err = rel.Release(l.forceEnv(&op))
 	}
 	for _, part := range unitDevices(of) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 )
 
 // siblingSockets returns the other sockets that the service of a socket starts for itself.
@@ -32,28 +31,6 @@ func (b *bus) ownSockets(ctx context.Context, service string) ([]string, error) 
 	return slices.DeleteFunc(triggers, func(other string) bool {
 		return path.Ext(other) != ".socket" || !slices.Contains(pulled, other)
 	}), err
-}
-
-// listener is a Listen line of a socket unit.
-type listener struct{ Kind, Address string }
-
-// onDisk reports whether it is a file that may be on a file system of the cluster.
-func (l listener) onDisk() bool {
-	below := func(dir string) bool { return strings.HasPrefix(l.Address, dir) }
-	return below("/") && !slices.ContainsFunc([]string{"/run/", "/var/run/", "/dev/", "/proc/", "/sys/"}, below)
-}
-
-// stopSocketsOnDisk stops those of a service's own sockets that would keep a file system busy, unless
-// they are resources. systemd holds their files, and an unmount cannot kill it.
-func (l *LRM) stopSocketsOnDisk(ctx context.Context, b *bus, service string) {
-	sockets, _ := b.ownSockets(ctx, service) // the unmount reports what is missed here
-	for _, socket := range sockets {
-		var listeners []listener
-		all, _ := b.properties(ctx, socket, systemdName+".Socket", "Listen")
-		if v, ok := all["Listen"]; ok && v.Store(&listeners) == nil && slices.ContainsFunc(listeners, listener.onDisk) && !l.isTaken(socket) {
-			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, socket, "ignore-requirements")
-		}
-	}
 }
 
 // stopTriggers stops the socket and path units of a service that has been started during its stop. With a waiting

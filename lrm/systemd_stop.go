@@ -37,9 +37,6 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		warn(errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))))
 	}
 	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
-	if err == nil && r.RC == OK {
-		l.stopSocketsOnDisk(ctx, b, unit)
-	}
 	if err == nil && r.RC != OK && l.stopTriggers(ctx, b, &r.Op, unit) {
 		r.ExitReason = ""
 		r, err = l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
