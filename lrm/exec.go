@@ -156,6 +156,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	r = concealSecrets(r, op, missing)
 	if !isBuiltin {
 		checkIPv6Monitor(&r)
+		l.removeMissedAddress(&r)
 	}
 	switch {
 	case op.Name == "stop":

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/agents"
@@ -156,10 +154,6 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	case agents.Understood(op.Class, op.Provider, op.Type, op.Params):
 		if op.StopKilled {
 			r.Seen, r.ExitReason = l.removeAddress(op)
-		} else if !op.NeverRan && lostInterface(op) {
-			if r.Seen, r.ExitReason = l.removeAddress(op); r.Seen == Present {
-				r.RC = ErrGeneric
-			}
 		}
 	case op.StopKilled || op.Device != "" || len(op.Devices) > 0 || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
 		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
@@ -175,17 +169,6 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 		l.endUnstopped(ctx, r)
 		l.awaitSpared(ctx, r)
 	}
-}
-
-// lostInterface reports whether no interface has the name that an address was started on. The scripts
-// then look for the address in vain, although the interface may only have been renamed.
-func lostInterface(op *Op) bool {
-	name, _, _ := strings.Cut(op.Params["nic"], ":")
-	if name == "" {
-		return false
-	}
-	_, err := net.InterfaceByName(name)
-	return err != nil
 }
 
 // mostOf is when nine tenths of the time that a stop has left are over.
