@@ -36,7 +36,7 @@ func checkIPv6Monitor(r *Result) {
 
 // clearForStop removes what has made a stop fail, and reports whether that is worth repeating.
 func (l *LRM) clearForStop(ctx context.Context, r Result) bool {
-	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || l.endOrphanedWorkers(ctx, r) || l.shutDownMySQL(ctx, r))
+	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || l.endOrphanedWorkers(ctx, r) || l.shutDownMySQL(ctx, r) || l.awaitKilledMySQL(ctx, r))
 }
 
 // removeDeadInterface removes the interface of a resource if it has no carrier, without which its agent refuses to.
@@ -94,7 +94,22 @@ func (l *LRM) shutDownMySQL(ctx context.Context, stop Result) bool {
 		l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed: %s [%d] gets TERM, and the stop is repeated if it ends", op.Resource, p.name, p.pid))
 		_ = unix.Kill(p.pid, unix.SIGTERM) // gone already is as good
 	}
-	for end := stop.LastRun.Add(op.Timeout); len(found) > 0 && ctx.Err() == nil && time.Now().Before(end); time.Sleep(proofPause) {
+	return len(found) > 0 && awaitEnd(ctx, stop, found)
+}
+
+// awaitKilledMySQL reports whether a server has ended in the time of a stop that its OCF agent has failed.
+// Those agents kill a hung server, and look for it again before the kernel has ended it.
+func (l *LRM) awaitKilledMySQL(ctx context.Context, stop Result) bool {
+	op := &stop.Op
+	if op.Class != "ocf" || op.Provider != "heartbeat" || stop.RC != ErrGeneric || len(op.Launched) == 0 || !slices.Contains([]string{"galera", "mariadb", "mysql"}, op.Type) {
+		return false
+	}
+	return awaitEnd(ctx, stop, l.processesOf(op.Resource))
+}
+
+// awaitEnd reports whether some processes end before the timeout of a stop.
+func awaitEnd(ctx context.Context, stop Result, found []procStat) bool {
+	for end := stop.LastRun.Add(stop.Op.Timeout); ctx.Err() == nil && time.Now().Before(end); time.Sleep(proofPause) {
 		if !slices.ContainsFunc(found, procStat.runs) {
 			awaitReaped(found)
 			return true

@@ -61,3 +61,20 @@ if [ $1 = start ]; then ./mariadbd & else [ -e flushed ]; fi`)
 		eventually(t, "the server has run", r.made)
 	}
 }
+
+func TestStopIsRepeatedWhenAKilledMySQLHasEnded(t *testing.T) {
+	r := newRig(t, nil)
+	r.write(filepath.Join(r.root, "resource.d", "heartbeat", "mysql"), `cd `+r.run+`; exec >/dev/null 2>&1
+case $1 in
+start) sleep 1000 & echo $! >pid;;
+stop) [ -e killed ] || { touch killed; kill -KILL $(cat pid); false; };;
+esac`)
+	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	for _, name := range []string{"start", "stop"} {
+		o := op("mysql", name)
+		o.Provider = "heartbeat"
+		if res := r.do(o); !res.Succeeded() {
+			t.Fatalf("%s: %+v", name, res)
+		}
+	}
+}
