@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 )
@@ -75,6 +76,19 @@ func (m *Machine) migratingFrom(resource string) string {
 		}
 	}
 	return ""
+}
+
+// migratedElsewhere reports whether a result is that of a migration to another target than an action's.
+// An action takes over a migrate_to that is in flight, whose target may have been lost meanwhile.
+func (m *Machine) migratedElsewhere(source *nodeStatus, msg *message, action int) bool {
+	if msg.Operation != "migrate_to" {
+		return false
+	}
+	running := m.dc.engine.Running()
+	i := slices.IndexFunc(running, func(a *pengine.GraphAction) bool { return a.ID == action })
+	return i >= 0 && slices.ContainsFunc(source.hist.rsc[msg.Resource].All("lrm_rsc_op"), func(op *cib.Element) bool {
+		return op.Get("transition-key") == msg.TransitionKey && op.Get("migrate_target") != running[i].Param("CRM_meta_migrate_target")
+	})
 }
 
 // exemptFromAbort lets the rest of a migration follow a successful migrate_to even in an aborted

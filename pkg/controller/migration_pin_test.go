@@ -32,3 +32,20 @@ func TestMigrationIsFinishedInANewView(t *testing.T) {
 		}
 	}
 }
+
+func TestMigrationToALostTargetDoesNotEndOnAnother(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.configure(`<operations>`, `<meta_attributes id="ip-meta"><nvpair id="ip-a" name="allow-migrate" value="true"/></meta_attributes><operations>`)
+	w.publish(exclusion.Terms{})
+	w.view("n1", "n2", "n3")
+	w.awaitOwners("ip", "n1")
+	w.nodes["n1"].slow["ip_migrate_to_0"] = 15 * time.Second
+	w.configure(`rsc="ip" node="n1"`, `rsc="ip" node="n3"`, `</constraints>`, `<rsc_location id="ban" rsc="ip" node="n1" score="-INFINITY"/></constraints>`)
+	w.await("the migration begins", func() bool { return w.ran("n1", "ip_migrate_to_0") == 1 })
+	w.expired["n3"] = true
+	w.view("n1", "n2")
+	w.awaitOwners("ip", "n2")
+	if from, starts := w.ran("n2", "ip_migrate_from_0"), w.ran("n2", "ip_start_0"); from != 0 || starts != 1 {
+		t.Errorf("n2 ran migrate_from %d times and start %d times", from, starts)
+	}
+}

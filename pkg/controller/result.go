@@ -117,6 +117,7 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 		m.initiate(a)
 		return
 	}
+	ok = ok && !(id >= 0 && m.migratedElsewhere(n, msg, id))
 	if id >= 0 && d.engine.Confirm(id, ok) {
 		delete(d.deadline, id)
 		if ok {
