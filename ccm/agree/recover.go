@@ -115,6 +115,12 @@ func (m *Machine) survivors(gone []string) (Voters, error) {
 	if len(missing) > 0 {
 		return nil, fmt.Errorf("neither running nor named as gone: %s; start or name each", strings.Join(missing, ", "))
 	}
+	// It could still form a quorum with a survivor that has stored neither its removal nor the recovery.
+	for _, name := range m.rep.meta.Prior.Names() {
+		if _, votes := v[name]; !votes && !slices.Contains(gone, name) {
+			return nil, fmt.Errorf("the removal of %s was not completed; make sure that it is off, and name it too", name)
+		}
+	}
 	return next, next.check()
 }
 
