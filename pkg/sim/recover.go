@@ -12,9 +12,13 @@ func (s *sim) recoverOn(n *node) bool {
 	if !n.responds() || n.arbiter || s.checks.unsafe {
 		return false
 	}
-	gone := slices.DeleteFunc(n.d.m.Inspect().Voters.Names(), func(name string) bool { return s.byName[name].up })
+	state, up := n.d.m.Inspect(), func(name string) bool { return s.byName[name].up }
+	gone := slices.DeleteFunc(state.Voters.Names(), up)
 	var err error
 	n.d.run(func() {
+		if state.Prior != nil && n.d.m.Recover(n.local(), gone, true) != nil { // only a refusal reminds the operator of former voters
+			gone = append(gone, slices.DeleteFunc(state.Prior.Names(), func(name string) bool { return up(name) || slices.Contains(gone, name) })...)
+		}
 		if err = n.d.m.Recover(n.local(), gone, false); err != nil {
 			s.tell(n, "the recovery is refused: %v", err)
 			return
