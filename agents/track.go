@@ -59,6 +59,10 @@ func newTrack() *standard {
 					return err
 				case !on:
 					return errNotRunning
+				case c.Params["CRM_meta_is_managed"] == "false" && c.Params["CRM_meta_interval"] == "0" && strings.HasPrefix(state, "ok "):
+					// No monitor would correct a failure that a probe finds in maintenance before that ends.
+					c.setTracked("ok", atOnce)
+					return nil
 				}
 				return track(ctx, c, state)
 			},

@@ -39,6 +39,21 @@ func TestTrackAfterPause(t *testing.T) {
 	}
 }
 
+func TestProbeInMaintenanceKeepsAPass(t *testing.T) {
+	for _, c := range []struct{ managed, interval, state, script, want string }{
+		{"false", "0", "ok", "false", "ok"}, {"false", "0", "failed", "true", "ok"},
+		{"false", "2000", "ok", "false", "failed"}, {"", "0", "ok", "false", "failed"},
+	} {
+		got := ""
+		env := Env{Instance: "t", RunDir: t.TempDir(), SetAttribute: func(_, value string) { got = value },
+			Params: map[string]string{"name": "a", "script": c.script, "CRM_meta_interval": c.interval, "CRM_meta_is_managed": c.managed}}
+		must(t, writeState(stateFile(&env, "Track"), c.state+" 0 1"))
+		if rc := newTrack().Run(t.Context(), "monitor", env); rc != ocfSuccess || got != c.want {
+			t.Errorf("%+v: code %d and %q", c, rc, got)
+		}
+	}
+}
+
 func TestTrackStopAsksNoAbsentDaemon(t *testing.T) {
 	dir := t.TempDir()
 	asked := filepath.Join(dir, "asked")

@@ -35,6 +35,9 @@ func (l *LRM) params(op *Op) map[string]string {
 	if op.Timeout > 0 {
 		p["CRM_meta_timeout"] = fmt.Sprint(cmp.Or(op.told, op.Timeout).Milliseconds())
 	}
+	if op.Unmanaged && probe(op) && op.Type == "Track" {
+		p["CRM_meta_is_managed"] = "false"
+	}
 	if p["CRM_meta_name"] == "" {
 		p["CRM_meta_name"] = op.Name
 	}
