@@ -109,6 +109,9 @@ func (s *scheduler) actionRunnable(a *action, forGraph bool) {
 	case s.backsOff(a):
 		a.clear(aRunnable)
 		a.reason = "back-off after repeated failures"
+	case s.startsBesideUnknown(a):
+		a.clear(aRunnable)
+		a.reason = "the failed probe of an unmanaged resource that it needs"
 	case a.needs == needsNothing:
 		a.reason = ""
 		if a.node.isGuest() && !s.canFence(a.node) {
