@@ -132,7 +132,7 @@ func parseSrc(c *request) (srcSpec, error) {
 		s.proto = n
 	}
 	if v := c.str("table"); v != "" {
-		if s.table, err = routingTable(v); err != nil {
+		if s.table, err = c.tableNumber(v); err != nil {
 			return s, err
 		}
 	}

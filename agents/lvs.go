@@ -58,14 +58,25 @@ func newLVS() *standard {
 
 // tableOf reads the table that the parameters describe.
 func tableOf(c *request) (ipvs.Table, error) {
-	text, from := strings.ReplaceAll(c.str("rules"), ";", "\n"), "rules"
-	if file := c.str("file"); file != "" {
+	file := c.str("file")
+	if file == "" {
+		return parseTable(strings.ReplaceAll(c.str("rules"), ";", "\n"), "rules")
+	}
+	text, err := c.resolve(file, func() (string, error) {
 		b, err := readNamed(file)
 		if err != nil {
-			return nil, notInstalled("%v", err)
+			return "", notInstalled("%v", err)
 		}
-		text, from = string(b), file
+		_, err = parseTable(string(b), file) // a record of a bad file would outlive its correction
+		return string(b), err
+	})
+	if err != nil {
+		return nil, err
 	}
+	return parseTable(text, file)
+}
+
+func parseTable(text, from string) (ipvs.Table, error) {
 	t, err := ipvs.ParseRules(text)
 	if err == nil && len(t) == 0 {
 		err = errors.New("there is no service in it (-A)")

@@ -87,7 +87,7 @@ func parseRoute(c *request) (s routeSpec, err error) {
 	}
 	r.Dst, r.Family, r.Src, r.Table = ipNet(dst.Addr(), dst.Bits()), family(dst.Addr()), source.AsSlice(), unix.RT_TABLE_MAIN
 	if t := c.str("table"); t != "" {
-		if r.Table, err = routingTable(t); err != nil {
+		if r.Table, err = c.tableNumber(t); err != nil {
 			return s, err
 		}
 	}

@@ -253,20 +253,22 @@ func sfexStop(ctx context.Context, c *request) error {
 			return err
 		}
 	}
+	if err := sfexUnlock(c, nonce); err != nil {
+		c.info("the lock is no longer renewed, but the next node must wait for lock_timeout: %v", err)
+	}
+	return dropState(sfexFile(c))
+}
+
+func sfexUnlock(c *request, nonce uint64) error {
 	d, err := openLockDisk(c.str("device"))
 	if err != nil {
 		return err
 	}
 	defer d.close()
 	now, err := d.get(c.num("index"))
-	if err != nil {
+	if err != nil || !now.locked || now.nonce != nonce {
 		return err
 	}
-	if now.locked && now.nonce == nonce {
-		now.locked = false
-		if err := d.put(c.num("index"), now); err != nil {
-			return err
-		}
-	}
-	return dropState(sfexFile(c))
+	now.locked = false
+	return d.put(c.num("index"), now)
 }

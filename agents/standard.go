@@ -62,6 +62,7 @@ func (s *standard) Run(ctx context.Context, name string, env Env) int {
 	if name == "status" {
 		name = "monitor"
 	}
+	c.action = name
 	f, ok := s.actions[name]
 	if !ok && name != "validate-all" {
 		return env.fail(ocfErrUnimpl, "%s has no action %q", s.meta.name, name)
@@ -72,6 +73,7 @@ func (s *standard) Run(ctx context.Context, name string, env Env) int {
 	}
 	if err == nil && f != nil {
 		err = f(ctx, c)
+		c.keepResolved(err == nil)
 	}
 	if err == nil {
 		return ocfSuccess
@@ -105,7 +107,10 @@ func named(params map[string]string, names []string) map[string]string {
 // default of the meta-data; they panic for a name that is not in it.
 type request struct {
 	*Env
-	agent *standard
+	agent  *standard
+	action string
+	// resolved is what [request.resolve] has looked up anew.
+	resolved string
 }
 
 // param returns the meta-data of a parameter.
