@@ -3,6 +3,7 @@ package agents
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -74,8 +75,35 @@ type apacheServer struct {
 	conf          httpdConf
 }
 
-// findApache looks for program and configuration and reads the latter.
+// apacheRecord is what a monitor and a stop need to know of a running server.
+type apacheRecord struct {
+	Program, PidFile string
+	Listen           []string
+	Status           bool
+}
+
+// findApache describes the server. A mistake in its files does not concern one that runs already,
+// so a monitor or stop then goes by what was last seen to work.
 func findApache(ctx context.Context, c *request) (*apacheServer, error) {
+	file := c.str("configfile")
+	s, err := readApache(ctx, c)
+	last, known := c.recall(file)
+	if err == nil {
+		if now, err := json.Marshal(apacheRecord{s.program, s.conf.pidFile, s.conf.listen, s.conf.status}); err == nil && string(now) != last {
+			c.remember(file, string(now))
+		}
+		return s, nil
+	}
+	var r apacheRecord
+	if !known || json.Unmarshal([]byte(last), &r) != nil {
+		return nil, err
+	}
+	c.info("the server could not be started again: %v", err)
+	return &apacheServer{file: file, program: r.Program, conf: httpdConf{pidFile: r.PidFile, listen: r.Listen, status: r.Status}}, nil
+}
+
+// readApache looks for program and configuration and reads the latter.
+func readApache(ctx context.Context, c *request) (*apacheServer, error) {
 	s := &apacheServer{file: c.str("configfile")}
 	if _, err := os.Stat(s.file); err != nil && c.Params["configfile"] == "" {
 		s.file = "/etc/httpd/conf/httpd.conf"

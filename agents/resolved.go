@@ -12,19 +12,27 @@ func (c *request) resolvedFile() string { return stateFileIn(c, "resolved-"+c.ag
 
 // resolve returns what a name meant at the start, for a monitor or stop that has a record of it, and else what it means now.
 func (c *request) resolve(name string, now func() (string, error)) (string, error) {
-	prefix := strconv.Quote(name) + "\n"
-	if c.action == "monitor" || c.action == "stop" {
-		record, _, _ := readState(c.resolvedFile()) // without one, the present meaning is the best guess
-		if meaning, ok := strings.CutPrefix(record, prefix); ok {
-			return meaning, nil
-		}
+	if meaning, ok := c.recall(name); ok {
+		return meaning, nil
 	}
 	meaning, err := now()
 	if err == nil {
-		c.resolved = prefix + meaning
+		c.remember(name, meaning)
 	}
 	return meaning, err
 }
+
+// recall returns the recorded meaning of a name to a monitor or stop.
+func (c *request) recall(name string) (string, bool) {
+	if c.action != "monitor" && c.action != "stop" {
+		return "", false
+	}
+	record, _, _ := readState(c.resolvedFile()) // without one, the present meaning is the best guess
+	return strings.CutPrefix(record, strconv.Quote(name)+"\n")
+}
+
+// remember offers the meaning of a name to [request.keepResolved].
+func (c *request) remember(name, meaning string) { c.resolved = strconv.Quote(name) + "\n" + meaning }
 
 // keepResolved updates the record after an action. A failed start may have done part of its work.
 func (c *request) keepResolved(succeeded bool) {

@@ -1,6 +1,7 @@
 package agents
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,4 +41,15 @@ func TestSfexStopsWithoutItsDisk(t *testing.T) {
 	life(t, "sfex", p, step{"start", 0})
 	must(t, os.Remove(p["device"]))
 	life(t, "sfex", p, step{"stop", 0}, step{"monitor", 7})
+}
+
+func TestApacheOutlivesAMistakeInItsFiles(t *testing.T) {
+	dir, p := webServer(t)
+	life(t, "apache", p, step{"start", 0})
+	pid, err := pidOf(dir + "/run/apache.pid")
+	must(t, err)
+	p["envfiles"] = dir + "/mistyped"
+	must(t, os.WriteFile(p["envfiles"], []byte(`LANG="C`), 0o600))
+	life(t, "apache", p, step{"validate-all", 1}, step{"monitor", 0}, step{"stop", 0})
+	wait(t, "the server is gone", func() bool { return !exists(fmt.Sprint("/proc/", pid)) || isZombie(pid) })
 }

@@ -109,7 +109,7 @@ type request struct {
 	*Env
 	agent  *standard
 	action string
-	// resolved is what [request.resolve] has looked up anew.
+	// resolved is the record that [request.remember] has made.
 	resolved string
 }
 
