@@ -269,6 +269,11 @@ func TestSecrets(t *testing.T) {
 		if c.nodes[late].Up() {
 			t.Error("the node was not fenced")
 		}
+		for _, warns := range []bool{true, false} {
+			if r := c.run(b, "cibsecret", "set", "power", "switch", switchDir+"/"); r.code != 0 || strings.Contains(r.err, "will now miss it") != warns {
+				t.Errorf("only a new value gets a warning: %v", r)
+			}
+		}
 	})
 	c.sub("unstash", func(t *testing.T, c *cluster) {
 		c.ok(b, "cibsecret", "unstash", "vault", "1")

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 	"github.com/quorate/quorate/pkg/secrets"
 )
@@ -191,8 +192,12 @@ func (c *call) set(ctx context.Context, given []string) (err error) {
 	if err := secretstore.CheckValue(value); err != nil {
 		return cli.Exitf(cli.ExitDataErr, "cibsecret: %w", err)
 	}
+	old, _ := c.value(ctx) // without one nothing is replaced
 	if err := c.store(ctx, secretstore.Entry{Resource: c.resource, Name: c.name, Value: value}); err != nil {
 		return err
+	}
+	if c.inCIB == secrets.Placeholder && old != "" && old != value && !c.ofDirector && !mask.Secret(c.name) {
+		fmt.Fprintf(c.env.Stderr, "Warning: if %s is running and its agent finds the service by %s, its stop will now miss it. In that case set the old value again, and change it while the resource is stopped.\n", c.resource, c.name)
 	}
 	if c.noCIB || c.inCIB == secrets.Placeholder {
 		return nil
