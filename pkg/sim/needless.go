@@ -135,10 +135,21 @@ func (i *instance) unprovable() bool {
 		return true // the daemon has hung in the probe, and learns of it only after its deadline
 	case t.has(detached|filesystem) && n.hung > n.s.now && n.guard.woke > 0 && n.local()-n.guard.woke < int64(2*max(n.timing.StopBound, time.Second)):
 		return true // after a freeze, the grace is too short to replace a daemon that hangs
+	case t.has(detached|filesystem) && i.daemonHungAfterForce():
+		return true
 	case t.has(detached|filesystem) && (i.active || n.s.now-i.ended < int64(n.timing.StopBound/10)):
 		return true // force does not shorten its end, and a proof takes a moment
 	}
 	return i.stopKilled && !i.rsc.address && !t.has(filesystem|unit)
+}
+
+// daemonHungAfterForce reports whether the daemon hangs, and last showed progress after force was due
+// and too recently for the guard to tell that from a delay.
+func (i *instance) daemonHungAfterForce() bool {
+	n, g := i.n, i.n.guard
+	return n.d != nil && n.hung > n.s.now && g.plan != nil && n.local()-g.pulse < int64(n.timing.StopBound/2) && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool {
+		return n.instance(l.Op.Resource) == i && g.pulse >= g.stop+int64(g.plan.Times(&l.Op, l.Promoted).Force)
+	})
 }
 
 // promoted checks that a clone that may have one promoted instance has no more (I7).
