@@ -70,6 +70,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	if missing != nil && activates(op.Name) {
 		return secretMissing(r, missing)
 	}
+	l.restoreSecrets(&real)
 	agent, isBuiltin := l.builtin(&real)
 	var file string
 	var args []string
@@ -154,6 +155,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		}
 	}
 	r = concealSecrets(r, op, missing)
+	l.checkSecrets(&r, real.Params)
 	if !isBuiltin {
 		checkIPv6Monitor(&r)
 		l.removeMissedAddress(&r)

@@ -270,7 +270,7 @@ func TestSecrets(t *testing.T) {
 			t.Error("the node was not fenced")
 		}
 		for _, warns := range []bool{true, false} {
-			if r := c.run(b, "cibsecret", "set", "power", "switch", switchDir+"/"); r.code != 0 || strings.Contains(r.err, "will now miss it") != warns {
+			if r := c.run(b, "cibsecret", "set", "power", "switch", switchDir+"/"); r.code != 0 || strings.Contains(r.err, "may now miss it") != warns {
 				t.Errorf("only a new value gets a warning: %v", r)
 			}
 		}
