@@ -286,6 +286,8 @@ func TestCommandsWithAPartialView(t *testing.T) {
 		{"quorate resource move open " + g.at + " --timeout 30s", 0, "open is running"},
 		{"quorate resource remove open", 4, "permission denied"},
 		{"crm_resource --locate -r open", 0, "is running on"},
+		{"crm_resource --locate -r vault", 0, "may read only a part"},
+		{"crm_resource --restart -r vault", 105, "may read only a part"},
 		{"quorate resource stop open --timeout 30s", 0, "open is disabled"},
 		{"quorate resource start open --why $(printf %05000d 0)", 65, "the reason has 5000 bytes"},
 		{"cibadmin -M -X \"<primitive id='open'><meta_attributes id='open-meta'>$(seq -f \"<nvpair id='n%g' name='n' value='$(printf %040000d 0)'/>\" 2)</meta_attributes></primitive>\"", 65, "with what the user man may not read"},

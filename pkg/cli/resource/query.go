@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/result"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/cli/tool"
+	"github.com/quorate/quorate/pkg/internal/health"
 )
 
 // list shows all resources.
@@ -88,6 +89,7 @@ func (c *call) locate(context.Context) error {
 		}
 		if len(found)+len(unknown) == 0 {
 			c.t.Say("resource %s is NOT running", c.id)
+			c.notePartialView()
 			if c.root.Get("have-quorum") == "0" && source.Local() == "" {
 				c.t.Say("this node has no quorum, and cannot know whether it runs on a node that it does not reach")
 			}
@@ -95,6 +97,13 @@ func (c *call) locate(context.Context) error {
 	}
 	c.t.Add(list)
 	return nil
+}
+
+// notePartialView qualifies the claim that a resource is not running, because its history may only be hidden.
+func (c *call) notePartialView() {
+	if c.partial {
+		c.t.Say("note: %s", health.PartialView)
+	}
 }
 
 // place is where a resource is active.

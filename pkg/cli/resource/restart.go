@@ -36,6 +36,7 @@ func (c *call) restart(ctx context.Context) error {
 			where = "on " + c.node
 		}
 		c.t.Say("%s is not running %s and so cannot be restarted", c.id, where)
+		c.notePartialView()
 		return tool.Plain(cli.ExitNoSuchObject)
 	case !c.live:
 		return tool.Failed(cli.ExitDisconnect, "A resource can be restarted in a running cluster only, not in a file")

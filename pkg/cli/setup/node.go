@@ -285,6 +285,15 @@ func (c *cluster) remove(ctx context.Context, names []string) error {
 		c.say("The voters would be: %s. Nothing was changed.", voters.Sentence())
 		return nil
 	}
+	if err := c.removeEverywhere(ctx, names); err != nil {
+		return fmt.Errorf("%w; the removal may have taken effect in part: repeat the command to finish it", err)
+	}
+	c.report("")
+	return nil
+}
+
+// removeEverywhere takes nodes out of the voters, the configuration and the members' ha.cf.
+func (c *cluster) removeEverywhere(ctx context.Context, names []string) error {
 	for _, name := range names {
 		c.say("Removing %s.", name)
 		if err := c.changeVoter(ctx, ccm.VoterChange{Name: name, Remove: true, DespiteLost: true}); err != nil {
@@ -300,11 +309,7 @@ func (c *cluster) remove(ctx context.Context, names []string) error {
 			return err
 		}
 	}
-	if err := c.updateFiles(ctx, admin.Request{Voters: c.voters()}); err != nil {
-		return err
-	}
-	c.report("")
-	return nil
+	return c.updateFiles(ctx, admin.Request{Voters: c.voters()})
 }
 
 // removable refuses nodes that are unknown, running, or may still run resources.
