@@ -70,7 +70,6 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	if missing != nil && activates(op.Name) {
 		return secretMissing(r, missing)
 	}
-	l.restoreSecrets(&real)
 	agent, isBuiltin := l.builtin(&real)
 	var file string
 	var args []string
@@ -140,12 +139,23 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	case obstacle != "":
 		r.RC, r.Status, r.Seen, r.ExitReason = ErrGeneric, Done, Present, obstacle
 	case isBuiltin && !separate:
-		r = l.runBuiltin(ctx, agent, r)
+		r = l.callWithSecrets(op, real.Params, func(params map[string]string) Result {
+			r.Op.Params = params
+			return l.runBuiltin(ctx, agent, r)
+		})
 	case real.Class == "systemd", l.lostItsUnit(ctx, op):
 		r = l.runSystemd(ctx, r)
 	default:
 		r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params
-		r = l.runScript(ctx, t, r, file, args)
+		r = l.callWithSecrets(op, real.Params, func(params map[string]string) Result {
+			r.Op.Params = params
+			if real.Class == "heartbeat" { // its parameters are its arguments
+				if _, with, err := l.script(&r.Op); err == nil {
+					args = with
+				}
+			}
+			return l.runScript(ctx, t, r, file, args)
+		})
 		for i := 0; i < scriptRepeats && l.stopWasCancelled(ctx, &r); i++ {
 			r = l.runScript(ctx, t, r, file, args)
 		}
@@ -155,7 +165,6 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		}
 	}
 	r = concealSecrets(r, op, missing)
-	l.checkSecrets(&r, real.Params)
 	if !isBuiltin {
 		checkIPv6Monitor(&r)
 		l.removeMissedAddress(&r)
@@ -167,6 +176,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			l.removeHolds("*", holdName(op.Resource, "*"))
 		}
 		r.Unmounted = l.unmountedWith(op)
+		if r.Succeeded() {
+			l.forgetSecrets(op.Resource)
+		}
 	case op.Name == "start" && !answered(&r):
 		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):

@@ -36,8 +36,6 @@ type LRM struct {
 	files     openFiles
 	// onFirstDevice has the file systems that [LRM.beforeUnmount] has found on the device of their start.
 	onFirstDevice sync.Map
-	// startedWith has the startSecrets of resources, by name.
-	startedWith sync.Map
 	// orphans are the stops that an earlier daemon left running, by resource; it is not changed after New.
 	orphans map[string]orphanStop
 

@@ -36,7 +36,7 @@ func checkIPv6Monitor(r *Result) {
 
 // clearForStop removes what has made a stop fail, and reports whether that is worth repeating.
 func (l *LRM) clearForStop(ctx context.Context, r Result) bool {
-	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.missedBySecret(&r.Op) || l.removeDeadInterface(&r.Op) || l.endOrphanedWorkers(ctx, r) || l.shutDownMySQL(ctx, r) || l.awaitKilledMySQL(ctx, r))
+	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || l.endOrphanedWorkers(ctx, r) || l.shutDownMySQL(ctx, r) || l.awaitKilledMySQL(ctx, r))
 }
 
 // removeDeadInterface removes the interface of a resource if it has no carrier, without which its agent refuses to.

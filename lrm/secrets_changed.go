@@ -1,69 +1,111 @@
 package lrm
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 
+	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/secrets"
 )
 
-// An agent may find its service by a secret parameter. Unlike a change of the CIB, a new secret
-// restarts nothing, so a stop with it can miss the service. A new password must be used, though.
+// Unlike a change of the CIB, a new secret restarts nothing. An agent that finds its service by
+// that parameter would miss it, and a server may not have a new password yet. The former value
+// alone will not do either, because the server may have the new one.
 
-// startSecrets holds, in memory only, the secrets with which a service came up.
+// startSecrets is kept in the run directory while a resource is active, for the guard and the next daemon too.
 type startSecrets struct {
-	values map[string]string
-	missed bool // by a stop with the current ones
+	Boot   string            `json:"boot"`
+	Values map[string]string `json:"values"`
+	// Working holds later values with which a monitor has found the service.
+	Working map[string]string `json:"working,omitempty"`
 }
 
-// secretsOf picks the secrets of an operation from its revealed parameters.
-func secretsOf(op *Op, revealed map[string]string) map[string]string {
-	values := maps.Clone(revealed)
-	maps.DeleteFunc(values, func(name, _ string) bool { return op.Params[name] != secrets.Placeholder })
-	return values
-}
+// agentCall executes the agent of one operation with the given parameters.
+type agentCall func(params map[string]string) Result
 
-func (l *LRM) startSecretsOf(resource string) (startSecrets, bool) {
-	stored, _ := l.startedWith.Load(resource)
-	s, ok := stored.(startSecrets)
-	return s, ok
-}
-
-// checkSecrets remembers the secrets of a start, and fails a stop with others that has left the service running.
-func (l *LRM) checkSecrets(r *Result, revealed map[string]string) {
-	op := &r.Op
-	current := secretsOf(op, revealed)
-	start, known := l.startSecretsOf(op.Resource)
-	switch {
-	case op.Name != "stop":
-		if !known && len(current) > 0 && (activates(op.Name) || probe(op) && r.Status == Done && running(r.RC)) {
-			l.startedWith.Store(op.Resource, startSecrets{values: current})
+// callWithSecrets executes an operation with its revealed parameters, and also with the secrets
+// of the start where the current ones may have missed the service.
+func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall) Result {
+	current := maps.Clone(revealed)
+	maps.DeleteFunc(current, func(name, _ string) bool { return op.Params[name] != secrets.Placeholder })
+	// A check beside the cluster could overwrite the record of a start, or print a former value.
+	outside := l.core == nil && op.Name != "stop" && op.Name != "demote"
+	if len(current) == 0 || op.Class == "stonith" || outside {
+		return call(revealed)
+	}
+	if op.Name == "start" || op.Name == "migrate_from" {
+		l.keepSecrets(op.Resource, startSecrets{Values: current})
+	}
+	start := l.keptSecrets(op.Resource)
+	former, mayMiss := maps.Clone(revealed), false
+	for name, now := range current {
+		if then := start.Values[name]; then != "" && then != secrets.Placeholder && then != now {
+			former[name] = then
+			mayMiss = mayMiss || !secrets.IsPassword(name) && start.Working[name] != now
 		}
-	case !known || r.Status != Done:
-	case !maps.Equal(start.values, current) && len(l.processesOf(op.Resource)) > 0:
-		l.startedWith.Store(op.Resource, startSecrets{values: start.values, missed: true})
-		r.RC, r.ExitReason = ErrGeneric, "a secret parameter has changed, and the service still runs"
-	case r.RC == OK:
-		l.startedWith.Delete(op.Resource)
+	}
+	changed := !maps.Equal(former, revealed)
+	var r Result
+	if changed && (op.Name == "stop" || op.Name == "demote") {
+		r = l.releaseWithBoth(op, revealed, former, mayMiss, call)
+	} else {
+		r = call(revealed)
+	}
+	switch found := op.Name == "monitor" && r.Status == Done && running(r.RC); {
+	case op.Name == "start" && !r.Succeeded(): // a wrong value must not outlive its correction
+		l.forgetSecrets(op.Resource)
+	case found && start.Values == nil:
+		l.keepSecrets(op.Resource, startSecrets{Values: current})
+	case found && mayMiss:
+		l.keepSecrets(op.Resource, startSecrets{Values: start.Values, Working: current})
+	case changed && probe(op) && r.Status == Done && absent(&r):
+		if again := call(former); mayMiss && !absent(&again) || again.Status == Done && running(again.RC) {
+			r = again
+		}
+	}
+	return r
+}
+
+// releaseWithBoth stops or demotes a service whose secrets have changed since its start.
+func (l *LRM) releaseWithBoth(op *Op, current, former map[string]string, mayMiss bool, call agentCall) Result {
+	remains := func() bool { return op.Name == "stop" && len(l.processesOf(op.Resource)) > 0 }
+	tracked := remains()
+	first := call(current)
+	if first.Status != Done || first.RC == OK && (tracked || !mayMiss) && !remains() {
+		return first
+	}
+	l.cfg.Logger.Warn(fmt.Sprintf("a secret of %s has changed since its start: the %s is repeated with the former value, from %s", op.Resource, op.Name, l.secretsRecord(op.Resource)))
+	second := call(former)
+	if second.Succeeded() && first.RC == ErrGeneric && (!tracked || remains()) {
+		return call(current) // an agent that cannot log in any more may take its service for stopped
+	}
+	return second
+}
+
+func (l *LRM) secretsRecord(resource string) string {
+	return filepath.Join(l.cfg.RunDir, ".secrets-"+l.serviceTag(resource))
+}
+
+// keptSecrets returns the zero value if nothing is recorded in this boot.
+func (l *LRM) keptSecrets(resource string) (s startSecrets) {
+	b, err := os.ReadFile(l.secretsRecord(resource))
+	if err != nil || json.Unmarshal(b, &s) != nil || s.Boot != bootID() {
+		return startSecrets{}
+	}
+	return s
+}
+
+func (l *LRM) keepSecrets(resource string, s startSecrets) {
+	s.Boot = bootID()
+	b, _ := json.Marshal(s) // only strings
+	if err := atomicfile.Durable(l.secretsRecord(resource), b, 0o600); err != nil {
+		l.cfg.Logger.Warn(fmt.Sprintf("stop %s before you change its secrets, which cannot be recorded: %v", resource, err))
 	}
 }
 
-// missedBySecret reports whether a stop is worth repeating with the secrets of the start.
-func (l *LRM) missedBySecret(op *Op) bool {
-	start, _ := l.startSecretsOf(op.Resource)
-	if start.missed {
-		l.cfg.Logger.Warn(fmt.Sprintf("%s still runs after a stop with changed secrets: the stop is repeated with those of its start", op.Resource))
-	}
-	return start.missed
-}
-
-// restoreSecrets gives one repeated stop the secrets of the start. Later stops use the current ones again.
-func (l *LRM) restoreSecrets(op *Op) {
-	if start, _ := l.startSecretsOf(op.Resource); start.missed && op.Name == "stop" {
-		params := map[string]string{}
-		maps.Copy(params, op.Params)
-		maps.Copy(params, start.values)
-		op.Params = params
-		l.startedWith.Store(op.Resource, startSecrets{values: start.values})
-	}
+func (l *LRM) forgetSecrets(resource string) {
+	_ = os.Remove(l.secretsRecord(resource)) // most have none
 }

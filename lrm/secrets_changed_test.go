@@ -3,39 +3,75 @@ package lrm
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
-func TestStopAfterASecretHasChanged(t *testing.T) {
-	for name, c := range map[string]struct{ pidFile, wantStops string }{
-		"it names the service": {"$OCF_RESKEY_pin", "new\nold\n"},
-		"it is a password":     {"pid", "new\n"},
+func TestOperationsAfterASecretHasChanged(t *testing.T) {
+	const (
+		launch  = `sleep 1000 & echo $! >pid`
+		end     = `kill $(cat pid); while grep -q sleep /proc/$(cat pid)/cmdline; do sleep 0.01; done`
+		onlyOld = `[ $v = old ] || exit 0; `
+	)
+	for _, c := range []struct {
+		name, param, start, op, body string
+		monitored                    bool
+		wantCalls                    string
+		wantRC                       int
+	}{
+		{"names the processes", "pin", launch, "stop", onlyOld + end, false, "new old", 0},
+		{"names them and looks like a password", "password", launch, "stop", onlyOld + end, false, "new old", 0},
+		{"the processes end", "pin", launch, "stop", end, false, "new", 0},
+		{"names a service out of reach", "pin", ":", "stop", ":", false, "new old", 0},
+		{"the real stop fails", "pin", ":", "stop", onlyOld + "false", false, "new old", 1},
+		{"a monitor has used it", "pin", ":", "stop", "[ $v = new ]", true, "new", 0},
+		{"the server has the password", "password", ":", "stop", "[ $v = new ]", false, "new", 0},
+		{"the server lacks the password", "password", ":", "stop", "[ $v = old ] && touch down; [ -e down ]", false, "new old new", 0},
+		{"the old password only seems to work", "password", ":", "stop", "[ $v = old ]", false, "new old new", 1},
+		{"the start has failed", "pin", "false", "stop", "[ $v = new ]", false, "new", 0},
+		{"demotion", "pin", launch, "demote", ":", false, "new old", 0},
+		{"probe", "pin", ":", "monitor", "[ $v = old ] || exit 7", false, "new old", 0},
+		{"probe that rejects the old value", "pin", ":", "monitor", "[ $v = new ] && exit 7; exit 5", false, "new old", 7},
+		{"probe with a revoked password", "password", ":", "monitor", "[ $v = new ] && exit 7", false, "new old", 7},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(c.name, func(t *testing.T) {
 			store := filepath.Join(t.TempDir(), "secrets.json")
 			t.Setenv("QUORATE_SECRETS", store)
 			r := newRig(t, nil)
-			r.script("any", `cd `+r.run+`; exec >/dev/null 2>&1; file=`+c.pidFile+`
+			r.script("any", `cd `+r.run+`; exec >/dev/null 2>&1; v=$OCF_RESKEY_`+c.param+`
 case $1 in
-start) sleep 1000 & echo $! >$file;;
-stop) echo $OCF_RESKEY_pin >>stops; pid=$(cat $file) || exit 0
-  kill $pid; while grep -q sleep /proc/$pid/cmdline; do sleep 0.01; done;;
-*) exit 3;;
+start) `+c.start+`;;
+`+c.op+`) echo $v >>calls; `+c.body+`;;
+meta-data) exit 3;;
 esac`)
 			t.Cleanup(func() { kill(r.processesOf("r1")) })
-			for _, step := range []struct{ name, secret string }{{"start", "old"}, {"stop", "new"}} {
-				if err := os.WriteFile(store, []byte(`[{"resource":"r1","name":"pin","version":1,"value":"`+step.secret+`"}]`), 0o600); err != nil {
+			with := func(name, secret string) Op {
+				if err := os.WriteFile(store, []byte(`[{"resource":"r1","name":"`+c.param+`","version":1,"value":"`+secret+`"}]`), 0o600); err != nil {
 					t.Fatal(err)
 				}
-				o := op("any", step.name)
-				o.Params = map[string]string{"pin": "lrm://"}
-				if res := r.do(o); !res.Succeeded() || res.Op.Params["pin"] != "lrm://" {
-					t.Fatalf("%s: %+v", step.name, res)
-				}
+				o := op("any", name)
+				o.Params = map[string]string{c.param: "lrm://"}
+				return o
 			}
-			stops, err := os.ReadFile(filepath.Join(r.run, "stops"))
-			if left := r.processesOf("r1"); len(left) > 0 || string(stops) != c.wantStops {
-				t.Errorf("stops with %q (%v) have left %v", stops, err, left)
+			started := r.do(with("start", "old"))
+			if info, err := os.Stat(r.secretsRecord("r1")); started.Succeeded() && (err != nil || info.Mode() != 0o600) {
+				t.Fatalf("start: %+v; its record: %v, %v", started, info, err)
+			}
+			if c.monitored {
+				r.do(with("monitor", "new"))
+			}
+			var res Result
+			if o := with(c.op, "new"); c.op == "monitor" {
+				res = r.do(o)
+			} else {
+				res, _, _ = Once(t.Context(), r.cfg, o) // shares no memory with the start, like the guard
+			}
+			calls, _ := os.ReadFile(filepath.Join(r.run, "calls"))
+			if got := strings.Join(strings.Fields(string(calls)), " "); got != c.wantCalls || int(res.RC) != c.wantRC || res.Op.Params[c.param] != "lrm://" {
+				t.Errorf("called with %q: %+v", got, res)
+			}
+			if _, err := os.Stat(r.secretsRecord("r1")); os.IsNotExist(err) != (c.op == "stop" && c.wantRC == 0 || c.wantRC == 7) { // such a probe is followed by a stop
+				t.Errorf("the record must last until a stop succeeds: %v", err)
 			}
 		})
 	}

@@ -171,7 +171,7 @@ func (t *Transport) gaps(p *peer, class ccm.Class, now int64) {
 	switch {
 	case gap && !p.gapSaid && now-p.gapAt > int64(gapLogInterval):
 		p.gapSaid, p.gapAt, p.gapClass = true, now, class
-		t.log.Warn(fmt.Sprintf("%d lost packet(s) for [%s] [%d:%d]", after-before-1, p.name, before, after))
+		t.log.Warn(fmt.Sprintf("%d lost packet(s) for [%s] [%d:%d]", after-before-1, p.name, int64(before), after)) // -1 if the first is lost
 	case !gap && p.gapSaid && p.gapClass == class:
 		p.gapSaid = false
 		t.log.Info(fmt.Sprintf("No pkts missing from %s!", p.name))

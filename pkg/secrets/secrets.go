@@ -1,6 +1,6 @@
 // Package secrets fills in the parameters that cibsecret keeps out of the CIB, at
-// the moment an agent is executed. Everything else, the LRM's journal included,
-// only ever holds the placeholder.
+// the moment an agent is executed. The LRM records the values of a start; everything
+// else, its journal included, only ever holds the placeholder.
 package secrets
 
 import (
@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/internal/mask"
 	"github.com/quorate/quorate/pkg/internal/secretstore"
 )
 
@@ -57,6 +58,9 @@ func fromPacemaker(resource, name string) string {
 	line, _, _ := strings.Cut(string(b), "\n")
 	return strings.TrimRight(line, " \t\r")
 }
+
+// IsPassword reports whether a parameter is named like a password, key or token.
+func IsPassword(name string) bool { return mask.Secret(name) }
 
 // Mask removes from an agent's output the secrets that Resolve put into params.
 func Mask(text string, params map[string]string) string {

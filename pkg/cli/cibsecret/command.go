@@ -197,7 +197,7 @@ func (c *call) set(ctx context.Context, given []string) (err error) {
 		return err
 	}
 	if c.inCIB == secrets.Placeholder && old != "" && old != value && !c.ofDirector && !mask.Secret(c.name) {
-		fmt.Fprintf(c.env.Stderr, "Warning: if %s is running and its agent finds the service by %s, its stop may now miss it. In that case set the old value again, and change it while the resource is stopped.\n", c.resource, c.name)
+		fmt.Fprintf(c.env.Stderr, "Warning: if %s is running and its agent finds the service by %s, its monitor may now miss it and cause a restart. Change such a value while the resource is stopped.\n", c.resource, c.name)
 	}
 	if c.noCIB || c.inCIB == secrets.Placeholder {
 		return nil

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/internal/secretstore"
 	"github.com/quorate/quorate/pkg/lazyre"
-	"github.com/quorate/quorate/pkg/secrets"
 )
 
 // Hidden stands for a secret.
@@ -44,7 +44,7 @@ func (m Masker) Secret(name string) bool {
 // Value masks all of a value if its name is secret, and otherwise the secrets inside it.
 // The placeholder of cibsecret stays, because it tells that the value is kept elsewhere.
 func (m Masker) Value(name, value string) string {
-	if m.Secret(name) && value != secrets.Placeholder {
+	if m.Secret(name) && value != secretstore.Placeholder {
 		return Hidden
 	}
 	return m.Text(value)
@@ -85,7 +85,7 @@ var (
 // find returns the secrets in a text, by their beginning. They may overlap.
 func (m Masker) find(text string) (found []span) {
 	add := func(from, to int) {
-		if from < to && text[from:to] != secrets.Placeholder {
+		if from < to && text[from:to] != secretstore.Placeholder {
 			found = append(found, span{from, to})
 		}
 	}
