@@ -246,7 +246,11 @@ func TestSecrets(t *testing.T) {
 
 	c.ok(a, "crm_report", "--from", time.Now().Add(-48*time.Hour).Format(time.DateTime), "--as-directory", "/var/lib/report")
 	for _, name := range directors {
-		c.want(name, 0, "/var/lib/heartbeat/secrets.json\n", "sh", "-c", "grep -rls -D skip "+vaultPassword+" /var/lib /var/log /run; true")
+		files := "600 root /var/lib/heartbeat/secrets.json\n"
+		if name == late { // which runs the resource
+			files += "600 root /run/heartbeat/rsctmp/.secrets\n"
+		}
+		c.want(name, 0, files, "sh", "-c", "grep -rls -D skip "+vaultPassword+" /var/lib /var/log /run | xargs stat -c '%a %U %n' | sed 's/-[0-9a-f]*$//'")
 		if text := c.log(name) + c.sh(name, "cibadmin -Q; bzcat /var/lib/heartbeat/pengine/*.bz2").out; strings.Contains(text, vaultPassword) {
 			t.Errorf("the log, the CIB or an engine input of %s has the password", name)
 		}
@@ -255,6 +259,7 @@ func TestSecrets(t *testing.T) {
 	c.sub("the guard stops the resource of a dead daemon", func(t *testing.T, c *cluster) {
 		c.kill(late)
 		c.becomes(late, 0, "", "test", "-e", "/run/vault-closed")
+		c.becomes(late, 0, "", "sh", "-c", "! grep -rqs -D skip "+vaultPassword+" /run")
 		c.formed(a, b)
 	})
 	c.sub("a fence device", func(t *testing.T, c *cluster) {
