@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/secrets"
@@ -19,9 +20,13 @@ import (
 type startSecrets struct {
 	Boot   string            `json:"boot"`
 	Values map[string]string `json:"values"`
-	// Working holds later values with which a monitor has found the service.
-	Working map[string]string `json:"working,omitempty"`
+	// Later holds other values with which a monitor has found the service, newest first.
+	// The newest is not enough, because a monitor may not need the password.
+	Later []map[string]string `json:"later,omitempty"`
 }
+
+// maxLaterSecrets bounds the logins that a failing stop attempts.
+const maxLaterSecrets = 3
 
 // agentCall executes the agent of one operation with the given parameters.
 type agentCall func(params map[string]string) Result
@@ -40,27 +45,31 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 		l.keepSecrets(op.Resource, startSecrets{Values: current})
 	}
 	start := l.keptSecrets(op.Resource)
-	former, mayMiss := maps.Clone(revealed), false
+	isCurrent := func(values map[string]string) bool { return maps.Equal(values, current) }
+	monitored := slices.ContainsFunc(start.Later, isCurrent)
+	others := slices.DeleteFunc(start.Later, isCurrent)
+	former, mayMiss := withSecrets(op, revealed, start.Values), false
 	for name, now := range current {
-		if then := start.Values[name]; then != "" && then != secrets.Placeholder && then != now {
-			former[name] = then
-			mayMiss = mayMiss || !secrets.IsPassword(name) && start.Working[name] != now
-		}
+		mayMiss = mayMiss || former[name] != now && !secrets.IsPassword(name) && !monitored
 	}
 	changed := !maps.Equal(former, revealed)
 	var r Result
-	if changed && (op.Name == "stop" || op.Name == "demote") {
-		r = l.releaseWithBoth(op, revealed, former, mayMiss, call)
-	} else {
+	switch {
+	case op.Name != "stop" && op.Name != "demote":
 		r = call(revealed)
+	case changed:
+		r = l.releaseWithFormer(op, revealed, former, others, mayMiss, call)
+	default:
+		r = l.releaseWithLater(op, revealed, others, call)
 	}
 	switch found := op.Name == "monitor" && r.Status == Done && running(r.RC); {
 	case op.Name == "start" && !r.Succeeded(): // a wrong value must not outlive its correction
 		l.forgetSecrets(op.Resource)
 	case found && start.Values == nil:
 		l.keepSecrets(op.Resource, startSecrets{Values: current})
-	case found && mayMiss:
-		l.keepSecrets(op.Resource, startSecrets{Values: start.Values, Working: current})
+	case found && changed && !monitored:
+		start.Later = slices.Insert(others[:min(len(others), maxLaterSecrets-1)], 0, current)
+		l.keepSecrets(op.Resource, start)
 	case changed && probe(op) && r.Status == Done && absent(&r):
 		if again := call(former); mayMiss && !absent(&again) || again.Status == Done && running(again.RC) {
 			r = again
@@ -69,11 +78,41 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	return r
 }
 
-// releaseWithBoth stops or demotes a service whose secrets have changed since its start.
-func (l *LRM) releaseWithBoth(op *Op, current, former map[string]string, mayMiss bool, call agentCall) Result {
+// withSecrets returns the revealed parameters of an operation with other values for its secrets.
+func withSecrets(op *Op, revealed, values map[string]string) map[string]string {
+	params := maps.Clone(revealed)
+	for name, value := range values {
+		if op.Params[name] == secrets.Placeholder && value != secrets.Placeholder {
+			params[name] = value
+		}
+	}
+	return params
+}
+
+// releaseWithLater stops or demotes a service, and after a failure tries the passwords that its server
+// may have been given while it ran. Only the current values can report a success.
+func (l *LRM) releaseWithLater(op *Op, current map[string]string, later []map[string]string, call agentCall) Result {
+	r := call(current)
+	for _, values := range later {
+		if r.Status != Done || r.RC == OK {
+			break
+		}
+		l.cfg.Logger.Warn(fmt.Sprintf("the %s of %s has failed, and is repeated with an earlier value of a secret", op.Name, op.Resource))
+		switch earlier := call(withSecrets(op, current, values)); {
+		case earlier.Status != Done: // after a killed stop, the success of another proves nothing
+			return earlier
+		case earlier.RC == OK:
+			r = call(current)
+		}
+	}
+	return r
+}
+
+// releaseWithFormer stops or demotes a service whose secrets have changed since its start.
+func (l *LRM) releaseWithFormer(op *Op, current, former map[string]string, later []map[string]string, mayMiss bool, call agentCall) Result {
 	remains := func() bool { return op.Name == "stop" && len(l.processesOf(op.Resource)) > 0 }
 	tracked := remains()
-	first := call(current)
+	first := l.releaseWithLater(op, current, later, call)
 	if first.Status != Done || first.RC == OK && (tracked || !mayMiss) && !remains() {
 		return first
 	}

@@ -15,24 +15,26 @@ func TestOperationsAfterASecretHasChanged(t *testing.T) {
 	)
 	for _, c := range []struct {
 		name, param, start, op, body string
-		monitored                    bool
+		monitored                    string
 		wantCalls                    string
 		wantRC                       int
 	}{
-		{"names the processes", "pin", launch, "stop", onlyOld + end, false, "new old", 0},
-		{"names them and looks like a password", "password", launch, "stop", onlyOld + end, false, "new old", 0},
-		{"the processes end", "pin", launch, "stop", end, false, "new", 0},
-		{"names a service out of reach", "pin", ":", "stop", ":", false, "new old", 0},
-		{"the real stop fails", "pin", ":", "stop", onlyOld + "false", false, "new old", 1},
-		{"a monitor has used it", "pin", ":", "stop", "[ $v = new ]", true, "new", 0},
-		{"the server has the password", "password", ":", "stop", "[ $v = new ]", false, "new", 0},
-		{"the server lacks the password", "password", ":", "stop", "[ $v = old ] && touch down; [ -e down ]", false, "new old new", 0},
-		{"the old password only seems to work", "password", ":", "stop", "[ $v = old ]", false, "new old new", 1},
-		{"the start has failed", "pin", "false", "stop", "[ $v = new ]", false, "new", 0},
-		{"demotion", "pin", launch, "demote", ":", false, "new old", 0},
-		{"probe", "pin", ":", "monitor", "[ $v = old ] || exit 7", false, "new old", 0},
-		{"probe that rejects the old value", "pin", ":", "monitor", "[ $v = new ] && exit 7; exit 5", false, "new old", 7},
-		{"probe with a revoked password", "password", ":", "monitor", "[ $v = new ] && exit 7", false, "new old", 7},
+		{"names the processes", "pin", launch, "stop", onlyOld + end, "", "new old", 0},
+		{"names them and looks like a password", "password", launch, "stop", onlyOld + end, "", "new old", 0},
+		{"the processes end", "pin", launch, "stop", end, "", "new", 0},
+		{"names a service out of reach", "pin", ":", "stop", ":", "", "new old", 0},
+		{"the real stop fails", "pin", ":", "stop", onlyOld + "false", "", "new old", 1},
+		{"a monitor has used it", "pin", ":", "stop", "[ $v = new ]", "new", "new", 0},
+		{"the server has the password", "password", ":", "stop", "[ $v = new ]", "", "new", 0},
+		{"the server lacks the password", "password", ":", "stop", "[ $v = old ] && touch down; [ -e down ]", "", "new old new", 0},
+		{"the old password only seems to work", "password", ":", "stop", "[ $v = old ]", "", "new old new", 1},
+		{"the start has failed", "pin", "false", "stop", "[ $v = new ]", "", "new", 0},
+		{"the server has an earlier rotation", "password", ":", "stop", "[ $v = b ] && touch down; [ -e down ]", "a b new", "new b new", 0},
+		{"no password works", "password", ":", "stop", "false", "a b c d", "new d c b old", 1},
+		{"demotion", "pin", launch, "demote", ":", "", "new old", 0},
+		{"probe", "pin", ":", "monitor", "[ $v = old ] || exit 7", "", "new old", 0},
+		{"probe that rejects the old value", "pin", ":", "monitor", "[ $v = new ] && exit 7; exit 5", "", "new old", 7},
+		{"probe with a revoked password", "password", ":", "monitor", "[ $v = new ] && exit 7", "", "new old", 7},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			store := filepath.Join(t.TempDir(), "secrets.json")
@@ -57,8 +59,8 @@ esac`)
 			if info, err := os.Stat(r.secretsRecord("r1")); started.Succeeded() && (err != nil || info.Mode() != 0o600) {
 				t.Fatalf("start: %+v; its record: %v, %v", started, info, err)
 			}
-			if c.monitored {
-				r.do(with("monitor", "new"))
+			for secret := range strings.FieldsSeq(c.monitored) {
+				r.do(with("monitor", secret))
 			}
 			var res Result
 			if o := with(c.op, "new"); c.op == "monitor" {
