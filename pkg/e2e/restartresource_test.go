@@ -30,3 +30,21 @@ func TestStopThatIsUndoneFails(t *testing.T) {
 	c.expectExit(owner, 1, `quorate resource stop slow & until [ -e /run/stopping ]; do sleep 0.1; done
 quorate resource start slow --no-wait; rm /run/slow; wait $!`, "another command has undone this")
 }
+
+func TestStandbyFailsWithTheStopOfACloneInstance(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const stuck = "litsha21"
+	for _, node := range directors {
+		c.write(node, "/etc/ha.d/resource.d/copy", `#!/bin/sh
+case $1 in
+start) touch /run/copy;;
+stop) [ ! -e /run/stuck ] && rm -f /run/copy;;
+status) [ -e /run/copy ] && echo running || { echo stopped; exit 3; };;
+esac
+`, 0o755)
+	}
+	c.ok(stuck, "quorate", "resource", "add", "copy", "heartbeat:copy", "--clone", "--force")
+	c.expectExit(stuck, 1, "touch /run/stuck; quorate node standby "+stuck, "copy has not stopped on "+stuck)
+	c.ok(stuck, "sh", "-ec", "rm /run/stuck; quorate resource retry copy")
+}

@@ -146,7 +146,7 @@ func checkMoved(report *health.Report, id, node string) error {
 			at = x.Promoted
 		}
 		if !slices.ContainsFunc(at, func(n string) bool { return strings.EqualFold(n, node) }) {
-			return fmt.Errorf("%[1]s has not moved to %[2]s; see quorate why %[1]s. The move is stored and may take effect later; to withdraw it: quorate resource clear %[1]s", id, node)
+			return fmt.Errorf("%[1]s has not moved to %[2]s; see quorate why %[1]s. The move is stored and may take effect later, unless another has replaced it; to withdraw it: quorate resource clear %[1]s", id, node)
 		}
 	}
 	return nil

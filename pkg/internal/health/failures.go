@@ -35,6 +35,9 @@ func (f Failure) sentence(nodes ...string) string {
 // Tolerated reports whether the resource still works, so that the cluster does nothing about it.
 func (f Failure) Tolerated() bool { return f.tolerated }
 
+// OfStop reports whether a stop has failed.
+func (f Failure) OfStop() bool { return f.operation == "stop" }
+
 // Failures returns the failures on online nodes, by the id of the primitive.
 func Failures(res *pengine.Result) map[string][]Failure {
 	out := map[string][]Failure{}

@@ -106,12 +106,17 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
 	}
 	report, err := r.outcome(ctx, c, ids, p.Dependents())
-	if err != nil || p.Stops == "" {
+	if err != nil {
 		return report, err
 	}
 	for _, x := range report.Resources {
-		if x.Within(p.Stops) && len(x.Nodes)+len(x.Unreleased) > 0 {
+		if p.Stops != "" && x.Within(p.Stops) && len(x.Nodes)+len(x.Unreleased) > 0 {
 			return report, fmt.Errorf("%s has not stopped. The change is stored, and takes effect when it can; see: quorate why %[1]s", x.ID)
+		}
+		for f := range fresh { // a clone with other instances is not down
+			if f.OfStop() && f.Resource == x.ID && slices.Contains(x.Nodes, f.Node) {
+				return report, fmt.Errorf("%s has not stopped on %s. The change is stored; fix the cause, then: quorate resource retry %[1]s", x.ID, f.Node)
+			}
 		}
 	}
 	return report, nil
