@@ -258,7 +258,7 @@ func (a *assessment) resources() {
 	for i, instances := range all {
 		r := &a.Resources[i]
 		if !a.Quorum || a.unseen(r.ID) {
-			if len(r.Nodes) == 0 && r.State != Disabled {
+			if len(r.Nodes) == 0 && (r.State != Disabled || a.unseen(r.ID)) {
 				r.State = Unknown
 			}
 			continue

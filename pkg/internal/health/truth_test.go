@@ -117,3 +117,16 @@ func TestArbiterReport(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+func TestDisabledResourceWithHiddenHistoryIsUnknown(t *testing.T) {
+	root := parsed(t, "start", "stop")
+	meta := cib.New("meta_attributes", "id", "off")
+	meta.Children = append(meta.Children, cib.New("nvpair", "id", "off-role", "name", "target-role", "value", "Stopped"))
+	db := root.Path("configuration", "resources", "primitive")
+	db.Children = append(db.Children, meta)
+	for partial, want := range map[bool]ResourceState{true: Unknown, false: Disabled} {
+		if r := assessed(t, Input{Root: root, Local: &client.Status{Node: "a", Partial: partial, View: ccm.View{Quorum: true}}}); r.Resources[0].State != want {
+			t.Errorf("partial %v: %+v", partial, r.Resources[0])
+		}
+	}
+}
