@@ -11,14 +11,14 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // A live migration makes a resource active on its target before any operation runs there. So the
 // DC announces it first, and the target holds the resource from then on. If the migration does
 // not end in the usual way, the resource is stopped there before it starts anywhere else.
 
-// incomingPrefix and a resource name the transient attribute of a target. Its value is the agent.
-const incomingPrefix = "#incoming-"
+const incomingPrefix = exclusion.IncomingPrefix
 
 // Expects takes the resources that a migration may still bring to this node.
 func (m *Machine) Expects(now time.Time, ops []lrm.Op) {

@@ -46,5 +46,6 @@ esac
 	}
 	c.ok(stuck, "quorate", "resource", "add", "copy", "heartbeat:copy", "--clone", "--force")
 	c.expectExit(stuck, 1, "touch /run/stuck; quorate node standby "+stuck, "copy has not stopped on "+stuck)
+	c.expectExit(stuck, 1, "quorate node standby "+stuck, "copy has not stopped on "+stuck)
 	c.ok(stuck, "sh", "-ec", "rm /run/stuck; quorate resource retry copy")
 }

@@ -19,18 +19,13 @@ func configuredID(id string) string {
 // Concerned returns the primitives that a proposal is about or makes the cluster touch.
 // What was due already, and may be stuck for a reason of its own, does not count.
 func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
-	ids := map[string]bool{}
+	ids := p.Occupants(before)
 	subject, _ := Find(p.Want, p.Subject) // there may be none
 	for _, e := range resourcesIn(subject) {
 		ids[e.ID()] = true
 	}
 	for _, id := range p.Touched {
 		ids[id] = true
-	}
-	if n := before.FindNode(p.vacated); p.vacated != "" && n.OK() {
-		for _, r := range n.Running() {
-			ids[r.XMLID()] = true
-		}
 	}
 	due := map[[2]string]bool{}
 	for _, a := range before.Graph.Actions {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -42,6 +43,10 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 	}
 	journal := edit.NewJournal(p, ids)
 	fresh := map[health.Failure]bool{}
+	var failures map[string][]health.Failure
+	if p.ExpectsOccupants(initial) {
+		AwaitStarts(ctx, c)
+	}
 	for quiet := 0; quiet < settleLooks; {
 		look := time.Now()
 		root, err := c.Document(ctx)
@@ -52,10 +57,11 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		if err != nil {
 			return nil, err
 		}
+		maps.Copy(ids, p.Occupants(res))
 		for _, op := range journal.Read(root) {
 			progress(op.String())
 		}
-		failures := health.Failures(res)
+		failures = health.Failures(res)
 		for id := range ids {
 			for _, f := range failures[id] {
 				// The text of an old failure changes with the parameters that it quotes.
@@ -79,7 +85,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 					ops = append(ops, fmt.Sprintf("%s, or for proof that the lost node %s has stopped its resources", outstanding[0], n.Name()))
 				}
 			}
-			for _, op := range outstanding {
+			for _, op := range append(p.Incoming(res), outstanding...) {
 				ops = append(ops, op.String())
 			}
 			ops = append(ops, lostStops(res, ids)...)
@@ -113,8 +119,8 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		if p.Stops != "" && x.Within(p.Stops) && len(x.Nodes)+len(x.Unreleased) > 0 {
 			return report, fmt.Errorf("%s has not stopped. The change is stored, and takes effect when it can; see: quorate why %[1]s", x.ID)
 		}
-		for f := range fresh { // a clone with other instances is not down
-			if f.OfStop() && f.Resource == x.ID && slices.Contains(x.Nodes, f.Node) {
+		for _, f := range failures[x.ID] { // a clone with other instances is not down
+			if f.OfStop() && (fresh[f] || p.Vacates(f.Node)) && slices.Contains(x.Nodes, f.Node) {
 				return report, fmt.Errorf("%s has not stopped on %s. The change is stored; fix the cause, then: quorate resource retry %[1]s", x.ID, f.Node)
 			}
 		}

@@ -1,0 +1,49 @@
+package edit
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// Vacates reports whether all resources are to leave a node.
+func (c *Change) Vacates(node string) bool { return c.vacated != "" && node == c.vacated }
+
+// Occupants returns the primitives that are active on the node that the change vacates, or migrating to it.
+func (c *Change) Occupants(res *pengine.Result) map[string]bool {
+	ids := map[string]bool{}
+	if n := res.FindNode(c.vacated); c.vacated != "" && n.OK() {
+		for _, r := range n.Running() {
+			ids[r.XMLID()] = true
+		}
+	}
+	for _, op := range c.Incoming(res) {
+		ids[op.Resource] = true
+	}
+	return ids
+}
+
+// Incoming returns the unfinished migrations to the node that the change vacates. No plan shows them.
+func (c *Change) Incoming(res *pengine.Result) (ops []Operation) {
+	n := res.FindNode(c.vacated)
+	if c.vacated == "" || !n.OK() || !n.Online() {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(n.Attrs())) {
+		if id, ok := strings.CutPrefix(name, exclusion.IncomingPrefix); ok {
+			ops = append(ops, Operation{"migrate_from", configuredID(id), n.Name()})
+		}
+	}
+	return ops
+}
+
+// ExpectsOccupants reports whether a plan brings a resource to the node that the change vacates.
+// That may have begun, although the status does not show it yet.
+func (c *Change) ExpectsOccupants(res *pengine.Result) bool {
+	return slices.ContainsFunc(res.Graph.Actions, func(a *pengine.GraphAction) bool {
+		return c.Vacates(a.Node) && (a.Operation == "start" || a.Operation == "migrate_from")
+	})
+}
