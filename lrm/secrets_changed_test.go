@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestOperationsAfterASecretHasChanged(t *testing.T) {
@@ -74,6 +75,37 @@ esac`)
 			}
 			if _, err := os.Stat(r.secretsRecord("r1")); os.IsNotExist(err) != (c.op == "stop" && c.wantRC == 0 || c.wantRC == 7) { // such a probe is followed by a stop
 				t.Errorf("the record must last until a stop succeeds: %v", err)
+			}
+		})
+	}
+}
+
+func TestFormerSecretReachesOtherKindsOfAgents(t *testing.T) {
+	for _, o := range []Op{
+		{Resource: "r1", Class: "heartbeat", Type: "marker", Timeout: time.Minute, Params: map[string]string{"1": "lrm://"}},
+		{Resource: "r1", Class: "ocf", Provider: "quorate", Type: "Dummy", Timeout: time.Minute, Params: map[string]string{"state": "lrm://"}},
+	} {
+		t.Run(o.Type, func(t *testing.T) {
+			dir := t.TempDir()
+			store := filepath.Join(dir, "secrets.json")
+			t.Setenv("QUORATE_SECRETS", store)
+			r := newRig(t, nil)
+			r.write(filepath.Join(r.cfg.HeartbeatDir, "marker"), `case $2 in
+start) touch "$1";;
+stop) rm -f "$1";;
+status) [ -e "$1" ] && echo running || { echo stopped; exit 3; };;
+esac`)
+			for _, action := range []string{"start", "stop"} {
+				for param := range o.Params {
+					if err := os.WriteFile(store, []byte(`[{"resource":"r1","name":"`+param+`","version":1,"value":"`+dir+"/at-"+action+`"}]`), 0o600); err != nil {
+						t.Fatal(err)
+					}
+				}
+				o.Name = action
+				res := r.do(o)
+				if _, err := os.Stat(dir + "/at-start"); !res.Succeeded() || (err == nil) != (action == "start") {
+					t.Fatalf("%s: %+v; the service's file: %v", action, res, err)
+				}
 			}
 		})
 	}
