@@ -17,6 +17,9 @@ const (
 	// RejectedAttribute of a failed start or probe tells that its agent did nothing. The
 	// resource is stopped, where on-fail would have the node fenced.
 	RejectedAttribute = "quorate-rejected"
+	// RecoveredAttribute of a failure tells that a start or promotion has succeeded since,
+	// which the history no longer shows.
+	RecoveredAttribute = "quorate-recovered"
 )
 
 // backsOff reports whether an action would recover a resource too early.

@@ -311,7 +311,7 @@ func (s *scheduler) opSucceeded(r *resource, n *node, h *opEntry, rc int, last *
 	case h.task == tPromote:
 		r.role, past = rolePromoted, true
 	case h.task == tDemote:
-		if *of == failDemote {
+		if *of == failDemote || last != nil && last.xml.Get(RecoveredAttribute) != "" {
 			past = true
 		}
 		r.role = roleUnpromoted

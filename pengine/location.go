@@ -16,6 +16,8 @@ type location struct {
 	nodes    []nodeWeight
 	// anyOf tells that a rule with boolean-op="or" made it.
 	anyOf bool
+	// byAttribute tells that its rule reads a node attribute.
+	byAttribute bool
 }
 
 type nodeWeight struct {
@@ -131,7 +133,7 @@ func (s *scheduler) addLocation(l *location) {
 
 func (s *scheduler) locateRule(e, rule *cib.Element, r *resource, discover discovery, matches []string) {
 	rule = s.deref(rule)
-	l := &location{id: rule.ID(), rsc: r, discover: discover, anyOf: rule.Get("boolean-op") == "or"}
+	l := &location{id: rule.ID(), rsc: r, discover: discover, anyOf: rule.Get("boolean-op") == "or", byAttribute: readsAttribute(rule)}
 	if v := rule.Get("role"); v != "" {
 		l.role = parseRole(v)
 		if l.role == roleUnknown {

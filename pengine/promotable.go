@@ -99,7 +99,6 @@ func (s *scheduler) setInstanceRoles(r *resource) {
 		s.instancePriority(r, c)
 	}
 	s.sortPromotable(r)
-	s.protectPrimaries(r)
 	promoted := 0
 	for _, c := range r.children {
 		where := "none"

@@ -15,6 +15,8 @@ type softBan struct {
 	evicts bool
 	// waits says that the node would work, but is better used later.
 	waits bool
+	// yields says that any other ban matters more.
+	yields bool
 	// role limits the ban to one role.
 	role role
 }
@@ -51,16 +53,18 @@ func (s *scheduler) softBans() (bans []softBan) {
 			bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n), s.carrierBans(n))
 		}
 	}
-	return slices.Concat(bans, s.staleBans(), s.replicaBans())
+	return slices.Concat(bans, s.staleBans(), s.replicaBans(), s.failedPromotionBans())
 }
 
-// relax drops at least one ban: the suspects first, and of those first the waits and then
+// relax drops at least one ban: the suspects first, and of those first the yielding ones, the waits and then
 // the evictions, so that an address with no better node stays where it is.
 func relax(bans []softBan, suspect func(softBan) bool) []softBan {
 	for _, drop := range []func(softBan) bool{
+		func(b softBan) bool { return b.yields && suspect(b) },
 		func(b softBan) bool { return b.waits && suspect(b) },
 		func(b softBan) bool { return b.evicts && suspect(b) },
 		suspect,
+		func(b softBan) bool { return b.yields },
 		func(b softBan) bool { return b.waits },
 		func(b softBan) bool { return b.evicts },
 	} {
@@ -80,16 +84,21 @@ func (s *scheduler) harmedBy(trial *scheduler) map[*resource]bool {
 			harmed[r] = true
 		}
 	}
-	for known := 0; known < len(harmed); {
-		known = len(harmed)
+	return s.withColocated(harmed)
+}
+
+// withColocated adds to a set of top-level resources those that are colocated with them.
+func (s *scheduler) withColocated(set map[*resource]bool) map[*resource]bool {
+	for known := 0; known < len(set); {
+		known = len(set)
 		for _, c := range s.colocations {
 			dependent, primary := c.dependent.top(), c.primary.top()
-			if (harmed[dependent] || harmed[primary]) && (!primary.isClone() || primary.is(rPromotable)) {
-				harmed[dependent], harmed[primary] = true, true
+			if (set[dependent] || set[primary]) && (!primary.isClone() || primary.is(rPromotable)) {
+				set[dependent], set[primary] = true, true
 			}
 		}
 	}
-	return harmed
+	return set
 }
 
 // plannedRoles counts the primitives that are to run, promoted ones twice.

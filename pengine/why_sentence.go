@@ -151,7 +151,7 @@ func (s *scheduler) cloneSentence(name string, clone *resource, w *Why) string {
 		}
 	}
 	if len(promoted) > 0 {
-		where += ", promoted on " + strings.Join(promoted, ", ")
+		where += ", promoted on " + strings.Join(promoted, ", ") + heldPromotions(clone)
 	} else if clone.variant == cloneVariant && clone.is(rPromotable) && !slices.ContainsFunc(clone.children, func(in *resource) bool { return in.state(false) == rolePromoted }) {
 		where += "; none can be promoted (" + s.promotionObstacles(clone) + ")"
 	}

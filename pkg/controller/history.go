@@ -47,6 +47,8 @@ next:
 			if c.ID() == op.ID() {
 				if children[i] = op; op.Get("operation") == "monitor" {
 					children = withoutMigrationBefore(c, children)
+				} else if op.Get("operation") == "demote" {
+					children = withRecoveryBy(c, children)
 				}
 				continue next
 			}

@@ -267,6 +267,9 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, stopsSurplus) {
 		d.wanted = "surplus instances of a clone were stopped"
 	}
+	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, m.leavesPromotionOpen) {
+		d.wanted = "an instance has recovered from a failed promotion"
+	}
 	if d.wanted == "" && d.pins.dropAll() {
 		d.wanted = "a migration was finished first"
 	}

@@ -128,10 +128,14 @@ func newMove(env *cli.Env) *cobra.Command {
 			req.Span = fmt.Sprintf("PT%.0fS", span.Seconds())
 		}
 		report, err := r.Do(ctx, req)
-		if err != nil || report == nil || r.Force {
+		if err != nil || report == nil {
 			return err
 		}
-		return checkMoved(report, req.Resource, req.Node)
+		if err = checkMoved(report, req.Resource, req.Node); err != nil && r.Force { // such a move may be meant for later
+			fmt.Fprintln(env.Stderr, "warning:", err)
+			return nil
+		}
+		return err
 	})
 }
 

@@ -94,7 +94,11 @@ func ObjectToPromotion(root *cib.Element, plan *pengine.Result, clone, node stri
 			return fmt.Sprintf("on %s, %s", node, r.Text)
 		}
 		if !slices.Contains(promoted, node) {
-			return fmt.Sprintf("%s would not be promoted on %s; see quorate why %s", id, node, clone)
+			text := fmt.Sprintf("%s would not be promoted on %s; see quorate why %s", id, node, clone)
+			if w := plan.Why(clone); w != nil {
+				text += ". With the move: " + w.Sentence
+			}
+			return text
 		}
 	}
 	return ""
