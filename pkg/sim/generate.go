@@ -104,6 +104,9 @@ var kinds = slices.Concat([]kind{
 		f := [][2]string{{"fails", "start"}, {"fails", "stop"}, {"fails", "monitor"}, {"hangs", "start"}, {"hangs", "stop"},
 			{"hangs", "monitor"}, {"lies", "monitor"}, {"lies", "start"}}[g.r.below(8)]
 		e.Kind, e.Op = f[0], f[1]
+		if other := otherOps[e.Resource][e.Op]; other != "" && e.Kind != "lies" && g.r.chance(2) {
+			e.Op = other
+		}
 		g.lasts(e)
 	}},
 	{"fail", 6, func(g *generator, e *Step) { e.Verb, e.Node, e.Resource = "fail", g.member(), g.resource() }},

@@ -67,6 +67,12 @@ func (sc *Scenario) setServices(fencing, policy string, release time.Duration) {
 // guest is the primitive that migrates.
 const guest = "vm"
 
+// otherOps are the operations of these services that random faults hit in place of a start or stop.
+var otherOps = map[string]map[string]string{
+	"replica": {"start": "promote", "stop": "demote"},
+	guest:     {"start": "migrate_from", "stop": "migrate_to"},
+}
+
 // addGuest adds it to servicesCIB, with the release-timeout of the database.
 func (sc *Scenario) addGuest() {
 	config := sc.CIB.First("configuration")
