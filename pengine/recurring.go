@@ -103,10 +103,14 @@ func (s *scheduler) recurringActive(r *resource, start *action, n *node, task st
 	if n == nil || r.is(rManaged) {
 		s.addOrder(&order{rsc1: r, task1: tStart, act2: mon, flags: oImpliesThen | oRunnableLeft})
 		s.addOrder(&order{rsc1: r, task1: tReloadAgent, act2: mon, flags: oImpliesThen | oRunnableLeft})
+		afterRole := oOptional | oRunnableLeft
+		if s.opts.LocalOnly { // a promotion or demotion ends the monitors, even if the role ends up the same
+			afterRole |= oImpliesThen
+		}
 		if r.next == rolePromoted {
-			s.addOrder(&order{rsc1: r, task1: tPromote, act2: mon, flags: oOptional | oRunnableLeft})
+			s.addOrder(&order{rsc1: r, task1: tPromote, act2: mon, flags: afterRole})
 		} else if r.role == rolePromoted {
-			s.addOrder(&order{rsc1: r, task1: tDemote, act2: mon, flags: oOptional | oRunnableLeft})
+			s.addOrder(&order{rsc1: r, task1: tDemote, act2: mon, flags: afterRole})
 		}
 	}
 }
