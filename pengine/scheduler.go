@@ -122,6 +122,7 @@ type Options struct {
 	// enable-startup-probes: only probes tell a DC what a daemon has kept over its restart.
 	// And anonymous instances do not trade places, and a lower clone-max stops the least needed.
 	// An unmanaged resource keeps its file system through a standby or shutdown.
+	// A guest migrates away from a primary that is demoted.
 	LocalOnly bool
 	// Sanitized tells that secrets in the CIB may have been hidden: parameters
 	// that a history calls private are not compared with it.
