@@ -165,6 +165,12 @@ func (c *Change) defaultOperations(r Request, name agentmeta.Name, agent *agentm
 	} else {
 		add(suggested("monitor"), "", interval(suggested("monitor")))
 	}
+	// allow-migrate may be set later. Many agents that nobody migrates suggest the default timeout.
+	for _, op := range []string{"migrate_to", "migrate_from"} {
+		if d, err := cib.ParseInterval(suggested(op).Timeout); err == nil && d > 20*time.Second {
+			timed = append(timed, op)
+		}
+	}
 	for _, op := range timed {
 		if a := suggested(op); a.Timeout != "" {
 			add(a, "", 0)

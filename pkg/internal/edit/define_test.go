@@ -30,3 +30,28 @@ func TestRouteAgentsAreBuiltIn(t *testing.T) {
 		}
 	}
 }
+
+func TestAddWritesLongMigrationTimeouts(t *testing.T) {
+	s := newSite(t)
+	dir := filepath.Join(s.catalog.OCFRoot, "resource.d", "guests")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	const script = `#!/bin/sh
+echo '<resource-agent name="vm"><parameters/><actions><action name="migrate_to" timeout="120s"/><action name="migrate_from" timeout="20s"/></actions></resource-agent>'`
+	if err := os.WriteFile(filepath.Join(dir, "vm"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	c, err := s.change(Add, "x", Definition{Agent: "ocf:guests:vm"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, _ := Find(c.Want, "x")
+	timeouts := map[string]string{}
+	for _, op := range e.First("operations").All("op") {
+		timeouts[op.Get("name")] = op.Get("timeout")
+	}
+	if timeouts["migrate_to"] != "120s" || timeouts["migrate_from"] != "" {
+		t.Errorf("timeouts %v", timeouts)
+	}
+}
