@@ -11,10 +11,18 @@ import (
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
+// programPath is asked for at the start, because the kernel's answer follows a file that an upgrade renames.
+var programPath, errProgramPath = os.Executable()
+
+// installedProgram returns the name under which this daemon's program was started, and a new version is installed.
+func installedProgram() (string, error) {
+	return strings.TrimSuffix(programPath, deletedSuffix), errProgramPath
+}
+
 // checkNewProgram fails if this daemon's program has been replaced by a file that does not run.
 func checkNewProgram(ctx context.Context) error {
-	self, err := os.Executable()
-	if self = strings.TrimSuffix(self, deletedSuffix); err != nil {
+	self, err := installedProgram()
+	if err != nil {
 		return err
 	}
 	running, _ := os.Stat("/proc/self/exe") // nothing is the same file as a missing one

@@ -48,7 +48,7 @@ func (w *programWatch) results() []client.OldProgram {
 // run renews the directors that an upgrade has left behind, and then keeps the results
 // current. One search is enough: a later replacement also concerns this daemon.
 func (w *programWatch) run(ctx context.Context, d *Daemon) {
-	path, err := os.Executable()
+	path, err := installedProgram()
 	if err != nil {
 		return // there is no /proc
 	}
@@ -62,7 +62,7 @@ func (w *programWatch) run(ctx context.Context, d *Daemon) {
 	defer tick.Stop()
 	for {
 		var old []client.OldProgram
-		if runsReplaced(os.Getpid(), path) {
+		if procLink(os.Getpid(), "exe") != path { // replaced, removed or renamed
 			old = append(old, client.OldProgram{Name: "daemon", PID: os.Getpid()})
 		}
 		helpers = slices.DeleteFunc(helpers, func(h helper) bool { return !runsReplaced(h.PID, path) })

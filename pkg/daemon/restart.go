@@ -209,12 +209,10 @@ func (d *Daemon) execute(closing context.Context, node *ccm.Node, end func()) er
 	if err != nil {
 		return err
 	}
-	self, err := os.Executable()
+	self, err := installedProgram()
 	if err != nil {
 		return err
 	}
-	// After an upgrade the file of that name is the new program.
-	self = strings.TrimSuffix(self, deletedSuffix)
 	if o := d.opts.outlets; o != nil {
 		o.flush(20 * time.Millisecond) // the lease goes on
 	}

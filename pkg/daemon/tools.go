@@ -28,7 +28,7 @@ func toolsDir(runDir string, log *slog.Logger) string {
 }
 
 func linkTools(dir string) error {
-	self, err := os.Executable()
+	self, err := installedProgram()
 	if err != nil {
 		return err
 	}

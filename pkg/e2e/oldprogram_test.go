@@ -47,4 +47,11 @@ func TestOldProgramsAfterAnUpgrade(t *testing.T) {
 	}
 	c.ok(node, "ldirectord", "fore.cf", "stop")
 	warned()
+
+	// An upgrade by hand keeps the former file under another name.
+	c.ok(node, "mv", upgradable, upgradable+".old")
+	install()
+	warned("the daemon on " + node)
+	c.ok(node, upgradable, "restart")
+	c.eventuallyPrints(node, fmt.Sprintf("echo $(readlink /proc/%d/exe) runs", c.daemons[node].PID), upgradable+" runs")
 }
