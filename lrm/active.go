@@ -67,7 +67,8 @@ func (s *activeSet) begin(op *Op) bool {
 // parameters that the resource does not have nobody would reload or restart it.
 func (s *activeSet) asStarted(op *Op) {
 	a := s.m[op.Resource]
-	if a == nil || a.op.Params == nil || op.Name != "stop" && (!probe(op) || a.doubtful || !sameAgent(&a.op, op)) {
+	// The probe of a removed resource comes without parameters.
+	if a == nil || a.op.Params == nil || op.Name != "stop" && (!probe(op) || a.doubtful && op.Params != nil || !sameAgent(&a.op, op)) {
 		return
 	}
 	op.inherit(&a.op)

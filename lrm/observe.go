@@ -92,6 +92,9 @@ func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
 		if _, stopped := l.unmounted.Load(other.Resource); stopped || other.Resource == op.Resource || !mayHoldDevice(other) {
 			return false
 		}
+		if isMount(op) && directoryOf(op) != "" && directoryOf(other) == directoryOf(op) { // the same mount under a former name
+			return false
+		}
 		theirs, ok := mountedDevice(other)
 		return ok && theirs == dev
 	})

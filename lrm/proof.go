@@ -151,6 +151,9 @@ func (c *Core) answerProbe(e *Execution, stop *Result) Result {
 	}
 	if t.op, t.probed = r.Op, nil; !stop.Succeeded() {
 		r.RC, r.ExitReason = ErrGeneric, "it was started here and is not found, but "+remains+"its stop fails: "+stop.ExitReason
+		if remains != "" || stop.Seen == Present {
+			r.Seen = Present
+		}
 	}
 	return r
 }

@@ -16,7 +16,9 @@ func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 	select {
 	case text := <-answer:
 		if text != "" {
-			r.Seen, r.ExitReason = Present, text
+			if r.Seen = Present; absent(r) || r.ExitReason == "" {
+				r.ExitReason = text
+			}
 		}
 	case <-ctx.Done():
 		r.Seen, r.ExitReason = Present, "the search for what it has left did not end in time"

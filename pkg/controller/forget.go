@@ -30,10 +30,17 @@ func (m *Machine) Cleanup(now time.Time, resource, node, operation string) {
 
 // forget cleans the history of a resource on this node and its failures.
 func (m *Machine) forget(resource, operation string) {
-	for _, n := range m.hist.instances(resource) {
+	names, cleared := m.probeRemoved(resource)
+	for _, n := range names {
 		m.forgetOne(n)
 	}
-	m.forgetOne(resource)
+	for _, r := range cleared {
+		m.reportCleared(r, operation)
+	}
+}
+
+// reportCleared forgets the failures of a resource, and tells the DC.
+func (m *Machine) reportCleared(resource, operation string) {
 	if gone := m.forgetFailures(resource, operation); len(gone) > 0 {
 		m.send(m.view.DC, &message{Kind: msgAttr, Attrs: gone})
 	}

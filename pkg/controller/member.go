@@ -212,6 +212,11 @@ const pendingCall = 1 << 30
 
 // Result takes the result of an operation from the local resource manager.
 func (m *Machine) Result(now time.Time, r *lrm.Result) {
+	if r.Op.TransitionKey == cleanupProbeKey {
+		m.now = now
+		m.endCleanup(r)
+		return
+	}
 	if r.Status == lrm.Cancelled {
 		if _, began := m.flight[r.Op.TransitionKey]; began { // withdrawn before its first result
 			m.Refused(now, &r.Op, "it was cancelled before it had a result")

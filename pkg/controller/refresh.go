@@ -57,7 +57,8 @@ func (m *Machine) CleanupAll(now time.Time, resources []string, node, operation 
 
 // forgetMany cleans the histories and failures of resources on this node.
 func (m *Machine) forgetMany(resources []string, operation string) {
-	report := &message{Kind: msgForgotten, Names: append(m.hist.instances(resources...), resources...), Attrs: map[string]*string{}}
+	names, resources := m.probeRemoved(resources...)
+	report := &message{Kind: msgForgotten, Names: names, Attrs: map[string]*string{}}
 	for _, name := range report.Names {
 		m.eraseHistory(name)
 		m.do(Forget{name})

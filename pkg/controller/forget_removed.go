@@ -1,0 +1,65 @@
+package controller
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+)
+
+// A cleanup after a failed stop counts only if the next probe sees nothing left. No DC probes a
+// removed resource, which may be back under another name, so its node does, and keeps the history until then.
+
+// cleanupProbeKey is the transition key of such a probe.
+const cleanupProbeKey = "cleanup-probe"
+
+// needsCleanupProbe reports whether a removed resource has failed to stop here, and no configured one has taken it over.
+func (m *Machine) needsCleanupProbe(name string) bool {
+	rsc := m.hist.rsc[name]
+	if m.rules == nil || !m.removed(name) || !hasRun(rsc) || !mayBeActive(rsc) || !slices.ContainsFunc(rsc.Children, failedStop) {
+		return false
+	}
+	for id, other := range m.hist.rsc {
+		if !m.removed(id) && hasRun(other) && mayBeActive(other) &&
+			other.Get("type") == rsc.Get("type") && lastOp(other).Get("op-digest") == lastOp(rsc).Get("op-digest") {
+			return false
+		}
+	}
+	return true
+}
+
+// probeRemoved begins the cleanup of those resources and their instances that need a probe first. It returns
+// the names whose history can be erased at once, and the resources whose failures can.
+func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
+	cleared = slices.Clone(resources)
+	for _, name := range append(m.hist.instances(resources...), resources...) {
+		if !m.needsCleanupProbe(name) {
+			names = append(names, name)
+			continue
+		}
+		cleared = slices.DeleteFunc(cleared, func(r string) bool { return r == name || r == configuredName(name) })
+		rsc := m.hist.rsc[name]
+		m.do(Forget{name})
+		m.do(Execute{lrm.Op{Resource: name, Class: rsc.Get("class"), Provider: rsc.Get("provider"), Type: rsc.Get("type"),
+			Name: "monitor", Timeout: max(20*time.Second, m.lastTimeout(name, "stop")), TransitionKey: cleanupProbeKey}, m.view.Instance})
+	}
+	return names, cleared
+}
+
+// endCleanup takes the result of that probe. What is merely unknown is left to the administrator, who has no other way out.
+func (m *Machine) endCleanup(r *lrm.Result) {
+	name := r.Op.Resource
+	if rsc := m.hist.rsc[name]; rsc == nil || !slices.ContainsFunc(rsc.Children, failedStop) {
+		return
+	}
+	runs := r.Status == lrm.Done && slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
+	if runs || r.Seen == lrm.Present || r.Status == lrm.Cancelled {
+		m.warn("crmd", "the cleanup of %s has no effect: %s", name, cmp.Or(r.ExitReason, "it is not known to have ended; stop it by hand first"))
+		return
+	}
+	m.eraseHistory(name)
+	m.do(DropHistory{name})
+	m.reportErased(name)
+	m.reportCleared(name, "")
+}

@@ -1,0 +1,36 @@
+package controller
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+func TestCleanupOfARemovedResourceNeedsAProbe(t *testing.T) {
+	for name, cleanup := range map[string]func(w *world){
+		"alone":       func(w *world) { w.nodes["n3"].m.Cleanup(w.now, "ip", "", "") },
+		"with others": func(w *world) { w.nodes["n3"].m.CleanupAll(w.now, []string{"ip", "other"}, "", "") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "n1", "n2", "n3")
+			w.publish(exclusion.Terms{})
+			w.view("n2", "n1", "n3")
+			w.awaitOwners("ip", "n1")
+			w.nodes["n1"].fail["ip_stop_0"] = lrm.ErrGeneric
+			w.configure(`id="ip"`, `id="vip"`, `rsc="ip" node="n1"`, `rsc="vip" node="n3"`)
+			w.publish(exclusion.Terms{})
+			w.await("the start is held", func() bool { return len(w.nodes["n2"].m.dc.gate.blocked) > 0 })
+			cleanup(w)
+			w.pass(10 * time.Second)
+			if w.want("vip", ""); !w.logged("the cleanup of ip has no effect") {
+				t.Error("the log does not tell that the cleanup was overruled")
+			}
+			// An agent that cannot tell must not block the cluster for good.
+			w.nodes["n1"].fail["ip_monitor_0"] = lrm.ErrGeneric
+			cleanup(w)
+			w.awaitOwners("vip", "n3")
+		})
+	}
+}
