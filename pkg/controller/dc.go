@@ -54,6 +54,8 @@ type dc struct {
 	adoptedKey map[int]string    // the reverse of adopted
 	// announced are the migrations whose target has been told, by their actions.
 	announced map[int]*pengine.GraphAction
+	// announcing are those of them whose target has not answered, so that no migrate_to is in flight.
+	announcing map[int]bool
 	// unstopped are the removed or changed resources that may be active and are not going to stop, by member.
 	unstopped map[string][]string
 	// rivals are the histories that a start or promotion of a primitive may have to wait for.
@@ -63,6 +65,10 @@ type dc struct {
 	// cleared are the failures that transitions have cleared: the histories forget them
 	// when one is complete.
 	cleared []clearedFailure
+	// detached are the migrations that have outlived their transition and lack their migrate_from;
+	// finishing tells that the running transition does nothing but finish them.
+	detached  []detachedMigration
+	finishing bool
 	// carried are the commands in flight that belong to no transition of now, by
 	// their keys: those of a transition that was given up, and of an older DC.
 	carried map[string]carriedOp

@@ -48,6 +48,10 @@ func (m *Machine) detach() bool {
 		}
 	}
 	for _, a := range running {
+		if migration, ok := m.migrationOf(a); ok {
+			d.dropDetached(a.Primitive.ID)
+			d.detached = append(d.detached, migration)
+		}
 		m.carry(a)
 		m.info("tengine", "action %d: %s on %s goes on beside the next transition", a.ID, a.Key, a.Node)
 	}
@@ -115,7 +119,8 @@ func (m *Machine) detachable(a *pengine.GraphAction) bool {
 	case "start", "stop", "promote", "demote", "monitor":
 		return true
 	}
-	return false
+	_, migrates := m.migrationOf(a)
+	return migrates && !m.dc.finishing
 }
 
 // inherit takes over what a member has in flight from the transitions of an

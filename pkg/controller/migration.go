@@ -48,7 +48,7 @@ func (m *Machine) announce(a *pengine.GraphAction, c *Command) bool {
 	if a.Operation != "migrate_to" || target == nil || !target.expects || m.dc.announced[a.ID] != nil {
 		return false
 	}
-	m.dc.announced[a.ID] = a
+	m.dc.announced[a.ID], m.dc.announcing[a.ID] = a, true
 	notice := *c
 	notice.Operation, notice.StartDelayMS = lrm.Incoming, 0
 	for _, b := range m.dc.engine.Graph().Actions {

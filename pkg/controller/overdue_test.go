@@ -7,7 +7,7 @@ import (
 )
 
 // Two results that never come are overdue at one look. The transition was aborted,
-// and only the migration kept it: it ends when that is given up, and the start is
+// and has not been detached yet: it ends when the first is given up, and the other is
 // carried on, not looked for in a transition that is over.
 func TestSeveralOverdueResultsAtOnce(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
@@ -23,7 +23,7 @@ func TestSeveralOverdueResultsAtOnce(t *testing.T) {
 	w.configure(`node="n1" score="200"`, `node="n3" score="2000"`)
 	w.pass(5 * time.Second)
 	w.configure(`score="2000"`, `score="3000"`) // whatever, it aborts the transition
-	w.pass(5 * time.Second)
+	w.pass(detachAfter / 2)
 	dc := w.nodes["n2"]
 	running := dc.m.dc.engine.Running()
 	if _, aborted := dc.m.dc.engine.Aborted(); !aborted || len(running) != 2 {

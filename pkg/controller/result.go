@@ -114,6 +114,7 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 		m.lock(n, msg, id)
 	}
 	if a := d.announced[id]; a != nil && ok && msg.Operation == lrm.Incoming {
+		delete(d.announcing, id)
 		m.initiate(a)
 		return
 	}

@@ -181,6 +181,12 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.info("tengine", "the policy engine was asked %d times, and something changed each time before its answer came: what can begin at once of the last answer begins", d.ignored)
 	}
 	d.ignored = 0
+	if d.finishing = m.interruptsMigration(g); d.finishing {
+		m.info("tengine", "a migration that has begun is finished first, and the policy engine decides again afterwards")
+		m.transition++
+		m.beginTransition(m.onlyMigrations(g))
+		return
+	}
 	if d.pins.dropUseless(g) {
 		m.want("a migration cannot be finished")
 		return
@@ -212,6 +218,13 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	m.noteFailedStops(g)
 	m.spare(g)
 	m.unwait(g)
+	m.resumeFirst(g)
+	m.beginTransition(g)
+}
+
+// beginTransition carries out a graph.
+func (m *Machine) beginTransition(g *pengine.Graph) {
+	d := m.dc
 	limit, migrations := 0, 0
 	for _, p := range g.Params {
 		switch p.Name {
@@ -227,6 +240,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	d.engine = transition.New(g, limit)
 	d.engine.LimitMigrations(migrations)
 	d.deadline, d.adopted, d.adoptedKey, d.announced = map[int]time.Time{}, map[string]int{}, map[int]string{}, map[int]*pengine.GraphAction{}
+	d.announcing = map[int]bool{}
 	if d.wanted != "" {
 		d.stubborn = m.now.Add(stubbornFor)
 		m.fire()
@@ -252,7 +266,7 @@ func (m *Machine) endTransition() {
 		d.wanted = "transition " + strconv.Itoa(d.engine.Graph().TransitionID) + " is incomplete"
 		d.notBefore = m.now.Add(time.Second)
 	}
-	if _, aborted := d.engine.Aborted(); !aborted && d.engine.Complete() || len(stuck) > 0 {
+	if _, aborted := d.engine.Aborted(); !aborted && !d.finishing && d.engine.Complete() || len(stuck) > 0 {
 		m.stalled(stuckSentence(stuck))
 		m.probed()
 		m.forgetCleared(stuck)
@@ -270,7 +284,7 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, m.leavesPromotionOpen) {
 		d.wanted = "an instance has recovered from a failed promotion"
 	}
-	if d.wanted == "" && d.pins.dropAll() {
+	if d.wanted == "" && (d.pins.dropAll() || d.finishing) {
 		d.wanted = "a migration was finished first"
 	}
 	if d.wanted == "" && len(stuck) == 0 {
@@ -297,7 +311,7 @@ func (m *Machine) fire() {
 			case pengine.CRMEvent:
 				m.crmEvent(a)
 			default:
-				if m.waitsAtGate(a) {
+				if m.waitsAtGate(a) && !m.resumes(a) {
 					m.hold(a)
 				} else {
 					m.initiate(a)
@@ -408,6 +422,9 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 	}
 	if p := a.Primitive; p != nil {
 		c.Resource, c.Class, c.Provider, c.Type = p.ID, p.Class, p.Provider, p.Type
+	}
+	if a.Operation == "migrate_from" {
+		m.dc.dropDetached(c.Resource)
 	}
 	c.Params = m.commandParams(a)
 	c.known(m.dc, a.Node)
