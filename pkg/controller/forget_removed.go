@@ -3,8 +3,10 @@ package controller
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 )
 
@@ -50,12 +52,22 @@ func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
 // endCleanup takes the result of that probe. What is merely unknown is left to the administrator, who has no other way out.
 func (m *Machine) endCleanup(r *lrm.Result) {
 	name := r.Op.Resource
-	if rsc := m.hist.rsc[name]; rsc == nil || !slices.ContainsFunc(rsc.Children, failedStop) {
+	rsc := m.hist.rsc[name]
+	if rsc == nil || !slices.ContainsFunc(rsc.Children, failedStop) {
 		return
 	}
 	runs := r.Status == lrm.Done && slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
 	if runs || r.Seen == lrm.Present || r.Status == lrm.Cancelled {
-		m.warn("crmd", "the cleanup of %s has no effect: %s", name, cmp.Or(r.ExitReason, "it is not known to have ended; stop it by hand first"))
+		why := "the cleanup of " + name + " has no effect: " + cmp.Or(r.ExitReason, "it is not known to have ended; stop it by hand first")
+		m.warn("crmd", "%s", why)
+		// The changed record tells the status why, and a command that waits for the cleanup that it has ended.
+		m.hist.set(rsc.WithChildren(mapElements(rsc.Children, func(op *cib.Element) *cib.Element {
+			if !failedStop(op) {
+				return op
+			}
+			return op.WithAttr("call-id", strconv.Itoa(max(r.CallID+m.callsBefore, int(number(op.Get("call-id")))))).WithAttr("exit-reason", why)
+		})...))
+		m.reportErased(name)
 		return
 	}
 	m.eraseHistory(name)

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -26,6 +27,9 @@ func TestCleanupOfARemovedResourceNeedsAProbe(t *testing.T) {
 			w.pass(10 * time.Second)
 			if w.want("vip", ""); !w.logged("the cleanup of ip has no effect") {
 				t.Error("the log does not tell that the cleanup was overruled")
+			}
+			if why := w.nodes["n2"].m.dc.nodes["n1"].hist.failure("ip").Get("exit-reason"); !strings.Contains(why, "has no effect") {
+				t.Errorf("the status gives the reason %q", why)
 			}
 			// An agent that cannot tell must not block the cluster for good.
 			w.nodes["n1"].fail["ip_monitor_0"] = lrm.ErrGeneric

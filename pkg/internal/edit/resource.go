@@ -69,8 +69,8 @@ func (c *Change) retry(e *cib.Element, node string) error {
 	return nil
 }
 
-// keepRemoved objects to forgetting a removed resource that may still run. Without its definition
-// nothing probes or stops it again, and what replaces it would start beside it.
+// keepRemoved objects to forgetting a removed resource that may still run. Its node probes it
+// only after a failed stop, so what replaces it could start beside it.
 func (c *Change) keepRemoved(id string, now time.Time) error {
 	res, err := pengine.Schedule(c.Live, now, pengine.Options{StatusOnly: true, LocalOnly: true})
 	if err != nil {
@@ -78,7 +78,7 @@ func (c *Change) keepRemoved(id string, now time.Time) error {
 	}
 	for _, instances := range health.Primitives(res) {
 		if r := health.Describe(instances); r.ID == id && len(r.Nodes) > 0 {
-			c.Objections = append(c.Objections, fmt.Sprintf("%s is no longer configured, so it would count as stopped without another stop or probe; stop it by hand on %s first", id, strings.Join(r.Nodes, ", ")))
+			c.Objections = append(c.Objections, fmt.Sprintf("%s is no longer configured, so it may count as stopped without another stop; stop it by hand on %s first", id, strings.Join(r.Nodes, ", ")))
 		}
 	}
 	return nil
