@@ -332,7 +332,7 @@ func (s *scheduler) cloneActions(r *resource) {
 		s.orderInstances(r)
 	}
 	if r.is(rPromotable) {
-		s.promotableActions(r, all.starting)
+		s.promotableActions(r)
 	}
 }
 
@@ -353,7 +353,7 @@ func (s *scheduler) orderInstances(r *resource) {
 	}
 }
 
-func (s *scheduler) promotableActions(r *resource, starting bool) {
+func (s *scheduler) promotableActions(r *resource) {
 	promoting, demoting := false, false
 	for _, c := range r.children {
 		c.roleChanges(&promoting, &demoting)
@@ -364,11 +364,6 @@ func (s *scheduler) promotableActions(r *resource, starting bool) {
 	demote := s.pseudo(r, tDemote, !demoting, true)
 	demoted := s.pseudo(r, tDemoted, !demoting, true)
 	demoted.priority = Infinity
-	// A dependant can migrate to a primary that stays. A start or promotion would have to
-	// precede that migration and follow the demotion, which waits for it.
-	if s.opts.LocalOnly && !promoting && !starting {
-		demote.set(aMigratable)
-	}
 	if r.notifyPromote == nil {
 		r.notifyPromote = s.notifyPseudos(r, tPromote, promote, promoted)
 	}

@@ -27,6 +27,7 @@ func (s *scheduler) orderActions(first, then *action, flags uint32) bool {
 // applyOrders turns the orderings into edges between actions and lets them
 // change what is planned.
 func (s *scheduler) applyOrders() {
+	s.localizeOrders()
 	for i := 0; i < len(s.orders); i++ {
 		o := s.orders[i]
 		switch {

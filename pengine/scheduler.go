@@ -12,6 +12,10 @@ import (
 
 // scheduler is the state of one computation. The Result keeps it, to explain its decisions.
 type scheduler struct {
+	// guestOrders are the orderings of migrating guests after clones; localOrders those that hold only on the source.
+	guestOrders []guestOrder
+	localOrders map[guestOrder]bool
+
 	root *cib.Element
 	now  time.Time
 	opts Options
@@ -122,7 +126,7 @@ type Options struct {
 	// enable-startup-probes: only probes tell a DC what a daemon has kept over its restart.
 	// And anonymous instances do not trade places, and a lower clone-max stops the least needed.
 	// An unmanaged resource keeps its file system through a standby or shutdown.
-	// A guest migrates away from a primary that is demoted.
+	// A guest that is ordered after a clone can migrate while other instances change.
 	LocalOnly bool
 	// Sanitized tells that secrets in the CIB may have been hidden: parameters
 	// that a history calls private are not compared with it.
