@@ -132,7 +132,7 @@ func (s *activeSet) end(r *Result) bool {
 	if a != nil && r.Status != Cancelled && !unanswered && (fine || r.Op.Interval == 0) {
 		a.doubtful = !fine
 	}
-	if a != nil && known && probe(&r.Op) {
+	if a != nil && known && probe(&r.Op) && (fine || r.Op.cleanedUp != nil || !r.Op.Unmanaged) { // else it began before the cleanup
 		a.cleaned = false
 	}
 	changed := a != nil && fine && a.seenRunning(&r.Op)

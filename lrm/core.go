@@ -233,6 +233,7 @@ func (c *Core) unrecorded(op *Op) error {
 // missing, so that the policy engine chooses another node and fences none.
 func (c *Core) failUnrecorded(e *Execution, err error, now time.Time) {
 	op := e.task.op
+	op.NeverRan = e.fresh && op.Name == "start"
 	r := failed(Result{Op: op, CallID: e.task.callID, LastRun: now}, ErrInstalled,
 		fmt.Sprintf("%s of %s was not tried, because this node cannot record it for its guard: %v", op.Name, op.Resource, err))
 	if a := c.active.m[op.Resource]; !e.fresh {

@@ -59,7 +59,7 @@ func (c *Core) prepare(op *Op) {
 		if a := c.active.m[op.Resource]; a != nil && sameAgent(&a.op, op) {
 			op.Unit = a.op.Unit
 		}
-		if a := c.active.m[op.Resource]; a != nil && probe(op) && !a.op.NeverRan && (a.confirmed || a.cleaned && op.Unmanaged) {
+		if a := c.active.m[op.Resource]; a != nil && probe(op) && !a.op.NeverRan && (a.confirmed || a.cleaned && (op.Unmanaged || op.Params == nil)) {
 			op.cleanedUp = new(a.op)
 		}
 		c.active.asStarted(op)
@@ -72,7 +72,7 @@ func (c *Core) prepare(op *Op) {
 		started = a.op
 	}
 	op.NeverRan, op.StartRC, op.StopKilled, op.StopLost = !known || started.NeverRan, started.StartRC, started.StopKilled, started.StopLost
-	op.StopFailed = started.StopFailed
+	op.StopFailed, op.Spares = started.StopFailed, op.Spares || started.Spares
 	op.locateAs(&started)
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type

@@ -46,7 +46,8 @@ func (l *LRM) unmountedWith(stop *Op) (resources []string) {
 		return nil
 	}
 	for _, inner := range l.journal.activeOps() {
-		if !mountedBelow(inner, stop) {
+		renamed := inner.Resource != stop.Resource && inner.Mount != "" && inner.Mount == stop.Mount
+		if !renamed && !mountedBelow(inner, stop) {
 			continue
 		}
 		if dir, _ := inner.Mount.Dir(); dir == "" { // a probe also settles what is unknown

@@ -52,6 +52,10 @@ func (c *Core) judge(r *Result) {
 		a.op.StopFailed = true
 		c.noteActive(name)
 	}
+	if r.Op.Spares && !a.op.Spares {
+		a.op.Spares = true
+		c.noteActive(name)
+	}
 	if r.Op.WrapperFailed && !a.op.WrapperFailed {
 		a.op.WrapperFailed = true
 		a.op.addWrappers(r.Op.Wrappers...)
@@ -98,6 +102,8 @@ func (c *Core) tolerate(t *task, r *Result) {
 func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 	name := t.op.Resource
 	a, remains := c.active.m[name], r.Seen == Present
+	// A probe that began before the cleanup has not looked for what remains.
+	cleaned := t.op.cleanedUp != nil || a != nil && a.op.NeverRan
 	switch {
 	case a == nil || a.op.Incoming || t.void || !probe(&t.op) || r.Status == Cancelled || !absent(r):
 	case t.cut: // it answered before it could be killed, and there is no time to check the answer
@@ -111,7 +117,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 		}
 	case t.op.Class == "heartbeat" && !a.doubtful && !probe(&a.op) && !a.op.StopKilled && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
-	case a.op.NeverRan && a.op.StartRC == 0, !remains && (a.confirmed || t.op.Unmanaged && (a.cleaned || t.op.Class == "stonith")):
+	case a.op.NeverRan && a.op.StartRC == 0, !remains && (cleaned && (a.confirmed || t.op.Unmanaged && a.cleaned) || t.op.Unmanaged && t.op.Class == "stonith"):
 		// Only a failed probe spoke for it, it holds nothing, or the administrator answers for it.
 		delete(c.active.m, name)
 		c.note(journalLine{Inactive: name})

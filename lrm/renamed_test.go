@@ -2,8 +2,11 @@ package lrm
 
 import (
 	"os/exec"
+	"slices"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // keepInUse holds the device of a mounted image in a mount namespace that no unmount reaches.
@@ -63,4 +66,48 @@ func TestProbeOfARemovedResourceSeesItsDevice(t *testing.T) {
 		r.Forget(fs.Resource)
 		return r.do(probe).RC == NotRunning
 	})
+}
+
+func TestStopUnderAFormerNameTellsOfTheNewOne(t *testing.T) {
+	r := newRig(t, nil)
+	fs, _ := mountedImage(t, r)
+	disk := fs
+	disk.Resource, disk.Name, fs.Name = "disk", "monitor", "stop"
+	r.do(disk)
+	if res := r.do(fs); !res.Succeeded() || !slices.Equal(res.Unmounted, []string{"disk"}) {
+		t.Errorf("%+v", res)
+	}
+}
+
+func TestCleanupDoesNotCountForAProbeUnderWay(t *testing.T) {
+	r := newRig(t, nil)
+	fs, dir := mountedImage(t, r)
+	keepInUse(t)
+	if err := unix.Unmount(dir, 0); err != nil {
+		t.Fatal(err)
+	}
+	busy := r.root + "/busy"
+	r.write(r.root+"/resource.d/heartbeat/Filesystem", ": >"+busy+"; while test -e "+busy+"; do sleep 0.05; done; exit 7")
+	fs.Name, fs.Unmanaged, fs.Timeout = "monitor", true, time.Minute
+	r.Execute(fs)
+	eventually(t, "the probe runs", func() bool { return unix.Access(busy, unix.F_OK) == nil })
+	r.Forget(fs.Resource)
+	if len(r.Active()) != 1 || unix.Unlink(busy) != nil {
+		t.Fatal("the probe has ended too early")
+	}
+	if res := r.next(); res.RC != ErrGeneric || len(r.Active()) != 1 {
+		t.Errorf("%+v", res)
+	}
+}
+
+func TestRemovedResourceStillSparesItsNode(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("own", `[ $1 != stop ]`)
+	start, stop := op("own", "start"), op("own", "stop")
+	r.do(start)
+	for _, stop.Spares = range []bool{true, false} {
+		if res := r.do(stop); res.Succeeded() || !res.Op.Spares {
+			t.Errorf("a stop with Spares=%v: %+v", stop.Spares, res)
+		}
+	}
 }

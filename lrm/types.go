@@ -60,9 +60,12 @@ type Op struct {
 	TransitionKey string
 	// Serial orders the commands of one view; OnDone gets it back.
 	Serial uint64
+	// Spares tells that a failed stop must not get the node fenced. The journal keeps it for a removed resource.
+	Spares bool `json:",omitempty"`
 	// NeverRan is set by the executor, in stops and in its journal: on this node the
 	// resource was neither started successfully nor found running. StartRC is the return
 	// code of the start that failed, 0 if none was tried, -1 if it was killed.
+	// In the result of a start it tells that the agent was not called.
 	NeverRan bool `json:",omitempty"`
 	StartRC  int  `json:",omitempty"`
 	// StopKilled, Incoming, Unit and Unreachable are the executor's too. StopKilled: a stop was

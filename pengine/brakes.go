@@ -20,6 +20,9 @@ const (
 	// RecoveredAttribute of a failure tells that a start or promotion has succeeded since,
 	// which the history no longer shows.
 	RecoveredAttribute = "quorate-recovered"
+	// SparesAttribute of a failed stop tells that its on-fail forbade fencing. That
+	// still holds when the resource, and with it the setting, has been removed.
+	SparesAttribute = "quorate-spares"
 )
 
 // backsOff reports whether an action would recover a resource too early.
@@ -46,8 +49,8 @@ func (s *scheduler) backsOff(a *action) bool {
 }
 
 // braked returns what a failure leads to, given what is configured for it.
-func (h *opEntry) braked(configured onFail) onFail {
-	if configured == failFence && h.task == tStop && h.xml.Get(BlockedAttribute) != "" {
+func (h *opEntry) braked(r *resource, configured onFail) onFail {
+	if configured == failFence && h.task == tStop && (h.xml.Get(BlockedAttribute) != "" || r.top().is(rOrphan) && h.xml.Get(SparesAttribute) != "") {
 		return failBlock
 	}
 	if configured == failFence && h.xml.Get(RejectedAttribute) != "" {

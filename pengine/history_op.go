@@ -347,7 +347,7 @@ func (s *scheduler) opFailed(r *resource, n *node, h *opEntry, last **opEntry, o
 		s.logf(logNotice, "unpack_rsc_op_failure", "If it is not possible for %s to run on %s, see the resource-discovery option for location constraints", r.id, n.uname)
 	}
 	o := s.recorded(r, h)
-	*of = max(*of, h.braked(o.onFail))
+	*of = max(*of, h.braked(r, o.onFail))
 	switch h.task {
 	case tStop:
 		s.locationScore(r, n, -Infinity, "__stop_fail__")

@@ -1,6 +1,9 @@
 package pengine
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // MonitoredRoles returns the role of each enabled recurring monitor, "" if it names none.
 func (r Resource) MonitoredRoles() (roles []string) {
@@ -21,6 +24,11 @@ func (r Resource) FencesOnFailure() bool {
 		}
 	}
 	return slices.ContainsFunc(keys, func(k opKey) bool { return r.s.operation(r.r, k.task, k.interval).meta["on-fail"] == "fence" })
+}
+
+// StopSparesNode reports whether on-fail forbids fencing after a failed stop.
+func (r Resource) StopSparesNode() bool {
+	return slices.Contains([]string{"block", "ignore"}, strings.ToLower(r.s.operation(r.r, tStop, 0).meta["on-fail"]))
 }
 
 // ToleratesFailure reports whether a primitive has recurring monitors for a role, and each of them

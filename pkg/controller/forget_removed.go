@@ -10,16 +10,16 @@ import (
 	"github.com/quorate/quorate/lrm"
 )
 
-// A cleanup after a failed stop counts only if the next probe sees nothing left. No DC probes a
+// A cleanup counts only if the next probe sees nothing left. No DC probes a
 // removed resource, which may be back under another name, so its node does, and keeps the history until then.
 
 // cleanupProbeKey is the transition key of such a probe.
 const cleanupProbeKey = "cleanup-probe"
 
-// needsCleanupProbe reports whether a removed resource has failed to stop here, and no configured one has taken it over.
+// needsCleanupProbe reports whether a removed resource may be active here, and no configured one has taken it over.
 func (m *Machine) needsCleanupProbe(name string) bool {
 	rsc := m.hist.rsc[name]
-	if m.rules == nil || !m.removed(name) || !hasRun(rsc) || !mayBeActive(rsc) || !slices.ContainsFunc(rsc.Children, failedStop) {
+	if m.rules == nil || !m.removed(name) || !mayHaveRemains(rsc) {
 		return false
 	}
 	for id, other := range m.hist.rsc {
@@ -29,6 +29,11 @@ func (m *Machine) needsCleanupProbe(name string) bool {
 		}
 	}
 	return true
+}
+
+// mayHaveRemains includes a failed probe, by which a node also tells that it has lost sight of what it holds.
+func mayHaveRemains(rsc *cib.Element) bool {
+	return rsc != nil && rsc.Get("class") != "stonith" && mayBeActive(rsc) && lastOp(rsc).Get(neverRanAttribute) == ""
 }
 
 // probeRemoved begins the cleanup of those resources and their instances that need a probe first. It returns
@@ -53,16 +58,18 @@ func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
 func (m *Machine) endCleanup(r *lrm.Result) {
 	name := r.Op.Resource
 	rsc := m.hist.rsc[name]
-	if rsc == nil || !slices.ContainsFunc(rsc.Children, failedStop) {
+	if !m.removed(name) { // it is back, and the DC probes it
 		return
 	}
-	runs := r.Status == lrm.Done && slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
-	if runs || r.Seen == lrm.Present || r.Status == lrm.Cancelled {
+	// One that runs and has not failed to stop is handed over to the administrator. The probe of a new name sees it too.
+	runs := rsc != nil && slices.ContainsFunc(rsc.Children, failedStop) && r.Status == lrm.Done &&
+		slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
+	if mayHaveRemains(rsc) && (runs || r.Seen == lrm.Present || r.Status == lrm.Cancelled) {
 		why := "the cleanup of " + name + " has no effect: " + cmp.Or(r.ExitReason, "it is not known to have ended; stop it by hand first")
 		m.warn("crmd", "%s", why)
 		// The changed record tells the status why, and a command that waits for the cleanup that it has ended.
 		m.hist.set(rsc.WithChildren(mapElements(rsc.Children, func(op *cib.Element) *cib.Element {
-			if !failedStop(op) {
+			if !failedStop(op) && op != lastOp(rsc) {
 				return op
 			}
 			return op.WithAttr("call-id", strconv.Itoa(max(r.CallID+m.callsBefore, int(number(op.Get("call-id")))))).WithAttr("exit-reason", why)

@@ -263,6 +263,9 @@ func record(node string, r *lrm.Result) *cib.Element {
 		if o.NeverRan {
 			attrs = append(attrs, neverRanAttribute, "true")
 		}
+		if o.Spares && o.Name == "stop" && r.RC != lrm.OK {
+			attrs = append(attrs, pengine.SparesAttribute, "true")
+		}
 		if rejectedUnderFence(o, r.RC) {
 			attrs = append(attrs, pengine.RejectedAttribute, "true")
 		}

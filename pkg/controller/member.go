@@ -238,6 +238,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	if remembered(&r.Op) {
 		m.hist.merge(e)
 	}
+	m.noteUntried(r)
 	m.restoreFailure(r)
 	m.noteRole(r)
 	m.info("crmd", "process_lrm_event: LRM operation %s (call=%d, rc=%d, status=%d) complete",
@@ -261,6 +262,18 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		m.send(m.view.DC, report)
 	}
 	m.do(StatusChanged{})
+}
+
+// noteUntried records a stop after a start that was never tried. The node holds nothing, so it would not stop
+// the resource at the end of a lease, and the failed start would pass for a second copy when it rejoins.
+func (m *Machine) noteUntried(r *lrm.Result) {
+	if r.Op.Name != "start" || !r.Op.NeverRan {
+		return
+	}
+	m.callsBefore++
+	stop := lrm.Result{Op: r.Op, CallID: r.CallID + 1, LastRun: r.LastRun, LastRCChange: r.LastRCChange}
+	stop.Op.Name = "stop"
+	m.hist.merge(record(m.cfg.Self, &stop))
 }
 
 func (m *Machine) dropRecurring(resource string) {

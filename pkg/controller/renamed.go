@@ -233,7 +233,7 @@ func (m *Machine) noteUnstopped(g *pengine.Graph) {
 			stops := func(a *pengine.GraphAction) bool {
 				return a.Kind == pengine.RscOp && a.Operation == "stop" && a.Node == name && a.Primitive != nil && a.Primitive.ID == id
 			}
-			if (m.removed(id) && hasRun(rsc) && mayBeActive(rsc) || m.outdatedByRules(rsc)) && (slices.ContainsFunc(rsc.Children, failedStop) || !slices.ContainsFunc(g.Actions, stops)) {
+			if (m.removed(id) && (hasRun(rsc) && mayBeActive(rsc) || mayHaveRemains(rsc)) || m.outdatedByRules(rsc)) && (slices.ContainsFunc(rsc.Children, failedStop) || !slices.ContainsFunc(g.Actions, stops)) {
 				m.dc.unstopped[name] = append(m.dc.unstopped[name], id)
 			}
 		}

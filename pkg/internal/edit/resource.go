@@ -69,8 +69,8 @@ func (c *Change) retry(e *cib.Element, node string) error {
 	return nil
 }
 
-// keepRemoved objects to forgetting a removed resource that may still run. Its node probes it
-// only after a failed stop, so what replaces it could start beside it.
+// keepRemoved objects to forgetting a removed resource that may still run. Nothing stops it
+// again if its agent finds it running, so what replaces it could start beside it.
 func (c *Change) keepRemoved(id string, now time.Time) error {
 	res, err := pengine.Schedule(c.Live, now, pengine.Options{StatusOnly: true, LocalOnly: true})
 	if err != nil {

@@ -128,6 +128,7 @@ func (n *Node) execute(op lrm.Op) {
 	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
 	op.StopTimeout = n.rules.Resources[exclusion.Base(op.Resource)].Stop
 	op.Shared = n.rules.Resources[exclusion.Base(op.Resource)].Shared
+	op.Spares = n.rules.Resources[exclusion.Base(op.Resource)].Spares
 	op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
 	n.host.Execute(op)
