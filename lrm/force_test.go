@@ -3,6 +3,7 @@ package lrm
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -148,7 +149,8 @@ func TestOneOfTwoStopsLooksAtASharedDevice(t *testing.T) {
 	r := newRig(t, nil)
 	fs, dir := mountedImage(t, r)
 	other := fs
-	other.Resource = "other"
+	other.Resource, other.Params = "other", maps.Clone(fs.Params)
+	other.Params["directory"] = t.TempDir() // with the same one it would be the same mount
 	r.do(other)
 	open, err := os.Open(dir)
 	if err != nil {
