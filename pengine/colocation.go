@@ -240,7 +240,7 @@ func (s *scheduler) colocatePriority(dep, prim *resource, c *colocation) {
 		}
 		return
 	}
-	if c.primaryRole != roleUnknown && c.primaryRole != prim.next {
+	if c.primaryRole != roleUnknown && c.primaryRole != prim.next || s.onlyPermitsPromotion(c) {
 		return
 	}
 	score := c.score
@@ -248,6 +248,14 @@ func (s *scheduler) colocatePriority(dep, prim *resource, c *colocation) {
 		score = -score
 	}
 	dep.priority = int(addScores(score, Score(dep.priority)))
+}
+
+// onlyPermitsPromotion reports whether a colocation demands of a primary something that several nodes
+// can have. Adding its score would give all of them INFINITY, and hide which instance has the best data.
+func (s *scheduler) onlyPermitsPromotion(c *colocation) bool {
+	clone := c.primary
+	return s.opts.LocalOnly && c.score >= Infinity && c.dependentRole == rolePromoted && clone.isClone() &&
+		clone.cloneMax > 1 && (c.primaryRole != rolePromoted || clone.promotedMax > 1)
 }
 
 // applyToClone applies a colocation whose primary is a clone.
@@ -261,7 +269,9 @@ func (s *scheduler) applyToClone(dep, clone *resource, c *colocation) {
 		} else if c.dependentRole == rolePromoted && dep.parent != nil && dep.parent.is(rPromotable) {
 			// A member of a cloned group is promoted by what its group scores.
 			if s.compatibleInstance(dep, clone, c.primaryRole, false) != nil {
-				dep.priority = int(addScores(Score(dep.priority), c.score))
+				if !s.onlyPermitsPromotion(c) {
+					dep.priority = int(addScores(Score(dep.priority), c.score))
+				}
 			} else if c.score >= Infinity {
 				dep.priority = int(-Infinity)
 			}

@@ -134,7 +134,7 @@ func (s *scheduler) primitiveActions(r *resource) {
 	case r.is(rBlocked):
 		needStop = true
 	case r.role > roleStarted && current != nil && r.assigned != nil:
-		if a := s.startAction(r, r.assigned, true); !a.is(aOptional) {
+		if a := s.startAction(r, r.assigned, !s.adjusted.restarts[r.id]); !a.is(aOptional) {
 			needStop = true
 		}
 	}

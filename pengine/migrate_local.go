@@ -31,7 +31,7 @@ func (r *resource) lifecycle() (actions []*action) {
 	return actions
 }
 
-// localizeOrders notes the orderings of migrating guests after clones, and confines those of s.localOrders to the source.
+// localizeOrders notes the orderings of migrating guests after clones, and confines the local ones to the source.
 func (s *scheduler) localizeOrders() {
 	if !s.opts.LocalOnly {
 		return
@@ -45,18 +45,18 @@ func (s *scheduler) localizeOrders() {
 		case o.rsc1.isClone() && o.task2 == tStart && o.rsc2.is(rMigratable) && o.rsc2.migration() != nil:
 			s.guestOrders = append(s.guestOrders, guestOrder{o.rsc1.id, o.rsc2.id})
 		}
-		if s.localOrders[guestOrder{o.rsc2.id, o.rsc1.id}] && o.task1 == tStop && (o.task2 == tStop || o.task2 == tDemote) {
+		if s.adjusted.localOrders[guestOrder{o.rsc2.id, o.rsc1.id}] && o.task1 == tStop && (o.task2 == tStop || o.task2 == tDemote) {
 			s.leaveFirst(o.rsc1, o.rsc2, o.task2)
 			return true
 		}
-		return s.localOrders[guestOrder{o.rsc1.id, o.rsc2.id}] && (o.task2 == tStart || o.task2 == tMigrateTo)
+		return s.adjusted.localOrders[guestOrder{o.rsc1.id, o.rsc2.id}] && (o.task2 == tStart || o.task2 == tMigrateTo)
 	})
 }
 
 // startsFreely reports whether the starts of a clone need not follow all its stops, which last until the
 // guests have left. That is so if an instance may run on every node and does not hear of the others.
 func (s *scheduler) startsFreely(r *resource) bool {
-	for o := range s.localOrders {
+	for o := range s.adjusted.localOrders {
 		if o.clone == r.id {
 			return !r.is(rPromotable) && !r.is(rNotify) && !r.is(rUnique) && !r.ordered && r.cloneMax >= len(s.nodes)
 		}
@@ -77,7 +77,7 @@ func (s *scheduler) leaveFirst(guest, clone *resource, task string) {
 
 // withLocalOrders plans again if a clone changes, but not on the target of a guest that is ordered after it.
 // Only a finished plan tells that, because one restart may imply another.
-func (s *scheduler) withLocalOrders(bans []softBan) *scheduler {
+func (s *scheduler) withLocalOrders() *scheduler {
 	local := map[guestOrder]bool{}
 	for _, o := range s.guestOrders {
 		clone, target := s.rscByID[o.clone], s.rscByID[o.guest].migration().node
@@ -90,5 +90,7 @@ func (s *scheduler) withLocalOrders(bans []softBan) *scheduler {
 	if len(local) == 0 {
 		return s
 	}
-	return s.trial(bans, local)
+	with := s.adjusted
+	with.localOrders = local
+	return s.trial(with)
 }

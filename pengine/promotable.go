@@ -247,7 +247,7 @@ func (s *scheduler) sortPromotable(r *resource) {
 		t[n.idx].w = addScores(c.sortIndex, t[n.idx].w)
 	}
 	for _, c := range r.thisWith {
-		if c.dependentRole == rolePromoted {
+		if c.dependentRole == rolePromoted && !s.onlyPermitsPromotion(c) {
 			var flags uint8
 			if c.score < Infinity {
 				flags = selectActive

@@ -12,9 +12,9 @@ import (
 
 // scheduler is the state of one computation. The Result keeps it, to explain its decisions.
 type scheduler struct {
-	// guestOrders are the orderings of migrating guests after clones; localOrders those that hold only on the source.
+	adjusted adjustments
+	// guestOrders are the orderings of migrating guests after clones.
 	guestOrders []guestOrder
-	localOrders map[guestOrder]bool
 
 	root *cib.Element
 	now  time.Time
@@ -127,6 +127,7 @@ type Options struct {
 	// And anonymous instances do not trade places, and a lower clone-max stops the least needed.
 	// An unmanaged resource keeps its file system through a standby or shutdown.
 	// A guest that is ordered after a clone can migrate while other instances change.
+	// A primary that restarts with what it needs is promoted again, and a clone that it needs leaves its scores alone.
 	LocalOnly bool
 	// Sanitized tells that secrets in the CIB may have been hidden: parameters
 	// that a history calls private are not compared with it.

@@ -26,28 +26,16 @@ type softBan struct {
 // constraint of everything placed with it, so it is found by trial.
 func (s *scheduler) applySoftBans() *scheduler {
 	for bans := s.softBans(); len(bans) > 0; {
-		trial := s.trial(bans, nil)
+		trial := s.trial(adjustments{bans: bans})
 		harmed := s.harmedBy(trial)
 		if len(harmed) == 0 {
-			trial = trial.withLocalOrders(bans)
+			trial = trial.refined()
 			trial.notePostponed(s, bans)
 			return trial
 		}
 		bans = relax(bans, func(b softBan) bool { return harmed[s.rscByID[b.resource].top()] })
 	}
-	return s.withLocalOrders(nil)
-}
-
-// trial plans again from the same input, with bans and with orderings that are confined to one node.
-func (s *scheduler) trial(bans []softBan, local map[guestOrder]bool) *scheduler {
-	trial := newScheduler(s.root, s.now, s.opts)
-	trial.localOrders = local
-	trial.unpack()
-	for _, b := range bans {
-		trial.addLocation(&location{id: b.id, rsc: trial.rscByID[b.resource], role: b.role, nodes: []nodeWeight{{trial.byName[b.node], -Infinity}}})
-	}
-	trial.plan()
-	return trial
+	return s.refined()
 }
 
 // newScheduler begins a computation: the first one, or a trial.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/lrm"
@@ -191,10 +192,10 @@ func (m *Machine) unwanted(g *pengine.Graph) string {
 			continue
 		}
 		a := planned[place{op.node, op.key}]
-		if op.name != "stop" && op.name != "demote" && op.name != "promote" && (op.name != "start" || a != nil || !m.startsUserOf(g, op.resource)) {
+		if op.name != "stop" && op.name != "demote" && op.name != "promote" && (op.name != "start" || !m.startsUserOf(g, op, a)) {
 			continue
 		}
-		if a == nil || op.name == "stop" && slices.ContainsFunc(stops[instanceKey(a)], goesOn) {
+		if a == nil || op.name == "start" || op.name == "stop" && slices.ContainsFunc(stops[instanceKey(a)], goesOn) {
 			m.dc.awaited = append(m.dc.awaited, key)
 			found = op.key + " on " + op.node
 		}
@@ -202,11 +203,24 @@ func (m *Machine) unwanted(g *pengine.Graph) string {
 	return found
 }
 
-// startsUserOf reports whether a graph activates something that needs a resource.
-func (m *Machine) startsUserOf(g *pengine.Graph, resource string) bool {
-	return m.rules != nil && slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
-		return a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) &&
-			slices.Contains(m.rules.Requires[configuredName(a.Primitive.ID)], configuredName(resource))
+// startsUserOf reports whether a graph activates something that needs a resource without waiting for
+// its start in flight. The action that takes that start over may be nil. The policy engine does not order
+// after it what waits for its group or clone.
+func (m *Machine) startsUserOf(g *pengine.Graph, op carriedOp, start *pengine.GraphAction) bool {
+	if m.rules == nil {
+		return false
+	}
+	id := configuredName(op.resource)
+	waiting := sync.OnceValue(func() map[int]bool { return descendants(g, start.ID) })
+	return slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
+		if a.Kind != pengine.RscOp || a.Primitive == nil || !takesOver(a) || !slices.Contains(m.rules.Requires[configuredName(a.Primitive.ID)], id) {
+			return false
+		}
+		if start == nil {
+			return true
+		}
+		elsewhere := m.rules.Resources[id].Shared && cmp.Or(a.Param("CRM_meta_migrate_target"), a.Node) != op.node
+		return !elsewhere && !waiting()[a.ID]
 	})
 }
 

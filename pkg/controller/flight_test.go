@@ -312,3 +312,22 @@ func TestNotificationsFollowAPromotionDespiteAChange(t *testing.T) {
 		t.Errorf("%d notifications after the promotion", after)
 	}
 }
+
+func TestDependantWaitsForTheSlowStartOfAnInstance(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.shared = map[string]bool{"fs": true}
+	w.configure(`</resources>`, `<clone id="c"><primitive id="fs" class="ocf" provider="test" type="fs"/></clone></resources>`,
+		`</constraints>`, `<rsc_order id="o" first="c" then="ip"/><rsc_colocation id="w" rsc="ip" with-rsc="c" score="INFINITY"/>`+
+			`<rsc_location id="ban" rsc="c" node="n3" score="-INFINITY"/></constraints>`)
+	w.publish(exclusion.Terms{})
+	w.view("n1", "n2", "n3")
+	w.awaitOwners("ip", "n1")
+	w.nodes["n3"].slow["fs_start_0"] = 15 * time.Second
+	w.configure(`node="n3" score="-INFINITY"`, `node="n3" score="0"`)
+	w.publish(exclusion.Terms{})
+	w.await("the mount begins", func() bool { return w.ran("n3", "fs_start_0") == 1 })
+	w.configure(`rsc="ip" node="n1" score="200"`, `rsc="ip" node="n3" score="INFINITY"`)
+	w.pass(10 * time.Second)
+	w.want("ip", "n1")
+	w.awaitOwners("ip", "n3")
+}

@@ -24,7 +24,7 @@ func (w *world) publish(terms exclusion.Terms) {
 	w.t.Helper()
 	terms.Serial = 1
 	for name, n := range w.nodes {
-		rules, err := exclusion.Read(w.config, name, nil, w.now)
+		rules, err := exclusion.Read(w.config, name, exclusion.Requirements(w.config), w.now)
 		if err != nil {
 			w.t.Fatal(err)
 		}

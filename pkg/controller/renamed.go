@@ -253,14 +253,30 @@ func nextID(g *pengine.Graph) (id int) {
 
 // ancestors returns some actions and all that must end before one of them begins.
 func ancestors(g *pengine.Graph, ids []int) map[int]bool {
-	inputs, found := map[int][]int{}, map[int]bool{}
+	inputs := map[int][]int{}
 	for _, a := range g.Actions {
 		inputs[a.ID] = a.Inputs
 	}
+	return reachable(inputs, ids)
+}
+
+// descendants returns an action and all that wait for it.
+func descendants(g *pengine.Graph, id int) map[int]bool {
+	next := map[int][]int{}
+	for _, a := range g.Actions {
+		for _, in := range a.Inputs {
+			next[in] = append(next[in], a.ID)
+		}
+	}
+	return reachable(next, []int{id})
+}
+
+func reachable(edges map[int][]int, ids []int) map[int]bool {
+	found := map[int]bool{}
 	for work := slices.Clone(ids); len(work) > 0; work = work[1:] {
 		if !found[work[0]] {
 			found[work[0]] = true
-			work = append(work, inputs[work[0]]...)
+			work = append(work, edges[work[0]]...)
 		}
 	}
 	return found
