@@ -135,6 +135,15 @@ func (s *activeSet) end(r *Result) bool {
 	if a != nil && known && probe(&r.Op) && (fine || r.Op.cleanedUp != nil || !r.Op.Unmanaged) { // else it began before the cleanup
 		a.cleaned = false
 	}
+	switch {
+	case r.Op.HandBack && (a == nil || fine && r.Op.Unmanaged):
+		delete(s.m, name)
+		return a != nil
+	case a != nil && fine && probe(&r.Op) && !sameAgent(&a.op, &r.Op):
+		// The cluster takes this for the service from now on, and the former agent might not stop it.
+		s.m[name] = &activeResource{op: r.Op, began: a.began, ended: s.clock, promoted: promoted(r.RC)}
+		return true
+	}
 	changed := a != nil && fine && a.seenRunning(&r.Op)
 	switch {
 	case r.Op.Name == "stop" && r.Succeeded(): // see Core.judge

@@ -111,3 +111,31 @@ func TestRemovedResourceStillSparesItsNode(t *testing.T) {
 		}
 	}
 }
+
+func TestAgentThatFindsTheServiceStopsIt(t *testing.T) {
+	r := newRig(t, nil)
+	for _, agent := range []string{"former", "new"} {
+		r.script(agent, `[ $1 != stop ] || : >`+r.root+"/"+agent)
+	}
+	r.do(op("former", "start"))
+	r.refresh(op("new", "monitor"))
+	res := r.do(op("new", "stop"))
+	if !res.Succeeded() || unix.Access(r.root+"/new", unix.F_OK) != nil || unix.Access(r.root+"/former", unix.F_OK) == nil {
+		t.Errorf("%+v", res)
+	}
+}
+
+func TestOnlyMaintenanceHandsAServiceBack(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("own", `exit 0`)
+	r.do(op("own", "start"))
+	probe := op("own", "monitor")
+	probe.Params, probe.HandBack = nil, true
+	r.Forget(probe.Resource)
+	if res := r.do(probe); len(r.Active()) != 1 {
+		t.Errorf("while it is managed: %+v", res)
+	}
+	if res := r.refresh(probe); len(r.Active()) != 0 {
+		t.Errorf("in maintenance: %+v", res)
+	}
+}

@@ -60,6 +60,8 @@ type Op struct {
 	TransitionKey string
 	// Serial orders the commands of one view; OnDone gets it back.
 	Serial uint64
+	// HandBack marks the probe of a removed resource. If that is unmanaged and found running, the node no longer holds it.
+	HandBack bool `json:"-"`
 	// Spares tells that a failed stop must not get the node fenced. The journal keeps it for a removed resource.
 	Spares bool `json:",omitempty"`
 	// NeverRan is set by the executor, in stops and in its journal: on this node the

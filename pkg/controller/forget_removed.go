@@ -16,19 +16,19 @@ import (
 // cleanupProbeKey is the transition key of such a probe.
 const cleanupProbeKey = "cleanup-probe"
 
-// needsCleanupProbe reports whether a removed resource may be active here, and no configured one has taken it over.
-func (m *Machine) needsCleanupProbe(name string) bool {
-	rsc := m.hist.rsc[name]
-	if m.rules == nil || !m.removed(name) || !mayHaveRemains(rsc) {
-		return false
+// mayHandBack reports whether a removed resource may go on running after its cleanup: it has
+// not failed to stop, or a configured one with its agent and parameters has taken it over.
+func (m *Machine) mayHandBack(rsc *cib.Element) bool {
+	if !slices.ContainsFunc(rsc.Children, failedStop) {
+		return true
 	}
 	for id, other := range m.hist.rsc {
 		if !m.removed(id) && hasRun(other) && mayBeActive(other) &&
 			other.Get("type") == rsc.Get("type") && lastOp(other).Get("op-digest") == lastOp(rsc).Get("op-digest") {
-			return false
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 // mayHaveRemains includes a failed probe, by which a node also tells that it has lost sight of what it holds.
@@ -41,15 +41,15 @@ func mayHaveRemains(rsc *cib.Element) bool {
 func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
 	cleared = slices.Clone(resources)
 	for _, name := range append(m.hist.instances(resources...), resources...) {
-		if !m.needsCleanupProbe(name) {
+		rsc := m.hist.rsc[name]
+		if m.rules == nil || !m.removed(name) || !mayHaveRemains(rsc) {
 			names = append(names, name)
 			continue
 		}
 		cleared = slices.DeleteFunc(cleared, func(r string) bool { return r == name || r == configuredName(name) })
-		rsc := m.hist.rsc[name]
 		m.do(Forget{name})
 		m.do(Execute{lrm.Op{Resource: name, Class: rsc.Get("class"), Provider: rsc.Get("provider"), Type: rsc.Get("type"),
-			Name: "monitor", Timeout: max(20*time.Second, m.lastTimeout(name, "stop")), TransitionKey: cleanupProbeKey}, m.view.Instance})
+			Name: "monitor", Timeout: max(20*time.Second, m.lastTimeout(name, "stop")), TransitionKey: cleanupProbeKey, HandBack: m.mayHandBack(rsc)}, m.view.Instance})
 	}
 	return names, cleared
 }
@@ -58,11 +58,7 @@ func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
 func (m *Machine) endCleanup(r *lrm.Result) {
 	name := r.Op.Resource
 	rsc := m.hist.rsc[name]
-	if !m.removed(name) { // it is back, and the DC probes it
-		return
-	}
-	// One that runs and has not failed to stop is handed over to the administrator. The probe of a new name sees it too.
-	runs := rsc != nil && slices.ContainsFunc(rsc.Children, failedStop) && r.Status == lrm.Done &&
+	runs := !r.Op.HandBack && r.Status == lrm.Done &&
 		slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
 	if mayHaveRemains(rsc) && (runs || r.Seen == lrm.Present || r.Status == lrm.Cancelled) {
 		why := "the cleanup of " + name + " has no effect: " + cmp.Or(r.ExitReason, "it is not known to have ended; stop it by hand first")

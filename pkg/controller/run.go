@@ -255,6 +255,16 @@ func stopsSurplus(a *pengine.GraphAction) bool {
 	return a.Kind == pengine.RscOp && a.Operation == "stop" && most != "" && number(a.Param("CRM_meta_clone")) >= number(most)
 }
 
+// stoppedFormerAgent reports whether an action is a stop that its node has carried out with another agent.
+func (m *Machine) stoppedFormerAgent(a *pengine.GraphAction) bool {
+	n := m.dc.byName(a.Node)
+	if a.Kind != pengine.RscOp || a.Operation != "stop" || a.Primitive == nil || n == nil {
+		return false
+	}
+	rsc := n.hist.rsc[a.Primitive.ID]
+	return rsc != nil && !mayBeActive(rsc) && agentIn(rsc) != agentFor(a)
+}
+
 func (m *Machine) endTransition() {
 	d := m.dc
 	m.info("tengine", "run_graph: %v", d.engine)
@@ -275,6 +285,9 @@ func (m *Machine) endTransition() {
 	if deletes := func(a *pengine.GraphAction) bool { return a.Operation == "delete" }; d.wanted == "" &&
 		slices.ContainsFunc(d.engine.Graph().Actions, deletes) && !slices.ContainsFunc(stuck, deletes) {
 		d.wanted = "the history of a resource was deleted"
+	}
+	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, m.stoppedFormerAgent) {
+		d.wanted = "a resource was stopped by its former agent"
 	}
 	// The policy engine picks surplus instances by their order, and places the others by score only
 	// afterwards. That must follow now, and not at a recheck when nobody expects it.

@@ -267,6 +267,10 @@ func (a *addresses) after(r lrm.Result) {
 		a.before(r.Op) // ends watchStart
 	}
 	ok := r.Status == lrm.Done && r.RC == lrm.OK
+	if ok && r.Op.HandBack && r.Op.Unmanaged { // maintenance has taken its lifetime off, and it gets none again
+		a.before(r.Op)
+		return
+	}
 	switch r.Op.Name {
 	case "start", "monitor", "promote", "migrate_from":
 		if ok {
