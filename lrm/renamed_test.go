@@ -139,3 +139,23 @@ func TestOnlyMaintenanceHandsAServiceBack(t *testing.T) {
 		t.Errorf("in maintenance: %+v", res)
 	}
 }
+
+func TestStopEndsTheCopyOfARefresh(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("own", `f=`+r.root+`/$OCF_RESKEY_name; case $1 in start) : >$f;; stop) rm -f $f;; monitor) test -e $f || exit 7;; esac`)
+	with := func(resource, task, name string) Op {
+		o := op("own", task)
+		o.Resource, o.Params = resource, map[string]string{"name": name}
+		return o
+	}
+	runs := func(name string) bool { return unix.Access(r.root+"/"+name, unix.F_OK) == nil }
+	r.do(with("other", "start", "taken"))
+	for name, stays := range map[string]bool{"new": false, "taken": true} {
+		r.do(with("db", "start", "old"))
+		r.write(r.root+"/"+name, "")
+		r.refresh(with("db", "monitor", name))
+		if res := r.do(with("db", "stop", name)); !res.Succeeded() || runs("old") || runs(name) != stays {
+			t.Errorf("%s: old runs: %v; it runs: %v; %+v", name, runs("old"), runs(name), res)
+		}
+	}
+}
