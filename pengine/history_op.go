@@ -301,7 +301,8 @@ func (s *scheduler) opSucceeded(r *resource, n *node, h *opEntry, rc int, last *
 		if last != nil && last.key() == h.key() {
 			past = true
 		}
-		if r.role < roleStarted {
+		// A probe may have taken the place of a demotion, and left an older result for the promoted role.
+		if r.role < roleStarted || s.opts.LocalOnly && h.probe() && rc == rcOK && r.role == rolePromoted {
 			setActive(r)
 		}
 	case h.task == tStart:

@@ -71,3 +71,12 @@ func TestStorageLeavesPromotionScoresAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestProbeOverrulesAnOlderResultForThePromotedRole(t *testing.T) {
+	g := databaseOnClone(t, `<lrm_rsc_op id="db_last_0" operation="promote" call-id="7"`,
+		`<lrm_rsc_op id="db_monitor_2000" operation_key="db_monitor_2000" operation="monitor" call-id="5" rc-code="8" op-status="0" interval="2000" transition-key="1:1:8:x"/>`+
+			`<lrm_rsc_op id="db_last_0" operation="monitor" call-id="7"`)
+	if got := strings.Join(operations(g, "none"), ", "); !strings.Contains(got, "db promote a") {
+		t.Errorf("no promotion in: %s", got)
+	}
+}
