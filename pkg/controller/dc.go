@@ -66,7 +66,7 @@ type dc struct {
 	// when one is complete.
 	cleared []clearedFailure
 	// detached are the migrations that have outlived their transition and lack their migrate_from;
-	// finishing tells that the running transition does nothing but finish them.
+	// finishing tells that the running transition does nothing but finish them, or send owed notifications.
 	detached  []detachedMigration
 	finishing bool
 	// carried are the commands in flight that belong to no transition of now, by

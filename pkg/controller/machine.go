@@ -125,6 +125,8 @@ type Machine struct {
 	handingOver string // the leaving DC that waits for this member's confirmation
 	admitted    bool   // the DC of this view has acknowledged this node's join
 	unmanaged   unmanaged
+	// owed outlast a view while this node stays the DC.
+	owed []owedNotification
 	// callsBefore is added to the numbers of calls, so that they follow those of [Memory.Failed].
 	callsBefore int
 	// failing is what remains of [Memory.Failing] until each resource is probed.
@@ -201,6 +203,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 	m.now = now
 	m.remember()
 	m.keepStatus()
+	m.oweNotifications()
 	old := m.view
 	m.view = v
 	m.noteAbsence(v)
@@ -215,6 +218,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		switch {
 		case v.Event != eventFlux:
 			clear(m.strikes) // others decide now, and see more
+			m.owed = nil
 			if len(old.Members)+len(old.Lost) > 2 {
 				clear(m.shot) // of two nodes there is no other
 			}
@@ -246,7 +250,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		}
 		m.becomeDC()
 	} else {
-		m.dc = nil
+		m.dc, m.owed = nil, nil
 		clear(m.strikes)
 		m.follow()
 		// The DC has not seen this node leave, as with a full disk, and lacks its results since then.

@@ -200,6 +200,11 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		return
 	}
 	m.transition++
+	if owed := m.onlyNotifications(g); owed != nil {
+		d.finishing = true
+		m.beginTransition(owed)
+		return
+	}
 	d.devices = answer.Devices
 	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
@@ -298,7 +303,7 @@ func (m *Machine) endTransition() {
 		d.wanted = "an instance has recovered from a failed promotion"
 	}
 	if d.wanted == "" && (d.pins.dropAll() || d.finishing) {
-		d.wanted = "a migration was finished first"
+		d.wanted = "what an earlier transition had begun was finished first"
 	}
 	if d.wanted == "" && len(stuck) == 0 {
 		m.dismissBlocked(d.engine.Graph())
