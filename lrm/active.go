@@ -142,6 +142,7 @@ func (s *activeSet) end(r *Result) bool {
 	case a != nil && fine && probe(&r.Op) && !sameAgent(&a.op, &r.Op):
 		// The cluster takes this for the service from now on, and the former agent might not stop it.
 		s.m[name] = &activeResource{op: r.Op, began: a.began, ended: s.clock, promoted: promoted(r.RC)}
+		s.m[name].op.RoleLost = a.op.RoleLost
 		return true
 	}
 	changed := a != nil && fine && a.seenRunning(&r.Op)

@@ -87,7 +87,7 @@ func TestCleanupDoesNotCountForAProbeUnderWay(t *testing.T) {
 		t.Fatal(err)
 	}
 	busy := r.root + "/busy"
-	r.write(r.root+"/resource.d/heartbeat/Filesystem", ": >"+busy+"; while test -e "+busy+"; do sleep 0.05; done; exit 7")
+	r.write(r.root+"/resource.d/heartbeat/Filesystem", "[ $1 = monitor ] || exit 0; : >"+busy+"; while test -e "+busy+"; do sleep 0.05; done; exit 7")
 	fs.Name, fs.Unmanaged, fs.Timeout = "monitor", true, time.Minute
 	r.Execute(fs)
 	eventually(t, "the probe runs", func() bool { return unix.Access(busy, unix.F_OK) == nil })

@@ -270,6 +270,7 @@ func TestSystemdUnits(t *testing.T) {
 		{"systemd", "web.service", "monitor", OK, "active", ""},
 		{"systemd", "web", "reload", OK, "active", ""},
 		{"service", "web", "monitor", OK, "active", ""},
+		{"systemd", "web", "monitor", OK, "active", ""}, // the agent that found it last stops it
 		{"systemd", "web", "stop", OK, "inactive", ""},
 		{"systemd", "web", "stop", OK, "inactive", ""},
 		{"systemd", "data.mount", "start", OK, "", ""},
