@@ -102,12 +102,14 @@ second='sec\\x2dond.service'; unit first Wants=$second; unit 'sec\x2dond'; unit 
 unit helper 'PartOf=one.service two.service'; for u in one two; do unit $u 'Requires=helper.service\nAfter=helper.service'; done
 printf '[Timer]\nOnActiveSec=1\n' >app.timer
 printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
-	const add = "quorate resource add --force --op start.timeout=6s "
+	// Only starts that must fail get a short timeout: a reload of systemd takes seconds on a busy machine.
+	const add = "quorate resource add --force "
+	const addFailing = add + "--op start.timeout=6s "
 	c.expectExit(holder, 0, add+"db systemd:db --meta target-role=Stopped")
 	c.expectExit(holder, 0, add+"data ocf:quorate:Filesystem device=none fstype=tmpfs directory=/run/data/ --meta target-role=Stopped")
-	c.expectExit(holder, 1, add+"indirect systemd:indirect", "would also start db.service")
-	c.expectExit(holder, 1, add+"files systemd:files", "would also start run-data.mount")
-	c.expectExit(holder, 1, add+"timer systemd:app.timer", "would also start db.service")
+	c.expectExit(holder, 1, addFailing+"indirect systemd:indirect", "would also start db.service")
+	c.expectExit(holder, 1, addFailing+"files systemd:files", "would also start run-data.mount")
+	c.expectExit(holder, 1, addFailing+"timer systemd:app.timer", "would also start db.service")
 	c.expectExit(holder, 0, "quorate resource stop timer")
 	in("! systemctl is-active db run-data.mount")
 	c.expectExit(holder, 0, add+`second 'systemd:sec\x2dond' --meta target-role=Stopped`)
