@@ -41,7 +41,7 @@ func (l *LRM) stopRefreshed(ctx context.Context, t *task, r Result) Result {
 	op.locateAs(&Op{})
 	op.Name = "monitor"
 	found := l.execute(ctx, &task{op: op, callID: t.callID})
-	if found.Status != Done || !running(found.RC) { // new parameters may simply be wrong
+	if rejected(&found) || found.Status == Done && found.RC == NotRunning { // new parameters may simply be wrong
 		return r
 	}
 	op.locateAs(&found.Op)

@@ -159,3 +159,24 @@ func TestStopEndsTheCopyOfARefresh(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyOfARefreshIsNotPresumedStopped(t *testing.T) {
+	for _, c := range []struct {
+		monitor, stop  string
+		tried, stopped bool
+	}{{"1", "0", true, true}, {"1", "1", true, false}, {"7", "1", false, true}, {"6", "1", false, true}} {
+		r := newRig(t, nil)
+		r.script("own", `case $1-$OCF_RESKEY_name in monitor-new) exit `+c.monitor+`;; stop-new) : >`+r.root+`/tried; exit `+c.stop+`;; esac`)
+		with := func(task, name string) Op {
+			o := op("own", task)
+			o.Params = map[string]string{"name": name}
+			return o
+		}
+		r.do(with("start", "old"))
+		r.refresh(with("monitor", "new"))
+		res := r.do(with("stop", "new"))
+		if tried := unix.Access(r.root+"/tried", unix.F_OK) == nil; tried != c.tried || res.Succeeded() != c.stopped {
+			t.Errorf("%+v: the copy's stop was tried: %v; %+v", c, tried, res)
+		}
+	}
+}

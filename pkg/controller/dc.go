@@ -315,6 +315,11 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 	}
 	n.online, n.leaving, n.hist, n.attrs = true, msg.Leaving, hist, map[string]string{}
 	n.expects = msg.Expects
+	for _, c := range msg.Owed {
+		if c != nil {
+			n.owed.open(c)
+		}
+	}
 	d.noDeltas = d.noDeltas || !msg.TakesDeltas
 	m.inherit(n, msg.Timeouts)
 	m.fences.Merge(msg.Fencing)

@@ -48,7 +48,6 @@ func (m *Machine) detach() bool {
 			return false
 		}
 	}
-	m.oweNotifications()
 	for _, a := range running {
 		if migration, ok := m.migrationOf(a); ok {
 			d.dropDetached(a.Primitive.ID)

@@ -125,8 +125,7 @@ type Machine struct {
 	handingOver string // the leaving DC that waits for this member's confirmation
 	admitted    bool   // the DC of this view has acknowledged this node's join
 	unmanaged   unmanaged
-	// owed outlast a view while this node stays the DC.
-	owed []owedNotification
+	owed        owedNotifications
 	// callsBefore is added to the numbers of calls, so that they follow those of [Memory.Failed].
 	callsBefore int
 	// failing is what remains of [Memory.Failing] until each resource is probed.
@@ -147,7 +146,7 @@ func New(cfg Config) *Machine {
 		config: cib.New("cib").WithChild(cib.New("configuration")),
 		hist:   newHistory(), promoted: map[string]bool{}, orphans: map[string]exclusion.Rule{}, attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
 		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{},
-		digests: map[string]digestCache{}, strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{},
+		digests: map[string]digestCache{}, strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{}, owed: owedNotifications{},
 	}
 	m.fences.Merge(cfg.Evidence)
 	if cfg.Candidate != "" {
@@ -203,7 +202,6 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 	m.now = now
 	m.remember()
 	m.keepStatus()
-	m.oweNotifications()
 	old := m.view
 	m.view = v
 	m.noteAbsence(v)
@@ -218,7 +216,6 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		switch {
 		case v.Event != eventFlux:
 			clear(m.strikes) // others decide now, and see more
-			m.owed = nil
 			if len(old.Members)+len(old.Lost) > 2 {
 				clear(m.shot) // of two nodes there is no other
 			}
@@ -250,7 +247,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		}
 		m.becomeDC()
 	} else {
-		m.dc, m.owed = nil, nil
+		m.dc = nil
 		clear(m.strikes)
 		m.follow()
 		// The DC has not seen this node leave, as with a full disk, and lacks its results since then.

@@ -82,7 +82,7 @@ func (m *Machine) obey(msg *message) {
 func (m *Machine) refreshed() { m.info("attrd", "attrd_local_callback: Sending full refresh") }
 
 func (m *Machine) joinRequest(offered []byte) *message {
-	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, Expects: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended()}
+	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, Expects: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended(), Owed: maps.Clone(m.owed)}
 	if m.candidate != nil {
 		req.Candidate = m.cfg.Candidate
 	}
@@ -144,6 +144,7 @@ func (m *Machine) command(c *Command) {
 		return
 	}
 	m.addFlight(op)
+	m.owed.open(c)
 	m.info("crmd", "do_lrm_rsc_op: Performing op=%s key=%s", op.Key(), c.TransitionKey)
 	m.do(Execute{op, m.view.Instance})
 }
@@ -241,6 +242,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	m.noteUntried(r)
 	m.restoreFailure(r)
 	m.noteRole(r)
+	m.owed.settle(r.Op.Resource, r.Op.Name, r.Op.Params)
 	m.info("crmd", "process_lrm_event: LRM operation %s (call=%d, rc=%d, status=%d) complete",
 		r.Op.Key(), r.CallID, r.RC, int(r.Status))
 	if failed(r.Op.Name, r.RC, int(r.Status), targetRC(r.Op.TransitionKey)) {

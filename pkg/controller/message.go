@@ -116,6 +116,8 @@ type message struct {
 	Serial      uint64      `json:"serial,omitempty"`
 	// Expects tells that the sender takes [lrm.Incoming] (join_request).
 	Expects bool `json:"expects,omitempty"`
+	// Owed are the notifications that the sender still waits for (join_request).
+	Owed owedNotifications `json:"owed,omitempty"`
 	// Names are resources (lrm_forget_many, lrm_forgotten).
 	Names []string `json:"names,omitempty"`
 	// Whole tells that this is the whole status (status).

@@ -1,59 +1,109 @@
 package controller
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 )
 
-// Replicas such as those of Redis learn of a new primary only by the notification after its promotion. No later
-// plan has that, because it takes the instance for promoted. So a DC that gives up the transition still owes it.
+// Replicas such as those of Redis learn of a new primary only by the notification after its promotion. If the
+// transition is given up, no later plan has that, because it takes the instance for promoted. So each member
+// remembers that it is owed one, and tells every DC that it joins.
 
-// owedNotification is a notification that has not been sent, with the promotion that it follows.
-type owedNotification struct{ promotion, notify *pengine.GraphAction }
+// owedNotifications holds, by resource, the notification before a promotion that none after it has followed.
+type owedNotifications map[string]*Command
 
-// oweNotifications notes those of the running transition, which is about to be given up.
-func (m *Machine) oweNotifications() {
-	if m.dc == nil || m.dc.engine == nil {
-		return
-	}
-	engine := m.dc.engine
-	for _, p := range engine.Graph().Actions {
-		if p.Kind != pengine.RscOp || p.Primitive == nil || p.Operation != "promote" || !notifies(p) || !engine.Begun(p.ID) {
-			continue
-		}
-		for _, a := range engine.Graph().Actions {
-			if a.Operation == "notify" && a.Primitive != nil && configuredName(a.Primitive.ID) == configuredName(p.Primitive.ID) &&
-				a.Param("CRM_meta_notify_type") == "post" && a.Param("CRM_meta_notify_operation") == "promote" && !engine.Begun(a.ID) {
-				m.owed = append(m.owed, owedNotification{p, a})
-			}
-		}
+func notifiesPromotion(params map[string]string, when string) bool {
+	return params["CRM_meta_notify_type"] == when && params["CRM_meta_notify_operation"] == "promote"
+}
+
+// open notes a command that announces a promotion.
+func (o owedNotifications) open(c *Command) {
+	if c.Operation == "notify" && notifiesPromotion(c.Params, "pre") {
+		o[c.Resource] = c
 	}
 }
 
-// onlyNotifications returns a graph that sends the owed notifications in place of another, or nil. It leaves out
-// those whose promotion has not succeeded or whose instance is gone.
-func (m *Machine) onlyNotifications(instead *pengine.Graph) *pengine.Graph {
-	active := func(a *pengine.GraphAction) (role string, ok bool) {
-		n := m.dc.byName(a.Node)
-		if n == nil || !n.member || n.hist.rsc[a.Primitive.ID] == nil {
-			return "", false
+// settle notes an operation after which nothing is owed: an instance that starts is told the roles anyway.
+func (o owedNotifications) settle(resource, operation string, params map[string]string) {
+	if operation == "start" || operation == "stop" || operation == "notify" && notifiesPromotion(params, "post") {
+		delete(o, resource)
+	}
+}
+
+// isProbed reports whether the DC knows the state of a resource on a node.
+func (n *nodeStatus) isProbed(resource string) bool {
+	rsc := n.hist.rsc[resource]
+	return rsc != nil && lastOp(rsc) != nil && lastOp(rsc).Get("op-status") != "-1"
+}
+
+// tookEffect reports whether an announced promotion has succeeded on a member.
+func (d *dc) tookEffect(pre *Command) bool {
+	resources := strings.Fields(pre.Params["CRM_meta_notify_promote_resource"])
+	for i, node := range strings.Fields(pre.Params["CRM_meta_notify_promote_uname"]) {
+		n := d.byName(node)
+		if n == nil || !n.member || i >= len(resources) {
+			continue
 		}
-		rsc := n.hist.rsc[a.Primitive.ID]
-		return lastOp(rsc).Get("operation"), mayBeActive(rsc) && lastOp(rsc).Get("rc-code") == "0"
+		for _, id := range []string{resources[i], configuredName(resources[i])} {
+			if n.isProbed(id) && leavesPromoted(lastOp(n.hist.rsc[id])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// onlyNotifications returns a graph that sends the owed notifications in place of another, or nil.
+func (m *Machine) onlyNotifications(instead *pengine.Graph) *pengine.Graph {
+	var members []*nodeStatus
+	for _, mem := range m.view.Members {
+		if n := m.dc.byName(mem.Name); n != nil && n.online {
+			members = append(members, n)
+		}
+	}
+	// A daemon that has restarted has forgotten what it is owed, along with the history.
+	for _, n := range members {
+		for resource, pre := range n.owed {
+			for _, other := range members {
+				if other.owed[resource] == nil && !other.isProbed(resource) {
+					other.owed[resource] = pre
+				}
+			}
+		}
 	}
 	g := &pengine.Graph{TransitionID: instead.TransitionID, Params: instead.Params}
-	var sent []*pengine.GraphAction
-	for _, o := range m.owed {
-		last, promoted := active(o.promotion)
-		if _, listens := active(o.notify); last == "promote" && promoted && listens && !slices.Contains(sent, o.notify) {
-			a := *o.notify
-			a.ID, a.Inputs = nextID(g), nil
-			g.Actions, sent = append(g.Actions, &a), append(sent, o.notify)
+	for _, n := range members {
+		for _, resource := range slices.Sorted(maps.Keys(n.owed)) {
+			if !n.isProbed(resource) || m.rules != nil && (m.removed(resource) || m.rules.Resources[configuredName(resource)].Unmanaged) {
+				continue
+			}
+			last := lastOp(n.hist.rsc[resource])
+			listens := leavesPromoted(last) || mayBeActive(n.hist.rsc[resource]) && number(last.Get("rc-code")) == lrm.OK
+			if listens && m.dc.tookEffect(n.owed[resource]) {
+				g.Actions = append(g.Actions, afterPromotion(n.owed[resource], n, nextID(g)))
+			}
 		}
 	}
-	if m.owed = nil; len(sent) == 0 {
+	if len(g.Actions) == 0 {
 		return nil
 	}
 	return g
+}
+
+// afterPromotion makes the notification after a promotion from the one before it.
+func afterPromotion(pre *Command, n *nodeStatus, id int) *pengine.GraphAction {
+	a := &pengine.GraphAction{ID: id, Kind: pengine.RscOp, Operation: "notify", Key: pre.Resource + "_post_notify_promote_0",
+		Node: n.uname, NodeID: n.id, Priority: pengine.Infinity,
+		Primitive: &pengine.PrimitiveRef{ID: pre.Resource, Class: pre.Class, Provider: pre.Provider, Type: pre.Type}}
+	params := maps.Clone(pre.Params)
+	maps.Copy(params, map[string]string{"CRM_meta_notify_type": "post", "CRM_meta_notify_key_type": "post",
+		"CRM_meta_notify_key_operation": "promoted", "CRM_meta_on_node": n.uname, "CRM_meta_on_node_uuid": n.id})
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		a.Params = append(a.Params, pengine.Param{Name: name, Value: params[name]})
+	}
+	return a
 }

@@ -12,8 +12,15 @@ func TestNotificationsFollowAPromotionWhoseTransitionWasGivenUp(t *testing.T) {
 		interrupt func(w *world)
 		want      int
 	}{
-		"a node joins":        {func(w *world) { w.boot("n3"); w.view("n2", "n1", "n3") }, 1},
-		"a long wait":         {func(w *world) { w.configure(`node="n1" score="200"`, `node="n1" score="100"`) }, 1},
+		"a node joins":                  {func(w *world) { w.boot("n3"); w.view("n2", "n1", "n3") }, 1},
+		"a long wait":                   {func(w *world) { w.configure(`node="n1" score="200"`, `node="n1" score="100"`) }, 1},
+		"another DC":                    {func(w *world) { w.boot("n3"); w.view("n3", "n1", "n2") }, 1},
+		"the replica's daemon restarts": {func(w *world) { w.restartInPlace("n1"); w.view("n2", "n1") }, 1},
+		"the DC's daemon restarts": {func(w *world) {
+			w.nodes["n2"].running["db promoted"], w.nodes["n2"].up = true, false
+			w.restartInPlace("n2")
+			w.view("n2", "n1")
+		}, 1},
 		"the promotion fails": {func(w *world) { w.view("n2", "n1") }, 0},
 	} {
 		w := newWorld(t, "n1", "n2", "n3")
@@ -37,6 +44,15 @@ func TestNotificationsFollowAPromotionWhoseTransitionWasGivenUp(t *testing.T) {
 		}
 		if len(sent) != c.want {
 			t.Errorf("%s: %d notifications after the promotion, want %d", name, len(sent), c.want)
+		}
+		before := w.nodes["n1"].at["db_notify_0"]
+		members := []string{"n1", "n2"}
+		if w.nodes["n3"].running["db"] {
+			members = append(members, "n3")
+		}
+		w.view(members...)
+		if w.pass(time.Minute); c.want > 0 && w.nodes["n1"].at["db_notify_0"] != before {
+			t.Errorf("%s: the notification is repeated in the next view", name)
 		}
 	}
 }

@@ -463,6 +463,10 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 	}
 	m.info("tengine", "send_rsc_command: Initiating action %d: %s on %s", a.ID, a.Key, a.Node)
 	m.send(a.Node, &message{Kind: msgCommand, Command: c})
+	if n := m.dc.byName(a.Node); n != nil {
+		n.owed.open(c)
+		n.owed.settle(c.Resource, c.Operation, c.Params)
+	}
 	if postponed(c) {
 		m.info("tengine", "the transition does not wait for %s on %s, which begins in %v", a.Key, a.Node, time.Duration(c.StartDelayMS)*time.Millisecond)
 		m.carry(a)

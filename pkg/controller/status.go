@@ -26,13 +26,14 @@ type nodeStatus struct {
 	unanswered map[string][]*cib.Element
 	// expects tells that its version takes the announcement of a migration.
 	expects bool
+	owed    owedNotifications
 	// last is the history that a lost node had, and unreleased what of it may still run.
 	last       map[string]*cib.Element
 	unreleased []*cib.Element
 }
 
 func newNodeStatus(uname, id string) *nodeStatus {
-	return &nodeStatus{uname: uname, id: id, attrs: map[string]string{}, hist: newHistory(), unanswered: map[string][]*cib.Element{}}
+	return &nodeStatus{uname: uname, id: id, attrs: map[string]string{}, hist: newHistory(), unanswered: map[string][]*cib.Element{}, owed: owedNotifications{}}
 }
 
 func word(b bool, yes, no string) string {

@@ -201,12 +201,6 @@ func (e *Engine) Running() []*pengine.GraphAction {
 	return out
 }
 
-// Begun reports whether an action has been fired.
-func (e *Engine) Begun(id int) bool {
-	i, found := e.byID[id]
-	return found && e.state[i] != waiting
-}
-
 // Graph returns the graph being run.
 func (e *Engine) Graph() *pengine.Graph { return e.graph }
 
