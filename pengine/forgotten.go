@@ -81,3 +81,30 @@ func (s *scheduler) tiedResources() resourceSets {
 	}
 	return sets
 }
+
+// Tied returns a name for each primitive, which it shares with those that colocations and orderings
+// connect it to. It is nil unless an operation other than a monitor is in flight.
+func (r *Result) Tied() map[string]string { return r.s.ties }
+
+func (s *scheduler) noteTies() {
+	if !slices.ContainsFunc(s.all, func(r *resource) bool { return r.pendingTask != "" && r.pendingTask != tMonitor }) {
+		return
+	}
+	sets := s.tiedResources()
+	s.ties = map[string]string{}
+	for _, r := range s.all {
+		if r.isPrimitive() {
+			s.ties[baseID(r.id)] = sets.find(r).id
+		}
+	}
+}
+
+// ForgottenOn names the members on which it may be active although no result says so, until it is probed.
+func (r Resource) ForgottenOn() (names []string) {
+	for _, n := range r.s.nodes {
+		if n.online && r.r.forgottenOn(n) {
+			names = append(names, n.uname)
+		}
+	}
+	return names
+}

@@ -125,6 +125,10 @@ func (s *scheduler) pendingOp(r *resource, n *node, h *opEntry) {
 	case tStart:
 		r.set(rStartPending)
 		setActive(r)
+	case tStop:
+		if n.forgotten[r.historyID()] { // a cleanup has erased the start
+			setActive(r)
+		}
 	case tPromote:
 		r.role = rolePromoted
 	case tMigrateFrom:

@@ -39,3 +39,32 @@ func (r *resource) promotesReplica() bool {
 	return r.provider == "quorate" && (r.typ == "pgsqlms" || r.typ == "drbd") && !r.is(rUnique) &&
 		r.next == rolePromoted && (r.role != rolePromoted || !slices.Contains(r.running, r.assigned))
 }
+
+// unreadyReplicaBans does the like for other agents, whose scores tell less: a healthy primary keeps its role
+// from an instance that has yet to start or recover, or that the agent rates as unfit or, unlike the primary, not at all.
+func (s *scheduler) unreadyReplicaBans() (bans []softBan) {
+	for _, clone := range s.resources {
+		if !s.opts.LocalOnly || !clone.is(rPromotable) || !clone.is(rManaged) {
+			continue
+		}
+		i := slices.IndexFunc(clone.children, (*resource).isDisplaced)
+		if i < 0 {
+			continue
+		}
+		own, rated := s.promotionScore(clone.children[i], clone.children[i].nextNode())
+		for _, c := range clone.children {
+			n := c.nextNode()
+			if n == nil || c.state(true) == rolePromoted {
+				continue
+			}
+			if score, set := s.promotionScore(c, n); !c.healthyOn(n) || c.isStarting() || rated && own >= 0 && (!set || score < 0) {
+				bans = append(bans, softBan{resource: clone.id, node: n.uname, id: replicaID, role: rolePromoted, yields: true})
+			}
+		}
+	}
+	return bans
+}
+
+func (r *resource) isStarting() bool {
+	return r.is(rStartPending) || slices.ContainsFunc(r.children, (*resource).isStarting)
+}

@@ -49,7 +49,7 @@ func (s *scheduler) softBans() (bans []softBan) {
 			bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n), s.carrierBans(n))
 		}
 	}
-	return slices.Concat(bans, s.staleBans(), s.replicaBans(), s.failedPromotionBans())
+	return slices.Concat(bans, s.staleBans(), s.replicaBans(), s.unreadyReplicaBans(), s.failedPromotionBans())
 }
 
 // relax drops at least one ban: the suspects first, and of those first the yielding ones, the waits and then

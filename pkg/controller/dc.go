@@ -73,7 +73,7 @@ type dc struct {
 	// their keys: those of a transition that was given up, and of an older DC.
 	carried map[string]carriedOp
 	pins    pins
-	awaited []string // keys of those whose end must be known before anything is decided
+	awaited []string // keys of those whose end must be known before the rest of a plan is made
 	refresh refresh
 	aborted time.Time // when the running transition was aborted
 	// ignored counts the answers of the policy engine in a row that were old when

@@ -150,17 +150,6 @@ func (m *Machine) inherit(n *nodeStatus, timeouts map[string]int64) {
 	}
 }
 
-// awaits names a command in flight whose end has to be known before the policy
-// engine can decide, or "".
-func (m *Machine) awaits() string {
-	for d := m.dc; len(d.awaited) > 0; d.awaited = d.awaited[1:] {
-		if op, ok := d.carried[d.awaited[0]]; ok {
-			return op.key + " on " + op.node
-		}
-	}
-	return ""
-}
-
 // unwanted looks for a command in flight whose end changes what the graph was made
 // from. It is awaited then. The graph may not have it: it takes for running what is
 // about to stop, and for promoted or started what is not yet. Or the graph stops the same resource

@@ -262,13 +262,17 @@ func ancestors(g *pengine.Graph, ids []int) map[int]bool {
 
 // descendants returns an action and all that wait for it.
 func descendants(g *pengine.Graph, id int) map[int]bool {
+	return reachable(successors(g), []int{id})
+}
+
+func successors(g *pengine.Graph) map[int][]int {
 	next := map[int][]int{}
 	for _, a := range g.Actions {
 		for _, in := range a.Inputs {
 			next[in] = append(next[in], a.ID)
 		}
 	}
-	return reachable(next, []int{id})
+	return next
 }
 
 func reachable(edges map[int][]int, ids []int) map[int]bool {

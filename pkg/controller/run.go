@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -85,7 +86,10 @@ func (m *Machine) advance() {
 		m.endTransition()
 	}
 	switch {
-	case d.wanted != "" && m.awaits() != "":
+	case d.wanted == "" && len(d.awaited) > 0:
+		if slices.ContainsFunc(d.awaited, func(key string) bool { _, flies := d.carried[key]; return !flies }) {
+			m.want("an awaited operation has ended")
+		}
 	case d.wanted == "":
 		d.refresh.active = false
 		m.to(Idle, "I_TE_SUCCESS", "C_IPC_MESSAGE", "do_msg_route")
@@ -114,7 +118,7 @@ func (m *Machine) schedule() {
 		d.knownStops[name] = n.ownStops
 	}
 	reason := d.wanted
-	d.wanted = ""
+	d.wanted, d.awaited = "", nil
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
 	m.blockStops()
 	m.reprobe()
@@ -135,11 +139,13 @@ type Decision struct {
 
 	// confined is a pointer so that decisions stay comparable.
 	confined *map[string]bool
+	// tied is [pengine.Result.Tied]. If that is nil, all resources are in the one set "".
+	tied *map[string]string
 }
 
 // Decide takes out of a result of the policy engine what the controller needs.
 func Decide(e Schedule, res *pengine.Result) Decision {
-	d := Decision{Graph: res.Graph, Next: res.NextChange, confined: new(exclusion.Confined(res))}
+	d := Decision{Graph: res.Graph, Next: res.NextChange, confined: new(exclusion.Confined(res)), tied: new(res.Tied())}
 	if slices.ContainsFunc(res.Graph.Actions, isFencing) {
 		d.Devices = devices.Read(e.Root, res)
 		headStarts(e, res.Graph)
@@ -192,12 +198,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		return
 	}
 	if why := m.unwanted(g); why != "" {
-		m.info("tengine", "%s is in flight and changes what was decided from: the policy engine decides again when its result is known", why)
-		if d.wanted == "" {
-			d.wanted = why + " was in flight"
-		}
-		m.advance()
-		return
+		m.info("tengine", "%s is in flight and changes what was decided from: what is tied to it waits, and the policy engine decides again when its result is known", why)
 	}
 	m.transition++
 	if owed := m.onlyNotifications(g); owed != nil {
@@ -224,6 +225,9 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	m.spare(g)
 	m.unwait(g)
 	m.resumeFirst(g)
+	if len(d.awaited) > 0 {
+		m.withoutAwaited(g, *cmp.Or(answer.tied, new(map[string]string)))
+	}
 	m.beginTransition(g)
 }
 
@@ -260,6 +264,11 @@ func stopsSurplus(a *pengine.GraphAction) bool {
 	return a.Kind == pengine.RscOp && a.Operation == "stop" && most != "" && number(a.Param("CRM_meta_clone")) >= number(most)
 }
 
+// startsReplica reports whether an action starts an instance of a promotable clone, which can take the role of a primary only afterwards.
+func startsReplica(a *pengine.GraphAction) bool {
+	return a.Kind == pengine.RscOp && a.Operation == "start" && a.Param("CRM_meta_promoted_max") != ""
+}
+
 // stoppedFormerAgent reports whether an action is a stop that its node has carried out with another agent.
 func (m *Machine) stoppedFormerAgent(a *pengine.GraphAction) bool {
 	n := m.dc.byName(a.Node)
@@ -281,7 +290,8 @@ func (m *Machine) endTransition() {
 		d.wanted = "transition " + strconv.Itoa(d.engine.Graph().TransitionID) + " is incomplete"
 		d.notBefore = m.now.Add(time.Second)
 	}
-	if _, aborted := d.engine.Aborted(); !aborted && !d.finishing && d.engine.Complete() || len(stuck) > 0 {
+	whole := len(d.awaited) == 0 // nothing was left out of the plan
+	if _, aborted := d.engine.Aborted(); !aborted && !d.finishing && whole && d.engine.Complete() || len(stuck) > 0 {
 		m.stalled(stuckSentence(stuck))
 		m.probed()
 		m.forgetCleared(stuck)
@@ -294,6 +304,9 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, m.stoppedFormerAgent) {
 		d.wanted = "a resource was stopped by its former agent"
 	}
+	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, startsReplica) {
+		d.wanted = "an instance that may be promoted has started"
+	}
 	// The policy engine picks surplus instances by their order, and places the others by score only
 	// afterwards. That must follow now, and not at a recheck when nobody expects it.
 	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, stopsSurplus) {
@@ -302,10 +315,10 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, m.leavesPromotionOpen) {
 		d.wanted = "an instance has recovered from a failed promotion"
 	}
-	if d.wanted == "" && (d.pins.dropAll() || d.finishing) {
+	if d.wanted == "" && whole && (d.pins.dropAll() || d.finishing) {
 		d.wanted = "what an earlier transition had begun was finished first"
 	}
-	if d.wanted == "" && len(stuck) == 0 {
+	if d.wanted == "" && whole && len(stuck) == 0 {
 		m.dismissBlocked(d.engine.Graph())
 	}
 	if d.wanted == "" {

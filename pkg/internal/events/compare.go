@@ -148,7 +148,7 @@ func placements(was, is *summary, started string) (out []string) {
 	for _, r := range is.resources {
 		o := old[r.ID]
 		delete(old, r.ID)
-		from, to := without(o.Nodes, r.Nodes), without(r.Nodes, o.Nodes)
+		from, to := without(without(o.Nodes, r.Nodes), r.Unprobed), without(without(r.Nodes, o.Nodes), o.Unprobed)
 		switch {
 		case r.State == health.Pending, r.State != o.State && (r.State == health.Blocked || r.State == health.Failed):
 			note(r.ID, string(r.State)+" on", r.Nodes)
@@ -166,8 +166,8 @@ func placements(was, is *summary, started string) (out []string) {
 			key := is.starts[[2]string{r.ID, node}]
 			return key == "" || key == was.starts[[2]string{r.ID, node}]
 		}))
-		note(r.ID, "demoted on", without(without(o.Promoted, r.Promoted), from))
-		note(r.ID, "promoted on", without(r.Promoted, o.Promoted))
+		note(r.ID, "demoted on", without(without(o.Promoted, r.Promoted), slices.Concat(from, r.Unprobed)))
+		note(r.ID, "promoted on", without(without(r.Promoted, o.Promoted), o.Unprobed))
 	}
 	for _, id := range slices.Sorted(maps.Keys(old)) {
 		note(id, "stopped on", old[id].Nodes)

@@ -61,6 +61,8 @@ type Resource struct {
 	// Unreleased are the lost nodes that may still run it, and UnreleasedPromoted those that may have it promoted.
 	Unreleased         []string `json:"unreleased,omitempty"`
 	UnreleasedPromoted []string `json:"unreleased_promoted,omitempty"`
+	// Unprobed are the members that may run it, and whose history of it a cleanup or a new daemon has erased.
+	Unprobed []string `json:"-"`
 	// Action is what is under way on the nodes of ActionOn: "starting", "promoting" and the
 	// like. It is "waiting" for a resource that needs one on which something is under way.
 	Action   string   `json:"action,omitempty"`
@@ -163,7 +165,8 @@ func Describe(instances []pengine.Resource) Resource {
 	slices.Sort(out.Unreleased)
 	slices.Sort(out.UnreleasedPromoted)
 	out.Nodes, out.Unreleased = slices.Compact(out.Nodes), slices.Compact(out.Unreleased)
-	if out.State == Stopped && len(out.Unreleased) > 0 {
+	out.Unprobed = first.ForgottenOn()
+	if out.State == Stopped && len(out.Unreleased) > 0 || (out.State == Stopped || out.State == Disabled) && len(out.Unprobed) > 0 {
 		out.State = Unknown
 	}
 	return out
@@ -239,10 +242,10 @@ func (a *assessment) resources() {
 	}
 	leaving := map[string]bool{}
 	for i, r := range a.Resources {
-		leaving[r.ID] = r.State == Pending && r.Action == stopping && all[i][0].Disabled()
+		leaving[r.ID] = (r.State == Pending && r.Action == stopping || len(r.Unprobed) > 0) && all[i][0].Disabled()
 	}
 	a.passOn(func(r *Resource) bool { return r.State == Disabled || leaving[r.ID] }, func(r *Resource) bool {
-		if r.State == Stopped || r.State == Unknown {
+		if r.State == Stopped || r.State == Unknown && len(r.Unprobed) == 0 {
 			r.State = Disabled
 			return true
 		}
@@ -383,6 +386,8 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		case !top.Promotable() || top.PromotedMax() == 0 || top.Disabled() || first.Disabled():
 		case r.Action == starting: // a promotion waits for all starts
 			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
+		case len(r.UnreleasedPromoted) > 0:
+			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no member, and may still be promoted on "+strings.Join(r.UnreleasedPromoted, ", "), "quorate why "+top.ID())
 		default:
 			remedy := "quorate why " + top.ID()
 			if first.Type() == "drbd" {

@@ -24,3 +24,20 @@ func TestNotStoppedBeforeItIsProbed(t *testing.T) {
 		}
 	}
 }
+
+func TestNotDisabledWhileItsHistoryIsErased(t *testing.T) {
+	const stopping = `<lrm_rsc_op id="db_pending_stop_0" operation_key="db_stop_0" operation="stop" interval="0" call-id="9" rc-code="193" op-status="-1" transition-key="1:1:0:x"/>`
+	begin, end := strings.Index(pair, "<lrm_rsc_op"), strings.Index(pair, "</lrm_resource>")
+	for history, want := range map[string]ResourceState{"": Unknown, stopping: Pending} {
+		text := strings.NewReplacer(`<lrm_resource id="db"`, `<lrm_resource quorate-forgotten="true" id="db"`,
+			"<operations>", `<meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes><operations>`).Replace(pair[:begin] + history + pair[end:])
+		root, err := cib.Parse([]byte(text), "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := Assess(Input{Root: root, Local: statusOf("a", "b"), Now: time.Unix(10000, 0)})
+		if err != nil || r.Resources[0].State != want {
+			t.Errorf("%+v, %v; want %s", r, err, want)
+		}
+	}
+}
