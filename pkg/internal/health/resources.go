@@ -346,7 +346,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 	}
 	const outcomeLater = "wait; quorate events --follow shows the outcome"
 	outage := Down
-	if first.Class() == "stonith" {
+	if first.Class() == "stonith" || r.State == Unknown && len(r.Unprobed) > 0 && first.Disabled() {
 		outage = Degraded
 	}
 	switch r.State {
