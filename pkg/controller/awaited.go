@@ -21,8 +21,7 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, tied map[string]string) {
 		if strategy := m.option("placement-strategy"); strategy != "" && strategy != "default" {
 			crowded[op.node] = true
 		}
-		// What it gives up may be any other resource's by now.
-		if changed = changed || m.removed(id) || m.edited[id] > 0 || m.outdatedByRules(m.dc.byName(op.node).hist.rsc[op.resource]); !changed {
+		if changed = changed || m.holdsFormer(op); !changed {
 			for _, other := range m.rules.SameDevice[id] {
 				held[tied[other]] = true
 			}
@@ -64,4 +63,11 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, tied map[string]string) {
 		}
 	}
 	g.Actions = slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool { return dropped[a.ID] })
+}
+
+// holdsFormer reports whether the resource of a command may be active with parameters that are another's by now.
+func (m *Machine) holdsFormer(op carriedOp) bool {
+	id, rsc := configuredName(op.resource), m.dc.byName(op.node).hist.rsc[op.resource]
+	unknown := rsc == nil || rsc.Get(pengine.ForgottenAttribute) != ""
+	return m.removed(id) || unknown && m.edited[id] > 0 || m.outdatedByRules(rsc)
 }
