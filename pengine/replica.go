@@ -8,6 +8,21 @@ const replicaID = "not known to be up to date"
 // leastCurrentScore is the lowest promotion score by which the built-in pgsqlms and drbd say that data is current.
 const leastCurrentScore = 2
 
+// withReplicaBans returns the plan that promotes no replica with old data. Unlike other soft bans, these hold
+// even if a dependant then cannot run. They are dropped only for a clone that would have no primary.
+func (s *scheduler) withReplicaBans() *scheduler {
+	for bans := slices.Concat(s.replicaBans(), s.unreadyReplicaBans()); len(bans) > 0; {
+		trial, all := s.trial(adjustments{bans: bans}), len(bans)
+		bans = slices.DeleteFunc(slices.Clone(bans), func(b softBan) bool {
+			return trial.rscByID[b.resource].plannedRoles() < s.rscByID[b.resource].plannedRoles()
+		})
+		if len(bans) == all {
+			return trial
+		}
+	}
+	return s
+}
+
 // replicaBans keeps the promoted role from a replica that has not started or not caught up, while
 // another one has. A preference, as that of a move, outweighs the agent's score, and would else take
 // the role from a working primary whenever the preferred node returns with old data.
@@ -58,7 +73,7 @@ func (s *scheduler) unreadyReplicaBans() (bans []softBan) {
 				continue
 			}
 			if score, set := s.promotionScore(c, n); !c.healthyOn(n) || c.isStarting() || rated && own >= 0 && (!set || score < 0) {
-				bans = append(bans, softBan{resource: clone.id, node: n.uname, id: replicaID, role: rolePromoted, yields: true})
+				bans = append(bans, softBan{resource: clone.id, node: n.uname, id: replicaID, role: rolePromoted})
 			}
 		}
 	}

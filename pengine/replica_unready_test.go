@@ -18,6 +18,9 @@ func TestUnreadyReplicaDisplacesNoHealthyPrimary(t *testing.T) {
 	}{
 		{"it runs and is rated", nil, "b"},
 		{"it has yet to start", []string{started, `operation="stop" call-id="7" rc-code="0" op-status="0"`}, ""},
+		{"a dependant can run only beside it", []string{started, `operation="stop" call-id="7" rc-code="0" op-status="0"`, "</resources>\n<constraints>",
+			`<primitive id="app" class="ocf" provider="test" type="app"/></resources><constraints><rsc_location id="ban" rsc="app" node="a" score="-INFINITY"/>` +
+				`<rsc_colocation id="with" rsc="app" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>`}, ""},
 		{"it is starting", []string{started, `operation="start" call-id="7" rc-code="193" op-status="-1"`}, ""},
 		{"its score is negative", []string{`"20"`, `"-1000"`}, ""},
 		{"it has no score", []string{`id="b1" name="master-w"`, `id="b1" name="other"`}, ""},

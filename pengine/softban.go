@@ -25,8 +25,9 @@ type softBan struct {
 // nothing that this plan would run. Which nodes could take a resource depends on every
 // constraint of everything placed with it, so it is found by trial.
 func (s *scheduler) applySoftBans() *scheduler {
+	s = s.withReplicaBans()
 	for bans := s.softBans(); len(bans) > 0; {
-		trial := s.trial(adjustments{bans: bans})
+		trial := s.trial(adjustments{bans: slices.Concat(s.adjusted.bans, bans)})
 		harmed := s.harmedBy(trial)
 		if len(harmed) == 0 {
 			trial = trial.refined()
@@ -49,7 +50,7 @@ func (s *scheduler) softBans() (bans []softBan) {
 			bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n), s.carrierBans(n))
 		}
 	}
-	return slices.Concat(bans, s.staleBans(), s.replicaBans(), s.unreadyReplicaBans(), s.failedPromotionBans())
+	return slices.Concat(bans, s.staleBans(), s.failedPromotionBans())
 }
 
 // relax drops at least one ban: the suspects first, and of those first the yielding ones, the waits and then
