@@ -66,11 +66,21 @@ func (sets resourceSets) join(a, b *resource) {
 
 // tiedResources joins the resources between which there is a colocation or an ordering.
 func (s *scheduler) tiedResources() resourceSets {
+	return s.joinResources(func(*colocation) bool { return true }, func(*order) bool { return true })
+}
+
+// joinResources is tiedResources for some of the constraints.
+func (s *scheduler) joinResources(colocates func(*colocation) bool, orders func(*order) bool) resourceSets {
 	sets, anyOf := resourceSets{}, map[*action]*resource{}
 	for _, c := range s.colocations {
-		sets.join(c.dependent, c.primary)
+		if colocates(c) {
+			sets.join(c.dependent, c.primary)
+		}
 	}
 	for _, o := range s.orders {
+		if !orders(o) {
+			continue
+		}
 		sets.join(o.rsc1, o.rsc2)
 		// With require-all=false the ordering passes through an action without a resource.
 		sets.join(anyOf[o.act1], o.rsc2)
@@ -80,23 +90,6 @@ func (s *scheduler) tiedResources() resourceSets {
 		}
 	}
 	return sets
-}
-
-// Tied returns a name for each primitive, which it shares with those that colocations and orderings
-// connect it to. It is nil unless an operation other than a monitor is in flight.
-func (r *Result) Tied() map[string]string { return r.s.ties }
-
-func (s *scheduler) noteTies() {
-	if !slices.ContainsFunc(s.all, func(r *resource) bool { return r.pendingTask != "" && r.pendingTask != tMonitor }) {
-		return
-	}
-	sets := s.tiedResources()
-	s.ties = map[string]string{}
-	for _, r := range s.all {
-		if r.isPrimitive() {
-			s.ties[baseID(r.id)] = sets.find(r).id
-		}
-	}
 }
 
 // ForgottenOn names the members on which it may be active although no result says so, until it is probed.

@@ -12,7 +12,7 @@ import (
 
 // scheduler is the state of one computation. The Result keeps it, to explain its decisions.
 type scheduler struct {
-	ties     map[string]string // see [Result.Tied]
+	ties     map[string]Ties // see [Result.Ties]
 	adjusted adjustments
 	// guestOrders are the orderings of migrating guests after clones.
 	guestOrders []guestOrder

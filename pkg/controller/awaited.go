@@ -9,21 +9,32 @@ import (
 // A plan may be wrong about a resource with a command in flight, see [Machine.unwanted]. That command can take
 // minutes, so only what is tied to the resource waits for it. Fencing and the recovery of others go ahead.
 
-// withoutAwaited takes out of a graph what depends on the end of the awaited commands. tied names the
-// set of resources that each primitive is placed or ordered with.
-func (m *Machine) withoutAwaited(g *pengine.Graph, tied map[string]string) {
-	held, busy, changed := map[string]bool{}, map[historyAt]bool{}, m.rules == nil
-	crowded := map[string]bool{}
+// heldSets are the sets of resources that wait.
+type heldSets struct {
+	ties        map[string]pengine.Ties
+	close, wide map[string]bool
+}
+
+func (h heldSets) add(resource string) {
+	t := h.ties[configuredName(resource)]
+	if h.close[t.Close] = true; t.Shared {
+		h.wide[t.Wide] = true
+	}
+}
+
+func (h heldSets) has(resource string) bool {
+	t := h.ties[configuredName(resource)]
+	return h.close[t.Close] || h.wide[t.Wide]
+}
+
+// withoutAwaited takes out of a graph what depends on the end of the awaited commands.
+func (m *Machine) withoutAwaited(g *pengine.Graph, ties map[string]pengine.Ties) {
+	held := heldSets{ties, map[string]bool{}, map[string]bool{}}
 	for _, key := range m.dc.awaited {
-		op := m.dc.carried[key]
-		id := configuredName(op.resource)
-		held[tied[id]], busy[historyAt{op.node, op.resource}] = true, true
-		if strategy := m.option("placement-strategy"); strategy != "" && strategy != "default" {
-			crowded[op.node] = true
-		}
-		if changed = changed || m.holdsFormer(op); !changed {
+		id := configuredName(m.dc.carried[key].resource)
+		if held.add(id); m.rules != nil {
 			for _, other := range m.rules.SameDevice[id] {
-				held[tied[other]] = true
+				held.add(other)
 			}
 		}
 	}
@@ -31,24 +42,17 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, tied map[string]string) {
 		switch {
 		case a.Kind == pengine.PseudoEvent, isFencing(a), m.resumes(a):
 			return false
-		case a.Kind != pengine.RscOp || a.Primitive == nil, busy[historyAt{a.Node, a.Primitive.ID}]:
-			return true
-		case a.Operation == "monitor":
-			return changed && isProbe(a)
-		case held[tied[configuredName(a.Primitive.ID)]], a.Operation == "migrate_to":
+		case a.Kind != pengine.RscOp || a.Primitive == nil, a.Operation == "migrate_to":
 			return true
 		}
-		if !takesOver(a) {
-			return false
-		}
-		_, same := m.ranBefore(a)
-		return changed || !same || crowded[a.Node]
+		return a.Operation != "monitor" && held.has(a.Primitive.ID) ||
+			slices.ContainsFunc(m.dc.awaited, func(key string) bool { return m.competes(a, m.dc.carried[key]) })
 	}
 	// A set waits as a whole, or a service would be stopped and then left waiting for its start.
 	next := successors(g)
 	var dropped map[int]bool
-	for known := -1; known < len(held); {
-		known = len(held)
+	for known := -1; known < len(held.close)+len(held.wide); {
+		known = len(held.close) + len(held.wide)
 		var ids []int
 		for _, a := range g.Actions {
 			if waits(a) {
@@ -58,16 +62,34 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, tied map[string]string) {
 		dropped = reachable(next, ids)
 		for _, a := range g.Actions {
 			if dropped[a.ID] && a.Primitive != nil && a.Kind == pengine.RscOp && a.Operation != "monitor" {
-				held[tied[configuredName(a.Primitive.ID)]] = true
+				held.add(a.Primitive.ID)
 			}
 		}
 	}
 	g.Actions = slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool { return dropped[a.ID] })
 }
 
-// holdsFormer reports whether the resource of a command may be active with parameters that are another's by now.
-func (m *Machine) holdsFormer(op carriedOp) bool {
+// competes reports whether an operation may need what the resource of a command in flight
+// still holds, although no constraint says so: its former parameters, or the capacity of its node.
+func (m *Machine) competes(a *pengine.GraphAction, op carriedOp) bool {
+	if a.Node == op.node && a.Primitive.ID == op.resource {
+		return true
+	}
+	if !takesOver(a) && !isProbe(a) {
+		return false
+	}
 	id, rsc := configuredName(op.resource), m.dc.byName(op.node).hist.rsc[op.resource]
 	unknown := rsc == nil || rsc.Get(pengine.ForgottenAttribute) != ""
-	return m.removed(id) || unknown && m.edited[id] > 0 || m.outdatedByRules(rsc)
+	if m.rules == nil || m.removed(id) || unknown && m.edited[id] > 0 || m.outdatedByRules(rsc) {
+		return true
+	}
+	if isProbe(a) {
+		return false
+	}
+	if strategy := m.option("placement-strategy"); a.Node == op.node && strategy != "" && strategy != "default" {
+		return true
+	}
+	// A daemon that has started since an edit does not know of it.
+	_, same := m.ranBefore(a)
+	return unknown && !same && a.Primitive.Type == m.rules.Agents[id].Type
 }

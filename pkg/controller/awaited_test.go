@@ -12,13 +12,22 @@ func TestAwaitedStopHoldsUpOnlyWhatIsTiedToIt(t *testing.T) {
 	const off = plain + `<meta_attributes id="db-meta"><nvpair id="db-role" name="target-role" value="Stopped"/></meta_attributes>`
 	for name, interrupt := range map[string]func(w *world){
 		"enabled again": func(w *world) { w.configure(off, plain) },
-		"refreshed":     func(w *world) { w.configure(off, plain); w.nodes["n2"].m.Cleanup(w.now, "db", "", "") },
+		"ip's history is lost": func(w *world) {
+			w.configure(off, plain)
+			w.pass(time.Second)
+			w.nodes["n1"].hang["ip_monitor_0"] = true
+			w.nodes["n2"].m.Cleanup(w.now, "ip", "", "")
+		},
+		"refreshed": func(w *world) { w.configure(off, plain); w.nodes["n2"].m.Cleanup(w.now, "db", "", "") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, "n1", "n2", "n3")
 			w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
-			w.configure(`</primitive>`, twoResources+`<primitive id="app" class="ocf" provider="heartbeat" type="Dummy"/>`,
-				`<constraints>`, `<constraints><rsc_order id="o1" first="db" then="app"/><rsc_location id="d" rsc="db" node="n3" score="500"/><rsc_location id="a" rsc="app" node="n3" score="500"/>`)
+			w.configure(`</primitive>`, twoResources+`<primitive id="app" class="ocf" provider="heartbeat" type="Dummy"/>`+
+				`<clone id="nets"><primitive id="net" class="ocf" provider="heartbeat" type="Dummy"/></clone>`,
+				`<constraints>`, `<constraints><rsc_order id="o1" first="db" then="app"/><rsc_order id="o2" first="nets" then="db"/><rsc_order id="o3" first="nets" then="ip"/>`+
+					`<rsc_colocation id="apart" rsc="ip" with-rsc="db" score="-50"/><rsc_location id="d" rsc="db" node="n3" score="500"/><rsc_location id="a" rsc="app" node="n3" score="500"/>`)
+			w.shared = map[string]bool{"net": true}
 			w.view("n2", "n1", "n3")
 			w.awaitOwners("app", "n3")
 			w.awaitOwners("ip", "n1")

@@ -139,13 +139,13 @@ type Decision struct {
 
 	// confined is a pointer so that decisions stay comparable.
 	confined *map[string]bool
-	// tied is [pengine.Result.Tied]. If that is nil, all resources are in the one set "".
-	tied *map[string]string
+	// ties is [pengine.Result.Ties]. If that is nil, all resources are in the one set "".
+	ties *map[string]pengine.Ties
 }
 
 // Decide takes out of a result of the policy engine what the controller needs.
 func Decide(e Schedule, res *pengine.Result) Decision {
-	d := Decision{Graph: res.Graph, Next: res.NextChange, confined: new(exclusion.Confined(res)), tied: new(res.Tied())}
+	d := Decision{Graph: res.Graph, Next: res.NextChange, confined: new(exclusion.Confined(res)), ties: new(res.Ties())}
 	if slices.ContainsFunc(res.Graph.Actions, isFencing) {
 		d.Devices = devices.Read(e.Root, res)
 		headStarts(e, res.Graph)
@@ -226,7 +226,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	m.unwait(g)
 	m.resumeFirst(g)
 	if len(d.awaited) > 0 {
-		m.withoutAwaited(g, *cmp.Or(answer.tied, new(map[string]string)))
+		m.withoutAwaited(g, *cmp.Or(answer.ties, new(map[string]pengine.Ties)))
 	}
 	m.beginTransition(g)
 }
