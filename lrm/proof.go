@@ -121,7 +121,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 		// Only a failed probe spoke for it, it holds nothing, or the administrator answers for it.
 		delete(c.active.m, name)
 		c.note(journalLine{Inactive: name})
-	case t.op.Unmanaged && !a.op.Migrated: // a migration that has begun is finished in maintenance too
+	case (t.op.Unmanaged || t.op.Needed && !a.cleaned) && !a.op.Migrated: // a migration that has begun is finished in maintenance too
 		why := "no stop has proved its end"
 		if remains {
 			why = r.ExitReason

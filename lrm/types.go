@@ -117,6 +117,8 @@ type Op struct {
 	cleanedUp *Op
 	// Unmanaged tells a probe that the resource must not be stopped.
 	Unmanaged bool `json:"-"`
+	// Needed tells it the same until a cleanup, because an unmanaged resource on this node needs it.
+	Needed bool `json:"-"`
 	// StopTimeout is that of the resource's stop, which a probe may have to wait for or to run.
 	StopTimeout time.Duration `json:"-"`
 	// Tolerant tells a probe of an active resource to leave a failure to the recurring monitor.

@@ -126,6 +126,9 @@ func (n *Node) handOver(e controller.Execute) {
 // execute hands over an operation that activates nothing.
 func (n *Node) execute(op lrm.Op) {
 	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
+	if id := exclusion.Base(op.Resource); n.rules.Resources[id].Needed {
+		op.Needed = n.unmanaged()(id)
+	}
 	op.StopTimeout = n.rules.Resources[exclusion.Base(op.Resource)].Stop
 	op.Shared = n.rules.Resources[exclusion.Base(op.Resource)].Shared
 	op.Spares = n.rules.Resources[exclusion.Base(op.Resource)].Spares
