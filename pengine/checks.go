@@ -119,6 +119,10 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 		s.cleanup(r, n, false)
 		r.set(rStartPending) // so that there is a start, wherever
 	}
+	if s.missedPromotion(r, n, e) {
+		s.newAction(r, tStop, 0, n, false).reason = "a promotion that it has missed"
+		r.set(rStartPending)
+	}
 	var ops []*opEntry
 	for _, c := range e.Children {
 		if c.Name == "lrm_rsc_op" {

@@ -19,9 +19,10 @@ const cleanupProbeKey = "cleanup-probe"
 // mayHandBack reports whether a removed resource may go on running after its cleanup: it has
 // not failed to stop, or a configured one with its agent and parameters has taken it over.
 func (m *Machine) mayHandBack(rsc *cib.Element) bool {
-	if !slices.ContainsFunc(rsc.Children, failedStop) {
-		return true
-	}
+	return !slices.ContainsFunc(rsc.Children, failedStop) || m.takenOver(rsc)
+}
+
+func (m *Machine) takenOver(rsc *cib.Element) bool {
 	for id, other := range m.hist.rsc {
 		if !m.removed(id) && hasRun(other) && mayBeActive(other) &&
 			other.Get("type") == rsc.Get("type") && lastOp(other).Get("op-digest") == lastOp(rsc).Get("op-digest") {
@@ -58,7 +59,10 @@ func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
 func (m *Machine) endCleanup(r *lrm.Result) {
 	name := r.Op.Resource
 	rsc := m.hist.rsc[name]
-	runs := !r.Op.HandBack && r.Status == lrm.Done &&
+	// Without its history no DC would stop it, and a new name could find it without the ties to its users.
+	stops, err := cib.ParseBool(m.option("stop-orphan-resources"))
+	due := rsc != nil && !r.Op.Unmanaged && (stops || err != nil) && !m.takenOver(rsc)
+	runs := (!r.Op.HandBack || due) && r.Status == lrm.Done &&
 		slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
 	if mayHaveRemains(rsc) && (runs || r.Seen == lrm.Present || r.Status == lrm.Cancelled) {
 		why := "the cleanup of " + name + " has no effect: " + cmp.Or(r.ExitReason, "it is not known to have ended; stop it by hand first")

@@ -38,3 +38,23 @@ func TestCleanupOfARemovedResourceNeedsAProbe(t *testing.T) {
 		})
 	}
 }
+
+func TestRefreshDoesNotSpareARemovedResourceItsStop(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
+	w.configure(`</primitive>`, twoResources, `<constraints>`, `<constraints><rsc_order id="o1" first="ip" then="db"/>`)
+	w.view("n2", "n1", "n3")
+	w.pass(2 * time.Second)
+	w.nodes[w.owners("db")].slow["db_stop_0"] = 10 * time.Second
+	w.beforeEdit = func() {
+		former := w.nodes["n2"].m.rules
+		w.publish(exclusion.Terms{})
+		w.nodes["n2"].m.rules.RetainOrder(former, func(string) bool { return true })
+	}
+	w.configure(`id="ip"`, `id="vip"`, `rsc="ip" node="n1"`, `rsc="vip" node="n3"`, `first="ip"`, `first="vip"`, `id="db"`, `id="sql"`, `then="db"`, `then="sql"`)
+	w.pass(2 * time.Second)
+	w.want("ip", "n1")
+	w.nodes["n3"].m.CleanupAll(w.now, []string{"ip", "db"}, "", "")
+	w.awaitOwners("vip", "n3")
+	w.want("ip", "")
+}

@@ -216,6 +216,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		switch {
 		case v.Event != eventFlux:
 			clear(m.strikes) // others decide now, and see more
+			m.notePrimaries()
 			if len(old.Members)+len(old.Lost) > 2 {
 				clear(m.shot) // of two nodes there is no other
 			}

@@ -242,6 +242,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	m.noteUntried(r)
 	m.restoreFailure(r)
 	m.noteRole(r)
+	m.followPrimaries(r)
 	m.owed.settle(r.Op.Resource, r.Op.Name, r.Op.Params)
 	m.info("crmd", "process_lrm_event: LRM operation %s (call=%d, rc=%d, status=%d) complete",
 		r.Op.Key(), r.CallID, r.RC, int(r.Status))
