@@ -143,7 +143,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			r.Op.Params = params
 			return l.runBuiltin(ctx, agent, r)
 		})
-	case real.Class == "systemd", l.lostItsUnit(ctx, op):
+	case real.Class == "systemd", l.isMaskedScript(op), l.lostItsUnit(ctx, op):
 		r = l.runSystemd(ctx, r)
 	default:
 		r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params

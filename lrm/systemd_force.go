@@ -74,6 +74,19 @@ func (l *LRM) scriptUnit(op *Op) string {
 	return strings.TrimSuffix(filepath.Base(file), ".sh") + ".service"
 }
 
+// isMaskedScript reports whether the unit of an init script is masked. The script then
+// succeeds at every action without doing anything, so only systemd can monitor and stop the service.
+func (l *LRM) isMaskedScript(op *Op) bool {
+	if _, err := os.Stat(l.cfg.SystemdDir); err != nil {
+		return false
+	}
+	name := l.scriptUnit(op)
+	return name != "" && slices.ContainsFunc([]string{"/etc/systemd/system", l.cfg.SystemdDir}, func(dir string) bool {
+		target, _ := os.Readlink(filepath.Join(dir, name)) // no link is no mask
+		return target == os.DevNull
+	})
+}
+
 // lostItsUnit reports whether an init script would monitor or stop another unit than the one that
 // it has started, because its name was an alias that has been removed or changed. If systemd
 // does not say, the script is not trusted.

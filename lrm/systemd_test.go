@@ -525,3 +525,23 @@ func TestUnitThatExitsAtOnceFailsItsStart(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 }
+func TestMaskedInitScriptIsLeftToSystemd(t *testing.T) {
+	f, address := privateBus(t)
+	units := t.TempDir()
+	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, units })
+	r.write(filepath.Join(r.root, "init.d/web"), ": /lib/lsb/init-functions")
+	f.set("web.service", "active")
+	do := func(name string) Result {
+		return r.do(Op{Resource: "u", Class: "lsb", Type: "web", Name: name, Timeout: 10 * time.Second})
+	}
+	do("start")
+	if err := os.Symlink(os.DevNull, filepath.Join(units, "web.service")); err != nil {
+		t.Fatal(err)
+	}
+	if res := do("stop"); !res.Succeeded() || f.is("web.service") != "inactive" {
+		t.Errorf("the stop: %+v", res)
+	}
+	if res := do("monitor"); res.RC != NotRunning {
+		t.Errorf("the probe: %+v", res)
+	}
+}

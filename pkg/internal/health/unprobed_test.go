@@ -41,3 +41,16 @@ func TestNotDisabledWhileItsHistoryIsErased(t *testing.T) {
 		}
 	}
 }
+
+func TestNotStoppedOnANodeThatLeftItRunning(t *testing.T) {
+	text := strings.Replace(pair, `uname="a" in_ccm="true" crmd="online" join="member" expected="member"`,
+		`uname="a" in_ccm="false" crmd="offline" join="down" expected="down" quorate-unreleased="true"`, 1)
+	root, err := cib.Parse([]byte(text), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Assess(Input{Root: root, Local: statusOf("b", "a"), Now: time.Unix(10000, 0)})
+	if err != nil || r.Resources[0].Summary() != "unknown; may still run on a" {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
