@@ -31,3 +31,34 @@ func (s *scheduler) missedPromotion(r *resource, n *node, history *cib.Element) 
 		})
 	}) && !s.restartMustWait(r, n)
 }
+
+// LastPrimariesAttribute of an lrm_rsc_op lists the nodes of the last promotion that an instance was notified of.
+const LastPrimariesAttribute = "quorate-last-primaries"
+
+// freshness ranks the data of instances, for those whose promotion scores are equal: 0 for one that was
+// away while a primary may have written, 2 for a primary that lost quorum and has had no successor, else 1.
+func (s *scheduler) freshness(clone *resource) map[*resource]int {
+	nodesOf := func(c *resource, attribute string) (names []string) {
+		for len(c.children) > 0 {
+			c = c.children[0]
+		}
+		for _, n := range c.running {
+			for _, op := range s.historyOf(n, c.historyID()).All("lrm_rsc_op") {
+				names = append(names, strings.Fields(op.Get(attribute))...)
+			}
+		}
+		return names
+	}
+	rank, latest := map[*resource]int{}, []string(nil)
+	for _, c := range clone.children {
+		if len(nodesOf(c, KnownPrimariesAttribute)) == 0 {
+			rank[c], latest = 1, append(latest, nodesOf(c, LastPrimariesAttribute)...)
+		}
+	}
+	for _, c := range clone.children {
+		if n := c.nextNode(); n != nil && slices.Contains(nodesOf(c, KnownPrimariesAttribute), n.uname) && (len(latest) == 0 || slices.Contains(latest, n.uname)) {
+			rank[c] = 2
+		}
+	}
+	return rank
+}

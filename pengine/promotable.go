@@ -292,11 +292,12 @@ func (s *scheduler) sortPromotable(r *resource) {
 	for _, c := range r.children {
 		keys[c] = s.instanceKey(c)
 	}
+	fresh := s.freshness(r)
 	mergeSort(r.children, func(a, b *resource) int {
 		if c := cmp.Compare(b.sortIndex, a.sortIndex); c != 0 {
 			return c
 		}
-		if c := cmp.Compare(b.state(true), a.state(true)); c != 0 {
+		if c := cmp.Or(cmp.Compare(b.state(true), a.state(true)), cmp.Compare(fresh[b], fresh[a])); c != 0 {
 			return c
 		}
 		return s.compareInstances(r, keys[a], keys[b])

@@ -30,7 +30,7 @@ func (m *Machine) notePrimaries() {
 				return configuredName(other.ID()) == configuredName(id) && leavesPromoted(lastOp(other))
 			})
 		})
-		m.setKnownPrimaries(id, cmp.Or(strings.Join(primaries, " "), "-"))
+		m.markInstance(id, pengine.KnownPrimariesAttribute, cmp.Or(strings.Join(primaries, " "), "-"))
 	}
 }
 
@@ -38,23 +38,27 @@ func (m *Machine) notePrimaries() {
 func (m *Machine) followPrimaries(r *lrm.Result) {
 	switch op := &r.Op; {
 	case op.Name == "demote" && op.TransitionKey == ownKey:
-		m.setKnownPrimaries(op.Resource, m.cfg.Self)
-	case notifiesPromotion(op.Params, "pre"), notifiesPromotion(op.Params, "post"), op.Interval > 0 && m.view.Quorum && m.admitted:
-		m.setKnownPrimaries(op.Resource, "")
+		m.markInstance(op.Resource, pengine.KnownPrimariesAttribute, m.cfg.Self)
+	case notifiesPromotion(op.Params, "post"):
+		m.markInstance(op.Resource, pengine.LastPrimariesAttribute, strings.TrimSpace(op.Params["CRM_meta_notify_promote_uname"]))
+		fallthrough
+	case notifiesPromotion(op.Params, "pre"), op.Interval > 0 && op.Params["CRM_meta_notify"] != "true" && m.view.Quorum && m.admitted:
+		m.markInstance(op.Resource, pengine.KnownPrimariesAttribute, "")
 	}
 }
 
-func (m *Machine) setKnownPrimaries(resource, nodes string) {
+// markInstance sets an attribute of the last result of a resource, or removes it for "".
+func (m *Machine) markInstance(resource, attribute, nodes string) {
 	rsc := m.hist.rsc[resource]
 	if rsc == nil {
 		return
 	}
 	last := lastOp(rsc)
 	switch {
-	case last == nil || last.Get(pengine.KnownPrimariesAttribute) == nodes:
+	case last == nil || last.Get(attribute) == nodes:
 	case nodes == "":
-		m.hist.set(rsc.WithReplaced(last, last.WithoutAttr(pengine.KnownPrimariesAttribute)))
+		m.hist.set(rsc.WithReplaced(last, last.WithoutAttr(attribute)))
 	default:
-		m.hist.set(rsc.WithReplaced(last, last.WithAttr(pengine.KnownPrimariesAttribute, nodes)))
+		m.hist.set(rsc.WithReplaced(last, last.WithAttr(attribute, nodes)))
 	}
 }

@@ -36,11 +36,7 @@ func TestInstanceThatMissedAPromotionRestarts(t *testing.T) {
 			w.view(c.away)
 			w.view("n2", stays)
 			if w.expired[c.away] = true; c.away == "n1" {
-				delete(away.running, "db promoted")
-				away.calls++
-				op := away.ops["db_promote_0"]
-				op.Name, op.TransitionKey = "demote", ""
-				away.m.Result(w.now, &lrm.Result{Op: op, CallID: away.calls, Status: lrm.Done, LastRCChange: w.now})
+				w.demoteWithoutQuorum("n1")
 			} else if c.promotion {
 				w.configure(`node="n2" score="20"`, `node="n2" score="80"`)
 			}
@@ -56,6 +52,68 @@ func TestInstanceThatMissedAPromotionRestarts(t *testing.T) {
 			if c.away == "n1" && !w.nodes["n2"].at["db_demote_0"].After(away.at["db_start_0"]) {
 				t.Error("the primary was not demoted after the start of the preferred instance")
 			}
+		})
+	}
+}
+
+func (w *world) demoteWithoutQuorum(node string) {
+	n := w.nodes[node]
+	delete(n.running, "db promoted")
+	n.calls++
+	op := n.ops["db_promote_0"]
+	op.Name, op.TransitionKey = "demote", ""
+	n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, Status: lrm.Done, LastRCChange: w.now})
+}
+
+func TestFreshestReplicaWinsATie(t *testing.T) {
+	for name, c := range map[string]struct {
+		events func(w *world)
+		want   string
+	}{
+		"a replica returns as the primary is lost": {func(w *world) {
+			w.view("n2")
+			w.view("n3", "n1")
+			w.pass(2 * time.Second)
+			w.crash("n1", "n3", "n2")
+			w.expired["n1"] = true
+		}, "n3"},
+		"the former primary returns as its successor is lost": {func(w *world) {
+			w.view("n1")
+			w.demoteWithoutQuorum("n1")
+			w.view("n3", "n2")
+			w.expired["n1"] = true
+			w.awaitOwners("db promoted", "n2")
+			w.pass(2 * time.Second)
+			w.crash("n2", "n3", "n1")
+			w.expired["n2"] = true
+		}, "n3"},
+		"all return": {func(w *world) {
+			w.configure(`<constraints>`, `<constraints><rsc_location id="move" rsc="dbs" role="Promoted" node="n3" score="50"/>`)
+			w.awaitOwners("db promoted", "n3")
+			w.configure(`node="n3" score="50"`, `node="n3" score="0"`)
+			w.pass(2 * time.Second)
+			for _, node := range w.names() {
+				w.view(node)
+			}
+			w.demoteWithoutQuorum("n3")
+			w.view("n1", "n2", "n3")
+		}, "n3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "n1", "n2", "n3")
+			w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
+			w.shared = map[string]bool{"db": true, "ip": true}
+			w.configure(`</resources>`, `<clone id="dbs"><meta_attributes id="dbs-m"><nvpair id="dbs-p" name="promotable" value="true"/><nvpair id="dbs-n" name="notify" value="true"/></meta_attributes>`+
+				`<primitive id="db" class="ocf" provider="heartbeat" type="Stateful"><operations><op id="db-m" name="monitor" interval="5s"/></operations></primitive></clone></resources>`)
+			w.view("n3", "n1", "n2")
+			for _, node := range w.names() {
+				w.nodes[node].m.Attribute(w.now, "master-db", ptr("2"))
+				w.pass(2 * time.Second)
+			}
+			w.awaitOwners("db promoted", "n1")
+			c.events(w)
+			w.pass(20 * time.Second)
+			w.want("db promoted", c.want)
 		})
 	}
 }
