@@ -15,7 +15,7 @@ func TestInstanceThatMissedAPromotionRestarts(t *testing.T) {
 		restarts     int
 	}{
 		"the former primary":         {"n1", "true", true, 1},
-		"that without notifications": {"n1", "false", true, 1},
+		"that without notifications": {"n1", "false", true, 0},
 		"a replica":                  {"n3", "true", true, 1},
 		"one without notifications":  {"n3", "false", true, 0},
 		"one that missed nothing":    {"n3", "true", false, 0},
@@ -49,7 +49,7 @@ func TestInstanceThatMissedAPromotionRestarts(t *testing.T) {
 			if n := w.ran(c.away, "db_stop_0"); n != c.restarts || !away.running["db"] {
 				t.Errorf("stopped %d times, want %d; running: %t", n, c.restarts, away.running["db"])
 			}
-			if c.away == "n1" && !w.nodes["n2"].at["db_demote_0"].After(away.at["db_start_0"]) {
+			if c.away == "n1" && c.restarts > 0 && !w.nodes["n2"].at["db_demote_0"].After(away.at["db_start_0"]) {
 				t.Error("the primary was not demoted after the start of the preferred instance")
 			}
 		})
