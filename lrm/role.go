@@ -1,8 +1,9 @@
 package lrm
 
-// loseRole notes an operation whose effect is not known, if it was changing a role.
+// loseRole notes an operation whose effect is not known, if it was changing a role. A demotion
+// cannot promote: what was unpromoted before it, as after a refused promotion, gets no deadline.
 func (c *Core) loseRole(op *Op) {
-	if a := c.active.m[op.Resource]; a != nil && (op.Name == "promote" || op.Name == "demote") {
+	if a := c.active.m[op.Resource]; a != nil && (op.Name == "promote" || op.Name == "demote" && a.promoted) {
 		a.promoted, a.op.RoleLost = true, true
 		c.noteActive(op.Resource)
 	}

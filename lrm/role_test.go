@@ -16,6 +16,14 @@ func TestProbeAfterAKilledChangeOfRoleFails(t *testing.T) {
 	}
 }
 
+func TestKilledDemotionPromotesNothing(t *testing.T) {
+	c := NewCore(4, func(Result) {})
+	c.Inherit(Leftover{Op: act("a", "demote"), Active: true, InFlight: true})
+	if held := c.Held(); len(held) != 1 || held[0].Promoted {
+		t.Errorf("held %+v, want it active and unpromoted", held)
+	}
+}
+
 // A daemon that restarts in maintenance probes without anybody having asked.
 func TestRestartForgetsNoStopThatIsOwed(t *testing.T) {
 	for _, c := range []struct {
