@@ -30,8 +30,8 @@ monitor) [ -e $state ] || exit 7;;
 esac
 `
 
-// A move outweighs every finite promotion score, so the command must heed it. The service is
-// out from the beginning of a demotion or stop, so the status must show these.
+// A move to an instance with a low promotion score cannot do what was asked, so the command must say so.
+// The service is out from the beginning of a demotion or stop, so the status must show these.
 func TestSwitchover(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -94,6 +95,25 @@ func TestKeptResourceHasNotRestarted(t *testing.T) {
 	}
 	if got := watcher(t, "a")(s, Quiet); got != "[]" {
 		t.Error(got)
+	}
+}
+
+func TestErasedHistoryIsNeitherStopNorStart(t *testing.T) {
+	see, erased := watcher(t, "a"), cluster(t, 10, "", "a", "b")
+	mark := `expected="member"><lrm><lrm_resources><lrm_resource id="vip" class="lsb" type="x" ` + pengine.ForgottenAttribute + `="true"/></lrm_resources></lrm></node_state>`
+	var err error
+	if erased.Root, err = cib.Parse([]byte(strings.Replace(erased.Root.String(), `expected="member"/>`, mark, 1)), "test"); err != nil {
+		t.Fatal(err)
+	}
+	if got := see(erased, Quiet); got != "[]" {
+		t.Errorf("before the probe: %s", got)
+	}
+	probed := cluster(t, 20, "a", "a", "b")
+	if probed.Root, err = cib.Parse([]byte(strings.Replace(probed.Root.String(), `operation="start"`, `operation="monitor"`, 1)), "test"); err != nil {
+		t.Fatal(err)
+	}
+	if got := see(probed, Quiet); got != "[]" {
+		t.Errorf("after the probe: %s", got)
 	}
 }
 

@@ -77,8 +77,8 @@ func (c *cluster) replication(id string, n pengine.Node, score string) string {
 }
 
 // ObjectToPromotion says why a clone's promoted role should not be moved to a node, or returns "".
-// root has the constraint of the move, and plan is the scheduler's result for it. That constraint
-// outweighs every finite promotion score, even one by which an agent says that the data is old.
+// root has the constraint of the move, and plan is the scheduler's result for it. Without a healthy
+// primary that constraint outweighs every finite promotion score, even one by which an agent says that the data is old.
 func ObjectToPromotion(root *cib.Element, plan *pengine.Result, clone, node string, now time.Time) string {
 	c, n := newCluster(Input{Root: root, Now: now}, plan), plan.FindNode(node)
 	for _, id := range c.judged {

@@ -111,7 +111,11 @@ func (n *Node) follow(end, now time.Time) {
 	}
 	if r.leaseEnd.IsZero() && !end.IsZero() {
 		if goes := n.plan.NeedLease(n.host.Held()); len(goes) > 0 {
-			n.logf(slog.LevelWarn, "crmd", "the right to run resources has run out (no quorum confirmed this node in time): stopping %v unless quorum returns first", exclusion.Names(goes))
+			unless := " unless quorum returns first"
+			if !leave.IsZero() { // a node that is leaving stops them in any case
+				unless = ""
+			}
+			n.logf(slog.LevelWarn, "crmd", "the right to run resources has run out (no quorum confirmed this node in time): stopping %v%s", exclusion.Names(goes), unless)
 		}
 	}
 	o := exclusion.Occasion{LeaseEnd: end, Leave: leave}
