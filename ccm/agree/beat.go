@@ -72,7 +72,9 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 		p.row, m.targetOK = row, false
 	}
 	p.list, p.free = b.List, b.Free
-	if !m.listed(b.List, b.Free) {
+	if m.isRemoved() { // its own list is the outdated one
+		delete(m.said, "list of "+p.name)
+	} else if !m.listed(b.List, b.Free) {
 		m.say("list of "+p.name, "ha.cf of %s %s", p.name, m.foreignList())
 	} else if m.said["list of "+p.name] != "" {
 		delete(m.said, "list of "+p.name)

@@ -312,6 +312,7 @@ func (m *Machine) readmit() {
 		}
 		next := v.clone()
 		if ok {
+			r.admitted[x.Name] = m.now
 			m.note(false, "admitting the store %s of %s (recorded was %q)", p.Disk, x.Name, old.Disk)
 		} else {
 			m.note(false, "admitting %s, which autojoin lets in, with the store %s", x.Name, p.Disk)

@@ -209,7 +209,7 @@ func (m *Machine) Electorate() []Elector {
 		case !votes:
 			e.Why = fmt.Sprintf("%s is no voter: hb_addnode %s gives it a vote", n, n)
 		case !heard || m.stamped.IsZero():
-		case !m.listed(list, free):
+		case !m.listed(list, free) && !m.isRemoved():
 			e.Cause, e.Why = CauseOtherVoters, fmt.Sprintf("ha.cf of %s %s", n, m.foreignList())
 		case x.Disk != disk || p == nil && m.rep.diverged:
 			e.Why = fmt.Sprintf("the store of %s is not the recorded one: it counts once it has the state and is admitted", n)

@@ -60,6 +60,7 @@ func (m *Machine) learnVoters() {
 		m.learn(n)
 	}
 	m.learnRemoved()
+	m.noteAdmission()
 	for _, p := range m.order {
 		if p.alive && m.wasRemoved(p.name) {
 			m.dead(p, "removed from the cluster")

@@ -231,10 +231,14 @@ func (m *Machine) outside() []string {
 // age is how long before its promise the member last gave x an echo.
 func (m *Machine) age(member, x string) int64 {
 	p := m.round.promises[member]
-	if age, ok := p.Ages[x]; ok {
-		return age
+	age, ok := p.Ages[x]
+	if !ok {
+		age = p.Since
 	}
-	return p.Since
+	if at, admitted := m.round.admitted[member]; admitted && age < Never {
+		return min(age, m.t.t-(at-m.round.gotAt[member]))
+	}
+	return age
 }
 
 // young reports whether the member's last echo to x may still hold a lease of
@@ -255,7 +259,7 @@ func (m *Machine) holds(young func(member string) bool) bool {
 		// confirmed it for a takeover time: exclusion is not guaranteed.
 		return slices.ContainsFunc(m.round.members, func(x Member) bool { return young(x.Name) })
 	}
-	return m.hasAny(func(n string) bool { return !hasMember(m.round.members, n) || young(n) })
+	return m.hasAny(func(n string) bool { return !hasMember(m.round.members, n) || young(n) || m.hasNewStore(n) })
 }
 
 // looksExpired reports whether x looks expired by the ages that came with the

@@ -182,6 +182,7 @@ type Machine struct {
 	joined   Ballot // rule 6
 	joinedAt int64
 	maxSeen  uint64
+	newStore bool          // the state does not record this node's store
 	round    *round        // what this node proposes or leads
 	held     []heldPropose // by proposer
 	want     int64         // since when another view is wanted, 0: it is not

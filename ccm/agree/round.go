@@ -31,6 +31,7 @@ type round struct {
 	resendAt, resendEvery int64
 	strayed               map[string]int64 // members that promised above, since when
 	certifiedAt           int64            // when all outside were last certified, for readmit
+	admitted              map[string]int64 // when the new stores of members were recorded
 }
 
 // leads reports whether this node is the DC of an open view (rules 17, 28).
@@ -234,7 +235,7 @@ func (m *Machine) propose(ms []Member) {
 	b := Ballot{Number: max(m.maxSeen, m.promised.Number) + 1, Proposer: m.cfg.Self}
 	m.backoff = m.now + m.t.k/4
 	m.bind(b, ms)
-	m.round = &round{ballot: b, members: ms, since: m.now, promises: map[string]*Promise{}, gotAt: map[string]int64{},
+	m.round = &round{ballot: b, members: ms, since: m.now, promises: map[string]*Promise{}, gotAt: map[string]int64{}, admitted: map[string]int64{},
 		synced: map[string]bool{}, acked: map[string]uint64{}, strayed: map[string]int64{}, certifiedAt: -Never}
 	m.resendIn(m.t.k / 2)
 	m.note(false, "proposing view %v with %s", b, memberNames(ms))

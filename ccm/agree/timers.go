@@ -114,6 +114,9 @@ func (m *Machine) echoAge(x *peer) int64 {
 			limit = 0
 		}
 	}
+	if m.newStore { // see Machine.noteAdmission; the others may have admitted it without its knowledge
+		return limit - max(x.until-m.now, 0)
+	}
 	return limit - (x.until - m.now)
 }
 

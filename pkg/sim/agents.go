@@ -66,6 +66,8 @@ type instance struct {
 	stopFailed bool
 	// expected: this node was told that it migrates here, and has not stopped it since.
 	expected bool
+	// crashed: it has ended by itself, and has not been active since.
+	crashed bool
 	// damaged is the state that a [fragile] service is left in.
 	damaged bool
 	// life counts how often it has ended, and ended is when it last did.
@@ -480,7 +482,7 @@ func (i *instance) set(active bool) {
 	if i.active == active {
 		return
 	}
-	i.active, i.released = active, i.released && !active
+	i.active, i.released, i.crashed = active, i.released && !active, false
 	if !active {
 		i.promoted, i.rogue, i.stray, i.overdue, i.closing = false, false, false, false, false
 		i.life, i.ended = i.life+1, i.n.s.now

@@ -99,6 +99,7 @@ func (s *sim) apply(e *Step) {
 		if ok = i.active && !n.still && !i.rsc.traits.has(statusless); ok { // nothing could notice the death of that one
 			s.checks.excuse(e.Resource, 0)
 			i.set(false)
+			i.crashed = true
 		}
 	case "standby", "online":
 		s.checks.excuse("", 0)
@@ -206,6 +207,7 @@ func (s *sim) applyNode(e *Step, n *node) bool {
 		}
 		s.tell(n, "the daemon hangs%s", n.holding())
 		n.hung = max(n.hung, s.before(e.For))
+		n.hangEnds = n.hung
 	}
 	return true
 }

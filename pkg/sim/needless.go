@@ -131,8 +131,10 @@ func (i *instance) unprovable() bool {
 	switch {
 	case n.faulty[i.rsc.name] > n.s.now, i.expected:
 		return true
-	case n.hung == n.s.now && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Name == "monitor" }):
+	case n.hangEnds <= n.s.now && n.s.now-n.hangEnds <= n.moment() && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Name == "monitor" }):
 		return true // the daemon has hung in the probe, and learns of it only after its deadline
+	case i.crashed && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Incoming }):
+		return true // nothing has seen the guest arrive, so it may still be on its way
 	case t.has(detached|filesystem) && n.hung > n.s.now && n.guard.woke > 0 && n.local()-n.guard.woke < int64(2*max(n.timing.StopBound, time.Second)):
 		return true // after a freeze, the grace is too short to replace a daemon that hangs
 	case t.has(detached|filesystem) && i.daemonHungAfterForce():
@@ -159,7 +161,7 @@ func (c *checker) promoted(r *resource) {
 	}
 	var on []*node
 	for _, n := range c.s.nodes {
-		if !n.still && !n.spectre && slices.ContainsFunc(n.instances(), func(i *instance) bool { return i.rsc == r && i.promoted && !c.excused(i) }) {
+		if !n.still && !n.spectre && !(c.unsafe && c.s.now < n.believedOff) && slices.ContainsFunc(n.instances(), func(i *instance) bool { return i.rsc == r && i.promoted && !c.excused(i) }) {
 			on = append(on, n)
 		}
 	}

@@ -27,12 +27,14 @@ type node struct {
 	frozen int64 // the end of its last freeze
 	still  bool  // it is frozen: nothing runs on it, and on waking the guard is the first
 	hung   int64 // until then the daemon does not run
-	res    map[string]*instance
-	copies []*instance // those of res that are copies of clones, by name
-	faults map[agentFault]int64
-	faulty map[string]int64 // until when a fault of an agent may have consequences, by resource
-	guard  *guard
-	exec   *executor // the newest; its core stands for the journal
+	// hangEnds is the last value of hung, and outlasts the daemon.
+	hangEnds int64
+	res      map[string]*instance
+	copies   []*instance // those of res that are copies of clones, by name
+	faults   map[agentFault]int64
+	faulty   map[string]int64 // until when a fault of an agent may have consequences, by resource
+	guard    *guard
+	exec     *executor // the newest; its core stands for the journal
 	// orphans are the stops that executors have left running, by the id of the resource.
 	orphans map[string]*operation
 	// unwritable is until when writes to the journal fail, and recorded what it listed before.
