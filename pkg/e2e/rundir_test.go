@@ -43,3 +43,35 @@ func TestRestartWithAReadOnlyStateIsRefused(t *testing.T) {
 		t.Error(r)
 	}
 }
+
+func TestMaintenanceWithAFullRunDirectory(t *testing.T) {
+	t.Parallel()
+	const node, other = "litsha21", "litsha22"
+	c := newCluster(t)
+	c.ok(node, "sh", "-ec", "mkdir -p /run/heartbeat; mount -t tmpfs -o size=2m,mode=755 tmpfs /run/heartbeat")
+	c.form()
+	c.ok(node, "quorate", "fence", "disable")
+	c.ok(node, "quorate", "resource", "add", "d", "ocf:quorate:Dummy", "state=/var/lib/d.state", "--prefer", node)
+	kept := func(want bool) {
+		t.Helper()
+		c.until("the guard's plan", func() (bool, string) {
+			r := c.sh(node, "cat /run/heartbeat/guard.keep")
+			return r.code == 0 && strings.Contains(r.out, `"holds":{"d":`) == want, r.String()
+		})
+	}
+	c.ok(node, "sh", "-c", "! cat /dev/zero >/run/heartbeat/filler")
+	c.ok(other, "quorate", "node", "maintenance", node)
+	kept(true)
+	c.ok(other, "quorate", "node", "online", node)
+	kept(false)
+
+	c.ok(node, "sh", "-c", "rm /run/heartbeat/filler /run/heartbeat/guard.keep.spare && mkdir /run/heartbeat/guard.keep.spare")
+	c.ok(other, "quorate", "node", "maintenance", node)
+	c.says(other, []string{"crm_mon", "-1"}, "not guaranteed", "its deadlines stay as they were")
+	c.ok(node, "rmdir", "/run/heartbeat/guard.keep.spare")
+	kept(true)
+	c.until("the warning to end", func() (bool, string) {
+		r := c.sh(other, "crm_mon -1")
+		return r.code == 0 && !strings.Contains(r.out, "cannot record"), r.String()
+	})
+}

@@ -83,7 +83,7 @@ func (p *process) instructions() Instructions {
 		return p.told
 	}
 	var in Instructions
-	if b, err := bounded.ReadFile(file, bounded.State); err != nil || json.Unmarshal(b, &in) != nil {
+	if b, err := readKeep(file); err != nil || json.Unmarshal(b, &in) != nil {
 		return Instructions{}
 	}
 	if time.Since(info.ModTime()) > time.Second { // or the next version could have the same date

@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -381,14 +380,7 @@ func (g *Guard) Instruct(in Instructions) error {
 		return err
 	}
 	path := filepath.Join(g.opts.RunDir, keepName)
-	if old, err := bounded.ReadFile(path, bounded.State); err == nil && bytes.Equal(old, b) {
-		g.told = &in
-		return nil
-	}
-	if err := os.WriteFile(path+".new", b, 0o600); err != nil {
-		return err
-	}
-	if err = os.Rename(path+".new", path); err == nil {
+	if err = writeKeep(path, b); err == nil {
 		g.told = &in
 	}
 	return err

@@ -61,6 +61,7 @@ type Watch struct {
 	published   string
 	wasIsolated bool
 	wasApart    bool
+	unrecorded  bool // the last attempt to record the carriers has failed
 
 	// mu is held during a restore, so none overlaps an operation of an agent.
 	mu   sync.Mutex
@@ -182,9 +183,11 @@ func (w *Watch) noteCarriers(links map[watched]link) {
 			without = append(without, l.resources...)
 		}
 	}
-	if err := w.cfg.NoCarrier(without); err != nil {
+	err := w.cfg.NoCarrier(without)
+	if err != nil && !w.unrecorded {
 		w.cfg.Log.Warn(fmt.Sprintf("cannot record the carrier of interfaces, so a failback may come early or late: %v", err))
 	}
+	w.unrecorded = err != nil
 }
 
 // isolated reports whether no heartbeat link has carrier.

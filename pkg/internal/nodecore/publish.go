@@ -140,7 +140,9 @@ func (n *Node) publish() {
 	if !n.instruct(exclusion.Stricter(p.inForce, want)) {
 		p.retryAt = now.Add(publishRetry)
 		n.admit(func(op *lrm.Op) bool { return op.Name != "migrate_to" }) // they fail, and the DC chooses another node
-		return
+		if want = n.unchanged(stored); want.Unguarded == stored.Unguarded && stored.Incarnation == n.cfg.Incarnation {
+			return
+		}
 	}
 	p.serial = max(p.serial, stored.Serial) + 1
 	want.Serial, want.Incarnation, want.View = p.serial, n.cfg.Incarnation, n.view.Instance.Number
@@ -148,6 +150,15 @@ func (n *Node) publish() {
 	n.Edits.Edit(now, n.host.NewID(), publication{Node: n.self, Terms: want}.encode(), func(code int, text string) {
 		n.host.Later(func() { n.published(&want, code, text) })
 	})
+}
+
+// unchanged returns terms that keep the stored deadlines, and tell the other members why.
+func (n *Node) unchanged(stored exclusion.Terms) exclusion.Terms {
+	if stored.Incarnation != n.cfg.Incarnation {
+		stored = exclusion.Terms{Mode: stored.Mode, Holds: stored.Holds, ByStop: stored.ByStop}
+	}
+	stored.Unguarded = n.unguarded()
+	return stored
 }
 
 // published takes the outcome of a publication.

@@ -56,7 +56,11 @@ func (n *Node) checkRecording() {
 // unguarded says why the guard of this node may not stop all that it should, or returns "".
 func (n *Node) unguarded() string {
 	if err := cmp.Or(n.unrecorded, n.pub.guardErr); err != nil {
-		return fmt.Sprintf("%s cannot record its resources for its guard, and starts none (%v); make room there, then run crm_resource --cleanup", n.self, err)
+		stale := ""
+		if n.pub.guardErr != nil {
+			stale = "; its deadlines stay as they were, even if maintenance begins or ends"
+		}
+		return fmt.Sprintf("%s cannot record its resources for its guard, and starts none (%v)%s; make room there, then run crm_resource --cleanup", n.self, err, stale)
 	}
 	return n.mounts.unordered(n.rules)
 }
