@@ -194,7 +194,9 @@ func (a *action) clearBecause(flag uint32, by *action) {
 
 // activeOn reports whether what runs on a node counts as active there: not what is
 // managed and was on a node that is safely down.
-func (r *resource) activeOn(n *node) bool { return n.unclean || n.online || !r.is(rManaged) }
+func (r *resource) activeOn(n *node) bool {
+	return n.unclean || n.online || !r.is(rManaged) || n.state.Get(UnreleasedAttribute) != ""
+}
 
 // active reports whether a resource is active; all asks it of every child.
 func (r *resource) active(all bool) bool {

@@ -49,3 +49,23 @@ func TestUnknownResourcesAreListed(t *testing.T) {
 		}
 	}
 }
+
+// A node whose daemon was stopped in maintenance is not unclean, and still runs what it ran.
+func TestResourceOfANodeThatLeftIsListedAsActive(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes><resources>
+<group id="g"><primitive id="db" class="ocf" provider="test" type="x"/></group></resources><constraints/></configuration><status>
+<node_state id="1" uname="n1" in_ccm="false" crmd="offline" join="down" expected="down" `+UnreleasedAttribute+`="true"><lrm id="1"><lrm_resources>
+<lrm_resource id="db" class="ocf" provider="test" type="x"><lrm_rsc_op id="db_last_0" operation="start" interval="0" call-id="1" rc-code="0" op-status="0" transition-key="1:1:0:x"/></lrm_resource>
+</lrm_resources></lrm></node_state></status></cib>`), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := Schedule(root, time.Unix(1_000_000, 0), Options{StatusOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b strings.Builder
+	if res.ResourceList(&b, ListOptions{}); !strings.Contains(b.String(), "Started n1") {
+		t.Errorf("active resources:\n%s", &b)
+	}
+}

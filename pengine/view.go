@@ -285,7 +285,7 @@ func (r Resource) LockedTo() Node {
 // ActiveOn tells whether what runs on a node counts as active there: not what is managed
 // and was on a node that is safely down.
 func (r Resource) ActiveOn(n Node) bool {
-	return r.r.activeOn(n.n) || n.n.state.Get(UnreleasedAttribute) != ""
+	return r.r.activeOn(n.n)
 }
 
 // Listed are the nodes on which it, or anything in it, is active, in the order in which

@@ -101,3 +101,30 @@ func TestWordsOfStandby(t *testing.T) {
 		}
 	}
 }
+
+func TestInterruptedStandbyEnds(t *testing.T) {
+	for name, story := range map[string]func(n *node){
+		"the target fails during the stop": func(n *node) {
+			n.runs("stop web_10_0_0_1")
+			n.view("a")
+			n.Tick(n.now)
+			n.runs("start web_10_0_0_1")
+		},
+		"the target fails before the stop": func(n *node) {
+			n.view("a")
+			n.Tick(n.now)
+		},
+		"the target cannot run the line": func(n *node) { n.runs("stop web_10_0_0_1", "start web_10_0_0_1") },
+	} {
+		n := newNode(t, plan(t, lines, hacf.FailbackOff, false), false)
+		n.view("a", "b")
+		n.runs("start IPaddr_10_0_0_1", "start web_10_0_0_1")
+		n.Standby(n.now, "all")
+		if n.hears(t, message{Kind: msgReady}); len(n.Attributes()) != 1 {
+			t.Fatalf("attributes of a standby: %v", n.Attributes())
+		}
+		if story(n); len(n.Attributes()) > 0 || n.standby != nil {
+			t.Errorf("%s: attributes %v, request %+v", name, n.Attributes(), n.standby)
+		}
+	}
+}

@@ -11,13 +11,14 @@ import (
 
 // acquiring says that a line is taken, at its first resource.
 func (m *Machine) acquiring(l *Line) {
-	delete(m.losing, l.ID)
-	if m.touched(l) || m.gained[l.ID] != "" {
+	begun := m.touched(l) || m.gained[l.ID] != ""
+	if !begun || m.losing[l.ID] { // also if only a part of it had stopped
+		m.keep(l.ID)
+		m.cameBack(l.ID)
+	}
+	if delete(m.losing, l.ID); begun {
 		return
 	}
-	m.unset(StandbyAttribute(l.ID)) // it is this node's again
-	delete(m.stood, l.ID)
-	m.cameBack(l.ID)
 	from := m.owner(l)
 	p := m.peers[from]
 	scope := m.taking[l.ID]

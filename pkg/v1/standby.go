@@ -167,6 +167,12 @@ func (m *Machine) standbyProgress() {
 	m.info("Other node completed standby takeover of %s resources.", s.scope)
 }
 
+// keep makes a line this node's again. A standby that stayed in force would move it when the next node returns.
+func (m *Machine) keep(id string) {
+	m.unset(StandbyAttribute(id))
+	delete(m.stood, id)
+}
+
 // cameBack ends a standby one of whose lines starts here again, as after a failed start on the other node.
 func (m *Machine) cameBack(id string) {
 	if s := m.standby; s != nil && s.granted && s.lines[id] {
@@ -183,6 +189,11 @@ func (m *Machine) standbyTimeout() {
 		m.warn("No reply to standby request.  Standby request cancelled.")
 		m.standby = nil
 	case len(m.members()) == 0 || m.now.Sub(s.begun) > standbyBound:
+		for i := range m.cfg.Plan.Lines {
+			if l := &m.cfg.Plan.Lines[i]; s.lines[l.ID] && m.holds(l) && !m.losing[l.ID] {
+				m.keep(l.ID)
+			}
+		}
 		m.standby = nil
 	}
 }
