@@ -91,6 +91,12 @@ func (m *Machine) migratedElsewhere(source *nodeStatus, msg *message, action int
 	})
 }
 
+// probedTarget reports whether a result is that of a probe on the target of an unfinished migration. The plan
+// was made as if the guest still ran on the source, so even the expected "not running" calls for a new one.
+func (m *Machine) probedTarget(target *nodeStatus, msg *message) bool {
+	return msg.cleanProbe() && m.begunMigration(msg.Resource, target.uname) != ""
+}
+
 // exemptFromAbort lets the rest of a migration follow a successful migrate_to even in an aborted
 // transition. If the resource is wanted elsewhere by then, half a migration would cost it a restart.
 func exemptFromAbort(g *pengine.Graph) {
