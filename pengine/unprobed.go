@@ -18,7 +18,8 @@ func (s *scheduler) startsBesideUnknown(a *action) bool {
 	return false
 }
 
-// onlyFailedProbe reports whether a resource, or a part of it, is unmanaged and its last result on a node is a failed probe.
+// onlyFailedProbe reports whether a resource, or a part of it, is unmanaged and its last result on a node is a failed probe,
+// or a failed monitor that has followed one.
 func (s *scheduler) onlyFailedProbe(r *resource, n *node) bool {
 	if !r.isPrimitive() {
 		return slices.ContainsFunc(r.children, func(c *resource) bool { return s.onlyFailedProbe(c, n) })
@@ -26,11 +27,17 @@ func (s *scheduler) onlyFailedProbe(r *resource, n *node) bool {
 	if r.is(rManaged) || !r.is(rFailed) || !slices.Contains(r.running, n) {
 		return false
 	}
+	runs := func(h *opEntry) bool {
+		return h.task != tStop && slices.Contains([]int{rcOK, rcRunningPromoted, rcDegraded, rcDegradedPromoted}, h.rc)
+	}
 	var last *opEntry
+	seenRunning := false
 	for _, op := range s.historyOf(n, r.historyID()).All("lrm_rsc_op") {
-		if h := readOp(op); h.status != stPending && (last == nil || h.callID > last.callID) {
-			last = h
+		if h := readOp(op); h.status != stPending {
+			if seenRunning = seenRunning || runs(h); last == nil || h.callID > last.callID {
+				last = h
+			}
 		}
 	}
-	return last != nil && last.probe() && !slices.Contains([]int{rcOK, rcRunningPromoted, rcDegraded, rcDegradedPromoted}, last.rc)
+	return last != nil && !runs(last) && (last.probe() || last.task == tMonitor && !seenRunning)
 }
