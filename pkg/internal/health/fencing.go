@@ -108,7 +108,7 @@ func (a *assessment) fenceable(conf *devices.Config, notListed map[[2]string]boo
 				a.unfenceable[name] += ", because its device " + device + " was stopped (target-role=Stopped)"
 				remedy = "quorate resource start " + device
 			}
-			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, nothing takes over", remedy)
+			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, a takeover rests on its own deadline or needs a confirmation", remedy)
 		} else if device, none := drop(nobodyMayUse(false)); none {
 			a.unfenceable[name] = fmt.Sprintf("fence device %s is banned from every node but its target %s (%s)", device, name, strings.Join(bansOf(a.res.Find(device), name), ", "))
 			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if that fails, nothing takes over", "allow "+device+" on another node; quorate why "+device+" names the constraints")
