@@ -1,11 +1,14 @@
 package campaign
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 // The campaign in small, on a computer of any speed that may do other things:
@@ -61,5 +64,20 @@ func buildProgram(t *testing.T) string {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
+	dropFromCache(t, binary)
 	return binary
+}
+
+// dropFromCache has a program read from its disk, as after a boot. The kernel maps a file that was
+// just written in larger pieces, which adds up to 12 MB that the program never uses to its resident memory.
+func dropFromCache(t *testing.T, program string) {
+	t.Helper()
+	f, err := os.Open(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if err := errors.Join(f.Sync(), unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED)); err != nil {
+		t.Fatal(err)
+	}
 }
