@@ -19,6 +19,8 @@ type daemon struct {
 	inc uint64
 	// born is when it started.
 	born int64
+	// overdue is what became due while it hung or was frozen, oldest first.
+	overdue []func()
 
 	// The runner.
 	m        *agree.Machine

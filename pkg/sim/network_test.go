@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -57,5 +58,26 @@ func TestSessionsKeepTheOrder(t *testing.T) {
 				t.Fatalf("seed %d, class %d: %d of %d messages arrive", seed, class, len(got[class]), sent[class])
 			}
 		}
+	}
+}
+
+// What waits for a daemon keeps its order when a freeze outlasts a hang.
+func TestPausedDaemonKeepsTheOrder(t *testing.T) {
+	s, err := newSim(NewScenario(2, time.Minute), Options{Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const second = int64(time.Second)
+	n := s.nodes[0]
+	n.d, n.hung = new(daemon), 5*second
+	s.at(2*second, func() { n.still, n.frozen = true, 8*second })
+	s.at(8*second, func() { n.still = false })
+	var got []int64
+	for _, at := range []int64{1, 3, 4, 6} {
+		n.daemonAfter(n.d, at*second, func() { got = append(got, at) })
+	}
+	s.run(10 * second)
+	if !slices.Equal(got, []int64{1, 3, 4, 6}) {
+		t.Errorf("order: %v", got)
 	}
 }

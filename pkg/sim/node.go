@@ -87,17 +87,30 @@ func (n *node) machineAfter(delay int64, f func()) {
 // daemonAfter runs f after a delay in this life of the daemon, and not while it
 // does not run.
 func (n *node) daemonAfter(d *daemon, delay int64, f func()) {
-	var g func()
-	g = func() {
+	n.s.at(delay, func() {
 		switch {
 		case n.d != d:
 		case n.still || n.hung > n.s.now:
-			n.s.at(max(n.frozen, n.hung)-n.s.now, g)
+			d.overdue = append(d.overdue, f)
+			n.runOverdue(d)
 		default:
 			f()
 		}
+	})
+}
+
+// runOverdue runs the oldest overdue function once the daemon runs again. Taking the
+// oldest keeps a session's messages in order when a second fault prolongs the pause.
+func (n *node) runOverdue(d *daemon) {
+	switch {
+	case n.d != d:
+	case n.still || n.hung > n.s.now:
+		n.s.at(max(n.frozen, n.hung)-n.s.now, func() { n.runOverdue(d) })
+	default:
+		f := d.overdue[0]
+		d.overdue = d.overdue[1:]
+		f()
 	}
-	n.s.at(delay, g)
 }
 
 // atLocal is daemonAfter for a time of the node's own clock, never before it: a
