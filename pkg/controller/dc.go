@@ -294,7 +294,7 @@ func (m *Machine) fromMember(from string, msg *message) {
 	case msgUnlock:
 		m.release(msg.Resource, msg.Node, from)
 	case msgResult:
-		n.ownStops = max(n.ownStops, msg.OwnStops)
+		n.countOwnStops(msg)
 		m.result(n, msg)
 	}
 }

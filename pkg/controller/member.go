@@ -33,7 +33,7 @@ func (m *Machine) obey(msg *message) {
 		for _, k := range slices.Sorted(maps.Keys(m.uncounted)) {
 			// The history goes with it as it is now: what was so then may be over.
 			again := *m.uncounted[k]
-			again.Resources, again.OwnStops = m.resourceText(again.Resource), m.ownStops
+			again.Resources = m.resourceText(again.Resource)
 			m.send(m.view.DC, &again)
 		}
 		if m.leaving {
@@ -166,19 +166,6 @@ func (m *Machine) endFlight(key string) {
 	}
 }
 
-// tellOwnStops makes sure that the DC knows what has been stopped here: a report
-// made without quorum was not sent.
-func (m *Machine) tellOwnStops() {
-	if m.toldStops == m.ownStops {
-		return
-	}
-	m.toldStops = m.ownStops
-	for _, n := range m.hist.names() {
-		m.send(m.view.DC, &message{Kind: msgResult, Resource: n, TransitionKey: "stopped",
-			OpKey: lrm.OpKey(n, "stop", 0), OwnStops: m.ownStops, Resources: m.resourceText(n)})
-	}
-}
-
 // resourceText returns what this node knows of a resource as an lrm_resource
 // element, what is in flight included, or nothing.
 func (m *Machine) resourceText(resource string) []string {
@@ -228,7 +215,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	r.CallID += m.callsBefore
 	m.endFlight(r.Op.TransitionKey)
 	own := r.Op.TransitionKey == ""
-	if own && (r.Op.Name == "stop" || r.Op.Name == "demote" || r.Op.Name == "monitor") {
+	if own && countsAsStop(r.Op.Name) {
 		m.ownStops++
 	}
 	e := m.hist.inOrder(m.markSingle(r, record(m.cfg.Self, r)))
@@ -301,7 +288,7 @@ func (m *Machine) Refused(now time.Time, op *lrm.Op, reason string) {
 	m.warn("crmd", "%s refused: %s", op.Key(), reason)
 	if m.view.Quorum {
 		m.send(m.view.DC, &message{Kind: msgResult, TransitionKey: op.TransitionKey,
-			OpKey: op.Key(), Resource: op.Resource, Resources: m.resourceText(op.Resource), Refused: reason})
+			OpKey: op.Key(), Resource: op.Resource, Resources: m.resourceText(op.Resource), Refused: reason, OwnStops: m.toldStops})
 	}
 }
 

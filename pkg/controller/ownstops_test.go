@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -126,5 +127,60 @@ func TestCommandsOlderThanTheNodesOwnStops(t *testing.T) {
 		if executed == c.refused {
 			t.Errorf("%s with interval %d is executed: %v", c.name, c.interval, executed)
 		}
+	}
+}
+
+// The report that the file system has stopped is lost. No later message may make the DC
+// believe that it knows of that stop before it has the file system's history.
+func TestLostStopIsNotCountedAsKnown(t *testing.T) {
+	for name, c := range map[string]struct{ stops, lost []string }{
+		"the repeated reports are slow": {[]string{"ip", "httpd", "store"}, []string{"httpd", "store"}},
+		"a later stop is reported":      {[]string{"store", "httpd"}, []string{"store"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "n1", "n2", "n3")
+			w.view("n2", "n1", "n3")
+			w.pass(time.Second)
+			w.configure("</resources>", strings.Replace(pairCIB, `"fs"`, `"store"`, 1),
+				"</constraints>", `<rsc_location id="l2" rsc="web" node="n1" score="200"/></constraints>`)
+			w.pass(2 * time.Second)
+			w.want("httpd", "n1")
+			n, began := w.nodes["n1"], len(w.starts)
+
+			var late []Send
+			repeated := 0
+			w.hold = func(from string, s Send) bool {
+				if from != "n1" {
+					return false
+				}
+				if s.msg.TransitionKey == toldAgainKey {
+					repeated++
+				}
+				if repeated > 1 {
+					late = append(late, s)
+				}
+				return repeated > 1 || s.msg.TransitionKey == ownKey && slices.Contains(c.lost, s.msg.Resource)
+			}
+			for _, rsc := range c.stops {
+				op := n.ops[rsc+"_start_0"]
+				op.Name, op.TransitionKey = "stop", ""
+				delete(n.running, rsc)
+				n.calls++
+				n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+			}
+			w.pass(time.Second)
+			if got := w.starts[began:]; len(got) > 0 {
+				t.Fatalf("started while the DC took the file system for mounted: %v", got)
+			}
+			w.hold = nil
+			for _, s := range late {
+				w.effect(n, s)
+			}
+			w.pass(3 * time.Second)
+			got := slices.DeleteFunc(w.starts[began:], func(s string) bool { return s == "ip n1" })
+			if !slices.Equal(got, []string{"store n1", "httpd n1"}) {
+				t.Errorf("started: %v", got)
+			}
+		})
 	}
 }
