@@ -97,7 +97,7 @@ func (m *Machine) takeStatus(msg *message) {
 		return // our own broadcast
 	}
 	if msg.Whole {
-		m.shown, m.unread, m.lastStatus = map[string]*cib.Element{}, nil, nil
+		m.shown, m.unread, m.lastStatus, m.informed = map[string]*cib.Element{}, nil, nil, true
 	} else if len(msg.Deltas) > 0 && msg.Serial != m.shownSerial+1 {
 		m.send(m.view.DC, &message{Kind: msgStatusLost})
 		return

@@ -368,7 +368,7 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 	m.refreshed()
 	m.tickets, m.noTickets = m.tickets || d.tickets, d.noTickets
 	m.forgetTickets()
-	m.lastStatus = nil
+	m.lastStatus, m.informed = nil, true
 	m.broadcastJoin()
 	m.want("members joined")
 }

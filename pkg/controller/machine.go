@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"sort"
 	"time"
 
@@ -79,6 +80,8 @@ type Machine struct {
 	shown map[string]*cib.Element // node_state by name, as the DC told
 	// lastStatus is the same as this node last had it as the DC; nil once it knows a newer one.
 	lastStatus map[string]*cib.Element
+	// informed tells that this node has had the status of all members, and has missed no view since.
+	informed bool
 	digests    map[string]digestCache // by node
 	// unread are those that came since anybody looked, as text.
 	unread []*message
@@ -205,6 +208,9 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 	old := m.view
 	m.view = v
 	m.noteAbsence(v)
+	if same := v.Instance == old.Instance; v.Quorum && (same && !old.Quorum || !same && m.newcomer(m.cfg.Self)) {
+		m.informed = false
+	}
 	if v.Instance != old.Instance {
 		m.round, m.handingOver, m.admitted = 0, "", false
 	}
@@ -395,7 +401,7 @@ func (m *Machine) Tick(now time.Time) {
 func (m *Machine) Document() *cib.Element {
 	ids := m.read().ids
 	if m.dc != nil {
-		return Compose(m.counted(), m.dc.elements(), true, m.dc.idOf(m.cfg.Self)).
+		return Compose(m.counted(), m.dcStates(), true, m.dc.idOf(m.cfg.Self)).
 			WithAttr("num_updates", fmt.Sprint(m.dc.numUpdates))
 	}
 	names := make([]string, 0, len(m.shown))
@@ -406,16 +412,21 @@ func (m *Machine) Document() *cib.Element {
 	if known[m.cfg.Self] == nil {
 		names = append(names, m.cfg.Self)
 	}
+	joining := m.view.Quorum && !m.informed
+	for _, mem := range m.view.Members {
+		if joining && !slices.Contains(names, mem.Name) {
+			names = append(names, mem.Name)
+		}
+	}
 	sort.Strings(names)
 	var nodes []*cib.Element
 	for _, n := range names {
 		e := known[n]
 		switch {
-		case n == m.cfg.Self && !m.view.Quorum:
-			s := newNodeStatus(n, idOr(ids, n, m.cfg.UUID))
-			s.member, s.online, s.leaving = true, true, m.leaving
-			s.attrs, s.hist = m.attrs, m.hist
-			e = s.element()
+		case n == m.cfg.Self && (joining || !m.view.Quorum):
+			e = m.ownState()
+		case joining && m.view.Has(n):
+			e = m.unreportedState(n)
 		case e == nil:
 			continue
 		case !m.view.Has(n):

@@ -1,0 +1,51 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// The DC gathers the status anew in each view. A member that has not answered yet must
+// not look as if it ran nothing, because commands take that for proof of a stop.
+
+// dcStates returns the node_state elements that the DC shows. Until all members have answered,
+// it shows them as they were in the view before, like every other member.
+func (m *Machine) dcStates() []*cib.Element {
+	states := m.dc.elements()
+	if len(m.dc.waiting) == 0 {
+		return states
+	}
+	known := m.knownStatus()
+	for i, e := range states {
+		switch name := e.Get("uname"); {
+		case m.view.Has(name) && m.informed && known[name] != nil:
+			states[i] = known[name]
+		case m.dc.waiting[name] && name == m.cfg.Self:
+			states[i] = m.ownState()
+		case m.dc.waiting[name]:
+			states[i] = m.unreportedState(name)
+		}
+	}
+	return states
+}
+
+// ownState is the state of this node by its own records.
+func (m *Machine) ownState() *cib.Element {
+	s := newNodeStatus(m.cfg.Self, idOr(m.read().ids, m.cfg.Self, m.cfg.UUID))
+	s.member, s.online, s.leaving = true, true, m.leaving
+	s.attrs, s.hist = m.attrs, m.hist
+	return s.element()
+}
+
+// unreportedState is the state of a member of which this node knows nothing recent: it may run anything.
+func (m *Machine) unreportedState(name string) *cib.Element {
+	s := newNodeStatus(name, idOr(m.read().ids, name, name))
+	if m.rules != nil {
+		for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
+			s.unreleased = append(s.unreleased, unknown(id))
+		}
+	}
+	return s.element()
+}
