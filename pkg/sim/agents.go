@@ -87,6 +87,11 @@ func (i *instance) busy() bool {
 	return i.active || i.op != nil && activates(i.op.exec.Op().Name) && i.op.begun
 }
 
+// mayBePromoted reports whether the instance is promoted, or its promotion has begun.
+func (i *instance) mayBePromoted() bool {
+	return i.promoted || i.op != nil && i.op.exec.Op().Name == "promote" && i.op.begun
+}
+
 // elsewhere reports whether the resource is also active on another node, or about to be, and must not.
 func (i *instance) elsewhere() bool {
 	return !i.rsc.shared && slices.ContainsFunc(i.n.s.nodes, func(x *node) bool { return x != i.n && x.res[i.rsc.name].busy() })
@@ -361,7 +366,7 @@ func (o *operation) done(timeout bool) {
 		case fails:
 			r.RC = lrm.ErrGeneric
 		case i.rogue: // a second owner that the lie has caused is excused until one of them stops
-			i.rogue = i.elsewhere() || i.promoted && slices.ContainsFunc(i.n.s.nodes, func(x *node) bool { return x != i.n && x.res[i.rsc.name].promoted })
+			i.rogue = i.elsewhere() || i.promoted && slices.ContainsFunc(i.n.s.nodes, func(x *node) bool { return x != i.n && x.res[i.rsc.name].mayBePromoted() })
 		}
 	case fails, op.Name == "migrate_to" && !o.moved, op.Name == "migrate_from" && !i.active:
 		r.RC = lrm.ErrGeneric
