@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Process is a program that runs in a node.
@@ -62,7 +64,7 @@ func (n *Node) Exec(ctx context.Context, argv ...string) (Result, error) {
 	read := func(f *os.File) chan output {
 		c := make(chan output, 1)
 		go func() {
-			b, err := io.ReadAll(f)
+			b, err := readOutput(f)
 			c <- output{b, err}
 		}()
 		return c
@@ -87,6 +89,27 @@ func (n *Node) Exec(ctx context.Context, argv ...string) (Result, error) {
 		err = fmt.Errorf("node %s: %s: %w", n.spec.Name, argv[0], err)
 	}
 	return res, err
+}
+
+// readOutput reads a pipe to its end or deadline. A deadline also fails the read of what is
+// in the pipe already, which a reader on a busy machine may not have taken in time.
+func readOutput(f *os.File) ([]byte, error) {
+	b, err := io.ReadAll(f)
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		return b, err
+	}
+	conn, err := f.SyscallConn()
+	if err != nil {
+		return b, err
+	}
+	err = conn.Control(func(fd uintptr) {
+		if unread, _ := unix.IoctlGetInt(int(fd), unix.TIOCINQ); unread > 0 {
+			rest := make([]byte, unread)
+			n, _ := unix.Read(int(fd), rest)
+			b = append(b, rest[:max(n, 0)]...)
+		}
+	})
+	return b, err
 }
 
 // Start runs a program in the background of the node. Its output is appended
