@@ -39,13 +39,23 @@ func (m *Machine) ownState() *cib.Element {
 	return s.element()
 }
 
-// unreportedState is the state of a member of which this node knows nothing recent: it may run anything.
+// unreportedState is the state of a node of which this node knows nothing recent: it may run anything.
 func (m *Machine) unreportedState(name string) *cib.Element {
 	s := newNodeStatus(name, idOr(m.read().ids, name, name))
 	if m.rules != nil {
 		for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
 			s.unreleased = append(s.unreleased, unknown(id))
 		}
+		m.addHeld(s)
 	}
 	return s.element()
+}
+
+// unreported names the nodes that may run something, for a member that has no status yet.
+func (m *Machine) unreported() []string {
+	names := slices.DeleteFunc(slices.Clone(m.view.Lost), m.isDown)
+	for _, mem := range m.view.Members {
+		names = append(names, mem.Name)
+	}
+	return names
 }

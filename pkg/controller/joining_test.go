@@ -48,3 +48,30 @@ func TestStatusWhileAMemberHasNotJoined(t *testing.T) {
 		})
 	}
 }
+
+func TestRestartedMemberKnowsNothingOfALostNode(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("ip", "n1")
+	w.boot("n3")
+	w.publish(exclusion.Terms{})
+	w.hold = func(from string, s Send) bool { return from == "n3" && s.msg.Kind == msgJoinRequest }
+	w.crash("n1", "n2", "n3")
+	if got := w.shown("n3", "ip").status; got != "unknown; may still run on n1, n2" {
+		t.Error(got)
+	}
+}
+
+// The terms of a node tell what it may run, also of a resource that has been disabled since.
+func TestDisabledResourceOfAMemberThatHasNotJoined(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.configure(`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"><meta_attributes id="db-m">
+<nvpair id="db-r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`)
+	w.boot("n2")
+	w.publish(exclusion.Terms{Holds: map[string]time.Duration{"db": time.Hour}})
+	w.silenceN1()
+	w.view("n2", "n1", "n3")
+	if got := w.shown("n2", "db").status; got != "disabled; may still run on n1" {
+		t.Error(got)
+	}
+}

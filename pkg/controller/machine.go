@@ -82,7 +82,7 @@ type Machine struct {
 	lastStatus map[string]*cib.Element
 	// informed tells that this node has had the status of all members, and has missed no view since.
 	informed bool
-	digests    map[string]digestCache // by node
+	digests  map[string]digestCache // by node
 	// unread are those that came since anybody looked, as text.
 	unread []*message
 	future []heldMessage // messages of a view not installed here yet
@@ -413,19 +413,20 @@ func (m *Machine) Document() *cib.Element {
 		names = append(names, m.cfg.Self)
 	}
 	joining := m.view.Quorum && !m.informed
-	for _, mem := range m.view.Members {
-		if joining && !slices.Contains(names, mem.Name) {
-			names = append(names, mem.Name)
-		}
+	var unreported []string
+	if joining {
+		unreported = m.unreported()
 	}
+	names = append(names, unreported...)
 	sort.Strings(names)
+	names = slices.Compact(names)
 	var nodes []*cib.Element
 	for _, n := range names {
 		e := known[n]
 		switch {
 		case n == m.cfg.Self && (joining || !m.view.Quorum):
 			e = m.ownState()
-		case joining && m.view.Has(n):
+		case slices.Contains(unreported, n):
 			e = m.unreportedState(n)
 		case e == nil:
 			continue

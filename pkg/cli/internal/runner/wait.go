@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/plain"
@@ -89,7 +90,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 				ops = append(ops, op.String())
 			}
 			ops = append(ops, lostStops(res, ids)...)
-			ops = append(ops, doubtedStops(res, p.Stops)...)
+			ops = append(ops, doubtedStops(res, p.Stops, p.Vacates)...)
 			for id, wait := range res.Postponed() {
 				if ids[id] || id == p.Subject {
 					ops = append(ops, wait.For+" on "+wait.Node)
@@ -99,6 +100,13 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		}
 		if !p.Arrived(root, before, failures) {
 			ops = append(ops, "the change to reach this node")
+		}
+		if len(ops) == 0 {
+			st, err := c.Status(ctx)
+			if err != nil {
+				return nil, fmt.Errorf("the change is stored, but its outcome is unknown: %w", err)
+			}
+			ops = unjoined(st)
 		}
 		switch quiet++; {
 		case len(ops) == 0:
@@ -141,10 +149,11 @@ func lostStops(res *pengine.Result, ids map[string]bool) (ops []string) {
 }
 
 // doubtedStops returns the proofs that lost nodes owe because the DC does not know whether they run
-// a part of the resource. The status does not show that doubt once the resource is disabled.
-func doubtedStops(res *pengine.Result, id string) (ops []string) {
+// a part of the resource, or anything if they are to be vacated. The status does not show that doubt
+// once the resource is disabled.
+func doubtedStops(res *pengine.Result, id string, vacates func(node string) bool) (ops []string) {
 	for _, n := range res.Nodes() {
-		if id == "" || n.Online() || !n.Unclean() {
+		if id == "" && !vacates(n.Name()) || n.Online() || !n.Unclean() {
 			continue
 		}
 		unknown := map[string]bool{}
@@ -152,12 +161,21 @@ func doubtedStops(res *pengine.Result, id string) (ops []string) {
 			unknown[e.ID()] = e.Get(pengine.UnreleasedAttribute) != ""
 		}
 		for _, instances := range health.Primitives(res) {
-			if x := instances[0].XMLID(); unknown[x] && health.Describe(instances).Within(id) {
+			if x := instances[0].XMLID(); unknown[x] && (vacates(n.Name()) || health.Describe(instances).Within(id)) {
 				ops = append(ops, fmt.Sprintf("proof that %s does not run on %s, which is lost", x, n.Name()))
 			}
 		}
 	}
 	return ops
+}
+
+// unjoined returns a line while the DC gathers the members' reports: the status is not current until then.
+func unjoined(st *client.Status) []string {
+	gathering := []controller.State{controller.PendingState, controller.Election, controller.Integration}
+	if st.View.Quorum && slices.Contains(gathering, controller.State(st.State)) {
+		return []string{"all members to report what they run"}
+	}
+	return nil
 }
 
 // startsShow is a little longer than the DC takes to show a start that is under way.
