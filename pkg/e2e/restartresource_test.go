@@ -31,6 +31,35 @@ func TestStopThatIsUndoneFails(t *testing.T) {
 quorate resource start slow --no-wait; rm /run/slow; wait $!`, "another command has undone this")
 }
 
+// The status shows a start only after its first second.
+func TestStopWaitsForAStartThatHasJustBegun(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner = "litsha21"
+	c.write(owner, "/etc/ha.d/resource.d/slow", `#!/bin/sh
+case $1 in
+start) touch /run/slow; while [ -e /run/held ]; do sleep 0.1; done;;
+stop) rm -f /run/slow;;
+status) [ -e /run/slow ] && echo running || echo stopped;;
+esac
+`, 0o755)
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", "litsha22", "--avoid", "litsha23", "--op", "start.timeout=10m", "--force")
+	c.ok(owner, "quorate", "resource", "stop", "slow")
+	c.expectExit(owner, 124, `touch /run/held; quorate resource start slow --no-wait; until [ -e /run/slow ]; do sleep 0.01; done
+quorate resource stop slow --timeout 3s`, "still waiting for start slow on "+owner)
+	c.ok(owner, "sh", "-ec", "rm /run/held; quorate resource stop slow; [ ! -e /run/slow ]")
+}
+
+func TestStandbyThatIsUndoneFails(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner = "litsha21"
+	c.write(owner, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", "litsha22", "--avoid", "litsha23", "--op", "stop.timeout=10m", "--force")
+	c.expectExit(owner, 1, `quorate node standby & until [ -e /run/stopping ]; do sleep 0.1; done
+quorate node online --no-wait; rm /run/slow; wait $!`, "another command has undone this")
+}
+
 func TestStandbyFailsWithTheStopOfACloneInstance(t *testing.T) {
 	t.Parallel()
 	c := operatedCluster(t)

@@ -160,7 +160,8 @@ func newRemove(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "remove NAME", Short: "stop and remove it, with its constraints", Args: cobra.ExactArgs(1),
 		Long: `remove stops a resource while its order and timeouts still apply, and then removes
 it. It always waits for the stop. If that would stop other resources too, it needs
---force; they start again afterwards.`}
+--force; they start again afterwards. With --force it also removes a resource whose
+stop fails or does not end within --timeout.`}
 	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		if err := r.Permitted(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.Removal(root, args[0]) }); err != nil {
 			return err

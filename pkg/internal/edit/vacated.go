@@ -39,11 +39,3 @@ func (c *Change) Incoming(res *pengine.Result) (ops []Operation) {
 	}
 	return ops
 }
-
-// ExpectsOccupants reports whether a plan brings a resource to the node that the change vacates.
-// That may have begun, although the status does not show it yet.
-func (c *Change) ExpectsOccupants(res *pengine.Result) bool {
-	return slices.ContainsFunc(res.Graph.Actions, func(a *pengine.GraphAction) bool {
-		return c.Vacates(a.Node) && (a.Operation == "start" || a.Operation == "migrate_from")
-	})
-}

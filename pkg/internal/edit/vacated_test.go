@@ -14,12 +14,12 @@ func TestStandbyConcernsAnIncomingMigration(t *testing.T) {
 		pending = `<transient_attributes id="2"><instance_attributes id="t"><nvpair id="i" name="#incoming-vm" value="ocf:test:vm"/></instance_attributes></transient_attributes>`
 	)
 	for _, tc := range []struct {
-		name, shown, node  string
-		occupied, expected bool
+		name, shown, node string
+		occupied          bool
 	}{
-		{"target", pending, "b", true, true},
-		{"target, before the status shows it", "", "b", false, true},
-		{"bystander", pending, "c", false, false},
+		{"target", pending, "b", true},
+		{"target, before the status shows it", "", "b", false},
+		{"bystander", pending, "c", false},
 	} {
 		root, err := cib.Parse([]byte(`<cib have-quorum="1" validate-with="pacemaker-3.9"><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
@@ -40,8 +40,8 @@ func TestStandbyConcernsAnIncomingMigration(t *testing.T) {
 		if err := p.nodeMode(tc.node, Standby); err != nil {
 			t.Fatal(err)
 		}
-		if occupied, expected := p.Concerned(before)["vm"], p.ExpectsOccupants(before); occupied != tc.occupied || expected != tc.expected {
-			t.Errorf("%s: occupied %v, expected %v", tc.name, occupied, expected)
+		if occupied := p.Concerned(before)["vm"]; occupied != tc.occupied {
+			t.Errorf("%s: occupied %v", tc.name, occupied)
 		}
 	}
 }

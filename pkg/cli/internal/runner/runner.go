@@ -52,7 +52,7 @@ func (r *Runner) Bind(f *pflag.FlagSet) {
 func (r *Runner) Do(ctx context.Context, req edit.Request) (*health.Report, error) {
 	work := func(root *cib.Element) (*edit.Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) }
 	report, err := r.Run(ctx, work)
-	if report != nil && req.Do == edit.Stop {
+	if report != nil && (req.Do == edit.Stop || req.Do == edit.Standby) {
 		err = cmp.Or(r.stillStored(ctx, work), err)
 	}
 	return report, err

@@ -45,9 +45,6 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 	journal := edit.NewJournal(p, ids)
 	fresh := map[health.Failure]bool{}
 	var failures map[string][]health.Failure
-	if p.ExpectsOccupants(initial) {
-		AwaitStarts(ctx, c)
-	}
 	for quiet := 0; quiet < settleLooks; {
 		look := time.Now()
 		root, err := c.Document(ctx)
@@ -100,6 +97,9 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		}
 		if !p.Arrived(root, before, failures) {
 			ops = append(ops, "the change to reach this node")
+		}
+		if len(ops) == 0 && look.Sub(begun) < startsShow { // a start that has just begun is not in the status yet
+			ops = busy(ctx, c)
 		}
 		if len(ops) == 0 {
 			st, err := c.Status(ctx)
