@@ -24,6 +24,8 @@ type LRM struct {
 	closeOnce sync.Once
 	// scripts tells that a script was executed.
 	scripts atomic.Bool
+	// reloadOwed tells that systemd still has drop-ins loaded whose files are gone.
+	reloadOwed atomic.Bool
 	// busSlowAt is when the system bus last took longer than busPatience.
 	busSlowAt atomic.Pointer[time.Time]
 	known     traitsCache

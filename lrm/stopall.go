@@ -103,7 +103,8 @@ func (l *LRM) step() {
 			l.post(func() { l.core.Forced(check, time.Now()) })
 		}()
 	}
-	if s := l.core.seq; len(l.stopping) > 0 && (s == nil || !slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done })) {
+	if s := l.core.seq; s == nil || !slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done }) {
+		l.reloadIfOwed()
 		for _, over := range l.stopping {
 			close(over)
 		}

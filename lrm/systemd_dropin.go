@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // Drop-ins apply in the order of their names, and ours must come after the override.conf
@@ -68,8 +69,8 @@ func (l *LRM) isTaken(unit string) bool {
 	return err == nil
 }
 
-// returnUnit takes back what takeUnit did.
-func (l *LRM) returnUnit(ctx context.Context, b *bus, unit string) error {
+// returnUnit takes back what takeUnit did. If hurried, it leaves the reload to [LRM.reloadIfOwed].
+func (l *LRM) returnUnit(ctx context.Context, b *bus, unit string, hurried bool) error {
 	dir, removed := filepath.Join(l.cfg.SystemdDir, unit+".d"), false
 	for _, name := range []string{dropInName, formerDropInName} {
 		err := os.Remove(filepath.Join(dir, name))
@@ -82,5 +83,24 @@ func (l *LRM) returnUnit(ctx context.Context, b *bus, unit string) error {
 		return nil
 	}
 	_ = os.Remove(dir) // stays while the administrator has files in it
+	if hurried {
+		l.reloadOwed.Store(true)
+		return nil
+	}
 	return b.reload(ctx)
+}
+
+// reloadIfOwed has systemd forget the drop-ins that stops with a deadline have removed. systemd answers
+// nothing during a reload, which can take seconds, so that must wait until all of them are done.
+func (l *LRM) reloadIfOwed() {
+	if !l.reloadOwed.Swap(false) {
+		return
+	}
+	go func() {
+		ctx, cancel := context.WithTimeout(l.open, time.Minute)
+		defer cancel()
+		if err := l.withSystemd(ctx, func(b *bus) error { return b.reload(ctx) }); err != nil {
+			l.cfg.Logger.Warn(fmt.Sprintf("stopped units may keep the cluster's settings until systemctl daemon-reload: %v", err))
+		}
+	}()
 }

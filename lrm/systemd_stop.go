@@ -31,10 +31,11 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 			l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
 		}
 	}
-	if isMountUnit(unit) && l.isTaken(unit) { // the job may still be waiting for other units
+	hurried := r.Op.hurried && !slices.ContainsFunc(clusterUnits, func(own string) bool { return b.hasJob(ctx, own) })
+	if !isMountUnit(unit) || !l.isTaken(unit) { // an earlier version has put the drop-in under the alias
+		warn(errors.Join(l.returnUnit(ctx, b, unit, hurried), l.returnUnit(ctx, b, unitName(r.Op.Type), hurried)))
+	} else if !hurried { // the job may still be waiting for other units
 		warn(l.setDropIn(ctx, b, unit, noLazyUnmount))
-	} else { // an earlier version has put the drop-in under the alias
-		warn(errors.Join(l.returnUnit(ctx, b, unit), l.returnUnit(ctx, b, unitName(r.Op.Type))))
 	}
 	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
 	if err == nil && r.RC != OK && l.stopTriggers(ctx, b, &r.Op, unit) {
@@ -48,7 +49,7 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		return r, err
 	}
 	if isMountUnit(unit) {
-		warn(l.returnUnit(ctx, b, unit))
+		warn(l.returnUnit(ctx, b, unit, r.Op.hurried))
 	}
 	units, err := b.withParts(ctx, unit)
 	for i := 0; err == nil && i < len(units); i++ {
