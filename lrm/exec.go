@@ -175,7 +175,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		if l.checkStop(ctx, &r, before); r.Succeeded() && real.Class != "ocf" {
 			l.removeHolds("*", holdName(op.Resource, "*"))
 		}
-		r.Unmounted = l.unmountedWith(op)
+		r.AlsoStopped = l.alsoStopped(&r)
 		if r.Succeeded() {
 			l.forgetSecrets(op.Resource)
 		}

@@ -40,7 +40,7 @@ func mountedBelow(inner, outer *Op) bool {
 	return inner.Mount != "" && strings.HasPrefix(directoryOf(inner), directoryOf(outer)+"/")
 }
 
-// unmountedWith returns [Result.Unmounted] for a stop.
+// unmountedWith returns the other active resources whose mounts a stop has taken with it.
 func (l *LRM) unmountedWith(stop *Op) (resources []string) {
 	if !isMount(stop) {
 		return nil

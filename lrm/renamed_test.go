@@ -74,7 +74,7 @@ func TestStopUnderAFormerNameTellsOfTheNewOne(t *testing.T) {
 	disk := fs
 	disk.Resource, disk.Name, fs.Name = "disk", "monitor", "stop"
 	r.do(disk)
-	if res := r.do(fs); !res.Succeeded() || !slices.Equal(res.Unmounted, []string{"disk"}) {
+	if res := r.do(fs); !res.Succeeded() || !slices.Equal(res.AlsoStopped, []string{"disk"}) {
 		t.Errorf("%+v", res)
 	}
 }

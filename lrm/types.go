@@ -161,8 +161,8 @@ type Result struct {
 	Refused bool
 	// Seen is what was observed after force, or after a stop.
 	Seen Observation
-	// Unmounted are the other active resources whose mounts the stop of a file system has taken with it.
-	Unmounted []string `json:"-"`
+	// AlsoStopped are the other active resources that a stop has probably ended too.
+	AlsoStopped []string `json:"-"`
 	// Tolerated tells that an [Op.Tolerant] probe has failed, although its code says otherwise.
 	Tolerated bool `json:"-"`
 	// unlaunched tells that no process of the agent was started, so none can have been killed.

@@ -290,9 +290,9 @@ func (d *Daemon) result(r *lrm.Result) {
 		d.alertResult(r)
 		d.wellAgain(r)
 	}
-	for _, id := range r.Unmounted {
-		if d.view.Quorum { // until its next monitor, its users would write to the node's own disk
-			d.log.Warn(fmt.Sprintf("%s was unmounted with %s, and is probed again", id, r.Op.Resource))
+	for _, id := range r.AlsoStopped {
+		if d.view.Quorum { // until its next monitor, the users of a file system would write to the node's own disk
+			d.log.Warn(fmt.Sprintf("%s may have stopped with %s, and is probed again", id, r.Op.Resource))
 			d.machine.Reprobe(time.Now(), id)
 		}
 	}

@@ -1,0 +1,36 @@
+package lrm
+
+import "maps"
+
+// alsoStopped returns [Result.AlsoStopped] for the result of a stop.
+func (l *LRM) alsoStopped(r *Result) (resources []string) {
+	if isMount(&r.Op) {
+		return l.unmountedWith(&r.Op)
+	}
+	if !r.Succeeded() {
+		return nil
+	}
+	for _, other := range l.journal.activeOps() {
+		if mistakenFor(other, &r.Op) {
+			resources = append(resources, other.Resource)
+		}
+	}
+	return resources
+}
+
+// mistakenFor reports whether the probe that has found one resource has probably seen another,
+// which was renamed or still had the parameters that the first has now.
+func mistakenFor(found, stopped *Op) bool {
+	if !probe(found) || base(found.Resource) == base(stopped.Resource) {
+		return false
+	}
+	if address := servedAddress(stopped); address.IsValid() {
+		return servedAddress(found) == address
+	}
+	if !sameAgent(found, stopped) || stopped.Class == "stonith" {
+		return false
+	}
+	// OCF agents without parameters, such as Dummy, often tell their resources apart by name.
+	params := ownParams(stopped)
+	return maps.Equal(ownParams(found), params) && (len(params) > 0 || stopped.Class != "ocf")
+}
