@@ -167,6 +167,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		log.Warn(fmt.Sprintf("the pid file cannot be written: %v", err))
 	}
 	defer os.Remove(PIDFile(o.RunDir))
+	saveDeparted(o.RunDir, nil, log)
 
 	// What must outlive the request to stop runs under its own context.
 	life, end := context.WithCancel(context.Background())
@@ -312,6 +313,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if d.restarts {
 		return d.execute(closing, node, end)
 	}
+	saveDeparted(o.RunDir, rep.Terms(), log)
 	released := len(resources.Active()) == 0 && len(resources.InFlight()) == 0
 	resources.Close()
 	if released && !watch.State.Fences() {

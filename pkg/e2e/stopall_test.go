@@ -50,3 +50,29 @@ func TestStopWithoutAnAnswer(t *testing.T) {
 	c.expectExit(owner, 1, "chmod a+rw /run/heartbeat/quorate.sock; setpriv --reuid 65534 quorate stop", "repeat this as root")
 	c.expectExit(owner, 0, "quorate heartbeat -k 2>/run/said & until grep waiting /run/said; do sleep 0.1; done; rm /run/slow; wait $!")
 }
+
+// The local daemon also ends when it is killed, or has lost the node that it waits for.
+func TestStopOfAllNeedsNewsOfEveryNode(t *testing.T) {
+	t.Parallel()
+	const owner, idle = "litsha21", "litsha23"
+	for name, tc := range map[string]struct {
+		event func(c *cluster)
+		want  []string
+	}{
+		"the stop ends":             {func(c *cluster) { c.ok(owner, "rm", "/run/slow") }, []string{"exit 0"}},
+		"the local daemon dies":     {func(c *cluster) { c.kill(idle) }, []string{"exit 69", "resources may still run on " + owner}},
+		"the owner stops answering": {func(c *cluster) { c.signal(owner, syscall.SIGSTOP) }, []string{"exit 69", "resources may still run on " + owner + ":"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := operatedCluster(t)
+			c.write(owner, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
+			c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", idle, "--avoid", "litsha22", "--op", "stop.timeout=10m", "--meta", "release-timeout=10m", "--force")
+			c.ok(idle, "sh", "-c", `setsid -f sh -c 'quorate stop --all; echo exit $?' >/run/said 2>&1 </dev/null`)
+			c.says(owner, []string{"ls", "/run/stopping"})
+			c.logged(idle, "keeps voting until")
+			tc.event(c)
+			c.says(idle, []string{"cat", "/run/said"}, tc.want...)
+		})
+	}
+}

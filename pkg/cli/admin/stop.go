@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/departed"
 	"github.com/quorate/quorate/pkg/internal/health"
 )
 
@@ -69,14 +70,35 @@ func (s stopper) run(ctx context.Context) error {
 		return nil
 	}
 	fmt.Fprintf(s.env.Stdout, "Stopping %s\n", strings.Join(nodes, ", "))
+	_, untold := departed.Read(s.env.RunDir)
 	// A daemon without resources may be gone before its answer is written.
 	if _, err := c.Do(ctx, &client.Request{Verb: client.VerbStop, Others: others}); err != nil && !daemonDown(err) {
 		return err
 	}
-	if err := s.await(ctx, in.Local.Node, nodes); err != nil || !s.all || len(in.Local.View.Lost) == 0 {
+	if err := s.await(ctx, in.Local.Node, nodes); err != nil || !s.all {
 		return err
 	}
-	return unreleased(in)
+	if len(in.Local.View.Lost) > 0 {
+		if err := unreleased(in); err != nil {
+			return err
+		}
+	}
+	if untold != nil && len(others) > 0 {
+		fmt.Fprintf(s.env.Stderr, "warning: this daemon does not record whether the other nodes have stopped; check %s\n", strings.Join(others, ", "))
+		return nil
+	}
+	return s.unconfirmed(others)
+}
+
+// unconfirmed fails unless the local daemon has seen these nodes finish their stops. It also ends
+// before them if it is killed or loses contact with them.
+func (s stopper) unconfirmed(others []string) error {
+	left, _ := departed.Read(s.env.RunDir) // what cannot be read confirms nothing
+	others = slices.DeleteFunc(slices.Clone(others), func(node string) bool { return slices.Contains(left, node) })
+	if len(others) == 0 {
+		return nil
+	}
+	return cli.Exitf(cli.ExitUnavailable, "resources may still run on %s: this daemon ended without news of their stop; run quorate stop there", strings.Join(others, ", "))
 }
 
 // warnOfUnmanaged names the resources that the stop of these nodes leaves running.
