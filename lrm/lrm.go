@@ -24,6 +24,8 @@ type LRM struct {
 	closeOnce sync.Once
 	// scripts tells that a script was executed.
 	scripts atomic.Bool
+	// deadlineRuns tells that some resource has yet to be released by a deadline.
+	deadlineRuns atomic.Bool
 	// reloadOwed tells that systemd still has drop-ins loaded whose files are gone.
 	reloadOwed atomic.Bool
 	// busSlowAt is when the system bus last took longer than busPatience.
@@ -293,6 +295,7 @@ func (l *LRM) launch(e *Execution) {
 		r = l.stopRefreshed(ctx, e.task, r)
 		if held := e.task.op.cleanedUp; held != nil && probe(&r.Op) && (absent(&r) || !running(r.RC)) {
 			l.noteRemains(ctx, &r, held)
+			l.askFormerAgent(ctx, e.task, &r, held)
 		}
 		r.QueueTime = waited
 		cancel(nil)

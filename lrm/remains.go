@@ -25,6 +25,24 @@ func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 	}
 }
 
+// askFormerAgent overrules a cleanup if the agent was replaced, and the one that has started the service
+// still finds it. The new one may look for another pid file, port or unit.
+func (l *LRM) askFormerAgent(ctx context.Context, t *task, r *Result, held *Op) {
+	if r.Seen == Present || sameAgent(held, &t.op) || held.Class == "stonith" {
+		return
+	}
+	op := t.op
+	op.Class, op.Provider, op.Type, op.Unmanaged = held.Class, held.Provider, held.Type, true
+	op.inherit(held)
+	op.locateAs(held)
+	found := l.execute(ctx, &task{op: op, callID: t.callID})
+	// A script without "status" runs from its start to its stop.
+	statusless := held.Class == "heartbeat" && !probe(held) && found.RC == NotRunning && !hasStatus(found.Output)
+	if found.Status == TimedOut || found.Status == Done && (running(found.RC) || statusless) {
+		r.Seen, r.ExitReason = Present, fmt.Sprintf("its former agent %s does not report it as stopped", held.Type)
+	}
+}
+
 // remains describes something that a stop of the resource would have ended, or returns "".
 func (l *LRM) remains(ctx context.Context, op *Op, stopFailed bool) string {
 	if dir, _ := l.mountOf(op).Dir(); dir != "" {

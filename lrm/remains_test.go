@@ -114,3 +114,26 @@ func TestRepeatedStopHidesNoServer(t *testing.T) {
 		t.Errorf("without it: %+v", res)
 	}
 }
+
+func TestRefreshAsksTheFormerAgent(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("former", `case $1 in start) touch $OCF_RESKEY_state;; stop) rm $OCF_RESKEY_state;; *) test -e "$OCF_RESKEY_state" || exit 7;; esac`)
+	r.script("later", `exit 7`)
+	state := r.root + "/state"
+	former := Op{Resource: "db", Class: "ocf", Provider: "test", Type: "former", Name: "start", Timeout: time.Minute, Params: map[string]string{"state": state}}
+	later := Op{Resource: "db", Class: "ocf", Provider: "test", Type: "later", Name: "stop", Timeout: time.Minute, Params: map[string]string{}}
+	r.do(former)
+	if res := r.refresh(later); res.RC != ErrGeneric || len(r.Active()) != 1 {
+		t.Errorf("while it runs: %+v", res)
+	}
+	if res := r.do(later); !res.Succeeded() || unix.Access(state, unix.F_OK) == nil {
+		t.Errorf("the former agent has not stopped it: %+v", res)
+	}
+	r.do(former)
+	if err := unix.Unlink(state); err != nil {
+		t.Fatal(err)
+	}
+	if res := r.refresh(later); res.RC != NotRunning || len(r.Active()) != 0 {
+		t.Errorf("after a stop by hand: %+v", res)
+	}
+}

@@ -103,7 +103,9 @@ func (l *LRM) step() {
 			l.post(func() { l.core.Forced(check, time.Now()) })
 		}()
 	}
-	if s := l.core.seq; s == nil || !slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done }) {
+	s := l.core.seq
+	l.deadlineRuns.Store(s != nil && slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done && s.hurried(it) }))
+	if s == nil || !slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done }) {
 		l.reloadIfOwed()
 		for _, over := range l.stopping {
 			close(over)

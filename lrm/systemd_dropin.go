@@ -90,7 +90,7 @@ func (l *LRM) returnUnit(ctx context.Context, b *bus, unit string, hurried bool)
 	return b.reload(ctx)
 }
 
-// reloadIfOwed has systemd forget the drop-ins that stops with a deadline have removed. systemd answers
+// reloadIfOwed has systemd forget the drop-ins that stops have removed while a deadline ran. systemd answers
 // nothing during a reload, which can take seconds, so that must wait until all of them are done.
 func (l *LRM) reloadIfOwed() {
 	if !l.reloadOwed.Swap(false) {

@@ -31,7 +31,8 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 			l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
 		}
 	}
-	hurried := r.Op.hurried && !slices.ContainsFunc(clusterUnits, func(own string) bool { return b.hasJob(ctx, own) })
+	// A reload holds up the stops of other units too, so it does not matter whose deadline it is.
+	hurried := l.deadlineRuns.Load() && !slices.ContainsFunc(clusterUnits, func(own string) bool { return b.hasJob(ctx, own) })
 	if !isMountUnit(unit) || !l.isTaken(unit) { // an earlier version has put the drop-in under the alias
 		warn(errors.Join(l.returnUnit(ctx, b, unit, hurried), l.returnUnit(ctx, b, unitName(r.Op.Type), hurried)))
 	} else if !hurried { // the job may still be waiting for other units
@@ -49,7 +50,7 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		return r, err
 	}
 	if isMountUnit(unit) {
-		warn(l.returnUnit(ctx, b, unit, r.Op.hurried))
+		warn(l.returnUnit(ctx, b, unit, l.deadlineRuns.Load()))
 	}
 	units, err := b.withParts(ctx, unit)
 	for i := 0; err == nil && i < len(units); i++ {

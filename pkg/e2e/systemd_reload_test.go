@@ -7,9 +7,13 @@ func TestNoReloadBeforeTheRelease(t *testing.T) {
 	c := shutdownCluster(t)
 	in := c.besideSystemd
 	for _, id := range []string{"first", "second"} {
-		in(`printf '[Service]\nExecStart=flock -s /run/units.lock sleep 1000\nRestart=always\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/` + id + ".service")
+		in(`printf '[Service]\nExecStart=flock -s /run/units.lock sleep 1000\nRestart=always\n' >/etc/systemd/system/` + id + ".service")
 		c.ok(holder, "quorate", "resource", "add", id, "systemd:"+id, "--group", "units", "--meta", c.releaseTimeout(), "--force")
 	}
+	// A shared clone has no deadline of its own. The unit stops only after it, so that a reload would be seen.
+	in(`printf '[Unit]\nAfter=first.service\n[Service]\nExecStart=sleep 1000\n' >/etc/systemd/system/shared.service
+printf '[Service]\nExecStop=sh -c "while test -e /run/systemd/system/shared.service.d; do sleep 0.1; done; sleep 1"\n' >>/etc/systemd/system/first.service`)
+	c.ok(holder, "quorate", "resource", "add", "shared", "systemd:shared", "--clone", "--avoid", directors[1], "--avoid", directors[2], "--force")
 	in(`mkdir /run/systemd/system-generators; cd /run/systemd/system-generators
 printf '#!/bin/sh\n{ flock -n /run/units.lock echo stopped || echo running; } >>/run/reloads\n' >note; chmod +x note`)
 	must(t, c.nodes[holder].Cut())
