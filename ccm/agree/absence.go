@@ -28,6 +28,16 @@ func (m *Machine) noteAbsence() {
 	}
 }
 
+// noteFormerMembers remembers who shared the state with this stamp, before a new ballot replaces them.
+func (m *Machine) noteFormerMembers(stamp Ballot) {
+	if m.lastView == nil {
+		m.lastView = map[string]uint64{}
+	}
+	for name := range m.rep.meta.Born {
+		m.lastView[name] = max(m.lastView[name], stamp.Number)
+	}
+}
+
 // expiredFor returns for how long the nodes outside have looked expired, by the promises of the
 // round that this node leads. It counts only together with a certificate.
 func (m *Machine) expiredFor(lost []string) map[string]time.Duration {

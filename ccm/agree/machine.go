@@ -198,8 +198,9 @@ type Machine struct {
 	gappy   Ballot // a view in which messages between the DC and a member got lost
 	view    View
 
-	viewOld   bool // voters have changed since the view was told
-	targetOK  bool // target below is what target() would find
+	viewOld   bool              // voters have changed since the view was told
+	lastView  map[string]uint64 // for [View.LastView]
+	targetOK  bool              // target below is what target() would find
 	targetSet uint64
 	// targetUntil is when the next node is not left out any more.
 	targetUntil int64

@@ -30,6 +30,7 @@ func (m *Machine) adopt(s *Snapshot) {
 			return
 		}
 	}
+	m.noteFormerMembers(r.promises[m.newest()].Stamped)
 	m.stamped, m.targetOK = r.ballot, false
 	m.learnVoters()
 	born := map[string]Birth{}

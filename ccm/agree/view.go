@@ -2,6 +2,7 @@ package agree
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -39,6 +40,9 @@ type View struct {
 	// ExpiredFor is, on the DC, for how long the leases of lost nodes had been over when the view
 	// was installed. It counts once the node is certified in this view.
 	ExpiredFor map[string]time.Duration
+	// LastView is the number of the newest ballot that each node took part in, as far as the
+	// states tell that this node has adopted. The members may have forgotten that view.
+	LastView map[string]uint64
 }
 
 // ViewMember is a member and the number of the view in which it joined.
@@ -134,6 +138,7 @@ func (m *Machine) settleView() {
 	if next.ExpiredFor = nil; next.Quorum {
 		next.ExpiredFor = m.expiredFor(next.Lost)
 	}
+	next.LastView = maps.Clone(m.lastView)
 	m.view = next
 	m.event(ViewEvent{View: next})
 }

@@ -257,6 +257,7 @@ func (m *Machine) installed(v ccm.View) {
 		m.lives[x.Name] = x.Incarnation
 	}
 	m.doubt(v)
+	m.fences.Merge(&fencing.History{Seen: v.LastView}) // evidence ends with a membership that only a disk remembers
 	m.fences.Installed(v.Instance.Number, names)
 	m.fallen(v)
 }
