@@ -477,25 +477,7 @@ func mapCode(op *Op, rc int, output string) int {
 			return ErrGeneric
 		}
 	case "heartbeat":
-		return v1Status(output)
+		return v1Status(rc, output)
 	}
 	return rc
-}
-
-// hasStatus reports whether the output of a v1 script answers "status" at all.
-func hasStatus(output string) bool {
-	s := strings.ToLower(output)
-	return strings.Contains(s, "running") || strings.Contains(s, "stopped") || strings.Contains(output, "OK")
-}
-
-// v1Status decides by the words of a v1 script, as its exit code says nothing.
-func v1Status(output string) int {
-	s := strings.ToLower(output)
-	if strings.Contains(s, "not running") || strings.Contains(s, "stopped") {
-		return NotRunning
-	}
-	if strings.Contains(s, "running") || strings.Contains(output, "OK") {
-		return OK
-	}
-	return NotRunning
 }

@@ -148,6 +148,11 @@ func (r *scriptRun) command(w []string) {
 		for i := range w[1:] {
 			arg(i + 1).boot(true)
 		}
+	case "restart":
+		x := arg(1)
+		x.resumed = true
+		x.boot(false)
+		x.resumed = false
 	case "wipe":
 		arg(1).disk, arg(1).st = s.newDisk(), Stored{}
 	case "freeze":

@@ -149,7 +149,7 @@ func (s stopper) awaitGuard(ctx context.Context, timeout time.Duration) error {
 func (s stopper) others(in health.Input) (names []string, err error) {
 	st := in.Local
 	if !s.all {
-		if costsQuorum(st) && !s.force {
+		if costsQuorum(st, in.Members) && !s.force {
 			return nil, cli.Exitf(cli.ExitUnsafe, "refused: without %s the other nodes would lose quorum and stop their resources; use --all, or --force", st.Node)
 		}
 		return nil, nil
@@ -170,8 +170,8 @@ func (s stopper) others(in health.Input) (names []string, err error) {
 }
 
 // costsQuorum reports whether the other members have a majority only with this node. One
-// of two voters carries on alone.
-func costsQuorum(st *client.Status) bool {
+// of two voters carries on alone, unless its ping nodes are dead.
+func costsQuorum(st *client.Status, members []*client.Status) bool {
 	voters, total, left := 0, 0, 0
 	for _, e := range st.Electorate {
 		voters, total = voters+min(e.Votes, 1), total+e.Votes
@@ -180,7 +180,8 @@ func costsQuorum(st *client.Status) bool {
 			left += e.Votes
 		}
 	}
-	return st.View.Quorum && len(st.View.Members) > 1 && voters > 2 && (2*left <= total || st.Indispensable)
+	vetoed := 2*left <= total && slices.ContainsFunc(members, func(m *client.Status) bool { return m.Node != st.Node && health.PingNodesDead(m) })
+	return st.View.Quorum && len(st.View.Members) > 1 && (vetoed || voters > 2 && (2*left <= total || st.Indispensable))
 }
 
 // await prints what is still active on the nodes, until the local daemon has ended.

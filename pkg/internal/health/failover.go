@@ -249,12 +249,17 @@ func (a *assessment) quorumWithout(lost string) string {
 		return fmt.Sprintf("%d of %d votes would be left", have, total)
 	}
 	for _, other := range a.statuses() {
-		pings := slices.DeleteFunc(slices.Clone(other.Peers), func(p ccm.PeerStatus) bool { return p.Type != "ping" })
-		if 2*have == total && left[other.Node] && len(pings) > 0 && !slices.ContainsFunc(pings, func(p ccm.PeerStatus) bool { return p.Status != "dead" }) {
+		if 2*have == total && left[other.Node] && PingNodesDead(other) {
 			return other.Node + " reaches no ping node to break the tie"
 		}
 	}
 	return ""
+}
+
+// PingNodesDead reports whether a node has ping nodes and reaches none, so that it cannot break a tie.
+func PingNodesDead(st *client.Status) bool {
+	pings := slices.DeleteFunc(slices.Clone(st.Peers), func(p ccm.PeerStatus) bool { return p.Type != "ping" })
+	return len(pings) > 0 && !slices.ContainsFunc(pings, func(p ccm.PeerStatus) bool { return p.Status != "dead" })
 }
 
 // votesWithout reports whether an arbiter is heard, and hears the members that would be left without one.
