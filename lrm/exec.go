@@ -364,6 +364,10 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 		p.env = append(p.env, agents.StopVariable)
 	}
 	p.stdout, p.stderr = l.outputs(op, out, errs)
+	stdout := &tail{limit: limit}
+	if op.Class == "heartbeat" {
+		p.stdout = io.MultiWriter(p.stdout, stdout)
+	}
 	if op.Class == "stonith" {
 		if c, err := fencing.NewCall(op.Type, "monitor", op.Params); err == nil { // script has found it
 			p.stdin, p.env = c.Input, append(p.env, c.Env...)
@@ -420,7 +424,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 		r.Output = out.text()
 		return failed(r, ErrGeneric, fmt.Sprintf("%s of %s was ended by signal %d (%s)", op.Name, op.Resource, int(e.signal), e.signal))
 	}
-	r.RC, r.Status, r.ExitReason, r.Output = mapCode(op, e.rc, out.text()), Done, reason, out.text()
+	r.RC, r.Status, r.ExitReason, r.Output = mapCode(op, e.rc, statusAnswer(stdout.text(), out.text())), Done, reason, out.text()
 	if reason == "" && r.RC != OK && (op.Name != "monitor" || r.RC != NotRunning && !running(r.RC)) {
 		r.ExitReason = complaint.Line(op.hide(r.Output))
 	}

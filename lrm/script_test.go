@@ -452,7 +452,7 @@ func TestClassesLSBAndHeartbeat(t *testing.T) {
 	seedrow.Shows(t, "000-013", "002-006", "004-028")
 	r := newRig(t, nil)
 	r.write(filepath.Join(r.root, "init.d/web"), `echo "lsb $*"; case $1 in status) exit $(cat $HA_RSCTMP/rc);; start) env | grep -c OCF_; exit 0;; esac`)
-	r.write(filepath.Join(r.root, "rc.d/res"), `case $3 in status) cat $HA_RSCTMP/said;; *) echo "$@";; esac`)
+	r.write(filepath.Join(r.root, "rc.d/res"), `case $3 in status) printf "logd is not running" >&2; cat $HA_RSCTMP/said;; *) echo "$@";; esac`)
 	put := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(r.run, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)

@@ -35,6 +35,15 @@ func hasStatus(output string) bool {
 	return runs || stopped
 }
 
+// statusAnswer chooses the output to judge. Standard error counts only if standard output has no
+// answer, because loggers complain there, also in the middle of a line.
+func statusAnswer(stdout, both string) string {
+	if hasStatus(stdout) {
+		return stdout
+	}
+	return both
+}
+
 // v1Status decides by the words of a v1 script, since many exit with 0 in any state. The exit
 // code counts only if its lines contradict each other, as when one is about another program.
 func v1Status(rc int, output string) int {
