@@ -235,6 +235,24 @@ func TestMySQLReplication(t *testing.T) {
 	a.change("INSERT INTO shop.t VALUES (4)")
 	rows(b, "1,2,3,4")
 
+	// A replica that is slow to fetch gets everything before the demoted server stops, or before its own promotion.
+	a.change("CREATE TABLE shop.bulk (b LONGBLOB)")
+	backlog := func(primary, slow *replica, row string) {
+		slow.change("SET GLOBAL read_binlog_speed_limit=100")
+		primary.change("SET binlog_format=ROW; INSERT INTO shop.bulk SELECT REPEAT('x', 10000) FROM shop.seq_1_to_30; " + row)
+		primary.do("demote", 0)
+	}
+	backlog(a, b, "INSERT INTO shop.t VALUES (40)")
+	b.do("notify", 0, "type=post", "operation=demote", "demote_uname=127.0.0.2", "stop_uname=127.0.0.2")
+	a.do("stop", 0)
+	b.do("promote", 0, "demote_uname=127.0.0.2", "stop_uname=127.0.0.2")
+	rows(b, "1,2,3,4,40")
+	a.do("start", 0, "promoted_uname=127.0.0.3")
+	backlog(b, a, "DELETE FROM shop.t WHERE n=40")
+	a.do("promote", 0, "demote_uname=127.0.0.3", "unpromoted_uname=127.0.0.2 127.0.0.3")
+	rows(a, "1,2,3,4")
+	b.do("notify", 0, "type=post", "operation=promote", "promote_uname=127.0.0.2")
+
 	// One that lacks what another node has is not promoted beside it.
 	b.change("STOP SLAVE; RESET SLAVE ALL")
 	a.change("INSERT INTO shop.t VALUES (5)")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -199,7 +200,16 @@ func mysqlPromote(ctx context.Context, c *request) error {
 		if why := s.broken(); why != "" {
 			return fmt.Errorf("this replica is not promoted: %s", why)
 		}
-		wait := int(c.opTimeout(120*time.Second).Seconds()) - 10
+		end := time.Now().Add(c.opTimeout(120*time.Second) - 10*time.Second)
+		if node := c.notified("demote"); node != "" && !slices.Contains(strings.Fields(c.Params["CRM_meta_notify_stop_uname"]), node) {
+			if err := c.catchUp(ctx, node, time.Until(end)*2/3); err != nil {
+				c.info("%v", err) // the comparison with the other nodes refuses the promotion
+			}
+			if s, err = mysqlLook(ctx, c); err != nil {
+				return err
+			}
+		}
+		wait := int(time.Until(end).Seconds())
 		out, err := c.sql(ctx, "", fmt.Sprintf("STOP SLAVE IO_THREAD; START SLAVE SQL_THREAD; SELECT MASTER_GTID_WAIT(%s, %d) AS waited\\G", sqlText(s.received), max(1, wait)))
 		if err != nil {
 			return err
@@ -265,8 +275,11 @@ func mysqlDemote(ctx context.Context, c *request) error {
 	return c.judge(ctx, s)
 }
 
-// mysqlNotify follows a node that has been promoted.
+// mysqlNotify fetches the rest from a node that has been demoted, and follows one that has been promoted.
 func mysqlNotify(ctx context.Context, c *request) error {
+	if node := c.notified("demote"); node != "" && c.Params["CRM_meta_notify_type"] == "post" && c.Params["CRM_meta_notify_operation"] == "demote" {
+		return c.catchUp(ctx, node, c.opTimeout(90*time.Second)-2*time.Second)
+	}
 	if c.Params["CRM_meta_notify_type"] != "post" || c.Params["CRM_meta_notify_operation"] != "promote" {
 		return nil
 	}
