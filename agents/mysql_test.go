@@ -222,7 +222,9 @@ func TestMySQLReplication(t *testing.T) {
 	b.do("promote", 0, "promote_uname=127.0.0.3", "unpromoted_uname=127.0.0.3")
 	b.do("monitor", 8)
 	b.change("INSERT INTO shop.t VALUES (3)")
+	a.p["CRM_meta_timeout"] = "9000" // mysqld_safe is starting the server again, which may hang on TERM until it is killed
 	a.do("stop", 0)
+	delete(a.p, "CRM_meta_timeout")
 	a.do("start", 0, "promoted_uname=127.0.0.3")
 	a.do("monitor", 0)
 	rows(a, "1,2,3")
