@@ -289,6 +289,22 @@ func parent(t *testing.T, pid int) int {
 	return n
 }
 
+func TestMySQLCommittedPosition(t *testing.T) {
+	const follows = "Master_Host: a\nSlave_SQL_Running: "
+	for text, want := range map[string]string{
+		"position: 0-2-9\napplied: 0-1-4\n":                                            "0-2-9",
+		"position: 0-1-1\napplied: 0-1-1\n" + follows + "Yes\nGtid_IO_Pos: 0-1-6\n":    "0-1-6",
+		"position: 0-1-1\napplied: 0-1-1\n" + follows + "No\nGtid_IO_Pos: 0-1-6\n":     "0-1-1",
+		"position: 0-3-21\napplied: 0-1-10\n" + follows + "Yes\nGtid_IO_Pos: 0-1-10\n": "0-1-10",
+		"position: 0-1-7\napplied: 0-1-7\n" + follows + "Yes\nGtid_IO_Pos: \n":         "0-1-7",
+	} {
+		s, err := parseMySQL("read_only: 1\n" + text)
+		if err != nil || s.committed() != want {
+			t.Errorf("%s: %q, want %q: %v", text, s.committed(), want, err)
+		}
+	}
+}
+
 func TestMySQLVerdicts(t *testing.T) {
 	head := "read_only: 1\nlog_bin: 1\nserver_id: 2\nposition: 0-2-17\n"
 	replicating := head + "Master_Host: a\nSlave_IO_Running: Yes\nSlave_SQL_Running: Yes\nLast_IO_Errno: 0\nLast_SQL_Errno: 0\n"

@@ -221,9 +221,9 @@ func mysqlPromote(ctx context.Context, c *request) error {
 			return err
 		}
 	}
-	if node, pos := c.newer(ctx, s.position); node != "" {
+	if node, pos := c.newer(ctx, s.committed()); node != "" {
 		c.promotionScore("")
-		return fmt.Errorf("this server is not promoted: %s has newer data (%s, here %s)", node, pos, s.position)
+		return fmt.Errorf("this server is not promoted: %s has newer data (%s, here %s)", node, pos, s.committed())
 	}
 	if _, err := c.sql(ctx, "", "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL read_only=OFF;"); err != nil {
 		return err
@@ -250,8 +250,8 @@ func (c *request) newer(ctx context.Context, position string) (node, pos string)
 				c.info("%s is not asked for its data: %v", n, err)
 				continue
 			}
-			if theirs, err := parseMySQL(out); err == nil && lacks(position, theirs.position) {
-				return n, theirs.position
+			if theirs, err := parseMySQL(out); err == nil && lacks(position, theirs.committed()) {
+				return n, theirs.committed()
 			}
 		}
 	}

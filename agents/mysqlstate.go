@@ -9,7 +9,7 @@ import (
 
 // askState has a server tell what parseMySQL reads.
 const askState = "SELECT @@global.read_only AS read_only, @@global.log_bin AS log_bin, @@global.server_id AS server_id, " +
-	"@@global.gtid_current_pos AS position\\G SHOW SLAVE STATUS\\G"
+	"@@global.gtid_current_pos AS position, @@global.gtid_slave_pos AS applied\\G SHOW SLAVE STATUS\\G"
 
 // mysqlState is what a server tells of its part in replication.
 type mysqlState struct {
@@ -18,6 +18,8 @@ type mysqlState struct {
 	// position is the last transaction that it has, received the last one that it was
 	// sent, both as GTIDs.
 	position, received string
+	// applied is position without what was written on this server since it follows another.
+	applied string
 	// primary is whom it follows, "" nobody. What follows is of that.
 	primary           string
 	io, applies       string // Yes, No, Connecting
@@ -44,7 +46,7 @@ func parseMySQL(text string) (s mysqlState, err error) {
 	if f["read_only"] == "" {
 		return s, fmt.Errorf("the database server does not tell whether it is read-only: %.200q", text)
 	}
-	s = mysqlState{readOnly: f["read_only"] != "0", logs: f["log_bin"] == "1", server: f["server_id"], position: f["position"],
+	s = mysqlState{readOnly: f["read_only"] != "0", logs: f["log_bin"] == "1", server: f["server_id"], position: f["position"], applied: f["applied"],
 		received: f["Gtid_IO_Pos"], primary: f["Master_Host"], io: f["Slave_IO_Running"], applies: f["Slave_SQL_Running"], ioErrno: f["Last_IO_Errno"], sqlErrno: f["Last_SQL_Errno"],
 		ioError: f["Last_IO_Error"], sqlError: f["Last_SQL_Error"]}
 	s.lag, err = strconv.Atoi(f["Seconds_Behind_Master"])
@@ -64,6 +66,18 @@ func (s *mysqlState) broken() string {
 		return "replication from " + s.primary + " has stopped: " + s.ioError
 	}
 	return ""
+}
+
+// committed is the last of the primaries' transactions that this server has or is about to apply.
+// A replica's own transactions, as from ANALYZE TABLE, raise its position without making it newer.
+func (s *mysqlState) committed() string {
+	switch {
+	case s.primary == "":
+		return s.position
+	case s.applies == "Yes" && lacks(s.applied, s.received):
+		return s.received
+	}
+	return s.applied
 }
 
 // Promotion scores. The one that made the last change goes before others while there is
