@@ -11,7 +11,9 @@ import (
 
 // obey carries out a message of the DC.
 func (m *Machine) obey(msg *message) {
-	if msg.Calendar != 0 {
+	if m.view.DC == m.cfg.Self {
+		m.calendar = calendar{} // its own message may have waited through a hang, which is no difference of calendars
+	} else if msg.Calendar != 0 {
 		m.calendar.compare(m.now, time.UnixMilli(msg.Calendar), m.view.Instance)
 	}
 	if msg.Round < m.round {

@@ -541,6 +541,12 @@ type clearedFailure struct {
 	op             *cib.Element
 }
 
+// sameRun reports whether two entries of one command tell of the same run. Only a recurring
+// operation needs the date for that, which shifts when a node corrects its [calendar].
+func sameRun(a, b *cib.Element) bool {
+	return a.Get("call-id") == b.Get("call-id") && (a.Get("interval") == "0" || a.Get("last-rc-change") == b.Get("last-rc-change"))
+}
+
 // forgetCleared takes cleared failures out of the histories. Not before all that was planned
 // with them is done: until then nothing else may tell that the resource has to be recovered.
 // What they kept from running is planned for then.
@@ -553,7 +559,7 @@ func (m *Machine) forgetCleared(stuck []*pengine.GraphAction) {
 			continue
 		}
 		op := n.hist.failure(c.resource)
-		if op == nil || op.Get("transition-magic") != c.op.Get("transition-magic") || op.Get("last-rc-change") != c.op.Get("last-rc-change") { // it has failed again
+		if op == nil || op.Get("transition-magic") != c.op.Get("transition-magic") || !sameRun(op, c.op) { // it has failed again
 			continue
 		}
 		n.hist.cancel(c.resource, op.ID())
