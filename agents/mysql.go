@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"strings"
 	"time"
@@ -137,12 +138,26 @@ func mysqlServe(ctx context.Context, c *request) error {
 		return last == nil
 	})
 	if ok && last == nil {
+		awaitGreeting(c.str("socket"))
 		return nil
 	}
 	if last == errNotRunning {
 		last = errors.New("it is not up in time")
 	}
 	return fmt.Errorf("starting the database: %w", last)
+}
+
+// awaitGreeting gives a server the moment between creating its socket and accepting clients.
+// MariaDB hangs if a stop reaches it in that moment.
+func awaitGreeting(socket string) {
+	conn, err := net.DialTimeout("unix", socket, answerBound)
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	if conn.SetReadDeadline(time.Now().Add(answerBound)) == nil {
+		_, _ = conn.Read(make([]byte, 1)) // a refusal of the client shows as much as a greeting
+	}
 }
 
 // mysqlCreate fills an empty data directory.
