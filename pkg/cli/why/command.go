@@ -73,8 +73,8 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 	if err != nil {
 		return err
 	}
-	if doc.Partial {
-		fmt.Fprintln(env.Stderr, "note:", health.PartialView)
+	for _, note := range caveats(doc) {
+		fmt.Fprintln(env.Stderr, "note:", note)
 	}
 	now, err := f.now(doc)
 	if err != nil {
@@ -133,6 +133,17 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 	}
 	_, err = env.Stdout.Write(out.Bytes())
 	return err
+}
+
+// caveats says why the answer may miss a resource that runs.
+func caveats(doc *source.Document) (notes []string) {
+	if doc.Partial {
+		notes = append(notes, health.PartialView)
+	}
+	if doc.Live && doc.Root.Get("have-quorum") == "0" {
+		notes = append(notes, "this node has no quorum, and cannot know what runs on a node that it does not reach")
+	}
+	return notes
 }
 
 // failuresOf returns what the agents of a resource said when they failed, on one node or all.

@@ -10,8 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/source"
 )
 
 const web = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1">
@@ -61,6 +63,19 @@ func TestSentenceComesFirstThenTheSum(t *testing.T) {
 			if !strings.Contains(out, s) {
 				t.Errorf("%v: %q is missing in\n%s", c.args, s, out)
 			}
+		}
+	}
+}
+
+func TestNodeWithoutQuorumSaysThatItCannotKnow(t *testing.T) {
+	for _, c := range []struct {
+		quorum     string
+		live, note bool
+	}{{"0", true, true}, {"1", true, false}, {"0", false, false}} {
+		root := cib.New("cib", "have-quorum", c.quorum)
+		notes := caveats(&source.Document{Root: root, Live: c.live})
+		if got := strings.Contains(strings.Join(notes, "\n"), "no quorum"); got != c.note {
+			t.Errorf("%+v: notes %q", c, notes)
 		}
 	}
 }
