@@ -137,7 +137,7 @@ func (i *instance) unprovable() bool {
 		return true // nothing has seen the guest arrive, so it may still be on its way
 	case t.has(detached|filesystem) && n.hung > n.s.now && n.guard.woke > 0 && n.local()-n.guard.woke < int64(2*max(n.timing.StopBound, time.Second)):
 		return true // after a freeze, the grace is too short to replace a daemon that hangs
-	case t.has(detached|filesystem) && i.daemonHungAfterForce():
+	case i.daemonHungAfterForce():
 		return true
 	case t.has(detached|filesystem) && (i.active || n.s.now-i.ended < int64(n.timing.StopBound/10)):
 		return true // force does not shorten its end, and a proof takes a moment

@@ -136,12 +136,20 @@ func (c *checker) single(r *resource) {
 	case len(owners) < 2, s.lossy(), c.leftAlone(r),
 		!slices.ContainsFunc(owners, func(n *node) bool { return n.d == nil || !n.d.view.Quorum && !(c.unsafe && n.d.m.Lease().Valid) }),
 		slices.ContainsFunc(owners, func(n *node) bool {
-			return n.misbehaves() || c.excused(n.res[r.name]) || n.d != nil && !n.hasDC() && n.regroups()
+			return n.misbehaves() || c.excused(n.res[r.name]) || n.holdsRemainder(r) || n.d != nil && !n.hasDC() && n.regroups()
 		}):
 		r.single = s.now
 	case s.now-r.single > c.settling()+diskDelay(owners):
 		s.fail("twice", "%s has been on %s for %s, although they reach each other", r.name, nodeNames(owners), seconds(time.Duration(s.now-r.single)))
 	}
+}
+
+// holdsRemainder reports whether a node lacks the address that is probed for the set of r, has no DC
+// to repair that, and does not decide by itself yet because it has a lease.
+func (n *node) holdsRemainder(r *resource) bool {
+	return n.d != nil && !n.hasDC() && n.d.m.Lease().Valid && slices.ContainsFunc(n.s.fronts, func(f *front) bool {
+		return slices.Contains(f.addresses, r) && !n.res[f.addresses[0].name].active
+	})
 }
 
 // diskDelay is how long a node with a full disk may wait for its write before it gives its view up.
