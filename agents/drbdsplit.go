@@ -2,10 +2,7 @@ package agents
 
 import (
 	"context"
-	"strings"
 	"time"
-
-	"github.com/quorate/quorate/cib"
 )
 
 // ignoresPeers tells whether this secondary does not know its data to be old, and has given up on all
@@ -27,39 +24,14 @@ func drbdOutdateSplit(ctx context.Context, c *request, s drbdState) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.opTimeout(20*time.Second)/2)
 	defer cancel()
-	node, err := promotedElsewhere(ctx, c)
-	if node == "" {
+	clone, err := askClone(ctx, c)
+	if clone.promoted == "" {
 		return err
 	}
-	c.info("%s does not get the writes of its primary on %s: marking it as outdated", c.str("drbd_resource"), node)
+	c.info("%s does not get the writes of its primary on %s: marking it as outdated", c.str("drbd_resource"), clone.promoted)
 	if _, err := drbdadm(ctx, c, "outdate"); err != nil {
 		return err
 	}
 	_, _, err = drbdLook(ctx, c)
 	return err
-}
-
-// promotedElsewhere returns another node on which the cluster has this resource promoted without a failure, or "".
-func promotedElsewhere(ctx context.Context, c *request) (node string, err error) {
-	here := c.Params["CRM_meta_on_node"]
-	if here == "" {
-		return "", nil
-	}
-	out, err := c.command(ctx, "crm_mon", "--output-as=xml", "--exclude=all", "--include=resources")
-	if err != nil {
-		return "", err
-	}
-	status, err := cib.ParseText(out, "crm_mon")
-	if err != nil {
-		return "", err
-	}
-	id, _, _ := strings.Cut(c.Instance, ":")
-	status.Walk(func(e *cib.Element) bool {
-		promoted := e.Get("role") == "Promoted" || e.Get("role") == "Master"
-		if on := e.First("node"); e.ID() == id && promoted && e.Get("failed") == "false" && on != nil && on.Get("name") != here {
-			node = on.Get("name")
-		}
-		return true
-	})
-	return node, nil
 }

@@ -181,7 +181,7 @@ func mysqlMonitor(ctx context.Context, c *request) error {
 	if err != nil {
 		return fmt.Errorf("the database server runs, but its role cannot be read: %w", err)
 	}
-	return c.judge(ctx, s)
+	return c.watchRole(ctx, s)
 }
 
 // mysqlAnswers tells whether the server runs, and with level 10 whether it reads.

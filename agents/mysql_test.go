@@ -255,6 +255,30 @@ func TestMySQLReplication(t *testing.T) {
 	rows(a, "1,2,3,4")
 	b.do("notify", 0, "type=post", "operation=promote", "promote_uname=127.0.0.2")
 
+	// So does one that was stopped by hand, or has missed the promotion.
+	for i, astray := range []string{"STOP SLAVE", "STOP SLAVE IO_THREAD", "STOP SLAVE; CHANGE MASTER TO MASTER_HOST='127.0.0.9'; START SLAVE"} {
+		b.change(astray)
+		a.change(fmt.Sprintf("DELETE FROM shop.t WHERE n>=50; INSERT INTO shop.t VALUES (5%d)", i))
+		a.do("demote", 0)
+		b.do("notify", 0, "type=post", "operation=demote", "demote_uname=127.0.0.2", "stop_uname=127.0.0.2")
+		rows(b, fmt.Sprintf("1,2,3,4,5%d", i))
+		a.do("promote", 0)
+	}
+
+	// A transaction that cannot be applied rules the node out, also if that shows only during the promotion.
+	b.change("STOP SLAVE SQL_THREAD; SET sql_log_bin=0; INSERT INTO shop.t VALUES (60)")
+	a.change("INSERT INTO shop.t VALUES (60); DELETE FROM shop.t WHERE n>=50")
+	a.do("demote", 0)
+	for range 2 {
+		if said := b.do("promote", 5, "demote_uname=127.0.0.2"); !strings.Contains(said, "Duplicate entry") {
+			t.Error(said)
+		}
+	}
+	b.change("SET sql_log_bin=0; DELETE FROM shop.t WHERE n=60")
+	a.do("promote", 0)
+	b.do("notify", 0, "type=post", "operation=promote", "promote_uname=127.0.0.2")
+	rows(b, "1,2,3,4")
+
 	// One that lacks what another node has is not promoted beside it.
 	b.change("STOP SLAVE; RESET SLAVE ALL")
 	a.change("INSERT INTO shop.t VALUES (5)")

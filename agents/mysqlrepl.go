@@ -197,8 +197,8 @@ func mysqlPromote(ctx context.Context, c *request) error {
 		return err
 	}
 	if s.primary != "" {
-		if why := s.broken(); why != "" {
-			return fmt.Errorf("this replica is not promoted: %s", why)
+		if s.broken() != "" {
+			return s.refusal()
 		}
 		end := time.Now().Add(c.opTimeout(120*time.Second) - 10*time.Second)
 		if node := c.notified("demote"); node != "" && !slices.Contains(strings.Fields(c.Params["CRM_meta_notify_stop_uname"]), node) {
@@ -209,15 +209,7 @@ func mysqlPromote(ctx context.Context, c *request) error {
 				return err
 			}
 		}
-		wait := int(time.Until(end).Seconds())
-		out, err := c.sql(ctx, "", fmt.Sprintf("STOP SLAVE IO_THREAD; START SLAVE SQL_THREAD; SELECT MASTER_GTID_WAIT(%s, %d) AS waited\\G", sqlText(s.received), max(1, wait)))
-		if err != nil {
-			return err
-		}
-		if fields(out)["waited"] != "0" {
-			return fmt.Errorf("this replica has not applied all that it was sent (%s) within %d s", s.received, wait)
-		}
-		if s, err = mysqlLook(ctx, c); err != nil {
+		if s, err = c.applyReceived(ctx, s.received, end); err != nil {
 			return err
 		}
 	}

@@ -51,18 +51,24 @@ func parseMySQL(text string) (s mysqlState, err error) {
 		ioError: f["Last_IO_Error"], sqlError: f["Last_SQL_Error"]}
 	s.lag, err = strconv.Atoi(f["Seconds_Behind_Master"])
 	s.lagKnown = err == nil
+	if s.io == "No" && s.applies == "No" { // with both threads stopped, MariaDB discards what it has not applied
+		s.received = ""
+	}
 	return s, nil
 }
 
+func isErrno(errno string) bool { return errno != "" && errno != "0" }
+
+func (s *mysqlState) cannotApply() bool { return s.applies == "No" && isErrno(s.sqlErrno) }
+
 // broken says why replication will not go on by itself, "" where it does.
 func (s *mysqlState) broken() string {
-	failed := func(errno string) bool { return errno != "" && errno != "0" }
 	switch {
 	case s.primary == "":
 		return ""
-	case s.applies == "No" && failed(s.sqlErrno):
+	case s.cannotApply():
 		return "replication has stopped: " + s.sqlError
-	case s.io == "No" && failed(s.ioErrno):
+	case s.io == "No" && isErrno(s.ioErrno):
 		return "replication from " + s.primary + " has stopped: " + s.ioError
 	}
 	return ""

@@ -107,4 +107,18 @@ func TestReplicatedDatabase(t *testing.T) {
 	}
 	rows(first, "1,2,3")
 	c.says(first, []string{"cibadmin", "-Q", "--xpath", "//node_state[@uname='" + first + "']//nvpair[@name='readable']"}, `value="1"`)
+
+	// A replica that misses a switchover finds the new primary by itself.
+	third := c.other(first, second)
+	c.ok(second, "crm_attribute", "--node", first, "--name", "maintenance", "--update", "true")
+	c.ok(second, "crm_standby", "--node", second, "--update", "on")
+	c.until("the primary is "+third, func() (bool, string) {
+		got := sql(third, "SELECT @@read_only")
+		return got == "0", got
+	})
+	if out := sql(third, "INSERT INTO shop.t VALUES (4)"); out != "" {
+		t.Fatal(out)
+	}
+	c.ok(second, "crm_attribute", "--node", first, "--name", "maintenance", "--update", "false")
+	rows(first, "1,2,3,4")
 }
