@@ -273,6 +273,7 @@ func TestMySQLReplication(t *testing.T) {
 		if said := b.do("promote", 5, "demote_uname=127.0.0.2"); !strings.Contains(said, "Duplicate entry") {
 			t.Error(said)
 		}
+		b.do("demote", 0)
 	}
 	b.change("SET sql_log_bin=0; DELETE FROM shop.t WHERE n=60")
 	a.do("promote", 0)

@@ -264,7 +264,11 @@ func mysqlDemote(ctx context.Context, c *request) error {
 	if err != nil {
 		return err
 	}
-	return c.judge(ctx, s)
+	// A read-only server is demoted. To fail for its replication would hide why a promotion was refused.
+	if err := c.judge(ctx, s); !s.readOnly {
+		return err
+	}
+	return nil
 }
 
 // mysqlNotify fetches the rest from a node that has been demoted, and follows one that has been promoted.
