@@ -280,6 +280,20 @@ func TestMySQLReplication(t *testing.T) {
 	b.do("notify", 0, "type=post", "operation=promote", "promote_uname=127.0.0.2")
 	rows(b, "1,2,3,4")
 
+	// A copy of the primary's directory goes on after its last transaction.
+	a.change("INSERT INTO shop.t VALUES (70); DELETE FROM shop.t WHERE n=70; UPDATE shop.t SET n=n+100 WHERE n=4")
+	a.do("demote", 0)
+	a.do("stop", 0)
+	b.do("stop", 0)
+	must(t, os.RemoveAll(b.p["datadir"]))
+	must(t, exec.Command("cp", "-a", a.p["datadir"], b.p["datadir"]).Run())
+	must(t, exec.Command("sed", "-i", "s,"+a.p["datadir"]+","+b.p["datadir"]+",", b.p["datadir"]+"/bin.index").Run())
+	a.do("start", 0)
+	a.do("promote", 0)
+	b.do("start", 0, "promoted_uname=127.0.0.2")
+	a.change("UPDATE shop.t SET n=n-100 WHERE n>100")
+	rows(b, "1,2,3,4")
+
 	// One that lacks what another node has is not promoted beside it.
 	b.change("STOP SLAVE; RESET SLAVE ALL")
 	a.change("INSERT INTO shop.t VALUES (5)")
@@ -301,6 +315,18 @@ func TestMySQLReplication(t *testing.T) {
 	if rc != 1 || !strings.Contains(said, "replication from 127.0.0.2 has stopped") {
 		t.Errorf("%d: %s", rc, said)
 	}
+
+	// The demotion of a replica that was writable does not concern the primary, and a hung replica is no candidate.
+	a.do("notify", 0, "type=post", "operation=demote", "demote_uname=127.0.0.3")
+	a.do("monitor", 8)
+	pid, err = pidOf(b.p["pid"])
+	must(t, err)
+	must(t, unix.Kill(pid, unix.SIGSTOP))
+	rc, said = b.run("notify", "type=pre", "operation=demote", "demote_uname=127.0.0.2")
+	must(t, unix.Kill(pid, unix.SIGCONT))
+	if rc != 0 || b.score != "" {
+		t.Errorf("a hung replica returned %d and has the score %q: %s", rc, b.score, said)
+	}
 }
 
 func parent(t *testing.T, pid int) int {
@@ -317,6 +343,7 @@ func parent(t *testing.T, pid int) int {
 func TestMySQLCommittedPosition(t *testing.T) {
 	const follows = "Master_Host: a\nSlave_SQL_Running: "
 	for text, want := range map[string]string{
+		"position: 0-1-2,1-1-5\nlogged: 0-2-102,1-1-4,2-2-1\napplied: 0-1-2\n":         "1-1-5,0-2-102,2-2-1",
 		"position: 0-2-9\napplied: 0-1-4\n":                                            "0-2-9",
 		"position: 0-1-1\napplied: 0-1-1\n" + follows + "Yes\nGtid_IO_Pos: 0-1-6\n":    "0-1-6",
 		"position: 0-1-1\napplied: 0-1-1\n" + follows + "No\nGtid_IO_Pos: 0-1-6\n":     "0-1-1",
@@ -339,6 +366,7 @@ func TestMySQLVerdicts(t *testing.T) {
 		err         string
 	}{
 		{strings.Replace(head, "1", "0", 1), scorePrimary, true, ""},
+		{strings.Replace(replicating, "1", "0", 1), "", false, ""},
 		{head, scoreLast, false, "-"},
 		{strings.Replace(head, "0-2", "0-1", 1), scoreReplica, false, "-"},
 		{replicating + "Seconds_Behind_Master: 0\n", scoreReplica, true, "-"},

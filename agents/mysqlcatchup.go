@@ -25,7 +25,7 @@ func (c *request) stateWithin(ctx context.Context, host string) (mysqlState, err
 // There is nothing to wait for if either server does not answer, or replication has failed.
 func (c *request) catchUp(ctx context.Context, node string, patience time.Duration) error {
 	here, err := c.stateWithin(ctx, "")
-	if err != nil {
+	if err != nil || !here.readOnly { // the primary is notified too, when a replica was writable by mistake
 		return nil
 	}
 	host := c.address(ctx, node)
@@ -91,21 +91,40 @@ func (c *request) missedPrimary(ctx context.Context, here mysqlState) string {
 
 // watchRole is the monitor of a server with a role. It has a replica make up for a missed promotion.
 func (c *request) watchRole(ctx context.Context, s mysqlState) error {
-	half, cancel := context.WithTimeout(ctx, c.opTimeout(30*time.Second)/2)
+	end := time.Now().Add(c.opTimeout(30*time.Second) / 2)
+	asking, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	node := c.missedPrimary(half, s)
+	node := c.missedPrimary(asking, s)
 	if node == "" {
 		return c.judge(ctx, s)
 	}
 	c.info("this replica has missed the promotion of %s, and follows it now", node)
-	err := c.follow(half, node)
-	if err != nil && half.Err() != nil { // a backup's lock holds it up, and a restart would end that backup
+	return c.followBy(ctx, node, end)
+}
+
+// followBy follows a node, or leaves that to the next monitor. A backup's lock can hold it up for long,
+// and a failure would restart the server under that backup.
+func (c *request) followBy(ctx context.Context, node string, end time.Time) error {
+	bounded, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	err := c.follow(bounded, node)
+	if err != nil && bounded.Err() != nil {
 		c.info("%v; the next monitor tries again", err)
 		c.promotionScore("")
 		c.readers(ctx, false)
 		return nil
 	}
 	return err
+}
+
+// responsive withdraws a server that does not answer, as on a full disk, from the choice of a primary.
+func (c *request) responsive(ctx context.Context) bool {
+	_, err := c.stateWithin(ctx, "")
+	if role, _, _ := readState(stateFileIn(c, "mysql")); err != nil && role != rolePromoted {
+		c.info("this replica is not promoted until its next monitor: %v", err)
+		c.promotionScore("")
+	}
+	return err == nil
 }
 
 // applyReceived stops fetching, and waits until this replica has applied the transactions up to a position.

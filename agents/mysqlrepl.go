@@ -168,11 +168,17 @@ func (c *request) follow(ctx context.Context, node string) error {
 			}
 		}
 	}
-	if _, err := c.sql(ctx, "", "STOP SLAVE; SET GLOBAL read_only=ON; SET GLOBAL gtid_slave_pos=@@global.gtid_current_pos; "+change+"; START SLAVE;"); err != nil {
+	var s mysqlState
+	_, err := c.sql(ctx, "", "STOP SLAVE; SET GLOBAL read_only=ON;")
+	if err == nil {
+		s, err = mysqlLook(ctx, c)
+	}
+	if err == nil {
+		_, err = c.sql(ctx, "", "SET GLOBAL gtid_slave_pos="+sqlText(s.position)+"; "+change+"; START SLAVE;")
+	}
+	if err != nil {
 		return fmt.Errorf("following %s: %w", node, err)
 	}
-	var s mysqlState
-	var err error
 	until(ctx, followBound, 50*time.Millisecond, func() bool {
 		s, err = mysqlLook(ctx, c)
 		return err != nil || s.io == "Yes" || s.broken() != ""
@@ -237,12 +243,12 @@ func (c *request) newer(ctx context.Context, position string) (node, pos string)
 			if c.isSelf(n) {
 				continue
 			}
-			out, err := c.sql(ctx, c.address(ctx, n), askState)
+			theirs, err := c.stateWithin(ctx, c.address(ctx, n))
 			if err != nil {
 				c.info("%s is not asked for its data: %v", n, err)
 				continue
 			}
-			if theirs, err := parseMySQL(out); err == nil && lacks(position, theirs.committed()) {
+			if lacks(position, theirs.committed()) {
 				return n, theirs.committed()
 			}
 		}
@@ -273,15 +279,16 @@ func mysqlDemote(ctx context.Context, c *request) error {
 
 // mysqlNotify fetches the rest from a node that has been demoted, and follows one that has been promoted.
 func mysqlNotify(ctx context.Context, c *request) error {
-	if node := c.notified("demote"); node != "" && c.Params["CRM_meta_notify_type"] == "post" && c.Params["CRM_meta_notify_operation"] == "demote" {
-		return c.catchUp(ctx, node, c.opTimeout(90*time.Second)-2*time.Second)
-	}
-	if c.Params["CRM_meta_notify_type"] != "post" || c.Params["CRM_meta_notify_operation"] != "promote" {
+	operation := c.Params["CRM_meta_notify_operation"]
+	if operation != "demote" && operation != "promote" {
 		return nil
 	}
-	node := c.notified("promote")
-	if node == "" || mysqlAnswers(ctx, c) != nil {
+	node, end := c.notified(operation), time.Now().Add(c.opTimeout(90*time.Second)-2*time.Second)
+	switch {
+	case !c.responsive(ctx), node == "", c.Params["CRM_meta_notify_type"] != "post":
 		return nil
+	case operation == "demote":
+		return c.catchUp(ctx, node, time.Until(end))
 	}
-	return c.follow(ctx, node)
+	return c.followBy(ctx, node, time.Now().Add(min(time.Until(end), 2*followBound)))
 }

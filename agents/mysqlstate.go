@@ -3,13 +3,14 @@ package agents
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
 
 // askState has a server tell what parseMySQL reads.
 const askState = "SELECT @@global.read_only AS read_only, @@global.log_bin AS log_bin, @@global.server_id AS server_id, " +
-	"@@global.gtid_current_pos AS position, @@global.gtid_slave_pos AS applied\\G SHOW SLAVE STATUS\\G"
+	"@@global.gtid_current_pos AS position, @@global.gtid_binlog_pos AS logged, @@global.gtid_slave_pos AS applied\\G SHOW SLAVE STATUS\\G"
 
 // mysqlState is what a server tells of its part in replication.
 type mysqlState struct {
@@ -46,7 +47,7 @@ func parseMySQL(text string) (s mysqlState, err error) {
 	if f["read_only"] == "" {
 		return s, fmt.Errorf("the database server does not tell whether it is read-only: %.200q", text)
 	}
-	s = mysqlState{readOnly: f["read_only"] != "0", logs: f["log_bin"] == "1", server: f["server_id"], position: f["position"], applied: f["applied"],
+	s = mysqlState{readOnly: f["read_only"] != "0", logs: f["log_bin"] == "1", server: f["server_id"], position: latest(f["position"], f["logged"]), applied: f["applied"],
 		received: f["Gtid_IO_Pos"], primary: f["Master_Host"], io: f["Slave_IO_Running"], applies: f["Slave_SQL_Running"], ioErrno: f["Last_IO_Errno"], sqlErrno: f["Last_SQL_Errno"],
 		ioError: f["Last_IO_Error"], sqlError: f["Last_SQL_Error"]}
 	s.lag, err = strconv.Atoi(f["Seconds_Behind_Master"])
@@ -102,6 +103,8 @@ var errLags = errors.New("the replica lags")
 func (s *mysqlState) verdict(maxLag int) (score string, readable bool, err error) {
 	why := s.broken()
 	switch {
+	case !s.readOnly && s.io == "Yes": // a replica that was made writable by hand must not rival its primary
+		return "", false, errPromoted
 	case !s.readOnly:
 		return scorePrimary, true, errPromoted
 	case why != "":
@@ -145,4 +148,17 @@ func lacks(here, there string) bool {
 		}
 	}
 	return false
+}
+
+// latest returns a position with the later transaction of two in each domain. MariaDB's own position
+// leaves out what another server has logged, so on a copy of the primary it is older than the data.
+func latest(position, logged string) string {
+	gtids := strings.FieldsFunc(position, func(r rune) bool { return r == ',' })
+	for g := range strings.SplitSeq(logged, ",") {
+		if lacks(position, g) {
+			domain, _, _ := strings.Cut(g, "-")
+			gtids = append(slices.DeleteFunc(gtids, func(old string) bool { return strings.HasPrefix(old, domain+"-") }), g)
+		}
+	}
+	return strings.Join(gtids, ",")
 }
