@@ -238,11 +238,13 @@ func (c *request) promoted(ctx context.Context) error {
 // newer returns a node of the clone that has transactions which are missing here. Who
 // does not answer is not waited for.
 func (c *request) newer(ctx context.Context, position string) (node, pos string) {
+	asked := map[string]bool{}
 	for _, w := range []string{"unpromoted", "slave", "active", "start"} {
 		for _, n := range strings.Fields(c.Params["CRM_meta_notify_"+w+"_uname"]) {
-			if c.isSelf(n) {
+			if c.isSelf(n) || asked[n] {
 				continue
 			}
+			asked[n] = true
 			theirs, err := c.stateWithin(ctx, c.address(ctx, n))
 			if err != nil {
 				c.info("%s is not asked for its data: %v", n, err)
