@@ -219,7 +219,7 @@ func mysqlPromote(ctx context.Context, c *request) error {
 			return err
 		}
 	}
-	if node, pos := c.newer(ctx, s.committed()); node != "" {
+	if node, pos := c.newer(ctx, &s); node != "" {
 		c.promotionScore("")
 		return fmt.Errorf("this server is not promoted: %s has newer data (%s, here %s)", node, pos, s.committed())
 	}
@@ -237,7 +237,7 @@ func (c *request) promoted(ctx context.Context) error {
 
 // newer returns a node of the clone that has transactions which are missing here. Who
 // does not answer is not waited for.
-func (c *request) newer(ctx context.Context, position string) (node, pos string) {
+func (c *request) newer(ctx context.Context, here *mysqlState) (node, pos string) {
 	asked := map[string]bool{}
 	for _, w := range []string{"unpromoted", "slave", "active", "start"} {
 		for _, n := range strings.Fields(c.Params["CRM_meta_notify_"+w+"_uname"]) {
@@ -250,7 +250,7 @@ func (c *request) newer(ctx context.Context, position string) (node, pos string)
 				c.info("%s is not asked for its data: %v", n, err)
 				continue
 			}
-			if lacks(position, theirs.committed()) {
+			if here.olderThan(&theirs) {
 				return n, theirs.committed()
 			}
 		}

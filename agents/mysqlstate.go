@@ -10,7 +10,7 @@ import (
 
 // askState has a server tell what parseMySQL reads.
 const askState = "SELECT @@global.read_only AS read_only, @@global.log_bin AS log_bin, @@global.server_id AS server_id, " +
-	"@@global.gtid_current_pos AS position, @@global.gtid_binlog_pos AS logged, @@global.gtid_slave_pos AS applied\\G SHOW SLAVE STATUS\\G"
+	"@@global.gtid_current_pos AS position, @@global.gtid_binlog_pos AS logged, @@global.gtid_binlog_state AS history, @@global.gtid_slave_pos AS applied\\G SHOW SLAVE STATUS\\G"
 
 // mysqlState is what a server tells of its part in replication.
 type mysqlState struct {
@@ -21,6 +21,8 @@ type mysqlState struct {
 	position, received string
 	// applied is position without what was written on this server since it follows another.
 	applied string
+	// history is the last transaction of each server in its binary log.
+	history string
 	// primary is whom it follows, "" nobody. What follows is of that.
 	primary           string
 	io, applies       string // Yes, No, Connecting
@@ -47,7 +49,7 @@ func parseMySQL(text string) (s mysqlState, err error) {
 	if f["read_only"] == "" {
 		return s, fmt.Errorf("the database server does not tell whether it is read-only: %.200q", text)
 	}
-	s = mysqlState{readOnly: f["read_only"] != "0", logs: f["log_bin"] == "1", server: f["server_id"], position: latest(f["position"], f["logged"]), applied: f["applied"],
+	s = mysqlState{readOnly: f["read_only"] != "0", logs: f["log_bin"] == "1", server: f["server_id"], position: latest(f["position"], f["logged"]), applied: f["applied"], history: f["history"],
 		received: f["Gtid_IO_Pos"], primary: f["Master_Host"], io: f["Slave_IO_Running"], applies: f["Slave_SQL_Running"], ioErrno: f["Last_IO_Errno"], sqlErrno: f["Last_SQL_Errno"],
 		ioError: f["Last_IO_Error"], sqlError: f["Last_SQL_Error"]}
 	s.lag, err = strconv.Atoi(f["Seconds_Behind_Master"])
@@ -87,6 +89,37 @@ func (s *mysqlState) committed() string {
 	return s.applied
 }
 
+// stored is committed without what has yet to be applied.
+func (s *mysqlState) stored() string {
+	if s.primary == "" {
+		return s.position
+	}
+	return s.applied
+}
+
+// succeeds tells whether this server's primary took over from that of another, which went on with
+// transactions that never got here. Their numbers then say nothing about which data is newer.
+func (s *mysqlState) succeeds(other *mysqlState) bool {
+	for _, mine := range gtids(s.stored()) {
+		for _, theirs := range gtids(other.stored()) {
+			if mine.domain != theirs.domain || mine.server == theirs.server {
+				continue
+			}
+			// The last transaction that both have is from the former primary.
+			seenHere, seenThere := lastOf(s.history, theirs), lastOf(other.history, mine)
+			if seenHere < theirs.number && seenThere < mine.number && seenHere > seenThere {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// olderThan tells whether another server is to be promoted in place of this one.
+func (s *mysqlState) olderThan(other *mysqlState) bool {
+	return other.succeeds(s) || lacks(s.committed(), other.committed()) && !s.succeeds(other)
+}
+
 // Promotion scores. The one that made the last change goes before others while there is
 // no primary.
 const (
@@ -121,44 +154,5 @@ func (s *mysqlState) verdict(maxLag int) (score string, readable bool, err error
 
 // madeLast tells whether this server made the last transaction it has.
 func (s *mysqlState) madeLast() bool {
-	for _, g := range strings.Split(s.position, ",") {
-		if w := strings.Split(g, "-"); len(w) == 3 && w[1] == s.server {
-			return true
-		}
-	}
-	return false
-}
-
-// lacks tells whether a position lacks transactions that another one has. A GTID is
-// DOMAIN-SERVER-NUMBER.
-func lacks(here, there string) bool {
-	numbers := func(pos string) map[string]uint64 {
-		out := map[string]uint64{}
-		for _, g := range strings.Split(pos, ",") {
-			if w := strings.Split(strings.TrimSpace(g), "-"); len(w) == 3 {
-				out[w[0]], _ = strconv.ParseUint(w[2], 10, 64)
-			}
-		}
-		return out
-	}
-	have := numbers(here)
-	for domain, n := range numbers(there) {
-		if n > have[domain] {
-			return true
-		}
-	}
-	return false
-}
-
-// latest returns a position with the later transaction of two in each domain. MariaDB's own position
-// leaves out what another server has logged, so on a copy of the primary it is older than the data.
-func latest(position, logged string) string {
-	gtids := strings.FieldsFunc(position, func(r rune) bool { return r == ',' })
-	for g := range strings.SplitSeq(logged, ",") {
-		if lacks(position, g) {
-			domain, _, _ := strings.Cut(g, "-")
-			gtids = append(slices.DeleteFunc(gtids, func(old string) bool { return strings.HasPrefix(old, domain+"-") }), g)
-		}
-	}
-	return strings.Join(gtids, ",")
+	return slices.ContainsFunc(gtids(s.position), func(g gtid) bool { return g.server == s.server })
 }
