@@ -323,6 +323,7 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 	d.noDeltas = d.noDeltas || !msg.TakesDeltas
 	m.inherit(n, msg.Timeouts)
 	m.fences.Merge(msg.Fencing)
+	m.endEvidence(m.view)
 	m.ticketsOf(n.uname, msg.Tickets)
 	for _, work := range msg.Struck {
 		if d.striking[work] == "" {

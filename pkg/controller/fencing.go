@@ -245,6 +245,16 @@ func (m *Machine) outlived() {
 	m.leave()
 }
 
+// endEvidence forgets that a node was down if a disk remembers a later membership of it. Other nodes of
+// that membership do not count as seen, or half of a pair would fence its peer when it boots in a partition.
+func (m *Machine) endEvidence(v ccm.View) {
+	seen := map[string]uint64{}
+	for node := range m.fences.Down {
+		seen[node] = v.LastView[node]
+	}
+	m.fences.Merge(&fencing.History{Seen: seen})
+}
+
 // installed takes the members of a view with quorum. One whose daemon was confirmed
 // to be down and has lived on shows that the word was wrong.
 func (m *Machine) installed(v ccm.View) {
@@ -257,7 +267,7 @@ func (m *Machine) installed(v ccm.View) {
 		m.lives[x.Name] = x.Incarnation
 	}
 	m.doubt(v)
-	m.fences.Merge(&fencing.History{Seen: v.LastView}) // evidence ends with a membership that only a disk remembers
+	m.endEvidence(v)
 	m.fences.Installed(v.Instance.Number, names)
 	m.fallen(v)
 }

@@ -92,3 +92,19 @@ func TestAwkwardStatementsAreChecked(t *testing.T) {
 		}
 	}
 }
+
+// Its disk remembers the peer as a member, but it has not seen it since it started.
+func TestBootBehindAPartitionFencesNobody(t *testing.T) {
+	sc, err := Parse([]byte("nodes n1 n2\nsteady\nservices fencing device policy stop release-timeout 0s\nat 60s crash n2 for 60s\nat 90s isolate n2 for 5m\nend at 7m"), "x", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(sc, Options{Seed: 1, Tell: func(line string) {
+		if strings.Contains(line, "n1 loses power") {
+			t.Error(line)
+		}
+	}})
+	if err != nil || r.Violation != nil {
+		t.Fatal(err, r.Violation)
+	}
+}
