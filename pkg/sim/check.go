@@ -70,6 +70,7 @@ func (c *checker) init(s *sim) {
 
 // view notes what a node tells of the membership.
 func (c *checker) view(d *daemon, v agree.View) {
+	d.n.record.noteView(v)
 	if c.s.opts.Trace == nil && c.s.opts.Tell == nil {
 		return
 	}

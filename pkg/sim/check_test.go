@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -49,6 +50,14 @@ func TestEachInvariantIsChecked(t *testing.T) {
 		{"a reset for a service that stops", "needless", "although a proof", at, func(t *testing.T, s *sim) {
 			on, _ := onlyOn(t, s, "db")
 			s.checks.resetting(on, []string{"db"})
+		}},
+		{"a healthy member is fenced", "needless", "no operation has failed", at, func(_ *testing.T, s *sim) {
+			s.checks.ordered(s.nodes[0].d, &fencing.Order{Target: "n2", Action: "reboot"})
+		}},
+		{"half of a pair fences a stranger", "needless", "has not met", at, func(_ *testing.T, s *sim) {
+			n := s.nodes[0]
+			n.record, n.d.view = record{}, ccm.View{Apart: true}
+			s.checks.ordered(n.d, &fencing.Order{Target: "n2", Action: "reboot"})
 		}},
 		{"a ballot opens with two sets", "I1", "ballot 1/n1 opened with", at, func(t *testing.T, s *sim) {
 			d := s.nodes[1].d

@@ -23,6 +23,7 @@ func (s *sim) broken(device, kind string) bool { return s.devices[deviceFault{de
 // reaches it, whatever is cut.
 func (d *daemon) strike(o fencing.Order) {
 	n, s := d.n, d.n.s
+	s.checks.ordered(d, &o)
 	took := n.r.between(int64(time.Second), int64(4*time.Second))
 	hangs := s.broken(o.Device, "hangs")
 	if hangs {

@@ -56,14 +56,6 @@ func (c *checker) needs(format string, a ...any) {
 	}
 }
 
-// fencing checks that a device has a reason. Nodes that were stopped may not have had
-// the quorum to say so.
-func (c *checker) fencing(target *node) {
-	if c.stoppedUntil < c.s.now || target.d != nil && target.d.view.Quorum {
-		c.needs("%s is fenced", target.name)
-	}
-}
-
 // stopping checks a stop or demotion that no DC has asked for.
 func (c *checker) stopping(i *instance, op string) {
 	c.excuse(i.rsc.name, i.rsc.stop)

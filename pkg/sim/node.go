@@ -59,6 +59,7 @@ type node struct {
 	spectre  bool           // a fence device said that it is off, and it lives on apart from the others
 	// believedOff is until when that report may still cause a takeover, although the node has rejoined.
 	believedOff int64
+	record      record
 }
 
 // local is what its clock shows.
@@ -146,7 +147,7 @@ func (n *node) crash() {
 	}
 	n.s.tell(n, "loses power%s", n.holding())
 	n.s.checks.noteServed(nil)
-	n.up, n.spectre, n.believedOff = false, false, 0
+	n.up, n.spectre, n.believedOff, n.record = false, false, 0, record{}
 	n.power++
 	n.d = nil
 	n.life++
