@@ -114,8 +114,10 @@ func (s *server) propose(ctx context.Context, c *client.Client, v visitor, r edi
 			return err
 		}
 		p.Partial = cib.ACLEnabled(root) && !cib.Account{Name: v.User}.Unlimited()
-		p.Proposal, err = edit.Propose(ctx, wanted, catalogOf(c), p.Partial)
-		return err
+		if p.Proposal, err = edit.Propose(ctx, wanted, catalogOf(c), p.Partial); err != nil {
+			return err
+		}
+		return p.CheckSwitchovers(ctx, c)
 	})
 }
 

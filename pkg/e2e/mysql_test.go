@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/pkg/cli"
 )
 
 // databaseNode gives a node what an administrator gives it before a replicated database is
@@ -121,4 +123,20 @@ func TestReplicatedDatabase(t *testing.T) {
 	}
 	c.ok(second, "crm_attribute", "--node", first, "--name", "maintenance", "--update", "false")
 	rows(first, "1,2,3,4")
+
+	// A planned switchover to a replica that does not replicate is refused.
+	if out := sql(first, "STOP SLAVE"); out != "" {
+		t.Fatal(out)
+	}
+	c.until("the replica is called unfit", func() (bool, string) {
+		r := c.run(first, "quorate", "doctor")
+		return strings.Contains(r.out, "does not replicate"), r.out
+	})
+	for _, args := range [][]string{{"quorate", "resource", "move", "ms_mysql", first}, {"quorate", "node", "standby", third}} {
+		if r := c.run(second, args...); r.code != cli.ExitConfig || !strings.Contains(r.err, "could lose acknowledged writes") {
+			t.Errorf("%v: %v", args, r)
+		}
+	}
+	c.ok(second, "quorate", "node", "standby", third, "--force")
+	primary(first)
 }

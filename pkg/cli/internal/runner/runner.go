@@ -177,6 +177,11 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	if err != nil {
 		return nil, err
 	}
+	if !r.Force {
+		if err := p.CheckSwitchovers(ctx, c); err != nil {
+			return nil, err
+		}
+	}
 	if !r.DryRun && !r.Force {
 		taken, unchecked := readiness.TakenAddresses(ctx, change.Live, change.Want)
 		p.Objections = append(p.Objections, taken...)
