@@ -64,6 +64,9 @@ func TestFailedPromotionDisplacesNoHealthyPrimary(t *testing.T) {
 		if why := res.Why("c").Sentence; strings.Contains(why, "resource retry") != (c.promotes == "") {
 			t.Errorf("%s: %s", c.name, why)
 		}
+		if why := res.Why("c").Sentence; strings.Contains(why, "to be promoted on") != (c.promotes != "") {
+			t.Errorf("%s: %s", c.name, why)
+		}
 		if promotes != c.promotes {
 			t.Errorf("%s: promotes on %q, want %q", c.name, promotes, c.promotes)
 		}

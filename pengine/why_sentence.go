@@ -145,13 +145,17 @@ func (s *scheduler) cloneSentence(name string, clone *resource, w *Why) string {
 	}
 	where := strings.Join(w.Nodes, ", ")
 	var promoted []string
+	state := ", promoted on "
 	for _, m := range w.Members {
 		if m.NextRole == rolePromoted.String() {
 			promoted = union(promoted, m.Nodes)
+			if m.Role != m.NextRole || !slices.Equal(m.Running, m.Nodes) {
+				state = ", to be promoted on "
+			}
 		}
 	}
 	if len(promoted) > 0 {
-		where += ", promoted on " + strings.Join(promoted, ", ") + heldPromotions(clone)
+		where += state + strings.Join(promoted, ", ") + heldPromotions(clone)
 	} else if clone.variant == cloneVariant && clone.is(rPromotable) && !slices.ContainsFunc(clone.children, func(in *resource) bool { return in.state(false) == rolePromoted }) {
 		where += "; none can be promoted (" + s.promotionObstacles(clone) + ")"
 	}
