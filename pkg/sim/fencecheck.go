@@ -7,7 +7,7 @@ import (
 
 // record is what has happened to a machine since it booted, as far as it can justify fencing.
 type record struct {
-	// met are the nodes with which it has been in a view.
+	// met are the nodes with which it has been in a view, and those against which it has had a majority.
 	met map[string]bool
 	// failed: one of its operations has not succeeded.
 	failed bool
@@ -19,6 +19,11 @@ func (r *record) noteView(v agree.View) {
 	}
 	for _, m := range v.Members {
 		r.met[m.Name] = true
+	}
+	if v.Quorum && !v.Apart {
+		for _, name := range v.Lost {
+			r.met[name] = true
+		}
 	}
 }
 
@@ -32,7 +37,7 @@ func (c *checker) ordered(d *daemon, o *fencing.Order) {
 	switch member := d.view.Has(target.name); {
 	case member && !target.record.failed:
 		c.s.fail("needless", "%s fences %s, a member on which no operation has failed", d.n.name, target.name)
-	case !member && d.view.Apart && !d.n.record.met[target.name]:
+	case len(d.view.Members) == 1 && !member && d.view.Apart && !d.n.record.met[target.name]:
 		c.s.fail("needless", "%s fences %s, which it has not met since it booted and which may have a quorum too", d.n.name, target.name)
 	}
 }
