@@ -255,8 +255,8 @@ func TestMySQLReplication(t *testing.T) {
 	rows(a, "1,2,3,4")
 	b.do("notify", 0, "type=post", "operation=promote", "promote_uname=127.0.0.2")
 
-	// So does one that was stopped by hand, or has missed the promotion.
-	for i, astray := range []string{"STOP SLAVE", "STOP SLAVE IO_THREAD", "STOP SLAVE; CHANGE MASTER TO MASTER_HOST='127.0.0.9'; START SLAVE"} {
+	// So does one that was stopped by hand, cannot log in, or has missed the promotion.
+	for i, astray := range []string{"STOP SLAVE", "STOP SLAVE IO_THREAD", "STOP SLAVE; CHANGE MASTER TO MASTER_PASSWORD='wrong'; START SLAVE", "STOP SLAVE; CHANGE MASTER TO MASTER_HOST='127.0.0.9'; START SLAVE"} {
 		b.change(astray)
 		a.change(fmt.Sprintf("DELETE FROM shop.t WHERE n>=50; INSERT INTO shop.t VALUES (5%d)", i))
 		a.do("demote", 0)

@@ -36,13 +36,13 @@ func (c *request) catchUp(ctx context.Context, node string, patience time.Durati
 	behind := func() bool { return lacks(here.received, there.position) && lacks(here.position, there.position) }
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	if behind() && here.broken() == "" && (here.primary != host || here.io == "No") {
-		if here, err = c.fetchFrom(ctx, node, here.primary == host); err != nil {
+	if behind() && here.broken() == "" && (here.primary != host || here.stalled()) {
+		if here, err = c.fetchFrom(ctx, node, here.primary == host && here.io == "No"); err != nil {
 			return err
 		}
 	}
 	until(ctx, patience, 100*time.Millisecond, func() bool {
-		if !behind() || here.io == "No" {
+		if !behind() || here.stalled() {
 			return true
 		}
 		if now, err := c.stateWithin(ctx, ""); err == nil {
@@ -56,7 +56,7 @@ func (c *request) catchUp(ctx context.Context, node string, patience time.Durati
 	return nil
 }
 
-// fetchFrom starts replication from a node, on a replica that was stopped by hand or has missed a promotion.
+// fetchFrom starts replication from a node, on a replica that was stopped by hand, cannot log in or has missed a promotion.
 func (c *request) fetchFrom(ctx context.Context, node string, known bool) (_ mysqlState, err error) {
 	if known {
 		_, err = c.sql(ctx, "", "START SLAVE;")

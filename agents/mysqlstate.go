@@ -64,6 +64,9 @@ func isErrno(errno string) bool { return errno != "" && errno != "0" }
 
 func (s *mysqlState) cannotApply() bool { return s.applies == "No" && isErrno(s.sqlErrno) }
 
+// stalled tells that it is not fetching, and that no attempt to connect is still undecided.
+func (s *mysqlState) stalled() bool { return s.io == "No" || s.io != "Yes" && isErrno(s.ioErrno) }
+
 // broken says why replication will not go on by itself, "" where it does.
 func (s *mysqlState) broken() string {
 	switch {
