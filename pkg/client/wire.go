@@ -188,6 +188,8 @@ type Response struct {
 	More bool   `json:"more,omitempty"`
 	// Restarts tells after VerbReload that the daemon restarts in place now.
 	Restarts bool `json:"restarts,omitempty"`
+	// KeepDown tells after VerbConfirm for how long the daemon of that node must not be started.
+	KeepDown time.Duration `json:"keep_down,omitempty"`
 	// Status answers VerbStatus.
 	Status *Status `json:"status,omitempty"`
 }

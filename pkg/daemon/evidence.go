@@ -3,10 +3,13 @@ package daemon
 import (
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/evidence"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
 // readEvidence returns what the daemon before this one knew of lost nodes, if that still holds. Older versions
@@ -35,4 +38,13 @@ func (d *Daemon) saveEvidence() {
 		}
 	}
 	_ = os.Remove(evidence.File(d.opts.RunDir)) // it may not be there
+}
+
+// keepDown is how long a new daemon on a confirmed node could still inherit the belief that this node is down.
+// Only the other half of a pair acts on that alone, and only if this daemon has never heard it.
+func (d *Daemon) keepDown(node string) time.Duration {
+	if !d.view.Apart || slices.ContainsFunc(d.cluster.Peers(), func(p ccm.PeerStatus) bool { return p.Name == node && p.Version > 0 }) {
+		return 0
+	}
+	return nodecore.EvidenceLifetime(d.info.timing.Deadtime)
 }

@@ -54,7 +54,11 @@ func (d *Daemon) confirmDown(who apiserver.Caller, req *client.Request, done fun
 		done(&client.Response{Code: cli.ExitQuorum, Error: "nothing was changed: " + d.view.Reason})
 	default:
 		tellNews(d.log, "crmd", fmt.Sprintf("%s (pid %d) of %s confirms that %s is down", who.Program, who.PID, who.User, node))
-		d.ask(&client.Request{Node: d.view.DC}, askConfirm, fmt.Sprintf("%s %s.%d %s", node, cmp.Or(who.Program, "client"), who.PID, d.opts.Self), done)
+		keepDown := d.keepDown(node)
+		d.ask(&client.Request{Node: d.view.DC}, askConfirm, fmt.Sprintf("%s %s.%d %s", node, cmp.Or(who.Program, "client"), who.PID, d.opts.Self), func(r *client.Response) {
+			r.KeepDown = keepDown
+			done(r)
+		})
 	}
 }
 

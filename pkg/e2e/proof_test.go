@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/internal/workload"
+	"github.com/quorate/quorate/pkg/lab"
 )
 
 // The service is renamed while its node is partitioned and still stopping it.
@@ -138,4 +139,32 @@ func TestSurvivorOfAPairRestarts(t *testing.T) {
 	if h := s.History(); len(h) != 1 {
 		t.Errorf("the address did not stay: %v", h)
 	}
+}
+
+// The survivor of a pair is stopped, confirmed on its peer and started as soon as that command returns.
+// It must not act on what it knew of the peer.
+func TestConfirmedSurvivorForgetsItsEvidence(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, holder, bystander)
+	c.names = []string{holder, bystander}
+	for _, name := range c.names {
+		c.write(name, "/etc/ha.d/ha.cf", "node litsha21 litsha22\nbcast eth1\nkeepalive 200ms\ndeadtime 1\ninitdead 2\ncrm yes\n", 0o600)
+	}
+	c.form()
+	c.ok(holder, "cibadmin", "-M", "-c", "-o", "crm_config", "-X", withFencing)
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", fenceDevice)
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", guarded)
+	c.ownedByOther(floating, "")
+	c.stop(bystander)
+	c.owned(floating, holder)
+	must(t, c.nodes[bystander].CutOneWay(lab.Inbound))
+	must(t, c.nodes[holder].CutOneWay(lab.Inbound))
+	c.start(bystander)
+	why := []string{"quorate", "why", "vip"}
+	c.says(bystander, why, "stonith_admin --confirm "+holder)
+	c.stop(holder)
+	c.ok(bystander, "stonith_admin", "--confirm", holder)
+	c.start(holder)
+	c.says(holder, why, "stonith_admin --confirm "+bystander)
+	c.owned(floating, bystander)
 }

@@ -41,8 +41,16 @@ func (c *call) daemon(ctx context.Context, req *client.Request) (*client.Respons
 
 // confirm tells the cluster that a node is down.
 func (c *call) confirm(ctx context.Context) error {
-	_, err := c.daemon(ctx, &client.Request{Verb: client.VerbConfirm, Node: c.arg})
-	return err
+	resp, err := c.daemon(ctx, &client.Request{Verb: client.VerbConfirm, Node: c.arg})
+	if err != nil || resp.KeepDown == 0 {
+		return err
+	}
+	fmt.Fprintf(c.env.Stderr, "Confirmed. Do not start Quorate on %s for %s: it may still take this node for down. Waiting for that.\n", c.arg, resp.KeepDown)
+	select {
+	case <-ctx.Done(): // the confirmation stands
+	case <-time.After(resp.KeepDown):
+	}
+	return nil
 }
 
 // events are the fencing operations that the cluster remembers of a node, or of all.

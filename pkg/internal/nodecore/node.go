@@ -39,8 +39,11 @@ type Inheritance struct {
 // EvidenceLasts reports whether what a daemon knew of lost nodes holds for one that starts so much
 // later. After a longer pause the other half of a pair may have been started in its place.
 func EvidenceLasts(pause, deadtime time.Duration) bool {
-	return pause >= 0 && pause <= max(deadtime, 5*time.Second)
+	return pause >= 0 && pause <= EvidenceLifetime(deadtime)
 }
+
+// EvidenceLifetime is the longest pause for which [EvidenceLasts].
+func EvidenceLifetime(deadtime time.Duration) time.Duration { return max(deadtime, 5*time.Second) }
 
 // Evidence returns what a daemon that replaces this one should know of lost nodes, or nil.
 func (n *Node) Evidence() *fencing.History {
