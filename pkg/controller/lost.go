@@ -97,6 +97,7 @@ func (m *Machine) recallLost() {
 		if m.rules != nil {
 			m.addHeld(n)
 			m.addUntold(n, status)
+			m.addRenamed(n)
 		}
 		n.dirty()
 	}
@@ -184,6 +185,27 @@ func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
 	}
 }
 
+// addRenamed stands in for a removed resource that a lost node holds, and whose history was lost with
+// an earlier DC. Any resource that is active nowhere may be that one under a new name.
+func (m *Machine) addRenamed(n *nodeStatus) {
+	listed := map[string]bool{}
+	for _, rsc := range n.unreleased {
+		listed[configuredName(rsc.ID())] = true
+	}
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(m.terms[n.uname].Holds)), func(id string) bool { return listed[id] || !m.removed(id) })
+	if len(missing) == 0 {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
+		if !listed[id] && !m.removed(id) && m.rules.Resources[id].Exclusive(false) {
+			missing = append(missing, id)
+		}
+	}
+	for _, id := range missing {
+		n.unreleased = append(n.unreleased, unknown(id))
+	}
+}
+
 // unknown returns an entry for which [isUnknown] is true.
 func unknown(id string) *cib.Element {
 	return cib.New("lrm_resource", "id", id, pengine.UnreleasedAttribute, "true")
@@ -245,9 +267,10 @@ func (m *Machine) dropReleased() {
 			continue
 		}
 		t, before := m.Unproven(node), len(n.unreleased)
+		renamed := m.holdsRemoved(t)
 		n.unreleased = slices.DeleteFunc(slices.Clone(n.unreleased), func(rsc *cib.Element) bool {
 			id := configuredName(rsc.ID())
-			return t.Hold(id, m.rules.Resources[id].Address) == 0
+			return t.Hold(id, m.rules.Resources[id].Address) == 0 && !(renamed && isUnknown(rsc))
 		})
 		if len(n.unreleased) < before {
 			m.touched(n)

@@ -259,6 +259,22 @@ func TestHeldInstancesOfAUniqueCloneAreUnknown(t *testing.T) {
 	}
 }
 
+// The DC knows the former name only from the hold, and the resource waits for that.
+func TestRenamedResourceOfALostNodeIsUnknown(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("ip", "n1")
+	w.crash("n1", "n2", "n3")
+	w.configure(`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"/></resources>`)
+	w.publish(exclusion.Terms{Holds: map[string]time.Duration{"former": time.Minute}})
+	w.expired["n1"] = true
+	w.view("n2", "n3")
+	w.pass(10 * time.Second)
+	w.wantShown("db", shown{text: "n1: UNCLEAN", status: unknownOnN1.status})
+	w.await("the service starts", func() bool { return w.owners("db") != "" })
+	w.wantReleased("db")
+}
+
 // A service waits for the fence device, and an address does not.
 func TestUnknownLastsAsLongAsTheTakeoverWaits(t *testing.T) {
 	w := fencingWorld(t, "n1", "n2", "n3")
