@@ -37,7 +37,7 @@ type shot struct {
 
 // take has an order carried out. Work that is under way, or has ended, for an order that
 // comes once more is not done twice, nor does the cluster end a life twice that has just ended.
-func (m *Machine) take(key string, o *fencing.Order) {
+func (m *Machine) take(key string, o *fencing.Order, rejoined bool) {
 	d, s := m.duties[o.Name()], m.shot[o.Target]
 	dead := o.Final && !s.storage && o.Client == fencingClient && s.life == m.lives[o.Target] && m.now.Sub(s.at) <= m.believed()
 	by := asker{o.Client, o.Origin}
@@ -45,6 +45,10 @@ func (m *Machine) take(key string, o *fencing.Order) {
 	met := d != nil && o.Again && d.failure == "" && slices.Contains(d.by, by) && d.life == m.lives[o.Target] && !m.fences.Outlived(o.Target, d.life)
 	switch {
 	case d == nil, d.over && d.key != key && !met && (d.failure != "" || !dead):
+		if rejoined { // the order was lost with a view, or with the daemon before this one
+			m.answer(&duty{key: key, failure: "given up, for the node is a member again"})
+			return
+		}
 		m.duties[o.Name()] = &duty{order: o, key: key, life: m.lives[o.Target], lost: !m.view.Has(o.Target), by: []asker{by}}
 		m.info("stonith-ng", "%s with %s begins", o.Name(), o.Agent)
 		m.do(Strike{*o})

@@ -67,7 +67,7 @@ func (m *Machine) obey(msg *message) {
 		m.outlived()
 	case msgFence:
 		if msg.Order != nil {
-			m.take(msg.TransitionKey, msg.Order)
+			m.take(msg.TransitionKey, msg.Order, msg.Rejoined)
 		}
 	case msgHandOver:
 		m.handingOver = m.view.DC

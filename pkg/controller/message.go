@@ -107,6 +107,8 @@ type message struct {
 	NoTickets []string `json:"no_tickets,omitempty"`
 	// Order is what a fence device is asked to do (st_fence).
 	Order *fencing.Order `json:"order,omitempty"`
+	// Rejoined tells that the target of the order is back, so the work must not begin if it has not yet (st_fence).
+	Rejoined bool `json:"rejoined,omitempty"`
 	// Nodes are node_state elements as text, one a node (status).
 	Nodes []string `json:"nodes,omitempty"`
 	// Deltas replace Nodes if every member has said TakesDeltas (join_request). They

@@ -270,7 +270,8 @@ func (m *Machine) resumeStrikes() {
 	m.unwantStrikes()
 	for _, target := range slices.Sorted(maps.Keys(m.strikes)) {
 		if s := m.strikes[target]; s.key != "" && m.view.Has(s.at) {
-			m.send(s.at, &message{Kind: msgFence, TransitionKey: s.key, Order: &s.steps[0][0]})
+			rejoined := s.lost && s.client == fencingClient && m.view.Has(target)
+			m.send(s.at, &message{Kind: msgFence, TransitionKey: s.key, Order: &s.steps[0][0], Rejoined: rejoined})
 		}
 	}
 }

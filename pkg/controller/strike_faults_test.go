@@ -177,6 +177,23 @@ func TestWhoReturnsIsSpared(t *testing.T) {
 	}
 }
 
+// The member that was asked has restarted, so the repeated order would be new to it.
+func TestRepeatedOrderSparesWhoReturns(t *testing.T) {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+	w.configure(`</constraints>`, `<rsc_location id="lf" rsc="fence" node="n2" score="-INFINITY"/><rsc_location id="lg" rsc="fence" node="n3" score="100"/></constraints>`)
+	w.awaitOwners("fence", "n3")
+	w.power = w.powerOff
+	w.view("n2", "n3")
+	w.await("the device is asked", func() bool { return len(w.strikes) == 1 })
+	w.nodes["n3"].up = false // its fence agent ends with it
+	w.restartInPlace("n3")
+	w.view("n2", "n1", "n3")
+	w.pass(time.Minute)
+	if w.shots(1); !w.nodes["n1"].up {
+		t.Errorf("n1 was fenced after its return\n%s", strings.Join(w.log, "\n"))
+	}
+}
+
 // Another DC does not shoot a second time, whoever the device is active on.
 func TestNewDCDoesNotShootAgain(t *testing.T) {
 	for at := 100 * time.Millisecond; at < 900*time.Millisecond; at += 100 * time.Millisecond {
