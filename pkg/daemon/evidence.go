@@ -3,19 +3,19 @@ package daemon
 import (
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/evidence"
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
-// readEvidence returns what the daemon before this one knew of lost nodes, if that still holds. Older versions
+// inheritedEvidence returns what the daemon before this one knew of lost nodes, if that still holds. Older versions
 // leave only their lease. That shows that the node had quorum, so half of a pair keeps its resources.
-func readEvidence(runDir string, deadtime time.Duration, again handover) *fencing.History {
-	known := evidence.Read(runDir, deadtime)
+func (g guarding) inheritedEvidence(known *fencing.History, age, deadtime time.Duration, again handover) *fencing.History {
+	if !nodecore.EvidenceLasts(age, deadtime, g.plan != nil || again.inPlace) {
+		known = nil
+	}
 	if known == nil && again.Stop != 0 && !again.SavesEvidence {
 		return &fencing.History{}
 	}
@@ -41,10 +41,10 @@ func (d *Daemon) saveEvidence() {
 }
 
 // keepDown is how long a new daemon on a confirmed node could still inherit the belief that this node is down.
-// Only the other half of a pair acts on that alone, and only if this daemon has never heard it.
+// Only the other half of a pair acts on that alone, and a view with this daemon has ended that belief.
 func (d *Daemon) keepDown(node string) time.Duration {
-	if !d.view.Apart || slices.ContainsFunc(d.cluster.Peers(), func(p ccm.PeerStatus) bool { return p.Name == node && p.Version > 0 }) {
+	if !d.view.Apart || d.node.HasMet(node) {
 		return 0
 	}
-	return nodecore.EvidenceLifetime(d.info.timing.Deadtime)
+	return nodecore.EvidenceLifetime
 }

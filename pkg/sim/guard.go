@@ -154,7 +154,7 @@ func (n *node) inheritance(inPlace bool) (in nodecore.Inheritance) {
 	if (inPlace || in.Plan != nil) && !n.s.opts.Plant.Has(plantForgetAttributes) {
 		in.Attributes = n.attributes
 	}
-	if nodecore.EvidenceLasts(time.Duration(n.local()-n.lastRun), n.timing.Deadtime) && !n.s.opts.Plant.Has(plantForgetEvidence) {
+	if nodecore.EvidenceLasts(time.Duration(n.local()-n.lastRun), n.timing.Deadtime, inPlace || in.Plan != nil) && !n.s.opts.Plant.Has(plantForgetEvidence) {
 		in.Evidence = n.evidence
 	}
 	return in

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
 // File exists while this node has quorum and some node is lost, and in a pair.
@@ -24,14 +23,14 @@ type saved struct {
 	Evidence *fencing.History `json:"evidence"`
 }
 
-// Read returns what the file says if that still holds, or nil.
-func Read(runDir string, deadtime time.Duration) *fencing.History {
+// Read returns what the file says and how long ago that was true, or nil if it is not from this boot.
+func Read(runDir string) (known *fencing.History, age time.Duration) {
 	var s saved
 	b, err := bounded.ReadFile(File(runDir), bounded.State)
-	if err != nil || json.Unmarshal(b, &s) != nil || s.Machine != MachineID() || !nodecore.EvidenceLasts(time.Duration(ccm.Boottime()-s.At), deadtime) {
-		return nil
+	if err != nil || json.Unmarshal(b, &s) != nil || s.Machine != MachineID() {
+		return nil, 0
 	}
-	return s.Evidence
+	return s.Evidence, time.Duration(ccm.Boottime() - s.At)
 }
 
 // Write records what is true now. It does not sync, because the file matters only while this boot lasts.

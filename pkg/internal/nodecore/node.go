@@ -36,14 +36,16 @@ type Inheritance struct {
 	Evidence *fencing.History
 }
 
-// EvidenceLasts reports whether what a daemon knew of lost nodes holds for one that starts so much
-// later. After a longer pause the other half of a pair may have been started in its place.
-func EvidenceLasts(pause, deadtime time.Duration) bool {
-	return pause >= 0 && pause <= EvidenceLifetime(deadtime)
-}
+// EvidenceLifetime is how long evidence outlasts a daemon that has left nothing running. It is the same
+// on all nodes, because the other half of a pair waits that long after a confirmation.
+const EvidenceLifetime = 5 * time.Second
 
-// EvidenceLifetime is the longest pause for which [EvidenceLasts].
-func EvidenceLifetime(deadtime time.Duration) time.Duration { return max(deadtime, 5*time.Second) }
+// EvidenceLasts reports whether what a daemon knew of lost nodes holds for one that starts so much
+// later. After a longer pause the other half of a pair may have been started in its place. A node
+// that is still active, with resources or in a restart in place, cannot be truthfully confirmed as down.
+func EvidenceLasts(pause, deadtime time.Duration, active bool) bool {
+	return pause >= 0 && (pause <= EvidenceLifetime || active && pause <= deadtime)
+}
 
 // Evidence returns what a daemon that replaces this one should know of lost nodes, or nil.
 func (n *Node) Evidence() *fencing.History {
@@ -58,6 +60,9 @@ func (n *Node) Evidence() *fencing.History {
 	}
 	return nil
 }
+
+// HasMet reports whether this incarnation has been in a view with quorum together with a node.
+func (n *Node) HasMet(node string) bool { return slices.Contains(n.met, node) }
 
 // Node is one incarnation of a cluster node.
 type Node struct {
@@ -110,6 +115,7 @@ type Node struct {
 	leftTogether bool
 	// selfSufficient tells that this node is one of a pair, and would keep its quorum without the other.
 	selfSufficient bool
+	met            []string // see [Node.HasMet]
 	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
 	unreachable map[string]bool
 	mounts      unitMounts
@@ -257,6 +263,11 @@ func (n *Node) View(v ccm.View) {
 	n.view = v
 	if v.Quorum {
 		n.rejoined(v, now)
+		for _, m := range v.Members {
+			if !n.HasMet(m.Name) {
+				n.met = append(n.met, m.Name)
+			}
+		}
 		n.goesOnWithout = len(v.Lost) > 0
 		n.leftTogether = v.Apart && (n.leftTogether || n.leavesWith(v.Lost))
 		n.selfSufficient = len(v.Members) == 2 && len(v.Arbiters) == 0 &&
