@@ -61,6 +61,9 @@ func (m *Machine) take(key string, o *fencing.Order, rejoined bool) {
 	}
 }
 
+// Automatic reports whether the cluster itself wants the target down, and not an administrator.
+func (s Strike) Automatic() bool { return s.Order.Client == fencingClient && s.Order.Action != "on" }
+
 // ended names the work that was done here on the present life of its target, which a new
 // DC may not know of.
 func (m *Machine) ended() (names []string) {

@@ -52,12 +52,12 @@ func TestEachInvariantIsChecked(t *testing.T) {
 			s.checks.resetting(on, []string{"db"})
 		}},
 		{"a healthy member is fenced", "needless", "no operation has failed", at, func(_ *testing.T, s *sim) {
-			s.checks.ordered(s.nodes[0].d, &fencing.Order{Target: "n2", Action: "reboot"})
+			s.checks.ordered(s.nodes[0].d, &fencing.Order{Target: "n2", Action: "reboot", Client: "crmd"})
 		}},
 		{"half of a pair fences a stranger", "needless", "has not met", at, func(_ *testing.T, s *sim) {
 			n := s.nodes[0]
-			n.record, n.d.view = record{}, ccm.View{Apart: true}
-			s.checks.ordered(n.d, &fencing.Order{Target: "n2", Action: "reboot"})
+			n.record, n.d.view = record{}, ccm.View{Apart: true, Members: []ccm.Member{{Name: "n1"}}}
+			s.checks.ordered(n.d, &fencing.Order{Target: "n2", Action: "reboot", Client: "crmd"})
 		}},
 		{"a ballot opens with two sets", "I1", "ballot 1/n1 opened with", at, func(t *testing.T, s *sim) {
 			d := s.nodes[1].d

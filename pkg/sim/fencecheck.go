@@ -2,6 +2,7 @@ package sim
 
 import (
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -11,6 +12,8 @@ type record struct {
 	met map[string]bool
 	// failed: one of its operations has not succeeded.
 	failed bool
+	// rebooted: it has not had a quorum since, so the others may still act on its former life.
+	rebooted bool
 }
 
 func (r *record) noteView(v agree.View) {
@@ -20,6 +23,7 @@ func (r *record) noteView(v agree.View) {
 	for _, m := range v.Members {
 		r.met[m.Name] = true
 	}
+	r.rebooted = r.rebooted && !v.Quorum
 	if v.Quorum && !v.Apart {
 		for _, name := range v.Lost {
 			r.met[name] = true
@@ -31,11 +35,11 @@ func (r *record) noteView(v agree.View) {
 // it accepts no other recent fault as an excuse, so it also works in campaigns.
 func (c *checker) ordered(d *daemon, o *fencing.Order) {
 	target := c.s.byName[o.Target]
-	if target == nil || !target.up || o.Action == "on" {
+	if target == nil || !target.up || !(controller.Strike{Order: *o}).Automatic() {
 		return
 	}
 	switch member := d.view.Has(target.name); {
-	case member && !target.record.failed:
+	case member && !target.record.failed && !target.record.rebooted:
 		c.s.fail("needless", "%s fences %s, a member on which no operation has failed", d.n.name, target.name)
 	case len(d.view.Members) == 1 && !member && d.view.Apart && !d.n.record.met[target.name]:
 		c.s.fail("needless", "%s fences %s, which it has not met since it booted and which may have a quorum too", d.n.name, target.name)

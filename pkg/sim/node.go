@@ -147,7 +147,7 @@ func (n *node) crash() {
 	}
 	n.s.tell(n, "loses power%s", n.holding())
 	n.s.checks.noteServed(nil)
-	n.up, n.spectre, n.believedOff, n.record = false, false, 0, record{}
+	n.up, n.spectre, n.believedOff, n.record = false, false, 0, record{rebooted: true}
 	n.power++
 	n.d = nil
 	n.life++

@@ -22,6 +22,18 @@ const (
 	fencePause = 500 * time.Millisecond
 )
 
+var errOutdatedOrder = errors.New("the node that was asked has lost its lease, so the order may be outdated")
+
+// fence carries out an order of the DC. If the lease has ended in this view, as after a pause, the others
+// may have formed a new one, and the target may be a healthy member of that.
+func (n *Node) fence(e controller.Strike) {
+	if lease := n.host.Lease(); e.Automatic() && !lease.Valid && lease.Stop.After(n.viewSince) {
+		n.Controller.Struck(n.host.Now(), &e.Order, errOutdatedOrder)
+		return
+	}
+	n.host.Fence(e.Order)
+}
+
 // FenceRequest is how the DC is asked to fence a node. It travels as JSON.
 type FenceRequest struct {
 	Node, Action, Client, Origin string

@@ -81,6 +81,8 @@ type Node struct {
 	// joinedAt when it learnt of that.
 	joined   uint64
 	joinedAt time.Time
+	// viewSince is when it learnt of the present view.
+	viewSince time.Time
 	// inheritsLease: the daemon before this one had a lease.
 	inheritsLease bool
 
@@ -228,7 +230,7 @@ func (n *Node) effect(e controller.Effect) {
 	case controller.Fenced:
 		n.host.Fenced(e)
 	case controller.Strike:
-		n.host.Fence(e.Order)
+		n.fence(e)
 	case controller.Spare:
 		n.host.CancelFence(e.Name)
 	case controller.Leave:
@@ -260,6 +262,9 @@ func (n *Node) OwnEdit(id, what string, op cib.Op) {
 func (n *Node) View(v ccm.View) {
 	now := n.host.Now()
 	n.takeTerms()
+	if v.Instance != n.view.Instance {
+		n.viewSince = now
+	}
 	n.view = v
 	if v.Quorum {
 		n.rejoined(v, now)
