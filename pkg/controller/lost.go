@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // The status keeps what a lost node was running until there is evidence of its release. That is
@@ -97,7 +98,6 @@ func (m *Machine) recallLost() {
 		if m.rules != nil {
 			m.addHeld(n)
 			m.addUntold(n, status)
-			m.addRenamed(n)
 		}
 		n.dirty()
 	}
@@ -185,24 +185,24 @@ func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
 	}
 }
 
-// addRenamed stands in for a removed resource that a lost node holds, and whose history was lost with
-// an earlier DC. Any resource that is active nowhere may be that one under a new name.
-func (m *Machine) addRenamed(n *nodeStatus) {
-	listed := map[string]bool{}
+// addRenamed enters the removed resources that a lost node holds, and those that may be the same under a new name.
+func (m *Machine) addRenamed(n *nodeStatus, t exclusion.Terms) {
+	listed, before := map[string]bool{}, len(n.unreleased)
 	for _, rsc := range n.unreleased {
 		listed[configuredName(rsc.ID())] = true
 	}
-	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(m.terms[n.uname].Holds)), func(id string) bool { return listed[id] || !m.removed(id) })
-	if len(missing) == 0 {
-		return
-	}
-	for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
-		if !listed[id] && !m.removed(id) && m.rules.Resources[id].Exclusive(false) {
-			missing = append(missing, id)
+	for _, id := range slices.Sorted(maps.Keys(t.Holds)) {
+		if !listed[id] && m.removed(id) { // its history was lost with an earlier DC
+			n.unreleased = append(n.unreleased, unknown(id))
 		}
 	}
-	for _, id := range missing {
-		n.unreleased = append(n.unreleased, unknown(id))
+	for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
+		if !listed[id] && !m.removed(id) && m.mayBeNewName(id, false, n) {
+			n.unreleased = append(n.unreleased, unknown(id))
+		}
+	}
+	if len(n.unreleased) > before {
+		m.touched(n)
 	}
 }
 
@@ -254,11 +254,19 @@ func assumed(node string, op lrm.Op) *cib.Element {
 // assumedAttribute marks such a history. It does not show that the resource has ever run.
 const assumedAttribute = "quorate-assumed"
 
-// dropReleased removes from the status what lost nodes have provably released.
+// dropReleased removes from the status what lost nodes have provably released, and follows renames of the rest.
 func (m *Machine) dropReleased() {
 	for _, node := range m.view.Lost {
 		n := m.dc.nodes[node]
-		if n == nil || len(n.unreleased) == 0 || m.rules == nil {
+		if n == nil || m.rules == nil {
+			continue
+		}
+		t := m.Unproven(node)
+		renamed := m.holdsRemoved(t)
+		if renamed {
+			m.addRenamed(n, t)
+		}
+		if len(n.unreleased) == 0 {
 			continue
 		}
 		m.dropGuesses(n)
@@ -266,8 +274,7 @@ func (m *Machine) dropReleased() {
 		if !down && (m.dc.gate.expired.IsZero() || m.view.Apart && m.rules.Fencing) {
 			continue
 		}
-		t, before := m.Unproven(node), len(n.unreleased)
-		renamed := m.holdsRemoved(t)
+		before := len(n.unreleased)
 		n.unreleased = slices.DeleteFunc(slices.Clone(n.unreleased), func(rsc *cib.Element) bool {
 			id := configuredName(rsc.ID())
 			return t.Hold(id, m.rules.Resources[id].Address) == 0 && !(renamed && isUnknown(rsc))

@@ -265,10 +265,12 @@ func TestRenamedResourceOfALostNodeIsUnknown(t *testing.T) {
 	w.view("n2", "n1", "n3")
 	w.awaitOwners("ip", "n1")
 	w.crash("n1", "n2", "n3")
-	w.configure(`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"/></resources>`)
-	w.publish(exclusion.Terms{Holds: map[string]time.Duration{"former": time.Minute}})
+	held := exclusion.Terms{Holds: map[string]time.Duration{"former": time.Minute}}
+	w.publish(held)
 	w.expired["n1"] = true
 	w.view("n2", "n3")
+	w.configure(`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"/></resources>`)
+	w.publish(held)
 	w.pass(10 * time.Second)
 	w.wantShown("db", shown{text: "n1: UNCLEAN", status: unknownOnN1.status})
 	w.await("the service starts", func() bool { return w.owners("db") != "" })

@@ -47,7 +47,10 @@ func wasStarted(rsc *cib.Element) bool {
 // mayBeRenamed reports whether an action could activate, under a new name, what a node still
 // runs under an old one. The start of an instance elsewhere does not excuse its promotion.
 func (m *Machine) mayBeRenamed(a *pengine.GraphAction, holder *nodeStatus) bool {
-	id, promotion := a.Primitive.ID, promotes(a)
+	return m.mayBeNewName(a.Primitive.ID, promotes(a), holder)
+}
+
+func (m *Machine) mayBeNewName(id string, promotion bool, holder *nodeStatus) bool {
 	if !m.rules.Resources[configuredName(id)].Exclusive(promotion) || holder != nil && (hasRun(holder.last[id]) || hasRun(holder.hist.rsc[id])) {
 		return false
 	}
