@@ -108,3 +108,25 @@ func TestBootBehindAPartitionFencesNobody(t *testing.T) {
 		t.Fatal(err, r.Violation)
 	}
 }
+
+// A node returns while another is silent, so the two do not hear each other and one is left out of the view.
+func TestNobodyIsFencedBeforeItsDeadtime(t *testing.T) {
+	for _, pair := range [][2]string{{"n2", "n3"}, {"n3", "n2"}} {
+		for _, fault := range []string{"isolate", "freeze"} {
+			text := "nodes 3\nkeepalive 500ms\ndeadtime 10s\nsteady\nservices fencing device policy stop release-timeout 0s\n" +
+				"at 60s isolate " + pair[0] + " for 11s\nat 68.5s " + fault + " " + pair[1] + " for 9s\nend at 2m"
+			sc, err := Parse([]byte(text), "x", nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r, err := Run(sc, Options{Seed: 1, Tell: func(line string) {
+				if strings.Contains(line, pair[1]+" loses power") {
+					t.Errorf("%s\n%s", line, text)
+				}
+			}})
+			if err != nil || r.Violation != nil {
+				t.Fatal(err, r.Violation)
+			}
+		}
+	}
+}
