@@ -77,8 +77,6 @@ type View struct {
 	Older []string `json:",omitempty"`
 	// ExpiredFor is that of [agree.View].
 	ExpiredFor map[string]time.Duration `json:"-"`
-	// DeadIn is that of [agree.View].
-	DeadIn map[string]time.Duration `json:"-"`
 	// LastView is that of [agree.View].
 	LastView map[string]uint64 `json:"-"`
 }

@@ -56,6 +56,9 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	}
 	p.ever, p.beaten, p.extended = true, true, false
 	m.targetOK = m.targetOK && !m.fading(p)
+	if m.silent(p) {
+		p.resumed = m.now
+	}
 	p.heard = max(p.heard, at)
 	p.sent = b.Sent
 	if m.stamped.Less(b.Stamped) {

@@ -117,6 +117,7 @@ type peer struct {
 	since       int64 // alive since
 	heard       int64
 	extended    bool
+	resumed     int64 // when it was last heard after it had been silent
 	// The last beat.
 	sent                    int64
 	row                     uint64

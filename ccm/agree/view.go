@@ -40,9 +40,6 @@ type View struct {
 	// ExpiredFor is, on the DC, for how long the leases of lost nodes had been over when the view
 	// was installed. It counts once the node is certified in this view.
 	ExpiredFor map[string]time.Duration
-	// DeadIn is, for lost nodes that have fallen silent and do not count as dead yet, how much of their
-	// deadtime was left when the view was installed, plus the time that they need to rejoin.
-	DeadIn map[string]time.Duration
 	// LastView is the number of the newest ballot that each node took part in, as far as the
 	// states tell that this node has adopted. The members may have forgotten that view.
 	LastView map[string]uint64
@@ -138,8 +135,8 @@ func (m *Machine) settleView() {
 	if next.equal(&m.view) {
 		return
 	}
-	if next.ExpiredFor, next.DeadIn = nil, nil; next.Quorum {
-		next.ExpiredFor, next.DeadIn = m.expiredFor(next.Lost), m.deadIn(next.Lost)
+	if next.ExpiredFor = nil; next.Quorum {
+		next.ExpiredFor = m.expiredFor(next.Lost)
 	}
 	next.LastView = maps.Clone(m.lastView)
 	m.view = next
@@ -267,19 +264,4 @@ func (m *Machine) viewGood() bool {
 // hearsQuorum reports whether the nodes heard, connected or not, could agree.
 func (m *Machine) hearsQuorum() bool {
 	return m.quorate(m.row())
-}
-
-// deadIn returns [View.DeadIn]. A view leaves such a node out if a member does not hear it, as one that has just returned.
-func (m *Machine) deadIn(lost []string) map[string]time.Duration {
-	left := map[string]time.Duration{}
-	for _, name := range lost {
-		if p := m.peers[name]; p != nil && p.alive && m.now-p.heard > m.t.k*3/2 {
-			rest := p.heard + m.deadtimeOf(p) - m.now
-			if rest > 2*m.t.k { // with less, another member has merely noticed a crash first
-				rest += returnBeats * m.t.k
-			}
-			left[name] = time.Duration(rest)
-		}
-	}
-	return left
 }

@@ -266,8 +266,6 @@ type absence struct {
 	quorate bool
 	nodes   []string
 	until   time.Time
-	// viewAt is when the present view came.
-	viewAt time.Time
 }
 
 func (m *Machine) noteAbsence(v ccm.View) {
@@ -278,18 +276,16 @@ func (m *Machine) noteAbsence(v ccm.View) {
 	case a.quorate:
 		a.nodes = slices.DeleteFunc(a.nodes, v.Has)
 	case a.until.IsZero():
-		*a = absence{quorate: true, nodes: slices.Clone(v.Lost), until: m.now.Add(m.cfg.Initdead)}
+		*a = absence{true, slices.Clone(v.Lost), m.now.Add(m.cfg.Initdead)}
 	default:
-		*a = absence{quorate: true, nodes: slices.Clone(v.Lost), until: m.now.Add(min(m.cfg.Deadtime, m.cfg.Initdead))}
+		*a = absence{true, slices.Clone(v.Lost), m.now.Add(min(m.cfg.Deadtime, m.cfg.Initdead))}
 	}
-	a.viewAt = m.now
 }
 
 // reprieve is how long a lost node still has to turn up before a device fences it.
 func (m *Machine) reprieve(node string) time.Duration {
-	notDeadYet := max(0, m.absence.viewAt.Add(m.view.DeadIn[node]).Sub(m.now))
 	if m.view.Apart || !slices.Contains(m.absence.nodes, node) {
-		return notDeadYet
+		return 0
 	}
-	return max(notDeadYet, m.absence.until.Sub(m.now))
+	return m.absence.until.Sub(m.now)
 }

@@ -23,3 +23,9 @@ func (m *Machine) recall(s *strike) bool {
 	m.info("stonith-ng", "%s is a member again: it is not fenced, and %v switch it on again", s.target, s.acted)
 	return m.strike(&strike{target: s.target, action: "on", client: recallClient, origin: m.cfg.Self}, [][]fencing.Order{undo}, 0)
 }
+
+// awaitsReturn reports whether the fencing of a lost node is put off because it may be about to rejoin.
+// The bound keeps a flapping member from preventing it.
+func (m *Machine) awaitsReturn(s *strike) bool {
+	return s.lost && !s.firm && s.action != "on" && m.cfg.MayRejoin != nil && m.now.Before(s.begin.Add(2*m.cfg.Deadtime)) && m.cfg.MayRejoin(s.target)
+}

@@ -78,6 +78,8 @@ func (s *strike) waits(m *Machine) string {
 		return fmt.Sprintf("%s is asked for %s of %s, by %s", o.Device, o.Action, s.target, s.at)
 	case s.queued && m.now.Before(s.begin):
 		return fmt.Sprintf("%s has a delay of %v for %s", s.steps[0][0].Device, s.begin.Sub(m.now).Round(time.Second), s.target)
+	case s.queued && m.awaitsReturn(s):
+		return s.target + " does not count as dead, and may yet rejoin"
 	case s.queued:
 		return fmt.Sprintf("%s is busy with another node", s.steps[0][0].Device)
 	}
@@ -130,7 +132,7 @@ func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration
 // then any. A node does not fence itself, but lets itself in again.
 func (m *Machine) order(s *strike) {
 	o := &s.steps[0][0]
-	if s.queued = !s.wanted && !s.firm || m.now.Before(s.begin) || m.busy(o); s.queued {
+	if s.queued = !s.wanted && !s.firm || m.now.Before(s.begin) || m.busy(o) || m.awaitsReturn(s); s.queued {
 		return
 	}
 	s.others = nil

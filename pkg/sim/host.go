@@ -181,3 +181,6 @@ func (d *daemon) Released(r lrm.Released) {
 	d.n.s.checks.excuse(base(r.Resource), 0)
 	d.n.s.logf(d.n, "%s: %s", r.Resource, r.How)
 }
+
+// MayRejoin implements [nodecore.Membership].
+func (d *daemon) MayRejoin(name string) bool { return d.m.MayRejoin(name) }
