@@ -182,11 +182,12 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	locateSecrets(o.StateDir)
 	again := takeHandover(log)
-	ofLost, age := evidence.Read(o.RunDir) // before the wait for the stops of an earlier daemon
+	known, age := evidence.Read(o.RunDir) // before the wait for the stops of an earlier daemon
 	guarding, err := startGuard(o, s, again, prio, ready, log.With("component", "guard"))
 	if err != nil {
 		return err
 	}
+	ofLost := guarding.inheritedEvidence(known, age, timing.Deadtime, again)
 	watch := guarding.guard
 	defer watch.Stop()
 	addrs := newAddresses(watch.State, timing, log.With("component", "guard"))
@@ -268,7 +269,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		file: newCIBFile(o.StateDir, log), reloader: newReloader(o, s, log),
 	}
 	inherited, haresources := guarding.inheritance(o.RunDir, again, log)
-	inherited.Evidence = guarding.inheritedEvidence(ofLost, age, timing.Deadtime, again)
+	inherited.Evidence = ofLost
 	d.node = nodecore.New(nodecore.Config{Incarnation: node.Incarnation(), Means: guarding.means, Inherited: inherited,
 		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.NewString(), Version: version.Version, Stack: stackName, Candidate: text}},
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
