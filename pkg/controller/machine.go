@@ -28,8 +28,8 @@ type Config struct {
 	Candidate string
 	// Deadtime is after how long a silent member is lost.
 	Deadtime time.Duration
-	// MayRejoin, if set, tells that a lost node may be a member again once a short outage is over.
-	MayRejoin func(node string) bool
+	// Membership, if set, tells that a lost node may be a member again once a short outage is over.
+	Membership interface{ MayRejoin(node string) bool }
 	// Initdead is how long nodes that are missing at the start have before they are fenced.
 	Initdead time.Duration
 	// Secretive leaves out of the reports to the DC what is in flight (rule 30). For

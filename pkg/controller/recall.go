@@ -27,5 +27,5 @@ func (m *Machine) recall(s *strike) bool {
 // awaitsReturn reports whether the fencing of a lost node is put off because it may be about to rejoin.
 // The bound keeps a flapping member from preventing it.
 func (m *Machine) awaitsReturn(s *strike) bool {
-	return s.lost && !s.firm && s.action != "on" && m.cfg.MayRejoin != nil && m.now.Before(s.begin.Add(2*m.cfg.Deadtime)) && m.cfg.MayRejoin(s.target)
+	return s.lost && !s.firm && s.action != "on" && m.cfg.Membership != nil && m.now.Before(s.begin.Add(2*m.cfg.Deadtime)) && m.cfg.Membership.MayRejoin(s.target)
 }

@@ -135,7 +135,7 @@ type Node struct {
 // New returns a node that does nothing before [Node.Start].
 func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Deadtime, cfg.Controller.Initdead = cfg.Means.Timing.Deadtime, cfg.Means.Timing.Initdead
-	cfg.Controller.Evidence, cfg.Controller.MayRejoin = cfg.Inherited.Evidence, host.MayRejoin
+	cfg.Controller.Evidence, cfg.Controller.Membership = cfg.Inherited.Evidence, host
 	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
 		unreachable: map[string]bool{}, mounts: unitMounts{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}}
