@@ -210,7 +210,9 @@ func TestOneWayCutOfOneLink(t *testing.T) {
 func TestLinksOneWayInOppositeDirections(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, 2)
-	a, b := l.start(l.config(1)), l.start(l.config(2))
+	first, second := l.config(1), l.config(2)
+	first.Deadtime, second.Deadtime = 5*time.Second, 5*time.Second // a pause of the machine must not drop the messages
+	a, b := l.start(first), l.start(second)
 	whole(t, []*node{a, b}, "eth0", "eth1")
 	l.block(2, "10.99.0.1")
 	l.block(1, "10.99.1.2")
