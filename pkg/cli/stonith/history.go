@@ -46,10 +46,7 @@ func (c *call) confirm(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintf(c.env.Stderr, "Confirmed. Do not start Quorate on %s for %s: it may still take this node for down. Waiting for that.\n", c.arg, resp.KeepDown)
-	select {
-	case <-ctx.Done(): // the confirmation stands
-	case <-time.After(resp.KeepDown):
-	}
+	time.Sleep(resp.KeepDown) // beyond --timeout too: success says that the node may be started
 	return nil
 }
 
