@@ -11,9 +11,14 @@ func TestNoReloadBeforeTheRelease(t *testing.T) {
 		c.ok(holder, "quorate", "resource", "add", id, "systemd:"+id, "--group", "units", "--meta", c.releaseTimeout(), "--force")
 	}
 	// A shared clone has no deadline of its own. The unit stops only after it, so that a reload would be seen.
-	in(`printf '[Unit]\nAfter=first.service\n[Service]\nExecStart=sleep 1000\n' >/etc/systemd/system/shared.service
-printf '[Service]\nExecStop=sh -c "while test -e /run/systemd/system/shared.service.d; do sleep 0.1; done; sleep 1"\n' >>/etc/systemd/system/first.service`)
-	c.ok(holder, "quorate", "resource", "add", "shared", "systemd:shared", "--clone", "--avoid", directors[1], "--avoid", directors[2], "--force")
+	// The clone must be allowed on several nodes, or it counts as a service with the short default deadline.
+	for _, name := range directors {
+		c.ok(name, c.systemd[name].entering("sh", "-ec", `printf '[Unit]\nAfter=first.service\n[Service]\nExecStart=sleep 1000\n' >/etc/systemd/system/shared.service`)...)
+	}
+	in(`printf '[Service]\nExecStop=sh -c "while test -e /run/systemd/system/shared.service.d; do sleep 0.1; done; sleep 1"\n' >>/etc/systemd/system/first.service`)
+	c.ok(holder, "quorate", "resource", "add", "shared", "systemd:shared", "--clone", "--force")
+	c.says(bystander, []string{"crm_resource", "-W", "-r", "shared"}, directors...)
+	c.says(bystander, []string{"crmadmin", "-S", c.dc(directors...)}, "S_IDLE")
 	in(`mkdir /run/systemd/system-generators; cd /run/systemd/system-generators
 printf '#!/bin/sh\n{ flock -n /run/units.lock echo stopped || echo running; } >>/run/reloads\n' >note; chmod +x note`)
 	must(t, c.nodes[holder].Cut())
