@@ -10,10 +10,24 @@ func (m *Machine) unsteady(p *peer) bool {
 	return p.alive && (m.silent(p) || p.resumed > p.since && m.now < p.resumed+returnBeats*m.t.k)
 }
 
-// MayRejoin reports whether a node outside the view counts as alive, and may be kept out only by a short
-// outage of its own or of a member. Two nodes miss each other for a deadtime if such outages overlap.
+// missedByOutage reports whether a member said last that it hears a node that counts as dead here, and was
+// itself silent for a part of that deadtime. That part may have been an outage of this node.
+func (m *Machine) missedByOutage(p, member *peer) bool {
+	return member.alive && member.row&p.bit != 0 && (m.silent(member) || member.resumed > p.heard)
+}
+
+// MayRejoin reports whether a node outside the view may be kept out only by a short outage of its own
+// or of a member. Two nodes miss each other for a deadtime if such outages overlap or follow each other.
 func (m *Machine) MayRejoin(name string) bool {
 	p := m.peers[name]
-	return p != nil && p.alive && !hasMember(m.instM, name) &&
-		(m.unsteady(p) || slices.ContainsFunc(m.order, func(other *peer) bool { return hasMember(m.instM, other.name) && m.unsteady(other) }))
+	if p == nil || hasMember(m.instM, name) {
+		return false
+	}
+	anyMember := func(is func(*peer) bool) bool {
+		return slices.ContainsFunc(m.order, func(other *peer) bool { return hasMember(m.instM, other.name) && is(other) })
+	}
+	if !p.alive {
+		return anyMember(func(member *peer) bool { return m.missedByOutage(p, member) })
+	}
+	return m.silent(p) || m.now < p.resumed+returnBeats*m.t.k || anyMember(m.unsteady)
 }

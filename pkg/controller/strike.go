@@ -79,7 +79,7 @@ func (s *strike) waits(m *Machine) string {
 	case s.queued && m.now.Before(s.begin):
 		return fmt.Sprintf("%s has a delay of %v for %s", s.steps[0][0].Device, s.begin.Sub(m.now).Round(time.Second), s.target)
 	case s.queued && m.awaitsReturn(s):
-		return s.target + " does not count as dead, and may yet rejoin"
+		return s.target + " does not count as dead on every member, and may yet rejoin"
 	case s.queued:
 		return fmt.Sprintf("%s is busy with another node", s.steps[0][0].Device)
 	}

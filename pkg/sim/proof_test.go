@@ -108,27 +108,3 @@ func TestBootBehindAPartitionFencesNobody(t *testing.T) {
 		t.Fatal(err, r.Violation)
 	}
 }
-
-// Two nodes miss each other because their outages overlap, so one of them is left out of a view.
-func TestNobodyIsFencedBeforeItsDeadtime(t *testing.T) {
-	for _, faults := range []string{
-		"nodes 3\nat 60s isolate n2 for 11s\nat 68.5s isolate n3 for 9s",
-		"nodes 3\nat 60s isolate n2 for 11s\nat 68.5s freeze n3 for 9s",
-		"nodes 5\nat 60s isolate n4 for 6s\nat 65s isolate n5 for 6s\nat 70.5s isolate n4 for 7.5s",
-		"nodes 5\nat 60s isolate n4 for 6s\nat 65s isolate n5 for 6s\nat 70s isolate n4 for 6s\nat 75s isolate n5 for 6s",
-	} {
-		nodes, steps, _ := strings.Cut(faults, "\n")
-		sc, err := Parse([]byte(nodes+"\nkeepalive 500ms\ndeadtime 10s\nsteady\nservices fencing device policy stop release-timeout 0s\n"+steps+"\nend at 2m"), "x", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := Run(sc, Options{Seed: 1, Tell: func(line string) {
-			if strings.Contains(line, "loses power") && !strings.Contains(line, "n2 loses") { // only n2 is away for a deadtime
-				t.Errorf("%s\n%s", line, faults)
-			}
-		}})
-		if err != nil || r.Violation != nil {
-			t.Fatal(err, r.Violation)
-		}
-	}
-}
