@@ -45,6 +45,7 @@ func TestLostNodeIsEnteredAgain(t *testing.T) {
 	w.crash("n1", "n2", "n3")
 	var entered AddNode
 	w.onAddNode = func(e AddNode) { entered = e }
+	whole := w.config
 	config := w.config.First("configuration")
 	nodes := config.First("nodes")
 	for _, node := range nodes.Children {
@@ -54,4 +55,13 @@ func TestLostNodeIsEnteredAgain(t *testing.T) {
 	}
 	w.nodes["n2"].m.Configuration(w.now, w.config)
 	w.await("n1 is entered under its old id", func() bool { return entered == AddNode{"n1", "1"} })
+
+	// "crm node delete" deletes it twice in a row.
+	entered, began := AddNode{}, w.now
+	w.nodes["n2"].m.Configuration(w.now, whole)
+	w.nodes["n2"].m.Configuration(w.now, w.config)
+	w.await("n1 is entered once more", func() bool { return entered == AddNode{"n1", "1"} })
+	if waited := w.now.Sub(began); waited >= addRetry/2 {
+		t.Errorf("n1 was missing from the configuration for %v", waited)
+	}
 }

@@ -414,12 +414,14 @@ func (m *Machine) addNodes() {
 		return
 	}
 	ids := m.read().ids
+	for name, n := range m.dc.nodes {
+		if ids[name] != "" {
+			n.added = time.Time{} // an edit may take it out again
+		}
+	}
 	for name := range m.toConfigure {
 		n := m.dc.nodes[name]
-		switch {
-		case ids[name] != "":
-			n.added = time.Time{} // an edit may take it out again
-		case (n.online || !n.member) && (n.added.IsZero() || m.now.Sub(n.added) >= addRetry):
+		if ids[name] == "" && (n.online || !n.member) && (n.added.IsZero() || m.now.Sub(n.added) >= addRetry) {
 			n.added = m.now
 			m.freeID(n)
 			m.do(AddNode{n.uname, n.id})
