@@ -16,6 +16,12 @@ func (m *Machine) missedByOutage(p, member *peer) bool {
 	return member.alive && member.row&p.bit != 0 && (m.silent(member) || member.resumed > p.heard)
 }
 
+// mayBeDeaf reports whether a node that is heard here was a member less than a deadtime ago, and says that it
+// hears another. A node that receives nothing for a short time goes on sending, so nobody finds it silent.
+func (m *Machine) mayBeDeaf(p *peer) bool {
+	return m.now < p.conf+m.deadtimeOf(p) && p.row&^p.bit != 0
+}
+
 // MayRejoin reports whether a node outside the view may be kept out only by a short outage of its own
 // or of a member. Two nodes miss each other for a deadtime if such outages overlap or follow each other.
 func (m *Machine) MayRejoin(name string) bool {
@@ -29,5 +35,5 @@ func (m *Machine) MayRejoin(name string) bool {
 	if !p.alive {
 		return anyMember(func(member *peer) bool { return m.missedByOutage(p, member) })
 	}
-	return m.silent(p) || m.now < p.resumed+returnBeats*m.t.k || anyMember(m.unsteady)
+	return m.silent(p) || m.now < p.resumed+returnBeats*m.t.k || m.mayBeDeaf(p) || anyMember(m.unsteady)
 }

@@ -47,6 +47,19 @@ func TestNobodyIsFencedBeforeItsDeadtime(t *testing.T) {
 	}
 }
 
+// outage returns the faults by which a node is partitioned, is paused, sends nothing or receives nothing.
+func outage(kind, node, nodes int) (faults []string) {
+	if kind < 2 {
+		return []string{fmt.Sprintf("%s n%d", []string{"isolate", "freeze"}[kind], node)}
+	}
+	for other := 1; other <= nodes; other++ {
+		if other != node {
+			faults = append(faults, fmt.Sprintf([]string{"cut n%d > n%d", "cut n%[2]d > n%[1]d"}[kind-2], node, other))
+		}
+	}
+	return faults
+}
+
 // The outages of the DC and of other nodes overlap, or leave no time for a heartbeat between them.
 func TestShortOutagesInARowFenceNobody(t *testing.T) {
 	for seed := range uint64(40) {
@@ -55,7 +68,9 @@ func TestShortOutagesInARowFenceNobody(t *testing.T) {
 		faults, at := fmt.Sprint("nodes ", nodes), 60_000+r.IntN(500)
 		for node := range 2 + r.IntN(2) {
 			length := 5000 + r.IntN(1900)
-			faults += fmt.Sprintf("\nat %dms %s n%d for %dms", at, []string{"isolate", "freeze"}[r.IntN(2)], node+1, length)
+			for _, fault := range outage(r.IntN(4), node+1, nodes) {
+				faults += fmt.Sprintf("\nat %dms %s for %dms", at, fault, length)
+			}
 			at += length + 300 - r.IntN(600)
 		}
 		if fenced := fencedAt(t, faults); len(fenced) > 0 {
