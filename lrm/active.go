@@ -179,7 +179,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	}
 	was := a.op
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
-	a.op.Migrated, a.op.StopFailed = false, false
+	a.op.Migrated, a.op.StopFailed = false, a.op.StopFailed && op.Name == "monitor"
 	a.op.addWrappers(op.Wrappers...)
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
@@ -193,7 +193,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		}
 	}
 	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+		was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

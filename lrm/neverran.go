@@ -124,7 +124,7 @@ func (c *Core) dismiss(resource string) {
 		c.note(journalLine{Inactive: resource})
 		return
 	}
-	a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.StopFailed = true, false, false, false
+	a.confirmed, a.op.StopKilled, a.op.StopLost = true, false, false
 	c.noteActive(resource)
 }
 

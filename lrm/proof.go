@@ -48,7 +48,7 @@ func (c *Core) judge(r *Result) {
 		a.op.StopKilled = true
 		c.noteActive(name)
 	}
-	if answered(r) && !r.Succeeded() && !a.op.StopFailed {
+	if (answered(r) || !r.unlaunched) && !r.Succeeded() && !a.op.StopFailed {
 		a.op.StopFailed = true
 		c.noteActive(name)
 	}

@@ -137,3 +137,34 @@ func TestRefreshAsksTheFormerAgent(t *testing.T) {
 		t.Errorf("after a stop by hand: %+v", res)
 	}
 }
+
+// The first stop removes the pid file, so the next one does nothing, whatever the probe between them has said.
+func TestCleanupMakesNoEmptyStopAProof(t *testing.T) {
+	for name, script := range map[string]string{
+		"failed":           `stop) ! rm $pid;; *) exit 7;;`,
+		"killed":           `stop) ! rm $pid || sleep 1000;; *) exit 7;;`,
+		"failed and found": `stop) ! rm $pid;;`,
+		"killed and found": `stop) ! rm $pid || sleep 1000;;`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRig(t, nil)
+			r.script("own", `pid=`+r.root+`/own.pid; case $1 in start) sleep 1000 &>/dev/null & touch $pid;; `+script+` esac`)
+			first, stop, probe := op("own", "stop"), op("own", "stop"), op("own", "monitor")
+			first.Timeout = time.Second
+			r.do(op("own", "start"))
+			r.do(first)
+			r.Forget(stop.Resource)
+			if res := r.do(probe); res.RC == NotRunning {
+				t.Errorf("the probe with the server running: %+v", res)
+			}
+			if res := r.do(stop); res.Succeeded() {
+				t.Errorf("the stop with the server running: %+v", res)
+			}
+			r.killStarted(stop.Resource)
+			if res := r.do(stop); !res.Succeeded() {
+				t.Errorf("the stop without it: %+v", res)
+			}
+		})
+	}
+}

@@ -102,7 +102,8 @@ type Op struct {
 	// StopLost is the executor's too: nobody saw how a start or stop of an earlier daemon ended, so the
 	// success of the next stop counts only when the processes of the service are gone.
 	StopLost bool `json:",omitempty"`
-	// StopFailed is the executor's too: a stop has failed. It may have removed the pid file by which the next one goes.
+	// StopFailed is the executor's too: a stop has failed or was killed since the start. It may have removed the
+	// pid file by which the next one goes.
 	StopFailed bool `json:",omitempty"`
 	// RoleLost is the executor's too: a promotion or demotion was killed, or a demotion has failed. It may
 	// still take effect, so a probe cannot tell the role.
