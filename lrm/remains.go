@@ -11,8 +11,8 @@ import (
 func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 	ctx, cancel := context.WithTimeout(ctx, leastStopTimeout)
 	defer cancel()
-	answer, stopFailed := make(chan string, 1), !r.Op.Unmanaged
-	go func() { answer <- l.remains(ctx, held, stopFailed) }() // stalled storage may not answer
+	answer, managed := make(chan string, 1), !r.Op.Unmanaged
+	go func() { answer <- l.remains(ctx, held, managed) }() // stalled storage may not answer
 	select {
 	case text := <-answer:
 		if text != "" {
@@ -44,7 +44,7 @@ func (l *LRM) askFormerAgent(ctx context.Context, t *task, r *Result, held *Op) 
 }
 
 // remains describes something that a stop of the resource would have ended, or returns "".
-func (l *LRM) remains(ctx context.Context, op *Op, stopFailed bool) string {
+func (l *LRM) remains(ctx context.Context, op *Op, managed bool) string {
 	if dir, _ := l.mountOf(op).Dir(); dir != "" {
 		return "it is mounted on " + dir
 	}
@@ -66,8 +66,9 @@ func (l *LRM) remains(ctx context.Context, op *Op, stopFailed bool) string {
 	}
 	left := l.leftBy(op)
 	alive := identities(left)
-	unaffected := stopFailed && !slices.ContainsFunc(op.Launched, func(id string) bool { return !slices.Contains(alive, id) })
-	if !needsMark(op) && !unaffected { // the rest may be a shared daemon
+	unaffected := !slices.ContainsFunc(op.Launched, func(id string) bool { return !slices.Contains(alive, id) })
+	// That one process has ended says nothing after a failed stop: it may have been a short job of the start.
+	if suspect := managed && (op.StopFailed || unaffected); !needsMark(op) && !suspect { // the rest may be a shared daemon
 		left = append(workersAmong(left, left, op.Launched), namesakes(op, left)...)
 	}
 	if len(left) == 0 {

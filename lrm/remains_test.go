@@ -168,3 +168,21 @@ func TestCleanupMakesNoEmptyStopAProof(t *testing.T) {
 		})
 	}
 }
+
+// Nothing tells the server from a shared daemon, so only the cleanup of an unmanaged resource passes over either.
+func TestCleanupHidesNoServerBesideAnEndedJob(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("own", `cd `+r.root+`; case $1 in start) sleep 1000 &>/dev/null & sleep 1001 &>/dev/null & echo $! >job;;
+stop) kill $(cat job) || exit 0; rm job; exit 1;; *) exit 7;; esac`)
+	r.do(op("own", "start"))
+	r.do(op("own", "stop"))
+	probe := op("own", "monitor")
+	r.Forget(probe.Resource)
+	if res := r.do(probe); res.RC != ErrGeneric {
+		t.Errorf("managed: %+v", res)
+	}
+	if res := r.refresh(probe); res.RC != NotRunning || len(r.Active()) != 0 {
+		t.Errorf("unmanaged: %+v", res)
+	}
+	r.killStarted(probe.Resource)
+}

@@ -43,7 +43,7 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 		if now := without(unaffected, found); len(now) > 0 {
 			text := fmt.Sprintf("the agent of %s reports a stop, but has not ended %s [%d], which it had launched", op.Resource, clean(now[0].name), now[0].pid)
 			if op.StopFailed {
-				r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, text+", and an earlier stop has failed; end that process, then run: crm_resource --cleanup --resource "+op.Resource
+				r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, text+", and an earlier stop has failed; end that process and clean up, or clean up in maintenance if others need it"
 				return
 			}
 			l.cfg.Logger.Warn(text)
