@@ -10,16 +10,20 @@ func (m *Machine) unsteady(p *peer) bool {
 	return p.alive && (m.silent(p) || p.resumed > p.since && m.now < p.resumed+returnBeats*m.t.k)
 }
 
-// missedByOutage reports whether a member said last that it hears a node that counts as dead here, and was
-// itself silent for a part of that deadtime. That part may have been an outage of this node.
+// missedByOutage reports whether a node may count as dead here only because of an outage of this node. A member
+// was silent for a part of that deadtime too, and either hears the node or has said nothing since.
 func (m *Machine) missedByOutage(p, member *peer) bool {
-	return member.alive && member.row&p.bit != 0 && (m.silent(member) || member.resumed > p.heard)
+	hears := member.row&p.bit != 0
+	if m.silent(member) {
+		return member.alive && (hears || member.heard < p.heard+m.deadtimeOf(p))
+	}
+	return member.alive && hears && member.resumed > p.heard
 }
 
-// mayBeDeaf reports whether a node that is heard here was a member less than a deadtime ago, and says that it
-// hears another. A node that receives nothing for a short time goes on sending, so nobody finds it silent.
+// mayBeDeaf reports whether a node that is heard here was a member or silent less than a deadtime ago, and says that
+// it hears another. A node that receives nothing for a short time goes on sending, so nobody finds it silent.
 func (m *Machine) mayBeDeaf(p *peer) bool {
-	return m.now < p.conf+m.deadtimeOf(p) && p.row&^p.bit != 0
+	return m.now < max(p.conf, p.resumed)+m.deadtimeOf(p) && p.row&^p.bit != 0
 }
 
 // MayRejoin reports whether a node outside the view may be kept out only by a short outage of its own

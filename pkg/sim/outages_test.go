@@ -8,7 +8,7 @@ import (
 )
 
 // fencedAt runs faults, whose first line gives the number of nodes, at deadtime 10s with a fence device.
-// It returns the second at which each node was switched off.
+// It returns the second at which the fencing of each node was first ordered.
 func fencedAt(t *testing.T, faults string) map[string]float64 {
 	t.Helper()
 	nodes, steps, _ := strings.Cut(faults, "\n")
@@ -17,10 +17,10 @@ func fencedAt(t *testing.T, faults string) map[string]float64 {
 		t.Fatal(err)
 	}
 	fenced := map[string]float64{}
-	r, err := Run(sc, Options{Seed: 1, Tell: func(line string) {
+	r, err := Run(sc, Options{Seed: 1, Trace: func(line string) {
 		var at float64
-		var node string
-		if _, err := fmt.Sscanf(line, "%f %s loses power", &at, &node); err == nil {
+		var dc, by, node string
+		if _, err := fmt.Sscanf(line, `%f %s stonith-ng: Requesting that %s perform "reboot" action targeting %s`, &at, &dc, &by, &node); err == nil && fenced[node] == 0 {
 			fenced[node] = at
 		}
 	}})
@@ -37,6 +37,8 @@ func TestNobodyIsFencedBeforeItsDeadtime(t *testing.T) {
 		"nodes 3\nat 60s isolate n2 for 11s\nat 68.5s freeze n3 for 9s",
 		"nodes 5\nat 60s isolate n4 for 6s\nat 65s isolate n5 for 6s\nat 70.5s isolate n4 for 7.5s",
 		"nodes 5\nat 60s isolate n4 for 6s\nat 65s isolate n5 for 6s\nat 70s isolate n4 for 6s\nat 75s isolate n5 for 6s",
+		"nodes 3\nat 60s isolate n2 for 6s\nat 66s isolate n3 for 6s\nat 72s isolate n1 for 6s",
+		"nodes 3\nat 60341ms isolate n1 for 4340ms\nat 64830ms isolate n3 for 5613ms\nat 70425ms cut n1 > n2 for 4s\nat 70425ms cut n1 > n3 for 4s",
 		"nodes 5\nat 60367ms isolate n2 for 5275ms\nat 64416ms isolate n3 for 6346ms\nat 70352ms isolate n1 for 5314ms\nat 74191ms freeze n4 for 6475ms",
 	} {
 		fenced := fencedAt(t, faults)
