@@ -168,6 +168,9 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	if r.Succeeded() {
 		l.endLeft(ctx, r, before)
 	}
+	if r.Succeeded() {
+		awaitContainer(ctx, r)
+	}
 	if r.Succeeded() && r.Seen == Unobserved && l.unitOf(op) != "" {
 		l.endUnstopped(ctx, r)
 		l.awaitSpared(ctx, r)
