@@ -76,11 +76,14 @@ func (m *Machine) provable(node string) bool {
 }
 
 // spare forgets the strikes that a new graph does not want any more, and which no device
-// has begun.
+// has begun. What a failed one has switched off is switched on again.
 func (m *Machine) spare(g *pengine.Graph) {
-	maps.DeleteFunc(m.strikes, func(target string, s *strike) bool {
-		return s.key == "" && !s.firm && !slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return isFencing(a) && a.Node == target })
-	})
+	for _, target := range slices.Sorted(maps.Keys(m.strikes)) {
+		wants := func(a *pengine.GraphAction) bool { return isFencing(a) && a.Node == target }
+		if s := m.strikes[target]; s != nil && s.key == "" && !s.firm && !slices.ContainsFunc(g.Actions, wants) && !m.recall(s) {
+			delete(m.strikes, target)
+		}
+	}
 }
 
 // unwantStrikes notes that the transition which wanted them is given up.

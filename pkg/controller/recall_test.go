@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -11,10 +12,7 @@ import (
 // A node has two power supplies, and rejoins at any moment of its fencing.
 func TestNodeThatRejoinsBetweenTwoDevicesIsSpared(t *testing.T) {
 	for at := 100 * time.Millisecond; at < time.Second; at += 100 * time.Millisecond {
-		w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
-		w.configure(`</resources>`, `<primitive id="second" class="stonith" type="fence_x"><instance_attributes id="s-p"><nvpair id="s-h" name="pcmk_host_list" value="n1"/></instance_attributes></primitive></resources>`,
-			`</constraints>`, `</constraints><fencing-topology><fencing-level id="l" target="n1" index="1" devices="fence,second"/></fencing-topology>`)
-		w.pass(2 * time.Second)
+		w := twoSupplies(t)
 		off := map[string]bool{}
 		w.power = func(by string, o *fencing.Order) error {
 			if off[o.Device] = o.Action == "off"; off["fence"] && off["second"] {
@@ -28,5 +26,34 @@ func TestNodeThatRejoinsBetweenTwoDevicesIsSpared(t *testing.T) {
 		if w.pass(time.Minute); !w.nodes["n1"].up || off["fence"] || off["second"] {
 			t.Errorf("back after %v: up %t, switched off %v, by %s", at, w.nodes["n1"].up, off, strings.Join(w.strikes, ", "))
 		}
+	}
+}
+
+// twoSupplies returns a cluster in which n1 is off only when the devices "fence" and "second" both are.
+func twoSupplies(t *testing.T) *world {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+	w.configure(`</resources>`, `<primitive id="second" class="stonith" type="fence_x"><instance_attributes id="s-p"><nvpair id="s-h" name="pcmk_host_list" value="n1"/></instance_attributes></primitive></resources>`,
+		`</constraints>`, `</constraints><fencing-topology><fencing-level id="l" target="n1" index="1" devices="fence,second"/></fencing-topology>`)
+	w.pass(2 * time.Second)
+	return w
+}
+
+func TestFailedLevelIsUndoneWhenTheNodeRejoins(t *testing.T) {
+	w := twoSupplies(t)
+	off := false
+	w.power = func(_ string, o *fencing.Order) error {
+		if o.Device == "second" {
+			return errors.New("no answer")
+		}
+		off = o.Action == "off"
+		return nil
+	}
+	w.view("n2", "n3")
+	if w.pass(3 * time.Second); !off {
+		t.Fatalf("the first supply is on after %v", w.strikes)
+	}
+	w.view("n2", "n3", "n1")
+	if w.pass(time.Minute); off {
+		t.Errorf("the first supply is off after %v", w.strikes)
 	}
 }
