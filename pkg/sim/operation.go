@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/lrm"
@@ -268,7 +269,8 @@ func (d *daemon) result(r lrm.Result) {
 // checkCommand notes a command of the DC for invariant I5.
 func (d *daemon) checkCommand(e *controller.Execute) {
 	s, key := d.n.s, e.Op.TransitionKey
-	if d.executed[key] && key != "" && !e.Op.WithoutLease { // the node repeats its own operations
+	ownProbe := e.Op.Name == "monitor" && !strings.Contains(key, ":")    // as after a cleanup: its key names no action of a transition
+	if d.executed[key] && key != "" && !ownProbe && !e.Op.WithoutLease { // the node repeats its own operations
 		s.fail("I5", "%s executes %s (%s) twice", d.n.name, e.Op.Key(), key)
 	}
 	d.executed[key] = true
