@@ -149,6 +149,9 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 			l.unmountMissed(ctx, part)
 		}
 	}
+	if r.Succeeded() {
+		l.endContainer(ctx, r)
+	}
 	switch {
 	case !r.Succeeded():
 		if op.NeverRan && op.StartRC != 0 && len(l.processesOf(op.Resource)) > 0 {
@@ -167,9 +170,6 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	}
 	if r.Succeeded() {
 		l.endLeft(ctx, r, before)
-	}
-	if r.Succeeded() {
-		awaitContainer(ctx, r)
 	}
 	if r.Succeeded() && r.Seen == Unobserved && l.unitOf(op) != "" {
 		l.endUnstopped(ctx, r)

@@ -7,18 +7,29 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 )
 
 // containerOf returns the processes in the container of a podman resource, whoever has started it.
-// The agent calls a container "not running" from the moment that its stop begins.
+// The agent calls a container "not running", and does not stop it, once its health check fails or its stop has begun.
 func containerOf(op *Op) []procStat {
 	if op.Class != "ocf" || op.Type != "podman" {
 		return nil
 	}
 	names := []string{cmp.Or(op.Params["name"], op.Resource), cmp.Or(op.Params["name"], strings.ReplaceAll(op.Resource, ":", "-"))}
 	all := family(0, func(p *procStat) bool { return p.name == "conmon" && slices.Contains(names, watchedBy(p.pid)) })
-	return slices.DeleteFunc(all, func(p procStat) bool { return p.name == "conmon" || p.state == "Z" })
+	// conmon and the programs by which it tidies up stay outside the container.
+	var outside []string
+	for _, p := range all {
+		if p.name == "conmon" {
+			outside = append(outside, mountNamespace(p.pid))
+		}
+	}
+	return slices.DeleteFunc(all, func(p procStat) bool { return p.state == "Z" || slices.Contains(outside, mountNamespace(p.pid)) })
+}
+
+func mountNamespace(pid int) string {
+	name, _ := os.Readlink(fmt.Sprintf("/proc/%d/ns/mnt", pid)) // it may have ended
+	return name
 }
 
 // watchedBy returns the name of the container whose parent is a conmon process, or "".
@@ -31,16 +42,11 @@ func watchedBy(conmon int) string {
 	return ""
 }
 
-// awaitContainer fails a stop that follows a failed one, unless the container ends within its time.
-func awaitContainer(ctx context.Context, r *Result) {
-	for end := mostOf(ctx); r.Op.StopFailed; time.Sleep(proofPause) {
-		left := containerOf(&r.Op)
-		if len(left) == 0 {
-			return
-		}
-		if ctx.Err() != nil || time.Now().After(end) {
-			r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, fmt.Sprintf("%s [%d] still runs in its container; end that process, then clean up", clean(left[0].name), left[0].pid)
-			return
-		}
+// endContainer ends the container that a successful stop has left.
+func (l *LRM) endContainer(ctx context.Context, r *Result) {
+	find := func() []procStat { return containerOf(&r.Op) }
+	if left := find(); len(left) > 0 {
+		l.cfg.Logger.Warn(fmt.Sprintf("the agent of %s reports a stop, but %s [%d] still runs in its container: ending that", r.Op.Resource, clean(left[0].name), left[0].pid))
+		endProcesses(ctx, r, find, func() { kill(find()) })
 	}
 }
