@@ -408,7 +408,10 @@ func (c *checker) whole() string {
 	}
 	for _, name := range s.order {
 		r := s.rsc[name]
-		if owners, _ := c.owners(r); !r.shared && len(owners) != 1 && (len(owners) > 1 || !s.nowhere(name)) {
+		owners, _ := c.owners(r)
+		// No daemon will probe a machine that was removed before its daemon had found what it started at boot.
+		owners = slices.DeleteFunc(owners, func(n *node) bool { return n.out && n.res[name].stray })
+		if !r.shared && len(owners) != 1 && (len(owners) > 1 || !s.nowhere(name)) {
 			return fmt.Sprintf("%s is active on %d nodes", name, len(owners))
 		}
 	}
