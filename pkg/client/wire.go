@@ -216,7 +216,7 @@ type Status struct {
 	Peers []ccm.PeerStatus `json:"peers"`
 	// Electorate are the voters, and nodes heard that are none.
 	Electorate []ccm.Elector `json:"electorate,omitempty"`
-	// Indispensable tells that the other voters would not have quorum without this node.
+	// Indispensable tells that the other voters would not have quorum without this node and those that are to be fenced.
 	Indispensable bool `json:"indispensable,omitempty"`
 	// Beats tells how well this node beats, Dropped how many frames were dropped,
 	// by cause.

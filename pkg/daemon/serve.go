@@ -191,7 +191,7 @@ func (d *Daemon) status() *client.Status {
 	}
 	s.WithoutQuorum, s.ServedHere, s.ServedElsewhere = d.node.Served()
 	s.Electorate = d.electorate.Electorate()
-	s.Indispensable = s.View.Quorum && !d.electorate.QuorumWithout([]string{s.Node})
+	s.Indispensable = s.View.Quorum && !d.electorate.QuorumWithout(append(toBeFenced(s.Fencing), s.Node))
 	addFindings(s, d.findings(s))
 	s.Lease.Exclusion = health.ExclusionBeside(s.Lease.Exclusion, s.Node, s.Findings...)
 	if !slices.ContainsFunc(s.Peers, func(p ccm.PeerStatus) bool { return p.Name == d.opts.Self }) {
