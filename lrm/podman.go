@@ -19,10 +19,8 @@ func containerOf(op *Op) []procStat {
 	all := family(0, func(p *procStat) bool { return p.name == "conmon" && slices.Contains(names, watchedBy(p.pid)) })
 	// conmon and the programs by which it tidies up stay outside the container.
 	var outside []string
-	for _, p := range all {
-		if p.name == "conmon" {
-			outside = append(outside, mountNamespace(p.pid))
-		}
+	for _, conmon := range topmost(all) {
+		outside = append(outside, mountNamespace(conmon.pid))
 	}
 	return slices.DeleteFunc(all, func(p procStat) bool { return p.state == "Z" || slices.Contains(outside, mountNamespace(p.pid)) })
 }
