@@ -19,7 +19,7 @@ func (r *rig) containerByHand(t *testing.T, name string) (runs func() bool) {
 		t.Fatal(err)
 	}
 	lock := r.root + "/lock"
-	conmon := exec.Command(r.root+"/conmon", "-c", "unshare -rm flock "+lock+" sleep 1000; :", "-n", name)
+	conmon := exec.Command(r.root+"/conmon", "-c", "unshare -rm flock "+lock+" sleep 1000; :", "-u", "0123", "-n", name)
 	conmon.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	if err := conmon.Start(); err != nil {
 		t.Fatal(err)
@@ -33,25 +33,32 @@ func (r *rig) containerByHand(t *testing.T, name string) (runs func() bool) {
 // The container was restarted by hand, so it is not among the processes that the start has launched.
 func TestContainerThatItsAgentDoesNotSee(t *testing.T) {
 	for _, row := range []struct {
-		name, stop  string
-		other, ends bool
+		name, stop string
+		startedAs  string // a suffix that the container's name had at its start
+		podman     string // lists the store; $name is the resource's container
+		ends       bool
 	}{
-		{"stop", "exit 0", false, true},
-		{"cleanup", "! mkdir $0.failed", false, true},
-		{"other", "exit 0", true, false},
+		{"stop", "exit 0", "", "echo 0123 $name", true},
+		{"cleanup", "! mkdir $0.failed", "", "echo 0123 $name", true},
+		{"other", "exit 0", "2", "echo 0123 ${name}2", false},
+		{"renamedTo", "exit 0", "-new", "echo 0123 $name", true},
+		{"renamedAway", "exit 0", "", "echo 0123 $name-old", true},
+		{"otherStore", "exit 0", "", "echo 4567 $name", false},
+		{"noList", "exit 0", "", "exit 125", true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			r, name := newRig(t, nil), fmt.Sprint(row.name, os.Getpid())
+			tools, name := t.TempDir(), fmt.Sprint(row.name, os.Getpid())
+			if err := os.WriteFile(tools+"/podman", []byte("#!/bin/sh\nname="+name+"\n"+row.podman), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			r := newRig(t, func(c *Config) { c.ToolsDir = tools })
 			r.script("podman", `case $1 in start) ;; stop) `+row.stop+`;; *) exit 7;; esac`)
 			params := map[string]string{"name": name}
-			if row.other {
-				params["name"] += "2"
-			}
 			do := func(action string) Result {
 				return r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "podman", Name: action, Timeout: time.Minute, Params: params})
 			}
 			do("start")
-			runs := r.containerByHand(t, name)
+			runs := r.containerByHand(t, name+row.startedAs)
 			if res := do("stop"); !res.Succeeded() {
 				r.Forget("db")
 				do("monitor")
