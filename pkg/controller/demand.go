@@ -110,6 +110,10 @@ func (m *Machine) Fence(now time.Time, node, action, client, origin string, step
 		return fmt.Errorf("%s: %w: %s", node, ErrBusy, s.waits(m))
 	}
 	m.warn("stonith-ng", "%s of %s wants %s of %s", client, origin, action, node)
+	if action != "on" { // the members must not count on the node's vote meanwhile
+		m.fences.Add(fencing.Event{Target: node, Action: action, Status: fencing.Pending, Client: client, Origin: origin, Reason: "it was requested, and the fence devices have not finished"})
+		m.tellFencing()
+	}
 	if s != nil && s.key != "" {
 		s.client, s.origin, s.firm = client, origin, true // it is under way
 		s.take(s.steps)

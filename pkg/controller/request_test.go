@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -199,6 +200,24 @@ func TestRestartedNodeMeetsTheRequest(t *testing.T) {
 		}
 		if e := w.nodes["n3"].m.Fencing()[0]; e.Action != action || e.Status != status {
 			t.Errorf("%s of a node that has restarted: %+v", action, e)
+		}
+	}
+}
+
+// A planned stop on any member must know that the target's vote is about to be lost.
+func TestRequestedFencingIsPendingUntilItEnds(t *testing.T) {
+	for _, failure := range []error{nil, errors.New("no answer")} {
+		w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+		w.power = func(string, *fencing.Order) error { return failure }
+		order := fencing.Order{Target: "n1", Action: "off", Device: "fence", Final: true, Timeout: time.Minute, Least: 5 * time.Second, Most: 5 * time.Second}
+		if err := w.nodes["n2"].m.Fence(w.now, "n1", "off", "stonith_admin.7", "n2", [][]fencing.Order{{order}}); err != nil {
+			t.Fatal(err)
+		}
+		for _, pending := range []bool{true, false} {
+			w.pass(4 * time.Second)
+			if e := w.nodes["n3"].m.Fencing(); len(e) != 1 || (e[0].Status == fencing.Pending) != pending || e[0].Client != "stonith_admin.7" {
+				t.Errorf("device error %v: want pending %t, history %+v", failure, pending, e)
+			}
 		}
 	}
 }
