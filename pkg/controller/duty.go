@@ -75,6 +75,16 @@ func (m *Machine) ended() (names []string) {
 	return names
 }
 
+// AwaitsSilence reports whether a device has fenced a member that does not count as down yet.
+func (m *Machine) AwaitsSilence(now time.Time) bool {
+	for node, s := range m.shot {
+		if !s.lost && !s.storage && s.life == m.lives[node] && now.Sub(s.at) <= m.believed() {
+			return true
+		}
+	}
+	return false
+}
+
 // striking names the work that is under way here.
 func (m *Machine) striking() (names []string) {
 	for _, n := range slices.Sorted(maps.Keys(m.duties)) {

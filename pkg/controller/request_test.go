@@ -221,3 +221,17 @@ func TestRequestedFencingIsPendingUntilItEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestFencedMemberIsAwaitedUntilItIsDown(t *testing.T) {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+	w.power = w.powerOff
+	dc := w.nodes["n2"].m
+	if err := dc.Fence(w.now, "n1", "off", "stonith_admin.7", "n3", [][]fencing.Order{{{Target: "n1", Action: "off", Device: "fence", Final: true}}}); err != nil {
+		t.Fatal(err)
+	}
+	w.pass(time.Second)
+	before := dc.AwaitsSilence(w.now)
+	if w.view("n2", "n3"); !before || dc.AwaitsSilence(w.now) {
+		t.Errorf("awaited as a member: %t; after that: %t", before, dc.AwaitsSilence(w.now))
+	}
+}

@@ -82,10 +82,11 @@ func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 	return checkNewProgram(ctx)
 }
 
-// idle reports whether no operation is under way. A monitor with a start-delay or interval-origin may
+// idle reports whether no operation or fencing is under way. A monitor with a start-delay or interval-origin may
 // not begin for hours, and the next daemon gets it anew.
 func (d *Daemon) idle() bool {
-	return !slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
+	fencing, _ := snapshot(d, d.node.FencingUnsettled)
+	return !fencing && !slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
 }
 
 // restart reads the files of the administrator anew and, if they are in order,
@@ -122,7 +123,7 @@ func (d *Daemon) restart(ctx context.Context, ready func()) (err error) {
 			}
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("operations of resources are under way for %v; try again when they have ended", idleBound)
+			return fmt.Errorf("fencing or operations of resources are under way for %v; try again when they have ended", idleBound)
 		}
 		select {
 		case <-tick.C:

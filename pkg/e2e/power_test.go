@@ -160,6 +160,7 @@ func TestPowerSwitch(t *testing.T) {
 	c.formed(a, b)
 
 	c.ok(a, "stonith_admin", "--fence", b)
+	c.ok(a, "quorate", "restart") // it must not forget the fencing
 	off(b, a)
 	c.says(a, []string{"stonith_admin", "--history", b}, "turning off of "+b+" successful: delegate="+a+", client=stonith_admin.")
 	neverTwice(t, s)

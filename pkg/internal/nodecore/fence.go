@@ -92,6 +92,15 @@ func (n *Node) askFence(q *pendingFence) {
 // repeatFences makes requests outlive the DC, and the view, that accepted them.
 func (n *Node) repeatFences(now time.Time) {
 	n.fences = slices.DeleteFunc(n.fences, func(q *pendingFence) bool {
+		if n.cutOffSince(q.since) {
+			text := fmt.Sprintf("%s of %s is not requested again, because this node has lost its quorum; the history on another node tells whether it was done", q.Action, q.Node)
+			n.logf(slog.LevelWarn, "stonith-ng", "%s", text)
+			if q.reply != nil {
+				q.reply(exitcode.Unavailable, text)
+				q.reply = nil
+			}
+			return true
+		}
 		if q.reply != nil && !q.asking && now.Sub(q.since) > fenceAcceptance {
 			q.reply(exitcode.Unavailable, "nothing was done, for there is no DC that could take the request: "+n.view.Reason)
 			return true
@@ -103,6 +112,18 @@ func (n *Node) repeatFences(now time.Time) {
 			n.askFence(q)
 		}
 	}
+}
+
+// cutOffSince reports whether the others may have gone on without this node since it took a request.
+// When it returns, the request would power off a node that nobody expects to lose any more.
+func (n *Node) cutOffSince(since time.Time) bool {
+	lease := n.host.Lease()
+	return !lease.Valid && (lease.Stop.After(since) || !n.view.Quorum)
+}
+
+// FencingUnsettled reports whether a new daemon would forget a request to fence, or that a member was fenced.
+func (n *Node) FencingUnsettled() bool {
+	return len(n.fences) > 0 || n.Controller.AwaitsSilence(n.host.Now())
 }
 
 // AcceptFence is the DC's answer to [Membership.AskFence].

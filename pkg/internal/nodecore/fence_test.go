@@ -15,6 +15,7 @@ import (
 type scriptedDC struct {
 	Host
 	now    time.Time
+	lease  ccm.LeaseState
 	fence  int
 	edit   error
 	asked  []FenceRequest
@@ -22,6 +23,7 @@ type scriptedDC struct {
 }
 
 func (h *scriptedDC) Now() time.Time                 { return h.now }
+func (h *scriptedDC) Lease() ccm.LeaseState          { return h.lease }
 func (h *scriptedDC) Later(f func())                 { f() }
 func (h *scriptedDC) Log(slog.Level, string, string) {}
 
@@ -36,7 +38,7 @@ func (h *scriptedDC) Propose(id string, _ []byte, done func(error)) {
 }
 
 func newAsker() (*Node, *scriptedDC) {
-	h := &scriptedDC{now: time.Unix(1, 0)}
+	h := &scriptedDC{now: time.Unix(1, 0), lease: ccm.LeaseState{Valid: true}}
 	n := &Node{host: h, Controller: controller.New(controller.Config{Self: "n1", UUID: "u1"}), Edits: member.NewEdits("n1", editHost{h}),
 		view: ccm.View{Quorum: true, DC: "n1", Instance: ccm.Instance{Number: 1}}}
 	n.Edits.View(h.now, n.view)
@@ -75,6 +77,24 @@ func TestFenceRequestWaitsOnlyForADC(t *testing.T) {
 		n.RequestFence(FenceRequest{Node: "n2", Action: "off"}, func(code int, _ string) { took, got = h.now.Sub(began), code })
 		if h.pass(n, time.Minute); took != wait || got == 0 || len(n.fences) != 0 {
 			t.Errorf("%v: code %d after %v, want a refusal after %v", cause, got, took, wait)
+		}
+	}
+}
+
+func TestFenceRequestEndsWithTheLease(t *testing.T) {
+	for _, answer := range []int{0, exitcode.Timeout} {
+		n, h := newAsker()
+		h.fence = answer
+		answers := 0
+		n.RequestFence(FenceRequest{Node: "n2", Action: "off"}, func(int, string) { answers++ })
+		if h.pass(n, 2*time.Second); !n.FencingUnsettled() {
+			t.Error("a restart would forget the request")
+		}
+		h.lease = ccm.LeaseState{Stop: h.now}
+		h.pass(n, time.Second)
+		h.asked, h.lease, n.view.Instance.Number = nil, ccm.LeaseState{Valid: true}, 2
+		if h.pass(n, time.Minute); len(h.asked) > 0 || answers != 1 || n.FencingUnsettled() {
+			t.Errorf("first answer %d: asked again %d times, answered %d times", answer, len(h.asked), answers)
 		}
 	}
 }
