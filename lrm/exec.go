@@ -127,7 +127,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = real.Params
-	l.cancelQueuedStart(ctx, op)
+	l.stopStrayUnits(ctx, op)
 	obstacle := l.awaitStoppable(ctx, &r.Op)
 	if op.Name == "stop" {
 		l.beforeUnmount(op)

@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -13,10 +12,6 @@ import (
 
 	"github.com/godbus/dbus/v5"
 )
-
-// initLibraries are the shell libraries by which distributions hand the actions of an init
-// script to systemd.
-var initLibraries = []string{"/lib/lsb/init-functions", "/lib/init/init-d-script", "init.d/functions", "/etc/rc.status"}
 
 // resolved returns the operation with the class that executes it here.
 func (l *LRM) resolved(op *Op) *Op {
@@ -54,24 +49,6 @@ func (l *LRM) findUnit(ctx context.Context, op *Op) {
 		}
 		return err
 	})
-}
-
-// scriptUnit returns the name under which an init script would hand its actions to systemd, or "".
-func (l *LRM) scriptUnit(op *Op) string {
-	real := l.resolved(op)
-	if real.Class != "lsb" && real.Class != "heartbeat" {
-		return ""
-	}
-	file, _, _ := l.script(real) // a missing one fails below
-	file, err := filepath.EvalSymlinks(file)
-	if dir, _ := filepath.EvalSymlinks(l.cfg.LSBDir); err != nil || filepath.Dir(file) != dir {
-		return ""
-	}
-	text, _ := os.ReadFile(file) // unreadable is as empty
-	if !slices.ContainsFunc(initLibraries, func(lib string) bool { return bytes.Contains(text, []byte(lib)) }) {
-		return ""
-	}
-	return strings.TrimSuffix(filepath.Base(file), ".sh") + ".service"
 }
 
 // isMaskedScript reports whether the unit of an init script is masked. The script then

@@ -1,0 +1,45 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+)
+
+// At boot, the start of an enabled unit can still be waiting for another unit when the node is probed.
+func TestProbeStopsStrayUnits(t *testing.T) {
+	c := shutdownCluster(t)
+	in := c.besideSystemd
+	const strays = "late.service script.service queued.service running.service run-late.mount"
+	in(`cd /etc/systemd/system
+printf '[Service]\nType=oneshot\nExecStart=sleep 1000\n' >slow.service
+unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
+wait='Wants=slow.service\nAfter=slow.service'
+unit late "$wait"; unit script "$wait"; unit whole; unit other
+unit queued "PartOf=whole.service\n$wait"; unit running PartOf=whole.service; unit shared 'PartOf=whole.service other.service'
+printf "[Unit]\nDefaultDependencies=no\n$wait\n[Mount]\nWhat=none\nWhere=/run/late\nType=tmpfs\n" >run-late.mount
+printf '#!/bin/sh\nexit 3\n' >/etc/init.d/script; chmod +x /etc/init.d/script
+systemctl start other shared running; systemctl start --no-block ` + strays)
+	idle := func() string {
+		return in(`for u in ` + strays + `; do [ "$(systemctl show --value -p Job -p ActiveState $u | xargs)" != inactive ] || echo $u; done | xargs`)
+	}
+	if got := idle(); got != "" {
+		t.Fatalf("neither queued nor running: %s", got)
+	}
+	primitive := func(id, agent, params string) string {
+		return fmt.Sprintf(`<primitive id="%s" %s>%s<meta_attributes id="%[1]s-m"><nvpair id="%[1]s-r" name="target-role" value="Stopped"/></meta_attributes></primitive>`, id, agent, params)
+	}
+	for _, xml := range []string{
+		primitive("late", `class="systemd" type="late"`, ""),
+		primitive("whole", `class="systemd" type="whole"`, ""),
+		primitive("script", `class="lsb" type="script"`, ""),
+		primitive("mount", `class="ocf" provider="heartbeat" type="Filesystem"`, `<instance_attributes id="p"><nvpair id="p-1" name="device" value="none"/>
+<nvpair id="p-2" name="directory" value="/run/late/"/><nvpair id="p-3" name="fstype" value="tmpfs"/></instance_attributes>`),
+	} {
+		c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", xml)
+	}
+	c.until("nothing is queued or running", func() (bool, string) { got := idle(); return got == strays, got })
+	c.says(bystander, []string{"crmadmin", "-S", c.dc(directors...)}, "S_IDLE")
+	if got := in("systemctl is-active shared || :"); got != "active" {
+		t.Errorf("the part of another active unit is %s", got)
+	}
+}
