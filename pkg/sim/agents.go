@@ -57,6 +57,8 @@ type instance struct {
 	killedAs []string
 	// stopFailed: its last stop did not succeed.
 	stopFailed bool
+	// lastStopAs is the name that the resource had in that stop.
+	lastStopAs string
 	// expected: this node was told that it migrates here, and has not stopped it since.
 	expected bool
 	// crashed: it has ended by itself, and has not been active since.

@@ -393,9 +393,13 @@ func (s *sim) cleanup(resource string) bool {
 		resource = p.ID()
 	}
 	names := []string{resource}
-	for _, x := range s.nodes { // the status asks for the name under which a stop was killed
+	for _, x := range s.nodes { // the status asks for the name under which a stop was killed or has failed
 		i := x.instance(resource)
-		for _, name := range i.killedAs {
+		former := slices.Clone(i.killedAs)
+		if i.stopFailed {
+			former = append(former, i.lastStopAs)
+		}
+		for _, name := range former {
 			if !i.rsc.cloned && !slices.Contains(names, name) {
 				names = append(names, name)
 			}

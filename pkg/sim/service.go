@@ -78,7 +78,7 @@ func (i *instance) checkStop(op *lrm.Op, r *lrm.Result) {
 			r.RC = lrm.ErrGeneric
 		}
 	}
-	i.stopFailed = !r.Succeeded()
+	i.stopFailed, i.lastStopAs = !r.Succeeded(), op.Resource
 	i.expected = i.expected && i.stopFailed
 }
 
