@@ -127,7 +127,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = real.Params
-	l.stopStrayUnits(ctx, op)
+	l.cancelQueuedStarts(ctx, op)
 	obstacle := l.awaitStoppable(ctx, &r.Op)
 	if op.Name == "stop" {
 		l.beforeUnmount(op)
@@ -165,6 +165,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			l.devices.Store(op.Resource, true)
 		}
 	}
+	l.findRunningPart(ctx, &r)
 	r = concealSecrets(r, op, missing)
 	if !isBuiltin {
 		checkIPv6Monitor(&r)

@@ -3,50 +3,84 @@ package lrm
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 
 	"github.com/godbus/dbus/v5"
 )
 
-// stopStrayUnits keeps a resource stopped that the cluster's probe is about to find stopped. A stray unit is
-// one that would run it all the same, beside the copy on another node: the resource's unit, if its start
-// still waits for another unit as at boot, or a part that systemd starts without it.
-func (l *LRM) stopStrayUnits(ctx context.Context, op *Op) {
+// cancelQueuedStarts keeps a resource stopped that the cluster's probe is about to find stopped. At boot, the
+// start of an enabled unit may still wait for another unit, and would then run beside the copy on another node.
+func (l *LRM) cancelQueuedStarts(ctx context.Context, op *Op) {
 	if !probe(op) || op.TransitionKey == "" || op.Unmanaged || op.Shared || l.holds(op.Resource) {
 		return
 	}
 	_, atBoot := l.initScript(op) // systemd starts any script, also one that does not hand its actions over
-	unit, search := cmp.Or(l.unitOf(op), atBoot), ctx
-	if l.resolved(op).Class != "systemd" {
-		if _, err := os.Stat(l.cfg.SystemdDir); err != nil || unit == "" && op.Type != "Filesystem" {
-			return
-		}
-		var cancel context.CancelFunc // this probe must not fail because systemd hangs
-		search, cancel = context.WithTimeout(ctx, op.Timeout/4)
-		defer cancel()
+	unit := cmp.Or(l.unitOf(op), atBoot)
+	if unit == "" && op.Type != "Filesystem" {
+		return
 	}
-	var strays []string
-	_ = l.withSystemd(search, func(b *bus) (err error) { // what it has found until an error is stopped
+	l.duringProbe(ctx, op, func(ctx context.Context, b *bus) (err error) {
 		if unit == "" {
-			unit, err = b.queuedMountAt(search, cmp.Or(op.Params["directory"], op.Params["2"]))
+			if unit, err = b.queuedMountAt(ctx, cmp.Or(op.Params["directory"], op.Params["2"])); unit == "" {
+				return err
+			}
 		}
-		if unit != "" {
-			strays, err = l.strayUnits(search, b, op, unit)
+		units, err := l.inactiveWhole(ctx, b, op, unit)
+		for _, u := range units {
+			if starts, _ := b.willStart(ctx, u); !starts {
+				continue
+			}
+			if s, err := b.state(ctx, u); err == nil && s.stopped() {
+				l.cfg.Logger.Warn(fmt.Sprintf("systemd is about to start %s, which belongs to %s, outside the cluster: cancelling that; make sure that it is not enabled", u, op.Resource))
+				if _, err := b.job(ctx, "StopUnit", u); err != nil {
+					return err
+				}
+			}
 		}
 		return err
 	})
-	for _, stray := range strays {
-		l.cfg.Logger.Warn(fmt.Sprintf("systemd starts %s, which belongs to %s, outside the cluster: stopping it; make sure that it is not enabled", stray, op.Resource))
-		err := l.withSystemd(ctx, func(b *bus) error {
-			_, err := b.job(ctx, "StopUnit", stray)
-			return err
-		})
-		if err != nil {
-			l.cfg.Logger.Error(fmt.Sprintf("%s may run beside %s: %v", stray, op.Resource, err))
+}
+
+// findRunningPart overrules a probe that has found an umbrella unit inactive while one of its parts runs,
+// as a PostgreSQL instance does after pg_ctlcluster.
+func (l *LRM) findRunningPart(ctx context.Context, r *Result) {
+	op := &r.Op
+	if !probe(op) || op.Shared || r.Status != Done || r.RC != NotRunning {
+		return
+	}
+	unit := cmp.Or(l.unitOf(op), l.scriptUnit(op))
+	if unit == "" {
+		return
+	}
+	l.duringProbe(ctx, op, func(ctx context.Context, b *bus) error {
+		units, err := l.inactiveWhole(ctx, b, op, unit)
+		for _, part := range units[min(1, len(units)):] {
+			if s, err := b.state(ctx, part); err == nil && !s.stopped() && path.Ext(part) == ".service" {
+				r.RC, r.ExitReason, op.Unit = OK, fmt.Sprintf("unit %s is inactive, but its part %s runs", unit, part), unit
+				return nil
+			}
 		}
+		return err
+	})
+}
+
+// duringProbe asks systemd for a probe. One that does not need systemd itself must not fail because that hangs.
+func (l *LRM) duringProbe(ctx context.Context, op *Op, ask func(context.Context, *bus) error) {
+	if l.resolved(op).Class != "systemd" {
+		if _, err := os.Stat(l.cfg.SystemdDir); err != nil {
+			return
+		}
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, op.Timeout/4)
+		defer cancel()
+	}
+	if err := l.withSystemd(ctx, func(b *bus) error { return ask(ctx, b) }); err != nil && !errors.Is(err, ErrNotFound) {
+		l.cfg.Logger.Warn(fmt.Sprintf("the probe of %s does not know what systemd runs or is about to start: %v", op.Resource, err))
 	}
 }
 
@@ -74,33 +108,34 @@ func (b *bus) queuedMountAt(ctx context.Context, dir string) (string, error) {
 	return "", err
 }
 
-// strayUnits returns the stray units of a resource, if its own unit is stopped.
-func (l *LRM) strayUnits(ctx context.Context, b *bus, op *Op, unit string) (strays []string, err error) {
+// inactiveWhole returns a resource's unit if it is inactive, followed by its parts if it is an umbrella: a target
+// or a RemainAfterExit= service, whose work they do. The part of another service may be a mere helper.
+func (l *LRM) inactiveWhole(ctx context.Context, b *bus, op *Op, unit string) ([]string, error) {
 	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit) // as in parts
-	starts, err := b.willStart(ctx, unit)
-	if s, stateErr := b.state(ctx, unit); err != nil || stateErr != nil || !s.stopped() {
-		return nil, cmp.Or(err, stateErr)
+	if s, err := b.state(ctx, unit); err != nil || !s.stopped() {
+		return nil, err
 	}
-	if starts {
-		strays = append(strays, unit)
+	units := []string{unit}
+	if path.Ext(unit) == ".service" {
+		all, err := b.properties(ctx, unit, systemdName+".Service", "RemainAfterExit")
+		if remains, _ := all["RemainAfterExit"].Value().(bool); !remains {
+			return units, err
+		}
+	} else if path.Ext(unit) != ".target" {
+		return units, nil
 	}
-	wholes := []string{unit}
-	for i := 0; i < len(wholes); i++ {
-		parts, err := b.related(ctx, wholes[i], "ConsistsOf")
+	for i := 0; i < len(units); i++ {
+		parts, err := b.related(ctx, units[i], "ConsistsOf")
 		if err != nil {
-			return strays, err
+			return units, err
 		}
 		for _, part := range parts {
-			if slices.Contains(wholes, part) || l.servesAnother(ctx, b, op, part, wholes) {
-				continue
-			}
-			wholes = append(wholes, part)
-			if left, _ := b.unstopped(ctx, part); left != "" { // one that is unknown is not stopped blindly
-				strays = append(strays, part)
+			if !slices.Contains(units, part) && !l.servesAnother(ctx, b, op, part, units) {
+				units = append(units, part)
 			}
 		}
 	}
-	return strays, nil
+	return units, nil
 }
 
 // servesAnother reports whether a part of some units is or may be another resource, or in use beyond them.
@@ -111,5 +146,7 @@ func (l *LRM) servesAnother(ctx context.Context, b *bus, op *Op, part string, wh
 		}
 	}
 	user, err := b.firstActive(ctx, part, wholes, "PartOf")
-	return err != nil || user != "" || l.runsAsResource(part) || l.neededBeyond(ctx, b, part, wholes)
+	others, _ := b.related(ctx, part, "WantedBy", "TriggeredBy") // an error would have come above too
+	return err != nil || user != "" || slices.ContainsFunc(append(others, part), func(u string) bool { return !slices.Contains(wholes, u) && l.runsAsResource(u) }) ||
+		l.neededBeyond(ctx, b, part, wholes)
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // At boot, the start of an enabled unit can still be waiting for another unit when the node is probed.
-func TestProbeStopsStrayUnits(t *testing.T) {
+func TestProbeSeesWhatSystemdStarts(t *testing.T) {
 	c := shutdownCluster(t)
 	in := c.besideSystemd
 	const strays = "late.service script.service queued.service running.service run-late.mount"
@@ -14,11 +14,12 @@ func TestProbeStopsStrayUnits(t *testing.T) {
 printf '[Service]\nType=oneshot\nExecStart=sleep 1000\n' >slow.service
 unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
 wait='Wants=slow.service\nAfter=slow.service'
-unit late "$wait"; unit script "$wait"; unit whole; unit other
-unit queued "PartOf=whole.service\n$wait"; unit running PartOf=whole.service; unit shared 'PartOf=whole.service other.service'
+unit late "$wait"; unit script "$wait"; unit other; unit plain
+printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\n' | tee whole.service >idle.service
+unit helper PartOf=plain.service; unit queued "PartOf=whole.service\n$wait"; unit running PartOf=whole.service; unit shared 'PartOf=idle.service other.service'
 printf "[Unit]\nDefaultDependencies=no\n$wait\n[Mount]\nWhat=none\nWhere=/run/late\nType=tmpfs\n" >run-late.mount
 printf '#!/bin/sh\nexit 3\n' >/etc/init.d/script; chmod +x /etc/init.d/script
-systemctl start other shared running; systemctl start --no-block ` + strays)
+systemctl start other shared helper running; systemctl start --no-block ` + strays)
 	idle := func() string {
 		return in(`for u in ` + strays + `; do [ "$(systemctl show --value -p Job -p ActiveState $u | xargs)" != inactive ] || echo $u; done | xargs`)
 	}
@@ -30,6 +31,8 @@ systemctl start other shared running; systemctl start --no-block ` + strays)
 	}
 	for _, xml := range []string{
 		primitive("late", `class="systemd" type="late"`, ""),
+		primitive("plain", `class="systemd" type="plain"`, ""),
+		primitive("idle", `class="systemd" type="idle"`, ""),
 		primitive("whole", `class="systemd" type="whole"`, ""),
 		primitive("script", `class="lsb" type="script"`, ""),
 		primitive("mount", `class="ocf" provider="heartbeat" type="Filesystem"`, `<instance_attributes id="p"><nvpair id="p-1" name="device" value="none"/>
@@ -39,7 +42,7 @@ systemctl start other shared running; systemctl start --no-block ` + strays)
 	}
 	c.until("nothing is queued or running", func() (bool, string) { got := idle(); return got == strays, got })
 	c.says(bystander, []string{"crmadmin", "-S", c.dc(directors...)}, "S_IDLE")
-	if got := in("systemctl is-active shared || :"); got != "active" {
-		t.Errorf("the part of another active unit is %s", got)
+	if got := in("systemctl is-active shared helper | xargs"); got != "active active" {
+		t.Errorf("the part of another active unit, and that of a plain service: %s", got)
 	}
 }
