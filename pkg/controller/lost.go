@@ -262,7 +262,8 @@ func (m *Machine) dropReleased() {
 			continue
 		}
 		t := m.Unproven(node)
-		renamed := m.holdsRemoved(t)
+		// The terms of one half of a pair need not list what waits for its fencing.
+		renamed := m.holdsRemoved(t) || m.view.Apart && m.rules.Fencing && !m.isDown(node) && slices.ContainsFunc(n.unreleased, func(rsc *cib.Element) bool { return m.removed(rsc.ID()) })
 		if renamed {
 			m.addRenamed(n, t)
 		}

@@ -336,3 +336,27 @@ func TestNothingIsUnknownOfANodeThatLeftInOrder(t *testing.T) {
 	w.view("n2", "n3")
 	w.wantReleased("ip")
 }
+
+// The terms of one half of a pair list no holds, so only the history has the former name.
+func TestRenamedResourceOfALostHalfIsUnknown(t *testing.T) {
+	w := fencingWorld(t, "n1", "n2")
+	w.apart, w.quorum = true, true
+	w.configure(`</resources>`, `<primitive id="former" class="ocf" provider="test" type="db"/></resources>`,
+		`</constraints>`, `<rsc_location id="l2" rsc="former" node="n1" score="200"/></constraints>`)
+	w.awaitOwners("former", "n1")
+	w.crash("n1", "n2")
+	w.configure(`id="former"`, `id="db"`, `rsc="former"`, `rsc="db"`)
+	w.publish(exclusion.Terms{Mode: exclusion.ByDevice})
+	w.pass(10 * time.Second)
+	if got := w.shown("n2", "db").status; !strings.Contains(got, unknownOnN1.status) {
+		t.Errorf("the new name is %s", got)
+	}
+	if err := w.confirm("n2", "n1"); err != nil {
+		t.Fatal(err)
+	}
+	w.await("the service starts", func() bool { return w.owners("db") != "" })
+	w.pass(2 * time.Second)
+	if got := w.shown("n2", "db").status; strings.Contains(got, "n1") {
+		t.Errorf("after the confirmation it is %s", got)
+	}
+}
