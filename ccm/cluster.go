@@ -79,6 +79,8 @@ type View struct {
 	ExpiredFor map[string]time.Duration `json:"-"`
 	// LastView is that of [agree.View].
 	LastView map[string]uint64 `json:"-"`
+	// Machines is that of [agree.View].
+	Machines map[string]uint32 `json:"-"`
 }
 
 // Has reports whether the node is a member.

@@ -58,6 +58,19 @@ func profileOf(msg Message) profile {
 	return profile{}
 }
 
+// machinesOf returns [View].Machines.
+func (m *Machine) machinesOf(members []ViewMember) map[string]uint32 {
+	machines := make(map[string]uint32, len(members))
+	for _, x := range members {
+		if p := m.peers[x.Name]; x.Name == m.cfg.Self {
+			machines[x.Name] = m.cfg.Machine
+		} else if p != nil && p.inc == x.Incarnation {
+			machines[x.Name] = p.profile.machine
+		}
+	}
+	return machines
+}
+
 // deadtimeOf is the silence after which a peer is dead: its own deadtime, so that all
 // nodes judge it alike.
 func (m *Machine) deadtimeOf(p *peer) int64 {

@@ -43,6 +43,8 @@ type View struct {
 	// LastView is the number of the newest ballot that each node took part in, as far as the
 	// states tell that this node has adopted. The members may have forgotten that view.
 	LastView map[string]uint64
+	// Machines is the [Config].Machine of each member that has told it.
+	Machines map[string]uint32
 }
 
 // ViewMember is a member and the number of the view in which it joined.
@@ -138,7 +140,7 @@ func (m *Machine) settleView() {
 	if next.ExpiredFor = nil; next.Quorum {
 		next.ExpiredFor = m.expiredFor(next.Lost)
 	}
-	next.LastView = maps.Clone(m.lastView)
+	next.LastView, next.Machines = maps.Clone(m.lastView), m.machinesOf(next.Members)
 	m.view = next
 	m.event(ViewEvent{View: next})
 }

@@ -53,12 +53,21 @@ func (m *Machine) take(key string, o *fencing.Order, rejoined bool) {
 		m.info("stonith-ng", "%s with %s begins", o.Name(), o.Agent)
 		m.do(Strike{*o})
 		return
+	case d.key != key && !d.over && o.Action != "on" && m.hasRunSince(o.Target, d.life):
+		// The device may have acted before the node came back, so its answer proves nothing now.
+		m.answer(&duty{key: key, failure: "the device has not answered a call from before the node's last start"})
+		return
 	case !slices.Contains(d.by, by):
 		d.by = append(d.by, by)
 	}
 	if d.key = key; d.over {
 		m.answer(d)
 	}
+}
+
+// hasRunSince reports whether a node is known to have had a later life than a given one.
+func (m *Machine) hasRunSince(node string, life uint64) bool {
+	return m.lives[node] != life || life != 0 && m.terms[node].Incarnation > life
 }
 
 // Automatic reports whether the cluster itself wants the target down, and not an administrator.

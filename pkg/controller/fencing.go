@@ -264,7 +264,7 @@ func (m *Machine) installed(v ccm.View) {
 		if m.fences.IsDown(x.Name) && x.Incarnation != 0 && x.Incarnation == m.lives[x.Name] && !m.survivesFencing(x.Name) && m.fences.Refute(x.Name, x.Incarnation, x.Name+" was not down: the same life of its daemon is back") && v.DC == m.cfg.Self {
 			m.warn("tengine", "%s was confirmed to be down, but it was not: the same life of its daemon is back; what it runs may run elsewhere too, which is mended now", x.Name)
 		}
-		m.lives[x.Name] = x.Incarnation
+		m.noteLife(x, v.Machines[x.Name])
 	}
 	m.doubt(v)
 	m.endEvidence(v)

@@ -106,8 +106,9 @@ type Machine struct {
 
 	shunned map[string]int // how often a member did not answer, as the DC
 
-	fences fencing.History   // what is known of fencing, also on a member
-	lives  map[string]uint64 // the incarnation in which each node was a member last
+	fences   fencing.History   // what is known of fencing, also on a member
+	lives    map[string]uint64 // the incarnation in which each node was a member last
+	machines map[string]uint32 // the boot in which each life began, 0 if unknown
 
 	before []*cib.Element // node_state elements of the last view, see remember
 
@@ -150,7 +151,7 @@ func New(cfg Config) *Machine {
 		cfg: cfg, state: Starting,
 		config: cib.New("cib").WithChild(cib.New("configuration")),
 		hist:   newHistory(), promoted: map[string]bool{}, orphans: map[string]exclusion.Rule{}, attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
-		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{},
+		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{}, machines: map[string]uint32{},
 		digests: map[string]digestCache{}, strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{}, owed: owedNotifications{},
 	}
 	m.fences.Merge(cfg.Evidence)

@@ -4,16 +4,43 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // Mark is what a request to fence a node begins with, by which a later DC tells whether it
 // has been met: the index that the next event of the history gets, and the life of the node.
-type Mark struct{ Event, Life uint64 }
+type Mark struct {
+	Event, Life uint64
+	// Machine is that of [ccm.View].Machines, or 0.
+	Machine uint32 `json:",omitempty"`
+}
 
 // Mark returns the present mark for requests about a node.
 func (m *Machine) Mark(node string) Mark {
-	return Mark{Event: m.fences.Next(), Life: m.lives[node]}
+	return Mark{Event: m.fences.Next(), Life: m.lives[node], Machine: m.machines[node]}
+}
+
+// noteLife takes the life of a member, and the boot of its machine. If only the daemon seems to be new,
+// a requested reboot goes on. It is no evidence then: a container can have the same identity after a reboot.
+func (m *Machine) noteLife(x ccm.Member, machine uint32) {
+	old := m.lives[x.Name]
+	if s := m.strikes[x.Name]; s != nil && s.life == old && old != x.Incarnation && m.sameBoot(x.Name, machine) &&
+		s.client != fencingClient && s.action == "reboot" && s.done.IsZero() {
+		s.life, s.unproven = x.Incarnation, true
+		for _, step := range s.steps {
+			for i := range step {
+				step[i].Final = false
+			}
+		}
+	}
+	if m.lives[x.Name] = x.Incarnation; old != x.Incarnation || machine != 0 {
+		m.machines[x.Name] = machine
+	}
+}
+
+func (m *Machine) sameBoot(node string, machine uint32) bool {
+	return machine != 0 && m.machines[node] == machine
 }
 
 // Answered reports whether a request to fence has ended since its mark, whoever has seen to
@@ -39,7 +66,9 @@ func (m *Machine) Met(now time.Time, mark Mark, node, action, client, origin str
 	}
 	e := fencing.Event{Target: node, Action: action, Status: fencing.Success, Client: client, Origin: origin,
 		Reason: "it has restarted since that was asked for", Completed: now.Unix()}
-	if action == "off" {
+	if m.sameBoot(node, mark.Machine) {
+		e.Status, e.Reason = fencing.Failed, "only its daemon seems to have restarted since that was asked for; a device may still be at work"
+	} else if action == "off" {
 		e.Status, e.Reason = fencing.Failed, e.Reason+", and is a member: ask again if it is still to be off"
 	}
 	m.fences.Add(e)

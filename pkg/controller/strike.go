@@ -36,6 +36,8 @@ type strike struct {
 	// switched it off since.
 	lost  bool
 	acted []string
+	// unproven tells that the target's daemon has started since it began, perhaps after the device had acted.
+	unproven bool
 	// devices are those from which the cluster has made its steps.
 	devices *devices.Config
 	// begin is when the delay is over. A strike is queued while it waits for that, for a
@@ -315,6 +317,9 @@ func (m *Machine) fenced(s *strike, storage bool) {
 		}
 		m.record(s, fencing.Success, "")
 		m.unfenced(s)
+		m.endStrike(s)
+	case s.unproven:
+		m.record(s, fencing.Success, "")
 		m.endStrike(s)
 	case m.view.Has(s.target):
 		s.done = m.now

@@ -20,6 +20,8 @@ import (
 // world is a cluster of machines in virtual time: messages arrive in order,
 // operations take their time, the policy engine is the real one.
 type world struct {
+	machines  map[string]uint32 // for the views
+	deviceLag time.Duration     // added to the time that a fence device takes
 	// beforeEdit runs before the nodes get a new configuration, which is when a daemon reads the rules.
 	beforeEdit func()
 
@@ -126,7 +128,7 @@ func (w *world) clock(n *worldNode) time.Time { return w.now.Add(n.ahead) }
 func (w *world) view(members ...string) {
 	w.number++
 	v := ccm.View{Quorum: w.quorum || len(members)*2 > len(w.nodes), Event: "OC_EV_MS_NEW_MEMBERSHIP",
-		Instance: ccm.Instance{Number: w.number, Proposer: members[0]}, Reason: "test"}
+		Instance: ccm.Instance{Number: w.number, Proposer: members[0]}, Reason: "test", Machines: w.machines}
 	if v.Quorum {
 		v.DC = members[0]
 	}
@@ -254,7 +256,7 @@ func (w *world) effect(n *worldNode, e Effect) {
 	case Strike:
 		o := e.Order
 		w.strikes = append(w.strikes, o.Name()+" at "+n.name)
-		w.timers = append(w.timers, worldTimer{w.now.Add(500 * time.Millisecond), func() {
+		w.timers = append(w.timers, worldTimer{w.now.Add(500*time.Millisecond + w.deviceLag), func() {
 			if n.up {
 				var err error
 				if n.spared[o.Name()] {
