@@ -345,6 +345,7 @@ func TestRenamedResourceOfALostHalfIsUnknown(t *testing.T) {
 		`</constraints>`, `<rsc_location id="l2" rsc="former" node="n1" score="200"/></constraints>`)
 	w.awaitOwners("former", "n1")
 	w.crash("n1", "n2")
+	w.expired["n1"] = true
 	w.configure(`id="former"`, `id="db"`, `rsc="former"`, `rsc="db"`)
 	w.publish(exclusion.Terms{Mode: exclusion.ByDevice})
 	w.pass(10 * time.Second)
