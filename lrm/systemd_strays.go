@@ -24,7 +24,7 @@ func (l *LRM) cancelQueuedStarts(ctx context.Context, op *Op) {
 	if unit == "" && op.Type != "Filesystem" {
 		return
 	}
-	l.duringProbe(ctx, op, func(ctx context.Context, b *bus) (err error) {
+	l.duringMonitor(ctx, op, func(ctx context.Context, b *bus) (err error) {
 		if unit == "" {
 			if unit, err = b.queuedMountAt(ctx, cmp.Or(op.Params["directory"], op.Params["2"])); unit == "" {
 				return err
@@ -46,31 +46,41 @@ func (l *LRM) cancelQueuedStarts(ctx context.Context, op *Op) {
 	})
 }
 
-// findRunningPart overrules a probe that has found an umbrella unit inactive while one of its parts runs,
+// findRunningPart overrules a monitor that has found an umbrella unit inactive while one of its parts runs,
 // as a PostgreSQL instance does after pg_ctlcluster.
 func (l *LRM) findRunningPart(ctx context.Context, r *Result) {
 	op := &r.Op
-	if !probe(op) || op.Shared || r.Status != Done || r.RC != NotRunning {
+	if op.Name != "monitor" || op.Shared || r.Status != Done || r.RC != NotRunning {
 		return
 	}
 	unit := cmp.Or(l.unitOf(op), l.scriptUnit(op))
 	if unit == "" {
 		return
 	}
-	l.duringProbe(ctx, op, func(ctx context.Context, b *bus) error {
+	l.duringMonitor(ctx, op, func(ctx context.Context, b *bus) error {
 		units, err := l.inactiveWhole(ctx, b, op, unit)
+		found, complete := "", true
 		for _, part := range units[min(1, len(units)):] {
-			if s, err := b.state(ctx, part); err == nil && !s.stopped() && path.Ext(part) == ".service" {
-				r.RC, r.ExitReason, op.Unit = OK, fmt.Sprintf("unit %s is inactive, but its part %s runs", unit, part), unit
-				return nil
+			if path.Ext(part) != ".service" {
+				continue
+			}
+			s, err := b.state(ctx, part)
+			if complete = complete && s.running(); err == nil && !s.stopped() {
+				found = part
+			}
+		}
+		if found != "" {
+			r.RC, r.ExitReason, op.Unit = OK, fmt.Sprintf("unit %s is inactive, but its part %s runs", unit, found), unit
+			if !complete && !probe(op) {
+				r.RC = ErrGeneric
 			}
 		}
 		return err
 	})
 }
 
-// duringProbe asks systemd for a probe. One that does not need systemd itself must not fail because that hangs.
-func (l *LRM) duringProbe(ctx context.Context, op *Op, ask func(context.Context, *bus) error) {
+// duringMonitor asks systemd for a probe or monitor. One that does not need systemd itself must not fail because that hangs.
+func (l *LRM) duringMonitor(ctx context.Context, op *Op, ask func(context.Context, *bus) error) {
 	if l.resolved(op).Class != "systemd" {
 		if _, err := os.Stat(l.cfg.SystemdDir); err != nil {
 			return
@@ -80,7 +90,7 @@ func (l *LRM) duringProbe(ctx context.Context, op *Op, ask func(context.Context,
 		defer cancel()
 	}
 	if err := l.withSystemd(ctx, func(b *bus) error { return ask(ctx, b) }); err != nil && !errors.Is(err, ErrNotFound) {
-		l.cfg.Logger.Warn(fmt.Sprintf("the probe of %s does not know what systemd runs or is about to start: %v", op.Resource, err))
+		l.cfg.Logger.Warn(fmt.Sprintf("the monitor of %s does not know what systemd runs or is about to start: %v", op.Resource, err))
 	}
 }
 
@@ -108,8 +118,8 @@ func (b *bus) queuedMountAt(ctx context.Context, dir string) (string, error) {
 	return "", err
 }
 
-// inactiveWhole returns a resource's unit if it is inactive, followed by its parts if it is an umbrella: a target
-// or a RemainAfterExit= service, whose work they do. The part of another service may be a mere helper.
+// inactiveWhole returns a resource's unit if it is inactive, followed by the parts that it starts and stops
+// if it is an umbrella: a target or a RemainAfterExit= service, whose work they do. Other parts may be mere helpers.
 func (l *LRM) inactiveWhole(ctx context.Context, b *bus, op *Op, unit string) ([]string, error) {
 	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit) // as in parts
 	if s, err := b.state(ctx, unit); err != nil || !s.stopped() {
@@ -125,12 +135,13 @@ func (l *LRM) inactiveWhole(ctx context.Context, b *bus, op *Op, unit string) ([
 		return units, nil
 	}
 	for i := 0; i < len(units); i++ {
-		parts, err := b.related(ctx, units[i], "ConsistsOf")
-		if err != nil {
+		stopped, err := b.related(ctx, units[i], "ConsistsOf", "PropagatesStopTo")
+		started, startErr := b.related(ctx, units[i], "Wants", "Requires", "BindsTo", "Upholds")
+		if err := cmp.Or(err, startErr); err != nil {
 			return units, err
 		}
-		for _, part := range parts {
-			if !slices.Contains(units, part) && !l.servesAnother(ctx, b, op, part, units) {
+		for _, part := range stopped {
+			if slices.Contains(started, part) && !slices.Contains(units, part) && !l.servesAnother(ctx, b, op, part, units) {
 				units = append(units, part)
 			}
 		}

@@ -16,10 +16,11 @@ unit() { printf "[Unit]\n$2\n[Service]\nExecStart=sleep 1000\n" >$1.service; }
 wait='Wants=slow.service\nAfter=slow.service'
 unit late "$wait"; unit script "$wait"; unit other; unit plain
 printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\n' | tee whole.service >idle.service
-unit helper PartOf=plain.service; unit queued "PartOf=whole.service\n$wait"; unit running PartOf=whole.service; unit shared 'PartOf=idle.service other.service'
+mkdir plain.service.wants; ln -s ../helper.service plain.service.wants; unit helper PartOf=plain.service; mkdir whole.service.wants idle.service.wants; ln -s ../queued.service ../running.service whole.service.wants; ln -s ../shared.service idle.service.wants
+unit exporter PartOf=idle.service; unit queued "PartOf=whole.service\n$wait"; unit running PartOf=whole.service; unit shared 'PartOf=idle.service other.service'
 printf "[Unit]\nDefaultDependencies=no\n$wait\n[Mount]\nWhat=none\nWhere=/run/late\nType=tmpfs\n" >run-late.mount
 printf '#!/bin/sh\nexit 3\n' >/etc/init.d/script; chmod +x /etc/init.d/script
-systemctl start other shared helper running; systemctl start --no-block ` + strays)
+systemctl start other shared helper exporter running; systemctl start --no-block ` + strays)
 	idle := func() string {
 		return in(`for u in ` + strays + `; do [ "$(systemctl show --value -p Job -p ActiveState $u | xargs)" != inactive ] || echo $u; done | xargs`)
 	}
@@ -42,7 +43,7 @@ systemctl start other shared helper running; systemctl start --no-block ` + stra
 	}
 	c.until("nothing is queued or running", func() (bool, string) { got := idle(); return got == strays, got })
 	c.says(bystander, []string{"crmadmin", "-S", c.dc(directors...)}, "S_IDLE")
-	if got := in("systemctl is-active shared helper | xargs"); got != "active active" {
-		t.Errorf("the part of another active unit, and that of a plain service: %s", got)
+	if got := in("systemctl is-active shared helper exporter | xargs"); got != "active active active" {
+		t.Errorf("the parts that are shared, of a plain service, and not started by their umbrella: %s", got)
 	}
 }
