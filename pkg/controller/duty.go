@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -8,6 +9,8 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/fencing"
 )
+
+var errOutdatedCall = errors.New("the device was called too long ago: the node may have started since")
 
 // asker is a program on a node.
 type asker struct{ client, origin string }
@@ -19,6 +22,8 @@ type duty struct {
 	life  uint64 // of the target, when it came
 	lost  bool   // the target was no member then
 	over  bool
+	// outdated tells that this node may have missed views since, in which the target has run again.
+	outdated bool
 	// by are who has asked for it: several may have joined the same work.
 	by []asker
 	// failure is why it failed, "" if it did not.
@@ -53,15 +58,29 @@ func (m *Machine) take(key string, o *fencing.Order, rejoined bool) {
 		m.info("stonith-ng", "%s with %s begins", o.Name(), o.Agent)
 		m.do(Strike{*o})
 		return
-	case d.key != key && !d.over && o.Action != "on" && m.hasRunSince(o.Target, d.life):
+	case !d.over && o.Action != "on" && (d.outdated || d.key != key && m.hasRunSince(o.Target, d.life)):
 		// The device may have acted before the node came back, so its answer proves nothing now.
-		m.answer(&duty{key: key, failure: "the device has not answered a call from before the node's last start"})
+		m.answer(&duty{key: key, failure: errOutdatedCall.Error()})
 		return
 	case !slices.Contains(d.by, by):
 		d.by = append(d.by, by)
 	}
 	if d.key = key; d.over {
 		m.answer(d)
+	}
+}
+
+// outdateDuties ends the proof that calls of devices give, because other voters of a view may have had
+// a quorum without this node. Of two there is no other.
+func (m *Machine) outdateDuties(v ccm.View) {
+	if len(v.Members)+len(v.Lost)+len(v.Arbiters) <= 2 {
+		return
+	}
+	clear(m.shot)
+	for _, d := range m.duties {
+		if d.outdated = d.order.Action != "on"; d.outdated && d.over && d.failure == "" {
+			d.failure = errOutdatedCall.Error()
+		}
 	}
 }
 
@@ -110,6 +129,9 @@ func (m *Machine) Struck(now time.Time, o *fencing.Order, err error) {
 	d := m.duties[o.Name()]
 	if d == nil || d.over {
 		return
+	}
+	if err == nil && d.outdated {
+		err = errOutdatedCall
 	}
 	if d.over = true; err != nil {
 		d.failure = err.Error()

@@ -215,6 +215,9 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		m.informed = false
 	}
 	if v.Instance != old.Instance {
+		if v.Quorum && m.newcomer(m.cfg.Self) { // after a pause, this is the first sign that it was left out
+			m.outdateDuties(v)
+		}
 		m.round, m.handingOver, m.admitted = 0, "", false
 	}
 	if !v.Quorum || v.DC == "" {
@@ -226,9 +229,7 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 		case v.Event != eventFlux:
 			clear(m.strikes) // others decide now, and see more
 			m.notePrimaries()
-			if len(old.Members)+len(old.Lost) > 2 {
-				clear(m.shot) // of two nodes there is no other
-			}
+			m.outdateDuties(old)
 			m.deadDC(v)
 			m.follow()
 		case m.state == Starting || m.state == PendingState:

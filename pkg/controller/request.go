@@ -34,6 +34,13 @@ func (m *Machine) noteLife(x ccm.Member, machine uint32) {
 			}
 		}
 	}
+	for _, name := range m.striking() { // the agent's next try would hit the new life
+		if d := m.duties[name]; d.order.Target == x.Name && d.order.Action != "on" && d.life == old && old != x.Incarnation &&
+			(d.order.Client == fencingClient || !m.sameBoot(x.Name, machine)) {
+			m.info("stonith-ng", "%s is given up: %s has started since", name, x.Name)
+			m.do(Spare{name})
+		}
+	}
 	if m.lives[x.Name] = x.Incarnation; old != x.Incarnation || machine != 0 {
 		m.machines[x.Name] = machine
 	}

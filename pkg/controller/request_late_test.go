@@ -17,8 +17,8 @@ func slowReboot(t *testing.T, machines map[string]uint32) (*world, Mark) {
 	w.view("n2", "n1", "n3")
 	w.pass(2 * time.Second)
 	calls := 0
-	w.deviceLag, w.power = 10*time.Second, func(string, *fencing.Order) error {
-		if calls++; calls > 1 {
+	w.deviceLag, w.power = 10*time.Second, func(at string, _ *fencing.Order) error {
+		if calls++; calls > 1 || at != "n2" {
 			return errors.New("no answer")
 		}
 		return nil
@@ -44,6 +44,42 @@ func TestLateAnswerDoesNotFenceALaterLife(t *testing.T) {
 		if w.nodes["n2"].m.fences.IsDown("n1") || len(w.strikes) < 2 {
 			t.Errorf("machines %v: n1 counts as down, or is not fenced anew; done was %q\n%s", machines, w.strikes, strings.Join(w.log, "\n"))
 		}
+	}
+}
+
+// The caller is cut off while its target reboots, has a quorum with the third node, and is lost again.
+func TestLateAnswerToACallerThatWasAway(t *testing.T) {
+	for _, lag := range []time.Duration{2 * time.Second, 10 * time.Second} {
+		w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+		answered := false
+		w.deviceLag, w.power = lag, func(at string, _ *fencing.Order) error {
+			if at != "n2" || answered {
+				return errors.New("no answer")
+			}
+			answered = true
+			return nil
+		}
+		order := fencing.Order{Target: "n1", Action: "reboot", Device: "fence", Final: true, Timeout: time.Minute}
+		if err := w.nodes["n2"].m.Fence(w.now, "n1", "reboot", "stonith_admin.7", "n2", [][]fencing.Order{{order}}); err != nil {
+			t.Fatal(err)
+		}
+		w.pass(time.Second)
+		w.deviceLag = 0
+		w.view("n2")
+		w.boot("n1")
+		w.view("n3", "n1")
+		w.pass(3 * time.Second)
+		w.view("n3", "n2")
+		w.pass(30 * time.Second)
+		if !answered || w.nodes["n3"].m.fences.IsDown("n1") {
+			t.Errorf("lag %v: answered %t; history %+v", lag, answered, w.nodes["n3"].m.Fencing())
+		}
+	}
+}
+
+func TestCallEndsWhenItsTargetHasRebooted(t *testing.T) {
+	if w, _ := slowReboot(t, nil); !w.nodes["n2"].spared["reboot n1 by fence"] {
+		t.Errorf("given up: %v", w.nodes["n2"].spared)
 	}
 }
 
