@@ -165,7 +165,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			l.devices.Store(op.Resource, true)
 		}
 	}
-	l.findRunningPart(ctx, &r)
+	l.judgeByParts(ctx, &r)
 	r = concealSecrets(r, op, missing)
 	if !isBuiltin {
 		checkIPv6Monitor(&r)
