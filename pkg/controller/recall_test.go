@@ -29,6 +29,22 @@ func TestNodeThatRejoinsBetweenTwoDevicesIsSpared(t *testing.T) {
 	}
 }
 
+func TestNodeThatRebootsBetweenTwoDevicesGetsItsSupplyBack(t *testing.T) {
+	w := twoSupplies(t)
+	off := map[string]bool{}
+	w.power = func(_ string, o *fencing.Order) error {
+		off[o.Device] = o.Action == "off"
+		return nil
+	}
+	w.view("n2", "n3")
+	w.await("the first supply is off", func() bool { return off["fence"] })
+	w.boot("n1")
+	w.view("n2", "n3", "n1")
+	if w.pass(time.Minute); off["fence"] || off["second"] {
+		t.Errorf("switched off %v, by %s", off, strings.Join(w.strikes, ", "))
+	}
+}
+
 // twoSupplies returns a cluster in which n1 is off only when the devices "fence" and "second" both are.
 func twoSupplies(t *testing.T) *world {
 	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")

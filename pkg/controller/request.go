@@ -21,12 +21,20 @@ func (m *Machine) Mark(node string) Mark {
 	return Mark{Event: m.fences.Next(), Life: m.lives[node], Machine: m.machines[node]}
 }
 
-// noteLife takes the life of a member, and the boot of its machine. If only the daemon seems to be new,
-// a requested reboot goes on. It is no evidence then: a container can have the same identity after a reboot.
+// outlivesLife reports whether a strike is kept when its target has a new daemon: a requested reboot if
+// the machine seems not to have booted, and the cluster's own until [Machine.recall] has undone it.
+func (m *Machine) outlivesLife(s *strike, machine uint32) bool {
+	if s.client == fencingClient {
+		return s.lost && len(s.acted) > 0 && s.done.IsZero()
+	}
+	return s.action == "reboot" && m.sameBoot(s.target, machine) && s.done.IsZero()
+}
+
+// noteLife takes the life of a member, and the boot of its machine. A strike that is kept is
+// no evidence any more: a container can have the same identity after a reboot.
 func (m *Machine) noteLife(x ccm.Member, machine uint32) {
 	old := m.lives[x.Name]
-	if s := m.strikes[x.Name]; s != nil && s.life == old && old != x.Incarnation && m.sameBoot(x.Name, machine) &&
-		s.client != fencingClient && s.action == "reboot" && s.done.IsZero() {
+	if s := m.strikes[x.Name]; s != nil && s.life == old && old != x.Incarnation && m.outlivesLife(s, machine) {
 		s.life, s.unproven = x.Incarnation, true
 		for _, step := range s.steps {
 			for i := range step {

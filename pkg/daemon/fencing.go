@@ -24,7 +24,13 @@ var errReturned = errors.New("given up, for the node is a member again")
 
 // strike has a fence device do something; the answer comes back as a call.
 func (d *Daemon) strike(ctx context.Context, o fencing.Order) {
-	err := fencing.Perform(ctx, d.here(o))
+	began := time.Now()
+	// Once the lease has ended, the target may be a healthy member of the others' view. A try
+	// under way is not killed, because that could leave the target between off and on.
+	err := fencing.PerformWhile(ctx, d.here(o), func() bool {
+		lease, _ := d.cluster.Lease()
+		return o.Action == "on" || lease.Valid || !lease.Stop.After(began)
+	})
 	d.call(func() { d.machine.Struck(time.Now(), &o, err) })
 	for _, on := range o.Then {
 		if err != nil {

@@ -66,6 +66,11 @@ echo "$a $p" >>"$SEEN"
 		t.Errorf("a node that the device does not know: %v", err)
 	}
 	_ = os.Remove(seen)
+	o.Port = "7"
+	if err := PerformWhile(t.Context(), &o, func() bool { return false }); err == nil {
+		t.Error("a failed try was repeated although it must not be")
+	}
+	_ = os.Remove(seen)
 	o.Port, o.Tries = "7", 1
 	if err := Perform(t.Context(), &o); err == nil || !strings.Contains(err.Error(), "reboot n1 by d: fence_test off: exit status 1: the line is busy") {
 		t.Errorf("a device that fails: %v", err)

@@ -30,6 +30,11 @@ const describeTimeout = 20 * time.Second
 // Perform carries an order out: it asks the device whether it knows the target if that
 // is not certain, and tries until the time is over.
 func Perform(ctx context.Context, o *Order) error {
+	return PerformWhile(ctx, o, func() bool { return true })
+}
+
+// PerformWhile is [Perform], but repeats a failed try only while a condition holds.
+func PerformWhile(ctx context.Context, o *Order, mayRetry func() bool) error {
 	o, missing := o.withSecrets()
 	if missing != nil {
 		return missing
@@ -52,7 +57,7 @@ func Perform(ctx context.Context, o *Order) error {
 		action = "off"
 	}
 	var err error
-	for try := 0; try < max(o.Tries, 1) && (try == 0 || ctx.Err() == nil); try++ {
+	for try := 0; try < max(o.Tries, 1) && (try == 0 || ctx.Err() == nil && mayRetry()); try++ {
 		if _, err = o.ask(ctx, action, params); err == nil {
 			return nil
 		}
