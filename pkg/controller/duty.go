@@ -113,6 +113,9 @@ func (m *Machine) AwaitsSilence(now time.Time) bool {
 	return false
 }
 
+// CallsDevice reports whether this node waits for the answer of a fence device.
+func (m *Machine) CallsDevice() bool { return len(m.striking()) > 0 }
+
 // striking names the work that is under way here.
 func (m *Machine) striking() (names []string) {
 	for _, n := range slices.Sorted(maps.Keys(m.duties)) {
@@ -167,7 +170,7 @@ func (m *Machine) fallen(v ccm.View) {
 		case m.lives[n] != s.life, s.lost && v.Has(n), !s.lost && m.now.Sub(s.at) > m.believed(), s.storage && !v.Has(n):
 			delete(m.shot, n)
 		case !v.Has(n):
-			m.fences.SetDown(n, v.Instance.Number)
+			m.fences.SetFenced(n, v.Instance.Number)
 			delete(m.shot, n)
 		}
 	}

@@ -39,7 +39,7 @@ func (m *Machine) Unproven(node string) exclusion.Terms {
 	t := m.terms[node]
 	rest := exclusion.Terms{Serial: t.Serial, Incarnation: t.Incarnation, View: t.View, Left: t.Left}
 	// A node that left in order counts as down, but what it left running still runs.
-	down := m.fences.IsDown(node) && m.fences.Down[node] > t.View && !t.Left
+	down := m.fences.IsDown(node) && m.fences.Down[node] > t.View && !t.Left || m.fences.FencedAfter(node, t.View)
 	if !t.Binding() || down || !slices.Contains(m.view.Lost, node) || m.dc != nil && slices.Contains(m.dc.gate.fenced, node) {
 		return rest
 	}

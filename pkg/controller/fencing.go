@@ -156,7 +156,7 @@ func (m *Machine) letGo(e fencing.Event) {
 	e.Status, e.Completed = fencing.Success, m.now.Unix()
 	delete(m.strikes, e.Target)
 	m.fences.Add(e)
-	m.fences.SetDown(e.Target, m.view.Instance.Number)
+	m.fences.SetFenced(e.Target, m.view.Instance.Number)
 	m.dc.gate.fenced = append(m.dc.gate.fenced, e.Target)
 	if n := m.dc.byName(e.Target); n != nil {
 		n.leaving = true

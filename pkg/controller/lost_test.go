@@ -361,3 +361,34 @@ func TestRenamedResourceOfALostHalfIsUnknown(t *testing.T) {
 		t.Errorf("after the confirmation it is %s", got)
 	}
 }
+
+// What a node has left running in maintenance ends with its fencing, and only the history tells the next daemon so.
+func TestFencingOfANodeThatLeftOutlastsTheDaemon(t *testing.T) {
+	w := fencingWorld(t, "n1", "n2")
+	w.apart, w.quorum = true, true
+	left := exclusion.Terms{Mode: exclusion.ByDevice, Left: true, Holds: map[string]time.Duration{"ip": exclusion.Unbounded}}
+	w.crash("n1", "n2")
+	w.publish(left)
+	dc := w.nodes["n2"].m
+	dc.fences.SetDown("n1", dc.view.Instance.Number)
+	nextDaemonWaits := func() bool {
+		next := New(Config{Self: "n2", UUID: "u2", Evidence: dc.Evidence()})
+		next.Exclusion(dc.rules, dc.terms)
+		next.View(w.now, dc.view)
+		return next.unbounded("n1")
+	}
+	if !nextDaemonWaits() {
+		t.Error("an orderly exit has released what the node left running")
+	}
+	w.awaitStatus("n2")
+	if err := w.confirm("n2", "n1"); err != nil {
+		t.Fatal(err)
+	}
+	if nextDaemonWaits() {
+		t.Error("the confirmation is forgotten")
+	}
+	left.View = dc.view.Instance.Number + 1
+	if w.publish(left); !nextDaemonWaits() {
+		t.Error("the confirmation covers what the node has run since")
+	}
+}

@@ -235,3 +235,13 @@ func TestFencedMemberIsAwaitedUntilItIsDown(t *testing.T) {
 		t.Errorf("awaited as a member: %t; after that: %t", before, dc.AwaitsSilence(w.now))
 	}
 }
+
+func TestCallOfADeviceIsKnownUntilItsAnswer(t *testing.T) {
+	m, now := New(Config{Self: "n1", UUID: "u1"}), time.Unix(1, 0)
+	order := &fencing.Order{Target: "n2", Action: "reboot", Device: "fence", Final: true}
+	m.take("key", order, false)
+	during := m.CallsDevice()
+	if m.Struck(now, order, nil); !during || m.CallsDevice() {
+		t.Errorf("known during the call: %t; after it: %t", during, m.CallsDevice())
+	}
+}

@@ -18,6 +18,9 @@ type History struct {
 	// Down are the nodes known to run nothing, each with the number of the view in
 	// which that became known.
 	Down map[string]uint64 `json:"down,omitempty"`
+	// Fenced is the part of Down that rests on fencing or confirmation. Unlike an orderly exit,
+	// that also ends what the node had left running.
+	Fenced map[string]uint64 `json:"fenced,omitempty"`
 	// Seen is the number of the last view that each lost node was a member of.
 	Seen map[string]uint64 `json:"seen,omitempty"`
 	// Leaving are the members that have asked to leave.
@@ -123,6 +126,7 @@ func (h *History) Installed(number uint64, members []string) {
 	}
 	for _, n := range members {
 		delete(h.Down, n)
+		delete(h.Fenced, n)
 		if h.Seen == nil {
 			h.Seen = map[string]uint64{}
 		}
@@ -143,6 +147,24 @@ func (h *History) SetDown(node string, number uint64) {
 func (h *History) IsDown(node string) bool {
 	number, ok := h.Down[node]
 	return ok && number > h.Seen[node]
+}
+
+// SetFenced is [History.SetDown] for a node that was fenced or confirmed to be off.
+func (h *History) SetFenced(node string, number uint64) {
+	h.SetDown(node, number)
+	h.noteFenced(node, number)
+}
+
+func (h *History) noteFenced(node string, number uint64) {
+	if h.Fenced == nil {
+		h.Fenced = map[string]uint64{}
+	}
+	h.Fenced[node] = max(h.Fenced[node], number)
+}
+
+// FencedAfter reports whether a node is down by fencing or confirmation in a later view than the given one.
+func (h *History) FencedAfter(node string, view uint64) bool {
+	return h.IsDown(node) && h.Fenced[node] > max(view, h.Seen[node])
 }
 
 // Barred reports whether a device may have cut a node off from its storage since it was last unfenced.
@@ -195,6 +217,9 @@ func (h *History) Merge(o *History) {
 			h.SetDown(node, number)
 		}
 	}
+	for node, number := range o.Fenced {
+		h.noteFenced(node, number)
+	}
 	for node, number := range o.Seen {
 		if number > h.Seen[node] {
 			if h.Seen == nil {
@@ -204,9 +229,10 @@ func (h *History) Merge(o *History) {
 		}
 	}
 	maps.DeleteFunc(h.Down, func(node string, number uint64) bool { return number <= h.Seen[node] })
+	maps.DeleteFunc(h.Fenced, func(node string, number uint64) bool { return number <= h.Seen[node] })
 }
 
 // Clone returns a copy that shares nothing which is changed.
 func (h *History) Clone() *History {
-	return &History{Stops: h.Stops, Events: slices.Clone(h.Events), Forgotten: h.Forgotten, Down: maps.Clone(h.Down), Seen: maps.Clone(h.Seen), Leaving: maps.Clone(h.Leaving), Access: maps.Clone(h.Access)}
+	return &History{Stops: h.Stops, Events: slices.Clone(h.Events), Forgotten: h.Forgotten, Down: maps.Clone(h.Down), Fenced: maps.Clone(h.Fenced), Seen: maps.Clone(h.Seen), Leaving: maps.Clone(h.Leaving), Access: maps.Clone(h.Access)}
 }

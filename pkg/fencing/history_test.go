@@ -126,3 +126,20 @@ func TestIndexOutlivesTheHistory(t *testing.T) {
 		t.Errorf("%+v is not seen from %d on", other.Events[0], since)
 	}
 }
+
+func TestFencingDoesNotCoverALaterExit(t *testing.T) {
+	var old, later History
+	old.SetFenced("n1", 3)
+	if !old.Clone().FencedAfter("n1", 2) || old.FencedAfter("n1", 3) {
+		t.Errorf("fenced in view 3: %+v", old)
+	}
+	later.Installed(4, []string{"n1"})
+	later.Leaves("n1", true)
+	later.Installed(5, nil)
+	for _, pair := range [][2]*History{{&old, &later}, {&later, &old}} {
+		h := pair[0].Clone()
+		if h.Merge(pair[1]); !h.IsDown("n1") || h.FencedAfter("n1", 0) {
+			t.Errorf("after it has returned and left in order: %+v", h)
+		}
+	}
+}

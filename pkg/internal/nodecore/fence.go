@@ -121,9 +121,9 @@ func (n *Node) cutOffSince(since time.Time) bool {
 	return !lease.Valid && (lease.Stop.After(since) || !n.view.Quorum)
 }
 
-// FencingUnsettled reports whether a new daemon would forget a request to fence, or that a member was fenced.
+// FencingUnsettled reports whether a new daemon would forget a request to fence, the call of a device, or that a member was fenced.
 func (n *Node) FencingUnsettled() bool {
-	return len(n.fences) > 0 || n.Controller.AwaitsSilence(n.host.Now())
+	return len(n.fences) > 0 || n.Controller.CallsDevice() || n.Controller.AwaitsSilence(n.host.Now())
 }
 
 // AcceptFence is the DC's answer to [Membership.AskFence].
