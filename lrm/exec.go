@@ -189,6 +189,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.noteParts(ctx, &r.Op, op.Name == "start" || op.Unit == "")
 	case op.Name == "monitor" && r.Succeeded(): // a unit may become a wrapper after its start has returned
 		l.noteParts(ctx, &r.Op, false)
+		if op.Interval > 0 && running(r.RC) {
+			l.notePulledIn(ctx, &r.Op)
+		}
 		if running(r.RC) && op.TargetRC() != NotRunning && needsMark(op) && l.unitOf(op) == "" {
 			l.noteTitled(ctx, op) // it may have been restarted by hand
 		}

@@ -40,6 +40,8 @@ type LRM struct {
 	files     openFiles
 	// onFirstDevice has the file systems that [LRM.beforeUnmount] has found on the device of their start.
 	onFirstDevice sync.Map
+	// pulls has the [knownPulls] of each unit and script.
+	pulls sync.Map
 	// orphans are the stops that an earlier daemon left running, by resource; it is not changed after New.
 	orphans map[string]orphanStop
 

@@ -236,6 +236,7 @@ func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
 	changed := !t.rec.reported || r.RC != t.rec.last.RC || r.Status != t.rec.last.Status
 	// Other agents may put a changing figure into the reason, which would alert at every monitor.
 	changed = changed || r.RC == Degraded && t.op.Provider == "quorate" && r.ExitReason != t.rec.last.ExitReason
+	newDependencies := !slices.Equal(r.Op.PullsIn, t.rec.last.Op.PullsIn)
 	r.Recurring = t.rec.reported
 	if !changed {
 		r.LastRCChange = t.rec.last.LastRCChange
@@ -251,7 +252,7 @@ func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
 		due = phase.Add((now.Sub(phase)/t.op.Interval + 1) * t.op.Interval)
 	}
 	heap.Push(&s.timers, timer{due: due, task: &task{op: t.op, callID: t.callID, rec: t.rec}})
-	return r, changed
+	return r, changed || newDependencies
 }
 
 // vacate makes way for the next operation on the resource.

@@ -155,11 +155,33 @@ func (l *LRM) awaitPulledIn(ctx context.Context, op *Op) (obstacle string) {
 	}
 }
 
-// notePulledIn sets [Op.PullsIn].
+// pullsMaxAge is how long monitors repeat what systemd has said of a unit's dependencies, which takes dozens of calls.
+const pullsMaxAge = time.Minute
+
+// knownPulls is [Op.PullsIn], with the time and the number of other unit resources when it was read.
+type knownPulls struct {
+	resources []string
+	at        time.Time
+	owners    int
+}
+
+// notePulledIn sets [Op.PullsIn]. Monitors do so too, because units and resources change while one runs.
 func (l *LRM) notePulledIn(ctx context.Context, op *Op) {
-	pulled, _ := l.pulledIn(ctx, op) // this only gives a warning; each start asks again
-	op.PullsIn = nil
-	for _, p := range pulled {
-		op.PullsIn = append(op.PullsIn, p.Resource)
+	if l.cfg.UnitOwners == nil || op.Class == "ocf" {
+		return
 	}
+	last, _ := l.pulls.Load(op.Resource)
+	known, _ := last.(knownPulls)
+	if owners := len(l.cfg.UnitOwners(op.Resource)); op.Interval == 0 || owners != known.owners || time.Since(known.at) > pullsMaxAge {
+		pulled, err := l.pulledIn(ctx, op)
+		if err == nil { // this only gives a warning; each start asks again
+			known = knownPulls{at: time.Now(), owners: owners}
+			for _, p := range pulled {
+				known.resources = append(known.resources, p.Resource)
+			}
+			slices.Sort(known.resources)
+			l.pulls.Store(op.Resource, known)
+		}
+	}
+	op.PullsIn = known.resources
 }

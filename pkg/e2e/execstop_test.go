@@ -133,6 +133,11 @@ printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 		out := c.ok(bystander, "crm_mon", "-1")
 		return !strings.Contains(out, remedy), out
 	})
+	in(`cd /etc/systemd/system; printf '[Unit]\nWants=later.service\n[Service]\nExecStart=sleep 1000\n' >sooner.service
+printf '[Service]\nExecStart=sleep 1000\n' >later.service`)
+	c.expectExit(holder, 0, add+"sooner systemd:sooner --op monitor.interval=1s")
+	c.expectExit(holder, 0, add+"later systemd:later")
+	c.eventuallyPrints(bystander, "crm_mon -1", "quorate resource set sooner --after later --with later")
 }
 
 // besideSystemd runs a script where the holder's systemd runs, and returns its output.

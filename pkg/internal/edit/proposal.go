@@ -56,11 +56,19 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 				continue
 			}
 			if subject, _ := Find(c.Want, c.Subject); !r.Within(c.Subject) || !Disabled(subject) {
-				c.Objections = append(c.Objections, r.ID+" would be stopped and not started anywhere")
+				c.Objections = append(c.Objections, r.ID+" would be stopped "+c.outageEnd())
 			}
 		}
 	}
 	return &Proposal{Change: c, Plan: p, Steps: p.Result.Summary()}, nil
+}
+
+// outageEnd says how long other resources stay stopped. The stop before a removal is only its first step.
+func (c *Change) outageEnd() string {
+	if c.goal != nil {
+		return "until " + c.Subject + " is removed"
+	}
+	return "and not started anywhere"
 }
 
 // newCasualties leaves out the resources that are being stopped whether or not the change is made.

@@ -74,13 +74,17 @@ func readUnit(name string) (u unit, masked bool) {
 		names = append(names, template+"@.service")
 	}
 	found, dropIns := false, map[string]string{}
-	for _, name := range names {
+	for ; len(names) > 0; names = names[1:] {
+		name := names[0]
 		for _, dir := range unitDirs {
 			if _, err := os.Lstat(filepath.Join(dir, name)); err == nil && !found {
 				file := resolve(filepath.Join(dir, name))
 				found, masked = true, file == os.DevNull
 				u.parse(readText(file))
 				u[unitFiles] = append(u[unitFiles], file)
+				if target := filepath.Base(file); !masked && target != name { // an alias has the drop-ins of both names
+					names = append(names, target)
+				}
 			}
 			files, _ := os.ReadDir(filepath.Join(dir, name+".d"))
 			for _, f := range files {

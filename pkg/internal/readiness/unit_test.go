@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 )
@@ -36,6 +37,18 @@ func TestUnitWithPreparationNeedsEnvironmentAndLog(t *testing.T) {
 	c.needWritable("log", dir+"/log", account{})
 	if got := fmt.Sprint(c.Obstacles); !strings.Contains(got, "environment file") || !strings.Contains(got, "ReadOnlyPaths") {
 		t.Error(got)
+	}
+}
+
+func TestAliasHasTheDropInsOfItsUnit(t *testing.T) {
+	defer func(dirs []string) { unitDirs = dirs }(unitDirs)
+	_, _, dir := scene{files: map[string]string{"u.service": "[Service]\nProtectSystem=strict", "u.service.d/a.conf": "[Service]\nReadWritePaths=/srv/a"}}.build(t)
+	unitDirs = []string{dir}
+	if err := os.Symlink("u.service", dir+"/alias.service"); err != nil {
+		t.Fatal(err)
+	}
+	if u, _ := readUnit("alias.service"); u.protects("/srv/a") != "" || u.protects("/srv/b") == "" {
+		t.Errorf("read as %v", u)
 	}
 }
 
