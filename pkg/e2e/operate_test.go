@@ -205,6 +205,12 @@ func TestStopNamesWhatKeepsRunning(t *testing.T) {
 	if r := c.run(owner, "quorate", "stop", "--all"); r.code != 0 || !strings.Contains(r.err, "db is unmanaged, and keeps running on "+owner) {
 		t.Errorf("want success with a warning: %v", r)
 	}
+	c.ended(owner)
+	c.start(owner)
+	c.until("the warning without a probe", func() (bool, string) {
+		r := c.run(owner, "quorate", "stop", "--dry-run")
+		return strings.Contains(r.err, "db is unmanaged, and may keep running on "+owner), r.err
+	})
 }
 
 func TestStopOfAllWithALostOwner(t *testing.T) {
@@ -219,6 +225,20 @@ func TestStopOfAllWithALostOwner(t *testing.T) {
 	c.ok(other, "crm_resource", "-r", "db", "--meta", "-p", "is-managed", "-v", "false")
 	c.refuses(other, "db has not stopped", "quorate", "resource", "stop", "db")
 	c.refuses(other, "db may still run on "+owner, "quorate", "stop", "--all")
+}
+
+func TestStopOfAllJustAfterAConfirmation(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	dc := c.dc(c.members()...)
+	owner := c.other(dc)
+	other := c.other(dc, owner)
+	c.ok(owner, "quorate", "fence", "disable")
+	c.ok(owner, "quorate", "resource", "add", "db", "ocf:quorate:Dummy", "--prefer", owner, "--meta", "release-timeout=1h")
+	c.powerCycle(owner)
+	c.says(other, []string{"crm_mon", "-1"}, "Started "+owner+" (UNCLEAN)")
+	c.ok(other, "sh", "-c", "until stonith_admin --confirm "+owner+"; do sleep 0.2; done; quorate stop --all")
 }
 
 func TestNightlyMonitorHoldsNothingUp(t *testing.T) {

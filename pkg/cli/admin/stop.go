@@ -55,7 +55,7 @@ func (s stopper) run(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
-	in, err := health.Fetch(ctx, c)
+	in, err := s.fetch(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -90,6 +90,19 @@ func (s stopper) run(ctx context.Context) error {
 	return s.unconfirmed(others)
 }
 
+// statusLag is how long a member may take to learn of a fencing or confirmation that has just returned.
+const statusLag = 2 * time.Second
+
+// fetch returns the state by which the stop is judged, for there is no daemon to ask afterwards.
+func (s stopper) fetch(ctx context.Context, c *client.Client) (health.Input, error) {
+	for end := time.Now().Add(statusLag); ; time.Sleep(100 * time.Millisecond) {
+		in, err := health.Fetch(ctx, c)
+		if err != nil || !s.all || len(in.Local.View.Lost) == 0 || unreleased(in) == nil || time.Now().After(end) {
+			return in, err
+		}
+	}
+}
+
 // unconfirmed fails unless the local daemon has seen these nodes finish their stops. It also ends
 // before them if it is killed or loses contact with them.
 func (s stopper) unconfirmed(others []string) error {
@@ -103,14 +116,18 @@ func (s stopper) unconfirmed(others []string) error {
 
 // warnOfUnmanaged names the resources that the stop of these nodes leaves running.
 func (s stopper) warnOfUnmanaged(in health.Input, nodes []string) {
-	report, err := health.Assess(health.Input{Root: in.Root, Now: time.Now()})
+	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{LocalOnly: true})
 	if err != nil {
 		return // a configuration that cannot be read must not prevent the stop
 	}
-	for _, r := range report.Resources {
-		for _, node := range r.Nodes {
-			if r.State == health.Unmanaged && slices.Contains(nodes, node) {
+	for _, instances := range health.Primitives(res) {
+		r := health.Describe(instances)
+		for _, node := range nodes {
+			switch {
+			case r.State == health.Unmanaged && slices.Contains(r.Nodes, node):
 				fmt.Fprintf(s.env.Stderr, "warning: %s is unmanaged, and keeps running on %s\n", r.ID, node)
+			case !instances[0].Managed() && slices.Contains(r.Unprobed, node):
+				fmt.Fprintf(s.env.Stderr, "warning: %s is unmanaged, and may keep running on %s\n", r.ID, node)
 			}
 		}
 	}
