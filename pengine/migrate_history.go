@@ -150,7 +150,7 @@ func (s *scheduler) migrateToSucceeded(r *resource, n *node, h *opEntry) {
 		if n.online {
 			r.migrateTo, r.migrateFrom = target, n
 		}
-	} else if !sourceNewer {
+	} else if !sourceNewer && !s.foundGone(r, n, h) {
 		r.set(rFailed | rStop)
 		r.clear(rMigratable)
 	}

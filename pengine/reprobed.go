@@ -19,6 +19,13 @@ func (s *scheduler) foundAgain(r *resource, n *node) bool {
 	return slices.ContainsFunc(s.historyOf(n, r.id).All("lrm_rsc_op"), func(op *cib.Element) bool { return op.ID() == r.id+"_last_0" && foundRunning(op) })
 }
 
+// foundGone reports whether a probe by Quorate has not found a guest on the source after its migrate_to. No stop is
+// planned there, so nothing else would ever end that migration.
+func (s *scheduler) foundGone(r *resource, source *node, to *opEntry) bool {
+	probe := s.findHistoryOp(r.id, tMonitor, source, "", rcNotRunning)
+	return probe != nil && probe.xml.Get("crm-debug-origin") == "quorate" && probe.xml.Get("interval") == "0" && newerOp(probe, to, true) > 0
+}
+
 // ranAsConfigured reports whether an entry has the present parameters of an operation that makes a resource
 // active. Our executor gives those to a probe or demotion, with that operation's own instance attributes.
 func (s *scheduler) ranAsConfigured(r *resource, n *node, h *opEntry) bool {

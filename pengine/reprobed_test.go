@@ -3,6 +3,7 @@ package pengine_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -26,6 +27,7 @@ func TestProbeOfARunningResourceRestartsNothing(t *testing.T) {
 		stops  bool
 	}{
 		"after a migration":             {migrated, entry("last", "monitor", 1, 0, 7, nil), false},
+		"after a refresh during one":    {entry("migrate_to", "migrate_to", 2, 0, 0, nil) + entry("last", "monitor", 3, 7, 7, nil), strings.Replace(entry("last", "start", 1, 0, 0, map[string]string{"trace": "1"}), `change="5"`, `change="6"`, 1), false},
 		"with a parameter of its start": {stopped, entry("last", "monitor", 1, 0, 7, map[string]string{"trace": "1"}), false},
 		"with an outdated one":          {stopped, entry("last", "monitor", 1, 0, 7, map[string]string{"trace": "2"}), true},
 	} {

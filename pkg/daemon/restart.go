@@ -82,11 +82,11 @@ func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 	return checkNewProgram(ctx)
 }
 
-// idle reports whether no operation or fencing is under way. A monitor with a start-delay or interval-origin may
+// idle reports whether no operation, migration or fencing is under way. A monitor with a start-delay or interval-origin may
 // not begin for hours, and the next daemon gets it anew.
 func (d *Daemon) idle() bool {
-	fencing, _ := snapshot(d, d.node.FencingUnsettled)
-	return !fencing && !slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
+	busy, _ := snapshot(d, func() bool { return d.node.FencingUnsettled() || d.node.AwaitsGuest() })
+	return !busy && !slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
 }
 
 // restart reads the files of the administrator anew and, if they are in order,

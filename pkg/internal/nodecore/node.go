@@ -3,6 +3,7 @@ package nodecore
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -111,6 +112,8 @@ type Node struct {
 	fences    []*pendingFence
 	slowStops map[string]time.Duration
 	twins     []string
+	// arrivals are the times by which the announced migrations to this node must have ended.
+	arrivals map[string]time.Time
 	// goesOnWithout tells that this node has quorum, or had it when it began to leave, and some node is lost.
 	goesOnWithout bool
 	// leftTogether tells that the other half of a pair has left while this node was leaving too.
@@ -138,7 +141,7 @@ func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Evidence, cfg.Controller.Membership = cfg.Inherited.Evidence, host
 	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
 		unreachable: map[string]bool{}, mounts: unitMounts{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
-		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}}
+		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting = map[string]lrm.Op{}
 	return n
@@ -172,6 +175,15 @@ func (n *Node) reportIncoming(told string) {
 		}
 	}
 	n.Controller.Expects(n.host.Now(), ops)
+}
+
+// AwaitsGuest reports whether a live migration to this node may be under way. After the timeout of its
+// migrate_to it is not, even if nobody has stopped the guest here, as in maintenance.
+func (n *Node) AwaitsGuest() bool {
+	maps.DeleteFunc(n.arrivals, func(resource string, end time.Time) bool {
+		return !n.Controller.Expected(resource) || n.host.Now().After(end)
+	})
+	return len(n.arrivals) > 0
 }
 
 func (n *Node) logf(level slog.Level, component, format string, a ...any) {
@@ -298,6 +310,7 @@ func (n *Node) Result(r *lrm.Result) {
 	// The DC hears of an announcement before its result, and of its end after the result that ends it.
 	told := ""
 	if r.Op.Name == lrm.Incoming {
+		n.arrivals[r.Op.Resource] = n.host.Now().Add(r.Op.Timeout)
 		n.reportIncoming("")
 	} else if n.Controller.Expected(r.Op.Resource) {
 		defer func() { n.reportIncoming(told) }()
