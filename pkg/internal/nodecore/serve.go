@@ -1,6 +1,7 @@
 package nodecore
 
 import (
+	"cmp"
 	"log/slog"
 	"maps"
 	"reflect"
@@ -36,8 +37,9 @@ type serving struct {
 	holdsJoin bool
 	// announced is the number of the last view after whose new members the fronts were announced.
 	announced uint64
-	// served is when [Node.serve] last ran.
+	// served is when [Node.serve] last ran, and idle how long it may then wait while a DC decides.
 	served time.Time
+	idle   time.Duration
 }
 
 // front is an [exclusion.Front] on this node.
@@ -192,13 +194,18 @@ func (n *Node) serve(now time.Time) {
 		n.act(now)
 	}
 	// While this node was paused, one without quorum may have drawn the clients and left again.
-	if paused := !s.served.IsZero() && now.Sub(s.served) > n.cfg.Means.Timing.Deadtime/8+s.fronts[0].Step; paused {
+	if paused := !s.served.IsZero() && now.Sub(s.served) > s.idle+s.fronts[0].Step; paused {
 		s.announced = 0
+	}
+	holds := n.hasFront()
+	s.idle = n.cfg.Means.Timing.Deadtime / 8 // for the renewal
+	if holds && len(n.view.Lost) > 0 {
+		s.idle = min(s.idle, s.fronts[0].Step) // a lost node needs a pause of only three steps
 	}
 	if s.served = now; !alone {
 		n.announceAfterJoin()
 	}
-	if alone || n.hasFront() { // with a short deadtime, a lifetime ends before the lease
+	if alone || holds { // with a short deadtime, a lifetime ends before the lease
 		n.host.Renew()
 	}
 }
@@ -458,7 +465,7 @@ func (n *Node) nextServe(now time.Time) (next time.Time) {
 	}
 	if s.since.IsZero() {
 		if len(s.fronts) > 0 {
-			at(now.Add(n.cfg.Means.Timing.Deadtime / 8)) // for the renewal
+			at(now.Add(cmp.Or(s.idle, s.fronts[0].Step)))
 		}
 		return next
 	}
