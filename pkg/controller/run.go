@@ -220,6 +220,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.noteRivals(answer)
 		m.stopAsStarted(g)
 		m.explainRivals(g)
+		m.delayShutdowns(g)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)
