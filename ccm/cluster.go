@@ -30,6 +30,9 @@ type Instance struct {
 	Proposer string
 }
 
+// RecoveredSince reports whether the cluster was recovered between the view of a number and this one.
+func (a Instance) RecoveredSince(number uint64) bool { return agree.RecoveredBetween(number, a.Number) }
+
 // Less orders instances.
 func (a Instance) Less(b Instance) bool {
 	return a.Number < b.Number || a.Number == b.Number && a.Proposer < b.Proposer

@@ -32,8 +32,11 @@ var ErrTooSoon = errors.New("too soon to recover")
 
 func generation(number uint64) uint64 { return number / generationSize }
 
+// RecoveredBetween reports whether the cluster was recovered after one view number and before another.
+func RecoveredBetween(earlier, later uint64) bool { return generation(earlier) < generation(later) }
+
 // predates reports whether b is from before a recovery that c follows.
-func (b Ballot) predates(c Ballot) bool { return generation(b.Number) < generation(c.Number) }
+func (b Ballot) predates(c Ballot) bool { return RecoveredBetween(b.Number, c.Number) }
 
 // superseded reports whether the cluster was recovered since this node last had
 // its state.

@@ -37,7 +37,7 @@ func (m *Machine) byDevices(a *pengine.GraphAction, action string) bool {
 		if s.wanted = !opposite; s.queued {
 			m.order(s)
 		}
-	case m.dc.devices == nil || m.unseen(a.Node):
+	case m.dc.devices == nil || m.unseen(a.Node) || m.declaredGone(a.Node):
 		return false
 	default:
 		s = &strike{target: a.Node, action: action, client: fencingClient, origin: m.cfg.Self, limit: m.dc.devices.Attempts, cause: a, wanted: true}
@@ -68,6 +68,12 @@ func (m *Machine) unseen(node string) bool {
 		return true // only a name in the configuration, which a device may take for a member's
 	}
 	return slices.Contains(m.view.Lost, node) && m.fences.Seen[node] == 0 && (m.view.Apart || !m.unbounded(node))
+}
+
+// declaredGone reports whether a recovery has taken a node's vote. Its confirmation follows, and a
+// reboot would switch it on, so that such nodes could form their old majority.
+func (m *Machine) declaredGone(node string) bool {
+	return !m.view.Has(node) && !slices.Contains(m.view.Lost, node) && m.view.Instance.RecoveredSince(m.fences.Seen[node])
 }
 
 // provable reports whether the lease of a lost node will tell that it runs nothing.

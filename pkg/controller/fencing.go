@@ -115,6 +115,8 @@ func (m *Machine) fence(a *pengine.GraphAction) {
 	switch s := m.strikes[a.Node]; {
 	case s != nil:
 		can = "the fence devices have failed: " + strings.Join(s.failures, "; ")
+	case m.declaredGone(a.Node):
+		can = "it was declared gone, so no device is called"
 	case m.unseen(a.Node):
 		can = "it has not been seen since the cluster started, so it is not shot"
 	}
