@@ -67,7 +67,7 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 	m.explainUnstopped(g)
 	barrier := &pengine.GraphAction{ID: nextID(g), Kind: pengine.PseudoEvent, Operation: "stopped", Key: "removed_resources_stopped"}
 	var holder *nodeStatus
-	stops := map[agentOn][]int{}
+	stops, stopsOn := map[agentOn][]int{}, map[string][]int{}
 	for _, a := range g.Actions {
 		if a.Kind == pengine.RscOp && a.Operation == "stop" && a.Primitive != nil && m.removed(a.Primitive.ID) {
 			if len(barrier.Inputs) > 0 && holder != m.dc.byName(a.Node) {
@@ -77,7 +77,7 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 			}
 			barrier.Inputs = append(barrier.Inputs, a.ID)
 			place := agentOn{a.Node, a.Primitive.Type}
-			stops[place] = append(stops[place], a.ID)
+			stops[place], stopsOn[a.Node] = append(stops[place], a.ID), append(stopsOn[a.Node], a.ID)
 		}
 	}
 	if len(barrier.Inputs) == 0 {
@@ -87,6 +87,9 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 	probeAfter(g, stops, barrier.Inputs)
 	before, needed := ancestors(g, barrier.Inputs), false
 	for _, a := range g.Actions {
+		if len(stopsOn[a.Node]) > 0 && !before[a.ID] && m.stopsFound(a) {
+			a.Inputs = slices.Concat(a.Inputs, stopsOn[a.Node])
+		}
 		if a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) && !before[a.ID] && m.mayBeRenamed(a, holder) {
 			a.Inputs, needed = append(slices.Clone(a.Inputs), barrier.ID), true
 		}
@@ -94,6 +97,18 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 	if needed {
 		g.Actions = append(g.Actions, barrier)
 	}
+}
+
+// stopsFound reports whether an action stops what only a probe has found on its node. After a rename in
+// maintenance that is the service of a removed resource, and its agent may report it as stopped while
+// the stop under the old name is still at work.
+func (m *Machine) stopsFound(a *pengine.GraphAction) bool {
+	n := m.dc.byName(a.Node)
+	if n == nil || a.Kind != pengine.RscOp || a.Operation != "stop" || a.Primitive == nil {
+		return false
+	}
+	rsc := n.hist.rsc[a.Primitive.ID]
+	return m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(true) && hasRun(rsc) && !wasStarted(rsc)
 }
 
 // agentOn is an agent's type on a node.
