@@ -154,7 +154,7 @@ func (m *Machine) inherit(n *nodeStatus, timeouts map[string]int64) {
 // from. It is awaited then. The graph may not have it: it takes for running what is
 // about to stop, and for promoted or started what is not yet. Or the graph stops the same resource
 // on another member too: it takes for active twice what is leaving one of the two, as
-// where a node comes back with a stop after the resource was taken over.
+// where a node comes back with a stop after the resource was taken over. Or it would migrate what is stopping.
 func (m *Machine) unwanted(g *pengine.Graph) string {
 	if len(m.dc.carried) == 0 {
 		return ""
@@ -184,7 +184,8 @@ func (m *Machine) unwanted(g *pengine.Graph) string {
 		if op.name != "stop" && op.name != "demote" && op.name != "promote" && (op.name != "start" || !m.startsUserOf(g, op, a)) {
 			continue
 		}
-		if a == nil || op.name == "start" || op.name == "stop" && slices.ContainsFunc(stops[instanceKey(a)], goesOn) {
+		migrates := planned[place{op.node, lrm.OpKey(op.resource, "migrate_to", 0)}] != nil
+		if a == nil || op.name == "start" || op.name == "stop" && (migrates || slices.ContainsFunc(stops[instanceKey(a)], goesOn)) {
 			m.dc.awaited = append(m.dc.awaited, key)
 			found = op.key + " on " + op.node
 		}

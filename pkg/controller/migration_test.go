@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
@@ -31,5 +32,23 @@ func TestUnfinishedMigrationIsStoppedInOrder(t *testing.T) {
 		if target := g.Actions[2]; target.Node != "n3" || !slices.Contains(target.Inputs, source.ID) || !slices.Contains(start.Inputs, target.ID) {
 			t.Errorf("planned %t: the target's stop is %+v, and the start waits for %v", planned, target, start.Inputs)
 		}
+	}
+}
+
+func TestStoppingGuestIsNotMigrated(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	const plain = `<nvpair id="ip-a" name="allow-migrate" value="true"/>`
+	const off = plain + `<nvpair id="ip-role" name="target-role" value="Stopped"/>`
+	w.configure(`<operations>`, `<meta_attributes id="ip-meta">`+plain+`</meta_attributes><operations>`)
+	w.publish(exclusion.Terms{})
+	w.view("n1", "n2", "n3")
+	w.awaitOwners("ip", "n1")
+	w.nodes["n1"].slow["ip_stop_0"] = 10 * time.Second
+	w.configure(plain, off)
+	w.pass(2 * time.Second)
+	w.configure(off, plain, `rsc="ip" node="n1"`, `rsc="ip" node="n3"`)
+	w.awaitOwners("ip", "n3")
+	if migrated, stopped := w.ran("n1", "ip_migrate_to_0"), w.ran("n1", "ip_stop_0"); migrated != 0 || stopped != 1 {
+		t.Errorf("migrate_to ran %d times, and stop %d times", migrated, stopped)
 	}
 }
