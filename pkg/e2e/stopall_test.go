@@ -3,6 +3,8 @@ package e2e
 import (
 	"syscall"
 	"testing"
+
+	"github.com/quorate/quorate/pkg/cli"
 )
 
 // heldStopScript is a service whose stop lasts until /run/slow is removed.
@@ -75,4 +77,52 @@ func TestStopOfAllNeedsNewsOfEveryNode(t *testing.T) {
 			c.says(idle, []string{"cat", "/run/said"}, tc.want...)
 		})
 	}
+}
+
+// holdStop has a node run a service whose stop lasts until /run/slow is removed, and begins a command there that stops it.
+func (c *cluster) holdStop(owner, command string) {
+	c.write(owner, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", "litsha22", "--avoid", "litsha23", "--op", "stop.timeout=10m", "--meta", "release-timeout=10m", "--force")
+	c.ok(owner, "sh", "-c", `setsid -f sh -c '`+command+`; echo exit $?' >/run/said 2>&1 </dev/null`)
+	c.says(owner, []string{"ls", "/run/stopping"})
+}
+
+func TestStopDoesNotCountOnALeavingNode(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	c.holdStop("litsha21", "quorate stop")
+	c.says("litsha23", []string{"cibadmin", "-Q", "-o", "status"}, `name="shutdown"`)
+	c.expectExit("litsha23", cli.ExitUnsafe, "quorate stop", "would lose quorum")
+	c.expectExit("litsha21", 0, "quorate stop --dry-run", "Would stop litsha21")
+}
+
+func TestStopOfAllFailsIfANodeJoinsMeanwhile(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner, joiner = "litsha21", "litsha22"
+	c.stop(joiner)
+	c.holdStop(owner, "quorate stop --all")
+	c.start(joiner)
+	c.owned(floating, joiner)
+	c.beats(owner, 10)
+	c.ok(owner, "rm", "/run/slow")
+	c.says(owner, []string{"cat", "/run/said"}, "exit 69", "resources may still run on "+joiner)
+}
+
+func TestStandbyWaitsForTheProbesOfItsNode(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner, other = "litsha21", "litsha23"
+	c.write(owner, "/etc/ha.d/resource.d/slow", `#!/bin/sh
+case $1 in
+start) touch /run/up;;
+stop) rm -f /run/up;;
+status) while [ -e /run/hold ]; do touch /run/held; sleep 0.1; done; [ -e /run/up ] && echo running || echo stopped;;
+esac
+`, 0o755)
+	c.ok(owner, "quorate", "resource", "stop", "vip")
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", other, "--avoid", "litsha22", "--op", "monitor.timeout=10m", "--op", "monitor.interval=1h", "--force")
+	c.ok(owner, "sh", "-c", "touch /run/hold; quorate restart")
+	c.says(owner, []string{"ls", "/run/held"})
+	c.expectExit(other, cli.ExitTimeout, "quorate node standby "+owner+" --force --timeout 4s", "slow on "+owner)
 }

@@ -75,9 +75,11 @@ func (s stopper) run(ctx context.Context) error {
 	if _, err := c.Do(ctx, &client.Request{Verb: client.VerbStop, Others: others}); err != nil && !daemonDown(err) {
 		return err
 	}
-	if err := s.await(ctx, in.Local.Node, nodes); err != nil || !s.all {
+	joined, err := s.await(ctx, in.Local.Node, nodes)
+	if err != nil || !s.all {
 		return err
 	}
+	others = append(others, joined...)
 	if len(in.Local.View.Lost) > 0 {
 		if err := unreleased(in); err != nil {
 			return err
@@ -166,7 +168,7 @@ func (s stopper) awaitGuard(ctx context.Context, timeout time.Duration) error {
 func (s stopper) others(in health.Input) (names []string, err error) {
 	st := in.Local
 	if !s.all {
-		if costsQuorum(st, in.Members) && !s.force {
+		if costsQuorum(st, in.Members, leaving(in)) && !s.force {
 			return nil, cli.Exitf(cli.ExitUnsafe, "refused: without %s the other nodes would lose quorum and stop their resources; use --all, or --force", st.Node)
 		}
 		return nil, nil
@@ -186,29 +188,53 @@ func (s stopper) others(in health.Input) (names []string, err error) {
 	return names, nil
 }
 
-// costsQuorum reports whether the other members have a majority only with this node. One
+// leaving returns the members whose daemons are shutting down.
+func leaving(in health.Input) (names []string) {
+	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{LocalOnly: true})
+	if err != nil {
+		return nil // a configuration that cannot be read must not prevent the stop
+	}
+	for _, n := range res.Nodes() {
+		if since := n.Attrs()["shutdown"]; n.Online() && since != "" && since != "0" {
+			names = append(names, n.Name())
+		}
+	}
+	return names
+}
+
+// costsQuorum reports whether the members that stay have a majority only with this node. One
 // of two voters carries on alone, unless its ping nodes are dead.
-func costsQuorum(st *client.Status, members []*client.Status) bool {
+func costsQuorum(st *client.Status, members []*client.Status, leaving []string) bool {
+	stays := func(m ccm.Member) bool { return m.Name != st.Node && !slices.Contains(leaving, m.Name) }
 	voters, total, left := 0, 0, 0
 	for _, e := range st.Electorate {
 		voters, total = voters+min(e.Votes, 1), total+e.Votes
 		present := st.View.Has(e.Name) || e.Arbiter && slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Name == e.Name && p.Status == "active" })
-		if present && e.Counts && e.Name != st.Node {
+		if present && e.Counts && e.Name != st.Node && !slices.Contains(leaving, e.Name) {
 			left += e.Votes
 		}
 	}
 	vetoed := 2*left <= total && slices.ContainsFunc(members, func(m *client.Status) bool { return m.Node != st.Node && health.PingNodesDead(m) })
-	return st.View.Quorum && len(st.View.Members) > 1 && (vetoed || voters > 2 && (2*left <= total || st.Indispensable))
+	return st.View.Quorum && !slices.Contains(leaving, st.Node) && slices.ContainsFunc(st.View.Members, stays) &&
+		(vetoed || voters > 2 && (2*left <= total || st.Indispensable))
 }
 
-// await prints what is still active on the nodes, until the local daemon has ended.
-func (s stopper) await(ctx context.Context, self string, nodes []string) error {
+// await prints what is still active on the nodes, until the local daemon has ended. It returns
+// the other nodes that were members meanwhile.
+func (s stopper) await(ctx context.Context, self string, nodes []string) (joined []string, err error) {
 	printed := map[string]bool{}
 	for begun := time.Now(); time.Since(begun) < s.timeout; time.Sleep(200 * time.Millisecond) {
 		root, err := connected(ctx, s.env, document)
 		if errors.Is(err, client.ErrDown) {
 			fmt.Fprintf(s.env.Stdout, "The daemon on %s has stopped.\n", self)
-			return s.awaitGuard(ctx, s.timeout-time.Since(begun))
+			return joined, s.awaitGuard(ctx, s.timeout-time.Since(begun))
+		}
+		if st, err := client.StatusAt(ctx, s.env.RunDir); err == nil {
+			for _, m := range st.View.Members {
+				if !slices.Contains(nodes, m.Name) && !slices.Contains(joined, m.Name) {
+					joined = append(joined, m.Name)
+				}
+			}
 		}
 		report, err := health.Assess(health.Input{Root: root, Now: time.Now()})
 		if err != nil {
@@ -225,5 +251,5 @@ func (s stopper) await(ctx context.Context, self string, nodes []string) error {
 			}
 		}
 	}
-	return cli.Exitf(cli.ExitTimeout, "the daemon is still stopping after %v; see quorate status", s.timeout)
+	return nil, cli.Exitf(cli.ExitTimeout, "the daemon is still stopping after %v; see quorate status", s.timeout)
 }

@@ -18,7 +18,7 @@ func TestStopInAPairNeedsThePingNodeOfTheOther(t *testing.T) {
 		refused       bool
 	}{{"ping", "ping", false}, {"dead", "ping", false}, {"ping", "dead", true}, {"dead", "dead", true}} {
 		local := status("n1", c.leaves)
-		if got := costsQuorum(local, []*client.Status{local, status("n2", c.stays)}); got != c.refused {
+		if got := costsQuorum(local, []*client.Status{local, status("n2", c.stays)}, nil); got != c.refused {
 			t.Errorf("%+v: refused is %t", c, got)
 		}
 	}

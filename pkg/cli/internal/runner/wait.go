@@ -86,6 +86,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			for _, op := range append(p.Incoming(res), outstanding...) {
 				ops = append(ops, op.String())
 			}
+			ops = append(ops, dueProbes(res, p.Vacates)...)
 			ops = append(ops, lostStops(res, ids)...)
 			ops = append(ops, doubtedStops(res, p.Stops, p.Vacates)...)
 			for id, wait := range res.Postponed() {
@@ -134,6 +135,24 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		}
 	}
 	return report, nil
+}
+
+// dueProbes returns the probes on the nodes that are to be vacated. After a restart of the daemon or a
+// refresh, the status shows nothing there until they have ended.
+func dueProbes(res *pengine.Result, vacates func(node string) bool) (ops []string) {
+	for _, a := range res.Graph.Actions {
+		if a.Primitive != nil && vacates(a.Node) && strings.HasSuffix(a.Key, "_monitor_0") {
+			ops = append(ops, fmt.Sprintf("the probe of %s on %s", a.Primitive.ID, a.Node))
+		}
+	}
+	for _, instances := range health.Primitives(res) { // the plan leaves out a probe that is under way
+		for _, node := range instances[0].ForgottenOn() {
+			if vacates(node) {
+				ops = append(ops, fmt.Sprintf("the probe of %s on %s", instances[0].XMLID(), node))
+			}
+		}
+	}
+	return ops
 }
 
 // lostStops returns the stops that lost nodes owe. The plan shows none of them, and no takeover
