@@ -25,6 +25,8 @@ type departure struct {
 	awaited        string
 	over           bool
 	handingOver    time.Time // since when
+	// deserted: the last quorum of this node rested on leaving nodes.
+	deserted bool
 }
 
 // votingBound is how long a node whose own stops are done keeps voting for others.
@@ -61,10 +63,18 @@ func (n *Node) stopForGood() {
 	}
 }
 
-// suicide ends a node without a lease if no-quorum-policy asks for it.
+// noteLeavers remembers whether the last quorum rested on nodes that are leaving.
+func (n *Node) noteLeavers(v ccm.View) {
+	if v.Quorum {
+		n.departure.deserted = n.state.quorumLeaves(v, n.host.QuorumWithout)
+	}
+}
+
+// suicide ends a node without a lease if no-quorum-policy asks for it. A quorum that has gone with a
+// leaving node is no reason: two nodes that each return during the stops of the other would reset in turn for ever.
 func (n *Node) suicide(now, leaseEnd time.Time) {
 	d := &n.departure
-	if n.rules.Policy != member.PolicySuicide || n.Leaving() || n.situation().Maintenance || n.plan.Terms.Mode == exclusion.ByDevice && now.Before(leaseEnd.Add(n.plan.Patience)) {
+	if n.rules.Policy != member.PolicySuicide || n.Leaving() || d.deserted || n.situation().Maintenance || n.plan.Terms.Mode == exclusion.ByDevice && now.Before(leaseEnd.Add(n.plan.Patience)) {
 		return
 	}
 	d.began, d.hasty, d.suicide = now, true, true

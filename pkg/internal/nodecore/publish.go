@@ -43,6 +43,7 @@ func (n *Node) takeTerms() {
 	if terms := n.state.terms.Load(); terms != n.terms {
 		n.terms, n.pub.dirty = terms, true
 		n.Controller.Exclusion(n.rules, *terms)
+		n.noteLeavers(n.view)
 	}
 }
 
@@ -58,6 +59,7 @@ func (n *Node) rejoined(v ccm.View, now time.Time) {
 		p.older, p.current, p.sent = v.Older, false, nil
 	}
 	p.dirty, p.retryAt = true, time.Time{}
+	n.noteLeavers(v)
 }
 
 // exclusive lists the primitives that are here, or are about to be, in a role that
