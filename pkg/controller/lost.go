@@ -157,7 +157,9 @@ func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
 	switch {
 	case !outdated && (m.lastStatus != nil || state.Get("in_ccm") == "false"):
 		return // this node was the DC, or an earlier one has dealt with the loss
-	case m.isDown(n.uname), m.rules.Fencing && t.Serial == 0: // with fencing, a node publishes terms before its first start
+	case m.isDown(n.uname):
+		return
+	case m.rules.Fencing && t.Serial == 0 && !m.view.Apart: // with fencing, a node publishes terms before its first start, but half of a pair tells nobody
 		return
 	}
 	active, promoted := map[string]bool{}, map[string]bool{}

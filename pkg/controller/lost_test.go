@@ -362,6 +362,25 @@ func TestRenamedResourceOfALostHalfIsUnknown(t *testing.T) {
 	}
 }
 
+// A half that was restored from a backup has no terms of its peer.
+func TestHalfWithoutTermsOfItsPeerKnowsNothing(t *testing.T) {
+	w := fencingWorld(t, "n1", "n2")
+	w.apart, w.quorum = true, true
+	w.awaitOwners("ip", "n1")
+	w.boot("n2")
+	rules, err := exclusion.Read(w.config, "n2", exclusion.Requirements(w.config), w.now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.nodes["n2"].m.Exclusion(rules, nil)
+	w.crash("n1", "n2")
+	w.expired["n1"] = true
+	w.pass(10 * time.Second)
+	if got := w.shown("n2", "ip").status; !strings.Contains(got, unknownOnN1.status) {
+		t.Errorf("ip is %s", got)
+	}
+}
+
 // What a node has left running in maintenance ends with its fencing, and only the history tells the next daemon so.
 func TestFencingOfANodeThatLeftOutlastsTheDaemon(t *testing.T) {
 	w := fencingWorld(t, "n1", "n2")
