@@ -62,9 +62,14 @@ func (c *cluster) document(ctx context.Context) (*cib.Element, error) {
 
 // await waits for quorum and for a condition on the status.
 func (c *cluster) await(ctx context.Context, what string, reached func() bool) error {
+	said := false
 	return admin.Retry(ctx, func() error {
 		if err := c.look(ctx); err != nil {
 			return err
+		}
+		if v := c.status.View; !said && !v.Quorum && v.Event != agree.EventNotPrimary {
+			said = true
+			c.say("Waiting for quorum (%s).", v.Reason)
 		}
 		if !c.status.View.Quorum || !reached() {
 			return cli.Exitf(cli.ExitTimeout, "timed out waiting for %s (%s)", what, c.status.View.Reason)
