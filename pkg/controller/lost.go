@@ -290,7 +290,9 @@ func (m *Machine) dropReleased() {
 
 // isDown reports whether a lost node was fenced, was confirmed to be off or has left in order.
 func (m *Machine) isDown(node string) bool {
-	return m.fences.IsDown(node) || m.terms[node].Left && !m.view.Apart // half of a pair may have started alone since
+	// The other half of a pair may have started alone since. A node without a vote is not that half.
+	half := m.view.Apart && (m.view.Has(node) || slices.Contains(m.view.Lost, node))
+	return m.fences.IsDown(node) || m.terms[node].Left && !half
 }
 
 // absentState is the state of a node outside the view, on a node that is not the DC. last is

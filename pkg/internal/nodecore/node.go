@@ -57,7 +57,10 @@ func (n *Node) Evidence() *fencing.History {
 		return n.Controller.Evidence()
 	case n.selfSufficient && !n.Leaving():
 		// Its peer may have crashed unnoticed, and then nobody else can tell the next daemon that it was a member.
-		return &fencing.History{Seen: n.Controller.Evidence().Seen}
+		// A former voter that is still in the configuration stays down, or it would be fenced again.
+		known := n.Controller.Evidence()
+		maps.DeleteFunc(known.Down, func(node string, _ uint64) bool { return n.view.Has(node) || slices.Contains(n.view.Lost, node) })
+		return &fencing.History{Seen: known.Seen, Down: known.Down}
 	}
 	return nil
 }
