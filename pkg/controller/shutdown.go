@@ -28,3 +28,13 @@ func (m *Machine) probesForgotten(a *pengine.GraphAction) bool {
 	n := m.dc.byName(a.Node)
 	return n != nil && isProbe(a) && len(a.Inputs) == 0 && n.hist.rsc[a.Primitive.ID].Get(pengine.ForgottenAttribute) != ""
 }
+
+// RunsStop reports whether a stop that a DC has commanded has not ended on this node.
+func (m *Machine) RunsStop() bool {
+	for _, op := range m.flight {
+		if op.Name == "stop" {
+			return true
+		}
+	}
+	return false
+}

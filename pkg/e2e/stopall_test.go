@@ -126,3 +126,30 @@ esac
 	c.says(owner, []string{"ls", "/run/held"})
 	c.expectExit(other, cli.ExitTimeout, "quorate node standby "+owner+" --force --timeout 4s", "slow on "+owner)
 }
+
+// The node begins its stops without quorum, and the quorum that returns commands the same stop.
+func TestLeavingNodeEndsTheStopThatAQuorumRepeats(t *testing.T) {
+	t.Parallel()
+	c := operatedCluster(t)
+	const owner = "litsha21"
+	c.write(owner, "/etc/ha.d/resource.d/slow", `#!/bin/sh
+case $1 in
+start) touch /run/up;;
+stop) echo >>/run/stops; n=$(wc -l </run/stops); until [ -e /run/go$n ]; do sleep 0.1; done; rm -f /run/up;;
+status) [ -e /run/up ] && echo running || echo stopped;;
+esac
+`, 0o755)
+	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", "litsha22", "--avoid", "litsha23", "--op", "stop.timeout=10m", "--meta", "release-timeout=10m", "--force")
+	c.ok(owner, "crm_attribute", "-n", "no-quorum-policy", "-v", "freeze")
+	c.stop("litsha22")
+	c.stop("litsha23")
+	c.ok(owner, "sh", "-c", `setsid -f sh -c 'quorate stop; echo exit $?' >/run/said 2>&1 </dev/null`)
+	c.eventuallyPrints(owner, "wc -l </run/stops", "1")
+	c.start("litsha22")
+	c.owned(floating, "litsha22")
+	c.ok(owner, "touch", "/run/go1")
+	c.eventuallyPrints(owner, "wc -l </run/stops", "2")
+	c.beats(owner, 10)
+	c.ok(owner, "touch", "/run/go2")
+	c.says(owner, []string{"cat", "/run/said"}, "exit 0")
+}

@@ -84,9 +84,10 @@ func (n *Node) suicide(now, leaseEnd time.Time) {
 	}
 }
 
-// stopsDone notes that the stop sequence has nothing more to do.
+// stopsDone notes that the stop sequence has nothing more to do. A DC may have commanded the same
+// stop again, and that would undo what the next owner has set up if it outlived this node's membership.
 func (n *Node) stopsDone(now time.Time) {
-	if d := &n.departure; n.Leaving() && d.stopped.IsZero() {
+	if d := &n.departure; n.Leaving() && d.stopped.IsZero() && !n.Controller.RunsStop() {
 		stays := n.unmanaged()
 		d.stopped, n.pub.dirty = now, true
 		d.released = !slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return !stays(exclusion.Base(l.Op.Resource)) })
@@ -115,7 +116,7 @@ func (s *State) quorumLeaves(v ccm.View, quorumWithout func([]string) bool) bool
 // depart ends this node once its stops are done and nobody needs its vote.
 func (n *Node) depart() {
 	d := &n.departure
-	if d.stopped.IsZero() || d.over || d.released && (n.needed(n.host.Now().Sub(d.stopped)) || n.handsOver()) {
+	if d.stopped.IsZero() || d.over || n.Controller.RunsStop() || d.released && (n.needed(n.host.Now().Sub(d.stopped)) || n.handsOver()) {
 		return
 	}
 	d.over = true
