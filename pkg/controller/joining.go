@@ -39,6 +39,37 @@ func (m *Machine) ownState() *cib.Element {
 	return s.element()
 }
 
+// withOwnStarts adds to what the DC has said of this node the starts that it has not shown. A member
+// that is cut off keeps its view for a deadtime, and must not call its own service stopped meanwhile.
+func (m *Machine) withOwnStarts(state *cib.Element) *cib.Element {
+	started := map[string]bool{}
+	for id, rsc := range m.hist.rsc {
+		if lastOp(rsc).Get("operation") == "start" {
+			started[id] = true
+		}
+	}
+	for _, op := range m.flight {
+		if op.Name == "start" {
+			started[op.Resource] = true
+		}
+	}
+	for _, rsc := range resourcesOf(state) {
+		if started[rsc.ID()] && mayBeActive(rsc) {
+			delete(started, rsc.ID())
+		}
+	}
+	if len(started) == 0 {
+		return state
+	}
+	list := slices.DeleteFunc(slices.Clone(resourcesOf(state)), func(rsc *cib.Element) bool { return started[rsc.ID()] })
+	for _, id := range slices.Sorted(maps.Keys(started)) {
+		if rsc := m.resourceElement(id); rsc != nil {
+			list = append(list, rsc)
+		}
+	}
+	return withResources(state, list)
+}
+
 // unreportedState is the state of a node of which this node knows nothing recent: it may run anything.
 func (m *Machine) unreportedState(name string) *cib.Element {
 	s := newNodeStatus(name, idOr(m.read().ids, name, name))

@@ -160,6 +160,20 @@ func TestSlowStartIsNotShownAsStopped(t *testing.T) {
 	})
 }
 
+func TestMemberShowsItsOwnStartWithoutNewsFromTheDC(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.nodes["n1"].slow["ip_start_0"] = 3 * time.Second
+	w.view("n2", "n1", "n3")
+	w.await("the start begins", func() bool { return w.ran("n1", "ip_start_0") == 1 })
+	w.nodes["n2"].up = false
+	for _, want := range []string{"starting on n1", "running on n1"} {
+		if got := w.shown("n1", "ip").status; got != want {
+			t.Errorf("ip is %s, not %s", got, want)
+		}
+		w.pass(4 * time.Second)
+	}
+}
+
 func TestLostStandbyIsNotShownAsPromoted(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
 	w.shared = map[string]bool{"db": true}

@@ -436,6 +436,8 @@ func (m *Machine) Document() *cib.Element {
 			continue
 		case !m.view.Has(n):
 			e = m.absentState(n, e)
+		case n == m.cfg.Self:
+			e = m.withOwnStarts(e)
 		}
 		nodes = append(nodes, e)
 	}
