@@ -121,7 +121,10 @@ func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration
 	}
 	s.take(steps)
 	o := &s.steps[0][0]
-	s.begin = m.now.Add(delay + o.Least + m.chance(o.Most-o.Least))
+	if s.attempts == 0 || !m.view.Apart { // see [Machine.turn]
+		delay += o.Least
+	}
+	s.begin = m.now.Add(delay + m.chance(o.Most-o.Least))
 	s.failures, s.life, s.firm = nil, m.lives[s.target], s.client != fencingClient
 	m.strikes[s.target], s.lost, s.devices = s, !m.view.Has(s.target), m.dc.devices
 	m.info("tengine", "te_fence_node: Executing %s fencing operation on %s (timeout=%d)", s.action, s.target, o.Timeout.Milliseconds())
@@ -244,7 +247,7 @@ func (m *Machine) orderFailed(s *strike, failure string) {
 		return
 	}
 	s.attempts++
-	wait := min(retryFirst<<min(s.attempts-1, 10), retryLongest)
+	wait := max(min(retryFirst<<min(s.attempts-1, 10), retryLongest), 2*m.turn(s))
 	if s.attempts >= s.limit {
 		wait = m.interval("cluster-recheck-interval", recheckInterval)
 	}
@@ -259,6 +262,20 @@ func (m *Machine) orderFailed(s *strike, failure string) {
 	}
 	m.warn("tengine", "tengine_stonith_callback: %s of %s failed: %s", s.action, s.target, s.waits(m))
 	m.reconsider(s.target)
+}
+
+// turn is the delay by which one half of a pair may follow the other in fencing it. Both retry without
+// that delay and at least twice as far apart, so that a retry of one does not meet a call of the other.
+func (m *Machine) turn(s *strike) (delay time.Duration) {
+	if !m.view.Apart || m.dc.devices == nil {
+		return 0
+	}
+	for _, node := range []string{m.cfg.Self, s.target} {
+		if steps := m.dc.devices.Orders(node, s.action); len(steps) > 0 {
+			delay = max(delay, steps[0][0].Least)
+		}
+	}
+	return delay + m.interval("priority-fencing-delay", 0)
 }
 
 // endStrike forgets a strike; if the cluster wants the node down or in again, it begins one

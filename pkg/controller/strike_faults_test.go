@@ -291,7 +291,7 @@ func TestUnfencingOfADeadNode(t *testing.T) {
 // The node that runs more gets a head start, once, on top of the delays of the device:
 // each half of a pair remembers what the other ran.
 func TestPriorityDelay(t *testing.T) {
-	for alive, want := range map[string][2]time.Duration{"n2": {7500 * time.Millisecond, 15 * time.Second}, "n1": {500 * time.Millisecond, 6 * time.Second}} {
+	for alive, want := range map[string][2]time.Duration{"n2": {7500 * time.Millisecond, 22 * time.Second}, "n1": {500 * time.Millisecond, 15 * time.Second}} {
 		w := deviceWorld(t, "n1 n2 n3", "n1", "n2")
 		w.with("pcmk_delay_base", "n1:2s")
 		w.configure(`name="stonith-enabled" value="true"/>`, `name="stonith-enabled" value="true"/><nvpair id="x" name="priority-fencing-delay" value="5s"/>`,
@@ -304,7 +304,7 @@ func TestPriorityDelay(t *testing.T) {
 			return errBroken
 		}
 		w.view(alive)
-		w.pass(20 * time.Second)
+		w.pass(30 * time.Second)
 		near := func(got, want time.Duration) bool { return (got - want).Abs() < 700*time.Millisecond }
 		if len(at) < 2 || !near(at[0], want[0]) || !near(at[1], want[1]) {
 			t.Errorf("%s asks after %v, want %v", alive, at, want)
@@ -331,5 +331,31 @@ func TestFencedDCIsNotShotAgain(t *testing.T) {
 	w.pass(2 * time.Second)
 	if w.want("ip", "n1"); len(w.strikes) != 1 {
 		t.Errorf("done was %q\n%s", w.strikes, strings.Join(w.log, "\n"))
+	}
+}
+
+// Each half calls devices that fail. Whenever they recover, the two must not call at the same time.
+func TestHalvesOfAPairRetryInTurn(t *testing.T) {
+	calls := map[string][]time.Duration{}
+	for _, self := range []string{"n1", "n2"} {
+		w := deviceWorld(t, "n1 n2 n3", "n1", "n2")
+		w.with("pcmk_delay_base", "n1:5s")
+		begun := w.now
+		w.power = func(string, *fencing.Order) error {
+			calls[self] = append(calls[self], w.now.Sub(begun))
+			return errBroken
+		}
+		w.view(self)
+		w.pass(3 * time.Minute)
+	}
+	if len(calls["n1"]) < 4 || len(calls["n2"]) < 4 {
+		t.Fatalf("too few calls: %v", calls)
+	}
+	for _, a := range calls["n1"] {
+		for _, b := range calls["n2"] {
+			if (a - b).Abs() < 4*time.Second {
+				t.Errorf("n1 calls after %v, and n2 after %v", a, b)
+			}
+		}
 	}
 }
