@@ -52,7 +52,8 @@ func NewCommand(env *cli.Env) *cobra.Command {
 		Short: "the daemon, in the foreground",
 		Long: `run is the cluster daemon of this node, in the foreground; its log goes to
 standard error. A first SIGTERM or SIGINT moves the resources away and leaves
-the cluster in order; a second one stops them here at once.`,
+the cluster in order; a second one stops them here at once, or as soon as a
+guest that is migrating here has arrived.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return o.foreground(env, cmd.Context(), func(ctx, hurry context.Context, log *slog.Logger) error {

@@ -128,7 +128,7 @@ esac
 }
 
 // The node begins its stops without quorum, and the quorum that returns commands the same stop.
-func TestLeavingNodeEndsTheStopThatAQuorumRepeats(t *testing.T) {
+func TestLeavingNodeDoesNotRepeatItsStopForAQuorum(t *testing.T) {
 	t.Parallel()
 	c := operatedCluster(t)
 	const owner = "litsha21"
@@ -148,8 +148,6 @@ esac
 	c.start("litsha22")
 	c.owned(floating, "litsha22")
 	c.ok(owner, "touch", "/run/go1")
-	c.eventuallyPrints(owner, "wc -l </run/stops", "2")
-	c.beats(owner, 10)
-	c.ok(owner, "touch", "/run/go2")
 	c.says(owner, []string{"cat", "/run/said"}, "exit 0")
+	c.expectExit(owner, 0, "test $(wc -l </run/stops) = 1")
 }

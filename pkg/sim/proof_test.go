@@ -108,3 +108,19 @@ func TestBootBehindAPartitionFencesNobody(t *testing.T) {
 		t.Fatal(err, r.Violation)
 	}
 }
+
+func TestHalfThatStopsDuringAShortOutageIsNotFenced(t *testing.T) {
+	sc, err := Parse([]byte("nodes 2\nsteady\nservices fencing device policy stop release-timeout 0s\nat 40s standby n1\nat 60s outage for 6s\nat 60.1s stop n1 for 1m\nend at 100s"), "x", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	left := false
+	r, err := Run(sc, Options{Seed: 1, Tell: func(line string) {
+		if left = left || strings.Contains(line, "n1 leaves"); strings.Contains(line, "reboot of n1") {
+			t.Error(line)
+		}
+	}})
+	if err != nil || r.Violation != nil || !left {
+		t.Fatalf("left: %t; %v, %+v", left, err, r)
+	}
+}

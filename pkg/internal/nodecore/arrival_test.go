@@ -21,3 +21,12 @@ func TestGuestIsAwaitedUntilItArrivesOrTimesOut(t *testing.T) {
 		}
 	}
 }
+
+func TestHurryWaitsForAnArrivingGuest(t *testing.T) {
+	n, h := newAsker()
+	n.arrivals = map[string]time.Time{"vm": h.now.Add(time.Minute)}
+	n.Controller.Expects(h.now, []lrm.Op{{Resource: "vm", Class: "ocf"}})
+	if n.Hurry(); n.Leaving() {
+		t.Error("the last stops have begun while the guest may arrive")
+	}
+}

@@ -56,7 +56,9 @@ func (n *Node) command(e controller.Execute) {
 		if e.Op.Name == "stop" || e.Op.Name == "demote" {
 			n.refuse(e.Op.Name+" was commanded after it", func(d controller.Execute) bool { return d.Op.Resource == e.Op.Resource })
 		}
-		n.execute(e.Op)
+		if !n.leavesToOwnStop(e) {
+			n.execute(e.Op)
+		}
 		return
 	}
 	n.noticeLeaseEnd()

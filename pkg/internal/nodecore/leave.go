@@ -27,6 +27,7 @@ type departure struct {
 	handingOver    time.Time // since when
 	// deserted: the last quorum of this node rested on leaving nodes.
 	deserted bool
+	repeated []lrm.Op // see [Node.leavesToOwnStop]
 }
 
 // votingBound is how long a node whose own stops are done keeps voting for others.
@@ -41,7 +42,35 @@ func (n *Node) Shutdown() {
 // Hurry stops what runs here and leaves, without waiting for the DC or for other nodes.
 func (n *Node) Hurry() {
 	n.departure.hasty = true
-	n.stopForGood()
+	n.hurry()
+}
+
+// hurry begins the last stops of a hasty node, but not while a guest may arrive. No stop here
+// could release that, so the node would be reset or fenced.
+func (n *Node) hurry() {
+	if n.departure.hasty && !n.Leaving() && !(n.view.Quorum && n.host.Lease().Valid && n.AwaitsGuest()) {
+		n.stopForGood()
+	}
+}
+
+// leavesToOwnStop holds back a stop from the DC that the last stops of this node include. It would be
+// queued behind them, and undo what the next owner has set up if this node is cut off meanwhile.
+func (n *Node) leavesToOwnStop(e controller.Execute) bool {
+	d := &n.departure
+	if e.Op.Name != "stop" || !n.Leaving() || !d.stopped.IsZero() || n.unmanaged()(exclusion.Base(e.Op.Resource)) ||
+		!slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return l.Op.Resource == e.Op.Resource }) {
+		return false
+	}
+	d.repeated = append(d.repeated, e.Op)
+	return true
+}
+
+// dropRepeated answers the stops that were held back, after a stop of this node's own has ended.
+func (n *Node) dropRepeated() {
+	for _, op := range n.departure.repeated {
+		n.Controller.Refused(n.host.Now(), &op, "this node is leaving, and stops it by itself")
+	}
+	n.departure.repeated = nil
 }
 
 // Leaving reports whether this node has begun its last stops.
@@ -84,9 +113,10 @@ func (n *Node) suicide(now, leaseEnd time.Time) {
 	}
 }
 
-// stopsDone notes that the stop sequence has nothing more to do. A DC may have commanded the same
-// stop again, and that would undo what the next owner has set up if it outlived this node's membership.
+// stopsDone notes that the stop sequence has nothing more to do. A stop by the DC must end too, or it
+// could undo what the next owner has set up.
 func (n *Node) stopsDone(now time.Time) {
+	n.dropRepeated()
 	if d := &n.departure; n.Leaving() && d.stopped.IsZero() && !n.Controller.RunsStop() {
 		stays := n.unmanaged()
 		d.stopped, n.pub.dirty = now, true
@@ -132,7 +162,11 @@ func (n *Node) handsOver() bool {
 	if d.handingOver.IsZero() {
 		d.handingOver = now
 	}
-	return len(n.pub.older) == 0 && now.Sub(d.handingOver) < handOverBound && !n.Controller.HandOver(now)
+	bound := handOverBound
+	if n.selfSufficient && !d.hasty { // the other half of a pair would fence it after a short outage
+		bound = max(bound, n.cfg.Means.Timing.Deadtime)
+	}
+	return len(n.pub.older) == 0 && now.Sub(d.handingOver) < bound && !n.Controller.HandOver(now)
 }
 
 // needed reports whether a node that has been done for so long stays a member.

@@ -201,6 +201,7 @@ func (n *Node) Settle() {
 		}
 		n.takeTerms()
 		n.publish()
+		n.hurry()
 		n.depart()
 		fx := n.Controller.Effects()
 		if len(fx) == 0 {
@@ -335,6 +336,7 @@ func (n *Node) Result(r *lrm.Result) {
 	n.Controller.Result(n.host.Now(), r) // gives it a key
 	told = r.Op.Resource
 	if ownStop {
+		n.dropRepeated()
 		// What waits for a publication may need this resource.
 		n.refuse("this node has stopped "+r.Op.Resource+" since the command was given", func(controller.Execute) bool { return true })
 	}
