@@ -163,7 +163,7 @@ func (n *Node) handsOver() bool {
 		d.handingOver = now
 	}
 	bound := handOverBound
-	if n.selfSufficient && !d.hasty { // the other half of a pair would fence it after a short outage
+	if n.selfSufficient && !d.suicide { // the other half of a pair would fence it after a short outage
 		bound = max(bound, n.cfg.Means.Timing.Deadtime)
 	}
 	return len(n.pub.older) == 0 && now.Sub(d.handingOver) < bound && !n.Controller.HandOver(now)
