@@ -22,3 +22,18 @@ func TestHastyHalfOfAPairWaitsADeadtimeForItsPeer(t *testing.T) {
 		}
 	}
 }
+
+func TestHalfThatLosesItsPeerDuringTheHandOverWaitsForIt(t *testing.T) {
+	for _, peerLeft := range []bool{false, true} {
+		n, h := newAsker()
+		n.Controller.View(h.now, ccm.View{Event: agree.EventNotPrimary})
+		n.cfg.Means.Timing.Deadtime, n.selfSufficient = 10*time.Second, true
+		n.handsOver()
+		h.now = h.now.Add(3 * time.Second)
+		n.Controller.View(h.now, ccm.View{}) // nobody is left to confirm
+		n.view.Apart, n.selfSufficient, n.leftTogether = true, false, peerLeft
+		if got := n.handsOver(); got == peerLeft {
+			t.Errorf("the peer has left: %t; it waits: %t", peerLeft, got)
+		}
+	}
+}

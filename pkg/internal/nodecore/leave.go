@@ -25,6 +25,8 @@ type departure struct {
 	awaited        string
 	over           bool
 	handingOver    time.Time // since when
+	// paired: it was a member of a pair at that time.
+	paired bool
 	// deserted: the last quorum of this node rested on leaving nodes.
 	deserted bool
 	repeated []lrm.Op // see [Node.leavesToOwnStop]
@@ -160,13 +162,14 @@ const handOverBound = 2 * time.Second
 func (n *Node) handsOver() bool {
 	d, now := &n.departure, n.host.Now()
 	if d.handingOver.IsZero() {
-		d.handingOver = now
+		d.handingOver, d.paired = now, n.selfSufficient && !d.suicide
 	}
 	bound := handOverBound
-	if n.selfSufficient && !d.suicide { // the other half of a pair would fence it after a short outage
+	if d.paired { // the other half of a pair would fence it after a short outage
 		bound = max(bound, n.cfg.Means.Timing.Deadtime)
 	}
-	return len(n.pub.older) == 0 && now.Sub(d.handingOver) < bound && !n.Controller.HandOver(now)
+	alone := d.paired && n.view.Apart && !n.leftTogether // a peer that has just restarted is about to join
+	return len(n.pub.older) == 0 && now.Sub(d.handingOver) < bound && (alone || !n.Controller.HandOver(now))
 }
 
 // needed reports whether a node that has been done for so long stays a member.
