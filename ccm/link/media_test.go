@@ -325,7 +325,12 @@ func TestPingNodes(t *testing.T) {
 	for _, p := range []string{"10.99.0.2", "group"} {
 		eventually(t, p+" returns", func() bool { return n.state(p) == "ping" })
 	}
-	if k := n.count(func(e ccm.TransportEvent) bool { return e.Kind == ccm.PingUp && e.From == "group" }); k != 2 {
+	ups := func() int {
+		return n.count(func(e ccm.TransportEvent) bool { return e.Kind == ccm.PingUp && e.From == "group" })
+	}
+	// The state is published before its event has been read.
+	eventually(t, "the event of group's return", func() bool { return ups() >= 2 })
+	if k := ups(); k != 2 {
 		t.Errorf("group came up %d times, want 2", k)
 	}
 	if k := strings.Count(n.log.String(), "The host name no-such-host.invalid"); k != 1 {

@@ -131,11 +131,11 @@ func TestRestart(t *testing.T) {
 	if m := b.messages("node1"); string(m[0]) != "for the new life" {
 		t.Fatalf("got %q", m)
 	}
-	if n := a.count(func(e ccm.TransportEvent) bool {
-		return e.Kind == ccm.DatagramReceived && e.From == "node2" && e.Incarnation == 2
-	}); n == 0 {
-		t.Fatal("no beat of incarnation 2")
-	}
+	eventually(t, "a heartbeat of incarnation 2", func() bool {
+		return a.count(func(e ccm.TransportEvent) bool {
+			return e.Kind == ccm.DatagramReceived && e.From == "node2" && e.Incarnation == 2
+		}) > 0
+	})
 }
 
 // send sends one message and returns how long it took.
