@@ -60,6 +60,8 @@ type dc struct {
 	unstopped map[string][]string
 	// rivals are the histories that a start or promotion of a primitive may have to wait for.
 	rivals map[string][]historyAt
+	// deferred are the stops and demotions of the running transition that wait with their start: see [Machine.deferStops].
+	deferred map[int]*pengine.GraphAction
 	// confined are the primitives of the clones that run on one node at a time.
 	confined map[string]bool
 	// cleared are the failures that transitions have cleared: the histories forget them

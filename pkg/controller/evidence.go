@@ -68,26 +68,9 @@ func takesOver(a *pengine.GraphAction) bool {
 
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
-	return m.incomingAt(a) || takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "" || m.rival(a).node != "") || m.handsOver(a)
-}
-
-// handsOver reports whether an action is the stop in a move of what is served without quorum, while
-// the start has to wait for lost nodes. The owner goes on serving meanwhile; one of two owners does not.
-func (m *Machine) handsOver(a *pengine.GraphAction) bool {
-	if len(m.view.Lost) == 0 || a.Operation != "stop" || a.Primitive == nil || m.rules == nil || !m.rules.Resources[configuredName(a.Primitive.ID)].Serves {
-		return false
-	}
-	moves := false
-	for _, other := range m.dc.engine.Graph().Actions {
-		if other.Kind != pengine.RscOp || other.Primitive == nil || other.Primitive.ID != a.Primitive.ID || other.Node == a.Node {
-			continue
-		}
-		if other.Operation == "stop" {
-			return false
-		}
-		moves = moves || other.Operation == "start"
-	}
-	return moves
+	_, deferred := m.dc.deferred[a.ID]
+	return m.incomingAt(a) || deferred && len(m.view.Lost) > 0 ||
+		takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "" || m.rival(a).node != "")
 }
 
 // blocker returns a function that names the node for which an action waits although all lost
@@ -99,10 +82,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		unproven[i] = m.Unproven(node)
 		removed[i], former[i] = m.holdsRemoved(unproven[i]), m.heldWithFormer(node, unproven[i])
 	}
-	return func(a *pengine.GraphAction) string {
-		if a.Kind == pengine.RscOp && a.Operation == "stop" && !m.incomingAt(a) {
-			return ""
-		}
+	lost := func(a *pengine.GraphAction) string {
 		for i, t := range unproven {
 			node := m.view.Lost[i]
 			switch {
@@ -117,7 +97,18 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 				return node
 			}
 		}
-		switch {
+		return ""
+	}
+	return func(a *pengine.GraphAction) string {
+		if interrupts(a) && !m.incomingAt(a) {
+			if start := m.dc.deferred[a.ID]; start != nil {
+				return lost(start)
+			}
+			return ""
+		}
+		switch node := lost(a); {
+		case node != "":
+			return node
 		case a.Primitive == nil:
 			return ""
 		case m.incomingAt(a):

@@ -89,9 +89,11 @@ func TestReassignedParametersWaitForALostNode(t *testing.T) {
 			forget("between the edits")
 			w.configure(`"10.0.0.2"`, handOver)
 			w.publish(terms)
-			w.await("other has stopped", func() bool { return w.owners("other") == "" })
 			w.pass(time.Minute)
-			w.want("other", "")
+			w.want("other", "n3")
+			if ip := w.nodes["n3"].ops["other_start_0"].Params["ip"]; ip != "10.0.0.2" {
+				t.Errorf("other was started with %s, which n1 may still have", ip)
+			}
 		})
 	}
 }

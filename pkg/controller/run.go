@@ -221,6 +221,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.stopAsStarted(g)
 		m.explainRivals(g)
 		m.delayShutdowns(g)
+		d.deferred = m.deferStops(g)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)
@@ -325,7 +326,7 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}
-	d.engine, d.refresh.until = nil, time.Time{}
+	d.engine, d.deferred, d.refresh.until = nil, nil, time.Time{}
 }
 
 // fire starts every action that may start.

@@ -1,0 +1,127 @@
+package controller
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pengine"
+)
+
+// A stop or demotion is deferred if it only begins the move or restart of a resource that works. It
+// waits for the same evidence as the start or promotion, and the resource goes on serving meanwhile.
+
+// deferStops orders such actions after the fencing that their start waits for. It returns them by
+// their IDs, each with that start, or with nil if only the end of leases is worth waiting for.
+func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
+	if len(m.view.Lost) == 0 && !slices.ContainsFunc(g.Actions, isFencing) {
+		return nil
+	}
+	deferred := m.resumptions(g)
+	urgent := ancestors(g, m.urgent(g, deferred))
+	for _, a := range g.Actions {
+		if deferred[a.ID] == nil || !urgent[a.ID] {
+			continue
+		}
+		delete(deferred, a.ID)
+		// What is served without quorum stays also on a node that is leaving.
+		if m.rules.Resources[configuredName(a.Primitive.ID)].Serves {
+			deferred[a.ID] = nil
+		}
+	}
+	for _, fence := range g.Actions {
+		if !isFencing(fence) {
+			continue
+		}
+		later := descendants(g, fence.ID)
+		for _, a := range g.Actions {
+			if start := deferred[a.ID]; start != nil && later[start.ID] && !later[a.ID] {
+				a.Inputs = append(slices.Clone(a.Inputs), fence.ID)
+			}
+		}
+	}
+	return deferred
+}
+
+// service is what a stop or demotion interrupts: one instance, or the promoted role of a clone.
+type service struct {
+	primitive, instance string
+	promoted            bool
+}
+
+func serviceOf(a *pengine.GraphAction) service {
+	if a.Operation == "demote" || a.Operation == "promote" {
+		return service{primitive: configuredName(a.Primitive.ID), promoted: true}
+	}
+	return service{primitive: a.Primitive.ID, instance: a.Param("CRM_meta_clone")}
+}
+
+func interrupts(a *pengine.GraphAction) bool {
+	return a.Kind == pengine.RscOp && a.Primitive != nil && (a.Operation == "stop" || a.Operation == "demote")
+}
+
+// resumptions maps the stop or demotion of each working service to the action that resumes it.
+// A service that is active on two nodes has none: it must be stopped at once.
+func (m *Machine) resumptions(g *pengine.Graph) map[int]*pengine.GraphAction {
+	ends, starts := map[service][]*pengine.GraphAction{}, map[service]*pengine.GraphAction{}
+	alsoLost := map[service]bool{}
+	for _, a := range g.Actions {
+		switch id := m.impliedStop(a); {
+		case id != "":
+			alsoLost[service{primitive: id, promoted: a.Operation == "demote"}] = true
+		case interrupts(a):
+			ends[serviceOf(a)] = append(ends[serviceOf(a)], a)
+		case a.Kind == pengine.RscOp && a.Primitive != nil && (a.Operation == "start" || a.Operation == "promote"):
+			starts[serviceOf(a)] = a
+		}
+	}
+	resumed := map[int]*pengine.GraphAction{}
+	for s, actions := range ends {
+		if len(actions) == 1 && starts[s] != nil && !alsoLost[service{primitive: configuredName(s.primitive), promoted: s.promoted}] && m.works(actions[0]) {
+			resumed[actions[0].ID] = starts[s]
+		}
+	}
+	return resumed
+}
+
+// works reports whether the resource of an action has not failed on its node since its last operation.
+func (m *Machine) works(a *pengine.GraphAction) bool {
+	n, id := m.dc.byName(a.Node), a.Primitive.ID
+	if n == nil || n.hist.rsc[id] == nil || a.Primitive.Class == "stonith" {
+		return false
+	}
+	return !n.hist.hasFailed(id) || number(n.hist.failure(id).Get("call-id")) < number(lastOp(n.hist.rsc[id]).Get("call-id"))
+}
+
+// urgent returns the actions that no deferred stop may hold up: fencing and the stops that it implies,
+// shutdowns, all work on a node that leaves or is to be fenced, and stops that no start follows.
+func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction) (ids []int) {
+	handedOver := map[historyAt]bool{} // the stop of a former primary interrupts no more than its demotion
+	fenced := map[string]bool{}
+	for _, a := range g.Actions {
+		switch {
+		case resumed[a.ID] != nil && a.Operation == "demote":
+			handedOver[historyAt{a.Node, a.Primitive.ID}] = true
+		case isFencing(a):
+			fenced[a.Node] = true
+		}
+	}
+	for _, a := range g.Actions {
+		if a.Kind == pengine.CRMEvent || m.impliedStop(a) != "" || fenced[a.Node] || m.fences.Leaving[a.Node] ||
+			interrupts(a) && resumed[a.ID] == nil && !handedOver[historyAt{a.Node, a.Primitive.ID}] {
+			ids = append(ids, a.ID)
+		}
+	}
+	return ids
+}
+
+// impliedStop returns the primitive for whose stop or demotion on a fenced node an action stands, or "".
+func (m *Machine) impliedStop(a *pengine.GraphAction) string {
+	if a.Kind != pengine.PseudoEvent || a.Operation != "stop" && a.Operation != "demote" {
+		return ""
+	}
+	id := configuredName(strings.TrimSuffix(a.Key, "_"+a.Operation+"_0"))
+	if _, primitive := m.rules.Resources[id]; !primitive {
+		return ""
+	}
+	return id
+}

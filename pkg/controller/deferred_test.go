@@ -1,0 +1,114 @@
+package controller
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+var (
+	banDB     = []string{`</constraints>`, `<rsc_location id="ban" rsc="db" node="n3" score="-INFINITY"/></constraints>`}
+	changeDB  = []string{`value="first"`, `value="second"`}
+	disableDB = []string{`value="Started"`, `value="Stopped"`}
+)
+
+// withoutN1 has db and its dependant app on n3, and n1 lost with its lease still running.
+// With a device, the lease is over but the fencing fails.
+func withoutN1(t *testing.T, device bool) *world {
+	w, terms := newWorld(t, "n1", "n2", "n3"), exclusion.Terms{}
+	if device {
+		w = deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+		terms = exclusion.Terms{Mode: exclusion.ByDevice, Holds: map[string]time.Duration{"ip": exclusion.Unbounded}}
+	}
+	w.beforeEdit = func() { w.publish(terms) }
+	w.configure(`</resources>`, `<group id="g"><primitive id="db" class="ocf" provider="test" type="db">
+<meta_attributes id="db-m"><nvpair id="db-r" name="target-role" value="Started"/></meta_attributes>
+<instance_attributes id="db-p"><nvpair id="db-d" name="dir" value="first"/></instance_attributes>
+<operations><op id="db-mon" name="monitor" interval="5s"/></operations></primitive>
+<primitive id="app" class="ocf" provider="test" type="app"/></group></resources>`,
+		`</constraints>`, `<rsc_location id="l3" rsc="g" node="n3" score="100"/></constraints>`)
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("app", "n3")
+	w.pass(time.Second)
+	w.power = func(string, *fencing.Order) error { return errBroken }
+	w.crash("n1", "n2", "n3")
+	if device {
+		w.expired["n1"] = true
+	}
+	return w
+}
+
+func TestWorkingServiceRunsUntilItsStartMayBegin(t *testing.T) {
+	for name, c := range map[string]struct {
+		device bool
+		edit   []string
+		owner  string
+	}{
+		"move, lease":      {false, banDB, "n2"},
+		"move, fencing":    {true, banDB, "n2"},
+		"restart, lease":   {false, changeDB, "n3"},
+		"restart, fencing": {true, changeDB, "n3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withoutN1(t, c.device)
+			w.configure(c.edit...)
+			w.pass(20 * time.Second)
+			if w.ran("n3", "app_stop_0") > 0 {
+				t.Fatalf("the group was stopped before its start could begin\n%s", strings.Join(w.log, "\n"))
+			}
+			w.expired["n1"], w.power = true, w.powerOff
+			w.await("db is stopped", func() bool { return w.ran("n3", "db_stop_0") == 1 })
+			w.awaitOwners("app", c.owner)
+			w.want("db", c.owner)
+		})
+	}
+}
+
+func TestNeededStopIsNotDeferred(t *testing.T) {
+	for name, cause := range map[string]func(*world){
+		"disabled": func(w *world) { w.configure(disableDB...) },
+		"leaving":  func(w *world) { w.nodes["n3"].m.Shutdown(w.now) },
+		"failed": func(w *world) {
+			delete(w.nodes["n3"].running, "db")
+			w.repeatMonitor("n3", "db")
+		},
+		"active twice": func(w *world) {
+			w.boot("n2")
+			w.nodes["n2"].running["db"] = true
+			w.publish(exclusion.Terms{})
+			w.view("n3", "n2")
+		},
+	} {
+		for evidence, device := range map[string]bool{"lease": false, "fencing": true} {
+			t.Run(name+", "+evidence, func(t *testing.T) {
+				w := withoutN1(t, device)
+				cause(w)
+				w.awaitOwners("db", "")
+				w.awaitOwners("app", "")
+			})
+		}
+	}
+}
+
+func TestPrimaryStaysUntilThePromotionMayBegin(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.shared = map[string]bool{"db": true}
+	w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
+	w.configure(`</resources>`, promotable)
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("db", "n1 n2 n3")
+	w.nodes["n3"].m.Attribute(w.now, "master-db", ptr("10"))
+	w.awaitOwners("db promoted", "n3")
+	w.nodes["n2"].m.Attribute(w.now, "master-db", ptr("5"))
+	w.pass(time.Second)
+	w.crash("n1", "n2", "n3")
+	w.configure(`</constraints>`, `<rsc_location id="ban" rsc="dbs" node="n3" score="-INFINITY"/></constraints>`)
+	w.pass(20 * time.Second)
+	w.want("db promoted", "n3")
+	w.expired["n1"] = true
+	w.awaitOwners("db promoted", "n2")
+	w.awaitOwners("db", "n2")
+}
