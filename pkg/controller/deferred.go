@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -93,25 +94,57 @@ func (m *Machine) works(a *pengine.GraphAction) bool {
 }
 
 // urgent returns the actions that no deferred stop may hold up: fencing and the stops that it implies,
-// shutdowns, all work on a node that leaves or is to be fenced, and stops that no start follows.
+// shutdowns, all work on a node that leaves or is to be fenced, and stops that end a service.
 func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction) (ids []int) {
-	handedOver := map[historyAt]bool{} // the stop of a former primary interrupts no more than its demotion
-	fenced := map[string]bool{}
+	fenced, stopped, started := map[string]bool{}, map[historyAt]bool{}, map[string]bool{}
 	for _, a := range g.Actions {
 		switch {
-		case resumed[a.ID] != nil && a.Operation == "demote":
-			handedOver[historyAt{a.Node, a.Primitive.ID}] = true
 		case isFencing(a):
 			fenced[a.Node] = true
+		case a.Kind != pengine.RscOp || a.Primitive == nil:
+		case a.Operation == "stop":
+			stopped[historyAt{a.Node, a.Primitive.ID}] = true
+		case a.Operation == "start":
+			started[a.Primitive.ID] = true
 		}
+	}
+	// A shared clone that goes on elsewhere is neither disabled nor without its ticket, and may run anywhere.
+	harmless := func(a *pengine.GraphAction) bool {
+		id := a.Primitive.ID
+		return a.Operation == "stop" && m.rules.Resources[configuredName(id)].Shared && m.works(a) &&
+			(started[id] || slices.ContainsFunc(m.view.Members, func(mem ccm.Member) bool {
+				rsc := m.dc.nodes[mem.Name].hist.rsc[id]
+				return rsc != nil && mayBeActive(rsc) && !stopped[historyAt{mem.Name, id}] && !fenced[mem.Name]
+			}))
 	}
 	for _, a := range g.Actions {
 		if a.Kind == pengine.CRMEvent || m.impliedStop(a) != "" || fenced[a.Node] || m.fences.Leaving[a.Node] ||
-			interrupts(a) && resumed[a.ID] == nil && !handedOver[historyAt{a.Node, a.Primitive.ID}] {
+			interrupts(a) && resumed[a.ID] == nil && !harmless(a) {
 			ids = append(ids, a.ID)
 		}
 	}
 	return ids
+}
+
+// heldBack maps the actions of the running transition that wait for a lost node, themselves or
+// through an earlier start or promotion, to that node. waitsFor tells it of one action.
+func (m *Machine) heldBack(waitsFor func(*pengine.GraphAction) string) map[int]string {
+	g := m.dc.engine.Graph()
+	blocked := map[string][]int{}
+	for _, a := range g.Actions {
+		if a.Kind == pengine.RscOp && takesOver(a) {
+			if node := waitsFor(a); node != "" {
+				blocked[node] = append(blocked[node], a.ID)
+			}
+		}
+	}
+	nodes, next := map[int]string{}, successors(g)
+	for _, node := range m.view.Lost {
+		for id := range reachable(next, blocked[node]) {
+			nodes[id] = node
+		}
+	}
+	return nodes
 }
 
 // impliedStop returns the primitive for whose stop or demotion on a fenced node an action stands, or "".

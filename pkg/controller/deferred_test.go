@@ -112,3 +112,39 @@ func TestPrimaryStaysUntilThePromotionMayBegin(t *testing.T) {
 	w.awaitOwners("db promoted", "n2")
 	w.awaitOwners("db", "n2")
 }
+
+func TestServiceWaitsWithTheStartThatItIsOrderedAfter(t *testing.T) {
+	w := withoutN1(t, false)
+	w.beforeEdit = func() {
+		w.publish(exclusion.Terms{Holds: map[string]time.Duration{"ip": time.Minute}, ByStop: map[string]bool{"ip": true}})
+	}
+	w.configure(append(banDB, `</constraints>`, `<rsc_order id="after" first="ip" then="g" kind="Optional"/></constraints>`)...)
+	w.expired["n1"] = true
+	w.pass(30 * time.Second)
+	w.want("ip", "")
+	w.want("app", "n3")
+	w.awaitOwners("app", "n2")
+}
+
+func TestOnlyANeededStopOfACloneEndsItsDependantEarly(t *testing.T) {
+	for name, c := range map[string]struct{ where, owner string }{
+		"on one node": {`node="n3" score="-INFINITY"/>`, "n3"},
+		"everywhere":  {`><rule id="all" score="-INFINITY"><expression id="all-e" attribute="#uname" operation="defined"/></rule></rsc_location>`, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withoutN1(t, false)
+			w.shared, w.expired["n1"] = map[string]bool{"base": true}, true
+			w.configure(`</resources>`, `<clone id="bases"><meta_attributes id="b-m"><nvpair id="b-i" name="interleave" value="true"/></meta_attributes>
+<primitive id="base" class="ocf" provider="test" type="base"/></clone></resources>`,
+				`</constraints>`, `<rsc_order id="after" first="bases" then="g" kind="Optional"/></constraints>`)
+			w.awaitOwners("base", "n2 n3")
+			w.pass(time.Second)
+			delete(w.expired, "n1")
+			w.configure(append(banDB, `</constraints>`, `<rsc_location id="off" rsc="bases" `+c.where+`</constraints>`)...)
+			w.pass(20 * time.Second)
+			w.want("app", c.owner)
+			w.expired["n1"] = true
+			w.awaitOwners("app", "n2")
+		})
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -99,10 +100,11 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		}
 		return ""
 	}
+	heldBack := sync.OnceValue(func() map[int]string { return m.heldBack(lost) })
 	return func(a *pengine.GraphAction) string {
 		if interrupts(a) && !m.incomingAt(a) {
 			if start := m.dc.deferred[a.ID]; start != nil {
-				return lost(start)
+				return heldBack()[start.ID]
 			}
 			return ""
 		}

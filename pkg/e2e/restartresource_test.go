@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -77,4 +78,24 @@ esac
 	c.expectExit(stuck, 1, "touch /run/stuck; quorate node standby "+stuck, "copy has not stopped on "+stuck)
 	c.expectExit(stuck, 1, "quorate node standby "+stuck, "copy has not stopped on "+stuck)
 	c.ok(stuck, "sh", "-ec", "rm /run/stuck; quorate resource retry copy")
+}
+
+// Half of a pair starts nothing before its peer is fenced, so it must not stop what it runs either.
+func TestResourceRestartWaitsForFencing(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, "litsha21", "litsha22")
+	for _, n := range []string{"litsha21", "litsha22"} {
+		c.write(n, "/etc/ha.d/ha.cf", strings.Replace(hacf, "node litsha23\n", "", 1), 0o600)
+	}
+	c.form()
+	c.ok("litsha22", "cibadmin", "-M", "-c", "-o", "crm_config", "-X", withFencing)
+	c.ok("litsha22", "cibadmin", "-C", "-o", "resources", "-X", guarded)
+	owner := c.ownedByOther(floating, "")
+	dead := c.other(owner)
+	c.kill(dead)
+	c.says(owner, []string{"crm_mon", "-1"}, "fencing of "+dead+" (reboot) waits: ")
+	c.expectExit(owner, 124, "crm_resource --restart -r vip --timeout 1s", "vip is not restarted: "+dead+" has not been fenced")
+	c.says(owner, []string{"ip", "-o", "address", "show", "to", floating.String()}, floating.String())
+	c.ok(owner, "stonith_admin", "--confirm", dead)
+	c.ok(owner, "crm_resource", "--restart", "-r", "vip")
 }

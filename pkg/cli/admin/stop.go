@@ -240,6 +240,12 @@ func (s stopper) await(ctx context.Context, self string, nodes []string) (joined
 		if err != nil {
 			continue // the daemon is closing
 		}
+		for _, n := range report.Nodes {
+			if line := fmt.Sprintf("  %s is unclean: this stop, and starts on other nodes, may wait for it; see quorate status", n.Name); n.State == health.Unclean && !printed[line] {
+				printed[line] = true
+				fmt.Fprintln(s.env.Stdout, line)
+			}
+		}
 		for _, r := range report.Resources {
 			line := fmt.Sprintf("  waiting for %s to stop", r.ID)
 			if r.State == health.Blocked || r.State == health.Failed {

@@ -29,6 +29,9 @@ func (c *call) restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := c.awaitFencing(ctx, time.Now().Add(limit)); err != nil {
+		return err
+	}
 	switch {
 	case !c.runs(c.status):
 		where := "anywhere"
@@ -59,6 +62,31 @@ func (c *call) restart(ctx context.Context) error {
 		return err
 	}
 	return c.awaitStart(ctx, until, affected)
+}
+
+// awaitFencing waits while a node is to be fenced, because the resource could be stopped then but not started.
+func (c *call) awaitFencing(ctx context.Context, until time.Time) error {
+	if !c.live || c.partial || c.force || !c.runs(c.status) {
+		return nil
+	}
+	target := ""
+	over, err := c.await(ctx, until, func() (bool, error) {
+		plan, err := schedule(c.root, pengine.Options{LocalOnly: true})
+		if err != nil {
+			return false, err
+		}
+		i := slices.IndexFunc(plan.Graph.Actions, func(a *pengine.GraphAction) bool { return a.Kind == pengine.CRMEvent && a.Operation == "stonith" })
+		if i >= 0 && target != plan.Graph.Actions[i].Node {
+			target = plan.Graph.Actions[i].Node
+			c.t.Infof("Waiting for the fencing of %s, before which %s may not start again; --force stops it now\n", target, c.id)
+			c.t.Flush()
+		}
+		return i < 0, nil
+	})
+	if err == nil && !over {
+		return tool.Failed(cli.ExitTimeout, "%s is not restarted: %s has not been fenced; see quorate status", c.id, target)
+	}
+	return err
 }
 
 // part is a primitive or a clone that a restart touches, and how many of its primitives
