@@ -89,6 +89,7 @@ func TestResourceRestartWaitsForFencing(t *testing.T) {
 	}
 	c.form()
 	c.ok("litsha22", "cibadmin", "-M", "-c", "-o", "crm_config", "-X", withFencing)
+	c.ok("litsha22", "cibadmin", "-C", "-o", "resources", "-X", fenceDevice)
 	c.ok("litsha22", "cibadmin", "-C", "-o", "resources", "-X", guarded)
 	owner := c.ownedByOther(floating, "")
 	dead := c.other(owner)
