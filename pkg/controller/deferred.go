@@ -33,14 +33,39 @@ func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
 		if !isFencing(fence) {
 			continue
 		}
-		later := descendants(g, fence.ID)
-		for _, a := range g.Actions {
-			if start := deferred[a.ID]; start != nil && later[start.ID] && !later[a.ID] {
-				a.Inputs = append(slices.Clone(a.Inputs), fence.ID)
-			}
+		for _, a := range m.waitingWith(g, deferred, []int{fence.ID}) {
+			a.Inputs = append(slices.Clone(a.Inputs), fence.ID)
 		}
 	}
 	return deferred
+}
+
+// waitingWith returns the deferred stops whose start waits for some actions. It leaves out those
+// that would hold up the start of another service, which is down and does not wait for these actions.
+func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphAction, awaited []int) []*pengine.GraphAction {
+	if len(awaited) == 0 || len(deferred) == 0 {
+		return nil
+	}
+	next := successors(g)
+	waits := reachable(next, awaited)
+	var stops, recoveries []int
+	for stop, start := range deferred {
+		if start != nil && waits[start.ID] && !waits[stop] {
+			stops = append(stops, stop)
+		}
+	}
+	held, stillRuns := reachable(next, stops), map[*pengine.GraphAction]bool{}
+	for stop, start := range deferred {
+		stillRuns[start] = held[stop]
+	}
+	for _, a := range g.Actions {
+		if held[a.ID] && !waits[a.ID] && !stillRuns[a] && a.Kind == pengine.RscOp && a.Primitive != nil && Gated(a.Operation) &&
+			(a.Operation == "promote" || !m.rules.Resources[configuredName(a.Primitive.ID)].Shared) {
+			recoveries = append(recoveries, a.ID)
+		}
+	}
+	inTheWay := ancestors(g, recoveries)
+	return slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool { return inTheWay[a.ID] || !slices.Contains(stops, a.ID) })
 }
 
 // service is what a stop or demotion interrupts: one instance, or the promoted role of a clone.
@@ -126,8 +151,8 @@ func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction)
 	return ids
 }
 
-// heldBack maps the actions of the running transition that wait for a lost node, themselves or
-// through an earlier start or promotion, to that node. waitsFor tells it of one action.
+// heldBack maps the deferred stops of the running transition to the lost node for whose deadline they
+// wait. waitsFor names the node for which a start or promotion itself waits.
 func (m *Machine) heldBack(waitsFor func(*pengine.GraphAction) string) map[int]string {
 	g := m.dc.engine.Graph()
 	blocked := map[string][]int{}
@@ -138,10 +163,10 @@ func (m *Machine) heldBack(waitsFor func(*pengine.GraphAction) string) map[int]s
 			}
 		}
 	}
-	nodes, next := map[int]string{}, successors(g)
+	nodes := map[int]string{}
 	for _, node := range m.view.Lost {
-		for id := range reachable(next, blocked[node]) {
-			nodes[id] = node
+		for _, a := range m.waitingWith(g, m.dc.deferred, blocked[node]) {
+			nodes[a.ID] = node
 		}
 	}
 	return nodes

@@ -148,3 +148,27 @@ func TestOnlyANeededStopOfACloneEndsItsDependantEarly(t *testing.T) {
 		})
 	}
 }
+
+// The address needs the room that the group has on n3.
+func TestDeferredStopHoldsUpNoOtherStart(t *testing.T) {
+	size := func(id string) string {
+		return `<utilization id="` + id + `-u"><nvpair id="` + id + `-cpu" name="cpu" value="1"/></utilization>`
+	}
+	for evidence, device := range map[string]bool{"deadline": false, "fencing": true} {
+		t.Run(evidence, func(t *testing.T) {
+			w := withoutN1(t, device)
+			if !device {
+				w.beforeEdit = func() {
+					w.publish(exclusion.Terms{Holds: map[string]time.Duration{"ip": exclusion.Unbounded}, ByStop: map[string]bool{"ip": true}})
+				}
+			}
+			w.configure(append(banDB, `<nvpair id="o-s"`, `<nvpair id="o-u" name="placement-strategy" value="utilization"/><nvpair id="o-s"`,
+				`</resources>`, `<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr"><instance_attributes id="v-p"><nvpair id="v-ip" name="ip" value="10.0.0.2"/></instance_attributes>`+size("vip")+`</primitive></resources>`,
+				`<instance_attributes id="db-p">`, size("db")+`<instance_attributes id="db-p">`,
+				`uname="n2"/>`, `uname="n2">`+size("n2")+`</node>`, `uname="n3"/>`, `uname="n3">`+size("n3")+`</node>`,
+				`</constraints>`, `<rsc_location id="v" rsc="vip" node="n3" score="INFINITY"/><rsc_order id="after" first="ip" then="g" kind="Optional"/></constraints>`)...)
+			w.expired["n1"] = true
+			w.awaitOwners("vip", "n3")
+		})
+	}
+}

@@ -103,10 +103,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 	heldBack := sync.OnceValue(func() map[int]string { return m.heldBack(lost) })
 	return func(a *pengine.GraphAction) string {
 		if interrupts(a) && !m.incomingAt(a) {
-			if start := m.dc.deferred[a.ID]; start != nil {
-				return heldBack()[start.ID]
-			}
-			return ""
+			return heldBack()[a.ID]
 		}
 		switch node := lost(a); {
 		case node != "":
