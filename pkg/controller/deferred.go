@@ -18,6 +18,7 @@ func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
 		return nil
 	}
 	deferred := m.resumptions(g)
+	addPreparations(g, deferred)
 	urgent := ancestors(g, m.urgent(g, deferred))
 	for _, a := range g.Actions {
 		if deferred[a.ID] == nil || !urgent[a.ID] {
@@ -56,7 +57,7 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 	}
 	held, stillRuns := reachable(next, stops), map[*pengine.GraphAction]bool{}
 	for stop, start := range deferred {
-		stillRuns[start] = held[stop]
+		stillRuns[start] = stillRuns[start] || held[stop]
 	}
 	for _, a := range g.Actions {
 		if held[a.ID] && !waits[a.ID] && !stillRuns[a] && a.Kind == pengine.RscOp && a.Primitive != nil && Gated(a.Operation) &&
@@ -65,7 +66,12 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 		}
 	}
 	inTheWay := ancestors(g, recoveries)
-	return slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool { return inTheWay[a.ID] || !slices.Contains(stops, a.ID) })
+	held = reachable(next, slices.DeleteFunc(stops, func(id int) bool { return inTheWay[id] }))
+	return slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool {
+		// A preparation also waits if its start only follows the stop of a dependant that waits.
+		start := deferred[a.ID]
+		return start == nil || inTheWay[a.ID] || waits[a.ID] || !waits[start.ID] && (interrupts(a) || !held[start.ID])
+	})
 }
 
 // service is what a stop or demotion interrupts: one instance, or the promoted role of a clone.
@@ -115,7 +121,41 @@ func (m *Machine) works(a *pengine.GraphAction) bool {
 	if n == nil || n.hist.rsc[id] == nil || a.Primitive.Class == "stonith" {
 		return false
 	}
-	return !n.hist.hasFailed(id) || number(n.hist.failure(id).Get("call-id")) < number(lastOp(n.hist.rsc[id]).Get("call-id"))
+	failure := n.hist.failure(id)
+	return failure == nil || failure.Get("interval") == "0" && !n.hist.hasFailed(id) ||
+		number(failure.Get("call-id")) < number(lastOp(n.hist.rsc[id]).Get("call-id"))
+}
+
+// addPreparations defers what comes before a change of role or a deferred stop: the end of the monitor for
+// the present role, and the notification, on which an agent may already stop serving.
+func addPreparations(g *pengine.Graph, deferred map[int]*pengine.GraphAction) {
+	type change struct{ primitive, operation string }
+	announced, newRole := map[change]*pengine.GraphAction{}, map[historyAt]*pengine.GraphAction{}
+	for _, a := range g.Actions {
+		start := deferred[a.ID]
+		if start != nil {
+			announced[change{configuredName(a.Primitive.ID), a.Operation}] = start
+		}
+		switch {
+		case start != nil && a.Operation == "demote":
+			newRole[historyAt{a.Node, a.Primitive.ID}] = start
+		case a.Kind == pengine.RscOp && a.Primitive != nil && a.Operation == "promote":
+			newRole[historyAt{a.Node, a.Primitive.ID}] = a
+		}
+	}
+	for _, a := range g.Actions {
+		var start *pengine.GraphAction
+		switch {
+		case a.Kind != pengine.RscOp || a.Primitive == nil:
+		case a.Operation == "cancel":
+			start = newRole[historyAt{a.Node, a.Primitive.ID}]
+		case a.Operation == "notify" && a.Param("CRM_meta_notify_type") == "pre":
+			start = announced[change{configuredName(a.Primitive.ID), a.Param("CRM_meta_notify_operation")}]
+		}
+		if start != nil {
+			deferred[a.ID] = start
+		}
+	}
 }
 
 // urgent returns the actions that no deferred stop may hold up: fencing and the stops that it implies,

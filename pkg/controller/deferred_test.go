@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
@@ -93,11 +94,13 @@ func TestNeededStopIsNotDeferred(t *testing.T) {
 	}
 }
 
-func TestPrimaryStaysUntilThePromotionMayBegin(t *testing.T) {
+// primaryWithoutN1 has db promoted on n3, with n2 as its successor, and n1 lost with its lease still running.
+func primaryWithoutN1(t *testing.T) *world {
 	w := newWorld(t, "n1", "n2", "n3")
 	w.shared = map[string]bool{"db": true}
 	w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
-	w.configure(`</resources>`, promotable)
+	w.configure(`</resources>`, promotable, `<nvpair id="dbs-p"`, `<nvpair id="dbs-n" name="notify" value="true"/><nvpair id="dbs-p"`,
+		`type="db"/>`, `type="db"><operations><op id="db-p" name="monitor" interval="5s" role="Promoted"/><op id="db-u" name="monitor" interval="6s" role="Unpromoted"/></operations></primitive>`)
 	w.view("n2", "n1", "n3")
 	w.awaitOwners("db", "n1 n2 n3")
 	w.nodes["n3"].m.Attribute(w.now, "master-db", ptr("10"))
@@ -105,12 +108,63 @@ func TestPrimaryStaysUntilThePromotionMayBegin(t *testing.T) {
 	w.nodes["n2"].m.Attribute(w.now, "master-db", ptr("5"))
 	w.pass(time.Second)
 	w.crash("n1", "n2", "n3")
-	w.configure(`</constraints>`, `<rsc_location id="ban" rsc="dbs" node="n3" score="-INFINITY"/></constraints>`)
+	w.pass(time.Second)
+	return w
+}
+
+var banPrimary = []string{`</constraints>`, `<rsc_location id="ban" rsc="dbs" node="n3" score="-INFINITY"/></constraints>`}
+
+// An agent may make its primary read-only when it is notified of the demotion.
+func TestPrimaryIsLeftAloneUntilThePromotionMayBegin(t *testing.T) {
+	w := primaryWithoutN1(t)
+	before := w.logLines("Initiating action")
+	w.configure(banPrimary...)
 	w.pass(20 * time.Second)
+	if w.logLines("Initiating action") > before {
+		t.Errorf("a monitor was cancelled or an instance notified\n%s", strings.Join(w.log, "\n"))
+	}
 	w.want("db promoted", "n3")
 	w.expired["n1"] = true
 	w.awaitOwners("db promoted", "n2")
 	w.awaitOwners("db", "n2")
+}
+
+// Only the start of the dependant waits for n1. The demotion waits for its stop.
+func TestPrimaryIsLeftAloneWhileItsDependantWaits(t *testing.T) {
+	w := primaryWithoutN1(t)
+	w.expired["n1"] = true
+	w.configure(`</resources>`, `<primitive id="app" class="ocf" provider="test" type="app"/></resources>`, `</constraints>`,
+		`<rsc_order id="needs" first="dbs" first-action="promote" then="app" then-action="start"/>
+<rsc_colocation id="with" rsc="app" with-rsc="dbs" with-rsc-role="Promoted" score="INFINITY"/></constraints>`)
+	w.awaitOwners("app", "n3")
+	w.beforeEdit = func() {
+		w.publish(exclusion.Terms{Holds: map[string]time.Duration{"st": 2 * time.Minute}, ByStop: map[string]bool{"st": true}})
+	}
+	w.configure(`</resources>`, `<primitive id="st" class="ocf" provider="test" type="st"/></resources>`,
+		`</constraints>`, `<rsc_order id="after" first="st" then="app" kind="Optional"/></constraints>`)
+	w.pass(time.Second)
+	before := w.logLines("Initiating action")
+	w.configure(banPrimary...)
+	w.pass(20 * time.Second)
+	if w.logLines("Initiating action") > before {
+		t.Errorf("a monitor was cancelled or an instance notified\n%s", strings.Join(w.log, "\n"))
+	}
+	w.awaitOwners("app", "n2")
+}
+
+func TestInstanceInTheWrongRoleIsNotWorking(t *testing.T) {
+	for node, monitor := range map[string]string{"n3": "db_monitor_5000", "n2": "db_monitor_6000"} {
+		t.Run(node, func(t *testing.T) {
+			w := primaryWithoutN1(t)
+			n, rc := w.nodes[node], lrm.OK
+			if node == "n2" {
+				rc = lrm.RunningPromoted
+			}
+			n.calls++
+			n.m.Result(w.now, &lrm.Result{Op: n.ops[monitor], CallID: n.calls, RC: rc, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+			w.await("it is demoted", func() bool { return w.ran(node, "db_demote_0") > 0 })
+		})
+	}
 }
 
 func TestServiceWaitsWithTheStartThatItIsOrderedAfter(t *testing.T) {

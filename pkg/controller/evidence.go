@@ -102,7 +102,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 	}
 	heldBack := sync.OnceValue(func() map[int]string { return m.heldBack(lost) })
 	return func(a *pengine.GraphAction) string {
-		if interrupts(a) && !m.incomingAt(a) {
+		if _, deferred := m.dc.deferred[a.ID]; (deferred || interrupts(a)) && !m.incomingAt(a) {
 			return heldBack()[a.ID]
 		}
 		switch node := lost(a); {
