@@ -69,3 +69,22 @@ func TestResourceOfANodeThatLeftIsListedAsActive(t *testing.T) {
 		t.Errorf("active resources:\n%s", &b)
 	}
 }
+
+func TestGuestThatMayHaveArrivedIsNotListedAsStopped(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes><resources>
+<primitive id="vm" class="ocf" provider="test" type="x"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive>
+</resources><constraints/></configuration><status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
+<transient_attributes id="1"><instance_attributes id="s"><nvpair id="i" name="`+IncomingPrefix+`vm" value="ocf:test:x"/></instance_attributes></transient_attributes>
+</node_state></status></cib>`), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := Schedule(root, time.Unix(1_000_000, 0), Options{StatusOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b strings.Builder
+	if res.ResourceList(&b, ListOptions{}); !strings.Contains(b.String(), "Unknown (may run on n1)") {
+		t.Errorf("active resources:\n%s", &b)
+	}
+}

@@ -14,7 +14,7 @@ import (
 // deferStops orders such actions after the fencing that their start waits for. It returns them by
 // their IDs, each with that start, or with nil if only the end of leases is worth waiting for.
 func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
-	if len(m.view.Lost) == 0 && !slices.ContainsFunc(g.Actions, isFencing) {
+	if len(m.view.Lost) == 0 && !slices.ContainsFunc(g.Actions, takesDown) {
 		return nil
 	}
 	deferred := m.resumptions(g)
@@ -31,7 +31,7 @@ func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
 		}
 	}
 	for _, fence := range g.Actions {
-		if !isFencing(fence) {
+		if !takesDown(fence) {
 			continue
 		}
 		for _, a := range m.waitingWith(g, deferred, []int{fence.ID}) {
@@ -72,6 +72,11 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 		start := deferred[a.ID]
 		return start == nil || inTheWay[a.ID] || waits[a.ID] || !waits[start.ID] && (interrupts(a) || !held[start.ID])
 	})
+}
+
+// takesDown tells fencing from unfencing.
+func takesDown(a *pengine.GraphAction) bool {
+	return isFencing(a) && a.Param("CRM_meta_stonith_action") != "on"
 }
 
 // service is what a stop or demotion interrupts: one instance, or the promoted role of a clone.
@@ -162,15 +167,18 @@ func addPreparations(g *pengine.Graph, deferred map[int]*pengine.GraphAction) {
 // shutdowns, all work on a node that leaves or is to be fenced, and stops that end a service.
 func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction) (ids []int) {
 	fenced, stopped, started := map[string]bool{}, map[historyAt]bool{}, map[string]bool{}
+	migrates := map[historyAt]bool{} // the stop that follows only cleans up the source
 	for _, a := range g.Actions {
 		switch {
-		case isFencing(a):
+		case takesDown(a):
 			fenced[a.Node] = true
 		case a.Kind != pengine.RscOp || a.Primitive == nil:
 		case a.Operation == "stop":
 			stopped[historyAt{a.Node, a.Primitive.ID}] = true
 		case a.Operation == "start":
 			started[a.Primitive.ID] = true
+		case a.Operation == "migrate_to":
+			migrates[historyAt{a.Node, a.Primitive.ID}] = true
 		}
 	}
 	// A shared clone that goes on elsewhere is neither disabled nor without its ticket, and may run anywhere.
@@ -183,8 +191,8 @@ func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction)
 			}))
 	}
 	for _, a := range g.Actions {
-		if a.Kind == pengine.CRMEvent || m.impliedStop(a) != "" || fenced[a.Node] || m.fences.Leaving[a.Node] ||
-			interrupts(a) && resumed[a.ID] == nil && !harmless(a) {
+		if a.Kind == pengine.CRMEvent && !isFencing(a) || m.impliedStop(a) != "" || fenced[a.Node] || m.fences.Leaving[a.Node] ||
+			interrupts(a) && resumed[a.ID] == nil && !harmless(a) && !migrates[historyAt{a.Node, a.Primitive.ID}] {
 			ids = append(ids, a.ID)
 		}
 	}

@@ -226,3 +226,41 @@ func TestDeferredStopHoldsUpNoOtherStart(t *testing.T) {
 		})
 	}
 }
+
+// Its start waits for the migration, which no start follows on the source.
+func TestDependantRunsUntilTheMigrationMayBegin(t *testing.T) {
+	for evidence, device := range map[string]bool{"lease": false, "fencing": true} {
+		t.Run(evidence, func(t *testing.T) {
+			w := withoutN1(t, device)
+			w.configure(append(banDB, `<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`)...)
+			w.pass(20 * time.Second)
+			w.want("app", "n3")
+			w.expired["n1"], w.power = true, w.powerOff
+			w.awaitOwners("app", "n2")
+			if w.ran("n2", "db_migrate_from_0") != 1 {
+				t.Error("db has not migrated")
+			}
+		})
+	}
+}
+
+func TestRestartForUnfencingWaitsForALostNode(t *testing.T) {
+	w := withoutN1(t, true)
+	w.power = func(by string, o *fencing.Order) error {
+		if o.Target == "n1" {
+			return errBroken
+		}
+		return nil
+	}
+	w.configure(`<instance_attributes id="fence-p">`, `<meta_attributes id="fence-m"><nvpair id="fence-u" name="provides" value="unfencing"/></meta_attributes><instance_attributes id="fence-p">`)
+	w.pass(10 * time.Second)
+	w.with("ipaddr", "10.9.8.7")
+	w.pass(20 * time.Second)
+	if w.ran("n3", "app_stop_0") > 0 {
+		t.Fatalf("the group was stopped before its start could begin\n%s", strings.Join(w.log, "\n"))
+	}
+	if err := w.confirm("n2", "n1"); err != nil {
+		t.Fatal(err)
+	}
+	w.await("the group restarts", func() bool { return w.ran("n3", "app_stop_0") > 0 && w.owners("app") == "n3" })
+}

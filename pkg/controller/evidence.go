@@ -87,7 +87,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		for i, t := range unproven {
 			node := m.view.Lost[i]
 			switch {
-			case !t.Binding():
+			case !t.Binding(), m.endsBegunMigration(a):
 			case isFencing(a):
 				if a.Node == node && t.Longest() > 0 {
 					return node

@@ -11,14 +11,13 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // A live migration makes a resource active on its target before any operation runs there. So the
 // DC announces it first, and the target holds the resource from then on. If the migration does
 // not end in the usual way, the resource is stopped there before it starts anywhere else.
 
-const incomingPrefix = exclusion.IncomingPrefix
+const incomingPrefix = pengine.IncomingPrefix
 
 // Expects takes the resources that a migration may still bring to this node.
 func (m *Machine) Expects(now time.Time, ops []lrm.Op) {
@@ -112,6 +111,35 @@ func exemptFromAbort(g *pengine.Graph) {
 				if id, ok := first[a.Primitive.ID]; ok && slices.Contains(a.Inputs, id) {
 					a.Priority = pengine.Infinity
 				}
+			}
+		}
+	}
+}
+
+// endsBegunMigration reports whether an action is the migrate_from of a guest that a member is sending or has sent.
+func (m *Machine) endsBegunMigration(a *pengine.GraphAction) bool {
+	return a.Operation == "migrate_from" && a.Primitive != nil && m.begunMigration(a.Primitive.ID, a.Node) != ""
+}
+
+// goOnMigrating frees the rest of each begun migration from the fencing of other nodes than its source and
+// target. Its migrate_to had all the evidence that was needed, and the guest is not monitored until the end.
+func (m *Machine) goOnMigrating(g *pengine.Graph) {
+	for _, from := range g.Actions {
+		if !m.endsBegunMigration(from) {
+			continue
+		}
+		var fencings []int
+		own := map[int]bool{}
+		for _, a := range g.Actions {
+			if takesDown(a) && a.Node != from.Node && a.Node != from.Param("CRM_meta_migrate_source") {
+				fencings = append(fencings, a.ID)
+			}
+			own[a.ID] = a.Primitive != nil && a.Primitive.ID == from.Primitive.ID || a.Kind == pengine.PseudoEvent && a.Key == lrm.OpKey(from.Primitive.ID, "start", 0)
+		}
+		waits := reachable(successors(g), fencings)
+		for _, a := range g.Actions {
+			if own[a.ID] && (a.Kind == pengine.PseudoEvent || strings.HasPrefix(a.Operation, "migrate_")) {
+				a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(input int) bool { return waits[input] && !own[input] })
 			}
 		}
 	}

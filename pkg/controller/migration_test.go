@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -50,5 +51,26 @@ func TestStoppingGuestIsNotMigrated(t *testing.T) {
 	w.awaitOwners("ip", "n3")
 	if migrated, stopped := w.ran("n1", "ip_migrate_to_0"), w.ran("n1", "ip_stop_0"); migrated != 0 || stopped != 1 {
 		t.Errorf("migrate_to ran %d times, and stop %d times", migrated, stopped)
+	}
+}
+
+func TestBegunMigrationWaitsForNoUnrelatedFencing(t *testing.T) {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+	w.beforeEdit = func() { w.publish(exclusion.Terms{Mode: exclusion.ByDevice}) }
+	w.configure(`</resources>`, `<group id="g"><primitive id="vm" class="ocf" provider="test" type="vm">
+<meta_attributes id="vm-m"><nvpair id="vm-a" name="allow-migrate" value="true"/></meta_attributes>
+<operations><op id="vm-mon" name="monitor" interval="5s"/></operations></primitive></group></resources>`,
+		`</constraints>`, `<rsc_location id="vm-l" rsc="g" node="n3" score="100"/></constraints>`)
+	w.awaitOwners("vm", "n3")
+	w.nodes["n3"].slow["vm_migrate_to_0"] = 10 * time.Second
+	w.configure(`rsc="g" node="n3"`, `rsc="g" node="n2"`)
+	w.await("the migration begins", func() bool { return w.ran("n3", "vm_migrate_to_0") == 1 })
+	w.pass(2 * time.Second)
+	w.power = func(string, *fencing.Order) error { return errBroken }
+	w.crash("n1", "n2", "n3")
+	w.expired["n1"] = true
+	w.await("the guest is monitored on its target", func() bool { return w.ran("n2", "vm_monitor_5000") > 0 })
+	if w.want("vm", "n2"); w.ran("n2", "vm_start_0") > 0 {
+		t.Error("the guest was restarted")
 	}
 }

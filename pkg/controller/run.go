@@ -209,6 +209,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	d.devices = answer.Devices
 	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
+	m.goOnMigrating(g)
 	if m.rules != nil {
 		m.keepTimeouts(g)
 		m.noteUnstopped(g)

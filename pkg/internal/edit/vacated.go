@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // Vacates reports whether all resources are to leave a node.
@@ -33,7 +32,7 @@ func (c *Change) Incoming(res *pengine.Result) (ops []Operation) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(n.Attrs())) {
-		if id, ok := strings.CutPrefix(name, exclusion.IncomingPrefix); ok {
+		if id, ok := strings.CutPrefix(name, pengine.IncomingPrefix); ok {
 			ops = append(ops, Operation{"migrate_from", configuredID(id), n.Name()})
 		}
 	}

@@ -135,7 +135,3 @@ func Base(resource string) string {
 	}
 	return resource
 }
-
-// IncomingPrefix and a resource name the transient attribute that the target of a live migration
-// has until that ends. Its value is the agent.
-const IncomingPrefix = "#incoming-"
