@@ -476,7 +476,7 @@ func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 		n.attrs[name] = *value
 	}
 	m.touched(n)
-	if !strings.HasPrefix(name, reportPrefix) && !strings.HasPrefix(name, incomingPrefix) && m.usesAttribute(name) {
+	if !strings.HasPrefix(name, reportPrefix) && !aboutMigration(name) && m.usesAttribute(name) {
 		m.want("attribute " + name + " of " + n.uname + " changed")
 	}
 }

@@ -36,6 +36,7 @@ type duty struct {
 type shot struct {
 	storage bool
 	life    uint64
+	view    uint64 // in which the success was reported
 	at      time.Time
 	lost    bool
 }
@@ -141,7 +142,7 @@ func (m *Machine) Struck(now time.Time, o *fencing.Order, err error) {
 		m.warn("stonith-ng", "%s failed: %v", o.Name(), err)
 	} else if o.Final {
 		m.info("stonith-ng", "%s is done", o.Name())
-		m.shot[o.Target] = shot{life: d.life, at: now, lost: m.view.Quorum && !m.view.Has(o.Target), storage: o.Unfences}
+		m.shot[o.Target] = shot{life: d.life, view: m.view.Instance.Number, at: now, lost: m.view.Quorum && !m.view.Has(o.Target), storage: o.Unfences}
 		if o.Target == m.view.DC { // it cannot tell the others
 			m.fences.Add(m.withLastFailure(fencing.Event{Target: o.Target, Action: o.Action, Status: fencing.Success, Delegate: m.cfg.Self, Client: o.Client, Origin: o.Origin, Completed: now.Unix()}))
 		}

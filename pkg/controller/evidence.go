@@ -87,7 +87,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		for i, t := range unproven {
 			node := m.view.Lost[i]
 			switch {
-			case !t.Binding(), m.endsBegunMigration(a):
+			case !t.Binding(), m.endsBegunMigration(a), m.stopsGuestOfOther(a, node):
 			case isFencing(a):
 				if a.Node == node && t.Longest() > 0 {
 					return node
@@ -244,7 +244,8 @@ func (m *Machine) doubt(v ccm.View) {
 		if m.fences.Down[node] <= t.View {
 			delete(m.fences.Down, node)
 		}
-		if t.Incarnation > m.shot[node].life {
+		// A node that has published terms in a later view has outlived what a device reported.
+		if s := m.shot[node]; t.Incarnation > s.life || s.view > 0 && t.View > s.view {
 			delete(m.shot, node)
 		}
 	}

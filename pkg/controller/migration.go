@@ -19,11 +19,21 @@ import (
 
 const incomingPrefix = pengine.IncomingPrefix
 
+// sourcePrefix and a resource name the transient attribute in which the target names the source.
+const sourcePrefix = "#from-"
+
+func aboutMigration(attribute string) bool {
+	return strings.HasPrefix(attribute, incomingPrefix) || strings.HasPrefix(attribute, sourcePrefix)
+}
+
 // Expects takes the resources that a migration may still bring to this node.
 func (m *Machine) Expects(now time.Time, ops []lrm.Op) {
 	want := map[string]string{}
 	for _, op := range ops {
 		want[incomingPrefix+op.Resource] = op.Class + ":" + op.Provider + ":" + op.Type
+		if source := op.Params["CRM_meta_migrate_source"]; source != "" {
+			want[sourcePrefix+op.Resource] = source
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		if m.attrs[name] != want[name] {
@@ -31,7 +41,7 @@ func (m *Machine) Expects(now time.Time, ops []lrm.Op) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.attrs)) {
-		if strings.HasPrefix(name, incomingPrefix) && want[name] == "" {
+		if aboutMigration(name) && want[name] == "" {
 			m.Attribute(now, name, nil)
 		}
 	}
@@ -65,6 +75,15 @@ func (m *Machine) incomingAt(a *pengine.GraphAction) bool {
 	n := m.dc.byName(a.Node)
 	return n != nil && a.Kind == pengine.RscOp && a.Primitive != nil && n.attrs[incomingPrefix+a.Primitive.ID] != "" &&
 		(a.Operation == "stop" || a.Operation == "start" || a.Operation == "migrate_from")
+}
+
+// stopsGuestOfOther reports whether an action is a stop on the target of a migration that is known not to come from a node.
+func (m *Machine) stopsGuestOfOther(a *pengine.GraphAction, node string) bool {
+	if a.Operation != "stop" || !m.incomingAt(a) {
+		return false
+	}
+	source := m.dc.byName(a.Node).attrs[sourcePrefix+a.Primitive.ID]
+	return source != "" && source != node
 }
 
 // migratingFrom returns the member on which the migration of a resource is under way, or "".

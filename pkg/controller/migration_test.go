@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
@@ -72,5 +73,20 @@ func TestBegunMigrationWaitsForNoUnrelatedFencing(t *testing.T) {
 	w.await("the guest is monitored on its target", func() bool { return w.ran("n2", "vm_monitor_5000") > 0 })
 	if w.want("vm", "n2"); w.ran("n2", "vm_start_0") > 0 {
 		t.Error("the guest was restarted")
+	}
+}
+
+// A lost source may still be sending the guest, and a target of an older version does not name its source.
+func TestStopOnTheTargetWaitsOnlyForItsSource(t *testing.T) {
+	for source, waits := range map[string]bool{"n3": false, "n1": true, "": true} {
+		w := withoutN1(t, true)
+		w.configure(disableDB...)
+		w.awaitOwners("db", "")
+		w.nodes["n2"].m.Expects(w.now, []lrm.Op{{Resource: "db", Class: "ocf", Provider: "test", Type: "db", Params: map[string]string{"CRM_meta_migrate_source": source}}})
+		w.configure(changeDB...)
+		w.pass(20 * time.Second)
+		if stopped := w.ran("n2", "db_stop_0") > 0; stopped == waits {
+			t.Errorf("source %q: stopped on the target: %t", source, stopped)
+		}
 	}
 }

@@ -340,7 +340,7 @@ func (m *Machine) fenced(s *strike, storage bool) {
 		m.endStrike(s)
 	case m.view.Has(s.target):
 		s.done = m.now
-		m.shot[s.target] = shot{life: s.life, at: m.now, storage: storage}
+		m.shot[s.target] = shot{life: s.life, view: m.view.Instance.Number, at: m.now, storage: storage}
 		m.record(s, fencing.Success, "")
 		m.do(Fenced{m.fences.Events[0]})
 		m.reconsider(s.target)
