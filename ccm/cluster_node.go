@@ -226,6 +226,11 @@ func ViewOf(v agree.View) View {
 // Beats tells how well this node beats.
 func (n *Node) Beats() BeatStats { return n.beater.stats() }
 
+// Hears reports whether a node is this one, or has not missed its last two heartbeats.
+func (n *Node) Hears(name string) bool {
+	return n.holds(func() bool { return n.m.Hears(name) })
+}
+
 // QuorumWithout reports whether the installed view keeps its quorum if these members leave.
 func (n *Node) QuorumWithout(names []string) bool {
 	return n.holds(func() bool { return n.m.QuorumWithout(names) })

@@ -6,14 +6,19 @@ import "slices"
 // neither on a voter that has missed two heartbeats, nor on an arbiter that only they can reach.
 func (m *Machine) QuorumWithout(names []string) bool {
 	stays := func(name string) bool {
-		p := m.peers[name]
-		return hasMember(m.instM, name) && !slices.Contains(names, name) && (name == m.cfg.Self || p != nil && p.alive && m.now-p.heard <= m.t.k*5/2)
+		return hasMember(m.instM, name) && !slices.Contains(names, name) && m.Hears(name)
 	}
 	return m.has(func(name string) bool {
 		return stays(name) && (!m.isArbiter(name) || slices.ContainsFunc(m.instM, func(o Member) bool {
 			return !m.isArbiter(o.Name) && stays(o.Name) && m.saysItHears(name, o.Name) && m.saysItHears(o.Name, name)
 		}))
 	})
+}
+
+// Hears reports whether a node is this one, or has not missed its last two heartbeats.
+func (m *Machine) Hears(name string) bool {
+	p := m.peers[name]
+	return name == m.cfg.Self || p != nil && p.alive && m.now-p.heard <= m.t.k*5/2
 }
 
 // saysItHears reports whether this node or a peer has last reported that it hears another.

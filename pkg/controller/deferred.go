@@ -74,6 +74,33 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 	})
 }
 
+// CheckTargets notes which nodes have gone silent that a waiting move leads to. Such a node may have
+// crashed during the wait, and the next view tells.
+func (m *Machine) CheckTargets(hears func(node string) bool) {
+	if m.dc == nil {
+		return
+	}
+	g := &m.dc.gate
+	g.unheard = map[string]bool{}
+	for _, a := range g.asking {
+		node := m.movesTo(a)
+		if _, asked := g.unheard[node]; !asked && m.view.Has(node) {
+			g.unheard[node] = !hears(node)
+		}
+	}
+}
+
+// movesTo returns the node for whose sake an action ends a working service, or "".
+func (m *Machine) movesTo(a *pengine.GraphAction) string {
+	if start := m.dc.deferred[a.ID]; start != nil {
+		return start.Node
+	}
+	if a.Operation == "migrate_to" {
+		return a.Param("CRM_meta_migrate_target")
+	}
+	return ""
+}
+
 // takesDown tells fencing from unfencing.
 func takesDown(a *pengine.GraphAction) bool {
 	return isFencing(a) && a.Param("CRM_meta_stonith_action") != "on"

@@ -264,3 +264,14 @@ func TestRestartForUnfencingWaitsForALostNode(t *testing.T) {
 	}
 	w.await("the group restarts", func() bool { return w.ran("n3", "app_stop_0") > 0 && w.owners("app") == "n3" })
 }
+
+func TestWaitingMoveDoesNotBeginTowardsASilentNode(t *testing.T) {
+	w := withoutN1(t, false)
+	w.configure(banDB...)
+	w.pass(time.Second)
+	w.expired["n1"], w.unheard = true, "n2"
+	w.pass(5 * time.Second)
+	w.want("app", "n3")
+	w.unheard = ""
+	w.awaitOwners("app", "n2")
+}

@@ -20,6 +20,8 @@ import (
 // world is a cluster of machines in virtual time: messages arrive in order,
 // operations take their time, the policy engine is the real one.
 type world struct {
+	unheard string // a member that misses its heartbeats
+
 	machines  map[string]uint32 // for the views
 	deviceLag time.Duration     // added to the time that a fence device takes
 	// beforeEdit runs before the nodes get a new configuration, which is when a daemon reads the rules.
@@ -241,6 +243,7 @@ func (w *world) effect(n *worldNode, e Effect) {
 			for x := range w.expired {
 				gone = append(gone, x)
 			}
+			n.m.CheckTargets(func(node string) bool { return node != w.unheard })
 			n.m.Certified(w.clock(n), e.Instance, gone)
 		})
 	case AddNode:

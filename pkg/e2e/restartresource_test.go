@@ -100,3 +100,21 @@ func TestResourceRestartWaitsForFencing(t *testing.T) {
 	c.ok(owner, "stonith_admin", "--confirm", dead)
 	c.ok(owner, "crm_resource", "--restart", "-r", "vip")
 }
+
+// Between two changes the resource would be without a preference, and set off for its usual node.
+func TestSecondMoveIsOneChange(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	a, b, last := directors[0], directors[1], directors[2]
+	c.ok(a, "quorate", "fence", "disable")
+	c.ok(a, "quorate", "resource", "add", "vip", "IPaddr", "ip="+floating.String(), "--prefer", a)
+	c.ok(a, "crm_resource", "--move", "-r", "vip", "-N", b, "--lifetime", "PT1H")
+	c.onlyOn(floating, b)
+	c.want(a, 0, "1\n", "sh", "-ec", `epoch() { cibadmin -Q | sed -n '1s/.* epoch="\([0-9]*\)".*/\1/p'; }
+before=$(epoch); crm_resource --move -r vip -N `+last+` >/dev/null; echo $(($(epoch) - before))`)
+	c.onlyOn(floating, last)
+	if constraints := c.ok(a, "cibadmin", "-Q", "-o", "constraints"); strings.Contains(constraints, "lifetime") {
+		t.Errorf("the first move has left its lifetime:\n%s", constraints)
+	}
+}

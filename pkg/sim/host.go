@@ -56,6 +56,7 @@ func (d *daemon) Lease() ccm.LeaseState {
 	return s
 }
 
+func (d *daemon) Hears(name string) bool { return d.m.Hears(name) }
 func (d *daemon) QuorumWithout(names []string) bool {
 	return d.m.QuorumWithout(names) || d.n.s.opts.Plant.Has(plantNoVoting)
 }

@@ -165,13 +165,7 @@ func (c *call) move(ctx context.Context) error {
 		return err
 	}
 	r := c.target()
-	// What moved or banned it before does not count any more.
-	if err := c.removeOf(ctx, r, c.node, true); err != nil {
-		return err
-	}
-	c.announce(end)
-	e := Preference(r, c.role(), c.node, end)
-	if err := c.constrain(ctx, e); err != nil {
+	if err := c.prefer(ctx, r, end); err != nil {
 		return err
 	}
 	if !c.force || on {
@@ -235,14 +229,22 @@ func (c *call) unfencing() error {
 	return nil
 }
 
-// removeOf removes the constraints of a resource that concern a node, silently.
-func (c *call) removeOf(ctx context.Context, r, node string, anyPreference bool) error {
-	for _, e := range c.removable(r, node, anyPreference) {
-		if err := c.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "constraints", XML: cib.New("rsc_location", "id", e.ID())}); err != nil {
+// prefer puts a preference in the place of what has moved or banned a resource before. In a running
+// cluster an earlier preference is replaced in one change, or the resource would set off for its usual node.
+func (c *call) prefer(ctx context.Context, r, end string) error {
+	e, replaces := Preference(r, c.role(), c.node, end), false
+	for _, old := range c.removable(r, c.node, true) {
+		if c.live && old.ID() == e.ID() {
+			replaces = true
+		} else if err := c.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "constraints", XML: cib.New("rsc_location", "id", old.ID())}); err != nil {
 			return err
 		}
 	}
-	return nil
+	c.announce(end)
+	if replaces {
+		return c.edit(ctx, cib.Op{Verb: cib.VerbReplace, Scope: "constraints", XML: e})
+	}
+	return c.constrain(ctx, e)
 }
 
 // removable returns those of [Temporary] that the options mean.

@@ -40,6 +40,7 @@ type Host interface {
 type Membership interface {
 	Lease() ccm.LeaseState
 	QuorumWithout(names []string) bool
+	Hears(name string) bool
 	MayRejoin(name string) bool
 	// Send and SendControl deliver to [Node.Message] of a member. A host may skip the
 	// encoding of the second by [Node.Control].

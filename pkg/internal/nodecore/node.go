@@ -304,6 +304,7 @@ func (n *Node) View(v ccm.View) {
 // Certified takes the answer to [Membership.Certify].
 func (n *Node) Certified(in ccm.Instance, expired []string) {
 	n.takeTerms()
+	n.Controller.CheckTargets(n.host.Hears)
 	n.Controller.Certified(n.host.Now(), in, expired)
 }
 
