@@ -14,7 +14,7 @@ import (
 // deferStops orders such actions after the fencing that their start waits for. It returns them by
 // their IDs, each with that start, or with nil if only the end of leases is worth waiting for.
 func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
-	if len(m.view.Lost) == 0 && !slices.ContainsFunc(g.Actions, takesDown) {
+	if len(m.view.Lost)+len(m.dc.unheard) == 0 && !slices.ContainsFunc(g.Actions, takesDown) {
 		return nil
 	}
 	deferred := m.resumptions(g)
@@ -72,33 +72,6 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 		start := deferred[a.ID]
 		return start == nil || inTheWay[a.ID] || waits[a.ID] || !waits[start.ID] && (interrupts(a) || !held[start.ID])
 	})
-}
-
-// CheckTargets notes which nodes have gone silent that a waiting move leads to. Such a node may have
-// crashed during the wait, and the next view tells.
-func (m *Machine) CheckTargets(hears func(node string) bool) {
-	if m.dc == nil {
-		return
-	}
-	g := &m.dc.gate
-	g.unheard = map[string]bool{}
-	for _, a := range g.asking {
-		node := m.movesTo(a)
-		if _, asked := g.unheard[node]; !asked && m.view.Has(node) {
-			g.unheard[node] = !hears(node)
-		}
-	}
-}
-
-// movesTo returns the node for whose sake an action ends a working service, or "".
-func (m *Machine) movesTo(a *pengine.GraphAction) string {
-	if start := m.dc.deferred[a.ID]; start != nil {
-		return start.Node
-	}
-	if a.Operation == "migrate_to" {
-		return a.Param("CRM_meta_migrate_target")
-	}
-	return ""
 }
 
 // takesDown tells fencing from unfencing.

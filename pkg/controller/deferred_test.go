@@ -275,3 +275,19 @@ func TestWaitingMoveDoesNotBeginTowardsASilentNode(t *testing.T) {
 	w.unheard = ""
 	w.awaitOwners("app", "n2")
 }
+
+func TestOnlyAMoveThatWouldWaitForASilentMemberIsPutOff(t *testing.T) {
+	w := withoutN1(t, false)
+	w.boot("n1")
+	w.publish(exclusion.Terms{})
+	w.view("n2", "n1", "n3")
+	w.configure(`rsc="ip" node="n1"`, `rsc="ip" node="n3"`)
+	w.awaitOwners("ip", "n3")
+	w.unheard = "n1"
+	w.configure(`rsc="ip" node="n3"`, `rsc="ip" node="n2"`, `</constraints>`, `<rsc_location id="next" rsc="g" node="n2" score="INFINITY"/></constraints>`)
+	w.pass(5 * time.Second)
+	w.want("ip", "n2")
+	w.want("app", "n3")
+	w.unheard = ""
+	w.awaitOwners("app", "n2")
+}

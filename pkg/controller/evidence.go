@@ -70,7 +70,7 @@ func takesOver(a *pengine.GraphAction) bool {
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
 	_, deferred := m.dc.deferred[a.ID]
-	return m.incomingAt(a) || deferred && len(m.view.Lost) > 0 ||
+	return m.incomingAt(a) || deferred && len(m.view.Lost) > 0 || m.awaitsUnheard(a) ||
 		takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "" || m.rival(a).node != "")
 }
 

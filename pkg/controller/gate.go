@@ -34,8 +34,6 @@ type gate struct {
 	fenced            []string
 	// since is when the lease of a lost node ended, where that was before this view.
 	since map[string]time.Time
-	// unheard is the answer of [Machine.CheckTargets].
-	unheard map[string]bool
 }
 
 // waits reports whether an action waits for a certificate.
@@ -121,7 +119,7 @@ func (m *Machine) pass(batch []*pengine.GraphAction, gone map[string]bool) {
 			m.news("tengine", "tengine_stonith_callback: %s let go of everything: its lease has run out; fencing operation (%d) is complete", a.Node, a.ID)
 			m.letGo(fencing.Event{Target: a.Node, Action: a.Param("CRM_meta_stonith_action"), Delegate: fencing.Lease, Client: fencingClient, Origin: m.cfg.Self})
 			m.dc.engine.Confirm(a.ID, true)
-		case a.Kind == pengine.RscOp && all && !m.dc.gate.unheard[m.movesTo(a)]:
+		case a.Kind == pengine.RscOp && all && !m.awaitsUnheard(a):
 			m.initiate(a)
 		default:
 			m.dc.gate.held = append(m.dc.gate.held, a)

@@ -223,6 +223,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.explainRivals(g)
 		m.delayShutdowns(g)
 		d.deferred = m.deferStops(g)
+		d.awaitAll = m.awaitingAll(g, d.deferred)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)

@@ -224,6 +224,7 @@ func (w *world) effect(n *worldNode, e Effect) {
 	case Execute:
 		w.execute(n, e)
 	case Schedule:
+		n.m.CheckMembers(w.hears)
 		res, err := pengine.Schedule(e.Root, w.clock(n), pengine.Options{TransitionID: e.TransitionID, LocalOnly: true})
 		answer := func() {
 			var d Decision
@@ -243,7 +244,7 @@ func (w *world) effect(n *worldNode, e Effect) {
 			for x := range w.expired {
 				gone = append(gone, x)
 			}
-			n.m.CheckTargets(func(node string) bool { return node != w.unheard })
+			n.m.CheckMembers(w.hears)
 			n.m.Certified(w.clock(n), e.Instance, gone)
 		})
 	case AddNode:
@@ -425,3 +426,5 @@ func (w *world) repeatMonitor(node, rsc string) {
 	n.m.Result(w.clock(n), &lrm.Result{Op: n.ops[rsc+"_monitor_5000"], CallID: n.calls, RC: rc, Status: lrm.Done, Recurring: true, LastRun: w.clock(n), LastRCChange: w.clock(n)})
 	w.settle()
 }
+
+func (w *world) hears(node string) bool { return node != w.unheard }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/internal/exitcode"
 	"github.com/quorate/quorate/pkg/internal/plan"
 )
@@ -57,6 +58,9 @@ func (c *call) holdByRole(ctx context.Context) (undo func(context.Context) error
 	var had []pengine.Param // by the id of the holder; "" is no value
 	undo = func(ctx context.Context) error {
 		errs := []error{c.load(ctx)}
+		if c.root.Get("have-quorum") == "0" && len(had) > 0 { // such a node may show an attempt that the others never got
+			return tool.Plain(exitcode.Quorum)
+		}
 		for _, h := range had {
 			if c.value = h.Value; h.Value == "" {
 				errs = append(errs, c.deleteAt(ctx, h.Name))
