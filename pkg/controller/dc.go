@@ -62,9 +62,9 @@ type dc struct {
 	rivals map[string][]historyAt
 	// deferred are the stops and demotions of the running transition that wait with their start: see [Machine.deferStops].
 	deferred map[int]*pengine.GraphAction
-	// unheard are the members that miss their heartbeats, and awaitAll the deferred stops that wait for any of them.
-	unheard  []string
-	awaitAll map[int]bool
+	// unheard are the members that miss their heartbeats; canWait is [Machine.canWait] of the running transition.
+	unheard []string
+	canWait bool
 	// confined are the primitives of the clones that run on one node at a time.
 	confined map[string]bool
 	// cleared are the failures that transitions have cleared: the histories forget them

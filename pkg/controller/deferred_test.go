@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -276,18 +277,52 @@ func TestWaitingMoveDoesNotBeginTowardsASilentNode(t *testing.T) {
 	w.awaitOwners("app", "n2")
 }
 
-func TestOnlyAMoveThatWouldWaitForASilentMemberIsPutOff(t *testing.T) {
+func TestMovesWaitForASilentMemberTogetherOrNotAtAll(t *testing.T) {
+	moveIP := []string{`rsc="ip" node="n3"`, `rsc="ip" node="n2"`}
+	moveGroup := []string{`</constraints>`, `<rsc_location id="next" rsc="g" node="n2" score="INFINITY"/></constraints>`}
+	for name, c := range map[string]struct {
+		before  func(*world)
+		edit    []string
+		ip, app string
+	}{
+		"an address":   {edit: moveIP, ip: "n2", app: "n3"},
+		"with a group": {edit: slices.Concat(moveIP, moveGroup), ip: "n3", app: "n3"},
+		"a group whose member is down": {edit: slices.Concat(moveGroup, []string{`<nvpair id="app-r" name="target-role" value="Stopped"/>`, ``}), ip: "n3", app: "n2",
+			before: func(w *world) {
+				w.configure(`type="app"/>`, `type="app"><meta_attributes id="app-m"><nvpair id="app-r" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
+				w.awaitOwners("app", "")
+			}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withoutN1(t, false)
+			w.boot("n1")
+			w.publish(exclusion.Terms{})
+			w.view("n2", "n1", "n3")
+			w.configure(`rsc="ip" node="n1"`, `rsc="ip" node="n3"`)
+			w.awaitOwners("ip", "n3")
+			if c.before != nil {
+				c.before(w)
+			}
+			w.unheard = "n1"
+			w.configure(c.edit...)
+			w.pass(5 * time.Second)
+			w.want("ip", c.ip)
+			w.want("app", c.app)
+			w.unheard = ""
+			w.await("all has moved", func() bool { return w.owners("ip") == "n2" || w.owners("app") == "n2" })
+		})
+	}
+}
+
+func TestBegunMoveDoesNotWaitForASilentMember(t *testing.T) {
 	w := withoutN1(t, false)
 	w.boot("n1")
 	w.publish(exclusion.Terms{})
 	w.view("n2", "n1", "n3")
-	w.configure(`rsc="ip" node="n1"`, `rsc="ip" node="n3"`)
-	w.awaitOwners("ip", "n3")
+	w.nodes["n3"].slow["app_stop_0"] = 3 * time.Second
+	w.configure(`</constraints>`, `<rsc_location id="next" rsc="g" node="n2" score="INFINITY"/></constraints>`)
+	w.await("app stops", func() bool { return w.ran("n3", "app_stop_0") == 1 })
 	w.unheard = "n1"
-	w.configure(`rsc="ip" node="n3"`, `rsc="ip" node="n2"`, `</constraints>`, `<rsc_location id="next" rsc="g" node="n2" score="INFINITY"/></constraints>`)
-	w.pass(5 * time.Second)
-	w.want("ip", "n2")
-	w.want("app", "n3")
-	w.unheard = ""
+	w.configure(`rsc="ip" node="n1" score="200"`, `rsc="ip" node="n1" score="300"`)
 	w.awaitOwners("app", "n2")
 }

@@ -223,7 +223,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.explainRivals(g)
 		m.delayShutdowns(g)
 		d.deferred = m.deferStops(g)
-		d.awaitAll = m.awaitingAll(g, d.deferred)
+		d.canWait = m.canWait(g, d.deferred)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)
@@ -328,7 +328,7 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}
-	d.engine, d.deferred, d.refresh.until = nil, nil, time.Time{}
+	d.engine, d.deferred, d.canWait, d.refresh.until = nil, nil, false, time.Time{}
 }
 
 // fire starts every action that may start.
@@ -447,6 +447,7 @@ func (m *Machine) commandParams(a *pengine.GraphAction) map[string]string {
 }
 
 func (m *Machine) initiate(a *pengine.GraphAction) {
+	m.dc.canWait = m.dc.canWait && m.dc.deferred[a.ID] == nil // a move that has begun goes on
 	m.dc.deadline[a.ID] = m.now.Add(m.patience(m.dc.engine.Graph(), a))
 	c := &Command{
 		Operation:    a.Operation,

@@ -22,26 +22,30 @@ func (m *Machine) CheckMembers(hears func(node string) bool) {
 	}
 }
 
-// awaitingAll returns the deferred stops whose start would wait for the loss of any node. That of a plain address would not.
-func (m *Machine) awaitingAll(g *pengine.Graph, deferred map[int]*pengine.GraphAction) map[int]bool {
-	var starts []int
+// canWait reports whether a whole graph can wait for an unheard member: it starts no service that is down, and
+// moves more than plain addresses, which would not wait for the loss of a node. Waiting with only a part
+// of it would separate resources that belong together.
+func (m *Machine) canWait(g *pengine.Graph, deferred map[int]*pengine.GraphAction) bool {
+	resumes, worthIt := map[*pengine.GraphAction]bool{}, false
 	for _, a := range g.Actions {
-		if start := deferred[a.ID]; start != nil && interrupts(a) && !m.rules.Resources[configuredName(a.Primitive.ID)].Plain() {
-			starts = append(starts, start.ID)
+		if start := deferred[a.ID]; start != nil && interrupts(a) {
+			resumes[start] = true
+			worthIt = worthIt || !m.rules.Resources[configuredName(a.Primitive.ID)].Plain()
 		}
 	}
-	stops := map[int]bool{}
-	for _, a := range m.waitingWith(g, deferred, starts) {
-		stops[a.ID] = true
-	}
-	return stops
+	return worthIt && !slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
+		return a.Kind == pengine.RscOp && a.Primitive != nil && !resumes[a] &&
+			(a.Operation == "promote" || a.Operation == "start" && !m.rules.Resources[configuredName(a.Primitive.ID)].Shared)
+	})
 }
 
 // awaitsUnheard reports whether an action would interrupt a service that an unheard member may keep from going on.
 func (m *Machine) awaitsUnheard(a *pengine.GraphAction) bool {
-	d := m.dc
+	d, target := m.dc, a.Param("CRM_meta_migrate_target")
 	if start := d.deferred[a.ID]; start != nil {
-		return d.awaitAll[a.ID] && len(d.unheard) > 0 || slices.Contains(d.unheard, start.Node)
+		target = start.Node
+	} else if a.Operation != "migrate_to" {
+		return false
 	}
-	return a.Operation == "migrate_to" && slices.Contains(d.unheard, a.Param("CRM_meta_migrate_target"))
+	return d.canWait && len(d.unheard) > 0 || slices.Contains(d.unheard, target)
 }
