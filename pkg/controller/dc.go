@@ -64,7 +64,7 @@ type dc struct {
 	deferred map[int]*pengine.GraphAction
 	// unheard are the members that miss their heartbeats; canWait is [Machine.canWait] of the running transition.
 	unheard []string
-	canWait bool
+	canWait map[int]bool
 	// confined are the primitives of the clones that run on one node at a time.
 	confined map[string]bool
 	// cleared are the failures that transitions have cleared: the histories forget them

@@ -55,7 +55,23 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 			stops = append(stops, stop)
 		}
 	}
+	// What must run on one node waits as a whole.
+	setOf := m.colocated()
 	held, stillRuns := reachable(next, stops), map[*pengine.GraphAction]bool{}
+	for known := 0; known < len(stops); held = reachable(next, stops) {
+		known = len(stops)
+		sets := map[string]bool{}
+		for _, a := range g.Actions {
+			if held[a.ID] && interrupts(a) {
+				sets[setOf(a)] = true
+			}
+		}
+		for _, a := range g.Actions {
+			if deferred[a.ID] != nil && interrupts(a) && sets[setOf(a)] && !waits[a.ID] && !slices.Contains(stops, a.ID) {
+				stops = append(stops, a.ID)
+			}
+		}
+	}
 	for stop, start := range deferred {
 		stillRuns[start] = stillRuns[start] || held[stop]
 	}
@@ -66,12 +82,33 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 		}
 	}
 	inTheWay := ancestors(g, recoveries)
-	held = reachable(next, slices.DeleteFunc(stops, func(id int) bool { return inTheWay[id] }))
+	stops = slices.DeleteFunc(stops, func(id int) bool { return inTheWay[id] })
+	held = reachable(next, stops)
 	return slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool {
 		// A preparation also waits if its start only follows the stop of a dependant that waits.
 		start := deferred[a.ID]
-		return start == nil || inTheWay[a.ID] || waits[a.ID] || !waits[start.ID] && (interrupts(a) || !held[start.ID])
+		return start == nil || inTheWay[a.ID] || waits[a.ID] || !slices.Contains(stops, a.ID) && (interrupts(a) || !held[start.ID])
 	})
+}
+
+// colocated returns a function that names, for an operation, the set of primitives that groups and
+// mandatory colocations keep on one node with its own. A clone without roles joins no sets.
+func (m *Machine) colocated() func(*pengine.GraphAction) string {
+	leader := map[string]string{}
+	find := func(id string) string {
+		for leader[id] != "" {
+			id = leader[id]
+		}
+		return id
+	}
+	for id, others := range m.rules.With {
+		for _, other := range others {
+			if a, b := find(id), find(other); a != b && m.rules.Resources[id].Exclusive(true) && m.rules.Resources[other].Exclusive(true) {
+				leader[max(a, b)] = min(a, b)
+			}
+		}
+	}
+	return func(a *pengine.GraphAction) string { return find(configuredName(a.Primitive.ID)) }
 }
 
 // takesDown tells fencing from unfencing.

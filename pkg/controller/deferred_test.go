@@ -287,6 +287,8 @@ func TestMovesWaitForASilentMemberTogetherOrNotAtAll(t *testing.T) {
 	}{
 		"an address":   {edit: moveIP, ip: "n2", app: "n3"},
 		"with a group": {edit: slices.Concat(moveIP, moveGroup), ip: "n3", app: "n3"},
+		"beside an unrelated start": {ip: "n3", app: "n3",
+			edit: slices.Concat(moveGroup, []string{`</resources>`, `<primitive id="web" class="ocf" provider="test" type="web"/></resources>`})},
 		"a group whose member is down": {edit: slices.Concat(moveGroup, []string{`<nvpair id="app-r" name="target-role" value="Stopped"/>`, ``}), ip: "n3", app: "n2",
 			before: func(w *world) {
 				w.configure(`type="app"/>`, `type="app"><meta_attributes id="app-m"><nvpair id="app-r" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
@@ -325,4 +327,21 @@ func TestBegunMoveDoesNotWaitForASilentMember(t *testing.T) {
 	w.unheard = "n1"
 	w.configure(`rsc="ip" node="n1" score="200"`, `rsc="ip" node="n1" score="300"`)
 	w.awaitOwners("app", "n2")
+}
+
+// The start of a plain address waits for no fencing.
+func TestAddressWaitsWithTheServiceThatMustBeWithIt(t *testing.T) {
+	for _, colocation := range []string{`rsc="g" with-rsc="vip"`, `rsc="vip" with-rsc="g"`} {
+		w := withoutN1(t, true)
+		w.configure(`</resources>`, `<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr"><instance_attributes id="v-p"><nvpair id="v-ip" name="ip" value="10.0.0.2"/></instance_attributes></primitive></resources>`,
+			`</constraints>`, `<rsc_location id="v" rsc="vip" node="n3" score="100"/></constraints>`)
+		w.awaitOwners("vip", "n3")
+		w.configure(append(banDB, `rsc="vip" node="n3"`, `rsc="vip" node="n2"`, `</constraints>`, `<rsc_colocation id="c" `+colocation+` score="INFINITY"/></constraints>`)...)
+		w.pass(20 * time.Second)
+		w.want("vip", "n3")
+		w.want("app", "n3")
+		w.power = w.powerOff
+		w.awaitOwners("app", "n2")
+		w.awaitOwners("vip", "n2")
+	}
 }

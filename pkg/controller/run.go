@@ -328,7 +328,7 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}
-	d.engine, d.deferred, d.canWait, d.refresh.until = nil, nil, false, time.Time{}
+	d.engine, d.deferred, d.canWait, d.refresh.until = nil, nil, nil, time.Time{}
 }
 
 // fire starts every action that may start.
@@ -447,7 +447,9 @@ func (m *Machine) commandParams(a *pengine.GraphAction) map[string]string {
 }
 
 func (m *Machine) initiate(a *pengine.GraphAction) {
-	m.dc.canWait = m.dc.canWait && m.dc.deferred[a.ID] == nil // a move that has begun goes on
+	if m.dc.canWait[a.ID] {
+		m.dc.canWait = nil // a move that has begun goes on
+	}
 	m.dc.deadline[a.ID] = m.now.Add(m.patience(m.dc.engine.Graph(), a))
 	c := &Command{
 		Operation:    a.Operation,

@@ -22,21 +22,47 @@ func (m *Machine) CheckMembers(hears func(node string) bool) {
 	}
 }
 
-// canWait reports whether a whole graph can wait for an unheard member: it starts no service that is down, and
-// moves more than plain addresses, which would not wait for the loss of a node. Waiting with only a part
-// of it would separate resources that belong together.
-func (m *Machine) canWait(g *pengine.Graph, deferred map[int]*pengine.GraphAction) bool {
-	resumes, worthIt := map[*pengine.GraphAction]bool{}, false
-	for _, a := range g.Actions {
-		if start := deferred[a.ID]; start != nil && interrupts(a) {
-			resumes[start] = true
-			worthIt = worthIt || !m.rules.Resources[configuredName(a.Primitive.ID)].Plain()
+// canWait returns the deferred actions and migrations that can wait for an unheard member. A set of colocated
+// resources cannot if one of them is down, or if the start of such a set needs its stop. Nothing waits if only
+// plain addresses are left, whose start would not wait for the loss of a node.
+func (m *Machine) canWait(g *pengine.Graph, deferred map[int]*pengine.GraphAction) map[int]bool {
+	if len(deferred) == 0 {
+		return nil
+	}
+	operations := slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool { return a.Kind != pengine.RscOp || a.Primitive == nil })
+	setOf, resumes := m.colocated(), map[*pengine.GraphAction]bool{}
+	for _, a := range operations {
+		if interrupts(a) {
+			resumes[deferred[a.ID]] = true
 		}
 	}
-	return worthIt && !slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
-		return a.Kind == pengine.RscOp && a.Primitive != nil && !resumes[a] &&
-			(a.Operation == "promote" || a.Operation == "start" && !m.rules.Resources[configuredName(a.Primitive.ID)].Shared)
-	})
+	hurried := map[string]bool{}
+	for known := -1; known < len(hurried); {
+		known = len(hurried)
+		var starts []int
+		for _, a := range operations {
+			if (a.Operation == "promote" || a.Operation == "start" && !m.rules.Resources[configuredName(a.Primitive.ID)].Shared) && (!resumes[a] || hurried[setOf(a)]) {
+				starts = append(starts, a.ID)
+			}
+		}
+		needed := ancestors(g, starts)
+		for _, a := range operations {
+			if needed[a.ID] && !isProbe(a) {
+				hurried[setOf(a)] = true
+			}
+		}
+	}
+	waits, worthIt := map[int]bool{}, false
+	for _, a := range operations {
+		if (deferred[a.ID] != nil || a.Operation == "migrate_to") && !hurried[setOf(a)] {
+			waits[a.ID] = true
+			worthIt = worthIt || interrupts(a) && !m.rules.Resources[configuredName(a.Primitive.ID)].Plain()
+		}
+	}
+	if !worthIt {
+		return nil
+	}
+	return waits
 }
 
 // awaitsUnheard reports whether an action would interrupt a service that an unheard member may keep from going on.
@@ -47,5 +73,5 @@ func (m *Machine) awaitsUnheard(a *pengine.GraphAction) bool {
 	} else if a.Operation != "migrate_to" {
 		return false
 	}
-	return d.canWait && len(d.unheard) > 0 || slices.Contains(d.unheard, target)
+	return d.canWait[a.ID] && len(d.unheard) > 0 || slices.Contains(d.unheard, target)
 }
