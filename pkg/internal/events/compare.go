@@ -26,15 +26,11 @@ func compare(before, after *Snapshot, membership []string) (decisions, causes []
 	was, is := before.summary, after.summary
 	if !before.View.Quorum {
 		// This node did not know what the others were running.
-		return placements(was, is, "running"), causes
+		return placements(was, is, "running"), append(causes, newFailures(was, is)...)
 	}
 	decisions = append(fenced(before.Fencing, after.Fencing), placements(was, is, "started")...)
 	causes = append(fencingCauses(before.Fencing, after.Fencing), causes...)
-	old, failures := was.failures, is.failures
-	for _, id := range slices.Sorted(maps.Keys(failures)) {
-		fresh := slices.DeleteFunc(slices.Clone(failures[id]), func(f health.Failure) bool { return f.Unusable || slices.Contains(old[id], f) })
-		causes = append(causes, health.Sentences(fresh)...)
-	}
+	causes = append(causes, newFailures(was, is)...)
 	modes, attributes := nodeChanges(was, is)
 	causes = append(causes, modes...)
 	version := cib.VersionOf(after.Root).Configuration()
@@ -44,12 +40,21 @@ func compare(before, after *Snapshot, membership []string) (decisions, causes []
 		causes = []string{fmt.Sprintf("configuration changed to %s by %s on %s", version, cmp.Or(after.Root.Get("update-user"), "unknown"), cmp.Or(after.Root.Get("update-origin"), "unknown"))}
 	case len(attributes) > 0:
 		causes = attributes
-	case !maps.EqualFunc(old, failures, slices.Equal):
+	case !maps.EqualFunc(was.failures, is.failures, slices.Equal):
 		causes = []string{"failures were cleared or expired"}
 	default:
 		causes = []string{"placement was re-evaluated (a timer, rule, ticket or probe)"}
 	}
 	return decisions, causes
+}
+
+// newFailures describes the failures that only the later summary has.
+func newFailures(was, is *summary) (sentences []string) {
+	for _, id := range slices.Sorted(maps.Keys(is.failures)) {
+		fresh := slices.DeleteFunc(slices.Clone(is.failures[id]), func(f health.Failure) bool { return f.Unusable || slices.Contains(was.failures[id], f) })
+		sentences = append(sentences, health.Sentences(fresh)...)
+	}
+	return sentences
 }
 
 // uneventful reports, without the policy engine, that nothing has changed except for

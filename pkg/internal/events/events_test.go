@@ -117,6 +117,19 @@ func TestErasedHistoryIsNeitherStopNorStart(t *testing.T) {
 	}
 }
 
+func TestFailureOfTheFirstStartIsLogged(t *testing.T) {
+	see, alone, failed := watcher(t, "a"), cluster(t, 10, "", "a"), cluster(t, 20, "a", "a", "b")
+	alone.View.Quorum = false
+	see(alone, Quiet)
+	var err error
+	if failed.Root, err = cib.Parse([]byte(strings.Replace(failed.Root.String(), `rc-code="0"`, `rc-code="1" exit-reason="no such device"`, 1)), "test"); err != nil {
+		t.Fatal(err)
+	}
+	if got := see(failed, Quiet); !strings.Contains(got, "quorum formed by a, b") || !strings.Contains(got, "no such device") {
+		t.Error(got)
+	}
+}
+
 func TestLogIsBounded(t *testing.T) {
 	dir := t.TempDir()
 	log, _ := Open(dir)
