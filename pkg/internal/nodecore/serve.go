@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/claim"
@@ -249,7 +250,8 @@ func (n *Node) announceAfterJoin() {
 	for _, m := range n.view.Members {
 		newest = max(newest, m.BornOn)
 	}
-	if !n.view.Quorum || newest <= s.announced {
+	// A change of membership can take a deadtime, and the lease holds meanwhile.
+	if !n.view.Quorum && n.view.Event != agree.EventNotPrimary || newest <= s.announced {
 		return
 	}
 	s.announced = newest
