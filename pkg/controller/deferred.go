@@ -19,6 +19,7 @@ func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
 	}
 	deferred := m.resumptions(g)
 	addPreparations(g, deferred)
+	m.detachFailedInstances(g, deferred)
 	urgent := ancestors(g, m.urgent(g, deferred))
 	for _, a := range g.Actions {
 		if deferred[a.ID] == nil || !urgent[a.ID] {
@@ -205,6 +206,7 @@ func addPreparations(g *pengine.Graph, deferred map[int]*pengine.GraphAction) {
 func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction) (ids []int) {
 	fenced, stopped, started := map[string]bool{}, map[historyAt]bool{}, map[string]bool{}
 	migrates := map[historyAt]bool{} // the stop that follows only cleans up the source
+	switches := map[string]bool{}    // clones whose primary works: the stop of a failed replica follows its demotion
 	for _, a := range g.Actions {
 		switch {
 		case takesDown(a):
@@ -216,12 +218,14 @@ func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction)
 			started[a.Primitive.ID] = true
 		case a.Operation == "migrate_to":
 			migrates[historyAt{a.Node, a.Primitive.ID}] = true
+		case a.Operation == "demote" && resumed[a.ID] != nil:
+			switches[a.Primitive.ID] = true
 		}
 	}
 	// A shared clone that goes on elsewhere is neither disabled nor without its ticket, and may run anywhere.
 	harmless := func(a *pengine.GraphAction) bool {
 		id := a.Primitive.ID
-		return a.Operation == "stop" && m.rules.Resources[configuredName(id)].Shared && m.works(a) &&
+		return m.stopsShared(a) && (m.works(a) || switches[id]) &&
 			(started[id] || slices.ContainsFunc(m.view.Members, func(mem ccm.Member) bool {
 				rsc := m.dc.nodes[mem.Name].hist.rsc[id]
 				return rsc != nil && mayBeActive(rsc) && !stopped[historyAt{mem.Name, id}] && !fenced[mem.Name]

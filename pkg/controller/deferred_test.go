@@ -20,6 +20,12 @@ var (
 // withoutN1 has db and its dependant app on n3, and n1 lost with its lease still running.
 // With a device, the lease is over but the fencing fails.
 func withoutN1(t *testing.T, device bool) *world {
+	w := withN1(t, device)
+	w.loseN1(device)
+	return w
+}
+
+func withN1(t *testing.T, device bool) *world {
 	w, terms := newWorld(t, "n1", "n2", "n3"), exclusion.Terms{}
 	if device {
 		w = deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
@@ -35,12 +41,15 @@ func withoutN1(t *testing.T, device bool) *world {
 	w.view("n2", "n1", "n3")
 	w.awaitOwners("app", "n3")
 	w.pass(time.Second)
+	return w
+}
+
+func (w *world) loseN1(device bool) {
 	w.power = func(string, *fencing.Order) error { return errBroken }
 	w.crash("n1", "n2", "n3")
 	if device {
 		w.expired["n1"] = true
 	}
-	return w
 }
 
 func TestWorkingServiceRunsUntilItsStartMayBegin(t *testing.T) {
@@ -73,10 +82,7 @@ func TestNeededStopIsNotDeferred(t *testing.T) {
 	for name, cause := range map[string]func(*world){
 		"disabled": func(w *world) { w.configure(disableDB...) },
 		"leaving":  func(w *world) { w.nodes["n3"].m.Shutdown(w.now) },
-		"failed": func(w *world) {
-			delete(w.nodes["n3"].running, "db")
-			w.repeatMonitor("n3", "db")
-		},
+		"failed":   func(w *world) { w.fail("n3", "db") },
 		"active twice": func(w *world) {
 			w.boot("n2")
 			w.nodes["n2"].running["db"] = true
@@ -344,4 +350,68 @@ func TestAddressWaitsWithTheServiceThatMustBeWithIt(t *testing.T) {
 		w.awaitOwners("app", "n2")
 		w.awaitOwners("vip", "n2")
 	}
+}
+
+// fail ends a resource behind the cluster's back.
+func (w *world) fail(node, id string) {
+	delete(w.nodes[node].running, id)
+	w.repeatMonitor(node, id)
+}
+
+func TestWaitingServiceStopsOnlyForTheCloneInstancesOfItsOwnNode(t *testing.T) {
+	instance := func(id string) string {
+		return `<primitive id="` + id + `" class="ocf" provider="test" type="` + id + `"><operations><op id="` + id + `-mon" name="monitor" interval="5s"/></operations></primitive>`
+	}
+	clone := func(id, child string) string {
+		return `<clone id="` + id + `"><meta_attributes id="` + id + `-m"><nvpair id="` + id + `-i" name="interleave" value="true"/></meta_attributes>` + child + `</clone>`
+	}
+	chain := `<rsc_order id="lower" first="bases" then="needed"/><rsc_colocation id="on" rsc="needed" with-rsc="bases" score="INFINITY"/>`
+	standby := []string{`uname="n3"/>`, `uname="n3"><instance_attributes id="n3-a"><nvpair id="n3-s" name="standby" value="on"/></instance_attributes></node>`}
+	for name, c := range map[string]struct {
+		clones, constraints string
+		edit                []string
+	}{
+		"clone":               {clone("needed", instance("base")), "", banDB},
+		"standby":             {clone("needed", instance("base")), "", standby},
+		"cloned group":        {clone("needed", `<group id="both">`+instance("base")+instance("upper")+`</group>`), "", banDB},
+		"two clones":          {clone("bases", instance("base")) + clone("needed", instance("upper")), chain, banDB},
+		"two clones, standby": {clone("bases", instance("base")) + clone("needed", instance("upper")), chain, standby},
+	} {
+		for evidence, device := range map[string]bool{"lease": false, "fencing": true} {
+			t.Run(name+", "+evidence, func(t *testing.T) {
+				w := withN1(t, device)
+				w.shared = map[string]bool{"base": true, "upper": true}
+				w.configure(`</resources>`, c.clones+`</resources>`, `</constraints>`,
+					c.constraints+`<rsc_order id="after" first="needed" then="g"/><rsc_colocation id="with" rsc="g" with-rsc="needed" score="INFINITY"/></constraints>`)
+				w.awaitOwners("base", "n1 n2 n3")
+				w.pass(time.Second)
+				w.want("app", "n3")
+				w.loseN1(device)
+				w.configure(c.edit...)
+				w.pass(time.Second)
+				w.fail("n2", "base")
+				w.pass(10 * time.Second)
+				if w.want("app", "n3"); w.ran("n2", "base_stop_0") != 1 {
+					t.Errorf("the failed instance was not stopped\n%s", strings.Join(w.log, "\n"))
+				}
+				w.fail("n3", "base")
+				w.await("the group stops with its instance", func() bool { return w.owners("db") == "" })
+				w.expired["n1"], w.power = true, w.powerOff
+				w.awaitOwners("app", "n2")
+			})
+		}
+	}
+}
+
+func TestPrimaryIsLeftAloneWhenItsSuccessorFails(t *testing.T) {
+	w := primaryWithoutN1(t)
+	w.configure(banPrimary...)
+	w.pass(time.Second)
+	n := w.nodes["n2"]
+	n.calls++
+	n.m.Result(w.now, &lrm.Result{Op: n.ops["db_monitor_6000"], CallID: n.calls, RC: lrm.NotRunning, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+	w.pass(20 * time.Second)
+	w.want("db promoted", "n3")
+	w.expired["n1"] = true
+	w.awaitOwners("db promoted", "n2")
 }
