@@ -19,8 +19,9 @@ func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
 	}
 	deferred := m.resumptions(g)
 	addPreparations(g, deferred)
-	m.detachFailedInstances(g, deferred)
-	urgent := ancestors(g, m.urgent(g, deferred))
+	failed := m.failedInstances(g)
+	m.detachLocalFailures(g, deferred, failed)
+	urgent := ancestors(g, m.urgent(g, deferred, failed))
 	for _, a := range g.Actions {
 		if deferred[a.ID] == nil || !urgent[a.ID] {
 			continue
@@ -203,10 +204,9 @@ func addPreparations(g *pengine.Graph, deferred map[int]*pengine.GraphAction) {
 
 // urgent returns the actions that no deferred stop may hold up: fencing and the stops that it implies,
 // shutdowns, all work on a node that leaves or is to be fenced, and stops that end a service.
-func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction) (ids []int) {
+func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction, failed failedInstances) (ids []int) {
 	fenced, stopped, started := map[string]bool{}, map[historyAt]bool{}, map[string]bool{}
 	migrates := map[historyAt]bool{} // the stop that follows only cleans up the source
-	switches := map[string]bool{}    // clones whose primary works: the stop of a failed replica follows its demotion
 	for _, a := range g.Actions {
 		switch {
 		case takesDown(a):
@@ -218,22 +218,25 @@ func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction)
 			started[a.Primitive.ID] = true
 		case a.Operation == "migrate_to":
 			migrates[historyAt{a.Node, a.Primitive.ID}] = true
-		case a.Operation == "demote" && resumed[a.ID] != nil:
-			switches[a.Primitive.ID] = true
 		}
 	}
 	// A shared clone that goes on elsewhere is neither disabled nor without its ticket, and may run anywhere.
 	harmless := func(a *pengine.GraphAction) bool {
 		id := a.Primitive.ID
-		return m.stopsShared(a) && (m.works(a) || switches[id]) &&
+		return m.stopsShared(a) && m.works(a) &&
 			(started[id] || slices.ContainsFunc(m.view.Members, func(mem ccm.Member) bool {
 				rsc := m.dc.nodes[mem.Name].hist.rsc[id]
 				return rsc != nil && mayBeActive(rsc) && !stopped[historyAt{mem.Name, id}] && !fenced[mem.Name]
 			}))
 	}
 	for _, a := range g.Actions {
-		if a.Kind == pengine.CRMEvent && !isFencing(a) || m.impliedStop(a) != "" || fenced[a.Node] || m.fences.Leaving[a.Node] ||
-			interrupts(a) && resumed[a.ID] == nil && !harmless(a) && !migrates[historyAt{a.Node, a.Primitive.ID}] {
+		switch {
+		case a.Kind == pengine.CRMEvent && !isFencing(a) || m.impliedStop(a) != "" || fenced[a.Node] || m.fences.Leaving[a.Node]:
+			ids = append(ids, a.ID)
+		case !interrupts(a) || resumed[a.ID] != nil || harmless(a) || migrates[historyAt{a.Node, a.Primitive.ID}]:
+		case failed[historyAt{a.Node, a.Primitive.ID}] && m.localFailure(a, failed):
+			ids = append(ids, m.neededFor(g, a, resumed)...)
+		default:
 			ids = append(ids, a.ID)
 		}
 	}

@@ -358,10 +358,11 @@ func (w *world) fail(node, id string) {
 	w.repeatMonitor(node, id)
 }
 
+func monitored(id string) string {
+	return `<primitive id="` + id + `" class="ocf" provider="test" type="` + id + `"><operations><op id="` + id + `-mon" name="monitor" interval="5s"/></operations></primitive>`
+}
+
 func TestWaitingServiceStopsOnlyForTheCloneInstancesOfItsOwnNode(t *testing.T) {
-	instance := func(id string) string {
-		return `<primitive id="` + id + `" class="ocf" provider="test" type="` + id + `"><operations><op id="` + id + `-mon" name="monitor" interval="5s"/></operations></primitive>`
-	}
 	clone := func(id, child string) string {
 		return `<clone id="` + id + `"><meta_attributes id="` + id + `-m"><nvpair id="` + id + `-i" name="interleave" value="true"/></meta_attributes>` + child + `</clone>`
 	}
@@ -371,11 +372,11 @@ func TestWaitingServiceStopsOnlyForTheCloneInstancesOfItsOwnNode(t *testing.T) {
 		clones, constraints string
 		edit                []string
 	}{
-		"clone":               {clone("needed", instance("base")), "", banDB},
-		"standby":             {clone("needed", instance("base")), "", standby},
-		"cloned group":        {clone("needed", `<group id="both">`+instance("base")+instance("upper")+`</group>`), "", banDB},
-		"two clones":          {clone("bases", instance("base")) + clone("needed", instance("upper")), chain, banDB},
-		"two clones, standby": {clone("bases", instance("base")) + clone("needed", instance("upper")), chain, standby},
+		"clone":               {clone("needed", monitored("base")), "", banDB},
+		"standby":             {clone("needed", monitored("base")), "", standby},
+		"cloned group":        {clone("needed", `<group id="both">`+monitored("base")+monitored("upper")+`</group>`), "", banDB},
+		"two clones":          {clone("bases", monitored("base")) + clone("needed", monitored("upper")), chain, banDB},
+		"two clones, standby": {clone("bases", monitored("base")) + clone("needed", monitored("upper")), chain, standby},
 	} {
 		for evidence, device := range map[string]bool{"lease": false, "fencing": true} {
 			t.Run(name+", "+evidence, func(t *testing.T) {
@@ -414,4 +415,46 @@ func TestPrimaryIsLeftAloneWhenItsSuccessorFails(t *testing.T) {
 	w.want("db promoted", "n3")
 	w.expired["n1"] = true
 	w.awaitOwners("db promoted", "n2")
+}
+
+func TestPrimaryIsLeftAloneWhenWhatItNeedsFailsOnAnotherNode(t *testing.T) {
+	for name, c := range map[string]struct {
+		interleave, notify string
+		edit               []string
+	}{
+		"restart":           {"false", "false", nil},
+		"restart, notified": {"false", "true", nil},
+		"move":              {"true", "false", banPrimary},
+		"move, notified":    {"true", "true", banPrimary},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := primaryWithoutN1(t)
+			w.shared["base"], w.expired["n1"] = true, true
+			w.configure(`name="notify" value="true"/>`, `name="notify" value="`+c.notify+`"/><nvpair id="dbs-i" name="interleave" value="`+c.interleave+`"/>`,
+				`</resources>`, `<clone id="bases">`+monitored("base")+`</clone></resources>`)
+			w.awaitOwners("base", "n2 n3")
+			w.configure(`</constraints>`, `<rsc_order id="after" first="bases" then="dbs"/><rsc_colocation id="with" rsc="dbs" with-rsc="bases" score="INFINITY"/></constraints>`)
+			w.pass(time.Second)
+			w.boot("n1")
+			w.publish(exclusion.Terms{})
+			w.view("n2", "n1", "n3")
+			w.awaitOwners("db", "n1 n2 n3")
+			w.pass(time.Second)
+			w.want("db promoted", "n3")
+			w.crash("n1", "n2", "n3")
+			delete(w.expired, "n1")
+			w.configure(c.edit...)
+			w.pass(time.Second)
+			stops := w.ran("n2", "base_stop_0")
+			w.fail("n2", "base")
+			w.pass(20 * time.Second)
+			if w.want("db promoted", "n3"); c.notify == "false" && w.ran("n2", "base_stop_0") == stops {
+				t.Error("the failed instance was not stopped")
+			}
+			w.fail("n3", "base")
+			w.awaitOwners("db promoted", "")
+			w.expired["n1"] = true
+			w.await("there is a primary", func() bool { return w.owners("db promoted") != "" })
+		})
+	}
 }

@@ -8,27 +8,48 @@ import (
 	"github.com/quorate/quorate/pengine"
 )
 
-// The policy engine orders the stop of any instance of a clone after the stops of all its dependants in the
-// same transition. An instance that fails would thus force a deferred stop on another node, which does not need it.
+// The policy engine orders the stop of any instance of a clone after the stops and demotions of all its dependants
+// in the same transition. An instance that fails would thus interrupt a waiting service on another node.
 
-// detachFailedInstances removes that order for the shared clones on a node where one has failed,
-// provided that they work elsewhere.
-func (m *Machine) detachFailedInstances(g *pengine.Graph, deferred map[int]*pengine.GraphAction) {
-	byID, failedOn := map[int]*pengine.GraphAction{}, map[string]bool{}
+// failedInstances are the instances of shared clones that a graph stops because they have failed.
+type failedInstances map[historyAt]bool
+
+func (m *Machine) failedInstances(g *pengine.Graph) failedInstances {
+	failed := failedInstances{}
 	for _, a := range g.Actions {
-		byID[a.ID] = a
 		if m.stopsShared(a) && !m.works(a) {
-			failedOn[a.Node] = true
+			failed[historyAt{a.Node, a.Primitive.ID}] = true
 		}
 	}
-	if len(failedOn) == 0 {
+	return failed
+}
+
+func (m *Machine) stopsShared(a *pengine.GraphAction) bool {
+	return interrupts(a) && a.Operation == "stop" && m.rules.Resources[configuredName(a.Primitive.ID)].Shared
+}
+
+// localFailure reports whether an action stops an instance of a shared clone that works on another node,
+// while this or another instance has failed on its own node.
+func (m *Machine) localFailure(a *pengine.GraphAction, failed failedInstances) bool {
+	return m.stopsShared(a) && slices.ContainsFunc(slices.Collect(maps.Keys(failed)), func(at historyAt) bool { return at.node == a.Node }) &&
+		slices.ContainsFunc(m.view.Members, func(mem ccm.Member) bool {
+			rsc := m.dc.nodes[mem.Name].hist.rsc[a.Primitive.ID]
+			return mem.Name != a.Node && rsc != nil && mayBeActive(rsc) && !failed[historyAt{mem.Name, a.Primitive.ID}]
+		})
+}
+
+// detachLocalFailures frees such stops from the deferred actions of other nodes.
+func (m *Machine) detachLocalFailures(g *pengine.Graph, deferred map[int]*pengine.GraphAction, failed failedInstances) {
+	if len(failed) == 0 {
 		return
 	}
-	collective := func(a *pengine.GraphAction) bool { return a.Kind == pengine.PseudoEvent && m.impliedStop(a) == "" }
-	// The edges through which a clone's or group's action stands for operations, in both directions.
-	up, down := map[int][]int{}, successors(g)
+	collective := func(a *pengine.GraphAction) bool {
+		return a != nil && a.Kind == pengine.PseudoEvent && m.impliedStop(a) == ""
+	}
+	// The edges through which an action of a clone or group stands for operations, in both directions.
+	byID, up, down := map[int]*pengine.GraphAction{}, map[int][]int{}, successors(g)
 	for _, a := range g.Actions {
-		if collective(a) {
+		if byID[a.ID] = a; collective(a) {
 			up[a.ID] = a.Inputs
 		}
 		if !collective(a) || a.Operation != "stop" {
@@ -36,34 +57,45 @@ func (m *Machine) detachFailedInstances(g *pengine.Graph, deferred map[int]*peng
 		}
 	}
 	for _, a := range g.Actions {
-		nodes, detachable := map[string]bool{}, true
+		nodes, primitives, local := map[string]bool{}, map[string]bool{}, true
 		for id := range reachable(down, []int{a.ID}) {
-			if stop := byID[id]; stop.Kind == pengine.RscOp {
-				nodes[stop.Node] = true
-				detachable = detachable && m.stopsShared(stop) && failedOn[stop.Node] && m.activeBeyond(stop.Primitive.ID, failedOn)
+			if stop := byID[id]; stop.Kind == pengine.RscOp && stop.Primitive != nil {
+				nodes[stop.Node], primitives[stop.Primitive.ID], local = true, true, local && m.localFailure(stop, failed)
 			}
 		}
-		if len(nodes) == 0 || !detachable {
+		if len(nodes) == 0 || !local {
 			continue
 		}
 		needless := func(id int) bool {
-			b := byID[id]
-			return b != nil && interrupts(b) && b.Operation == "stop" && !nodes[b.Node] && (deferred[id] != nil || m.stopsShared(b) && m.works(b))
+			switch b := byID[id]; {
+			case b == nil || !interrupts(b) || nodes[b.Node]:
+				return false
+			case b.Operation == "demote" && collective(a) && primitives[b.Primitive.ID]:
+				return false // the promotion follows it through this action
+			default:
+				return deferred[id] != nil || m.stopsShared(b) && m.works(b)
+			}
 		}
 		if before := slices.Sorted(maps.Keys(reachable(up, a.Inputs))); slices.ContainsFunc(before, needless) {
-			a.Inputs = slices.DeleteFunc(before, func(id int) bool { return needless(id) || byID[id] != nil && collective(byID[id]) })
+			a.Inputs = slices.DeleteFunc(before, func(id int) bool { return needless(id) || collective(byID[id]) })
 		}
 	}
 }
 
-func (m *Machine) stopsShared(a *pengine.GraphAction) bool {
-	return interrupts(a) && a.Operation == "stop" && m.rules.Resources[configuredName(a.Primitive.ID)].Shared
-}
-
-// activeBeyond reports whether a resource may be active on a member other than these.
-func (m *Machine) activeBeyond(id string, nodes map[string]bool) bool {
-	return slices.ContainsFunc(m.view.Members, func(mem ccm.Member) bool {
-		rsc := m.dc.nodes[mem.Name].hist.rsc[id]
-		return !nodes[mem.Name] && rsc != nil && mayBeActive(rsc)
-	})
+// neededFor returns the stops and demotions that a failed instance needs at once on its node. Stops of shared clones
+// that still follow a deferred action on another node, as notifications make them, wait with that action.
+func (m *Machine) neededFor(g *pengine.Graph, failure *pengine.GraphAction, deferred map[int]*pengine.GraphAction) (ids []int) {
+	var elsewhere []int
+	for _, a := range g.Actions {
+		if deferred[a.ID] != nil && interrupts(a) && a.Node != failure.Node {
+			elsewhere = append(elsewhere, a.ID)
+		}
+	}
+	before, waits := ancestors(g, []int{failure.ID}), reachable(successors(g), elsewhere)
+	for _, a := range g.Actions {
+		if before[a.ID] && interrupts(a) && a.Node == failure.Node && !(m.stopsShared(a) && waits[a.ID]) {
+			ids = append(ids, a.ID)
+		}
+	}
+	return ids
 }
