@@ -218,7 +218,7 @@ func (n *node) hasDC() bool {
 
 // probesHang reports whether an agent may delay the probes that a new daemon makes before it serves anything.
 func (n *node) probesHang() bool {
-	return n.d.m.Lease().Stop == 0 && slices.ContainsFunc(n.s.order, func(name string) bool { return n.faulty[name] > n.s.now })
+	return n.d.view.Instance.IsZero() && slices.ContainsFunc(n.s.order, func(name string) bool { return n.faulty[name] > n.s.now })
 }
 
 // candidate reports whether a node has no quorum, and is fit by its own copy of the configuration.

@@ -27,7 +27,7 @@ var errOutdatedOrder = errors.New("the node that was asked has lost its lease, s
 // fence carries out an order of the DC. If the lease has ended in this view, as after a pause, the others
 // may have formed a new one, and the target may be a healthy member of that.
 func (n *Node) fence(e controller.Strike) {
-	if lease := n.host.Lease(); e.Automatic() && !lease.Valid && lease.Stop.After(n.viewSince) {
+	if lease := n.leaseNow(); e.Automatic() && !lease.Valid && lease.Stop.After(n.viewSince) {
 		n.Controller.Struck(n.host.Now(), &e.Order, errOutdatedOrder)
 		return
 	}
@@ -117,7 +117,7 @@ func (n *Node) repeatFences(now time.Time) {
 // cutOffSince reports whether the others may have gone on without this node since it took a request.
 // When it returns, the request would power off a node that nobody expects to lose any more.
 func (n *Node) cutOffSince(since time.Time) bool {
-	lease := n.host.Lease()
+	lease := n.leaseNow()
 	return !lease.Valid && (lease.Stop.After(since) || !n.view.Quorum)
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
@@ -31,6 +32,13 @@ type release struct {
 
 // joinHold bounds how long the join is held back.
 const joinHold = 3 * time.Second
+
+// leaseNow returns the lease by the clock. After a pause the membership layer may not have noticed its end yet.
+func (n *Node) leaseNow() ccm.LeaseState {
+	lease := n.host.Lease()
+	lease.Valid = lease.Valid && (lease.Stop.IsZero() || n.host.Now().Before(lease.Stop))
+	return lease
+}
 
 // leaseEnd returns when the lease ended, zero while it holds. had is false for a node that
 // never had one.
