@@ -25,8 +25,11 @@ func compare(before, after *Snapshot, membership []string) (decisions, causes []
 	}
 	was, is := before.summary, after.summary
 	if !before.View.Quorum {
-		// This node did not know what the others were running.
-		return placements(was, is, "running"), append(causes, newFailures(was, is)...)
+		// This node did not know what the others were running, nor whom they had fenced.
+		earlier := slices.DeleteFunc(slices.Clone(after.Fencing), func(e fencing.Event) bool {
+			return e.Status == fencing.Pending || e.Completed >= before.Time.Unix()
+		})
+		return append(fenced(earlier, after.Fencing), placements(was, is, "running")...), append(causes, newFailures(was, is)...)
 	}
 	decisions = append(fenced(before.Fencing, after.Fencing), placements(was, is, "started")...)
 	causes = append(fencingCauses(before.Fencing, after.Fencing), causes...)

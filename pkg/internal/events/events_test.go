@@ -130,6 +130,19 @@ func TestFailureOfTheFirstStartIsLogged(t *testing.T) {
 	}
 }
 
+func TestFencingOfANewQuorumIsLogged(t *testing.T) {
+	see, alone, formed := watcher(t, "a"), cluster(t, 10, "", "a"), cluster(t, 20, "a", "a", "b")
+	alone.View.Quorum = false
+	see(alone, Quiet)
+	formed.Fencing = []fencing.Event{
+		{Index: 2, Target: "c", Status: fencing.Success, Action: "reboot", Delegate: "a", Completed: 15},
+		{Index: 1, Target: "b", Status: fencing.Success, Action: "reboot", Delegate: "a", Completed: 5},
+	}
+	if got := see(formed, Quiet); !strings.Contains(got, "c fenced (reboot) by a") || strings.Contains(got, "b fenced") {
+		t.Error(got)
+	}
+}
+
 func TestLogIsBounded(t *testing.T) {
 	dir := t.TempDir()
 	log, _ := Open(dir)
