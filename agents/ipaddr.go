@@ -248,7 +248,8 @@ func (a *ipaddr) start(ctx context.Context, k *host, s ipSpec, env *Env) (rc int
 		return env.fail(placeCode(err), "%s: %v", s.ip, err), false
 	}
 	if up {
-		return ocfSuccess, false
+		// It may have been set by hand, and the clients may still know only the former owner.
+		return ocfSuccess, l != nil && a.announce(ctx, k, l, s, env)
 	}
 	nic := l.Attrs().Name
 	if label == "" {
@@ -275,12 +276,13 @@ func (a *ipaddr) configure(k *host, s ipSpec, env *Env) (l netlink.Link, label s
 		return nil, "", false, err
 	}
 	if len(here) > 0 {
-		if l, err := k.h.LinkByIndex(here[0].index); err == nil && l.Attrs().Flags&net.FlagUp == 0 {
+		l, err := k.h.LinkByIndex(here[0].index)
+		if err == nil && l.Attrs().Flags&net.FlagUp == 0 {
 			if err := k.h.LinkSetUp(l); err != nil {
 				return nil, "", false, fmt.Errorf("bringing up %s: %w", l.Attrs().Name, err)
 			}
 		}
-		return nil, "", true, nil
+		return l, "", true, nil
 	}
 	if len(elsewhere) > 0 {
 		return nil, "", false, fmt.Errorf("it is configured on %s already, not on %s: stop it there first", k.linkName(elsewhere[0].index), s.nic)

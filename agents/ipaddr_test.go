@@ -307,6 +307,23 @@ func TestGratuitousARPIsSeenByTheNeighbour(t *testing.T) {
 	}
 }
 
+func TestStartAnnouncesAnAddressThatWasSetByHand(t *testing.T) {
+	_, far := pair(t, "qagent-a", "qagent-b", "192.168.10.52/24")
+	seen := listen(t, far)
+	vip := netip.MustParseAddr("192.168.10.52")
+	if rc, said := call(t, "IPaddr2", "start", map[string]string{"ip": vip.String(), "nic": "qagent-a", "cidr_netmask": "24", "arp_count": "1"}); rc != 0 {
+		t.Fatalf("start returned %d: %s", rc, said)
+	}
+	for announced := false; !announced; {
+		select {
+		case a := <-seen:
+			announced = a.SenderIP == vip && a.TargetIP == vip
+		case <-time.After(10 * time.Second):
+			t.Fatal("the address was not announced")
+		}
+	}
+}
+
 // TestARPSpacing: IPaddr sends what send_arp did with -i 500 -r 10: twenty frames,
 // requests and replies in turn, half an interval apart.
 func TestARPSpacing(t *testing.T) {

@@ -65,6 +65,8 @@ type dc struct {
 	// unheard are the members that miss their heartbeats; canWait is [Machine.canWait] of the running transition.
 	unheard []string
 	canWait map[int]bool
+	// probedOutside are the reported copies outside the cluster that have been probed.
+	probedOutside []historyAt
 	// confined are the primitives of the clones that run on one node at a time.
 	confined map[string]bool
 	// cleared are the failures that transitions have cleared: the histories forget them
@@ -479,7 +481,7 @@ func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 		n.attrs[name] = *value
 	}
 	m.touched(n)
-	if !strings.HasPrefix(name, reportPrefix) && !aboutMigration(name) && m.usesAttribute(name) {
+	if !strings.HasPrefix(name, reportPrefix) && !strings.HasPrefix(name, outsidePrefix) && !aboutMigration(name) && m.usesAttribute(name) {
 		m.want("attribute " + name + " of " + n.uname + " changed")
 	}
 }

@@ -135,7 +135,27 @@ func (c *readinessChecker) addTo(s *client.Status, d *Daemon) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.Observed.Readiness = new(c.last.Readiness)
-	addFindings(s, slices.DeleteFunc(slices.Clone(c.last.Found), func(f finding.Finding) bool { return !d.addrs.managed(f.Object) }))
+	addFindings(s, c.found(d))
+}
+
+// found returns the findings about managed resources. The caller holds the lock.
+func (c *readinessChecker) found(d *Daemon) finding.List {
+	return slices.DeleteFunc(slices.Clone(c.last.Found), func(f finding.Finding) bool { return !d.addrs.managed(f.Object) })
+}
+
+// reportOutside tells the controller what is active here although the cluster has not started it.
+func (c *readinessChecker) reportOutside(d *Daemon) {
+	d.call(func() {
+		var resources []string
+		c.mu.Lock()
+		for _, f := range c.found(d) {
+			if f.Cause == finding.RunsOutside {
+				resources = append(resources, f.Object)
+			}
+		}
+		c.mu.Unlock()
+		d.machine.RunsOutside(time.Now(), resources)
+	})
 }
 
 func (c *readinessChecker) run(ctx context.Context, d *Daemon) {
@@ -151,6 +171,7 @@ func (c *readinessChecker) run(ctx context.Context, d *Daemon) {
 		case <-ctx.Done():
 			return
 		case <-c.changed:
+			c.reportOutside(d)
 			c.mu.Lock()
 			if c.retried {
 				earliest, c.retried = time.Time{}, false
@@ -201,6 +222,7 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	defer c.reportOutside(d)
 	ctx, cancel := context.WithTimeout(ctx, readinessLimit)
 	defer cancel()
 	ctx, interrupt := context.WithCancelCause(ctx)

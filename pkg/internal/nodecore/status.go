@@ -229,7 +229,11 @@ func (n *Node) Explain(id string) []string {
 		return nil
 	}
 	out := n.rules.Explain(n.planFor(id), n.situation(), id, n.host.Lease().Exclusion != agree.Guaranteed)
-	if why := n.Unguarded(); len(why) > 0 {
+	why := slices.Clone(n.Unguarded())
+	if nodes := n.Controller.ReportedOutside(id); len(nodes) > 0 {
+		why = append(why, fmt.Sprintf("%s is active on %s outside the cluster", id, strings.Join(nodes, ", ")))
+	}
+	if len(why) > 0 {
 		out[len(out)-1] = "exclusion: not guaranteed: " + strings.Join(why, "; ")
 	}
 	if risk := n.resetRisk(id); risk != "" && n.unreachable[id] {
