@@ -2,7 +2,12 @@ package pengine
 
 func (s *scheduler) canMigrate(r *resource, current *node) bool {
 	return r.is(rMigratable) && r.is(rManaged) && !r.is(rFailed) && !r.is(rStartPending) &&
-		current != nil && !current.unclean && r.assigned != nil && !r.assigned.unclean
+		current != nil && !current.unclean && r.assigned != nil && !r.assigned.unclean && !r.neverArrived(current)
+}
+
+// neverArrived reports whether a resource counts as active on a node only because a migration to it has failed.
+func (r *resource) neverArrived(n *node) bool {
+	return r.role == roleStopped && n.attrs[IncomingPrefix+r.xml.ID()] != ""
 }
 
 // migrationActions plans a live migration; the start becomes a pseudo action.

@@ -65,8 +65,6 @@ type dc struct {
 	// unheard are the members that miss their heartbeats; canWait is [Machine.canWait] of the running transition.
 	unheard []string
 	canWait map[int]bool
-	// probedOutside are the reported copies outside the cluster that have been probed.
-	probedOutside []historyAt
 	// confined are the primitives of the clones that run on one node at a time.
 	confined map[string]bool
 	// cleared are the failures that transitions have cleared: the histories forget them

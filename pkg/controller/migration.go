@@ -177,14 +177,17 @@ func (m *Machine) endMigrations(g *pengine.Graph) {
 	}
 }
 
+// newStop returns a stop that the policy engine has not planned, with the next ID of a graph.
+func (m *Machine) newStop(g *pengine.Graph, on *nodeStatus, p pengine.PrimitiveRef, cause string) *pengine.GraphAction {
+	timeout := cmp.Or(m.rules.Resources[configuredName(p.ID)].Stop, 20*time.Second)
+	return &pengine.GraphAction{ID: nextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrm.OpKey(p.ID, "stop", 0), Node: on.uname, NodeID: on.id, Primitive: &p,
+		Params: []pengine.Param{{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout.Milliseconds(), 10)}}, Cause: cause}
+}
+
 func (m *Machine) endMigration(g *pengine.Graph, target *nodeStatus, resource, agent string) {
 	class, rest, _ := strings.Cut(agent, ":")
 	provider, typ, _ := strings.Cut(rest, ":")
-	timeout := cmp.Or(m.rules.Resources[configuredName(resource)].Stop, 20*time.Second)
-	stop := &pengine.GraphAction{ID: nextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrm.OpKey(resource, "stop", 0), Node: target.uname, NodeID: target.id,
-		Primitive: &pengine.PrimitiveRef{ID: resource, Class: class, Provider: provider, Type: typ},
-		Params:    []pengine.Param{{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout.Milliseconds(), 10)}},
-		Cause:     "a migration to this node did not end"}
+	stop := m.newStop(g, target, pengine.PrimitiveRef{ID: resource, Class: class, Provider: provider, Type: typ}, "a migration to this node did not end")
 	var planned, elsewhere, sourceStops []*pengine.GraphAction
 	for _, a := range g.Actions {
 		switch {

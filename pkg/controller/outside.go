@@ -11,8 +11,7 @@ import (
 )
 
 // A start succeeds on a copy that somebody has started outside the cluster, and the copy may not
-// have the data: a file system would be mounted over its directory. So a known copy is probed first,
-// and the policy engine then stops it like any second one.
+// have the data: a file system would be mounted over its directory. So a known copy is stopped first.
 
 // outsidePrefix and a resource name the transient attribute of a node that has noticed such a copy.
 const outsidePrefix = "#outside-"
@@ -44,45 +43,35 @@ func (m *Machine) ReportedOutside(resource string) (nodes []string) {
 	return nodes
 }
 
-// probeOutside has the next decision probe for the copies on which a graph would start, and reports
-// whether there are any. Each is probed once, for the node's report may be out of date.
-func (m *Machine) probeOutside(g *pengine.Graph) (found bool) {
-	reported := func(at historyAt) bool {
-		n := m.dc.byName(at.node)
-		return n != nil && n.attrs[outsidePrefix+at.id] != ""
+// stopOutsideCopies adds a stop of each reported copy on whose node the graph starts that resource. It precedes
+// that start and those that lead to it there, and the stops have the reverse order of the starts.
+func (m *Machine) stopOutsideCopies(g *pengine.Graph) {
+	stops := map[int]*pengine.GraphAction{} // by their starts
+	for _, start := range slices.Clone(g.Actions) {
+		if start.Kind != pengine.RscOp || start.Primitive == nil || start.Operation != "start" {
+			continue
+		}
+		n, id := m.dc.byName(start.Node), start.Primitive.ID
+		if n == nil || n.attrs[outsidePrefix+id] == "" || n.hist.rsc[id] != nil && mayBeActive(n.hist.rsc[id]) {
+			continue
+		}
+		stop := m.newStop(g, n, *start.Primitive, "it is active here outside the cluster")
+		for _, p := range start.Params {
+			if !strings.HasPrefix(p.Name, "CRM_meta_") {
+				stop.Params = append(stop.Params, p)
+			}
+		}
+		stops[start.ID], g.Actions = stop, append(g.Actions, stop)
 	}
-	m.dc.probedOutside = slices.DeleteFunc(m.dc.probedOutside, func(at historyAt) bool {
-		n := m.dc.byName(at.node)
-		return n == nil || !reported(at) && n.hist.rsc[at.id] != nil
-	})
-	for _, a := range g.Actions {
-		if a.Kind != pengine.RscOp || a.Primitive == nil || a.Operation != "start" {
-			continue
-		}
-		at := historyAt{a.Node, a.Primitive.ID}
-		if !reported(at) || slices.Contains(m.dc.probedOutside, at) {
-			continue
-		}
-		if n := m.dc.byName(at.node); n.hist.rsc[at.id] != nil && !mayBeActive(n.hist.rsc[at.id]) && n.hist.uneventful(at.id) {
-			n.hist.forget(at.id)
-			m.touched(n)
-			m.dc.probedOutside, found = append(m.dc.probedOutside, at), true
-		}
-	}
-	return found
-}
-
-// afterOutsideProbes orders the starts on a node after its probes for such copies. The policy engine
-// orders only the start of the probed resource, and not that of the file system below it.
-func (m *Machine) afterOutsideProbes(g *pengine.Graph) {
-	for _, probe := range g.Actions {
-		if !isProbe(probe) || !slices.Contains(m.dc.probedOutside, historyAt{probe.Node, probe.Primitive.ID}) {
-			continue
-		}
-		before := ancestors(g, []int{probe.ID})
+	for _, start := range slices.Sorted(maps.Keys(stops)) {
+		stop, before := stops[start], ancestors(g, []int{start})
 		for _, a := range g.Actions {
-			if a.Kind == pengine.RscOp && a.Operation == "start" && a.Node == probe.Node && !before[a.ID] && !slices.Contains(a.Inputs, probe.ID) {
-				a.Inputs = append(slices.Clone(a.Inputs), probe.ID)
+			if !before[a.ID] || a.Kind != pengine.RscOp || a.Operation != "start" || a.Node != stop.Node {
+				continue
+			}
+			a.Inputs = append(slices.Clone(a.Inputs), stop.ID)
+			if below := stops[a.ID]; below != nil && below != stop {
+				below.Inputs = append(below.Inputs, stop.ID)
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -14,28 +15,39 @@ func TestReportedCopyIsStoppedBeforeItsGroupStartsThere(t *testing.T) {
 			w.expired["n3"] = true
 		},
 	} {
-		for report, stops := range map[string]int{"true": 1, "out of date": 0} {
-			t.Run(name+", "+report, func(t *testing.T) {
+		for copies, want := range map[string]string{
+			"app":    "app_stop_0 db_start_0 app_start_0",
+			"db":     "db_stop_0 db_start_0 app_start_0",
+			"db app": "app_stop_0 db_stop_0 db_start_0 app_start_0",
+		} {
+			t.Run(name+", "+copies, func(t *testing.T) {
 				w := withN1(t, false)
 				w.configure(`</constraints>`, `<rsc_location id="l2" rsc="g" node="n2" score="50"/></constraints>`)
-				n := w.nodes["n2"]
-				if stops > 0 {
-					n.running["app"] = true
+				n, ids := w.nodes["n2"], strings.Fields(copies)
+				for _, id := range ids {
+					n.running[id], n.slow[id+"_stop_0"] = true, time.Second
 				}
-				n.m.RunsOutside(w.now, []string{"app"})
+				n.m.RunsOutside(w.now, ids)
 				w.pass(5 * time.Second)
 				if w.ran("n3", "app_stop_0") > 0 {
 					t.Fatal("the report alone has stopped the service")
 				}
-				if got := w.nodes["n3"].m.ReportedOutside("app"); !slices.Equal(got, []string{"n2"}) {
+				if got := w.nodes["n3"].m.ReportedOutside(ids[0]); !slices.Equal(got, []string{"n2"}) {
 					t.Errorf("n3 knows of copies on %v, want n2", got)
 				}
+				begin := len(w.log)
 				cause(w)
-				w.awaitOwners("db", "n2")
-				if got := w.ran("n2", "app_stop_0"); got != stops {
-					t.Errorf("%d stops of the copy before the start of what it needs, want %d", got, stops)
-				}
 				w.await("app starts", func() bool { return w.ran("n2", "app_start_0") == 1 })
+				w.pass(time.Second)
+				var done []string
+				for _, line := range w.log[begin:] {
+					if _, op, ended := strings.Cut(line, "n2 crmd: process_lrm_event: LRM operation "); ended && !strings.Contains(op, "monitor") {
+						done = append(done, strings.Fields(op)[0])
+					}
+				}
+				if got := strings.Join(done, " "); got != want {
+					t.Errorf("n2 has done %s, want %s", got, want)
+				}
 			})
 		}
 	}

@@ -197,10 +197,6 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.want("a migration cannot be finished")
 		return
 	}
-	if m.probeOutside(g) {
-		m.want("a resource is to start where it is reported to run outside the cluster")
-		return
-	}
 	if why := m.unwanted(g); why != "" {
 		m.info("tengine", "%s is in flight and changes what was decided from: what is tied to it waits, and the policy engine decides again when its result is known", why)
 	}
@@ -214,7 +210,6 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
 	m.goOnMigrating(g)
-	m.afterOutsideProbes(g)
 	if m.rules != nil {
 		m.keepTimeouts(g)
 		m.noteUnstopped(g)
@@ -229,6 +224,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.delayShutdowns(g)
 		d.deferred = m.deferStops(g)
 		d.canWait = m.canWait(g, d.deferred)
+		m.stopOutsideCopies(g)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)
