@@ -90,3 +90,22 @@ func TestStopOnTheTargetWaitsOnlyForItsSource(t *testing.T) {
 		}
 	}
 }
+
+func TestGuestThatHasNeverArrivedIsNotMigratedBack(t *testing.T) {
+	w := withN1(t, false)
+	w.configure(`<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`)
+	source := w.nodes["n3"]
+	source.slow["db_migrate_to_0"], source.fail["db_migrate_to_0"] = 5*time.Second, lrm.ErrGeneric
+	w.configure(`rsc="g" node="n3"`, `rsc="g" node="n1"`)
+	w.await("the migration begins", func() bool { return w.ran("n3", "db_migrate_to_0") == 1 })
+	w.nodes["n1"].m.Expects(w.now, []lrm.Op{{Resource: "db", Class: "ocf", Provider: "test", Type: "db"}})
+	w.view("n2", "n3")
+	w.configure(`rsc="g" node="n1"`, `rsc="g" node="n3"`)
+	w.await("the source has stopped", func() bool { return w.ran("n3", "db_stop_0") == 1 })
+	w.pass(time.Second)
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("app", "n3")
+	if migrated, stopped := w.ran("n1", "db_migrate_to_0"), w.ran("n1", "db_stop_0"); migrated != 0 || stopped == 0 {
+		t.Errorf("on the target, migrate_to ran %d times, and stop %d times", migrated, stopped)
+	}
+}
