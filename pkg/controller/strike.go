@@ -57,6 +57,9 @@ type strike struct {
 	life uint64
 }
 
+// longestTick is the time between two ticks beyond which the daemon was paused.
+const longestTick = 5 * time.Second
+
 // believed is how long a member that a device has fenced may still count as one.
 func (m *Machine) believed() time.Duration { return max(time.Minute, 2*m.cfg.Deadtime) }
 
@@ -375,8 +378,14 @@ func (m *Machine) unfenced(s *strike) {
 // are due. A member that lives on though devices have reported its end shows that they
 // do not tell the truth.
 func (m *Machine) strikeTick() {
+	pause := m.now.Sub(m.strikesSeen)
+	m.strikesSeen = m.now
 	for _, target := range slices.Sorted(maps.Keys(m.strikes)) {
 		s := m.strikes[target]
+		// A daemon that was paused could not notice that the member has gone, so that time does not count.
+		if !s.done.IsZero() && pause > longestTick {
+			s.done = s.done.Add(min(pause, m.now.Sub(s.done)))
+		}
 		switch {
 		case s.key != "" && (!m.now.Before(s.deadline) || !m.view.Has(s.at)):
 			m.orderFailed(s, s.at+" does not answer")
