@@ -56,6 +56,8 @@ type dc struct {
 	announced map[int]*pengine.GraphAction
 	// announcing are those of them whose target has not answered, so that no migrate_to is in flight.
 	announcing map[int]bool
+	// expecting are the resources whose targets have taken an announcement in this view.
+	expecting []historyAt
 	// unstopped are the removed or changed resources that may be active and are not going to stop, by member.
 	unstopped map[string][]string
 	// rivals are the histories that a start or promotion of a primitive may have to wait for.

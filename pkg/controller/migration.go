@@ -135,9 +135,9 @@ func exemptFromAbort(g *pengine.Graph) {
 	}
 }
 
-// endsBegunMigration reports whether an action is the migrate_from of a guest that a member is sending or has sent.
+// endsBegunMigration reports whether an action is the migrate_from, or repeated announcement, of a guest that a member is sending or has sent.
 func (m *Machine) endsBegunMigration(a *pengine.GraphAction) bool {
-	return a.Operation == "migrate_from" && a.Primitive != nil && m.begunMigration(a.Primitive.ID, a.Node) != ""
+	return (a.Operation == "migrate_from" || a.Operation == lrm.Incoming) && a.Primitive != nil && m.begunMigration(a.Primitive.ID, a.Node) != ""
 }
 
 // goOnMigrating frees the rest of each begun migration from the fencing of other nodes than its source and
@@ -175,6 +175,11 @@ func (m *Machine) endMigrations(g *pengine.Graph) {
 			}
 		}
 	}
+}
+
+// agentParams returns the parameters of an action without those of its operation.
+func agentParams(a *pengine.GraphAction) []pengine.Param {
+	return slices.DeleteFunc(slices.Clone(a.Params), func(p pengine.Param) bool { return strings.HasPrefix(p.Name, "CRM_meta_") })
 }
 
 // newStop returns a stop that the policy engine has not planned, with the next ID of a graph.

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -107,5 +108,23 @@ func TestGuestThatHasNeverArrivedIsNotMigratedBack(t *testing.T) {
 	w.awaitOwners("app", "n3")
 	if migrated, stopped := w.ran("n1", "db_migrate_to_0"), w.ran("n1", "db_stop_0"); migrated != 0 || stopped == 0 {
 		t.Errorf("on the target, migrate_to ran %d times, and stop %d times", migrated, stopped)
+	}
+}
+
+func TestMigrationIsAnnouncedAgainToATargetThatHasRebooted(t *testing.T) {
+	w := withN1(t, false)
+	w.configure(`<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`)
+	w.nodes["n3"].slow["db_migrate_to_0"] = time.Minute
+	w.configure(`rsc="g" node="n3"`, `rsc="g" node="n1"`)
+	w.await("the migration begins", func() bool { return w.ran("n3", "db_migrate_to_0") == 1 })
+	w.crash("n1", "n2", "n3")
+	w.pass(time.Second)
+	w.boot("n1")
+	w.publish(exclusion.Terms{})
+	announced := w.ran("n1", "db_migrate_expect_0")
+	w.view("n2", "n1", "n3")
+	w.pass(10 * time.Second)
+	if got := w.ran("n1", "db_migrate_expect_0") - announced; got != 1 {
+		t.Errorf("the target was told %d times\n%s", got, strings.Join(w.log, "\n"))
 	}
 }

@@ -56,11 +56,7 @@ func (m *Machine) stopOutsideCopies(g *pengine.Graph) {
 			continue
 		}
 		stop := m.newStop(g, n, *start.Primitive, "it is active here outside the cluster")
-		for _, p := range start.Params {
-			if !strings.HasPrefix(p.Name, "CRM_meta_") {
-				stop.Params = append(stop.Params, p)
-			}
-		}
+		stop.Params = append(stop.Params, agentParams(start)...)
 		stops[start.ID], g.Actions = stop, append(g.Actions, stop)
 	}
 	for _, start := range slices.Sorted(maps.Keys(stops)) {

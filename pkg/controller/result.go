@@ -113,6 +113,9 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	if ok {
 		m.lock(n, msg, id)
 	}
+	if at := (historyAt{n.uname, msg.Resource}); ok && msg.Operation == lrm.Incoming && !slices.Contains(d.expecting, at) {
+		d.expecting = append(d.expecting, at)
+	}
 	if a := d.announced[id]; a != nil && ok && msg.Operation == lrm.Incoming {
 		delete(d.announcing, id)
 		m.initiate(a)

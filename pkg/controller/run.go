@@ -187,6 +187,12 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		m.info("tengine", "the policy engine was asked %d times, and something changed each time before its answer came: what can begin at once of the last answer begins", d.ignored)
 	}
 	d.ignored = 0
+	if announcements := m.onlyAnnouncements(g); announcements != nil {
+		d.finishing = true
+		m.transition++
+		m.beginTransition(announcements)
+		return
+	}
 	if d.finishing = m.interruptsMigration(g); d.finishing {
 		m.info("tengine", "a migration that has begun is finished first, and the policy engine decides again afterwards")
 		m.transition++
