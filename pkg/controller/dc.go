@@ -58,6 +58,8 @@ type dc struct {
 	announcing map[int]bool
 	// expecting are the resources whose targets have taken an announcement in this view.
 	expecting []historyAt
+	// lateProbes is [Machine.probeBeforeGuests] of the running transition. They wait for the same evidence as their starts.
+	lateProbes map[int]*pengine.GraphAction
 	// unstopped are the removed or changed resources that may be active and are not going to stop, by member.
 	unstopped map[string][]string
 	// rivals are the histories that a start or promotion of a primitive may have to wait for.

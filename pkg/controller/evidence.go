@@ -69,6 +69,7 @@ func takesOver(a *pengine.GraphAction) bool {
 
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
+	a = cmp.Or(m.dc.lateProbes[a.ID], a)
 	_, deferred := m.dc.deferred[a.ID]
 	return m.incomingAt(a) || deferred && len(m.view.Lost) > 0 || m.awaitsUnheard(a) ||
 		takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "" || m.rival(a).node != "")
@@ -102,6 +103,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 	}
 	heldBack := sync.OnceValue(func() map[int]string { return m.heldBack(lost) })
 	return func(a *pengine.GraphAction) string {
+		a = cmp.Or(m.dc.lateProbes[a.ID], a)
 		if _, deferred := m.dc.deferred[a.ID]; (deferred || interrupts(a)) && !m.incomingAt(a) {
 			return heldBack()[a.ID]
 		}

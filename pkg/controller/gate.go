@@ -113,7 +113,7 @@ func (m *Machine) pass(batch []*pengine.GraphAction, gone map[string]bool) {
 	for _, a := range batch {
 		switch node := blocker(a); {
 		case all && node != "":
-			m.news("tengine", "%s waits: %s may still be running it, and the end of a lease does not prove that it has stopped", cmp.Or(m.dc.deferred[a.ID], a).Key, node)
+			m.news("tengine", "%s waits: %s may still be running it, and the end of a lease does not prove that it has stopped", cmp.Or(m.dc.deferred[a.ID], m.dc.lateProbes[a.ID], a).Key, node)
 			m.dc.gate.blocked = append(m.dc.gate.blocked, a)
 		case a.Kind == pengine.CRMEvent && !holds(a.Node) && node == "":
 			m.news("tengine", "tengine_stonith_callback: %s let go of everything: its lease has run out; fencing operation (%d) is complete", a.Node, a.ID)

@@ -128,3 +128,30 @@ func TestMigrationIsAnnouncedAgainToATargetThatHasRebooted(t *testing.T) {
 		t.Errorf("the target was told %d times\n%s", got, strings.Join(w.log, "\n"))
 	}
 }
+
+func TestGuestThatArrivesAfterTheProbeIsNotStartedAgain(t *testing.T) {
+	for evidence, device := range map[string]bool{"lease": false, "fencing": true} {
+		t.Run(evidence, func(t *testing.T) {
+			w := withN1(t, device)
+			w.configure(`rsc="g" node="n3"`, `rsc="g" node="n1"`, `</constraints>`, `<rsc_location id="l2" rsc="g" node="n2" score="50"/></constraints>`)
+			w.awaitOwners("app", "n1")
+			w.crash("n3", "n2", "n1")
+			w.boot("n3")
+			w.beforeEdit()
+			w.view("n2", "n1", "n3")
+			w.configure(`<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`)
+			if device {
+				w.publish(exclusion.Terms{Mode: exclusion.ByDevice, Holds: map[string]time.Duration{"db": exclusion.Unbounded}})
+			}
+			w.pass(time.Second)
+			w.loseN1(device)
+			w.pass(5 * time.Second)
+			w.nodes["n3"].running["db"] = true
+			w.expired["n1"], w.power = true, w.powerOff
+			w.awaitOwners("app", "n2")
+			if w.want("db", "n2"); w.ran("n2", "db_migrate_from_0") != 1 {
+				t.Errorf("it was not taken from the node that had it\n%s", strings.Join(w.log, "\n"))
+			}
+		})
+	}
+}

@@ -121,7 +121,7 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 		m.initiate(a)
 		return
 	}
-	ok = ok && !(id >= 0 && m.migratedElsewhere(n, msg, id)) && !m.probedTarget(n, msg)
+	ok = ok && !(id >= 0 && m.migratedElsewhere(n, msg, id)) && (d.lateProbes[id] != nil || !m.probedTarget(n, msg))
 	if id >= 0 && d.engine.Confirm(id, ok) {
 		delete(d.deadline, id)
 		if ok {

@@ -231,6 +231,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		d.deferred = m.deferStops(g)
 		d.canWait = m.canWait(g, d.deferred)
 		m.stopOutsideCopies(g)
+		d.lateProbes = m.probeBeforeGuests(g)
 	}
 	m.noteFailedStops(g)
 	m.spare(g)
@@ -335,7 +336,7 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" {
 		m.info("tengine", "notify_crmd: Transition %d status: te_complete", d.engine.Graph().TransitionID)
 	}
-	d.engine, d.deferred, d.canWait, d.refresh.until = nil, nil, nil, time.Time{}
+	d.engine, d.deferred, d.canWait, d.lateProbes, d.refresh.until = nil, nil, nil, nil, time.Time{}
 }
 
 // fire starts every action that may start.

@@ -38,6 +38,8 @@ type Rule struct {
 	Removed bool `json:"removed,omitempty"`
 	// Spares: its on-fail forbids fencing after a failed stop.
 	Spares bool `json:"-"`
+	// Migrates: it has allow-migrate.
+	Migrates bool `json:"-"`
 	// Stop and Demote are timeouts; Demote is 0 unless the resource is promotable.
 	Stop   time.Duration `json:"stop,omitempty"`
 	Demote time.Duration `json:"demote,omitempty"`
@@ -231,6 +233,7 @@ func (r *Rules) add(p pengine.Resource, here pengine.Node, everywhere bool) {
 	rule := Rule{Address: agents.IsAddress(p.Class(), p.Provider(), p.Type()), Unmanaged: !p.Managed(), Stop: p.Timeout("stop"),
 		Release: r.timeout(ReleaseTimeout+" of "+id, p.Meta()[ReleaseTimeout])}
 	rule.Spares = p.StopSparesNode()
+	rule.Migrates, _ = cib.ParseBool(p.Meta()["allow-migrate"]) // unset is false
 	rule.Shared = everywhere && !rule.Address || p.Class() == "stonith"
 	rule.Numbered = p.Outermost().Kind() == pengine.Clone && p.Outermost().Unique()
 	if rule.Address {
