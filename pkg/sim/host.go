@@ -105,7 +105,13 @@ func (d *daemon) Cancel(resource, name string, interval time.Duration) {
 	d.x.dispatch()
 }
 
-func (d *daemon) Forget(resource string)      { d.x.core.Forget(resource) }
+func (d *daemon) Forget(resource string) { d.x.core.Forget(resource) }
+func (d *daemon) KillMigration(resource string) {
+	if o := d.x.flight[d.x.core.Migrating(resource)]; o != nil {
+		o.cut()
+	}
+}
+
 func (d *daemon) DropHistory(resource string) { d.x.core.DropHistory(resource) }
 func (d *daemon) SetLimits(actions int, _ float64) {
 	d.x.core.SetLimit(cmp.Or(actions, defaultActions))

@@ -156,7 +156,8 @@ func (o *operation) migrate(takes int64) {
 	}
 	to, life, power := target.instance(from.name), from.life, target.power
 	s.at(takes, func() {
-		if from.life != life || from.closing || from.n.still || target.power != power || !target.up || target.still || to.active {
+		connected := target.power == power || from.rsc.traits.has(late) && !o.over
+		if from.life != life || from.closing || from.n.still || !connected || !target.up || target.still || to.active {
 			return
 		}
 		s.tell(from.n, "%s migrates to %s", from.name, target.name)

@@ -30,10 +30,12 @@ const (
 	fragile
 	// scripted: an address with a stop script, which makes it a service that only its stop releases.
 	scripted
+	// late: a guest whose migration connects only when it is due, and so reaches a target that has rebooted.
+	late
 )
 
 // traitNames are in the order of the bits.
-var traitNames = []string{"early", "detached", "filesystem", "unit", "statusless", "fragile", "scripted"}
+var traitNames = []string{"early", "detached", "filesystem", "unit", "statusless", "fragile", "scripted", "late"}
 
 func (t traits) has(any traits) bool { return t&any != 0 }
 

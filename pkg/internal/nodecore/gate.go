@@ -136,6 +136,9 @@ func (n *Node) execute(op lrm.Op) {
 	op.Spares = n.rules.Resources[exclusion.Base(op.Resource)].Spares
 	op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
+	if op.Name == "migrate_to" {
+		n.migrationTargets[op.Resource] = op.Params["CRM_meta_migrate_target"]
+	}
 	n.host.Execute(op)
 }
 

@@ -61,6 +61,7 @@ type Membership interface {
 type Executor interface {
 	Execute(lrm.Op)
 	Cancel(resource, name string, interval time.Duration)
+	KillMigration(resource string)
 	Forget(resource string)
 	DropHistory(resource string)
 	SetOwnParams(changed map[string]lrm.OwnParams)

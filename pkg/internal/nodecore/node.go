@@ -117,6 +117,8 @@ type Node struct {
 	twins     []string
 	// arrivals are the times by which the announced migrations to this node must have ended.
 	arrivals map[string]time.Time
+	// migrationTargets are the targets of the migrations from this node that have no result yet, by resource.
+	migrationTargets map[string]string
 	// goesOnWithout tells that this node has quorum, or had it when it began to leave, and some node is lost.
 	goesOnWithout bool
 	// leftTogether tells that the other half of a pair has left while this node was leaving too.
@@ -146,7 +148,7 @@ func New(cfg Config, state *State, host Host) *Node {
 		unreachable: map[string]bool{}, mounts: unitMounts{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
-	n.pub.starting = map[string]lrm.Op{}
+	n.pub.starting, n.migrationTargets = map[string]lrm.Op{}, map[string]string{}
 	return n
 }
 
@@ -321,6 +323,9 @@ func (n *Node) Result(r *lrm.Result) {
 	} else if n.Controller.Expected(r.Op.Resource) {
 		defer func() { n.reportIncoming(told) }()
 	}
+	if r.Op.Name == "migrate_to" {
+		delete(n.migrationTargets, r.Op.Resource)
+	}
 	n.ownership.current = false
 	n.served(r)
 	if n.noteReach(r); n.searched(r) {
@@ -349,6 +354,8 @@ func (n *Node) Tick() {
 	now := n.host.Now()
 	n.CheckLease()
 	n.probeAlone(now)
+	n.probeGuests(now)
+	n.killVoidMigrations()
 	n.serve(now)
 	n.checkRecording()
 	if !n.view.Quorum && !n.Leaving() && !n.host.Lease().Valid && now.After(n.started.Add(n.cfg.Means.Timing.Deadtime)) {

@@ -21,6 +21,8 @@ type search struct {
 	ended time.Time
 	// covered are the primitives that the search may find or has found, until there is a lease.
 	covered []string
+	// guests are the probes that go on after the first round, by resource.
+	guests map[string]*guestProbe
 }
 
 // probeAlone begins a round of the search when a quorum has had a deadtime to appear, and the
@@ -32,6 +34,7 @@ func (n *Node) probeAlone(now time.Time) {
 	}
 	if !s.begun {
 		s.begun, s.waiting, s.answered, s.ended = true, map[string]bool{}, map[string]bool{}, now
+		s.guests = map[string]*guestProbe{}
 	}
 	if end, _ := n.leaseEnd(now); end.IsZero() || n.view.Quorum { // the DC probes
 		return
@@ -58,6 +61,7 @@ func (n *Node) probeAlone(now time.Time) {
 	}
 	for _, op := range ops {
 		op.WithoutLease, s.waiting[op.TransitionKey] = true, true
+		n.watchGuest(op)
 		n.execute(op)
 	}
 }
@@ -80,8 +84,8 @@ func (n *Node) endSearch() {
 // A later DC probes again for what was not found: it may have been started since.
 func (n *Node) searched(r *lrm.Result) (hidden bool) {
 	s := &n.search
-	if !s.waiting[r.Op.TransitionKey] {
-		return false
+	if noGuest := n.probedGuest(r); !s.waiting[r.Op.TransitionKey] {
+		return noGuest
 	}
 	delete(s.waiting, r.Op.TransitionKey)
 	withdrawn := r.Refused || r.Status == lrm.Cancelled
