@@ -122,6 +122,9 @@ func (n *Node) handOver(e controller.Execute) {
 	e.Op.Unrecorded = n.pub.guardErr
 	e.Op.Shared = n.rules.Resources[exclusion.Base(e.Op.Resource)].Shared
 	e.Op.OwnParams = n.rules.OwnParams[exclusion.Base(e.Op.Resource)]
+	if e.Op.Name == "migrate_to" {
+		n.migrationTargets[e.Op.Resource] = e.Op.Params["CRM_meta_migrate_target"]
+	}
 	n.host.Execute(e.Op)
 }
 
@@ -136,9 +139,6 @@ func (n *Node) execute(op lrm.Op) {
 	op.Spares = n.rules.Resources[exclusion.Base(op.Resource)].Spares
 	op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
-	if op.Name == "migrate_to" {
-		n.migrationTargets[op.Resource] = op.Params["CRM_meta_migrate_target"]
-	}
 	n.host.Execute(op)
 }
 
