@@ -56,8 +56,10 @@ type dc struct {
 	announced map[int]*pengine.GraphAction
 	// announcing are those of them whose target has not answered, so that no migrate_to is in flight.
 	announcing map[int]bool
-	// expecting are the resources whose targets have taken an announcement in this view.
-	expecting []historyAt
+	// renewals counts the repeated announcements of a guest to its target in this view. An answer sets it to [maxRenewals].
+	renewals map[historyAt]int
+	// mayArrive are the guests for which [Machine.lacksLostHistory] was true in this view, until a member runs them.
+	mayArrive []string
 	// lateProbes is [Machine.probeBeforeGuests] of the running transition. They wait for the same evidence as their starts.
 	lateProbes map[int]*pengine.GraphAction
 	// unstopped are the removed or changed resources that may be active and are not going to stop, by member.
@@ -159,7 +161,7 @@ func (m *Machine) becomeDC() {
 	m.rounds++
 	d := &dc{round: m.rounds, view: m.view, nodes: map[string]*nodeStatus{}, waiting: map[string]bool{}, silent: map[string]time.Duration{},
 		deadline: map[int]time.Time{}, adopted: map[string]int{}, carried: map[string]carriedOp{}, changed: map[string]bool{}, striking: map[string]string{},
-		pins: pins{over: map[string]bool{}}}
+		pins: pins{over: map[string]bool{}}, renewals: map[historyAt]int{}}
 	m.dc, d.recalled = d, m.recollections()
 	m.refreshNodes()
 	m.restoreLocks()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
@@ -69,6 +70,9 @@ func takesOver(a *pengine.GraphAction) bool {
 
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
+	if a.Operation == lrm.Incoming { // it starts nothing, and the fencing that it would wait for comes after it
+		return false
+	}
 	a = cmp.Or(m.dc.lateProbes[a.ID], a)
 	_, deferred := m.dc.deferred[a.ID]
 	return m.incomingAt(a) || deferred && len(m.view.Lost) > 0 || m.awaitsUnheard(a) ||

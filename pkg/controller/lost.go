@@ -288,17 +288,6 @@ func (m *Machine) dropReleased() {
 	}
 }
 
-// HasReleased reports whether a node is lost, and the status no longer says that it may run a resource.
-func (m *Machine) HasReleased(node, resource string) bool {
-	if !m.view.Quorum || !slices.Contains(m.view.Lost, node) {
-		return false
-	}
-	return slices.ContainsFunc(m.Document().First("status").All("node_state"), func(state *cib.Element) bool {
-		return state.Get("uname") == node && state.Get("in_ccm") == "false" &&
-			!slices.ContainsFunc(unreleasedOf(state), func(rsc *cib.Element) bool { return configuredName(rsc.ID()) == configuredName(resource) })
-	})
-}
-
 // isDown reports whether a lost node was fenced, was confirmed to be off or has left in order.
 func (m *Machine) isDown(node string) bool {
 	// The other half of a pair may have started alone since. A node without a vote is not that half.

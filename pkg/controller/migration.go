@@ -135,9 +135,9 @@ func exemptFromAbort(g *pengine.Graph) {
 	}
 }
 
-// endsBegunMigration reports whether an action is the migrate_from, or repeated announcement, of a guest that a member is sending or has sent.
+// endsBegunMigration reports whether an action is the migrate_from of a guest that a member is sending or has sent.
 func (m *Machine) endsBegunMigration(a *pengine.GraphAction) bool {
-	return (a.Operation == "migrate_from" || a.Operation == lrm.Incoming) && a.Primitive != nil && m.begunMigration(a.Primitive.ID, a.Node) != ""
+	return a.Operation == "migrate_from" && a.Primitive != nil && m.begunMigration(a.Primitive.ID, a.Node) != ""
 }
 
 // goOnMigrating frees the rest of each begun migration from the fencing of other nodes than its source and
@@ -226,4 +226,19 @@ func (m *Machine) endMigration(g *pengine.Graph, target *nodeStatus, resource, a
 		a.Inputs = append(slices.Clone(a.Inputs), stop.ID)
 	}
 	g.Actions = append(g.Actions, stop)
+}
+
+// TargetIsGone reports whether a migration to a node is void: the node is lost, and the status no longer says
+// that it may run the guest. So is one whose target a device is to fence, which may answer only after the reboot.
+func (m *Machine) TargetIsGone(node, resource string) bool {
+	if !m.view.Quorum || !slices.Contains(m.view.Lost, node) {
+		return false
+	}
+	if r := m.rules; r != nil && r.Fencing && r.Device && !r.Resources[configuredName(resource)].Unmanaged {
+		return true
+	}
+	return slices.ContainsFunc(m.Document().First("status").All("node_state"), func(state *cib.Element) bool {
+		return state.Get("uname") == node && state.Get("in_ccm") == "false" &&
+			!slices.ContainsFunc(unreleasedOf(state), func(rsc *cib.Element) bool { return configuredName(rsc.ID()) == configuredName(resource) })
+	})
 }

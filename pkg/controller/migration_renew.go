@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 )
@@ -12,31 +13,73 @@ import (
 // A target that reboots forgets the announcement of a migration, and a transfer that connects late or
 // retries may still reach it. So it is told again before anything else is decided.
 
+// maxRenewals keeps a target that refuses the announcement from holding up all other work.
+const maxRenewals = 5
+
 // onlyAnnouncements returns a graph of such announcements in place of another, or nil if none is due.
 func (m *Machine) onlyAnnouncements(instead *pengine.Graph) *pengine.Graph {
 	g := &pengine.Graph{TransitionID: instead.TransitionID, Params: instead.Params}
+	renew := func(source string, rsc *cib.Element) {
+		op, id := unfinishedMigration(rsc), rsc.ID()
+		if op == nil {
+			return
+		}
+		target := m.dc.byName(op.Get("migrate_target"))
+		if target == nil || !target.expects || !m.view.Has(target.uname) || target.attrs[incomingPrefix+id] != "" || m.dc.renewals[historyAt{target.uname, id}] >= maxRenewals {
+			return
+		}
+		// A target with more history than a probe has not forgotten: the guest has arrived, or was stopped there.
+		if underWay := op.Get("op-status") == "-1" && m.view.Has(source); !underWay && target.hist.rsc[id] != nil && !onlyProbed(target.hist.rsc[id]) {
+			return
+		}
+		if a := announcement(instead, id, source, target); a != nil {
+			m.dc.renewals[historyAt{target.uname, id}]++
+			a.ID = nextID(g)
+			g.Actions = append(g.Actions, a)
+		}
+	}
 	for _, source := range m.view.Members {
 		hist := m.dc.nodes[source.Name].hist
 		for _, id := range slices.Sorted(maps.Keys(hist.rsc)) {
-			for _, op := range hist.rsc[id].Children {
-				if op.Get("op-status") != "-1" || op.Get("operation") != "migrate_to" {
-					continue
-				}
-				target := m.dc.byName(op.Get("migrate_target"))
-				if target == nil || !target.expects || !m.view.Has(target.uname) || target.attrs[incomingPrefix+id] != "" || slices.Contains(m.dc.expecting, historyAt{target.uname, id}) {
-					continue
-				}
-				if a := announcement(instead, id, source.Name, target); a != nil {
-					a.ID = nextID(g)
-					g.Actions = append(g.Actions, a)
-				}
-			}
+			renew(source.Name, hist.rsc[id])
+		}
+	}
+	for _, source := range m.view.Lost {
+		for _, rsc := range m.dc.nodes[source].unreleased {
+			renew(source, rsc)
 		}
 	}
 	if len(g.Actions) == 0 {
 		return nil
 	}
 	return g
+}
+
+// unfinishedMigration returns the migrate_to in a history whose transfer may still go on, or nil. A hypervisor
+// may continue after its agent has failed, until the guest is stopped on the source.
+func unfinishedMigration(rsc *cib.Element) *cib.Element {
+	var failed *cib.Element
+	for _, op := range rsc.Children {
+		switch {
+		case op.Get("operation") != "migrate_to":
+		case op.Get("op-status") == "-1":
+			return op
+		case op.Get("rc-code") != "0":
+			failed = op
+		}
+	}
+	if failed == nil || !mayBeActive(rsc) {
+		return nil
+	}
+	if last := lastOp(rsc); last.Get("operation") != "stop" && number(last.Get("call-id")) > number(failed.Get("call-id")) {
+		return nil // the guest has been started again since
+	}
+	return failed
+}
+
+// onlyProbed reports whether a history ends with a probe that has found nothing.
+func onlyProbed(rsc *cib.Element) bool {
+	return rsc != nil && !mayBeActive(rsc) && lastOp(rsc).Get("operation") == "monitor"
 }
 
 // announcement takes agent and parameters from the actions of a graph on the resource, best from one on the

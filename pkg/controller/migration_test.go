@@ -129,29 +129,79 @@ func TestMigrationIsAnnouncedAgainToATargetThatHasRebooted(t *testing.T) {
 	}
 }
 
-func TestGuestThatArrivesAfterTheProbeIsNotStartedAgain(t *testing.T) {
+// migratingWorld has a guest in a slow migration from one node to another.
+func migratingWorld(t *testing.T, device bool, source, target string) *world {
+	w := withN1(t, device)
+	w.configure(`rsc="g" node="n3"`, `rsc="g" node="`+source+`"`, `</constraints>`, `<rsc_location id="l2" rsc="g" node="n2" score="50"/></constraints>`)
+	w.awaitOwners("app", source)
+	w.configure(`<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`)
+	w.nodes[source].slow["db_migrate_to_0"] = 15 * time.Second
+	w.configure(`rsc="g" node="`+source+`"`, `rsc="g" node="`+target+`"`)
+	w.await("the migration begins", func() bool { return w.ran(source, "db_migrate_to_0") == 1 })
+	w.pass(time.Second)
+	return w
+}
+
+func TestMigrationFromALostSourceIsAnnouncedAgain(t *testing.T) {
 	for evidence, device := range map[string]bool{"lease": false, "fencing": true} {
 		t.Run(evidence, func(t *testing.T) {
-			w := withN1(t, device)
-			w.configure(`rsc="g" node="n3"`, `rsc="g" node="n1"`, `</constraints>`, `<rsc_location id="l2" rsc="g" node="n2" score="50"/></constraints>`)
-			w.awaitOwners("app", "n1")
-			w.crash("n3", "n2", "n1")
-			w.boot("n3")
-			w.beforeEdit()
-			w.view("n2", "n1", "n3")
-			w.configure(`<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`)
+			w := migratingWorld(t, device, "n1", "n3")
 			if device {
 				w.publish(exclusion.Terms{Mode: exclusion.ByDevice, Holds: map[string]time.Duration{"db": exclusion.Unbounded}})
 			}
-			w.pass(time.Second)
+			w.boot("n3")
+			announced := w.ran("n3", "db_migrate_expect_0")
 			w.loseN1(device)
 			w.pass(5 * time.Second)
-			w.nodes["n3"].running["db"] = true
-			w.expired["n1"], w.power = true, w.powerOff
-			w.awaitOwners("app", "n2")
-			if w.want("db", "n2"); w.ran("n2", "db_migrate_from_0") != 1 {
-				t.Errorf("it was not taken from the node that had it\n%s", strings.Join(w.log, "\n"))
+			if got := w.ran("n3", "db_migrate_expect_0") - announced; got != 1 {
+				t.Errorf("the target was told %d times\n%s", got, strings.Join(w.log, "\n"))
 			}
 		})
 	}
+}
+
+func TestFailedMigrationIsAnnouncedAgainUntilTheSourceHasStopped(t *testing.T) {
+	w := migratingWorld(t, false, "n3", "n1")
+	source := w.nodes["n3"]
+	source.fail["db_migrate_to_0"], source.slow["db_stop_0"] = lrm.ErrGeneric, 15*time.Second
+	w.crash("n1", "n2", "n3")
+	w.expired["n1"] = true
+	w.configure(`rsc="g" node="n1"`, `rsc="g" node="n3"`)
+	w.await("the source is stopping", func() bool { return w.ran("n3", "db_stop_0") == 1 })
+	w.boot("n1")
+	w.publish(exclusion.Terms{})
+	announced := w.ran("n1", "db_migrate_expect_0")
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("app", "n3")
+	w.boot("n1")
+	w.view("n2", "n1", "n3")
+	w.pass(5 * time.Second)
+	if got := w.ran("n1", "db_migrate_expect_0") - announced; got != 1 {
+		t.Errorf("the target was told %d times\n%s", got, strings.Join(w.log, "\n"))
+	}
+}
+
+func TestOrdinaryStartOfAGuestProbesNoOtherNode(t *testing.T) {
+	w := withN1(t, false)
+	w.configure(`<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`, `rsc="g" node="n3"`, `rsc="g" node="n1"`,
+		`</constraints>`, `<rsc_location id="l2" rsc="g" node="n3" score="50"/></constraints>`)
+	w.awaitOwners("app", "n1")
+	probes := w.ran("n2", "db_monitor_0")
+	w.loseN1(false)
+	w.expired["n1"] = true
+	w.awaitOwners("app", "n3")
+	w.configure(changeDB...)
+	w.await("the guest is restarted", func() bool { return w.ran("n3", "db_start_0") == 3 })
+	if more := w.ran("n2", "db_monitor_0") - probes; more != 0 {
+		t.Errorf("a node that never had the guest was probed %d more times", more)
+	}
+}
+
+func TestFailedAnnouncementDoesNotHoldUpTheRecovery(t *testing.T) {
+	w := migratingWorld(t, true, "n1", "n3")
+	w.boot("n3")
+	w.nodes["n3"].fail["db_migrate_expect_0"] = lrm.ErrInstalled
+	w.loseN1(true)
+	w.power = w.powerOff
+	w.awaitOwners("app", "n2")
 }

@@ -113,8 +113,8 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	if ok {
 		m.lock(n, msg, id)
 	}
-	if at := (historyAt{n.uname, msg.Resource}); ok && msg.Operation == lrm.Incoming && !slices.Contains(d.expecting, at) {
-		d.expecting = append(d.expecting, at)
+	if msg.Operation == lrm.Incoming {
+		d.renewals[historyAt{n.uname, msg.Resource}] = maxRenewals
 	}
 	if a := d.announced[id]; a != nil && ok && msg.Operation == lrm.Incoming {
 		delete(d.announcing, id)

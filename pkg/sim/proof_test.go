@@ -11,7 +11,7 @@ import (
 func TestReleaseOnlyOnProof(t *testing.T) {
 	bugs := map[string]string{
 		"init-script": "monitorproof", "flushing": "monitorproof", "no-status": "monitorproof", "killed-stop": "killstop",
-		"migration-target": "noincoming", "full-run": "norecord", "started-at-boot": "noprobe",
+		"migration": "noincoming", "migration-target": "noincoming", "full-run": "norecord", "started-at-boot": "noprobe",
 		"survivor": "forgetevidence", "survivor-slow-stop": "forgetevidence", "restart-before-detection": "forgetevidence",
 		"arbiter-stops": "novoting",
 	}

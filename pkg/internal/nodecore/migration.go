@@ -11,12 +11,12 @@ import (
 
 // A target that reboots forgets that a migration was announced, and a transfer that connects late or
 // retries can still bring the guest to it. If it does not rejoin, no DC can tell it again. So the source
-// ends the migration once the target counts as released, and the target looks for guests until then.
+// ends the migration by the time the target counts as released, and the target looks for guests until then.
 
-// killVoidMigrations ends the migrations from this node to nodes that count as having released the guest.
+// killVoidMigrations ends the migrations from this node whose target is gone.
 func (n *Node) killVoidMigrations() {
 	for _, resource := range slices.Sorted(maps.Keys(n.migrationTargets)) {
-		if n.Controller.HasReleased(n.migrationTargets[resource], resource) {
+		if n.Controller.TargetIsGone(n.migrationTargets[resource], resource) {
 			n.host.KillMigration(resource)
 		}
 	}

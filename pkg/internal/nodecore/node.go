@@ -301,6 +301,7 @@ func (n *Node) View(v ccm.View) {
 	n.refuse("the view that commanded it has ended", func(e controller.Execute) bool { return e.Instance != v.Instance })
 	n.Controller.View(now, v)
 	n.Edits.View(now, v)
+	n.killVoidMigrations()
 	n.CheckLease()
 }
 
