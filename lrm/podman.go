@@ -7,8 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/realtime"
 )
@@ -16,32 +19,39 @@ import (
 // podmanPatience limits the wait for podman's list, which takes the lock of every container.
 const podmanPatience = 3 * time.Second
 
-// containerOf returns a function that finds the processes in the container of a podman resource, whoever has started it.
+// container selects the conmon processes of one container.
+type container func(conmon int) bool
+
+// containerOf returns the container of a podman resource, whoever has started it, or nil if there can be none.
 // The agent calls a container "not running", and does not stop it, once its health check fails or its stop has begun.
-func (l *LRM) containerOf(ctx context.Context, op *Op) (find func() []procStat) {
+func (l *LRM) containerOf(ctx context.Context, op *Op) container {
 	if op.Class != "ocf" || op.Type != "podman" || len(family(0, isConmon)) == 0 {
-		return func() []procStat { return nil }
+		return nil
 	}
 	names := []string{cmp.Or(op.Params["name"], op.Resource), cmp.Or(op.Params["name"], strings.ReplaceAll(op.Resource, ":", "-"))}
 	store, err := l.containerNames(ctx, op)
-	return func() []procStat {
-		return processesInside(func(conmon int) bool {
-			// conmon keeps the name that its container had at the start, and another store may use the same name.
-			id, startedAs := watchedBy(conmon)
-			name, listed := store[id]
-			return slices.Contains(names, name) || (listed || err != nil) && slices.Contains(names, startedAs)
-		})
+	return func(conmon int) bool {
+		// conmon keeps the name that its container had at the start, and another store may use the same name.
+		id, startedAs := watchedBy(conmon)
+		name, listed := store[id]
+		return slices.Contains(names, name) || (listed || err != nil) && slices.Contains(names, startedAs)
 	}
+}
+
+// podman runs podman as the agent of an operation would, and returns its output.
+func (l *LRM) podman(ctx context.Context, op *Op, args ...string) (string, error) {
+	// The shell looks podman up in the agent's PATH.
+	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", `exec podman "$@"`, "sh"}, args...)...)
+	cmd.Env, cmd.WaitDelay = l.environ(op), proofPause
+	out, _, err := realtime.Output(cmd)
+	return out, err
 }
 
 // containerNames returns the present name of each container in the store that the agent uses, by ID.
 func (l *LRM) containerNames(ctx context.Context, op *Op) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, podmanPatience)
 	defer cancel()
-	// The shell looks podman up in the agent's PATH.
-	list := exec.CommandContext(ctx, "/bin/sh", "-c", `exec podman ps --all --no-trunc --format '{{.ID}} {{.Names}}'`)
-	list.Env, list.WaitDelay = l.environ(op), proofPause
-	out, _, err := realtime.Output(list)
+	out, err := l.podman(ctx, op, "ps", "--all", "--no-trunc", "--format", "{{.ID}} {{.Names}}")
 	names := map[string]string{}
 	for _, line := range strings.Split(out, "\n") {
 		if id, name, ok := strings.Cut(line, " "); ok {
@@ -53,9 +63,17 @@ func (l *LRM) containerNames(ctx context.Context, op *Op) (map[string]string, er
 
 func isConmon(p *procStat) bool { return p.name == "conmon" }
 
-// processesInside returns the processes in the containers of the selected conmon processes.
-func processesInside(selected func(conmon int) bool) []procStat {
-	all := family(0, func(p *procStat) bool { return isConmon(p) && selected(p.pid) })
+// family returns its conmon processes and all their descendants.
+func (c container) family() []procStat {
+	if c == nil {
+		return nil
+	}
+	return family(0, func(p *procStat) bool { return isConmon(p) && c(p.pid) })
+}
+
+// processes returns the processes inside it.
+func (c container) processes() []procStat {
+	all := c.family()
 	// conmon and the programs by which it tidies up stay outside the container.
 	var outside []string
 	for _, conmon := range topmost(all) {
@@ -82,11 +100,52 @@ func watchedBy(conmon int) (id, name string) {
 	return value("-u"), value("-n")
 }
 
+// awaitRestart returns the processes inside it. If there are none it waits for conmon to end, which
+// first applies the restart policy.
+func (c container) awaitRestart(ctx context.Context) []procStat {
+	for end := time.Now().Add(podmanPatience); ; time.Sleep(proofPause) {
+		if !slices.ContainsFunc(c.family(), func(p procStat) bool { return p.state != "Z" }) {
+			return nil
+		}
+		if left := c.processes(); len(left) > 0 || ctx.Err() != nil || time.Now().After(end) {
+			return left
+		}
+	}
+}
+
+// stopByPodman asks podman to stop a container, because it takes any other end for a reason to apply the restart policy.
+func (l *LRM) stopByPodman(ctx context.Context, op *Op, c container) {
+	if _, err := l.containerNames(ctx, op); err != nil {
+		return // a podman that hangs would use up the time in which the service can end in order
+	}
+	for _, p := range c.processes() {
+		_ = unix.Kill(p.pid, unix.SIGCONT) // a suspended one handles no signal
+	}
+	for _, conmon := range topmost(c.family()) {
+		id, _ := watchedBy(conmon.pid)
+		grace := max(0, time.Until(killTime(ctx)))
+		limited, cancel := context.WithTimeout(ctx, grace+time.Second)
+		_, _ = l.podman(limited, op, "stop", "--time", strconv.Itoa(int(grace.Seconds())), id) // the processes tell what it has achieved
+		cancel()
+	}
+}
+
 // endContainer ends the container that a successful stop has left.
 func (l *LRM) endContainer(ctx context.Context, r *Result) {
-	find := l.containerOf(ctx, &r.Op)
-	if left := find(); len(left) > 0 {
+	c := l.containerOf(ctx, &r.Op)
+	proof, cancel := withProofTime(ctx)
+	defer cancel()
+	for ended := false; r.Succeeded(); ended = true {
+		left := c.awaitRestart(proof)
+		if len(left) == 0 {
+			return
+		}
+		if ended && ctx.Err() != nil {
+			r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, "podman keeps restarting its container"
+			return
+		}
 		l.cfg.Logger.Warn(fmt.Sprintf("the agent of %s reports a stop, but %s [%d] still runs in its container: ending that", r.Op.Resource, clean(left[0].name), left[0].pid))
-		endProcesses(ctx, r, find, func() { kill(find()) })
+		l.stopByPodman(ctx, &r.Op, c)
+		endProcesses(ctx, r, c.processes, func() { kill(c.processes()) })
 	}
 }

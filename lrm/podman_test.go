@@ -11,7 +11,8 @@ import (
 )
 
 // containerByHand starts a stand-in for conmon and its container, and returns a function that tells whether that runs.
-func (r *rig) containerByHand(t *testing.T, name string) (runs func() bool) {
+// The stand-in runs the shell command then when the container has ended, with the container's command as $run.
+func (r *rig) containerByHand(t *testing.T, name, then string) (runs func() bool) {
 	if out, err := exec.Command("unshare", "-rm", "true").CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: a container needs a mount namespace: %s", out)
 	}
@@ -19,7 +20,7 @@ func (r *rig) containerByHand(t *testing.T, name string) (runs func() bool) {
 		t.Fatal(err)
 	}
 	lock := r.root + "/lock"
-	conmon := exec.Command(r.root+"/conmon", "-c", "unshare -rm flock "+lock+" sleep 1000; :", "-u", "0123", "-n", name)
+	conmon := exec.Command(r.root+"/conmon", "-c", "run='unshare -rm flock "+lock+" sleep 1000'; $run; "+then, "-u", "0123", "-n", name)
 	conmon.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	if err := conmon.Start(); err != nil {
 		t.Fatal(err)
@@ -58,13 +59,46 @@ func TestContainerThatItsAgentDoesNotSee(t *testing.T) {
 				return r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "podman", Name: action, Timeout: time.Minute, Params: params})
 			}
 			do("start")
-			runs := r.containerByHand(t, name+row.startedAs)
+			runs := r.containerByHand(t, name+row.startedAs, ":")
 			if res := do("stop"); !res.Succeeded() {
 				r.Forget("db")
 				do("monitor")
 			}
 			if ended := !runs(); ended != row.ends || len(r.Active()) > 0 {
 				t.Errorf("the container has ended: %t; active: %v", ended, r.Active())
+			}
+		})
+	}
+}
+
+func TestContainerWithARestartPolicy(t *testing.T) {
+	for _, row := range []struct {
+		name, kill, policy string
+		stops              bool
+	}{
+		{"told", "touch $mark", "while sleep 0.3; [ ! -e $mark ]; do $run; done", true},
+		{"once", "exit 125", "sleep 0.3; $run; :", true},
+		{"always", "exit 125", "while sleep 0.3; do $run; done", false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			tools, name := t.TempDir(), fmt.Sprint(row.name, os.Getpid())
+			mark := "mark=" + tools + "/killed; "
+			if err := os.WriteFile(tools+"/podman", []byte("#!/bin/sh\n"+mark+`case "$*" in ps*) echo 0123 `+name+";; stop*0123) "+row.kill+";; esac"), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			r := newRig(t, func(c *Config) { c.ToolsDir = tools })
+			r.script("podman", `case $1 in start|stop) ;; *) exit 7;; esac`)
+			op := Op{Resource: name, Class: "ocf", Provider: "test", Type: "podman", Name: "start", Timeout: time.Minute}
+			r.do(op)
+			r.containerByHand(t, name, mark+row.policy)
+			if op.Name = "stop"; !row.stops {
+				op.Timeout = 2 * time.Second
+			}
+			if res := r.do(op); res.Succeeded() != row.stops {
+				t.Errorf("the stop: %+v", res)
+			}
+			if left := r.containerOf(t.Context(), &op).awaitRestart(t.Context()); row.stops && len(left) > 0 {
+				t.Errorf("the container runs again: %v", left)
 			}
 		})
 	}

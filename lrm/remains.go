@@ -71,7 +71,7 @@ func (l *LRM) remains(ctx context.Context, op *Op, managed bool) string {
 	if suspect := managed && (op.StopFailed || unaffected); !needsMark(op) && !suspect { // the rest may be a shared daemon
 		left = append(workersAmong(left, left, op.Launched), namesakes(op, left)...)
 	}
-	if left = append(left, l.containerOf(ctx, op)()...); len(left) == 0 {
+	if left = append(left, l.containerOf(ctx, op).processes()...); len(left) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("its process %s [%d] still runs", clean(left[0].name), left[0].pid)

@@ -99,7 +99,9 @@ func (s *scheduler) applyThen(first *action, r *resource, o *order) {
 		flags &^= oImpliesThen
 	}
 	for _, t := range list {
-		if first != nil {
+		if first != nil && first.rsc != r && t.is(aDangling) && s.opts.LocalOnly {
+			s.orderActions(first, t, flags&^oImpliesFirst) // the guest has left that node, so its dependants lose nothing
+		} else if first != nil {
 			s.orderActions(first, t, flags)
 		} else {
 			t.clear(aRunnable)

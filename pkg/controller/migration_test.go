@@ -205,3 +205,28 @@ func TestFailedAnnouncementDoesNotHoldUpTheRecovery(t *testing.T) {
 	w.power = w.powerOff
 	w.awaitOwners("app", "n2")
 }
+
+// The stop of the first guest on its source waits for the second, so it is still due in the new view.
+func TestOrderedGuestIsNotRestartedByANewView(t *testing.T) {
+	for _, slow := range []string{"vb_migrate_to_0", "vb_stop_0"} {
+		w := newWorld(t, "n1", "n2", "n3")
+		w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
+		guest := func(id string) string {
+			return `<primitive id="` + id + `" class="ocf" provider="test" type="vm"><meta_attributes id="` + id + `-m">
+<nvpair id="` + id + `-a" name="allow-migrate" value="true"/></meta_attributes></primitive>`
+		}
+		w.configure(`</resources>`, guest("va")+guest("vb")+`</resources>`, `</constraints>`,
+			`<rsc_location id="la" rsc-pattern="^v[ab]" node="n3" score="100"/><rsc_order id="o" first="va" then="vb"/></constraints>`)
+		w.view("n2", "n1", "n3")
+		w.awaitOwners("vb", "n3")
+		w.nodes["n3"].slow[slow] = 10 * time.Second
+		w.configure(`b]" node="n3"`, `b]" node="n2"`)
+		w.await(slow+" begins", func() bool { return w.ran("n3", slow) == 1 })
+		w.view("n2", "n1", "n3")
+		w.await("the guests are stopped on their source", func() bool { return w.ran("n3", "va_stop_0")+w.ran("n3", "vb_stop_0") == 2 })
+		w.pass(15 * time.Second)
+		if w.want("vb", "n2"); w.ran("n2", "vb_start_0") > 0 {
+			t.Errorf("a new view during %s has restarted the guest", slow)
+		}
+	}
+}
