@@ -13,11 +13,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/pkg/lazyre"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // podmanPatience limits the wait for podman's list, which takes the lock of every container.
 const podmanPatience = 3 * time.Second
+
+var nameOption = lazyre.Pattern{Expr: `(?:^|\s)--name(?:=|\s+)["']?([\w.-]+)`}
 
 // container selects the conmon processes of one container.
 type container func(conmon int) bool
@@ -29,6 +32,10 @@ func (l *LRM) containerOf(ctx context.Context, op *Op) container {
 		return nil
 	}
 	names := []string{cmp.Or(op.Params["name"], op.Resource), cmp.Or(op.Params["name"], strings.ReplaceAll(op.Resource, ":", "-"))}
+	// With another name in run_opts the agent starts a container that it never finds again.
+	if named := nameOption.Get().FindStringSubmatch(op.Params["run_opts"]); named != nil {
+		names = append(names, named[1])
+	}
 	store, err := l.containerNames(ctx, op)
 	return func(conmon int) bool {
 		// conmon keeps the name that its container had at the start, and another store may use the same name.

@@ -45,6 +45,7 @@ func TestContainerThatItsAgentDoesNotSee(t *testing.T) {
 		{"renamedTo", "exit 0", "-new", "echo 0123 $name", true},
 		{"renamedAway", "exit 0", "", "echo 0123 $name-old", true},
 		{"otherStore", "exit 0", "", "echo 4567 $name", false},
+		{"runOpts", "exit 0", "-opts", "echo 0123 $name-opts", true},
 		{"noList", "exit 0", "", "exit 125", true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -54,7 +55,7 @@ func TestContainerThatItsAgentDoesNotSee(t *testing.T) {
 			}
 			r := newRig(t, func(c *Config) { c.ToolsDir = tools })
 			r.script("podman", `case $1 in start) ;; stop) `+row.stop+`;; *) exit 7;; esac`)
-			params := map[string]string{"name": name}
+			params := map[string]string{"name": name, "run_opts": "--rm --name " + name + "-opts"}
 			do := func(action string) Result {
 				return r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "podman", Name: action, Timeout: time.Minute, Params: params})
 			}

@@ -128,6 +128,11 @@ func (l *LRM) observeUnit(ctx context.Context, op *Op) (seen Observation, how st
 		left, err := b.unstopped(ctx, unit)
 		if err == nil && left == "" && slices.Contains(op.Wrappers, unit) {
 			left, err = b.unstoppedWrapper(ctx, op)
+		} else if err == nil && left == "" {
+			var owed []unitCommand
+			if owed, err = b.owedContainerStop(ctx, op, unit); len(owed) > 0 {
+				left = fmt.Sprintf("unit %s has failed, and its container may still run", unit)
+			}
 		}
 		if err != nil || left != "" {
 			seen, how = Present, left

@@ -76,6 +76,9 @@ func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Resu
 		err = l.awaitParts(ctx, b, &r.Op, unit)
 	}
 	if err == nil {
+		err = l.stopContainers(ctx, b, &r.Op, unit)
+	}
+	if err == nil {
 		var left string
 		if left, err = b.unstoppedWrapper(ctx, &r.Op); left != "" {
 			r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, left

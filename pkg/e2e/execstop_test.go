@@ -15,8 +15,13 @@ func TestExecStop(t *testing.T) {
 		forking = "Type=forking\nGuessMainPID=no\nKillMode=process\nExecStart=setsid -f " + service + "\n"
 		stop    = "ExecStop=systemctl stop inner-%N\n"
 		reload  = "systemctl reload --no-block $u; until systemctl is-active $u | grep reloading; do sleep 0.05; done"
+		failed  = "until systemctl is-failed $u; do sleep 0.05; done"
 		emptied = "while grep -qs . /sys/fs/cgroup/system.slice/$u.service/cgroup.procs; do sleep 0.05; done"
 	)
+	// The stand-in for a container engine is systemctl, and the unit's own process is only a client.
+	in("ln -s $(command -v systemctl) /run/docker; echo NAME=inner-container >/run/container.env")
+	const container = "RemainAfterExit=no\nEnvironment=VERB=stop\nEnvironmentFile=/run/container.env\nWorkingDirectory=-/run\nUser=root\n" +
+		"ExecStartPre=systemd-run -u inner-%N " + service + "\nExecStart=sleep 1000\nExecStop=/run/docker \\$VERB \\$NAME"
 	for _, row := range []struct {
 		id, unit, before string
 		ends             bool
@@ -35,6 +40,7 @@ printf '[Unit]\nOnSuccess=next.service\n[Service]\nExecStart=true\n' >/etc/syste
 		{"forgotten", forking + "ExecStop=true", "", true},
 		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
 		{"crashed", forking + "ExecStop=false", "systemctl kill $u; " + emptied + "; crm_resource --refresh -r $u", true},
+		{"container", container, "systemctl kill -s KILL $u; " + failed, true},
 		{"late", wrapper + "ExecStart=setsid -f sleep 1000\nExecStop=false", "systemctl kill $u; " + emptied, false},
 		{"post", wrapper + "ExecStopPost=false", "", false},
 		{"failing", wrapper + "ExecStop=false", "", false},
