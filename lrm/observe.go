@@ -151,6 +151,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
 	}
 	if r.Succeeded() {
 		l.endContainer(ctx, r)
+		l.endContained(ctx, r)
 	}
 	switch {
 	case !r.Succeeded():

@@ -3,6 +3,7 @@ package lrm
 import (
 	"cmp"
 	"fmt"
+	"slices"
 )
 
 // Observation is what the kernel or systemd shows of a resource, whatever its agent says.
@@ -59,6 +60,10 @@ func (c *Core) judge(r *Result) {
 	if r.Op.WrapperFailed && !a.op.WrapperFailed {
 		a.op.WrapperFailed = true
 		a.op.addWrappers(r.Op.Wrappers...)
+		c.noteActive(name)
+	}
+	if len(r.Op.Contained) > 0 && !slices.Equal(r.Op.Contained, a.op.Contained) {
+		a.op.Contained = r.Op.Contained
 		c.noteActive(name)
 	}
 	if a.op.addDevices(r.Op.Devices) {

@@ -21,6 +21,58 @@ func (c unitCommand) callsContainerEngine() bool {
 	return slices.ContainsFunc(strings.Fields(c.Path+" "+strings.Join(c.Args, " ")), func(word string) bool { return slices.Contains(containerEngines, path.Base(word)) })
 }
 
+// endsContainer reports whether a command has the words of one that ends a running container.
+func (c unitCommand) endsContainer() bool {
+	words := strings.Fields(strings.Join(c.Args, " "))
+	has := func(wanted ...string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(wanted, word) })
+	}
+	return c.callsContainerEngine() && (has("stop", "kill", "down") || has("rm") && has("-f", "--force"))
+}
+
+// noteContainers adds the containers whose conmon is in one of some units to [Op.Contained], and drops those that have ended.
+func (b *bus) noteContainers(ctx context.Context, op *Op, units []string) error {
+	var conmons []int
+	for _, unit := range units {
+		if !strings.HasSuffix(unit, ".service") {
+			continue
+		}
+		pids, err := b.processes(ctx, unit)
+		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
+			return nil // an old systemd cannot list the processes of a unit
+		} else if err != nil {
+			return err
+		}
+		for _, pid := range pids {
+			if p, err := readStat(pid); err == nil && isConmon(&p) {
+				conmons = append(conmons, pid)
+			}
+		}
+	}
+	if len(conmons) > 0 {
+		found := container(func(conmon int) bool { return slices.Contains(conmons, conmon) }).processes()
+		op.Contained = slices.Compact(slices.Sorted(slices.Values(identities(topmost(append(found, op.contained()...))))))
+	}
+	return nil
+}
+
+// contained returns what still runs of [Op.Contained], with its descendants.
+func (op *Op) contained() []procStat {
+	if len(op.Contained) == 0 {
+		return nil
+	}
+	all := family(0, func(p *procStat) bool { return slices.Contains(op.Contained, p.identity()) })
+	return slices.DeleteFunc(all, func(p procStat) bool { return p.state == "Z" })
+}
+
+// endContained ends the containers that the successful stop of a unit has left.
+func (l *LRM) endContained(ctx context.Context, r *Result) {
+	if left := r.Op.contained(); len(left) > 0 {
+		l.cfg.Logger.Warn(fmt.Sprintf("the unit of %s has stopped, but %s [%d] still runs in its container: ending that", r.Op.Resource, clean(left[0].name), left[0].pid))
+		endProcesses(ctx, r, r.Op.contained, func() { kill(r.Op.contained()) })
+	}
+}
+
 // owedContainerStop returns the ExecStop= lines of a failed unit if they stop a container and may not have run.
 // A wrapper is left to [bus.unstoppedWrapper].
 func (b *bus) owedContainerStop(ctx context.Context, op *Op, unit string) ([]unitCommand, error) {
@@ -39,7 +91,7 @@ func (b *bus) owedContainerStop(ctx context.Context, op *Op, unit string) ([]uni
 	if v, ok := all["ExecStopPost"]; ok {
 		err = v.Store(&post)
 	}
-	if err != nil || slices.ContainsFunc(post, unitCommand.callsContainerEngine) { // systemd never skips those
+	if err != nil || slices.ContainsFunc(post, unitCommand.endsContainer) { // systemd never skips those
 		return nil, err
 	}
 	return commands, nil

@@ -123,6 +123,9 @@ func (l *LRM) eachUnit(ctx context.Context, op *Op, f func(b *bus, unit string) 
 // observeUnit reports whether a unit and its parts are stopped and empty. Processes that
 // KillMode= leaves behind on purpose allow no conclusion.
 func (l *LRM) observeUnit(ctx context.Context, op *Op) (seen Observation, how string) {
+	if left := op.contained(); len(left) > 0 {
+		return Present, "its container still runs: " + describe(left, op.hide)
+	}
 	seen = UnitEmpty
 	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		left, err := b.unstopped(ctx, unit)

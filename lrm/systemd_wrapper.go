@@ -56,6 +56,9 @@ func (l *LRM) examineParts(ctx context.Context, b *bus, op *Op, first bool) erro
 	if err == nil {
 		err = b.noteDevices(ctx, op, mounts)
 	}
+	if err == nil {
+		err = b.noteContainers(ctx, op, units)
+	}
 	if err != nil {
 		return err
 	}

@@ -386,6 +386,10 @@ func (m *Machine) strikeTick() {
 		if !s.done.IsZero() && pause > longestTick {
 			s.done = s.done.Add(min(pause, m.now.Sub(s.done)))
 		}
+		// Nor could it notice that the member has rebooted, which would make a retry needless.
+		if s.failed() && !s.again.IsZero() && pause > longestTick && m.view.Has(target) {
+			s.again = later(s.again, m.now.Add(m.cfg.Deadtime))
+		}
 		switch {
 		case s.key != "" && (!m.now.Before(s.deadline) || !m.view.Has(s.at)):
 			m.orderFailed(s, s.at+" does not answer")

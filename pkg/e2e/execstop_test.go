@@ -22,6 +22,9 @@ func TestExecStop(t *testing.T) {
 	in("ln -s $(command -v systemctl) /run/docker; echo NAME=inner-container >/run/container.env")
 	const container = "RemainAfterExit=no\nEnvironment=VERB=stop\nEnvironmentFile=/run/container.env\nWorkingDirectory=-/run\nUser=root\n" +
 		"ExecStartPre=systemd-run -u inner-%N " + service + "\nExecStart=sleep 1000\nExecStop=/run/docker \\$VERB \\$NAME"
+	// The child of this stand-in for conmon leaves the unit, which systemd forgets when it fails.
+	in("ln -s /bin/sh /run/conmon")
+	const conmon = "RemainAfterExit=no\nExecStart=/run/conmon -c 'systemd-run --scope unshare -m " + service + "; :'\n[Unit]\nCollectMode=inactive-or-failed"
 	for _, row := range []struct {
 		id, unit, before string
 		ends             bool
@@ -41,6 +44,8 @@ printf '[Unit]\nOnSuccess=next.service\n[Service]\nExecStart=true\n' >/etc/syste
 		{"untidy", wrapper + stop + "ExecStopPost=false", "", true},
 		{"crashed", forking + "ExecStop=false", "systemctl kill $u; " + emptied + "; crm_resource --refresh -r $u", true},
 		{"container", container, "systemctl kill -s KILL $u; " + failed, true},
+		{"orphaned", conmon, "crm_resource --refresh -r $u; crm_resource --wait; systemctl kill -s KILL --kill-who=main $u; " + emptied, true},
+		{"escaped", conmon, "", true},
 		{"late", wrapper + "ExecStart=setsid -f sleep 1000\nExecStop=false", "systemctl kill $u; " + emptied, false},
 		{"post", wrapper + "ExecStopPost=false", "", false},
 		{"failing", wrapper + "ExecStop=false", "", false},
