@@ -199,7 +199,8 @@ func (l *LRM) canForceUnit(ctx context.Context, op *Op) (found bool, err error) 
 func (l *LRM) killUnit(ctx context.Context, op *Op) {
 	ctx, cancel := context.WithTimeout(ctx, killWait)
 	defer cancel()
-	var stop []procStat // of all units, because su takes a command into a session
+	defer func() { kill(op.contained()) }() // after their conmon, which would apply a restart policy
+	var stop []procStat                     // of all units, because su takes a command into a session
 	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		if unloaded, err := b.unloadedWrapper(ctx, op); !isSession(unit) && unloaded == "" && err == nil { // the stop of a session would end a stop command in it
 			b.killReload(ctx, unit)
@@ -212,6 +213,7 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 		if isMountUnit(unit) {
 			l.unmountUnit(ctx, b, op, unit)
 		}
+		_ = b.noteContainers(ctx, op, []string{unit}) // the list of processes below reports a bus that fails
 		isService := strings.HasSuffix(unit, ".service")
 		if !isService && !strings.HasSuffix(unit, ".scope") {
 			return nil
