@@ -108,14 +108,20 @@ func watchedBy(conmon int) (id, name string) {
 }
 
 // awaitRestart returns the processes inside it. If there are none it waits for conmon to end, which
-// first applies the restart policy.
-func (c container) awaitRestart(ctx context.Context) []procStat {
-	for end := time.Now().Add(podmanPatience); ; time.Sleep(proofPause) {
+// first applies the restart policy, and kills one that has not done so near the end of the stop.
+func (c container) awaitRestart(stop context.Context) []procStat {
+	ctx, cancel := withProofTime(stop)
+	defer cancel()
+	for end := time.Now().Add(max(podmanPatience, time.Until(killTime(stop)))); ; time.Sleep(proofPause) {
 		if !slices.ContainsFunc(c.family(), func(p procStat) bool { return p.state != "Z" }) {
 			return nil
 		}
-		if left := c.processes(); len(left) > 0 || ctx.Err() != nil || time.Now().After(end) {
+		if left := c.processes(); len(left) > 0 {
 			return left
+		}
+		if ctx.Err() != nil || time.Now().After(end) {
+			kill(c.family())
+			return nil
 		}
 	}
 }
@@ -140,10 +146,8 @@ func (l *LRM) stopByPodman(ctx context.Context, op *Op, c container) {
 // endContainer ends the container that a successful stop has left.
 func (l *LRM) endContainer(ctx context.Context, r *Result) {
 	c := l.containerOf(ctx, &r.Op)
-	proof, cancel := withProofTime(ctx)
-	defer cancel()
 	for ended := false; r.Succeeded(); ended = true {
-		left := c.awaitRestart(proof)
+		left := c.awaitRestart(ctx)
 		if len(left) == 0 {
 			return
 		}

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -70,6 +71,19 @@ func TestContainerThatItsAgentDoesNotSee(t *testing.T) {
 			}
 		})
 	}
+}
+
+// conmon is too slow to apply the restart policy within the stop.
+func TestLateConmonIsKilled(t *testing.T) {
+	r, name := newRig(t, nil), fmt.Sprint("late", os.Getpid())
+	r.containerByHand(t, name, "sleep 1000; $run; :")
+	c := container(func(conmon int) bool { _, startedAs := watchedBy(conmon); return startedAs == name })
+	kill(c.processes())
+	eventually(t, "the container has ended", func() bool { return len(c.processes()) == 0 })
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	c.awaitRestart(ctx)
+	eventually(t, "conmon has ended", func() bool { return len(c.family()) == 0 })
 }
 
 func TestContainerWithARestartPolicy(t *testing.T) {

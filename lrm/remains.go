@@ -62,6 +62,9 @@ func (l *LRM) remains(ctx context.Context, op *Op, managed bool) string {
 		if found, _ := l.hasWorkLeft(ctx, op); found {
 			return fmt.Sprintf("unit %s has left processes or active parts", unit)
 		}
+		if len(op.contained()) > 0 {
+			return fmt.Sprintf("the container of unit %s still runs", unit)
+		}
 		return ""
 	}
 	left := l.leftBy(op)

@@ -336,6 +336,14 @@ func (s *schedule) untime(match func(*task) bool) (gone []*task) {
 	return gone
 }
 
+// bringForward makes the next run of some recurring operations due.
+func (s *schedule) bringForward(now time.Time, match func(*Op) bool) {
+	for _, t := range s.untime(func(t *task) bool { return t.rec != nil && t.rec.reported && match(&t.op) }) {
+		t.due = now
+		heap.Push(&s.timers, timer{due: now, task: t})
+	}
+}
+
 // unqueue removes waiting tasks of a resource.
 func (s *schedule) unqueue(resource string, match func(*task) bool) (gone []*task) {
 	l := s.lanes[resource]

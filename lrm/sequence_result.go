@@ -204,4 +204,6 @@ func (c *Core) restored(it *stopItem, r Result, now time.Time) {
 		return
 	}
 	it.withdrawn, it.begun = false, it.begun || !r.Succeeded()
+	// The kernel has removed or changed the routes that had the address as their source.
+	c.sched.bringForward(now, func(op *Op) bool { return op.Class == "ocf" && (op.Type == "Route" || op.Type == "IPsrcaddr") })
 }

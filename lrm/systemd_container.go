@@ -15,10 +15,17 @@ import (
 // A container runs outside the cgroup of its unit, and outlives the client or conmon in it. When that process
 // fails, systemd skips ExecStop=, and the unit is empty although its container still runs.
 
-var containerEngines = []string{"docker", "docker-compose", "podman", "podman-compose"}
+var (
+	dockerPrograms = []string{"docker", "docker-compose"}
+	podmanPrograms = []string{"podman", "podman-compose"}
+)
 
 func (c unitCommand) callsContainerEngine() bool {
-	return slices.ContainsFunc(strings.Fields(c.Path+" "+strings.Join(c.Args, " ")), func(word string) bool { return slices.Contains(containerEngines, path.Base(word)) })
+	return c.calls(dockerPrograms) || c.calls(podmanPrograms)
+}
+
+func (c unitCommand) calls(programs []string) bool {
+	return slices.ContainsFunc(strings.Fields(c.Path+" "+strings.Join(c.Args, " ")), func(word string) bool { return slices.Contains(programs, path.Base(word)) })
 }
 
 // endsContainer reports whether a command has the words of one that ends a running container.
@@ -30,47 +37,13 @@ func (c unitCommand) endsContainer() bool {
 	return c.callsContainerEngine() && (has("stop", "kill", "down") || has("rm") && has("-f", "--force"))
 }
 
-// noteContainers adds the containers whose conmon is in one of some units to [Op.Contained], and drops those that have ended.
-func (b *bus) noteContainers(ctx context.Context, op *Op, units []string) error {
-	var conmons []int
-	for _, unit := range units {
-		if !strings.HasSuffix(unit, ".service") {
-			continue
-		}
-		pids, err := b.processes(ctx, unit)
-		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
-			return nil // an old systemd cannot list the processes of a unit
-		} else if err != nil {
-			return err
-		}
-		for _, pid := range pids {
-			if p, err := readStat(pid); err == nil && isConmon(&p) {
-				conmons = append(conmons, pid)
-			}
-		}
+// usesDocker reports whether a unit's stop is left to Docker's daemon, whose containers force cannot reach.
+func (b *bus) usesDocker(ctx context.Context, unit string) bool {
+	if !strings.HasSuffix(unit, ".service") {
+		return false
 	}
-	if len(conmons) > 0 {
-		found := container(func(conmon int) bool { return slices.Contains(conmons, conmon) }).processes()
-		op.Contained = slices.Compact(slices.Sorted(slices.Values(identities(topmost(append(found, op.contained()...))))))
-	}
-	return nil
-}
-
-// contained returns what still runs of [Op.Contained], with its descendants.
-func (op *Op) contained() []procStat {
-	if len(op.Contained) == 0 {
-		return nil
-	}
-	all := family(0, func(p *procStat) bool { return slices.Contains(op.Contained, p.identity()) })
-	return slices.DeleteFunc(all, func(p procStat) bool { return p.state == "Z" })
-}
-
-// endContained ends the containers that the successful stop of a unit has left.
-func (l *LRM) endContained(ctx context.Context, r *Result) {
-	if left := r.Op.contained(); len(left) > 0 {
-		l.cfg.Logger.Warn(fmt.Sprintf("the unit of %s has stopped, but %s [%d] still runs in its container: ending that", r.Op.Resource, clean(left[0].name), left[0].pid))
-		endProcesses(ctx, r, r.Op.contained, func() { kill(r.Op.contained()) })
-	}
+	commands, _ := b.stopCommands(ctx, unit) // the list of its processes reports a bus that fails
+	return slices.ContainsFunc(commands, func(c unitCommand) bool { return c.calls(dockerPrograms) })
 }
 
 // owedContainerStop returns the ExecStop= lines of a failed unit if they stop a container and may not have run.

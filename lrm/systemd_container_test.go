@@ -1,10 +1,43 @@
 package lrm
 
 import (
+	"context"
+	"fmt"
+	"os"
 	"os/exec"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
+
+// A restart policy has given the container new processes, and systemd has killed their conmon.
+func TestContainerIsFoundByItsID(t *testing.T) {
+	if out, err := exec.Command("unshare", "-rm", "mount", "--bind", "/etc/hostname", "/etc/hostname").CombinedOutput(); err != nil {
+		t.Skipf("SKIPPED: a container needs a mount namespace: %s", out)
+	}
+	r := newRig(t, nil)
+	start := func(id string) (runs func() bool) {
+		dir := r.root + "/" + id + "/userdata"
+		inside := exec.Command("unshare", "-rm", "sh", "-ec", "mkdir -p $0; touch $0/hostname; mount --bind $0/hostname /etc/hostname; exec flock $0/lock sleep 1000", dir)
+		inside.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
+		if err := inside.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _, _ = unix.Kill(-inside.Process.Pid, unix.SIGKILL), inside.Wait() })
+		runs = func() bool { return exec.Command("flock", "-n", dir+"/lock", "true").Run() != nil }
+		eventually(t, "the container runs", func() bool { _, err := os.Stat(dir + "/lock"); return err == nil && runs() })
+		return runs
+	}
+	id := fmt.Sprintf("%064x", os.Getpid())
+	own, other := start(id), start("f"+id[1:])
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	stop := Result{Op: Op{Resource: "u", Contained: []string{id, "1@1"}}}
+	if r.endContained(ctx, &stop); own() || !other() || stop.RC != OK {
+		t.Errorf("its container runs: %t, another: %t; the stop: %+v", own(), other(), stop)
+	}
+}
 
 func TestForceKillsTheContainerOfAnEmptyUnit(t *testing.T) {
 	_, address := privateBus(t)

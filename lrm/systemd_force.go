@@ -185,13 +185,13 @@ const forcibleUnits = 20
 // canForceUnit reports whether there is anything in a unit for force to kill, and time to do so. Other units
 // than services are settings of the kernel.
 func (l *LRM) canForceUnit(ctx context.Context, op *Op) (found bool, err error) {
-	units := 0
+	units, docker := 0, false
 	err = l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		pids, err := b.processes(ctx, unit)
-		found, units = found || len(pids) > 0, units+1
+		found, units, docker = found || len(pids) > 0, units+1, docker || b.usesDocker(ctx, unit)
 		return err
 	})
-	return ctx.Err() == nil && units <= forcibleUnits && (found || !strings.HasSuffix(l.unitOf(op), ".service")), err
+	return ctx.Err() == nil && !docker && units <= forcibleUnits && (found || !strings.HasSuffix(l.unitOf(op), ".service")), err
 }
 
 // killUnit tells systemd to stop a unit, and kills its processes except a running ExecStop=.

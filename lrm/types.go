@@ -86,7 +86,7 @@ type Op struct {
 	Wrappers []string `json:",omitempty"`
 	// WrapperFailed is the executor's too: the ExecStop= of one of them has failed, which systemd may have forgotten since.
 	WrapperFailed bool `json:",omitempty"`
-	// Contained is the executor's too: the topmost processes in the podman containers of a unit, each as PID@START.
+	// Contained is the executor's too: the IDs of a unit's podman containers, and their topmost processes, each as PID@START.
 	Contained []string `json:",omitempty"`
 	// Launched is the executor's too: the topmost processes of a script's service after its start, each as PID@START.
 	Launched []string `json:",omitempty"`
