@@ -46,6 +46,8 @@ type dc struct {
 	// devices are those by which the newest graph can be carried out.
 	devices *devices.Config
 	locks   bool // that graph begins a shutdown lock
+	// fencesSelf tells that the graph wants this node down.
+	fencesSelf bool
 	// striking tells which member is at which work of a fence device, since before this view,
 	// or has done it.
 	striking   map[string]string

@@ -59,6 +59,21 @@ func (m *Machine) yields(node string) bool {
 	return m.leaving && m.view.Apart && slices.Contains(m.view.Lost, node)
 }
 
+// givesWay reports whether this half of a pair puts off fencing the other, because it is to be fenced itself
+// and could take nothing over. Both would wait equally long, so their delays still keep them apart.
+func (m *Machine) givesWay(s *strike) bool {
+	if !m.view.Apart || !m.dc.fencesSelf || s.firm || s.attempts > 0 || s.action == "on" || m.dc.devices == nil {
+		return false
+	}
+	var longest time.Duration
+	for _, node := range []string{m.cfg.Self, s.target} {
+		if steps := m.dc.devices.Orders(node, s.action); len(steps) > 0 {
+			longest = max(longest, steps[0][0].Most+steps[0][0].Timeout)
+		}
+	}
+	return m.now.Before(s.begin.Add(longest + m.interval("priority-fencing-delay", 0) + m.cfg.Deadtime))
+}
+
 // unseen reports whether a lost node has not been a member since the cluster started.
 // It is not shot: it may be about to start, and where two halves may both have a
 // quorum, each would shoot the other at every start behind a cut cable. Where quorums

@@ -1,6 +1,10 @@
 package controller
 
-import "github.com/quorate/quorate/pkg/fencing"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pkg/fencing"
+)
 
 // recallClient is the client in whose name devices are switched on again.
 const recallClient = "rejoin"
@@ -9,19 +13,30 @@ const recallClient = "rejoin"
 // switched it off, and has those switch it on again. It reports whether it did. A node that a
 // device has cut off from its storage is not spared: its writes may have failed.
 func (m *Machine) recall(s *strike) bool {
-	if len(s.acted) == 0 || !s.lost || s.wanted || s.client != fencingClient || !m.view.Has(s.target) || m.dc == nil {
+	if len(s.undo) == 0 || !s.lost || s.wanted || s.client != fencingClient || !m.view.Has(s.target) || m.dc == nil {
 		return false
 	}
-	var undo []fencing.Order
-	for _, id := range s.acted {
-		d := s.devices.Device(id)
-		if d == nil || d.Unfences {
+	var ids []string
+	for _, o := range s.undo {
+		if o.Unfences {
 			return false
 		}
-		undo = append(undo, s.devices.Order(d, s.target, "on"))
+		ids = append(ids, o.Device)
 	}
-	m.info("stonith-ng", "%s is a member again: it is not fenced, and %v switch it on again", s.target, s.acted)
-	return m.strike(&strike{target: s.target, action: "on", client: recallClient, origin: m.cfg.Self}, [][]fencing.Order{undo}, 0)
+	m.info("stonith-ng", "%s is a member again: it is not fenced, and %v switch it on again", s.target, ids)
+	return m.strike(&strike{target: s.target, action: "on", client: recallClient, origin: m.cfg.Self}, [][]fencing.Order{s.undo}, 0)
+}
+
+// noteSwitchedOff remembers how to undo an order that has succeeded, because its device may be edited later.
+func (s *strike) noteSwitchedOff(o *fencing.Order) {
+	if o.Action == "on" || slices.ContainsFunc(s.undo, func(u fencing.Order) bool { return u.Device == o.Device && u.Port == o.Port }) {
+		return
+	}
+	undo := *o
+	if undo.Action = "on"; s.client == fencingClient { // a request brings its own devices
+		undo = s.devices.Order(s.devices.Device(o.Device), s.target, "on")
+	}
+	s.undo = append(s.undo, undo)
 }
 
 // awaitsReturn reports whether the fencing of a lost node is put off because it may be about to rejoin.

@@ -25,7 +25,7 @@ func (m *Machine) Mark(node string) Mark {
 // the machine seems not to have booted, and the cluster's own until [Machine.recall] has undone it.
 func (m *Machine) outlivesLife(s *strike, machine uint32) bool {
 	if s.client == fencingClient {
-		return s.lost && len(s.acted) > 0 && s.done.IsZero()
+		return s.lost && len(s.undo) > 0 && s.done.IsZero()
 	}
 	return s.action == "reboot" && m.sameBoot(s.target, machine) && s.done.IsZero()
 }

@@ -213,6 +213,9 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 		return
 	}
 	d.devices = answer.Devices
+	d.fencesSelf = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
+		return isFencing(a) && a.Node == m.cfg.Self && a.Param("CRM_meta_stonith_action") != "on"
+	})
 	d.locks = slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool { return a.ShutdownLock > 0 })
 	m.relax(g)
 	m.goOnMigrating(g)

@@ -32,14 +32,16 @@ type strike struct {
 	// wants down any more, unless it is firm: somebody has asked for it, or a device has
 	// done its part already.
 	wanted, firm bool
-	// lost tells that the target was no member when it began; acted are the devices that have
-	// switched it off since.
-	lost  bool
-	acted []string
+	// lost tells that the target was no member when it began; undo are the orders that
+	// switch on what devices have switched off since.
+	lost bool
+	undo []fencing.Order
 	// unproven tells that the target's daemon has started since it began, perhaps after the device had acted.
 	unproven bool
-	// devices are those from which the cluster has made its steps.
+	// devices are those from which the cluster has made its steps. plan has the steps of this
+	// attempt whole, beginning with those that have failed.
 	devices *devices.Config
+	plan    [][]fencing.Order
 	// begin is when the delay is over. A strike is queued while it waits for that, for a
 	// device that is busy, or for being wanted.
 	begin  time.Time
@@ -83,6 +85,8 @@ func (s *strike) waits(m *Machine) string {
 		return fmt.Sprintf("%s is asked for %s of %s, by %s", o.Device, o.Action, s.target, s.at)
 	case s.queued && m.now.Before(s.begin):
 		return fmt.Sprintf("%s has a delay of %v for %s", s.steps[0][0].Device, s.begin.Sub(m.now).Round(time.Second), s.target)
+	case s.queued && m.givesWay(s):
+		return fmt.Sprintf("this node is to be fenced itself, so it leaves %s time to do that", s.target)
 	case s.queued && m.awaitsReturn(s):
 		return s.target + " does not count as dead on every member, and may yet rejoin"
 	case s.queued:
@@ -122,6 +126,7 @@ func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration
 	if len(steps) == 0 {
 		return false
 	}
+	s.plan = steps
 	s.take(steps)
 	o := &s.steps[0][0]
 	if s.attempts == 0 || !m.view.Apart { // see [Machine.turn]
@@ -139,8 +144,12 @@ func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration
 // first one that is at it for an older DC, then where the device is active, then the DC,
 // then any. A node does not fence itself, but lets itself in again.
 func (m *Machine) order(s *strike) {
+	if m.followDevices(s); len(s.steps) == 0 {
+		m.attemptFailed(s)
+		return
+	}
 	o := &s.steps[0][0]
-	if s.queued = !s.wanted && !s.firm || m.now.Before(s.begin) || m.busy(o) || m.awaitsReturn(s); s.queued {
+	if s.queued = !s.wanted && !s.firm || m.now.Before(s.begin) || m.busy(o) || m.awaitsReturn(s) || m.givesWay(s); s.queued {
 		return
 	}
 	s.others = nil
@@ -214,9 +223,7 @@ func (m *Machine) struck(key, failure string) {
 	m.info("stonith-ng", "Operation %q targeting %s using %s by %s: OK", o.Action, o.Target, o.Device, s.at)
 	s.key, s.firm = "", true
 	if s.steps[0] = s.steps[0][1:]; len(s.steps[0]) > 0 {
-		if o.Action != "on" && !slices.Contains(s.acted, o.Device) {
-			s.acted = append(s.acted, o.Device)
-		}
+		s.noteSwitchedOff(o)
 		if !m.recall(s) {
 			m.order(s)
 		}
@@ -239,16 +246,26 @@ func (m *Machine) orderFailed(s *strike, failure string) {
 		m.want("the fencing of " + s.target + " was given up") // which removes its pending entry
 		return
 	}
+	if m.followDevices(s) {
+		m.order(s)
+		return
+	}
 	if len(s.others) > 0 {
 		m.hand(s)
 		return
 	}
 	s.failures = append(s.failures, failure)
 	s.firm = s.client != fencingClient
-	if s.steps = s.steps[1:]; len(s.steps) > 0 {
-		m.order(s)
-		return
+	s.steps = s.steps[1:]
+	m.order(s)
+}
+
+// attemptFailed ends an attempt that has no step left.
+func (m *Machine) attemptFailed(s *strike) {
+	if len(s.failures) == 0 {
+		s.failures = []string{"the devices that could reach it have been removed"}
 	}
+	s.queued, s.firm = false, s.client != fencingClient
 	s.attempts++
 	wait := max(min(retryFirst<<min(s.attempts-1, 10), retryLongest), 2*m.turn(s))
 	if s.attempts >= s.limit {
