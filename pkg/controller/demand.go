@@ -67,8 +67,8 @@ func (m *Machine) givesWay(s *strike) bool {
 	}
 	var longest time.Duration
 	for _, node := range []string{m.cfg.Self, s.target} {
-		if steps := m.dc.devices.Orders(node, s.action); len(steps) > 0 {
-			longest = max(longest, steps[0][0].Most+steps[0][0].Timeout)
+		for _, step := range m.dc.devices.Orders(node, s.action) {
+			longest = max(longest, step[0].Most+step[0].Timeout)
 		}
 	}
 	return m.now.Before(s.begin.Add(longest + m.interval("priority-fencing-delay", 0) + m.cfg.Deadtime))
@@ -101,7 +101,7 @@ func (m *Machine) provable(node string) bool {
 func (m *Machine) spare(g *pengine.Graph) {
 	for _, target := range slices.Sorted(maps.Keys(m.strikes)) {
 		wants := func(a *pengine.GraphAction) bool { return isFencing(a) && a.Node == target }
-		if s := m.strikes[target]; s != nil && s.key == "" && !s.firm && !slices.ContainsFunc(g.Actions, wants) && !m.recall(s) {
+		if s := m.strikes[target]; s != nil && s.key == "" && !s.firm && !slices.ContainsFunc(g.Actions, wants) && !m.switchOnAgain(s) {
 			delete(m.strikes, target)
 		}
 	}

@@ -66,7 +66,9 @@ func (m *Machine) obey(msg *message) {
 		m.takeFencing(msg.Fencing)
 		m.outlived()
 	case msgFence:
-		if msg.Order != nil {
+		if msg.Order != nil && msg.Superseded {
+			m.retract(msg.TransitionKey, msg.Order)
+		} else if msg.Order != nil {
 			m.take(msg.TransitionKey, msg.Order, msg.Rejoined)
 		}
 	case msgHandOver:

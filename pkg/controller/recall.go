@@ -10,10 +10,13 @@ import (
 const recallClient = "rejoin"
 
 // recall ends the fencing of a lost node that has rejoined after some devices of a level have
-// switched it off, and has those switch it on again. It reports whether it did. A node that a
+// switched it off. It reports whether it did.
+func (m *Machine) recall(s *strike) bool { return s.lost && m.switchOnAgain(s) }
+
+// switchOnAgain undoes a fencing of a member that is not wanted any more, and reports whether it does. A node that a
 // device has cut off from its storage is not spared: its writes may have failed.
-func (m *Machine) recall(s *strike) bool {
-	if len(s.undo) == 0 || !s.lost || s.wanted || s.client != fencingClient || !m.view.Has(s.target) || m.dc == nil {
+func (m *Machine) switchOnAgain(s *strike) bool {
+	if len(s.undo) == 0 || s.wanted || s.client != fencingClient || !m.view.Has(s.target) || m.dc == nil {
 		return false
 	}
 	var ids []string
@@ -23,13 +26,13 @@ func (m *Machine) recall(s *strike) bool {
 		}
 		ids = append(ids, o.Device)
 	}
-	m.info("stonith-ng", "%s is a member again: it is not fenced, and %v switch it on again", s.target, ids)
+	m.info("stonith-ng", "%s is a member and is not fenced after all, and %v switch it on again", s.target, ids)
 	return m.strike(&strike{target: s.target, action: "on", client: recallClient, origin: m.cfg.Self}, [][]fencing.Order{s.undo}, 0)
 }
 
 // noteSwitchedOff remembers how to undo an order that has succeeded, because its device may be edited later.
 func (s *strike) noteSwitchedOff(o *fencing.Order) {
-	if o.Action == "on" || slices.ContainsFunc(s.undo, func(u fencing.Order) bool { return u.Device == o.Device && u.Port == o.Port }) {
+	if o.Action == "on" || slices.ContainsFunc(s.undo, func(u fencing.Order) bool { return sameOutlet(&u, o) }) {
 		return
 	}
 	undo := *o
@@ -37,6 +40,18 @@ func (s *strike) noteSwitchedOff(o *fencing.Order) {
 		undo = s.devices.Order(s.devices.Device(o.Device), s.target, "on")
 	}
 	s.undo = append(s.undo, undo)
+}
+
+// endReboot has the last order of a reboot also switch on what a failed or edited level has switched off.
+func (s *strike) endReboot(o *fencing.Order) {
+	if !o.Final || s.action != "reboot" {
+		return
+	}
+	for _, on := range s.undo {
+		if on.EndsReboot = true; !on.Unfences && !slices.ContainsFunc(o.Then, func(t fencing.Order) bool { return sameOutlet(&t, &on) }) {
+			o.Then = append(slices.Clone(o.Then), on)
+		}
+	}
 }
 
 // awaitsReturn reports whether the fencing of a lost node is put off because it may be about to rejoin.

@@ -46,6 +46,8 @@ type strike struct {
 	// device that is busy, or for being wanted.
 	begin  time.Time
 	queued bool
+	// delayed is the longest delay of a level that begin includes.
+	delayed time.Duration
 
 	// The order that is out: its key, who has it, until when he may take, and who
 	// else could.
@@ -121,7 +123,7 @@ func (s *strike) take(steps [][]fencing.Order) {
 }
 
 // strike begins the work, and reports whether there is any. The delay comes on top of
-// that of the first device; later ones have none, for the race is over by then.
+// that of the first level; a later one waits only for what its own is longer.
 func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration) bool {
 	if len(steps) == 0 {
 		return false
@@ -130,9 +132,9 @@ func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration
 	s.take(steps)
 	o := &s.steps[0][0]
 	if s.attempts == 0 || !m.view.Apart { // see [Machine.turn]
-		delay += o.Least
+		delay, s.delayed = delay+o.Least, 0
 	}
-	s.begin = m.now.Add(delay + m.chance(o.Most-o.Least))
+	s.begin, s.delayed = m.now.Add(delay+m.chance(o.Most-o.Least)), max(s.delayed, o.Most)
 	s.failures, s.life, s.firm = nil, m.lives[s.target], s.client != fencingClient
 	m.strikes[s.target], s.lost, s.devices = s, !m.view.Has(s.target), m.dc.devices
 	m.info("tengine", "te_fence_node: Executing %s fencing operation on %s (timeout=%d)", s.action, s.target, o.Timeout.Milliseconds())
@@ -149,6 +151,10 @@ func (m *Machine) order(s *strike) {
 		return
 	}
 	o := &s.steps[0][0]
+	if o.Most > s.delayed { // the halves of a pair race anew at each level
+		least := max(o.Least, s.delayed)
+		s.begin, s.delayed = later(s.begin, m.now).Add(least-s.delayed+m.chance(o.Most-least)), o.Most
+	}
 	if s.queued = !s.wanted && !s.firm || m.now.Before(s.begin) || m.busy(o) || m.awaitsReturn(s) || m.givesWay(s); s.queued {
 		return
 	}
@@ -199,6 +205,7 @@ func (m *Machine) hand(s *strike) {
 	m.strikeSerial++
 	s.key = m.cfg.TransitionerID + ":" + strconv.FormatUint(m.strikeSerial, 10)
 	s.deadline = m.now.Add(o.Patience())
+	s.endReboot(o)
 	m.bar(o)
 	m.info("stonith-ng", "Requesting that %s perform %q action targeting %s using %s", s.at, o.Action, o.Target, o.Device)
 	m.send(s.at, &message{Kind: msgFence, TransitionKey: s.key, Order: o})
@@ -221,15 +228,25 @@ func (m *Machine) struck(key, failure string) {
 		return
 	}
 	m.info("stonith-ng", "Operation %q targeting %s using %s by %s: OK", o.Action, o.Target, o.Device, s.at)
-	s.key, s.firm = "", true
-	if s.steps[0] = s.steps[0][1:]; len(s.steps[0]) > 0 {
+	// A member that still has a power supply may recover, so its fencing goes on only while it is wanted.
+	s.key, s.firm = "", s.firm || s.lost || o.Unfences || o.Action == "on"
+	switch s.steps[0] = s.steps[0][1:]; {
+	case len(s.steps[0]) > 0:
 		s.noteSwitchedOff(o)
-		if !m.recall(s) {
-			m.order(s)
-		}
+	case m.superseded(s):
+		m.warn("stonith-ng", "the devices or levels for %s were edited meanwhile, so it does not count as fenced yet", s.target)
+		m.send(s.at, &message{Kind: msgFence, TransitionKey: key, Order: o, Superseded: true})
+		s.firm = false
+	default:
+		m.fenced(s, o.Unfences)
 		return
 	}
-	m.fenced(s, o.Unfences)
+	if m.recall(s) {
+		return
+	}
+	if m.order(s); !s.wanted && !s.firm {
+		m.want("a device has done its part in the fencing of " + s.target) // which decides whether it goes on
+	}
 }
 
 // orderFailed tries the next member, then the next step; if nothing is left the
@@ -242,6 +259,9 @@ func (m *Machine) orderFailed(s *strike, failure string) {
 		return
 	}
 	if !s.wanted && !s.firm {
+		if m.switchOnAgain(s) {
+			return
+		}
 		m.endStrike(s)
 		m.want("the fencing of " + s.target + " was given up") // which removes its pending entry
 		return
@@ -291,8 +311,8 @@ func (m *Machine) turn(s *strike) (delay time.Duration) {
 		return 0
 	}
 	for _, node := range []string{m.cfg.Self, s.target} {
-		if steps := m.dc.devices.Orders(node, s.action); len(steps) > 0 {
-			delay = max(delay, steps[0][0].Least)
+		for _, step := range m.dc.devices.Orders(node, s.action) {
+			delay = max(delay, step[0].Least)
 		}
 	}
 	return delay + m.interval("priority-fencing-delay", 0)

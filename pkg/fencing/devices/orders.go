@@ -37,6 +37,10 @@ func (c *Config) Orders(node, action string) (steps [][]fencing.Order) {
 			}
 			step = append(step, c.Order(c.Device(u.Device), node, phase))
 		}
+		// Between two power supplies a delay would leave the winner of a pair with one of them off.
+		for _, o := range step[1:] {
+			step[0].Least, step[0].Most = max(step[0].Least, o.Least), max(step[0].Most, o.Most)
+		}
 		last := &step[len(step)-1]
 		last.Final, last.Then = true, then
 		steps = append(steps, step)
