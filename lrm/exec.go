@@ -136,6 +136,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	}
 	defer l.keepStopping(ctx, r.Op)()
 	before, afterStop := l.beforeStop(op), l.watchTitled(*op, pidFilePatience)
+	noteContainers := l.watchContainers(ctx, r.Op)
 	switch {
 	case obstacle != "":
 		r.RC, r.Status, r.Seen, r.ExitReason = ErrGeneric, Done, Present, obstacle
@@ -165,6 +166,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			l.devices.Store(op.Resource, true)
 		}
 	}
+	noteContainers(&r.Op)
 	l.judgeByParts(ctx, &r)
 	r = concealSecrets(r, op, missing)
 	if !isBuiltin {

@@ -7,8 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/godbus/dbus/v5"
 
@@ -21,18 +19,17 @@ import (
 // ownFile matches the line of a container's mountinfo for a file that podman makes for that container alone.
 var ownFile = lazyre.Pattern{Expr: `(?m)^\S+ \S+ \S+ \S*/([0-9a-f]{64})/userdata/\S+ (?:/etc/hostname|(?:/var)?/run/\.containerenv) `}
 
-// noteContainers adds the containers whose conmon is in one of some units to [Op.Contained], and drops those that have ended.
-func (b *bus) noteContainers(ctx context.Context, op *Op, units []string) error {
-	var conmons []int
+// conmonsIn returns the conmon processes of some units.
+func (b *bus) conmonsIn(ctx context.Context, units ...string) (conmons []int, err error) {
 	for _, unit := range units {
 		if !strings.HasSuffix(unit, ".service") {
 			continue
 		}
 		pids, err := b.processes(ctx, unit)
 		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
-			return nil // an old systemd cannot list the processes of a unit
+			return nil, nil // an old systemd cannot list the processes of a unit
 		} else if err != nil {
-			return err
+			return nil, err
 		}
 		for _, pid := range pids {
 			if p, err := readStat(pid); err == nil && isConmon(&p) {
@@ -40,8 +37,14 @@ func (b *bus) noteContainers(ctx context.Context, op *Op, units []string) error 
 			}
 		}
 	}
+	return conmons, nil
+}
+
+// noteContainers adds the containers whose conmon is in one of some units to [Op.Contained], and drops those that have ended.
+func (b *bus) noteContainers(ctx context.Context, op *Op, units []string) error {
+	conmons, err := b.conmonsIn(ctx, units...)
 	if len(conmons) == 0 {
-		return nil
+		return err
 	}
 	found := container(func(conmon int) bool { return slices.Contains(conmons, conmon) }).processes()
 	var known []string
@@ -111,36 +114,6 @@ func (op *Op) contained() []procStat {
 	})
 	return slices.DeleteFunc(all, func(p procStat) bool { return p.state == "Z" })
 }
-
-// stopRestarted has podman stop the containers that a restart policy brings back while their unit stops:
-// systemd would wait out its timeout for the new conmon. It returns a function that ends this.
-func (l *LRM) stopRestarted(ctx context.Context, op Op) (end func()) {
-	if len(op.Contained) == 0 {
-		return func() {}
-	}
-	before, ended := op.conmons().family(), make(chan struct{})
-	restarted := container(func(conmon int) bool {
-		return op.conmons()(conmon) && !slices.ContainsFunc(before, func(p procStat) bool { return p.pid == conmon })
-	})
-	var watch sync.WaitGroup
-	watch.Go(func() {
-		for {
-			select {
-			case <-ended:
-				return
-			case <-time.After(restartPause):
-			}
-			if len(restarted.processes()) > 0 {
-				l.cfg.Logger.Warn(fmt.Sprintf("podman has restarted a container of %s during its stop: stopping that; remove --restart from the unit", op.Resource))
-				l.stopByPodman(ctx, &op, restarted)
-			}
-		}
-	})
-	return func() { close(ended); watch.Wait() }
-}
-
-// restartPause is the time between two searches for a restarted container.
-const restartPause = time.Second
 
 // endContained ends the containers that the successful stop of a unit has left.
 func (l *LRM) endContained(ctx context.Context, r *Result) {

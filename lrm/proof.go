@@ -42,6 +42,10 @@ func proves(r *Result, disturbed bool) bool {
 func (c *Core) judge(r *Result) {
 	name := r.Op.Resource
 	a := c.active.m[name]
+	if a != nil && changesState(&r.Op) && len(r.Op.Contained) > 0 && !slices.Equal(r.Op.Contained, a.op.Contained) {
+		a.op.Contained = r.Op.Contained
+		c.noteActive(name)
+	}
 	if r.Op.Name != "stop" || a == nil || r.Refused {
 		return
 	}
@@ -60,10 +64,6 @@ func (c *Core) judge(r *Result) {
 	if r.Op.WrapperFailed && !a.op.WrapperFailed {
 		a.op.WrapperFailed = true
 		a.op.addWrappers(r.Op.Wrappers...)
-		c.noteActive(name)
-	}
-	if len(r.Op.Contained) > 0 && !slices.Equal(r.Op.Contained, a.op.Contained) {
-		a.op.Contained = r.Op.Contained
 		c.noteActive(name)
 	}
 	if a.op.addDevices(r.Op.Devices) {

@@ -13,7 +13,6 @@ import (
 
 // stopUnit stops a unit, and succeeds only when its processes and its parts are gone.
 func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	defer l.stopRestarted(ctx, r.Op)()
 	for _, wrapper := range r.Op.Wrappers { // under CollectMode=, systemd would forget its failure at once
 		b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, wrapper)
 	}

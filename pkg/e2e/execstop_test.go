@@ -63,6 +63,11 @@ printf '[Unit]\nOnSuccess=next.service\n[Service]\nExecStart=true\n' >/etc/syste
 			t.Errorf("%s has ended: %v, want %v; the stop: %v", row.id, ended, row.ends, said)
 		}
 	}
+	// The start fails, and systemd kills conmon, before the cluster's stop begins.
+	in("cat >/etc/systemd/system/unready.service <<END\n[Service]\nExecStartPost=sh -c 'until ! flock -n /run/unready.lock true; do sleep 0.1; done; sleep 3; false'\n" + conmon + "\nEND")
+	c.run(holder, "quorate", "resource", "add", "unready", "systemd:unready", "--force")
+	c.ok(holder, "quorate", "resource", "stop", "unready")
+	in("test -e /run/unready.lock; flock -n /run/unready.lock true")
 	in("systemctl reset-failed")
 	c.ok(holder, c.systemd[holder].entering("quorate", "restart")...)
 	c.says(bystander, []string{"crm_mon", "-1"}, "an earlier ExecStop= has failed")
