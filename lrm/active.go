@@ -106,7 +106,7 @@ var cloneAttributes = []string{"clone", "globally_unique", "clone_max", "clone_n
 func (op *Op) locateAs(earlier *Op) {
 	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
 	op.Device, op.Devices, op.Mount, op.Launched = earlier.Device, earlier.Devices, earlier.Mount, earlier.Launched
-	op.DataDir, op.Contained = earlier.DataDir, earlier.Contained
+	op.DataDir = earlier.DataDir
 }
 
 // ofOperation tells parameters that belong to an operation, not to the resource.
@@ -181,9 +181,6 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
 	a.op.Migrated, a.op.StopFailed = false, a.op.StopFailed && op.Name == "monitor"
 	a.op.addWrappers(op.Wrappers...)
-	if len(op.Contained) > 0 {
-		a.op.Contained = op.Contained
-	}
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
@@ -196,7 +193,6 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		}
 	}
 	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		!slices.Equal(was.Contained, a.op.Contained) ||
 		was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 

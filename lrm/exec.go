@@ -122,6 +122,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	}
 	if op.Name == "start" {
 		l.unmounted.Delete(op.Resource)
+		l.forgetContainers(op)
 	}
 	if l.cfg.Before != nil && changesState(op) {
 		l.cfg.Before(*op)
@@ -136,7 +137,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 	}
 	defer l.keepStopping(ctx, r.Op)()
 	before, afterStop := l.beforeStop(op), l.watchTitled(*op, pidFilePatience)
-	noteContainers := l.watchContainers(ctx, r.Op)
+	endWatch := l.watchContainers(ctx, r.Op)
 	switch {
 	case obstacle != "":
 		r.RC, r.Status, r.Seen, r.ExitReason = ErrGeneric, Done, Present, obstacle
@@ -166,7 +167,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 			l.devices.Store(op.Resource, true)
 		}
 	}
-	noteContainers(&r.Op)
+	endWatch()
 	l.judgeByParts(ctx, &r)
 	r = concealSecrets(r, op, missing)
 	if !isBuiltin {
@@ -182,6 +183,7 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		r.AlsoStopped = l.alsoStopped(&r)
 		if r.Succeeded() {
 			l.forgetSecrets(op.Resource)
+			l.forgetContainers(op)
 		}
 	case op.Name == "start" && !answered(&r):
 		l.killStarted(op.Resource)

@@ -1,10 +1,12 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -18,6 +20,8 @@ import (
 
 // ownFile matches the line of a container's mountinfo for a file that podman makes for that container alone.
 var ownFile = lazyre.Pattern{Expr: `(?m)^\S+ \S+ \S+ \S*/([0-9a-f]{64})/userdata/\S+ (?:/etc/hostname|(?:/var)?/run/\.containerenv) `}
+
+var isContainerID = lazyre.Pattern{Expr: `^[0-9a-f]{64}$`}
 
 // conmonsIn returns the conmon processes of some units.
 func (b *bus) conmonsIn(ctx context.Context, units ...string) (conmons []int, err error) {
@@ -40,28 +44,72 @@ func (b *bus) conmonsIn(ctx context.Context, units ...string) (conmons []int, er
 	return conmons, nil
 }
 
-// noteContainers adds the containers whose conmon is in one of some units to [Op.Contained], and drops those that have ended.
-func (b *bus) noteContainers(ctx context.Context, op *Op, units []string) error {
+// unitContainers are the podman containers of a unit: their IDs, and their topmost processes as PID@START.
+type unitContainers []string
+
+// containerRecord is a directory with an empty file for each of the [unitContainers]. The daemon, its successor
+// and the guard add to it, and force must know at once what an operation under way has found.
+func (l *LRM) containerRecord(op *Op) string {
+	return filepath.Join(l.cfg.RunDir, ".containers-"+l.serviceTag(op.Resource+" "+bootID()))
+}
+
+// containersOf returns the recorded containers of a resource.
+func (l *LRM) containersOf(op *Op) (known unitContainers) {
+	entries, _ := os.ReadDir(l.containerRecord(op)) // most have none
+	for _, e := range entries {
+		known = append(known, e.Name())
+	}
+	return known
+}
+
+// forgetContainers removes the record of a resource if nothing of it runs.
+func (l *LRM) forgetContainers(op *Op) {
+	if known := l.containersOf(op); len(known) > 0 && len(known.running()) == 0 {
+		_ = os.RemoveAll(l.containerRecord(op)) // one that stays names containers that have ended
+	}
+}
+
+// noteContainers records the containers whose conmon is in one of some units, and drops those that have ended.
+func (l *LRM) noteContainers(ctx context.Context, b *bus, op *Op, units []string) error {
 	conmons, err := b.conmonsIn(ctx, units...)
 	if len(conmons) == 0 {
 		return err
 	}
+	before := l.containersOf(op)
 	found := container(func(conmon int) bool { return slices.Contains(conmons, conmon) }).processes()
-	var known []string
-	for _, p := range append(topmost(found), topmost(op.contained())...) {
-		known = append(known, p.identity())
-		if id := containerID(&p); slices.Contains(op.Contained, id) {
-			known = append(known, id)
+	var now unitContainers
+	for _, p := range append(topmost(found), topmost(before.running())...) {
+		now = append(now, p.identity())
+		if id := containerID(&p); slices.Contains(before, id) {
+			now = append(now, id)
 		}
 	}
 	for _, conmon := range conmons {
 		// Any user could name a process conmon, and so claim the container of another.
-		if id, _ := watchedBy(conmon); id != "" && runsAsDaemonUser(conmon) {
-			known = append(known, id)
+		if id, _ := watchedBy(conmon); isContainerID.Get().MatchString(id) && runsAsDaemonUser(conmon) {
+			now = append(now, id)
 		}
 	}
-	op.Contained = slices.Compact(slices.Sorted(slices.Values(known)))
+	if err := l.recordContainers(op, before, now); err != nil {
+		l.cfg.Logger.Warn(fmt.Sprintf("the container of %s may not be found: %v", op.Resource, err))
+	}
 	return nil
+}
+
+func (l *LRM) recordContainers(op *Op, before, now unitContainers) error {
+	dir := l.containerRecord(op)
+	err := os.MkdirAll(dir, 0o700)
+	for _, name := range now {
+		if !slices.Contains(before, name) {
+			err = cmp.Or(err, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+		}
+	}
+	for _, name := range before {
+		if !slices.Contains(now, name) {
+			_ = os.Remove(filepath.Join(dir, name)) // one that stays names a container that has ended
+		}
+	}
+	return err
 }
 
 // runsAsDaemonUser reports whether the real user of a process is that of this one.
@@ -83,51 +131,52 @@ func containerID(p *procStat) string {
 	return ""
 }
 
-// conmons selects those of the containers in [Op.Contained].
-func (op *Op) conmons() container {
+// conmons selects their conmon processes.
+func (known unitContainers) conmons() container {
 	return func(conmon int) bool {
 		id, _ := watchedBy(conmon)
-		return slices.Contains(op.Contained, id)
+		return slices.Contains(known, id)
 	}
 }
 
-// contained returns what still runs of [Op.Contained]. That includes conmon, which may restart its container.
-func (op *Op) contained() []procStat {
-	if len(op.Contained) == 0 {
+// running returns what still runs of them. That includes conmon, which may restart its container.
+func (known unitContainers) running() []procStat {
+	if len(known) == 0 {
 		return nil
 	}
 	ids := map[string]string{mountNamespace(os.Getpid()): "", "": ""} // by mount namespace, because a table of mounts can be long
 	all := family(0, func(p *procStat) bool {
-		if slices.Contains(op.Contained, p.identity()) {
+		if slices.Contains(known, p.identity()) {
 			return true
 		} else if isConmon(p) {
-			return op.conmons()(p.pid)
+			return known.conmons()(p.pid)
 		}
 		ns := mountNamespace(p.pid)
-		id, known := ids[ns]
-		if !known {
+		id, seen := ids[ns]
+		if !seen {
 			if id = containerID(p); mountNamespace(p.pid) == ns { // otherwise it has ended, and tells nothing of the others
 				ids[ns] = id
 			}
 		}
-		return slices.Contains(op.Contained, id)
+		return slices.Contains(known, id)
 	})
 	return slices.DeleteFunc(all, func(p procStat) bool { return p.state == "Z" })
 }
 
 // endContained ends the containers that the successful stop of a unit has left.
 func (l *LRM) endContained(ctx context.Context, r *Result) {
-	if len(r.Op.contained()) == 0 {
+	known := l.containersOf(&r.Op)
+	if len(known.running()) == 0 {
 		return
 	}
-	watched := r.Op.conmons()
+	watched := known.conmons()
 	if len(watched.awaitRestart(ctx)) > 0 {
 		l.cfg.Logger.Warn(fmt.Sprintf("the unit of %s has stopped, but its container still runs: stopping that", r.Op.Resource))
 		l.stopByPodman(ctx, &r.Op, watched)
 		watched.awaitRestart(ctx)
 	}
-	if left := r.Op.contained(); len(left) > 0 {
+	if left := known.running(); len(left) > 0 {
 		l.cfg.Logger.Warn(fmt.Sprintf("the unit of %s has stopped, but %s [%d] of its container still runs: ending that", r.Op.Resource, clean(left[0].name), left[0].pid))
-		endProcesses(ctx, r, r.Op.contained, func() { kill(r.Op.contained()) })
+		endProcesses(ctx, r, known.running, func() { kill(known.running()) })
 	}
 }

@@ -19,14 +19,14 @@ const (
 )
 
 // watchContainers follows the containers of a unit during its start or stop, because systemd kills their conmon
-// if the start fails. The function that it returns ends this, and adds them to [Op.Contained].
-func (l *LRM) watchContainers(ctx context.Context, op Op) (end func(*Op)) {
+// if the start fails. The function that it returns ends this.
+func (l *LRM) watchContainers(ctx context.Context, op Op) (end func()) {
 	unit := ""
-	if op.Name == "start" || op.Name == "stop" && len(op.Contained) > 0 {
+	if op.Name == "start" || op.Name == "stop" && len(l.containersOf(&op)) > 0 {
 		unit = cmp.Or(l.unitOf(&op), l.scriptUnit(&op))
 	}
 	if unit == "" {
-		return func(*Op) {}
+		return func() {}
 	}
 	watching, cancel := context.WithCancel(ctx)
 	goesOn := func() bool {
@@ -46,18 +46,14 @@ func (l *LRM) watchContainers(ctx context.Context, op Op) (end func(*Op)) {
 		_ = l.withSystemd(watching, func(b *bus) error { // the operation itself reports a bus that fails
 			units, err := b.withParts(watching, unit)
 			for more := err == nil; more; more = err == nil && goesOn() {
-				if err = b.noteContainers(watching, &op, units); len(op.Contained) > 0 {
+				if err = l.noteContainers(watching, b, &op, units); len(l.containersOf(&op)) > 0 {
 					l.stopRestarted(ctx, &op, b.awaitedConmons(watching, units), due)
 				}
 			}
 			return err
 		})
 	})
-	return func(result *Op) {
-		cancel()
-		watch.Wait()
-		result.Contained = slices.Compact(slices.Sorted(slices.Values(slices.Concat(result.Contained, op.Contained))))
-	}
+	return func() { cancel(); watch.Wait() }
 }
 
 // awaitedConmons returns the conmon processes of those units that systemd has signalled and is waiting for.
@@ -77,7 +73,7 @@ func (l *LRM) stopRestarted(ctx context.Context, op *Op, conmons []int, due map[
 		if !seen {
 			due[conmon] = time.Now().Add(restartGrace)
 		}
-		if id, _ := watchedBy(conmon); !at.IsZero() && time.Now().After(at) && slices.Contains(op.Contained, id) {
+		if id, _ := watchedBy(conmon); !at.IsZero() && time.Now().After(at) && slices.Contains(l.containersOf(op), id) {
 			if due[conmon] = (time.Time{}); l.restartCount(ctx, op, id) > 0 {
 				l.cfg.Logger.Warn(fmt.Sprintf("podman has restarted a container of %s, whose unit is stopping: stopping that; remove --restart from the unit", op.Resource))
 				l.stopByPodman(ctx, op, func(pid int) bool { return pid == conmon })

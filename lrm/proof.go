@@ -3,7 +3,6 @@ package lrm
 import (
 	"cmp"
 	"fmt"
-	"slices"
 )
 
 // Observation is what the kernel or systemd shows of a resource, whatever its agent says.
@@ -42,10 +41,6 @@ func proves(r *Result, disturbed bool) bool {
 func (c *Core) judge(r *Result) {
 	name := r.Op.Resource
 	a := c.active.m[name]
-	if a != nil && changesState(&r.Op) && len(r.Op.Contained) > 0 && !slices.Equal(r.Op.Contained, a.op.Contained) {
-		a.op.Contained = r.Op.Contained
-		c.noteActive(name)
-	}
 	if r.Op.Name != "stop" || a == nil || r.Refused {
 		return
 	}

@@ -62,7 +62,7 @@ func (l *LRM) remains(ctx context.Context, op *Op, managed bool) string {
 		if found, _ := l.hasWorkLeft(ctx, op); found {
 			return fmt.Sprintf("unit %s has left processes or active parts", unit)
 		}
-		if len(op.contained()) > 0 {
+		if len(l.containersOf(op).running()) > 0 {
 			return fmt.Sprintf("the container of unit %s still runs", unit)
 		}
 		return ""

@@ -33,7 +33,10 @@ func TestContainerIsFoundByItsID(t *testing.T) {
 	own, other := start(id), start("f"+id[1:])
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	stop := Result{Op: Op{Resource: "u", Contained: []string{id, "1@1"}}}
+	stop := Result{Op: Op{Resource: "u"}}
+	if err := r.recordContainers(&stop.Op, nil, unitContainers{id, "1@1"}); err != nil {
+		t.Fatal(err)
+	}
 	if r.endContained(ctx, &stop); own() || !other() || stop.RC != OK {
 		t.Errorf("its container runs: %t, another: %t; the stop: %+v", own(), other(), stop)
 	}
@@ -51,10 +54,14 @@ func TestForceKillsTheContainerOfAnEmptyUnit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	op := Op{Resource: "u", Class: "systemd", Type: "web", Timeout: time.Minute, Contained: []string{p.identity()}}
+	op := Op{Resource: "u", Class: "systemd", Type: "web", Timeout: time.Minute}
+	// The guard has a manager of its own.
+	if err := bare(r.cfg).recordContainers(&op, nil, unitContainers{p.identity()}); err != nil {
+		t.Fatal(err)
+	}
 	if seen, how := r.observeUnit(t.Context(), &op); seen != Present {
 		t.Errorf("before force: %v %s", seen, how)
 	}
 	r.killUnit(t.Context(), &op)
-	eventually(t, "the container has ended", func() bool { return len(op.contained()) == 0 })
+	eventually(t, "the container has ended", func() bool { return len(r.containersOf(&op).running()) == 0 })
 }

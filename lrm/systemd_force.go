@@ -123,7 +123,7 @@ func (l *LRM) eachUnit(ctx context.Context, op *Op, f func(b *bus, unit string) 
 // observeUnit reports whether a unit and its parts are stopped and empty. Processes that
 // KillMode= leaves behind on purpose allow no conclusion.
 func (l *LRM) observeUnit(ctx context.Context, op *Op) (seen Observation, how string) {
-	if left := op.contained(); len(left) > 0 {
+	if left := l.containersOf(op).running(); len(left) > 0 {
 		return Present, "its container still runs: " + describe(left, op.hide)
 	}
 	seen = UnitEmpty
@@ -199,8 +199,8 @@ func (l *LRM) canForceUnit(ctx context.Context, op *Op) (found bool, err error) 
 func (l *LRM) killUnit(ctx context.Context, op *Op) {
 	ctx, cancel := context.WithTimeout(ctx, killWait)
 	defer cancel()
-	defer func() { kill(op.contained()) }() // after their conmon, which would apply a restart policy
-	var stop []procStat                     // of all units, because su takes a command into a session
+	defer func() { kill(l.containersOf(op).running()) }() // after their conmon, which would apply a restart policy
+	var stop []procStat                                   // of all units, because su takes a command into a session
 	err := l.eachUnit(ctx, op, func(b *bus, unit string) error {
 		if unloaded, err := b.unloadedWrapper(ctx, op); !isSession(unit) && unloaded == "" && err == nil { // the stop of a session would end a stop command in it
 			b.killReload(ctx, unit)
@@ -213,7 +213,7 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 		if isMountUnit(unit) {
 			l.unmountUnit(ctx, b, op, unit)
 		}
-		_ = b.noteContainers(ctx, op, []string{unit}) // the list of processes below reports a bus that fails
+		_ = l.noteContainers(ctx, b, op, []string{unit}) // the list of processes below reports a bus that fails
 		isService := strings.HasSuffix(unit, ".service")
 		if !isService && !strings.HasSuffix(unit, ".scope") {
 			return nil

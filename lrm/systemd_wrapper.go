@@ -57,7 +57,7 @@ func (l *LRM) examineParts(ctx context.Context, b *bus, op *Op, first bool) erro
 		err = b.noteDevices(ctx, op, mounts)
 	}
 	if err == nil {
-		err = b.noteContainers(ctx, op, units)
+		err = l.noteContainers(ctx, b, op, units)
 	}
 	if err != nil {
 		return err

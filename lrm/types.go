@@ -86,8 +86,6 @@ type Op struct {
 	Wrappers []string `json:",omitempty"`
 	// WrapperFailed is the executor's too: the ExecStop= of one of them has failed, which systemd may have forgotten since.
 	WrapperFailed bool `json:",omitempty"`
-	// Contained is the executor's too: the IDs of a unit's podman containers, and their topmost processes, each as PID@START.
-	Contained []string `json:",omitempty"`
 	// Launched is the executor's too: the topmost processes of a script's service after its start, each as PID@START.
 	Launched []string `json:",omitempty"`
 	// Device is the executor's too: where the device of a file system was when it was mounted. A link
