@@ -156,10 +156,12 @@ func (s *sim) repair() {
 		n.fill(false)
 		n.disk.slow, n.disk.torn, n.unwritable = 0, 0, 0
 		for _, i := range n.instances() {
-			if i.rsc.traits.has(statusless) && !i.elsewhere() && slices.Contains(exclusion.Names(n.held()), i.name) {
-				i.rogue = false // it is the cluster's only copy, and no monitor would miss it
+			// The cluster may choose to keep this copy, and no monitor would miss it.
+			unmonitored := i.rsc.traits.has(statusless) && slices.Contains(exclusion.Names(n.held()), i.name)
+			if unmonitored && !i.elsewhere() {
+				i.rogue = false
 			}
-			if i.damaged = false; i.rogue || n.out && i.leftToOperator() {
+			if i.damaged = false; i.rogue && !unmonitored || n.out && i.leftToOperator() {
 				i.set(false)
 			}
 			if o := i.op; o != nil && !o.over && o.exec.Op().Timeout == 0 {
