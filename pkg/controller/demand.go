@@ -41,7 +41,7 @@ func (m *Machine) byDevices(a *pengine.GraphAction, action string) bool {
 		return false
 	default:
 		s = &strike{target: a.Node, action: action, client: fencingClient, origin: m.cfg.Self, limit: m.dc.devices.Attempts, cause: a, wanted: true}
-		if !m.strike(s, m.dc.devices.Orders(a.Node, action), max(metaMS(a, headStart, 0)*1000, m.reprieve(a.Node))) {
+		if !m.strike(s, m.dc.devices.Orders(a.Node, action), max(m.headStartOf(a), m.reprieve(a.Node))) {
 			return false
 		}
 	}

@@ -24,6 +24,8 @@ type duty struct {
 	over  bool
 	// outdated tells that this node may have missed views since, in which the target has run again.
 	outdated bool
+	// superseded is [message.Superseded].
+	superseded bool
 	// by are who has asked for it: several may have joined the same work.
 	by []asker
 	// failure is why it failed, "" if it did not.
@@ -136,6 +138,8 @@ func (m *Machine) Struck(now time.Time, o *fencing.Order, err error) {
 	}
 	if err == nil && d.outdated {
 		err = errOutdatedCall
+	} else if err == nil && d.superseded {
+		err = errSuperseded
 	}
 	if d.over = true; err != nil {
 		d.failure = err.Error()

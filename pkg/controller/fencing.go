@@ -268,6 +268,9 @@ func (m *Machine) installed(v ccm.View) {
 		}
 		m.noteLife(x, v.Machines[x.Name])
 	}
+	if !v.Apart {
+		m.peerDelay = 0
+	}
 	m.doubt(v)
 	m.endEvidence(v)
 	m.fences.Installed(v.Instance.Number, names)

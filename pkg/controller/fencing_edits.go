@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -27,11 +28,29 @@ func (m *Machine) followDevices(s *strike) bool {
 	return present < 0
 }
 
-// superseded reports whether the step that has just succeeded was edited meanwhile, as by adding a power supply.
-// Its success counts if there is nothing else to try.
-func (m *Machine) superseded(s *strike) bool {
-	left, present, _ := m.stepsLeft(s)
-	return len(left) > 0 && present < 0 && !s.unproven && s.action != "on"
+var errSuperseded = errors.New("its devices or level were edited during the call, so its success proves nothing")
+
+// supersede tells the members which last calls of a level no longer fence their target, as after a power supply was added.
+// They decide whether that has come in time, because after a success they switch the supplies on again.
+func (m *Machine) supersede() {
+	for _, target := range slices.Sorted(maps.Keys(m.strikes)) {
+		s := m.strikes[target]
+		if s.key == "" || s.superseded == s.key || !s.steps[0][0].Final {
+			continue
+		}
+		if _, present, edited := m.stepsLeft(s); edited && present < 0 {
+			s.superseded = s.key
+			rejoined := s.lost && m.view.Has(target)
+			m.send(s.at, &message{Kind: msgFence, TransitionKey: s.key, Order: &s.steps[0][0], Rejoined: rejoined, Superseded: true})
+		}
+	}
+}
+
+// Superseded reports whether the success of a [Strike] that is under way would not count. Its
+// target must then not be switched on, which could undo the fencing that follows.
+func (m *Machine) Superseded(s Strike) bool {
+	d := m.duties[s.Order.Name()]
+	return d != nil && d.superseded
 }
 
 // stepsLeft returns the steps that have not failed yet by the newest devices, and the index of the present one among them, or -1.
@@ -45,14 +64,6 @@ func (m *Machine) stepsLeft(s *strike) (left [][]fencing.Order, present int, kno
 		return slices.ContainsFunc(failed, func(f []fencing.Order) bool { return sameCalls(f, step) })
 	})
 	return left, slices.IndexFunc(left, func(step []fencing.Order) bool { return len(s.steps) > 0 && sameCalls(step, s.plan[len(failed)]) }), true
-}
-
-// retract makes a member forget that an order has fenced its target.
-func (m *Machine) retract(key string, o *fencing.Order) {
-	if d := m.duties[o.Name()]; d != nil && d.key == key && d.over {
-		delete(m.duties, o.Name())
-		delete(m.shot, o.Target)
-	}
 }
 
 // sameCalls reports whether two steps tell the same devices the same.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -86,7 +87,9 @@ func (w *world) outlets(supplies ...string) map[string]bool {
 			delete(off, outlet)
 		}
 		for _, on := range o.Then {
-			delete(off, on.Device+" "+on.Port)
+			if !w.nodes[by].m.Superseded(Strike{*o}) {
+				delete(off, on.Device+" "+on.Port)
+			}
 		}
 		return nil
 	}
@@ -112,6 +115,7 @@ func TestLevelThatIsEditedDuringItsLastCallIsRepeated(t *testing.T) {
 		w.configure(row.right, row.before)
 		w.pass(time.Second)
 		off := w.outlets("fence n1", "second n1")
+		w.deviceLag = time.Second
 		w.view("n2", "n3")
 		w.awaitCall(row.last)
 		w.configure(row.before, row.right)
@@ -171,5 +175,36 @@ func TestDelayOfALaterDevice(t *testing.T) {
 		if w.pass(20 * time.Second); !maps.Equal(at, row.want) {
 			t.Errorf("%s with %s: called after %v s, want %v", row.levels, row.first, at, row.want)
 		}
+	}
+}
+
+func TestSuccessOfAWithdrawnDeviceDoesNotCount(t *testing.T) {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+	w.deviceLag = 3 * time.Second
+	w.power = func(string, *fencing.Order) error { return nil }
+	w.view("n2", "n3")
+	w.awaitCall("fence")
+	w.configure(`value="n1 n2 n3"`, `value="n2 n3"`)
+	if w.pass(time.Minute); w.nodes["n2"].m.fences.IsDown("n1") {
+		t.Errorf("n1 counts as fenced after %q", w.strikes)
+	}
+}
+
+func TestPriorityDelayOutlastsARestart(t *testing.T) {
+	w := deviceWorld(t, "n1 n2", "n1", "n2")
+	w.configure(`name="stonith-enabled" value="true"/>`, `name="stonith-enabled" value="true"/><nvpair id="x" name="priority-fencing-delay" value="15s"/>`,
+		`type="IPaddr">`, `type="IPaddr"><meta_attributes id="ip-meta"><nvpair id="ip-prio" name="priority" value="10"/></meta_attributes>`)
+	w.pass(time.Second)
+	w.crash("n1", "n2")
+	w.pass(time.Second)
+	m := w.nodes["n2"].m
+	saved := m.Memory()
+	m.peerDelay = 0
+	if m.Resume(saved); m.headStartOf(&pengine.GraphAction{Node: "n1"}) != 15*time.Second {
+		t.Errorf("the delay is lost: %+v", saved)
+	}
+	w.boot("n1")
+	if w.view("n2", "n1"); m.Memory().PeerDelay != 0 {
+		t.Error("the delay outlasts the peer's return")
 	}
 }

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
@@ -54,4 +55,15 @@ func headStarts(e Schedule, g *pengine.Graph) {
 			}
 		}
 	}
+}
+
+// headStartOf returns the delay of a fencing operation. Half of a pair keeps it until its peer is back,
+// because a new daemon does not know what that one ran.
+func (m *Machine) headStartOf(a *pengine.GraphAction) time.Duration {
+	delay := metaMS(a, headStart, 0) * 1000
+	if !m.view.Apart || m.view.Has(a.Node) {
+		return delay
+	}
+	m.peerDelay = min(max(m.peerDelay, delay), m.interval("priority-fencing-delay", 0))
+	return m.peerDelay
 }

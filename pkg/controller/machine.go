@@ -115,6 +115,7 @@ type Machine struct {
 	strikes      map[string]*strike // by target: what the DC has devices do
 	strikeSerial uint64
 	strikesSeen  time.Time        // by the last tick
+	peerDelay    time.Duration    // see [Memory]
 	duties       map[string]*duty // by their work: what this member has devices do
 	shot         map[string]shot  // nodes that devices have fenced and that may still count as members
 

@@ -66,10 +66,11 @@ func (m *Machine) obey(msg *message) {
 		m.takeFencing(msg.Fencing)
 		m.outlived()
 	case msgFence:
-		if msg.Order != nil && msg.Superseded {
-			m.retract(msg.TransitionKey, msg.Order)
-		} else if msg.Order != nil {
+		if msg.Order != nil {
 			m.take(msg.TransitionKey, msg.Order, msg.Rejoined)
+			if d := m.duties[msg.Order.Name()]; msg.Superseded && d != nil && d.key == msg.TransitionKey {
+				d.superseded = true
+			}
 		}
 	case msgHandOver:
 		m.handingOver = m.view.DC

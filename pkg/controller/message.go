@@ -109,7 +109,7 @@ type message struct {
 	Order *fencing.Order `json:"order,omitempty"`
 	// Rejoined tells that the target of the order is back, so the work must not begin if it has not yet (st_fence).
 	Rejoined bool `json:"rejoined,omitempty"`
-	// Superseded tells that the order has succeeded but is no proof, because its level has been edited (st_fence).
+	// Superseded tells that the level of the order has been edited, so a success that is still to come is no proof (st_fence).
 	Superseded bool `json:"superseded,omitempty"`
 	// Nodes are node_state elements as text, one a node (status).
 	Nodes []string `json:"nodes,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
@@ -22,6 +23,8 @@ type Memory struct {
 	Failing []string `json:"failing,omitempty"`
 	// Locks are node_state elements with nothing but shutdown locks.
 	Locks []string `json:"locks,omitempty"`
+	// PeerDelay is the priority-fencing-delay that half of a pair gives its lost peer.
+	PeerDelay time.Duration `json:"peer_delay_ns,omitempty"`
 }
 
 // Memory returns what [Machine.Resume] takes.
@@ -32,7 +35,7 @@ func (m *Machine) Memory() Memory {
 			failures[id] = m.hist.rsc[id]
 		}
 	}
-	saved := Memory{Tickets: m.tickets, Locks: m.savedLocks()}
+	saved := Memory{Tickets: m.tickets, Locks: m.savedLocks(), PeerDelay: m.peerDelay}
 	for _, id := range slices.Sorted(maps.Keys(failures)) {
 		rsc, failure := failures[id], m.hist.failure(id)
 		newer := func(op *cib.Element) bool {
@@ -74,7 +77,7 @@ func (m *Machine) savedLocks() (saved []string) {
 func (m *Machine) Resume(saved Memory) {
 	const source = "status from before the restart"
 	m.tickets, m.before = saved.Tickets, m.parseAll(source, saved.Locks...)
-	m.failing = m.parseAll(source, saved.Failing...)
+	m.failing, m.peerDelay = m.parseAll(source, saved.Failing...), saved.PeerDelay
 	for _, rsc := range m.parseAll(source, saved.Failed...) {
 		m.hist.set(rsc)
 		m.dropRecurring(rsc.ID())

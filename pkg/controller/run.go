@@ -238,6 +238,7 @@ func (m *Machine) Scheduled(now time.Time, serial uint64, answer Decision, err e
 	}
 	m.noteFailedStops(g)
 	m.spare(g)
+	m.supersede()
 	m.unwait(g)
 	m.resumeFirst(g)
 	if len(d.awaited) > 0 {

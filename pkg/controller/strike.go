@@ -55,6 +55,8 @@ type strike struct {
 	at       string
 	deadline time.Time
 	others   []string
+	// superseded is the key of an order whose level was edited after it had gone out.
+	superseded string
 
 	// done is when the devices had the target down, life whose end that is.
 	done time.Time
@@ -230,17 +232,11 @@ func (m *Machine) struck(key, failure string) {
 	m.info("stonith-ng", "Operation %q targeting %s using %s by %s: OK", o.Action, o.Target, o.Device, s.at)
 	// A member that still has a power supply may recover, so its fencing goes on only while it is wanted.
 	s.key, s.firm = "", s.firm || s.lost || o.Unfences || o.Action == "on"
-	switch s.steps[0] = s.steps[0][1:]; {
-	case len(s.steps[0]) > 0:
-		s.noteSwitchedOff(o)
-	case m.superseded(s):
-		m.warn("stonith-ng", "the devices or levels for %s were edited meanwhile, so it does not count as fenced yet", s.target)
-		m.send(s.at, &message{Kind: msgFence, TransitionKey: key, Order: o, Superseded: true})
-		s.firm = false
-	default:
+	if s.steps[0] = s.steps[0][1:]; len(s.steps[0]) == 0 {
 		m.fenced(s, o.Unfences)
 		return
 	}
+	s.noteSwitchedOff(o)
 	if m.recall(s) {
 		return
 	}
@@ -252,9 +248,12 @@ func (m *Machine) struck(key, failure string) {
 // orderFailed tries the next member, then the next step; if nothing is left the
 // attempt has failed.
 func (m *Machine) orderFailed(s *strike, failure string) {
-	o := &s.steps[0][0]
+	o, superseded := &s.steps[0][0], s.key != "" && s.key == s.superseded
 	s.key = ""
 	m.warn("stonith-ng", "%s of %s by %s failed: %s", o.Action, o.Target, o.Device, failure)
+	if superseded && o.Action == "off" { // it may have acted, and its member switches nothing on
+		s.noteSwitchedOff(o)
+	}
 	if m.recall(s) {
 		return
 	}
@@ -266,7 +265,8 @@ func (m *Machine) orderFailed(s *strike, failure string) {
 		m.want("the fencing of " + s.target + " was given up") // which removes its pending entry
 		return
 	}
-	if m.followDevices(s) {
+	if m.followDevices(s) || superseded { // if the edit was taken back, the call is repeated
+		s.firm = false
 		m.order(s)
 		return
 	}
@@ -332,7 +332,7 @@ func (m *Machine) resumeStrikes() {
 	for _, target := range slices.Sorted(maps.Keys(m.strikes)) {
 		if s := m.strikes[target]; s.key != "" && m.view.Has(s.at) {
 			rejoined := s.lost && s.client == fencingClient && m.view.Has(target)
-			m.send(s.at, &message{Kind: msgFence, TransitionKey: s.key, Order: &s.steps[0][0], Rejoined: rejoined})
+			m.send(s.at, &message{Kind: msgFence, TransitionKey: s.key, Order: &s.steps[0][0], Rejoined: rejoined, Superseded: s.superseded == s.key})
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 	"github.com/quorate/quorate/pkg/internal/apiserver"
@@ -31,7 +32,18 @@ func (d *Daemon) strike(ctx context.Context, o fencing.Order) {
 		lease, _ := d.cluster.Lease()
 		return o.Action == "on" || lease.Valid || !lease.Stop.After(began)
 	})
-	d.call(func() { d.machine.Struck(time.Now(), &o, err) })
+	superseded := make(chan bool, 1)
+	d.call(func() {
+		superseded <- d.machine.Superseded(controller.Strike{Order: o})
+		d.machine.Struck(time.Now(), &o, err)
+	})
+	select {
+	case stayOff := <-superseded:
+		if stayOff {
+			return
+		}
+	case <-ctx.Done():
+	}
 	for _, on := range o.Then {
 		if err != nil {
 			return
