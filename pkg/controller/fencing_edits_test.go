@@ -203,6 +203,9 @@ func TestPriorityDelayOutlastsARestart(t *testing.T) {
 	if m.Resume(saved); m.headStartOf(&pengine.GraphAction{Node: "n1"}) != 15*time.Second {
 		t.Errorf("the delay is lost: %+v", saved)
 	}
+	if m.peerDelay, m.knowsShares = 0, false; m.headStartOf(&pengine.GraphAction{Node: "n1"}) != 15*time.Second {
+		t.Error("a daemon that starts with nothing gives no delay")
+	}
 	w.boot("n1")
 	if w.view("n2", "n1"); m.Memory().PeerDelay != 0 {
 		t.Error("the delay outlasts the peer's return")

@@ -100,6 +100,7 @@ func (m *Machine) eraseHistory(name string) {
 // Inherits tells that an earlier daemon has left a resource active. Its history went with that
 // daemon, so it gets the same mark, and what depends on it keeps running until it is probed.
 func (m *Machine) Inherits(op lrm.Op) {
+	m.knowsShares = true
 	m.hist.set(pendingRecord(m.cfg.Self, &op, pendingCall).WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
 }
 

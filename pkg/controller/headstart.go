@@ -64,6 +64,10 @@ func (m *Machine) headStartOf(a *pengine.GraphAction) time.Duration {
 	if !m.view.Apart || m.view.Has(a.Node) {
 		return delay
 	}
-	m.peerDelay = min(max(m.peerDelay, delay), m.interval("priority-fencing-delay", 0))
+	full := m.interval("priority-fencing-delay", 0)
+	if !m.knowsShares { // it has started with nothing, so whatever runs is on the peer
+		delay = full
+	}
+	m.peerDelay = min(max(m.peerDelay, delay), full)
 	return m.peerDelay
 }
