@@ -57,6 +57,10 @@ func (m *Machine) take(key string, o *fencing.Order, rejoined bool) {
 			m.answer(&duty{key: key, failure: "given up, for the node is a member again"})
 			return
 		}
+		if m.putsOff(o) {
+			m.send(m.view.DC, &message{Kind: msgFenced, TransitionKey: key, Refused: "an earlier call is still switching it on", Later: true})
+			return
+		}
 		m.duties[o.Name()] = &duty{order: o, key: key, life: m.lives[o.Target], lost: !m.view.Has(o.Target), by: []asker{by}}
 		m.info("stonith-ng", "%s with %s begins", o.Name(), o.Agent)
 		m.do(Strike{*o})

@@ -308,7 +308,11 @@ const maxFuture = 10000
 
 func (m *Machine) handle(from string, msg *message) {
 	if msg.Kind == msgFenced { // of any view: what it fenced may have ended that view
-		m.struck(msg.TransitionKey, msg.Refused)
+		if msg.Later {
+			m.orderLater(msg.TransitionKey)
+		} else {
+			m.struck(msg.TransitionKey, msg.Refused)
+		}
 		return
 	}
 	switch {

@@ -111,6 +111,8 @@ type message struct {
 	Rejoined bool `json:"rejoined,omitempty"`
 	// Superseded tells that the level of the order has been edited, so a success that is still to come is no proof (st_fence).
 	Superseded bool `json:"superseded,omitempty"`
+	// Later tells that the refused order is to be given again, and to no other member meanwhile (the answer to st_fence).
+	Later bool `json:"later,omitempty"`
 	// Nodes are node_state elements as text, one a node (status).
 	Nodes []string `json:"nodes,omitempty"`
 	// Deltas replace Nodes if every member has said TakesDeltas (join_request). They

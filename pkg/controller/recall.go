@@ -2,6 +2,7 @@ package controller
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/pkg/fencing"
 )
@@ -58,4 +59,37 @@ func (s *strike) endReboot(o *fencing.Order) {
 // The bound keeps a flapping member from preventing it.
 func (m *Machine) awaitsReturn(s *strike) bool {
 	return s.lost && !s.firm && s.action != "on" && m.cfg.Membership != nil && m.now.Before(s.begin.Add(2*m.cfg.Deadtime)) && m.cfg.Membership.MayRejoin(s.target)
+}
+
+// A call that switches one power supply on must have ended before the supplies are switched off again,
+// or they may never be off together. A DC waits for its own calls. Those of its predecessor are
+// known to their member, which is therefore asked first, and puts the order off.
+
+// mayBeSwitchingOn returns the members that were switching a target on when they joined this DC.
+func (m *Machine) mayBeSwitchingOn(s *strike) (members []string) {
+	for _, step := range s.plan {
+		for _, on := range step {
+			if on.Action = "on"; s.action != "on" && m.dc.striking[on.Name()] != "" {
+				members = append(members, m.dc.striking[on.Name()])
+			}
+		}
+	}
+	return members
+}
+
+// putsOff reports whether an order has to wait for a call of this member that switches its target on.
+func (m *Machine) putsOff(o *fencing.Order) bool {
+	return o.Action == "off" && slices.ContainsFunc(m.striking(), func(name string) bool {
+		other := m.duties[name].order
+		return other.Target == o.Target && other.Action == "on"
+	})
+}
+
+// orderLater repeats an order that its member has put off.
+func (m *Machine) orderLater(key string) {
+	for _, s := range m.strikes {
+		if s.key == key && key != "" {
+			s.key, s.queued, s.begin = "", true, m.now.Add(time.Second)
+		}
+	}
 }

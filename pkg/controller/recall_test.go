@@ -73,3 +73,27 @@ func TestFailedLevelIsUndoneWhenTheNodeRejoins(t *testing.T) {
 		t.Errorf("the first supply is off after %v", w.strikes)
 	}
 }
+
+// A slow call switches a supply on again, and meanwhile the DC changes and the node is lost once more.
+func TestFencingWaitsForACallThatSwitchesOn(t *testing.T) {
+	w := twoSupplies(t)
+	var calls []string
+	w.power = func(by string, o *fencing.Order) error {
+		if calls = append(calls, o.Action+" "+o.Device); by == "n1" {
+			t.Errorf("n1 has switched itself %s", o.Action)
+		}
+		return nil
+	}
+	w.view("n2", "n3")
+	w.await("the first supply is being switched off", func() bool { return len(w.strikes) == 1 })
+	w.deviceLag = time.Second
+	w.await("the second supply is being switched off", func() bool { return len(w.strikes) == 2 })
+	w.deviceLag = 8 * time.Second
+	w.view("n2", "n3", "n1")
+	w.await("the first supply is being switched on", func() bool { return len(w.strikes) == 3 })
+	w.deviceLag, calls = 0, nil
+	w.view("n3", "n2")
+	if w.pass(15 * time.Second); strings.Join(calls, ", ") != "on fence, off fence, off second" {
+		t.Errorf("the calls ended in this order: %q", calls)
+	}
+}

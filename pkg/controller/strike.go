@@ -146,7 +146,8 @@ func (m *Machine) strike(s *strike, steps [][]fencing.Order, delay time.Duration
 
 // order gives the next order to the members that can carry it out, one after the other:
 // first one that is at it for an older DC, then where the device is active, then the DC,
-// then any. A node does not fence itself, but lets itself in again.
+// then any. A node does not fence itself, but lets itself in again. It does not switch its own power on:
+// if it were lost meanwhile, nobody would know when that call ends.
 func (m *Machine) order(s *strike) {
 	if m.followDevices(s); len(s.steps) == 0 {
 		m.attemptFailed(s)
@@ -162,9 +163,12 @@ func (m *Machine) order(s *strike) {
 	}
 	s.others = nil
 	add := func(n string) {
-		if m.view.Has(n) && !slices.Contains(s.others, n) && !slices.Contains(o.Banned, n) && (n != s.target || s.action == "on") {
+		if m.view.Has(n) && !slices.Contains(s.others, n) && !slices.Contains(o.Banned, n) && (n != s.target || s.action == "on" && s.client != recallClient) {
 			s.others = append(s.others, n)
 		}
+	}
+	for _, n := range m.mayBeSwitchingOn(s) {
+		add(n)
 	}
 	add(m.dc.striking[o.Name()])
 	if s.action == "on" {
