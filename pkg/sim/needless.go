@@ -125,6 +125,8 @@ func (i *instance) unprovable() bool {
 		return true
 	case n.hangEnds <= n.s.now && n.s.now-n.hangEnds <= n.moment() && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Name == "monitor" }):
 		return true // the daemon has hung in the probe, and learns of it only after its deadline
+	case n.unwritable > 0 && n.s.now-n.unwritable < int64(n.timing.StopBound) && !slices.Contains(n.recorded, i.name) && n.hangEnds > n.unwritable:
+		return true // the daemon has hung before it could record what a probe had found, so the guard learns of it too late
 	case i.crashed && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Incoming }):
 		return true // nothing has seen the guest arrive, so it may still be on its way
 	case t.has(detached|filesystem) && n.hung > n.s.now && n.guard.woke > 0 && n.local()-n.guard.woke < int64(2*max(n.timing.StopBound, time.Second)):
