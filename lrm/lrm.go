@@ -37,7 +37,9 @@ type LRM struct {
 	devices sync.Map
 	// unmounted are the file systems whose agent has reported a stop since their last start.
 	unmounted sync.Map
-	files     openFiles
+	// containers holds the [unitContainers] that were last written to each record, by its path.
+	containers sync.Map
+	files      openFiles
 	// onFirstDevice has the file systems that [LRM.beforeUnmount] has found on the device of their start.
 	onFirstDevice sync.Map
 	// pulls has the [knownPulls] of each unit and script.
@@ -137,7 +139,10 @@ func (l *LRM) takeOver(old journalState) {
 func (l *LRM) Leftovers() []Leftover { return l.leftovers }
 
 // Recording says why the guard may not know all that is active here, or returns nil.
-func (l *LRM) Recording() error { return l.journal.ready() }
+func (l *LRM) Recording() error {
+	defer l.restoreContainers() // after the journal has restored their directory
+	return l.journal.ready()
+}
 
 // Execute queues an operation. Its result comes from [LRM.Results]. The map of
 // parameters must not be changed afterwards.

@@ -1,12 +1,10 @@
 package lrm
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -44,31 +42,6 @@ func (b *bus) conmonsIn(ctx context.Context, units ...string) (conmons []int, er
 	return conmons, nil
 }
 
-// unitContainers are the podman containers of a unit: their IDs, and their topmost processes as PID@START.
-type unitContainers []string
-
-// containerRecord is a directory with an empty file for each of the [unitContainers]. The daemon, its successor
-// and the guard add to it, and force must know at once what an operation under way has found.
-func (l *LRM) containerRecord(op *Op) string {
-	return filepath.Join(l.cfg.RunDir, ".containers-"+l.serviceTag(op.Resource+" "+bootID()))
-}
-
-// containersOf returns the recorded containers of a resource.
-func (l *LRM) containersOf(op *Op) (known unitContainers) {
-	entries, _ := os.ReadDir(l.containerRecord(op)) // most have none
-	for _, e := range entries {
-		known = append(known, e.Name())
-	}
-	return known
-}
-
-// forgetContainers removes the record of a resource if nothing of it runs.
-func (l *LRM) forgetContainers(op *Op) {
-	if known := l.containersOf(op); len(known) > 0 && len(known.running()) == 0 {
-		_ = os.RemoveAll(l.containerRecord(op)) // one that stays names containers that have ended
-	}
-}
-
 // noteContainers records the containers whose conmon is in one of some units, and drops those that have ended.
 func (l *LRM) noteContainers(ctx context.Context, b *bus, op *Op, units []string) error {
 	conmons, err := b.conmonsIn(ctx, units...)
@@ -94,22 +67,6 @@ func (l *LRM) noteContainers(ctx context.Context, b *bus, op *Op, units []string
 		l.cfg.Logger.Warn(fmt.Sprintf("the container of %s may not be found: %v", op.Resource, err))
 	}
 	return nil
-}
-
-func (l *LRM) recordContainers(op *Op, before, now unitContainers) error {
-	dir := l.containerRecord(op)
-	err := os.MkdirAll(dir, 0o700)
-	for _, name := range now {
-		if !slices.Contains(before, name) {
-			err = cmp.Or(err, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
-		}
-	}
-	for _, name := range before {
-		if !slices.Contains(now, name) {
-			_ = os.Remove(filepath.Join(dir, name)) // one that stays names a container that has ended
-		}
-	}
-	return err
 }
 
 // runsAsDaemonUser reports whether the real user of a process is that of this one.

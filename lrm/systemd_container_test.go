@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -39,6 +40,19 @@ func TestContainerIsFoundByItsID(t *testing.T) {
 	}
 	if r.endContained(ctx, &stop); own() || !other() || stop.RC != OK {
 		t.Errorf("its container runs: %t, another: %t; the stop: %+v", own(), other(), stop)
+	}
+}
+
+func TestRecordOfContainersIsRestored(t *testing.T) {
+	r, op := newRig(t, nil), &Op{Resource: "u"}
+	if err := errors.Join(r.recordContainers(op, nil, unitContainers{"1@1"}), os.RemoveAll(r.cfg.RunDir), r.Recording()); err != nil {
+		t.Fatal(err)
+	}
+	if known := bare(r.cfg).containersOf(op); len(known) != 1 {
+		t.Errorf("the guard finds %q", known)
+	}
+	if r.forgetContainers(op); r.Recording() != nil || len(r.containersOf(op)) > 0 {
+		t.Errorf("after its end the record has %q", r.containersOf(op))
 	}
 }
 
