@@ -43,6 +43,14 @@ func (s *scheduler) fenceOp(n *node, op string, optional bool, reason string, de
 	return a
 }
 
+// NodePriority is the total priority of the resources on a node, which priority-fencing-delay compares.
+func (r *Result) NodePriority(name string) int {
+	if n := r.s.findNode("", name); n != nil {
+		return n.priority
+	}
+	return 0
+}
+
 // priorityFencingDelay is the delay in seconds before a lost node that runs the
 // most important resources is fenced.
 func (s *scheduler) priorityFencingDelay(n *node) int64 {

@@ -84,6 +84,7 @@ func (m *Machine) broadcast(whole bool) {
 	}
 	d.changed, d.resend = map[string]bool{}, false
 	d.told, d.pause = m.now, min(tellPause+time.Duration(size)*tellPerByte, tellPauseMax)
+	m.askToConfirm(msg)
 	msg.encoded = new([]byte)
 	for _, mem := range m.view.Members {
 		if mem.Name != m.cfg.Self {
@@ -111,6 +112,9 @@ func (m *Machine) takeStatus(msg *message) {
 		m.shownNodes()
 	}
 	m.shownSerial, m.shownUpdates, m.shownConfig = msg.Serial, msg.NumUpdates, msg.Config
+	if msg.Confirm {
+		m.send(m.view.DC, &message{Kind: msgStatusSeen, Serial: msg.Serial})
+	}
 	m.do(StatusChanged{})
 }
 

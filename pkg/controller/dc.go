@@ -107,6 +107,8 @@ type dc struct {
 	changed    map[string]bool // nodes whose status the members do not know yet
 	told       time.Time       // when the members were told last
 	pause      time.Duration   // until they are told again
+	// unconfirmed are the statuses that the member of a pair has yet to confirm, by serial.
+	unconfirmed map[uint64][]*cib.Element
 	// statusSerial numbers the status messages; resend makes the next one whole.
 	statusSerial uint64
 	resend       bool
@@ -300,6 +302,9 @@ func (m *Machine) fromMember(from string, msg *message) {
 		if d.informed != nil {
 			d.informed[from] = true
 		}
+	case msgStatusSeen:
+		m.statusSeen(msg.Serial)
+		return
 	case msgStatusLost:
 		d.resend, d.changed[from] = true, true
 	case msgForgotten:

@@ -54,6 +54,7 @@ type Schedule struct {
 	Before []*cib.Element
 
 	cancel *atomic.Bool // set when the answer is no longer wanted
+	split  *split       // for half of a pair, in place of Before
 }
 
 // Certify asks which of the lost nodes of the view have let go; the answer is

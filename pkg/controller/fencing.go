@@ -269,7 +269,7 @@ func (m *Machine) installed(v ccm.View) {
 		m.noteLife(x, v.Machines[x.Name])
 	}
 	if !v.Apart {
-		m.peerDelay, m.knowsShares = 0, true
+		m.peerDelay, m.knowsShares, m.common = 0, true, nil
 	}
 	m.doubt(v)
 	m.endEvidence(v)

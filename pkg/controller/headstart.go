@@ -25,6 +25,9 @@ func (m *Machine) remember() {
 		for _, e := range m.shown {
 			m.before = append(m.before, e)
 		}
+		if len(m.view.Members) == 2 {
+			m.common = m.before
+		}
 	}
 }
 
@@ -51,10 +54,14 @@ func headStarts(e Schedule, g *pengine.Graph) {
 	for _, a := range g.Actions {
 		for _, b := range res.Graph.Actions {
 			if isFencing(a) && isFencing(b) && a.Node == b.Node {
-				a.Params = append(slices.DeleteFunc(slices.Clone(a.Params), func(p pengine.Param) bool { return p.Name == headStart }), pengine.Param{Name: headStart, Value: b.Param(headStart)})
+				setHeadStart(a, b.Param(headStart))
 			}
 		}
 	}
+}
+
+func setHeadStart(a *pengine.GraphAction, seconds string) {
+	a.Params = append(slices.DeleteFunc(slices.Clone(a.Params), func(p pengine.Param) bool { return p.Name == headStart }), pengine.Param{Name: headStart, Value: seconds})
 }
 
 // headStartOf returns the delay of a fencing operation. Half of a pair keeps it until its peer is back,

@@ -116,6 +116,7 @@ type Machine struct {
 	strikeSerial uint64
 	strikesSeen  time.Time        // by the last tick
 	peerDelay    time.Duration    // see [Memory]
+	common       []*cib.Element   // the last status that both nodes of a pair have seen
 	knowsShares  bool             // this daemon has had a view with its peer, or has inherited resources
 	duties       map[string]*duty // by their work: what this member has devices do
 	shot         map[string]shot  // nodes that devices have fenced and that may still count as members

@@ -31,6 +31,7 @@ const (
 	msgFenced        = "st_notify" // member to DC: how that ended
 
 	msgStatusLost = "status_lost"     // member to DC: a delta is missing, send the whole status
+	msgStatusSeen = "status_seen"     // member to DC: I have the status with this serial
 	msgForgetMany = "lrm_forget_many" // anyone to member: lrm_forget for several resources
 	msgRejoin     = "rejoin"          // member to DC: I was out of this view for a time, ask everyone anew
 	msgForgotten  = "lrm_forgotten"   // member to DC: the answer to that
@@ -126,6 +127,8 @@ type message struct {
 	Owed owedNotifications `json:"owed,omitempty"`
 	// Names are resources (lrm_forget_many, lrm_forgotten).
 	Names []string `json:"names,omitempty"`
+	// Confirm asks for an answer that the message has arrived (status).
+	Confirm bool `json:"confirm,omitempty"`
 	// Whole tells that this is the whole status (status).
 	Whole bool `json:"whole,omitempty"`
 	// NumUpdates is the version of the status beside the configuration whose

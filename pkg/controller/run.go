@@ -123,8 +123,8 @@ func (m *Machine) schedule() {
 	m.blockStops()
 	m.reprobe()
 	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.pinMigrations(m.askForRoles(m.sparePrimaries(forPlanning(m.Document())))), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
-	if m.interval("priority-fencing-delay", 0) > 0 {
-		e.Before = m.before
+	if delay := m.interval("priority-fencing-delay", 0); delay > 0 {
+		e.Before, e.split = m.before, m.splitOfPair(delay)
 	}
 	m.do(e)
 }
@@ -148,7 +148,11 @@ func Decide(e Schedule, res *pengine.Result) Decision {
 	d := Decision{Graph: res.Graph, Next: res.NextChange, confined: new(exclusion.Confined(res)), ties: new(res.Ties())}
 	if slices.ContainsFunc(res.Graph.Actions, isFencing) {
 		d.Devices = devices.Read(e.Root, res)
-		headStarts(e, res.Graph)
+		if e.split != nil {
+			e.split.headStart(e, d)
+		} else {
+			headStarts(e, res.Graph)
+		}
 	}
 	return d
 }

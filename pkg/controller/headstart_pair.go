@@ -1,0 +1,86 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/fencing/devices"
+)
+
+// The halves of a pair must agree on which of them waits for priority-fencing-delay, or they fence each other.
+// The DC goes on with a transition after the link has broken, so both judge by the last status that the
+// member has received, which it confirms to the DC.
+
+// unconfirmedMax bounds the statuses that the DC keeps for a member that does not answer.
+const unconfirmedMax = 32
+
+// split is what half of a pair needs to decide whether it waits before fencing the other.
+type split struct {
+	self, peer string
+	common     []*cib.Element // the node_state elements that both halves have seen last
+	delay      time.Duration
+}
+
+// askToConfirm has the member of a pair confirm a status message.
+func (m *Machine) askToConfirm(msg *message) {
+	if len(m.view.Members) != 2 {
+		return
+	}
+	if m.dc.unconfirmed == nil {
+		m.dc.unconfirmed = map[uint64][]*cib.Element{}
+	}
+	msg.Confirm, m.dc.unconfirmed[msg.Serial] = true, m.dc.elements()
+	delete(m.dc.unconfirmed, msg.Serial-unconfirmedMax)
+}
+
+// statusSeen takes the member's confirmation of a status message.
+func (m *Machine) statusSeen(serial uint64) {
+	if status := m.dc.unconfirmed[serial]; status != nil {
+		m.common = status
+	}
+	maps.DeleteFunc(m.dc.unconfirmed, func(sent uint64, _ []*cib.Element) bool { return sent <= serial })
+}
+
+// splitOfPair returns nil unless this node is half of a pair and knows what the other has seen.
+func (m *Machine) splitOfPair(delay time.Duration) *split {
+	if !m.view.Apart || len(m.view.Lost) != 1 || m.common == nil {
+		return nil
+	}
+	return &split{self: m.cfg.Self, peer: m.view.Lost[0], common: m.common, delay: delay}
+}
+
+// headStart writes the delay of the peer's fencing into the graph. With equal priorities, as in the middle
+// of a move, the names decide, unless a device has a delay that this one could cancel out.
+func (s *split) headStart(e Schedule, d Decision) {
+	status := e.Root.First("status")
+	others := slices.DeleteFunc(slices.Clone(status.Children), func(n *cib.Element) bool { return n.Name == "node_state" })
+	res, err := pengine.Schedule(e.Root.WithReplaced(status, status.WithChildren(append(others, s.common...)...)), e.At, pengine.Options{LocalOnly: true})
+	if err != nil {
+		return
+	}
+	own, peer := res.NodePriority(s.self), res.NodePriority(s.peer)
+	for _, a := range d.Graph.Actions {
+		if !isFencing(a) || a.Node != s.peer {
+			continue
+		}
+		var delay time.Duration
+		if peer > own || peer == own && s.peer < s.self && !s.hasDeviceDelay(d.Devices, a.Param("CRM_meta_stonith_action")) {
+			delay = s.delay
+		}
+		setHeadStart(a, strconv.Itoa(int(delay.Seconds())))
+	}
+}
+
+// hasDeviceDelay reports whether the cluster or an agent waits before the fencing of either half.
+func (s *split) hasDeviceDelay(c *devices.Config, action string) bool {
+	for _, step := range append(c.Orders(s.self, action), c.Orders(s.peer, action)...) {
+		if own := step[0].Params["delay"]; step[0].Most > 0 || own != "" && own != "0" {
+			return true
+		}
+	}
+	return false
+}
