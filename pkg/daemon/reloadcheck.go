@@ -41,10 +41,20 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 		ds = append(ds, diag.New(conf.File, lineOf(conf.File, "env"), diag.Error, "put the node in standby first",
 			"env RSCTMP cannot change while this node runs resources: agents would lose track of their services"))
 	}
+	if (plan == nil) != (r.plan.Load() == nil) && r.inUse() {
+		ds = append(ds, diag.New(conf.File, lineOf(conf.File, "crm"), diag.Error, "stop Quorate on all nodes, change the line on each, and start them again",
+			"crm cannot change while the daemon runs: haresources and a CIB name resources differently, so services would restart"))
+	}
 	for _, f := range configcheck.Added(planFindings(&r.opts, r.plan.Load()), planFindings(&r.opts, plan)) {
 		ds = append(ds, f.In(filepath.Join(r.opts.ConfigDir, "haresources")))
 	}
 	return diag.Refusal(append(ds, renamedLines(r.plan.Load(), plan, filepath.Join(r.opts.ConfigDir, "haresources"))...))
+}
+
+// inUse reports whether this node has a running peer, or may run a resource.
+func (r *reloader) inUse() bool {
+	return r.active == nil || len(r.active()) > 0 ||
+		slices.ContainsFunc(r.links().Peers(), func(p ccm.PeerStatus) bool { return runs(p, r.conf) && !r.removed(p) })
 }
 
 // admitKeys refuses keys with which this node could not hear its running peers.

@@ -157,6 +157,12 @@ func TestReloadKeepsResources(t *testing.T) {
 	for _, command := range []string{"restart", "reload"} {
 		c.refuses(owner, "env RSCTMP cannot change", "quorate", command)
 	}
+	c.write(owner, "/etc/ha.d/haresources", owner+" 192.0.2.77/24/lo\n", 0o600)
+	c.write(owner, "/etc/ha.d/ha.cf", hacf+"crm no\n", 0o600)
+	for _, command := range []string{"restart", "reload"} {
+		c.refuses(owner, "crm cannot change", "quorate", command)
+	}
+	c.write(owner, "/etc/ha.d/haresources", "", 0o600)
 	for _, line := range []string{"node stranger", "arbiter stranger", "weight " + owner + " 150"} {
 		c.write(owner, "/etc/ha.d/ha.cf", hacf+line+"\n", 0o600)
 		for _, command := range []string{"restart", "reload"} {
