@@ -51,6 +51,7 @@ func (m *Machine) broadcastJoin() {
 // broadcast tells the members what is new in the status.
 func (m *Machine) broadcast(whole bool) {
 	d := m.dc
+	m.followPriorityDelay()
 	if len(d.waiting) > 0 || !whole && (len(d.changed) == 0 || m.now.Sub(d.told) < d.pause) {
 		return
 	}

@@ -107,7 +107,7 @@ type dc struct {
 	changed    map[string]bool // nodes whose status the members do not know yet
 	told       time.Time       // when the members were told last
 	pause      time.Duration   // until they are told again
-	// unconfirmed are the statuses that the member of a pair has yet to confirm, by serial.
+	// unconfirmed are the statuses that the member of a pair has yet to confirm, by serial; nil if it is not asked to.
 	unconfirmed map[uint64][]*cib.Element
 	// statusSerial numbers the status messages; resend makes the next one whole.
 	statusSerial uint64

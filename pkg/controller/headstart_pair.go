@@ -25,13 +25,20 @@ type split struct {
 	delay      time.Duration
 }
 
+// followPriorityDelay begins or ends the confirmations. They begin with a status message, even if nothing has changed.
+func (m *Machine) followPriorityDelay() {
+	switch d, wanted := m.dc, len(m.view.Members) == 2 && m.interval("priority-fencing-delay", 0) > 0; {
+	case wanted && d.unconfirmed == nil:
+		d.unconfirmed, d.changed[m.cfg.Self] = map[uint64][]*cib.Element{}, true
+	case !wanted && d.unconfirmed != nil:
+		d.unconfirmed, m.common = nil, nil
+	}
+}
+
 // askToConfirm has the member of a pair confirm a status message.
 func (m *Machine) askToConfirm(msg *message) {
-	if len(m.view.Members) != 2 {
-		return
-	}
 	if m.dc.unconfirmed == nil {
-		m.dc.unconfirmed = map[uint64][]*cib.Element{}
+		return
 	}
 	msg.Confirm, m.dc.unconfirmed[msg.Serial] = true, m.dc.elements()
 	delete(m.dc.unconfirmed, msg.Serial-unconfirmedMax)
