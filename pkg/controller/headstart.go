@@ -76,5 +76,5 @@ func (m *Machine) headStartOf(a *pengine.GraphAction) time.Duration {
 		delay = full
 	}
 	m.peerDelay = min(max(m.peerDelay, delay), full)
-	return m.peerDelay
+	return m.keepLead(m.peerDelay, a)
 }

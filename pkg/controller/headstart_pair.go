@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 )
 
@@ -61,7 +62,7 @@ func (m *Machine) splitOfPair(delay time.Duration) *split {
 }
 
 // headStart writes the delay of the peer's fencing into the graph. With equal priorities, as in the middle
-// of a move, the names decide, unless a device has a delay that this one could cancel out.
+// of a move, the names decide, unless the delays of the first devices do.
 func (s *split) headStart(e Schedule, d Decision) {
 	status := e.Root.First("status")
 	others := slices.DeleteFunc(slices.Clone(status.Children), func(n *cib.Element) bool { return n.Name == "node_state" })
@@ -75,19 +76,44 @@ func (s *split) headStart(e Schedule, d Decision) {
 			continue
 		}
 		var delay time.Duration
-		if peer > own || peer == own && s.peer < s.self && !s.hasDeviceDelay(d.Devices, a.Param("CRM_meta_stonith_action")) {
+		if peer > own || peer == own && s.peer < s.self && !s.devicesDecide(d.Devices, a.Param("CRM_meta_stonith_action")) {
 			delay = s.delay
 		}
 		setHeadStart(a, strconv.Itoa(int(delay.Seconds())))
 	}
 }
 
-// hasDeviceDelay reports whether the cluster or an agent waits before the fencing of either half.
-func (s *split) hasDeviceDelay(c *devices.Config, action string) bool {
-	for _, step := range append(c.Orders(s.self, action), c.Orders(s.peer, action)...) {
-		if own := step[0].Params["delay"]; step[0].Most > 0 || own != "" && own != "0" {
-			return true
+// devicesDecide reports whether the first calls of the halves come at different times without a priority.
+func (s *split) devicesDecide(c *devices.Config, action string) bool {
+	own, peer := waitsOf(c.Orders(s.self, action)), waitsOf(c.Orders(s.peer, action))
+	return own.least != peer.least || own.most > own.least || peer.most > peer.least
+}
+
+// fenceWaits are the delays in the fencing of one node, with those that an agent makes by its parameter "delay".
+type fenceWaits struct {
+	least, most time.Duration // before the first device acts
+	longest     time.Duration // over all levels
+}
+
+func waitsOf(steps [][]fencing.Order) (w fenceWaits) {
+	for i, step := range steps {
+		seconds, _ := strconv.Atoi(step[0].Params["delay"])
+		agent := time.Duration(seconds) * time.Second
+		if w.longest = max(w.longest, step[0].Most+agent); i == 0 {
+			w.least, w.most = step[0].Least+agent, step[0].Most+agent
 		}
 	}
-	return false
+	return w
+}
+
+// keepLead lengthens the priority delay of half of a pair if the other's devices would use up more than half of it.
+func (m *Machine) keepLead(delay time.Duration, a *pengine.GraphAction) time.Duration {
+	if delay == 0 || m.dc == nil || m.dc.devices == nil {
+		return delay
+	}
+	action := a.Param("CRM_meta_stonith_action")
+	if lost := waitsOf(m.dc.devices.Orders(m.cfg.Self, action)).longest - waitsOf(m.dc.devices.Orders(a.Node, action)).least; lost > delay/2 {
+		return delay + lost
+	}
+	return delay
 }

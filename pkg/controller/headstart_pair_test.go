@@ -29,7 +29,7 @@ func (w *world) splitPair() time.Duration {
 	}
 	w.view("n1")
 	w.view("n2")
-	if w.pass(20 * time.Second); len(called) != 2 {
+	if w.pass(30 * time.Second); len(called) != 2 {
 		w.t.Fatalf("devices were called by %v", called)
 	}
 	return called["n2"].Sub(called["n1"]).Round(time.Second)
@@ -58,7 +58,7 @@ func TestNamesDecideBetweenEqualPriorities(t *testing.T) {
 	}{
 		{"pcmk_delay_base", "0", 10 * time.Second},
 		{"pcmk_delay_base", "n2:10s", -10 * time.Second},
-		{"delay", "10", 0}, // the agent waits
+		{"delay", "10", 10 * time.Second},
 	} {
 		w := priorityPair(t, "0")
 		w.with(row.param, row.value)
@@ -66,5 +66,27 @@ func TestNamesDecideBetweenEqualPriorities(t *testing.T) {
 		if got := w.splitPair(); got != row.want {
 			t.Errorf("%s=%s: n2 calls %v after n1, want %v", row.param, row.value, got, row.want)
 		}
+	}
+}
+
+func TestDeviceDelayDoesNotCancelThePriority(t *testing.T) {
+	for base, want := range map[string]time.Duration{"n2:4s": 6 * time.Second, "n2:8s": 10 * time.Second, "n2:10s": 10 * time.Second, "n1:5s": 15 * time.Second} {
+		w := priorityPair(t, "10")
+		w.with("pcmk_delay_base", base)
+		w.pass(time.Second)
+		if got := w.splitPair(); got != want {
+			t.Errorf("pcmk_delay_base=%s: n2 calls %v after n1, want %v", base, got, want)
+		}
+	}
+}
+
+func TestDelayOfALaterLevelDoesNotDecide(t *testing.T) {
+	w := priorityPair(t, "0")
+	w.configure(`</resources>`, `<primitive id="backup" class="stonith" type="fence_x"><instance_attributes id="b"><nvpair id="b-h" name="pcmk_host_list" value="n1 n2"/>
+<nvpair id="b-d" name="pcmk_delay_base" value="n1:5s"/></instance_attributes></primitive></resources>`,
+		`</configuration>`, `<fencing-topology><fencing-level id="f1" target-pattern="n." index="1" devices="fence"/><fencing-level id="f2" target-pattern="n." index="2" devices="backup"/></fencing-topology></configuration>`)
+	w.pass(time.Second)
+	if got := w.splitPair(); got != 10*time.Second {
+		t.Errorf("n2 calls %v after n1", got)
 	}
 }
