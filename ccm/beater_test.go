@@ -93,6 +93,33 @@ func TestSlowDisk(t *testing.T) {
 	}
 }
 
+func TestSlowDisksOfAQuorumCostNoLease(t *testing.T) {
+	l := newLab(t, "a", "b", "c")
+	synctest.Test(t, func(t *testing.T) {
+		l.start(l.names...)
+		v := l.formed()
+		stall := beatPatience(l.timing) - l.timing.Beat
+		for _, n := range l.nodes {
+			n.store.stall.Store(int64(stall))
+		}
+		for _, watched := range l.names {
+			view, lease := l.changes(watched, func() {
+				if _, err := l.nodes[v.DC].Propose(t.Context(), "seen from "+watched, []byte("x")); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(2 * stall)
+			})
+			if view || lease {
+				t.Errorf("%s: the view changed: %v, the lease: %v", watched, view, lease)
+			}
+		}
+		for _, n := range l.nodes {
+			n.store.stall.Store(0)
+		}
+		l.stopAll()
+	})
+}
+
 // TestHungRunner: a node whose runner hangs, and one whose disk never answers,
 // is repeated by its beater for a while only. Its lease ends, and nobody gets a
 // certificate before that.

@@ -87,7 +87,7 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	m.maxSeen = max(m.maxSeen, b.Promised.Number)
 	if hasMember(m.promisedM, p.name) { // rule 26
 		m.confirm(p)
-		m.datagram(p.name, &Echo{Incarnation: p.inc, Sent: b.Sent, Promised: m.promised})
+		m.sendEcho(p, b.Sent)
 	}
 	if m.planted(PlantHearLease) {
 		p.hasEcho, p.echo, p.echoB = true, m.now, b.Promised
@@ -95,6 +95,15 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	if !b.Open.IsZero() && b.Open.Proposer == p.name {
 		m.onOpen(p, b.Open)
 	}
+}
+
+// sendEcho acknowledges a heartbeat. It does not wait for the write of a change, or slow disks would end the peer's lease.
+func (m *Machine) sendEcho(p *peer, sent int64) {
+	queue := &m.out
+	if m.echoesPass && !m.out.Write.bindsEchoes() {
+		queue = &m.early
+	}
+	queue.Messages = append(queue.Messages, Envelope{To: p.name, Datagram: true, Msg: &Echo{Incarnation: p.inc, Sent: sent, Promised: m.promised}})
 }
 
 // fewNodes is up to how many nodes every change is told at once.

@@ -225,6 +225,8 @@ type Machine struct {
 	out Ready
 	// early relies on no write of this node: see Early.
 	early Ready
+	// echoesPass: a write is under way, and no echo relies on it.
+	echoesPass bool
 }
 
 // periods are the Timing in nanoseconds.
@@ -365,7 +367,7 @@ func (m *Machine) Next() int64 {
 // Early hands out what relies on no write of this node and may leave at once,
 // while earlier writes are on their way: the changes that a DC sends, each of
 // which counts where a disk has it and nowhere else (rule 21), and the news that
-// a quorum of disks has one (22). Who does not call it gets all of it by Ready.
+// a quorum of disks has one (22), and most echoes (26). Who does not call it gets all of it by Ready.
 func (m *Machine) Early() (messages []Envelope, events []Event) {
 	if slices.ContainsFunc(m.out.Events, func(e Event) bool { _, ok := e.(OpenedEvent); return ok }) {
 		return nil, nil // the view is told first
@@ -388,6 +390,7 @@ func (m *Machine) Ready() (Ready, bool) {
 	r := m.out
 	r.Messages, r.Events = append(r.Messages, m.early.Messages...), append(r.Events, m.early.Events...)
 	m.out, m.early = Ready{}, Ready{}
+	m.echoesPass = !r.Write.Empty() && !r.Write.bindsEchoes()
 	return r, !r.Write.Empty() || len(r.Messages) > 0 || len(r.Events) > 0
 }
 
