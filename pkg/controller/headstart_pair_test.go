@@ -90,3 +90,16 @@ func TestDelayOfALaterLevelDoesNotDecide(t *testing.T) {
 		t.Errorf("n2 calls %v after n1", got)
 	}
 }
+
+func TestStatusNamesTheCauseOfAFencingDelay(t *testing.T) {
+	w := priorityPair(t, "10")
+	w.crash("n1", "n2")
+	if why := w.waiting("n2", "n1"); why != "priority-fencing-delay gives n1 another 10s" {
+		t.Errorf("in a pair: %q", why)
+	}
+	m := w.nodes["n2"].m
+	m.view.Apart, m.absence.nodes, m.absence.until = false, []string{"n1"}, m.now.Add(10*time.Second)
+	if why := m.strikes["n1"].waits(m); why != "n1 was missing when quorum formed, and has 10s to appear" {
+		t.Errorf("during initdead: %q", why)
+	}
+}

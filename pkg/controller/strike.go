@@ -87,6 +87,10 @@ func (s *strike) waits(m *Machine) string {
 	case s.key != "":
 		o := s.steps[0][0]
 		return fmt.Sprintf("%s is asked for %s of %s, by %s", o.Device, o.Action, s.target, s.at)
+	case s.queued && m.now.Before(s.begin) && m.reprieve(s.target) > 0:
+		return fmt.Sprintf("%s was missing when quorum formed, and has %v to appear", s.target, s.begin.Sub(m.now).Round(time.Second))
+	case s.queued && m.now.Before(s.begin) && m.peerDelay > 0 && s.attempts == 0 && !s.firm:
+		return fmt.Sprintf("priority-fencing-delay gives %s another %v", s.target, s.begin.Sub(m.now).Round(time.Second))
 	case s.queued && m.now.Before(s.begin):
 		return fmt.Sprintf("%s has a delay of %v for %s", s.steps[0][0].Device, s.begin.Sub(m.now).Round(time.Second), s.target)
 	case s.queued && m.givesWay(s):
