@@ -47,7 +47,8 @@ type shot struct {
 // comes once more is not done twice, nor does the cluster end a life twice that has just ended.
 func (m *Machine) take(key string, o *fencing.Order, rejoined bool) {
 	d, s := m.duties[o.Name()], m.shot[o.Target]
-	dead := o.Final && !s.storage && o.Client == fencingClient && s.life == m.lives[o.Target] && m.now.Sub(s.at) <= m.believed()
+	dead := o.Final && !s.storage && o.Client == fencingClient && s.life == m.lives[o.Target] && m.now.Sub(s.at) <= m.believed() &&
+		!m.fences.Outlived(o.Target, s.life) // a DC with a shorter deadtime finds a false success first
 	by := asker{o.Client, o.Origin}
 	// A request that an older DC has had too, and which is met: it ended the present life.
 	met := d != nil && o.Again && d.failure == "" && slices.Contains(d.by, by) && d.life == m.lives[o.Target] && !m.fences.Outlived(o.Target, d.life)
