@@ -444,7 +444,7 @@ func (m *Machine) strikeTick() {
 		case !s.done.IsZero() && m.now.Sub(s.done) > m.believed():
 			delete(m.strikes, target)
 			if m.view.Has(target) && m.lives[target] == s.life {
-				m.warn("tengine", "%s lives on, though the fence devices have reported %s of it: check what they switch; they are asked again", target, s.action)
+				m.warn("tengine", "%s lives on, though the fence devices have reported %s of it: check what they switch; they are asked again only if the cluster needs %[1]s fenced", target, s.action)
 				m.fences.Refute(target, s.life, target+" was not down: it lives on")
 				m.tellFencing()
 				m.readmit(target)

@@ -118,6 +118,22 @@ func TestDeviceThatLies(t *testing.T) {
 	}
 }
 
+func TestFalseSuccessByHandIsNotRepeated(t *testing.T) {
+	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
+	w.power = func(string, *fencing.Order) error { return nil }
+	dc := w.nodes["n2"].m
+	if err := dc.Fence(w.now, "n1", "off", "stonith_admin.7", "n3", [][]fencing.Order{{{Target: "n1", Action: "off", Device: "fence", Final: true}}}); err != nil {
+		t.Fatal(err)
+	}
+	w.pass(2 * time.Minute)
+	if w.want("ip", "n1"); len(w.strikes) != 1 || !w.logged("check what they switch; they are asked again only if the cluster needs n1 fenced") {
+		t.Errorf("done was %q\n%s", w.strikes, strings.Join(w.log, "\n"))
+	}
+	if e := dc.Fencing(); len(e) != 1 || e[0].Status != fencing.Failed {
+		t.Errorf("history %+v", e)
+	}
+}
+
 // Behind a cut cable each of two nodes would shoot the other at every start: who has not
 // been seen is not shot.
 func TestUnseenNodeIsNotShot(t *testing.T) {
