@@ -41,13 +41,15 @@ type shot struct {
 	view    uint64 // in which the success was reported
 	at      time.Time
 	lost    bool
+	// heardFor is how long its heartbeats have gone on since.
+	heardFor time.Duration
 }
 
 // take has an order carried out. Work that is under way, or has ended, for an order that
 // comes once more is not done twice, nor does the cluster end a life twice that has just ended.
 func (m *Machine) take(key string, o *fencing.Order, rejoined bool) {
 	d, s := m.duties[o.Name()], m.shot[o.Target]
-	dead := o.Final && !s.storage && o.Client == fencingClient && s.life == m.lives[o.Target] && m.now.Sub(s.at) <= m.believed() &&
+	dead := o.Final && !s.storage && !m.survived(s) && o.Client == fencingClient && s.life == m.lives[o.Target] && m.now.Sub(s.at) <= m.believed() &&
 		!m.fences.Outlived(o.Target, s.life) // a DC with a shorter deadtime finds a false success first
 	by := asker{o.Client, o.Origin}
 	// A request that an older DC has had too, and which is met: it ended the present life.
@@ -177,7 +179,7 @@ func (m *Machine) fallen(v ccm.View) {
 	}
 	for n, s := range m.shot {
 		switch {
-		case m.lives[n] != s.life, s.lost && v.Has(n), !s.lost && m.now.Sub(s.at) > m.believed(), s.storage && !v.Has(n):
+		case m.lives[n] != s.life, s.lost && v.Has(n), !s.lost && m.now.Sub(s.at) > m.believed(), (s.storage || m.survived(s)) && !v.Has(n):
 			delete(m.shot, n)
 		case !v.Has(n):
 			m.fences.SetFenced(n, v.Instance.Number)

@@ -112,14 +112,15 @@ type Machine struct {
 
 	before []*cib.Element // node_state elements of the last view, see remember
 
-	strikes      map[string]*strike // by target: what the DC has devices do
-	strikeSerial uint64
-	strikesSeen  time.Time        // by the last tick
-	peerDelay    time.Duration    // see [Memory]
-	common       []*cib.Element   // the last status that both nodes of a pair have seen
-	knowsShares  bool             // this daemon has had a view with its peer, or has inherited resources
-	duties       map[string]*duty // by their work: what this member has devices do
-	shot         map[string]shot  // nodes that devices have fenced and that may still count as members
+	strikes       map[string]*strike // by target: what the DC has devices do
+	strikeSerial  uint64
+	strikesSeen   time.Time        // by the last tick
+	fencedChecked time.Time        // when [Machine.CheckFenced] last ran
+	peerDelay     time.Duration    // see [Memory]
+	common        []*cib.Element   // the last status that both nodes of a pair have seen
+	knowsShares   bool             // this daemon has had a view with its peer, or has inherited resources
+	duties        map[string]*duty // by their work: what this member has devices do
+	shot          map[string]shot  // nodes that devices have fenced and that may still count as members
 
 	tickets   bool     // those in the configuration count
 	noTickets []string // members whose version knows none

@@ -200,6 +200,7 @@ func (w *world) pass(d time.Duration) {
 		}
 		for _, name := range w.names() {
 			if w.nodes[name].up {
+				w.nodes[name].m.CheckFenced(w.clock(w.nodes[name]), func(node string) bool { return w.nodes[node].up && w.hears(node) })
 				w.nodes[name].m.Tick(w.clock(w.nodes[name]))
 			}
 		}

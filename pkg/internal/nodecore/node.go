@@ -366,6 +366,7 @@ func (n *Node) Tick() {
 		n.readRules()
 	}
 	n.attributeEffects(n.attrs.Tick(now))
+	n.Controller.CheckFenced(now, n.host.Hears)
 	n.Controller.Tick(now)
 	n.Edits.Tick(now)
 	n.retryEdits(now)
