@@ -22,7 +22,7 @@ func fencedByHand(t *testing.T, members ...string) *world {
 	if err := w.nodes[members[0]].m.Fence(w.now, "n1", "reboot", "stonith_admin.7", "n3", [][]fencing.Order{{order}}); err != nil {
 		t.Fatal(err)
 	}
-	w.pass(100 * time.Millisecond)
+	w.pass(time.Second)
 	if len(w.strikes) != 1 {
 		t.Fatalf("calls of the device: %q", w.strikes)
 	}
