@@ -133,7 +133,8 @@ func (n *Node) publish() {
 	want := n.wanted()
 	unsaid := want.Same(exclusion.Terms{}) && p.serial <= stored.Serial
 	// Half of a pair has nobody to tell, and its change would conflict with the other's.
-	if n.view.Apart || stored.Same(want) && (unsaid || p.current && stored.Serial == p.committed.Serial) {
+	// A node that a pair has just admitted must publish: once that change is settled, the pair relies on its terms.
+	if n.view.Apart && len(n.view.Members) == 1 || stored.Same(want) && (unsaid || p.current && stored.Serial == p.committed.Serial) {
 		want.Serial = stored.Serial
 		p.committed, p.current, p.dirty = want, true, !n.instruct(want)
 		n.admit(func(*lrm.Op) bool { return true })
