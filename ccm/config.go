@@ -57,4 +57,6 @@ type Config struct {
 	Clock func() int64
 	// Resumed is that of [agree.Config].
 	Resumed bool
+	// Added is that of [agree.Config].
+	Added bool
 }

@@ -52,6 +52,11 @@ func (m *Machine) bestOfAlone(best string) string {
 // changes that the other lacks. alone is the other's [Meta].Alone before this round.
 func (m *Machine) keepConflict(alone Ballot, other *Meta) {
 	own := &m.rep.meta
+	if !m.rep.diverged && !m.stamped.IsZero() && m.cfg.Quorum.Meets(own.Voters) && !own.Voters.shareStore(other.Voters) && !m.superseded() {
+		m.out.Write.Conflict = &Conflict{Stamped: m.stamped, Edits: m.rep.seq, Snapshot: m.rep.snapshot()}
+		m.note(true, "the other nodes have none of the stores that this node knows, and may have founded the cluster anew: their configuration is used, this node's is kept beside its store")
+		return
+	}
 	if m.rep.diverged || m.cfg.Quorum.Meets(own.Voters) && !m.superseded() { // what a majority lacks was never acknowledged, unless it was recovered
 		return
 	}
@@ -68,6 +73,17 @@ func (m *Machine) keepConflict(alone Ballot, other *Meta) {
 		since = m.stamped
 	}
 	m.note(true, "%d changes were made here while this node was alone (since view %v) that the other half lacks: the other half's configuration is used, this node's is kept beside its store", edits, since)
+}
+
+// shareStore reports whether both record the same store for a voter. A state that empty nodes
+// have created shares none with an earlier one, and lacks even its committed changes.
+func (v Voters) shareStore(other Voters) bool {
+	for name, voter := range v {
+		if voter.Disk != "" && voter.Disk == other[name].Disk {
+			return true
+		}
+	}
+	return false
 }
 
 // lacking is how many of the remembered requests the other state has not carried out. It

@@ -67,6 +67,9 @@ type Config struct {
 	// is then broken without waiting for the nodes that were outside its view, and half of a
 	// pair goes on confirming its own lease.
 	Resumed bool
+	// Added tells that this node was set up for a cluster that already has a state. It then
+	// creates a first state only together with all nodes, which proves that none is left.
+	Added bool
 }
 
 // same reports whether two ballots are one.

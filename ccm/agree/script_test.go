@@ -155,6 +155,12 @@ func (r *scriptRun) command(w []string) {
 		x.resumed = false
 	case "wipe":
 		arg(1).disk, arg(1).st = s.newDisk(), Stored{}
+	case "anew": // the invariants begin again, because no quorum of stores is left
+		s.committed, s.maxOpen = nil, Ballot{}
+		clear(s.views)
+		clear(s.digests)
+	case "added":
+		arg(1).added = true
 	case "freeze":
 		arg(1).frozen = s.now + duration(2)
 	case "leave":

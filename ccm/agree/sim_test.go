@@ -37,6 +37,7 @@ func (q *simQueue) Pop() any { o := *q; x := o[len(o)-1]; *q = o[:len(o)-1]; ret
 
 type simNode struct {
 	resumed bool // its next daemon replaces one with quorum
+	added   bool // it was set up for an existing cluster
 
 	s    *sim
 	id   int
@@ -229,7 +230,7 @@ func (n *simNode) boot(machine bool) {
 			names = append(names, x.name)
 		}
 	}
-	m, err := New(Config{Self: n.name, Nodes: names, Autojoin: s.autojoin, Weights: s.weights, Arbiters: s.arbiters, Ping: s.ping, Resumed: n.resumed, Incarnation: n.inc, Disk: n.disk, Quorum: s.quorum, Timing: s.t,
+	m, err := New(Config{Self: n.name, Nodes: names, Autojoin: s.autojoin, Weights: s.weights, Arbiters: s.arbiters, Ping: s.ping, Resumed: n.resumed, Added: n.added, Incarnation: n.inc, Disk: n.disk, Quorum: s.quorum, Timing: s.t,
 		Seed: uint64(s.seed), Plant: s.plant}, n.st, n.app, n.local())
 	if err != nil {
 		s.fail("boot of %s: %v", n.name, err)

@@ -133,7 +133,7 @@ func (m *Machine) onSync(p *peer, msg *Sync) {
 // takeSync takes the state over; false if the whole of it is needed.
 func (m *Machine) takeSync(msg *Sync) bool {
 	if msg.Same {
-		if m.rep.diverged || m.rep.seq != msg.Snapshot.Seq {
+		if m.rep.diverged || m.rep.seq != msg.Snapshot.Seq || !m.rep.meta.Voters.shareStore(msg.Snapshot.Meta.Voters) {
 			return false
 		}
 		m.rep.meta = msg.Snapshot.Meta.clone()

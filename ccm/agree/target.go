@@ -244,6 +244,9 @@ func (m *Machine) quorate(set uint64) bool {
 			blank = false
 		}
 	}
+	if blank && !all && m.cfg.Added {
+		return false
+	}
 	if waited || all {
 		return all || !blank || m.tie(in) || !m.single(set)
 	}

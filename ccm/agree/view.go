@@ -170,6 +170,8 @@ func (m *Machine) notAgreed() string {
 	switch {
 	case len(agreed) > 0:
 		return "the other nodes have a view without this node; its DC is " + strings.Join(agreed, " or ")
+	case m.waitsForState():
+		return "no view yet: this node was added to an existing cluster, and waits for a node that has its state; if none has one any more, start all nodes of ha.cf"
 	case m.waitsForSecond():
 		return "no view yet: this node has no state, and a first one is not made by one node alone; start another node of ha.cf"
 	case !m.hearsQuorum():
@@ -216,6 +218,11 @@ func (m *Machine) storesMissing() string {
 		}
 	}
 	return ""
+}
+
+// waitsForState reports whether this node was added to a cluster and hears nobody who has a state.
+func (m *Machine) waitsForState() bool {
+	return m.cfg.Added && m.stampedHere().IsZero() && !slices.ContainsFunc(m.order, func(p *peer) bool { return p.alive && !p.stamped.IsZero() })
 }
 
 // waitsForSecond reports whether this node alone has quorum by its ha.cf, hears

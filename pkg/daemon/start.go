@@ -405,7 +405,7 @@ func ccmConfig(life context.Context, s *settings, o Options, rep ccm.Replica, ti
 		Node: o.Self, Machine: evidence.MachineID(), Nodes: v.Nodes, Arbiters: v.Arbiters, Weights: v.Weights,
 		Autojoin: v.Autojoin, Ping: len(s.conf.PingNodes)+len(s.conf.PingGroups) > 0,
 		StateDir: o.StateDir, Replica: rep, Work: withAllProcessors, Timing: timing, Quorum: plugins, ClusterID: s.conf.Cluster,
-		ConfigDigest: digestNumber(s.conf), Logger: log.With("component", "ccm"),
+		Added: admin.WasAdded(o.StateDir), ConfigDigest: digestNumber(s.conf), Logger: log.With("component", "ccm"),
 		Transport: func(l ccm.Life) (ccm.Transport, error) {
 			t, err := link.Open(life, linkConfig(s, l, timing.Beat, log.With("component", "heartbeat")))
 			if err != nil {

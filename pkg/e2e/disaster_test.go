@@ -154,6 +154,38 @@ func TestNodeAddAndRemove(t *testing.T) {
 	}
 }
 
+// A reinstalled node of a pair founds no cluster of its own behind a partition, and its removal warns of its quorum.
+func TestAddedNodeWaitsForTheState(t *testing.T) {
+	t.Parallel()
+	a, b := directors[0], directors[1]
+	c := newCluster(t, a, b)
+	for _, name := range []string{a, b} {
+		c.write(name, "/etc/ha.d/ha.cf", pairHacf, 0o600)
+	}
+	c.form()
+	c.address(a)
+	c.ok(b, "quorate", "stop")
+	c.formed(a)
+	c.eraseDisk(b)
+	c.write(b, "/var/lib/token", c.ok(a, "quorate", "node", "add", b), 0o600)
+	c.ok(b, "sh", "-c", "quorate join </var/lib/token")
+	if err := c.nodes[b].Cut("eth1"); err != nil {
+		t.Fatal(err)
+	}
+	c.start(b)
+	c.says(b, []string{"crm_mon", "-1"}, "this node was added to an existing cluster")
+	if err := c.nodes[b].Mend("eth1"); err != nil {
+		t.Fatal(err)
+	}
+	c.formed(a, b)
+
+	c.ok(b, "quorate", "stop")
+	c.formed(a)
+	if r := c.run(a, "quorate", "node", "remove", b); r.code != 0 || !strings.Contains(r.err, b+" will not know of its removal") {
+		t.Errorf("want a removal with a warning: %v", r)
+	}
+}
+
 // vaultScript is an agent that starts and stops only with its password, and is
 // careless enough to print it.
 const vaultScript = `#!/bin/sh

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/admin"
 )
 
 // NewAddNode returns the command hb_addnode.
@@ -83,6 +84,11 @@ func changeVoters(ctx context.Context, env *cli.Env, names []string, change ccm.
 		return err
 	}
 	defer c.Close()
+	if change.Remove {
+		if status, err := c.Status(ctx); err == nil { // the change reports its own errors
+			admin.WarnOfRemovedHalf(env.Stderr, status.View, names)
+		}
+	}
 	for i, name := range names {
 		change.Name = strings.ToLower(name)
 		err := changeVoter(ctx, c, change)

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/paths"
 )
 
@@ -185,10 +186,17 @@ input, which keeps the key out of the shell's history and the process list.`,
 				return cli.Exitf(cli.ExitDataErr, "quorate join: %w", err)
 			}
 			// State from another cluster could outrank that of the running one.
-			if _, err := os.Stat(filepath.Join(paths.State, "cluster.db")); err == nil && p.copied != nil && o.dir == paths.Config {
+			added := p.copied != nil && o.dir == paths.Config
+			if _, err := os.Stat(filepath.Join(paths.State, "cluster.db")); err == nil && added {
 				return cli.Exitf(cli.ExitUnsafe, "this machine has been in a cluster; if it was this one and ha.cf and authkeys are still there, just start it; otherwise move %s away first", paths.State)
 			}
-			return o.put(p)
+			if err := o.put(p); err != nil || !added || o.dryRun {
+				return err
+			}
+			if err := admin.MarkAdded(paths.State); err != nil {
+				return cli.Exitf(cli.ExitCantCreate, "%w", err)
+			}
+			return nil
 		},
 	}
 	o = newOptions(env, c)
@@ -257,6 +265,9 @@ func (o *options) remove() error {
 		return cli.Exitf(cli.ExitUnavailable, "the daemon runs here with these files: stop it first; nothing was removed")
 	}
 	removed, err := undo(o.dir)
+	if err == nil && o.dir == paths.Config {
+		err = admin.UnmarkAdded(paths.State)
+	}
 	if err != nil {
 		return cli.Exitf(cli.ExitCantCreate, "%w", err)
 	}

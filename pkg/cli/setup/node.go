@@ -285,6 +285,7 @@ func (c *cluster) remove(ctx context.Context, names []string) error {
 		c.say("The voters would be: %s. Nothing was changed.", voters.Sentence())
 		return nil
 	}
+	admin.WarnOfRemovedHalf(c.env.Stderr, c.status.View, names)
 	if err := c.removeEverywhere(ctx, names); err != nil {
 		return fmt.Errorf("%w; the removal may have taken effect in part: repeat the command to finish it", err)
 	}
