@@ -22,14 +22,16 @@ const maxRivals = 4
 // holds the name, and is therefore ignored. If the sender may take the name, it has it
 // afterwards.
 func (m *Machine) contested(p *peer, in Input) bool {
-	if in.Incarnation == p.inc || p.profile.machine == 0 || m.planted(PlantNewestName) {
+	if in.Incarnation == p.inc && p.beaten || m.planted(PlantNewestName) {
 		return false
 	}
 	prof := profileOf(in.Msg)
 	beat, _ := in.Msg.(*Beat)
 	i := slices.IndexFunc(p.rivals, func(r *rival) bool { return r.inc == in.Incarnation })
 	switch {
-	case prof.machine == p.profile.machine:
+	case i < 0 && (in.Incarnation == p.inc || p.profile.machine == 0) && !m.displaces(p, beat):
+		return false
+	case prof.machine == p.profile.machine && prof.machine != 0:
 		return false // a machine runs one daemon at a time
 	case i < 0 && !prof.known():
 		// An older version does not identify its machine.
@@ -49,7 +51,7 @@ func (m *Machine) contested(p *peer, in Input) bool {
 	}
 	if !r.twin && p.hasEcho && p.echo > r.first {
 		r.twin = true
-		m.note(true, "a second machine uses the name %s: it is ignored and runs nothing; shut it down, or give it its own name and an empty state directory", p.name)
+		m.note(true, "a second machine uses the name %s: it is ignored; shut it down, or give it its own name and an empty state directory", p.name)
 	}
 	return true
 }
@@ -75,7 +77,7 @@ func (m *Machine) outranks(p *peer, r *rival) bool {
 // not, because the original may only be partitioned; but one half of a pair that stayed
 // ignored would take quorum by itself.
 func (m *Machine) succeeds(p *peer, r *rival) bool {
-	return m.hears(r) && (!r.twin || p.released || r.inc < p.firstInc || !m.meets())
+	return m.hears(r) && !m.displaces(p, r.beat) && (!r.twin || p.released || r.inc < p.firstInc || !m.meets())
 }
 
 func (m *Machine) hears(r *rival) bool { return r.beat != nil && m.now-r.heard < r.profile.deadtime }

@@ -42,6 +42,8 @@ func TestExclusion(t *testing.T) {
 		{"hung daemon is restarted", rackedSetup{writers: db(hanging, 3*time.Second)}, (*racked).hungDaemon},
 		{"daemon and guard hang", rackedSetup{watchdog: true, writers: db(0, 0)}, (*racked).bothHang},
 		{"twin", rackedSetup{writers: db(0, 0)}, (*racked).twin},
+		{"a replacement waits for a confirmation", rackedSetup{device: true, policy: "freeze", writers: db(0, 0)}, (*racked).replacementWaitsForConfirmation},
+		{"a replacement waits for the deadline", rackedSetup{writers: db(9, 14*time.Second)}, (*racked).replacementWaitsForDeadline},
 		{"cluster stop", rackedSetup{writers: db(5, 0)}, (*racked).clusterStop},
 		{"node maintenance", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).nodeMaintenance},
 		{"restart keeps attributes", rackedSetup{writers: db(0, 0)}, (*racked).restartKeepsAttributes},
@@ -220,6 +222,30 @@ func (c *racked) twin() {
 	c.formed(directors...)
 	c.neverStopped("db")
 	c.addressStayed()
+}
+
+// replaceHolder partitions the holder, and boots an empty machine with its name.
+func (c *racked) replaceHolder() {
+	c.addMachine("new")
+	c.ok("new", "hostname", holder)
+	c.disconnect(holder)
+	c.start("new")
+	c.says(bystander, []string{"crm_mon", "-1"}, "a machine with a new store has the name "+holder)
+}
+
+func (c *racked) replacementWaitsForConfirmation() {
+	c.rack.DeviceFails.Store(true)
+	c.replaceHolder()
+	c.neverStopped("db")
+	c.check(c.nodes[holder].Crash())
+	c.ok(bystander, "stonith_admin", "--confirm", holder)
+	c.says("new", []string{"crm_node", "-q"}, "1")
+}
+
+func (c *racked) replacementWaitsForDeadline() {
+	c.replaceHolder()
+	c.says("new", []string{"crm_node", "-q"}, "1")
+	c.firstRunIs("db", workload.Stopped)
 }
 
 func (c *racked) clusterStop() {

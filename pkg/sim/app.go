@@ -74,6 +74,8 @@ func (a *app) Digest() string { return a.rep.Digest() }
 // Awaits implements [agree.Awaiter].
 func (a *app) Awaits(node string) bool { return a.rep.Awaits(node) }
 
+func (a *app) Reserves(node string, pair bool) bool { return a.rep.Reserves(node, pair) }
+
 // upTo is the part of the log with numbers up to seq.
 func upTo(log []logged, seq uint64) []logged {
 	for len(log) > 0 && log[len(log)-1].seq > seq {

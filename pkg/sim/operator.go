@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -29,6 +30,26 @@ func (n *node) restartInPlace(deadtime time.Duration) bool {
 	n.kill("the daemon restarts in place")
 	n.launch(true)
 	return true
+}
+
+// confirmReplaced confirms the former machine of each node that has lost its disk and waits to join,
+// where the passing of time is no evidence.
+func (s *sim) confirmReplaced() {
+	for _, n := range s.nodes {
+		if !n.responds() || n.d.view.DC != n.name {
+			continue
+		}
+		voters := n.d.m.Inspect().Voters
+		for _, name := range n.d.view.Lost {
+			x, recorded := s.byName[name], voters[name].Disk
+			if x != nil && !x.out && recorded != "" && recorded != x.disk.id && (n.d.view.Apart || n.d.ctl.Unproven(name).Longest() >= exclusion.Unbounded) {
+				n.d.owner(func() {
+					s.logf(n, "the operator confirms the former %s: %v", name, n.d.ctl.ConfirmDown(n.d.now(), name, "operator", n.name))
+				})
+				break
+			}
+		}
+	}
 }
 
 // maintain puts a node into maintenance, or ends that.

@@ -197,6 +197,7 @@ func (s *sim) tidy(tries int) {
 		s.reconcile()
 		n := s.anyDaemon()
 		if n == nil || s.checks.members(n) < s.present() {
+			s.confirmReplaced()
 			s.tidy(tries + 1)
 			return
 		}

@@ -300,6 +300,7 @@ func (n *Node) View(v ccm.View) {
 	n.gate.prune(v.Instance)
 	n.refuse("the view that commanded it has ended", func(e controller.Execute) bool { return e.Instance != v.Instance })
 	n.Controller.View(now, v)
+	n.sharePairEvidence()
 	n.Edits.View(now, v)
 	n.killVoidMigrations()
 	n.CheckLease()
@@ -373,6 +374,7 @@ func (n *Node) Tick() {
 	n.repeatFences(now)
 	n.announceWatchdog(now)
 	n.tellOwnership(now)
+	n.sharePairEvidence()
 }
 
 // NextTick is how soon [Node.Tick] is wanted.

@@ -23,6 +23,7 @@ type State struct {
 	terms    atomic.Pointer[map[string]exclusion.Terms]
 	versions atomic.Uint64 // counts the configurations
 	news     func()
+	pair     atomic.Pointer[pairEvidence] // nil until a node has read its rules
 }
 
 // NewState returns the state of a new cluster. configured and published are called after a

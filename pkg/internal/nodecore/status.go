@@ -142,7 +142,7 @@ const maxWarnings = 10
 // warnings are what only this node knows and every status should show.
 func (n *Node) warnings() (out []string) {
 	for _, name := range n.twins {
-		out = append(out, fmt.Sprintf("a second machine uses the name %s: it is ignored and runs nothing; shut it down, or give it its own name and an empty state directory", name))
+		out = append(out, fmt.Sprintf("a second machine uses the name %s: it is ignored; shut it down, or give it its own name and an empty state directory", name))
 	}
 	if text := n.pulled.unordered(n.rules); text != "" {
 		out = append(out, text)
