@@ -209,8 +209,8 @@ func (m *Machine) Electorate() []Elector {
 		case !votes:
 			e.Why = fmt.Sprintf("%s is no voter: hb_addnode %s gives it a vote", n, n)
 		case !heard && m.replacementWaits(p):
-			e.Why = fmt.Sprintf("a machine with a new store has the name %[1]s, and waits because the former one may still run resources; "+
-				"unless fencing or a deadline ends the wait, power the former one off and run: stonith_admin --confirm %[1]s", n)
+			e.Why = fmt.Sprintf("a machine with another store has the name %[1]s, and waits because the one that was a member last may still run resources; "+
+				"unless fencing or a deadline ends the wait, power that member off and run: stonith_admin --confirm %[1]s", n)
 		case !heard || m.stamped.IsZero():
 		case !m.listed(list, free) && !m.isRemoved():
 			e.Cause, e.Why = CauseOtherVoters, fmt.Sprintf("ha.cf of %s %s", n, m.foreignList())

@@ -11,15 +11,16 @@ type reserver interface {
 	Reserves(node string, pair bool) bool
 }
 
-// displaces reports whether a heartbeat comes from a new store while the recorded one may still run resources.
-// A sender whose state is as new as this node's has been admitted, perhaps while this node was away.
-func (m *Machine) displaces(p *peer, b *Beat) bool {
+// reserved reports whether the recorded store of a peer may still run resources.
+func (m *Machine) reserved(p *peer) bool {
 	app, ok := m.rep.app.(reserver)
-	if !ok || b == nil || !b.Stamped.Less(m.stamped) {
-		return false
-	}
-	recorded := m.rep.meta.Voters[p.name].Disk
-	return recorded != "" && b.Disk != recorded && app.Reserves(p.name, !m.meets())
+	return ok && m.rep.meta.Voters[p.name].Disk != "" && app.Reserves(p.name, !m.meets())
+}
+
+// displaces reports whether a heartbeat comes from another store than a reserved one. A sender whose state
+// is as new as this node's was admitted while this node was away, unless it is half of a pair and forms views alone.
+func (m *Machine) displaces(p *peer, b *Beat) bool {
+	return b != nil && b.Disk != m.rep.meta.Voters[p.name].Disk && (b.Stamped.Less(m.stamped) || !m.meets()) && m.reserved(p)
 }
 
 // replacementWaits reports whether such a machine is being heard.

@@ -2,6 +2,7 @@ package agree
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"flag"
 	"fmt"
@@ -65,6 +66,9 @@ type scriptRun struct {
 	tells bytes.Buffer
 	begin int64
 	deaf  map[string]bool
+	// The machine that "swap" has put aside.
+	spare                Stored
+	spareDisk, spareHeld string
 }
 
 // pong is what the ping node does.
@@ -159,6 +163,13 @@ func (r *scriptRun) command(w []string) {
 		s.committed, s.maxOpen = nil, Ballot{}
 		clear(s.views)
 		clear(s.digests)
+	case "swap": // another machine takes the name, and the present one is put aside
+		x := arg(1)
+		x.disk, r.spareDisk = cmp.Or(r.spareDisk, s.newDisk()), x.disk
+		x.st, r.spare = r.spare, x.st
+		x.held, r.spareHeld = r.spareHeld, x.held
+	case "reserve": // on a node, a name; without one, none
+		arg(1).app.reserved = strings.Join(w[2:], "")
 	case "added":
 		arg(1).added = true
 	case "freeze":

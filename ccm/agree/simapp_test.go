@@ -7,7 +7,13 @@ import (
 )
 
 // logApp is a replicated list of numbers.
-type logApp struct{ ids []uint64 }
+type logApp struct {
+	ids []uint64
+	// reserved is the node that may run resources after its lease.
+	reserved string
+}
+
+func (a *logApp) Reserves(node string, _ bool) bool { return node == a.reserved }
 
 func (a *logApp) Snapshot() []byte {
 	var b []byte

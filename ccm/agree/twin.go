@@ -22,20 +22,20 @@ const maxRivals = 4
 // holds the name, and is therefore ignored. If the sender may take the name, it has it
 // afterwards.
 func (m *Machine) contested(p *peer, in Input) bool {
-	if in.Incarnation == p.inc && p.beaten || m.planted(PlantNewestName) {
+	if in.Incarnation == p.inc || m.planted(PlantNewestName) {
 		return false
 	}
 	prof := profileOf(in.Msg)
 	beat, _ := in.Msg.(*Beat)
 	i := slices.IndexFunc(p.rivals, func(r *rival) bool { return r.inc == in.Incarnation })
 	switch {
-	case i < 0 && (in.Incarnation == p.inc || p.profile.machine == 0) && !m.displaces(p, beat):
-		return false
+	case i < 0 && p.profile.machine == 0 && !m.displaces(p, beat):
+		return beat == nil && m.reserved(p) // only a heartbeat tells the sender's store
 	case prof.machine == p.profile.machine && prof.machine != 0:
 		return false // a machine runs one daemon at a time
 	case i < 0 && !prof.known():
 		// An older version does not identify its machine.
-		return beat == nil || len(beat.Row) == 0 && p.alive
+		return beat == nil || len(beat.Row) == 0 && p.alive || m.displaces(p, beat)
 	case i < 0:
 		p.rivals = append(p.rivals[max(0, len(p.rivals)-maxRivals+1):], &rival{inc: in.Incarnation, profile: prof, first: m.now})
 		i = len(p.rivals) - 1
@@ -61,7 +61,7 @@ func (m *Machine) contested(p *peer, in Input) bool {
 func (m *Machine) outranks(p *peer, r *rival) bool {
 	order := r.beat.Stamped.Compare(p.stamped)
 	switch {
-	case order < 0 || r.beat.Stamped.Less(m.stamped):
+	case order < 0 || r.beat.Stamped.Less(m.stamped) || m.displaces(p, r.beat):
 		return false
 	case slices.Contains(m.storedM, Member{p.name, r.inc}):
 		return true

@@ -230,7 +230,7 @@ func (c *racked) replaceHolder() {
 	c.ok("new", "hostname", holder)
 	c.disconnect(holder)
 	c.start("new")
-	c.says(bystander, []string{"crm_mon", "-1"}, "a machine with a new store has the name "+holder)
+	c.says(bystander, []string{"crm_mon", "-1"}, "a machine with another store has the name "+holder)
 }
 
 func (c *racked) replacementWaitsForConfirmation() {

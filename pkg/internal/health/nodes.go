@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pengine"
@@ -93,6 +94,8 @@ func (a *assessment) nodes() {
 				remedy = "run quorate doctor on " + n.Name
 			} else if a.Local != nil && a.Local.View.Has(n.Name) && n.State == Unclean {
 				remedy = "quorate why " + n.Name
+			} else if a.Local != nil && slices.ContainsFunc(a.Local.Electorate, func(e ccm.Elector) bool { return e.Name == n.Name && e.Why != "" }) {
+				remedy = "a machine with this name runs and is kept out; quorate status --all tells why"
 			}
 			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), remedy)
 		}
