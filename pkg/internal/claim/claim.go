@@ -115,6 +115,9 @@ type Holder struct {
 	rival time.Time
 	// defended is when an owner with quorum last answered an announcement.
 	defended time.Time
+	// overruled tells that another machine has announced last, during the truce. unanswered counts the probes for it.
+	overruled  bool
+	unanswered int
 	// announced is the time of the last announcement; soon and again are those of the next two, or zero.
 	announced, soon, again time.Time
 }
@@ -124,6 +127,9 @@ func (h *Holder) Holds() bool { return h.holds }
 
 // Doubts reports whether it has yet to find out if another node has taken them during a pause.
 func (h *Holder) Doubts() bool { return h.doubts }
+
+// Overruled reports whether this owner with quorum probes for another one that has drawn the clients.
+func (h *Holder) Overruled() bool { return h.overruled }
 
 // Owned reports whether a candidate hears another machine that has the addresses.
 func (h *Holder) Owned(now time.Time) bool {
@@ -170,6 +176,8 @@ func (h *Holder) Heard(now time.Time, s Self, c Claim) {
 	case s.Quorum && c.Kind == Announcement && (h.defended.IsZero() || now.Sub(h.defended) >= truce):
 		// A node that has woken up may draw the clients and be gone before it sends a notice.
 		h.defended, h.soon, h.again = now, now, now.Add(burst)
+	case s.Quorum && (c.Kind == Announcement || h.overruled):
+		h.overruled, h.unanswered, h.next = true, 0, now.Add(h.Period)
 	case s.Quorum, contested && c.Kind == Answer:
 	case c.Kind != Answer:
 		// It gives way once the other answers: one whose port only sends could serve nobody.
@@ -223,6 +231,14 @@ func (h *Holder) Tick(now time.Time, s Self) (out Send) {
 			*at, h.announced, out.Announcement = time.Time{}, now, h.holds
 		}
 	}
+	// The other owner may go without a word, and its clients would stay with it.
+	if s.Quorum && h.overruled && !out.Announcement && !now.Before(h.next) {
+		if h.next, out.Probe = now.Add(h.Period), h.unanswered < proof; !out.Probe {
+			h.announced, out.Announcement = now, true
+		}
+		h.unanswered++
+	}
+	h.overruled = h.overruled && !out.Announcement
 	if s.Quorum || now.Before(h.next) && !out.Announcement { // a notice tells a rival whose announcement it is
 		return out
 	}
@@ -246,7 +262,7 @@ func (h *Holder) Tick(now time.Time, s Self) (out Send) {
 
 // Next returns when [Holder.Tick] is due, or zero.
 func (h *Holder) Next(s Self) (next time.Time) {
-	if !s.Quorum {
+	if !s.Quorum || h.overruled {
 		next = h.next
 	}
 	for _, at := range []time.Time{h.soon, h.again} {

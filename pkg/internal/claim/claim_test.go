@@ -147,6 +147,22 @@ func TestTwoOwnersWithQuorumFallSilent(t *testing.T) {
 	}
 }
 
+func TestClientsReturnWhenASecondOwnerGoes(t *testing.T) {
+	for leaver := range 2 {
+		w := newNetwork(2)
+		for i, m := range w.nodes {
+			m.Quorum = true
+			w.give(i)
+		}
+		w.broadcast(w.nodes[1], &Claim{Kind: Announcement}, false)
+		w.run(time.Minute)
+		w.nodes[leaver].Begin(w.now, false)
+		if w.run(2 * time.Second); w.cache != w.nodes[1-leaver] {
+			t.Errorf("the clients stay with node %d, which has gone", leaver)
+		}
+	}
+}
+
 // A node whose port only sends takes the address, whatever its rank. Another serves the clients all the same.
 func TestPortThatOnlySends(t *testing.T) {
 	for _, c := range []struct{ owner, broken int }{{2, 0}, {0, 2}, {0, 0}} {

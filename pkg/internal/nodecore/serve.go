@@ -119,7 +119,7 @@ func (n *Node) Claimed(name string, c claim.Claim) {
 		return
 	}
 	if n.serving.since.IsZero() {
-		if c.Kind == claim.Answer {
+		if c.Kind == claim.Answer && !f.Overruled() {
 			return
 		}
 		if holds := f.among(n.active()); holds != f.Holds() {
@@ -179,6 +179,9 @@ func (n *Node) serve(now time.Time) {
 	}
 	attributes := n.Controller.Attributes()
 	for _, f := range s.fronts {
+		if !alone && f.Overruled() && !f.among(n.active()) {
+			f.Begin(now, false)
+		}
 		self := n.standing(f, now, attributes)
 		if send := f.Tick(now, self); send != (claim.Send{}) {
 			n.host.Claim(f.Tops[0], send, self.Rank())
