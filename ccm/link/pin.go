@@ -30,7 +30,11 @@ func (t *Transport) Pin(node string, incarnation uint64, deadtime time.Duration)
 // it is one. Its sender gets heartbeats too, or it would believe that it is alone.
 func (t *Transport) unpinned(f *received) bool {
 	p := t.peers[f.from]
-	if p == nil || p.pinned == 0 || p.pinned == f.incarnation {
+	if p == nil || p.pinned == f.incarnation {
+		return false
+	}
+	// A caller that has not accepted the newest incarnation may be waiting for an older one.
+	if p.pinned == 0 && (!t.sink.pinning.Load() || f.incarnation >= p.incarnation) {
 		return false
 	}
 	if f.kind != kindBeat || len(t.queue) >= maxQueuedEvents {

@@ -44,6 +44,7 @@ func TestExclusion(t *testing.T) {
 		{"twin", rackedSetup{writers: db(0, 0)}, (*racked).twin},
 		{"a replacement waits for a confirmation", rackedSetup{device: true, policy: "freeze", writers: db(0, 0)}, (*racked).replacementWaitsForConfirmation},
 		{"a replacement waits for the deadline", rackedSetup{writers: db(9, 14*time.Second)}, (*racked).replacementWaitsForDeadline},
+		{"a member restarts beside an ignored machine", rackedSetup{device: true, writers: db(0, 0)}, (*racked).restartBesideAStranger},
 		{"cluster stop", rackedSetup{writers: db(5, 0)}, (*racked).clusterStop},
 		{"node maintenance", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).nodeMaintenance},
 		{"restart keeps attributes", rackedSetup{writers: db(0, 0)}, (*racked).restartKeepsAttributes},
@@ -246,6 +247,21 @@ func (c *racked) replacementWaitsForDeadline() {
 	c.replaceHolder()
 	c.says("new", []string{"crm_node", "-q"}, "1")
 	c.firstRunIs("db", workload.Stopped)
+}
+
+// The member hears a newer machine with the holder's name before it hears the holder.
+func (c *racked) restartBesideAStranger() {
+	c.addMachine("new")
+	c.ok("new", "hostname", holder)
+	c.start("new")
+	c.says(bystander, []string{"crm_mon", "-1"}, "a second machine uses the name "+holder)
+	for range 4 { // which of the two is heard first is chance
+		c.ok(bystander, "quorate", "stop")
+		c.ended(bystander)
+		c.start(bystander)
+		c.formed(directors...)
+	}
+	c.neverStopped("db")
 }
 
 func (c *racked) clusterStop() {
