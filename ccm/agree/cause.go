@@ -15,6 +15,8 @@ const (
 	CauseNotAgreed Cause = "not-agreed"
 	// CauseRemoved: the node was removed, or the cluster was recovered without it.
 	CauseRemoved Cause = "removed"
+	// CauseNameInUse: another machine has the node's name, or has replaced this one.
+	CauseNameInUse Cause = "name-in-use"
 	// CauseOtherVoters: the node's ha.cf names other voters than were agreed on.
 	CauseOtherVoters Cause = "other-voters"
 	// CauseLeaving: the node is leaving, or its membership layer has stopped.

@@ -6,6 +6,13 @@ func (m *Machine) handle(in Input) {
 		m.onAck(in.From, ack)
 		return
 	}
+	if m.takeNotice(in.Msg) {
+		return
+	}
+	if b, ok := in.Msg.(*Beat); ok && in.From == m.cfg.Self {
+		m.onNamesake(in.Incarnation, b)
+		return
+	}
 	p := m.peers[in.From]
 	if p == nil && m.cfg.Autojoin && in.From != m.cfg.Self && m.learn(in.From) {
 		p = m.peers[in.From]

@@ -199,6 +199,8 @@ func (m *Machine) Electorate() []Elector {
 			disk, list, free = p.disk, p.list, p.free
 		}
 		switch {
+		case p == nil && m.isRetired():
+			e.Cause, e.Why = CauseNameInUse, m.retiredSentence()
 		case m.wasRemoved(n) || p == nil && m.isRemoved():
 			if p != nil && !m.hearsRemoved(p) {
 				continue // it is not there
@@ -211,6 +213,8 @@ func (m *Machine) Electorate() []Elector {
 		case !heard && m.replacementWaits(p):
 			e.Why = fmt.Sprintf("a machine with another store has the name %[1]s, and waits because the one that was a member last may still run resources; "+
 				"unless fencing or a deadline ends the wait, power that member off and run: stonith_admin --confirm %[1]s", n)
+		case !heard && m.twinWaits(p):
+			e.Why = fmt.Sprintf("a second machine ran beside %[1]s, and does not get its name; if it replaces %[1]s, point the fence device at it and restart its daemon", n)
 		case !heard || m.stamped.IsZero():
 		case !m.listed(list, free) && !m.isRemoved():
 			e.Cause, e.Why = CauseOtherVoters, fmt.Sprintf("ha.cf of %s %s", n, m.foreignList())

@@ -182,6 +182,10 @@ type Machine struct {
 	takeovers map[string]int64 // of the peers that were given an echo
 	removed   Ballot           // the state that told this node it was removed
 
+	// nameTaken: a notice has said that another machine has this node's name.
+	nameTaken        bool
+	answeredNamesake int64 // until when no further notice goes to a machine with this node's name
+
 	// In memory.
 	joined   Ballot // rule 6
 	joinedAt int64
@@ -237,7 +241,7 @@ type periods struct{ k, d, l, s, t, initdead int64 }
 
 // New starts a machine from what is on disk. The app is restored.
 func New(cfg Config, st Stored, app App, now int64) (*Machine, error) {
-	m := &Machine{cfg: cfg, now: now, start: now, peers: map[string]*peer{}, said: map[string]string{}, lastPong: -Never}
+	m := &Machine{cfg: cfg, now: now, start: now, peers: map[string]*peer{}, said: map[string]string{}, lastPong: -Never, answeredNamesake: now}
 	m.cfg.Nodes = slices.Sorted(slices.Values(cfg.Nodes))
 	m.names = slices.Clone(m.cfg.Nodes)
 	if cfg.Autojoin && !slices.Contains(m.names, cfg.Self) {

@@ -60,7 +60,7 @@ func (m *Machine) Recover(now int64, gone []string, dryRun bool) error {
 	}
 	m.stepDown()
 	meta := &m.rep.meta
-	meta.setVoters(next)
+	m.rep.setVoters(next)
 	meta.Prior, meta.Alone, meta.Edits = nil, Ballot{}, 0
 	m.bind(Ballot{Number: (generation(m.maxSeen)+1)*generationSize + ballotRecovered, Proposer: m.cfg.Self}, nil)
 	m.stamped, m.backoff = m.promised, 0
@@ -78,6 +78,10 @@ func (m *Machine) survivors(gone []string) (Voters, error) {
 	switch {
 	case m.stampedHere().IsZero():
 		return nil, errors.New("this node has no copy of the cluster's state; recover on a node that has one, or restore a backup")
+	case m.isRetired():
+		return nil, errors.New("another machine has replaced this one, whose state is outdated; recover on another node, or restore a backup")
+	case m.isSecond():
+		return nil, errors.New("another machine was running with this node's name; recover there, or power it off and restart this daemon")
 	case !votes || m.isArbiter(m.cfg.Self) || m.leaving != nil:
 		return nil, errors.New("this node cannot lead the cluster: it is an arbiter, has no vote, or is shutting down")
 	case !m.listed(m.ownList, m.cfg.Autojoin):

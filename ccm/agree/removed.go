@@ -63,14 +63,18 @@ func (m *Machine) onRefuse(p *peer, msg *Refuse) {
 	if m.removed.IsZero() || !m.isRemoved() {
 		m.note(true, "this node was removed from the cluster, as %s says by its state of view %v: it does not count; on a member, hb_addnode %s takes it back", p.name, msg.Stamped, m.cfg.Self)
 	}
+	m.markRemoved(msg.Stamped)
+	m.maxSeen = max(m.maxSeen, generation(msg.Stamped.Number)*generationSize)
+}
+
+// markRemoved keeps this node from counting until it has a state with at least this stamp.
+func (m *Machine) markRemoved(stamp Ballot) {
 	if m.leads() {
 		m.stepDown()
 	}
-	m.removed, m.targetOK = msg.Stamped, false
+	m.removed, m.targetOK = stamp, false
 	m.spoiled = m.inst
-	m.maxSeen = max(m.maxSeen, generation(msg.Stamped.Number)*generationSize)
-	b := msg.Stamped
-	m.out.Write.Removed = &b
+	m.out.Write.Removed = &stamp
 }
 
 // say is note, once for each subject until the sentence is another one.
@@ -88,6 +92,10 @@ func (m *Machine) whyNotCounted() (Cause, string) {
 	row := m.row()
 	in := func(n string) bool { return m.bits[n]&row != 0 }
 	switch {
+	case m.isRetired():
+		return CauseNameInUse, "no quorum: " + m.retiredSentence()
+	case m.isSecond():
+		return CauseNameInUse, "no quorum: another machine was running as " + m.cfg.Self + " when this one started; to replace it, power it off, point the fence device at this one and restart the daemon"
 	case m.superseded():
 		return CauseRemoved, fmt.Sprintf("no quorum: the cluster was recovered without this node; quorate node add %s on a member takes it back", m.cfg.Self)
 	case m.isRemoved():

@@ -25,5 +25,5 @@ func (m *Machine) displaces(p *peer, b *Beat) bool {
 
 // replacementWaits reports whether such a machine is being heard.
 func (m *Machine) replacementWaits(p *peer) bool {
-	return slices.ContainsFunc(p.rivals, func(r *rival) bool { return m.hears(r) && m.displaces(p, r.beat) })
+	return slices.ContainsFunc(p.rivals, func(r *rival) bool { return m.hears(r) && !r.twin && m.displaces(p, r.beat) })
 }

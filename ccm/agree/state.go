@@ -458,7 +458,7 @@ func (r *replica) apply(c *Change) error {
 		return fmt.Errorf("change %d does not follow %d", c.Seq, r.seq)
 	}
 	if c.Voters != nil {
-		r.meta.setVoters(c.Voters)
+		r.setVoters(c.Voters)
 		if r.noJoint {
 			r.meta.Prior = nil
 		}

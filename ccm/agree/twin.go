@@ -13,6 +13,8 @@ type rival struct {
 	first, heard int64
 	// twin: it ran while the established machine was answering, so it is a copy.
 	twin bool
+	// senior: it had started before that machine, so it may be the original.
+	senior bool
 }
 
 // maxRivals bounds how many are remembered for one name.
@@ -22,21 +24,24 @@ const maxRivals = 4
 // holds the name, and is therefore ignored. If the sender may take the name, it has it
 // afterwards.
 func (m *Machine) contested(p *peer, in Input) bool {
-	if in.Incarnation == p.inc || m.planted(PlantNewestName) {
+	beat, _ := in.Msg.(*Beat)
+	retired := m.fromRetired(p.name, beat)
+	if in.Incarnation == p.inc && !retired || m.planted(PlantNewestName) {
 		return false
 	}
 	prof := profileOf(in.Msg)
-	beat, _ := in.Msg.(*Beat)
 	i := slices.IndexFunc(p.rivals, func(r *rival) bool { return r.inc == in.Incarnation })
 	switch {
+	case retired:
 	case i < 0 && p.profile.machine == 0 && !m.displaces(p, beat):
-		return beat == nil && m.reserved(p) // only a heartbeat tells the sender's store
+		return beat == nil && (m.reserved(p) || len(m.retiredStores(p.name)) > 0) // only a heartbeat tells the sender's store
 	case prof.machine == p.profile.machine && prof.machine != 0:
 		return false // a machine runs one daemon at a time
 	case i < 0 && !prof.known():
 		// An older version does not identify its machine.
 		return beat == nil || len(beat.Row) == 0 && p.alive || m.displaces(p, beat)
-	case i < 0:
+	}
+	if i < 0 {
 		p.rivals = append(p.rivals[max(0, len(p.rivals)-maxRivals+1):], &rival{inc: in.Incarnation, profile: prof, first: m.now})
 		i = len(p.rivals) - 1
 	}
@@ -45,13 +50,22 @@ func (m *Machine) contested(p *peer, in Input) bool {
 		return true
 	}
 	r.beat, r.heard = beat, m.now
+	if retired {
+		r.twin = true
+		m.tellRetired(beat.Disk)
+		m.say("retired "+p.name, "a machine that was replaced uses the name %s: it is ignored; shut it down and erase its state directory", p.name)
+		return true
+	}
 	if m.outranks(p, r) || !p.alive && m.succeeds(p, r) && m.now >= m.vacantAt(p) {
 		m.replace(p, r)
 		return false
 	}
 	if !r.twin && p.hasEcho && p.echo > r.first {
-		r.twin = true
+		r.twin, r.senior = true, r.inc < p.firstInc
 		m.note(true, "a second machine uses the name %s: it is ignored; shut it down, or give it its own name and an empty state directory", p.name)
+	}
+	if r.twin && !r.senior {
+		m.tellTaken(Member{p.name, r.inc})
 	}
 	return true
 }
@@ -74,10 +88,11 @@ func (m *Machine) outranks(p *peer, r *rival) bool {
 }
 
 // succeeds reports whether the rival gets the name once its holder is gone. A copy does
-// not, because the original may only be partitioned; but one half of a pair that stayed
-// ignored would take quorum by itself.
+// not, because the original may only be partitioned or rebooting, and is the one that the fence
+// device controls. Half of a pair that has taken quorum by itself is safer as a member.
 func (m *Machine) succeeds(p *peer, r *rival) bool {
-	return m.hears(r) && !m.displaces(p, r.beat) && (!r.twin || p.released || r.inc < p.firstInc || !m.meets())
+	return m.hears(r) && !m.fromRetired(p.name, r.beat) && !m.displaces(p, r.beat) &&
+		(!r.twin || r.senior || !m.meets() && !r.beat.Open.IsZero())
 }
 
 func (m *Machine) hears(r *rival) bool { return r.beat != nil && m.now-r.heard < r.profile.deadtime }
@@ -118,4 +133,9 @@ func (m *Machine) replace(p *peer, r *rival) {
 // twinned reports whether a copy of the peer is being heard.
 func (m *Machine) twinned(p *peer) bool {
 	return slices.ContainsFunc(p.rivals, func(r *rival) bool { return r.twin && m.hears(r) })
+}
+
+// twinWaits reports whether such a copy would get the name after a restart of its daemon.
+func (m *Machine) twinWaits(p *peer) bool {
+	return slices.ContainsFunc(p.rivals, func(r *rival) bool { return r.twin && m.hears(r) && !m.fromRetired(p.name, r.beat) })
 }

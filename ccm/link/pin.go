@@ -1,6 +1,7 @@
 package link
 
 import (
+	"bytes"
 	"cmp"
 	"time"
 
@@ -56,4 +57,27 @@ func (t *Transport) warntimeOf(p *peer) time.Duration {
 		return max(t.cfg.Warntime, p.deadtime/2)
 	}
 	return t.cfg.Warntime
+}
+
+// passNamesake hands on the heartbeat of another machine with this node's name. It may be a replay.
+func (r *reader) passNamesake(f received) {
+	if !r.sink.pinning.Load() {
+		return
+	}
+	f.payload = bytes.Clone(f.payload)
+	select {
+	case r.sink.data <- f: // replays must not crowd out the peers' heartbeats
+	default:
+	}
+}
+
+// namesake delivers such a heartbeat, and reports whether the frame is one.
+func (t *Transport) namesake(f *received) bool {
+	if f.from != t.cfg.Self {
+		return false
+	}
+	if len(t.queue) < maxQueuedEvents/2 {
+		t.emit(ccm.TransportEvent{Kind: ccm.DatagramReceived, From: f.from, Incarnation: f.incarnation, Payload: f.payload, Link: f.medium.link(), At: f.at})
+	}
+	return true
 }

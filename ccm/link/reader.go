@@ -84,6 +84,10 @@ func (r *reader) take(b []byte, m medium, src netip.AddrPort, at int64) bool {
 				return fmt.Sprintf("came from %v; two machines must not have the name %s", src, f.from)
 			})
 		}
+		if f.life != r.policy.life && f.kind == kindBeat {
+			f.medium, f.src, f.at = m, src, at
+			r.passNamesake(f)
+		}
 		return true
 	}
 	if f.to != "" && f.to != r.policy.self {

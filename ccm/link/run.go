@@ -92,7 +92,7 @@ var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c
 
 // handle takes one good frame.
 func (t *Transport) handle(f *received) {
-	if t.unpinned(f) {
+	if t.namesake(f) || t.unpinned(f) {
 		return
 	}
 	p := t.hear(f)

@@ -44,6 +44,7 @@ func TestExclusion(t *testing.T) {
 		{"twin", rackedSetup{writers: db(0, 0)}, (*racked).twin},
 		{"a replacement waits for a confirmation", rackedSetup{device: true, policy: "freeze", writers: db(0, 0)}, (*racked).replacementWaitsForConfirmation},
 		{"a replacement waits for the deadline", rackedSetup{writers: db(9, 14*time.Second)}, (*racked).replacementWaitsForDeadline},
+		{"a replaced machine stays out", rackedSetup{device: true}, (*racked).replacedStaysOut},
 		{"a member restarts beside an ignored machine", rackedSetup{device: true, writers: db(0, 0)}, (*racked).restartBesideAStranger},
 		{"cluster stop", rackedSetup{writers: db(5, 0)}, (*racked).clusterStop},
 		{"node maintenance", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).nodeMaintenance},
@@ -247,6 +248,26 @@ func (c *racked) replacementWaitsForDeadline() {
 	c.replaceHolder()
 	c.says("new", []string{"crm_node", "-q"}, "1")
 	c.firstRunIs("db", workload.Stopped)
+}
+
+// Only its replacement is there to tell the former holder.
+func (c *racked) replacedStaysOut() {
+	c.addMachine("new")
+	c.ok("new", "hostname", holder)
+	c.stop(holder)
+	c.start("new")
+	c.says("new", []string{"crm_mon", "-1"}, "Online: [ "+strings.Join(directors, " ")+" ]")
+	c.ok("new", "crm_attribute", "-n", "cluster-delay", "-v", "61s") // follows the admission of its store
+	others := slices.DeleteFunc(slices.Clone(directors), func(name string) bool { return name == holder })
+	for _, name := range others {
+		c.stop(name)
+	}
+	c.start(holder)
+	c.says(holder, []string{"crm_mon", "-1"}, "has replaced this one")
+	c.stop("new")
+	c.start(others...)
+	c.formed(others...)
+	c.says(bystander, []string{"crm_mon", "-1"}, "a second machine uses the name "+holder)
 }
 
 // The member hears a newer machine with the holder's name before it hears the holder.

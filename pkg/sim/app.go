@@ -76,6 +76,10 @@ func (a *app) Awaits(node string) bool { return a.rep.Awaits(node) }
 
 func (a *app) Reserves(node string, pair bool) bool { return a.rep.Reserves(node, pair) }
 
+func (a *app) RecordStore(node, store string) { a.rep.RecordStore(node, store) }
+
+func (a *app) RetiredStores(node string) []string { return a.rep.RetiredStores(node) }
+
 // upTo is the part of the log with numbers up to seq.
 func upTo(log []logged, seq uint64) []logged {
 	for len(log) > 0 && log[len(log)-1].seq > seq {

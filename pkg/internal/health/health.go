@@ -257,8 +257,11 @@ func NoQuorum(node string, v ccm.View) Finding {
 
 func noQuorum(node string, cause agree.Cause, text string) Finding {
 	remedy := "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help"
-	if cause == agree.CauseRemoved {
+	switch cause {
+	case agree.CauseRemoved:
 		remedy = "on a member: quorate node add " + node + "; or here: systemctl disable --now quorate"
+	case agree.CauseNameInUse:
+		remedy = "unless this machine is meant to be " + node + ": systemctl disable --now quorate"
 	}
 	return Finding{Level: Down, Code: "no-quorum", Cause: finding.Cause(cause), Subject: node, Text: text, Remedy: remedy}
 }
@@ -266,7 +269,11 @@ func noQuorum(node string, cause agree.Cause, text string) Finding {
 // removed reports whether the cluster has gone on without this node. The others are then
 // not down, and advice to recover from their loss would start the resources a second time.
 func (in Input) removed() bool {
-	return in.Local != nil && causeOf(in.Local.View) == agree.CauseRemoved
+	return in.Local != nil && shutOut(in.Local.View)
+}
+
+func shutOut(v ccm.View) bool {
+	return causeOf(v) == agree.CauseRemoved || causeOf(v) == agree.CauseNameInUse
 }
 
 // daemonProblems passes on what the daemons report.

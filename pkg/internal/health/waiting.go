@@ -15,7 +15,7 @@ import (
 // Countdown says for how long a daemon that has just started still waits for the other nodes.
 // It is "" unless the end of initdead would give it quorum.
 func Countdown(st *client.Status, now time.Time) string {
-	if st == nil || st.Observed == nil || st.View.Quorum || st.View.Instance.Number != 0 || causeOf(st.View) == agree.CauseRemoved {
+	if st == nil || st.Observed == nil || st.View.Quorum || st.View.Instance.Number != 0 || shutOut(st.View) {
 		return ""
 	}
 	left := st.Started.Add(st.Observed.Initdead).Sub(now)

@@ -24,6 +24,7 @@ type State struct {
 	versions atomic.Uint64 // counts the configurations
 	news     func()
 	pair     atomic.Pointer[pairEvidence] // nil until a node has read its rules
+	stores   storeHistory
 }
 
 // NewState returns the state of a new cluster. configured and published are called after a
@@ -64,7 +65,7 @@ var (
 )
 
 type packed interface {
-	publication | map[string]exclusion.Terms
+	publication | map[string]exclusion.Terms | storeHistory
 }
 
 func pack[T packed](head []byte, v T, tail []byte) []byte {
@@ -112,26 +113,41 @@ func (s *State) Apply(seq uint64, change []byte) error {
 // Snapshot implements [agree.App].
 func (s *State) Snapshot() []byte {
 	b := s.Replica.Snapshot()
-	if terms := s.Terms(); len(terms) > 0 {
+	if len(s.stores) > 0 {
+		b = append(b, pack(storesHead, s.stores, trailerTail)...)
+	}
+	if terms := s.Terms(); len(terms) > 0 || len(s.stores) > 0 { // version 0.2.0 takes the last comment for the terms
 		b = append(b, pack(trailerHead, terms, trailerTail)...)
 	}
 	return b
 }
 
 // Restore implements [agree.App].
-func (s *State) Restore(snapshot []byte) (err error) {
-	var terms map[string]exclusion.Terms
-	if text, ok := bytes.CutSuffix(snapshot, trailerTail); ok {
-		if i := bytes.LastIndex(text, trailerHead); i >= 0 {
-			terms, err = unpack[map[string]exclusion.Terms](text[i+len(trailerHead):])
-		}
+func (s *State) Restore(snapshot []byte) error {
+	terms, rest, err := cutTrailer[map[string]exclusion.Terms](snapshot, trailerHead)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = s.Replica.Restore(snapshot)
+	stores, _, err := cutTrailer[storeHistory](rest, storesHead)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		s.terms.Store(&terms)
-		s.news()
+	if err := s.Replica.Restore(snapshot); err != nil {
+		return err
 	}
-	return err
+	s.stores = stores
+	s.terms.Store(&terms)
+	s.news()
+	return nil
+}
+
+// cutTrailer unpacks the comment with this head from the end of a snapshot, if it is there.
+func cutTrailer[T packed](snapshot, head []byte) (v T, rest []byte, err error) {
+	text, ok := bytes.CutSuffix(snapshot, trailerTail)
+	i := bytes.LastIndex(text, head)
+	if !ok || i < 0 {
+		return v, snapshot, nil
+	}
+	v, err = unpack[T](text[i+len(head):])
+	return v, text[:i], err
 }
