@@ -85,7 +85,7 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	}
 	p.promised, p.stamped, p.open, p.disk, p.config, p.unfit = b.Promised, b.Stamped, b.Open, b.Disk, b.Config, b.Unfit
 	m.maxSeen = max(m.maxSeen, b.Promised.Number)
-	if hasMember(m.promisedM, p.name) { // rule 26
+	if hasMember(m.promisedM, p.name) && !m.second { // rule 26
 		m.confirm(p)
 		m.sendEcho(p, b.Sent)
 	}
@@ -149,7 +149,7 @@ func (m *Machine) settleBeat() {
 		if m.now >= m.nextBeat {
 			m.nextBeat = max(m.nextBeat+m.t.k, m.now+m.t.k/2)
 		}
-		b := &Beat{Sent: m.now, Row: m.rowNames(), Mask: m.row(), Seed: m.seedDigest, Promised: m.promised, Stamped: m.stampedHere(), Disk: m.cfg.Disk, Config: m.cfg.ConfigDigest, Unfit: m.unfit, List: m.ownList, Free: m.cfg.Autojoin, Routine: routine}
+		b := &Beat{Sent: m.now, Row: m.rowNames(), Mask: m.row(), Seed: m.seedDigest, Promised: m.promised, Stamped: m.stampedHere(), Disk: m.announcedStore(), Config: m.cfg.ConfigDigest, Unfit: m.unfit, List: m.ownList, Free: m.cfg.Autojoin, Routine: routine}
 		if m.leads() {
 			b.Open = m.round.ballot
 		}

@@ -55,6 +55,9 @@ func (m *Machine) handle(in Input) {
 		m.onEcho(p, msg)
 		return
 	}
+	if _, ok := in.Msg.(*Propose); ok && m.second {
+		return
+	}
 	m.targetOK = false
 	switch msg := in.Msg.(type) {
 	case *Refuse:

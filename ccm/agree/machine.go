@@ -182,8 +182,8 @@ type Machine struct {
 	takeovers map[string]int64 // of the peers that were given an echo
 	removed   Ballot           // the state that told this node it was removed
 
-	// nameTaken: a notice has said that another machine has this node's name.
-	nameTaken        bool
+	// second: a notice has said that another machine has this node's name.
+	second           bool
 	answeredNamesake int64 // until when no further notice goes to a machine with this node's name
 
 	// In memory.

@@ -23,7 +23,7 @@ func (storesApp) Apply(uint64, []byte) error { return nil }
 func (storesApp) Digest() string             { return "" }
 
 func (a storesApp) RecordStore(node, store string) {
-	a[node] = append(slices.DeleteFunc(a[node], func(old string) bool { return old == store }), store)
+	a[node] = append(slices.DeleteFunc(a[node], func(old string) bool { return old == store || old == "" }), store)
 }
 
 func (a storesApp) RetiredStores(node string) []string { return a[node][:max(0, len(a[node])-1)] }
@@ -35,6 +35,8 @@ type segment struct {
 	names    []string
 	quorum   Quorum
 	machines []*simNode
+	apart    []*simNode // hear only each other
+	unicast  bool       // machines with one name do not hear each other
 }
 
 func newSegment(t *testing.T, names ...string) *segment {
@@ -100,8 +102,8 @@ func (g *segment) settle() {
 func (g *segment) deliver(from *simNode, messages []Envelope) {
 	for _, e := range messages {
 		for _, to := range g.machines {
-			broadcast, own := e.To == "" && to != from, e.To == from.name
-			if to.up && (broadcast || e.To == to.name && own == (to == from)) {
+			broadcast, own := e.To == "" && to != from && (!g.unicast || to.name != from.name), e.To == from.name
+			if to.up && slices.Contains(g.apart, from) == slices.Contains(g.apart, to) && (broadcast || e.To == to.name && own == (to == from)) {
 				to.m.Step(g.s.now, Input{From: from.name, Incarnation: from.inc, At: g.s.now, Msg: e.Msg})
 			}
 		}
@@ -233,4 +235,29 @@ func TestCopyOfLoneHalfTakesNoQuorum(t *testing.T) {
 	g.onlyQuorate(b)
 	g.boot(b)
 	g.onlyQuorate(b)
+}
+
+func TestRefusedCopyGivesNoQuorum(t *testing.T) {
+	g := newSegment(t, "a", "b", "c")
+	a, b, c := g.machines[0], g.machines[1], g.machines[2]
+	twin := g.copyOf(b)
+	g.boot(twin)
+	g.apart = []*simNode{twin, c}
+	g.boot(c)
+	g.onlyQuorate(a, b)
+	g.apart = nil
+	g.settle()
+	g.onlyQuorate(a, b, c)
+}
+
+func TestOriginalDisplacesUnadmittedReplacement(t *testing.T) {
+	for _, hearEachOther := range []bool{true, false} {
+		g := newSegment(t, "a", "b", "c")
+		a, b, c := g.machines[0], g.machines[1], g.machines[2]
+		g.stop(b)
+		c.up, g.unicast = false, !hearEachOther
+		g.boot(g.add("b"))
+		g.boot(b, c)
+		g.onlyQuorate(a, b, c)
+	}
 }

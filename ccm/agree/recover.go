@@ -80,7 +80,7 @@ func (m *Machine) survivors(gone []string) (Voters, error) {
 		return nil, errors.New("this node has no copy of the cluster's state; recover on a node that has one, or restore a backup")
 	case m.isRetired():
 		return nil, errors.New("another machine has replaced this one, whose state is outdated; recover on another node, or restore a backup")
-	case m.isSecond():
+	case m.second:
 		return nil, errors.New("another machine was running with this node's name; recover there, or power it off and restart this daemon")
 	case !votes || m.isArbiter(m.cfg.Self) || m.leaving != nil:
 		return nil, errors.New("this node cannot lead the cluster: it is an arbiter, has no vote, or is shutting down")

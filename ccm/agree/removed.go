@@ -94,8 +94,8 @@ func (m *Machine) whyNotCounted() (Cause, string) {
 	switch {
 	case m.isRetired():
 		return CauseNameInUse, "no quorum: " + m.retiredSentence()
-	case m.isSecond():
-		return CauseNameInUse, "no quorum: another machine was running as " + m.cfg.Self + " when this one started; to replace it, power it off, point the fence device at this one and restart the daemon"
+	case m.second:
+		return CauseNameInUse, "no quorum: " + m.secondSentence()
 	case m.superseded():
 		return CauseRemoved, fmt.Sprintf("no quorum: the cluster was recovered without this node; quorate node add %s on a member takes it back", m.cfg.Self)
 	case m.isRemoved():

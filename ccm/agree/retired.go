@@ -10,7 +10,7 @@ import (
 
 // storeKeeper is an [App] that remembers the stores of each node.
 type storeKeeper interface {
-	// RecordStore makes a store the node's newest.
+	// RecordStore makes a store the node's newest. "" is the unknown one of a node that missed the first state.
 	RecordStore(node, store string)
 	// RetiredStores returns all but the newest.
 	RetiredStores(node string) []string
@@ -32,6 +32,16 @@ func (r *replica) setVoters(next Voters) {
 		}
 	}
 	r.meta.setVoters(next)
+}
+
+// recordMissing tells the app of the voters without which the first state is made.
+func (r *replica) recordMissing() {
+	app, ok := r.app.(storeKeeper)
+	for _, name := range r.meta.Voters.Names() {
+		if ok && r.meta.Voters[name].Disk == "" {
+			app.RecordStore(name, "")
+		}
+	}
 }
 
 func (m *Machine) retiredStores(node string) []string {

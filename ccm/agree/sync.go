@@ -30,6 +30,9 @@ func (m *Machine) adopt(s *Snapshot) {
 			return
 		}
 	}
+	if r.promises[m.newest()].Stamped.IsZero() {
+		m.rep.recordMissing()
+	}
 	m.noteFormerMembers(r.promises[m.newest()].Stamped)
 	m.stamped, m.targetOK = r.ballot, false
 	m.learnVoters()

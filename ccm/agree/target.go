@@ -225,7 +225,7 @@ func (m *Machine) quorate(set uint64) bool {
 	counts := func(v Voters) func(string) bool {
 		return func(n string) bool { return m.bits[n]&set != 0 && m.diskKnown(v, n) }
 	}
-	if !m.hasEach(counts) || m.isRemoved() || m.vetoed(in) || set == m.self && m.isSecond() {
+	if !m.hasEach(counts) || m.isRemoved() || m.second || m.vetoed(in) {
 		return false
 	}
 	if blank := m.stampedHere().IsZero(); blank && m.hearsOther(set) {

@@ -25,14 +25,14 @@ const maxRivals = 4
 // afterwards.
 func (m *Machine) contested(p *peer, in Input) bool {
 	beat, _ := in.Msg.(*Beat)
-	retired := m.fromRetired(p.name, beat)
-	if in.Incarnation == p.inc && !retired || m.planted(PlantNewestName) {
+	barred := m.barred(p, beat)
+	if in.Incarnation == p.inc && !barred || m.planted(PlantNewestName) {
 		return false
 	}
 	prof := profileOf(in.Msg)
 	i := slices.IndexFunc(p.rivals, func(r *rival) bool { return r.inc == in.Incarnation })
 	switch {
-	case retired:
+	case barred:
 	case i < 0 && p.profile.machine == 0 && !m.displaces(p, beat):
 		return beat == nil && (m.reserved(p) || len(m.retiredStores(p.name)) > 0) // only a heartbeat tells the sender's store
 	case prof.machine == p.profile.machine && prof.machine != 0:
@@ -50,24 +50,29 @@ func (m *Machine) contested(p *peer, in Input) bool {
 		return true
 	}
 	r.beat, r.heard = beat, m.now
-	if retired {
+	if m.fromRetired(p.name, beat) {
 		r.twin = true
 		m.tellRetired(beat.Disk)
 		m.say("retired "+p.name, "a machine that was replaced uses the name %s: it is ignored; shut it down and erase its state directory", p.name)
 		return true
 	}
-	if m.outranks(p, r) || !p.alive && m.succeeds(p, r) && m.now >= m.vacantAt(p) {
+	if !barred && m.outranks(p, r) || !p.alive && m.succeeds(p, r) && m.now >= m.vacantAt(p) {
 		m.replace(p, r)
 		return false
 	}
-	if !r.twin && p.hasEcho && p.echo > r.first {
-		r.twin, r.senior = true, r.inc < p.firstInc
+	if !r.twin && (barred || p.hasEcho && p.echo > r.first) {
+		r.twin, r.senior = true, r.inc < p.firstInc && beat.Disk == m.rep.meta.Voters[p.name].Disk
 		m.note(true, "a second machine uses the name %s: it is ignored; shut it down, or give it its own name and an empty state directory", p.name)
 	}
-	if r.twin && !r.senior {
-		m.tellTaken(Member{p.name, r.inc})
+	if r.twin && !r.senior && !barred {
+		m.tellTaken(Member{p.name, r.inc}, p.disk)
 	}
 	return true
+}
+
+// barred reports whether a heartbeat comes from a machine that must not have the name, even if nobody else does.
+func (m *Machine) barred(p *peer, b *Beat) bool {
+	return b != nil && b.Disk == secondStore || m.fromRetired(p.name, b)
 }
 
 // outranks reports whether the rival is the established machine, and this node merely
@@ -75,6 +80,8 @@ func (m *Machine) contested(p *peer, in Input) bool {
 func (m *Machine) outranks(p *peer, r *rival) bool {
 	order := r.beat.Stamped.Compare(p.stamped)
 	switch {
+	case order > 0 && p.stamped.IsZero() && r.beat.Disk == m.rep.meta.Voters[p.name].Disk && m.rep.meta.Born[p.name].Incarnation != p.inc:
+		return true // the holder is empty and was never a member
 	case order < 0 || r.beat.Stamped.Less(m.stamped) || m.displaces(p, r.beat):
 		return false
 	case slices.Contains(m.storedM, Member{p.name, r.inc}):
@@ -91,7 +98,7 @@ func (m *Machine) outranks(p *peer, r *rival) bool {
 // not, because the original may only be partitioned or rebooting, and is the one that the fence
 // device controls. Half of a pair that has taken quorum by itself is safer as a member.
 func (m *Machine) succeeds(p *peer, r *rival) bool {
-	return m.hears(r) && !m.fromRetired(p.name, r.beat) && !m.displaces(p, r.beat) &&
+	return m.hears(r) && !m.barred(p, r.beat) && !m.displaces(p, r.beat) &&
 		(!r.twin || r.senior || !m.meets() && !r.beat.Open.IsZero())
 }
 

@@ -147,7 +147,7 @@ func (m *Machine) evidenceTick() {
 			g.outstanding = true // holds count from the first certificate
 			m.do(Certify{m.view.Instance})
 		}
-		if due && (rest.Mode != t.Mode || len(rest.Holds) != len(t.Holds)) {
+		if due && (t.Assumed || rest.Mode != t.Mode || len(rest.Holds) != len(t.Holds)) {
 			g.recordAt = m.now.Add(expireRetry)
 			m.do(Expire{node, rest})
 		}

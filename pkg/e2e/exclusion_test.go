@@ -45,6 +45,7 @@ func TestExclusion(t *testing.T) {
 		{"a replacement waits for a confirmation", rackedSetup{device: true, policy: "freeze", writers: db(0, 0)}, (*racked).replacementWaitsForConfirmation},
 		{"a replacement waits for the deadline", rackedSetup{writers: db(9, 14*time.Second)}, (*racked).replacementWaitsForDeadline},
 		{"a replaced machine stays out", rackedSetup{device: true}, (*racked).replacedStaysOut},
+		{"restored nodes fence the holder", rackedSetup{device: true, policy: "freeze", writers: db(0, 0), timers: rackedTimers + "initdead 6\n"}, (*racked).restoredNodesFence},
 		{"a member restarts beside an ignored machine", rackedSetup{device: true, writers: db(0, 0)}, (*racked).restartBesideAStranger},
 		{"cluster stop", rackedSetup{writers: db(5, 0)}, (*racked).clusterStop},
 		{"node maintenance", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).nodeMaintenance},
@@ -268,6 +269,19 @@ func (c *racked) replacedStaysOut() {
 	c.start(others...)
 	c.formed(others...)
 	c.says(bystander, []string{"crm_mon", "-1"}, "a second machine uses the name "+holder)
+}
+
+// The others lose their disks, and found a new cluster while the holder is partitioned.
+func (c *racked) restoredNodesFence() {
+	others := slices.DeleteFunc(slices.Clone(directors), func(name string) bool { return name == holder })
+	for _, name := range others {
+		c.ok(name, "quorate", "backup", "/var/lib/backup.tar.gz")
+		c.stop(name)
+		c.ok(name, "sh", "-c", "rm -rf /var/lib/heartbeat/* && tar -xzOf /var/lib/backup.tar.gz cib.xml | install -D /dev/stdin /var/lib/heartbeat/crm/cib.xml")
+	}
+	c.disconnect(holder)
+	c.start(others...)
+	c.resetBy(rack.ByDevice)
 }
 
 // The member hears a newer machine with the holder's name before it hears the holder.

@@ -45,6 +45,9 @@ type Terms struct {
 	// ByStop are the addresses that count as services, because only their stop releases them.
 	ByStop map[string]bool `json:"-"`
 
+	// Assumed terms stand in for lost ones. The DC records them, so that later edits do not change them.
+	Assumed bool `json:"-"`
+
 	// Leaving: the node is shutting down. Left: its stops are done.
 	Leaving bool `json:"leaving,omitempty"`
 	Left    bool `json:"left,omitempty"`

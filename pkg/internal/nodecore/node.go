@@ -284,7 +284,10 @@ func (n *Node) View(v ccm.View) {
 	if v.Instance != n.view.Instance {
 		n.viewSince = now
 	}
-	n.view = v
+	assumes := slices.ContainsFunc(slices.Concat(n.view.Lost, v.Lost), n.state.missedFounding)
+	if n.view = v; assumes {
+		n.Controller.Exclusion(n.rules, n.effectiveTerms())
+	}
 	if v.Quorum {
 		n.rejoined(v, now)
 		for _, m := range v.Members {

@@ -42,7 +42,7 @@ const publishRetry = 200 * time.Millisecond
 func (n *Node) takeTerms() {
 	if terms := n.state.terms.Load(); terms != n.terms {
 		n.terms, n.pub.dirty = terms, true
-		n.Controller.Exclusion(n.rules, *terms)
+		n.Controller.Exclusion(n.rules, n.effectiveTerms())
 		n.noteLeavers(n.view)
 	}
 }

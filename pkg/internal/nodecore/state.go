@@ -24,7 +24,7 @@ type State struct {
 	versions atomic.Uint64 // counts the configurations
 	news     func()
 	pair     atomic.Pointer[pairEvidence] // nil until a node has read its rules
-	stores   storeHistory
+	stores   atomic.Pointer[storeHistory]
 }
 
 // NewState returns the state of a new cluster. configured and published are called after a
@@ -33,6 +33,7 @@ func NewState(configured, published func()) *State {
 	s := &State{news: published}
 	s.Replica = member.NewReplica(func() { s.versions.Add(1); configured() })
 	s.terms.Store(&map[string]exclusion.Terms{})
+	s.stores.Store(&storeHistory{})
 	return s
 }
 
@@ -113,10 +114,11 @@ func (s *State) Apply(seq uint64, change []byte) error {
 // Snapshot implements [agree.App].
 func (s *State) Snapshot() []byte {
 	b := s.Replica.Snapshot()
-	if len(s.stores) > 0 {
-		b = append(b, pack(storesHead, s.stores, trailerTail)...)
+	stores := s.history()
+	if len(stores) > 0 {
+		b = append(b, pack(storesHead, stores, trailerTail)...)
 	}
-	if terms := s.Terms(); len(terms) > 0 || len(s.stores) > 0 { // version 0.2.0 takes the last comment for the terms
+	if terms := s.Terms(); len(terms) > 0 || len(stores) > 0 { // version 0.2.0 takes the last comment for the terms
 		b = append(b, pack(trailerHead, terms, trailerTail)...)
 	}
 	return b
@@ -135,7 +137,7 @@ func (s *State) Restore(snapshot []byte) error {
 	if err := s.Replica.Restore(snapshot); err != nil {
 		return err
 	}
-	s.stores = stores
+	s.stores.Store(&stores)
 	s.terms.Store(&terms)
 	s.news()
 	return nil

@@ -1,0 +1,42 @@
+package nodecore
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+// A cluster that is founded anew, as from a backup, has lost the terms of the nodes that are missing.
+// If its configuration has such a node, that node may be running it, partitioned from the founders.
+
+// effectiveTerms returns the published terms, and for those nodes the terms of one that runs everything.
+func (n *Node) effectiveTerms() map[string]exclusion.Terms {
+	terms := n.state.Terms()
+	if n.rules == nil || n.view.Apart { // half of a pair never relies on terms
+		return terms
+	}
+	for _, node := range n.view.Lost {
+		if _, published := terms[node]; published || !n.state.missedFounding(node) || !mayHaveRun(n.root, node) {
+			continue
+		}
+		assumed := n.rules.Want(exclusion.Situation{Means: n.cfg.Means, Maintenance: n.rules.Maintenance}, func() []string {
+			return slices.DeleteFunc(slices.Sorted(maps.Keys(n.rules.Resources)), func(id string) bool { return !n.rules.Resources[id].Exclusive(true) })
+		})
+		assumed.Assumed = true
+		published := terms
+		terms = map[string]exclusion.Terms{node: assumed}
+		maps.Copy(terms, published)
+	}
+	return terms
+}
+
+// mayHaveRun reports whether a configuration has a node, and does not declare unseen nodes harmless.
+func mayHaveRun(root *cib.Element, node string) bool {
+	if on, err := cib.ParseBool(controller.Option(root, "startup-fencing")); err == nil && !on {
+		return false
+	}
+	return slices.ContainsFunc(root.Path("configuration", "nodes").All("node"), func(e *cib.Element) bool { return e.Get("uname") == node })
+}

@@ -1,0 +1,49 @@
+package nodecore
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
+)
+
+func TestAssumedTerms(t *testing.T) {
+	const listed, waived = `<node id="1" uname="n1"/>`, `<nvpair id="w" name="startup-fencing" value="false"/>`
+	for _, tc := range []struct {
+		name, nodes, option string
+		stores              []string
+		published, pair     bool
+		want                time.Duration
+	}{
+		{name: "missing at the founding", nodes: listed, stores: []string{""}, want: exclusion.Kept},
+		{name: "not in the configuration", stores: []string{""}},
+		{name: "added later", nodes: listed},
+		{name: "joined since", nodes: listed, stores: []string{"", "store"}},
+		{name: "released since", nodes: listed, stores: []string{""}, published: true},
+		{name: "half of a pair", nodes: listed, stores: []string{""}, pair: true},
+		{name: "startup-fencing is off", nodes: listed, stores: []string{""}, option: waived},
+	} {
+		root, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="p" name="no-quorum-policy" value="freeze"/>` + tc.option +
+			`</cluster_property_set></crm_config><nodes>` + tc.nodes + `</nodes><resources><primitive id="db" class="ocf" provider="test" type="db"/></resources></configuration></cib>`), "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := &Node{state: newState(), root: root, view: ccm.View{Lost: []string{"n1"}, Apart: tc.pair}}
+		if n.rules, err = exclusion.Read(root, "n2", exclusion.Requirements(root), time.Time{}); err != nil {
+			t.Fatal(err)
+		}
+		for _, store := range tc.stores {
+			n.state.RecordStore("n1", store)
+		}
+		if tc.published {
+			if err := n.state.Apply(1, publication{Node: "n1", Expired: true}.encode()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := n.effectiveTerms()["n1"].Holds["db"]; got != tc.want {
+			t.Errorf("%s: the hold is %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}
