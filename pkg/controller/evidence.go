@@ -39,7 +39,7 @@ func (m *Machine) Attributes() map[string]string { return maps.Clone(m.attrs) }
 // Unproven returns what a lost node may still be running, as far as this node knows.
 func (m *Machine) Unproven(node string) exclusion.Terms {
 	t := m.terms[node]
-	rest := exclusion.Terms{Serial: t.Serial, Incarnation: t.Incarnation, View: t.View, Left: t.Left}
+	rest := exclusion.Terms{Serial: t.Serial, Incarnation: t.Incarnation, View: t.View, Left: t.Left, Assumed: t.Assumed}
 	// A node that left in order counts as down, but what it left running still runs.
 	down := m.fences.IsDown(node) && m.fences.Down[node] > t.View && !t.Left || m.fences.FencedAfter(node, t.View)
 	if !t.Binding() || down || !slices.Contains(m.view.Lost, node) || m.dc != nil && slices.Contains(m.dc.gate.fenced, node) {
@@ -147,7 +147,7 @@ func (m *Machine) evidenceTick() {
 			g.outstanding = true // holds count from the first certificate
 			m.do(Certify{m.view.Instance})
 		}
-		if due && (t.Assumed || rest.Mode != t.Mode || len(rest.Holds) != len(t.Holds)) {
+		if due && (t.Unrecorded || rest.Mode != t.Mode || len(rest.Holds) != len(t.Holds)) {
 			g.recordAt = m.now.Add(expireRetry)
 			m.do(Expire{node, rest})
 		}

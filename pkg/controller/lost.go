@@ -121,6 +121,10 @@ func unreleasedOf(state *cib.Element) []*cib.Element {
 // addHeld enters what only the terms of a lost node tell of: its start or promotion had no result
 // yet, or this daemon has started since.
 func (m *Machine) addHeld(n *nodeStatus) {
+	if m.terms[n.uname].Assumed {
+		n.addUnknown(m.terms[n.uname].Holds)
+		return
+	}
 	holds := maps.Clone(m.terms[n.uname].Holds)
 	n.unreleased = slices.DeleteFunc(n.unreleased, func(rsc *cib.Element) bool { return isUnknown(rsc) && holds[rsc.ID()] > 0 })
 	for i, rsc := range n.unreleased {
@@ -147,6 +151,18 @@ func (m *Machine) addHeld(n *nodeStatus) {
 		}
 		return true
 	})
+}
+
+// addUnknown enters the resources that have a hold and no entry, and reports whether there were any.
+func (n *nodeStatus) addUnknown(holds map[string]time.Duration) bool {
+	missing := maps.Clone(holds)
+	for _, rsc := range n.unreleased {
+		delete(missing, configuredName(rsc.ID()))
+	}
+	for _, id := range slices.Sorted(maps.Keys(missing)) {
+		n.unreleased = append(n.unreleased, unknown(id))
+	}
+	return len(missing) > 0
 }
 
 // addUntold enters what a lost node may have done without this node being told. Only a DC knows
@@ -264,6 +280,9 @@ func (m *Machine) dropReleased() {
 			continue
 		}
 		t := m.Unproven(node)
+		if t.Assumed && n.addUnknown(t.Holds) { // they come with the first configuration, which follows the first view
+			m.touched(n)
+		}
 		// The terms of one half of a pair need not list what waits for its fencing.
 		renamed := m.holdsRemoved(t) || m.view.Apart && m.rules.Fencing && !m.isDown(node) && slices.ContainsFunc(n.unreleased, func(rsc *cib.Element) bool { return m.removed(rsc.ID()) })
 		if renamed {

@@ -280,7 +280,12 @@ func (c *racked) restoredNodesFence() {
 		c.ok(name, "sh", "-c", "rm -rf /var/lib/heartbeat/* && tar -xzOf /var/lib/backup.tar.gz cib.xml | install -D /dev/stdin /var/lib/heartbeat/crm/cib.xml")
 	}
 	c.disconnect(holder)
+	c.rack.DeviceFails.Store(true)
 	c.start(others...)
+	for _, name := range others {
+		c.says(name, []string{"crm_mon", "-1r"}, "partition with quorum", "Unknown (may run on "+holder+")")
+	}
+	c.rack.DeviceFails.Store(false)
 	c.resetBy(rack.ByDevice)
 }
 

@@ -12,7 +12,7 @@ type record struct {
 	met map[string]bool
 	// failed: one of its operations has not succeeded.
 	failed bool
-	// rebooted: it has not had a quorum since, so the others may still act on its former life.
+	// rebooted: it has not had a quorum since, or only as half of a pair, so the others may still act on its former life.
 	rebooted bool
 }
 
@@ -23,7 +23,7 @@ func (r *record) noteView(v agree.View) {
 	for _, m := range v.Members {
 		r.met[m.Name] = true
 	}
-	r.rebooted = r.rebooted && !v.Quorum
+	r.rebooted = r.rebooted && (!v.Quorum || v.Apart)
 	if v.Quorum && !v.Apart {
 		for _, name := range v.Lost {
 			r.met[name] = true

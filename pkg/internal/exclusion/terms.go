@@ -45,8 +45,10 @@ type Terms struct {
 	// ByStop are the addresses that count as services, because only their stop releases them.
 	ByStop map[string]bool `json:"-"`
 
-	// Assumed terms stand in for lost ones. The DC records them, so that later edits do not change them.
-	Assumed bool `json:"-"`
+	// Assumed terms stand in for lost ones, and do not tell what the node runs. Unrecorded: the DC
+	// has yet to put them into the state, after which edits no longer change them.
+	Assumed    bool `json:"assumed,omitempty"`
+	Unrecorded bool `json:"-"`
 
 	// Leaving: the node is shutting down. Left: its stops are done.
 	Leaving bool `json:"leaving,omitempty"`

@@ -12,20 +12,21 @@ import (
 // A cluster that is founded anew, as from a backup, has lost the terms of the nodes that are missing.
 // If its configuration has such a node, that node may be running it, partitioned from the founders.
 
-// effectiveTerms returns the published terms, and for those nodes the terms of one that runs everything.
+// effectiveTerms returns the published terms, and for those nodes the terms of one that keeps everything
+// running: its deadlines may have changed since this configuration was saved.
 func (n *Node) effectiveTerms() map[string]exclusion.Terms {
 	terms := n.state.Terms()
-	if n.rules == nil || n.view.Apart { // half of a pair never relies on terms
+	if n.rules == nil || n.view.Apart && !n.waitsForFencing() { // such a pair takes over without evidence
 		return terms
 	}
 	for _, node := range n.view.Lost {
 		if _, published := terms[node]; published || !n.state.missedFounding(node) || !mayHaveRun(n.root, node) {
 			continue
 		}
-		assumed := n.rules.Want(exclusion.Situation{Means: n.cfg.Means, Maintenance: n.rules.Maintenance}, func() []string {
+		assumed := n.rules.Want(exclusion.Situation{Means: n.cfg.Means, Maintenance: true}, func() []string {
 			return slices.DeleteFunc(slices.Sorted(maps.Keys(n.rules.Resources)), func(id string) bool { return !n.rules.Resources[id].Exclusive(true) })
 		})
-		assumed.Assumed = true
+		assumed.Assumed, assumed.Unrecorded = true, true
 		published := terms
 		terms = map[string]exclusion.Terms{node: assumed}
 		maps.Copy(terms, published)

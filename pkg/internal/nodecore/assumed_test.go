@@ -22,11 +22,11 @@ func TestAssumedTerms(t *testing.T) {
 		{name: "added later", nodes: listed},
 		{name: "joined since", nodes: listed, stores: []string{"", "store"}},
 		{name: "released since", nodes: listed, stores: []string{""}, published: true},
-		{name: "half of a pair", nodes: listed, stores: []string{""}, pair: true},
+		{name: "half of a pair without fencing", nodes: listed, stores: []string{""}, pair: true},
 		{name: "startup-fencing is off", nodes: listed, stores: []string{""}, option: waived},
 	} {
-		root, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="p" name="no-quorum-policy" value="freeze"/>` + tc.option +
-			`</cluster_property_set></crm_config><nodes>` + tc.nodes + `</nodes><resources><primitive id="db" class="ocf" provider="test" type="db"/></resources></configuration></cib>`), "test")
+		root, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="p" name="no-quorum-policy" value="stop"/>`+tc.option+
+			`</cluster_property_set></crm_config><nodes>`+tc.nodes+`</nodes><resources><primitive id="db" class="ocf" provider="test" type="db"/></resources></configuration></cib>`), "test")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -115,6 +115,7 @@ type Node struct {
 	fences    []*pendingFence
 	slowStops map[string]time.Duration
 	twins     []string
+	assumes   bool // the view lacks a node whose terms may have to be assumed
 	// arrivals are the times by which the announced migrations to this node must have ended.
 	arrivals map[string]time.Time
 	// migrationTargets are the targets of the migrations from this node that have no result yet, by resource.
@@ -284,8 +285,9 @@ func (n *Node) View(v ccm.View) {
 	if v.Instance != n.view.Instance {
 		n.viewSince = now
 	}
-	assumes := slices.ContainsFunc(slices.Concat(n.view.Lost, v.Lost), n.state.missedFounding)
-	if n.view = v; assumes {
+	assumed := n.assumes
+	n.view, n.assumes = v, slices.ContainsFunc(v.Lost, n.state.missedFounding)
+	if assumed || n.assumes {
 		n.Controller.Exclusion(n.rules, n.effectiveTerms())
 	}
 	if v.Quorum {

@@ -18,9 +18,12 @@ func (s *State) Reserves(node string, pair bool) bool {
 	return s.Terms()[node].Binding() || pair && (known == nil || known.fencing)
 }
 
+// waitsForFencing reports whether half of a pair needs evidence for a takeover.
+func (n *Node) waitsForFencing() bool { return n.rules.Fencing && (n.rules.Device || n.rules.Watchdog) }
+
 // sharePairEvidence keeps [State.Reserves] up to date.
 func (n *Node) sharePairEvidence() {
-	known := pairEvidence{fencing: n.rules.Fencing && (n.rules.Device || n.rules.Watchdog)}
+	known := pairEvidence{fencing: n.waitsForFencing()}
 	if n.view.Quorum && n.view.Apart {
 		evidence := n.Controller.Evidence()
 		for _, node := range n.view.Lost {
