@@ -241,6 +241,7 @@ func (n *Node) effect(e controller.Effect) {
 	case controller.ForgetTicket:
 		n.OwnEdit("", "forgetting the ticket "+e.State.ID(), member.ForgetTicket(e))
 	case controller.Import:
+		e.Root = n.withMissingNodes(e.Root)
 		id, op := member.Import(e, n.state.Root())
 		n.OwnEdit(id, "importing the configuration of "+e.From, op)
 	case controller.Expire:

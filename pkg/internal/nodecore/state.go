@@ -94,6 +94,7 @@ func (p publication) encode() []byte { return pack(changeHead, p, changeTail) }
 func (s *State) Apply(seq uint64, change []byte) error {
 	text, ok := bytes.CutPrefix(change, changeHead)
 	if !ok {
+		defer s.countOwnEdit(s.Root())
 		return s.Replica.Apply(seq, change)
 	}
 	p, err := unpack[publication](bytes.TrimSuffix(text, changeTail))
@@ -115,10 +116,10 @@ func (s *State) Apply(seq uint64, change []byte) error {
 func (s *State) Snapshot() []byte {
 	b := s.Replica.Snapshot()
 	stores := s.history()
-	if len(stores) > 0 {
+	if len(stores.Stores) > 0 {
 		b = append(b, pack(storesHead, stores, trailerTail)...)
 	}
-	if terms := s.Terms(); len(terms) > 0 || len(stores) > 0 { // version 0.2.0 takes the last comment for the terms
+	if terms := s.Terms(); len(terms) > 0 || len(stores.Stores) > 0 { // version 0.2.0 takes the last comment for the terms
 		b = append(b, pack(trailerHead, terms, trailerTail)...)
 	}
 	return b

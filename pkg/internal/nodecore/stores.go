@@ -1,13 +1,21 @@
 package nodecore
 
 import (
+	"encoding/binary"
 	"maps"
 	"slices"
+
+	"github.com/quorate/quorate/cib"
 )
 
-// storeHistory has the stores that each node has had, oldest first. "" stands for the unknown
-// store of a node that was missing when the cluster was founded. A history is never modified.
-type storeHistory map[string][]string
+// storeHistory tells where a state comes from. It is never modified.
+type storeHistory struct {
+	// Stores are those that each node has had, oldest first. "" stands for the unknown
+	// store of a node that was missing when the cluster was founded.
+	Stores map[string][]string `json:"stores"`
+	// OwnEdits is by how much the cluster itself has raised the epoch while such a node was missing.
+	OwnEdits int `json:"own_edits,omitempty"`
+}
 
 // maxStores bounds the history of one node.
 const maxStores = 32
@@ -19,18 +27,58 @@ func (s *State) history() storeHistory { return *s.stores.Load() }
 
 // RecordStore makes a store the newest of a node.
 func (s *State) RecordStore(node, store string) {
-	next := storeHistory{}
-	maps.Copy(next, s.history())
-	list := append(slices.DeleteFunc(slices.Clone(next[node]), func(old string) bool { return old == store || old == "" }), store)
-	next[node] = list[max(0, len(list)-maxStores):]
+	next := storeHistory{map[string][]string{}, s.history().OwnEdits}
+	maps.Copy(next.Stores, s.history().Stores)
+	list := append(slices.DeleteFunc(slices.Clone(next.Stores[node]), func(old string) bool { return old == store || old == "" }), store)
+	next.Stores[node] = list[max(0, len(list)-maxStores):]
 	s.stores.Store(&next)
 }
 
 // RetiredStores returns the stores of a node that another one has replaced.
 func (s *State) RetiredStores(node string) []string {
-	list := s.history()[node]
+	list := s.history().Stores[node]
 	return list[:max(0, len(list)-1)]
 }
 
 // missedFounding reports whether a node was missing when the cluster was founded, and has not joined since.
-func (s *State) missedFounding(node string) bool { return slices.Contains(s.history()[node], "") }
+func (s *State) missedFounding(node string) bool { return slices.Contains(s.history().Stores[node], "") }
+
+func (s *State) anyMissedFounding() bool {
+	for node := range s.history().Stores {
+		if s.missedFounding(node) {
+			return true
+		}
+	}
+	return false
+}
+
+// countOwnEdit follows a change of the configuration.
+func (s *State) countOwnEdit(before *cib.Element) {
+	if !s.anyMissedFounding() {
+		return
+	}
+	after, next := s.Root(), s.history()
+	if after.Get("update-client") != "crmd" || cib.VersionOf(after).Epoch <= cib.VersionOf(before).Epoch {
+		return
+	}
+	if next.OwnEdits++; !hasResources(before) && hasResources(after) {
+		next.OwnEdits = 1 // an import has brought its own epoch
+	}
+	s.stores.Store(&next)
+}
+
+// Rank implements [agree.Ranker]. Half of a pair that is restored from a backup raises the epoch
+// just by starting, which must not outrank what the other half has been given since that backup.
+func (s *State) Rank() []byte {
+	if !s.anyMissedFounding() {
+		return s.Replica.Rank()
+	}
+	v := cib.VersionOf(s.Root())
+	rank := binary.BigEndian.AppendUint64(nil, uint64(v.AdminEpoch))
+	return binary.BigEndian.AppendUint64(rank, uint64(max(0, v.Epoch-s.history().OwnEdits)))
+}
+
+func hasResources(root *cib.Element) bool {
+	resources := root.Path("configuration", "resources")
+	return resources != nil && slices.ContainsFunc(resources.Children, (*cib.Element).IsElement)
+}
