@@ -46,6 +46,7 @@ func TestExclusion(t *testing.T) {
 		{"a replacement waits for the deadline", rackedSetup{writers: db(9, 14*time.Second)}, (*racked).replacementWaitsForDeadline},
 		{"a replaced machine stays out", rackedSetup{device: true}, (*racked).replacedStaysOut},
 		{"restored nodes fence the holder", rackedSetup{device: true, policy: "freeze", writers: db(0, 0), timers: rackedTimers + "initdead 6\n"}, (*racked).restoredNodesFence},
+		{"a restore into empty nodes waits", rackedSetup{policy: "freeze", writers: db(0, 0), timers: rackedTimers + "initdead 6\n"}, (*racked).restoreIntoEmptyNodes},
 		{"a member restarts beside an ignored machine", rackedSetup{device: true, writers: db(0, 0)}, (*racked).restartBesideAStranger},
 		{"cluster stop", rackedSetup{writers: db(5, 0)}, (*racked).clusterStop},
 		{"node maintenance", rackedSetup{grouped: true, writers: db(0, 0)}, (*racked).nodeMaintenance},
@@ -271,15 +272,33 @@ func (c *racked) replacedStaysOut() {
 	c.says(bystander, []string{"crm_mon", "-1"}, "a second machine uses the name "+holder)
 }
 
-// The others lose their disks, and found a new cluster while the holder is partitioned.
-func (c *racked) restoredNodesFence() {
-	others := slices.DeleteFunc(slices.Clone(directors), func(name string) bool { return name == holder })
+// eraseOthers saves a backup on the other nodes, erases their state and partitions the holder.
+func (c *racked) eraseOthers() (others []string) {
+	others = slices.DeleteFunc(slices.Clone(directors), func(name string) bool { return name == holder })
 	for _, name := range others {
 		c.ok(name, "quorate", "backup", "/var/lib/backup.tar.gz")
 		c.stop(name)
-		c.ok(name, "sh", "-c", "rm -rf /var/lib/heartbeat/* && tar -xzOf /var/lib/backup.tar.gz cib.xml | install -D /dev/stdin /var/lib/heartbeat/crm/cib.xml")
+		c.ok(name, "sh", "-c", "rm -rf /var/lib/heartbeat/*")
 	}
 	c.disconnect(holder)
+	return others
+}
+
+func (c *racked) restoreIntoEmptyNodes() {
+	others := c.eraseOthers()
+	c.start(others...)
+	c.formed(others...)
+	c.ok(others[0], "quorate", "restore", "/var/lib/backup.tar.gz")
+	c.says(others[0], []string{"crm_mon", "-1r"}, "Unknown (may run on "+holder+")")
+	holdFor(2)
+	c.neverStopped("db")
+}
+
+func (c *racked) restoredNodesFence() {
+	others := c.eraseOthers()
+	for _, name := range others {
+		c.ok(name, "quorate", "restore", "/var/lib/backup.tar.gz")
+	}
 	c.rack.DeviceFails.Store(true)
 	c.start(others...)
 	for _, name := range others {

@@ -15,8 +15,10 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/internal/prompt"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/admin"
 	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/internal/plan"
 	"github.com/quorate/quorate/pkg/internal/readiness"
@@ -139,7 +141,15 @@ func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	want, kept := plan.KeepState(live, r.root, plan.Snapshot)
+	known := live
+	if !exclusion.HasResources(live) { // the cluster may have been founded anew beside a node that still runs them
+		lost, err := r.lostNodes(ctx)
+		if err != nil {
+			return nil, err
+		}
+		known = exclusion.WithNodes(live, lost)
+	}
+	want, kept := plan.KeepState(known, r.root, plan.Snapshot)
 	p, err := plan.New(live, want, false)
 	if err != nil {
 		return nil, err
@@ -165,6 +175,19 @@ func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 		plan.WriteSequel(r.env.Stdout, p)
 	}
 	return p, nil
+}
+
+func (r *restore) lostNodes(ctx context.Context) ([]string, error) {
+	c, err := client.Dial(r.env.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	st, err := c.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return st.View.Lost, nil
 }
 
 // missingSecrets returns the saved secrets that the cluster has no value for. It

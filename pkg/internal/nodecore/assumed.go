@@ -39,24 +39,14 @@ func mayHaveRun(root *cib.Element, node string) bool {
 	if on, err := cib.ParseBool(controller.Option(root, "startup-fencing")); err == nil && !on {
 		return false
 	}
-	return listsNode(root, node)
-}
-
-func listsNode(root *cib.Element, node string) bool {
-	return slices.ContainsFunc(root.Path("configuration", "nodes").All("node"), func(e *cib.Element) bool { return e.Get("uname") == node })
+	return exclusion.ListsNode(root, node)
 }
 
 // withMissingNodes enters those nodes into a configuration from a disk: they may have joined after it was saved.
 // The DC of a fenced pair enters its peer in any case.
 func (n *Node) withMissingNodes(root *cib.Element) *cib.Element {
-	if n.view.Apart || !hasResources(root) || controller.Option(root, controller.OptionHaresources) != "" {
+	if n.view.Apart || !exclusion.HasResources(root) || controller.Option(root, controller.OptionHaresources) != "" {
 		return root
 	}
-	for _, node := range n.view.Lost {
-		config := root.First("configuration")
-		if nodes := config.First("nodes"); nodes != nil && n.state.missedFounding(node) && !listsNode(root, node) {
-			root = root.WithReplaced(config, config.WithReplaced(nodes, nodes.WithChild(cib.New("node", "id", "node:"+node, "uname", node))))
-		}
-	}
-	return root
+	return exclusion.WithNodes(root, slices.DeleteFunc(slices.Clone(n.view.Lost), func(node string) bool { return !n.state.missedFounding(node) }))
 }

@@ -51,7 +51,7 @@ func TestAssumedTerms(t *testing.T) {
 func TestImportListsMissingNodes(t *testing.T) {
 	n := &Node{state: newState(), view: ccm.View{Lost: []string{"added", "missing"}}}
 	n.state.RecordStore("missing", "")
-	if root := n.withMissingNodes(backup(t, 5)); !listsNode(root, "missing") || listsNode(root, "added") {
+	if root := n.withMissingNodes(backup(t, 5)); !exclusion.ListsNode(root, "missing") || exclusion.ListsNode(root, "added") {
 		t.Errorf("imported:\n%s", cib.PrintCompact(root))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // storeHistory tells where a state comes from. It is never modified.
@@ -61,7 +62,7 @@ func (s *State) countOwnEdit(before *cib.Element) {
 	if after.Get("update-client") != "crmd" || cib.VersionOf(after).Epoch <= cib.VersionOf(before).Epoch {
 		return
 	}
-	if next.OwnEdits++; !hasResources(before) && hasResources(after) {
+	if next.OwnEdits++; !exclusion.HasResources(before) && exclusion.HasResources(after) {
 		next.OwnEdits = 1 // an import has brought its own epoch
 	}
 	s.stores.Store(&next)
@@ -76,9 +77,4 @@ func (s *State) Rank() []byte {
 	v := cib.VersionOf(s.Root())
 	rank := binary.BigEndian.AppendUint64(nil, uint64(v.AdminEpoch))
 	return binary.BigEndian.AppendUint64(rank, uint64(max(0, v.Epoch-s.history().OwnEdits)))
-}
-
-func hasResources(root *cib.Element) bool {
-	resources := root.Path("configuration", "resources")
-	return resources != nil && slices.ContainsFunc(resources.Children, (*cib.Element).IsElement)
 }
