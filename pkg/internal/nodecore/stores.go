@@ -42,7 +42,9 @@ func (s *State) RetiredStores(node string) []string {
 }
 
 // missedFounding reports whether a node was missing when the cluster was founded, and has not joined since.
-func (s *State) missedFounding(node string) bool { return slices.Contains(s.history().Stores[node], "") }
+func (s *State) missedFounding(node string) bool {
+	return slices.Contains(s.history().Stores[node], "")
+}
 
 func (s *State) anyMissedFounding() bool {
 	for node := range s.history().Stores {
@@ -59,11 +61,12 @@ func (s *State) countOwnEdit(before *cib.Element) {
 		return
 	}
 	after, next := s.Root(), s.history()
-	if after.Get("update-client") != "crmd" || cib.VersionOf(after).Epoch <= cib.VersionOf(before).Epoch {
+	rise := cib.VersionOf(after).Epoch - cib.VersionOf(before).Epoch
+	if after.Get("update-client") != "crmd" || rise <= 0 {
 		return
 	}
 	if next.OwnEdits++; !exclusion.HasResources(before) && exclusion.HasResources(after) {
-		next.OwnEdits = 1 // an import has brought its own epoch
+		next.OwnEdits = min(1, rise-1) // an import keeps its own epoch, but always outranks an empty configuration
 	}
 	s.stores.Store(&next)
 }
@@ -74,7 +77,10 @@ func (s *State) Rank() []byte {
 	if !s.anyMissedFounding() {
 		return s.Replica.Rank()
 	}
-	v := cib.VersionOf(s.Root())
-	rank := binary.BigEndian.AppendUint64(nil, uint64(v.AdminEpoch))
-	return binary.BigEndian.AppendUint64(rank, uint64(max(0, v.Epoch-s.history().OwnEdits)))
+	v, own := cib.VersionOf(s.Root()), s.history().OwnEdits
+	var rank []byte
+	for _, n := range []int{v.AdminEpoch, max(0, v.Epoch-own), own} { // of equal configurations, the one with more node entries and the like
+		rank = binary.BigEndian.AppendUint64(rank, uint64(n))
+	}
+	return rank
 }

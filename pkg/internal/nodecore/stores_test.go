@@ -70,6 +70,12 @@ func TestOwnEditsOfARestoredHalfDoNotRank(t *testing.T) {
 	if bytes.Compare(empty.Rank(), restored.Rank()) >= 0 || bytes.Compare(restored.Rank(), live.Rank()) >= 0 {
 		t.Errorf("ranks: empty %x, restored %x, live %x", empty.Rank(), restored.Rank(), live.Rank())
 	}
+	fromFile := newState()
+	fromFile.RecordStore("n1", "")
+	_, op = member.Import(controller.Import{Root: backup(t, 1)}, fromFile.Root())
+	if apply(fromFile, op); bytes.Compare(empty.Rank(), fromFile.Rank()) >= 0 {
+		t.Errorf("ranks: empty %x, first version %x", empty.Rank(), fromFile.Rank())
+	}
 	for _, name := range []string{"n3", "n4"} {
 		op := addNode(name)
 		op.Client = "cibadmin"
