@@ -46,7 +46,7 @@ type Terms struct {
 	ByStop map[string]bool `json:"-"`
 
 	// Assumed terms stand in for lost ones, and do not tell what the node runs. Unrecorded: the DC
-	// has yet to put them into the state, after which edits no longer change them.
+	// has yet to put them into the state, after which edits can only add to them.
 	Assumed    bool `json:"assumed,omitempty"`
 	Unrecorded bool `json:"-"`
 

@@ -13,23 +13,30 @@ import (
 // If its configuration has such a node, that node may be running it, partitioned from the founders.
 
 // effectiveTerms returns the published terms, and for those nodes the terms of one that keeps everything
-// running: its deadlines may have changed since this configuration was saved.
+// running: its deadlines may have changed since this configuration was saved. Until such a node is proved
+// to run nothing, its terms grow with the configuration, which may be entered piece by piece.
 func (n *Node) effectiveTerms() map[string]exclusion.Terms {
 	terms := n.state.Terms()
 	if n.rules == nil || n.view.Apart && !n.waitsForFencing() { // such a pair takes over without evidence
 		return terms
 	}
 	for _, node := range n.view.Lost {
-		if _, published := terms[node]; published || !n.state.missedFounding(node) || !mayHaveRun(n.root, node) {
+		old, recorded := terms[node]
+		if recorded && !(old.Assumed && old.Binding()) || !n.state.missedFounding(node) || !mayHaveRun(n.root, node) {
 			continue
 		}
 		assumed := n.rules.Want(exclusion.Situation{Means: n.cfg.Means, Maintenance: true}, func() []string {
 			return slices.DeleteFunc(slices.Sorted(maps.Keys(n.rules.Resources)), func(id string) bool { return !n.rules.Resources[id].Exclusive(true) })
 		})
+		maps.Copy(assumed.Holds, old.Holds)
+		if len(assumed.Holds) == len(old.Holds) { // recording empty terms would release the node
+			continue
+		}
 		assumed.Assumed, assumed.Unrecorded = true, true
 		published := terms
-		terms = map[string]exclusion.Terms{node: assumed}
+		terms = map[string]exclusion.Terms{}
 		maps.Copy(terms, published)
+		terms[node] = assumed
 	}
 	return terms
 }

@@ -1,6 +1,8 @@
 package nodecore
 
 import (
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -45,6 +47,52 @@ func TestAssumedTerms(t *testing.T) {
 		if got := n.effectiveTerms()["n1"].Holds["db"]; got != tc.want {
 			t.Errorf("%s: the hold is %v, want %v", tc.name, got, tc.want)
 		}
+	}
+}
+
+func TestAssumedTermsGrow(t *testing.T) {
+	n := &Node{state: newState(), view: ccm.View{Lost: []string{"n1"}}}
+	n.state.RecordStore("n1", "")
+	record := func(terms exclusion.Terms) {
+		if err := n.state.Apply(1, publication{"n1", terms, true}.encode()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// configure also does what the DC does with the result.
+	configure := func(ids ...string) []string {
+		resources := ""
+		for _, id := range ids {
+			resources += `<primitive id="` + id + `" class="ocf" provider="test" type="db"/>`
+		}
+		var err error
+		if n.root, err = cib.Parse([]byte(`<cib><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes><resources>`+resources+`</resources></configuration></cib>`), "test"); err != nil {
+			t.Fatal(err)
+		}
+		if n.rules, err = exclusion.Read(n.root, "n2", exclusion.Requirements(n.root), time.Time{}); err != nil {
+			t.Fatal(err)
+		}
+		if terms := n.effectiveTerms()["n1"]; terms.Unrecorded {
+			record(terms)
+		}
+		terms := n.effectiveTerms()["n1"]
+		if terms.Unrecorded {
+			t.Errorf("with %v the terms are recorded again and again", ids)
+		}
+		return slices.Sorted(maps.Keys(terms.Holds))
+	}
+	for _, step := range []struct{ resources, held []string }{
+		{},
+		{[]string{"a"}, []string{"a"}},
+		{[]string{"a", "b"}, []string{"a", "b"}},
+		{[]string{"c"}, []string{"a", "b", "c"}},
+	} {
+		if got := configure(step.resources...); !slices.Equal(got, step.held) {
+			t.Errorf("with %v the node holds %v, want %v", step.resources, got, step.held)
+		}
+	}
+	record(exclusion.Terms{Assumed: true})
+	if got := configure("c", "d"); len(got) > 0 {
+		t.Errorf("a released node holds %v", got)
 	}
 }
 
