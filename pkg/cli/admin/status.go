@@ -134,6 +134,10 @@ func printStatus(w io.Writer, r *health.Report, all bool, now time.Time) {
 		fmt.Fprintf(w, "Real servers:\t%s\n", serverSummary(r.Directors))
 	}
 	fmt.Fprintln(w)
+	if len(r.Resources) == 0 && !r.Quorum {
+		fmt.Fprintln(w, "This node knows of no resources. It has no quorum, so the cluster may have some.")
+		return
+	}
 	printResources(w, resources)
 	printMore(w, len(r.Resources)-len(resources))
 	if all {

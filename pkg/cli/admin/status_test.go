@@ -23,3 +23,13 @@ func TestStatusFitsOneScreen(t *testing.T) {
 		t.Errorf("want at most 24 lines, the failed resource and no escape:\n%s", text)
 	}
 }
+
+func TestNoResourcesNeedsQuorum(t *testing.T) {
+	for _, quorum := range []bool{false, true} {
+		var out strings.Builder
+		printStatus(&out, &health.Report{Node: "a", Quorum: quorum}, false, time.Time{})
+		if strings.Contains(out.String(), "No resources yet") != quorum {
+			t.Errorf("with quorum %v:\n%s", quorum, &out)
+		}
+	}
+}
