@@ -152,7 +152,11 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 	b.conn.Signal(signals)
 	defer b.conn.RemoveSignal(signals)
 	var job dbus.ObjectPath
-	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, mode).Store(&job); err != nil {
+	call := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, mode)
+	if e, _ := errors.AsType[dbus.Error](call.Err); method == "StopUnit" && e.Name == onlyByDependency {
+		call = b.startConflicting(ctx, unit)
+	}
+	if err := call.Store(&job); err != nil {
 		var e dbus.Error
 		if errors.As(err, &e) && e.Name == noUnit {
 			if other, _ := b.brokenRequirement(ctx, unit); other != "" {

@@ -16,7 +16,8 @@ import (
 )
 
 // With PAMName= or su, logind moves processes of a service into the scope of a login session. They
-// are then outside the unit, and systemd neither stops nor waits for them.
+// are then outside the unit, and systemd neither stops nor waits for them. A scope that the service
+// opens itself, as with systemd-run --scope, counts as such a session.
 
 // sessionsOf returns the scopes that belong to a resource of class systemd. A unit that was started
 // without the drop-in has no mark, so only the session of its main process is known.
@@ -38,14 +39,15 @@ func (l *LRM) sessionsOf(ctx context.Context, b *bus, op *Op) ([]string, error) 
 // markedSessions returns the sessions with a process that has the mark of a service. Those of a
 // service whose KillMode= spares its children, as that of sshd does, are other people's logins.
 func (b *bus) markedSessions(ctx context.Context, unit string) (scopes []string, err error) {
-	all, err := b.matching(ctx, "session-*.scope")
+	all, err := b.matching(ctx, "*.scope")
 	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
 		return nil, nil
 	}
+	all = slices.DeleteFunc(all, func(scope string) bool { return !isSession(scope) })
 	for i := 0; err == nil && i < len(all); i++ {
 		var pids []int
 		pids, err = b.processes(ctx, all[i])
-		if !slices.Contains(pids, os.Getpid()) && slices.ContainsFunc(pids, func(pid int) bool { return hasUnitMark(pid, unit) }) {
+		if !slices.Contains(pids, os.Getpid()) && slices.ContainsFunc(pids, func(pid int) bool { return hasUnitMark(pid, unit) && !servesAllContainers(pid) }) {
 			scopes = append(scopes, all[i])
 		}
 	}
@@ -71,9 +73,20 @@ func hasUnitMark(pid int, unit string) bool {
 	return slices.Contains(strings.Split(string(environOf(pid)), "\x00"), unitMark(unit))
 }
 
-func isSession(unit string) bool {
-	return strings.HasPrefix(unit, "session-") && strings.HasSuffix(unit, ".scope")
+// servesAllContainers reports whether a process is podman's DNS server, which the first container starts in a scope.
+func servesAllContainers(pid int) bool {
+	p, err := readStat(pid)
+	return err == nil && p.name == "aardvark-dns"
 }
+
+// foreignScopes begin the names of systemd's own scope and of those of containers and guests, which have their own rules.
+var foreignScopes = strings.Fields("init.scope libpod- podman- rootless-netns- docker- crio- crun- runc- cri-containerd- nerdctl- lxc machine-")
+
+func isSession(unit string) bool {
+	return strings.HasSuffix(unit, ".scope") && !slices.ContainsFunc(foreignScopes, func(prefix string) bool { return strings.HasPrefix(unit, prefix) })
+}
+
+func isLogin(scope string) bool { return strings.HasPrefix(scope, "session-") }
 
 // noteSession sets [Op.Session], because nothing leads to the scope once the main process has ended.
 func (b *bus) noteSession(ctx context.Context, op *Op, unit string) error {

@@ -164,12 +164,15 @@ func (l *LRM) endProcessesOf(ctx context.Context, r *Result, choose func(*bus, c
 }
 
 // startedAgain reports whether a unit that has stopped, or a part of it, is no longer stopped.
+// An upheld one counts too: its start limit may only have delayed the next start.
 func (l *LRM) startedAgain(ctx context.Context, op *Op) (bool, error) {
 	left := ""
 	err := l.withSystemd(ctx, func(b *bus) error {
 		units, err := b.withParts(ctx, l.unitOf(op))
 		for i := 0; err == nil && left == "" && i < len(units); i++ {
-			left, err = b.unstopped(ctx, units[i])
+			if left, err = b.unstopped(ctx, units[i]); left == "" && err == nil {
+				left, err = b.firstActive(ctx, units[i], nil, "UpheldBy")
+			}
 		}
 		return err
 	})

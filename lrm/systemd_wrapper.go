@@ -77,7 +77,7 @@ func (l *LRM) examineParts(ctx context.Context, b *bus, op *Op, first bool) erro
 		return nil
 	}
 	sessions, err := l.sessionsOf(ctx, b, op)
-	if len(sessions) == 0 || op.Unreachable {
+	if !slices.ContainsFunc(sessions, isLogin) || op.Unreachable {
 		op.addWrappers(found...)
 	}
 	return err

@@ -8,7 +8,7 @@ import (
 // quotesNothing are the causes whose texts the readiness checks make only of the CIB, the kernel's
 // state and the names of programs. Any other may quote a service's files or data, and so a password.
 var quotesNothing = []Cause{AgentMissing, SecretMissing, ProgramMissing, NoNetwork, CannotMount, PortTaken, WrongPort, ReadOnlyDefault,
-	NotYetChecked, CheckHangs, RunsOutside, AddressTaken, ServiceHangs, ForeignSubnet}
+	NotYetChecked, CheckHangs, RunsOutside, AddressTaken, ServiceHangs, OutlivesStop, ForeignSubnet}
 
 // summaries stand in for the texts that are hidden. A cause without one is shown by its name.
 var summaries = map[Cause]string{

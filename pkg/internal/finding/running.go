@@ -14,6 +14,7 @@ const (
 
 // The causes of a Problem of a running resource, beside NotWritable. Its object is the resource.
 const (
+	OutlivesStop  Cause = "outlives-stop"  // systemd would keep or restart a service of its unit after a stop
 	ServiceHangs  Cause = "service-hangs"  // its processes are stopped or frozen, or it accepts no connections
 	WritesBlocked Cause = "writes-blocked" // a database refuses writes, or its commits wait for a standby that is not there
 	WALPilesUp    Cause = "wal-piles-up"   // PostgreSQL cannot archive its WAL, or keeps it for an unused slot

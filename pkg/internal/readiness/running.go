@@ -86,6 +86,7 @@ func (c *check) checkRunning(ctx context.Context, s *service) {
 		c.askDRBD(ctx)
 		return
 	}
+	c.checkUnitStops(ctx)
 	if c.unitIsDown(ctx) || c.hangs(ctx, s) || s == nil || c.real.Class != "ocf" {
 		return
 	}
