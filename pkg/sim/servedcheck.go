@@ -147,8 +147,15 @@ func (c *checker) single(r *resource) {
 // holdsRemainder reports whether a node lacks the address that is probed for the set of r, has no DC
 // to repair that, and does not decide by itself yet because it has a lease.
 func (n *node) holdsRemainder(r *resource) bool {
-	return n.d != nil && !n.hasDC() && n.d.m.Lease().Valid && slices.ContainsFunc(n.s.fronts, func(f *front) bool {
+	return n.d != nil && (!n.hasDC() || n.viewIsDeserted()) && n.d.m.Lease().Valid && slices.ContainsFunc(n.s.fronts, func(f *front) bool {
 		return slices.Contains(f.addresses, r) && !n.res[f.addresses[0].name].active
+	})
+}
+
+// viewIsDeserted reports whether no other member is left in a node's view. Its DC can then commit nothing.
+func (n *node) viewIsDeserted() bool {
+	return len(n.d.view.Members) > 1 && !slices.ContainsFunc(n.s.nodes, func(o *node) bool {
+		return o != n && o.d != nil && o.d.view.Instance == n.d.view.Instance
 	})
 }
 
