@@ -26,6 +26,7 @@ const (
 	askFence      = "fence"      // have a node fenced, a nodecore.FenceRequest
 	askFail       = "fail"       // pretend a failure of a resource: resource, class:provider:type
 	askForget     = "forget"     // drop what was fenced of a node, of all with ""
+	askKeys       = "keys"       // the digests of its keys
 	askReport     = "report"     // the next piece of its part of a report, a pieceQuestion
 )
 
@@ -154,6 +155,8 @@ func (d *Daemon) tell(what, name string) *client.Response {
 		return d.attrs.list()
 	case askExclusion:
 		return &client.Response{Text: strings.Join(d.node.Explain(name), "\n")}
+	case askKeys:
+		return d.tellKeys()
 	case askConfirm:
 		return d.confirmed(name)
 	case askFence:

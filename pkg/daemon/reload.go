@@ -43,6 +43,8 @@ type reloader struct {
 	active func() []string
 	// losesVote reports whether this node would no longer count with a file.
 	losesVote func(*hacf.Config) bool
+	// membersAccept asks the members about changed keys; it is nil on an arbiter.
+	membersAccept func(*link.Keys) error
 	// setPlan takes a changed haresources.
 	setPlan func(*v1.Plan)
 }

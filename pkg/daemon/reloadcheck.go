@@ -61,7 +61,7 @@ func (r *reloader) inUse() bool {
 func (r *reloader) admitKeys(keys *link.Keys) error {
 	for id, old := range r.keys.Load().ByID {
 		if reflect.DeepEqual(old, keys.ByID[id]) {
-			return nil
+			return r.admitSharedKeys(keys)
 		}
 	}
 	if !slices.ContainsFunc(r.links().Peers(), func(p ccm.PeerStatus) bool { return runs(p, r.conf) && !r.removed(p) }) {
@@ -69,6 +69,17 @@ func (r *reloader) admitKeys(keys *link.Keys) error {
 	}
 	return fmt.Errorf("%s has none of the keys that the running nodes use; add the new key on all nodes before you remove the old one or, if this is intended, stop the daemon and start it again",
 		filepath.Join(r.opts.ConfigDir, "authkeys"))
+}
+
+// admitSharedKeys refuses a step of a rotation that comes too early for a member.
+func (r *reloader) admitSharedKeys(keys *link.Keys) error {
+	if r.membersAccept == nil || reflect.DeepEqual(keys, r.keys.Load()) {
+		return nil
+	}
+	if err := r.membersAccept(keys); err != nil {
+		return fmt.Errorf("%s: %w", filepath.Join(r.opts.ConfigDir, "authkeys"), err)
+	}
+	return nil
 }
 
 // runs reports whether a peer is a live node or arbiter of a configuration.

@@ -276,6 +276,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	d.machine, d.edits = d.node.Controller, d.node.Edits
 	d.reloader.peers, d.reloader.active = d.cluster.Peers, d.lrm.Active
 	d.reloader.losesVote = func(conf *hacf.Config) bool { return node.WouldLoseVote(listedVoters(conf)) }
+	d.reloader.membersAccept = d.membersAccept
 	d.reloader.restart = func() { d.restartLogged(life, func() {}) }
 	d.reloader.setPlan = func(p *v1.Plan) { d.call(func() { d.v1.replan(p) }) }
 	go d.reloader.run(life, hup)

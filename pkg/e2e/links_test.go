@@ -99,6 +99,15 @@ func TestKeyRotation(t *testing.T) {
 		return n
 	}
 	before := views()
+	early := func(name, text, why string) {
+		c.write(name, "/etc/ha.d/authkeys", text, 0o600)
+		for _, verb := range []string{"reload", "restart"} {
+			if r := c.run(name, "quorate", verb); r.code == 0 || !strings.Contains(r.err, why) {
+				t.Errorf("want a refusal of the %s with %q: %v", verb, why, r)
+			}
+		}
+	}
+	early(directors[0], "auth 2\n"+first+second, "does not have key 2")
 	for step, text := range []string{"auth 1\n" + first + second, "auth 2\n" + first + second, "auth 2\n" + second} {
 		for i, name := range directors {
 			c.write(name, "/etc/ha.d/authkeys", text, 0o600)
@@ -120,6 +129,10 @@ func TestKeyRotation(t *testing.T) {
 			if strings.Contains(out, "is new here") {
 				t.Errorf("step %d is in order, but: %s", step, out)
 			}
+		}
+		if step == 0 {
+			early(directors[0], "auth 2\n"+second, "still sends with its key 1")
+			early(directors[0], "auth 2\n"+first+"2 aes-gcm a-secret-that-was-mistyped\n", "does not have key 2")
 		}
 		// A whole deadtime of frames with these keys.
 		c.beats(directors[0], 8)
