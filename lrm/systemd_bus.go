@@ -86,7 +86,7 @@ func (l *LRM) withSystemd(ctx context.Context, f func(b *bus) error) error {
 	var awaySince time.Time
 	for {
 		b, err := l.dialSystemd(ctx)
-		away := err != nil && !awaySince.IsZero()
+		away := err != nil && (!awaySince.IsZero() || l.expectsSystemd())
 		if err == nil {
 			err = f(b)
 			away = err != nil && (!b.conn.Connected() || unanswered(err))
@@ -104,6 +104,12 @@ func (l *LRM) withSystemd(ctx context.Context, f func(b *bus) error) error {
 		case <-time.After(settlePause):
 		}
 	}
+}
+
+// expectsSystemd reports whether systemd has a socket for this process. It accepts no connection there during a daemon-reexec.
+func (l *LRM) expectsSystemd() bool {
+	_, err := os.Stat(strings.TrimPrefix(systemdSocket, "unix:path="))
+	return err == nil && os.Geteuid() == 0 && l.cfg.SystemBus == "" && os.Getenv("DBUS_SYSTEM_BUS_ADDRESS") == ""
 }
 
 // unanswered reports whether an error is the bus's word that systemd has not taken or answered a call.

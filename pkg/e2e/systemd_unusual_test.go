@@ -1,6 +1,9 @@
 package e2e
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestStopOfUnusualUnits(t *testing.T) {
 	c := shutdownCluster(t)
@@ -41,4 +44,25 @@ printf '[Unit]\nWants=common.service\nUpholds=upheld.service\n' >local.target`)
 	in(`mkdir /etc/systemd/system/upheld.service.d; printf '[Unit]\nStartLimitBurst=1\nStartLimitIntervalSec=1h\n' >/etc/systemd/system/upheld.service.d/limit.conf; systemctl daemon-reload`)
 	c.ok(holder, "crm_resource", "-r", "upheld", "--meta", "-p", "target-role", "-v", "Stopped")
 	c.says(bystander, []string{"crm_mon", "-1"}, "upheld stop on "+holder+" returned 'error'")
+}
+
+// During a daemon-reexec, systemd's own socket is there and refuses connections.
+func TestMonitorWaitsForSystemdWithoutTheBus(t *testing.T) {
+	c := shutdownCluster(t)
+	out := c.besideSystemd(`systemctl stop dbus.socket dbus.service 2>/dev/null || true
+cd /run/systemd; mv private private.away; touch private
+(sleep 2; mv private.away private) &
+crm_resource -r unit --force-check || true; wait`)
+	if !strings.Contains(out, "returned 0") {
+		t.Errorf("the monitor has not waited: %s", out)
+	}
+}
+
+func TestForceStartBesideTheOwnerIsRefused(t *testing.T) {
+	c := shutdownCluster(t)
+	c.says(bystander, []string{"crm_resource", "-W", "-r", "unit"}, "running on: "+holder)
+	if r := c.run(bystander, "crm_resource", "-r", "unit", "--force-start"); r.code != 107 || !strings.Contains(r.err, "active on "+holder) {
+		t.Errorf("want a refusal: %v", r)
+	}
+	c.besideSystemd("crm_resource -r unit --force-start")
 }

@@ -130,6 +130,11 @@ func (c *call) configuredOp() (lrm.Op, error) {
 		c.t.Say("Sorry, the %s option doesn't support %s resources", c.command, kind)
 		return lrm.Op{}, tool.Plain(cli.ExitUnimplemented)
 	}
+	if node := rival(c.command, r); node != "" && !c.force {
+		c.t.Say("It is not safe to %s %s here: the cluster has it active on %s", c.command, c.id, node)
+		c.t.Say("Try setting target-role=Stopped first or specifying the force option")
+		return lrm.Op{}, tool.Plain(cli.ExitUnsafe)
+	}
 	params := map[string]string{}
 	maps.Copy(params, r.Params(c.status.FindNode(self())))
 	for k, v := range meta(r) {
@@ -137,6 +142,24 @@ func (c *call) configuredOp() (lrm.Op, error) {
 	}
 	return lrm.Op{Resource: executed(r), Class: r.Class(), Provider: r.Provider(), Type: r.Type(), Params: params,
 		Timeout: r.Timeout(actions[c.command])}, nil
+}
+
+// rival names another node on which the cluster manages a primitive in the role that a command would give it here, or is "".
+func rival(command string, r pengine.Resource) string {
+	top := r.Outermost()
+	starts := command == "force-start" && top.Kind() != pengine.Clone && r.Class() != "stonith"
+	copies := []pengine.Resource{r}
+	if command == "force-promote" && top.Promotable() {
+		copies = top.Children()
+	}
+	for _, x := range copies {
+		for _, n := range x.Running() {
+			if x.Managed() && n.Name() != self() && (starts || command == "force-promote" && x.Promoted()) {
+				return n.Name()
+			}
+		}
+	}
+	return ""
 }
 
 // agentOp is an operation of the agent of --class, --provider and --agent, with the
