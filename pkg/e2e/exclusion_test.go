@@ -53,6 +53,7 @@ func TestExclusion(t *testing.T) {
 		{"restart keeps attributes", rackedSetup{writers: db(0, 0)}, (*racked).restartKeepsAttributes},
 		{"edit outlives the DC", rackedSetup{}, (*racked).editOutlivesDC},
 		{"a monitor's score outlives an outage", rackedSetup{}, (*racked).scoreOutlivesOutage},
+		{"promotable is turned off and on", rackedSetup{}, (*racked).promotableTurnedOff},
 		{"stop needs a demotion", rackedSetup{}, (*racked).stopNeedsDemotion},
 		{"renamed during a partition", rackedSetup{writers: db(9, 14*time.Second)}, (*racked).renamedDuringAPartition},
 		{"restarts postpone no takeover", rackedSetup{writers: db(0, 15*time.Second)}, (*racked).restartsPostponeNothing},
@@ -381,8 +382,7 @@ func (c *racked) scoreOutlivesOutage() {
 	c.says(bystander, []string{"crm_attribute", "-N", holder, "-n", "master-pg", "-G"}, "value=1000")
 }
 
-// Debian's Stateful refuses to stop a promoted instance.
-func (c *racked) stopNeedsDemotion() {
+func (c *racked) promoteHolder() {
 	if _, err := os.Stat("/usr/lib/ocf/resource.d/pacemaker/Stateful"); err != nil {
 		c.t.Skip("SKIPPED: pacemaker-resource-agents is not installed")
 	}
@@ -393,7 +393,24 @@ func (c *racked) stopNeedsDemotion() {
 <rsc_location id="secondary" rsc="ms" role="Promoted" node="`+bystander+`" score="500"/></constraints></configuration>`)
 	c.says(bystander, []string{"crm_mon", "-1"}, "Promoted: [ "+holder+" ]")
 	c.idle()
+}
+
+// Debian's Stateful refuses to stop a promoted instance.
+func (c *racked) stopNeedsDemotion() {
+	c.promoteHolder()
 	c.disconnect(holder)
 	c.says(bystander, []string{"crm_mon", "-1"}, "Promoted: [ "+bystander+" ]")
 	c.logged(holder, "operation st_stop_0", "rc=0")
+}
+
+func (c *racked) promotableTurnedOff() {
+	c.promoteHolder()
+	c.ok(holder, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+	c.ok(holder, "crm_resource", "-r", "ms", "--meta", "-p", "promotable", "-v", "false")
+	c.idle()
+	c.disconnect(holder)
+	c.formed(slices.DeleteFunc(slices.Clone(directors), func(name string) bool { return name == holder })...)
+	c.ok(bystander, "crm_resource", "-r", "ms", "--meta", "-p", "promotable", "-v", "true")
+	c.ok(bystander, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+	c.says(bystander, []string{"crm_mon", "-1"}, holder+" is lost and may still be running st")
 }

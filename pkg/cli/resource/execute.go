@@ -130,7 +130,7 @@ func (c *call) configuredOp() (lrm.Op, error) {
 		c.t.Say("Sorry, the %s option doesn't support %s resources", c.command, kind)
 		return lrm.Op{}, tool.Plain(cli.ExitUnimplemented)
 	}
-	if node := rival(c.command, r); node != "" && !c.force {
+	if node := rival(c.command, r); node != "" && c.live && !c.force {
 		c.t.Say("It is not safe to %s %s here: the cluster has it active on %s", c.command, c.id, node)
 		c.t.Say("Try setting target-role=Stopped first or specifying the force option")
 		return lrm.Op{}, tool.Plain(cli.ExitUnsafe)

@@ -321,6 +321,17 @@ func (r *Rules) Retain(old *Rules, held func() []lrm.Leftover) {
 	}
 }
 
+// RetainRoles keeps a resource promotable that an edit has made an ordinary clone, while its instance is
+// still promoted. It would lose its deadline otherwise, and the edit may be undone.
+func (r *Rules) RetainRoles(old *Rules, promoted func(id string) bool) {
+	for id, was := range old.Resources {
+		if rule, configured := r.Resources[id]; configured && rule.Shared && rule.Demote == 0 && was.Demote > 0 && promoted(id) {
+			rule.Demote, rule.Serves = was.Demote, false
+			r.Resources[id] = rule
+		}
+	}
+}
+
 // RetainOrder keeps the old requirements to and from removed resources that may still be active
 // somewhere, so that they stop in their order. Call it before [Rules.Retain].
 func (r *Rules) RetainOrder(old *Rules, active func(id string) bool) {

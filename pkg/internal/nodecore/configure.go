@@ -38,6 +38,7 @@ func (n *Node) readRules() {
 		rules.Watchdog, rules.Succeeds = n.cfg.Means.Watchdog, exclusion.Successions(n.root)
 		rules.RetainOrder(n.rules, n.recorded())
 		rules.Retain(n.rules, n.host.Held)
+		rules.RetainRoles(n.rules, n.promotes)
 		n.rulesWait = !n.host.Lease().Valid && rules.KeepServing(n.rules)
 		rules.Share(n.rules)
 	}
@@ -46,6 +47,16 @@ func (n *Node) readRules() {
 	n.sharedRules.Store(rules)
 	n.Controller.Exclusion(rules, n.effectiveTerms())
 	n.instruct(n.pub.inForce)
+}
+
+// promotes reports whether a primitive is promoted here, or is about to be.
+func (n *Node) promotes(id string) bool {
+	for _, op := range n.pub.starting {
+		if op.Name == "promote" && exclusion.Base(op.Resource) == id {
+			return true
+		}
+	}
+	return slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return l.Promoted && exclusion.Base(l.Op.Resource) == id })
 }
 
 // passOwnParams tells the executor of the operations' parameters that new rules set or delete. A removed resource keeps its own.
