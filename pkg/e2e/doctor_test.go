@@ -39,7 +39,6 @@ const (
 	saveHaFiles    = "cp -p /etc/ha.d/ha.cf /etc/ha.d/authkeys /tmp"
 	restoreHaFiles = "cp -p /tmp/ha.cf /tmp/authkeys /etc/ha.d"
 	changeAuthKey  = "sed -i '/^1 /s/$/x/' /etc/ha.d/authkeys"
-	addSpareKey    = "echo '9 sha256 spare' >>/etc/ha.d/authkeys && quorate reload" // a reload must keep some key
 	dropOnInput    = "nft add table inet f && nft add chain inet f in '{type filter hook input priority 0;}' && nft add rule inet f in "
 	dropNothing    = "nft delete table inet f"
 )
@@ -98,10 +97,17 @@ func TestDoctorNetwork(t *testing.T) {
 	c.plantEach([]plantedMistake{
 		{name: "one-way link", plant: dropOnInput + "udp dport 694 drop", undo: dropNothing, code: "one-way", text: "litsha23 sends heartbeats"},
 		{name: "one peer out of reach", plant: dropOnInput + "ip saddr 192.168.68.202 drop", undo: dropNothing, ask: faulty, code: "unreachable", text: "litsha23 cannot hear litsha22, which is alive"},
-		{name: "wrong key", plant: addSpareKey + " && " + changeAuthKey + " && quorate reload",
-			undo: restoreHaFiles + " && " + addSpareKey + " && " + restoreHaFiles + " && quorate reload", code: "wrong-key", text: "192.168.68.203"},
 		{name: "different MTU", plant: "ip link set eth1 mtu 1450", undo: "ip link set eth1 mtu 1500", code: "mtu", text: "1450 on litsha23"},
 	}, (*cluster).doctorFindsNothing)
+
+	c.sub("wrong key", func(t *testing.T, c *cluster) {
+		c.stop(faulty) // a reload would refuse the key
+		c.expectExit(faulty, 0, changeAuthKey)
+		c.start(faulty)
+		c.doctorNames("litsha21", "wrong-key", "192.168.68.203")
+		c.expectExit(faulty, 0, restoreHaFiles+" && quorate reload")
+		c.doctorFindsNothing()
+	})
 
 	c.stop(faulty)
 	c.doctorNames("litsha21", "node-down", "litsha23 is offline: its daemon was shut down")
