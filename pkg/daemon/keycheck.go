@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 )
 
@@ -49,6 +50,11 @@ func (k keyDigests) mismatch(member string, theirs keyDigests) error {
 	return nil
 }
 
+// extends reports whether these keys only add to the former ones, which cannot separate a node from anybody.
+func (k keyDigests) extends(former keyDigests) bool {
+	return k.Signs == former.Signs && !slices.ContainsFunc(former.Accepts, func(digest string) bool { return !slices.Contains(k.Accepts, digest) })
+}
+
 // tellKeys answers askKeys.
 func (d *Daemon) tellKeys() *client.Response {
 	data, err := json.Marshal(digestKeys(d.reloader.keys.Load()))
@@ -64,17 +70,31 @@ func (d *Daemon) membersAccept(keys *link.Keys) error {
 	ctx, cancel := context.WithTimeout(context.Background(), keyCheckTimeout)
 	defer cancel()
 	own, peers := digestKeys(keys), d.cluster.Peers()
+	if own.extends(digestKeys(d.reloader.keys.Load())) {
+		return nil
+	}
+	view, _ := d.cluster.View()
 	errs := make([]error, len(peers))
 	var asking sync.WaitGroup
 	for i, p := range peers {
 		if p.Type != "normal" || p.Name == d.opts.Self {
 			continue
 		}
+		if !view.Has(p.Name) {
+			// A node without quorum, or one that the other does not hear, may be repairing its keys.
+			if view.Quorum && p.Status == "active" && !p.Deaf {
+				errs[i] = fmt.Errorf("%s is running but is not a member, so its keys cannot be checked; try again when it has joined, or stop it", p.Name)
+			}
+			continue
+		}
 		asking.Go(func() {
 			errs[i] = d.waitFor(ctx, func(a *client.Response) error {
-				var theirs keyDigests
-				if json.Unmarshal(a.Data, &theirs) != nil { // no member, or an older version
+				if a.Code == cli.ExitUsage { // an older version
 					return nil
+				}
+				var theirs keyDigests
+				if err := json.Unmarshal(a.Data, &theirs); err != nil {
+					return fmt.Errorf("the keys of %s are not known: %s; try again", p.Name, cmp.Or(a.Error, err.Error()))
 				}
 				return own.mismatch(p.Name, theirs)
 			}, func(done func(*client.Response)) { d.ask(&client.Request{Node: p.Name}, askKeys, "", done) })

@@ -86,10 +86,7 @@ func TestMedia(t *testing.T) {
 func TestKeyRotation(t *testing.T) {
 	seedrow.Shows(t, "002-041")
 	t.Parallel()
-	const (
-		first  = "1 sha1 ca0e08148801f55794b23461eb4106db\n"
-		second = "2 aes-gcm another-secret-of-the-cluster\n"
-	)
+	const first, second = oldKey, newKey
 	c := newCluster(t)
 	c.form()
 	views := func() (n int) {

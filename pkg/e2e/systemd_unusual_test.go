@@ -46,13 +46,20 @@ printf '[Unit]\nWants=common.service\nUpholds=upheld.service\n' >local.target`)
 	c.says(bystander, []string{"crm_mon", "-1"}, "upheld stop on "+holder+" returned 'error'")
 }
 
-// During a daemon-reexec, systemd's own socket is there and refuses connections.
+// During a daemon-reexec, systemd's own socket is there and refuses connections. Here it returns once the monitor has been refused.
 func TestMonitorWaitsForSystemdWithoutTheBus(t *testing.T) {
 	c := shutdownCluster(t)
 	out := c.besideSystemd(`systemctl stop dbus.socket dbus.service 2>/dev/null || true
-cd /run/systemd; mv private private.away; touch private
-(sleep 2; mv private.away private) &
-crm_resource -r unit --force-check || true; wait`)
+cd /run/systemd; mv private private.away
+python3 - <<'END'
+import os, socket, struct, subprocess
+s = socket.socket(socket.AF_UNIX); s.bind("private"); s.listen(); s.settimeout(60)
+check, caller = subprocess.Popen("crm_resource -r unit --force-check".split()), 0
+while caller != check.pid:
+    with s.accept()[0] as c:
+        caller = struct.unpack("3i", c.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
+os.rename("private.away", "private"); s.close(); check.wait()
+END`)
 	if !strings.Contains(out, "returned 0") {
 		t.Errorf("the monitor has not waited: %s", out)
 	}
@@ -65,4 +72,29 @@ func TestForceStartBesideTheOwnerIsRefused(t *testing.T) {
 		t.Errorf("want a refusal: %v", r)
 	}
 	c.besideSystemd("crm_resource -r unit --force-start")
+}
+
+func TestForceStartWithoutQuorumIsRefused(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	owner, s := c.address(directors...)
+	alone := c.other(owner)
+	c.stop(alone)
+	must(t, c.nodes[alone].Cut("eth1"))
+	c.start(alone)
+	c.says(alone, []string{"crm_resource", "-l"}, "ip")
+	if r := c.run(alone, "crm_resource", "-r", "ip", "--force-start"); r.code != 107 || !strings.Contains(r.err, "no quorum") {
+		t.Errorf("want a refusal: %v", r)
+	}
+	neverTwice(t, s)
+}
+
+func TestDoctorSaysThatTheStopOfALargeTargetIsNotChecked(t *testing.T) {
+	c := shutdownCluster(t)
+	c.besideSystemd(`cd /etc/systemd/system
+printf '[Unit]\nPartOf=many.target\n[Service]\nExecStart=sleep 1000\n' >w@.service
+printf '[Unit]\nWants=%s\n' "$(seq -s ' ' -f 'w@%g.service' 45)" >many.target`)
+	c.ok(holder, "quorate", "resource", "add", "many", "systemd:many.target", "--force")
+	c.says(holder, []string{"sh", "-c", "quorate doctor --json || true"}, "whether a stop of many.target would end")
 }

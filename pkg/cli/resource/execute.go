@@ -130,8 +130,8 @@ func (c *call) configuredOp() (lrm.Op, error) {
 		c.t.Say("Sorry, the %s option doesn't support %s resources", c.command, kind)
 		return lrm.Op{}, tool.Plain(cli.ExitUnimplemented)
 	}
-	if node := rival(c.command, r); node != "" && c.live && !c.force {
-		c.t.Say("It is not safe to %s %s here: the cluster has it active on %s", c.command, c.id, node)
+	if risk := c.secondCopy(r); risk != "" && c.live && !c.force {
+		c.t.Say("It is not safe to %s %s here: %s", c.command, c.id, risk)
 		c.t.Say("Try setting target-role=Stopped first or specifying the force option")
 		return lrm.Op{}, tool.Plain(cli.ExitUnsafe)
 	}
@@ -144,19 +144,34 @@ func (c *call) configuredOp() (lrm.Op, error) {
 		Timeout: r.Timeout(actions[c.command])}, nil
 }
 
-// rival names another node on which the cluster manages a primitive in the role that a command would give it here, or is "".
-func rival(command string, r pengine.Resource) string {
+// secondCopy says why another node may have a managed primitive in the role that the command would give it here, or is "".
+func (c *call) secondCopy(r pengine.Resource) string {
 	top := r.Outermost()
-	starts := command == "force-start" && top.Kind() != pengine.Clone && r.Class() != "stonith"
+	starts := c.command == "force-start" && top.Kind() != pengine.Clone && r.Class() != "stonith"
+	promotes := c.command == "force-promote" && top.Promotable()
+	if !starts && !promotes {
+		return ""
+	}
 	copies := []pengine.Resource{r}
-	if command == "force-promote" && top.Promotable() {
+	if promotes {
 		copies = top.Children()
 	}
 	for _, x := range copies {
 		for _, n := range x.Running() {
-			if x.Managed() && n.Name() != self() && (starts || command == "force-promote" && x.Promoted()) {
-				return n.Name()
+			if x.Managed() && n.Name() != self() && (starts || x.Promoted()) {
+				return "the cluster has it active on " + n.Name()
 			}
+		}
+	}
+	if !r.Managed() {
+		return ""
+	}
+	if c.root.Get("have-quorum") != "1" {
+		return "this node has no quorum, and does not know what runs elsewhere"
+	}
+	for _, n := range c.status.Nodes() {
+		if n.Unclean() && n.Name() != self() {
+			return "it is not known what runs on " + n.Name()
 		}
 	}
 	return ""

@@ -81,6 +81,11 @@ func (c *check) checkUnitStops(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	u, unit := &unitLinks{ctx: ctx, known: map[string]map[string][]string{}}, c.op.Type
+	defer func() {
+		if u.incomplete {
+			c.unknown(finding.NotCheckable, "whether a stop of %s would end its services is not known: systemd has not answered, or more than %d units are involved", unit, maxLinkedUnits)
+		}
+	}()
 	isTarget := path.Ext(unit) == ".target"
 	if !isTarget && len(u.of(unit, "UpheldBy")) == 0 {
 		return
