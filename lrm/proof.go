@@ -115,7 +115,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 				r.RC = FailedPromoted
 			}
 		}
-	case t.op.Class == "heartbeat" && !a.doubtful && !probe(&a.op) && !a.op.StopKilled && !hasStatus(r.Output):
+	case t.op.Class == "heartbeat" && !a.doubtful && !probe(&a.op) && !a.op.StopKilled && !a.op.StopFailed && !hasStatus(r.Output):
 		r.RC = OK // a script without "status" runs from its start to its stop
 	case a.op.NeverRan && a.op.StartRC == 0, !remains && (cleaned && (a.confirmed || t.op.Unmanaged && a.cleaned) || t.op.Unmanaged && t.op.Class == "stonith"):
 		// Only a failed probe spoke for it, it holds nothing, or the administrator answers for it.
