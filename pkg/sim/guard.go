@@ -70,7 +70,7 @@ func (n *node) guardLook(late bool) {
 		if g.intervened = g.stop; n.instance(op.Resource) != nil {
 			i := n.instance(op.Resource)
 			i.takeAway("by the guard")
-			i.overdue = i.overdue || g.woke > g.stop && i.active // only a watchdog could have prevented that
+			i.overdue = i.overdue || i.active && g.wokeTooLate(held, op.Resource) // only a watchdog could have prevented that
 		}
 	}
 	for _, op := range v.Withdraw {
@@ -97,6 +97,13 @@ func (n *node) guardLook(late bool) {
 	case n.d == nil:
 		n.guardAlone(v, held)
 	}
+}
+
+// wokeTooLate reports whether the machine was frozen until after the deadline of a resource.
+func (g *guard) wokeTooLate(held []lrm.Leftover, resource string) bool {
+	return slices.ContainsFunc(held, func(l lrm.Leftover) bool {
+		return l.Op.Resource == resource && g.woke > g.watch.LeaseEnd(g.stop)+int64(g.plan.Times(&l.Op, l.Promoted).Deadline)
+	})
 }
 
 // guardAlone is the rest of a look when the daemon is dead.

@@ -203,6 +203,9 @@ func (o *operation) finish(r lrm.Result) {
 	x.after(0, func() {
 		delete(x.flight, o.exec.CallID())
 		r.Op, r.CallID = *o.exec.Op(), o.exec.CallID()
+		if o.inst != nil && r.Op.Interval == 0 && r.Op.Name != "stop" && o.inst.active { // as the executor's search for processes finds
+			r.Op.Unreachable = o.inst.rsc.traits.has(detached)
+		}
 		r.LastRun, r.ExecTime = ran, time.Duration(n.s.now-o.began)
 		x.core.Finished(o.exec, r, n.now())
 		x.dispatch()

@@ -162,7 +162,7 @@ func (o *operation) migrate(takes int64) {
 		}
 		s.tell(from.n, "%s migrates to %s", from.name, target.name)
 		o.moved = true
-		to.rogue, to.stray = from.rogue, from.stray
+		to.rogue, to.stray = from.rogue || from.overdue, from.stray
 		from.set(false)
 		to.set(true)
 	})

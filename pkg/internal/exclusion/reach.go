@@ -3,6 +3,8 @@ package exclusion
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/lrm"
 )
 
 // guestAgents are the OCF agents that have a runtime or a hypervisor start their service.
@@ -23,4 +25,9 @@ func ReleaseFor(stop time.Duration) time.Duration {
 		d += time.Second
 	}
 	return d
+}
+
+// endsByKill reports whether a resource is known to write nothing more once force has killed its processes.
+func endsByKill(op *lrm.Op) bool {
+	return !op.NeverRan && !op.Unreachable && !OutOfReach(op.Class, op.Provider, op.Type) && op.Type != "Filesystem" && op.Device == "" && len(op.Devices) == 0
 }

@@ -131,7 +131,8 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 			if !t.Address || l.InFlight {
 				v.Kill = append(v.Kill, l.Op)
 			}
-			if w.woke > at(t.Force) { // force has had no chance yet
+			// Force has had no chance yet. But while a reset can still be in time, only a kill may take its place.
+			if w.woke > at(t.Force) && (w.woke > at(t.Deadline+p.Grace) || t.Address || endsByKill(&l.Op)) {
 				m.chances = maxChances
 			}
 		}

@@ -92,6 +92,31 @@ func TestNewLeaseDoesNotExcuseAMissedDeadline(t *testing.T) {
 	}
 }
 
+// Before the deadline nobody has taken over yet, and a timely reset keeps it so.
+func TestEarlyWakeUpPostponesNoResetThatForceCannotReplace(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*lrm.Op)
+		resets int
+	}{
+		"processes":   {func(*lrm.Op) {}, 0},
+		"unreachable": {func(op *lrm.Op) { op.Unreachable = true }, 1},
+		"guest":       {func(op *lrm.Op) { op.Type = "VirtualDomain" }, 1},
+		"file system": {func(op *lrm.Op) { op.Type = "Filesystem" }, 1},
+		"mount unit":  {func(op *lrm.Op) { op.Device = "/dev/sdb" }, 1},
+	} {
+		w, p, resets := new(Watch), samplePlan(t, false, false), 0
+		for i, after := range []time.Duration{2900 * time.Millisecond, 3 * time.Second, 4 * time.Second} {
+			s := sight("web", after)
+			s.Late = i == 0
+			c.change(&s.Held[0].Op)
+			resets += len(w.Look(p, s).Reset)
+		}
+		if resets != c.resets {
+			t.Errorf("%s: %d resets", name, resets)
+		}
+	}
+}
+
 func TestGuardThatWasFrozenTriesForceFirst(t *testing.T) {
 	s := sight("web", time.Minute)
 	s.Late = true
