@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/transition"
 )
 
@@ -75,6 +76,8 @@ type dc struct {
 	canWait map[int]bool
 	// confined are the primitives of the clones that run on one node at a time.
 	confined map[string]bool
+	// strays are those of the policy engine's last input.
+	strays map[exclusion.Sole]string
 	// cleared are the failures that transitions have cleared: the histories forget them
 	// when one is complete.
 	cleared []clearedFailure
@@ -543,6 +546,7 @@ func (m *Machine) dcTick() {
 		m.withdrawAborted()
 	}
 	m.evidenceTick()
+	m.followStrays()
 	m.gateTick()
 	m.strikeTick()
 	if resting := d.engine == nil || len(d.gate.parked)+len(d.gate.blocked) > 0; resting && !d.peRunning {

@@ -103,6 +103,13 @@ func TestNeededStopIsNotDeferred(t *testing.T) {
 
 // primaryWithoutN1 has db promoted on n3, with n2 as its successor, and n1 lost with its lease still running.
 func primaryWithoutN1(t *testing.T) *world {
+	w := withPrimary(t)
+	w.crash("n1", "n2", "n3")
+	w.pass(time.Second)
+	return w
+}
+
+func withPrimary(t *testing.T) *world {
 	w := newWorld(t, "n1", "n2", "n3")
 	w.shared = map[string]bool{"db": true}
 	w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
@@ -113,8 +120,6 @@ func primaryWithoutN1(t *testing.T) *world {
 	w.nodes["n3"].m.Attribute(w.now, "master-db", ptr("10"))
 	w.awaitOwners("db promoted", "n3")
 	w.nodes["n2"].m.Attribute(w.now, "master-db", ptr("5"))
-	w.pass(time.Second)
-	w.crash("n1", "n2", "n3")
 	w.pass(time.Second)
 	return w
 }

@@ -20,7 +20,9 @@ import (
 )
 
 // publish gives all nodes the rules of the configuration, and the terms of n1.
-func (w *world) publish(terms exclusion.Terms) {
+func (w *world) publish(terms exclusion.Terms) { w.publishOf("n1", terms) }
+
+func (w *world) publishOf(node string, terms exclusion.Terms) {
 	w.t.Helper()
 	terms.Serial = 1
 	for name, n := range w.nodes {
@@ -29,7 +31,7 @@ func (w *world) publish(terms exclusion.Terms) {
 			w.t.Fatal(err)
 		}
 		rules.Succeeds = w.succeeds
-		n.m.Exclusion(rules, map[string]exclusion.Terms{"n1": terms})
+		n.m.Exclusion(rules, map[string]exclusion.Terms{node: terms})
 	}
 }
 

@@ -84,6 +84,8 @@ type Rules struct {
 	OwnParams map[string]lrm.OwnParams
 	// Agents are those of the primitives.
 	Agents map[string]Agent
+	// Sole are the limits of the primitives that have one.
+	Sole map[string]Sole
 	// Varied tells that some resource is unmanaged, is [Rule.ByStop] or has a release-timeout.
 	Varied bool
 	// Problems are sentences about values that cannot be used.
@@ -131,7 +133,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	fence := devices.Read(root, res)
 	steps := fence.Orders(node, fence.Action)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, OwnParams: map[string]lrm.OwnParams{}, Agents: map[string]Agent{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, OwnParams: map[string]lrm.OwnParams{}, Agents: map[string]Agent{}, Sole: map[string]Sole{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -158,6 +160,9 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 				r.unitNames[p.XMLID()], r.anchors[p.XMLID()] = name, anchors(res, p, nil)
 			}
 			r.Agents[p.XMLID()] = Agent{p.Class(), p.Provider(), p.Type()}
+			if sole, limited := SoleOf(p); limited {
+				r.Sole[p.XMLID()] = sole
+			}
 			if own := p.OwnParams(); len(own) > 0 {
 				r.OwnParams[p.XMLID()] = own
 			}
