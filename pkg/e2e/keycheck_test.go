@@ -51,3 +51,18 @@ func TestKeyChangeBesideAnOlderVersion(t *testing.T) {
 	c.beats(directors[0], 35)
 	c.formed(directors...)
 }
+
+// With the third node down, neither of the two has quorum until the key is repaired.
+func TestKeyRepairWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	right, wrong := directors[0], directors[1]
+	c.write(wrong, "/etc/ha.d/authkeys", "auth 2\n"+oldKey+newKey, 0o600)
+	c.start(right, wrong)
+	c.says(wrong, []string{"cl_status", "nodestatus", right}, "active")
+	c.beats(wrong, 5)
+	if r := c.reloadKeys(wrong, "auth 1\n"+oldKey); r.code != 0 {
+		t.Fatalf("the repair is refused: %v", r)
+	}
+	c.formed(right, wrong)
+}
