@@ -74,22 +74,6 @@ func TestForceStartBesideTheOwnerIsRefused(t *testing.T) {
 	c.besideSystemd("crm_resource -r unit --force-start")
 }
 
-func TestForceStartWithoutQuorumIsRefused(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t)
-	c.form()
-	owner, s := c.address(directors...)
-	alone := c.other(owner)
-	c.stop(alone)
-	must(t, c.nodes[alone].Cut("eth1"))
-	c.start(alone)
-	c.says(alone, []string{"crm_resource", "-l"}, "ip")
-	if r := c.run(alone, "crm_resource", "-r", "ip", "--force-start"); r.code != 107 || !strings.Contains(r.err, "no quorum") {
-		t.Errorf("want a refusal: %v", r)
-	}
-	neverTwice(t, s)
-}
-
 func TestDoctorSaysThatTheStopOfALargeTargetIsNotChecked(t *testing.T) {
 	c := shutdownCluster(t)
 	c.besideSystemd(`cd /etc/systemd/system

@@ -130,10 +130,16 @@ func (c *call) configuredOp() (lrm.Op, error) {
 		c.t.Say("Sorry, the %s option doesn't support %s resources", c.command, kind)
 		return lrm.Op{}, tool.Plain(cli.ExitUnimplemented)
 	}
-	if risk := c.secondCopy(r); risk != "" && c.live && !c.force {
-		c.t.Say("It is not safe to %s %s here: %s", c.command, c.id, risk)
-		c.t.Say("Try setting target-role=Stopped first or specifying the force option")
-		return lrm.Op{}, tool.Plain(cli.ExitUnsafe)
+	if c.live && !c.force {
+		switch risk := c.secondCopy(r); {
+		case risk == "":
+		case !r.Managed(): // after a stop by hand in maintenance, the status still shows it as active
+			c.t.Say("warning: %s is unmanaged, so this is not refused, but %s; make sure that it does not run twice", c.id, risk)
+		default:
+			c.t.Say("It is not safe to %s %s here: %s", c.command, c.id, risk)
+			c.t.Say("Try setting target-role=Stopped first or specifying the force option")
+			return lrm.Op{}, tool.Plain(cli.ExitUnsafe)
+		}
 	}
 	params := map[string]string{}
 	maps.Copy(params, r.Params(c.status.FindNode(self())))
@@ -142,39 +148,6 @@ func (c *call) configuredOp() (lrm.Op, error) {
 	}
 	return lrm.Op{Resource: executed(r), Class: r.Class(), Provider: r.Provider(), Type: r.Type(), Params: params,
 		Timeout: r.Timeout(actions[c.command])}, nil
-}
-
-// secondCopy says why another node may have a managed primitive in the role that the command would give it here, or is "".
-func (c *call) secondCopy(r pengine.Resource) string {
-	top := r.Outermost()
-	starts := c.command == "force-start" && top.Kind() != pengine.Clone && r.Class() != "stonith"
-	promotes := c.command == "force-promote" && top.Promotable()
-	if !starts && !promotes {
-		return ""
-	}
-	copies := []pengine.Resource{r}
-	if promotes {
-		copies = top.Children()
-	}
-	for _, x := range copies {
-		for _, n := range x.Running() {
-			if x.Managed() && n.Name() != self() && (starts || x.Promoted()) {
-				return "the cluster has it active on " + n.Name()
-			}
-		}
-	}
-	if !r.Managed() {
-		return ""
-	}
-	if c.root.Get("have-quorum") != "1" {
-		return "this node has no quorum, and does not know what runs elsewhere"
-	}
-	for _, n := range c.status.Nodes() {
-		if n.Unclean() && n.Name() != self() {
-			return "it is not known what runs on " + n.Name()
-		}
-	}
-	return ""
 }
 
 // agentOp is an operation of the agent of --class, --provider and --agent, with the
