@@ -158,6 +158,9 @@ func (c *Core) Inherit(l Leftover) {
 	if l.InFlight {
 		c.loseRole(&l.Op)
 	}
+	if l.InFlight && (l.Op.Name == "start" || l.Op.Name == "stop") {
+		c.loseStop(l.Op.Resource, false)
+	}
 }
 
 // Held returns the resources that another process would inherit now.
