@@ -71,7 +71,8 @@ func (l *LRM) remains(ctx context.Context, op *Op, managed bool) string {
 	alive := identities(left)
 	unaffected := !slices.ContainsFunc(op.Launched, func(id string) bool { return !slices.Contains(alive, id) })
 	// That one process has ended says nothing after a failed stop: it may have been a short job of the start.
-	if suspect := managed && (op.StopFailed || unaffected); !needsMark(op) && !suspect { // the rest may be a shared daemon
+	// No later stop counts beside a shared daemon then, so the cleanup of an unmanaged resource must pass over that.
+	if suspect := op.StopFailed && managed || !op.StopFailed && unaffected; !needsMark(op) && !suspect { // the rest may be a shared daemon
 		left = append(workersAmong(left, left, op.Launched), namesakes(op, left)...)
 	}
 	if left = append(left, l.containerOf(ctx, op).processes()...); len(left) == 0 {

@@ -186,3 +186,19 @@ stop) kill $(cat job) || exit 0; rm job; exit 1;; *) exit 7;; esac`)
 	}
 	r.killStarted(probe.Resource)
 }
+
+// The agent has lost its pid file, and nothing that the start launched has ended.
+func TestRefreshInMaintenanceHidesNoServer(t *testing.T) {
+	r := newRig(t, nil)
+	r.script("own", `case $1 in start) sleep 1000 &>/dev/null & ;; *) exit 7;; esac`)
+	r.do(op("own", "start"))
+	probe := op("own", "monitor")
+	if res := r.refresh(probe); res.RC != ErrGeneric || len(r.Active()) != 1 {
+		t.Errorf("while it runs: %+v", res)
+	}
+	r.killStarted(probe.Resource)
+	eventually(t, "the server has ended", func() bool { return len(r.processesOf(probe.Resource)) == 0 })
+	if res := r.refresh(probe); res.RC != NotRunning || len(r.Active()) != 0 {
+		t.Errorf("after its end: %+v", res)
+	}
+}
