@@ -28,6 +28,8 @@ type LRM struct {
 	deadlineRuns atomic.Bool
 	// reloadOwed tells that systemd still has drop-ins loaded whose files are gone.
 	reloadOwed atomic.Bool
+	// shutdownTargetMu keeps systemd from reading that unit's file while it is written.
+	shutdownTargetMu sync.Mutex
 	// busSlowAt is when the system bus last took longer than busPatience.
 	busSlowAt atomic.Pointer[time.Time]
 	known     traitsCache

@@ -20,8 +20,8 @@ const (
 
 // dropIn is what a unit under the cluster's control gets, or "" for nothing. At shutdown
 // systemd leaves its stop to the cluster, and it never restarts a service by itself.
-func dropIn(unit string) string {
-	text := fmt.Sprintf("[Unit]\nDescription=Cluster Controlled %s\nBefore=quorate.service heartbeat.service pacemaker.service\n", strings.TrimSuffix(unit, ".service"))
+func dropIn(unit, before string) string {
+	text := fmt.Sprintf("[Unit]\nDescription=Cluster Controlled %s\nBefore=%s\n", strings.TrimSuffix(unit, ".service"), before)
 	switch filepath.Ext(unit) {
 	case ".service":
 		return text + "\n[Service]\nRestart=no\nRestartForceExitStatus=\nEnvironment=" + unitMark(unit) + "\n"
@@ -35,7 +35,7 @@ func dropIn(unit string) string {
 
 // takeUnit tells systemd that the cluster controls a unit.
 func (l *LRM) takeUnit(ctx context.Context, b *bus, unit string) error {
-	return l.setDropIn(ctx, b, unit, dropIn(unit))
+	return l.setDropIn(ctx, b, unit, dropIn(unit, l.orderedBefore(ctx, b)))
 }
 
 // writeDropIn reports whether the text is new.

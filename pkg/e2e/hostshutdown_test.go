@@ -41,7 +41,7 @@ func TestSocketStopsAtShutdown(t *testing.T) {
 	c := shutdownCluster(t)
 	for _, name := range directors {
 		c.ok(name, c.systemd[name].entering("sh", "-ec", `cd /etc/systemd/system; printf '[Socket]\nListenStream=7000\n' >v.socket; printf '[Service]\nExecStart=/bin/sleep 1000\n' >v.service
-printf '[Unit]\nDefaultDependencies=no\nConflicts=sockets.target basic.target quorate.service\n' >down.target; systemctl daemon-reload; systemctl start basic.target`)...)
+printf '[Unit]\nDefaultDependencies=no\nConflicts=sockets.target basic.target quorate-resources.target quorate.service\n' >down.target; systemctl daemon-reload; systemctl start basic.target`)...)
 	}
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="v" class="systemd" type="v.socket"><operations><op id="v-stop" name="stop" interval="0" timeout="10min"/></operations></primitive>`)
 	c.says(bystander, []string{"crm_resource", "-W", "-r", "v"}, "running on: "+holder)
@@ -50,4 +50,41 @@ printf '[Unit]\nDefaultDependencies=no\nConflicts=sockets.target basic.target qu
 		out := c.run(bystander, "crm_resource", "-W", "-r", "v").out
 		return strings.Contains(out, "running on: ") && !strings.Contains(out, holder), out
 	})
+}
+
+// systemd holds a start back while a unit that is ordered before it has any job.
+func TestDaemonRestartsWhileAUnitIsStopping(t *testing.T) {
+	c := shutdownCluster(t)
+	c.besideSystemd(`printf '[Service]\nExecStart=sleep 1000\nTimeoutStopSec=1h\nExecStop=sh -c "until [ -e /run/may-stop ]; do sleep 0.1; done"\n' >/etc/systemd/system/slow.service
+printf '[Service]\nRestart=on-failure\n' >/etc/systemd/system/quorate.service.d/restart.conf; systemctl daemon-reload`)
+	c.ok(holder, "quorate", "resource", "add", "slow", "systemd:slow", "--force")
+	c.ok(holder, "quorate", "resource", "set", "slow", "--meta", "maintenance=true")
+	const daemon = "systemctl show --value -p MainPID quorate"
+	crashed := c.besideSystemd(daemon)
+	c.besideSystemd("systemctl restart --no-block slow; systemctl kill --kill-whom=main -s KILL quorate")
+	defer c.besideSystemd("touch /run/may-stop")
+	c.until("a new daemon runs", func() (bool, string) {
+		pid := c.besideSystemd(daemon)
+		return pid != crashed && pid != "0", c.besideSystemd("systemctl list-jobs")
+	})
+}
+
+func TestUnitsStopInTheClustersOrderAtShutdown(t *testing.T) {
+	c := shutdownCluster(t)
+	c.besideSystemd(`cd /etc/systemd/system
+unit() { printf '[Service]\nExecStart=sleep 1000\nExecStop=sh -c "sleep %s; echo %s >>/run/order"\n' $2 $1 >$1.service; }
+unit first 0; unit second 1; touch /run/order
+printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >down.target`)
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<group id="ordered"><primitive id="first" class="systemd" type="first"/><primitive id="second" class="systemd" type="second"/></group>`)
+	c.says(bystander, []string{"crm_resource", "-W", "-r", "second"}, "running on: "+holder)
+	c.ok(holder, "crm_resource", "--wait")
+	c.besideSystemd("systemctl start --no-block --job-mode=replace-irreversibly down.target")
+	var order []string
+	c.until("both have stopped", func() (bool, string) {
+		order = strings.Fields(c.besideSystemd("cat /run/order"))
+		return len(order) == 2, strings.Join(order, " ")
+	})
+	if order[0] != "second" {
+		t.Errorf("they stopped in the order %v", order)
+	}
 }
