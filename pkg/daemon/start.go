@@ -230,12 +230,14 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	for _, m := range s.conf.Media {
 		checker.addresses = append(checker.addresses, m.Address)
 	}
+	pause := pauseAfterSignal(ctx)
 	executor := lrm.Config{
 		Self: o.Self, OCFRoot: o.OCFRoot, RunDir: filepath.Join(o.RunDir, guard.ResourceDir),
 		FeatureSet: version.FeatureSet, Logger: log.With("component", "lrmd"), Forcing: addrs.before,
 		Gate:     func(op lrm.Op) error { return node.MayStart(d.node.Commanded(&op)) },
 		ToolsDir: toolsDir(o.RunDir, log), ExtraEnv: extra, HeartbeatDir: filepath.Join(o.ConfigDir, "resource.d"),
 		Before: func(op lrm.Op) {
+			pause(&op)
 			running(log, plan.Load(), script, &op)
 			addrs.before(op)
 			addrs.watchStart(&op)

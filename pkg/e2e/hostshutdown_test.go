@@ -4,7 +4,9 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 )
 
 func shutdownCluster(t *testing.T) *tableCluster {
@@ -86,5 +88,38 @@ printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown
 	})
 	if order[0] != "second" {
 		t.Errorf("they stopped in the order %v", order)
+	}
+}
+
+// The last step of a shutdown signals all processes, and then waits long for those that remain.
+func TestGuardOutlastsTheSignalsOfAShutdown(t *testing.T) {
+	c := shutdownCluster(t)
+	began := time.Now()
+	c.systemd[holder].signalDaemon(syscall.SIGKILL)
+	c.besideSystemd("for signal in TERM HUP; do kill -$signal $(cat /run/heartbeat/guard.lock); done")
+	c.servedBy("unit", directors[1:]...)
+	c.twoWriters("unit", began)
+	if c.wasReset(holder) {
+		t.Errorf("needless reset: %v", c.rack.Resets())
+	}
+}
+
+func TestShutdownWaitsForTheGuard(t *testing.T) {
+	c := shutdownCluster(t)
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", guarded)
+	c.says(bystander, []string{"crm_resource", "-W", "-r", "vip"}, "running on: "+holder)
+	c.ok(holder, "crm_resource", "--wait")
+	c.besideSystemd(`cd /etc/systemd/system
+printf '[Unit]\nBefore=quorate.service\n[Service]\nExecStart=sleep 1000\nExecStop=sh -c "ip -o address >/run/seen"\n' >storage.service
+printf '[Service]\nKillSignal=KILL\n' >quorate.service.d/crash.conf
+printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >down.target
+touch /run/seen; systemctl daemon-reload; systemctl start storage; systemctl start --no-block --job-mode=replace-irreversibly down.target`)
+	var seen string
+	c.until("what the cluster needs has stopped", func() (bool, string) {
+		seen = c.besideSystemd("cat /run/seen")
+		return strings.Contains(seen, "eth1"), seen
+	})
+	if strings.Contains(seen, floating.String()) {
+		t.Errorf("it was stopped while the node had %s:\n%s", floating, seen)
 	}
 }

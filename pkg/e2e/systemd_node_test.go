@@ -59,7 +59,7 @@ func (c *cluster) addSystemdNode(cgroup, name string, links ...lab.Link) *system
 	c.nodes[name] = n
 	unit, err := os.ReadFile("../../docs/examples/quorate.service")
 	must(c.t, err)
-	c.write(name, nodeUnits+"quorate.service", string(unit), 0o644)
+	c.write(name, nodeUnits+"quorate.service", strings.ReplaceAll(string(unit), "/usr/local/bin/", "/lab/bin/"), 0o644)
 	c.write(name, nodeUnits+"quorate.service.d/lab.conf", daemonDropIn, 0o644)
 	c.write(name, "/var/lib/boot-systemd", bootSystemd, 0o755)
 	must(c.t, os.Symlink("disk/var/log/quorate.log", filepath.Join(n.Dir(), "quorate.log")))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
 	"runtime"
 	"sync/atomic"
 
@@ -74,6 +75,9 @@ func Main(args []string, log *slog.Logger) int {
 	for _, fd := range []int{pipeFD, pageFD, watchFD} {
 		unix.CloseOnExec(fd) // agents must not inherit them
 	}
+	// At shutdown, init sends these to all processes and waits long for a service that is slow to end.
+	// They are caught and not ignored, which agents would inherit.
+	signal.Notify(make(chan os.Signal, 1), unix.SIGTERM, unix.SIGHUP, unix.SIGINT)
 	memlock.Shed()
 	rehearse(args[0])
 	if err := memlock.Lock(); err != nil {

@@ -1,0 +1,29 @@
+package daemon
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/lrm"
+)
+
+func TestOnlyStopsRightAfterTheSignalWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		asked, signal := context.WithCancel(context.Background())
+		pause := pauseAfterSignal(asked)
+		waits := func(when, op string, want time.Duration) {
+			began := time.Now()
+			pause(&lrm.Op{Name: op})
+			if got := time.Since(began); got != want {
+				t.Errorf("%s, a %s waits %v, want %v", when, op, got, want)
+			}
+		}
+		waits("before the signal", "stop", 0)
+		signal()
+		waits("after the signal", "start", 0)
+		waits("after the signal", "stop", signalPause)
+		waits("later", "stop", 0)
+	})
+}
