@@ -123,3 +123,19 @@ touch /run/seen; systemctl daemon-reload; systemctl start storage; systemctl sta
 		t.Errorf("it was stopped while the node had %s:\n%s", floating, seen)
 	}
 }
+
+func TestRefusingUnitStopsAtShutdown(t *testing.T) {
+	c := shutdownCluster(t)
+	for _, name := range directors {
+		c.ok(name, c.systemd[name].entering("sh", "-ec", `cd /etc/systemd/system; printf '[Unit]\nRefuseManualStop=yes\n[Service]\nExecStart=sleep 1000\n' >refusing.service
+printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >down.target`)...)
+	}
+	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="refusing" class="systemd" type="refusing"/>`)
+	c.says(bystander, []string{"crm_resource", "-W", "-r", "refusing"}, "running on: "+holder)
+	c.ok(holder, "crm_resource", "--wait")
+	c.besideSystemd("systemctl start --no-block --job-mode=replace-irreversibly down.target")
+	c.until("the unit has moved", func() (bool, string) {
+		out := c.run(bystander, "crm_resource", "-W", "-r", "refusing").out
+		return strings.Contains(out, "running on: ") && !strings.Contains(out, holder), out
+	})
+}
