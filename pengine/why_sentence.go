@@ -46,6 +46,9 @@ func (s *scheduler) decision(r *resource, w *Why) (string, *Deciding) {
 		return fmt.Sprintf("%s is left on %s: an unmanaged resource there needs it", r.id, on), nil
 	}
 	if !r.is(rManaged) {
+		if unprobed := (Resource{s: s, r: r}).ForgottenOn(); on == "" && len(unprobed) > 0 {
+			return fmt.Sprintf("%s may run on %s, where it is not probed yet: %s", r.id, strings.Join(unprobed, ", "), s.unscored(r)), nil
+		}
 		if on == "" {
 			return fmt.Sprintf("%s stays stopped: %s", r.id, s.unscored(r)), nil
 		}

@@ -94,6 +94,9 @@ func (r Resource) Summary() string {
 	if len(r.Promoted) > 0 {
 		text += "; promoted on " + strings.Join(r.Promoted, ", ")
 	}
+	if r.State == Unmanaged && len(r.Unprobed) > 0 {
+		text += "; not yet probed on " + strings.Join(r.Unprobed, ", ")
+	}
 	if len(r.Unreleased) > 0 {
 		text += "; may still run on " + strings.Join(r.Unreleased, ", ")
 	}
@@ -166,7 +169,7 @@ func Describe(instances []pengine.Resource) Resource {
 	slices.Sort(out.UnreleasedPromoted)
 	out.Nodes, out.Unreleased = slices.Compact(out.Nodes), slices.Compact(out.Unreleased)
 	out.Unprobed = first.ForgottenOn()
-	if out.State == Stopped && len(out.Unreleased) > 0 || (out.State == Stopped || out.State == Disabled) && len(out.Unprobed) > 0 {
+	if out.State == Stopped && len(out.Unreleased) > 0 || (out.foundNowhere() || out.State == Disabled) && len(out.Unprobed) > 0 {
 		out.State = Unknown
 	}
 	return out
@@ -266,7 +269,7 @@ func (a *assessment) resources() {
 			}
 			continue
 		}
-		if r.State == Stopped && a.unprobed(r.ID) {
+		if r.foundNowhere() && a.unprobed(r.ID) {
 			r.State = Unknown
 		}
 		for _, n := range nodes {
@@ -346,7 +349,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 	}
 	const outcomeLater = "wait; quorate events --follow shows the outcome"
 	outage := Down
-	if first.Class() == "stonith" || r.State == Unknown && len(r.Unprobed) > 0 && first.Disabled() {
+	if first.Class() == "stonith" || r.State == Unknown && (len(r.Unprobed) > 0 && first.Disabled() || !first.Managed()) {
 		outage = Degraded
 	}
 	switch r.State {

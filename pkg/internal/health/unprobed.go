@@ -15,3 +15,8 @@ func (a *assessment) unprobed(id string) bool {
 	}
 	return a.probes[id]
 }
+
+// foundNowhere reports whether the state would be read as "stopped".
+func (r Resource) foundNowhere() bool {
+	return r.State == Stopped || r.State == Unmanaged && len(r.Nodes)+len(r.Unreleased) == 0
+}

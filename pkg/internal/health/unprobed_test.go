@@ -1,6 +1,7 @@
 package health
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +52,20 @@ func TestNotStoppedOnANodeThatLeftItRunning(t *testing.T) {
 	}
 	r, err := Assess(Input{Root: root, Local: statusOf("b", "a"), Now: time.Unix(10000, 0)})
 	if err != nil || r.Resources[0].Summary() != "unknown; may still run on a" {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+func TestUnmanagedIsUnknownWhileItsHistoryIsErased(t *testing.T) {
+	begin, end := strings.Index(pair, "<lrm_rsc_op"), strings.Index(pair, "</lrm_resource>")
+	text := strings.NewReplacer(`<lrm_resource id="db"`, `<lrm_resource quorate-forgotten="true" id="db"`,
+		"<operations>", `<meta_attributes id="m"><nvpair id="r" name="maintenance" value="true"/></meta_attributes><operations>`).Replace(pair[:begin] + pair[end:])
+	root, err := cib.Parse([]byte(text), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Assess(Input{Root: root, Local: statusOf("a", "b"), Now: time.Unix(10000, 0), Explain: true})
+	if err != nil || r.Resources[0].State != Unknown || !strings.Contains(fmt.Sprint(r.Findings), "db may run on a, where it is not probed yet") {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
