@@ -105,15 +105,26 @@ func TestGuardOutlastsTheSignalsOfAShutdown(t *testing.T) {
 }
 
 func TestShutdownWaitsForTheGuard(t *testing.T) {
+	t.Parallel()
+	t.Run("the daemon dies in it", func(t *testing.T) { shutDownWithADyingDaemon(t, "quorate.service", "") })
+	t.Run("the daemon has died before", func(t *testing.T) {
+		shutDownWithADyingDaemon(t, "quorate-shutdown.service", "systemctl stop quorate")
+	})
+}
+
+// shutDownWithADyingDaemon checks that what is ordered before a unit of the cluster outlasts the resources.
+func shutDownWithADyingDaemon(t *testing.T, unit, first string) {
 	c := shutdownCluster(t)
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X", guarded)
 	c.says(bystander, []string{"crm_resource", "-W", "-r", "vip"}, "running on: "+holder)
 	c.ok(holder, "crm_resource", "--wait")
 	c.besideSystemd(`cd /etc/systemd/system
-printf '[Unit]\nBefore=quorate.service\n[Service]\nExecStart=sleep 1000\nExecStop=sh -c "ip -o address >/run/seen"\n' >storage.service
+printf '[Unit]\nBefore=` + unit + `\n[Service]\nExecStart=sleep 1000\nExecStop=sh -c "ip -o address >/run/seen"\n' >storage.service
 printf '[Service]\nKillSignal=KILL\n' >quorate.service.d/crash.conf
 printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >down.target
-touch /run/seen; systemctl daemon-reload; systemctl start storage; systemctl start --no-block --job-mode=replace-irreversibly down.target`)
+touch /run/seen; systemctl daemon-reload; systemctl start storage
+` + first + `
+systemctl start --no-block --job-mode=replace-irreversibly down.target`)
 	var seen string
 	c.until("what the cluster needs has stopped", func() (bool, string) {
 		seen = c.besideSystemd("cat /run/seen")

@@ -57,9 +57,11 @@ func (c *cluster) addSystemdNode(cgroup, name string, links ...lab.Link) *system
 	n, err := c.lab.AddNode(lab.Spec{Name: name, Links: links, Devices: map[string]string{"/lab/cgroup.procs": dir + "/cgroup.procs"}})
 	must(c.t, err)
 	c.nodes[name] = n
-	unit, err := os.ReadFile("../../docs/examples/quorate.service")
-	must(c.t, err)
-	c.write(name, nodeUnits+"quorate.service", strings.ReplaceAll(string(unit), "/usr/local/bin/", "/lab/bin/"), 0o644)
+	for _, file := range []string{"quorate.service", "quorate-shutdown.service"} {
+		unit, err := os.ReadFile("../../docs/examples/" + file)
+		must(c.t, err)
+		c.write(name, nodeUnits+file, strings.ReplaceAll(string(unit), "/usr/local/bin/", "/lab/bin/"), 0o644)
+	}
 	c.write(name, nodeUnits+"quorate.service.d/lab.conf", daemonDropIn, 0o644)
 	c.write(name, "/var/lib/boot-systemd", bootSystemd, 0o755)
 	must(c.t, os.Symlink("disk/var/log/quorate.log", filepath.Join(n.Dir(), "quorate.log")))
