@@ -94,6 +94,10 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 		n.setResource(m, msg)
 		if id >= 0 && d.engine.Confirm(id, false) {
 			m.warn("tengine", "action %d on %s was refused there: %s", id, n.uname, msg.Refused)
+			// A refusal that comes in every plan would withdraw the starts at the gate each time.
+			if _, aborted := d.engine.Aborted(); !aborted && d.patience > 0 {
+				d.stubborn = m.now.Add(stubbornFor)
+			}
 			// A member that waits for its lease refuses again and again: each wait is
 			// as long as all before it, but for the bound. Refusals that come together count once.
 			if !m.now.Before(d.notBefore) {

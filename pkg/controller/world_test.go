@@ -22,8 +22,9 @@ import (
 type world struct {
 	unheard string // a member that misses its heartbeats
 
-	machines  map[string]uint32 // for the views
-	deviceLag time.Duration     // added to the time that a fence device takes
+	machines   map[string]uint32 // for the views
+	deviceLag  time.Duration     // added to the time that a fence device takes
+	certifyLag time.Duration     // how long a certificate takes
 	// beforeEdit runs before the nodes get a new configuration, which is when a daemon reads the rules.
 	beforeEdit func()
 
@@ -68,24 +69,25 @@ type worldTimer struct {
 }
 
 type worldNode struct {
-	name    string
-	life    uint64
-	m       *Machine
-	up      bool
-	running map[string]bool
-	calls   int
-	fail    map[string]int // op key to rc
-	refuse  string         // a reason to refuse starts
-	left    bool
-	reset   bool                 // its machine is reset once nothing runs there
-	ahead   time.Duration        // of its calendar
-	ops     map[string]lrm.Op    // the newest of each kind
-	at      map[string]time.Time // and when it was commanded
-	hang    map[string]bool      // operations that never answer
-	stuck   map[string]bool      // resources with such an operation
-	slow    map[string]time.Duration
-	busy    map[string]time.Time // by resource: when its last operation ends
-	spared  map[string]bool      // strikes that are given up
+	name      string
+	life      uint64
+	m         *Machine
+	up        bool
+	running   map[string]bool
+	calls     int
+	fail      map[string]int // op key to rc
+	refuse    string         // a reason to refuse starts
+	releasing string         // a resource that the node is stopping by itself
+	left      bool
+	reset     bool                 // its machine is reset once nothing runs there
+	ahead     time.Duration        // of its calendar
+	ops       map[string]lrm.Op    // the newest of each kind
+	at        map[string]time.Time // and when it was commanded
+	hang      map[string]bool      // operations that never answer
+	stuck     map[string]bool      // resources with such an operation
+	slow      map[string]time.Duration
+	busy      map[string]time.Time // by resource: when its last operation ends
+	spared    map[string]bool      // strikes that are given up
 }
 
 const worldCIB = `<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.9"><configuration>
@@ -240,14 +242,19 @@ func (w *world) effect(n *worldNode, e Effect) {
 		}
 		w.timers = append(w.timers, worldTimer{w.now.Add(10 * time.Millisecond), w.onSchedule}, worldTimer{w.now.Add(20 * time.Millisecond), answer})
 	case Certify:
-		w.queue = append(w.queue, func() {
+		answer := func() {
 			var gone []string
 			for x := range w.expired {
 				gone = append(gone, x)
 			}
 			n.m.CheckMembers(w.hears)
 			n.m.Certified(w.clock(n), e.Instance, gone)
-		})
+		}
+		if w.certifyLag == 0 {
+			w.queue = append(w.queue, answer)
+			break
+		}
+		w.timers = append(w.timers, worldTimer{w.now.Add(w.certifyLag), answer})
 	case AddNode:
 		if w.onAddNode != nil {
 			w.queue = append(w.queue, func() { w.onAddNode(e) })
@@ -313,6 +320,10 @@ func (w *world) execute(n *worldNode, e Execute) {
 	}
 	if Gated(op.Name) && n.refuse != "" {
 		n.m.Refused(w.clock(n), &op, n.refuse)
+		return
+	}
+	if op.Resource == n.releasing && op.Name == "monitor" {
+		n.m.Refused(w.clock(n), &op, "it is being released")
 		return
 	}
 	n.ops[op.Key()], n.at[op.Key()] = op, w.now
