@@ -20,6 +20,8 @@ type departure struct {
 	// and released tells that nothing managed remained.
 	began, stopped time.Time
 	released       bool
+	// unmanaged are the exclusive primitives that those stops have left running.
+	unmanaged []string
 	// hasty: it waits for no other node.
 	hasty, suicide bool
 	awaited        string
@@ -123,6 +125,20 @@ func (n *Node) stopsDone(now time.Time) {
 		stays := n.unmanaged()
 		d.stopped, n.pub.dirty = now, true
 		d.released = !slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return !stays(exclusion.Base(l.Op.Resource)) })
+		d.unmanaged = slices.DeleteFunc(n.exclusive(), func(id string) bool { return !stays(id) })
+	}
+}
+
+// keepUnmanaged has terms keep what the last stops have left running, even if its maintenance
+// has ended since. No stop follows, and a node that has left in order is not fenced.
+func (n *Node) keepUnmanaged(t *exclusion.Terms) {
+	for _, id := range n.exclusive() {
+		if slices.Contains(n.departure.unmanaged, id) {
+			if t.Holds == nil {
+				t.Holds = map[string]time.Duration{}
+			}
+			t.Holds[id] = exclusion.Kept
+		}
 	}
 }
 

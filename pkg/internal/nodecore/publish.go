@@ -98,6 +98,7 @@ func (n *Node) wanted() exclusion.Terms {
 	}
 	if t.Warnings = n.warnings(); t.Left {
 		t.Mode = ""
+		n.keepUnmanaged(&t)
 	}
 	return t
 }
