@@ -56,6 +56,8 @@ type front struct {
 	// awaited is by when the owner that this node has heard without quorum would have joined a new one.
 	awaited time.Time
 	owner   string
+	// missing is since when its first address is known to be gone without a repair, or zero.
+	missing time.Time
 }
 
 // rest is how long a primitive that has failed is left to other nodes.
@@ -119,6 +121,7 @@ func (n *Node) Claimed(name string, c claim.Claim) {
 		return
 	}
 	if n.serving.since.IsZero() {
+		n.yieldRemainder(f, now, c)
 		if c.Kind == claim.Answer && !f.Overruled() {
 			return
 		}
@@ -416,6 +419,7 @@ func (n *Node) act(now time.Time) {
 // served takes a result that may concern what is served without quorum.
 func (n *Node) served(r *lrm.Result) {
 	s, id := &n.serving, exclusion.Base(r.Op.Resource)
+	n.noteMissing(r)
 	switch {
 	case r.Refused || r.Op.Interval != 0:
 	case r.Op.Name != "stop" || r.Succeeded():
