@@ -143,7 +143,7 @@ VULNDB ?= https://vuln.go.dev
 vulncheck: ## look for known vulnerabilities in the code that the program calls; needs the database VULNDB (https:// or file://)
 	@curl -fsSL --max-time 20 -o /dev/null '$(VULNDB)/index/db.json' || \
 	  { echo 'NOT CHECKED: cannot read the vulnerability database $(VULNDB). Run this where it can be reached, or set VULNDB to a copy.' >&2; exit 1; }
-	CGO_ENABLED=0 $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.10.0 -db '$(VULNDB)' ./cmd/quorate
+	CGO_ENABLED=0 $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db '$(VULNDB)' ./cmd/quorate
 
 bench: ## run the benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...

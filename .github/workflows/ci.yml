@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # The tests make namespaces, mounts and loop devices, and leave orphans for an init to reap.
       options: --privileged --init
     steps:

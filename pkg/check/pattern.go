@@ -6,7 +6,7 @@ import (
 	"regexp/syntax"
 	"time"
 
-	"github.com/dlclark/regexp2"
+	"github.com/dlclark/regexp2/v2"
 )
 
 // Pattern is a Perl regular expression for an answer. A nil Pattern matches
@@ -29,7 +29,7 @@ func Compile(text string) (*Pattern, error) {
 	if r, err := compileLinear(text); err == nil {
 		return &Pattern{text: text, fast: r}, nil
 	}
-	r, err := regexp2.Compile(text, regexp2.None)
+	r, err := regexp2.Compile(text)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a regular expression: %w", text, err)
 	}

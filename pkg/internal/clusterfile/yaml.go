@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 const (
@@ -53,17 +53,16 @@ func readYAML(source []byte, p *problems) *value {
 	return top
 }
 
-// syntaxError takes the line from the library's message, which is the only place that has it.
+// syntaxError reports what the library could not read, at the line where the faulty construct begins.
 func syntaxError(source []byte, err error, p *problems) {
-	message, line := strings.TrimPrefix(err.Error(), "yaml: "), 0
-	if head, rest, ok := strings.Cut(message, ": "); ok && strings.HasPrefix(head, "line ") {
-		line, _ = strconv.Atoi(head[len("line "):]) // 0 stands for the whole file
-		message = rest
-	}
-	if _, name, quoted := strings.Cut(message, "'"); quoted && line == 0 { // the name of an alias may be a password
-		name, _, _ = strings.Cut(name, "'")
-		if before, _, found := bytes.Cut(source, []byte("*"+name)); found {
-			line, message = 1+bytes.Count(before, []byte("\n")), "no anchor has the name that follows the *"
+	message, line := err.Error(), 0 // 0 stands for the whole file
+	if e, ok := errors.AsType[*yaml.LoadError](err); ok {
+		message, line = e.Message, e.Mark.Line
+		if e.Stage == yaml.ScannerStage && e.ContextMark.Line > 0 {
+			line = e.ContextMark.Line
+		}
+		if e.Stage == yaml.ComposerStage { // the name of an alias may be a password
+			message = "no anchor has the name that follows the *"
 		}
 	}
 	remedy := "look at this line and the next ones: indent with spaces, put a space after a key's colon, and quote a value that begins with [, {, *, &, % or @ or contains \": \""
