@@ -42,8 +42,8 @@ func TestTicketsAreReplicated(t *testing.T) {
 
 	for text, want := range map[string]bool{
 		`<status><tickets><ticket_state id="T"/></tickets></status>`: true,
-		`<ticket_state id="T"/>`:                                     true,
-		`<status><tickets/><node_state id="1"/></status>`:            false,
+		`<ticket_state id="T"/>`:                          true,
+		`<status><tickets/><node_state id="1"/></status>`: false,
 		`<status/>`:            false,
 		`<node_state id="1"/>`: false,
 	} {

@@ -45,11 +45,11 @@ func TestEditedFiles(t *testing.T) {
 }
 
 var peerRules = map[string]string{
-	`iifname "eth1" ip saddr 192.0.2.2 counter packets 1 bytes 4 drop`:            "from 192.0.2.2",
-	"-A OUTPUT -d 192.0.2.0/24 -j REJECT --reject-with icmp-port-unreach":         "to 192.0.2.0/24",
-	"ip saddr 192.0.2.2 accept":                                                   "",
-	"ip saddr 192.0.2.20 drop":                                                    "",
-	"ip saddr != 192.0.2.2 drop":                                                  "",
+	`iifname "eth1" ip saddr 192.0.2.2 counter packets 1 bytes 4 drop`:    "from 192.0.2.2",
+	"-A OUTPUT -d 192.0.2.0/24 -j REJECT --reject-with icmp-port-unreach": "to 192.0.2.0/24",
+	"ip saddr 192.0.2.2 accept":  "",
+	"ip saddr 192.0.2.20 drop":   "",
+	"ip saddr != 192.0.2.2 drop": "",
 	"ip saddr 192.0.2.2 udp dport 53 drop\nip saddr 192.0.2.2 tcp flags syn drop": "",
 }
 
