@@ -92,6 +92,7 @@ func Run(env *Env, cmd *cobra.Command, args []string) int {
 		return Exitf(ExitUsage, "%s: %s", c.Name(), flagError(err))
 	})
 	checkArgs(cmd)
+	listPlainSwitches(cmd)
 	err := cmd.Execute()
 	if err != nil && err.Error() != "" {
 		fmt.Fprintln(env.Stderr, env.Words(err))
