@@ -20,6 +20,8 @@ const (
 	maxDepth  = 100
 	// flowWidth is the most characters that a collection on one line may hold.
 	flowWidth = 100
+	// maxReread bounds the bytes that are read again to find where a syntax error begins.
+	maxReread = 4 << 20
 )
 
 // readYAML returns nil if the text is not one YAML document.
@@ -57,12 +59,10 @@ func readYAML(source []byte, p *problems) *value {
 func syntaxError(source []byte, err error, p *problems) {
 	message, line := err.Error(), 0 // 0 stands for the whole file
 	if e, ok := errors.AsType[*yaml.LoadError](err); ok {
-		message, line = e.Message, e.Mark.Line
-		if e.Stage == yaml.ScannerStage && e.ContextMark.Line > 0 {
-			line = e.ContextMark.Line
-		}
 		if e.Stage == yaml.ComposerStage { // the name of an alias may be a password
-			message = "no anchor has the name that follows the *"
+			message, line = "no anchor has the name that follows the *", e.Mark.Line
+		} else {
+			message, line = e.Message, faultBegins(source, e.Mark.Line)
 		}
 	}
 	remedy := "look at this line and the next ones: indent with spaces, put a space after a key's colon, and quote a value that begins with [, {, *, &, % or @ or contains \": \""
@@ -79,6 +79,20 @@ func syntaxError(source []byte, err error, p *problems) {
 		}
 	}
 	p.add(line, remedy, "this is not YAML: %s", message)
+}
+
+// faultBegins returns the last line, up to the one where the library gave up, before which the text is
+// YAML. An open bracket or quote is noticed only many lines later.
+func faultBegins(source []byte, noticed int) int {
+	lines := slices.Collect(bytes.Lines(source))
+	for line, read := min(noticed, len(lines)), 0; line > 0 && read < maxReread; line-- {
+		head := bytes.Join(lines[:line-1], nil)
+		if yaml.Unmarshal(head, new(yaml.Node)) == nil {
+			return line
+		}
+		read += len(head)
+	}
+	return noticed
 }
 
 func isEmpty(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Value == "" && n.Style == 0 }
@@ -212,11 +226,9 @@ func (v *value) node() *yaml.Node {
 }
 
 func (v *value) yaml() ([]byte, error) {
-	var out bytes.Buffer
-	enc := yaml.NewEncoder(&out)
-	enc.SetIndent(2)
-	if err := errors.Join(enc.Encode(v.node()), enc.Close()); err != nil {
+	out, err := yaml.Dump(v.node(), yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
+	if err != nil {
 		return nil, fmt.Errorf("the configuration cannot be written as YAML: %w", err)
 	}
-	return out.Bytes(), nil
+	return out, nil
 }
