@@ -147,9 +147,14 @@ func (c *checker) single(r *resource) {
 // holdsRemainder reports whether a node lacks the address that is probed for the set of r, has no DC
 // to repair that, and does not decide by itself yet because it has a lease.
 func (n *node) holdsRemainder(r *resource) bool {
-	return n.d != nil && (!n.hasDC() || n.viewIsDeserted()) && n.d.m.Lease().Valid && slices.ContainsFunc(n.s.fronts, func(f *front) bool {
+	return n.d != nil && (!n.hasDC() || n.viewIsDeserted() || n.awaitsFencing()) && n.d.m.Lease().Valid && slices.ContainsFunc(n.s.fronts, func(f *front) bool {
 		return slices.Contains(f.addresses, r) && !n.res[f.addresses[0].name].active
 	})
+}
+
+// awaitsFencing reports whether a failed stop has a node fenced. Until then its DC repairs nothing there.
+func (n *node) awaitsFencing() bool {
+	return n.s.checks.fenced && slices.ContainsFunc(n.s.order, func(name string) bool { return n.res[name].stopFailed })
 }
 
 // viewIsDeserted reports whether no other member is left in a node's view. Its DC can then commit nothing.

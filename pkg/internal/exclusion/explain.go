@@ -14,6 +14,9 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 	t := p.times(id, rule.Address, true)
 	after := func(d time.Duration) time.Duration { return (s.Timing.Lease + d).Round(time.Millisecond) }
 	deadline, worst, guarantee := "", "it never resets itself for this resource", "guaranteed"
+	if slices.Contains(r.Exempt, id) {
+		guarantee = "not guaranteed, as " + WithoutQuorum + "=" + Serve + " asks: a node without quorum may not know that it is to be left alone now"
+	}
 	switch {
 	case !rule.Exclusive(true) && t.Serves:
 		deadline = "none: it may run on several nodes at once, and keeps running without quorum"

@@ -102,6 +102,9 @@ type Rules struct {
 	Refusals    []Refusal
 	// Services are the primitives of clones that ask to be served without quorum.
 	Services []string
+	// Exempt are the primitives of all fronts, and of those that are none only because they are left alone
+	// at present. A node that is cut off may not know that, so they are outside the guarantee too.
+	Exempt []string
 	// Compete tells that a colocation or a capacity may leave no room for one front beside another.
 	Compete bool
 	// Expires is when a time-based rule may change all this, zero for never.

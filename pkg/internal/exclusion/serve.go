@@ -106,7 +106,10 @@ func (r *Rules) readFronts(res *pengine.Result, here pengine.Node) {
 		}
 		if why != "" {
 			r.Refusals = append(r.Refusals, Refusal{id, fmt.Sprintf("%s cannot have %s=%s: %s", id, WithoutQuorum, Serve, why)})
-		} else if !slices.ContainsFunc(front.Primitives, func(id string) bool { return r.Resources[id].Unmanaged || r.Resources[id].Needed }) {
+			continue
+		}
+		r.Exempt = append(r.Exempt, front.Primitives...)
+		if !slices.ContainsFunc(front.Primitives, func(id string) bool { return r.Resources[id].Unmanaged || r.Resources[id].Needed }) {
 			r.Fronts = append(r.Fronts, front)
 			r.serve(t, slices.Concat(tops, clones))
 		}

@@ -134,3 +134,16 @@ func TestCapacitiesMakeAddressesCompete(t *testing.T) {
 		}
 	}
 }
+
+func TestUnmanagedServedAddressIsNotGuaranteed(t *testing.T) {
+	unmanaged := strings.Replace(servedAddress("vip", 1, Serve), "</meta_attributes>", `<nvpair id="u" name="is-managed" value="false"/></meta_attributes>`, 1)
+	r := servingRules(t, unmanaged+servedAddress("plain", 2, "stop"), "", nil)
+	if len(r.Fronts) != 0 || !slices.Equal(r.Exempt, []string{"vip"}) {
+		t.Errorf("fronts %v, exempt %v", r.Fronts, r.Exempt)
+	}
+	for id, want := range map[string]bool{"vip": true, "plain": false} {
+		if said := strings.Join(r.Explain(r.Plan(Situation{}, Terms{}), Situation{}, id, false), "\n"); strings.Contains(said, Serve+" asks") != want {
+			t.Errorf("%s: %s", id, said)
+		}
+	}
+}

@@ -113,6 +113,21 @@ func TestFencedNodeRunsNoSecondCopy(t *testing.T) {
 	}
 }
 
+func TestSecondCopyInMaintenanceIsLeftToTheOperator(t *testing.T) {
+	history := pair[strings.Index(pair, "<lrm "):strings.Index(pair, "</node_state>")]
+	twice := strings.Replace(pair, "/></status>", ">"+history+"</node_state></status>", 1)
+	root, err := cib.ParseText(strings.Replace(twice, "<nvpair ", `<nvpair id="m" name="maintenance-mode" value="true"/><nvpair `, 1), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Assess(Input{Root: root, Local: statusOf("a", "b"), Now: time.Unix(10000, 0)})
+	if err != nil || !slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+		return f.Code == "multiple-active" && strings.Contains(f.Remedy, "stop it on all nodes but one")
+	}) {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
 func TestSentences(t *testing.T) {
 	on := func(node, outcome string) Failure {
 		return Failure{Resource: "db", Node: node, operation: "start", outcome: outcome}

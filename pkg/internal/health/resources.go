@@ -401,7 +401,11 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 	}
 	for _, x := range instances {
 		if nodes := slices.DeleteFunc(onlineNodes(x), a.justFenced); len(nodes) > 1 {
-			a.Findings.Add(Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", "make sure that only the cluster starts it")
+			remedy := "make sure that only the cluster starts it"
+			if !x.Managed() {
+				remedy = "the cluster leaves it alone now: stop it on all nodes but one, or let the cluster manage it again"
+			}
+			a.Findings.Add(Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", remedy)
 		}
 	}
 	// The record of a failure goes when its node is fenced or restarts, and the count stays.

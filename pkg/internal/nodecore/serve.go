@@ -56,8 +56,6 @@ type front struct {
 	// awaited is by when the owner that this node has heard without quorum would have joined a new one.
 	awaited time.Time
 	owner   string
-	// missing is since when its first address is known to be gone without a repair, or zero.
-	missing time.Time
 }
 
 // rest is how long a primitive that has failed is left to other nodes.
@@ -121,7 +119,6 @@ func (n *Node) Claimed(name string, c claim.Claim) {
 		return
 	}
 	if n.serving.since.IsZero() {
-		n.yieldRemainder(f, now, c)
 		if c.Kind == claim.Answer && !f.Overruled() {
 			return
 		}
@@ -419,7 +416,6 @@ func (n *Node) act(now time.Time) {
 // served takes a result that may concern what is served without quorum.
 func (n *Node) served(r *lrm.Result) {
 	s, id := &n.serving, exclusion.Base(r.Op.Resource)
-	n.noteMissing(r)
 	switch {
 	case r.Refused || r.Op.Interval != 0:
 	case r.Op.Name != "stop" || r.Succeeded():
@@ -488,7 +484,7 @@ func (n *Node) nextServe(now time.Time) (next time.Time) {
 // hears that another machine has those of elsewhere.
 func (n *Node) Served() (all, here, elsewhere []string) {
 	for _, f := range n.serving.fronts {
-		switch all = append(all, f.Primitives...); {
+		switch {
 		case n.serving.since.IsZero():
 		case f.Holds():
 			here = append(here, f.Primitives...)
@@ -496,5 +492,5 @@ func (n *Node) Served() (all, here, elsewhere []string) {
 			elsewhere = append(elsewhere, f.Primitives...)
 		}
 	}
-	return append(all, n.rules.Services...), here, elsewhere
+	return slices.Concat(n.rules.Exempt, n.rules.Services), here, elsewhere
 }
