@@ -147,14 +147,19 @@ func (c *checker) single(r *resource) {
 // holdsRemainder reports whether a node lacks the address that is probed for the set of r, has no DC
 // to repair that, and does not decide by itself yet because it has a lease.
 func (n *node) holdsRemainder(r *resource) bool {
-	return n.d != nil && (!n.hasDC() || n.viewIsDeserted() || n.awaitsFencing()) && n.d.m.Lease().Valid && slices.ContainsFunc(n.s.fronts, func(f *front) bool {
+	return n.d != nil && (!n.hasDC() || n.viewIsDeserted() || n.cannotRepair(r)) && n.d.m.Lease().Valid && slices.ContainsFunc(n.s.fronts, func(f *front) bool {
 		return slices.Contains(f.addresses, r) && !n.res[f.addresses[0].name].active
 	})
 }
 
-// awaitsFencing reports whether a failed stop has a node fenced. Until then its DC repairs nothing there.
-func (n *node) awaitsFencing() bool {
-	return n.s.checks.fenced && slices.ContainsFunc(n.s.order, func(name string) bool { return n.res[name].stopFailed })
+// cannotRepair reports whether a failed stop keeps the DC from repairing the set of r on a node: a stop in
+// that set, or any that has the node fenced.
+func (n *node) cannotRepair(r *resource) bool {
+	return slices.ContainsFunc(n.s.order, func(name string) bool {
+		return n.res[name].stopFailed && (n.s.checks.fenced || slices.ContainsFunc(n.s.fronts, func(f *front) bool {
+			return slices.Contains(f.addresses, r) && slices.Contains(f.addresses, n.s.rsc[name])
+		}))
+	})
 }
 
 // viewIsDeserted reports whether no other member is left in a node's view. Its DC can then commit nothing.
@@ -236,6 +241,9 @@ func (n *node) probesHang() bool {
 // candidate reports whether a node has no quorum, and is fit by its own copy of the configuration.
 func (n *node) candidate() bool {
 	if n.arbiter || n.out || !n.responds() || !n.plugged() || n.d.asked || n.d.view.Quorum || n.regroups() || n.probesHang() {
+		return false
+	}
+	if n.d.app.rep.KeptElsewhere(n.name, []string{"vip", "vip2"}) { // as it last knew
 		return false
 	}
 	root := n.d.app.rep.Root()

@@ -106,7 +106,8 @@ func (n *Node) standing(f *front, now time.Time, attributes map[string]string) c
 	// Without any carrier it serves nobody, and others may have taken over by the deadline.
 	cutOff := f.Holds() && f.links == claim.NoLinks && now.Sub(s.since) >= n.cfg.Means.Timing.StopBound
 	// A node whose stops have not ended would keep others from an address that it cannot start.
-	free := f.Holds() || s.settled.IsZero() && !f.among(n.active())
+	// An owner in maintenance would neither give way nor announce the addresses again.
+	free := f.Holds() || s.settled.IsZero() && !f.among(n.active()) && !n.state.KeptElsewhere(n.self, f.Primitives)
 	return claim.Self{Place: slices.Index(n.rules.Nodes, n.self), Nodes: len(n.rules.Nodes), Quorum: s.since.IsZero(), Member: n.view.Quorum,
 		Fit:  f.placed && !cutOff && free,
 		Weak: f.links != claim.AllLinks || slices.ContainsFunc(f.Addresses, func(a claim.Address) bool { return attributes[pengine.UnfitAttribute(a.IP)] != "" })}

@@ -40,6 +40,17 @@ func NewState(configured, published func()) *State {
 // Terms returns the published terms by node. The caller must not modify them.
 func (s *State) Terms() map[string]exclusion.Terms { return *s.terms.Load() }
 
+// KeptElsewhere reports whether a node other than self has published that it leaves one of the primitives
+// as it is, for example in maintenance.
+func (s *State) KeptElsewhere(self string, primitives []string) bool {
+	for node, t := range s.Terms() {
+		if node != self && !t.Assumed && slices.ContainsFunc(primitives, func(id string) bool { return t.Holds[id] == exclusion.Kept }) {
+			return true
+		}
+	}
+	return false
+}
+
 // Awaits implements [agree.Awaiter]: a node matters while it has a hold that time ends.
 func (s *State) Awaits(node string) bool {
 	for _, hold := range s.Terms()[node].Holds {
