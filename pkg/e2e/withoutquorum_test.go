@@ -257,3 +257,26 @@ func TestOwnerServesUntilTheStartMayBegin(t *testing.T) {
 		t.Errorf("the address was stopped before its start could begin: %q", waits)
 	}
 }
+
+// TestRemovedNodeServesNothing: its configuration stays as it was, so it would take an address that has been stopped since.
+func TestRemovedNodeServesNothing(t *testing.T) {
+	t.Parallel()
+	g := newLVSLab(t)
+	g.startQuorate()
+	addr := netip.MustParseAddr("192.0.2.20")
+	g.quorate("resource add vip IPaddr2 ip="+addr.String()+" nic=eth0 cidr_netmask=24 --without-quorum serve --prefer n3", 0, "")
+	g.onlyOn(addr, "n3")
+	g.ok("n3", "quorate", "stop")
+	g.ended("n3")
+	g.ok("n1", "quorate", "node", "remove", "n3")
+	g.ok("n1", "quorate", "resource", "stop", "vip")
+	g.onlyOn(addr)
+
+	sampler := g.lab.NewSampler(addr, 2*time.Millisecond)
+	g.start("n3")
+	g.logged("n3", "this node was removed")
+	g.beats("n1", 20)
+	if sampler.Stop(); len(sampler.History()) != 1 {
+		t.Errorf("the address came back: %v", sampler.History())
+	}
+}

@@ -27,6 +27,9 @@ type serving struct {
 	inquorate time.Time
 	// stale tells that the policy engine has to be asked again.
 	stale bool
+	// expelled tells that this node knows that it was removed, or that another machine has its name. Its
+	// configuration will never be brought up to date, so it serves nothing.
+	expelled bool
 	// rests are the primitives that have failed to start or stop, and when they get another try.
 	rests map[string]time.Time
 	// stuck are the primitives whose last stop has failed. The policy engine would wait for an operator.
@@ -174,6 +177,9 @@ func (n *Node) serve(now time.Time) {
 	n.followQuorum(now)
 	alone := !s.since.IsZero()
 	n.endRests(now)
+	if expelled := n.view.Cause == agree.CauseRemoved || n.view.Cause == agree.CauseNameInUse; expelled != s.expelled {
+		s.expelled, s.stale = expelled, true
+	}
 	replan := alone && s.stale && !now.Before(s.paused)
 	if replan {
 		n.place(now)
@@ -333,10 +339,10 @@ func (n *Node) followQuorum(now time.Time) {
 }
 
 // banned returns the top-level resources that are not to run here: those that are not served, that
-// rest, or that belong to a front for which allowed is false.
+// rest, or that belong to a front for which allowed is false. On an expelled node these are all.
 func (n *Node) banned(allowed func(*front) bool) (tops []string) {
 	for _, id := range n.rules.Tops {
-		if members, served := n.rules.Served[id]; !served || slices.ContainsFunc(members, func(id string) bool { return !n.serving.rests[id].IsZero() }) {
+		if members, served := n.rules.Served[id]; !served || n.serving.expelled || slices.ContainsFunc(members, func(id string) bool { return !n.serving.rests[id].IsZero() }) {
 			tops = append(tops, id)
 		}
 	}
