@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/claim"
@@ -241,6 +242,9 @@ func (n *node) probesHang() bool {
 // candidate reports whether a node has no quorum, and is fit by its own copy of the configuration.
 func (n *node) candidate() bool {
 	if n.arbiter || n.out || !n.responds() || !n.plugged() || n.d.asked || n.d.view.Quorum || n.regroups() || n.probesHang() {
+		return false
+	}
+	if cause := n.d.view.Cause; cause == agree.CauseRemoved || cause == agree.CauseNameInUse { // a recovery that a kill has cut short leaves it removed
 		return false
 	}
 	if n.d.app.rep.KeptElsewhere(n.name, []string{"vip", "vip2"}) { // as it last knew
