@@ -94,7 +94,7 @@ func TestFailover(t *testing.T) {
 		tracker   = `<clone id="tracks">` + primitive("track") + `</clone>`
 		onlyA     = location("x", "web", "b", "-INFINITY") + location("y", "web", "c", "-INFINITY")
 		standby   = set("instance_attributes", "sb", "standby", "on")
-		fence     = `<primitive id="ipmi" class="stonith" type="fence_x">` + set("instance_attributes", "f", "pcmk_host_list", "a b") + `</primitive>`
+		fence     = `<primitive id="ipmi" class="stonith" type="fence_x">` + set("instance_attributes", "f", "pcmk_host_list", "a b") + set("instance_attributes", "d", "pcmk_delay_base", "a:10s") + `</primitive>`
 		unlessSet = func(name, operation, value string) string {
 			return fmt.Sprintf(`<rsc_location id="check" rsc="web"><rule id="check-rule" score="-INFINITY"><expression id="e" attribute=%q operation=%q value=%q/></rule></rsc_location>`, name, operation, value)
 		}
