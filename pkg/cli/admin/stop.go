@@ -24,6 +24,8 @@ type stopper struct {
 	env                *cli.Env
 	all, force, dryRun bool
 	timeout            time.Duration
+	// warned are the warnings that have been printed.
+	warned map[string]bool
 }
 
 // NewStop returns "quorate stop".
@@ -64,6 +66,7 @@ func (s stopper) run(ctx context.Context) error {
 		return err
 	}
 	nodes := append([]string{in.Local.Node}, others...)
+	s.warned = map[string]bool{}
 	s.warnOfUnmanaged(in, nodes)
 	if s.dryRun {
 		fmt.Fprintf(s.env.Stdout, "Would stop %s (dry run)\n", strings.Join(nodes, ", "))
@@ -124,14 +127,28 @@ func (s stopper) warnOfUnmanaged(in health.Input, nodes []string) {
 	}
 	for _, instances := range health.Primitives(res) {
 		r := health.Describe(instances)
-		for _, node := range nodes {
-			switch {
-			case r.State == health.Unmanaged && slices.Contains(r.Nodes, node):
-				fmt.Fprintf(s.env.Stderr, "warning: %s is unmanaged, and keeps running on %s\n", r.ID, node)
-			case !instances[0].Managed() && slices.Contains(r.Unprobed, node):
-				fmt.Fprintf(s.env.Stderr, "warning: %s is unmanaged, and may keep running on %s\n", r.ID, node)
+		// The maintenance of a node leaves the instances of a clone on other nodes managed.
+		var kept []string
+		if unmanaged := slices.DeleteFunc(slices.Clone(instances), pengine.Resource.Managed); len(unmanaged) > 0 {
+			if u := health.Describe(unmanaged); u.State == health.Unmanaged {
+				kept = u.Nodes
 			}
 		}
+		for _, node := range nodes {
+			switch {
+			case slices.Contains(kept, node):
+				s.warnOnce(fmt.Sprintf("%s is unmanaged, and keeps running on %s", r.ID, node))
+			case !instances[0].Managed() && slices.Contains(r.Unprobed, node):
+				s.warnOnce(fmt.Sprintf("%s is unmanaged, and may keep running on %s", r.ID, node))
+			}
+		}
+	}
+}
+
+func (s stopper) warnOnce(text string) {
+	if !s.warned[text] {
+		s.warned[text] = true
+		fmt.Fprintln(s.env.Stderr, "warning:", text)
 	}
 }
 
@@ -240,6 +257,7 @@ func (s stopper) await(ctx context.Context, self string, nodes []string) (joined
 		if err != nil {
 			continue // the daemon is closing
 		}
+		s.warnOfUnmanaged(health.Input{Root: root}, nodes) // a maintenance may have begun since
 		for _, n := range report.Nodes {
 			if line := fmt.Sprintf("  %s is unclean: this stop, and starts on other nodes, may wait for it; see quorate status", n.Name); n.State == health.Unclean && !printed[line] {
 				printed[line] = true

@@ -339,7 +339,7 @@ func (c *cluster) removable(ctx context.Context, names []string) error {
 		case !known && !n.OK() && !conf.HasNode(name) && !conf.HasArbiter(name):
 			return cli.Exitf(cli.ExitNoHost, "there is no node %s; the voters are: %s", name, c.voters().Sentence())
 		case n.OK() && (n.Unclean() || n.State().Get("expected") == "member"): // without fencing too: it may have frozen
-			return cli.Exitf(cli.ExitUnsafe, "%s was neither stopped in order nor fenced, and may still run resources; power it off, then run: stonith_admin --confirm %s", name, name)
+			return cli.Exitf(cli.ExitUnsafe, "%s may still run resources: it has neither stopped them all nor been fenced; power it off, then run: stonith_admin --confirm %s", name, name)
 		}
 	}
 	return nil
