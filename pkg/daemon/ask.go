@@ -3,6 +3,7 @@ package daemon
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,9 +38,25 @@ type questions struct {
 }
 
 type question struct {
-	to    string
-	since time.Time
-	reply func(*client.Response)
+	to string
+	// incarnation is that of the daemon which was asked. A question ends with it.
+	incarnation uint64
+	message     *askMessage
+	since       time.Time
+	reply       func(*client.Response)
+}
+
+// repeatable are the questions that change nothing, so that the next daemon of a node may be asked instead.
+var repeatable = []string{askController, askClient, askAttrs, askExclusion, askKeys, askStatus, askInspect, askPullEvents}
+
+// incarnationOf returns the incarnation of a member's daemon, or 0.
+func (d *Daemon) incarnationOf(node string) uint64 {
+	for _, m := range d.view.Members {
+		if m.Name == node {
+			return m.Incarnation
+		}
+	}
+	return 0
 }
 
 // askMessage carries a question to a member and its answer back.
@@ -79,8 +96,9 @@ func (d *Daemon) ask(req *client.Request, what, name string, reply func(*client.
 	}
 	d.questions.next++
 	id := d.questions.next
-	d.questions.waiting[id] = question{node, time.Now(), reply}
-	d.sendAsk(node, &askMessage{ID: id, What: what, Name: name})
+	m := &askMessage{ID: id, What: what, Name: name}
+	d.questions.waiting[id] = question{node, d.incarnationOf(node), m, time.Now(), reply}
+	d.sendAsk(node, m)
 }
 
 func (d *Daemon) sendAsk(to string, m *askMessage) {
@@ -108,14 +126,23 @@ func (d *Daemon) asked(from string, payload []byte) error {
 	return nil
 }
 
-// expireAsks answers for members that are gone or silent.
+// expireAsks answers for members that are gone or silent, and asks again where a daemon has been replaced.
 func (d *Daemon) expireAsks(now time.Time) {
 	for id, q := range d.questions.waiting {
+		current := d.incarnationOf(q.to)
+		replaced := current != 0 && q.incarnation != 0 && current != q.incarnation
 		switch {
 		case !d.view.Has(q.to):
 			q.reply(&client.Response{Code: cli.ExitNoHost, Error: q.to + " left the partition before it answered"})
 		case now.Sub(q.since) > askTimeout:
 			q.reply(&client.Response{Code: cli.ExitTimeout, Error: fmt.Sprintf("%s did not answer within %v", q.to, askTimeout)})
+		case replaced && slices.Contains(repeatable, q.message.What):
+			q.incarnation = current
+			d.questions.waiting[id] = q
+			d.sendAsk(q.to, q.message)
+			continue
+		case replaced:
+			q.reply(&client.Response{Code: cli.ExitTimeout, Error: "the daemon of " + q.to + " restarted before it answered"})
 		default:
 			continue
 		}

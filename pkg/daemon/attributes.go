@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/agents"
@@ -121,6 +122,10 @@ func (a *attributes) change(encoded string) *client.Response {
 			code = cli.ExitNoSuchObject
 		}
 		return &client.Response{Code: code, Error: err.Error()}
+	}
+	// An agent that has been answered does not set the value again after a crash of the daemon. Directors do, and report often.
+	if !strings.HasPrefix(u.Name, "#lvs-") {
+		a.d.saveAttributes()
 	}
 	return &client.Response{}
 }

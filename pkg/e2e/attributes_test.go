@@ -149,3 +149,17 @@ func TestAttributes(t *testing.T) {
 		}
 	})
 }
+
+// TestAttributeOutlastsACrash: a value that has been acknowledged is there for the next daemon, as the resources are.
+func TestAttributeOutlastsACrash(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.form()
+	c.ok("litsha21", "quorate", "fence", "disable")
+	c.ok("litsha21", "quorate", "resource", "add", "everywhere", "Dummy", "--clone")
+	c.ok("litsha22", "attrd_updater", "--private", "--name", "position", "--update", "42")
+	c.kill("litsha22")
+	c.start("litsha22")
+	c.formed(directors...)
+	c.says("litsha21", []string{"attrd_updater", "--node", "litsha22", "--name", "position", "--query"}, `value="42"`)
+}

@@ -1,0 +1,50 @@
+package daemon
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/client"
+)
+
+func TestQuestionsToADaemonThatRestarts(t *testing.T) {
+	var sent []askMessage
+	d := &Daemon{questions: questions{waiting: map[uint64]question{}}}
+	d.outbox.send = func(_ string, payload []byte) {
+		var m askMessage
+		if err := json.Unmarshal(payload[1:], &m); err != nil {
+			t.Fatal(err)
+		}
+		sent = append(sent, m)
+	}
+	install := func(incarnation uint64) {
+		d.view = ccm.View{Members: []ccm.Member{{Name: "n2", Incarnation: incarnation}}}
+		d.expireAsks(time.Now())
+	}
+	answers := map[string]*client.Response{}
+	install(1)
+	for _, what := range []string{askAttrs, askSetAttr} {
+		d.ask(&client.Request{Node: "n2"}, what, "", func(r *client.Response) { answers[what] = r })
+	}
+	if install(1); len(sent) != 2 || len(answers) != 0 {
+		t.Fatalf("with the same daemon: sent %v, answers %v", sent, answers)
+	}
+	install(2)
+	install(2)
+	if !slices.Equal(sent[2:], sent[:1]) {
+		t.Errorf("only the query is to be repeated, once: %v", sent)
+	}
+	if r := answers[askSetAttr]; r == nil || r.Code == 0 {
+		t.Errorf("a change that may have been made is answered with %+v", r)
+	}
+	answer, err := json.Marshal(askMessage{ID: sent[0].ID, Done: true, Answer: &client.Response{Text: "new"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := d.asked("n2", answer); err != nil || answers[askAttrs] == nil || answers[askAttrs].Text != "new" {
+		t.Errorf("the new daemon's answer: %+v, %v", answers[askAttrs], err)
+	}
+}
