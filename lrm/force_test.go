@@ -163,7 +163,7 @@ func TestOneOfTwoStopsLooksAtASharedDevice(t *testing.T) {
 		o.Name = "stop"
 		stop := Result{Op: o}
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-		r.checkStop(ctx, &stop, nil)
+		r.checkStop(ctx, &stop, earlier{})
 		cancel()
 		seen = append(seen, stop.Seen)
 	}

@@ -138,7 +138,7 @@ func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how stri
 
 // checkStop compares the result of a stop with what can be observed. An agent's umount
 // succeeds although a bind mount remains, and systemctl although processes do.
-func (l *LRM) checkStop(ctx context.Context, r *Result, before []procStat) {
+func (l *LRM) checkStop(ctx context.Context, r *Result, before earlier) {
 	op := &r.Op
 	if r.Succeeded() && mayHoldDevice(op) { // before the device is looked at, so that two stops cannot each leave that to the other
 		l.unmounted.Store(op.Resource, true)

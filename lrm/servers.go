@@ -23,13 +23,17 @@ var webServers = []string{"apache", "httpd", "nginx"}
 const processNameLimit = 15
 
 // namesakes returns those of some processes that the start of a script has launched and that bear its
-// name. Such a process is the service itself, and no daemon that it shares with others.
+// name, or are in the pid file with its name. Such a process is the service itself, and no daemon that it shares with others.
 func namesakes(op *Op, all []procStat) []procStat {
 	name := filepath.Base(op.Type)
+	recorded := pidIn(filepath.Join(pidDir, name+".pid"))
 	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool {
-		return p.name != name[:min(len(name), processNameLimit)] || !slices.Contains(op.Launched, p.identity()) || isSubshell(p)
+		return !slices.Contains(op.Launched, p.identity()) || p.pid != recorded && (p.name != name[:min(len(name), processNameLimit)] || isSubshell(p))
 	})
 }
+
+// pidDir is where init scripts keep their pid files.
+var pidDir = "/var/run"
 
 // isSubshell reports whether a process has its name only because the script has forked it, as to wait for a shared daemon.
 func isSubshell(p procStat) bool {

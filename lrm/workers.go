@@ -10,18 +10,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// earlier are the processes of a script's service before its stop. own are its [namesakes], which are
+// looked for then because the stop may remove the pid file.
+type earlier struct{ all, own []procStat }
+
 // beforeStop returns the processes by which [LRM.endLeft] tells the workers of a script's service.
-func (l *LRM) beforeStop(op *Op) []procStat {
+func (l *LRM) beforeStop(op *Op) earlier {
 	if op.Name != "stop" || !mayHaveProcesses(op) || needsMark(op) || l.unitOf(op) != "" {
-		return nil
+		return earlier{}
 	}
-	return l.processesOf(op.Resource)
+	all := l.processesOf(op.Resource)
+	return earlier{all, namesakes(op, all)}
 }
 
 // endLeft ends the processes of a service that a successful stop has left. Other agents than the
 // known ones may have launched a daemon that is shared, such as rpcbind, so only workers are ended.
-func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
-	op := &r.Op
+func (l *LRM) endLeft(ctx context.Context, r *Result, was earlier) {
+	op, before := &r.Op, was.all
 	left := func() []procStat { return l.leftBy(op) }
 	switch {
 	case needsMark(op), op.Class == "service" && l.resolved(op).Class == "systemd": // an init script may have started that one
@@ -37,7 +42,8 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, before []procStat) {
 		workers := func() []procStat {
 			now := left()
 			orphans := workersAmong(now, before, op.Launched)
-			return append(orphans, without(namesakes(op, now), orphans)...)
+			own := without(now, without(now, slices.Concat(was.own, namesakes(op, now))))
+			return append(orphans, without(own, orphans)...)
 		}
 		found := workers()
 		if now := without(unaffected, found); len(now) > 0 {

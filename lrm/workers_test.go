@@ -122,3 +122,23 @@ cp /bin/sleep svc; ./svc 1000 & echo $! >pid
 		t.Errorf("%s; left: %v, want only the subshell and its daemon", res.ExitReason, left)
 	}
 }
+
+func TestStopEndsTheProcessInThePidFileWithTheScriptsName(t *testing.T) {
+	for _, stop := range []string{"true", "rm svc.pid"} {
+		r := newRig(t, nil)
+		usual := pidDir
+		pidDir = r.run
+		r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; case $1 in
+start) setsid sleep 1000 & echo $! >pid; setsid sleep 1000 & echo $! >svc.pid ;;
+stop) `+stop+` ;;
+esac`)
+		t.Cleanup(func() { kill(r.processesOf("r1")) })
+		r.do(op("svc", "start"))
+		service := pidIn(filepath.Join(r.run, "svc.pid"))
+		res := r.do(op("svc", "stop"))
+		pidDir = usual
+		if !res.Succeeded() || service == 0 || alive(service) || !alive(r.pid()) {
+			t.Errorf("stop by %q: %s; the service [%d] runs: %v; the shared daemon runs: %v", stop, res.ExitReason, service, alive(service), alive(r.pid()))
+		}
+	}
+}
