@@ -56,7 +56,8 @@ func (l *LRM) awaitUnordered(ctx context.Context, t *task, op *Op) {
 				l.cfg.Logger.Warn(fmt.Sprintf("%s is to stop, but %s uses it: put the two in a group, or order them", op.Resource, user.Resource))
 			}
 		}
-		if len(stopping) > 0 && certain || slices.ContainsFunc(services, func(s *Op) bool { return s.Unreachable && slices.Contains(stopping, s.Resource) }) {
+		// A stop that an earlier daemon has begun is in no queue.
+		if certain && (len(stopping) > 0 || len(l.stopProcesses(user.Resource)) > 0) || slices.ContainsFunc(services, func(s *Op) bool { return s.Unreachable && slices.Contains(stopping, s.Resource) }) {
 			lastStop = time.Now()
 		}
 	}

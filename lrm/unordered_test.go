@@ -3,9 +3,11 @@ package lrm
 import (
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -99,5 +101,35 @@ func TestUnfinishedSearchForUsersIsLogged(t *testing.T) {
 	defer r.files.mu.Unlock()
 	if user, _ := r.userOf(t.Context(), r.journal.activeOps()[0], []*Op{new(op("db", "start"))}); user != nil || !strings.Contains(log.String(), "the search for the users of fs") {
 		t.Errorf("user %v; log: %s", user, &log)
+	}
+}
+
+func TestUnmountWaitsForTheStopOfAnEarlierDaemon(t *testing.T) {
+	r, unmount, _ := unorderedService(t)
+	earlier := exec.Command("sleep", "100")
+	earlier.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // as an agent has
+	if err := earlier.Start(); err != nil {
+		t.Fatal(err)
+	}
+	end := func() { _, _ = earlier.Process.Kill(), earlier.Wait() } // it may have ended
+	defer end()
+	agent, err := readStat(earlier.Process.Pid)
+	if err == nil {
+		err = os.Symlink(agent.identity(), r.stopRecord("r1"))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Execute(unmount)
+	eventually(t, "the unmount has waited for longer than between two stops", func() (waited bool) {
+		r.ask(func() {
+			task := r.core.current("fs")
+			waited = task != nil && task.began.Sub(task.queued) > 2*stopGap
+		})
+		return waited
+	})
+	end()
+	if res := r.next(); !res.Succeeded() {
+		t.Errorf("%+v", res)
 	}
 }
