@@ -122,7 +122,7 @@ func (m *Machine) schedule() {
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
 	m.blockStops()
 	m.reprobe()
-	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.banStrays(m.pinMigrations(m.askForRoles(m.sparePrimaries(forPlanning(m.Document()))))), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
+	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.banStrays(m.pinMigrations(m.askForRoles(m.sparePrimaries(m.restartRenamedMounts(forPlanning(m.Document())))))), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
 	if delay := m.interval("priority-fencing-delay", 0); delay > 0 {
 		e.Before, e.split = m.before, m.splitOfPair(delay)
 	}
