@@ -226,6 +226,11 @@ func ViewOf(v agree.View) View {
 // Beats tells how well this node beats.
 func (n *Node) Beats() BeatStats { return n.beater.stats() }
 
+// Answers reports whether a node is heard, and has not failed to acknowledge the last two heartbeats of this one.
+func (n *Node) Answers(name string) bool {
+	return n.holds(func() bool { return n.m.Answers(name) })
+}
+
 // Hears reports whether a node is this one, or has not missed its last two heartbeats.
 func (n *Node) Hears(name string) bool {
 	return n.holds(func() bool { return n.m.Hears(name) })

@@ -123,7 +123,7 @@ func (m *Machine) onEcho(p *peer, e *Echo) {
 	if e.Incarnation != m.cfg.Incarnation || e.Sent > m.now || p.hasEcho && e.Sent <= p.echo {
 		return
 	}
-	p.hasEcho, p.echo, p.echoB = true, e.Sent, e.Promised
+	p.hasEcho, p.echo, p.echoB, p.echoedAt = true, e.Sent, e.Promised, m.now
 	if m.planted(PlantRecvBase) {
 		p.echo = m.now
 	}

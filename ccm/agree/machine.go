@@ -150,6 +150,8 @@ type peer struct {
 	hasEcho bool
 	echo    int64
 	echoB   Ballot
+	// echoedAt is when that echo arrived.
+	echoedAt int64
 	// absent tells that the incarnation before this one was going on without it.
 	absent bool
 

@@ -71,6 +71,10 @@ func (m *Machine) settleHeld() {
 	if len(m.held) == 0 {
 		return
 	}
+	if end := m.restartsOutside(m.target()); m.now < end { // a node that was left out may have a proposal ready
+		m.wake(end)
+		return
+	}
 	want := m.members(m.target())
 	for _, h := range m.held {
 		wanted := sameMembers(want, h.p.Members) || m.planted(PlantAnyTarget|PlantDirected)

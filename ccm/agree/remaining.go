@@ -21,6 +21,13 @@ func (m *Machine) Hears(name string) bool {
 	return name == m.cfg.Self || p != nil && p.alive && m.now-p.heard <= m.t.k*5/2
 }
 
+// Answers reports whether a node is heard, and has not failed to acknowledge the last two heartbeats of this one.
+// A node that receives nothing goes on sending.
+func (m *Machine) Answers(name string) bool {
+	p := m.peers[name]
+	return m.Hears(name) && (p == nil || m.now-max(p.echoedAt, p.since) <= m.t.k*5/2)
+}
+
 // saysItHears reports whether this node or a peer has last reported that it hears another.
 func (m *Machine) saysItHears(listener, sender string) bool {
 	row := m.row()

@@ -93,14 +93,21 @@ func (m *Machine) arriving(set uint64) bool {
 			}
 		}
 	}
-	// A member that restarts may be slow to say whom it hears, and would be fenced if it were left out.
+	end = max(end, m.restartsOutside(set))
+	m.wake(end)
+	return m.now < end
+}
+
+// restartsOutside returns until when a view of a set waits for members that restart. They may be slow to
+// say whom they hear, and would be fenced if they were left out.
+func (m *Machine) restartsOutside(set uint64) int64 {
+	end := int64(-Never)
 	for _, p := range m.order {
 		if p.restartBy != 0 && p.bit&set == 0 && hasMember(m.instM, p.name) {
 			end = max(end, p.restartBy)
 		}
 	}
-	m.wake(end)
-	return m.now < end
+	return end
 }
 
 // thinkAtRandom proposes some set once in 25 beats.

@@ -67,6 +67,7 @@ func (h *coreHost) Lease() ccm.LeaseState {
 }
 
 func (h *coreHost) MayRejoin(name string) bool        { return h.layer.MayRejoin(name) }
+func (h *coreHost) Answers(name string) bool          { return h.layer.Answers(name) }
 func (h *coreHost) Hears(name string) bool            { return h.layer.Hears(name) }
 func (h *coreHost) QuorumWithout(names []string) bool { return h.layer.QuorumWithout(names) }
 func (h *coreHost) Send(to string, payload []byte)    { h.outbox.Send(to, payload) }

@@ -57,6 +57,9 @@ func (d *daemon) Lease() ccm.LeaseState {
 }
 
 func (d *daemon) Hears(name string) bool { return d.m.Hears(name) }
+
+// Answers implements [nodecore.Membership].
+func (d *daemon) Answers(name string) bool { return d.m.Answers(name) }
 func (d *daemon) QuorumWithout(names []string) bool {
 	return d.m.QuorumWithout(names) || d.n.s.opts.Plant.Has(plantNoVoting)
 }

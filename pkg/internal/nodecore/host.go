@@ -41,6 +41,8 @@ type Membership interface {
 	Lease() ccm.LeaseState
 	QuorumWithout(names []string) bool
 	Hears(name string) bool
+	// Answers is Hears for a node that also acknowledges the heartbeats of this one.
+	Answers(name string) bool
 	MayRejoin(name string) bool
 	// Send and SendControl deliver to [Node.Message] of a member. A host may skip the
 	// encoding of the second by [Node.Control].

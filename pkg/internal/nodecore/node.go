@@ -230,7 +230,7 @@ func (n *Node) effect(e controller.Effect) {
 	case controller.DropHistory:
 		n.host.DropHistory(e.Resource)
 	case controller.Schedule:
-		n.Controller.CheckMembers(n.host.Hears)
+		n.Controller.CheckMembers(n.host.Answers)
 		n.host.Schedule(e)
 	case controller.Certify:
 		n.host.Certify(e.Instance)
@@ -315,7 +315,7 @@ func (n *Node) View(v ccm.View) {
 // Certified takes the answer to [Membership.Certify].
 func (n *Node) Certified(in ccm.Instance, expired []string) {
 	n.takeTerms()
-	n.Controller.CheckMembers(n.host.Hears)
+	n.Controller.CheckMembers(n.host.Answers)
 	n.Controller.Certified(n.host.Now(), in, expired)
 }
 
