@@ -427,3 +427,21 @@ func TestFencingOfANodeThatLeftOutlastsTheDaemon(t *testing.T) {
 		t.Error("the confirmation covers what the node has run since")
 	}
 }
+
+func TestNewPromotableCloneWaitsForARemovedResource(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.shared = map[string]bool{"db": true}
+	w.view("n2", "n1", "n3")
+	w.awaitOwners("ip", "n1")
+	w.crash("n1", "n2", "n3")
+	held := exclusion.Terms{Holds: map[string]time.Duration{"former": time.Minute}}
+	w.publish(held)
+	w.expired["n1"] = true
+	w.view("n2", "n3")
+	w.configure(`</resources>`, `<clone id="c">`+metaSet("m", "promotable", "true", "clone-max", "3")+`<primitive id="db" class="ocf" provider="test" type="db"/></clone></resources>`)
+	w.publish(held)
+	if w.pass(10 * time.Second); w.owners("db") != "" {
+		t.Errorf("it has started on %s", w.owners("db"))
+	}
+	w.await("the clone starts", func() bool { return w.owners("db") != "" })
+}

@@ -51,7 +51,8 @@ func (m *Machine) mayBeRenamed(a *pengine.GraphAction, holder *nodeStatus) bool 
 }
 
 func (m *Machine) mayBeNewName(id string, promotion bool, holder *nodeStatus) bool {
-	if !m.rules.Resources[configuredName(id)].Exclusive(promotion) || holder != nil && (hasRun(holder.last[id]) || hasRun(holder.hist.rsc[id])) {
+	// The instances of a promotable clone count from their start: some agents start as a primary.
+	if !m.rules.Resources[configuredName(id)].Exclusive(true) || holder != nil && (hasRun(holder.last[id]) || hasRun(holder.hist.rsc[id])) {
 		return false
 	}
 	for _, n := range m.dc.nodes {
