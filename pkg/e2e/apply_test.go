@@ -217,3 +217,23 @@ func TestNewResourceTakesAFormerAddress(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+// TestApplyOutlastsItsStop: the stop kills what works in a directory, as an unmount does, and hangs up the login.
+func TestApplyOutlastsItsStop(t *testing.T) {
+	t.Parallel()
+	const node = "litsha21"
+	const unmount = `stop) for p in /proc/[0-9]*; do [ "$(readlink $p/cwd)" = /var/lib/disk ] && kill -9 ${p#/proc/}; done; kill -HUP $(cat /run/login); `
+	c := newCluster(t)
+	for _, name := range c.members() {
+		c.agents(name, nil)
+		c.addAgent(name, "Told", strings.Replace(toldAgent, "stop) ", unmount, 1))
+	}
+	c.form()
+	c.ok(node, "mkdir", "/var/lib/disk")
+	c.write(node, "/var/lib/disk/secret", "hunter2\n", 0o600)
+	for _, name := range []string{"disk", "volume"} {
+		c.write(node, "/var/lib/disk/c.yaml", "fence: disable\nresources:\n  "+name+": {agent: ocf:test:Told, prefer: "+node+", params: {password: 'file://secret'}}\n", 0o644)
+		c.ok(node, "sh", "-c", "cd /var/lib/disk; echo $$ >/run/login; exec quorate apply --yes c.yaml")
+	}
+	c.says(node, []string{"cat", "/run/told"}, "stop disk", "start volume hunter2")
+}

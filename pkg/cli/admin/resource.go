@@ -166,6 +166,7 @@ stop fails or does not end within --timeout.`}
 		if err := r.Permitted(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.Removal(root, args[0]) }); err != nil {
 			return err
 		}
+		runner.OutlastStop()
 		noWait := r.NoWait
 		r.NoWait = false
 		if _, err := r.Run(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.StopForRemoval(root, args[0]) }); err != nil {

@@ -181,6 +181,7 @@ func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
 		return nil
 	}
 	run.Timeout = r.stopTimeout
+	runner.OutlastStop()
 	// What stops on the way is reported as a failure, so the document tells whether the step has worked.
 	report, failure := run.Run(ctx, func(root *cib.Element) (*changes.Change, error) {
 		now, _ := r.change(root)

@@ -202,6 +202,7 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 	case w.checks != nil:
 		return false, a.first(ctx, w, w.checks, func() { a.checks = w.change })
 	case w.stops != nil && (a.stops == nil || a.stops.Title != w.stops.Title && w.stops.Want != w.stops.Live):
+		runner.OutlastStop()
 		return false, a.first(ctx, w, w.stops, func() { a.stops = w.stops })
 	case w.stops != nil && !a.Force:
 		return false, fmt.Errorf("%s: not done, so nothing is removed; see quorate status", w.stops.Title)
