@@ -278,13 +278,7 @@ func TestHeldInstancesOfAUniqueCloneAreUnknown(t *testing.T) {
 // The DC knows the former name only from the hold, and the resource waits for that.
 func TestRenamedResourceOfALostNodeIsUnknown(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
-	w.view("n2", "n1", "n3")
-	w.awaitOwners("ip", "n1")
-	w.crash("n1", "n2", "n3")
-	held := exclusion.Terms{Holds: map[string]time.Duration{"former": time.Minute}}
-	w.publish(held)
-	w.expired["n1"] = true
-	w.view("n2", "n3")
+	held := w.loseHolderOfRemoved()
 	w.configure(`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"/></resources>`)
 	w.publish(held)
 	w.pass(10 * time.Second)
@@ -431,6 +425,17 @@ func TestFencingOfANodeThatLeftOutlastsTheDaemon(t *testing.T) {
 func TestNewPromotableCloneWaitsForARemovedResource(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
 	w.shared = map[string]bool{"db": true}
+	held := w.loseHolderOfRemoved()
+	w.configure(`</resources>`, `<clone id="c">`+metaSet("m", "promotable", "true", "clone-max", "3")+`<primitive id="db" class="ocf" provider="test" type="db"/></clone></resources>`)
+	w.publish(held)
+	if w.pass(10 * time.Second); w.owners("db") != "" {
+		t.Errorf("it has started on %s", w.owners("db"))
+	}
+	w.await("the clone starts", func() bool { return w.owners("db") != "" })
+}
+
+// loseHolderOfRemoved crashes n1 while it holds a resource that is no longer configured, and returns its terms.
+func (w *world) loseHolderOfRemoved() exclusion.Terms {
 	w.view("n2", "n1", "n3")
 	w.awaitOwners("ip", "n1")
 	w.crash("n1", "n2", "n3")
@@ -438,10 +443,5 @@ func TestNewPromotableCloneWaitsForARemovedResource(t *testing.T) {
 	w.publish(held)
 	w.expired["n1"] = true
 	w.view("n2", "n3")
-	w.configure(`</resources>`, `<clone id="c">`+metaSet("m", "promotable", "true", "clone-max", "3")+`<primitive id="db" class="ocf" provider="test" type="db"/></clone></resources>`)
-	w.publish(held)
-	if w.pass(10 * time.Second); w.owners("db") != "" {
-		t.Errorf("it has started on %s", w.owners("db"))
-	}
-	w.await("the clone starts", func() bool { return w.owners("db") != "" })
+	return held
 }
