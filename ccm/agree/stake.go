@@ -65,16 +65,21 @@ func (m *Machine) takeStake(p *peer, e *Echo) {
 // fading reports whether a peer has probably crashed, and others have only noticed that sooner.
 func (m *Machine) fading(p *peer) bool { return m.now-p.heard > m.deadtimeOf(p)/4*3 }
 
-// owners returns the peers among the candidates that are worth keeping.
-func (m *Machine) owners(candidates uint64) (set uint64) {
+// stakes are the peers that are worth most and least in a view. An arbiter is worth less than
+// an idle node, which would be fenced if it were left out.
+type stakes struct{ owners, arbiters uint64 }
+
+func (m *Machine) stakesOf(candidates uint64) (s stakes) {
 	for _, p := range m.order {
 		switch {
 		case p.bit&candidates == 0:
 		case p.stake == stakeUnknown || m.stake.sent == stakeUnknown:
-			return 0
+			return stakes{}
+		case m.isArbiter(p.name):
+			s.arbiters |= p.bit
 		case p.stake == stakeOwner && !m.fading(p):
-			set |= p.bit
+			s.owners |= p.bit
 		}
 	}
-	return set
+	return s
 }

@@ -125,9 +125,9 @@ func (m *Machine) findTarget() uint64 {
 	// Every subset of cand that holds this node.
 	best := m.self
 	others := cand &^ m.self
-	votes, owners := m.votesByBit(), m.owners(cand)
+	votes, worth := m.votesByBit(), m.stakesOf(cand)
 	for sub := others; sub != 0; sub = (sub - 1) & others {
-		if set := sub | m.self; full(set) && m.better(votes, owners, set, best) {
+		if set := sub | m.self; full(set) && m.better(votes, worth, set, best) {
 			best = set
 		}
 	}
@@ -175,11 +175,11 @@ func (m *Machine) votesByBit() []int {
 }
 
 // better compares two fully connected sets: more votes, more members, more owners
-// of the last view, holding the DC, more members of the last view, then the names.
-func (m *Machine) better(votes []int, owners, a, b uint64) bool {
+// of the last view, fewer arbiters, holding the DC, more members of the last view, then the names.
+func (m *Machine) better(votes []int, worth stakes, a, b uint64) bool {
 	newest, sitting := m.newestStamp(a | b)
 	dc := m.bits[newest.Proposer]
-	rank := func(set uint64) [5]int {
+	rank := func(set uint64) [6]int {
 		have, has := 0, 0
 		for x := set; x != 0; x &= x - 1 {
 			have += votes[bits.TrailingZeros64(x)]
@@ -187,7 +187,7 @@ func (m *Machine) better(votes []int, owners, a, b uint64) bool {
 		if set&dc != 0 {
 			has = 1
 		}
-		return [5]int{have, bits.OnesCount64(set), bits.OnesCount64(set & sitting & owners), has, bits.OnesCount64(set & sitting)}
+		return [6]int{have, bits.OnesCount64(set), bits.OnesCount64(set & sitting & worth.owners), -bits.OnesCount64(set & worth.arbiters), has, bits.OnesCount64(set & sitting)}
 	}
 	ra, rb := rank(a), rank(b)
 	if c := slices.Compare(ra[:], rb[:]); c != 0 {
