@@ -52,6 +52,7 @@ func (m *Machine) handle(in Input) {
 		return
 	case *Echo:
 		m.takeStake(p, msg)
+		m.takeMissed(p, msg)
 		m.onEcho(p, msg)
 		return
 	}

@@ -157,6 +157,8 @@ type peer struct {
 
 	// restartBy is until when a view waits for it after its restart, or 0.
 	restartBy int64
+	// reportDue is when the DC may be told again that it is missed.
+	reportDue int64
 }
 
 // Machine is the protocol on one node. See the package comment.
@@ -173,6 +175,7 @@ type Machine struct {
 	ownList    uint64 // of the voters that ha.cf names
 	peers      map[string]*peer
 	order      []*peer // sorted by name
+	missed     []missed
 	rng        *rand.Rand
 
 	// On disk (rule 4).
@@ -455,6 +458,7 @@ func (m *Machine) settle() {
 		m.noteAbsence()
 		m.probe()
 		m.settleBeat()
+		m.reportMissed()
 	}
 }
 

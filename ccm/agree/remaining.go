@@ -18,15 +18,20 @@ func (m *Machine) QuorumWithout(names []string) bool {
 // Hears reports whether a node is this one, or has not missed its last two heartbeats.
 func (m *Machine) Hears(name string) bool {
 	p := m.peers[name]
-	return name == m.cfg.Self || p != nil && p.alive && m.now-p.heard <= m.t.k*5/2
+	return name == m.cfg.Self || p != nil && p.alive && m.now <= m.hearsUntil(p)
 }
 
+func (m *Machine) hearsUntil(p *peer) int64 { return p.heard + m.t.k*5/2 }
+
 // Answers reports whether a node is heard, and has not failed to acknowledge the last two heartbeats of this one.
-// A node that receives nothing goes on sending.
+// On the DC, it must also not have lost its link to another member.
 func (m *Machine) Answers(name string) bool {
 	p := m.peers[name]
-	return m.Hears(name) && (p == nil || m.now-max(p.echoedAt, p.since) <= m.t.k*5/2)
+	return m.Hears(name) && (p == nil || m.acknowledges(p) && !m.partlyPartitioned(p))
 }
+
+// acknowledges tells a working peer from one that receives nothing, which goes on sending.
+func (m *Machine) acknowledges(p *peer) bool { return m.now-max(p.echoedAt, p.since) <= m.t.k*5/2 }
 
 // saysItHears reports whether this node or a peer has last reported that it hears another.
 func (m *Machine) saysItHears(listener, sender string) bool {
