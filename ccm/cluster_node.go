@@ -226,7 +226,13 @@ func ViewOf(v agree.View) View {
 // Beats tells how well this node beats.
 func (n *Node) Beats() BeatStats { return n.beater.stats() }
 
+// IsHeardBy reports whether a peer has last said that it hears this node.
+func (n *Node) IsHeardBy(name string) bool {
+	return n.holds(func() bool { return n.m.IsHeardBy(name) })
+}
+
 // Answers reports whether a node is heard, and has not failed to acknowledge the last two heartbeats of this one.
+// On the DC, it must also not have lost its link to another member.
 func (n *Node) Answers(name string) bool {
 	return n.holds(func() bool { return n.m.Answers(name) })
 }

@@ -47,3 +47,8 @@ func (m *Machine) Peers() []PeerInfo {
 	}
 	return out
 }
+
+// IsHeardBy reports whether a peer has last said that it hears this node.
+func (m *Machine) IsHeardBy(name string) bool {
+	return m.peers[name] != nil && m.saysItHears(name, m.cfg.Self)
+}

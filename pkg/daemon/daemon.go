@@ -99,6 +99,7 @@ type Daemon struct {
 
 // electorate is what the daemon asks of who votes; *ccm.Node is one.
 type electorate interface {
+	IsHeardBy(name string) bool
 	ChangeVoter(ctx context.Context, requestID string, c ccm.VoterChange) error
 	Electorate() []ccm.Elector
 	QuorumWithout(names []string) bool

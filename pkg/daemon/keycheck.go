@@ -80,7 +80,7 @@ func (d *Daemon) membersAccept(keys *link.Keys) error {
 		if p.Type != "normal" || p.Name == d.opts.Self {
 			continue
 		}
-		if !view.Has(p.Name) || !view.Quorum && p.Deaf {
+		if !view.Has(p.Name) || !view.Quorum && !d.electorate.IsHeardBy(p.Name) {
 			// A node without quorum, or one that the other does not hear, may be repairing its keys.
 			if view.Quorum && p.Status == "active" && !p.Deaf {
 				errs[i] = fmt.Errorf("%s is running but is not a member, so its keys cannot be checked; try again when it has joined, or stop it", p.Name)

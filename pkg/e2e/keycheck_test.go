@@ -60,7 +60,6 @@ func TestKeyRepairWithoutQuorum(t *testing.T) {
 	c.write(wrong, "/etc/ha.d/authkeys", "auth 2\n"+oldKey+newKey, 0o600)
 	c.start(right, wrong)
 	c.says(wrong, []string{"cl_status", "nodestatus", right}, "active")
-	c.beats(wrong, 5)
 	if r := c.reloadKeys(wrong, "auth 1\n"+oldKey); r.code != 0 {
 		t.Fatalf("the repair is refused: %v", r)
 	}
