@@ -218,8 +218,8 @@ func TestNewResourceTakesAFormerAddress(t *testing.T) {
 	}
 }
 
-// TestApplyOutlastsItsStop: the stop kills what works in a directory, as an unmount does, and hangs up the login.
-func TestApplyOutlastsItsStop(t *testing.T) {
+// TestCommandsOutlastTheirStop: the stop kills what works in a directory, as an unmount does, and hangs up the login.
+func TestCommandsOutlastTheirStop(t *testing.T) {
 	t.Parallel()
 	const node = "litsha21"
 	const unmount = `stop) for p in /proc/[0-9]*; do [ "$(readlink $p/cwd)" = /var/lib/disk ] && kill -9 ${p#/proc/}; done; kill -HUP $(cat /run/login); `
@@ -231,9 +231,23 @@ func TestApplyOutlastsItsStop(t *testing.T) {
 	c.form()
 	c.ok(node, "mkdir", "/var/lib/disk")
 	c.write(node, "/var/lib/disk/secret", "hunter2\n", 0o600)
-	for _, name := range []string{"disk", "volume"} {
-		c.write(node, "/var/lib/disk/c.yaml", "fence: disable\nresources:\n  "+name+": {agent: ocf:test:Told, prefer: "+node+", params: {password: 'file://secret'}}\n", 0o644)
-		c.ok(node, "sh", "-c", "cd /var/lib/disk; echo $$ >/run/login; exec quorate apply --yes c.yaml")
+	inDisk := func(command string) {
+		c.ok(node, "sh", "-c", "cd /var/lib/disk; echo $$ >/run/login; exec quorate "+command)
 	}
+	apply := func(name string) {
+		c.write(node, "/var/lib/disk/c.yaml", "fence: disable\nresources:\n  "+name+": {agent: ocf:test:Told, prefer: "+node+", params: {password: 'file://secret'}}\n", 0o644)
+		inDisk("apply --yes c.yaml")
+	}
+	apply("disk")
+	apply("volume")
 	c.says(node, []string{"cat", "/run/told"}, "stop disk", "start volume hunter2")
+
+	before := c.version()
+	c.ok(node, "quorate", "resource", "add", "later", "ocf:test:Told", "--prefer", node)
+	inDisk("cib rollback " + before)
+	inDisk("resource remove volume")
+	c.says(node, []string{"cat", "/run/told"}, "stop later", "stop volume")
+	if left := c.ok(node, "cibadmin", "-Q", "-o", "resources"); strings.Contains(left, "<primitive") {
+		t.Errorf("a stopped resource is still configured:\n%s", left)
+	}
 }

@@ -90,7 +90,7 @@ func (c *loggedCluster) operations() (done []operation) {
 	return done
 }
 
-func (c *loggedCluster) version() string {
+func (c *cluster) version() string {
 	return strings.Fields(c.ok(directors[0], "quorate", "cib", "log", "-n", "1"))[0]
 }
 
