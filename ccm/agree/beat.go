@@ -71,6 +71,9 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	if len(b.Row) == 0 && b.Seed == m.seedDigest {
 		row = b.Mask & m.everyone()
 	}
+	if p.row&^row != 0 && hasMember(m.failedM, p.name) {
+		m.backoff = min(m.backoff, m.now) // it has lost a node, and may now accept what it has turned down
+	}
 	if row != p.row || b.Stamped != p.stamped || b.Disk != p.disk || b.List != p.list || b.Free != p.free {
 		p.row, m.targetOK = row, false
 	}

@@ -30,11 +30,13 @@ type ownStake struct {
 // SetOwner tells whether this node runs something that another would have to take over.
 func (m *Machine) SetOwner(owner bool) { m.stake.owner = owner }
 
-// sendStake comes before a heartbeat.
+// sendStake comes before a heartbeat. A node that has restarted sends it before its first view, which depends on it.
 func (m *Machine) sendStake() {
 	s, current := &m.stake, stakeIdle
 	switch {
-	case len(m.names) < 3, m.inst.IsZero():
+	case len(m.names) < 3, m.inst.IsZero() && (m.stamped.IsZero() || m.row() == m.self):
+		return
+	case m.second: // a peer that has just started would take it for the holder of the name; only its heartbeats say otherwise
 		return
 	case slices.ContainsFunc(m.order, func(p *peer) bool { return p.shunned > m.now }):
 		current = stakeUnknown // a member that does not do its part has to go, whatever it runs

@@ -44,6 +44,7 @@ func (n *Node) readRules() {
 	}
 	n.passOwnParams(rules)
 	n.rules, n.pub.dirty, n.serving.stale = rules, true, true
+	n.ownership.current = false
 	n.sharedRules.Store(rules)
 	n.Controller.Exclusion(rules, n.effectiveTerms())
 	n.instruct(n.pub.inForce)

@@ -4,7 +4,7 @@ import "time"
 
 // ownership keeps the membership layer informed of whether this node runs anything exclusive.
 type ownership struct {
-	// current: no result has come since it was told. next limits the cost with thousands of resources.
+	// current: no result or rule has come since it was told. next limits the cost with thousands of resources.
 	current bool
 	next    time.Time
 }
