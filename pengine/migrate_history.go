@@ -117,6 +117,9 @@ func (s *scheduler) migrateToSucceeded(r *resource, n *node, h *opEntry) {
 		return
 	}
 	target := s.historyNode(targetName)
+	if s.migrationIsOver(r, n, target, h) {
+		return
+	}
 	sourceNewer := s.changedAfter(r.id, n, h, true)
 	from := s.findHistoryOp(r.id, tMigrateFrom, target, sourceName, -1)
 	if sourceNewer && (from != nil || s.foundAgain(r, target)) {
@@ -163,6 +166,9 @@ func (s *scheduler) migrateToFailed(r *resource, n *node, h *opEntry) {
 	}
 	r.role = roleStarted
 	target := s.historyNode(targetName)
+	if s.migrationIsOver(r, n, target, h) {
+		return
+	}
 	from := s.findHistoryOp(r.id, tMigrateFrom, target, sourceName, rcOK)
 	if !s.unknownOn(r.id, target) && !s.newerAfterMigrate(r.id, target, h, from) {
 		if target != nil && target.online {
@@ -181,6 +187,9 @@ func (s *scheduler) migrateFromFailed(r *resource, n *node, h *opEntry) {
 	r.role = roleStarted
 	source := s.historyNode(sourceName)
 	to := s.findHistoryOp(r.id, tMigrateTo, source, targetName, rcOK)
+	if to == nil && h.xml.Get("crm-debug-origin") == "quorate" {
+		return // the source has been probed since, and that tells whether it has the guest
+	}
 	if !s.unknownOn(r.id, source) && !s.newerAfterMigrate(r.id, source, to, h) {
 		if source != nil && source.online {
 			s.addRunning(r, source, true)

@@ -45,7 +45,7 @@ next:
 	for _, op := range add.Children {
 		for i, c := range children {
 			if c.ID() == op.ID() {
-				if children[i] = op; op.Get("operation") == "monitor" {
+				if children[i] = op; op.Get("operation") == "monitor" || op.Get("operation") == "start" {
 					children = withoutMigrationBefore(c, children)
 				} else if op.Get("operation") == "demote" {
 					children = withRecoveryBy(c, children)
@@ -63,7 +63,7 @@ func stopsNow(op *cib.Element) bool {
 	return op.Get("op-status") == "-1" && (op.Get("operation") == "stop" || op.Get("operation") == "demote")
 }
 
-// withoutMigrationBefore drops the migration that a stop has completed, when a probe replaces that stop.
+// withoutMigrationBefore drops the migration that a stop has completed, when a probe or start replaces that stop.
 // The policy engine would take it for unfinished, and restart the resource at its next move.
 func withoutMigrationBefore(stop *cib.Element, ops []*cib.Element) []*cib.Element {
 	if stop.Get("operation") != "stop" || stop.Get("rc-code") != "0" || stop.Get("op-status") != "0" {
@@ -259,6 +259,9 @@ func record(node string, r *lrm.Result) *cib.Element {
 			if v := o.Params["CRM_meta_"+name]; v != "" {
 				attrs = append(attrs, name, v)
 			}
+		}
+		if o.Params[announcedParam] != "" {
+			attrs = append(attrs, pengine.AnnouncedAttribute, "true")
 		}
 		if o.NeverRan {
 			attrs = append(attrs, neverRanAttribute, "true")

@@ -8,7 +8,7 @@ import (
 )
 
 func TestProbeDoesNotReopenAMigration(t *testing.T) {
-	for ops, kept := range map[string]bool{"migrate_to stop monitor": false, "migrate_to stop": true, "stop migrate_to monitor": true, "start migrate_to monitor": true} {
+	for ops, kept := range map[string]bool{"migrate_to stop monitor": false, "migrate_to stop start monitor": false, "migrate_to stop": true, "stop migrate_to monitor": true, "start migrate_to monitor": true} {
 		h := newHistory()
 		for call, name := range strings.Fields(ops) {
 			h.merge(record("n1", &lrm.Result{Op: lrm.Op{Resource: "vm", Name: name}, CallID: call + 1}))

@@ -19,8 +19,10 @@ import (
 
 const incomingPrefix = pengine.IncomingPrefix
 
-// sourcePrefix and a resource name the transient attribute in which the target names the source.
-const sourcePrefix = "#from-"
+const sourcePrefix = pengine.SourcePrefix
+
+// announcedParam carries [pengine.AnnouncedAttribute] to the source's history.
+const announcedParam = "CRM_meta_quorate_announced"
 
 func aboutMigration(attribute string) bool {
 	return strings.HasPrefix(attribute, incomingPrefix) || strings.HasPrefix(attribute, sourcePrefix)
@@ -54,7 +56,11 @@ func (m *Machine) Expected(resource string) bool { return m.attrs[incomingPrefix
 // take it. It reports whether the action has to wait for the answer.
 func (m *Machine) announce(a *pengine.GraphAction, c *Command) bool {
 	target := m.dc.byName(a.Param("CRM_meta_migrate_target"))
-	if a.Operation != "migrate_to" || target == nil || !target.expects || m.dc.announced[a.ID] != nil {
+	if a.Operation != "migrate_to" || target == nil || !target.expects {
+		return false
+	}
+	if m.dc.announced[a.ID] != nil {
+		c.Params[announcedParam] = "true"
 		return false
 	}
 	m.dc.announced[a.ID], m.dc.announcing[a.ID] = a, true
