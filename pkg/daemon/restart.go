@@ -85,8 +85,9 @@ func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 // idle reports whether no operation, migration or fencing is under way. A monitor with a start-delay or interval-origin may
 // not begin for hours, and the next daemon gets it anew.
 func (d *Daemon) idle() bool {
-	busy, _ := snapshot(d, func() bool { return d.node.FencingUnsettled() || d.node.AwaitsGuest() })
-	return !busy && !slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
+	operates := slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
+	busy, _ := snapshot(d, func() bool { return d.node.FencingUnsettled() || d.node.AwaitsGuest() || d.node.HandsOverGuest() })
+	return !operates && !busy
 }
 
 // restart reads the files of the administrator anew and, if they are in order,

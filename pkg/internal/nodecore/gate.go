@@ -123,6 +123,7 @@ func (n *Node) handOver(e controller.Execute) {
 	e.Op.Shared = n.rules.Resources[exclusion.Base(e.Op.Resource)].Shared
 	e.Op.OwnParams = n.rules.OwnParams[exclusion.Base(e.Op.Resource)]
 	if e.Op.Name == "migrate_to" {
+		n.departures[e.Op.Resource] = n.host.Now().Add(2 * e.Op.Timeout)
 		n.migrationTargets[e.Op.Resource] = e.Op.Params["CRM_meta_migrate_target"]
 	}
 	n.host.Execute(e.Op)

@@ -118,6 +118,8 @@ type Node struct {
 	assumes   bool // the view lacks a node whose terms may have to be assumed
 	// arrivals are the times by which the announced migrations to this node must have ended.
 	arrivals map[string]time.Time
+	// departures are the ends of the waits of [Node.HandsOverGuest].
+	departures map[string]time.Time
 	// migrationTargets are the targets of the migrations from this node that have no result yet, by resource.
 	migrationTargets map[string]string
 	// goesOnWithout tells that this node has quorum, or had it when it began to leave, and some node is lost.
@@ -147,7 +149,7 @@ func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Evidence, cfg.Controller.Membership = cfg.Inherited.Evidence, host
 	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
 		unreachable: map[string]bool{}, mounts: unitMounts{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
-		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}}
+		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}, departures: map[string]time.Time{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting, n.migrationTargets = map[string]lrm.Op{}, map[string]string{}
 	return n
@@ -190,6 +192,13 @@ func (n *Node) AwaitsGuest() bool {
 		return !n.Controller.Expected(resource) || n.host.Now().After(end)
 	})
 	return len(n.arrivals) > 0
+}
+
+// HandsOverGuest reports whether a guest has migrated away, and its stop here has yet to end the migration.
+// That stop may never come, so it is awaited only for twice the timeout of the migrate_to.
+func (n *Node) HandsOverGuest() bool {
+	maps.DeleteFunc(n.departures, func(_ string, end time.Time) bool { return n.host.Now().After(end) })
+	return slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return l.Op.Migrated && !n.departures[l.Op.Resource].IsZero() })
 }
 
 func (n *Node) logf(level slog.Level, component, format string, a ...any) {
