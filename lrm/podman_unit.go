@@ -70,9 +70,11 @@ func (l *LRM) noteContainers(ctx context.Context, b *bus, op *Op, units []string
 }
 
 // runsAsDaemonUser reports whether the real user of a process is that of this one.
-func runsAsDaemonUser(pid int) bool {
+func runsAsDaemonUser(pid int) bool { return runsAs(pid, os.Getuid()) }
+
+func runsAs(pid, uid int) bool {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // it may have ended
-	return strings.Contains(string(status), fmt.Sprintf("\nUid:\t%d\t", os.Getuid()))
+	return strings.Contains(string(status), fmt.Sprintf("\nUid:\t%d\t", uid))
 }
 
 // containerID returns the ID of the podman container that a process is in or is the conmon of, or "".

@@ -11,8 +11,8 @@ import (
 )
 
 // earlier are the processes of a script's service before its stop. own are its [namesakes], which are
-// looked for then because the stop may remove the pid file.
-type earlier struct{ all, own []procStat }
+// looked for then because the stop may remove the pid file, and so is byHand.
+type earlier struct{ all, own, byHand []procStat }
 
 // beforeStop returns the processes by which [LRM.endLeft] tells the workers of a script's service.
 func (l *LRM) beforeStop(op *Op) earlier {
@@ -20,7 +20,7 @@ func (l *LRM) beforeStop(op *Op) earlier {
 		return earlier{}
 	}
 	all := l.processesOf(op.Resource)
-	return earlier{all, namesakes(op, all)}
+	return earlier{all, namesakes(op, all), handStarted(op, all)}
 }
 
 // endLeft ends the processes of a service that a successful stop has left. Other agents than the
@@ -28,6 +28,9 @@ func (l *LRM) beforeStop(op *Op) earlier {
 func (l *LRM) endLeft(ctx context.Context, r *Result, was earlier) {
 	op, before := &r.Op, was.all
 	left := func() []procStat { return l.leftBy(op) }
+	if len(was.byHand) > 0 {
+		l.endHandStarted(ctx, r, was.byHand)
+	}
 	switch {
 	case needsMark(op), op.Class == "service" && l.resolved(op).Class == "systemd": // an init script may have started that one
 		endProcesses(ctx, r, left, func() {

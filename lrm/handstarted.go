@@ -1,0 +1,46 @@
+package lrm
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+)
+
+// handStarted returns the process in the pid file of an init script, unless it is among those that the node
+// tracks. Somebody has restarted such a service by hand, and the script's stop may return before it has ended.
+func handStarted(op *Op, tracked []procStat) []procStat {
+	if op.Class == "ocf" || op.Params["1"] != "" { // the file may be that of another instance
+		return nil
+	}
+	file := filepath.Join(pidDir, filepath.Base(op.Type)+".pid")
+	p, err := readStat(pidIn(file))
+	if err != nil || p.pid <= 1 || p.pid == os.Getpid() || !isOlderThan(&p, file) || !writersMayKill(file, p.pid) {
+		return nil
+	}
+	return without([]procStat{p}, tracked)
+}
+
+// writersMayKill reports whether all who can write a pid file could end its process themselves.
+func writersMayKill(file string, pid int) bool {
+	info, err := os.Lstat(file)
+	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o022 != 0 {
+		return false
+	}
+	owner := info.Sys().(*syscall.Stat_t).Uid
+	return owner == 0 || runsAs(pid, int(owner))
+}
+
+// endHandStarted ends what [handStarted] had found before a successful stop. Its children stay,
+// because they may be logins.
+func (l *LRM) endHandStarted(ctx context.Context, r *Result, found []procStat) {
+	left := func() []procStat {
+		return slices.DeleteFunc(slices.Clone(found), func(p procStat) bool { return !p.runs() })
+	}
+	if stays := awaitEffect(ctx, left, found); len(stays) > 0 {
+		l.cfg.Logger.Info(fmt.Sprintf("%s: ending %s [%d], which is in its pid file and has outlived its stop", r.Op.Resource, clean(stays[0].name), stays[0].pid))
+		endProcesses(ctx, r, left, func() { l.killFound(r.Op.Resource, left()) })
+	}
+}
