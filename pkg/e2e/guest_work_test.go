@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/pengine"
 )
 
 const guestAgent = `#!/bin/sh
@@ -40,6 +42,7 @@ func TestRestartWaitsOnTheSourceOfAMigration(t *testing.T) {
 		t.Errorf("a restart during migrate_from: %v", r)
 	}
 	c.ok(target, "sh", "-ec", "rm /run/guest-slow; crm_resource --wait")
+	c.says(source, []string{"cibadmin", "-Q", "-o", "status"}, pengine.AnnouncedAttribute+`="true"`)
 	c.ok(source, "sh", "-ec", "quorate restart; crm_resource --wait")
 	if calls := c.ok(target, "cat", "/run/guest-calls"); strings.TrimSpace(calls) != "migrate_from" {
 		t.Errorf("the calls on the target:\n%s", calls)
