@@ -106,7 +106,7 @@ var cloneAttributes = []string{"clone", "globally_unique", "clone_max", "clone_n
 func (op *Op) locateAs(earlier *Op) {
 	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
 	op.Device, op.Devices, op.Mount, op.Launched = earlier.Device, earlier.Devices, earlier.Mount, earlier.Launched
-	op.DataDir = earlier.DataDir
+	op.DataDir, op.PidFiles = earlier.DataDir, earlier.PidFiles
 }
 
 // ofOperation tells parameters that belong to an operation, not to the resource.
@@ -189,7 +189,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
 		a.op.Session = cmp.Or(op.Session, a.op.Session)
 		if !probe(op) || a.op.Launched == nil { // a later probe would count orphans among them
-			a.op.Launched = op.Launched
+			a.op.Launched, a.op.PidFiles = op.Launched, op.PidFiles
 		}
 	}
 	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||

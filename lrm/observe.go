@@ -227,7 +227,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 		noteDataDir(ctx, op)
 		found := launchedBy(op, !builtin, l.processesOf)
 		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0
-		op.Launched = identities(topmost(found))
+		op.Launched, op.PidFiles = identities(topmost(found)), l.pidFilesOf(op, topmost(found))
 	}
 }
 

@@ -23,12 +23,12 @@ var webServers = []string{"apache", "httpd", "nginx"}
 const processNameLimit = 15
 
 // namesakes returns those of some processes that the start of a script has launched and that bear its
-// name, or are in the pid file with its name. Such a process is the service itself, and no daemon that it shares with others.
+// name, are in the pid file with its name, or have lost their pid file. Such a process is the service itself, and no daemon that it shares with others.
 func namesakes(op *Op, all []procStat) []procStat {
 	name := filepath.Base(op.Type)
 	recorded := pidIn(filepath.Join(pidDir, name+".pid"))
 	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool {
-		return !slices.Contains(op.Launched, p.identity()) || p.pid != recorded && (p.name != name[:min(len(name), processNameLimit)] || isSubshell(p))
+		return !slices.Contains(op.Launched, p.identity()) || p.pid != recorded && !lostItsPidFile(op, p) && (p.name != name[:min(len(name), processNameLimit)] || isSubshell(p))
 	})
 }
 

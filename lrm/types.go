@@ -88,6 +88,8 @@ type Op struct {
 	WrapperFailed bool `json:",omitempty"`
 	// Launched is the executor's too: the topmost processes of a script's service after its start, each as PID@START.
 	Launched []string `json:",omitempty"`
+	// PidFiles are the executor's too: the pid files that named any of those then, by PID@START.
+	PidFiles map[string]string `json:",omitempty"`
 	// Device is the executor's too: where the device of a file system was when it was mounted. A link
 	// to it may vanish or change.
 	Device string `json:",omitempty"`
