@@ -128,10 +128,7 @@ func (d *Daemon) confirmed(word string) *client.Response {
 		return &client.Response{Code: cli.ExitUsage, Error: "the confirmation cannot be read: its node has another version"}
 	}
 	node, client, origin := f[0], f[1], f[2]
-	if by := d.hearers(node); len(by) > 0 {
-		return outcome(nodecore.StillAlive(node, strings.Join(by, ", ")))
-	}
-	return outcome(nodecore.FenceOutcome(node, d.machine.ConfirmDown(time.Now(), node, client, origin)))
+	return outcome(nodecore.Confirm(d.machine, time.Now(), nodecore.Confirmation{Node: node, Client: client, Origin: origin, Hearers: d.hearers(node)}))
 }
 
 // hearers are the nodes that hear the beats of another, as far as this one knows.

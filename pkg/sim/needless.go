@@ -140,11 +140,15 @@ func (i *instance) unprovable() bool {
 }
 
 // daemonHungAfterForce reports whether the daemon hangs, and last showed progress after force was due
-// and too recently for the guard to tell that from a delay.
+// and too recently for the guard to tell that from a delay, or to finish its own stop after killing it.
 func (i *instance) daemonHungAfterForce() bool {
 	n, g := i.n, i.n.guard
-	return n.d != nil && n.hung > n.s.now && g.plan != nil && n.local()-g.pulse < int64(n.timing.StopBound/2) && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool {
-		return n.instance(l.Op.Resource) == i && g.pulse >= g.stop+int64(g.plan.Times(&l.Op, l.Promoted).Force)
+	silence, patience := time.Duration(n.local()-g.pulse), n.timing.StopBound/2
+	unnoticed := n.d != nil && n.hung > n.s.now && silence < patience
+	justKilled := n.d == nil && g.abandoned && silence >= patience && silence < patience+n.timing.StopBound/10
+	forcedAtWaking := g.woke > 0 && g.pulse >= g.woke && n.local()-g.woke <= int64(max(n.timing.StopBound, time.Second))+n.moment()
+	return (unnoticed || justKilled) && g.plan != nil && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool {
+		return n.instance(l.Op.Resource) == i && (forcedAtWaking || g.pulse >= g.stop+int64(g.plan.Times(&l.Op, l.Promoted).Force))
 	})
 }
 

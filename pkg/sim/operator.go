@@ -8,6 +8,8 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/internal/exitcode"
+	"github.com/quorate/quorate/pkg/internal/nodecore"
 	"github.com/quorate/quorate/pkg/member"
 )
 
@@ -43,13 +45,34 @@ func (s *sim) confirmReplaced() {
 		for _, name := range n.d.view.Lost {
 			x, recorded := s.byName[name], voters[name].Disk
 			if x != nil && !x.out && recorded != "" && recorded != x.disk.id && (n.d.view.Apart || n.d.ctl.Unproven(name).Longest() >= exclusion.Unbounded) {
+				var code int
 				n.d.owner(func() {
-					s.logf(n, "the operator confirms the former %s: %v", name, n.d.ctl.ConfirmDown(n.d.now(), name, "operator", n.name))
+					code, _ = nodecore.Confirm(n.d.ctl, n.d.now(), nodecore.Confirmation{Node: name, Client: "operator", Origin: n.name, Hearers: n.d.hearers(name)})
+					s.logf(n, "the operator confirms the former %s: exit code %d", name, code)
 				})
+				if code == exitcode.Unsafe && x.wasMember() { // as the refusal advises
+					s.applyNode(&Step{Verb: "stop", For: s.timing.Deadtime}, x)
+				}
 				break
 			}
 		}
 	}
+}
+
+// wasMember reports whether the node's present store has been in a view.
+func (n *node) wasMember() bool { return n.d != nil && !n.d.m.Inspect().Stamped.IsZero() }
+
+// hearers are the nodes that hear another, as far as this daemon knows.
+func (d *daemon) hearers(name string) (by []string) {
+	for _, p := range d.m.Peers() {
+		if p.Name != name {
+			continue
+		}
+		if by = p.HeardBy; p.Alive {
+			by = append(by, d.n.name)
+		}
+	}
+	return by
 }
 
 // maintain puts a node into maintenance, or ends that.

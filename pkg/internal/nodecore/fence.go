@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -148,7 +149,7 @@ func FenceOutcome(node string, err error) (code int, text string) {
 	case err == nil:
 		return 0, ""
 	case errors.Is(err, controller.ErrMember):
-		return StillAlive(node, "the cluster")
+		return stillAlive(node, "the cluster")
 	case errors.Is(err, controller.ErrNoNode), errors.Is(err, controller.ErrNoDevice):
 		return exitcode.NoSuchObject, err.Error()
 	case errors.Is(err, controller.ErrBusy): // unlike a DC that is not ready, nothing to wait for
@@ -157,7 +158,22 @@ func FenceOutcome(node string, err error) (code int, text string) {
 	return exitcode.Unavailable, err.Error()
 }
 
-// StillAlive refuses the confirmation that a node is down.
-func StillAlive(node, heardBy string) (code int, text string) {
+// Confirmation is an administrator's word that a node is down.
+type Confirmation struct {
+	Node, Client, Origin string
+	// Hearers are the nodes that still hear it.
+	Hearers []string
+}
+
+// Confirm gives a confirmation to the DC, unless the node is heard.
+func Confirm(dc *controller.Machine, now time.Time, c Confirmation) (code int, text string) {
+	if len(c.Hearers) > 0 {
+		return stillAlive(c.Node, strings.Join(c.Hearers, ", "))
+	}
+	return FenceOutcome(c.Node, dc.ConfirmDown(now, c.Node, c.Client, c.Origin))
+}
+
+// stillAlive refuses the confirmation that a node is down.
+func stillAlive(node, heardBy string) (code int, text string) {
 	return exitcode.Unsafe, fmt.Sprintf("%s is alive: %s hears it. Power it off first, or stop its daemon, and confirm then; nothing was changed", node, heardBy)
 }
