@@ -54,6 +54,9 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 		m.repeatStake()
 		m.event(PeerEvent{Name: p.name, Incarnation: p.inc, Alive: true, Reason: "beats"})
 	}
+	if p.beaten {
+		p.pace.note(b.Sent - p.sent)
+	}
 	p.ever, p.beaten, p.extended = true, true, false
 	m.targetOK = m.targetOK && !m.fading(p)
 	if m.silent(p) {

@@ -121,6 +121,7 @@ type peer struct {
 	heard       int64
 	extended    bool
 	resumed     int64 // when it was last heard after it had been silent
+	pace        pace
 	// The last beat.
 	sent                    int64
 	row                     uint64
@@ -431,7 +432,7 @@ func (m *Machine) Late(now int64) {
 
 func (m *Machine) spare() {
 	for _, p := range m.order {
-		if grace := m.now - m.deadtimeOf(p) + min(5*m.t.k, m.deadtimeOf(p))/2; p.alive && !p.extended && p.heard < grace {
+		if grace := m.now - m.deadtimeOf(p) + min(5*m.intervalOf(p), m.deadtimeOf(p))/2; p.alive && !p.extended && p.heard < grace {
 			p.heard, p.extended = grace, true
 		}
 	}

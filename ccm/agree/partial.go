@@ -37,7 +37,7 @@ func (m *Machine) takeMissed(from *peer, e *Echo) {
 		return
 	}
 	m.missed = slices.DeleteFunc(m.missed, func(r missed) bool { return r.until < m.now || r.from == from && r.of == of })
-	m.missed = append(m.missed, missed{from, of, m.now + m.t.k*3/2})
+	m.missed = append(m.missed, missed{from, of, m.now + m.intervalOf(from)*3/2})
 }
 
 // partlyPartitioned reports whether a peer misses another member, or is missed by one, while both work with this node.

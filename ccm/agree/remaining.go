@@ -21,7 +21,7 @@ func (m *Machine) Hears(name string) bool {
 	return name == m.cfg.Self || p != nil && p.alive && m.now <= m.hearsUntil(p)
 }
 
-func (m *Machine) hearsUntil(p *peer) int64 { return p.heard + m.t.k*5/2 }
+func (m *Machine) hearsUntil(p *peer) int64 { return p.heard + m.intervalOf(p)*5/2 }
 
 // Answers reports whether a node is heard, and has not failed to acknowledge the last two heartbeats of this one.
 // On the DC, it must also not have lost its link to another member.

@@ -3,7 +3,7 @@ package agree
 import "slices"
 
 // silent reports whether a peer has missed a heartbeat.
-func (m *Machine) silent(p *peer) bool { return m.now-p.heard > m.t.k*3/2 }
+func (m *Machine) silent(p *peer) bool { return m.now-p.heard > m.intervalOf(p)*3/2 }
 
 // unsteady reports whether a peer that counts as alive is silent, or was until just now.
 func (m *Machine) unsteady(p *peer) bool {

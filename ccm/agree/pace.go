@@ -1,0 +1,20 @@
+package agree
+
+// pace is the interval of a peer's heartbeats. It is measured, because heartbeats do not state it, and it
+// differs from this node's while timers are being changed node by node.
+type pace struct{ interval, lastGap int64 }
+
+// note takes the time between two heartbeats by the sender's clock. Only two equal gaps in a row count,
+// because an extra heartbeat shortens one and a lost one lengthens it.
+func (p *pace) note(gap int64) {
+	if max(gap, p.lastGap)-min(gap, p.lastGap) <= gap/8 {
+		p.interval = min(gap, p.lastGap)
+	}
+	p.lastGap = gap
+}
+
+// intervalOf is how often a peer is expected to send heartbeats: never more often than this
+// node, and otherwise at least five times in its deadtime, as [NewTiming] has it.
+func (m *Machine) intervalOf(p *peer) int64 {
+	return max(m.t.k, min(p.pace.interval, m.deadtimeOf(p)/5))
+}
