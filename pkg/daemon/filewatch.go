@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -35,12 +36,26 @@ func (w *fileWatch) results() finding.List {
 func (w *fileWatch) check(d *Daemon) {
 	w.checking.Lock()
 	defer w.checking.Unlock()
-	w.found.Store(new(doctor.NextStart(d.opts.Self, d.opts.ConfigDir, d.info.conf)))
+	found := doctor.NextStart(d.opts.Self, d.opts.ConfigDir, d.info.conf)
+	if name := d.opts.changedHostName(); name != "" {
+		found.Add(finding.Warning, "host-name", d.opts.Self, fmt.Sprintf("the host name of %s is now %s, so its daemon would not start again", d.opts.Self, name),
+			"change it back there: hostnamectl set-hostname "+d.opts.Self)
+	}
+	w.found.Store(&found)
+}
+
+// changedHostName returns the host name if it has changed since it gave this node its name, and "" otherwise.
+func (o *Options) changedHostName() string {
+	if now, err := SelfName(); o.namedByHost && err == nil && now != o.Self {
+		return now
+	}
+	return ""
 }
 
 func (w *fileWatch) run(ctx context.Context, d *Daemon) {
 	var seen [2]syscall.Timespec
 	var read time.Time
+	var hostName string
 	tick := time.NewTicker(fileLook)
 	defer tick.Stop()
 	for {
@@ -56,8 +71,8 @@ func (w *fileWatch) run(ctx context.Context, d *Daemon) {
 				changed[i] = st.Ctim
 			}
 		}
-		if changed != seen || time.Since(read) > fileReread {
-			seen, read = changed, time.Now()
+		if name := d.opts.changedHostName(); changed != seen || name != hostName || time.Since(read) > fileReread {
+			seen, hostName, read = changed, name, time.Now()
 			w.check(d)
 		}
 	}

@@ -63,7 +63,7 @@ type settings struct {
 // readSettings reads every file before anything is changed or opened, so that a
 // refusal leaves no trace.
 func readSettings(o Options, log *slog.Logger) (*settings, error) {
-	if now, err := SelfName(); o.namedByHost && err == nil && now != o.Self {
+	if now := o.changedHostName(); now != "" {
 		return nil, fmt.Errorf("the host name is now %s, but the cluster knows this node as %s; change it back: hostnamectl set-hostname %[2]s", now, o.Self)
 	}
 	s := new(settings)

@@ -83,6 +83,7 @@ func TestDoctorConfiguration(t *testing.T) {
 		{name: "ha.cf edited on one node", plant: "sed -i s/200ms/300ms/ /etc/ha.d/ha.cf", code: "file-differs", text: "ha.cf differs"},
 		{name: "typo in ha.cf", plant: "echo deadtmie 5 >>/etc/ha.d/ha.cf", code: "bad-file", text: "ha.cf:10"},
 		{name: "readable authkeys", plant: "chmod 644 /etc/ha.d/authkeys", code: "bad-file", text: "authkeys"},
+		{name: "changed host name", plant: "hostname other", undo: "hostname litsha23", code: "host-name", text: "litsha23 is now other"},
 		{name: "sign-only key", plant: "sed -i s/aes-gcm/sha1/ /etc/ha.d/authkeys", code: "not-encrypted", text: "sha1"},
 		{name: "no fence device", plant: "crm_attribute -n stonith-enabled -v true", undo: "quorate fence disable", code: "no-fence-device"},
 		{name: "node without a fence device", plant: addSwitch + " --node litsha21 --node litsha22 && quorate fence enable --force", undo: removeSwitch, code: "unfenceable", text: "litsha23"},

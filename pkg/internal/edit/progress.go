@@ -95,7 +95,21 @@ func Outstanding(res *pengine.Result, ids map[string]bool) (ops []Operation) {
 	for _, a := range res.Graph.Actions {
 		visit(a.ID)
 	}
-	return ops
+	return notificationsLast(ops)
+}
+
+// notificationsLast lets a wait be named after its purpose. The history does not show which notifications have
+// ended, so the first one of the plan may be that of a healthy node.
+func notificationsLast(ops []Operation) []Operation {
+	var others, notifications []Operation
+	for _, op := range ops {
+		if op.Name == "notify" {
+			notifications = append(notifications, op)
+		} else {
+			others = append(others, op)
+		}
+	}
+	return append(others, notifications...)
 }
 
 // Arrived reports whether a document shows the change, and none of the failures that it clears.
