@@ -50,7 +50,7 @@ func (s *sim) confirmReplaced() {
 					code, _ = nodecore.Confirm(n.d.ctl, n.d.now(), nodecore.Confirmation{Node: name, Client: "operator", Origin: n.name, Hearers: n.d.hearers(name)})
 					s.logf(n, "the operator confirms the former %s: exit code %d", name, code)
 				})
-				if code == exitcode.Unsafe && x.wasMember() { // as the refusal advises
+				if code == exitcode.Unsafe { // as the refusal advises
 					s.applyNode(&Step{Verb: "stop", For: s.timing.Deadtime}, x)
 				}
 				break
@@ -58,9 +58,6 @@ func (s *sim) confirmReplaced() {
 		}
 	}
 }
-
-// wasMember reports whether the node's present store has been in a view.
-func (n *node) wasMember() bool { return n.d != nil && !n.d.m.Inspect().Stamped.IsZero() }
 
 // hearers are the nodes that hear another, as far as this daemon knows.
 func (d *daemon) hearers(name string) (by []string) {
