@@ -106,7 +106,7 @@ var cloneAttributes = []string{"clone", "globally_unique", "clone_max", "clone_n
 func (op *Op) locateAs(earlier *Op) {
 	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
 	op.Device, op.Devices, op.Mount, op.Launched = earlier.Device, earlier.Devices, earlier.Mount, earlier.Launched
-	op.DataDir, op.PidFiles = earlier.DataDir, earlier.PidFiles
+	op.DataDir, op.PidFiles, op.InPidFile = earlier.DataDir, earlier.PidFiles, earlier.InPidFile
 }
 
 // ofOperation tells parameters that belong to an operation, not to the resource.
@@ -181,6 +181,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
 	a.op.Migrated, a.op.StopFailed = false, a.op.StopFailed && op.Name == "monitor"
 	a.op.addWrappers(op.Wrappers...)
+	a.op.InPidFile = cmp.Or(op.InPidFile, a.op.InPidFile)
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
@@ -193,7 +194,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		}
 	}
 	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+		was.InPidFile != a.op.InPidFile || was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

@@ -189,12 +189,14 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		l.killStarted(op.Resource)
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):
 		l.noteReach(ctx, &r.Op)
+		l.notePidFile(&r.Op)
 		l.notePulledIn(ctx, &r.Op)
 		l.noteParts(ctx, &r.Op, op.Name == "start" || op.Unit == "")
 	case op.Name == "monitor" && r.Succeeded(): // a unit may become a wrapper after its start has returned
 		l.noteParts(ctx, &r.Op, false)
 		if op.Interval > 0 && running(r.RC) {
 			l.notePulledIn(ctx, &r.Op)
+			l.notePidFile(&r.Op)
 		}
 		if running(r.RC) && op.TargetRC() != NotRunning && needsMark(op) && l.unitOf(op) == "" {
 			l.noteTitled(ctx, op) // it may have been restarted by hand

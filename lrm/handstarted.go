@@ -11,7 +11,31 @@ import (
 
 // handStarted returns the process in the pid file of an init script, unless it is among those that the node
 // tracks. Somebody has restarted such a service by hand, and the script's stop may return before it has ended.
+// If the file is gone, it is the process that the file named last.
 func handStarted(op *Op, tracked []procStat) []procStat {
+	if found := inPidFile(op); len(found) > 0 {
+		return without(found, tracked)
+	}
+	var pid int
+	_, _ = fmt.Sscanf(op.InPidFile, "%d@", &pid) // 0 is no process
+	if p, err := readStat(pid); err == nil && p.identity() == op.InPidFile {
+		return without([]procStat{p}, tracked)
+	}
+	return nil
+}
+
+// notePidFile notes in the result of an operation that has found a service which process its pid file names.
+func (l *LRM) notePidFile(op *Op) {
+	if !mayHaveProcesses(op) || l.unitOf(op) != "" {
+		return
+	}
+	for _, p := range inPidFile(op) {
+		op.InPidFile = p.identity()
+	}
+}
+
+// inPidFile returns the process in the pid file of an init script, if the file can be trusted.
+func inPidFile(op *Op) []procStat {
 	if op.Class == "ocf" || op.Params["1"] != "" { // the file may be that of another instance
 		return nil
 	}
@@ -20,7 +44,7 @@ func handStarted(op *Op, tracked []procStat) []procStat {
 	if err != nil || p.pid <= 1 || p.pid == os.Getpid() || !isOlderThan(&p, file) || !writersMayKill(file, p.pid) {
 		return nil
 	}
-	return without([]procStat{p}, tracked)
+	return []procStat{p}
 }
 
 // writersMayKill reports whether all who can write a pid file could end its process themselves.

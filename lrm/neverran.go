@@ -79,6 +79,7 @@ func (c *Core) prepare(op *Op) {
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}
+	op.mayShareDaemon = c.active.mayShareDaemon(op)
 	if started.Params != nil {
 		op.inheritWithOwn(&started)
 	}

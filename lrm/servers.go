@@ -28,7 +28,10 @@ func namesakes(op *Op, all []procStat) []procStat {
 	name := filepath.Base(op.Type)
 	recorded := pidIn(filepath.Join(pidDir, name+".pid"))
 	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool {
-		return !slices.Contains(op.Launched, p.identity()) || p.pid != recorded && !lostItsPidFile(op, p) && (p.name != name[:min(len(name), processNameLimit)] || isSubshell(p))
+		if p.identity() == op.InPidFile || lostItsPidFile(op, p) {
+			return false
+		}
+		return !slices.Contains(op.Launched, p.identity()) || p.pid != recorded && (p.name != name[:min(len(name), processNameLimit)] || isSubshell(p))
 	})
 }
 

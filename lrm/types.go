@@ -90,6 +90,10 @@ type Op struct {
 	Launched []string `json:",omitempty"`
 	// PidFiles are the executor's too: the pid files that named any of those then, by PID@START.
 	PidFiles map[string]string `json:",omitempty"`
+	// InPidFile is the executor's too: the process that an init script's pid file last named, whoever has started it.
+	InPidFile string `json:",omitempty"`
+	// mayShareDaemon tells a stop that another resource may depend on a daemon that this one has launched.
+	mayShareDaemon bool
 	// Device is the executor's too: where the device of a file system was when it was mounted. A link
 	// to it may vanish or change.
 	Device string `json:",omitempty"`

@@ -24,7 +24,7 @@ func (l *LRM) beforeStop(op *Op) earlier {
 }
 
 // endLeft ends the processes of a service that a successful stop has left. Other agents than the
-// known ones may have launched a daemon that is shared, such as rpcbind, so only workers are ended.
+// known ones may have launched a daemon that is shared, such as rpcbind, so only the service and its workers are ended.
 func (l *LRM) endLeft(ctx context.Context, r *Result, was earlier) {
 	op, before := &r.Op, was.all
 	left := func() []procStat { return l.leftBy(op) }
@@ -42,11 +42,12 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, was earlier) {
 		}
 	case len(before) > 0:
 		unaffected := awaitEffect(ctx, left, before)
+		lost := lostByScript(op, unaffected, slices.Concat(was.own, namesakes(op, unaffected)))
 		workers := func() []procStat {
 			now := left()
 			orphans := workersAmong(now, before, op.Launched)
-			own := without(now, without(now, slices.Concat(was.own, namesakes(op, now))))
-			return append(orphans, without(own, orphans)...)
+			own := slices.Concat(was.own, namesakes(op, now), withDescendants(among(now, lost), now))
+			return among(now, append(own, orphans...))
 		}
 		found := workers()
 		if now := without(unaffected, found); len(now) > 0 {
@@ -95,6 +96,8 @@ func without(all, some []procStat) []procStat {
 	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool { return slices.ContainsFunc(some, p.same) })
 }
 
+func among(all, some []procStat) []procStat { return without(all, without(all, some)) }
+
 func (p procStat) identity() string { return fmt.Sprintf("%d@%d", p.pid, p.startTime) }
 
 func identities(all []procStat) (ids []string) {
@@ -122,14 +125,7 @@ func workersAmong(now, before []procStat, launched []string) (workers []procStat
 			workers = append(workers, p)
 		}
 	}
-	for i := 0; i < len(workers); i++ {
-		for _, p := range now {
-			if p.ppid == workers[i].pid && !slices.ContainsFunc(workers, p.same) {
-				workers = append(workers, p)
-			}
-		}
-	}
-	return workers
+	return withDescendants(workers, now)
 }
 
 // endProcesses asks some processes to end, kills them near the end of the stop's time, and fails
