@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -42,4 +43,19 @@ func (l *LRM) pidFilesOf(op *Op, launched []procStat) map[string]string {
 func lostItsPidFile(op *Op, p procStat) bool {
 	file, known := op.PidFiles[p.identity()]
 	return known && pidIn(file) != p.pid
+}
+
+// withSuccessors returns a copy of an operation in which a process counts as launched if it has replaced
+// a launched one in its pid file, as after a binary upgrade of nginx. It is no orphan of a crash.
+func withSuccessors(op Op, all []procStat) Op {
+	files := maps.Clone(op.PidFiles)
+	for _, file := range op.PidFiles {
+		pid := pidIn(file)
+		if i := slices.IndexFunc(all, func(p procStat) bool { return p.pid == pid }); i >= 0 && files[all[i].identity()] == "" {
+			files[all[i].identity()] = file
+			op.Launched = append(slices.Clip(op.Launched), all[i].identity())
+		}
+	}
+	op.PidFiles = files
+	return op
 }

@@ -36,3 +36,24 @@ launch `+pidDir+`/shared.pid; launch `+file)
 		})
 	}
 }
+
+func TestStopAfterADaemonHasReplacedItself(t *testing.T) {
+	for stop, stays := range map[string]bool{"true": true, "rm helper.pid": false} {
+		r := newRig(t, nil)
+		r.usePidDir(t)
+		r.write(filepath.Join(r.run, "helper"), `echo $$ >helper.pid; until [ -e upgrade ]; do sleep 0.01; done; setsid sleep 1000 & echo $! >helper.pid; touch there`)
+		r.script("svc", `cd "$HA_RSCTMP"; exec >/dev/null 2>&1; case $1 in
+start) setsid sh helper & until [ -s helper.pid ]; do sleep 0.01; done ;;
+stop) `+stop+` ;;
+esac`)
+		t.Cleanup(func() { kill(r.processesOf("r1")) })
+		r.do(op("svc", "start"))
+		r.write(filepath.Join(r.run, "upgrade"), "")
+		eventually(t, "only the successor runs", func() bool { return r.made() && len(r.processesOf("r1")) == 1 })
+		successor := pidIn(filepath.Join(r.run, "helper.pid"))
+		if res := r.do(op("svc", "stop")); !res.Succeeded() || alive(successor) != stays {
+			t.Errorf("stop by %q: %+v; the successor runs: %t", stop, res, alive(successor))
+		}
+		kill(r.processesOf("r1"))
+	}
+}

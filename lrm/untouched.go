@@ -22,14 +22,23 @@ func lostByScript(op *Op, untouched, own []procStat) []procStat {
 	if op.Shared || op.mayShareDaemon || serviceIsAnother || op.StopFailed { // after a failed stop this one fails instead
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(untouched), isSystemDaemon)
+	return slices.DeleteFunc(slices.Clone(untouched), func(p procStat) bool { return slices.Contains(sharedDaemons, p.name) || inSystemPidFile(op, p) })
 }
 
-// isSystemDaemon reports whether a process is one of sharedDaemons, or is in the pid file of its program.
-func isSystemDaemon(p procStat) bool {
-	program := filepath.Base(p.name)
-	return slices.Contains(sharedDaemons, p.name) ||
-		pidIn(filepath.Join(pidDir, program+".pid")) == p.pid || pidIn(filepath.Join(pidDir, program, program+".pid")) == p.pid
+// inSystemPidFile reports whether a process has a pid file like a daemon of the node, and none that the resource calls its own.
+func inSystemPidFile(op *Op, p procStat) bool {
+	own := []string{op.Resource + ".pid"}
+	for _, value := range op.Params {
+		own = append(own, filepath.Base(value))
+	}
+	// Linux shortens the name of a process, so it is only the beginning of its directory's.
+	for _, dir := range []string{pidDir, filepath.Join(pidDir, filepath.Base(p.name)+"*")} {
+		files, _ := filepath.Glob(filepath.Join(dir, "*.pid")) // a name that is no pattern finds nothing
+		if slices.ContainsFunc(files, func(file string) bool { return !slices.Contains(own, filepath.Base(file)) && pidIn(file) == p.pid }) {
+			return true
+		}
+	}
+	return false
 }
 
 // mayShareDaemon reports whether another active resource has the same agent and no process of its own,

@@ -16,7 +16,7 @@ func (r *rig) usePidDir(t *testing.T) {
 }
 
 func TestStopThatEndsNothing(t *testing.T) {
-	const launch = `launch() { cp /bin/sleep $1; setsid ./$1 1000 & until grep -qx $1 /proc/$!/comm; do :; done; }; `
+	const launch = `launch() { cp /bin/sleep $1; setsid ./$1 1000 & until grep -qx $(printf %.15s $1) /proc/$!/comm; do :; done; }; `
 	for name, c := range map[string]struct {
 		start          string
 		sibling, stays bool
@@ -24,7 +24,9 @@ func TestStopThatEndsNothing(t *testing.T) {
 		"a server without a pid file":         {start: `launch server`},
 		"a wrapper that restarts its server":  {start: `setsid sh -c 'while :; do sleep 1000; done' &`},
 		"a daemon of the node":                {start: `launch rpcbind`, stays: true},
-		"one in the pid file of its program":  {start: `launch helper; echo $! >helper.pid`, stays: true},
+		"one with a pid file of the node":     {start: `launch helper; echo $! >other.pid`, stays: true},
+		"one with a long name":                {start: `launch a-long-named-helper; mkdir a-long-named-helper.d; echo $! >a-long-named-helper.d/main.pid`, stays: true},
+		"one with the resource's pid file":    {start: `launch server; echo $! >r1.pid`},
 		"one that another resource may share": {start: `[ -e helper ] || launch helper`, sibling: true, stays: true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -12,7 +12,11 @@ import (
 
 // earlier are the processes of a script's service before its stop. own are its [namesakes], which are
 // looked for then because the stop may remove the pid file, and so is byHand.
-type earlier struct{ all, own, byHand []procStat }
+type earlier struct {
+	all, own, byHand []procStat
+	// stop knows of the successors of launched processes.
+	stop Op
+}
 
 // beforeStop returns the processes by which [LRM.endLeft] tells the workers of a script's service.
 func (l *LRM) beforeStop(op *Op) earlier {
@@ -20,7 +24,8 @@ func (l *LRM) beforeStop(op *Op) earlier {
 		return earlier{}
 	}
 	all := l.processesOf(op.Resource)
-	return earlier{all, namesakes(op, all), handStarted(op, all)}
+	stop := withSuccessors(*op, all)
+	return earlier{all, namesakes(&stop, all), handStarted(op, all), stop}
 }
 
 // endLeft ends the processes of a service that a successful stop has left. Other agents than the
@@ -41,7 +46,7 @@ func (l *LRM) endLeft(ctx context.Context, r *Result, was earlier) {
 			l.forgetDetached(op.Resource)
 		}
 	case len(before) > 0:
-		unaffected := awaitEffect(ctx, left, before)
+		op, unaffected := &was.stop, awaitEffect(ctx, left, before)
 		lost := lostByScript(op, unaffected, slices.Concat(was.own, namesakes(op, unaffected)))
 		workers := func() []procStat {
 			now := left()
