@@ -207,7 +207,7 @@ func (n *Node) awaited(node string) (out []string) {
 		}
 	}
 	if len(bounded) > 0 {
-		out = append(out, fmt.Sprintf("%s is lost and may still be stopping %s: the takeover waits that long after the end of its lease", node, brief(bounded)))
+		out = append(out, fmt.Sprintf("%s is lost and may still be stopping %s: the takeover waits that much longer than usual", node, brief(bounded)))
 	}
 	if len(unbounded) > 0 {
 		out = append(out, fmt.Sprintf("%[1]s is lost and may still be running %[2]s, without a deadline: the takeover waits until %[1]s is back or fenced; if it is off, run: stonith_admin --confirm %[1]s", node, brief(unbounded)))
