@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/internal/released"
 )
 
 // epochAndStarts returns the version of the configuration, and the last start or stop of each resource on each node.
@@ -150,17 +149,6 @@ func TestExportOfHandWrittenFiles(t *testing.T) {
 			t.Errorf("apply %s by an administrator: %v", try.flags, r)
 		}
 	}
-}
-
-// TestTimersBesideAnOlderMember: a member that cannot take timers is named, and nobody gets them.
-func TestTimersBesideAnOlderMember(t *testing.T) {
-	t.Parallel()
-	c := releasedCluster(t, released.All[len(released.All)-1], nil)
-	c.upgradeInPlace("litsha21")
-	c.formed(directors...)
-	file := "nodes: {litsha21: 192.168.68.201, litsha22: 192.168.68.202, litsha23: 192.168.68.203}\nfence: disable\ntimers: {deadtime: 2}\n"
-	c.withFile("litsha21", file, "apply", 78, "an older version runs on litsha22", "litsha23 runs an older version")
-	c.want("litsha21", 0, "deadtime 1\n", "grep", "^deadtime", "/etc/ha.d/ha.cf")
 }
 
 // TestArbiterFromFile: the export names the arbiter, and init gives it the timers that apply cannot.

@@ -3,8 +3,6 @@ package e2e
 import (
 	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/pkg/internal/released"
 )
 
 const (
@@ -38,17 +36,6 @@ func TestKeyChangeBesideARunningNonMember(t *testing.T) {
 		r := c.reloadKeys(early, "auth 1\n"+oldKey+newKey)
 		return r.code == 0, r.String()
 	})
-	c.formed(directors...)
-}
-
-func TestKeyChangeBesideAnOlderVersion(t *testing.T) {
-	t.Parallel()
-	c := releasedCluster(t, released.All[len(released.All)-1], map[string]string{"ha.cf": upgradeHaCf + "crm yes\n", "authkeys": "auth 1\n" + oldKey + newKey})
-	c.upgradeInPlace(directors[0])
-	if r := c.reloadKeys(directors[0], "auth 2\n"+oldKey+newKey); r.code != 0 {
-		t.Fatalf("members that cannot be asked prevent a rotation: %v", r)
-	}
-	c.beats(directors[0], 35)
 	c.formed(directors...)
 }
 

@@ -28,28 +28,21 @@ status) [ -e /run/${0##*/} ] && echo running || { echo stopped; exit 3; } ;;
 esac
 `
 
-// fromEachRelease runs a test once for each release.
-func fromEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
-	t.Parallel()
-	for _, r := range released.All {
-		t.Run(r.Name, func(t *testing.T) {
-			t.Parallel()
-			test(t, r)
-		})
-	}
-}
-
-// releasedCluster starts three nodes of a release with these files in /etc/ha.d.
-func releasedCluster(t *testing.T, from released.Release, files map[string]string) *cluster {
+// releasedProgram returns the path of the last release's program.
+func releasedProgram(t *testing.T) string {
 	t.Helper()
-	c := newCluster(t)
-	old, err := from.Binary(t.Context())
+	path, err := released.Last.Binary(t.Context())
 	if errors.Is(err, released.ErrNoHistory) && os.Getenv("CI") == "" {
 		t.Skip("SKIPPED:", err)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	return path
+}
+
+// releasedCluster starts three nodes of the last release with these files in /etc/ha.d.
+func releasedCluster(t *testing.T, files map[string]string) *cluster {
+	t.Helper()
+	c, old := newCluster(t), releasedProgram(t)
 	for _, n := range directors {
 		for name, text := range files {
 			c.write(n, "/etc/ha.d/"+name, text, 0o600)
@@ -140,9 +133,30 @@ func (c *cluster) addSlow(owner string) (check func(name string)) {
 	}
 }
 
-// writeReleasedState has the released commands store one of everything. The
-// function it returns checks that a node still has all of it.
-func (c *cluster) writeReleasedState() (check func(name string)) {
+// answer is what a command of a release printed.
+type answer struct {
+	Argv []string
+	Out  string
+}
+
+// nodeAnswers holds those of each node.
+type nodeAnswers map[string][]answer
+
+func (c *cluster) ask(a nodeAnswers, name string, argv ...string) {
+	c.t.Helper()
+	a[name] = append(a[name], answer{argv, c.ok(name, argv...)})
+}
+
+// stillAnswers waits until the node prints each line of its answers again.
+func (c *cluster) stillAnswers(a nodeAnswers, name string) {
+	c.t.Helper()
+	for _, want := range a[name] {
+		c.says(name, want.Argv, strings.Split(want.Out, "\n")...)
+	}
+}
+
+// writeReleasedState has the released commands store one of everything, and read it on each node.
+func (c *cluster) writeReleasedState() nodeAnswers {
 	c.t.Helper()
 	for _, argv := range [][]string{
 		{"crm_attribute", "-n", "stonith-enabled", "-v", "false"},
@@ -164,32 +178,25 @@ func (c *cluster) writeReleasedState() (check func(name string)) {
 		{upgradable, "cibadmin", "-Q", "-o", "rsc_defaults"},
 		{upgradable, "crm_ticket", "-t", "site", "-G", "granted"},
 	}
-	answers := map[string][]string{}
+	all := nodeAnswers{}
 	for _, n := range directors {
 		c.says(n, queries[0], "before the upgrade")
 		for _, q := range queries {
-			answers[n] = append(answers[n], c.ok(n, q...))
+			c.ask(all, n, q...)
 		}
 	}
-	return func(name string) {
-		c.t.Helper()
-		for i, q := range queries {
-			c.says(name, q, strings.Split(answers[name][i], "\n")...)
-		}
-	}
+	return all
 }
 
 // rollingUpgrade upgrades one node after the other. After each, old and new nodes
 // must have all state and see one another's changes.
-func (c *cluster) rollingUpgrade(from released.Release, order []string, upgrade, check func(name string)) {
+func (c *cluster) rollingUpgrade(order []string, upgrade, check func(name string)) {
 	c.t.Helper()
-	for i, name := range order {
+	for _, name := range order {
 		upgrade(name)
-		// Only the first release publishes no deadlines.
-		mixed := from == released.First && i < len(order)-1
-		c.until(fmt.Sprintf("a status that names an older version: %t", mixed), func() (bool, string) {
+		c.until("a status that does not complain of an older version", func() (bool, string) {
 			r := c.run(name, "crm_mon", "-1")
-			return r.code == 0 && strings.Contains(r.out, "older version") == mixed, r.String()
+			return r.code == 0 && !strings.Contains(r.out, "older version"), r.String()
 		})
 		for _, n := range directors {
 			check(n)
@@ -199,61 +206,53 @@ func (c *cluster) rollingUpgrade(from released.Release, order []string, upgrade,
 	}
 }
 
-func TestUpgradeInPlace(t *testing.T) { fromEachRelease(t, testUpgradeInPlace) }
-
-func testUpgradeInPlace(t *testing.T, from released.Release) {
-	c := releasedCluster(t, from, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
-	check := c.writeReleasedState()
+func TestUpgradeInPlace(t *testing.T) {
+	t.Parallel()
+	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
+	state := c.writeReleasedState()
 	owner := c.ownedByOther(floating, "")
 	s := c.lab.NewSampler(floating, 2*time.Millisecond)
 	defer s.Stop()
 	c.ok(owner, upgradable, "attrd_updater", "-n", "uplink", "-U", "7")
 	// The owner is second: it runs as an old node beside a new one, and the reverse.
 	first := c.other(owner)
-	services, checkSlow := []string{"counted"}, func(string) {}
-	if from != released.First {
-		services, checkSlow = append(services, "slow"), c.addSlow(owner)
-	}
-	c.rollingUpgrade(from, []string{first, owner, c.other(first, owner)}, c.upgradeInPlace, func(name string) {
-		check(name)
+	checkSlow := c.addSlow(owner)
+	c.rollingUpgrade([]string{first, owner, c.other(first, owner)}, c.upgradeInPlace, func(name string) {
+		c.stillAnswers(state, name)
 		checkSlow(name)
 	})
 	c.undisturbed(s, owner)
-	for _, service := range services[1:] {
-		c.startedOnce(owner, service)
-	}
+	c.startedOnce(owner, "slow")
 	c.says(first, []string{"crm_attribute", "-N", owner, "-l", "reboot", "-n", "uplink", "-G"}, "value=7")
 
 	// The guard that the release started, or its successor, still does its work.
 	c.kill(owner)
 	c.ownedByOther(floating, owner)
-	for _, service := range services {
+	for _, service := range []string{"counted", "slow"} {
 		c.says(owner, []string{"cat", "/var/log/" + service}, "start\nstop\n")
 	}
 	neverTwice(t, s)
 }
 
-func TestUpgradeByStopAndStart(t *testing.T) { fromEachRelease(t, testUpgradeByStopAndStart) }
-
-func testUpgradeByStopAndStart(t *testing.T, from released.Release) {
-	c := releasedCluster(t, from, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
-	check := c.writeReleasedState()
+func TestUpgradeByStopAndStart(t *testing.T) {
+	t.Parallel()
+	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm yes\n"})
+	state := c.writeReleasedState()
 	s := c.lab.NewSampler(floating, 2*time.Millisecond)
 	defer s.Stop()
-	c.rollingUpgrade(from, directors, func(name string) {
+	c.rollingUpgrade(directors, func(name string) {
 		owner, before := c.ownedByOther(floating, ""), len(s.History())
 		c.upgradeStopped(name)
 		if changes := s.History()[before:]; owner != name && len(changes) > 0 {
 			t.Errorf("the upgrade of %s disturbed the address on %s: %v", name, owner, changes)
 		}
-	}, check)
+	}, func(name string) { c.stillAnswers(state, name) })
 	neverTwice(t, s)
 }
 
-func TestUpgradeInPlaceV1(t *testing.T) { fromEachRelease(t, testUpgradeInPlaceV1) }
-
-func testUpgradeInPlaceV1(t *testing.T, from released.Release) {
-	c := releasedCluster(t, from, map[string]string{"ha.cf": upgradeHaCf + "crm no\nauto_failback on\n", "haresources": "litsha22 192.168.71.205/24/eth0 counted\n"})
+func TestUpgradeInPlaceV1(t *testing.T) {
+	t.Parallel()
+	c := releasedCluster(t, map[string]string{"ha.cf": upgradeHaCf + "crm no\nauto_failback on\n", "haresources": "litsha22 192.168.71.205/24/eth0 counted\n"})
 	c.owned(floating, "litsha22")
 	c.says("litsha22", []string{"cat", "/var/log/counted"}, "start")
 	s := c.lab.NewSampler(floating, 2*time.Millisecond)

@@ -1,5 +1,5 @@
-// Package released provides the source and the binary of each release, taken
-// from the git history, to the tests that keep the current code compatible with them.
+// Package released builds the last release from the git history, for the tests that
+// upgrade from it or compare with it.
 package released
 
 import (
@@ -15,12 +15,8 @@ import (
 // Release is a version that users may run.
 type Release struct{ Name, Commit string }
 
-// The releases.
-var (
-	First = Release{"first", "1391311d7e8014253bf1e895039786f97b7da768"}
-	Last  = Release{"0.2.0", "91603ee1cc09117750086d409e3870f540a09619"}
-	All   = []Release{First, Last}
-)
+// Last is the only release from which a running cluster upgrades node by node.
+var Last = Release{"0.3.0", "b5250971edf1b002348a26d719c48e65cd367567"}
 
 // ErrNoHistory means that the working directory is not in a clone that has the release.
 var ErrNoHistory = errors.New("the released commit is not in the git history (in a shallow clone, run git fetch --unshallow)")
