@@ -69,8 +69,8 @@ QUICK = ./pkg/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate ./pkg/c
   $(addprefix ./pkg/,attrd authkeys controller hacf haresources member transition v1) \
   $(addprefix ./pkg/internal/,configcheck exclusion health layers nodecore)
 THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/apiserver internal/netwatch)
-# These measure time or memory, so they run alone and without the race detector.
-MEASURING = '^Test(BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall)$$'
+# These measure time or memory, or need short timers, so they run alone and without the race detector.
+MEASURING = '^Test(Timed.*|BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall)$$'
 # These go first in the group "rest", so that none of them runs alone at its end.
 LONGEST = ./pkg/clients ./pkg/sim ./agents
 TEST_GROUPS ?= clusters rest threaded measuring
@@ -79,11 +79,11 @@ CLUSTERS ?= 5
 
 gotest = $(GO) test -json -count=1 -vet=off -timeout 20m $(1) || echo "go test: exit status $$?";
 report = $(GO) run ./pkg/internal/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))
-tests.clusters  = $(call gotest,-parallel $(CLUSTERS) ./pkg/e2e)
+tests.clusters  = $(call gotest,-parallel $(CLUSTERS) -skip $(MEASURING) ./pkg/e2e)
 tests.rest      = $(call gotest,-p 3 $(LONGEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(LONGEST) $(QUICK) $(THREADED) ./pkg/e2e ./pkg/campaign)"))
 tests.threaded  = $(if $(RACE),CGO_ENABLED=1 GORACE=atexit_sleep_ms=0) $(call gotest,$(if $(RACE),-race) -p 3 -skip $(MEASURING) $(THREADED))
 tests.raced     = QUORATE_E2E_RACE=1 $(call gotest,-run '^TestEdits$$' ./pkg/e2e)
-tests.measuring = $(call gotest,-p 1 -run $(MEASURING) ./ccm ./lrm ./pkg/guard) $(call gotest,./pkg/campaign)
+tests.measuring = $(call gotest,-p 1 -run $(MEASURING) ./ccm ./lrm ./pkg/guard ./pkg/e2e) $(call gotest,./pkg/campaign)
 
 # With the flags of "build", also where a test builds the program, each package is compiled once.
 test test-all: export CGO_ENABLED = 0

@@ -128,7 +128,7 @@ func TestApplyFile(t *testing.T) {
 func TestPromotedInstanceGetsAChangedParameter(t *testing.T) {
 	t.Parallel()
 	const node = "litsha21"
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	c.ok(node, "quorate", "fence", "disable")
 	c.ok(node, "quorate", "resource", "add", "db", "ocf:quorate:Stateful", "--promotable")

@@ -18,10 +18,11 @@ import (
 )
 
 // patience is how long a state may take on a busy machine, and costs time only where a
-// test fails; pollEvery is the time between two looks.
+// test fails. The time between two looks is from pollEvery to pollSlowest.
 const (
-	patience  = time.Minute
-	pollEvery = 60 * time.Millisecond
+	patience    = time.Minute
+	pollEvery   = 60 * time.Millisecond
+	pollSlowest = 400 * time.Millisecond
 )
 
 // The network: heartbeats on 192.168.68.0/24 over eth1, clients and the
@@ -31,16 +32,16 @@ var (
 	floating  = netip.MustParseAddr("192.168.71.205")
 )
 
-// hacf is the ha.cf of the article with short timers.
+// hacf is the ha.cf of the article with shorter timers.
 const hacf = `use_logd on
 logfacility daemon
 node litsha22
 node litsha23
 node litsha21
 keepalive 200ms
-warntime 500ms
-deadtime 1
-initdead 2
+warntime 1500ms
+deadtime 3
+initdead 4
 ucast eth1 192.168.68.201
 ucast eth1 192.168.68.202
 ucast eth1 192.168.68.203
@@ -276,8 +277,11 @@ func (c *cluster) ok(name string, argv ...string) string {
 // until polls for a state; look returns what it saw.
 func (c *cluster) until(what string, look func() (ok bool, seen string)) {
 	c.t.Helper()
-	w := labcluster.Wait{Patience: patience * time.Duration(max(1, c.slow)), Every: pollEvery}
-	must(c.t, w.Until(c.t.Context(), what, look))
+	must(c.t, c.wait().Until(c.t.Context(), what, look))
+}
+
+func (c *cluster) wait() labcluster.Wait {
+	return labcluster.Wait{Patience: patience * time.Duration(max(1, c.slow)), Every: pollEvery, Slowest: pollSlowest}
 }
 
 // says polls until the output of a command holds all texts.
@@ -294,27 +298,30 @@ func (c *cluster) says(name string, argv []string, texts ...string) {
 	})
 }
 
+// soleOwner waits until exactly one node holds the address, and one that is wanted.
+func (c *cluster) soleOwner(addr netip.Addr, what string, wanted func(name string) bool) string {
+	c.t.Helper()
+	var got []string
+	err := c.wait().Until(c.t.Context(), what, func() (bool, string) {
+		got = c.lab.Sample(addr)
+		return len(got) == 1 && wanted(got[0]), fmt.Sprint("it is on ", got)
+	})
+	if err != nil {
+		c.t.Fatalf("%v\n%s", err, c.anywhere("crm_mon", "-1", "-f"))
+	}
+	return got[0]
+}
+
 // owned waits until exactly this node holds the address.
 func (c *cluster) owned(addr netip.Addr, name string) {
 	c.t.Helper()
-	c.until(fmt.Sprintf("%s on %s alone", addr, name), func() (bool, string) {
-		got := c.lab.Sample(addr)
-		return slices.Equal(got, []string{name}), fmt.Sprintf("it is on %v\n%s", got, c.anywhere("crm_mon", "-1", "-f"))
-	})
+	c.soleOwner(addr, fmt.Sprintf("%s on %s alone", addr, name), func(owner string) bool { return owner == name })
 }
 
 // ownedByOther waits until exactly one node holds the address, and not this.
 func (c *cluster) ownedByOther(addr netip.Addr, not string) string {
 	c.t.Helper()
-	owner := ""
-	c.until(fmt.Sprintf("%s on another node than %s", addr, not), func() (bool, string) {
-		got := c.lab.Sample(addr)
-		if len(got) == 1 && got[0] != not {
-			owner = got[0]
-		}
-		return owner != "", fmt.Sprintf("it is on %v\n%s", got, c.anywhere("crm_mon", "-1", "-f"))
-	})
-	return owner
+	return c.soleOwner(addr, fmt.Sprintf("%s on another node than %s", addr, not), func(owner string) bool { return owner != not })
 }
 
 // neverTwice fails if two nodes held the sampler's address at once.

@@ -172,7 +172,7 @@ func TestDirectors(t *testing.T) {
 			r := c.run("client", "curl", "-s", "-m", "0.5", "http://192.168.71.205/")
 			return r.code == 0, r.String()
 		})
-		t.Logf("requests are answered again %v after the crash (deadtime 1s)", time.Since(begin).Round(10*time.Millisecond))
+		t.Logf("requests are answered again %v after the crash (deadtime %v)", time.Since(begin).Round(10*time.Millisecond), usualDeadtime)
 		names, failed := c.pages(5)
 		if slices.Sort(names); failed > 0 || slices.Contains(names, "litstat5") {
 			t.Errorf("%d requests failed, answers of %v: the new owner does not know who works", failed, names)

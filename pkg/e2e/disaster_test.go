@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// patientHacf has three nodes and a lease long enough for restarts in place on a
-// busy machine.
-var patientHacf = strings.NewReplacer("deadtime 1\n", "deadtime 3\n", "initdead 2\n", "initdead 6\n").Replace(pairHacf) + "node litsha23\n"
+// trioHacf has three nodes and no ping node.
+var trioHacf = pairHacf + "node litsha23\n"
 
 // refuses runs a command that must fail with this text.
 func (c *cluster) refuses(name, text string, argv ...string) {
@@ -57,7 +56,7 @@ func TestRecoverLostMajority(t *testing.T) {
 	a, b, d := directors[0], directors[1], directors[2]
 	c := newCluster(t)
 	for _, name := range directors {
-		c.write(name, "/etc/ha.d/ha.cf", patientHacf, 0o600)
+		c.write(name, "/etc/ha.d/ha.cf", trioHacf, 0o600)
 	}
 	c.form()
 	_, sampler := c.address(a)
@@ -115,7 +114,7 @@ func TestNodeAddAndRemove(t *testing.T) {
 	t.Parallel()
 	a, b, d := directors[0], directors[1], directors[2]
 	c := newCluster(t)
-	pair := strings.NewReplacer("node "+d+"\n", "", "ucast eth1 192.168.68.203\n", "").Replace(patientHacf)
+	pair := strings.NewReplacer("node "+d+"\n", "", "ucast eth1 192.168.68.203\n", "").Replace(trioHacf)
 	c.write(a, "/etc/ha.d/ha.cf", strings.Replace(pair, "ucast eth1 192.168.68.201\n", "", 1), 0o600)
 	c.write(b, "/etc/ha.d/ha.cf", strings.Replace(pair, "ucast eth1 192.168.68.202\n", "", 1), 0o600)
 	c.eraseDisk(d)
@@ -214,7 +213,7 @@ func TestBackupAndRestore(t *testing.T) {
 	a, b := directors[0], directors[1]
 	c := newCluster(t, a, b)
 	for _, name := range c.members() {
-		c.write(name, "/etc/ha.d/ha.cf", strings.Replace(patientHacf, "node litsha23\n", "", 1), 0o600)
+		c.write(name, "/etc/ha.d/ha.cf", strings.Replace(trioHacf, "node litsha23\n", "", 1), 0o600)
 	}
 	c.form()
 	c.address(a)
@@ -264,7 +263,7 @@ func TestSecrets(t *testing.T) {
 	a, b, late := directors[0], directors[1], directors[2]
 	c := newCluster(t)
 	for _, name := range directors {
-		c.write(name, "/etc/ha.d/ha.cf", patientHacf, 0o600)
+		c.write(name, "/etc/ha.d/ha.cf", trioHacf, 0o600)
 	}
 	c.form()
 	c.ok(a, "cibadmin", "-M", "-c", "-o", "crm_config", "-X", options)

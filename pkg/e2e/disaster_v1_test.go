@@ -11,7 +11,7 @@ func TestRecoverWithHaresources(t *testing.T) {
 	a, b, d := directors[0], directors[1], directors[2]
 	c := newCluster(t)
 	for _, name := range directors {
-		c.write(name, "/etc/ha.d/ha.cf", strings.Replace(patientHacf, "crm yes", "auto_failback on", 1), 0o600)
+		c.write(name, "/etc/ha.d/ha.cf", strings.Replace(trioHacf, "crm yes", "auto_failback on", 1), 0o600)
 		c.write(name, "/etc/ha.d/haresources", b+" "+floating.String()+"\n", 0o644)
 	}
 	c.form()

@@ -8,11 +8,10 @@
 // the nodes, and what crm_mon and cibadmin said, are kept; the test names the
 // directory.
 //
-// Time budget: the whole package costs six minutes of processor time, so three of wall
-// time on two processors at best, of which the program under test is built in the first seconds.
-// Tests run in parallel, each in a lab of its own; -short leaves all of them
-// out. A new test should rather continue a cluster that exists than start one:
-// a start costs about three seconds.
+// Tests run in parallel, each in a lab of its own; -short leaves all of them out. They use a
+// deadtime of 3 s, or 5 s if they lose no node. One that needs less has a name that begins with
+// TestTimed, and runs alone. A new test should rather continue a cluster that exists than start
+// one: a start costs about three seconds.
 //
 // QUORATE_E2E_RACE=1 builds the program with the race detector; every test
 // fails when a daemon has logged a race or a panic.

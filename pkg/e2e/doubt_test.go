@@ -1,8 +1,8 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
+	"time"
 )
 
 // blindScript cannot tell whether a resource runs that it has not started itself, and
@@ -20,10 +20,8 @@ esac
 // stops it, as what it has started, before another node starts it.
 func TestDoubtfulProbe(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(5 * time.Second) // its stop bound is enough for a script on a busy machine
 	for _, n := range directors {
-		// The stop bound of a deadtime of 1 s is short for a script on a busy machine.
-		c.write(n, "/etc/ha.d/ha.cf", strings.NewReplacer("deadtime 1", "deadtime 5", "initdead 2", "initdead 6").Replace(hacf), 0o600)
 		c.agents(n, nil)
 		c.write(n, "/var/lib/blind", blindScript, 0o755)
 		c.ok(n, "cp", "/var/lib/blind", "/usr/lib/ocf/resource.d/test/blind")

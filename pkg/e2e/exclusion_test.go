@@ -28,7 +28,7 @@ func TestExclusion(t *testing.T) {
 		setup rackedSetup
 		run   func(*racked)
 	}{
-		{"unequal timers", rackedSetup{timers: "keepalive 2\ndeadtime 8\n"}, (*racked).unequalTimers},
+		{"unequal timers", rackedSetup{timers: "keepalive 4\ndeadtime 9\n"}, (*racked).unequalTimers},
 		{"device fails", rackedSetup{device: true, writers: db(3, 0)}, (*racked).deviceFails},
 		{"device fails under freeze", rackedSetup{device: true, policy: "freeze", writers: db(0, 0)}, (*racked).deviceFailsFrozen},
 		{"short outage with a device", rackedSetup{device: true, grouped: true, writers: db(0, 0)}, (*racked).shortOutage},
@@ -82,12 +82,12 @@ func TestExclusion(t *testing.T) {
 // The others' deadtime becomes shorter than the holder's keepalive.
 func (c *racked) unequalTimers() {
 	for _, name := range directors[1:] {
-		c.write(name, "/etc/ha.d/ha.cf", rackedSetup{timers: "keepalive 200ms\ndeadtime 1\n"}.haCf(), 0o600)
+		c.write(name, "/etc/ha.d/ha.cf", rackedSetup{}.haCf(), 0o600)
 		c.ok(name, "quorate", "reload")
 		c.says(name, []string{"cl_status", "hbparameter", "-p", "keepalive"}, "200")
 		c.formed(directors...)
 	}
-	holdFor(1.5)
+	holdFor(3)
 	c.addressStayed()
 	c.disconnect(holder)
 	c.ownedByOther(floating, holder)

@@ -138,12 +138,12 @@ func TestExportOfHandWrittenFiles(t *testing.T) {
 	if r := c.sh("litsha22", administrator+"export"); r.code != 0 || !strings.Contains(r.out, "litsha23") || strings.Contains(r.out, "192.168") || !strings.Contains(r.err, "only root") {
 		t.Errorf("the export of an administrator: %v", r)
 	}
-	slower := strings.Replace(out, "deadtime: 1", "deadtime: 2", 1)
+	slower := strings.Replace(out, "deadtime: 3", "deadtime: 4", 1)
 	for _, try := range []struct {
 		file, flags string
 		code        int
 		text        string
-	}{{out, "", 0, "Nothing to change"}, {slower, "--dry-run", 0, "deadtime: 1 -> 2"}, {slower, "--json", 77, `"changed": false`}} {
+	}{{out, "", 0, "Nothing to change"}, {slower, "--dry-run", 0, "deadtime: 3 -> 4"}, {slower, "--json", 77, `"changed": false`}} {
 		c.write("litsha22", "/etc/ha.d/c.yaml", try.file, 0o644)
 		if r := c.sh("litsha22", administrator+"apply - </etc/ha.d/c.yaml "+try.flags); r.code != try.code || !strings.Contains(r.out, try.text) || !strings.Contains(r.err, "not compared") {
 			t.Errorf("apply %s by an administrator: %v", try.flags, r)

@@ -129,16 +129,15 @@ func flood(to string, rate int, during time.Duration, frames [][]byte) (sent int
 	return sent, nil
 }
 
-// TestFlood: under as many bad packets as the machine can make, up to 100,000 a
+// TestTimedFlood: under as many bad packets as the machine can make, up to 100,000 a
 // second, the members keep their view, their lease and their resource.
 // QUORATE_SCALE=20 makes a minute of it.
-func TestFlood(t *testing.T) {
-	t.Parallel()
+func TestTimedFlood(t *testing.T) {
 	seconds := 3
 	if n, err := strconv.Atoi(os.Getenv("QUORATE_SCALE")); err == nil {
 		seconds *= n
 	}
-	c := newCluster(t)
+	c := newCluster(t).deadtime(time.Second)
 	c.add("attacker", lab.Link{Name: "eth1", Segment: "heartbeat", Addr: prefix("192.168.68.%d/24", 250)})
 	c.form()
 	c.ok("litsha21", "cibadmin", "-M", "-c", "-o", "crm_config", "-X", options)

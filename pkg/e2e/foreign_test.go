@@ -70,7 +70,7 @@ func TestForeignNodes(t *testing.T) {
 
 	c.sub("ha.cf differs", func(t *testing.T, c *cluster) {
 		c.write("litsha23", "/etc/ha.d/authkeys", authkeys, 0o600)
-		c.write("litsha23", "/etc/ha.d/ha.cf", strings.Replace(hacf, "deadtime 1", "deadtime 1500ms", 1), 0o600)
+		c.write("litsha23", "/etc/ha.d/ha.cf", strings.Replace(hacf, "deadtime 3", "deadtime 3500ms", 1), 0o600)
 		c.start("litsha23")
 		c.formed(directors...)
 		const sentence = "ha.cf of litsha23 differs from the one here"

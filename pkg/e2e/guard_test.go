@@ -60,12 +60,6 @@ func (c *cluster) pids(name string) string {
 	return fmt.Sprintf("%d %s", c.daemons[name].PID, guard)
 }
 
-// timed is hacf with other timers.
-func timed(keepalive, deadtime, initdead string) string {
-	return strings.NewReplacer("keepalive 200ms", "keepalive "+keepalive, "deadtime 1\n", "deadtime "+deadtime+"\n",
-		"warntime 500ms\n", "", "initdead 2", "initdead "+initdead).Replace(hacf)
-}
-
 // scripted is another address, whose agent is the script of the distribution.
 const scripted = `<primitive id="vip2" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="vip2-p">
 <nvpair id="vip2-ip" name="ip" value="192.168.71.206"/><nvpair id="vip2-nm" name="cidr_netmask" value="24"/><nvpair id="vip2-nic" name="nic" value="eth0"/>
@@ -76,53 +70,59 @@ var second = netip.MustParseAddr("192.168.71.206")
 // Daemon and guard are both killed, or both stopped, at one moment, and nothing
 // is left that could let go but the kernel: it takes the addresses away when
 // their lifetimes end. With deadtime 10 s that is before another node takes
-// over; with 1 s it may be later, which the test measures and bounds.
+// over.
 func TestDaemonAndGuardGone(t *testing.T) {
-	for _, c := range []struct {
-		name, keepalive, deadtime, initdead, signal string
-		limit                                       time.Duration
-	}{
-		{"1 s, both killed", "200ms", "1", "2", "KILL", 400 * time.Millisecond},
-		{"1 s, both stopped", "200ms", "1", "2", "STOP", 400 * time.Millisecond},
-		{"10 s, both killed", "3", "10", "10", "KILL", 0},
-		{"10 s, both stopped", "3", "10", "10", "STOP", 0},
-	} {
-		if c.limit == 0 && os.Getenv("QUORATE_SCALE") == "" && c.signal == "KILL" {
-			continue
-		}
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			l := newCluster(t)
+	t.Parallel()
+	signals := []string{"STOP"}
+	if os.Getenv("QUORATE_SCALE") != "" {
+		signals = append(signals, "KILL")
+	}
+	for _, signal := range signals {
+		t.Run(signal, func(t *testing.T) {
+			c := newCluster(t)
 			for _, n := range directors {
-				l.write(n, "/etc/ha.d/ha.cf", timed(c.keepalive, c.deadtime, c.initdead), 0o600)
+				c.write(n, "/etc/ha.d/ha.cf", strings.Replace(hacf, "keepalive 200ms", "keepalive 3", 1), 0o600)
 			}
-			l.form()
-			l.ok("litsha22", "cibadmin", "-M", "-c", "-o", "crm_config", "-X", noFencing)
-			l.ok("litsha22", "crm_attribute", "-n", "prefer-builtin-agents", "-v", "false")
-			l.ok("litsha22", "cibadmin", "-C", "-o", "resources", "-X", `<group id="vips">`+guarded+scripted+`</group>`)
-			owner := l.ownedByOther(second, "")
-			l.owned(floating, owner)
-			for _, ip := range []netip.Addr{floating, second} {
-				l.until(ip.String()+" has a lifetime", func() (bool, string) {
-					r := l.sh(owner, "ip -o addr show dev eth0 to "+ip.String())
-					return strings.Contains(r.out, "sec") && !strings.Contains(r.out, "forever"), r.out
-				})
-			}
-			first, other := l.lab.NewSampler(floating, time.Millisecond), l.lab.NewSampler(second, time.Millisecond)
-			defer first.Stop()
-			defer other.Stop()
-			begun := time.Now()
-			l.sh(owner, "kill -"+c.signal+" "+l.pids(owner))
-			delete(l.daemons, owner) // it answers nobody
-			l.owned(second, l.ownedByOther(floating, owner))
-			for ip, s := range map[netip.Addr]*lab.Sampler{floating: first, second: other} {
-				double := s.Double(begun, time.Now())
-				t.Logf("deadtime %s s: %s on two nodes for %v", c.deadtime, ip, double)
-				if double > c.limit {
-					t.Errorf("two nodes held %s for %v, at most %v is the limit: %v", ip, double, c.limit, s.History())
-				}
-			}
+			daemonAndGuardGone(t, c.deadtime(10*time.Second), signal, 0)
 		})
+	}
+}
+
+// With deadtime 1 s the lifetimes may end after the takeover, which the test measures and bounds.
+func TestTimedDaemonAndGuardGone(t *testing.T) {
+	for _, signal := range []string{"STOP", "KILL"} {
+		t.Run(signal, func(t *testing.T) {
+			daemonAndGuardGone(t, newCluster(t).deadtime(time.Second), signal, 400*time.Millisecond)
+		})
+	}
+}
+
+func daemonAndGuardGone(t *testing.T, l *cluster, signal string, limit time.Duration) {
+	l.form()
+	l.ok("litsha22", "cibadmin", "-M", "-c", "-o", "crm_config", "-X", noFencing)
+	l.ok("litsha22", "crm_attribute", "-n", "prefer-builtin-agents", "-v", "false")
+	l.ok("litsha22", "cibadmin", "-C", "-o", "resources", "-X", `<group id="vips">`+guarded+scripted+`</group>`)
+	owner := l.ownedByOther(second, "")
+	l.owned(floating, owner)
+	for _, ip := range []netip.Addr{floating, second} {
+		l.until(ip.String()+" has a lifetime", func() (bool, string) {
+			r := l.sh(owner, "ip -o addr show dev eth0 to "+ip.String())
+			return strings.Contains(r.out, "sec") && !strings.Contains(r.out, "forever"), r.out
+		})
+	}
+	first, other := l.lab.NewSampler(floating, time.Millisecond), l.lab.NewSampler(second, time.Millisecond)
+	defer first.Stop()
+	defer other.Stop()
+	begun := time.Now()
+	l.sh(owner, "kill -"+signal+" "+l.pids(owner))
+	delete(l.daemons, owner) // it answers nobody
+	l.owned(second, l.ownedByOther(floating, owner))
+	for ip, s := range map[netip.Addr]*lab.Sampler{floating: first, second: other} {
+		double := s.Double(begun, time.Now())
+		t.Logf("%s on two nodes for %v", ip, double)
+		if double > limit {
+			t.Errorf("two nodes held %s for %v, at most %v is the limit: %v", ip, double, limit, s.History())
+		}
 	}
 }
 
@@ -198,9 +198,8 @@ func TestReloadKeepsResources(t *testing.T) {
 
 // A node that wakes from a freeze looks at its lease before it touches anything:
 // from the first moment on nothing is there twice.
-func TestWakesFromAFreeze(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t)
+func TestTimedWakingFromAFreeze(t *testing.T) {
+	c := newCluster(t).deadtime(time.Second)
 	c.form()
 	c.ok("litsha22", "cibadmin", "-M", "-c", "-o", "crm_config", "-X", noFencing)
 	c.ok("litsha22", "cibadmin", "-C", "-o", "resources", "-X", guarded)
@@ -302,7 +301,7 @@ func TestCutOffAndStuck(t *testing.T) {
 	t.Log("this kernel has no watchdog: a regular file stands in for the device")
 	c := newCluster(t)
 	for _, n := range directors {
-		c.write(n, "/etc/ha.d/ha.cf", timed("200ms", "3", "3")+"watchdog /var/lib/watchdog\n", 0o600)
+		c.write(n, "/etc/ha.d/ha.cf", hacf+"watchdog /var/lib/watchdog\n", 0o600)
 		c.write(n, "/var/lib/watchdog", "", 0o600)
 		c.write(n, "/etc/ha.d/resource.d/stuck", stuck, 0o755)
 		c.write(n, "/etc/ha.d/resource.d/Filesystem", filesystem, 0o755)

@@ -8,7 +8,7 @@ import (
 func TestAddressThatIsHandedBackStays(t *testing.T) {
 	t.Parallel()
 	const node, address = "litsha21", "192.0.2.77"
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	c.ok(node, "quorate", "fence", "disable")
 	add := func(id, ip string) {

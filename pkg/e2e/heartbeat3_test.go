@@ -9,6 +9,7 @@ import (
 // TestFilesOfHeartbeat3 runs files in the forms of Heartbeat 3, first as they are
 // and then converted, with a CIB of Pacemaker 3.
 func TestFilesOfHeartbeat3(t *testing.T) {
+	t.Parallel()
 	const (
 		first = "litsha21"
 		conf  = "node litsha21 litsha22\nbcast eth1\nauto_failback on\nlogfacility daemon\ndeadtime 10\nrespawn hacluster /usr/lib/heartbeat/dopd\n"
@@ -58,6 +59,7 @@ func TestFilesOfHeartbeat3(t *testing.T) {
 
 // TestHaresourcesGuideHasNoFinding follows docs/v1.md, and then the conversion in docs/migration.md.
 func TestHaresourcesGuideHasNoFinding(t *testing.T) {
+	t.Parallel()
 	const conf = "node litsha21 litsha22 litsha23\nbcast eth1\nauto_failback off\nkeepalive 1\ndeadtime 10\n"
 	c := newCluster(t, directors...)
 	everywhere := func(path, text string) {

@@ -132,7 +132,7 @@ func TestKeyRotation(t *testing.T) {
 			early(directors[0], "auth 2\n"+first+"2 aes-gcm a-secret-that-was-mistyped\n", "does not have key 2")
 		}
 		// A whole deadtime of frames with these keys.
-		c.beats(directors[0], 8)
+		c.beats(directors[0], 18)
 	}
 	c.formed(directors...)
 	if n := views(); n != before {

@@ -35,7 +35,7 @@ func TestMaintenanceOverARestart(t *testing.T) {
 		c.says(other, []string{"crm_mon", "-1"}, shown[i], "vip\t(ocf:heartbeat:IPaddr):\t Started "+owner)
 		// Longer than a lease, a lifetime and a takeover.
 		begun := time.Now()
-		c.until("time to pass", func() (bool, string) { return time.Since(begun) > 2*time.Second, "" })
+		c.until("time to pass", func() (bool, string) { return time.Since(begun) > usualDeadtime+2*time.Second, "" })
 		c.owned(floating, owner)
 		c.start(owner)
 		c.formed(directors...)
@@ -70,7 +70,7 @@ func TestMaintenanceOverARestart(t *testing.T) {
 
 func TestEndOfMaintenanceFindsWhatWasMoved(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	for _, name := range c.members() {
 		c.agents(name, nil)
 		c.addAgent(name, "Counted", countedStops)
@@ -90,7 +90,7 @@ func TestEndOfMaintenanceFindsWhatWasMoved(t *testing.T) {
 
 func TestPrimaryAndMaintenance(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	for _, name := range c.members() {
 		c.agents(name, nil)
 		c.addAgent(name, "Roles", slowRoles)

@@ -243,7 +243,7 @@ func TestStopOfAllJustAfterAConfirmation(t *testing.T) {
 
 func TestNightlyMonitorHoldsNothingUp(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	owner := c.members()[1]
 	c.ok(owner, "quorate", "fence", "disable")

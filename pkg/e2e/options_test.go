@@ -34,6 +34,7 @@ func plan(t *testing.T, document string, args ...string) string {
 // TestArticleOptions: each option of listing 4 acts as the article has it, and
 // another value of it makes another plan.
 func TestArticleOptions(t *testing.T) {
+	t.Parallel()
 	seedrow.Shows(t, "003-026", "003-028", "003-029", "003-030", "003-031", "003-032", "003-033", "003-034", "003-035")
 	text := repaired(t, listing4(t))
 	with := func(t *testing.T, name, value string) string {

@@ -121,6 +121,7 @@ func (p *pacemakerLab) changes() (all string) {
 
 // TestTakeoverFromPacemaker follows docs/migration.md there and back under a client.
 func TestTakeoverFromPacemaker(t *testing.T) {
+	t.Parallel()
 	const theirs, ours = "/usr/sbin", "/lab/bin"
 	const saveStatus = "/cibadmin -Q | quorate import pacemaker --cib - --status-script >/tmp/status.sh"
 	p, first := newPacemakerLab(t), directors[0]

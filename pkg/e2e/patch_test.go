@@ -6,7 +6,7 @@ import "testing"
 func TestVersionedPatch(t *testing.T) {
 	t.Parallel()
 	const node = "litsha21"
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	c.ok(node, "quorate", "fence", "disable")
 	c.ok(node, "quorate", "resource", "add", "d", "ocf:quorate:Dummy")

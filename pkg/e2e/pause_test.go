@@ -16,7 +16,7 @@ func TestLongPauseIsReported(t *testing.T) {
 	c.signal(paused, syscall.SIGSTOP)
 	c.says(other, []string{"crm_mon", "-1"}, "OFFLINE: [ "+paused)
 	c.signal(paused, syscall.SIGCONT)
-	c.says(paused, []string{"quorate", "timing"}, "Warning: this machine did not run for", "of more than 250ms")
+	c.says(paused, []string{"quorate", "timing"}, "Warning: this machine did not run for", "of more than 1.575s")
 	c.says(other, []string{"quorate", "doctor"}, paused+" did not run for", "or set deadtime to")
 	if out := c.ok(paused, "quorate", "timing", "--keepalive", "1s", "--deadtime", "10m", "--measure", "10ms"); strings.Contains(out, "did not run") || !strings.Contains(out, "longest pause of this machine in 10ms") {
 		t.Errorf("want a measurement and no warning:\n%s", out)

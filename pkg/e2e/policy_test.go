@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// promotable is built in: a script of thirty processes does not demote within the 300 ms
-// that a deadtime of 1 s leaves, once the machine has other things to do.
+// promotable is built in: a script of thirty processes does not demote within the stop bound
+// of a short deadtime, once the machine has other things to do.
 const promotable = `<master id="ms"><meta_attributes id="ms-m"><nvpair id="ms-n" name="notify" value="false"/></meta_attributes>
 <primitive id="st" class="ocf" provider="quorate" type="Stateful"><operations>
 <op id="st-m1" name="monitor" interval="10s" role="Promoted"/><op id="st-m2" name="monitor" interval="11s" role="Unpromoted"/></operations></primitive></master>`

@@ -22,7 +22,7 @@ func TestPrefix(t *testing.T) {
 	c.write(slave6, "/etc/ha.d/ha.cf", "nonsense\n", 0o644)
 	c.ok(slave6, "sh", "-ec", `cd `+prefix+`
 mkdir -p etc/ha.d/resource.d share/heartbeat lib64/heartbeat
-printf 'bcast eth0\nkeepalive 200ms\ndeadtime 1\ninitdead 1\nauto_failback off\nnode slave6\n' > etc/ha.d/ha.cf
+printf 'bcast eth0\nkeepalive 200ms\ndeadtime 3\ninitdead 3\nauto_failback off\nnode slave6\n' > etc/ha.d/ha.cf
 (umask 077; printf 'auth 1\n1 crc\n' > etc/ha.d/authkeys)
 echo 'slave6 192.168.10.51 mark' > etc/ha.d/haresources
 printf '#!/bin/sh\necho $0 $* >> /var/log/mark.calls\n' > etc/ha.d/resource.d/mark

@@ -148,7 +148,7 @@ func TestConfirmedSurvivorForgetsItsEvidence(t *testing.T) {
 	c := newCluster(t, holder, bystander)
 	c.names = []string{holder, bystander}
 	for _, name := range c.names {
-		c.write(name, "/etc/ha.d/ha.cf", "node litsha21 litsha22\nbcast eth1\nkeepalive 200ms\ndeadtime 1\ninitdead 2\ncrm yes\n", 0o600)
+		c.write(name, "/etc/ha.d/ha.cf", "node litsha21 litsha22\nbcast eth1\ninitdead 4\ncrm yes\n"+rackedTimers, 0o600)
 	}
 	c.form()
 	c.ok(holder, "cibadmin", "-M", "-c", "-o", "crm_config", "-X", withFencing)

@@ -9,7 +9,7 @@ import (
 // by one command, and is shown nowhere afterwards.
 func TestRemoveNode(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	c.want("litsha21", 69, "", "crm_node", "-R", "litsha23", "--force")
 	c.stop("litsha23")

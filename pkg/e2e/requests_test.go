@@ -40,7 +40,7 @@ type gateway struct {
 
 func newGateway(t *testing.T) *gateway {
 	g := &gateway{cluster: newCluster(t), at: directors[0]}
-	g.write(g.at, "/etc/ha.d/ha.cf", "node "+g.at+"\nkeepalive 200ms\ndeadtime 2\ninitdead 2\nbcast eth1\ncrm yes\napiauth cib uid=daemon,bin,sys,man,games\n", 0o600)
+	g.write(g.at, "/etc/ha.d/ha.cf", "node "+g.at+"\nkeepalive 200ms\ndeadtime 5\ninitdead 5\nbcast eth1\ncrm yes\napiauth cib uid=daemon,bin,sys,man,games\n", 0o600)
 	g.ok(g.at, "sh", "-c", "id hacluster || useradd -M hacluster")
 	g.ok(g.at, "mkdir", "-p", "-m", "750", "/run/heartbeat")
 	g.start(g.at)

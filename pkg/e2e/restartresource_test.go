@@ -104,7 +104,7 @@ func TestResourceRestartWaitsForFencing(t *testing.T) {
 // Between two changes the resource would be without a preference, and set off for its usual node.
 func TestSecondMoveIsOneChange(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	a, b, last := directors[0], directors[1], directors[2]
 	c.ok(a, "quorate", "fence", "disable")

@@ -27,7 +27,7 @@ func TestRestartAfterTheRunDirectoryWasRemoved(t *testing.T) {
 
 func TestRestartUnderAnotherHostNameIsRefused(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	if r := c.sh("litsha21", "hostname web01; quorate restart"); r.code == 0 || !strings.Contains(r.err, "set-hostname litsha21") {
 		t.Error(r)
@@ -36,7 +36,7 @@ func TestRestartUnderAnotherHostNameIsRefused(t *testing.T) {
 
 func TestRestartWithAReadOnlyStateIsRefused(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	const script = `dir=$(dirname $(find /var/lib -name cluster.db)) && mount -o bind,ro $dir $dir && quorate restart`
 	if r := c.sh("litsha21", script); r.code == 0 || !strings.Contains(r.err, "make it writable first") {
@@ -47,7 +47,7 @@ func TestRestartWithAReadOnlyStateIsRefused(t *testing.T) {
 func TestMaintenanceWithAFullRunDirectory(t *testing.T) {
 	t.Parallel()
 	const node, other = "litsha21", "litsha22"
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.ok(node, "sh", "-ec", "mkdir -p /run/heartbeat; mount -t tmpfs -o size=2m,mode=755 tmpfs /run/heartbeat")
 	c.form()
 	c.ok(node, "quorate", "fence", "disable")

@@ -12,7 +12,7 @@ import (
 func newCalmCluster(t *testing.T, prepare func(c *cluster, name string)) *cluster {
 	c := newCluster(t)
 	for _, name := range directors {
-		c.write(name, "/etc/ha.d/ha.cf", patientHacf+"logfile /var/log/ha-log\n", 0o600)
+		c.write(name, "/etc/ha.d/ha.cf", withDeadtime(trioHacf, noLossDeadtime)+"logfile /var/log/ha-log\n", 0o600)
 		prepare(c, name)
 	}
 	c.form()

@@ -24,7 +24,7 @@ func TestService(t *testing.T) {
 		}
 	}
 	hacf := "logfacility local0\nlogfile /var/log/ha-log\ndebugfile /var/log/ha-debug\nuse_logd off\n" + strings.Replace(lanHaCf, "serial /dev/ttyS0\n", "", 1)
-	hacf = strings.Replace(hacf, "initdead 3", "initdead 1", 1)
+	hacf = strings.Replace(hacf, "initdead 4", "initdead 3", 1)
 	p := newV1Pair(t, [2]string{slave5, slave6}, "192.168.10", hacf, "slave6 192.168.10.51 mark\n",
 		// The machine of the tests may have another cl_status.
 		map[string]string{"/etc/init.d/heartbeat": strings.Replace(string(script), "\nPATH=", "\nPATH=/lab/bin:", 1)})

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 // exchange is a line of the shell in a session and what it prints.
@@ -127,7 +128,7 @@ func TestSession(t *testing.T) {
 }
 
 // calm has timers that a busy machine does not disturb, for tests in which nobody dies.
-var calm = strings.NewReplacer("warntime 500ms", "warntime 5", "deadtime 1", "deadtime 10", "initdead 2", "initdead 20").Replace(hacf)
+var calm = withDeadtime(hacf, 10*time.Second)
 
 // TestSessionOfPacemaker sees that the session is what Debian's Pacemaker and Corosync
 // answer on the same three nodes. It says nothing about this program.

@@ -21,7 +21,7 @@ func TestArticleSteps(t *testing.T) {
 	c := newCluster(t)
 	c.add("client", lab.Link{Name: "eth0", Segment: "public", Addr: prefix("192.168.71.%d/24", 9)})
 	for _, name := range directors {
-		c.write(name, "/etc/ha.d/ha.cf", timed("200ms", "5", "5"), 0o600) // nobody dies here
+		c.write(name, "/etc/ha.d/ha.cf", withDeadtime(hacf, noLossDeadtime), 0o600)
 		// Its stop says something on standard error, as the article's does.
 		c.agents(name, map[string]string{"loud": "touch /run/$OCF_RESOURCE_INSTANCE"})
 		c.ok(name, "sed", "-i", "s/stop) /stop) echo SIOCDELRT: No such process >\\&2; /", "/usr/lib/ocf/resource.d/test/loud")

@@ -3,19 +3,14 @@ package e2e
 import (
 	"net/netip"
 	"os"
-	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/pkg/internal/labcluster"
+	"time"
 )
 
 // An edit that an agent's stop makes gives up at the end of the lease, long before the view is lost.
 func TestEditInAStopEndsWithTheLease(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
-	for _, name := range directors {
-		must(t, c.harness().Configure(name, labcluster.Config{HaCF: strings.NewReplacer("deadtime 1", "deadtime 8", "initdead 2", "initdead 16").Replace(hacf), Authkeys: authkeys}))
-	}
+	c := newCluster(t).deadtime(8 * time.Second)
 	c.form()
 	at := c.dc(directors...)
 	c.kill(c.other(at), c.other(at, c.other(at)))
@@ -32,7 +27,7 @@ func TestAddressOfARenamedInterfaceIsRemoved(t *testing.T) {
 	t.Parallel()
 	const node = "litsha21"
 	vip := netip.MustParseAddr("192.168.71.50")
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	c.ok(node, "quorate", "fence", "disable")
 	c.ok(node, "crm_attribute", "-n", "prefer-builtin-agents", "-v", "false")

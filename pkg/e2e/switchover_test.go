@@ -34,7 +34,7 @@ esac
 // The service is out from the beginning of a demotion or stop, so the status must show these.
 func TestSwitchover(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	for _, name := range c.members() {
 		c.agents(name, nil)
 		c.addAgent(name, "Roles", slowRoles)

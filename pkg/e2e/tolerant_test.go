@@ -7,7 +7,7 @@ import (
 
 func TestRestartKeepsToleratedFailures(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	for _, name := range c.members() {
 		c.agents(name, nil)
 		c.addAgent(name, "Counted", strings.Replace(countedStops, "|| exit 7;;", "|| exit 7; touch $state.asked; [ ! -e /run/failing ];;", 1))

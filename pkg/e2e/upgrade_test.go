@@ -142,16 +142,19 @@ type answer struct {
 // nodeAnswers holds those of each node.
 type nodeAnswers map[string][]answer
 
+// inUTC makes an answer the same on the machine that recorded it and on any other.
+func inUTC(argv []string) []string { return append([]string{"env", "TZ=UTC"}, argv...) }
+
 func (c *cluster) ask(a nodeAnswers, name string, argv ...string) {
 	c.t.Helper()
-	a[name] = append(a[name], answer{argv, c.ok(name, argv...)})
+	a[name] = append(a[name], answer{argv, c.ok(name, inUTC(argv)...)})
 }
 
 // stillAnswers waits until the node prints each line of its answers again.
 func (c *cluster) stillAnswers(a nodeAnswers, name string) {
 	c.t.Helper()
 	for _, want := range a[name] {
-		c.says(name, want.Argv, strings.Split(want.Out, "\n")...)
+		c.says(name, inUTC(want.Argv), strings.Split(want.Out, "\n")...)
 	}
 }
 

@@ -17,9 +17,9 @@ const (
 	slave5, slave6 = "slave5", "slave6"
 	lanHaCf        = `# Timeout intervals
 keepalive 200ms
-deadtime 1
-initdead 3
-warntime 500ms
+deadtime 3
+initdead 4
+warntime 1500ms
 udpport 694
 udp eth1
 serial /dev/ttyS0
@@ -86,7 +86,7 @@ func TestSeed000(t *testing.T) {
 	p := newLANPair(t, lanHaCf)
 	p.start(slave6)
 	p.sub("alone", func(t *testing.T, p *v1Pair) {
-		p.logged(slave6, "Nothing is heard of slave5 yet", "initdead (3s in ha.cf)")
+		p.logged(slave6, "Nothing is heard of slave5 yet", "initdead (4s in ha.cf)")
 		p.logged(slave6, "WARN", "udp")
 		p.owned(first51, slave6)
 		p.owned(second52, slave6)
@@ -216,7 +216,7 @@ func TestSeed000(t *testing.T) {
 	p.sub("a service that dies is not missed", func(t *testing.T, p *v1Pair) {
 		before := p.calls(slave5, "slapd")
 		p.sh(slave5, "kill $(cat /run/slapd.pid)")
-		p.beats(slave5, 12)
+		p.beats(slave5, 20)
 		p.owned(first51, slave5)
 		if after := p.calls(slave5, "slapd"); len(after) != len(before) {
 			t.Errorf("slapd was called: %q", after[len(before):])
@@ -354,7 +354,7 @@ func TestManualTakeover(t *testing.T) {
 	}
 	delete(p.daemons, slave6)
 	p.logged(slave5, "CRIT: ALARM: node slave6 is gone and takeover is manual: resource group 192.168.10.51 runs nowhere.", "hb_takeover")
-	p.beats(slave5, 10)
+	p.beats(slave5, 20)
 	if got := p.lab.Sample(first51); len(got) > 0 {
 		t.Errorf("%v holds the address before hb_takeover", got)
 	}
@@ -385,7 +385,7 @@ func TestHaresourcesDiffer(t *testing.T) {
 
 func TestStandbyAfterAOneSidedEdit(t *testing.T) {
 	t.Parallel()
-	p := newLANPair(t, strings.NewReplacer("serial /dev/ttyS0\n", "", "deadtime 1\n", "deadtime 3\n", "initdead 3", "initdead 20").Replace(lanHaCf))
+	p := newLANPair(t, strings.NewReplacer("serial /dev/ttyS0\n", "", "initdead 4", "initdead 20").Replace(lanHaCf))
 	p.start()
 	p.holds(slave5, "local")
 	p.write(slave5, "/etc/ha.d/haresources", strings.Replace(lanHaresources, "192.168.10.52", "192.168.10.53", 1), 0o644)

@@ -12,7 +12,7 @@ import (
 func TestDecisions(t *testing.T) {
 	seedrow.Shows(t, "003-113")
 	t.Parallel()
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	dc := c.dc(directors...)
 	at := c.other(dc)

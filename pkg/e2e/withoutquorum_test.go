@@ -190,7 +190,7 @@ func TestRollbackToACheck(t *testing.T) {
 func TestRollbackToAFailingCheck(t *testing.T) {
 	t.Parallel()
 	const node = "litsha21"
-	c := newCluster(t)
+	c := newCluster(t).deadtime(noLossDeadtime)
 	c.form()
 	c.ok(node, "quorate", "fence", "disable")
 	c.ok(node, "quorate", "resource", "add", "d", "ocf:quorate:Dummy", "--prefer", node)

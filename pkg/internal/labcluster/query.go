@@ -47,6 +47,9 @@ func (c *Cluster) SaveEvidence(ctx context.Context) {
 // Wait says how to poll for a state.
 type Wait struct {
 	Patience, Every time.Duration
+	// Slowest, if set, lets the time between two looks grow from Every to this, by the time that the
+	// looks have taken. Looks that start programs would otherwise take the processors from the daemons.
+	Slowest time.Duration
 	// Abort, if set, is called after each look that failed, and ends the wait with its error.
 	Abort func() error
 }
@@ -56,7 +59,9 @@ func (w Wait) Until(ctx context.Context, what string, look func() (ok bool, seen
 	deadline := time.Now().Add(w.Patience)
 	tick := time.NewTicker(w.Every)
 	defer tick.Stop()
+	var spent time.Duration
 	for {
+		began := time.Now()
 		ok, seen := look()
 		if ok {
 			return nil
@@ -71,6 +76,9 @@ func (w Wait) Until(ctx context.Context, what string, look func() (ok bool, seen
 		}
 		if time.Now().After(deadline) {
 			return fmt.Errorf("%s: not reached within %v; at the end: %s", what, w.Patience, seen)
+		}
+		if spent += time.Since(began); w.Slowest > 0 && spent > w.Every {
+			tick.Reset(min(spent, w.Slowest))
 		}
 		select {
 		case <-tick.C:

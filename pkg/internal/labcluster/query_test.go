@@ -32,3 +32,21 @@ func TestUntilFails(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyCostlyLooksBecomeRarer(t *testing.T) {
+	for cost, want := range map[time.Duration]time.Duration{0: 60 * time.Millisecond, 30 * time.Millisecond: 400 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			w := Wait{Patience: time.Minute, Every: 60 * time.Millisecond, Slowest: 400 * time.Millisecond}
+			looks, last, pause := 0, time.Now(), time.Duration(0)
+			err := w.Until(t.Context(), "30 looks", func() (bool, string) {
+				pause = time.Since(last)
+				time.Sleep(cost)
+				looks, last = looks+1, time.Now()
+				return looks == 30, ""
+			})
+			if err != nil || pause != want {
+				t.Errorf("looks of %v: a pause of %v, want %v (%v)", cost, pause, want, err)
+			}
+		})
+	}
+}
