@@ -221,7 +221,7 @@ func TestDRBDLinbit(t *testing.T) {
 		for _, f := range files {
 			spec.Files[library+f.Name()] = agents + library + f.Name()
 		}
-	}, "ocf:quorate:drbd", "ocf:linbit:drbd --meta notify=true")
+	}, "ocf:quorate:drbd", "ocf:linbit:drbd")
 	w := commitRows(s)
 	s.stayWhole()
 	s.pauseResync(w)

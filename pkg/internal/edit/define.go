@@ -16,15 +16,18 @@ import (
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
-// routeAgents are the types whose scripts in resource-agents take the node's own routes for
-// theirs. The built-in agents of these names leave them alone.
-var routeAgents = []string{"Route", "IPsrcaddr"}
+// harmfulScripts says what some scripts of resource-agents do wrong. Their bare names mean the built-in agents.
+var harmfulScripts = map[string]string{
+	"Route":     "deletes or changes the nodes' own routes",
+	"IPsrcaddr": "deletes or changes the nodes' own routes",
+	"portblock": "never unblocks on Debian 12",
+}
 
 // LoadAgent finds an agent by its full name or its type. A type is looked up among OCF
 // agents first, then systemd units, init scripts and fence agents.
 func LoadAgent(ctx context.Context, catalog *agentmeta.Catalog, name string) (agentmeta.Name, *agentmeta.Agent, error) {
 	classes := []string{"ocf", "systemd", "lsb", "stonith"}
-	if slices.Contains(routeAgents, name) {
+	if harmfulScripts[name] != "" {
 		name = "ocf:quorate:" + name
 	}
 	var failure error
@@ -96,9 +99,9 @@ func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog,
 	if r.Clone && agents.IsAddress(name.Class, name.Provider, name.Type) {
 		c.Objections = append(c.Objections, "a cloned address would be active on every node at once")
 	}
-	if name.Provider == "heartbeat" && slices.Contains(routeAgents, name.Type) {
-		c.Notes = append(c.Notes, fmt.Sprintf("warning: %s is the script of resource-agents wherever that is installed. It deletes or changes the nodes' own routes; "+
-			"the built-in agent, %s without a provider, leaves them as they are.", name, name.Type))
+	if harm := harmfulScripts[name.Type]; name.Provider == "heartbeat" && harm != "" {
+		c.Notes = append(c.Notes, fmt.Sprintf("warning: %s is the script of resource-agents wherever that is installed. It %s; "+
+			"write %s without a provider for the built-in agent.", name, harm, name.Type))
 	}
 	namesTargets := len(r.Targets) > 0 || slices.ContainsFunc(r.Params, func(p Pair) bool { return strings.HasPrefix(p.Name, "pcmk_host_") })
 	if strings.HasPrefix(name.Type, "fence_") && name.Class == "stonith" && !namesTargets && agent != nil && !can(agent, "list") {

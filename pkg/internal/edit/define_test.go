@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-func TestRouteAgentsAreBuiltIn(t *testing.T) {
+func TestBareNamesOfHarmfulScriptsMeanBuiltInAgents(t *testing.T) {
 	s := newSite(t)
 	dir := filepath.Join(s.catalog.OCFRoot, "resource.d", "heartbeat")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for _, typ := range []string{"Route", "IPsrcaddr"} {
+	for typ, harm := range map[string]string{"Route": "own routes", "IPsrcaddr": "own routes", "portblock": "never unblocks"} {
 		script := "#!/bin/sh\necho '<resource-agent name=\"" + typ + "\"><parameters/><actions/></resource-agent>'\n"
 		if err := os.WriteFile(filepath.Join(dir, typ), []byte(script), 0o755); err != nil {
 			t.Fatal(err)
@@ -24,9 +24,30 @@ func TestRouteAgentsAreBuiltIn(t *testing.T) {
 				t.Fatal(err)
 			}
 			e, _ := Find(c.Want, "x")
-			if warned := strings.Contains(strings.Join(c.Notes, " "), "own routes"); e.Get("provider") != want || warned != (want == "heartbeat") {
+			if warned := strings.Contains(strings.Join(c.Notes, " "), harm); e.Get("provider") != want || warned != (want == "heartbeat") {
 				t.Errorf("%s: provider %s, notes %q", name, e.Get("provider"), c.Notes)
 			}
+		}
+	}
+}
+
+func TestNewClonesAreInterleavedAndReplicasNotified(t *testing.T) {
+	for _, row := range []struct {
+		Definition
+		notify string
+	}{
+		{Definition{Agent: "Dummy", Clone: true}, ""},
+		{Definition{Agent: "Stateful", Promotable: true}, "true"},
+		{Definition{Agent: "Stateful", Promotable: true, Group: "servers"}, "true"},
+		{Definition{Agent: "Stateful", Promotable: true, Meta: []Pair{{"notify", "false"}}}, "false"},
+	} {
+		c, err := newSite(t).change(Add, "x", row.Definition)
+		if err != nil {
+			t.Fatal(err)
+		}
+		clone := c.ancestors("x")[0]
+		if Value(clone, "meta_attributes", "interleave") != "true" || Value(clone, "meta_attributes", "notify") != row.notify {
+			t.Errorf("%+v: the clone has %v", row.Definition, Pairs(clone, "meta_attributes"))
 		}
 	}
 }
