@@ -65,7 +65,7 @@ func (g *guideLab) follow(blocks [][]string) {
 	g.t.Helper()
 	for _, m := range blocks {
 		block := strings.NewReplacer(installed, "/var/lib/examples", "TOKEN", g.token).Replace(m[2])
-		if strings.TrimSpace(block) == "systemctl start quorate" { // a lab has no systemd
+		if strings.TrimSpace(block) == "systemctl enable --now quorate" { // a lab has no systemd
 			g.form()
 			continue
 		}

@@ -138,7 +138,7 @@ func diagnoseOffline(ctx context.Context, host doctor.Host, cause error) (*diagn
 	}
 	host.Name, host.Root = strings.ToLower(name), doctor.StoredConfiguration(host.StateDir)
 	report := health.Unreachable(cause)
-	report.Findings[0].Remedy = "correct any other finding, then run: systemctl start quorate"
+	report.Findings[0].Remedy = "correct any other finding, then run: systemctl enable --now quorate"
 	in := doctor.Inspect(ctx, host)
 	if in.Arbiter {
 		report.Findings = health.Findings{}

@@ -122,9 +122,9 @@ func (o *options) nextSteps(w *wish, out outcome, fromFile bool) {
 	if !out.Changed {
 		return
 	}
-	fmt.Fprintln(o.env.Stdout, "\nThen start all nodes: quorate run, or systemctl start quorate.")
+	fmt.Fprintln(o.env.Stdout, "\nThen start all nodes: systemctl enable --now quorate (without systemd: quorate run).")
 	if w.Arbiter != nil {
-		fmt.Fprintf(o.env.Stdout, "On %s start this instead: quorate arbiter\n", w.Arbiter.Name)
+		fmt.Fprintf(o.env.Stdout, "On %s start this instead: systemctl enable --now quorate-arbiter (without systemd: quorate arbiter).\n", w.Arbiter.Name)
 	}
 	if fromFile {
 		fmt.Fprintln(o.env.Stdout, "When they have formed a cluster, give the file to quorate apply on one node.")

@@ -114,9 +114,9 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 	if err != nil {
 		return err
 	}
-	start := "systemctl start quorate, or quorate run"
+	start := "systemctl enable --now quorate (without systemd: quorate run)"
 	if v.Arbiter {
-		start = "quorate arbiter"
+		start = "systemctl enable --now quorate-arbiter (without systemd: quorate arbiter)"
 	}
 	c.say("\nRun this on %s. The token contains the cluster key, so keep it private:\n\n  quorate join %s\n\nThen start it: %s.", name, token, start)
 	return nil
