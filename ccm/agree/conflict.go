@@ -10,6 +10,14 @@ import (
 // changed it alone, the higher one is kept (bytes compare).
 type Ranker interface{ Rank() []byte }
 
+// Keeper is an [App] that tells a state worth keeping from an empty one.
+type Keeper interface{ Empty(snapshot []byte) bool }
+
+func (m *Machine) empty(snapshot []byte) bool {
+	keeper, ok := m.rep.app.(Keeper)
+	return ok && keeper.Empty(snapshot)
+}
+
 // Conflict is a state that lost against the one of the other half.
 type Conflict struct {
 	// Stamped is the last ballot that had it.
@@ -48,11 +56,35 @@ func (m *Machine) bestOfAlone(best string) string {
 	return best
 }
 
+// foundedAnew reports whether another state was created by empty nodes, so that its ballots say
+// nothing about this node's state. The halves of a pair go by their rank instead.
+func (m *Machine) foundedAnew(other *Meta) bool {
+	own := m.rep.meta.Voters
+	return !m.rep.diverged && !m.stamped.IsZero() && m.cfg.Quorum.Meets(own) && !own.shareStore(other.Voters) && !m.superseded()
+}
+
+// declines reports whether this node keeps its state against an empty one that was founded anew
+// (rule 19). No view opens then, so only a node from which the cluster can be recovered does that.
+func (m *Machine) declines(s *Snapshot) bool {
+	if !m.foundedAnew(&s.Meta) || m.unfitToRecover() != nil || !m.empty(s.App) || m.empty(m.rep.app.Snapshot()) {
+		m.declined = nil
+		return false
+	}
+	if m.declined == nil {
+		m.note(true, "the other nodes have founded an empty cluster, and this node keeps its configuration; to give it to them, run here: quorate recover")
+	}
+	m.declined = s.Meta.Voters.clone()
+	return true
+}
+
 // keepConflict hands out this node's state before it is replaced by other, if it has
 // changes that the other lacks. alone is the other's [Meta].Alone before this round.
 func (m *Machine) keepConflict(alone Ballot, other *Meta) {
 	own := &m.rep.meta
-	if !m.rep.diverged && !m.stamped.IsZero() && m.cfg.Quorum.Meets(own.Voters) && !own.Voters.shareStore(other.Voters) && !m.superseded() {
+	if m.superseded() && !own.Voters.shareStore(other.Voters) && m.empty(m.rep.app.Snapshot()) {
+		return // a survivor has declined this state, and nothing in it is worth a report
+	}
+	if m.foundedAnew(other) {
 		m.out.Write.Conflict = &Conflict{Stamped: m.stamped, Edits: m.rep.seq, Snapshot: m.rep.snapshot()}
 		m.note(true, "the other nodes have none of the stores that this node knows, and may have founded the cluster anew: their configuration is used, this node's is kept beside its store")
 		return

@@ -204,6 +204,7 @@ type Machine struct {
 	backoff  int64
 	failedM  []Member // what the last failed round proposed, and how often it failed
 	noQuorum refusedSet
+	declined Voters // those of the state that [Machine.declines]
 	failures int
 
 	inst    Ballot // the installed view

@@ -63,7 +63,7 @@ func (m *Machine) Recover(now int64, gone []string, dryRun bool) error {
 	m.rep.setVoters(next)
 	meta.Prior, meta.Alone, meta.Edits = nil, Ballot{}, 0
 	m.bind(Ballot{Number: (generation(m.maxSeen)+1)*generationSize + ballotRecovered, Proposer: m.cfg.Self}, nil)
-	m.stamped, m.backoff = m.promised, 0
+	m.stamped, m.backoff, m.declined = m.promised, 0, nil
 	m.persistWhole()
 	m.learnVoters()
 	m.note(true, "the cluster was recovered by an administrator; the voters are now %s", next.Sentence())
@@ -71,22 +71,31 @@ func (m *Machine) Recover(now int64, gone []string, dryRun bool) error {
 	return nil
 }
 
-// survivors returns the voters after a recovery, or why there must be none.
-func (m *Machine) survivors(gone []string) (Voters, error) {
+// unfitToRecover returns why this node's state cannot become the cluster's, or nil.
+func (m *Machine) unfitToRecover() error {
 	v := m.rep.meta.Voters
 	_, votes := v[m.cfg.Self]
 	switch {
 	case m.stampedHere().IsZero():
-		return nil, errors.New("this node has no copy of the cluster's state; recover on a node that has one, or restore a backup")
+		return errors.New("this node has no copy of the cluster's state; recover on a node that has one, or restore a backup")
 	case m.isRetired():
-		return nil, errors.New("another machine has replaced this one, whose state is outdated; recover on another node, or restore a backup")
+		return errors.New("another machine has replaced this one, whose state is outdated; recover on another node, or restore a backup")
 	case m.second:
-		return nil, errors.New("another machine was running with this node's name; recover there, or power it off and restart this daemon")
+		return errors.New("another machine was running with this node's name; recover there, or power it off and restart this daemon")
 	case !votes || m.isArbiter(m.cfg.Self) || m.leaving != nil:
-		return nil, errors.New("this node cannot lead the cluster: it is an arbiter, has no vote, or is shutting down")
+		return errors.New("this node cannot lead the cluster: it is an arbiter, has no vote, or is shutting down")
 	case !m.listed(m.ownList, m.cfg.Autojoin):
-		return nil, fmt.Errorf("ha.cf of this node does not list the cluster's voters (%s); put its node lines back and restart it first", v.Sentence())
+		return fmt.Errorf("ha.cf of this node does not list the cluster's voters (%s); put its node lines back and restart it first", v.Sentence())
 	}
+	return nil
+}
+
+// survivors returns the voters after a recovery, or why there must be none.
+func (m *Machine) survivors(gone []string) (Voters, error) {
+	if err := m.unfitToRecover(); err != nil {
+		return nil, err
+	}
+	v := m.rep.meta.Voters
 	next := v.clone()
 	for _, name := range gone {
 		if err := m.mayBeGone(name); err != nil {
@@ -98,7 +107,8 @@ func (m *Machine) survivors(gone []string) (Voters, error) {
 		return nil, errors.New("the cluster has quorum and needs no recovery; quorate node remove takes out a dead node")
 	}
 	for _, p := range m.order {
-		if p.alive && m.stamped.Less(p.stamped) && !m.isArbiter(p.name) {
+		founder := p.disk != "" && m.declined[p.name].Disk == p.disk
+		if p.alive && m.stamped.Less(p.stamped) && !m.isArbiter(p.name) && !founder {
 			return nil, fmt.Errorf("%s has a newer state than this node; recover there", p.name)
 		}
 	}

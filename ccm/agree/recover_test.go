@@ -209,3 +209,45 @@ func TestRemoveDespiteOtherLostNodes(t *testing.T) {
 		t.Fatalf("the voters are %s", got)
 	}
 }
+
+func TestEmptyClusterDoesNotDisplaceASurvivor(t *testing.T) {
+	for views := range 12 { // of the empty cluster: its ballot ends below, at or above the survivor's
+		d := newDisaster(t, int64(views), 3)
+		kept := slices.Clone(d.node("a").app.ids)
+		d.powerOff("a", "b", "c")
+		d.manual = true                        // no client writes to it
+		d.committed, d.maxOpen = nil, Ballot{} // the invariants begin again, because no quorum of stores is left
+		clear(d.views)
+		clear(d.digests)
+		for _, name := range []string{"b", "c"} {
+			d.node(name).disk, d.node(name).st = d.newDisk(), Stored{}
+		}
+		d.powerOn("b", "c")
+		d.pass(1500)
+		for range views {
+			d.powerOff("c")
+			d.powerOn("c")
+			d.pass(1000)
+		}
+		d.only("b", "c")
+		d.powerOn("a")
+		d.pass(3000)
+		if v := d.node("a").m.view; v.Quorum || !strings.Contains(v.Reason, "quorate recover") {
+			t.Fatalf("after %d views the survivor has %+v", views, v)
+		}
+		d.manual = false
+		if err := d.recoverOnA(); err != nil {
+			t.Fatalf("after %d views: %v", views, err)
+		}
+		d.pass(3000)
+		d.only("a", "b", "c")
+		for _, n := range d.nodes {
+			if len(n.conflicts) > 0 {
+				t.Errorf("after %d views %s reports a conflict", views, n.name)
+			}
+			if len(kept) == 0 || len(n.app.ids) < len(kept) || !slices.Equal(n.app.ids[:len(kept)], kept) {
+				t.Errorf("after %d views %s has %v, want %v", views, n.name, n.app.ids, kept)
+			}
+		}
+	}
+}

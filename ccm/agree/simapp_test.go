@@ -45,6 +45,8 @@ func (a *logApp) Apply(seq uint64, c []byte) error {
 // Rank is the length, as an epoch would be.
 func (a *logApp) Rank() []byte { return binary.BigEndian.AppendUint64(nil, uint64(len(a.ids))) }
 
+func (a *logApp) Empty(snapshot []byte) bool { return len(snapshot) == 0 }
+
 func (a *logApp) Digest() string {
 	h := sha256.Sum256(a.Snapshot())
 	return string(h[:8])

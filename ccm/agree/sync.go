@@ -19,6 +19,10 @@ func (m *Machine) adopt(s *Snapshot) {
 			return
 		}
 	}
+	if s != nil && m.declines(s) {
+		m.abandon("the newest state is an empty one that was founded anew")
+		return
+	}
 	have, total := meta.Voters.Votes(func(n string) bool { return hasMember(r.members, n) })
 	r.lone = 2*have <= total
 	from := meta.Alone
@@ -146,6 +150,9 @@ func (m *Machine) takeSync(msg *Sync) bool {
 			return false
 		}
 		return true
+	}
+	if m.declines(&msg.Snapshot) {
+		return false
 	}
 	m.keepConflict(msg.Alone, &msg.Snapshot.Meta)
 	if err := m.rep.restore(&msg.Snapshot); err != nil {

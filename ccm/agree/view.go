@@ -213,7 +213,7 @@ func (m *Machine) storesMissing() string {
 			}
 		}
 		if len(other) > 0 {
-			return fmt.Sprintf("%s; the store of %s is not the recorded one, and only a quorum without it admits it: start the other nodes, or put the old disk back",
+			return fmt.Sprintf("%s; the store of %s is not the recorded one, and only a quorum without it admits it: start the other nodes, put the old disk back, or keep this node's configuration with: quorate recover",
 				m.cfg.Quorum.Sentence(v, in), strings.Join(other, " and "))
 		}
 	}

@@ -38,25 +38,40 @@ func (a *app) Snapshot() []byte {
 
 var errApp = errors.New("the state is not one of the simulator's")
 
-// Restore implements [agree.App].
-func (a *app) Restore(b []byte) error {
+// cutLog splits a snapshot into the log and the replica's part.
+func cutLog(b []byte) (list []logged, rest []byte, err error) {
 	if len(b) < 4 {
-		return errApp
+		return nil, nil, errApp
 	}
 	n := int(binary.BigEndian.Uint32(b))
 	if b = b[4:]; len(b) < 16*n {
-		return errApp
+		return nil, nil, errApp
 	}
-	list := make([]logged, n)
+	list = make([]logged, n)
 	for i := range list {
 		list[i] = logged{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}
 		b = b[16:]
 	}
-	if err := a.rep.Restore(b); err != nil {
+	return list, b, nil
+}
+
+// Restore implements [agree.App].
+func (a *app) Restore(b []byte) error {
+	list, rest, err := cutLog(b)
+	if err != nil {
+		return err
+	}
+	if err := a.rep.Restore(rest); err != nil {
 		return err
 	}
 	a.log = list
 	return nil
+}
+
+// Empty implements [agree.Keeper].
+func (a *app) Empty(b []byte) bool {
+	_, rest, err := cutLog(b)
+	return err == nil && a.rep.Empty(rest)
 }
 
 // Apply implements [agree.App].

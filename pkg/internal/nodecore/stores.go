@@ -84,3 +84,9 @@ func (s *State) Rank() []byte {
 	}
 	return rank
 }
+
+// Empty implements [agree.Keeper]: a configuration is worth keeping if it has resources.
+func (s *State) Empty(snapshot []byte) bool {
+	root, err := cib.Parse(snapshot, "replicated configuration")
+	return err == nil && !exclusion.HasResources(root)
+}
