@@ -3,6 +3,7 @@ package lrm
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"path/filepath"
 	"runtime"
 
@@ -49,6 +50,9 @@ type Config struct {
 	// resource active here (start, promote, migrate_from). An error refuses.
 	// It is called from several goroutines.
 	Gate func(op Op) error
+	// OwnAddress tells an address that belongs to this machine for good. No agent is called for it,
+	// unless an earlier daemon has left it running as a resource. It is called from several goroutines.
+	OwnAddress func(ip netip.Addr, nic string) bool
 	// UnitOwners returns the other resources that systemd might start with the unit of a
 	// given one, by their unit, init script or mount point. It is called from several goroutines.
 	UnitOwners func(resource string) map[string]UnitOwner

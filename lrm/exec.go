@@ -56,6 +56,9 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, "Simulated failure"
 		return r
 	}
+	if l.answerOwnAddress(&r) {
+		return r
+	}
 	if op.Name == Incoming {
 		r, _ = l.gated(r)
 		return r

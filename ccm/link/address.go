@@ -106,3 +106,21 @@ func (k Keys) Sender(packet []byte) (node string, ok bool) {
 	}
 	return f.from, true
 }
+
+// NodeAddresses returns the addresses that the ucast lines resolve to, and those from which silent
+// peers were last heard.
+func (t *Transport) NodeAddresses() (out []netip.Addr) {
+	for _, w := range t.beats.plan.Load().ways {
+		if !w.target.shared && slices.Contains(t.targets, w.target) {
+			out = append(out, bare(w.addr))
+		}
+	}
+	for _, p := range *t.published.Load() {
+		for i, from := range p.sources {
+			if !p.status.Links[i].Up {
+				out = append(out, bare(from))
+			}
+		}
+	}
+	return slices.DeleteFunc(out, func(a netip.Addr) bool { return !a.IsValid() })
+}

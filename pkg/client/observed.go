@@ -45,7 +45,19 @@ type Observed struct {
 	Files []Finding `json:"files,omitempty"`
 	// Readiness is nil from a daemon of an older version, and in haresources mode.
 	Readiness *finding.Readiness `json:"readiness,omitempty"`
+	// Stop is "" unless the daemon is about to end.
+	Stop StopState `json:"stop,omitempty"`
 }
+
+// StopState is how far the stop of a daemon has got.
+type StopState string
+
+const (
+	// StopWished: the daemon is finding out whether the others keep quorum without it.
+	StopWished StopState = "wished"
+	// StopBegun: it is shutting down.
+	StopBegun StopState = "begun"
+)
 
 // OldProgram is a process that runs a former version of the program's file.
 type OldProgram struct {

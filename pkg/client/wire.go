@@ -102,6 +102,10 @@ type Request struct {
 	Edit []byte `json:"edit,omitempty"`
 	// Force lets an edit go to this node alone when there is no quorum.
 	Force bool `json:"force,omitempty"`
+	// Probe has an edit that is only tried ask the network whether its new addresses are free.
+	Probe bool `json:"probe,omitempty"`
+	// KeepQuorum has VerbStop stop only this node, and only if the others keep quorum.
+	KeepQuorum bool `json:"keep_quorum,omitempty"`
 	// RequestID makes a retry of an edit safe: the same id is applied once.
 	RequestID string `json:"request_id,omitempty"`
 	// NoHistory lets the answer to VerbCIB leave out the operation histories, which are

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"slices"
@@ -105,6 +106,19 @@ type proposal struct {
 	Partial bool
 }
 
+// Seen identifies what a preview shows: the version that it is for, and a digest of the change
+// and its objections, which stays the same while others change different things.
+func (p *proposal) Seen() string {
+	sum := sha256.Sum256(fmt.Appendln(nil, p.Plan.Differences, p.Objections))
+	return fmt.Sprintf("%s-%x", p.Plan.For, sum[:12])
+}
+
+// is reports whether the proposal is the one of a preview.
+func (p *proposal) is(seen string) bool {
+	version, digest, _ := strings.Cut(seen, "-")
+	return version == p.Plan.For || p.Seen() == p.Plan.For+"-"+digest
+}
+
 // propose works out what would come of a request.
 func (s *server) propose(ctx context.Context, c *client.Client, v visitor, r edit.Request) (*proposal, error) {
 	p := new(proposal)
@@ -114,10 +128,8 @@ func (s *server) propose(ctx context.Context, c *client.Client, v visitor, r edi
 			return err
 		}
 		p.Partial = cib.ACLEnabled(root) && !cib.Account{Name: v.User}.Unlimited()
-		if p.Proposal, err = edit.Propose(ctx, wanted, catalogOf(c), p.Partial); err != nil {
-			return err
-		}
-		return p.CheckSwitchovers(ctx, c)
+		p.Proposal, err = edit.Propose(ctx, wanted, catalogOf(c), p.Partial)
+		return err
 	})
 }
 
@@ -128,29 +140,46 @@ func (s *server) plan(w http.ResponseWriter, r *http.Request, v visitor) error {
 		if err != nil {
 			return err
 		}
+		report, err := p.Review(ctx, c, true)
+		if err != nil {
+			return err
+		}
+		if report != nil {
+			p.Notes = append(p.Notes, report.Unchecked...)
+		}
 		return s.tmpl.ExecuteTemplate(w, "plan", p)
 	})
 }
 
-// apply does what was shown: if the configuration has moved since, nothing.
+// apply does what was shown: if the request has come to mean something else since, nothing.
 func (s *server) apply(w http.ResponseWriter, r *http.Request, v visitor) error {
+	seen, forced := r.PostFormValue("for"), r.PostFormValue("force") != ""
 	return s.with(r, v, func(ctx context.Context, c *client.Client) error {
-		p, err := s.propose(ctx, c, v, request(r.PostForm))
-		if err != nil {
-			return err
+		for attempts, probe := new(edit.Attempts), true; ; {
+			p, err := s.propose(ctx, c, v, request(r.PostForm))
+			if err != nil {
+				return err
+			}
+			report, err := p.Review(ctx, c, probe)
+			switch {
+			case err != nil:
+				return err
+			case p.Plan != nil && !p.is(seen):
+				version, _, _ := strings.Cut(seen, "-")
+				return fmt.Errorf("%w: what you saw was for %s, and it is %s now: look again", cib.ErrMoved, version, p.Plan.For)
+			case len(p.Objections) > 0 && !forced:
+				return fmt.Errorf("%w: %s", errInvalid, strings.Join(p.Objections, "; "))
+			}
+			probe = probe && (report == nil || len(report.Hazards) > 0) // a probe takes long, and the addresses were free
+			if err = p.Apply(ctx, c, cmp.Or(r.PostFormValue("why"), p.Title)); attempts.Again(ctx, err) {
+				continue
+			} else if err != nil {
+				return err
+			}
+			s.log.Info(fmt.Sprintf("%s: %s", v.User, p.Title))
+			answer(w, p.Title)
+			return nil
 		}
-		if at := r.PostFormValue("for"); p.Plan != nil && at != p.Plan.For {
-			return fmt.Errorf("%w: what you saw was for %s, and it is %s now: look again", cib.ErrMoved, at, p.Plan.For)
-		}
-		if len(p.Objections) > 0 && r.PostFormValue("force") == "" {
-			return fmt.Errorf("%w: %s", errInvalid, strings.Join(p.Objections, "; "))
-		}
-		if err := p.Apply(ctx, c, cmp.Or(r.PostFormValue("why"), p.Title)); err != nil {
-			return err
-		}
-		s.log.Info(fmt.Sprintf("%s: %s", v.User, p.Title))
-		answer(w, p.Title)
-		return nil
 	})
 }
 

@@ -103,8 +103,16 @@ func (d *Daemon) checkedEdit(ctx context.Context, who apiserver.Caller, req *cli
 		switch {
 		case err != nil:
 			return reply(&client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"})
+		case req.Verb == access.VerbTryEdit && e.after != nil:
+			return reply(apiserver.JSON(d.hazards(ctx, before, e, req.Probe), nil))
 		case req.Verb == access.VerbTryEdit, !e.acl.Unlimited() && e.after != nil && e.patch == nil:
 			return reply(&client.Response{})
+		}
+		var warnings []string
+		if e.after != nil {
+			for _, text := range d.hazards(ctx, before, e, false).Hazards { // afterwards, the cluster itself may have set an address
+				warnings = append(warnings, configcheck.Finding{Severity: diag.Warning, Text: text}.String())
+			}
 		}
 		var r *client.Response
 		if err := d.waitFor(ctx, func(a *client.Response) error { r = a; return nil }, func(done func(*client.Response)) { d.clientEdit(e, req, done) }); err != nil {
@@ -117,7 +125,7 @@ func (d *Daemon) checkedEdit(ctx context.Context, who apiserver.Caller, req *cli
 			r.Error = "others kept changing the configuration; nothing was changed; try again"
 		}
 		if r.Code == 0 && e.after != nil && e.acl.ReadsAll(e.after) { // findings may name anything
-			r.Text = strings.TrimSpace(r.Text + "\n" + strings.Join(d.newFindings(ctx, before, e.after), "\n"))
+			r.Text = strings.TrimSpace(r.Text + "\n" + strings.Join(append(warnings, d.newFindings(ctx, before, e.after)...), "\n"))
 		}
 		return reply(r)
 	}

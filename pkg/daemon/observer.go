@@ -52,6 +52,7 @@ type observer struct {
 	programs     programWatch
 	files        fileWatch
 	state        stateWatch
+	stop         stopTurn
 	metricsErr   error // owner goroutine only
 }
 
@@ -61,6 +62,7 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 	life, end := context.WithCancel(context.Background())
 	o := &observer{d: d, life: life, configDigest: d.info.conf.Digest(), events: newEventRecorder(d), fences: &fenceTester{d: d}}
 	ctx, o.shutdown = context.WithCancel(ctx)
+	o.stop.begun = ctx.Done()
 	go func() {
 		<-d.done
 		end()
@@ -122,6 +124,7 @@ func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *clie
 func (o *observer) addTo(s *client.Status) {
 	s.Observed = &client.Observed{Links: o.d.reloader.links().Diagnose(), ConfigDigest: o.configDigest, FenceTests: o.fences.results()}
 	s.Observed.OldPrograms, s.Observed.Files = o.programs.results(), o.files.results()
+	s.Observed.Stop = o.stop.state()
 	o.addTerms(s.Observed)
 	found := o.d.secrets.problems(o.d.opts.Self, o.d.view)
 	if o.metricsErr != nil {
@@ -158,6 +161,9 @@ func (o *observer) serve(ctx context.Context, who apiserver.Caller, view access.
 	}
 	if req.Verb == client.VerbInspect {
 		return o.d.askNode(ctx, req.Node, askInspect, "")
+	}
+	if req.KeepQuorum {
+		return adminAnswer(nil, o.stopIfSpared(ctx, who.User))
 	}
 	if len(req.Others) > 0 { // no DC will be left to describe it
 		o.events.note(fmt.Sprintf("%s on %s stopped the cluster", who.User, o.d.opts.Self))
@@ -205,8 +211,10 @@ func (o *observer) answer(from, what, argument string, reply func(*client.Respon
 		reply(apiserver.JSON(s, nil))
 	case askStop:
 		o.d.log.Info(fmt.Sprintf("%s on %s has asked this node to stop", argument, from))
-		reply(&client.Response{})
 		o.shutdown()
+		reply(&client.Response{})
+	case askAddresses:
+		later(func(context.Context) *client.Response { return apiserver.JSON(localAddresses(o.d.opts.Self)) })
 	case askInspect:
 		later(o.inspect)
 	case askFenceTest:

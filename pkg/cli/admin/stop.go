@@ -11,13 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/guard"
 	"github.com/quorate/quorate/pkg/internal/departed"
+	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/internal/plan"
 )
 
 type stopper struct {
@@ -33,12 +34,13 @@ func NewStop(env *cli.Env) *cobra.Command {
 	s := stopper{env: env}
 	c := &cobra.Command{Use: "stop", Short: "stop the daemon of this node, or the whole cluster", Args: cobra.NoArgs,
 		Long: `stop moves the resources of this node away and ends its daemon. It refuses if the
-other nodes would lose quorum. With --all, every resource is stopped in order and
-every member's daemon ends; arbiters keep running.`,
+other nodes would lose quorum, or if a replica that does not replicate would become
+the primary. With --all, every resource is stopped in order and every member's
+daemon ends; arbiters keep running.`,
 		RunE: func(c *cobra.Command, _ []string) error { return s.run(c.Context()) }}
 	f := c.Flags()
 	f.BoolVar(&s.all, "all", false, "stop all nodes")
-	f.BoolVar(&s.force, "force", false, "stop even if the others lose quorum")
+	f.BoolVar(&s.force, "force", false, "stop even if the others lose quorum, or writes may be lost")
 	f.BoolVarP(&s.dryRun, "dry-run", "n", false, "only say what would be stopped")
 	f.DurationVar(&s.timeout, "timeout", 20*time.Minute, "how long to wait")
 	return c
@@ -65,6 +67,12 @@ func (s stopper) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	careful := !s.all && !s.force
+	if careful {
+		if err := keepsWrites(ctx, c, in); err != nil {
+			return err
+		}
+	}
 	nodes := append([]string{in.Local.Node}, others...)
 	s.warned = map[string]bool{}
 	s.warnOfUnmanaged(in, nodes)
@@ -72,12 +80,12 @@ func (s stopper) run(ctx context.Context) error {
 		fmt.Fprintf(s.env.Stdout, "Would stop %s (dry run)\n", strings.Join(nodes, ", "))
 		return nil
 	}
-	fmt.Fprintf(s.env.Stdout, "Stopping %s\n", strings.Join(nodes, ", "))
 	_, untold := departed.Read(s.env.RunDir)
 	// A daemon without resources may be gone before its answer is written.
-	if _, err := c.Do(ctx, &client.Request{Verb: client.VerbStop, Others: others}); err != nil && !daemonDown(err) {
+	if _, err := c.Do(ctx, &client.Request{Verb: client.VerbStop, Others: others, KeepQuorum: careful}); err != nil && !daemonDown(err) {
 		return err
 	}
+	fmt.Fprintf(s.env.Stdout, "Stopping %s\n", strings.Join(nodes, ", "))
 	joined, err := s.await(ctx, in.Local.Node, nodes)
 	if err != nil || !s.all {
 		return err
@@ -93,6 +101,20 @@ func (s stopper) run(ctx context.Context) error {
 		return nil
 	}
 	return s.unconfirmed(others)
+}
+
+// keepsWrites refuses a stop that would replace a primary with a replica that does not replicate.
+func keepsWrites(ctx context.Context, c *client.Client, in health.Input) error {
+	change, err := edit.Request{Do: edit.Standby, Node: in.Local.Node}.Change(ctx, in.Root, nil, time.Now())
+	if err != nil {
+		return nil // a node that is not in the configuration runs nothing
+	}
+	p := &edit.Proposal{Change: change}
+	p.Plan, _ = plan.Preview(change.Live, change.Want, true) // a configuration that cannot be read must not prevent the stop
+	if err := p.CheckSwitchovers(ctx, c); err != nil || len(p.Objections) == 0 {
+		return err
+	}
+	return cli.Exitf(cli.ExitUnsafe, "refused: %s; or use --force", strings.Join(p.Objections, "\n  "))
 }
 
 // statusLag is how long a member may take to learn of a fencing or confirmation that has just returned.
@@ -185,10 +207,10 @@ func (s stopper) awaitGuard(ctx context.Context, timeout time.Duration) error {
 func (s stopper) others(in health.Input) (names []string, err error) {
 	st := in.Local
 	if !s.all {
-		if costsQuorum(st, in.Members, leaving(in)) && !s.force {
-			return nil, cli.Exitf(cli.ExitUnsafe, "refused: without %s the other nodes would lose quorum and stop their resources; use --all, or --force", st.Node)
+		if s.force {
+			return nil, nil
 		}
-		return nil, nil
+		return nil, in.StopRefusal(nil)
 	}
 	for _, p := range st.Peers {
 		switch {
@@ -203,37 +225,6 @@ func (s stopper) others(in health.Input) (names []string, err error) {
 		fmt.Fprintf(s.env.Stderr, "warning: out of reach, and not stopped from here: %s\n", strings.Join(st.View.Lost, ", "))
 	}
 	return names, nil
-}
-
-// leaving returns the members whose daemons are shutting down.
-func leaving(in health.Input) (names []string) {
-	res, err := pengine.Schedule(in.Root, time.Now(), pengine.Options{LocalOnly: true})
-	if err != nil {
-		return nil // a configuration that cannot be read must not prevent the stop
-	}
-	for _, n := range res.Nodes() {
-		if since := n.Attrs()["shutdown"]; n.Online() && since != "" && since != "0" {
-			names = append(names, n.Name())
-		}
-	}
-	return names
-}
-
-// costsQuorum reports whether the members that stay have a majority only with this node. One
-// of two voters carries on alone, unless its ping nodes are dead.
-func costsQuorum(st *client.Status, members []*client.Status, leaving []string) bool {
-	stays := func(m ccm.Member) bool { return m.Name != st.Node && !slices.Contains(leaving, m.Name) }
-	voters, total, left := 0, 0, 0
-	for _, e := range st.Electorate {
-		voters, total = voters+min(e.Votes, 1), total+e.Votes
-		present := st.View.Has(e.Name) || e.Arbiter && slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Name == e.Name && p.Status == "active" })
-		if present && e.Counts && e.Name != st.Node && !slices.Contains(leaving, e.Name) {
-			left += e.Votes
-		}
-	}
-	vetoed := 2*left <= total && slices.ContainsFunc(members, func(m *client.Status) bool { return m.Node != st.Node && health.PingNodesDead(m) })
-	return st.View.Quorum && !slices.Contains(leaving, st.Node) && slices.ContainsFunc(st.View.Members, stays) &&
-		(vetoed || voters > 2 && (2*left <= total || st.Indispensable))
 }
 
 // await prints what is still active on the nodes, until the local daemon has ended. It returns

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/internal/prompt"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/admin"
@@ -28,8 +29,8 @@ import (
 // restore is one use of the command.
 type restore struct {
 	node
-	dryRun, yes bool
-	path        string
+	dryRun, yes, force bool
+	path               string
 	*archive
 }
 
@@ -62,6 +63,7 @@ A directory that exists is made as private as the saved one.`,
 	r.flags(cmd)
 	cmd.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "check the backup and show what would change")
 	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask at a terminal")
+	cmd.Flags().BoolVar(&r.force, "force", false, "restore a configuration that is unsafe for the running cluster")
 	return cmd
 }
 
@@ -102,6 +104,9 @@ func (r *restore) intoCluster(ctx context.Context) error {
 		return cli.Exitf(cli.ExitQuorum, "this node has no quorum; start the other nodes, or if they are gone for good see: quorate recover --help")
 	}
 	plan, err := r.plan(ctx)
+	if plan != nil {
+		err = r.refuseHazards(ctx, plan)
+	}
 	if err != nil {
 		return err
 	}
@@ -130,6 +135,15 @@ func (r *restore) intoCluster(ctx context.Context) error {
 	}
 	r.say("Restored. To undo: quorate cib rollback %s", plan.For)
 	return nil
+}
+
+func (r *restore) refuseHazards(ctx context.Context, p *plan.Plan) error {
+	c, err := client.Dial(r.env.RunDir)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return (&runner.Runner{Env: r.env, DryRun: r.dryRun, Force: r.force}).RefuseHazards(ctx, c, "Restore "+r.path, p.Op(""))
 }
 
 // plan works out and shows the change of the running cluster; nil if there is none.

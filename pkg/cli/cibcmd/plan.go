@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/internal/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	changes "github.com/quorate/quorate/pkg/internal/edit"
@@ -126,6 +127,7 @@ func printActions(env *cli.Env, title string, res *pengine.Result) {
 
 func newApply(env *cli.Env) *cobra.Command {
 	var why string
+	run := &runner.Runner{Env: env}
 	c := &cobra.Command{
 		Use:   "apply PLAN",
 		Short: "make exactly the change of a stored plan; refused if the configuration has changed since",
@@ -141,10 +143,15 @@ func newApply(env *cli.Env) *cobra.Command {
 			}
 			return with(cmd, env, func(ctx context.Context, c *client.Client) error {
 				// A new promotion score is a change too: the plan may no longer say what would happen.
-				return edit(ctx, env, c, plan.Patch(patch, p.Get(planFor), why))
+				op := plan.Patch(patch, p.Get(planFor), why)
+				if err := run.RefuseHazards(ctx, c, "Apply "+args[0], op); err != nil {
+					return err
+				}
+				return edit(ctx, env, c, op)
 			})
 		},
 	}
 	c.Flags().StringVar(&why, "why", "", "the reason, which the log shows")
+	c.Flags().BoolVar(&run.Force, "force", false, "make the change even if it is unsafe")
 	return c
 }

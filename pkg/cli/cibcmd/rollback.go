@@ -23,7 +23,7 @@ import (
 const firstResults = 30 * time.Second
 
 // rollback is one use of the command. It is the way out of a configuration that does not work, so
-// only the results of the old checks can prevent it.
+// only a hazard or the results of the old checks can prevent it.
 type rollback struct {
 	env           *cli.Env
 	version, why  string
@@ -55,7 +55,7 @@ and promotion scores stay as they are.`,
 	}
 	c.Flags().StringVar(&r.why, "why", "", "the reason, which the log shows")
 	c.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "show the change and what the cluster would do; change nothing")
-	c.Flags().BoolVar(&r.force, "force", false, "go on if checks that come back fail, and stop or move more than the plan shows")
+	c.Flags().BoolVar(&r.force, "force", false, "go on if the old configuration is unsafe now, or if checks that come back fail")
 	c.Flags().DurationVar(&r.stopTimeout, "timeout", 10*time.Minute, "how long to wait for resources to stop before they are removed")
 	return c
 }
@@ -74,7 +74,8 @@ func (r *rollback) run(cmd *cobra.Command) error {
 	}
 	change, kept := r.change(live)
 	printKept(r.env, kept)
-	switch op, err := r.op(change); {
+	op, err := r.op(change)
+	switch {
 	case err != nil:
 		return err
 	case op == nil:
@@ -84,6 +85,11 @@ func (r *rollback) run(cmd *cobra.Command) error {
 	if err := r.show(change); err != nil {
 		return &cli.Exit{Code: cli.ExitCode(err), Err: unchanged(err)}
 	}
+	if err := with(cmd, r.env, func(ctx context.Context, c *client.Client) error {
+		return (&runner.Runner{Env: r.env, DryRun: r.dryRun, Force: r.force}).RefuseHazards(ctx, c, "Rollback to "+r.version, *op)
+	}); err != nil {
+		return err
+	}
 	if r.dryRun {
 		fmt.Fprintln(r.env.Stdout, "This was a dry run: nothing was changed.")
 		return nil
@@ -91,8 +97,8 @@ func (r *rollback) run(cmd *cobra.Command) error {
 	if err := r.prepare(cmd.Context(), change); err != nil {
 		return err
 	}
-	for try := 1; ; try++ { // an agent may set a promotion score at any moment
-		if err = with(cmd, r.env, r.store); !runner.Again(err, try) {
+	for attempts := new(changes.Attempts); ; { // an agent may set a promotion score at any moment
+		if err = with(cmd, r.env, r.store); !attempts.Again(cmd.Context(), err) {
 			break
 		}
 	}

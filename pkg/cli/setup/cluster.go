@@ -14,12 +14,13 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/internal/hazard"
 )
 
 // cluster is the running cluster, as the commands that change its members use it.
 type cluster struct {
-	env    *cli.Env
-	dryRun bool
+	env           *cli.Env
+	dryRun, force bool
 	// status is the newest that look has read.
 	status *client.Status
 }
@@ -97,15 +98,7 @@ func (c *cluster) elector(name string) (ccm.Elector, bool) {
 	return ccm.Elector{}, false
 }
 
-func (c *cluster) voters() agree.Voters {
-	v := agree.Voters{}
-	for _, e := range c.status.Electorate {
-		if e.Votes > 0 || e.Counts {
-			v[e.Name] = agree.Voter{Weight: e.Votes, Arbiter: e.Arbiter}
-		}
-	}
-	return v
-}
+func (c *cluster) voters() agree.Voters { return hazard.Voters(c.status.Electorate) }
 
 // running reports whether a node or arbiter is heard.
 func (c *cluster) running(name string) bool {

@@ -40,9 +40,8 @@ func newOptions(env *cli.Env, c *cobra.Command) *options {
 }
 
 // pairWarning is for a cluster of exactly two voters.
-const pairWarning = `Warning: two nodes cannot tell a dead peer from a broken link. With no arbiter and no
-fencing, both may run the same resources. Add an arbiter (quorate node add --arbiter)
-or a fence device (quorate fence add), unless it has one, before you trust this pair with data.`
+const pairWarning = `Note: two nodes cannot tell a dead peer from a broken link. For more than floating
+addresses they need an arbiter (quorate node add --arbiter) or a fence device (quorate fence add).`
 
 // NewInit returns "quorate init".
 func NewInit(env *cli.Env) *cobra.Command {

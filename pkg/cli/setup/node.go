@@ -40,6 +40,7 @@ down, or to get the join command for a reinstalled machine.`,
 	}
 	cmd.Flags().BoolVar(&arbiter, "arbiter", false, "the node votes and runs no resources")
 	cmd.Flags().BoolVarP(&c.dryRun, "dry-run", "n", false, "check, and change nothing")
+	cmd.Flags().BoolVar(&c.force, "force", false, forcePair)
 	return cmd
 }
 
@@ -80,6 +81,9 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 		voters[name] = v
 	} else if arbiter && !v.Arbiter {
 		return cli.Exitf(cli.ExitUsage, "%s is a full node; remove it before you add it as an arbiter", name)
+	}
+	if err := c.refuseHazards(ctx, "Add "+name, voters); err != nil {
+		return err
 	}
 	if _, err := c.editFiles(ctx, admin.Request{Voters: voters, Addresses: addresses, DryRun: true}); err != nil {
 		return err
@@ -257,6 +261,7 @@ run nothing. Delete the lines once the machines are erased.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.remove(cmd.Context(), lowered(args)) },
 	}
 	cmd.Flags().BoolVarP(&c.dryRun, "dry-run", "n", false, "check, and change nothing")
+	cmd.Flags().BoolVar(&c.force, "force", false, forcePair)
 	return cmd
 }
 
@@ -278,6 +283,9 @@ func (c *cluster) remove(ctx context.Context, names []string) error {
 	}
 	voters := c.voters()
 	maps.DeleteFunc(voters, func(name string, _ agree.Voter) bool { return slices.Contains(names, name) })
+	if err := c.refuseHazards(ctx, "Remove "+strings.Join(names, ", "), voters); err != nil {
+		return err
+	}
 	if _, err := c.editFiles(ctx, admin.Request{Voters: voters, DryRun: true}); err != nil {
 		return err
 	}

@@ -59,6 +59,7 @@ type Rule struct {
 }
 
 // VerbTryEdit is client.VerbEdit up to the judgement of roles and limits, and changes nothing.
+// Response.Data has a hazard.Report if the edit applies.
 const VerbTryEdit = "try-edit"
 
 // Verbs of the console. Arguments are JSON in Request.Edit, answers in Response.Data.
@@ -95,7 +96,7 @@ var Requests = map[string]Rule{
 	client.VerbEvents:  {ReadAll, Socket | console},
 
 	client.VerbEdit:    {Write, Socket | Port | Session},
-	VerbTryEdit:        {Write, Socket | Port},
+	VerbTryEdit:        {Write, Socket | Port | Session},
 	client.VerbAttr:    {Write, Socket | Session},
 	client.VerbCleanup: {Write, Socket | Session},
 

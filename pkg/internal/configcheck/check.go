@@ -65,6 +65,7 @@ func Check(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog) (
 		c.resources(ctx, resources, nil)
 		c.loops(root)
 		c.rolelessAddresses()
+		c.circularChecks()
 		c.found = append(c.found, unservable(root)...)
 	}
 	c.nodeModes()

@@ -21,7 +21,7 @@ var layers = []struct{ name, packages string }{
 	{"engines", "agents ccm lrm pengine pkg/fencing/devices"},
 	{"node", "pkg/accounts pkg/alert pkg/attrd pkg/authkeys pkg/controller pkg/guard pkg/h2c pkg/halog pkg/history pkg/member pkg/peinput pkg/transition pkg/v1 pkg/internal/claim pkg/internal/departed pkg/internal/evidence pkg/internal/exclusion pkg/internal/limits pkg/internal/neighbour pkg/internal/netwatch pkg/internal/nodecore"},
 	{"API", "pkg/client pkg/internal/access pkg/internal/admin pkg/internal/visit"},
-	{"operations", "pkg/internal/agentmeta pkg/internal/clusterfile pkg/internal/configcheck pkg/internal/doctor pkg/internal/edit pkg/internal/events pkg/internal/explain pkg/internal/health pkg/internal/loss pkg/internal/lvs pkg/internal/lvshealth pkg/internal/lvsimport pkg/internal/metrics pkg/internal/notify pkg/internal/onchange pkg/internal/plan pkg/internal/readiness"},
+	{"operations", "pkg/internal/agentmeta pkg/internal/clusterfile pkg/internal/configcheck pkg/internal/doctor pkg/internal/edit pkg/internal/events pkg/internal/explain pkg/internal/hazard pkg/internal/health pkg/internal/loss pkg/internal/lvs pkg/internal/lvshealth pkg/internal/lvsimport pkg/internal/metrics pkg/internal/notify pkg/internal/onchange pkg/internal/plan pkg/internal/readiness"},
 	{"services", "pkg/cli pkg/console pkg/daemon pkg/director pkg/mon pkg/internal/apiserver"},
 	{"commands", "pkg/cli/*"},
 	{"test tools", "pengine/oraclefuzz pkg/campaign pkg/clients pkg/demo pkg/e2e pkg/lab pkg/labrun pkg/seedrow pkg/sim pkg/internal/labcluster pkg/internal/layers pkg/internal/manual pkg/internal/packaging pkg/internal/rack pkg/internal/released pkg/internal/testreport pkg/internal/workload"},

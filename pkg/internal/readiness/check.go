@@ -256,7 +256,7 @@ func (r *round) setByHand(rsc *resource) finding.List {
 	var f finding.Finding
 	if l, own := r.host.holder(rsc.address); l != nil && !rsc.scopedAwayFrom(l) {
 		f = outside(rsc.id, fmt.Sprintf("the address %s of %s is set on %s of %s, where the cluster has not started it", rsc.address, rsc.id, l.Name, r.Node),
-			fmt.Sprintf("on %s: ip address del %s dev %s; remove it from the network configuration too", r.Node, own, l.Name))
+			fmt.Sprintf("if it is the node's own, give %s another; otherwise, on %s: ip address del %s dev %s; remove it from the network configuration too", rsc.id, r.Node, own, l.Name))
 	} else if m, ok := r.host.mounts[rsc.directory]; ok && m.isOf(rsc.op.Params["device"]) {
 		f = outside(rsc.id, fmt.Sprintf("%s of %s is mounted on %s, where the cluster has not started it", rsc.directory, rsc.id, r.Node),
 			fmt.Sprintf("on %s: umount %s; a file system that two nodes mount may be damaged", r.Node, rsc.directory))

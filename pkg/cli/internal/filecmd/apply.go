@@ -21,7 +21,6 @@ import (
 	"github.com/quorate/quorate/pkg/internal/lvshealth"
 	"github.com/quorate/quorate/pkg/internal/notify"
 	"github.com/quorate/quorate/pkg/internal/plan"
-	"github.com/quorate/quorate/pkg/internal/readiness"
 )
 
 // applier applies one file. Most changes are one step. Two kinds need a step before: new checks
@@ -69,9 +68,9 @@ func (a *applier) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { a.client.Close() }()
-	for try, done := 1, false; !done; {
-		if done, err = a.step(ctx); runner.Again(err, try) {
-			try, done = try+1, false
+	for attempts, done := new(edit.Attempts), false; !done; {
+		if done, err = a.step(ctx); attempts.Again(ctx, err) {
+			done = false
 		} else if err != nil {
 			return a.explain(ctx, done, err)
 		}
@@ -217,6 +216,9 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 		assumed.AssumeChecksPass()
 	}
 	p, err := edit.Propose(ctx, &assumed, &a.Catalog, false)
+	if err == nil {
+		err = a.Review(ctx, a.client, p)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -250,13 +252,6 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 	if probe := !a.DryRun && !a.Force; !a.prepared {
 		unstored := slices.ContainsFunc(w.secrets, func(s secret) bool { return s.Resource == lvs.DirectorID })
 		objections = append(objections, directors.Objections(ctx, p.Live, p.Want, probe && !unstored)...)
-		if probe {
-			taken, unchecked := readiness.TakenAddresses(ctx, p.Live, p.Want)
-			objections = append(objections, taken...)
-			for _, text := range unchecked {
-				fmt.Fprintln(a.Env.Stderr, "warning:", text)
-			}
-		}
 	}
 	return objections, nil
 }

@@ -21,12 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/edit"
 	"github.com/quorate/quorate/pkg/internal/health"
 	"github.com/quorate/quorate/pkg/internal/plan"
-	"github.com/quorate/quorate/pkg/internal/readiness"
 )
-
-// attempts is how often a command works its change out again when others change the
-// configuration at the same moment.
-const attempts = 10
 
 // Runner makes changes for a command: it checks, previews or applies, waits, and reports.
 type Runner struct {
@@ -37,6 +32,8 @@ type Runner struct {
 	Why                   string
 	// partial: the last document was only what the account may read.
 	partial bool
+	// probed: the new addresses of this change have been probed. That takes too long to repeat at each attempt.
+	probed bool
 }
 
 // Bind adds the options that every editing command has.
@@ -87,7 +84,8 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Ch
 		return nil, err
 	}
 	defer c.Close()
-	for try := 1; ; try++ {
+	r.probed = false
+	for attempts := new(edit.Attempts); ; {
 		p, err := r.propose(ctx, c, work)
 		if err != nil {
 			return nil, err
@@ -96,23 +94,13 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Ch
 			r.preview(p)
 			return nil, nil
 		}
-		if err = r.Store(ctx, c, p); Again(err, try) {
+		if err = r.Store(ctx, c, p); attempts.Again(ctx, err) {
 			continue
 		} else if err != nil || r.NoWait {
 			return nil, err
 		}
 		return r.Await(ctx, c, p)
 	}
-}
-
-// Again reports, after a pause, whether a change is to be worked out anew because somebody else
-// has changed the configuration. The first try is number 1.
-func Again(err error, try int) bool {
-	if cli.ExitCode(err) != cib.ExitCode(cib.ErrMoved) || try >= attempts {
-		return false
-	}
-	time.Sleep(time.Duration(try) * 20 * time.Millisecond)
-	return true
 }
 
 // Store makes the change of a proposal whose objections have been dealt with, and says so.
@@ -177,25 +165,46 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	if err != nil {
 		return nil, err
 	}
-	if !r.Force {
-		if err := p.CheckSwitchovers(ctx, c); err != nil {
-			return nil, err
-		}
+	if err := r.Review(ctx, c, p); err != nil {
+		return nil, err
 	}
-	if !r.DryRun && !r.Force {
-		taken, unchecked := readiness.TakenAddresses(ctx, change.Live, change.Want)
-		p.Objections = append(p.Objections, taken...)
-		for _, text := range unchecked {
-			fmt.Fprintln(r.Env.Stderr, "warning:", text)
-		}
+	return p, r.Refuse(p.Title, p.Objections)
+}
+
+// Refuse fails if there are objections to a change. With --force it only warns of them.
+func (r *Runner) Refuse(title string, objections []string) error {
+	if len(objections) > 0 && !r.Force {
+		return cli.Exitf(cli.ExitConfig, "%s: refused\n  %s\nNothing was changed. If this is intended, add --force.", title, strings.Join(objections, "\n  "))
 	}
-	if len(p.Objections) > 0 && !r.Force {
-		return nil, cli.Exitf(cli.ExitConfig, "%s: refused\n  %s\nNothing was changed. If this is intended, add --force.", p.Title, strings.Join(p.Objections, "\n  "))
-	}
-	for _, text := range p.Objections {
+	r.warn(objections)
+	return nil
+}
+
+func (r *Runner) warn(texts []string) {
+	for _, text := range texts {
 		fmt.Fprintln(r.Env.Stderr, "warning:", text)
 	}
-	return p, nil
+}
+
+// RefuseHazards is the review of an edit that brings a former configuration back. That is a way out
+// of trouble, so nothing but a hazard prevents it.
+func (r *Runner) RefuseHazards(ctx context.Context, c *client.Client, title string, op cib.Op) error {
+	report, err := edit.Hazards(ctx, c, op, !r.DryRun && !r.Force)
+	if report == nil {
+		return err
+	}
+	r.warn(report.Unchecked)
+	return r.Refuse(title, report.Hazards)
+}
+
+// Review adds the running cluster's objections to a proposal.
+func (r *Runner) Review(ctx context.Context, c *client.Client, p *edit.Proposal) error {
+	report, err := p.Review(ctx, c, !r.DryRun && !r.Force && !r.probed)
+	if report != nil {
+		r.probed = true
+		r.warn(report.Unchecked)
+	}
+	return err
 }
 
 func (r *Runner) printNotes(p *edit.Proposal) {

@@ -1,0 +1,66 @@
+package exclusion
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/pengine"
+)
+
+// inert are the agents that keep no data and serve nobody.
+var inert = []string{"Dummy", "Delay", "MailTo", "portblock"}
+
+// SingleWriters returns the primitives that may destroy data if both halves of a partition run them.
+// Only what is known to be harmless is left out: plain addresses, what goes with them, and
+// services that are configured to run on several nodes at once.
+func SingleWriters(res *pengine.Result) (ids []string) {
+	stateless := slices.Concat(companions, sensors, directors, inert)
+	for _, top := range res.Top() {
+		sideBySide := top.Kind() == pengine.Clone && len(top.Children()) >= min(2, len(res.Nodes())) && !top.Promotable() &&
+			!slices.ContainsFunc(top.With(), func(with pengine.Attachment) bool { return confines(res, with, top.XMLID()) })
+		for _, p := range primitives(top) {
+			switch {
+			case p.Class() == "stonith", agents.Understood(p.Class(), p.Provider(), p.Type(), p.Params(pengine.Node{})):
+			case (p.Class() == "ocf" || p.Class() == "heartbeat") && slices.Contains(stateless, p.Type()):
+			case sideBySide && !slices.Contains(storage, p.Type()):
+			default:
+				ids = append(ids, p.XMLID())
+			}
+		}
+	}
+	return ids
+}
+
+// Twin is a primitive that manages the same thing as an earlier one.
+type Twin struct{ ID, Other, Thing string }
+
+// Twins returns the second resources for one unit, init script or disk. A disk may be mounted
+// twice, as for two subvolumes, by resources that always share their node.
+func Twins(res *pengine.Result) (twins []Twin) {
+	first := map[string]pengine.Resource{}
+	for _, top := range res.Top() {
+		for _, p := range primitives(top) {
+			thing, disk := "", deviceName(p, pengine.Node{})
+			switch {
+			case slices.Contains([]string{"systemd", "service", "lsb"}, p.Class()):
+				thing = "the service " + strings.TrimSuffix(p.Type(), ".service")
+			case disk != "" && top.Kind() != pengine.Clone && !strings.Contains(p.Params(pengine.Node{})["options"], "bind"):
+				thing = "the disk " + disk
+			default:
+				continue
+			}
+			other, seen := first[thing]
+			if !seen {
+				first[thing] = p
+				continue
+			}
+			tied := anchors(res, other, nil)
+			if disk == "" || unitName(p, pengine.Node{}) == unitName(other, pengine.Node{}) ||
+				!slices.ContainsFunc(anchors(res, p, nil), func(id string) bool { return slices.Contains(tied, id) }) {
+				twins = append(twins, Twin{p.XMLID(), other.XMLID(), thing})
+			}
+		}
+	}
+	return twins
+}
