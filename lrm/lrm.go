@@ -61,6 +61,8 @@ type LRM struct {
 	// stopping are closed when the stop sequence has an outcome for everything.
 	stopping []chan struct{}
 	open     context.Context // ends with run
+	// watching tells that [LRM.watchUnits] runs.
+	watching bool
 }
 
 // flight is an execution under way.
@@ -293,6 +295,10 @@ func (l *LRM) launch(e *Execution) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	l.flight[e.CallID()] = &flight{exec: e, cancel: cancel}
 	waited := time.Since(e.Queued())
+	if op := e.Op(); !l.watching && op.Interval > 0 && l.unitOf(op) != "" {
+		l.watching = true
+		go l.watchUnits()
+	}
 	go func() {
 		r := l.execute(ctx, e.task)
 		if l.clearForStop(ctx, r) {

@@ -46,6 +46,8 @@ type recurring struct {
 	// reported is false until the first result went out; last is the newest.
 	reported bool
 	last     Result
+	// outdated tells that something has changed during the run under way, so the next follows at once.
+	outdated bool
 }
 
 // lane is the queue of one resource: one execution at a time, in order.
@@ -251,6 +253,9 @@ func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
 	if phase := t.rec.phase; !phase.IsZero() {
 		due = phase.Add((now.Sub(phase)/t.op.Interval + 1) * t.op.Interval)
 	}
+	if t.rec.outdated {
+		due, t.rec.outdated = now, false
+	}
 	heap.Push(&s.timers, timer{due: due, task: &task{op: t.op, callID: t.callID, rec: t.rec}})
 	return r, changed || newDependencies
 }
@@ -341,6 +346,11 @@ func (s *schedule) bringForward(now time.Time, match func(*Op) bool) {
 	for _, t := range s.untime(func(t *task) bool { return t.rec != nil && t.rec.reported && match(&t.op) }) {
 		t.due = now
 		heap.Push(&s.timers, timer{due: now, task: t})
+	}
+	for _, l := range s.lanes {
+		if t := l.current; t != nil && t.rec != nil && match(&t.op) {
+			t.rec.outdated = true
+		}
 	}
 }
 

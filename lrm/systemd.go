@@ -133,16 +133,24 @@ func (b *bus) settled(ctx context.Context, unit string) (unitState, error) {
 	}
 }
 
-// job starts a job and waits for its result: done, failed, timeout, …
-func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
-	if !b.direct { // a direct connection gets all signals
-		if err := b.conn.AddMatchSignalContext(ctx, dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember("JobRemoved")); err != nil {
-			return "", fmt.Errorf("%w: %w", ErrSystemd, err)
+// subscribe asks for some of systemd's signals. A direct connection gets all of them.
+func (b *bus) subscribe(ctx context.Context, match ...dbus.MatchOption) error {
+	if !b.direct {
+		if err := b.conn.AddMatchSignalContext(ctx, match...); err != nil {
+			return fmt.Errorf("%w: %w", ErrSystemd, err)
 		}
 	}
 	err := b.manager.CallWithContext(ctx, systemdManager+".Subscribe", 0).Err
 	if e, _ := errors.AsType[dbus.Error](err); err != nil && e.Name != systemdName+".AlreadySubscribed" {
-		return "", fmt.Errorf("%w: subscribing to its signals: %w", ErrSystemd, err)
+		return fmt.Errorf("%w: subscribing to its signals: %w", ErrSystemd, err)
+	}
+	return nil
+}
+
+// job starts a job and waits for its result: done, failed, timeout, …
+func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
+	if err := b.subscribe(ctx, dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember("JobRemoved")); err != nil {
+		return "", err
 	}
 	mode := "replace"
 	if method == "StopUnit" && b.waitsForCluster(ctx, unit) { // even the job of a stopped unit would wait

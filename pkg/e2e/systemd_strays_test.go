@@ -54,7 +54,7 @@ func TestUmbrellaFailsWithItsLastPart(t *testing.T) {
 	in(`cd /etc/systemd/system; printf '[Unit]\nWants=part.service\n' >whole.target
 printf '[Unit]\nPartOf=whole.target\n[Service]\nExecStart=sleep 1000\n' >part.service`)
 	c.ok(holder, "cibadmin", "-C", "-o", "resources", "-X",
-		`<primitive id="whole" class="systemd" type="whole.target"><operations><op id="whole-m" name="monitor" interval="1s" timeout="60s"/></operations></primitive>`)
+		`<primitive id="whole" class="systemd" type="whole.target"><operations><op id="whole-m" name="monitor" interval="1h" timeout="60s"/></operations></primitive>`)
 	c.says(bystander, []string{"crm_resource", "-W", "-r", "whole"}, "running on: "+holder)
 	first := in("systemctl show --value -p MainPID part; systemctl kill -s KILL part")
 	c.until("the part is restarted", func() (bool, string) {

@@ -18,7 +18,7 @@ import (
 const (
 	// grace is how long replication may take to recover after a start or promotion, and how long
 	// a symptom must last that the loss of another node causes too, until the cluster has noticed that.
-	grace = 30 * time.Second
+	grace = pengine.ReplicationGrace
 	// askTimeout bounds a question to a server.
 	askTimeout = 3 * time.Second
 	// maxAnswer bounds the output of a program, which may list a whole configuration.
@@ -87,7 +87,7 @@ func (c *check) checkRunning(ctx context.Context, s *service) {
 		return
 	}
 	c.checkUnitStops(ctx)
-	if c.unitIsDown(ctx) || c.hangs(ctx, s) || s == nil || c.real.Class != "ocf" {
+	if c.hangs(ctx, s) || s == nil || c.real.Class != "ocf" {
 		return
 	}
 	var ask func(context.Context)
@@ -107,18 +107,6 @@ func (c *check) checkRunning(ctx context.Context, s *service) {
 		c.lasts("unasked") // a symptom brings the next round forward
 		c.unknown(finding.NotYetChecked, "its replication is checked %s after a start or promotion", grace)
 	}
-}
-
-// unitIsDown reports a unit that has ended since its last monitor.
-func (c *check) unitIsDown(ctx context.Context) bool {
-	if c.real.Class != "systemd" || !c.Asked && len(c.previous().Found) == 0 {
-		return false
-	}
-	if r, _ := c.once(ctx, "monitor"); r.Status != lrm.Done || r.RC != lrm.NotRunning {
-		return false
-	}
-	c.problem(finding.Degraded, finding.ServiceHangs, "see systemctl status "+c.op.Type+" there", "its unit is not running, and no monitor has noticed that yet")
-	return true
 }
 
 // previous returns the last check, unless the resource or its roles have changed since.
