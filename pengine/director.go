@@ -41,12 +41,14 @@ func UnfitAttribute(a netip.Addr) string {
 // AddressOf returns the address that a resource with this agent type and these parameters
 // manages; it is invalid for other resources.
 func AddressOf(agent string, param func(name string) string) (a netip.Addr) {
-	if agent == "IPaddr" || agent == "IPaddr2" || agent == "IPv6addr" {
+	if isAddressAgent(agent) {
 		text, _, _ := strings.Cut(cmp.Or(param("ip"), param("ipv6addr"), param("1")), "/")
 		a, _ = netip.ParseAddr(strings.TrimSpace(text))
 	}
 	return a.Unmap() // as the agents do
 }
+
+func isAddressAgent(typ string) bool { return typ == "IPaddr" || typ == "IPaddr2" || typ == "IPv6addr" }
 
 func (s *scheduler) directorBans(n *node) (bans []softBan) {
 	var visit func([]*resource)

@@ -81,6 +81,9 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 		return
 	}
 	s.opFailed(r, n, h, lastFailure, of)
+	if h.status == stErrorFatal && s.recovers(r) {
+		h.status = stErrorHard // agents also say "not configured" of a file that is wrong on one node
+	}
 	switch h.status {
 	case stErrorHard, stNoDevice, stNoSecrets:
 		if s.opts.Log {

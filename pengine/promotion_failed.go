@@ -8,10 +8,10 @@ import (
 )
 
 // failedPromotionID is the id of a location that holds back another attempt at a switchover.
-const failedPromotionID = "a promotion has failed there"
+const failedPromotionID = "a promotion or the primary has failed there"
 
-// failedPromotionBans keeps an instance whose promotion has failed from displacing a healthy primary.
-// Otherwise every run of the engine would demote that for another attempt.
+// failedPromotionBans keeps an instance that has failed in or on its way to the promoted role from displacing
+// a healthy primary. Otherwise every run of the engine would demote that for another attempt.
 func (s *scheduler) failedPromotionBans() (bans []softBan) {
 	if !s.opts.LocalOnly || !s.cfg.startFatal {
 		return nil
@@ -26,7 +26,7 @@ func (s *scheduler) failedPromotionBans() (bans []softBan) {
 		}
 		primary := clone.children[i].nextNode()
 		for _, c := range clone.children {
-			if n := c.nextNode(); n != nil && c.state(true) != rolePromoted && s.promotionHasFailed(c, n) && !s.attributesFavour(clone, n, primary) {
+			if n := c.nextNode(); n != nil && c.state(true) != rolePromoted && (s.promotionHasFailed(c, n) || s.primaryHasFailed(clone, n)) && !s.attributesFavour(clone, n, primary) {
 				bans = append(bans, softBan{resource: clone.id, node: n.uname, id: failedPromotionID, role: rolePromoted, yields: true})
 			}
 		}
@@ -66,7 +66,7 @@ func readsAttribute(rule *cib.Element) bool {
 func heldPromotions(clone *resource) (text string) {
 	for _, l := range clone.locations {
 		if l.id == failedPromotionID {
-			text += "; a failed promotion keeps the role from " + l.nodes[0].n.uname
+			text += "; a failure keeps the role from " + l.nodes[0].n.uname
 		}
 	}
 	if text != "" {

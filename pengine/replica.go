@@ -11,11 +11,14 @@ const leastCurrentScore = 2
 // withReplicaBans returns the plan that promotes no replica with old data. Unlike other soft bans, these hold
 // even if a dependant then cannot run. They are dropped only for a clone that would have no primary.
 func (s *scheduler) withReplicaBans() *scheduler {
-	for bans := slices.Concat(s.replicaBans(), s.unreadyReplicaBans()); len(bans) > 0; {
-		trial, all := s.trial(adjustments{bans: bans}), len(bans)
-		bans = slices.DeleteFunc(slices.Clone(bans), func(b softBan) bool {
-			return trial.rscByID[b.resource].plannedRoles() < s.rscByID[b.resource].plannedRoles()
-		})
+	return s.withBansWhile(slices.Concat(s.replicaBans(), s.unreadyReplicaBans()), func(before, after *resource) bool { return after.plannedRoles() >= before.plannedRoles() })
+}
+
+// withBansWhile returns the plan that also follows the bans of each resource whose outcome stays acceptable.
+func (s *scheduler) withBansWhile(bans []softBan, acceptable func(before, after *resource) bool) *scheduler {
+	for len(bans) > 0 {
+		trial, all := s.trial(adjustments{bans: slices.Concat(s.adjusted.bans, bans)}), len(bans)
+		bans = slices.DeleteFunc(bans, func(b softBan) bool { return !acceptable(s.rscByID[b.resource], trial.rscByID[b.resource]) })
 		if len(bans) == all {
 			return trial
 		}

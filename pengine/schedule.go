@@ -80,6 +80,7 @@ func (s *scheduler) unpack() {
 }
 
 func (s *scheduler) plan() {
+	recoverable := s.recoverable()
 	s.applyHealth()
 	s.unpackConstraints()
 	s.nodeCriteria()
@@ -109,6 +110,7 @@ func (s *scheduler) plan() {
 		s.scheduleProbes()
 	}
 	s.clearOrphanFailures()
+	s.retryUnplaced(recoverable)
 	for _, r := range s.resources {
 		s.createActions(r)
 	}

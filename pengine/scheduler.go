@@ -97,7 +97,7 @@ type config struct {
 	quorum                                     quorumPolicy
 	symmetric, stopAll, stopOrphans            bool
 	stopOrphanActions                          bool
-	maintenance, startFatal                    bool
+	maintenance, startFatal, autoRecovery      bool
 	probes, removeAfterStop                    bool
 	watchdog                                   bool
 	placement                                  string
@@ -225,6 +225,7 @@ func (s *scheduler) unpackConfig() {
 	c.removeAfterStop = s.boolOption("remove-after-stop", false)
 	c.maintenance = s.boolOption("maintenance-mode", false)
 	c.startFatal = s.boolOption("start-failure-is-fatal", true)
+	c.autoRecovery = s.boolOption(AutoRecoveryOption, false)
 	c.probes = s.boolOption("enable-startup-probes", true) || s.opts.LocalOnly
 	c.watchdog = s.boolOption("have-watchdog", false)
 	c.shutdownLock = s.boolOption("shutdown-lock", false)

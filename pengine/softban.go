@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -19,13 +20,15 @@ type softBan struct {
 	yields bool
 	// role limits the ban to one role.
 	role role
+	// since is the Unix time of the failure behind the ban, if there is one.
+	since int64
 }
 
 // applySoftBans returns the plan that follows the soft bans, as far as that stops or demotes
 // nothing that this plan would run. Which nodes could take a resource depends on every
 // constraint of everything placed with it, so it is found by trial.
 func (s *scheduler) applySoftBans() *scheduler {
-	s = s.withReplicaBans()
+	s = s.withReplicaBans().withSuccessors()
 	for bans := s.softBans(); len(bans) > 0; {
 		trial := s.trial(adjustments{bans: slices.Concat(s.adjusted.bans, bans)})
 		harmed := s.harmedBy(trial)
@@ -47,16 +50,23 @@ func newScheduler(root *cib.Element, now time.Time, opts Options) *scheduler {
 func (s *scheduler) softBans() (bans []softBan) {
 	for _, n := range s.nodes {
 		if n.canRun() {
-			bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n), s.carrierBans(n))
+			bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n), s.carrierBans(n), s.crashBans(n))
 		}
 	}
 	return slices.Concat(bans, s.staleBans(), s.failedPromotionBans())
 }
 
-// relax drops at least one ban: the suspects first, and of those first the yielding ones, the waits and then
-// the evictions, so that an address with no better node stays where it is.
+// relax drops at least one ban: the suspects first, and of those first the oldest failure, the yielding ones,
+// the waits and then the evictions, so that an address with no better node stays where it is.
 func relax(bans []softBan, suspect func(softBan) bool) []softBan {
+	oldest := int64(math.MaxInt64)
+	for _, b := range bans {
+		if b.since > 0 && suspect(b) {
+			oldest = min(oldest, b.since)
+		}
+	}
 	for _, drop := range []func(softBan) bool{
+		func(b softBan) bool { return b.since == oldest && suspect(b) },
 		func(b softBan) bool { return b.yields && suspect(b) },
 		func(b softBan) bool { return b.waits && suspect(b) },
 		func(b softBan) bool { return b.evicts && suspect(b) },

@@ -283,7 +283,8 @@ func (c *Contribution) name() string {
 		if c.ID == healthID {
 			return strings.TrimSuffix("health of the node, "+c.Option, ", ")
 		}
-		if strings.HasPrefix(c.ID, carrierID) || strings.HasPrefix(c.ID, unfitID) || strings.HasPrefix(c.ID, notReadyID) || strings.HasPrefix(c.ID, staleID) || c.ID == resumedID || c.ID == replicaID || c.ID == failedPromotionID {
+		if strings.HasPrefix(c.ID, carrierID) || strings.HasPrefix(c.ID, unfitID) || strings.HasPrefix(c.ID, notReadyID) || strings.HasPrefix(c.ID, staleID) ||
+			slices.Contains([]string{resumedID, replicaID, failedPromotionID, crashedID, successorFirstID, notReplicatingID}, c.ID) {
 			return c.ID
 		}
 		return "location " + c.ID

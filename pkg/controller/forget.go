@@ -118,7 +118,7 @@ func (m *Machine) Failures() map[string]string {
 // failureParts reads fail-count-RESOURCE#OPERATION_INTERVAL, or last-failure-…; the
 // resource of another name is "".
 func failureParts(attr string) (resource, operation string) {
-	for _, prefix := range []string{"fail-count-", "last-failure-", pengine.BackoffPrefix} {
+	for _, prefix := range []string{"fail-count-", "last-failure-", pengine.BackoffPrefix, pengine.CrashesPrefix} {
 		if rest, ok := strings.CutPrefix(attr, prefix); ok {
 			resource, operation, _ = strings.Cut(rest, "#")
 		}

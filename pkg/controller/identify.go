@@ -1,9 +1,11 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 )
 
 // Options that the DC writes by itself, so that crm_mon and other tools know
@@ -13,8 +15,10 @@ const (
 	optionVersion = "dc-version"
 )
 
-// optionBuiltin is off by default; the first DC of an empty cluster turns it on.
 const optionBuiltin = "prefer-builtin-agents"
+
+// newClusterOptions are off by default, as in Pacemaker; the first DC of an empty cluster turns them on.
+var newClusterOptions = []string{optionBuiltin, pengine.AutoRecoveryOption}
 
 // bootstrap is the set in which tools expect the options of the cluster itself.
 const bootstrap = "cib-bootstrap-options"
@@ -34,7 +38,9 @@ func (m *Machine) identify() {
 	var order []string
 	options := [][2]string{{optionStack, m.cfg.Stack}, {optionVersion, m.cfg.Version}}
 	if m.option(optionVersion) == "" && isEmpty(m.config) && len(m.view.Older) == 0 {
-		options = append(options, [2]string{optionBuiltin, "true"})
+		for _, name := range newClusterOptions {
+			options = append(options, [2]string{name, "true"})
+		}
 	}
 	for _, o := range options {
 		set, id, value := findOption(m.config, o[0])
@@ -67,7 +73,7 @@ func findOption(root *cib.Element, name string) (set, id, value string) {
 			}
 		}
 	}
-	if name == optionBuiltin { // crmsh rejects a bootstrap set with an option that it does not know
+	if slices.Contains(newClusterOptions, name) { // crmsh rejects a bootstrap set with an option that it does not know
 		return "quorate-options", "quorate-options-" + name, ""
 	}
 	return bootstrap, bootstrap + "-" + name, ""
@@ -75,5 +81,5 @@ func findOption(root *cib.Element, name string) (set, id, value string) {
 
 // ownOption reports whether an option is one that the DC writes by itself.
 func ownOption(nv *cib.Element) bool {
-	return nv.Get("name") == optionStack || nv.Get("name") == optionVersion || nv.Get("name") == optionBuiltin && nv.Get("value") == "true"
+	return nv.Get("name") == optionStack || nv.Get("name") == optionVersion || slices.Contains(newClusterOptions, nv.Get("name")) && nv.Get("value") == "true"
 }

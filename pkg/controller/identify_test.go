@@ -35,7 +35,8 @@ func TestIdentify(t *testing.T) {
 	for _, test := range []struct{ name, options, want string }{
 		{"nothing", ``, `<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-cluster-infrastructure" name="cluster-infrastructure" value="heartbeat"/>` +
 			`<nvpair id="cib-bootstrap-options-dc-version" name="dc-version" value="1.2"/>` +
-			`</cluster_property_set><cluster_property_set id="quorate-options"><nvpair id="quorate-options-prefer-builtin-agents" name="prefer-builtin-agents" value="true"/></cluster_property_set></crm_config>`},
+			`</cluster_property_set><cluster_property_set id="quorate-options"><nvpair id="quorate-options-prefer-builtin-agents" name="prefer-builtin-agents" value="true"/>` +
+			`<nvpair id="quorate-options-auto-recovery" name="auto-recovery" value="true"/></cluster_property_set></crm_config>`},
 		{"the same", `<cluster_property_set id="x"><nvpair id="a" name="dc-version" value="1.2"/><nvpair id="b" name="cluster-infrastructure" value="heartbeat"/></cluster_property_set>`, ""},
 		{"another version", `<cluster_property_set id="x"><nvpair id="a" name="dc-version" value="1.1"/><nvpair id="b" name="cluster-infrastructure" value="heartbeat"/></cluster_property_set>`,
 			`<crm_config><cluster_property_set id="x"><nvpair id="a" name="dc-version" value="1.2"/></cluster_property_set></crm_config>`},

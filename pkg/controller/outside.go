@@ -18,14 +18,24 @@ const outsidePrefix = "#outside-"
 
 // RunsOutside takes the resources that are active on this node although the cluster has not started them.
 func (m *Machine) RunsOutside(now time.Time, resources []string) {
+	m.mark(now, outsidePrefix, resources, "true")
+}
+
+// NotReplicating takes the resources whose replica on this node does not follow its primary.
+func (m *Machine) NotReplicating(now time.Time, resources []string) {
+	m.mark(now, pengine.NotReplicatingPrefix, resources, itoa64(now.Unix()))
+}
+
+// mark gives this node an attribute with the prefix for just these resources. One that it has keeps its value.
+func (m *Machine) mark(now time.Time, prefix string, resources []string, value string) {
 	for _, name := range slices.Sorted(maps.Keys(m.attrs)) {
-		if id, outside := strings.CutPrefix(name, outsidePrefix); outside && !slices.Contains(resources, id) {
+		if id, marked := strings.CutPrefix(name, prefix); marked && !slices.Contains(resources, id) {
 			m.Attribute(now, name, nil)
 		}
 	}
 	for _, id := range resources {
-		if m.attrs[outsidePrefix+id] == "" {
-			m.Attribute(now, outsidePrefix+id, ptr("true"))
+		if m.attrs[prefix+id] == "" {
+			m.Attribute(now, prefix+id, &value)
 		}
 	}
 }

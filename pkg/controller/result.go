@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 )
@@ -179,6 +180,10 @@ func (m *Machine) failure(n *nodeStatus, msg *message) {
 	}
 	if !fatal {
 		m.backoff(n, suffix, attrs)
+	}
+	if on, _ := cib.ParseBool(m.option(pengine.AutoRecoveryOption)); on && msg.IntervalMS > 0 { // unset is false
+		name := pengine.CrashesPrefix + suffix
+		attrs[name] = ptr(pengine.CountCrash(n.attrs[name], m.now))
 	}
 	for k, v := range attrs {
 		if delete(n.attrs, k); v != nil {

@@ -284,9 +284,10 @@ func stopsSurplus(a *pengine.GraphAction) bool {
 	return a.Kind == pengine.RscOp && a.Operation == "stop" && most != "" && number(a.Param("CRM_meta_clone")) >= number(most)
 }
 
-// startsReplica reports whether an action starts an instance of a promotable clone, which can take the role of a primary only afterwards.
-func startsReplica(a *pengine.GraphAction) bool {
-	return a.Kind == pengine.RscOp && a.Operation == "start" && a.Param("CRM_meta_promoted_max") != ""
+// changesCandidates reports whether an action starts or promotes an instance of a promotable clone. The one
+// can be promoted only afterwards, and the starts of other instances may have waited for the other.
+func changesCandidates(a *pengine.GraphAction) bool {
+	return a.Kind == pengine.RscOp && (a.Operation == "start" || a.Operation == "promote") && a.Param("CRM_meta_promoted_max") != ""
 }
 
 // stoppedFormerAgent reports whether an action is a stop that its node has carried out with another agent.
@@ -324,8 +325,8 @@ func (m *Machine) endTransition() {
 	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, m.stoppedFormerAgent) {
 		d.wanted = "a resource was stopped by its former agent"
 	}
-	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, startsReplica) {
-		d.wanted = "an instance that may be promoted has started"
+	if d.wanted == "" && len(stuck) == 0 && slices.ContainsFunc(d.engine.Graph().Actions, changesCandidates) {
+		d.wanted = "an instance of a promotable clone was started or promoted"
 	}
 	// The policy engine picks surplus instances by their order, and places the others by score only
 	// afterwards. That must follow now, and not at a recheck when nobody expects it.

@@ -143,18 +143,24 @@ func (c *readinessChecker) found(d *Daemon) finding.List {
 	return slices.DeleteFunc(slices.Clone(c.last.Found), func(f finding.Finding) bool { return !d.addrs.managed(f.Object) })
 }
 
-// reportOutside tells the controller what is active here although the cluster has not started it.
-func (c *readinessChecker) reportOutside(d *Daemon) {
+// tellController passes on the findings that the scheduler acts on.
+func (c *readinessChecker) tellController(d *Daemon) {
 	d.call(func() {
-		var resources []string
+		var outside, stale []string
 		c.mu.Lock()
 		for _, f := range c.found(d) {
 			if f.Cause == finding.RunsOutside {
-				resources = append(resources, f.Object)
+				outside = append(outside, f.Object)
+			}
+		}
+		for _, o := range c.last.Readiness.Obstacles {
+			if o.Cause == finding.NotReplicating {
+				stale = append(stale, o.Resource)
 			}
 		}
 		c.mu.Unlock()
-		d.machine.RunsOutside(time.Now(), resources)
+		d.machine.RunsOutside(time.Now(), outside)
+		d.machine.NotReplicating(time.Now(), stale)
 	})
 }
 
@@ -171,7 +177,7 @@ func (c *readinessChecker) run(ctx context.Context, d *Daemon) {
 		case <-ctx.Done():
 			return
 		case <-c.changed:
-			c.reportOutside(d)
+			c.tellController(d)
 			c.mu.Lock()
 			if c.retried {
 				earliest, c.retried = time.Time{}, false
@@ -222,7 +228,7 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	defer c.reportOutside(d)
+	defer c.tellController(d)
 	ctx, cancel := context.WithTimeout(ctx, readinessLimit)
 	defer cancel()
 	ctx, interrupt := context.WithCancelCause(ctx)

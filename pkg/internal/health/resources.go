@@ -421,6 +421,9 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		if f.tolerated {
 			remedy = "it is not restarted for that; when the condition has ended, clear this with: quorate resource retry " + r.ID
 		}
+		if first.KeptCrashing(f.Node) {
+			f.Text += "; after three crashes, it runs there only if no other node can"
+		}
 		switch {
 		case f.Unusable && Banned(first, f.Node):
 		case f.Unusable, limit > 0 && count >= limit:

@@ -45,8 +45,8 @@ func KeepState(live, want *cib.Element, origin Origin) (_ *cib.Element, notes []
 	k := newKeeper(live, want)
 	k.declared, k.edited, k.meta = origin == Declared, origin == Edited, []string{"maintenance", "is-managed"}
 	if k.declared {
-		// A new cluster sets prefer-builtin-agents itself, so a file that lacks it does not mean to unset it.
-		k.meta, k.options = append(k.meta, "target-role"), append(k.options, "stop-all-resources", "prefer-builtin-agents")
+		// A new cluster sets the last two itself, so a file that lacks them does not mean to unset them.
+		k.meta, k.options = append(k.meta, "target-role"), append(k.options, "stop-all-resources", "prefer-builtin-agents", pengine.AutoRecoveryOption)
 	}
 	kept := k.merge(live, want)
 	return kept, k.notes

@@ -1,0 +1,123 @@
+package pengine
+
+import (
+	"slices"
+	"time"
+)
+
+// A primary that has crashed may come back with less than its replicas have, and they would copy that.
+// Its agent's score does not tell, so the role goes to a replica first.
+
+// NotReplicatingPrefix and a resource name the transient attribute of a node whose readiness
+// checks have found that its replica does not replicate. The value is the Unix time of that finding.
+const NotReplicatingPrefix = "#not-replicating-"
+
+// ReplicationGrace is how long the link of a replica has been down before it counts as not replicating.
+const ReplicationGrace = 30 * time.Second
+
+// longestRecovery is how long after a failure of the primary a lost link is put down to that.
+const longestRecovery = 10 * time.Minute
+
+// The ids of the locations that a succession adds.
+const (
+	successorFirstID = "a replica is promoted first"
+	notReplicatingID = "it does not replicate"
+)
+
+// durableAgents are known to find all their committed data again after a crash. A replica may have less.
+var durableAgents = []string{"pgsqlms", "pgsql", "mysql", "mariadb", "galera", "db2", "drbd", "SAPHana", "SAPHanaController", "sg_persist", "mpathpersist"}
+
+// mayLoseData reports whether a promotable clone has none of these.
+func (r *resource) mayLoseData() bool {
+	return !slices.Contains(durableAgents, r.typ) && !slices.ContainsFunc(r.children, func(c *resource) bool { return !c.mayLoseData() })
+}
+
+// withSuccessors returns the plan in which a clone without a working primary promotes a running replica before
+// it starts any other instance. That holds however the primary was lost, and whatever is preferred.
+func (s *scheduler) withSuccessors() *scheduler {
+	if !s.opts.LocalOnly {
+		return s
+	}
+	var stale, waiting []softBan
+	for _, clone := range s.resources {
+		if clone.is(rPromotable) && clone.is(rManaged) && clone.mayLoseData() {
+			stale, waiting = append(stale, s.staleReplicaBans(clone)...), append(waiting, s.startBans(clone)...)
+		}
+	}
+	s = s.withBansWhile(stale, func(_, _ *resource) bool { return true })
+	return s.withBansWhile(waiting, func(_, clone *resource) bool { return clone.state(false) == rolePromoted })
+}
+
+// startBans holds back the instances that would start or restart, if no primary works and a replica does.
+func (s *scheduler) startBans(clone *resource) (bans []softBan) {
+	hasReplica := false
+	for _, c := range clone.children {
+		switch n := c.nextNode(); {
+		case c.state(true) == rolePromoted && slices.ContainsFunc(s.nodes, func(n *node) bool { return n.online && !n.unclean && c.keepsRunningOn(n) }):
+			return nil
+		case n == nil:
+		case c.keepsRunningOn(n):
+			hasReplica = hasReplica || !c.isStarting()
+		default:
+			bans = append(bans, softBan{resource: clone.id, node: n.uname, id: successorFirstID})
+		}
+	}
+	if !hasReplica {
+		return nil
+	}
+	return bans
+}
+
+// keepsRunningOn is healthyOn, but also true after a failure that on-fail answers without a stop.
+func (r *resource) keepsRunningOn(n *node) bool {
+	if len(r.children) > 0 {
+		return !slices.ContainsFunc(r.children, func(c *resource) bool { return !c.keepsRunningOn(n) })
+	}
+	return !(r.is(rFailed) && r.is(rStop)) && slices.Contains(r.running, n)
+}
+
+// staleReplicaBans keeps the role from the replicas that do not replicate, as long as there is any other instance.
+func (s *scheduler) staleReplicaBans(clone *resource) (bans []softBan) {
+	others := false
+	for _, c := range clone.children {
+		if n := c.nextNode(); n != nil && c.state(true) != rolePromoted && s.stoppedReplicating(c, n) {
+			bans = append(bans, softBan{resource: clone.id, node: n.uname, id: notReplicatingID, role: rolePromoted})
+		} else {
+			others = others || n != nil
+		}
+	}
+	if !others {
+		return nil
+	}
+	return bans
+}
+
+// stoppedReplicating reports whether a replica has lost its link to a primary that was still working.
+// Every replica loses the link to one that has crashed, and may notice that before the primary's monitor does.
+func (s *scheduler) stoppedReplicating(r *resource, n *node) bool {
+	if len(r.children) > 0 {
+		return slices.ContainsFunc(r.children, func(c *resource) bool { return s.stoppedReplicating(c, n) })
+	}
+	found, reported := n.attrs[NotReplicatingPrefix+baseID(r.id)]
+	var worked time.Time // when the primary that has failed last was seen working before that
+	for _, f := range s.failed {
+		interval := time.Duration(parseInt(f.op.Get("interval"))) * time.Millisecond
+		if t := time.Unix(parseInt(f.op.Get("last-rc-change")), 0).Add(-interval); f.ofPrimary(r.top()) && t.After(worked) {
+			worked = t
+		}
+	}
+	linkLost := time.Unix(parseInt(found), 0).Add(-ReplicationGrace)
+	return reported && (linkLost.Before(worked) || linkLost.After(worked.Add(longestRecovery)))
+}
+
+// ofPrimary reports whether a failure is that of the monitor of a clone's promoted instance.
+func (f failedOp) ofPrimary(clone *resource) bool {
+	_, _, _, expected, _ := transitionKey(f.op)
+	return f.rsc.top() == clone && f.op.Get("operation") == tMonitor && expected == rcRunningPromoted
+}
+
+// primaryHasFailed reports whether a primary has failed on a node, and no move has asked for that node.
+func (s *scheduler) primaryHasFailed(clone *resource, n *node) bool {
+	return clone.mayLoseData() && slices.ContainsFunc(s.failed, func(f failedOp) bool { return f.node == n && f.ofPrimary(clone) }) &&
+		!slices.ContainsFunc(clone.locations, func(l *location) bool { return l.scoreOn(n) >= Infinity })
+}
