@@ -157,6 +157,20 @@ func TestConsole(t *testing.T) {
 		c.says(at, []string{"crm_attribute", "-G", "-n", "no-quorum-policy"}, "value=freeze")
 		status, body = b.post("apply", url.Values{"do": {"option"}, "name": {"no-quorum-policy"}, "value": {"stop"}, "for": {"0.1"}})
 		b.want(status, body, "409", "look again")
+
+		// A preview holds while others change different things.
+		undo := url.Values{"do": {"option"}, "name": {"no-quorum-policy"}, "value": {"stop"}}
+		_, body = b.post("plan", undo)
+		_, rest, _ := strings.Cut(body, `name="for" value="`)
+		seen, _, _ := strings.Cut(rest, `"`)
+		undo.Set("for", seen)
+		c.ok(at, "crm_attribute", "-n", "batch-limit", "-v", "30")
+		status, body = b.post("apply", undo)
+		b.want(status, body, "200", "no-quorum-policy")
+
+		c.ok(at, "ip", "address", "add", "2001:db8:7::2/64", "dev", "eth0", "nodad")
+		status, body = b.post("plan", url.Values{"do": {"add"}, "agent": {"IPaddr2"}, "resource": {"own"}, "param.ip": {"2001:db8:7::2"}})
+		b.want(status, body, "200", "eth0 of "+at, "Do it anyway")
 	})
 	c.sub("no rights of its own", func(t *testing.T, c *cluster) {
 		b := &browser{c, at, b.jar, b.key}
