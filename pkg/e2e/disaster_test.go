@@ -229,9 +229,10 @@ func TestBackupAndRestore(t *testing.T) {
 		c.ok(a, "cibadmin", "-D", "-X", `<primitive id="vault"/>`)
 		c.becomes(b, 1, "", "test", "-e", "/run/vault")
 		c.ok(a, "cibsecret", "-C", "delete", "vault", "1")
-		c.says(b, []string{"quorate", "restore", "--dry-run", file}, "Start", "vault", "nothing was changed")
+		c.expectExit(b, 78, "quorate restore "+file, "both would run vault")
+		c.says(b, []string{"quorate", "restore", "--force", "--dry-run", file}, "Start", "vault", "nothing was changed")
 		c.refuses(b, "not stored on this node", "cibsecret", "-C", "check", "vault", "1")
-		c.ok(b, "quorate", "restore", file)
+		c.ok(b, "quorate", "restore", "--force", file)
 		c.becomes(b, 0, "", "test", "-e", "/run/vault")
 	})
 	c.sub("beside the running cluster", func(t *testing.T, c *cluster) {

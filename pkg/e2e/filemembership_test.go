@@ -111,7 +111,7 @@ func TestMembershipFromFile(t *testing.T) {
 	c.formed("litsha21", "litsha22")
 	c.withFile("litsha21", membersFile, "apply", 69, "no answer from litsha23")
 	c.withFile("litsha21", faster, "apply", 0, "Nothing to change", "litsha23 is not a member")
-	c.ok("litsha21", "quorate", "node", "remove", "litsha23")
+	c.ok("litsha21", "quorate", "node", "remove", "--force", "litsha23")
 	pair := strings.Replace(faster, "  litsha23: 192.168.68.203\n", "", 1)
 	c.withFile("litsha22", pair, "apply", 0, "Nothing to change", "also has")
 	c.withFile("litsha22", pair, "init --json --file", 0, `"changed":false`)

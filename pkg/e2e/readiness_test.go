@@ -37,7 +37,9 @@ func TestReadiness(t *testing.T) {
 	}
 	other := floating.Next().String()
 	c.expectExit("litsha23", 0, "ip address add "+other+"/24 dev eth0")
-	c.expectExit("litsha21", 78, "quorate resource add second IPaddr ip="+other, "must be free")
+	c.expectExit("litsha21", 78, "quorate resource add second IPaddr ip="+other, "is set on eth0 of litsha23")
+	// Without its daemon it is like any other machine.
+	c.stop("litsha23")
 	c.expectExit("litsha23", 0, "echo 1 >/proc/sys/net/ipv4/icmp_echo_ignore_all")
 	c.expectExit("litsha21", 78, "quorate resource set vip ip="+other, "belongs to the machine")
 }
