@@ -137,6 +137,7 @@ func TestReplicatedDatabase(t *testing.T) {
 			t.Errorf("%v: %v", args, r)
 		}
 	}
+	c.expectExit(third, cli.ExitUnsafe, "quorate stop", "could lose acknowledged writes")
 	c.ok(second, "quorate", "node", "standby", third, "--force")
 	primary(first)
 }
