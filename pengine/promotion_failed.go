@@ -26,7 +26,7 @@ func (s *scheduler) failedPromotionBans() (bans []softBan) {
 		}
 		primary := clone.children[i].nextNode()
 		for _, c := range clone.children {
-			if n := c.nextNode(); n != nil && c.state(true) != rolePromoted && (s.promotionHasFailed(c, n) || s.primaryHasFailed(clone, n)) && !s.attributesFavour(clone, n, primary) {
+			if n := c.nextNode(); n != nil && c.state(true) != rolePromoted && (s.promotionHasFailed(c, n) || primaryHasFailed(clone, n)) && !s.attributesFavour(clone, n, primary) {
 				bans = append(bans, softBan{resource: clone.id, node: n.uname, id: failedPromotionID, role: rolePromoted, yields: true})
 			}
 		}

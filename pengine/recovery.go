@@ -40,6 +40,9 @@ func (s *scheduler) recovers(r *resource) bool {
 	return s.cfg.autoRecovery && r.variant == primitiveVariant && r.meta["migration-threshold"] == "" && r.is(rManaged) && !r.is(rOrphan)
 }
 
+// AutoRecovers reports whether [AutoRecoveryOption] applies to a primitive.
+func (r Resource) AutoRecovers() bool { return r.s.recovers(r.r) }
+
 // crashBans keeps resources off a node where they have kept crashing, unless they work there now.
 // The instance of a clone has nowhere to go, so what is placed with it leaves instead.
 func (s *scheduler) crashBans(n *node) (bans []softBan) {
@@ -139,7 +142,7 @@ func (s *scheduler) retryUnplaced(candidates [][]*resource) {
 			continue
 		}
 		if slices.ContainsFunc(instances, func(r *resource) bool { return len(r.running) > 0 }) {
-			s.noteChange(s.now.Add(retryPause)) // no plan follows a stop that succeeds
+			s.noteChange(s.now.Add(5 * time.Second)) // no plan follows a stop that succeeds
 			continue
 		}
 		r := instances[0]

@@ -159,7 +159,7 @@ func TestAutoRecovery(t *testing.T) {
 	}
 	unstopped := failedStart(1)
 	unstopped.histories["w"] = "start:0:1"
-	for wait, last := range map[int64]recoveryNode{27: failedStart(1), 30: unstopped} {
+	for wait, last := range map[int64]recoveryNode{27: failedStart(1), 5: unstopped} {
 		if _, res := recoveryPlan(t, true, w, "", [3]recoveryNode{failedStart(3), failedStart(2), last}); res.NextChange.Unix() != recoveryNow+wait {
 			t.Errorf("the next attempt is at %v, want it in %d s", res.NextChange, wait)
 		}

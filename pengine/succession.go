@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -99,10 +100,9 @@ func (s *scheduler) stoppedReplicating(r *resource, n *node) bool {
 		return slices.ContainsFunc(r.children, func(c *resource) bool { return s.stoppedReplicating(c, n) })
 	}
 	found, reported := n.attrs[NotReplicatingPrefix+baseID(r.id)]
-	var worked time.Time // when the primary that has failed last was seen working before that
-	for _, f := range s.failed {
-		interval := time.Duration(parseInt(f.op.Get("interval"))) * time.Millisecond
-		if t := time.Unix(parseInt(f.op.Get("last-rc-change")), 0).Add(-interval); f.ofPrimary(r.top()) && t.After(worked) {
+	var worked time.Time
+	for _, other := range s.nodes {
+		if t := r.workedAsPrimary(other); t.After(worked) {
 			worked = t
 		}
 	}
@@ -110,14 +110,25 @@ func (s *scheduler) stoppedReplicating(r *resource, n *node) bool {
 	return reported && (linkLost.Before(worked) || linkLost.After(worked.Add(longestRecovery)))
 }
 
-// ofPrimary reports whether a failure is that of the monitor of a clone's promoted instance.
-func (f failedOp) ofPrimary(clone *resource) bool {
-	_, _, _, expected, _ := transitionKey(f.op)
-	return f.rsc.top() == clone && f.op.Get("operation") == tMonitor && expected == rcRunningPromoted
+// workedAsPrimary returns when a primary that has failed on a node last passed its monitor there, or the zero time.
+// The history cannot tell, because the failure of the demotion replaces that of the monitor.
+func (r *resource) workedAsPrimary(n *node) (at time.Time) {
+	for _, c := range r.children {
+		if at = c.workedAsPrimary(n); !at.IsZero() {
+			return at
+		}
+	}
+	for _, op := range r.opsXML {
+		interval := parseInterval(op)
+		if failed := parseInt(n.attrs[fmt.Sprintf("last-failure-%s#monitor_%d", baseID(r.id), interval)]); failed > 0 && parseRole(op.Get("role")) == rolePromoted {
+			return time.UnixMilli(failed*1000 - interval)
+		}
+	}
+	return at
 }
 
 // primaryHasFailed reports whether a primary has failed on a node, and no move has asked for that node.
-func (s *scheduler) primaryHasFailed(clone *resource, n *node) bool {
-	return clone.mayLoseData() && slices.ContainsFunc(s.failed, func(f failedOp) bool { return f.node == n && f.ofPrimary(clone) }) &&
+func primaryHasFailed(clone *resource, n *node) bool {
+	return clone.mayLoseData() && !clone.workedAsPrimary(n).IsZero() &&
 		!slices.ContainsFunc(clone.locations, func(l *location) bool { return l.scoreOn(n) >= Infinity })
 }

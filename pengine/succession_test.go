@@ -2,6 +2,7 @@ package pengine
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -9,9 +10,12 @@ func TestReplicaSucceedsAFailedPrimary(t *testing.T) {
 	const (
 		replica, primary = "start:0:0", "start:0:0 promote:0:0"
 		crashed          = primary + " monitor:8:7"
-		restarted        = crashed + " demote:0:0 stop:0:0 start:0:0"
+		restarted        = crashed + " demote:0:7 stop:0:0 start:0:0"
 	)
 	node := func(score int, history string, attrs ...string) recoveryNode {
+		if strings.Contains(history, crashed) {
+			attrs = append(attrs, fmt.Sprint("last-failure-kv#monitor_60000=", recoveryNow-1))
+		}
 		return recoveryNode{append(attrs, fmt.Sprint("master-kv=", score)), map[string]string{"kv": history}}
 	}
 	staleFor := func(seconds int) string { return fmt.Sprint(NotReplicatingPrefix, "kv=", recoveryNow-seconds) }
@@ -38,7 +42,8 @@ func TestReplicaSucceedsAFailedPrimary(t *testing.T) {
 		{"a first start", "redis", "", [3]recoveryNode{node(1, ""), node(2, ""), node(1, "")}, "promote kv on b, start kv on a, start kv on b, start kv on c"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			clone := `<clone id="k"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/></meta_attributes>` + recoveryPrimitive("kv", c.agent, "") + `</clone>`
+			clone := `<clone id="k"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/></meta_attributes>` +
+				strings.Replace(recoveryPrimitive("kv", c.agent, ""), `name="monitor"`, `name="monitor" role="Promoted"`, 1) + `</clone>`
 			if got, _ := recoveryPlan(t, false, clone, c.constraints, c.nodes); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}

@@ -13,6 +13,8 @@ type Retry struct {
 	Count, Limit pengine.Score
 	// Banned tells that they keep the resource off the node.
 	Banned bool
+	// LastResort tells that the ban ends when the resource can run on no other node.
+	LastResort bool
 	// At is when they are forgotten, the zero time if only an administrator can do
 	// that; Timeout is the failure-timeout behind it.
 	At      time.Time
@@ -29,7 +31,7 @@ func RetryOf(n pengine.Node, r pengine.Resource) (x Retry, ok bool) {
 	if count <= 0 {
 		return x, false
 	}
-	x = Retry{Count: count, Limit: r.MigrationThreshold(), Timeout: r.FailureTimeout()}
+	x = Retry{Count: count, Limit: r.MigrationThreshold(), Timeout: r.FailureTimeout(), LastResort: r.AutoRecovers()}
 	x.Banned = count >= pengine.Infinity || x.Limit > 0 && count >= x.Limit
 	if x.Timeout == 0 || last.IsZero() {
 		return x, x.Banned
@@ -43,12 +45,15 @@ func (x Retry) Failures() string {
 	what := fmt.Sprintf("%d failures", x.Count)
 	switch {
 	case x.Count >= pengine.Infinity:
-		return "a failure that counts as INFINITY"
+		what = "a failure that counts as INFINITY"
 	case x.Count == 1:
 		what = "1 failure"
 	}
 	if !x.Banned && x.Limit > 0 && x.Limit < pengine.Infinity {
 		what += fmt.Sprintf(" of %d", x.Limit)
+	}
+	if x.Banned && x.LastResort {
+		what += " (unless no other node can run it)"
 	}
 	return what
 }

@@ -168,7 +168,7 @@ func (q *inquiry) named(r Reason, n pengine.Node, x pengine.Contribution) (_ Rea
 	case x.Kind == "location" && strings.HasPrefix(x.ID, plan.BanPrefix):
 		r.Cause, r.Text, r.Remedy = finding.Banned, "banned by "+x.ID, "quorate resource clear "+q.owner(x.ID, id)
 	case x.Kind == "migration-threshold", strings.HasPrefix(x.Kind, "fail"):
-		r.Cause, r.Text, r.Remedy = finding.FailedThere, id+" has failed there and is not tried again", "remove the cause, then run: quorate resource retry "+id
+		r.Cause, r.Text, r.Remedy = finding.FailedThere, id+" has failed there", "remove the cause, then run: quorate resource retry "+id
 	case x.Kind == "capacity":
 		r.Cause, r.Text, r.Remedy = finding.Capacity, "not enough capacity ("+x.Option+")", "raise the utilization of the node, or lower that of the resources"
 	case x.Kind == "location" && n.Unhealthy() && x.Option != "":
