@@ -21,7 +21,7 @@ func newDRBD() *standard {
 			params: []metaParam{
 				{name: "drbd_resource", typ: "string", required: true, unique: true, shortdesc: "Name of the DRBD resource"},
 				{name: "drbdconf", typ: "string", def: "/etc/drbd.conf", shortdesc: "Configuration file of DRBD"},
-				{name: "adjust_master_score", typ: "string", def: "0 10 1000 10000", shortdesc: "Promotion scores", longdesc: "Four numbers that do not fall: the score with consistent data of unknown age; with good data on a peer only; with good local data while a peer is unknown; with good local data that is known to be the newest. A secondary with an inconsistent or outdated disk has -INFINITY."},
+				{name: "adjust_master_score", typ: "string", def: "0 10 1000 10000", shortdesc: "Promotion scores", longdesc: "Four numbers that do not fall: the score with consistent data of unknown age; with good data on a peer only; with good local data while a peer is unknown; with good local data that is known to be the newest. A node without DRBD's quorum, and a secondary with an inconsistent or outdated disk, have -INFINITY."},
 				{name: "stop_outdates_secondary", typ: "boolean", def: "false", shortdesc: "Mark the data outdated on a stop", longdesc: "Whether the stop of a secondary marks its data as outdated while a peer is primary."},
 				{name: "ignore_missing_notifications", typ: "boolean", def: "false", shortdesc: "Run without notifications", longdesc: "Accepted for compatibility: the agent needs no notifications."},
 				{name: "wfc_timeout", typ: "integer", def: "5", shortdesc: "Seconds a start waits for peers"},
@@ -119,6 +119,10 @@ func drbdLook(ctx context.Context, c *request) (s drbdState, up bool, err error)
 
 // drbdScore is the promotion score for a state.
 func drbdScore(c *request, s *drbdState) string {
+	// With a mere lack of a score, a preference for this node would keep the role where nothing can be written.
+	if s.noQuorum {
+		return "-INFINITY"
+	}
 	if isTrue(c.str("remove_master_score_if_peer_primary")) && s.role != "Primary" && s.primaryPeer() {
 		return ""
 	}

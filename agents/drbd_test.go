@@ -130,6 +130,12 @@ change peer-device name:r0 peer-node-id:1 conn-name:beta volume:0 replication:Sy
 	{`change device name:r0 volume:0 minor:0 disk:UpToDate
 change peer-device name:r0 peer-node-id:1 conn-name:beta volume:0 replication:Established
 `, "10000"},
+	{`change resource name:r0 role:Primary suspended:quorum
+change device name:r0 volume:0 minor:0 quorum:no
+`, "-INFINITY"},
+	{`change device name:r0 volume:0 minor:0 quorum:yes
+change resource name:r0 role:Secondary suspended:no
+`, "10000"},
 }
 
 // TestDRBDEventsAreFollowed: the promotion score follows the events between monitors, by a

@@ -15,6 +15,8 @@ type drbdState struct {
 	// minors are the numbers of their devices.
 	minors []string
 	peers  map[string]*drbdPeer
+	// noQuorum tells that DRBD 9 suspends or fails the writes to a volume, as it reaches too few peers.
+	noQuorum bool
 }
 
 // drbdPeer is another node of the resource.
@@ -96,6 +98,7 @@ func (v *drbdView) state() (s drbdState, ok bool, err error) {
 			s.role, ok = o["role"], true
 		case "device":
 			s.disks, s.minors = append(s.disks, o["disk"]), append(s.minors, o["minor"])
+			s.noQuorum = s.noQuorum || o["quorum"] == "no"
 		case "connection":
 			p := peer(o)
 			p.connection, p.role = o["connection"], o["role"]
