@@ -6,8 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/check"
 )
 
 // newApache makes the agent of the Apache web server, under that name and as httpd.
@@ -270,7 +271,7 @@ func apacheMonitor(ctx context.Context, c *request) error {
 	if c.str("testurl") == "" && c.str("testregex10") == "" {
 		return badSpec("a monitor of level 10 needs testurl and testregex10")
 	}
-	return s.get(ctx, c, s.url(c, cmp.Or(c.str("testurl"), "/")), c.str("testregex10"))
+	return s.get(ctx, s.url(c, cmp.Or(c.str("testurl"), "/")), c.str("testregex10"))
 }
 
 // url completes a path to a URL of this server.
@@ -299,41 +300,28 @@ func (s *apacheServer) ask(ctx context.Context, c *request) error {
 	}
 	switch {
 	case c.str("statusurl") != "":
-		return s.get(ctx, c, s.url(c, c.str("statusurl")), c.str("testregex"))
+		return s.get(ctx, s.url(c, c.str("statusurl")), c.str("testregex"))
 	case s.conf.status:
-		return s.get(ctx, c, s.url(c, "/server-status"), c.str("testregex"))
+		return s.get(ctx, s.url(c, "/server-status"), c.str("testregex"))
 	case len(s.conf.listen) == 0 && c.num("port") == 0:
 		return nil // nothing is known to ask
 	}
-	return s.get(ctx, c, s.url(c, "/"), "")
+	return s.get(ctx, s.url(c, "/"), "")
 }
 
 // get asks for a page; without a pattern any answer will do.
-func (s *apacheServer) get(ctx context.Context, c *request, url, pattern string) error {
+func (s *apacheServer) get(ctx context.Context, page, pattern string) error {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	u, err := url.Parse(page)
 	if err != nil {
 		return badSpec("%v", err)
 	}
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	resp, err := client.Do(req)
-	if err != nil {
-		return fmt.Errorf("the web server runs but does not answer: %w", err)
+	if pattern != "" {
+		pattern = "(?is)" + pattern
 	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	if err != nil {
-		return fmt.Errorf("%s: %w", url, err)
-	}
-	if pattern == "" {
-		return nil
-	}
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s", url, resp.Status)
-	}
-	if !regexp.MustCompile("(?is)" + pattern).Match(body) { // checked before
-		return fmt.Errorf("%s does not match %q", url, pattern)
+	if err := check.URL(ctx, u, pattern); err != nil {
+		return fmt.Errorf("the web server runs, but %s fails: %w", u.Redacted(), err)
 	}
 	return nil
 }

@@ -6,6 +6,9 @@ import (
 	"crypto/tls"
 	"io"
 	"net"
+	"net/url"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/pkg/echo"
@@ -13,12 +16,15 @@ import (
 )
 
 // dial connects to the server. The connection fails when ctx ends.
-func (r *run) dial(ctx context.Context) (*conn, error) {
+func (r *run) dial(ctx context.Context) (*conn, error) { return r.dialPort(ctx, "") }
+
+// dialPort is dial to another port of the server; "" is that of the check.
+func (r *run) dialPort(ctx context.Context, port string) (*conn, error) {
 	network := "tcp"
 	if r.UDP {
 		network = "udp"
 	}
-	c, err := dialer.DialContext(ctx, network, cmp.Or(r.redirect, r.Addr.String()))
+	c, err := dialer.DialContext(ctx, network, net.JoinHostPort(cmp.Or(r.name, r.Addr.Addr().String()), cmp.Or(port, strconv.Itoa(int(r.Addr.Port())))))
 	if err != nil {
 		return nil, err
 	}
@@ -75,18 +81,25 @@ func ping(ctx context.Context, r *run) error {
 	return echo.Ask(ctx, r.Addr.Addr().String(), max(1, r.Tries), r.Timeout/time.Duration(max(1, r.Tries)))
 }
 
-// dialTLS is dial with TLS on top. Whose certificate it is does not matter: clients
-// ask for the virtual server by its name, not for the real one.
+// dialTLS is dial with TLS on top.
 func (r *run) dialTLS(ctx context.Context) (*conn, error) {
 	c, err := r.dial(ctx)
 	if err != nil {
 		return nil, err
 	}
-	name, _, err := net.SplitHostPort(r.Host)
-	if err != nil {
-		name = r.Host
+	return r.secure(ctx, c, r.Host)
+}
+
+// secure puts TLS on a connection. Whose certificate it is does not matter: clients ask for
+// the virtual server by its name, not for the real one. Strictness would thus protect nothing,
+// and only take old servers out of service. The godebug lines of go.mod serve the same end.
+func (r *run) secure(ctx context.Context, c *conn, host string) (*conn, error) {
+	config := &tls.Config{ServerName: (&url.URL{Host: host}).Hostname(), InsecureSkipVerify: true,
+		MinVersion: tls.VersionTLS10, Renegotiation: tls.RenegotiateFreelyAsClient}
+	for _, suite := range slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites()) {
+		config.CipherSuites = append(config.CipherSuites, suite.ID)
 	}
-	t := tls.Client(c.Conn, &tls.Config{ServerName: name, InsecureSkipVerify: true, MinVersion: tls.VersionTLS10})
+	t := tls.Client(c.Conn, config)
 	if err := t.HandshakeContext(ctx); err != nil {
 		c.Close()
 		return nil, err

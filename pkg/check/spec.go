@@ -64,6 +64,8 @@ type Spec struct {
 	// Status lists the HTTP status codes that pass, as "200-299,401"; redirects are not
 	// followed then. Digest is the MD5 sum that the page must have, in hexadecimal.
 	Status, Digest string
+	// Ldirectord follows redirects as that program does: without Host, and a port that does not answer fails.
+	Ldirectord bool
 	// And is a further check that has to pass; nil is none.
 	And *Spec
 }
@@ -91,8 +93,8 @@ type run struct {
 	certEnds time.Time
 	weight   int
 	weighed  bool
-	// redirect is the HOST:PORT to connect to instead of Addr.
-	redirect string
+	// name is the server's host name, if that stands in for Addr.
+	name string
 }
 
 // protocols maps the kinds to their questions.

@@ -69,7 +69,7 @@ virtual=192.168.71.205:http
 	web := dest("10.0.0.7:8080", 5)
 	web.Lower, web.Upper = 5, 9
 	ask := func(a, request, receive string) check.Spec {
-		return check.Spec{Kind: "http", Addr: netip.MustParseAddrPort(a), Timeout: 7 * time.Second, Request: request, Receive: receive, Host: "www.x.y.z"}
+		return check.Spec{Kind: "http", Addr: netip.MustParseAddrPort(a), Timeout: 7 * time.Second, Request: request, Receive: receive, Host: "www.x.y.z", Ldirectord: true}
 	}
 	var reals []Real
 	reals = append(reals, Real{14, "192.168.71.220", dest("192.168.71.220:80", 1), ask("192.168.71.220:80", "index.html", "Test Page")},

@@ -102,6 +102,7 @@ func (p *parser) plan(s scope, v *Virtual) (plan, bool) {
 		spec.Login, spec.Password, spec.Database, spec.Secret = s.text("login"), s.text("passwd"), s.text("database"), s.text("secret")
 		if strings.HasPrefix(kind, "http") {
 			spec.Host, spec.Method = s.text("virtualhost"), strings.ToUpper(s.text("httpmethod"))
+			spec.Ldirectord = true
 			if kind != "http_proxy" {
 				return spec, p.otherPlace(&spec)
 			}

@@ -41,7 +41,7 @@ func (s Service) compileChecks(list []string, service *ipvs.Service, to netip.Ad
 
 // parseCheck reads "KIND[:REQUEST] [OPTION=VALUE]...".
 func (s Service) parseCheck(text string, service *ipvs.Service, to netip.AddrPort, timeout time.Duration) (check.Spec, error) {
-	head, o, err := parseOptions(text, "expect", "port", "address", "timeout", "host", "status", "digest", "method", "login", "database", "every", "tries", "weight")
+	head, o, err := parseOptions(text, "expect", "port", "address", "timeout", "host", "status", "digest", "method", "login", "database", "every", "tries", "weight", "redirects")
 	if err != nil {
 		return check.Spec{}, err
 	}
@@ -55,8 +55,8 @@ func (s Service) parseCheck(text string, service *ipvs.Service, to netip.AddrPor
 		Addr:    netip.AddrPortFrom(cmp.Or(v.host("address"), to.Addr()), cmp.Or(uint16(v.number("port", 1, 65535)), to.Port())),
 		Timeout: cmp.Or(v.duration("timeout", minCheckTime), timeout), Every: v.number("every", 1, 1<<20), Tries: v.number("tries", 1, 100),
 		Host: o.last("host"), Status: o.last("status"), Digest: o.last("digest"), Method: strings.ToUpper(v.oneOf("method", "get", "head")),
-		Weighs: v.oneOf("weight", "exit-code") != "",
-		Login:  o.last("login"), Database: o.last("database"), Password: s.Get("password"), Secret: s.Get("radius-password"),
+		Weighs: v.oneOf("weight", "exit-code") != "", Ldirectord: v.oneOf("redirects", "ldirectord") != "",
+		Login: o.last("login"), Database: o.last("database"), Password: s.Get("password"), Secret: s.Get("radius-password"),
 	}
 	if err := cmp.Or(v.err, plausible(spec)); err != nil {
 		return spec, err
@@ -89,8 +89,8 @@ func plausible(c check.Spec) error {
 		return errors.New("weight is an option of external and shell")
 	case web && strings.HasPrefix(c.Request, "//"):
 		return fmt.Errorf("give a path, not a URL: '%s:/PATH host=NAME port=NUMBER'", c.Kind)
-	case !web && c.Status+c.Digest+c.Method != "":
-		return errors.New("status, digest and method are options of http and https")
+	case !web && (c.Status+c.Digest+c.Method != "" || c.Ldirectord):
+		return errors.New("status, digest, method and redirects are options of http and https")
 	case !program && c.Kind != check.Ping && c.Addr.Port() == 0:
 		return errors.New("the real server has no port; add port=NUMBER")
 	}

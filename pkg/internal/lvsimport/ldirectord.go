@@ -115,6 +115,9 @@ func checkText(r ldirectord.Real) string {
 	if c.Addr.Port() != r.Addr.Port() {
 		text += lvs.Option("port", positive(int(c.Addr.Port())))
 	}
+	if c.Ldirectord {
+		text += lvs.Option("redirects", "ldirectord")
+	}
 	return text + lvs.Option("expect", c.Receive) + lvs.Option("host", c.Host) + lvs.Option("method", c.Method) + lvs.Option("login", c.Login) +
 		lvs.Option("database", c.Database) + lvs.Option("every", positive(c.Every)) + lvs.Option("tries", positive(c.Tries))
 }
