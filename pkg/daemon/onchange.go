@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -35,6 +36,8 @@ const (
 	maxCalls = 1024
 	// lastCallsBound is how long a daemon that has left the cluster waits for its programs.
 	lastCallsBound = 30 * time.Second
+	// notifyPatience is how long a program without a timeout holds back the next one.
+	notifyPatience = 5 * time.Second
 	notifyPath     = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
@@ -43,6 +46,7 @@ const (
 type onChange struct {
 	self, file string
 	log        *slog.Logger
+	patience   time.Duration
 	wake       chan struct{}
 	ending     chan struct{} // closed when no further call is to be expected
 	ended      chan struct{}
@@ -66,7 +70,7 @@ func (f failedCall) String() string {
 }
 
 func newOnChange(o Options, log *slog.Logger) *onChange {
-	return &onChange{self: o.Self, file: filepath.Join(o.RunDir, notifiedFile), log: log.With("component", "notify"),
+	return &onChange{self: o.Self, file: filepath.Join(o.RunDir, notifiedFile), log: log.With("component", "notify"), patience: notifyPatience,
 		wake: make(chan struct{}, 1), ending: make(chan struct{}), ended: make(chan struct{}), failed: map[string]failedCall{}}
 }
 
@@ -193,26 +197,49 @@ func (c *onChange) save(told map[string]onchange.Event) {
 	}
 }
 
+// make runs the programs of a call in order. One without a timeout may never end, so it is left
+// to run beside those that follow it.
 func (c *onChange) make(call onchange.Call) {
-	var failure failedCall
+	var failedNow atomic.Bool
 	for _, words := range call.Commands {
 		c.log.Info(fmt.Sprintf("%s of %s: running %s", call.Event, call.Resource, words[0]))
-		if err := c.execute(call, words); err != nil {
-			failure = failedCall{words[0], call.Event, err}
-			c.log.Warn(fmt.Sprintf("the notify program of %s has failed: %v", call.Resource, failure))
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			if err := c.execute(call, words); err != nil {
+				failure := failedCall{words[0], call.Event, err}
+				c.log.Warn(fmt.Sprintf("the notify program of %s has failed: %v", call.Resource, failure))
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				c.failed[call.Resource] = failure
+				failedNow.Store(true)
+			}
+		}()
+		var enough <-chan time.Time
+		if call.Timeout == 0 {
+			enough = time.After(c.patience)
+		}
+		select {
+		case <-done:
+		case <-enough:
+			c.log.Info(fmt.Sprintf("%s still runs after %v; later notify programs do not wait for it", words[0], c.patience))
 		}
 	}
-	if len(call.Commands) > 0 {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.failed[call.Resource] = failure
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(call.Commands) > 0 && !failedNow.Load() {
+		delete(c.failed, call.Resource)
 	}
 }
 
 // execute runs a program in a process group of its own, so that a timeout kills its children too.
 func (c *onChange) execute(call onchange.Call, words []string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), call.Timeout)
-	defer cancel()
+	ctx := context.Background()
+	if call.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, call.Timeout)
+		defer cancel()
+	}
 	// With a file in place of a pipe, a service that the program starts may keep writing.
 	out, err := os.CreateTemp(filepath.Dir(c.file), "notify-")
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
@@ -274,7 +301,7 @@ func (c *onChange) findings() (out finding.List) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.failed)) {
-		if f := c.failed[id]; f.err != nil && c.unusable[id] == nil {
+		if f := c.failed[id]; c.unusable[id] == nil {
 			out.Report(finding.NotifyFailed, id, fmt.Sprintf("the notify program of %s has failed on %s: %v", id, c.self, f))
 			out[len(out)-1].Remedy = "correct that, and run it by hand if it is still needed; the next run that succeeds ends this report"
 		}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
@@ -45,4 +46,37 @@ func TestNotifyPrograms(t *testing.T) {
 	if got, want := strings.Join(strings.Fields(string(calls)), " "), "; a gain ; a loss ; a gain ; a loss"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+// TestLongKeepalivedScript has a script that ends only after that of the next event has run.
+func TestLongKeepalivedScript(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib><configuration><resources><primitive id="a"><meta_attributes><nvpair name="notify.vrrp-priority" value="100"/>
+<nvpair name="notify.gain" value="/bin/sh -c 'cd $HA_RUNDIR; touch gained; until test -e lost -o ! -e gained; do sleep 0.01; done; touch finished'"/>
+<nvpair name="notify.loss" value="/bin/sh -c 'cd $HA_RUNDIR; test ! -e gained || touch lost'"/>
+</meta_attributes></primitive></resources></configuration></cib>`), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	executor := lrm.Config{After: func(lrm.Result) {}}
+	c := newOnChange(Options{Self: "n1", RunDir: dir}, slog.New(slog.DiscardHandler))
+	c.patience = 50 * time.Millisecond
+	c.follow(&executor)
+	c.start(t.Context(), nil, nil, root)
+	defer c.finish()
+	await := func(what string, done func() bool) {
+		for end := time.Now().Add(20 * time.Second); !done(); time.Sleep(5 * time.Millisecond) {
+			if time.Now().After(end) {
+				t.Fatalf("%s does not happen", what)
+			}
+		}
+	}
+	exists := func(name string) func() bool {
+		return func() bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil }
+	}
+	executor.After(lrm.Result{Op: lrm.Op{Resource: "a", Name: "start"}})
+	await("the gain", exists("gained"))
+	executor.After(lrm.Result{Op: lrm.Op{Resource: "a", Name: "stop"}})
+	await("the loss", exists("lost"))
+	await("the end of the first script", exists("finished"))
 }

@@ -5,13 +5,10 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
-	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/runnable"
-	"github.com/quorate/quorate/pkg/lazyre"
 )
 
 // Host is the machine that a keepalived.conf is from. Scripts and accounts are looked up
@@ -62,37 +59,3 @@ func othersMayWrite(info os.FileInfo) bool {
 	sticky := mode.IsDir() && mode&os.ModeSticky != 0
 	return owner.Uid != 0 || !sticky && (mode&0o002 != 0 || mode&0o020 != 0 && owner.Gid != 0)
 }
-
-// controlling matches the usual commands that start, stop or signal keepalived. Signal 0 only looks.
-var (
-	controlling = lazyre.Pattern{Expr: `\bsystemctl\b[^;|&]*\b(stop|kill|start|restart)\b[^;|&]*\bkeepalived\b|\bkeepalived(\.service)?\s+(stop|start|restart)\b|\b(p?kill|killall)\s[^;&]*\bkeepalived(\.pid|[^\w/.-]|$)|\bkeepalived\b.*\bxargs\s+kill\b`}
-	looking     = lazyre.Pattern{Expr: `^\s*#|kill(all)?\s+(-s\s*|-)0\s`}
-)
-
-// controlsKeepalived names the place where a command, or a script that it names, starts or stops keepalived.
-func (Host) controlsKeepalived(words []string) string {
-	controls := func(line string) bool {
-		return strings.Contains(line, "keepalived") && controlling.Get().MatchString(line) && !looking.Get().MatchString(line)
-	}
-	if controls(strings.Join(words, " ")) {
-		return "the command"
-	}
-	program, _ := runnable.Find(fromRoot(words[0]), servicePath)
-	files := []string{program}
-	if slices.Contains([]string{"sh", "bash", "dash", "python", "python3", "perl"}, filepath.Base(program)) {
-		files = strings.Fields(strings.Join(words[1:], " "))
-	}
-	for _, file := range files[:min(len(files), 4)] {
-		if info, err := os.Stat(file); err != nil || !filepath.IsAbs(file) || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > maxScript {
-			continue
-		}
-		text, _ := bounded.ReadFile(file, maxScript)
-		if i := slices.IndexFunc(strings.Split(string(text), "\n"), controls); i >= 0 && !slices.Contains(text, 0) {
-			return fmt.Sprintf("line %d of %s", i+1, file)
-		}
-	}
-	return ""
-}
-
-// maxScript is the size of the largest script that is searched.
-const maxScript = 1 << 16

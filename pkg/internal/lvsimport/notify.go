@@ -52,7 +52,7 @@ func (k *keepalived) notifier(block *statement, kind string, priority int) (n No
 				account = append(account, name)
 			}
 		}
-		c := k.script(first, account)
+		c := k.script(first, account, false)
 		if c == nil {
 			continue
 		}

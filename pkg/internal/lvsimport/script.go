@@ -53,8 +53,8 @@ func (c *command) line() string {
 }
 
 // script returns the first argument of a statement, run as the user and group in account.
-// It is nil if keepalived would not run it; the statement says why.
-func (k *keepalived) script(s *statement, account []string) *command {
+// It is nil if keepalived would not run it, or if it is a check that needs keepalived; the statement says why.
+func (k *keepalived) script(s *statement, account []string, isCheck bool) *command {
 	if s.arg(0) == "" {
 		s.refuse("it names no program")
 		return nil
@@ -82,19 +82,26 @@ func (k *keepalived) script(s *statement, account []string) *command {
 	if i := slices.IndexFunc(words[1:], shellOperator.Get().MatchString); i >= 0 {
 		s.remark(Warning, "%q is an argument of %s, as under keepalived, which uses no shell; for a shell write /bin/sh -c '...'", words[1+i], words[0])
 	}
-	if where := k.host.controlsKeepalived(words); where != "" {
-		s.remark(Warning, "%s starts or stops keepalived, which moves no address of the cluster. Remove that, and let a tracked script exit with 1 where the address must leave", where)
+	lines := scriptLines(words)
+	if i := slices.IndexFunc(lines, scriptLine.controlsKeepalived); i >= 0 {
+		s.remark(Warning, "%s starts or stops keepalived, which moves no address of the cluster. Remove that, and let a tracked script exit with 1 where the address must leave", lines[i].where)
+	}
+	if i := slices.IndexFunc(lines, scriptLine.looksForKeepalived); i >= 0 && isCheck {
+		s.remark(Warning, "%s looks for keepalived and would fail once that is gone, so this check is left out. If it tests more than that, remove this part on every node before you import", lines[i].where)
+		return nil
+	} else if i >= 0 {
+		s.remark(Warning, "%s looks for keepalived, which will be gone; remove that part", lines[i].where)
 	}
 	return c
 }
 
-// blockScript is [keepalived.script] for a block that has the script and its user in lines of their own.
+// blockScript is [keepalived.script] for a check, whose block has the script and its user in lines of their own.
 func (k *keepalived) blockScript(block *statement, keyword string) *command {
 	s := block.one(keyword)
 	if len(s.rest()) > 1 {
 		s.remark(Warning, "keepalived ignores what follows %s, and so does the import; put a command with its arguments in one pair of quotes", s.arg(0))
 	}
-	return k.script(s, block.one("user").rest())
+	return k.script(s, block.one("user").rest(), true)
 }
 
 // account returns who runs a script. An empty group is the user's own.

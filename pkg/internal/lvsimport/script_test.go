@@ -118,10 +118,42 @@ func TestScriptsThatControlKeepalived(t *testing.T) {
 	} {
 		file := writeScript(t, "#!/bin/sh\n"+line+"\n", 0o755)
 		for _, command := range []string{file, `"/bin/sh ` + file + `"`} {
-			if notes := notesOf(imported(t, tracking(command)), Warning); strings.Contains(notes, "line 2 of "+file) != want {
+			if notes := notesOf(imported(t, tracking(command)), Warning); strings.Contains(notes, "line 2 of "+file+" starts or stops") != want {
 				t.Errorf("%s in %s: %s", line, command, notes)
 			}
 		}
+	}
+}
+
+func TestChecksThatLookForKeepalivedAreLeftOut(t *testing.T) {
+	leftOut := func(text, where string, want bool) {
+		t.Helper()
+		p := imported(t, text)
+		if notes := notesOf(p, Warning); strings.Contains(notes, where+" looks for keepalived") != want || (len(p.Groups[0].Tracks) == 0) != want {
+			t.Errorf("%s: %v, %s", text, p.Groups[0].Describe(), notes)
+		}
+	}
+	for line, want := range map[string]bool{
+		"killall -0 keepalived": true, "pidof nginx && /bin/pidof keepalived >/dev/null": true, "pgrep -x 'keepalived'": true, "pkill -0 keepalived": true,
+		"systemctl is-active --quiet keepalived.service": true, "service keepalived status": true, "kill -0 $(cat /run/keepalived.pid)": true,
+		"[ $(ps -C keepalived --no-header | wc -l) -gt 0 ]": true, "ps ax | grep -v grep | grep [k]eepalived": true, "test -e /var/run/keepalived.pid": true,
+		`NAME="keepalived"; pgrep -f /usr/sbin/${NAME}`: true, "pidof nginx || systemctl stop keepalived; pidof keepalived": true,
+		"# pidof keepalived": false, "pidof nginx # for keepalived": false, "pidof nginx || logger -t keepalived down": false, "pidof nginx >>/var/log/keepalived.log": false,
+		"pgrep -f /etc/keepalived/helper": false, "pgrep keepalived-exporter": false, "pidof nginx || kill $(pidof keepalived)": false, "TAG=keepalived; pidof $1": false,
+	} {
+		file := writeScript(t, "#!/bin/sh\n"+line+"\n", 0o755)
+		leftOut(tracking(file), "line 2 of "+file, want)
+	}
+	leftOut(tracking(`"/bin/sh -c 'pidof keepalived'"`), "the command", true)
+	file := writeScript(t, "#!/bin/sh\nname=$1\npidof \"$name\"\n", 0o755)
+	leftOut(tracking(`"`+file+` keepalived"`), "line 3 of "+file, true)
+	leftOut(tracking(`"`+file+` nginx"`), "", false)
+	for process, want := range map[string]bool{"keepalived": true, "/usr/sbin/keepalived --dont-fork": true, "keepalived\nquorum_max 0": false, "nginx": false} {
+		leftOut("vrrp_track_process p {\nprocess "+process+"\n}\n"+instanceWith("track_process {\np\n}"), "", want)
+	}
+	p := imported(t, instanceWith(`notify_master "`+file+` keepalived"`))
+	if notes := notesOf(p, Warning); len(p.Groups[0].Notify.Meta) == 0 || !strings.Contains(notes, "looks for keepalived") {
+		t.Errorf("a notify script is named and kept: %v, %s", p.Groups[0].Describe(), notes)
 	}
 }
 

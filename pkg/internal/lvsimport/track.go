@@ -3,6 +3,7 @@ package lvsimport
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -115,6 +116,10 @@ func (k *keepalived) trackProcess(def *statement) Track {
 	most, match, full := def.one("quorum_max").number(unlimited, 0, unlimited), def.one("param_match"), def.one("full_command").on()
 	least := def.one("quorum").number(min(1, most), 1, unlimited)
 	if len(words) == 0 || strings.TrimSpace(words[0]) == "" {
+		return t
+	}
+	if filepath.Base(words[0]) == "keepalived" && least > 0 {
+		def.remark(Warning, "it looks for keepalived and would fail once that is gone, so it is left out")
 		return t
 	}
 	byName := len(words) == 1 && match == nil && !full && !strings.Contains(words[0], "/")

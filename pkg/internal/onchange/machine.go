@@ -17,7 +17,8 @@ type Call struct {
 	Event    Event
 	// Commands are run in order; there may be none.
 	Commands [][]string
-	Timeout  time.Duration
+	// Timeout is when each is killed; 0 is never.
+	Timeout time.Duration
 }
 
 // subject is a resource with notify settings.

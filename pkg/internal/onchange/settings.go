@@ -27,7 +27,7 @@ const (
 	Timeout = Prefix + "timeout"
 	// Priority makes the programs run as keepalived runs them: Program gets MASTER, BACKUP, FAULT
 	// or STOP and this number as further arguments, a node without the resource tells of its
-	// changes too, and the command line for Loss does not stand in for others.
+	// changes too, the command line for Loss does not stand in for others, and Timeout has no default.
 	Priority = Prefix + "vrrp-priority"
 )
 
@@ -58,7 +58,7 @@ type Settings struct {
 // SettingsOf reads the settings that an element has itself; nil is none. Defaults, templates,
 // references and sets with rules do not count, so that the right to write the element decides.
 func SettingsOf(e *cib.Element) (*Settings, error) {
-	s := &Settings{lines: map[string][]string{}, timeout: defaultTimeout}
+	s := &Settings{lines: map[string][]string{}}
 	for _, nv := range access.NotifyPairs(e) {
 		if err := s.set(nv.Name, nv.Value); err != nil {
 			return nil, fmt.Errorf("%s of %s: %w", nv.Name, e.ID(), err)
@@ -66,6 +66,9 @@ func SettingsOf(e *cib.Element) (*Settings, error) {
 	}
 	if len(s.lines) == 0 {
 		return nil, nil
+	}
+	if s.timeout == 0 && s.priority == "" {
+		s.timeout = defaultTimeout
 	}
 	return s, nil
 }
