@@ -177,37 +177,29 @@ func (k *host) freeLabel(l netlink.Link) (string, error) {
 // add configures the address, for ever or for a number of seconds; that it
 // exists already is no error.
 func (k *host) add(l netlink.Link, s ipSpec, bits int, broadcast netip.Addr, label string, seconds int) error {
-	ip := s.ip
-	a := &netlink.Addr{IPNet: ipNet(ip, bits), Label: label, ValidLft: seconds, PreferedLft: seconds}
+	a := &kernelAddr{index: l.Attrs().Index, ip: s.ip.WithZone(""), bits: bits, valid: forever, preferred: forever}
 	if s.noPrefixRoute {
-		a.Flags |= unix.IFA_F_NOPREFIXROUTE
+		a.flags |= unix.IFA_F_NOPREFIXROUTE
 	}
-	if s.preferred >= 0 && ip.Is6() && (seconds == 0 || s.preferred < seconds) {
-		if a.PreferedLft = s.preferred; seconds == 0 {
-			life := uint32(forever) // does not fit a 32-bit int as a constant
-			a.ValidLft = int(life)
-		}
-	}
-	if ip.Is4() {
-		a.Broadcast = net.IPv4zero
-		if broadcast.IsValid() {
-			a.Broadcast = broadcast.AsSlice()
-		}
+	if s.ip.Is4() {
+		a.label, a.broadcast = label, broadcast
 	} else {
 		// Duplicate address detection would keep the address silent for a second;
 		// that nobody else has it is what membership guarantees.
-		a.Flags |= unix.IFA_F_NODAD
-		a.Label = ""
+		a.flags |= unix.IFA_F_NODAD
+		if s.preferred >= 0 {
+			a.preferred = uint32(s.preferred)
+		}
 	}
 	if l.Attrs().Flags&net.FlagUp == 0 {
 		if err := k.h.LinkSetUp(l); err != nil {
 			return fmt.Errorf("bringing up %s: %w", l.Attrs().Name, err)
 		}
 	}
-	if err := k.h.AddrAdd(l, a); err != nil && !errors.Is(err, unix.EEXIST) {
-		return fmt.Errorf("adding %s/%d to %s: %w", ip, bits, l.Attrs().Name, err)
+	if err := addAddress(a, seconds); err != nil {
+		return fmt.Errorf("adding %s/%d to %s: %w", s.ip, bits, l.Attrs().Name, err)
 	}
-	return keepPrefixRoutes([]kernelAddr{{index: l.Attrs().Index, bits: bits, flags: uint32(a.Flags), ip: ip}})
+	return nil
 }
 
 // remove deletes exactly this address. The kernel deletes the secondary
@@ -228,7 +220,10 @@ func (k *host) remove(a *kernelAddr) error {
 		}
 		return nil
 	}
-	if !a.ip.Is4() || a.flags&unix.IFA_F_SECONDARY != 0 {
+	if a.ip.Is6() {
+		return errors.Join(drop(), a.dropRoute())
+	}
+	if a.flags&unix.IFA_F_SECONDARY != 0 {
 		return drop()
 	}
 	restore, ok := promoteSecondaries(l.Attrs().Name)

@@ -68,7 +68,7 @@ func newIPaddr(name string) *ipaddr {
 		metaParam{name: "run_arping", typ: "boolean", def: "false", shortdesc: "Look for another owner before the start", longdesc: "Whether a start asks the network by ARP for a second who has the address, and fails when somebody answers. IPv4 only."},
 		metaParam{name: "noprefixroute", typ: "boolean", def: "false", shortdesc: "Add no route to the network"},
 		metaParam{name: "nodad", typ: "boolean", def: "true", shortdesc: "Use an IPv6 address at once", longdesc: "Accepted for compatibility: IPv6 addresses are always used without duplicate address detection."},
-		metaParam{name: "preferred_lft", typ: "string", def: "forever", shortdesc: "Preferred lifetime of an IPv6 address", longdesc: "Seconds, or forever. With 0 the node does not choose the address as source by itself."},
+		metaParam{name: "preferred_lft", typ: "string", def: "0", shortdesc: "Preferred lifetime of an IPv6 address", longdesc: "Seconds, or forever. With 0 the node does not choose the address as source by itself."},
 		metaParam{name: "flush_routes", typ: "boolean", def: "false", shortdesc: "Flush the routing cache", longdesc: "Accepted for compatibility and without effect: kernels have no routing cache any more."},
 		metaParam{name: "arp_sender", typ: "string", shortdesc: "ARP sender", longdesc: "Accepted for compatibility and without effect: the agent announces by itself."},
 		metaParam{name: "send_arp_opts", typ: "string", shortdesc: "Options of the ARP sender", longdesc: "Accepted for compatibility and without effect."},
@@ -214,6 +214,11 @@ func (a *ipaddr) state(k *host, s ipSpec) (here, elsewhere []kernelAddr, err err
 
 func (a *ipaddr) monitor(k *host, s ipSpec, env *Env) int {
 	here, elsewhere, err := a.state(k, s)
+	if err == nil && len(here) == 0 { // it is away for a moment during [SavedAddress.Yield]
+		addressMutex.Lock()
+		here, elsewhere, err = a.state(k, s)
+		addressMutex.Unlock()
+	}
 	switch {
 	case err != nil:
 		return env.fail(netlinkCode(err), "%v", err)

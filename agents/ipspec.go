@@ -68,7 +68,7 @@ func badSpec(format string, args ...any) error {
 // resource is taken: ADDRESS[/BITS[/NIC[/BROADCAST]]], in which a word after the
 // bits is a broadcast address if it is one.
 func parseIPSpec(params map[string]string) (ipSpec, error) {
-	s := ipSpec{bits: -1, preferred: -1, arpInterval: 200 * time.Millisecond, arpCount: 5, background: true}
+	s := ipSpec{bits: -1, arpInterval: 200 * time.Millisecond, arpCount: 5, background: true}
 	p := params
 	if params["ip"] == "" && params["1"] != "" {
 		p = splitV1(params["1"])
@@ -145,7 +145,9 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 			}
 		}
 	}
-	if v := p["preferred_lft"]; v != "" && v != "forever" {
+	if v := p["preferred_lft"]; v == "forever" {
+		s.preferred = -1
+	} else if v != "" {
 		if s.preferred, err = strconv.Atoi(v); err != nil || s.preferred < 0 || s.preferred > math.MaxInt32 {
 			return s, badSpec("preferred_lft=%q is neither a number of seconds nor forever", v)
 		}

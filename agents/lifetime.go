@@ -83,7 +83,6 @@ func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]
 				found[key] = true
 			}
 		}
-		err = errors.Join(err, keepPrefixRoutes(list))
 	}
 	return found, err
 }
@@ -95,6 +94,9 @@ const keptFlags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE | unix.IFA_F_HOMEA
 func setLifetime(a *kernelAddr, seconds int) error {
 	if seconds == 0 && a.valid == forever {
 		return nil
+	}
+	if a.ip.Is6() { // one that a script has added still shares the node's route
+		return addAddress(a, seconds)
 	}
 	return putAddress(a, seconds)
 }
@@ -134,8 +136,10 @@ func putAddress(a *kernelAddr, seconds int) error {
 		req.AddData(nl.NewRtAttr(unix.IFA_BROADCAST, a.broadcast.AsSlice()))
 	}
 	req.AddData(nl.NewRtAttr(unix.IFA_FLAGS, nl.Uint32Attr(a.flags&keptFlags)))
-	_, err := req.Execute(unix.NETLINK_ROUTE, 0)
-	return err
+	if _, err := req.Execute(unix.NETLINK_ROUTE, 0); err != nil {
+		return err
+	}
+	return a.putRoute(life)
 }
 
 // RemoveAddress removes an address wherever it is but from the loopback device.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -74,8 +75,49 @@ func TestLifetimeSparesTheSharedPrefixRoute(t *testing.T) {
 				must(t, err)
 			}
 			got := strings.NewReplacer("linkdown ", "", "9900sec", "9899sec").Replace(ipCommand(t, "-6 route show 2001:db8::/64"))
-			if !strings.Contains(got, route) || strings.Count(got, "\n") != 1 {
-				t.Errorf("want one route with %q: %s", route, got)
+			if first, _, _ := strings.Cut(got, "\n"); !strings.Contains(first, route) || strings.Count(got, "metric 256 ") != 1 {
+				t.Errorf("want the node's route first, with %q: %s", route, got)
+			}
+		})
+	}
+}
+
+// Whatever the order and the masks, connections leave from the floating address only to a subnet of its own.
+func TestFloatingAddressIsNoSource(t *testing.T) {
+	for _, c := range []struct{ ip, mask, own, subnet, near, gateway string }{
+		{"2001:db8::51", "64", "2001:db8::1/64", "2001:db8::/64", "2001:db8::52", "fe80::9"},
+		{"192.168.10.51", "24", "192.168.10.1/24", "192.168.10.0/24", "192.168.10.52", "192.168.10.9"},
+	} {
+		t.Run(c.ip, func(t *testing.T) {
+			pair(t, "qagent-a", "qagent-b", "10.3.0.1/24")
+			ipCommand(t, "addr add 2001:db8:3::1/64 dev qagent-a nodad")
+			ip, own := netip.MustParseAddr(c.ip), netip.MustParsePrefix(c.own)
+			p := map[string]string{"ip": c.ip, "nic": "qagent-a", "cidr_netmask": c.mask, "arp_count": "0"}
+			life(t, "IPaddr2", p, step{"start", 0})
+			wantWay(t, c.near, "src "+c.ip+" ")
+
+			// This is how NetworkManager adds an address.
+			ipCommand(t, "addr add "+c.own+" dev qagent-a noprefixroute"+map[bool]string{true: " nodad"}[ip.Is6()])
+			wait(t, "the route of the network manager", func() bool {
+				return exec.Command("ip", "route", "add", c.subnet, "dev", "qagent-a", "metric", "100", "src", own.Addr().String()).Run() == nil
+			})
+			_, err := SetLifetimes(map[netip.Addr]bool{ip: true}, 60)
+			must(t, err)
+			wantWay(t, c.near, "src "+own.Addr().String()+" ")
+			wantWay(t, c.near, map[bool]string{true: "metric 100 "}[ip.Is6()])
+			life(t, "IPaddr2", p, step{"stop", 0})
+			if got := allRoutes(t); strings.Count(got, c.subnet) != 1 {
+				t.Errorf("want only the node's route to %s:\n%s", c.subnet, got)
+			}
+
+			ipCommand(t, "route add default via "+c.gateway+" dev qagent-a")
+			for _, bits := range []int{own.Bits(), own.Bits() + 1} {
+				p["cidr_netmask"] = strconv.Itoa(bits)
+				life(t, "IPaddr2", p, step{"start", 0})
+				for _, to := range []string{c.near, map[bool]string{true: "2001:db8:1::1", false: "203.0.113.1"}[ip.Is6()]} {
+					wantWay(t, to, "src "+own.Addr().String()+" ")
+				}
+				life(t, "IPaddr2", p, step{"stop", 0})
 			}
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"syscall"
@@ -28,7 +29,7 @@ func (w *Watch) listen(ctx context.Context) {
 	}
 }
 
-// receive reads only the headers of notifications: every renewal of a lifetime causes one.
+// receive asks for a scan after each relevant notification.
 func (w *Watch) receive(ctx context.Context) error {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
 	if err != nil {
@@ -50,14 +51,23 @@ func (w *Watch) receive(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
-		if list, err := syscall.ParseNetlinkMessage(buf[:n]); err != nil || slices.ContainsFunc(list, relevant) {
+		if list, err := syscall.ParseNetlinkMessage(buf[:n]); err != nil || slices.ContainsFunc(list, w.relevant) {
 			w.poke()
 		}
 	}
 }
 
-// relevant is false for an address that was given a finite lifetime.
-func relevant(m syscall.NetlinkMessage) bool {
+// relevant is false for the renewal of a floating address's lifetime. An address from DHCP has a lifetime too.
+func (w *Watch) relevant(m syscall.NetlinkMessage) bool {
 	const flags = 2 // offset in struct ifaddrmsg
-	return m.Header.Type != unix.RTM_NEWADDR || len(m.Data) <= flags || m.Data[flags]&unix.IFA_F_PERMANENT != 0
+	if m.Header.Type != unix.RTM_NEWADDR || len(m.Data) < unix.SizeofIfAddrmsg || m.Data[flags]&unix.IFA_F_PERMANENT != 0 {
+		return true
+	}
+	attributes, _ := syscall.ParseNetlinkRouteAttr(&m) // without any, the next notification tells
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(attributes, func(a syscall.NetlinkRouteAttr) bool {
+		ip, _ := netip.AddrFromSlice(a.Value)
+		return a.Attr.Type == unix.IFA_LOCAL && ip.Is4() && w.held[ip] == nil
+	})
 }

@@ -179,13 +179,17 @@ func (w *Watch) restore() (present, error) {
 			h.saved = nil
 		}
 	}
-	return all, nil
+	return w.yield(all)
+}
+
+// lifetime asks at once, because Config.Lifetime may take locks of its own. The lock is held.
+func (w *Watch) lifetime() func() (int, bool) {
+	seconds, may := w.cfg.Lifetime()
+	return func() (int, bool) { return seconds, may && w.cfg.Now() < min(w.leaseEnd, w.cfg.LeaseEnd()) }
 }
 
 func (w *Watch) restoreOne(ip netip.Addr, h *held) {
-	// Lifetime may take locks of its own, so it is not called from within Restore.
-	seconds, may := w.cfg.Lifetime()
-	err := h.saved.Restore(func() (int, bool) { return seconds, may && w.cfg.Now() < min(w.leaseEnd, w.cfg.LeaseEnd()) })
+	err := h.saved.Restore(w.lifetime())
 	if errors.Is(err, agents.ErrReleased) {
 		h.saved = nil
 		return

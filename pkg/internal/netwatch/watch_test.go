@@ -192,6 +192,32 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 	}
 }
 
+func TestOwnAddressBecomesTheSourceAgain(t *testing.T) {
+	for _, bits := range []int{24, 16} {
+		t.Run(strconv.Itoa(bits), func(t *testing.T) {
+			r := newRig(t)
+			r.must(netlink.LinkSetUp(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "back"}}))
+			r.delete()
+			r.scan()
+			own, gateway := net.IPv4(192, 0, 2, 1), net.IPv4(192, 0, 2, 254)
+			r.must(netlink.AddrAdd(r.nic, &netlink.Addr{IPNet: &net.IPNet{IP: own, Mask: net.CIDRMask(bits, 32)}}))
+			r.must(netlink.RouteAdd(&netlink.Route{Gw: gateway}))
+			r.must(netlink.RouteAdd(&netlink.Route{Dst: inNetwork(netip.MustParseAddr("198.51.100.0")).IPNet, Gw: gateway, Src: vip.AsSlice()}))
+			r.scan()
+			for to, want := range map[string]net.IP{"192.0.2.2": own, "203.0.113.1": own, "198.51.100.1": vip.AsSlice()} {
+				routes, err := netlink.RouteGet(net.ParseIP(to))
+				if r.must(err); !routes[0].Src.Equal(want) {
+					t.Errorf("packets to %s leave from %s, want %s", to, routes[0].Src, want)
+				}
+			}
+			yielded := r.held[vip].restored
+			if r.scan(); r.held[vip].restored != yielded {
+				t.Error("the address is added anew at every scan")
+			}
+		})
+	}
+}
+
 func TestLossOfCarrierIsNotedAtOnce(t *testing.T) {
 	r := newRig(t) // its interface has no carrier
 	var without []string
