@@ -75,7 +75,7 @@ MEASURING = '^Test(Timed.*|BeatsUnderPressure|ThreeHundredAddresses|TwoThousandM
 LONGEST = ./pkg/clients ./pkg/sim ./agents
 TEST_GROUPS ?= clusters rest threaded measuring
 # Clusters mostly wait, so more of them run at once than there are processors.
-CLUSTERS ?= 5
+CLUSTERS ?= 6
 
 gotest = $(GO) test -json -count=1 -vet=off -timeout 20m $(1) || echo "go test: exit status $$?";
 report = $(GO) run ./pkg/internal/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))

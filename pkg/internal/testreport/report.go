@@ -30,7 +30,8 @@ type report struct {
 	running map[string][]string // output so far, by name
 	skipped map[string][]string // names by reason
 	failed  []string
-	passed  []event // without subtests
+	passed  int     // without subtests
+	timed   []event // with subtests, whose time a parent lacks if they are parallel
 }
 
 func newReport(out io.Writer) *report {
@@ -72,6 +73,9 @@ func (r *report) read(in io.Reader) {
 }
 
 func (r *report) finish(e event, output []string) {
+	if e.Test != "" {
+		r.timed = append(r.timed, e)
+	}
 	switch {
 	case e.Action == "fail":
 		if e.Test == "" {
@@ -93,7 +97,7 @@ func (r *report) finish(e event, output []string) {
 	default:
 		r.noteSkips(e, output)
 		if !strings.Contains(e.Test, "/") {
-			r.passed = append(r.passed, e)
+			r.passed++
 		}
 	}
 }
@@ -128,9 +132,9 @@ func (r *report) skip(e event, line string) {
 
 // summary prints the end of the report and says whether the run was good.
 func (r *report) summary() bool {
-	slices.SortFunc(r.passed, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
+	slices.SortFunc(r.timed, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
 	fmt.Fprintln(r.out, "\nSlowest tests:")
-	for _, e := range r.passed[:min(10, len(r.passed))] {
+	for _, e := range r.timed[:min(25, len(r.timed))] {
 		fmt.Fprintf(r.out, "  %6.1fs  %s\n", e.Elapsed, e.name())
 	}
 	if len(r.skipped) > 0 {
@@ -145,12 +149,12 @@ func (r *report) summary() bool {
 			r.failed = append(r.failed, fmt.Sprintf("unexpected skip in %s: %s", names[0], reason))
 		}
 	}
-	if len(r.passed)+len(r.failed)+skips == 0 {
+	if r.passed+len(r.failed)+skips == 0 {
 		r.failed = append(r.failed, "no test ran")
 	}
 	if len(r.failed) > 0 {
 		fmt.Fprintf(r.out, "\nFailed:\n  %s\n", strings.Join(r.failed, "\n  "))
 	}
-	fmt.Fprintf(r.out, "\n%d passed, %d failed, %d skipped\n", len(r.passed), len(r.failed), skips)
+	fmt.Fprintf(r.out, "\n%d passed, %d failed, %d skipped\n", r.passed, len(r.failed), skips)
 	return len(r.failed) == 0
 }

@@ -42,6 +42,7 @@ func TestA(t *testing.T) {
 		{"part", "unexpected skip in m TestA: NOT COMPARED: no xmllint", false},
 		{"main", "skip  m ", false},
 		{"fail", "two owners", false},
+		{"fail", "s  m TestA\n", false}, // among the slowest
 		{"exit", "last words", false},
 	} {
 		cmd := exec.Command("go", "test", "-json", "-vet=off")
