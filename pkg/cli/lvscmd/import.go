@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -106,6 +107,8 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 			err = printFile(cmd.Context(), env, doc, want, plan.Mail)
 		case *asXML:
 			_, err = want.First("configuration").WriteTo(env.Stdout)
+		case *apply && !ch.Force && slices.ContainsFunc(plan.Notes, func(n lvsimport.Note) bool { return n.Fate == lvsimport.Unsafe }):
+			return cli.Exitf(cli.ExitUnsafe, "nothing was changed, because checks depend on keepalived, and an address could stay on a node that has failed. Correct the lines marked UNSAFE, or add --force.")
 		case *apply || ch.DryRun && doc.Live:
 			reports, err := ch.store(cmd.Context(), "Import "+args[0], plan.Apply)
 			ch.summarise("", reports)
@@ -146,6 +149,7 @@ func printPlan(w io.Writer, p *lvsimport.Plan) {
 	section("Carried over with a difference", notes[lvsimport.Changed])
 	section("NOT carried over", notes[lvsimport.Dropped])
 	section("WARNINGS", notes[lvsimport.Warning])
+	section("UNSAFE (--apply needs --force)", notes[lvsimport.Unsafe])
 }
 
 // importedQuorum returns the flag of a service whose address is in a group that the plan serves without quorum.

@@ -35,6 +35,7 @@ const (
 	Changed              // it is carried over, but works differently
 	Unneeded             // the cluster does the same by other means
 	Warning              // it probably does not do what its author meant
+	Unsafe               // a failover that keepalived made would not happen, so the import has to be forced
 )
 
 // Note is a remark about a line.

@@ -82,15 +82,23 @@ func (k *keepalived) script(s *statement, account []string, isCheck bool) *comma
 	if i := slices.IndexFunc(words[1:], shellOperator.Get().MatchString); i >= 0 {
 		s.remark(Warning, "%q is an argument of %s, as under keepalived, which uses no shell; for a shell write /bin/sh -c '...'", words[1+i], words[0])
 	}
-	lines := scriptLines(words)
-	if i := slices.IndexFunc(lines, scriptLine.controlsKeepalived); i >= 0 {
-		s.remark(Warning, "%s starts or stops keepalived, which moves no address of the cluster. Remove that, and let a tracked script exit with 1 where the address must leave", lines[i].where)
+	lines, fate := scriptLines(words), Warning
+	if isCheck {
+		fate = Unsafe
 	}
-	if i := slices.IndexFunc(lines, scriptLine.looksForKeepalived); i >= 0 && isCheck {
-		s.remark(Warning, "%s looks for keepalived and would fail once that is gone, so this check is left out. If it tests more than that, remove this part on every node before you import", lines[i].where)
-		return nil
-	} else if i >= 0 {
+	if i := slices.IndexFunc(lines, scriptLine.controlsKeepalived); i >= 0 {
+		s.remark(fate, "%s starts or stops keepalived, which moves no address of the cluster. Remove that, and let a tracked script exit with 1 where the address must leave", lines[i].where)
+	}
+	switch i := slices.IndexFunc(lines, scriptLine.looksForKeepalived); {
+	case i < 0:
+	case !isCheck:
 		s.remark(Warning, "%s looks for keepalived, which will be gone; remove that part", lines[i].where)
+	case i == 0 && !separator.Get().MatchString(lines[0].text):
+		s.remark(Warning, "the command looks for keepalived and would fail once that is gone, so it is left out")
+		return nil
+	default:
+		s.remark(Unsafe, "%s looks for keepalived and would fail once that is gone, so the script is left out with all else that it tests. To have it, remove that part on every node", lines[i].where)
+		return nil
 	}
 	return c
 }

@@ -118,7 +118,7 @@ func TestScriptsThatControlKeepalived(t *testing.T) {
 	} {
 		file := writeScript(t, "#!/bin/sh\n"+line+"\n", 0o755)
 		for _, command := range []string{file, `"/bin/sh ` + file + `"`} {
-			if notes := notesOf(imported(t, tracking(command)), Warning); strings.Contains(notes, "line 2 of "+file+" starts or stops") != want {
+			if notes := notesOf(imported(t, tracking(command)), Unsafe); strings.Contains(notes, "line 2 of "+file+" starts or stops") != want {
 				t.Errorf("%s in %s: %s", line, command, notes)
 			}
 		}
@@ -129,7 +129,11 @@ func TestChecksThatLookForKeepalivedAreLeftOut(t *testing.T) {
 	leftOut := func(text, where string, want bool) {
 		t.Helper()
 		p := imported(t, text)
-		if notes := notesOf(p, Warning); strings.Contains(notes, where+" looks for keepalived") != want || (len(p.Groups[0].Tracks) == 0) != want {
+		fate := Warning // nothing else is lost
+		if strings.HasPrefix(where, "line") {
+			fate = Unsafe
+		}
+		if notes := notesOf(p, fate); strings.Contains(notes, where+" looks for keepalived") != want || (len(p.Groups[0].Tracks) == 0) != want {
 			t.Errorf("%s: %v, %s", text, p.Groups[0].Describe(), notes)
 		}
 	}
