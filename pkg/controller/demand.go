@@ -71,7 +71,7 @@ func (m *Machine) givesWay(s *strike) bool {
 			longest = max(longest, step[0].Most+step[0].Timeout)
 		}
 	}
-	return m.now.Before(s.begin.Add(longest + m.interval("priority-fencing-delay", 0) + m.cfg.Deadtime))
+	return m.now.Before(s.begin.Add(longest + m.lead(s.target, s.action) + m.cfg.Deadtime))
 }
 
 // unseen reports whether a lost node has not been a member since the cluster started.

@@ -16,7 +16,7 @@ const headStart = "CRM_meta_priority_fencing_delay"
 // that it loses, and for shutdown locks: status is gathered anew in each view.
 func (m *Machine) remember() {
 	switch {
-	case m.interval("priority-fencing-delay", 0) <= 0 && !m.locking():
+	case !m.weighsNodes() && !m.locking():
 		m.before = nil
 	case m.dc != nil && len(m.dc.waiting) == 0:
 		m.before = m.dc.elements()
@@ -71,7 +71,7 @@ func (m *Machine) headStartOf(a *pengine.GraphAction) time.Duration {
 	if !m.view.Apart || m.view.Has(a.Node) {
 		return delay
 	}
-	full := m.interval("priority-fencing-delay", 0)
+	full := m.lead(a.Node, a.Param("CRM_meta_stonith_action"))
 	if !m.knowsShares { // it has started with nothing, so whatever runs is on the peer
 		delay = full
 	}

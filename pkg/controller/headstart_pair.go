@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -9,26 +10,49 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/fencing/devices"
 )
 
-// The halves of a pair must agree on which of them waits for priority-fencing-delay, or they fence each other.
+// The halves of a pair must agree on which of them waits before it fences, or they fence each other.
 // The DC goes on with a transition after the link has broken, so both judge by the last status that the
 // member has received, which it confirms to the DC.
 
 // unconfirmedMax bounds the statuses that the DC keeps for a member that does not answer.
 const unconfirmedMax = 32
 
+// pairDelay is the lead of one half of a pair if the configuration gives neither any. It is longer
+// than common devices take to switch off.
+const pairDelay = 10 * time.Second
+
+func (m *Machine) priorityDelay() time.Duration { return m.interval("priority-fencing-delay", 0) }
+
+// weighsNodes reports whether what a lost node ran can delay its fencing.
+func (m *Machine) weighsNodes() bool {
+	fences, err := cib.ParseBool(m.option("stonith-enabled")) // unset is true
+	return m.priorityDelay() > 0 || len(m.view.Members)+len(m.view.Lost) == 2 && (fences || err != nil)
+}
+
+// lead is how long half of a pair waits before it fences its peer, if the peer is to survive.
+func (m *Machine) lead(peer, action string) time.Duration {
+	if delay := m.priorityDelay(); delay > 0 || m.dc == nil || m.dc.devices == nil {
+		return delay
+	}
+	own, other := m.dc.devices.Orders(m.cfg.Self, action), m.dc.devices.Orders(peer, action)
+	if len(own) == 0 || devicesDecide(own, other) {
+		return 0
+	}
+	return pairDelay
+}
+
 // split is what half of a pair needs to decide whether it waits before fencing the other.
 type split struct {
 	self, peer string
 	common     []*cib.Element // the node_state elements that both halves have seen last
-	delay      time.Duration
+	delay      time.Duration  // priority-fencing-delay
 }
 
 // followPriorityDelay begins or ends the confirmations. They begin with a status message, even if nothing has changed.
 func (m *Machine) followPriorityDelay() {
-	switch d, wanted := m.dc, len(m.view.Members) == 2 && m.interval("priority-fencing-delay", 0) > 0; {
+	switch d, wanted := m.dc, len(m.view.Members) == 2 && m.weighsNodes(); {
 	case wanted && d.unconfirmed == nil:
 		d.unconfirmed, d.changed[m.cfg.Self] = map[uint64][]*cib.Element{}, true
 	case !wanted && d.unconfirmed != nil:
@@ -53,16 +77,18 @@ func (m *Machine) statusSeen(serial uint64) {
 	maps.DeleteFunc(m.dc.unconfirmed, func(sent uint64, _ []*cib.Element) bool { return sent <= serial })
 }
 
-// splitOfPair returns nil unless this node is half of a pair and knows what the other has seen.
-func (m *Machine) splitOfPair(delay time.Duration) *split {
-	if !m.view.Apart || len(m.view.Lost) != 1 || m.common == nil {
+// splitOfPair returns nil unless this node is half of a pair. For priority-fencing-delay it must also
+// know what the other has seen.
+func (m *Machine) splitOfPair() *split {
+	delay := m.priorityDelay()
+	if !m.view.Apart || len(m.view.Lost) != 1 || m.common == nil && delay > 0 {
 		return nil
 	}
 	return &split{self: m.cfg.Self, peer: m.view.Lost[0], common: m.common, delay: delay}
 }
 
-// headStart writes the delay of the peer's fencing into the graph. With equal priorities, as in the middle
-// of a move, the names decide, unless the delays of the first devices do.
+// headStart writes the delay of the peer's fencing into the graph. Between nodes of equal weight, as in
+// the middle of a move, the names decide, unless the delays of the first devices do.
 func (s *split) headStart(e Schedule, d Decision) {
 	status := e.Root.First("status")
 	others := slices.DeleteFunc(slices.Clone(status.Children), func(n *cib.Element) bool { return n.Name == "node_state" })
@@ -70,23 +96,44 @@ func (s *split) headStart(e Schedule, d Decision) {
 	if err != nil {
 		return
 	}
-	own, peer := res.NodePriority(s.self), res.NodePriority(s.peer)
+	heavier := slices.Compare(s.weight(res, s.peer), s.weight(res, s.self))
 	for _, a := range d.Graph.Actions {
 		if !isFencing(a) || a.Node != s.peer {
 			continue
 		}
 		var delay time.Duration
-		if peer > own || peer == own && s.peer < s.self && !s.devicesDecide(d.Devices, a.Param("CRM_meta_stonith_action")) {
-			delay = s.delay
+		action := a.Param("CRM_meta_stonith_action")
+		if heavier > 0 || heavier == 0 && s.peer < s.self && !devicesDecide(d.Devices.Orders(s.self, action), d.Devices.Orders(s.peer, action)) {
+			delay = cmp.Or(s.delay, pairDelay) // [Machine.headStartOf] drops the default where it is not needed
 		}
 		setHeadStart(a, strconv.Itoa(int(delay.Seconds())))
 	}
 }
 
-// devicesDecide reports whether the first calls of the halves come at different times without a priority.
-func (s *split) devicesDecide(c *devices.Config, action string) bool {
-	own, peer := waitsOf(c.Orders(s.self, action)), waitsOf(c.Orders(s.peer, action))
-	return own.least != peer.least || own.most > own.least || peer.most > peer.least
+// weight ranks a node by its priority under priority-fencing-delay. Otherwise its promoted instances
+// count first and then all its resources, so that a partition interrupts as little as possible.
+func (s *split) weight(res *pengine.Result, name string) []int {
+	if s.delay > 0 {
+		return []int{res.NodePriority(name)}
+	}
+	var promoted, running int
+	if n := res.FindNode(name); n.OK() {
+		for _, r := range n.Running() {
+			if r.Promoted() {
+				promoted++
+			}
+			if r.Class() != "stonith" {
+				running++
+			}
+		}
+	}
+	return []int{promoted, running}
+}
+
+// devicesDecide reports whether the first calls for two nodes come at different times without a further delay.
+func devicesDecide(one, other [][]fencing.Order) bool {
+	a, b := waitsOf(one), waitsOf(other)
+	return a.least != b.least || a.most > a.least || b.most > b.least
 }
 
 // fenceWaits are the delays in the fencing of one node, with those that an agent makes by its parameter "delay".

@@ -51,6 +51,31 @@ func TestHalvesAgreeOnThePriorityDuringAMove(t *testing.T) {
 	}
 }
 
+func TestBusierHalfLeadsByDefault(t *testing.T) {
+	for _, row := range []struct {
+		owner, param, value string
+		want                time.Duration
+	}{
+		{"n1", "ip", "pdu", 10 * time.Second},
+		{"n2", "ip", "pdu", -10 * time.Second},
+		{"", "ip", "pdu", 10 * time.Second},
+		{"n2", "pcmk_delay_base", "5s", -10 * time.Second}, // equal delays tell nobody apart
+		{"n2", "pcmk_delay_base", "n1:3s", 3 * time.Second},
+		{"n1", "pcmk_delay_base", "n2:3s", -3 * time.Second},
+	} {
+		w := deviceWorld(t, "n1 n2", "n1", "n2")
+		if w.with(row.param, row.value); row.owner != "" {
+			w.configure(`node="n1" score="200"`, `node="`+row.owner+`" score="200"`)
+		} else {
+			w.configure(`name="stonith-enabled" value="true"/>`, `name="stonith-enabled" value="true"/><nvpair id="x" name="stop-all-resources" value="true"/>`)
+		}
+		w.pass(time.Second)
+		if got := w.splitPair(); got != row.want {
+			t.Errorf("%+v: n2 calls %v after n1", row, got)
+		}
+	}
+}
+
 func TestNamesDecideBetweenEqualPriorities(t *testing.T) {
 	for _, row := range []struct {
 		param, value string

@@ -23,7 +23,7 @@ type Memory struct {
 	Failing []string `json:"failing,omitempty"`
 	// Locks are node_state elements with nothing but shutdown locks.
 	Locks []string `json:"locks,omitempty"`
-	// PeerDelay is the priority-fencing-delay that half of a pair gives its lost peer.
+	// PeerDelay is the fencing delay that half of a pair gives its lost peer.
 	PeerDelay time.Duration `json:"peer_delay_ns,omitempty"`
 }
 

@@ -123,8 +123,8 @@ func (m *Machine) schedule() {
 	m.blockStops()
 	m.reprobe()
 	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.banStrays(m.pinMigrations(m.askForRoles(m.sparePrimaries(m.restartRenamedMounts(forPlanning(m.Document())))))), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
-	if delay := m.interval("priority-fencing-delay", 0); delay > 0 {
-		e.Before, e.split = m.before, m.splitOfPair(delay)
+	if e.split = m.splitOfPair(); m.priorityDelay() > 0 {
+		e.Before = m.before
 	}
 	m.do(e)
 }

@@ -90,7 +90,11 @@ func (s *strike) waits(m *Machine) string {
 	case s.queued && m.now.Before(s.begin) && m.reprieve(s.target) > 0:
 		return fmt.Sprintf("%s was missing when quorum formed, and has %v to appear", s.target, s.begin.Sub(m.now).Round(time.Second))
 	case s.queued && m.now.Before(s.begin) && m.peerDelay > 0 && s.attempts == 0 && !s.firm:
-		return fmt.Sprintf("priority-fencing-delay gives %s another %v", s.target, s.begin.Sub(m.now).Round(time.Second))
+		cause := "priority-fencing-delay"
+		if m.priorityDelay() <= 0 {
+			cause = "the delay that keeps a pair from fencing both nodes"
+		}
+		return fmt.Sprintf("%s gives %s another %v", cause, s.target, s.begin.Sub(m.now).Round(time.Second))
 	case s.queued && m.now.Before(s.begin):
 		return fmt.Sprintf("%s has a delay of %v for %s", s.steps[0][0].Device, s.begin.Sub(m.now).Round(time.Second), s.target)
 	case s.queued && m.givesWay(s):
@@ -323,7 +327,7 @@ func (m *Machine) turn(s *strike) (delay time.Duration) {
 			delay = max(delay, step[0].Least)
 		}
 	}
-	return delay + m.interval("priority-fencing-delay", 0)
+	return delay + m.lead(s.target, s.action)
 }
 
 // endStrike forgets a strike; if the cluster wants the node down or in again, it begins one

@@ -36,7 +36,7 @@ func TestDeviceRecovers(t *testing.T) {
 		w.power = func(string, *fencing.Order) error { return errBroken }
 		w.crash("n1", "n2")
 		w.expired["n1"] = true
-		w.pass(5 * time.Second)
+		w.pass(pairDelay + 5*time.Second)
 		w.shots(1)
 		w.power = w.powerOff
 		w.onSchedule = func() {}
@@ -71,14 +71,14 @@ func TestFailuresAreForgotten(t *testing.T) {
 	w.pass(time.Second)
 	w.power = func(string, *fencing.Order) error { return errBroken }
 	w.view("n2") // a cut
-	w.pass(5 * time.Second)
+	w.pass(pairDelay + 5*time.Second)
 	w.shots(1)
 	w.view("n2", "n1") // that heals
 	w.pass(5 * time.Second)
 	w.power = w.powerOff
 	w.crash("n1", "n2")
 	w.expired["n1"] = true
-	w.pass(5 * time.Second)
+	w.pass(pairDelay + 5*time.Second)
 	w.want("ip", "n2")
 }
 
@@ -96,7 +96,7 @@ func TestRequestFailsWhileTheClusterWaits(t *testing.T) {
 	w.settle()
 	w.crash("n1", "n2")
 	w.expired["n1"] = true
-	w.pass(10 * time.Second)
+	w.pass(pairDelay + 10*time.Second)
 	w.want("ip", "n2")
 }
 
@@ -131,7 +131,7 @@ func TestOldShotProvesNothing(t *testing.T) {
 		w.power = w.powerOff
 		w.view("n2") // a cut
 		w.expired["n1"] = true
-		w.pass(10 * time.Second)
+		w.pass(pairDelay + 10*time.Second)
 		if w.want("ip", "n2"); len(w.strikes) != before+1 {
 			t.Errorf("%s: done was %q", name, w.strikes)
 		}
@@ -141,7 +141,7 @@ func TestOldShotProvesNothing(t *testing.T) {
 // A node that is back before the delay is over is not shot.
 func TestDelaySparesWhoReturns(t *testing.T) {
 	w := deviceWorld(t, "n1 n2 n3", "n1", "n2")
-	w.with("pcmk_delay_base", "10s")
+	w.with("pcmk_delay_base", "n1:10s")
 	w.power = w.powerOff
 	w.view("n2")
 	w.pass(5 * time.Second)
@@ -164,7 +164,7 @@ func TestWhoReturnsIsSpared(t *testing.T) {
 		w := deviceWorld(t, "n1 n2 n3", "n1", "n2")
 		w.power = w.powerOff
 		w.view("n2")
-		w.pass(200 * time.Millisecond)
+		w.pass(pairDelay + 200*time.Millisecond)
 		w.shots(1)
 		if anew {
 			w.boot("n1")
@@ -281,7 +281,7 @@ func TestUnfencingOfADeadNode(t *testing.T) {
 	}
 	w.view("n2") // a cut
 	w.expired["n1"] = true
-	w.pass(10 * time.Second)
+	w.pass(pairDelay + 10*time.Second)
 	w.want("ip", "n2")
 	if w.strikes[len(w.strikes)-1] != "reboot n1 by fence at n2" {
 		t.Errorf("done was %q", w.strikes)

@@ -27,7 +27,7 @@ func NewFence(env *cli.Env) *cobra.Command {
 		return editCommand(env, &cobra.Command{Use: use, Short: short, Long: long, Args: cobra.NoArgs}, func(ctx context.Context, r *runner.Runner, _ []string) error {
 			report, err := r.Do(ctx, edit.Request{Do: edit.Option, Name: "stonith-enabled", Value: value})
 			if report != nil {
-				printOnly(env.Stdout, report, "unsafe-pair", "no-fence-delay")
+				printOnly(env.Stdout, report, "unsafe-pair")
 			}
 			return err
 		})
@@ -111,7 +111,7 @@ func reportDevice(ctx context.Context, env *cli.Env, id string, report *health.R
 		return fmt.Errorf("%s is stored, but not tested: %w", id, err)
 	}
 	printFenceTests(env.Stdout, tests)
-	printOnly(env.Stdout, report, "fencing-off", "unfenceable", "no-fence-delay")
+	printOnly(env.Stdout, report, "fencing-off", "unfenceable")
 	if failedTests(tests) > 0 {
 		return fmt.Errorf("%s is stored, but does not work; correct it with: quorate resource set %[1]s PARAMETER=VALUE", id)
 	}

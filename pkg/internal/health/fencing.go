@@ -51,7 +51,6 @@ func (a *assessment) fencing() {
 		a.Findings.Add(Warning, "fence-config", "", text, "correct the device with quorate resource set")
 	}
 	a.sameOutlets(conf)
-	a.fenceRace(conf)
 	for _, d := range conf.Devices { // no test tries this action
 		if command := d.Action(conf.Action).Command; strings.HasPrefix(d.Agent, "fence_") && !slices.Contains(fenceActions, command) {
 			a.Findings.Add(Warning, "fence-config", d.ID, fmt.Sprintf("fence device %s would be asked for %q, which fence agents do not know: fencing would fail", d.ID, command),
