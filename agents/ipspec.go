@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // ipSpec is the address an IPaddr or IPaddr2 resource wants, as configured.
@@ -140,7 +142,7 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 	}
 	for n, d := range map[string]*time.Duration{"arp_repeat_delay": &s.repeatDelay, "arp_refresh_interval": &s.refreshEvery} {
 		if v := p[n]; v != "" {
-			if *d, err = parseCRMTime(v); err != nil || *d != 0 && *d < 100*time.Millisecond {
+			if *d, err = cib.ParseInterval(v); err != nil || *d != 0 && *d < 100*time.Millisecond {
 				return s, badSpec("%s=%q is neither 0 nor a time of at least 100ms, such as 5s", n, v)
 			}
 		}

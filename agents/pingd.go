@@ -108,9 +108,11 @@ func (p *Pingd) set(opt byte, value string) error {
 		}
 		p.Multiplier = n
 	case 'd':
-		d, err := parseCRMTime(value)
+		d, err := cib.ParseInterval(value)
 		if err != nil {
 			return fmt.Errorf("option -d: %w", err)
+		} else if d > 1<<62 { // it is added to the present time
+			return fmt.Errorf("option -d %q: the time is too long", value)
 		}
 		p.Dampen = d
 	case 'a':
@@ -148,14 +150,4 @@ func (p *Pingd) Unknown(pingNodes []string) []string {
 		}
 	}
 	return out
-}
-
-// parseCRMTime reads a time such as 5s, 500ms or 5. Unlike the CIB, pingd takes neither
-// upper case nor ISO 8601, and refuses a huge value in place of clamping it.
-func parseCRMTime(s string) (time.Duration, error) {
-	d, err := cib.ParseInterval(s)
-	if err != nil || d > 1<<62 || s != strings.ToLower(s) || strings.Contains(s, "p") {
-		return 0, fmt.Errorf("%q is not a time such as 5s, 500ms or 1min", s)
-	}
-	return d, nil
 }

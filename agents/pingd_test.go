@@ -74,18 +74,3 @@ func FuzzParsePingd(f *testing.F) {
 		}
 	})
 }
-
-func TestParseCRMTime(t *testing.T) {
-	for text, want := range map[string]time.Duration{
-		"5": 5 * time.Second, " 500 ms ": 500 * time.Millisecond, "7usec": 7 * time.Microsecond, "2m": 2 * time.Minute, "1281023hr": 1281023 * time.Hour,
-	} {
-		if got, err := parseCRMTime(text); got != want || err != nil {
-			t.Errorf("%q is %v (%v), want %v", text, got, err, want)
-		}
-	}
-	for _, text := range []string{"", "s", "-1", "1.5", "5S", "5hours", "PT5S", "pt5s", "1281024hr", "99999999999999999999"} {
-		if got, err := parseCRMTime(text); err == nil {
-			t.Errorf("%q is taken as %v", text, got)
-		}
-	}
-}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // standard is an agent made of its meta-data and a function for each action.
@@ -140,7 +142,7 @@ func (c *request) num(name string) int {
 
 // seconds returns a parameter of type time.
 func (c *request) seconds(name string) time.Duration {
-	d, _ := parseCRMTime(c.str(name)) // checked before
+	d, _ := cib.ParseInterval(c.str(name)) // checked before
 	return d
 }
 
@@ -170,7 +172,7 @@ func (c *request) checkParams() error {
 				return badSpec("%s=%q is not a whole number", p.name, v)
 			}
 		case p.typ == "time":
-			if _, err := parseCRMTime(v); err != nil {
+			if _, err := cib.ParseInterval(v); err != nil {
 				return badSpec("%s: %v", p.name, err)
 			}
 		case p.typ == "boolean":

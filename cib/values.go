@@ -1,8 +1,10 @@
 package cib
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -62,67 +64,78 @@ func ParseBool(s string) (bool, error) {
 // maxInterval keeps intervals far from overflow of time.Duration.
 const maxInterval = 250 * 365 * 24 * time.Hour
 
-// ParseInterval reads a duration: a number with an optional unit (ms, msec, us,
-// usec, s, sec, m, min, h, hr; seconds without one, white space is allowed between),
-// or an ISO 8601 duration such as PT5S or P1DT2H. In the latter a month counts
-// 30 days and a year 365. The result is never negative and at most 250 years.
+// ParseInterval reads a duration: a whole number with an optional unit (us, ms, s, min, h, or a longer
+// word for one; seconds without one, white space is allowed between), or an ISO 8601 duration such as
+// PT5S or P1DT2H. In the latter a month counts 30 days and a year 365. The result is never negative and
+// at most 250 years.
 func ParseInterval(s string) (time.Duration, error) {
-	t := strings.TrimSpace(s)
-	if t != "" && (t[0] == 'P' || t[0] == 'p') {
-		return parseISODuration(s, t[1:])
+	d, exact := ReadInterval(s)
+	if !exact {
+		return 0, fmt.Errorf("%w: %q is no time: a whole number with one of the units ms, us, s, min, h, or an ISO 8601 duration such as PT5S is expected", ErrValue, s)
 	}
-	i := 0
-	for i < len(t) && t[i] >= '0' && t[i] <= '9' {
-		i++
+	return d, nil
+}
+
+// ReadInterval is [ParseInterval] for what is configured already. Pacemaker ignores a fraction and what follows
+// the first letters of a unit, so 1.5s and 1m30s have a value, but not an exact one. It is negative if there is none.
+func ReadInterval(s string) (d time.Duration, exact bool) {
+	t := strings.ToLower(strings.TrimSpace(s))
+	if iso, ok := strings.CutPrefix(t, "p"); ok {
+		return readISODuration(iso)
 	}
-	unit, ok := intervalUnits[strings.ToLower(strings.TrimSpace(t[i:]))]
-	if i == 0 || !ok {
-		return 0, fmt.Errorf("%w: %q is no time: a number with one of the units ms, us, s, min, h, or an ISO 8601 duration such as PT5S is expected", ErrValue, s)
+	number, rest := cutNumber(t)
+	word := strings.TrimLeft(rest, "0123456789. \t\n")
+	for _, u := range intervalUnits {
+		if number != "" && strings.HasPrefix(cmp.Or(word, "s"), u.names[0]) {
+			return times(number, u.length), word == strings.TrimSpace(rest) && (word == "" || slices.Contains(u.names, word))
+		}
 	}
-	n, err := strconv.ParseInt(t[:i], 10, 64)
+	return -1, false
+}
+
+// intervalUnits are told apart by their first names, in this order.
+var intervalUnits = []struct {
+	length time.Duration
+	names  []string
+}{
+	{time.Microsecond, []string{"us", "usec"}},
+	{time.Millisecond, []string{"ms", "msec"}},
+	{time.Second, []string{"s", "sec", "secs", "second", "seconds"}},
+	{time.Minute, []string{"m", "min", "mins", "minute", "minutes"}},
+	{time.Hour, []string{"h", "hr", "hrs", "hour", "hours"}},
+}
+
+func cutNumber(s string) (number, rest string) {
+	rest = strings.TrimLeft(s, "0123456789")
+	return s[:len(s)-len(rest)], rest
+}
+
+// times multiplies a unit by a string of digits, up to maxInterval.
+func times(number string, unit time.Duration) time.Duration {
+	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || time.Duration(n) > maxInterval/unit {
-		return maxInterval, nil
+		return maxInterval
 	}
-	return time.Duration(n) * unit, nil
+	return time.Duration(n) * unit
 }
 
-var intervalUnits = map[string]time.Duration{
-	"": time.Second, "s": time.Second, "sec": time.Second,
-	"ms": time.Millisecond, "msec": time.Millisecond,
-	"us": time.Microsecond, "usec": time.Microsecond,
-	"m": time.Minute, "min": time.Minute,
-	"h": time.Hour, "hr": time.Hour,
-}
-
-func parseISODuration(whole, t string) (time.Duration, error) {
+// readISODuration reads what follows the P. As in Pacemaker, the T only turns months into minutes: P30S is 30 seconds.
+func readISODuration(t string) (sum time.Duration, exact bool) {
 	const day = 24 * time.Hour
-	units := map[byte]time.Duration{'Y': 365 * day, 'M': 30 * day, 'W': 7 * day, 'D': day}
-	sum, found, inTime := time.Duration(0), false, false
-	for t = strings.ToUpper(t); t != ""; {
-		if t[0] == 'T' && !inTime {
-			inTime, t = true, t[1:]
-			units = map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S': time.Second}
+	units := map[byte]time.Duration{'y': 365 * day, 'm': 30 * day, 'w': 7 * day, 'd': day, 'h': time.Hour, 's': time.Second}
+	for t != "" {
+		if t[0] == 't' {
+			units['m'], t = time.Minute, t[1:]
 			continue
 		}
-		i := 0
-		for i < len(t) && t[i] >= '0' && t[i] <= '9' {
-			i++
+		number, rest := cutNumber(t)
+		if number == "" || rest == "" || units[rest[0]] == 0 {
+			return -1, false
 		}
-		n, err := strconv.ParseInt(t[:i], 10, 64)
-		if i == 0 || i == len(t) || units[t[i]] == 0 {
-			return 0, fmt.Errorf("%w: %q is no ISO 8601 duration such as PT5S or P1DT2H", ErrValue, whole)
-		}
-		if unit := units[t[i]]; err != nil || time.Duration(n) > maxInterval/unit {
-			sum = maxInterval
-		} else {
-			sum += min(time.Duration(n)*unit, maxInterval-sum)
-		}
-		found, t = true, t[i+1:]
+		sum += min(times(number, units[rest[0]]), maxInterval-sum)
+		exact, t = true, rest[1:]
 	}
-	if !found {
-		return 0, fmt.Errorf("%w: %q is no ISO 8601 duration such as PT5S or P1DT2H", ErrValue, whole)
-	}
-	return sum, nil
+	return sum, exact
 }
 
 // CanonicalRole returns today's name of a role (Started, Stopped, Promoted,

@@ -12,13 +12,14 @@ func TestParseInterval(t *testing.T) {
 		"2h": 2 * time.Hour, "2hr": 2 * time.Hour, "100ms": 100 * time.Millisecond, "100msec": 100 * time.Millisecond,
 		"7us": 7 * time.Microsecond, "7usec": 7 * time.Microsecond, "0": 0, "10S": 10 * time.Second,
 		"PT5S": 5 * time.Second, "PT1H30M": 90 * time.Minute, "P1D": 24 * time.Hour, "P2W": 14 * 24 * time.Hour, "P1M": 30 * 24 * time.Hour,
+		"P30S": 30 * time.Second, "pt2m": 2 * time.Minute, "5 hours": 5 * time.Hour,
 		"P1YT1S": 365*24*time.Hour + time.Second, "99999999999999999999": maxInterval, "PT99999999999999H": maxInterval,
 	} {
 		if got, err := ParseInterval(s); err != nil || got != want {
 			t.Errorf("%q: %v, %v; want %v", s, got, err, want)
 		}
 	}
-	for _, s := range []string{"", "s", "5x", "-5", "5.5s", "P", "PT", "P5", "PT5D", "PTT5S", "P5S", "1 2"} {
+	for _, s := range []string{"", "s", "5x", "-5", "5.5s", "P", "PT", "P5", "PT5X", "1 2", "1m30s", "5months", "5."} {
 		if got, err := ParseInterval(s); !errors.Is(err, ErrValue) {
 			t.Errorf("%q: %v, %v; want an error", s, got, err)
 		}

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// The values are those of Pacemaker 2.1.5.
+// The values are those of Pacemaker 2.1.5, except that it ignores an ISO 8601 duration here and lets 32 bits overflow.
 func TestParseDelay(t *testing.T) {
 	for in, want := range map[string]int64{"30": 30000, "1min": 60000, "45000ms": 45000, "60 s": 60000, "999us": 0, "1500000us": 1500, "0.5h": 0,
-		"1.5s": 1000, "5hours": 18000000, "1minute": 60000, "0": 0, "1H": 3600000, "2Ms": 2, "PT90S": -1, "1d": -1, "5x": -1, "-5s": -1, "+5": -1,
-		"": -1, "3000000000s": 2112827392, "2147483648ms": -2147483648, "5 ms x": 5} {
+		"1.5s": 1000, "5hours": 18000000, "1minute": 60000, "0": 0, "1H": 3600000, "2Ms": 2, "PT90S": 90000, " pt2m": 120000, "1d": -1, "5x": -1, "-5s": -1, "+5": -1,
+		"": -1, "3000000000s": 2147483647, "2147483648ms": 2147483647, "5 ms x": 5} {
 		if got := parseDelay(in); got != want && (want >= 0 || got >= 0) {
 			t.Errorf("parseDelay(%q) is %d, not %d", in, got, want)
 		}
 	}
-	for in, want := range map[string]int64{"PT90S": 90000, "P1D": 86400000, "10": 10000} {
+	for in, want := range map[string]int64{"PT90S": 90000, "P1D": 86400000, "P30S": 30000, "10": 10000} {
 		if got := parseSpan(in); got != want {
 			t.Errorf("parseSpan(%q) is %d, not %d", in, got, want)
 		}

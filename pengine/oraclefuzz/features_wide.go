@@ -84,13 +84,15 @@ var wideFeatures = []Feature{
 		t := func() string {
 			return pick(g, "30", "1min", "45000ms", "2m", "PT90S", "1h", "PT1M", "60 s", "1500000us", "0.5h", "33sec")
 		}
+		// Pacemaker ignores a timeout in the form of ISO 8601, and Quorate does not.
+		timeout := func() []pair { return []pair{{"timeout", strings.TrimPrefix(t(), "PT")}} }
 		l := g.leaf()
 		for _, n := range []string{"start", "stop", "promote"} {
 			if g.chance(0.6) {
-				l.ops = dedupe(append(l.ops, &op{name: n, attrs: []pair{{"timeout", t()}}}))
+				l.ops = dedupe(append(l.ops, &op{name: n, attrs: timeout()}))
 			}
 		}
-		l.ops = dedupe(append(l.ops, &op{name: "stop", attrs: []pair{{"timeout", t()}}}))
+		l.ops = dedupe(append(l.ops, &op{name: "stop", attrs: timeout()}))
 		l.meta = set(l.meta, "failure-timeout", t())
 		if g.chance(0.5) {
 			g.props = set(g.props, "cluster-delay", pick(g, "30", "1min", "45000ms", "PT90S"))

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/ipvs"
 	"github.com/quorate/quorate/pkg/lazyre"
 	"github.com/quorate/quorate/pkg/ldirectord"
@@ -94,10 +95,13 @@ func (v *values) duration(name string, least time.Duration) time.Duration {
 	if text == "" {
 		return 0
 	}
-	if strings.Trim(text, "0123456789.") == "" {
-		text += "s"
+	d, err := cib.ParseInterval(text)
+	if err != nil { // checks may also have a fraction or several units, as in 0.5 and 1m30s
+		if strings.Trim(text, "0123456789.") == "" {
+			text += "s"
+		}
+		d, err = time.ParseDuration(text)
 	}
-	d, err := time.ParseDuration(text)
 	if err != nil || d < least {
 		v.bad(name, fmt.Sprintf("a time of at least %s, such as 30s or 5m", least))
 	}
