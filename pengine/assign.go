@@ -182,6 +182,9 @@ func (s *scheduler) chooseNode(r *resource, prefer *node) {
 		prefer = roomiest
 	}
 	nodes := s.sortedNodes(r.allowed, r.current())
+	if calm := s.leastDisruptive(r, nodes); len(calm) > 0 && !slices.Contains(calm, prefer) {
+		nodes, prefer = calm, nil
+	}
 	var chosen *node
 	if prefer != nil && len(nodes) > 0 {
 		c := &r.allowed[prefer.idx]

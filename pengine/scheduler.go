@@ -95,7 +95,7 @@ type config struct {
 	fenceAction                                string
 	fenceTimeout                               int64 // ms
 	quorum                                     quorumPolicy
-	symmetric, stopAll, stopOrphans            bool
+	symmetric, stopAll, stopOrphans, sticky    bool
 	stopOrphanActions                          bool
 	maintenance, startFatal, autoRecovery      bool
 	probes, removeAfterStop                    bool
@@ -220,6 +220,7 @@ func (s *scheduler) unpackConfig() {
 	c.priorityDelay = s.msOption("priority-fencing-delay", "0")
 	c.symmetric = s.boolOption("symmetric-cluster", true)
 	c.stopAll = s.boolOption("stop-all-resources", false)
+	c.sticky = s.boolOption(StickyOption, false)
 	c.stopOrphans = s.boolOption("stop-orphan-resources", true)
 	c.stopOrphanActions = s.boolOption("stop-orphan-actions", true)
 	c.removeAfterStop = s.boolOption("remove-after-stop", false)

@@ -222,6 +222,10 @@ func (s *scheduler) prefer(w *Why, n, rival *NodeWhy) string {
 		return fmt.Sprintf("%s against %s", forN[0].phrase(), rival.Node)
 	case n.Score < rival.Score:
 		return fmt.Sprintf("although %s has the higher score %s", rival.Node, rival.Score)
+	case s.cfg.sticky && slices.Contains(w.Running, n.Node):
+		return fmt.Sprintf("the scores are equal (%s), and it runs there already", n.Score)
+	case s.cfg.sticky && n.Load > rival.Load && s.cfg.placement == placeDefault:
+		return fmt.Sprintf("the scores are equal (%s), and more resources would have to move if it ran on %s", n.Score, rival.Node)
 	case s.cfg.placement == placeBalanced && compareAmounts(n.Capacity, rival.Capacity) < 0:
 		return fmt.Sprintf("the scores are equal (%s), and it has more capacity left than %s (%s, not %s)", n.Score, rival.Node,
 			amounts(n.Capacity).list(), amounts(rival.Capacity).list())

@@ -383,6 +383,9 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 		d.importing = true
 		d.offered = m.now
 	} else {
+		if m.isNew() {
+			m.identify()
+		}
 		m.addNodes()
 	}
 	m.info("crmd", "update_attrd: Connecting to attrd...")

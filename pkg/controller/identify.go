@@ -17,8 +17,16 @@ const (
 
 const optionBuiltin = "prefer-builtin-agents"
 
-// newClusterOptions are off by default, as in Pacemaker; the first DC of an empty cluster turns them on.
-var newClusterOptions = []string{optionBuiltin, pengine.AutoRecoveryOption}
+// newClusterOptions are off by default, as in Pacemaker; the first DC of a new cluster turns them on.
+var newClusterOptions = []string{optionBuiltin, pengine.AutoRecoveryOption, pengine.StickyOption}
+
+// isNew reports whether nobody has configured the cluster yet. Until its nodes are written, that is
+// so in spite of an option: a command that waited for the first quorum comes before the DC's own edit.
+func (m *Machine) isNew() bool {
+	conf := m.config.First("configuration")
+	unused := conf.Path("nodes", "node") == nil && conf.Path("resources").Walk(func(e *cib.Element) bool { return e.Name == "resources" })
+	return m.option(optionVersion) == "" && len(m.view.Older) == 0 && (unused || isEmpty(m.config))
+}
 
 // bootstrap is the set in which tools expect the options of the cluster itself.
 const bootstrap = "cib-bootstrap-options"
@@ -28,7 +36,7 @@ const bootstrap = "cib-bootstrap-options"
 const identifyRetry = 3 * time.Second
 
 // identify asks to write which program the DC is, where the configuration says
-// something else. It is called at rest, or beside a slow operation: no
+// something else. It is called for a new cluster, at rest, or beside a slow operation: no
 // fail-over waits for this.
 func (m *Machine) identify() {
 	if m.cfg.Version == "" || m.now.Sub(m.dc.identified) < identifyRetry {
@@ -37,8 +45,8 @@ func (m *Machine) identify() {
 	sets := map[string]*cib.Element{}
 	var order []string
 	options := [][2]string{{optionStack, m.cfg.Stack}, {optionVersion, m.cfg.Version}}
-	if m.option(optionVersion) == "" && isEmpty(m.config) && len(m.view.Older) == 0 {
-		for _, name := range newClusterOptions {
+	for _, name := range newClusterOptions {
+		if m.isNew() && m.option(name) == "" {
 			options = append(options, [2]string{name, "true"})
 		}
 	}

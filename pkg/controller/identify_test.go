@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -36,7 +37,8 @@ func TestIdentify(t *testing.T) {
 		{"nothing", ``, `<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-cluster-infrastructure" name="cluster-infrastructure" value="heartbeat"/>` +
 			`<nvpair id="cib-bootstrap-options-dc-version" name="dc-version" value="1.2"/>` +
 			`</cluster_property_set><cluster_property_set id="quorate-options"><nvpair id="quorate-options-prefer-builtin-agents" name="prefer-builtin-agents" value="true"/>` +
-			`<nvpair id="quorate-options-auto-recovery" name="auto-recovery" value="true"/></cluster_property_set></crm_config>`},
+			`<nvpair id="quorate-options-auto-recovery" name="auto-recovery" value="true"/>` +
+			`<nvpair id="quorate-options-sticky-resources" name="sticky-resources" value="true"/></cluster_property_set></crm_config>`},
 		{"the same", `<cluster_property_set id="x"><nvpair id="a" name="dc-version" value="1.2"/><nvpair id="b" name="cluster-infrastructure" value="heartbeat"/></cluster_property_set>`, ""},
 		{"another version", `<cluster_property_set id="x"><nvpair id="a" name="dc-version" value="1.1"/><nvpair id="b" name="cluster-infrastructure" value="heartbeat"/></cluster_property_set>`,
 			`<crm_config><cluster_property_set id="x"><nvpair id="a" name="dc-version" value="1.2"/></cluster_property_set></crm_config>`},
@@ -56,6 +58,7 @@ func TestIdentify(t *testing.T) {
 // What the DC says of itself makes no configuration: one from a disk still wins.
 func TestIdentityIsNoConfiguration(t *testing.T) {
 	for config, want := range map[string]bool{
+		`<cluster_property_set id="quorate-options"><nvpair id="a" name="sticky-resources" value="true"/></cluster_property_set>`:                               true,
 		`<cluster_property_set id="cib-bootstrap-options"><nvpair id="a" name="dc-version" value="1.2"/></cluster_property_set>`:                                true,
 		`<cluster_property_set id="cib-bootstrap-options"><nvpair id="a" name="stonith-enabled" value="false"/></cluster_property_set>`:                         false,
 		`<cluster_property_set id="x"><nvpair id="a" name="dc-version" value="1"/><nvpair id="b" name="no-quorum-policy" value="stop"/></cluster_property_set>`: false,
@@ -66,6 +69,23 @@ func TestIdentityIsNoConfiguration(t *testing.T) {
 		}
 		if got := isEmpty(root); got != want {
 			t.Errorf("isEmpty of %s: %v, want %v", config, got, want)
+		}
+	}
+}
+
+func TestOnlyNewClustersAreSticky(t *testing.T) {
+	const option = `<crm_config><cluster_property_set id="x"><nvpair id="a" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`
+	const node = `<nodes><node id="1" uname="n1"/></nodes>`
+	for config, want := range map[string]bool{
+		node:                            true,
+		option + `<nodes/><resources/>`: true, // an edit that came before the first join had ended
+		option + node:                   false,
+		`<nodes/><resources><primitive id="a" class="lsb" type="a"/></resources>`: false,
+		strings.Replace(option, "stonith-enabled", "dc-version", 1):               false,
+	} {
+		effects := identityOf(t, `<cib><configuration>`+config+`</configuration></cib>`)
+		if got := strings.Contains(compact(effects[0].(Identify).Config), "sticky-resources"); got != want {
+			t.Errorf("%s: sticky is %v", config, got)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func namesOf(list []table.Option) options { return slices.Sorted(maps.Keys(types
 var (
 	optionTypes    = sync.OnceValue(func() map[string]string { return typesOf(append(table.Cluster(), table.Device()...)) })
 	clusterOptions = sync.OnceValue(func() options {
-		return append(namesOf(table.Cluster()), strings.Fields(`last-lrm-refresh haresources-digest prefer-builtin-agents auto-recovery expected-quorum-votes
+		return append(namesOf(table.Cluster()), strings.Fields(`last-lrm-refresh haresources-digest prefer-builtin-agents auto-recovery sticky-resources expected-quorum-votes
 			node-pending-timeout fencing-enabled fencing-action fencing-timeout fencing-max-attempts fencing-watchdog-timeout
 			fencing-reaction stop-removed-resources cancel-removed-actions`)...)
 	})

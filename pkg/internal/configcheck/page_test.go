@@ -43,6 +43,7 @@ var (
 	clusterRows = map[string]optionRow{
 		"prefer-builtin-agents": {clusterSection, "boolean", "`false`", "Whether `ocf:heartbeat:IPaddr2` means the [built-in agent](agents.md) even if the script is installed. New clusters set it."},
 		"auto-recovery":         {clusterSection, "boolean", "`false`", "Whether a resource without a `migration-threshold` [leaves a node where it keeps crashing, and is never given up](mistakes.md#recovery). New clusters set it."},
+		"sticky-resources":      {clusterSection, "boolean", "`false`", "Whether a resource without a `resource-stickiness` [stays where it runs](addresses.md#failback) unless another node has a higher score. New clusters set it."},
 		"haresources-digest":    {clusterSection, "string", "", "Identifies the [haresources](v1.md) from which the configuration was made; the cluster writes it."},
 		"last-lrm-refresh":      unusedRow("Pacemaker's tools write it."),
 		"expected-quorum-votes": unusedRow("Votes come from [the list of voters](protocol.md#voters)."),

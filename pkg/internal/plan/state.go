@@ -45,8 +45,8 @@ func KeepState(live, want *cib.Element, origin Origin) (_ *cib.Element, notes []
 	k := newKeeper(live, want)
 	k.declared, k.edited, k.meta = origin == Declared, origin == Edited, []string{"maintenance", "is-managed"}
 	if k.declared {
-		// A new cluster sets the last two itself, so a file that lacks them does not mean to unset them.
-		k.meta, k.options = append(k.meta, "target-role"), append(k.options, "stop-all-resources", "prefer-builtin-agents", pengine.AutoRecoveryOption)
+		// A new cluster sets the last three itself, so a file that lacks them does not mean to unset them.
+		k.meta, k.options = append(k.meta, "target-role"), append(k.options, "stop-all-resources", "prefer-builtin-agents", pengine.AutoRecoveryOption, pengine.StickyOption)
 	}
 	kept := k.merge(live, want)
 	return kept, k.notes

@@ -138,6 +138,7 @@ func TestKeepState(t *testing.T) {
 		{"all stopped", onCluster("stop-all-resources=true"), onCluster(), want, live, ""},
 		{"cluster's own option", onCluster("dc-version=2"), onCluster("dc-version=1"), live, want, ""},
 		{"user's option", onCluster("no-quorum-policy=ignore"), onCluster(), want, want, ""},
+		{"stickiness of a new cluster", onCluster("sticky-resources=true"), onCluster(), want, live, ""},
 		{"option of a new cluster", onCluster("prefer-builtin-agents=true"), onCluster(), want, live, ""},
 		{"agent's option", inAgentSet("db_REPL_INFO=b"), inAgentSet("db_REPL_INFO=a"), live, want, "db_REPL_INFO=b"},
 		{"move", moved(toA, own), moved(own), live, live, "cli-prefer-web stays"},
