@@ -28,7 +28,7 @@ func TestApplyFile(t *testing.T) {
 	}
 	c.form()
 	const head = "fence: disable\nresources:\n"
-	const disk = "  disk: {agent: ocf:test:Told, group: g, prefer: " + node + ", params: {password: 'file://secret'}}\n"
+	const disk = "  disk: {agent: ocf:test:Told, group: g, prefer: " + node + ", params: {password: 'file://secret'}}\n  g: {members: [disk, app]}\n"
 	const app = "  app: {agent: ocf:test:Told, group: g}\n"
 	c.write(node, "/etc/ha.d/secret", "hunter2\n", 0o600)
 	apply := func(text string, code int, flags ...string) string {
@@ -78,7 +78,7 @@ func TestApplyFile(t *testing.T) {
 	apply(head+disk+checked, 0, "--dry-run", "--exit-code")
 	did("")
 
-	renamed := head + strings.Replace(disk, "disk", "volume", 1) + checked
+	renamed := head + strings.ReplaceAll(disk, "disk", "volume") + checked
 	apply(renamed, 78)
 	did("")
 	c.ok(node, "quorate", "node", "maintenance", node)
@@ -205,7 +205,7 @@ func TestNewResourceTakesAFormerAddress(t *testing.T) {
 	t.Parallel()
 	const node = "litsha21"
 	const file = `{fence: disable, resources: {ip: {agent: IPaddr, params: {ip: %s}, group: g, prefer: litsha21},
-  app: {agent: "ocf:quorate:Delay", params: {startdelay: 0, mondelay: 0, stopdelay: 1}, group: g}, %s}}`
+  app: {agent: "ocf:quorate:Delay", params: {startdelay: 0, mondelay: 0, stopdelay: 1}, group: g}, g: {members: [ip, app]}, %s}}`
 	c := newCluster(t)
 	c.form()
 	var out string

@@ -40,7 +40,7 @@ type builder struct {
 	// live gives the nodes, and the names of what is generated. With offline it is made up.
 	live    *cib.Element
 	offline bool
-	// newNames names the addresses of virtual services as a new cluster would.
+	// newNames names the addresses of virtual services, and chooses their sync id, as a new cluster would.
 	newNames bool
 	// lines has the line of each id, and of "ID NAME" for the names in an object.
 	lines map[string]int
@@ -59,7 +59,7 @@ func (f *File) Build(ctx context.Context, live *cib.Element, catalog *agentmeta.
 	}
 	want := b.build()
 	if len(b.list) == 0 {
-		want = b.resolveSecrets(want)
+		want = b.resolveSecrets(b.keepSpelling(want))
 	}
 	if err := b.err(); err != nil {
 		return nil, err

@@ -61,10 +61,7 @@ func diffFields(a, b *value, indent string) (out []edit.DiffLine) {
 			out = append(out, linesOf("+", indent, f.alone())...)
 			continue
 		}
-		old, group := kept[i], f.get("group").str()
-		if j := slices.IndexFunc(kept[:i], func(k field) bool { return group != "" && k.get("group").str() == group }); j >= 0 {
-			out = append(out, edit.DiffLine{Sign: "~", Text: indent + f.name + ": # now starts before " + kept[j].name})
-		}
+		old := kept[i]
 		kept = slices.Delete(kept, i, i+1)
 		var inner []edit.DiffLine
 		switch {
@@ -74,7 +71,7 @@ func diffFields(a, b *value, indent string) (out []edit.DiffLine) {
 			if inner = diffFields(old.value, f.value, indent+"  "); inner == nil {
 				continue
 			}
-		case old.kind == kindList && f.kind == kindList:
+		case old.kind == kindList && f.kind == kindList && f.name != "members": // their order counts
 			inner = slices.Concat(itemsOnlyIn("-", old.value, f.value, indent+"  "), itemsOnlyIn("+", f.value, old.value, indent+"  "))
 		}
 		if inner == nil {

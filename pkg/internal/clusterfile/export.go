@@ -137,16 +137,7 @@ func (x *exporter) rebuild(top *value) (*cib.Element, error) {
 	if err != nil {
 		return nil, err
 	}
-	live := x.root
-	if director := lvs.Director(live); director != nil && x.use == forNewCluster {
-		live = mapTree(live, func(e *cib.Element) *cib.Element {
-			if e == director {
-				return e.WithChildren()
-			}
-			return e
-		})
-	}
-	b := f.builder(x.ctx, live, x.catalog)
+	b := f.builder(x.ctx, x.root, x.catalog)
 	b.newNames = x.use == forNewCluster
 	built := b.build()
 	return built, b.err()
@@ -230,12 +221,7 @@ func (x *exporter) file() *value {
 	}
 	top.set("options", pairsValue(options).asBlock())
 	top.set("defaults", block().set("meta", x.defaults("rsc_defaults", rest)).set("op", x.defaults("op_defaults", rest)))
-	if !r.fenceLast {
-		top.set("fence", r.fence)
-	}
-	if top.set("resources", r.resources); r.fenceLast {
-		top.set("fence", r.fence)
-	}
+	top.set("fence", r.fence).set("resources", r.resources)
 	top.set("lvs", r.services).set("alerts", x.alerts(rest))
 	rest["constraints"] = r.constraints
 	for _, name := range []string{"fencing-topology", "acls", "tags"} {

@@ -16,7 +16,6 @@ import (
 // written is one attempt at the resources. The short forms in it are guesses, which a build then tests.
 type written struct {
 	fence, resources, services *value
-	fenceLast                  bool
 	// constraints are those in the general form.
 	constraints []*cib.Element
 	// entries has the entry that takes the constraints of a resource.
@@ -57,21 +56,14 @@ func (x *exporter) resources() *written {
 	return w
 }
 
-// split moves the fence devices at either end into their own section. The order of resources decides ties in their placement.
+// split gives the fence devices their own section.
 func (w *written) split(all []field) {
-	isDevice := func(f field) bool {
-		return strings.HasPrefix(f.get("agent").str(), "stonith:") && f.get("group") == nil
-	}
-	begin, end := 0, len(all)
-	for begin < end && isDevice(all[begin]) {
-		begin++
-	}
-	for begin == 0 && end > 0 && isDevice(all[end-1]) {
-		end, w.fenceLast = end-1, true
-	}
-	w.resources.fields, w.fence.fields = all[begin:end], slices.Concat(all[:begin], all[end:])
-	for _, f := range w.fence.fields {
-		f.fields[0].value = text(strings.TrimPrefix(f.get("agent").text, "stonith:"))
+	for _, f := range all {
+		if agent, isDevice := strings.CutPrefix(f.get("agent").str(), "stonith:"); isDevice && f.get("group") == nil {
+			f.fields[0].value, w.fence.fields = text(agent), append(w.fence.fields, f)
+		} else {
+			w.resources.fields = append(w.resources.fields, f)
+		}
 	}
 }
 
@@ -104,7 +96,12 @@ func (x *exporter) shortResource(top *cib.Element, entries map[string]*value) (l
 	if len(members) == 0 || members[0].Name != "primitive" {
 		return nil
 	}
-	made := map[string]*value{}
+	for _, e := range append([]*cib.Element{top, inner}, members...) {
+		if slices.ContainsFunc(edit.Pairs(e, "meta_attributes"), func(p edit.Pair) bool { return isKeyInMeta(p, e.Name == "primitive") }) {
+			return nil
+		}
+	}
+	made, names := map[string]*value{}, &value{kind: kindList, flow: true}
 	for i, p := range members {
 		v := x.primitive(p, d)
 		if v == nil {
@@ -117,10 +114,10 @@ func (x *exporter) shortResource(top *cib.Element, entries map[string]*value) (l
 		}
 		d.Clone, d.Promotable = false, false
 		made[p.ID()] = x.withMeta(v, meta)
-		list = append(list, field{name: p.ID(), value: v})
+		list, names.items = append(list, field{name: p.ID(), value: v}), append(names.items, text(p.ID()))
 	}
 	if d.Group != "" {
-		made[d.Group] = x.withMeta(block(), edit.Pairs(inner, "meta_attributes"))
+		made[d.Group] = x.withMeta(block().set("members", names), edit.Pairs(inner, "meta_attributes"))
 		list = append(list, field{name: d.Group, value: made[d.Group]})
 	}
 	if top != inner {
@@ -290,6 +287,7 @@ func (x *exporter) virtualServices(w *written) {
 		return
 	}
 	setup, e := lvs.Stored(x.root), lvs.NewEditor(x.root)
+	byName := lvs.Setup{Services: slices.SortedFunc(slices.Values(setup.Services), func(a, b lvs.Service) int { return strings.Compare(a.Name, b.Name) })}
 	for i, s := range setup.Services {
 		v := block().setText("address", s.Settings["address"]).set("real", texts(s.Reals...)).set("check", texts(s.Checks...))
 		for _, setting := range lvs.Settings[1:] {
@@ -300,7 +298,7 @@ func (x *exporter) virtualServices(w *written) {
 			}
 		}
 		if i == 0 {
-			if v.setText("sync", setup.Sync); x.use == forDiffOfSync || x.use == forNewCluster && setup.SyncID != 0 && setup.SyncID != setup.UsualSyncID() {
+			if v.setText("sync", setup.Sync); x.use == forDiffOfSync || x.use == forNewCluster && setup.SyncID != 0 && setup.SyncID != byName.UsualSyncID() {
 				v.setText("sync-id", strconv.Itoa(setup.SyncID))
 			}
 		}

@@ -13,6 +13,7 @@ import (
 )
 
 // File is a cluster file whose keys are all known and whose values have the right form.
+// The keys are sorted, because their order means nothing in YAML.
 type File struct {
 	Name string
 	top  *value
@@ -28,6 +29,7 @@ func Parse(name string, text []byte) (*File, error) {
 	if err := p.err(); err != nil {
 		return nil, err
 	}
+	top.walk(normalize)
 	return &File{Name: name, top: top}, nil
 }
 

@@ -32,7 +32,9 @@ func isWord(s string) bool {
 
 func (m Membership) checkVoters(p *problems) {
 	names, addresses := map[string]Member{}, map[string]Member{}
-	for _, n := range m.Voters() {
+	voters := m.Voters()
+	slices.SortStableFunc(voters, func(a, b Member) int { return a.Line - b.Line }) // the later of two lines is the mistake
+	for _, n := range voters {
 		_, notAddress := netip.ParseAddr(n.Name)
 		switch first, twice := names[strings.ToLower(n.Name)]; {
 		case notAddress == nil || !isWord(n.Name) || len(meaning("node "+n.Name).Nodes) != 1:

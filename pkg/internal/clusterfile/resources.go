@@ -16,18 +16,23 @@ import (
 // entry is a resource in the file.
 type entry struct {
 	field
-	section string
+	// group is the one that it is a member of.
+	section, group string
 }
 
+// entries returns the resources in the cluster's order, and after them the new ones by name.
 func (b *builder) entries() (out []entry) {
-	for _, section := range b.top.all() {
-		if section.name == "fence" || section.name == "resources" {
-			for _, f := range section.all() {
-				out = append(out, entry{f, section.name})
-			}
+	for _, section := range []string{"fence", "resources"} {
+		for _, f := range b.top.get(section).all() {
+			out = append(out, entry{field: f, section: section})
 		}
 	}
-	return out
+	known, place := edit.Resources(b.live), map[string]int{}
+	for i, e := range known {
+		place[e.ID()] = i - len(known)
+	}
+	slices.SortStableFunc(out, func(x, y entry) int { return place[x.name] - place[y.name] })
+	return b.inStartOrder(out)
 }
 
 func truth(v *value) bool {
@@ -38,6 +43,7 @@ func truth(v *value) bool {
 // resources adds the resources, the virtual services and the constraints to root.
 func (b *builder) resources(root *cib.Element) *cib.Element {
 	entries := b.entries()
+	b.refuseMisplaced(entries)
 	tops := b.define(root, entries)
 	if len(b.list) > 0 { // what refers to a resource that failed would only fail too
 		return root
@@ -113,10 +119,14 @@ func (b *builder) define(base *cib.Element, entries []entry) (tops []*cib.Elemen
 			continue
 		}
 		claim(e.name, e.line)
-		scratch, group := base, e.get("group").str()
+		scratch, group := base, e.group
 		at, joins := groups[group]
 		if joins {
 			scratch = appendTo(base, "resources", tops[at])
+		}
+		if joins && tops[at].Name == "group" && (truth(e.get("clone")) || truth(e.get("promotable"))) {
+			b.add(e.line, "give that key to the first member too", "%s cannot be a clone unless its whole group %s is", e.name, group)
+			continue
 		}
 		c, err := b.primitive(scratch, e)
 		if err != nil {
@@ -139,7 +149,7 @@ func (b *builder) define(base *cib.Element, entries []entry) (tops []*cib.Elemen
 		}
 		if group != "" {
 			groups[group] = len(tops)
-			claim(group, e.get("group").line)
+			claim(group, cmp.Or(e.get("group"), b.top.get("resources").get(group), e.value).line)
 		}
 		if top.Name == "clone" {
 			claim(top.ID(), e.line)
@@ -151,17 +161,10 @@ func (b *builder) define(base *cib.Element, entries []entry) (tops []*cib.Elemen
 
 // primitive adds one resource with what concerns only itself.
 func (b *builder) primitive(root *cib.Element, e entry) (*edit.Change, error) {
-	d := edit.Definition{Agent: e.get("agent").text, Params: pairsOf(e.get("params")), Meta: pairsOf(e.get("meta")), Ops: pairsOf(e.get("op")),
-		Group: e.get("group").str(), Clone: truth(e.get("clone")), Promotable: truth(e.get("promotable")), Targets: e.get("node").strings(),
+	d := edit.Definition{Agent: b.agentOf(e), Params: pairsOf(e.get("params")), Meta: pairsOf(e.get("meta")), Ops: pairsOf(e.get("op")),
+		Group: e.group, Clone: truth(e.get("clone")), Promotable: truth(e.get("promotable")), Targets: e.get("node").strings(),
 		WithoutQuorum: e.get("without-quorum").optional(), Notify: e.get("notify").optional(), Operations: b.operations(e)}
-	if e.section == "fence" {
-		d.Agent = "stonith:" + strings.TrimPrefix(d.Agent, "stonith:")
-	}
-	// A type keeps the provider that it has got, whatever has been installed since.
-	old, err := edit.Find(b.live, e.name)
-	if err == nil && old.Get("type") == d.Agent {
-		d.Agent = agentmeta.NameOf(old).String()
-	}
+	old, _ := edit.Find(b.live, e.name) // nil if it is new
 	if name, full := agentmeta.ParseName(d.Agent); full && d.Operations == nil && name.Provider != "quorate" {
 		switch _, err := b.catalog.Load(b.ctx, name); {
 		case err == nil:
@@ -175,6 +178,18 @@ func (b *builder) primitive(root *cib.Element, e entry) (*edit.Change, error) {
 		return nil, errors.New("the key node is for fence devices; to place a resource, use prefer or avoid")
 	}
 	return edit.Request{Do: edit.Add, Resource: e.name, Definition: d}.Change(b.ctx, root, b.catalog, b.now)
+}
+
+func (b *builder) agentOf(e entry) string {
+	agent := e.get("agent").str()
+	if e.section == "fence" {
+		agent = "stonith:" + strings.TrimPrefix(agent, "stonith:")
+	}
+	// A type keeps the provider that it has got, whatever has been installed since.
+	if old, err := edit.Find(b.live, e.name); err == nil && old.Get("type") == agent {
+		return agentmeta.NameOf(old).String()
+	}
+	return agent
 }
 
 func (b *builder) operations(e entry) *cib.Element {
@@ -228,7 +243,7 @@ func (b *builder) resolveNames(root *cib.Element, entries []entry) (out []entry)
 			b.add(v.fields[0].line, "leave it out", "%s is for a floating address, and %s has none", v.fields[0].name, f.name)
 			continue
 		}
-		out = append(out, entry{field{addressOf(root, f.name), f.line, v}, "lvs"})
+		out = append(out, entry{field: field{addressOf(root, f.name), f.line, v}, section: "lvs"})
 	}
 	for _, e := range entries {
 		if e.get("element") != nil {
@@ -257,6 +272,8 @@ func (b *builder) relate(draft *edit.Draft, root *cib.Element, e entry) {
 	for _, f := range e.fields {
 		var d edit.Definition
 		switch f.name {
+		case "members":
+			continue
 		case "prefer":
 			d.Prefer = f.names()
 		case "avoid":

@@ -73,7 +73,9 @@ func (b *builder) setup() (setup lvs.Setup) {
 		}
 	}
 	// The cluster keeps the number that it has chosen.
-	setup.Sync, setup.SyncID = shared["sync"].str(), lvs.Stored(b.live).SyncID
+	if setup.Sync = shared["sync"].str(); !b.newNames {
+		setup.SyncID = lvs.Stored(b.live).SyncID
+	}
 	if v := shared["sync-id"]; v != nil {
 		if setup.SyncID, _ = strconv.Atoi(v.text); setup.SyncID < 1 || setup.SyncID > 255 {
 			b.add(v.line, "write a number from 1 to 255", "sync-id cannot be %q", v.text)
@@ -93,6 +95,9 @@ func (b *builder) services(root *cib.Element) *cib.Element {
 		e.KeepNames(b.live, setup.Services)
 	}
 	want, err := lvs.Write(e.Root(), setup)
+	if err == nil {
+		want, err = b.inClustersOrder(want)
+	}
 	if err != nil {
 		b.add(section.line, "", "%v", err)
 		return root
@@ -117,4 +122,15 @@ func (b *builder) services(root *cib.Element) *cib.Element {
 		}
 	}
 	return e.Root()
+}
+
+// inClustersOrder puts the virtual services in the order that the cluster has them in, which decides which of two addresses follows the other.
+func (b *builder) inClustersOrder(root *cib.Element) (*cib.Element, error) {
+	var known []string
+	for _, s := range lvs.Stored(b.live).Services {
+		known = append(known, s.Name)
+	}
+	setup := lvs.Stored(root)
+	slices.SortStableFunc(setup.Services, func(x, y lvs.Service) int { return rank(known, x.Name) - rank(known, y.Name) })
+	return lvs.Write(root, setup)
 }

@@ -78,11 +78,7 @@ func (s *shape) check(v *value, what string, p *problems) {
 }
 
 func (s *shape) checkFields(v *value, what string, p *problems) {
-	var names []string
-	for _, k := range s.keys {
-		names = append(names, k.name)
-	}
-	misspelt := false
+	names, misspelt := namesOf(s.keys), false
 	for _, f := range v.fields {
 		switch i := slices.Index(names, f.name); {
 		case i >= 0:

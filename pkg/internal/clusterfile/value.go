@@ -8,7 +8,7 @@ import (
 type kind int
 
 const (
-	// kindEmpty is a key with nothing after it.
+	// kindEmpty is a key with nothing after it, or with null or ~.
 	kindEmpty kind = iota
 	kindText
 	kindList
@@ -24,6 +24,8 @@ type value struct {
 	fields []field
 	// flow prints it on one line if it is short.
 	flow bool
+	// quoted: YAML leaves no doubt that it is a text.
+	quoted bool
 }
 
 type field struct {
@@ -83,6 +85,17 @@ func (v *value) get(name string) *value {
 		return v.fields[i].value
 	}
 	return nil
+}
+
+// walk calls f for a value and all that it contains.
+func (v *value) walk(f func(*value)) {
+	f(v)
+	for _, item := range v.items {
+		item.walk(f)
+	}
+	for _, x := range v.fields {
+		x.walk(f)
+	}
 }
 
 func (v *value) str() string {

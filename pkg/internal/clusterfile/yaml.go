@@ -95,7 +95,7 @@ func faultBegins(source []byte, noticed int) int {
 	return noticed
 }
 
-func isEmpty(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Value == "" && n.Style == 0 }
+func isEmpty(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
 type reader struct {
 	p        *problems
@@ -111,7 +111,7 @@ func (r *reader) read(n *yaml.Node, depth int) *value {
 	if r.exceeded {
 		return v
 	}
-	if n.Style&yaml.TaggedStyle != 0 && n.Tag != "!!str" {
+	if n.Style&yaml.TaggedStyle != 0 && !slices.Contains([]string{"!!str", "!!int", "!!float", "!!bool", "!!null", "!!timestamp", "!!seq", "!!map"}, n.Tag) {
 		r.p.add(n.Line, "quote a value that begins with !", "a tag means nothing here") // it may be a password
 	}
 	switch n.Kind {
@@ -119,7 +119,7 @@ func (r *reader) read(n *yaml.Node, depth int) *value {
 		return r.read(n.Alias, depth+1)
 	case yaml.ScalarNode:
 		if !isEmpty(n) {
-			v.kind, v.text = kindText, n.Value
+			v.kind, v.text, v.quoted = kindText, n.Value, n.Style != 0 && n.ShortTag() == "!!str"
 			r.checkText(n)
 		}
 	case yaml.SequenceNode:
@@ -194,8 +194,7 @@ func scalar(s string) *yaml.Node {
 	number, err := strconv.Atoi(s)
 	switch {
 	case err == nil && strconv.Itoa(number) == s, s == "true", s == "false":
-	case slices.Contains([]string{"yes", "no", "on", "off", "y", "n", "=", "<<"}, strings.ToLower(s)), strings.Trim(s, "0123456789:_") == "",
-		strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c > '~' }):
+	case respelled(s) != s, yamlOther.Get().MatchString(s), strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c > '~' }):
 		n.Style = yaml.DoubleQuotedStyle
 	default:
 		n.Tag = "!!str"

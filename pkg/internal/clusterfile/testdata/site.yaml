@@ -23,6 +23,7 @@ resources:
     op: {monitor.interval: 5s}
     notify: /usr/local/bin/tell
   front:
+    members: [vip, app]
     failback: 30s
     prefer: [a=200, b]
   db:
@@ -36,10 +37,15 @@ resources:
     agent: systemd:report
     operations:
       - {name: monitor, interval: 1min}
-    with: db-clone
     after: db-clone
     apart: front
+    with: db-clone
 lvs:
+  dns:
+    address: 198.51.100.53:53
+    real: 10.0.0.13
+    protocol: udp
+    anycast: "yes"
   web:
     address: 192.0.2.10:80
     real: [10.0.0.11, 10.0.0.12 weight=2]
@@ -48,15 +54,10 @@ lvs:
     gateway: 10.0.0.254
     without-quorum: serve
     prefer: b
-  dns:
-    address: 198.51.100.53:53
-    real: 10.0.0.13
-    protocol: udp
-    anycast: "yes"
 alerts:
-  ops: {mail: ops@example.org}
   chat:
     webhook: lrm://
+  ops: {mail: ops@example.org}
 cib:
   constraints:
     - element: rsc_location
