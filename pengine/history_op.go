@@ -81,8 +81,10 @@ func (s *scheduler) unpackOp(r *resource, n *node, h *opEntry, lastFailure **opE
 		return
 	}
 	s.opFailed(r, n, h, lastFailure, of)
-	if h.status == stErrorFatal && s.recovers(r) {
-		h.status = stErrorHard // agents also say "not configured" of a file that is wrong on one node
+	// Agents also say "not configured" of a file that is wrong on one node. An address that is wrong,
+	// such as a node's own, is so everywhere.
+	if h.status == stErrorFatal && s.recovers(r) && !isAddressAgent(r.typ) {
+		h.status = stErrorHard
 	}
 	switch h.status {
 	case stErrorHard, stNoDevice, stNoSecrets:

@@ -138,6 +138,7 @@ func TestAutoRecovery(t *testing.T) {
 			[3]recoveryNode{crashes("1 2 3", crashed, "ip"), working, working}, "start ip on b, start w on a", "start w on a"},
 		{"one failed start", w, "", [3]recoveryNode{failedStart(99)}, "start w on b", ""},
 		{"not configured on one node", w, "", [3]recoveryNode{misconfigured}, "start w on b", "nothing"},
+		{"an address that is not configured", ip, "", [3]recoveryNode{{histories: map[string]string{"ip": "probe:7:6 stop:0:0"}}}, "", ""},
 		{"all starts have just failed", w, "", [3]recoveryNode{failedStart(3), failedStart(2), failedStart(1)}, "", ""},
 		{"the oldest is tried again", group(ip, w), "", [3]recoveryNode{failedStart(40, "ip"), failedStart(50), failedStart(45)}, "clear on b", "nothing"},
 		{"a working service stays", group(db, w), "", [3]recoveryNode{failedStart(40, "db"), failedStart(50), failedStart(45)}, "clear on a", "nothing"},
