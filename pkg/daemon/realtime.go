@@ -11,11 +11,14 @@ import (
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
-// enterRealtime locks the memory of this process and puts it into the real-time
-// class, if ha.cf wants that, and returns the priority of the guard: one above,
+// enterRealtime protects this process from the OOM killer. If ha.cf wants that, it also
+// locks its memory and puts it into the real-time class. It returns the priority of the guard: one above,
 // 0 for the normal class. Only pages that are in use are locked, so that the
 // process does not grow by it.
 func enterRealtime(conf *hacf.Config, t agree.Timing, log *slog.Logger) (guard int) {
+	if err := realtime.ProtectFromOOM(); err != nil {
+		log.Info(fmt.Sprintf("The daemon is not protected from the OOM killer, which needs CAP_SYS_RESOURCE: %v", err))
+	}
 	if !conf.Realtime {
 		log.Info("realtime is off in ha.cf: heartbeats may be late on a busy machine")
 		if err := realtime.Enter(0); err != nil { // what a program executed in place has left

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/realtime"
 )
 
 // handoverEnv carries a handover to the program that replaces this one.
@@ -218,6 +219,7 @@ func (d *Daemon) execute(closing context.Context, node *ccm.Node, end func()) er
 	if o := d.opts.outlets; o != nil {
 		o.flush(20 * time.Millisecond) // the lease goes on
 	}
-	err = syscall.Exec(self, os.Args, append(os.Environ(), handoverEnv+"="+string(b)))
+	// The new program protects itself, and gives its children the score that it finds.
+	err = realtime.Unprotected(func() error { return syscall.Exec(self, os.Args, append(os.Environ(), handoverEnv+"="+string(b))) })
 	return fmt.Errorf("restart in place: %s: %w; resources are released when the lease ends", self, err)
 }

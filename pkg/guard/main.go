@@ -78,6 +78,9 @@ func Main(args []string, log *slog.Logger) int {
 	// At shutdown, init sends these to all processes and waits long for a service that is slow to end.
 	// They are caught and not ignored, which agents would inherit.
 	signal.Notify(make(chan os.Signal, 1), unix.SIGTERM, unix.SIGHUP, unix.SIGINT)
+	if err := realtime.ProtectFromOOM(); err != nil {
+		log.Debug(fmt.Sprintf("not protected from the OOM killer: %v", err))
+	}
 	memlock.Shed()
 	rehearse(args[0])
 	if err := memlock.Lock(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
@@ -19,6 +20,7 @@ var process struct {
 	prio    int
 	relaxed int // calls of Relax under way
 	spawn   *spawner
+	oom     atomic.Pointer[oomScores] // nil: not protected
 }
 
 // Enter puts every thread of this process, and those to come, into the class

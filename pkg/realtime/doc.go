@@ -12,6 +12,8 @@
 // the normal class: none ever inherits the daemon's. [Relax] takes the whole
 // process out of it while it computes for long.
 //
+// [ProtectFromOOM] is not inherited through [Start] either.
+//
 // Where the kernel refuses the class, [Enter] says why, and the rest of the
 // package does what it would without.
 package realtime

@@ -14,15 +14,15 @@ import (
 )
 
 // spawner is the thread that starts programs: a program inherits the class of
-// the thread that starts it.
+// the thread that starts it, and the OOM score of the process.
 //
 // Until its exec, a child of a Go program holds a processor of the runtime, and
 // stands in the way of the collector; in the normal class a busy machine keeps it
 // waiting, and everybody here with it. So the child runs up to its exec in the
 // class of this process. There the kernel stops it, because it is traced; it is
-// put into the normal class and let go before the first instruction of the
-// program. Where tracing is forbidden the child begins in the normal class, and
-// what it holds up is held up.
+// put into the normal class, unprotected, and let go before the first instruction
+// of the program. Where tracing is forbidden the child begins like that, what it
+// holds up is held up, and this process is unprotected meanwhile.
 type spawner struct {
 	todo   chan func()
 	traced bool // belongs to run
@@ -43,8 +43,8 @@ func (s *spawner) run() {
 	}
 }
 
-// Start is c.Start, but that the program begins in the normal class, whatever the
-// class of this process.
+// Start is c.Start, but that the program begins in the normal class and without
+// protection from the OOM killer, whatever this process has.
 func Start(c *exec.Cmd) error {
 	process.Lock()
 	s := process.spawn
@@ -121,7 +121,7 @@ func (s *spawner) startReset(c *exec.Cmd) error {
 			return fmt.Errorf("sched_setattr: %w", err)
 		}
 	}
-	return c.Start()
+	return Unprotected(c.Start)
 }
 
 // startTraced stops the child at its exec.
@@ -138,6 +138,9 @@ func (s *spawner) startTraced(c *exec.Cmd) error {
 		_, err = set(pid, attr(0, 0))
 	}
 	if err == nil {
+		err = unprotect(pid)
+	}
+	if err == nil {
 		err = unix.PtraceDetach(pid)
 	}
 	if err == nil || errors.Is(err, unix.ESRCH) { // killed meanwhile: its Wait tells
@@ -145,7 +148,7 @@ func (s *spawner) startTraced(c *exec.Cmd) error {
 	}
 	_ = c.Process.Kill()
 	_ = c.Wait()
-	return fmt.Errorf("%s cannot be put into the normal class and is not run: %w", c.Path, err)
+	return fmt.Errorf("%s would inherit the priority of the daemon and is not run: %w", c.Path, err)
 }
 
 func trace(c *exec.Cmd, on bool) {
