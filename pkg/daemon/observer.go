@@ -57,7 +57,7 @@ type observer struct {
 }
 
 // startObserver starts the observer, which ends with the daemon's loop. The context that
-// it returns ends with ctx, or when an administrator asks this node to stop.
+// it returns ends with ctx, or when an administrator asks this node to stop or shuts the machine down.
 func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer) {
 	life, end := context.WithCancel(context.Background())
 	o := &observer{d: d, life: life, configDigest: d.info.conf.Digest(), events: newEventRecorder(d), fences: &fenceTester{d: d}}
@@ -71,6 +71,7 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 	o.events.alerts = o.alerts
 	go o.alerts.checkAlerts()
 	go o.alerts.watchHealth(o.verdict)
+	go d.leaveBeforeShutdown(life, o.shutdown)
 	go o.events.run(life)
 	go o.fences.run(life)
 	go o.programs.run(life, d)
