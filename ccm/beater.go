@@ -18,8 +18,8 @@ import (
 // It only repeats what the runner has said, and only as long as the runner is
 // alive: a beat was true when the runner vouched for it, and one that nobody has
 // vouched for within patience is not sent any more. So a node whose runner hangs,
-// or whose disk does not answer, falls silent and is dead to the others one
-// deadtime later.
+// or whose stalled disk holds up a new view, falls silent and is dead to the
+// others one deadtime later.
 type beater struct {
 	send     func([]byte)
 	clock    func() int64

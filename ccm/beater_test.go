@@ -98,7 +98,7 @@ func TestSlowDisksOfAQuorumCostNoLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l.start(l.names...)
 		v := l.formed()
-		stall := beatPatience(l.timing) - l.timing.Beat
+		stall := 10 * beatPatience(l.timing)
 		for _, n := range l.nodes {
 			n.store.stall.Store(int64(stall))
 		}
@@ -120,7 +120,7 @@ func TestSlowDisksOfAQuorumCostNoLease(t *testing.T) {
 	})
 }
 
-// TestHungRunner: a node whose runner hangs, and one whose disk never answers,
+// TestHungRunner: a node whose runner hangs, and one whose disk holds up a view,
 // is repeated by its beater for a while only. Its lease ends, and nobody gets a
 // certificate before that.
 func TestHungRunner(t *testing.T) {
@@ -146,7 +146,8 @@ func TestHungRunner(t *testing.T) {
 						inRunner(n, func() { time.Sleep(hang) })
 					} else {
 						n.store.stall.Store(int64(hang))
-						go l.nodes["a"].Propose(ctx, "r", []byte("x"))
+						a := l.nodes["a"] // lost messages make it propose a view
+						inRunner(a, func() { a.m.Missed(a.clock(), "c", l.nodes["c"].Incarnation()) })
 					}
 					var rest []string
 					for _, name := range l.names {

@@ -59,6 +59,18 @@ func (n *Node) Propose(ctx context.Context, requestID string, change []byte) (ui
 	return a.seq, a.err
 }
 
+// AwaitCommit is [agree.Machine.AwaitCommit].
+func (n *Node) AwaitCommit(ctx context.Context) {
+	_, _ = n.ask(ctx, n.m.AwaitCommit) // whatever has ended the wait, the caller goes on
+}
+
+// Writing returns for how long a write of cluster.db has been waiting for the disk, or 0.
+func (n *Node) Writing() time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.writingFor
+}
+
 // Certify implements [Cluster]. It returns when all nodes outside the view have
 // provably let go, at the latest one takeover time after the view opened; an
 // end of ctx before is an error.
@@ -183,6 +195,7 @@ func (n *Node) publish(peers []agree.PeerInfo) {
 	for _, p := range peers {
 		n.peers[p.Name] = p
 	}
+	n.writingFor = n.m.Writing()
 	was := n.lease.Valid
 	n.lease.Valid = l.Valid
 	if l.Stop != 0 || l.Release != 0 {

@@ -64,6 +64,8 @@ type Node struct {
 	peers    map[string]agree.PeerInfo
 	versions map[string]int
 	started  int64
+
+	writingFor time.Duration // see [Node.Writing]
 }
 
 var _ Cluster = (*Node)(nil)

@@ -17,7 +17,7 @@ func (m *Machine) newLife(p *peer, inc uint64) {
 	p.firstInc = cmp.Or(p.firstInc, inc)
 	p.inc, p.profile, p.beaten = inc, profile{}, false
 	p.sent, p.shunned, p.stake = -1<<62, 0, stakeUnknown
-	p.row, p.open = 0, Ballot{}
+	p.row, p.open, p.stalledUntil = 0, Ballot{}, 0
 }
 
 // detect declares nodes dead that were silent for deadtime, never sooner.
@@ -101,15 +101,6 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	if !b.Open.IsZero() && b.Open.Proposer == p.name {
 		m.onOpen(p, b.Open)
 	}
-}
-
-// sendEcho acknowledges a heartbeat. It does not wait for the write of a change, or slow disks would end the peer's lease.
-func (m *Machine) sendEcho(p *peer, sent int64) {
-	queue := &m.out
-	if m.echoesPass && !m.out.Write.bindsEchoes() {
-		queue = &m.early
-	}
-	queue.Messages = append(queue.Messages, Envelope{To: p.name, Datagram: true, Msg: &Echo{Incarnation: p.inc, Sent: sent, Promised: m.promised}})
 }
 
 // fewNodes is up to how many nodes every change is told at once.

@@ -35,6 +35,16 @@ func (m *Machine) ProposeVoters(now int64, token uint64, requestID string, v Vot
 	m.settle()
 }
 
+// AwaitCommit answers with a [ProposalEvent] once this node, as the DC, has committed all that it has applied,
+// or has lost its view. Any other node answers at once.
+func (m *Machine) AwaitCommit(token uint64) {
+	if r := m.round; m.mayPropose() == nil && r.commit < m.rep.seq {
+		r.pending = append(r.pending, pendingProposal{token, m.rep.seq})
+		return
+	}
+	m.early.Events = append(m.early.Events, ProposalEvent{Token: token, Seq: m.rep.seq})
+}
+
 // mayPropose is nil or the reason why changes belong elsewhere.
 func (m *Machine) mayPropose() error {
 	switch {

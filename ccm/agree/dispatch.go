@@ -53,6 +53,7 @@ func (m *Machine) handle(in Input) {
 	case *Echo:
 		m.takeStake(p, msg)
 		m.takeMissed(p, msg)
+		m.takeStalled(p, msg)
 		m.onEcho(p, msg)
 		return
 	}

@@ -160,6 +160,8 @@ type peer struct {
 	restartBy int64
 	// reportDue is when the DC may be told again that it is missed.
 	reportDue int64
+	// stalledUntil is until when its disk counts as stalled.
+	stalledUntil int64
 }
 
 // Machine is the protocol on one node. See the package comment.
@@ -238,9 +240,8 @@ type Machine struct {
 
 	out Ready
 	// early relies on no write of this node: see Early.
-	early Ready
-	// echoesPass: a write is under way, and no echo relies on it.
-	echoesPass bool
+	early  Ready
+	writes writes
 }
 
 // periods are the Timing in nanoseconds.
@@ -303,6 +304,7 @@ func New(cfg Config, st Stored, app App, now int64) (*Machine, error) {
 		return nil, err
 	}
 	m.learnVoters()
+	m.beginWrite(&Write{})
 	m.nextBeat, m.beatNow = now, true
 	m.settle()
 	return m, nil
@@ -381,10 +383,14 @@ func (m *Machine) Next() int64 {
 // Early hands out what relies on no write of this node and may leave at once,
 // while earlier writes are on their way: the changes that a DC sends, each of
 // which counts where a disk has it and nowhere else (rule 21), and the news that
-// a quorum of disks has one (22), and most echoes (26). Who does not call it gets all of it by Ready.
+// a quorum of disks has one (22), and most echoes (26). After a heartbeat interval, heartbeats
+// and answers pass a write too. Who does not call it gets all of it by Ready.
 func (m *Machine) Early() (messages []Envelope, events []Event) {
 	if slices.ContainsFunc(m.out.Events, func(e Event) bool { _, ok := e.(OpenedEvent); return ok }) {
 		return nil, nil // the view is told first
+	}
+	if m.stalled() {
+		m.bypassStall()
 	}
 	messages, events = m.early.Messages, m.early.Events
 	m.early = Ready{}
@@ -399,12 +405,16 @@ func (m *Machine) Shed() {
 	m.out.Events = slices.DeleteFunc(m.out.Events, func(e Event) bool { _, ok := e.(NoteEvent); return ok })
 }
 
-// Ready hands out what is to be done since the last call, if anything.
+// Ready hands out what is to be done since the last call, if anything. The write of that call must be durable.
 func (m *Machine) Ready() (Ready, bool) {
+	if m.stalled() && m.leaving == nil { // its heartbeats have left out what was being written
+		m.beatNow = true
+		m.settleBeat()
+	}
 	r := m.out
 	r.Messages, r.Events = append(r.Messages, m.early.Messages...), append(r.Events, m.early.Events...)
 	m.out, m.early = Ready{}, Ready{}
-	m.echoesPass = !r.Write.Empty() && !r.Write.bindsEchoes()
+	m.beginWrite(&r.Write)
 	return r, !r.Write.Empty() || len(r.Messages) > 0 || len(r.Events) > 0
 }
 

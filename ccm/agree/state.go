@@ -317,11 +317,6 @@ func (w *Write) Empty() bool {
 	return w.Promise == nil && w.Stamp == nil && w.Removed == nil && w.Conflict == nil && w.Snapshot == nil && w.Meta == nil && w.Takeovers == nil && len(w.Changes) == 0
 }
 
-// bindsEchoes reports whether a write must be durable before the next echo leaves.
-func (w *Write) bindsEchoes() bool {
-	return w.Promise != nil || w.Removed != nil || w.Takeovers != nil
-}
-
 // storedFormat is the form on disk of states and changes. Form 1 knew no
 // arbiters, lists and removed nodes; it is read too.
 const storedFormat = 2

@@ -253,7 +253,9 @@ func (m *Machine) resend() {
 		switch {
 		case x.Name == m.cfg.Self:
 		case r.open:
-			m.sendTail(x.Name, r.acked[x.Name]+1)
+			if p := m.peers[x.Name]; p == nil || !m.isStalled(p) {
+				m.sendTail(x.Name, r.acked[x.Name]+1)
+			}
 		case r.sync != nil:
 			if !r.synced[x.Name] {
 				m.sendSync(x.Name, m.hasSame(x.Name))

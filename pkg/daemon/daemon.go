@@ -105,6 +105,7 @@ type electorate interface {
 	QuorumWithout(names []string) bool
 	Beats() ccm.BeatStats
 	Disk() ccm.DiskState
+	Writing() time.Duration
 }
 
 // call runs f on the owner goroutine; it is dropped when the daemon has ended.

@@ -31,6 +31,8 @@ type eventRecorder struct {
 	d      *Daemon
 	log    *events.Log
 	alerts *notifier
+	// unsaved holds a token when the log has entries that its file lacks.
+	unsaved chan struct{}
 
 	// These belong to the owner goroutine.
 	seen <-chan struct{}  // the daemon's news channel at the last snapshot
@@ -42,7 +44,7 @@ func newEventRecorder(d *Daemon) *eventRecorder {
 	if err != nil {
 		d.log.Warn(fmt.Sprintf("earlier events cannot be read: %v", err))
 	}
-	return &eventRecorder{d: d, log: log}
+	return &eventRecorder{d: d, log: log, unsaved: make(chan struct{}, 1)}
 }
 
 // look takes a snapshot. Owner goroutine only.
@@ -60,6 +62,7 @@ func (r *eventRecorder) run(ctx context.Context) {
 		rest *events.Snapshot
 		news <-chan struct{}
 	}
+	go r.save(ctx)
 	tracker := events.Tracker{Self: r.d.opts.Self, Deadtime: r.d.info.conf.Deadtime}
 	var view ccm.View
 	for {
@@ -102,11 +105,22 @@ func (r *eventRecorder) run(ctx context.Context) {
 }
 
 func (r *eventRecorder) store(entries []events.Entry) []events.Entry {
-	added, err := r.log.Add(entries...)
-	if err != nil {
-		r.d.log.Warn(fmt.Sprintf("events are kept in memory for now: %v", err))
-	}
+	added := r.log.Add(entries...)
+	notice(r.unsaved)
 	return added
+}
+
+// save has a goroutine of its own, so that a stalled disk delays neither alerts nor the status.
+func (r *eventRecorder) save(ctx context.Context) {
+	for ctx.Err() == nil {
+		select {
+		case <-r.unsaved:
+		case <-ctx.Done():
+		}
+		if err := r.log.Save(); err != nil {
+			r.d.log.Warn(fmt.Sprintf("events are kept in memory for now: %v", err))
+		}
+	}
 }
 
 func (r *eventRecorder) announce(entries []events.Entry) {

@@ -61,6 +61,10 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 	if text := d.electorate.Disk().Sentence(); text != "" {
 		out.Report(finding.DiskFull, s.Node, s.Node+": "+text)
 	}
+	if d.electorate.Writing() > stallBound && !d.electorate.Disk().Blocked {
+		out.Report(finding.DiskStalled, s.Node, "the disk of the state directory of "+s.Node+" does not complete writes: resources keep running, but changes wait while a quorum needs that disk")
+		advise("see dmesg on " + s.Node + ", and check its storage")
+	}
 	for _, p := range s.Peers {
 		if p.Unfit {
 			out.Report(finding.DiskFull, p.Name, p.Name+" says that the file system of its state directory is full: it takes no changes, and is the DC only if no other member can be; crm_mon there tells more")

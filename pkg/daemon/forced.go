@@ -20,6 +20,9 @@ type forced struct {
 	path     string
 	draft    *member.Draft
 	settling bool
+	// conflicts are the files in conflicts/ as last listed; listing is the listing under way, or nil.
+	conflicts []string
+	listing   chan []string
 }
 
 func openForced(d *Daemon) {
@@ -128,6 +131,31 @@ func (d *Daemon) document() *cib.Element {
 	return d.forced.draft.Over(d.machine.Document())
 }
 
+// listPatience is how long the owner goroutine waits for a directory, once for each stall of its disk.
+const listPatience = 50 * time.Millisecond
+
+// listConflicts returns the files in conflicts/, or the last known ones while the disk stalls.
+func (f *forced) listConflicts(stateDir string) []string {
+	if f.listing != nil && len(f.listing) == 0 {
+		return f.conflicts
+	}
+	if f.listing != nil {
+		f.conflicts = <-f.listing
+	}
+	listing := make(chan []string, 1)
+	go func() {
+		files, _ := filepath.Glob(filepath.Join(stateDir, ccm.ConflictDir, "*.xml")) // the pattern is sound
+		listing <- files
+	}()
+	select {
+	case f.conflicts = <-listing:
+		f.listing = nil
+	case <-time.After(listPatience):
+		f.listing = listing
+	}
+	return f.conflicts
+}
+
 // conflicts has a sentence for each configuration that lost against another one
 // and that nobody has looked at yet, and one for what waits for quorum.
 func (d *Daemon) conflicts() (out []string) {
@@ -135,8 +163,7 @@ func (d *Daemon) conflicts() (out []string) {
 		out = append(out, fmt.Sprintf("the configuration shown here (version %s) was written by force without quorum, from version %s, on this node alone: it waits in %s for quorum to return",
 			cib.VersionOf(f.Root).Configuration(), f.Base, d.forced.path))
 	}
-	files, _ := filepath.Glob(filepath.Join(d.opts.StateDir, ccm.ConflictDir, "*.xml")) // the pattern is sound
-	for _, f := range files {
+	for _, f := range d.forced.listConflicts(d.opts.StateDir) {
 		if strings.HasPrefix(filepath.Base(f), forcedPrefix) {
 			out = append(out, fmt.Sprintf("the configuration was changed by force without quorum and elsewhere too: the one in %[1]s is not used; compare it (cibadmin -Q >now.xml; crm_diff -o now.xml -n %[1]s), make what is missing again with cibadmin, then remove the file", f))
 			continue

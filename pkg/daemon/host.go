@@ -93,6 +93,13 @@ func (h *coreHost) Propose(id string, op []byte, done func(error)) {
 	}()
 }
 
+func (h *coreHost) AfterCommit(done func()) {
+	go func() {
+		h.layer.AwaitCommit(h.life)
+		h.call(done)
+	}()
+}
+
 // inNextView repeats a request during a change of the membership, which may have begun since the event loop passed it on.
 func inNextView(ctx context.Context, request func() error) error {
 	err := request()

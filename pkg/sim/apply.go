@@ -279,6 +279,8 @@ func (s *sim) applyDisk(e *Step, n *node) bool {
 	switch e.Kind {
 	case "slow":
 		s.during(e, func() { d.slow = e.Amount }, func() { d.slow = 0 })
+	case "stalled":
+		s.during(e, func() { d.stalls++ }, func() { d.stalls = max(0, d.stalls-1) })
 	case "full":
 		s.during(e, func() { n.fill(true) }, func() { n.fill(false) })
 	case "torn":

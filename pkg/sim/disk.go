@@ -19,6 +19,8 @@ type disk struct {
 	full bool
 	slow int64
 	torn int // in so many writes from now, 0: never
+	// stalls counts the faults under way during which no write ends.
+	stalls int
 	// changes counts those kept beside the snapshot.
 	changes int
 }
@@ -132,7 +134,7 @@ func (n *node) fill(full bool) {
 // lose puts an empty disk in place.
 func (d *disk) lose() {
 	old := *d
-	old.full, old.slow, old.torn = false, 0, 0
+	old.full, old.slow, old.torn, old.stalls = false, 0, 0, 0
 	d.n.lost = append(d.n.lost, old)
 	*d = disk{n: d.n, id: d.n.s.newDisk()}
 }

@@ -89,6 +89,17 @@ var kinds = slices.Concat([]kind{
 		e.Amount = int64(time.Duration(g.r.between(int64(10*time.Millisecond), int64(g.sc.Deadtime)/2)).Round(time.Millisecond))
 		g.lasts(e)
 	}},
+	{"stalldisk", 3, func(g *generator, e *Step) { // alone or with others on the same storage, and mostly during an edit
+		e.Verb, e.Node, e.Kind, e.For = "disk", g.node(), "stalled", g.span(50, 900)
+		for _, other := range g.sc.all() {
+			if other != e.Node && g.r.chance(2) {
+				g.add(Step{At: e.At, Verb: "disk", Node: other, Kind: "stalled", For: e.For})
+			}
+		}
+		if !g.r.chance(4) {
+			g.add(Step{At: e.At + g.span(0, 40), Verb: "edit", Node: g.member()})
+		}
+	}},
 	{"fulldisk", 2, func(g *generator, e *Step) { e.Verb, e.Node, e.Kind = "disk", g.node(), "full"; g.lasts(e) }},
 	{"torndisk", 4, func(g *generator, e *Step) { e.Verb, e.Node, e.Kind = "disk", g.node(), "torn" }},
 	{"lostdisk", 2, func(g *generator, e *Step) { e.Verb, e.Node, e.Kind = "disk", g.node(), "lost"; g.lasts(e) }},

@@ -30,6 +30,10 @@ func (d *daemon) Certify(in ccm.Instance)        { d.certify(in) }
 func (d *daemon) Fence(o fencing.Order)          { d.strike(o) }
 func (d *daemon) CancelFence(name string)        { d.spared[name] = true }
 
+func (d *daemon) AfterCommit(done func()) {
+	d.ask(d.m.AwaitCommit, func(outcome) { d.owner(done) })
+}
+
 // Exit says good-bye, and ends the daemon when the others know.
 func (d *daemon) Exit(suicide bool) {
 	n := d.n

@@ -12,7 +12,8 @@ import (
 const aftermath = 10 * time.Minute
 
 // noteStep notes whether a step is a fault. Planned work is none, nor is a second machine
-// with the same name, nor an outage of all links that a cluster with a fence device rides out.
+// with the same name, nor an outage of all links that a cluster with a fence device rides out,
+// nor are stalled disks while no view has to change.
 func (c *checker) noteStep(e *Step) {
 	s := c.s
 	switch e.Verb {
@@ -32,6 +33,10 @@ func (c *checker) noteStep(e *Step) {
 			!slices.ContainsFunc(s.nodes, func(n *node) bool { return e.lasts() > n.timing.Deadtime*7/10 }) {
 			return
 		}
+	case "disk":
+		if !slices.ContainsFunc(s.sc.Steps, mayChangeView) && !slices.ContainsFunc(s.nodes, func(n *node) bool { return n.d == nil || !n.d.view.Quorum }) {
+			return
+		}
 	case "agent", "fail", "journal", "rename":
 		c.broken = true
 	case "crash", "set":
@@ -41,6 +46,10 @@ func (c *checker) noteStep(e *Step) {
 		}
 	}
 	c.faultUntil = max(c.faultUntil, s.now+int64(e.lasts()+aftermath))
+}
+
+func mayChangeView(e Step) bool {
+	return e.Kind != "stalled" && !slices.Contains([]string{"expect", "edit", "standby", "online", "cleanup"}, e.Verb)
 }
 
 // troubled reports whether a fault may still have consequences.

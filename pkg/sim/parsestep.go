@@ -251,14 +251,14 @@ func (p *parser) percent(e *Step, w []string) error {
 
 func (p *parser) disk(e *Step, w []string) error {
 	if len(w) < 2 {
-		return errors.New("write \"disk NODE slow DURATION\", \"disk NODE full\", \"… torn\" or \"… lost\"")
+		return errors.New("write \"disk NODE slow DURATION\", \"disk NODE stalled\", \"… full\", \"… torn\" or \"… lost\"")
 	}
 	if err := p.node(&e.Node, w[:1], 1); err != nil {
 		return err
 	}
 	e.Kind = w[1]
 	switch e.Kind {
-	case "full", "torn", "lost":
+	case "stalled", "full", "torn", "lost":
 		return none(w[2:])
 	case "slow":
 		d, err := p.duration(w, 2)
@@ -268,7 +268,7 @@ func (p *parser) disk(e *Step, w []string) error {
 		}
 		return err
 	}
-	return fmt.Errorf("%q is none of slow, full, torn and lost", w[1])
+	return fmt.Errorf("%q is none of slow, stalled, full, torn and lost", w[1])
 }
 
 func (p *parser) port(e *Step, w []string) error {

@@ -154,7 +154,7 @@ func (s *sim) repair() {
 		clear(n.faults)
 		n.port = port{}
 		n.fill(false)
-		n.disk.slow, n.disk.torn, n.unwritable = 0, 0, 0
+		n.disk.slow, n.disk.torn, n.disk.stalls, n.unwritable = 0, 0, 0, 0
 		for _, i := range n.instances() {
 			// The cluster may choose to keep this copy, and no monitor would miss it.
 			unmonitored := i.rsc.traits.has(statusless) && slices.Contains(exclusion.Names(n.held()), i.name)

@@ -111,10 +111,14 @@ func (d *daemon) write(rd agree.Ready) {
 // fullRetry is how often a write that finds no room is tried, as package ccm does.
 const fullRetry = 250 * int64(time.Millisecond)
 
-// stored ends a write, or tries it again while there is no room: since is when it
+// stored ends a write, or tries it again while the disk stalls or has no room: since is when it
 // was refused first.
 func (d *daemon) stored(rd agree.Ready, since int64) {
 	n, s := d.n, d.n.s
+	if n.disk.stalls > 0 {
+		n.daemonAfter(d, fullRetry, func() { d.stored(rd, since) })
+		return
+	}
 	if n.disk.full {
 		if since == 0 {
 			since = n.local()

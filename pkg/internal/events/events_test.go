@@ -46,9 +46,7 @@ func watcher(t *testing.T, self string) func(s Snapshot, later time.Duration) st
 	return func(s Snapshot, later time.Duration) string {
 		for range 2 {
 			entries, _ := tracker.Observe(s)
-			if _, err := log.Add(entries...); err != nil {
-				t.Fatal(err)
-			}
+			log.Add(entries...)
 			s.Time, s.Changed = s.Time.Add(later), false
 		}
 		return fmt.Sprint(log.Entries())
@@ -148,7 +146,8 @@ func TestLogIsBounded(t *testing.T) {
 	log, _ := Open(dir)
 	const n = 2*Limit + 10
 	for i := range int64(n) {
-		if _, err := log.Add(Note("a", time.Unix(i, 0), "x")); err != nil {
+		log.Add(Note("a", time.Unix(i, 0), "x"))
+		if err := log.Save(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -167,7 +166,8 @@ func FuzzLog(f *testing.F) {
 			t.Fatal(err)
 		}
 		log, _ := Open(dir)
-		_, err := log.Add(note...)
+		log.Add(note...)
+		err := log.Save()
 		if log, _ = Open(dir); err != nil || len(RevisionsOf(log.Entries()).Missing(note)) > 0 {
 			t.Errorf("the entry is lost: %v", err)
 		}

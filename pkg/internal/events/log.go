@@ -76,8 +76,12 @@ type Log struct {
 	path    string
 	mu      sync.Mutex
 	entries []Entry // by time
-	lines   int     // in the file
-	damaged bool    // the file must be rewritten before anything is appended
+	unsaved []Entry
+
+	// saving is held during a write, so that readers and Add never wait for the disk.
+	saving  sync.Mutex
+	lines   int  // in the file
+	damaged bool // the file must be rewritten before anything is appended
 }
 
 // Open reads the log of a state directory, skipping damaged lines. The Log is usable
@@ -117,9 +121,8 @@ func (l *Log) merge(e Entry) bool {
 	return true
 }
 
-// Add stores entries and returns those that were new. After an error they are in memory,
-// and the next Add writes them.
-func (l *Log) Add(entries ...Entry) (added []Entry, err error) {
+// Add takes entries and returns those that were new. They are in memory until [Log.Save].
+func (l *Log) Add(entries ...Entry) (added []Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range entries {
@@ -128,11 +131,25 @@ func (l *Log) Add(entries ...Entry) (added []Entry, err error) {
 			added = append(added, e)
 		}
 	}
-	if len(added) > 0 {
-		err = l.write(added)
-		l.damaged = err != nil
+	l.unsaved = append(l.unsaved, added...)
+	l.unsaved = l.unsaved[max(0, len(l.unsaved)-Limit):]
+	return added
+}
+
+// Save writes what was added. After an error, the next Save that has new entries writes all.
+func (l *Log) Save() error {
+	l.saving.Lock()
+	defer l.saving.Unlock()
+	l.mu.Lock()
+	added := l.unsaved
+	l.unsaved = nil
+	l.mu.Unlock()
+	if len(added) == 0 {
+		return nil
 	}
-	return added, err
+	err := l.write(added)
+	l.damaged = err != nil
+	return err
 }
 
 // plainLines returns harmless copies of sentences, which may quote an agent or come from a peer.
@@ -146,7 +163,7 @@ func plainLines(list []string) (out []string) {
 func (l *Log) write(added []Entry) error {
 	rewrite := l.damaged || l.lines+len(added) > 2*Limit
 	if rewrite {
-		added, l.lines = l.entries, 0
+		added, l.lines = l.Entries(), 0
 	}
 	l.lines += len(added)
 	var text bytes.Buffer

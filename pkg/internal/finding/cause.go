@@ -23,6 +23,7 @@ const (
 	HaCfDiffers  Cause = "hacf-differs"   // the ha.cf of a node differs from the one here, or names other voters
 	Haresources  Cause = "haresources"    // haresources differs between nodes, or a resource is no longer in it
 	DiskFull     Cause = "disk-full"      // the file system of a state directory is full or cannot be written
+	DiskStalled  Cause = "disk-stalled"   // a write to the state directory has been waiting for seconds
 	Secrets      Cause = "secrets"        // a node cannot store the secrets, or has not taken the newest
 	Metrics      Cause = "metrics"        // the metrics port cannot be opened
 )

@@ -50,6 +50,9 @@ type Membership interface {
 	SendControl(controller.Send)
 	// Propose replicates a change, this node being the DC. Any goroutine may call done.
 	Propose(id string, change []byte, done func(error))
+	// AfterCommit calls done, on the goroutine of the node and maybe at once, when all that this node has applied
+	// as the DC is committed, or its view has ended.
+	AfterCommit(done func())
 	// AskFence delivers a request to [Node.AcceptFence] of the DC. reply is called once, on the
 	// goroutine of the node and maybe at once, also if the DC is gone or silent.
 	AskFence(dc string, r FenceRequest, reply member.Reply)

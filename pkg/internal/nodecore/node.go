@@ -240,7 +240,8 @@ func (n *Node) effect(e controller.Effect) {
 		n.host.DropHistory(e.Resource)
 	case controller.Schedule:
 		n.Controller.CheckMembers(n.host.Answers)
-		n.host.Schedule(e)
+		// While the disks of a quorum stall, a move could stop a resource but not publish its start.
+		n.host.AfterCommit(func() { n.host.Schedule(e) })
 	case controller.Certify:
 		n.host.Certify(e.Instance)
 	case controller.AddNode:
