@@ -54,7 +54,7 @@ func (c *cluster) addSystemdNode(cgroup, name string, links ...lab.Link) *system
 	c.t.Helper()
 	dir := filepath.Join(cgroup, name)
 	must(c.t, os.Mkdir(dir, 0o755))
-	n, err := c.lab.AddNode(lab.Spec{Name: name, Links: links, Devices: map[string]string{"/lab/cgroup.procs": dir + "/cgroup.procs"}})
+	n, err := c.lab.AddNode(lab.Spec{Name: name, Links: links, WithoutCgroup: true, Devices: map[string]string{"/lab/cgroup.procs": dir + "/cgroup.procs"}})
 	must(c.t, err)
 	c.nodes[name] = n
 	for _, file := range []string{"quorate.service", "quorate-shutdown.service"} {

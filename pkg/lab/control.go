@@ -29,6 +29,8 @@ type rootSpec struct {
 	Disk string
 	// Hosts is the file that becomes /etc/hosts.
 	Hosts string
+	// Cgroup tells that the node has a cgroup namespace, whose hierarchy is to be mounted.
+	Cgroup bool
 	// Files maps paths inside the node to files outside.
 	Files map[string]string
 }

@@ -128,6 +128,7 @@ func (l *Lab) Close() error {
 	}
 	close(l.spawn)
 	l.hub.close()
+	cgroupOf(l.dir).Remove()
 	if kept != "" {
 		errs = append(errs, os.Rename(l.dir, kept))
 	} else {
@@ -268,6 +269,7 @@ func sweep(tempDir string) {
 			continue
 		}
 		if unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil {
+			cgroupOf(dir).Remove()
 			os.RemoveAll(dir)
 		}
 		f.Close()

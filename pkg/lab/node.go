@@ -40,6 +40,8 @@ type Spec struct {
 	// Devices maps paths inside the node to device files outside, such as the end
 	// of a [Serial].
 	Devices map[string]string
+	// WithoutCgroup leaves cgroup v2 out, which a node has wherever this account may make a control group.
+	WithoutCgroup bool
 }
 
 // Node is one machine of a lab. Its methods may be called from any goroutine.
@@ -182,6 +184,10 @@ func (n *Node) start() (*machine, error) {
 		Pdeathsig:  syscall.SIGKILL,
 		Setsid:     true,
 	}
+	group := n.giveCgroup(cmd.SysProcAttr)
+	if group != nil {
+		defer group.Close()
+	}
 	m := &machine{cmd: cmd, conn: conn, ns: netns.None(), dead: make(chan struct{}), procs: map[int]*Process{}}
 	if err := n.lab.onSpawner(cmd.Start); err != nil {
 		conn.Close()
@@ -194,7 +200,7 @@ func (n *Node) start() (*machine, error) {
 		cmd.Wait()
 		close(m.dead)
 	}()
-	spec := &rootSpec{Name: n.spec.Name, Root: filepath.Join(n.dir, "root"), Disk: n.Disk(), Hosts: n.hostsPath(), Files: maps.Clone(n.lab.opts.Files)}
+	spec := &rootSpec{Name: n.spec.Name, Root: filepath.Join(n.dir, "root"), Disk: n.Disk(), Hosts: n.hostsPath(), Files: maps.Clone(n.lab.opts.Files), Cgroup: group != nil}
 	if spec.Files == nil {
 		spec.Files = map[string]string{}
 	}

@@ -170,7 +170,7 @@ func bindFiles(s *rootSpec, at func(string) string) error {
 // mountKernel mounts /proc and /sys of the node's own namespaces. A kernel that
 // hides parts of /proc from this account forbids a new one; then the old is
 // bound, whose process numbers are those outside.
-func mountKernel(_ *rootSpec, at func(string) string) error {
+func mountKernel(s *rootSpec, at func(string) string) error {
 	if err := mount("proc", at("proc"), "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); err != nil {
 		if err := mount("/proc", at("proc"), "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
 			return err
@@ -185,7 +185,13 @@ func mountKernel(_ *rootSpec, at func(string) string) error {
 	}
 	// /sys is a comfort of some scripts only; an empty one will do.
 	_ = mount("sysfs", at("sys"), "sysfs", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC|unix.MS_RDONLY, "")
-	return nil
+	if !s.Cgroup {
+		return nil
+	}
+	if err := os.MkdirAll(at("sys/fs/cgroup"), 0o755); err != nil {
+		return err
+	}
+	return mount("cgroup2", at("sys/fs/cgroup"), "cgroup2", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
 }
 
 func pivot(root string) error {
