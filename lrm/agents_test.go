@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"context"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -121,7 +120,7 @@ exec /usr/lib/ocf/resource.d/heartbeat/IPaddr2 "$@"`)
 		t.Fatalf("addresses %s", a)
 	}
 	began := time.Now()
-	rel := r.StopAll(context.Background(), began.Add(300*time.Millisecond))
+	rel := stopWithin(r.LRM, 300*time.Millisecond, stopRules{})
 	if len(rel) != 1 || rel[0].How != ReleasedByForce {
 		t.Errorf("%+v", rel)
 	}

@@ -3,8 +3,6 @@ package lrm
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 )
 
@@ -17,17 +15,10 @@ type Core struct {
 	active *activeSet
 	checks stopChecks
 	limit  int
-	// releases counts the releases of everything that are under way.
-	releases int
 	// repeatsPaused counts the callers of [LRM.PauseMonitors] that have not resumed them.
 	repeatsPaused int
-	// unstopped are the stops of a release that failed, until it is known whether
-	// force helped.
-	unstopped map[string]Result
-	// forced are resources that were taken away while such a stop still ran.
-	forced   map[string]bool
-	seq      *sequence // nil while nothing is being stopped by a plan
-	outcomes []Released
+	seq           *sequence // nil while nothing is being stopped by a plan
+	outcomes      []Released
 	// report takes results, in order; note takes lines for the journal.
 	report func(r Result, done func(Result))
 	note   func(journalLine)
@@ -64,13 +55,13 @@ func NewCore(limit int, report func(Result)) *Core {
 }
 
 func newCore(limit int, report func(Result, func(Result)), note func(journalLine)) *Core {
-	return &Core{sched: newSchedule(limit), hist: history{}, active: newActiveSet(), unstopped: map[string]Result{}, forced: map[string]bool{}, limit: limit, report: report, note: note}
+	return &Core{sched: newSchedule(limit), hist: history{}, active: newActiveSet(), limit: limit, report: report, note: note}
 }
 
 // Submit queues an operation; done, which may be nil, gets its first result
 // besides.
 func (c *Core) Submit(op Op, now time.Time, done func(Result)) {
-	if c.releases > 0 && op.Name != "stop" && !ownDemotion(&op) || c.seq.refuses(&op) {
+	if c.seq.refuses(&op) {
 		c.sched.calls++
 		r := failed(Result{Op: op, CallID: c.sched.calls, LastRun: now, Refused: true}, ErrGeneric,
 			fmt.Sprintf("%s of %s refused: all resources of this node are being released", op.Name, op.Resource))
@@ -130,7 +121,7 @@ func (c *Core) SetLimit(n int) {
 		return
 	}
 	c.limit = n
-	if c.releases == 0 && c.seq == nil {
+	if c.seq == nil {
 		c.sched.limit = n
 	}
 }
@@ -312,16 +303,6 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 	if c.intercepts(t, r, now) {
 		return
 	}
-	if name := t.op.Resource; t.op.Name == "stop" && t.op.TransitionKey == "" && (c.releases > 0 || c.forced[name]) && (r.Status != Done || r.RC != OK) {
-		if !c.forced[name] {
-			c.unstopped[name] = r
-		}
-		delete(c.forced, name)
-		if t.done != nil {
-			t.done(r)
-		}
-		return
-	}
 	if ownDemotion(&t.op) && (r.Status != Done || r.RC != OK) {
 		if t.done != nil { // a stop follows, and tells what became of the resource
 			t.done(r)
@@ -370,26 +351,9 @@ func (c *Core) believe(r *Result, e *Execution) {
 func (c *Core) Released(op Op, now time.Time) {
 	delete(c.active.m, op.Resource)
 	c.note(journalLine{Inactive: op.Resource})
-	delete(c.unstopped, op.Resource)
-	if l := c.sched.lanes[op.Resource]; l != nil && l.current != nil && l.current.op.Name == "stop" {
-		c.forced[op.Resource] = true
-	}
 	op.Name, op.Interval, op.TransitionKey = "stop", 0, ""
 	c.sched.calls++
 	r := Result{Op: op, CallID: c.sched.calls, Status: Done, RC: OK, ExitReason: "taken away by force", LastRun: now, LastRCChange: now}
 	c.hist.record(r)
 	c.report(r, nil)
-}
-
-// EndRelease ends what BeginRelease began.
-func (c *Core) EndRelease() {
-	if c.releases--; c.releases > 0 {
-		return
-	}
-	c.sched.limit = c.limit
-	for _, name := range slices.Sorted(maps.Keys(c.unstopped)) {
-		c.hist.record(c.unstopped[name])
-		c.report(c.unstopped[name], nil)
-	}
-	clear(c.unstopped)
 }

@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,7 +12,7 @@ import (
 // Under the policy demote what is promoted is demoted, what is not stays, both
 // with their monitors' say, and what uses either goes first. A demotion that
 // fails is followed by a stop, and what stands on something that goes, goes.
-func TestStopAllDemotes(t *testing.T) {
+func TestStopSequenceDemotes(t *testing.T) {
 	a := &actor{act: func(action, instance string) (time.Duration, int) {
 		if action == "demote" && instance == "fails" {
 			return 0, 1
@@ -23,8 +22,7 @@ func TestStopAllDemotes(t *testing.T) {
 		}
 		return time.Second, 0
 	}}
-	demotes := func(r string) bool { return slices.Contains([]string{"db", "idle", "fails", "above"}, base(r)) }
-	requires := func(r string) []string { return map[string][]string{"vip": {"db"}, "above": {"disk"}}[r] }
+	rules := stopRules{demotes: []string{"db", "idle", "fails", "above"}, requires: map[string][]string{"vip": {"db"}, "above": {"disk"}}}
 	refuse := false
 	gate := func(Op) error {
 		if refuse {
@@ -32,7 +30,7 @@ func TestStopAllDemotes(t *testing.T) {
 		}
 		return nil
 	}
-	stage(t, a, func(c *Config) { c.Requires, c.Demotes, c.Gate = requires, demotes, gate }, func(t *testing.T, l *LRM) {
+	stage(t, a, func(c *Config) { c.Gate = gate }, func(t *testing.T, l *LRM) {
 		for _, o := range []Op{act("disk", "start"), act("db:0", "start"), act("idle", "start"), act("fails", "start")} {
 			l.Execute(o)
 		}
@@ -45,14 +43,14 @@ func TestStopAllDemotes(t *testing.T) {
 		l.Execute(every("idle", "monitor", 10*time.Second))
 		time.Sleep(2 * time.Second)
 		got(l)
-		same(t, "to release", l.ToRelease(), []string{"above", "db:0", "disk", "fails", "vip"})
+		same(t, "to release", rules.due(l), []string{"above", "db:0", "disk", "fails", "vip"})
 		var told []string
-		for _, r := range l.StopAll(context.Background(), time.Now().Add(10*time.Second)) {
+		for _, r := range stopWithin(l, 10*time.Second, rules) {
 			told = append(told, fmt.Sprintf("%s %s after %s", r.Resource, r.How, r.Took))
 		}
 		same(t, "told", told, []string{"above stopped after 1s", "db:0 demoted after 2s", "disk stopped after 2s", "fails stopped after 1s", "vip stopped after 1s"})
 		same(t, "active", l.Active(), []string{"db:0", "idle"})
-		same(t, "to release", l.ToRelease(), nil)
+		same(t, "to release", rules.due(l), nil)
 		results := got(l)
 		slices.Sort(results)
 		same(t, "results", results, []string{"above_stop_0 rc=0 status=0", "db:0_demote_0 rc=0 status=0", "disk_stop_0 rc=0 status=0", "fails_stop_0 rc=0 status=0", "vip_stop_0 rc=0 status=0"})
@@ -71,7 +69,7 @@ func TestStopAllDemotes(t *testing.T) {
 		refuse = true
 		l.Execute(act("db:0", "promote"))
 		time.Sleep(time.Second)
-		same(t, "to release", l.ToRelease(), nil)
+		same(t, "to release", rules.due(l), nil)
 		refuse = false
 		l.Execute(act("db:0", "promote"))
 		time.Sleep(500 * time.Millisecond)

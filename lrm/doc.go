@@ -19,7 +19,7 @@
 // groups a process that left both the group and its parents is not found.
 //
 // Besides the history there is the set of resources believed active: what a start
-// was begun for or a probe found, until its release is proved (proof.go). [LRM.StopAll] empties it when
+// was begun for or a probe found, until its release is proved (proof.go). [LRM.StopBy] empties it when
 // the right to run resources ends. It depends on no history and, by a journal in
 // Config.RunDir, on no life of the daemon: one daemon at a time may use a RunDir.
 //

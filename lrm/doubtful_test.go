@@ -52,7 +52,7 @@ func TestFailedProbeMayBeActive(t *testing.T) {
 	} {
 		b := newBench(t)
 		b.does(Op{Resource: "r", Name: "monitor", Params: map[string]string{"ip": "10.0.0.1"}}, tc.status, tc.rc)
-		plan := b.c.BeginRelease(ReleaseRules{})
+		plan := b.c.plan(stopRules{}.plan(b.now, 0))
 		if stops := len(plan) == 1 && plan[0].Op.Name == "stop" && plan[0].Op.Params["ip"] == "10.0.0.1"; stops != tc.stops {
 			t.Errorf("after a probe with status %d and code %d the plan is %+v", tc.status, tc.rc, plan)
 		}
@@ -60,7 +60,6 @@ func TestFailedProbeMayBeActive(t *testing.T) {
 			continue
 		}
 		b.does(plan[0].Op, Done, OK)
-		b.c.EndRelease()
 		if a := b.c.Active(); len(a) != 0 {
 			t.Errorf("active after the stop: %v", a)
 		}
@@ -68,7 +67,7 @@ func TestFailedProbeMayBeActive(t *testing.T) {
 	// A promotable one may be the promoted: that it may stay unpromoted does not save it.
 	b := newBench(t)
 	b.does(Op{Resource: "db", Name: "monitor"}, TimedOut, ErrGeneric)
-	if left := b.c.ToRelease(ReleaseRules{Demotes: func(string) bool { return true }}); len(left) != 1 {
+	if left := b.c.plan(stopRules{demotes: []string{"db"}}.plan(b.now, 0)); len(left) != 1 {
 		t.Errorf("to release: %v", left)
 	}
 	b.does(Op{Resource: "db", Name: "monitor"}, Done, NotRunning)
@@ -81,14 +80,21 @@ func TestFailedProbeMayBeActive(t *testing.T) {
 // healthy copy elsewhere would be stopped for a second one here.
 func TestProbeCutByARelease(t *testing.T) {
 	b := newBench(t)
+	b.endProbe(Failed, ErrGeneric)
+	if b.last.Status != Cancelled || !b.last.Refused || len(b.c.hist.list()) != 0 {
+		t.Errorf("the probe was told as %+v", b.last)
+	}
+}
+
+// endProbe lets a stop sequence interrupt the probe of an active resource, which then ends so.
+func (b *bench) endProbe(status Status, rc int) {
+	b.does(Op{Resource: "r", Name: "start"}, Done, OK)
+	b.c.Forget("r")
 	b.c.Submit(Op{Resource: "r", Name: "monitor"}, b.now, nil)
 	out := b.c.Tick(b.now)
-	b.c.BeginRelease(ReleaseRules{})
-	b.c.EndRelease()
-	b.c.Finished(out[0], Result{Op: *out[0].Op(), Status: Failed, RC: ErrGeneric}, b.now)
-	if b.last.Status != Cancelled || !b.last.Refused || len(b.c.Active()) != 0 || len(b.c.hist.list()) != 0 {
-		t.Errorf("the probe was told as %+v, active is %v", b.last, b.c.Active())
-	}
+	b.c.StopBy(stopRules{}.plan(b.now, time.Minute), b.now)
+	b.c.Step(b.now)
+	b.c.Finished(out[0], Result{Op: *out[0].Op(), Status: status, RC: rc}, b.now)
 }
 
 // A probe asks for the resource that runs, not for the one that is configured by
@@ -121,12 +127,7 @@ func TestProbeAsksForWhatRuns(t *testing.T) {
 func TestInterruptedProbeDoesNotRelease(t *testing.T) {
 	for _, rc := range []int{NotRunning, ErrInstalled, ErrArgs, ErrConfigured} {
 		b := newBench(t)
-		b.does(Op{Resource: "r", Name: "start"}, Done, OK)
-		b.c.Forget("r")
-		b.c.Submit(Op{Resource: "r", Name: "monitor"}, b.now, nil)
-		out := b.c.Tick(b.now)
-		b.c.BeginRelease(ReleaseRules{})
-		b.c.Finished(out[0], Result{Op: *out[0].Op(), Status: Done, RC: rc}, b.now)
+		b.endProbe(Done, rc)
 		if b.last.Status != Cancelled || !b.last.Refused || len(b.c.Active()) != 1 {
 			t.Errorf("code %d is reported as %+v; active: %v", rc, b.last, b.c.Active())
 		}

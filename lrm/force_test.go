@@ -26,7 +26,7 @@ func TestForceKillsADetachedService(t *testing.T) {
 		if res := r.do(op("slow", "start")); !res.Succeeded() || res.Op.Unreachable {
 			t.Fatalf("%+v", res)
 		}
-		if got := r.StopAll(t.Context(), time.Now().Add(100*time.Millisecond)); len(got) != 1 || got[0].How != want {
+		if got := stopWithin(r.LRM, 100*time.Millisecond, stopRules{}); len(got) != 1 || got[0].How != want {
 			t.Errorf("want %q: %+v", want, got)
 		}
 	}

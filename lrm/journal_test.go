@@ -160,7 +160,7 @@ func TestJournalOnAFullFileSystem(t *testing.T) {
 	r.Close()
 	next := New(Config{OCFRoot: r.root, RunDir: run})
 	defer next.Close()
-	next.StopAll(t.Context(), time.Now().Add(time.Minute))
+	stopWithin(next, time.Minute, stopRules{})
 	if left, err := ReadJournal(JournalFile(run)); err != nil || len(left) > 0 {
 		t.Errorf("after their stops the journal has %+v: %v", left, err)
 	}

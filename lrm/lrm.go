@@ -58,9 +58,7 @@ type LRM struct {
 	outbox []Result
 	flight map[int]*flight
 	load   throttle
-	// stopping are closed when the stop sequence has an outcome for everything.
-	stopping []chan struct{}
-	open     context.Context // ends with run
+	open   context.Context // ends with run
 	// watching tells that [LRM.watchUnits] runs.
 	watching bool
 }
@@ -197,12 +195,6 @@ func (l *LRM) Active() (out []string) {
 // Held is [Core.Held].
 func (l *LRM) Held() (out []Leftover) {
 	l.ask(func() { out = l.core.Held() })
-	return out
-}
-
-// ToRelease returns what [LRM.StopAll] would stop or demote, sorted.
-func (l *LRM) ToRelease() (out []string) {
-	l.ask(func() { out = l.core.ToRelease(l.cfg.releaseRules()) })
 	return out
 }
 

@@ -56,7 +56,7 @@ func TestStopAfterALostOneNeedsTheProcessesGone(t *testing.T) {
 		if res := next.do(stop); res.Succeeded() || len(next.Active()) != 1 {
 			t.Fatalf("adopted %t: released while the service runs: %+v", adopted, res)
 		}
-		if got := next.StopAll(t.Context(), time.Now().Add(100*time.Millisecond)); len(got) != 1 || got[0].How != ReleasedByForce {
+		if got := stopWithin(next.LRM, 100*time.Millisecond, stopRules{}); len(got) != 1 || got[0].How != ReleasedByForce {
 			t.Errorf("adopted %t: with force: %+v", adopted, got)
 		}
 	}

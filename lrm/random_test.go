@@ -137,7 +137,7 @@ func randomRound(t *testing.T, rnd *rand.Rand, dir string) {
 			l.Forget(o.Resource)
 		case k == 3 && releases < 2:
 			releases++
-			out := l.StopAll(context.Background(), time.Now().Add(4*time.Second))
+			out := stopWithin(l, 4*time.Second, stopRules{})
 			synctest.Wait()
 			if a := l.Active(); len(a) != 0 {
 				t.Errorf("active after the release of all: %v; the outcomes were %+v", a, out)

@@ -4,16 +4,8 @@ import (
 	"slices"
 )
 
-// ReleaseRules say what goes when everything has to go, and in which order; each
-// field is that of [Config] and may be nil.
-type ReleaseRules struct {
-	Managed  func(resource string) bool
-	Requires func(resource string) []string
-	Demotes  func(resource string) bool
-}
-
-// Release is one resource to stop when everything has to go, after its users.
-type Release struct {
+// release is one resource to stop when everything has to go, after its users.
+type release struct {
 	// Op is the stop.
 	Op Op
 	// Demote tells that a demotion is enough.
@@ -21,68 +13,17 @@ type Release struct {
 	Users  []string
 }
 
-// BeginRelease withdraws what waits, accepts nothing but stops from now on, and
-// plans the stops of what is active and managed; the caller kills what is under
-// way and [Core.Spares] does not name. What stays is monitored on.
-//
-// Deprecated: Use [Core.StopBy], which has a deadline for each resource.
-func (c *Core) BeginRelease(rules ReleaseRules) []Release {
-	c.releases++
-	c.sched.limit = max(c.limit, releaseParallel)
-	plan := c.plan(rules)
-	for _, t := range c.sched.clear(c.unplanned(plan)) {
-		c.report(Result{Op: t.op, CallID: t.callID, Status: Cancelled, Refused: true,
-			ExitReason: "withdrawn: all resources of this node are being released"}, t.done)
-	}
-	for _, l := range c.sched.lanes {
-		if t := l.current; t != nil {
-			t.cut = !c.Spares(plan, &t.op)
-		}
-	}
-	return plan
-}
-
-// unplanned tells of the active resources that stay when a plan is carried out.
-func (c *Core) unplanned(plan []Release) func(resource string) bool {
-	goes := map[string]bool{}
-	for _, r := range plan {
-		goes[r.Op.Resource] = true
-	}
-	return func(resource string) bool { return c.active.m[resource] != nil && !goes[resource] }
-}
-
-// Spares reports whether an operation under way goes on when a plan is carried
-// out: a stop, or the monitor of what stays.
-func (c *Core) Spares(plan []Release, op *Op) bool {
-	return op.Name == "stop" || ownDemotion(op) || op.Interval > 0 && c.unplanned(plan)(op.Resource)
-}
-
-// ToRelease returns what BeginRelease would plan, sorted.
-func (c *Core) ToRelease(rules ReleaseRules) (out []string) {
-	for _, r := range c.plan(rules) {
-		out = append(out, r.Op.Resource)
-	}
-	slices.Sort(out)
-	return out
-}
-
-// plan lists the managed active resources and which of the others need each.
-func (c *Core) plan(rules ReleaseRules) []Release {
-	out := []Release{}
-	var names []string
-	for _, n := range c.active.names() {
-		if rules.Managed == nil || rules.Managed(n) {
-			names = append(names, n)
-		}
-	}
-	users := c.users(names, rules.Requires)
-	stays := c.stays(names, users, rules.Demotes)
+// plan lists the active resources that a plan does not keep, and which of the others need each.
+func (c *Core) plan(p StopPlan) (out []release) {
+	names := slices.DeleteFunc(c.active.names(), func(n string) bool { return c.rule(p, n).Keep })
+	users := c.users(names, p.Requires)
+	stays := c.stays(names, users, func(n string) bool { return c.rule(p, n).Demote })
 	for _, n := range names {
 		a := c.active.m[n]
 		if stays[n] && !a.promoted {
 			continue
 		}
-		r := Release{Op: releaseOp(a.op), Demote: stays[n]}
+		r := release{Op: releaseOp(a.op), Demote: stays[n]}
 		for _, u := range users[n] {
 			if !stays[u] || c.active.m[u].promoted {
 				r.Users = append(r.Users, u)
@@ -91,6 +32,12 @@ func (c *Core) plan(rules ReleaseRules) []Release {
 		out = append(out, r)
 	}
 	return out
+}
+
+// rule returns what a plan says of an active resource.
+func (c *Core) rule(p StopPlan, name string) StopRule {
+	a := c.active.m[name]
+	return p.Rule(&a.op, a.promoted)
 }
 
 // users returns which of the active resources need each.
@@ -138,9 +85,6 @@ func (c *Core) users(names []string, requires func(string) []string) map[string]
 // say so, if nothing goes that they need.
 func (c *Core) stays(names []string, users map[string][]string, demotes func(string) bool) map[string]bool {
 	stays := map[string]bool{}
-	if demotes == nil {
-		return stays
-	}
 	var going []string
 	for _, n := range names {
 		if stays[n] = demotes(n) && !c.active.m[n].missing; !stays[n] {

@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,8 +40,8 @@ func TestThreeHundredAddresses(t *testing.T) {
 		t.Errorf("%d addresses, want 251 (50 were asked for twice)", got)
 	}
 	began, used = time.Now(), cpu(t)
-	rel := r.StopAll(context.Background(), time.Now().Add(20*time.Second))
-	t.Logf("StopAll took %s and %s of processor time", time.Since(began), cpu(t)-used)
+	rel := stopWithin(r.LRM, 20*time.Second, stopRules{})
+	t.Logf("the stops took %s and %s of processor time", time.Since(began), cpu(t)-used)
 	for _, x := range rel {
 		if x.How != ReleasedByStop {
 			t.Errorf("%+v", x)

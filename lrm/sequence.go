@@ -28,8 +28,6 @@ type StopPlan struct {
 	// Moved tells that another node may have the withdrawn addresses by now: they are
 	// reported as stopped without waiting for [Core.Resume].
 	Moved bool
-	// final gives up on a resource when force at its deadline has failed.
-	final bool
 }
 
 // AddressFate says what becomes of withdrawn addresses when the lease is back.
@@ -160,13 +158,7 @@ func (c *Core) withdraw(tasks []*task) {
 // replan lists what has to stop under the present plan, and what has begun to.
 func (c *Core) replan() {
 	s := c.seq
-	rule := func(name string) StopRule {
-		a := c.active.m[name]
-		return s.plan.Rule(&a.op, a.promoted)
-	}
-	planned := c.plan(ReleaseRules{Requires: s.plan.Requires,
-		Managed: func(name string) bool { return !rule(name).Keep },
-		Demotes: func(name string) bool { return rule(name).Demote }})
+	planned := c.plan(s.plan)
 	old, items := s.byName, s.items
 	s.byName, s.items, s.grown = map[string]*stopItem{}, nil, false
 	for _, r := range planned {
@@ -174,7 +166,7 @@ func (c *Core) replan() {
 		if it == nil || it.done {
 			it = &stopItem{op: r.Op}
 		}
-		it.StopRule, it.users = rule(r.Op.Resource), nil
+		it.StopRule, it.users = c.rule(s.plan, r.Op.Resource), nil
 		it.Demote = r.Demote
 		s.byName[r.Op.Resource], s.items = it, append(s.items, it)
 	}
@@ -269,7 +261,7 @@ func (it *stopItem) mayDemote(now time.Time) bool {
 func (c *Core) advance(it *stopItem, now time.Time) {
 	s, name := c.seq, it.op.Resource
 	if it.done {
-		if it.notBefore.IsZero() || !s.urgent || s.plan.final || !s.reached(it.notBefore, now) {
+		if it.notBefore.IsZero() || !s.urgent || !s.reached(it.notBefore, now) {
 			return
 		}
 		*it = stopItem{StopRule: it.StopRule, op: it.op, users: it.users, stopOnly: true}
@@ -288,9 +280,6 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 	case a != nil && !it.forced && s.hurried(it) && s.lendsFiles(it, now):
 	case a != nil && !it.forced && (it.unfinished || s.hurried(it) && (it.failure != nil || s.reached(it.Force, now) || s.overran(it, now))):
 		c.useForce(it)
-	case it.forced && s.plan.final && s.reached(it.Force.Add(2*killWait), now):
-		c.abandonOperations(it, false)
-		c.giveUp(it, now)
 	case !it.forceAgain.IsZero() && (s.hurried(it) || isMount(&it.op)) && s.reached(it.forceAgain, now):
 		// A new lease does not excuse a missed deadline, and the stop of a file system waits for its users.
 		c.askForce(it)
@@ -394,7 +383,7 @@ func (c *Core) issue(it *stopItem, name string, timeout time.Duration, now time.
 	op.Shared = op.Shared && it.Force.IsZero() // it may have got a deadline since its start
 	op.Name, op.Timeout, op.WithoutLease, op.hurried = name, timeout, false, c.seq.hurried(it)
 	// A stop that is killed can prove nothing, so force takes the place of its timeout.
-	if rest := it.Force.Add(proofWait).Sub(now); name == "stop" && c.seq.hurried(it) && !c.seq.plan.final && timeout > 0 && rest > timeout {
+	if rest := it.Force.Add(proofWait).Sub(now); name == "stop" && c.seq.hurried(it) && timeout > 0 && rest > timeout {
 		op.Timeout, op.told = rest, timeout
 	}
 	if name != "start" && name != "monitor" { // an address that is put back keeps its monitors

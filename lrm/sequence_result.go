@@ -70,7 +70,7 @@ func (c *Core) Forced(check Result, now time.Time) {
 	default:
 		it.begun = true
 		it.explain(check.ExitReason)
-		if check.Seen == Present && !c.seq.plan.final && (now.Before(it.Force.Add(proofWait)) || now.Before(it.forcedAt.Add(proofWait))) {
+		if check.Seen == Present && (now.Before(it.Force.Add(proofWait)) || now.Before(it.forcedAt.Add(proofWait))) {
 			it.forceAgain = now.Add(proofPause)
 		}
 	}
@@ -85,10 +85,9 @@ func (it *stopItem) explain(more string) {
 
 // vanished records a resource as stopped that is gone without a stop of its agent.
 func (c *Core) vanished(it *stopItem, now time.Time) {
-	c.abandonOperations(it, true)
+	c.abandonOperations(it)
 	c.lost(c.sched.endRecurring(it.op.Resource))
 	c.Released(it.op, now)
-	delete(c.forced, it.op.Resource)
 	if it.withdrawn {
 		c.conclude(it, ReleasedByStop, now)
 	} else {
@@ -97,11 +96,11 @@ func (c *Core) vanished(it *stopItem, now time.Time) {
 }
 
 // abandonOperations kills what is being executed on a resource; its result will not count.
-func (c *Core) abandonOperations(it *stopItem, gone bool) {
+func (c *Core) abandonOperations(it *stopItem) {
 	c.sched.unqueue(it.op.Resource, func(t *task) bool { return t == it.own })
 	if t := c.current(it.op.Resource); t != nil && t.rec == nil {
 		c.interrupt(it)
-		if t.void = true; gone && changesState(&t.op) {
+		if t.void = true; changesState(&t.op) {
 			c.note(journalLine{End: t.callID})
 		}
 	}
@@ -182,7 +181,7 @@ func (c *Core) intercepts(t *task, r Result, now time.Time) bool {
 // may pass, as when a package upgrade replaces the agent.
 func (c *Core) mayRepeatStop(it *stopItem, now time.Time) bool {
 	a := c.active.m[it.op.Resource]
-	return a != nil && !a.op.StopKilled && !it.withdrawn && c.seq.hurried(it) && !c.seq.plan.final && now.Add(hurriedRetry).Before(it.Force)
+	return a != nil && !a.op.StopKilled && !it.withdrawn && c.seq.hurried(it) && now.Add(hurriedRetry).Before(it.Force)
 }
 
 // awaitArrival takes the end of a monitor that looks for a resource which is migrating here.

@@ -1,9 +1,7 @@
 package lrm
 
 import (
-	"context"
 	"slices"
-	"sort"
 	"time"
 )
 
@@ -14,7 +12,7 @@ const (
 	// ReleasedByForce is a release by killing its processes, unmounting it or removing the address.
 	ReleasedByForce = "released by force"
 	// ReleasedByDemote is a demotion in time: it runs on, unpromoted, as
-	// [Config.Demotes] allows.
+	// [StopRule.Demote] allows.
 	ReleasedByDemote = "demoted"
 	// NotReleased is a resource that may still be active.
 	NotReleased = "not released"
@@ -29,43 +27,6 @@ type Released struct {
 	Reason string
 	// Took counts from the beginning of the stop sequence.
 	Took time.Duration
-}
-
-// StopAll stops everything active and managed by one deadline: dependants first, and in
-// parallel what is independent (see [Config.Requires]). Operations under way other than
-// stops are killed, those that wait are withdrawn, and until it returns only stops are
-// accepted. At the deadline force is used on what is left. When ctx ends first, no further
-// stop begins and nothing is forced.
-// The answer is sorted by resource; what it lists as [NotReleased] may be active.
-func (l *LRM) StopAll(ctx context.Context, deadline time.Time) (out []Released) {
-	began, timeout := time.Now(), max(0, time.Until(deadline))+3*killWait
-	plan := StopPlan{Requires: l.cfg.Requires, final: true, Rule: func(op *Op, _ bool) StopRule {
-		return StopRule{Begin: began, Force: deadline, StopTimeout: timeout, DemoteTimeout: timeout,
-			Keep:   l.cfg.Managed != nil && !l.cfg.Managed(op.Resource),
-			Demote: l.cfg.Demotes != nil && l.cfg.Demotes(op.Resource)}
-	}}
-	over := make(chan struct{})
-	l.post(func() {
-		l.core.StopBy(plan, began)
-		l.stopping = append(l.stopping, over)
-	})
-	select {
-	case <-over:
-	case <-ctx.Done():
-	case <-l.gone:
-	}
-	l.ask(func() {
-		out = l.core.Progress().Outcomes
-		for _, name := range l.core.ToRelease(l.cfg.releaseRules()) {
-			if !slices.ContainsFunc(out, func(r Released) bool { return r.Resource == name }) {
-				out = append(out, Released{Resource: name, How: NotReleased, Reason: "its stop did not end in time", Took: time.Since(began)})
-			}
-		}
-		l.core.Resume(AddressesWait)
-		l.step()
-	})
-	sort.Slice(out, func(i, j int) bool { return out[i].Resource < out[j].Resource })
-	return out
 }
 
 // StopBy is [Core.StopBy].
@@ -107,10 +68,6 @@ func (l *LRM) step() {
 	l.deadlineRuns.Store(s != nil && slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done && s.hurried(it) }))
 	if s == nil || !slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done }) {
 		l.reloadIfOwed()
-		for _, over := range l.stopping {
-			close(over)
-		}
-		l.stopping = nil
 	}
 }
 

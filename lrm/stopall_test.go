@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +11,60 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestStopAllInReverseOrderAndInParallel(t *testing.T) {
+// stopRules describe a [StopPlan] by the names of the resources.
+type stopRules struct {
+	requires      map[string][]string
+	keep, demotes []string
+}
+
+// plan has one deadline for everything.
+func (r stopRules) plan(now time.Time, limit time.Duration) StopPlan {
+	timeout := limit + 3*killWait
+	plan := StopPlan{Rule: func(op *Op, _ bool) StopRule {
+		return StopRule{Begin: now, Force: now.Add(limit), StopTimeout: timeout, DemoteTimeout: timeout,
+			Keep: slices.Contains(r.keep, base(op.Resource)), Demote: slices.Contains(r.demotes, base(op.Resource))}
+	}}
+	if r.requires != nil {
+		plan.Requires = func(name string) []string { return r.requires[name] }
+	}
+	return plan
+}
+
+// due returns what the rules would stop or demote, sorted.
+func (r stopRules) due(l *LRM) (names []string) {
+	l.ask(func() {
+		for _, x := range l.core.plan(r.plan(time.Now(), 0)) {
+			names = append(names, x.Op.Resource)
+		}
+	})
+	slices.Sort(names)
+	return names
+}
+
+// stopWithin runs a stop sequence and returns its outcomes, sorted by resource. A release
+// that is not proved soon after force counts as none, for the node would reset then.
+func stopWithin(l *LRM, limit time.Duration, rules stopRules) (out []Released) {
+	began := time.Now()
+	l.StopBy(rules.plan(began, limit))
+	defer l.Resume(AddressesWait)
+	for {
+		var open []Released
+		l.ask(func() {
+			out = append(out, l.core.Progress().Outcomes...)
+			for _, it := range l.core.seq.items {
+				if !it.done {
+					open = append(open, Released{Resource: it.op.Resource, How: NotReleased, Reason: it.reason})
+				}
+			}
+		})
+		if len(open) == 0 || time.Since(began) > limit+2*killWait {
+			return slices.SortedFunc(slices.Values(append(out, open...)), func(a, b Released) int { return strings.Compare(a.Resource, b.Resource) })
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+func TestStopSequenceInReverseOrderAndInParallel(t *testing.T) {
 	a := &actor{act: func(string, string) (time.Duration, int) { return time.Second, 0 }}
 	stage(t, a, nil, func(t *testing.T, l *LRM) {
 		// disk, then fs, then two services at one time on top; ip by itself meanwhile.
@@ -26,7 +78,7 @@ func TestStopAllInReverseOrderAndInParallel(t *testing.T) {
 		got(l)
 		a.story()
 		a.began = time.Now()
-		rel := l.StopAll(context.Background(), time.Now().Add(10*time.Second))
+		rel := stopWithin(l, 10*time.Second, stopRules{})
 		story := a.story()
 		slices.SortStableFunc(story, func(x, y string) int {
 			return strings.Compare(strings.Fields(x)[0]+x, strings.Fields(y)[0]+y)
@@ -48,26 +100,24 @@ func TestStopAllInReverseOrderAndInParallel(t *testing.T) {
 	})
 }
 
-func TestStopAllByWhatResourcesRequire(t *testing.T) {
+func TestStopSequenceByWhatResourcesRequire(t *testing.T) {
 	a := &actor{act: func(string, string) (time.Duration, int) { return time.Second, 0 }}
-	requires := func(r string) []string { return map[string][]string{"web": {"ip"}}[r] }
-	managed := func(r string) bool { return r != "hands-off" }
-	stage(t, a, func(c *Config) { c.Requires, c.Managed = requires, managed }, func(t *testing.T, l *LRM) {
+	stage(t, a, nil, func(t *testing.T, l *LRM) {
 		for _, n := range []string{"ip", "other", "web", "hands-off"} {
 			l.Execute(act(n, "start"))
 			time.Sleep(2 * time.Second)
 		}
 		got(l)
 		began := time.Now()
-		l.StopAll(context.Background(), time.Now().Add(10*time.Second))
-		if took := time.Since(began); took != 2*time.Second {
+		stopWithin(l, 10*time.Second, stopRules{requires: map[string][]string{"web": {"ip"}}, keep: []string{"hands-off"}})
+		if took := time.Since(began).Round(time.Second); took != 2*time.Second {
 			t.Errorf("took %s, want 2s: other is independent", took)
 		}
 		same(t, "active", l.Active(), []string{"hands-off"})
 	})
 }
 
-func TestStopAllCutsAtTheDeadline(t *testing.T) {
+func TestStopSequenceCutsAtTheDeadline(t *testing.T) {
 	a := &actor{}
 	a.act = func(action, instance string) (time.Duration, int) {
 		switch {
@@ -100,7 +150,7 @@ func TestStopAllCutsAtTheDeadline(t *testing.T) {
 			time.Sleep(time.Second)
 			l.Execute(act("late", "start"))
 		}()
-		rel := l.StopAll(context.Background(), time.Now().Add(2*time.Second))
+		rel := stopWithin(l, 2*time.Second, stopRules{})
 		var told []string
 		for _, r := range rel {
 			told = append(told, fmt.Sprintf("%s %s after %s (%s)", r.Resource, r.How, r.Took, r.Reason))
@@ -135,7 +185,7 @@ type stubborn struct{ *actor }
 
 func (s stubborn) Release() {}
 
-func TestStopAllSaysWhatIsLeft(t *testing.T) {
+func TestStopSequenceSaysWhatIsLeft(t *testing.T) {
 	a := &actor{act: func(action, _ string) (time.Duration, int) {
 		if action == "stop" {
 			return time.Hour, 0
@@ -146,35 +196,10 @@ func TestStopAllSaysWhatIsLeft(t *testing.T) {
 	stage(t, a, func(c *Config) { c.Registry = registry }, func(t *testing.T, l *LRM) {
 		l.Execute(act("a", "start"))
 		synctest.Wait()
-		rel := l.StopAll(context.Background(), time.Now().Add(time.Second))
+		rel := stopWithin(l, time.Second, stopRules{})
 		if len(rel) != 1 || rel[0].How != NotReleased || rel[0].Reason != "its stop did not end in time" {
 			t.Errorf("%+v", rel)
 		}
 		same(t, "active", l.Active(), []string{"a"})
-	})
-}
-
-func TestStopAllEndsWithItsContext(t *testing.T) {
-	a := &actor{act: func(action, _ string) (time.Duration, int) {
-		if action == "stop" {
-			return 10 * time.Second, 0
-		}
-		return 0, 0
-	}}
-	stage(t, a, nil, func(t *testing.T, l *LRM) {
-		for _, n := range []string{"a", "b"} {
-			l.Execute(act(n, "start"))
-			synctest.Wait()
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		l.StopAll(ctx, time.Now().Add(time.Minute))
-		time.Sleep(20 * time.Second)
-		same(t, "active", l.Active(), []string{"a"}) // the stop of b went on, that of a never began
-		for _, s := range a.story() {
-			if strings.Contains(s, "released") {
-				t.Error(s)
-			}
-		}
 	})
 }

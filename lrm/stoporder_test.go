@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -26,7 +25,7 @@ func TestForceWaitsForNoOtherResource(t *testing.T) {
 			l.Execute(o)
 			synctest.Wait()
 		}
-		l.StopAll(context.Background(), time.Now().Add(time.Second))
+		stopWithin(l, time.Second, stopRules{})
 		var freed []string
 		for _, s := range a.story() {
 			if strings.HasSuffix(s, " is released") {
@@ -40,10 +39,9 @@ func TestForceWaitsForNoOtherResource(t *testing.T) {
 
 // Where the configuration has two resources need each other, the one that was started
 // later goes first, and none waits for ever.
-func TestStopAllBreaksACircle(t *testing.T) {
+func TestStopSequenceBreaksACircle(t *testing.T) {
 	a := &actor{act: func(string, string) (time.Duration, int) { return time.Second, 0 }}
-	requires := func(r string) []string { return map[string][]string{"a": {"b"}, "b": {"a"}}[r] }
-	stage(t, a, func(c *Config) { c.Requires = requires }, func(t *testing.T, l *LRM) {
+	stage(t, a, nil, func(t *testing.T, l *LRM) {
 		for _, n := range []string{"a", "b"} {
 			l.Execute(act(n, "start"))
 			time.Sleep(2 * time.Second)
@@ -51,7 +49,7 @@ func TestStopAllBreaksACircle(t *testing.T) {
 		got(l)
 		a.story()
 		a.began = time.Now()
-		l.StopAll(context.Background(), time.Now().Add(10*time.Second))
+		stopWithin(l, 10*time.Second, stopRules{requires: map[string][]string{"a": {"b"}, "b": {"a"}}})
 		same(t, "story", a.story(), []string{"0s b stop begins", "1s b stop ends", "1s a stop begins", "2s a stop ends"})
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // TestMain plays the guard's own process, and a mount namespace of its own for
@@ -147,7 +147,8 @@ func TestGuardLeavesTheUnpromoted(t *testing.T) {
 	t.Setenv(ResetFile, file)
 	log := logFile(t)
 	g := startTest(t, Options{RunDir: run, ErrOut: log, Bound: wideBound})
-	if err := g.Instruct(Instructions{Demote: []string{"stubborn", "easy"}}); err != nil {
+	plan := &exclusion.Plan{Bound: wideBound, Demote: true, Resources: map[string]exclusion.Rule{"stubborn": {Shared: true, Demote: time.Minute}}}
+	if err := g.Instruct(Instructions{Plan: plan}); err != nil {
 		t.Fatal(err)
 	}
 	journal(t, run, stubborn, dummyOp("other"))
@@ -191,7 +192,9 @@ func TestUnmanagedStays(t *testing.T) {
 	t.Setenv(ResetFile, file)
 	log := logFile(t)
 	g := startTest(t, Options{RunDir: run, ErrOut: log, Bound: wideBound})
-	if err := g.Instruct(Instructions{Keep: []string{"stubborn"}}); err != nil {
+	plan := &exclusion.Plan{Bound: wideBound, Resources: map[string]exclusion.Rule{"stubborn": {Unmanaged: true}},
+		Terms: exclusion.Terms{Holds: map[string]time.Duration{"stubborn": exclusion.Kept}}}
+	if err := g.Instruct(Instructions{Plan: plan}); err != nil {
 		t.Fatal(err)
 	}
 	journal(t, run, stubborn, dummyOp("easy"))
@@ -444,39 +447,4 @@ func TestLateDaemonLosesItsAddresses(t *testing.T) {
 	journal(t, run)
 	g.State.Goodbye()
 	g.Stop()
-}
-
-// A daemon that begins while the guard of the one before it still has something to
-// release takes its time over: addresses are gone when that guard would have had
-// them gone, whatever else hangs.
-func TestBeginningDaemonKeepsTheLimit(t *testing.T) {
-	run, log := t.TempDir(), logFile(t)
-	logger := slog.New(slog.NewTextHandler(log, nil))
-	if limit, err := Retire(run); err != nil || limit != 0 {
-		t.Fatalf("without a guard the limit is %d, %v", limit, err)
-	}
-	g := startTest(t, Options{RunDir: run, ErrOut: log})
-	waitFor(t, "a guard", func() bool { return lockHolder(run) != 0 })
-	stop := ccm.Boottime() + int64(time.Hour)
-	g.SetLease(stop)
-	g.Handover() // nobody replaces the guard that is ended
-	limit, err := Retire(run)
-	if err != nil || limit != stop+int64(testBound) {
-		t.Fatalf("the limit is %d, %v; want %d", limit, err, stop+int64(testBound))
-	}
-
-	vip := lrm.Op{Resource: "vip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr", Name: "start", Params: map[string]string{"ip": "198.51.100.78"}}
-	slow := dummyOp("slow")
-	slow.Params = map[string]string{"op_sleep": "60"}
-	for _, late := range []time.Duration{200 * time.Millisecond, -time.Second} {
-		journal(t, run, vip, slow)
-		begun := time.Now()
-		ReleaseLeftovers(run, ccm.Boottime()+int64(late), wideBound, logger)
-		i := slices.IndexFunc(TakeCuts(run), func(c Cut) bool {
-			return c.Resource == "vip" && c.How == lrm.ReleasedByForce && !c.At.Before(begun) && c.At.Sub(begun) < wideBound
-		})
-		if i < 0 {
-			t.Errorf("limit in %v: the address was not taken away by then\n%s", late, text(log.Name()))
-		}
-	}
 }

@@ -46,7 +46,7 @@ func Succeed(o Options, waiting func()) (*Predecessor, error) {
 	for st.has(flagRelease|flagFence|flagReset) && guarded(o.RunDir) && (st.has(flagReset) || st.silence() < st.maxSilence()) {
 		time.Sleep(time.Duration(poll))
 	}
-	if _, err := Retire(o.RunDir); err != nil {
+	if err := retire(o.RunDir); err != nil {
 		return nil, err
 	}
 	if left := prev.p.left(); len(left) > 0 && prev.adopts() {

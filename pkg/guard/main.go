@@ -93,7 +93,7 @@ func Main(args []string, log *slog.Logger) int {
 	lock, err := takeLock(args[0], unix.LOCK_EX)
 	var st *State
 	page := os.NewFile(pageFD, "guard state")
-	defer page.Close() // it stays open, for [Retire] to read
+	defer page.Close() // it stays open, for the next daemon to read
 	if err == nil {
 		st, err = mapState(page)
 	}

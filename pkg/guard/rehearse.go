@@ -20,6 +20,6 @@ func rehearse(runDir string) {
 	p := &process{runDir: dir, log: slog.New(slog.DiscardHandler)}
 	p.left()
 	p.cutAddresses()
-	p.stopAll(time.Now())
+	p.follow(p.plan(), Instructions{}, time.Now())
 	_, _ = agents.SetLifetimes(map[netip.Addr]bool{netip.IPv4Unspecified(): true}, 1) // reads the table; nothing has this address
 }

@@ -4,15 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
@@ -92,21 +89,14 @@ func (p *process) instructions() Instructions {
 	return in
 }
 
-// plan returns the daemon's plan, or the one that its lists amount to.
+// plan returns the daemon's plan. Without one, everything goes within the stop bound.
 func (p *process) plan() *exclusion.Plan {
-	in := p.instructions()
-	if in.Plan != nil {
-		return in.Plan
+	if plan := p.instructions().Plan; plan != nil {
+		return plan
 	}
-	plan := &exclusion.Plan{Terms: exclusion.Terms{Holds: map[string]time.Duration{}}, Resources: map[string]exclusion.Rule{}, Requires: in.Requires, Demote: true}
+	plan := &exclusion.Plan{Terms: exclusion.Terms{Holds: map[string]time.Duration{}}}
 	if p.state != nil {
 		plan.Bound = time.Duration(p.state.p.bound.Load())
-	}
-	for _, id := range in.Demote {
-		plan.Resources[id] = exclusion.Rule{Shared: true, Demote: time.Minute}
-	}
-	for _, id := range in.Keep {
-		plan.Terms.Holds[id], plan.Resources[id] = exclusion.Kept, exclusion.Rule{Unmanaged: true}
 	}
 	return plan
 }
@@ -144,33 +134,6 @@ func (p *process) removeAddresses(ops []lrm.Op) (gone []string) {
 	return gone
 }
 
-// ReleaseLeftovers stops what an earlier daemon left active in a run directory,
-// but for what its configuration kept out of the cluster's hands. Call it after
-// Retire and before this node asks for a right to run. bound is how long the stops
-// may take; addresses are taken away at limit, what Retire returned, if that is
-// sooner, for others may take over then.
-//
-// Deprecated: Use [Succeed], which keeps each resource's own deadline.
-func ReleaseLeftovers(runDir string, limit int64, bound time.Duration, log *slog.Logger) {
-	p := &process{runDir: runDir, log: log}
-	left := p.left()
-	if len(left) == 0 {
-		return
-	}
-	log.Warn(fmt.Sprintf("an earlier daemon left %s active: stopped before this node joins", strings.Join(left, ", ")))
-	switch now := ccm.Boottime(); {
-	case limit == 0 || limit >= now+int64(bound):
-	case limit <= now:
-		p.cutAddresses()
-	default:
-		// What cannot be taken away gets another bound.
-		if len(p.stopAll(time.Now().Add(time.Duration(limit-now)))) == 0 {
-			return
-		}
-	}
-	p.stopAll(time.Now().Add(bound))
-}
-
 // follow stops the resources of a dead daemon by its plan. It runs on its own goroutine.
 func (p *process) follow(plan *exclusion.Plan, in Instructions, leaseEnd time.Time) {
 	defer p.stopped.Store(true)
@@ -181,8 +144,12 @@ func (p *process) follow(plan *exclusion.Plan, in Instructions, leaseEnd time.Ti
 		defer os.Remove(scratch)
 		cfg.ExtraEnv = append(slices.Clone(cfg.ExtraEnv), "CIB_file="+scratch)
 	}
-	l := startExecutor(cfg)
+	l := lrm.New(cfg)
 	defer l.Close()
+	go func() {
+		for range l.Results() { // nobody is left to hear them
+		}
+	}()
 	l.StopBy(plan.StopPlan(exclusion.Occasion{LeaseEnd: leaseEnd, Leave: began}))
 	for busy := true; busy; time.Sleep(time.Duration(poll)) {
 		progress := l.Progress()
@@ -192,42 +159,20 @@ func (p *process) follow(plan *exclusion.Plan, in Instructions, leaseEnd time.Ti
 	p.log.Info(fmt.Sprintf("the guard is done after %v", time.Since(began).Round(time.Millisecond)))
 }
 
-func startExecutor(cfg lrm.Config) *lrm.LRM {
-	l := lrm.New(cfg)
-	go func() {
-		for range l.Results() { // nobody is left to hear them
-		}
-	}()
-	return l
-}
-
-// stopAll stops everything by one deadline, and returns what may still be active.
-func (p *process) stopAll(deadline time.Time) []string {
-	cfg, plan, left := p.executor(p.instructions()), p.plan(), p.left()
-	cfg.Requires = plan.StopPlan(exclusion.Occasion{}).Requires
-	cfg.Managed = func(resource string) bool { return slices.Contains(left, resource) }
-	cfg.Demotes = func(resource string) bool { return plan.Times(&lrm.Op{Resource: resource}, true).Demote }
-	l := startExecutor(cfg)
-	defer l.Close()
-	return p.report(l.StopAll(context.Background(), deadline))
-}
-
-// report logs outcomes, keeps them for the status, and returns what may still be active.
-func (p *process) report(outcomes []lrm.Released) (kept []string) {
+// report logs outcomes and keeps them for the status.
+func (p *process) report(outcomes []lrm.Released) {
 	var cuts []Cut
 	for _, r := range outcomes {
 		if r.How == lrm.NotReleased || r.How == lrm.ReleasedByForce {
 			cuts = append(cuts, Cut{Resource: r.Resource, At: time.Now(), How: r.How, Reason: r.Reason, By: "the guard"})
 		}
 		if r.How == lrm.NotReleased {
-			kept = append(kept, r.Resource)
 			p.log.Error(fmt.Sprintf("%s may still be active here: %s", r.Resource, r.Reason))
 			continue
 		}
 		p.log.Warn(fmt.Sprintf("%s: %s after %v", r.Resource, r.How, r.Took.Round(time.Millisecond)))
 	}
 	noteCuts(p.runDir, cuts, p.log)
-	return kept
 }
 
 // reset tries the ways to reset the machine in turn, each with the time it

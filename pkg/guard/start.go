@@ -96,44 +96,26 @@ func lockHolder(runDir string) (pid int) {
 	return pid
 }
 
-// Retire ends the guard of an earlier daemon of this run directory, so that the
-// two do not release the same resources at once. What was active then is the
-// caller's to stop, by the time that is returned (nanoseconds of CLOCK_BOOTTIME):
-// that guard would have had everything released then. It is 0 where no guard ran,
-// no lease yet, or where its policy lets resources run without one.
-func Retire(runDir string) (limit int64, err error) {
+// retire ends the guard of an earlier daemon of this run directory, so that the
+// two do not release the same resources at once.
+func retire(runDir string) error {
 	lock, err := os.OpenFile(filepath.Join(runDir, lockName), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer lock.Close()
 	deadline := time.Now().Add(5 * time.Second)
 	for unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
 		pid := lockHolder(runDir)
 		if pid > 1 {
-			limit = max(limit, limitOf(runDir))
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		if time.Now().After(deadline) {
-			return limit, fmt.Errorf("%s: the guard of an earlier daemon (pid %d) does not end; end it and start again", lock.Name(), pid)
+			return fmt.Errorf("%s: the guard of an earlier daemon (pid %d) does not end; end it and start again", lock.Name(), pid)
 		}
 		time.Sleep(5 * time.Millisecond) // the kernel is about to drop its lock
 	}
-	return limit, nil
-}
-
-// limitOf reads in the page of a guard, which it keeps open, when it will have
-// everything released; 0 where that cannot be known.
-func limitOf(runDir string) int64 {
-	st := previousState(runDir)
-	if st == nil {
-		return 0
-	}
-	defer st.close()
-	if st.Stop() == 0 || !st.Enforced() {
-		return 0
-	}
-	return st.release()
+	return nil
 }
 
 // Start starts the guard of this process and starts it again whenever it ends
@@ -352,14 +334,6 @@ func (g *Guard) Missing() string {
 
 // Instructions say what a guard releases, and how.
 type Instructions struct {
-	// Keep are the primitives that stay: those the administrator has taken out of
-	// the cluster's hands.
-	Keep []string `json:"keep,omitempty"`
-	// Demote are those that stay where they are not promoted, and else are demoted.
-	Demote []string `json:"demote,omitempty"`
-	// Requires are, by primitive, those that must be active while it is; nil: not
-	// known, the order of the starts tells.
-	Requires map[string][]string `json:"requires"`
 	// Scripts is the directory of scripts of class heartbeat, "" the usual one, and
 	// Env what scripts have in their environment beside the usual.
 	Scripts string   `json:"scripts,omitempty"`
@@ -369,7 +343,7 @@ type Instructions struct {
 	OCFRoot string `json:"ocf_root,omitempty"`
 	Tools   string `json:"tools,omitempty"`
 	CIB     string `json:"cib,omitempty"`
-	// Plan, which the daemon makes, takes the place of Keep, Demote and Requires.
+	// Plan has the deadlines and the order of the stops.
 	Plan *exclusion.Plan `json:"plan,omitempty"`
 }
 

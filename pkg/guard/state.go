@@ -128,9 +128,6 @@ func (s *State) Valid() bool { return ccm.Boottime() < s.p.stop.Load() }
 // quorum has echoed.
 func (s *State) base() int64 { return s.p.stop.Load() - s.p.lease.Load() }
 
-// release returns when everything must be released.
-func (s *State) release() int64 { return s.p.stop.Load() + s.p.bound.Load() }
-
 // Begun notes that the daemon is releasing its resources, because the lease that ends at
 // stop is over. The daemon repeats it while that lasts; otherwise it counts as hung.
 func (s *State) Begun(stop int64) { s.p.pulse.Store(max(stop, ccm.Boottime())) }
