@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // A plan may be wrong about a resource with a command in flight, see [Machine.unwanted]. That command can take
@@ -29,6 +30,9 @@ func (h heldSets) has(resource string) bool {
 
 // withoutAwaited takes out of a graph what depends on the end of the awaited commands.
 func (m *Machine) withoutAwaited(g *pengine.Graph, ties map[string]pengine.Ties) {
+	if len(m.dc.awaited) == 0 {
+		return
+	}
 	held := heldSets{ties, map[string]bool{}, map[string]bool{}}
 	for _, key := range m.dc.awaited {
 		id := configuredName(m.dc.carried[key].resource)
@@ -49,7 +53,7 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, ties map[string]pengine.Ties)
 			slices.ContainsFunc(m.dc.awaited, func(key string) bool { return m.competes(a, m.dc.carried[key]) })
 	}
 	// A set waits as a whole, or a service would be stopped and then left waiting for its start.
-	next := successors(g)
+	next := amend.Successors(g)
 	var dropped map[int]bool
 	for known := -1; known < len(held.close)+len(held.wide); {
 		known = len(held.close) + len(held.wide)
@@ -59,7 +63,7 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, ties map[string]pengine.Ties)
 				ids = append(ids, a.ID)
 			}
 		}
-		dropped = reachable(next, ids)
+		dropped = amend.Reachable(next, ids)
 		for _, a := range g.Actions {
 			if dropped[a.ID] && a.Primitive != nil && a.Kind == pengine.RscOp && a.Operation != "monitor" {
 				held.add(a.Primitive.ID)
@@ -75,21 +79,20 @@ func (m *Machine) competes(a *pengine.GraphAction, op carriedOp) bool {
 	if a.Node == op.node && a.Primitive.ID == op.resource {
 		return true
 	}
-	if !takesOver(a) && !isProbe(a) {
+	if !takesOver(a) && !amend.IsProbe(a) {
 		return false
 	}
-	id, rsc := configuredName(op.resource), m.dc.byName(op.node).hist.rsc[op.resource]
-	unknown := rsc == nil || rsc.Get(pengine.ForgottenAttribute) != ""
-	if m.rules == nil || m.removed(id) || unknown && m.edited[id] > 0 || m.outdatedByRules(rsc) {
+	if m.rules == nil {
 		return true
 	}
-	if isProbe(a) {
-		return false
-	}
-	if strategy := m.option("placement-strategy"); a.Node == op.node && strategy != "" && strategy != "default" {
+	rsc := m.dc.byName(op.node).hist.rsc[op.resource]
+	if rsc == nil || rsc.Get(pengine.ForgottenAttribute) != "" { // nobody knows with which parameters it runs
+		if edit, changed := m.editOf(configuredName(op.resource), nil); (changed || !amend.IsProbe(a)) && m.follows(a.Primitive.ID, edit) {
+			return true
+		}
+	} else if edit, is := m.outdatedOnMember(rsc, nil); is && m.follows(a.Primitive.ID, edit) {
 		return true
 	}
-	// A daemon that has started since an edit does not know of it.
-	_, same := m.ranBefore(a)
-	return unknown && !same && a.Primitive.Type == m.rules.Agents[id].Type
+	strategy := m.option("placement-strategy")
+	return !amend.IsProbe(a) && a.Node == op.node && strategy != "" && strategy != "default"
 }

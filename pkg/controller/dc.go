@@ -65,8 +65,8 @@ type dc struct {
 	mayArrive []string
 	// lateProbes is [Machine.probeBeforeGuests] of the running transition. They wait for the same evidence as their starts.
 	lateProbes map[int]*pengine.GraphAction
-	// unstopped are the removed or changed resources that may be active and are not going to stop, by member.
-	unstopped map[string][]string
+	// unstopped are the removed or changed resources that may be active and are not going to stop, on members.
+	unstopped []outdated
 	// rivals are the histories that a start or promotion of a primitive may have to wait for.
 	rivals map[string][]historyAt
 	// deferred are the stops and demotions of the running transition that wait with their start: see [Machine.deferStops].

@@ -1,27 +1,35 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // A stop or demotion is deferred if it only begins the move or restart of a resource that works. It
 // waits for the same evidence as the start or promotion, and the resource goes on serving meanwhile.
 
+// postponeStops notes which stops of a graph wait, and for what.
+func (m *Machine) postponeStops(g *pengine.Graph) {
+	m.dc.deferred = m.deferStops(g)
+	m.dc.canWait = m.canWait(g, m.dc.deferred)
+}
+
 // deferStops orders such actions after the fencing that their start waits for. It returns them by
 // their IDs, each with that start, or with nil if only the end of leases is worth waiting for.
 func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
-	if len(m.view.Lost)+len(m.dc.unheard) == 0 && !slices.ContainsFunc(g.Actions, takesDown) {
+	if len(m.view.Lost)+len(m.dc.unheard)+len(m.dc.unstopped) == 0 && !slices.ContainsFunc(g.Actions, takesDown) {
 		return nil
 	}
 	deferred := m.resumptions(g)
 	addPreparations(g, deferred)
 	failed := m.failedInstances(g)
 	m.detachLocalFailures(g, deferred, failed)
-	urgent := ancestors(g, m.urgent(g, deferred, failed))
+	urgent := amend.Ancestors(g, m.urgent(g, deferred, failed))
 	for _, a := range g.Actions {
 		if deferred[a.ID] == nil || !urgent[a.ID] {
 			continue
@@ -49,8 +57,8 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 	if len(awaited) == 0 || len(deferred) == 0 {
 		return nil
 	}
-	next := successors(g)
-	waits := reachable(next, awaited)
+	next := amend.Successors(g)
+	waits := amend.Reachable(next, awaited)
 	var stops, recoveries []int
 	for stop, start := range deferred {
 		if start != nil && waits[start.ID] && !waits[stop] {
@@ -59,8 +67,8 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 	}
 	// What must run on one node waits as a whole.
 	setOf := m.colocated()
-	held, stillRuns := reachable(next, stops), map[*pengine.GraphAction]bool{}
-	for known := 0; known < len(stops); held = reachable(next, stops) {
+	held, stillRuns := amend.Reachable(next, stops), map[*pengine.GraphAction]bool{}
+	for known := 0; known < len(stops); held = amend.Reachable(next, stops) {
 		known = len(stops)
 		sets := map[string]bool{}
 		for _, a := range g.Actions {
@@ -83,9 +91,9 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 			recoveries = append(recoveries, a.ID)
 		}
 	}
-	inTheWay := ancestors(g, recoveries)
+	inTheWay := amend.Ancestors(g, recoveries)
 	stops = slices.DeleteFunc(stops, func(id int) bool { return inTheWay[id] })
-	held = reachable(next, stops)
+	held = amend.Reachable(next, stops)
 	return slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool {
 		// A preparation also waits if its start only follows the stop of a dependant that waits.
 		start := deferred[a.ID]
@@ -243,7 +251,7 @@ func (m *Machine) urgent(g *pengine.Graph, resumed map[int]*pengine.GraphAction,
 	return ids
 }
 
-// heldBack maps the deferred stops of the running transition to the lost node for whose deadline they
+// heldBack maps the deferred stops of the running transition to the node for whose release they
 // wait. waitsFor names the node for which a start or promotion itself waits.
 func (m *Machine) heldBack(waitsFor func(*pengine.GraphAction) string) map[int]string {
 	g := m.dc.engine.Graph()
@@ -256,7 +264,7 @@ func (m *Machine) heldBack(waitsFor func(*pengine.GraphAction) string) map[int]s
 		}
 	}
 	nodes := map[int]string{}
-	for _, node := range m.view.Lost {
+	for _, node := range slices.Sorted(maps.Keys(blocked)) {
 		for _, a := range m.waitingWith(g, m.dc.deferred, blocked[node]) {
 			nodes[a.ID] = node
 		}

@@ -8,7 +8,8 @@
 // On a member it obeys the DC of the installed view, keeps the history of the
 // operations run here and reports both at each join. On the DC it also gathers
 // the status of all members, asks the policy engine for a transition whenever
-// something changed, and runs it.
+// something changed, and runs it. passes.go lists what it does to the input and
+// to the graph of the policy engine.
 //
 // The states and inputs have the names known from the log files of the field:
 // S_PENDING, S_INTEGRATION, S_TRANSITION_ENGINE, I_JOIN_REQUEST, …

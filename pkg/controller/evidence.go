@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -27,7 +26,6 @@ func (Expire) effect() {}
 // Exclusion takes the rules of the configuration and the terms that the nodes have
 // published. Neither is modified.
 func (m *Machine) Exclusion(rules *exclusion.Rules, terms map[string]exclusion.Terms) {
-	m.noteEdits(rules)
 	m.noteRemovals(rules)
 	m.rules, m.terms = rules, terms
 	m.confirmHandOver()
@@ -49,7 +47,7 @@ func (m *Machine) Unproven(node string) exclusion.Terms {
 	if m.dc != nil && !m.dc.gate.expired.IsZero() {
 		expiredFor = m.now.Sub(cmp.Or(m.dc.gate.since[node], m.dc.gate.expired))
 	}
-	rest.Mode, rest.Holds, rest.ByStop = t.Mode, maps.Clone(t.Holds), t.ByStop
+	rest.Mode, rest.Holds, rest.ByStop, rest.Runs = t.Mode, maps.Clone(t.Holds), t.ByStop, t.Runs
 	maps.DeleteFunc(rest.Holds, func(_ string, hold time.Duration) bool {
 		// Each half of a pair has quorum, so "ignore" changes nothing there.
 		return exclusion.Passed(hold, expiredFor) || hold == exclusion.Ignored && m.view.Apart
@@ -75,20 +73,19 @@ func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
 	}
 	a = cmp.Or(m.dc.lateProbes[a.ID], a)
 	_, deferred := m.dc.deferred[a.ID]
-	return m.incomingAt(a) || deferred && len(m.view.Lost) > 0 || m.awaitsUnheard(a) ||
-		takesOver(a) && (len(m.view.Lost) > 0 || len(m.dc.unstopped) > 0 || m.stuckNeighbour(a) != "" || m.rival(a).node != "")
+	return m.incomingAt(a) || deferred && len(m.view.Lost)+len(m.dc.unstopped) > 0 || m.awaitsUnheard(a) ||
+		takesOver(a) && (len(m.view.Lost) > 0 || m.unstoppedBefore(a).node != "" || m.stuckNeighbour(a) != "" || m.rival(a).node != "")
 }
 
 // blocker returns a function that names the node for which an action waits although all lost
 // leases are over, or "".
 func (m *Machine) blocker() func(*pengine.GraphAction) string {
-	unproven, removed := make([]exclusion.Terms, len(m.view.Lost)), make([]bool, len(m.view.Lost))
-	former := make([]formerHolds, len(m.view.Lost))
+	unproven, edited := make([]exclusion.Terms, len(m.view.Lost)), make([][]outdated, len(m.view.Lost))
 	for i, node := range m.view.Lost {
 		unproven[i] = m.Unproven(node)
-		removed[i], former[i] = m.holdsRemoved(unproven[i]), m.heldWithFormer(node, unproven[i])
+		edited[i] = m.outdatedOnLost(node, unproven[i])
 	}
-	lost := func(a *pengine.GraphAction) string {
+	holder := func(a *pengine.GraphAction) string {
 		for i, t := range unproven {
 			node := m.view.Lost[i]
 			switch {
@@ -99,19 +96,19 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 				}
 			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), promotes(a)):
 				return node
-			case removed[i] && a.Primitive != nil && m.mayBeRenamed(a, m.dc.byName(node)), m.waitsFor(a, former[i]):
+			case slices.ContainsFunc(edited[i], func(o outdated) bool { return m.waitsFor(a, o) }):
 				return node
 			}
 		}
-		return ""
+		return m.unstoppedBefore(a).node
 	}
-	heldBack := sync.OnceValue(func() map[int]string { return m.heldBack(lost) })
+	heldBack := sync.OnceValue(func() map[int]string { return m.heldBack(holder) })
 	return func(a *pengine.GraphAction) string {
 		a = cmp.Or(m.dc.lateProbes[a.ID], a)
 		if _, deferred := m.dc.deferred[a.ID]; (deferred || interrupts(a)) && !m.incomingAt(a) {
 			return heldBack()[a.ID]
 		}
-		switch node := lost(a); {
+		switch node := holder(a); {
 		case node != "":
 			return node
 		case a.Primitive == nil:
@@ -119,7 +116,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 		case m.incomingAt(a):
 			return m.migratingFrom(a.Primitive.ID)
 		}
-		return cmp.Or(m.unstoppedNamesake(a), m.stuckNeighbour(a), m.rival(a).node)
+		return cmp.Or(m.stuckNeighbour(a), m.rival(a).node)
 	}
 }
 
@@ -157,7 +154,6 @@ func (m *Machine) evidenceTick() {
 // relax frees actions from the fencing of a lost node where its published deadlines are
 // evidence enough. The gate still holds each until its own deadline.
 func (m *Machine) relax(g *pengine.Graph) {
-	probeFirst(g)
 	modes := map[int]exclusion.Mode{}
 	for _, a := range g.Actions {
 		if isFencing(a) && slices.Contains(m.view.Lost, a.Node) && !m.view.Apart {
@@ -175,41 +171,6 @@ func (m *Machine) relax(g *pengine.Graph) {
 		a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(input int) bool {
 			return modes[input] == exclusion.ByDeadline || modes[input] == exclusion.ByDevice && m.rules.Resources[id].Plain()
 		})
-	}
-}
-
-func isProbe(a *pengine.GraphAction) bool {
-	return a.Kind == pengine.RscOp && a.Primitive != nil && strings.HasSuffix(a.Key, "_monitor_0")
-}
-
-// probeFirst orders a promotion after the probes of its resource on all nodes: a daemon
-// that has restarted may have kept a promoted instance.
-func probeFirst(g *pengine.Graph) {
-	probes, byID := map[string][]int{}, map[int]*pengine.GraphAction{}
-	for _, a := range g.Actions {
-		byID[a.ID] = a
-		if isProbe(a) {
-			id := configuredName(a.Primitive.ID)
-			probes[id] = append(probes[id], a.ID)
-		}
-	}
-	var follows func(id, first int, seen map[int]bool) bool
-	follows = func(id, first int, seen map[int]bool) bool {
-		if seen[id] || byID[id] == nil {
-			return false
-		}
-		seen[id] = true
-		return id == first || slices.ContainsFunc(byID[id].Inputs, func(input int) bool { return follows(input, first, seen) })
-	}
-	for _, a := range g.Actions {
-		if a.Kind != pengine.RscOp || a.Primitive == nil || a.Operation != "promote" {
-			continue
-		}
-		for _, probe := range probes[configuredName(a.Primitive.ID)] {
-			if !slices.Contains(a.Inputs, probe) && !follows(probe, a.ID, map[int]bool{}) {
-				a.Inputs = append(slices.Clone(a.Inputs), probe)
-			}
-		}
 	}
 }
 

@@ -214,8 +214,15 @@ func (m *Machine) addRenamed(n *nodeStatus, t exclusion.Terms) {
 			n.unreleased = append(n.unreleased, unknown(id))
 		}
 	}
+	var edits []exclusion.Edit
+	for _, rsc := range n.unreleased {
+		if m.removed(rsc.ID()) {
+			edit, _ := m.editOf(configuredName(rsc.ID()), rsc)
+			edits = append(edits, edit)
+		}
+	}
 	for _, id := range slices.Sorted(maps.Keys(m.rules.Resources)) {
-		if !listed[id] && !m.removed(id) && m.mayBeNewName(id, false, n) {
+		if !listed[id] && !m.removed(id) && slices.ContainsFunc(edits, func(e exclusion.Edit) bool { return m.follows(id, e) }) {
 			n.unreleased = append(n.unreleased, unknown(id))
 		}
 	}
@@ -284,7 +291,7 @@ func (m *Machine) dropReleased() {
 			m.touched(n)
 		}
 		// The terms of one half of a pair need not list what waits for its fencing.
-		renamed := m.holdsRemoved(t) || m.view.Apart && m.rules.Fencing && !m.isDown(node) && slices.ContainsFunc(n.unreleased, func(rsc *cib.Element) bool { return m.removed(rsc.ID()) })
+		renamed := slices.ContainsFunc(slices.Collect(maps.Keys(t.Holds)), m.removed) || m.view.Apart && m.rules.Fencing && !m.isDown(node) && slices.ContainsFunc(n.unreleased, func(rsc *cib.Element) bool { return m.removed(rsc.ID()) })
 		if renamed {
 			m.addRenamed(n, t)
 		}

@@ -25,12 +25,13 @@ func (w *world) publish(terms exclusion.Terms) { w.publishOf("n1", terms) }
 func (w *world) publishOf(node string, terms exclusion.Terms) {
 	w.t.Helper()
 	terms.Serial = 1
+	w.epochs = w.epochs.After(w.config)
 	for name, n := range w.nodes {
 		rules, err := exclusion.Read(w.config, name, exclusion.Requirements(w.config), w.now)
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		rules.Succeeds = w.succeeds
+		rules.Succeeds, rules.Epochs = w.succeeds, w.epochs
 		n.m.Exclusion(rules, map[string]exclusion.Terms{node: terms})
 	}
 }

@@ -44,10 +44,6 @@ type Machine struct {
 	// orphans are the last rules of removed primitives.
 	orphans map[string]exclusion.Rule
 
-	// edited are the primitives whose parameters or agent have changed since this daemon started, each with the number of its last edit.
-	edited map[string]int
-	edits  int
-
 	cfg   Config
 	state State
 	now   time.Time

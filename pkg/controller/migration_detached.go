@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // A migration can take minutes, and the recovery of other resources must not wait for it. So its
@@ -49,9 +50,9 @@ func findAction(g *pengine.Graph, operation, resource, node string) *pengine.Gra
 func followsAtOnce(g *pengine.Graph, a, first *pengine.GraphAction) bool {
 	var done map[int]bool
 	if first != nil {
-		done = ancestors(g, []int{first.ID})
+		done = amend.Ancestors(g, []int{first.ID})
 	}
-	before := ancestors(g, a.Inputs)
+	before := amend.Ancestors(g, a.Inputs)
 	return !slices.ContainsFunc(g.Actions, func(b *pengine.GraphAction) bool {
 		return before[b.ID] && !done[b.ID] && b.Kind != pengine.PseudoEvent
 	})
@@ -103,7 +104,7 @@ func sameDefinition(a, b *pengine.GraphAction) bool {
 func (m *Machine) onlyMigrations(instead *pengine.Graph) *pengine.Graph {
 	g := &pengine.Graph{TransitionID: instead.TransitionID, Params: instead.Params}
 	add := func(a pengine.GraphAction, inputs []int) []int {
-		a.ID, a.Inputs = nextID(g), inputs
+		a.ID, a.Inputs = amend.NextID(g), inputs
 		g.Actions = append(g.Actions, &a)
 		return []int{a.ID}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // If the target of a migration reboots and its source is lost, no member may know of the migration, and the
@@ -23,9 +24,9 @@ func (m *Machine) lacksLostHistory(resource string) bool {
 }
 
 // probeBeforeGuests has the start of such a guest preceded by a new probe on the other members where only a probe
-// has said that it is not running. It returns the starts by the IDs of those probes. No other start gets them,
+// has said that it is not running. It notes the starts by the IDs of those probes. No other start gets them,
 // because a probe that fails can have its node fenced.
-func (m *Machine) probeBeforeGuests(g *pengine.Graph) map[int]*pengine.GraphAction {
+func (m *Machine) probeBeforeGuests(g *pengine.Graph) {
 	d, starts := m.dc, map[int]*pengine.GraphAction{}
 	d.mayArrive = slices.DeleteFunc(d.mayArrive, func(id string) bool {
 		return slices.ContainsFunc(m.view.Members, func(mem ccm.Member) bool {
@@ -50,11 +51,11 @@ func (m *Machine) probeBeforeGuests(g *pengine.Graph) map[int]*pengine.GraphActi
 		for _, mem := range m.view.Members {
 			n := d.nodes[mem.Name]
 			probed, first := onlyProbed(n.hist.rsc[id]), findAction(g, "monitor", id, n.uname)
-			probesEarly := first != nil && isProbe(first)
+			probesEarly := first != nil && amend.IsProbe(first)
 			if n.uname == start.Node || n.attrs[incomingPrefix+id] != "" || n.leaving || !probed && !probesEarly {
 				continue
 			}
-			probe := &pengine.GraphAction{ID: nextID(g), Kind: pengine.RscOp, Operation: "monitor", Key: lrm.OpKey(id, "monitor", 0), TargetRC: lrm.NotRunning,
+			probe := &pengine.GraphAction{ID: amend.NextID(g), Kind: pengine.RscOp, Operation: "monitor", Key: lrm.OpKey(id, "monitor", 0), TargetRC: lrm.NotRunning,
 				Node: n.uname, NodeID: n.id, Primitive: start.Primitive, Inputs: slices.Clone(inputs), Cause: "a migration may have brought it here",
 				Params: append(agentParams(start), pengine.Param{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout(start).Milliseconds(), 10)})}
 			if probesEarly {
@@ -63,5 +64,5 @@ func (m *Machine) probeBeforeGuests(g *pengine.Graph) map[int]*pengine.GraphActi
 			g.Actions, start.Inputs, starts[probe.ID] = append(g.Actions, probe), append(slices.Clone(start.Inputs), probe.ID), start
 		}
 	}
-	return starts
+	d.lateProbes = starts
 }

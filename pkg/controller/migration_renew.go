@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // A target that reboots forgets the announcement of a migration, and a transfer that connects late or
@@ -34,7 +35,7 @@ func (m *Machine) onlyAnnouncements(instead *pengine.Graph) *pengine.Graph {
 		}
 		if a := announcement(instead, id, source, target); a != nil {
 			m.dc.renewals[historyAt{target.uname, id}]++
-			a.ID = nextID(g)
+			a.ID = amend.NextID(g)
 			g.Actions = append(g.Actions, a)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -58,5 +59,30 @@ func (m *Machine) keepTimeouts(g *pengine.Graph) {
 			a.Params = slices.DeleteFunc(slices.Clone(a.Params), func(p pengine.Param) bool { return p.Name == "CRM_meta_timeout" })
 			a.Params = append(a.Params, pengine.Param{Name: "CRM_meta_timeout", Value: itoa64(last.Milliseconds())})
 		}
+	}
+}
+
+func (m *Machine) keepStopOrder(g *pengine.Graph) {
+	amend.KeepStopOrder(g, m.rules.Requires, m.removed)
+}
+
+// afterRemovals orders, on each node, the stop of what only a probe has found after the stops of removed resources.
+// After a rename in maintenance that is the same service, and its agent may report it as stopped while
+// the stop under the old name is still at work.
+func (m *Machine) afterRemovals(g *pengine.Graph) {
+	stops := map[string][]int{}
+	for _, a := range g.Actions {
+		if amend.Is(a, "stop") && m.removed(a.Primitive.ID) {
+			stops[a.Node] = append(stops[a.Node], a.ID)
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(stops)) {
+		amend.Barrier(g, "removed_resources_stopped", stops[node], func(a *pengine.GraphAction) bool {
+			if a.Node != node || !amend.Is(a, "stop") || !m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(true) {
+				return false
+			}
+			rsc := m.dc.nodes[node].hist.rsc[a.Primitive.ID]
+			return hasRun(rsc) && !wasStarted(rsc)
+		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // A start succeeds on a copy that somebody has started outside the cluster, and the copy may not
@@ -70,7 +71,7 @@ func (m *Machine) stopOutsideCopies(g *pengine.Graph) {
 		stops[start.ID], g.Actions = stop, append(g.Actions, stop)
 	}
 	for _, start := range slices.Sorted(maps.Keys(stops)) {
-		stop, before := stops[start], ancestors(g, []int{start})
+		stop, before := stops[start], amend.Ancestors(g, []int{start})
 		for _, a := range g.Actions {
 			if !before[a.ID] || a.Kind != pengine.RscOp || a.Operation != "start" || a.Node != stop.Node {
 				continue

@@ -33,11 +33,11 @@ func TestReassignedParametersWaitForTheirStop(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := twoAddresses(t)
+			w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
 			w.nodes["n1"].slow["ip_stop_0"] = 10 * time.Second
 			begun := w.now
 			for _, edit := range edits {
 				w.configure(edit...)
-				w.publish(exclusion.Terms{})
 			}
 			w.await("other has the address", func() bool { return inherits(w) })
 			if took := w.now.Sub(begun); took < 10*time.Second {
@@ -49,20 +49,19 @@ func TestReassignedParametersWaitForTheirStop(t *testing.T) {
 
 func TestReassignedParametersWaitForAnUnmanagedOwner(t *testing.T) {
 	w := twoAddresses(t)
+	w.beforeEdit = func() { w.publish(exclusion.Terms{}) }
 	w.configure(`"10.0.0.1"/></instance_attributes>`, `"10.0.0.3"/></instance_attributes><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`)
-	w.publish(exclusion.Terms{})
 	w.configure(`rsc="other" node="n3"`, `rsc="other" node="n2"`)
-	w.publish(exclusion.Terms{})
 	w.awaitOwners("other", "n2") // a move with the same parameters does not wait
 	w.configure(`"10.0.0.2"`, `"10.0.0.1"`)
-	w.publish(exclusion.Terms{})
 	w.await("the start is held", func() bool { return len(w.nodes["n2"].m.dc.gate.blocked) > 0 })
 	w.awaitStatus("n2")
-	w.want("other", "")
+	if w.want("other", "n2"); w.nodes["n2"].ops["other_start_0"].Params["ip"] != "10.0.0.2" {
+		t.Error("other has not kept its former address")
+	}
 	w.wantBrake("n1", "other waits: ip was changed, has not stopped on n1")
 	w.configure(`name="is-managed" value="false"`, `name="is-managed" value="true"`)
-	w.publish(exclusion.Terms{})
-	w.awaitOwners("other", "n2")
+	w.await("other has the address", func() bool { return w.nodes["n2"].ops["other_start_0"].Params["ip"] == "10.0.0.1" })
 }
 
 func TestReassignedParametersWaitForALostNode(t *testing.T) {
@@ -78,7 +77,7 @@ func TestReassignedParametersWaitForALostNode(t *testing.T) {
 				for _, name := range []string{"n2", "n3"} {
 					if m := w.nodes[name].m; when == restart && m.dc != nil {
 						n := m.dc.nodes["n1"]
-						m.edited, n.last, n.unreleased = nil, nil, nil
+						n.last, n.unreleased = nil, nil
 						m.addHeld(n)
 					}
 				}

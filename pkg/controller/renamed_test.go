@@ -27,9 +27,9 @@ func TestFailedStopOfRemovedResourceHoldsItsNamesake(t *testing.T) {
 			w.awaitStatus("n2")
 			w.nodes["n1"].fail["ip_stop_0"] = lrm.ErrGeneric
 			w.configure(`id="ip"`, `id="vip"`, `rsc="ip" node="n1"`, `rsc="vip" node="n3"`,
-				`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"/></resources>`)
+				`</resources>`, address("other", "10.0.0.2")+`</resources>`)
 			w.publish(exclusion.Terms{})
-			w.await("another agent's resource starts", func() bool { return w.owners("db") != "" })
+			w.await("an unrelated address starts", func() bool { return w.owners("other") != "" })
 			for _, dc := range []string{"n2", "n3"} {
 				if dc == "n3" {
 					w.view("n3", "n1", "n2")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -25,7 +26,7 @@ func (m *Machine) afterFencing(g *pengine.Graph) {
 		if !held.Binding() {
 			continue
 		}
-		before := ancestors(g, []int{fence.ID})
+		before := amend.Ancestors(g, []int{fence.ID})
 		for _, a := range g.Actions {
 			if a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) && !before[a.ID] && !slices.Contains(a.Inputs, fence.ID) &&
 				m.rules.Waits(held, configuredName(a.Primitive.ID), promotes(a)) {
@@ -46,12 +47,8 @@ func (m *Machine) keptUntilFenced(node string) exclusion.Terms {
 	switch {
 	case m.view.Has(node):
 		hist := m.dc.nodes[node].hist
-		unknown := false // a removed or changed resource may be any other one now
-		for id, rsc := range hist.rsc {
-			unknown = unknown || m.removed(id) && mayBeActive(rsc) || m.outdatedByRules(rsc)
-		}
 		for id := range m.rules.Resources {
-			if rsc := hist.rsc[id]; unknown || rsc == nil || mayBeActive(rsc) {
+			if rsc := hist.rsc[id]; rsc == nil || mayBeActive(rsc) {
 				t.Holds[id] = exclusion.Kept
 			}
 		}
@@ -69,10 +66,7 @@ func (m *Machine) keptUntilFenced(node string) exclusion.Terms {
 type historyAt struct{ node, id string }
 
 // noteRivals lists the histories that [Machine.rival] has to look at.
-func (m *Machine) noteRivals(d Decision) {
-	if d.confined != nil {
-		m.dc.confined = *d.confined
-	}
+func (m *Machine) noteRivals() {
 	m.dc.rivals = map[string][]historyAt{}
 	for _, mem := range m.view.Members {
 		for id, rsc := range m.dc.nodes[mem.Name].hist.rsc {
@@ -89,6 +83,7 @@ func (m *Machine) noteRivals(d Decision) {
 // stopAsStarted gives a stop the name under which its instance runs. Once a unique clone has become
 // anonymous, the policy engine may leave out the number, and the agent would find nothing to stop.
 func (m *Machine) stopAsStarted(g *pengine.Graph) {
+	m.noteRivals()
 	for _, a := range g.Actions {
 		if a.Kind != pengine.RscOp || a.Operation != "stop" || a.Primitive == nil {
 			continue
@@ -116,6 +111,11 @@ func (m *Machine) rival(a *pengine.GraphAction) historyAt {
 	return historyAt{}
 }
 
+// exclusiveStart reports whether an action starts what may run on one node only.
+func (m *Machine) exclusiveStart(a *pengine.GraphAction) bool {
+	return amend.Is(a, "start") && m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false)
+}
+
 // excludes reports whether a history on another node rules out an action on the same primitive.
 func (m *Machine) excludes(rsc *cib.Element, a *pengine.GraphAction) bool {
 	switch {
@@ -132,7 +132,7 @@ func (m *Machine) explainRivals(g *pengine.Graph) {
 	for _, a := range g.Actions {
 		at := m.rival(a)
 		settles := func(b *pengine.GraphAction) bool {
-			return b.Node == at.node && (isFencing(b) || b.Primitive != nil && b.Primitive.ID == at.id && (b.Operation == "stop" || isProbe(b)))
+			return b.Node == at.node && (isFencing(b) || b.Primitive != nil && b.Primitive.ID == at.id && (b.Operation == "stop" || amend.IsProbe(b)))
 		}
 		if at.node != "" && !slices.ContainsFunc(g.Actions, settles) {
 			m.stalled(fmt.Sprintf("the %[1]s of %[2]s on %[3]s waits: it has not stopped on %[4]s; stop it there by hand, then run: crm_resource --refresh --resource %[2]s --node %[4]s",

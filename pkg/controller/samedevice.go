@@ -1,9 +1,8 @@
 package controller
 
 import (
-	"slices"
-
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // Several file systems may be on one device, as subvolumes are. Only the last stop on a node shows
@@ -17,18 +16,7 @@ func (m *Machine) neighbours(a *pengine.GraphAction) []string {
 	return m.rules.SameDevice[a.Primitive.ID]
 }
 
-// afterUnmounts orders the start of a file system after the stops of its neighbours on other nodes.
-func (m *Machine) afterUnmounts(g *pengine.Graph) {
-	for _, start := range g.Actions {
-		for _, id := range m.neighbours(start) {
-			for _, stop := range g.Actions {
-				if stop.Operation == "stop" && stop.Primitive != nil && stop.Primitive.ID == id && stop.Node != start.Node && !ancestors(g, []int{stop.ID})[start.ID] {
-					start.Inputs = append(slices.Clone(start.Inputs), stop.ID)
-				}
-			}
-		}
-	}
-}
+func (m *Machine) afterUnmounts(g *pengine.Graph) { amend.AfterUnmounts(g, m.neighbours) }
 
 // stuckNeighbour returns another member on which the stop of a neighbour has failed, or "".
 func (m *Machine) stuckNeighbour(a *pengine.GraphAction) string {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // delayShutdowns keeps a leaving member until the DC has dealt with what its history does not show.
@@ -13,7 +14,7 @@ func (m *Machine) delayShutdowns(g *pengine.Graph) {
 		if shutdown.Operation != "do_shutdown" {
 			continue
 		}
-		later := descendants(g, shutdown.ID)
+		later := amend.Descendants(g, shutdown.ID)
 		for _, a := range g.Actions {
 			if a.Node == shutdown.Node && !later[a.ID] && (m.incomingAt(a) || m.probesForgotten(a)) {
 				shutdown.Inputs = append(slices.Clone(shutdown.Inputs), a.ID)
@@ -26,7 +27,7 @@ func (m *Machine) delayShutdowns(g *pengine.Graph) {
 // active on its node before a refresh or a restart of the daemon.
 func (m *Machine) probesForgotten(a *pengine.GraphAction) bool {
 	n := m.dc.byName(a.Node)
-	return n != nil && isProbe(a) && len(a.Inputs) == 0 && n.hist.rsc[a.Primitive.ID].Get(pengine.ForgottenAttribute) != ""
+	return n != nil && amend.IsProbe(a) && len(a.Inputs) == 0 && n.hist.rsc[a.Primitive.ID].Get(pengine.ForgottenAttribute) != ""
 }
 
 // RunsStop reports whether a stop that a DC has commanded has not ended on this node.

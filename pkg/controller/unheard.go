@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/controller/amend"
 )
 
 // A member that misses its heartbeats may have crashed, and the next view tells. A service that is stopped
@@ -45,9 +46,9 @@ func (m *Machine) canWait(g *pengine.Graph, deferred map[int]*pengine.GraphActio
 				starts = append(starts, a.ID)
 			}
 		}
-		needed := ancestors(g, starts)
+		needed := amend.Ancestors(g, starts)
 		for _, a := range operations {
-			if needed[a.ID] && !isProbe(a) {
+			if needed[a.ID] && !amend.IsProbe(a) {
 				hurried[setOf(a)] = true
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
 // world is a cluster of machines in virtual time: messages arrive in order,
@@ -29,6 +30,7 @@ type world struct {
 	beforeEdit func()
 
 	succeeds map[string][]string // what the orderings come to, for publish
+	epochs   exclusion.Epochs    // as of the last publish
 
 	t       *testing.T
 	now     time.Time

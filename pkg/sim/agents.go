@@ -59,6 +59,8 @@ type instance struct {
 	stopFailed bool
 	// lastStopAs is the name that the resource had in that stop.
 	lastStopAs string
+	// runsAs is the definition with which it was last started or found.
+	runsAs definition
 	// expected: this node was told that it migrates here, and has not stopped it since.
 	expected bool
 	// crashed: it has ended by itself, and has not been active since.
@@ -151,6 +153,7 @@ func (i *instance) set(active bool) {
 	i.active, i.released, i.crashed = active, i.released && !active, false
 	if !active {
 		i.promoted, i.rogue, i.stray, i.overdue, i.closing = false, false, false, false, false
+		i.runsAs = definition{}
 		i.life, i.ended = i.life+1, i.n.s.now
 		if i.forced {
 			i.endStop()

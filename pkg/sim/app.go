@@ -76,8 +76,12 @@ func (a *app) Empty(b []byte) bool {
 
 // Apply implements [agree.App].
 func (a *app) Apply(seq uint64, change []byte) error {
+	before := a.rep.Root()
 	if err := a.rep.Apply(seq, change); err != nil {
 		return err
+	}
+	if root := a.rep.Root(); root != before {
+		a.s.checks.noteConfiguration(root)
 	}
 	a.log = append(a.log, logged{seq, changeID(change)})
 	return nil

@@ -89,6 +89,8 @@ func (s *sim) apply(e *Step) {
 		s.during(e, func() { ok = s.manage(e.Resource, false) }, func() { s.manage(e.Resource, true) })
 	case "rename":
 		ok = s.rename(e.Resource)
+	case "change":
+		ok = s.revise(e.Resource)
 	case "recover":
 		ok = s.recoverOn(n)
 	case "device":

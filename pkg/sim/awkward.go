@@ -120,6 +120,28 @@ var awkwardFamilies = []family{
 		g.add(e)
 		g.lose(at+g.sc.Deadtime, g.member())
 	}},
+	// Two unrelated services are edited, while a node is lost or left alone, and a daemon may restart.
+	{"changed", 14, 3, func(g *generator) {
+		awkwardServices(g)
+		g.sc.addGuest()
+	}, func(g *generator, at time.Duration) {
+		for _, name := range []string{"db", guest, []string{"fs", "db", guest}[g.r.below(3)]} {
+			e := Step{At: at + g.span(0, 200), Verb: "change", Resource: name}
+			if name != "fs" && g.r.chance(4) {
+				e.Verb = "rename"
+			}
+			g.add(e)
+		}
+		switch g.r.below(4) {
+		case 0:
+			g.add(Step{At: at, Verb: "maintenance", Node: g.member(), For: g.span(200, 900)})
+		case 1:
+			g.add(Step{At: at, Verb: "unmanage", Resource: g.service(), For: g.span(200, 900)})
+		default:
+			g.lose(at+g.span(0, 100), g.member())
+		}
+		g.add(Step{At: at + g.span(100, 300), Verb: []string{"restart", "restart", "standby", "edit"}[g.r.below(4)], Node: g.member()})
+	}},
 	// A machine starts a service at boot, with or without a way to the others.
 	{"autostart", 60, 1, func(g *generator) {
 		g.sc.Deadtime, g.sc.Keepalive = defaultDeadtime, defaultKeepalive

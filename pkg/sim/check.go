@@ -25,6 +25,8 @@ type checker struct {
 	incomplete []ccm.Instance
 	// by are the views that committed the changes of history.
 	by []agree.Ballot
+	// configurations are the definitions that each has had, oldest first.
+	configurations [][]definition
 	// acked are changes whose client was told that they are done.
 	acked map[uint64]bool
 	// excuses say until when there is a cause for resources to move, by the set
@@ -326,8 +328,8 @@ func (c *checker) commanded(d *daemon, op *lrm.Op) {
 		return // the wish stands, however long a stop that failed has put it off
 	}
 	for _, l := range d.Held() {
-		if x := d.n.instance(l.Op.Resource); x != nil && x.rsc.set == i.rsc.set && !x.rsc.cloned && d.n.primitive(x.rsc.name).ID() != l.Op.Resource {
-			return // so does a rename, however long its node was away
+		if x := d.n.instance(l.Op.Resource); x != nil && x.rsc.set == i.rsc.set && !x.rsc.cloned && configured(d.n.primitive(x.rsc.name)) != definitionOf(&l.Op) {
+			return // so does a rename or change, however long its node was away
 		}
 	}
 	for _, r := range s.rsc {

@@ -120,6 +120,9 @@ func (d *daemon) owner(f func()) {
 		if d.n.s.opts.Plant.Has(plantTimeOnly) {
 			d.ctl.Exclusion(d.node.Rules(), nil)
 		}
+		if rules := d.node.Rules(); rules != nil && d.n.s.opts.Plant.Has(plantForgetEdits) {
+			rules.Epochs, rules.Digests = exclusion.Epochs{}, nil
+		}
 	}
 	d.owning = false
 	d.setTick()

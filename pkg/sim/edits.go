@@ -52,8 +52,22 @@ func (s *sim) rename(name string) bool {
 		return false
 	}
 	s.checks.excuse(name, 0)
-	s.renames++
-	return s.operator(n, n.replacement(p, p.WithAttr("id", name+renamed+strconv.Itoa(s.renames))))
+	s.revisions++
+	return s.operator(n, n.replacement(p, p.WithAttr("id", name+renamed+strconv.Itoa(s.revisions))))
+}
+
+// revise gives a parameter of a resource a value that it has not had before.
+func (s *sim) revise(name string) bool {
+	n := s.anyDaemon()
+	p := n.primitive(name)
+	if p == nil {
+		return false
+	}
+	s.checks.excuse(name, 0)
+	s.revisions++
+	id := name + "-" + revisionParam
+	return s.operator(n, cib.Op{Verb: cib.VerbModify, Scope: "resources", Client: "operator", XML: cib.New("primitive", "id", p.ID()).WithChild(
+		cib.New("instance_attributes", "id", id).WithChild(cib.New("nvpair", "id", id+"-value", "name", revisionParam, "value", strconv.Itoa(s.revisions))))})
 }
 
 // renamable tells why a primitive cannot be renamed by a change of its id alone, if so.

@@ -37,7 +37,7 @@ func (c *checker) noteStep(e *Step) {
 		if !slices.ContainsFunc(s.sc.Steps, mayChangeView) && !slices.ContainsFunc(s.nodes, func(n *node) bool { return n.d == nil || !n.d.view.Quorum }) {
 			return
 		}
-	case "agent", "fail", "journal", "rename":
+	case "agent", "fail", "journal", "rename", "change":
 		c.broken = true
 	case "crash", "set":
 		if e.For == 0 && (e.Verb == "crash" || e.Name == "stonith-action") { // the cluster gets over it

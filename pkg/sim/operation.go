@@ -64,6 +64,7 @@ func (o *operation) begin() {
 	}
 	if activates(op.Name) {
 		s.checks.starting(o.inst, op.Name)
+		s.checks.startingAs(o.inst, definitionOf(op))
 		o.inst.released, o.inst.forced, o.inst.stopFailed = false, false, false
 		o.inst.killedAs = slices.DeleteFunc(o.inst.killedAs, func(name string) bool { return name == op.Resource })
 		o.inst.stopKilled = o.inst.stopKilled && len(o.inst.killedAs) > 0
@@ -154,7 +155,9 @@ func (o *operation) done(timeout bool) {
 			n.s.tidy(0)
 		}
 	case op.Name == "monitor":
-		r.RC = i.monitor()
+		if r.RC = i.monitor(); r.RC == lrm.OK && op.Interval == 0 && op.Params != nil && op.Resource != i.runsAs.id {
+			i.runsAs = definitionOf(op) // it is adopted under a new name
+		}
 		switch {
 		case i.rsc.traits.has(statusless):
 			r.Output = "Usage: " + op.Type + " {start|stop}"

@@ -151,7 +151,7 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 			return err
 		}
 		return p.node(&e.Node, w[2:], 1)
-	case "cleanup", "unmanage", "rename":
+	case "cleanup", "unmanage", "rename", "change":
 		if len(w) != 1 {
 			return errors.New("name one resource")
 		}
@@ -174,7 +174,7 @@ func (p *parser) verb(e *Step, w []string) (err error) {
 // verbs of steps.
 var verbs = []string{"crash", "boot", "kill", "start", "stop", "freeze", "hang", "cut", "isolate", "mend", "loss", "duplicate",
 	"delay", "disk", "clock", "agent", "device", "fail", "standby", "online", "set", "edit", "cleanup", "confirm", "add", "remove", "votes", "propose", "expect",
-	"restart", "reload", "maintenance", "shutdown", "outage", "twin", "journal", "enable", "unmanage", "rename", "recover", "fence", "port"}
+	"restart", "reload", "maintenance", "shutdown", "outage", "twin", "journal", "enable", "unmanage", "rename", "change", "recover", "fence", "port"}
 
 func (p *parser) node(to *string, w []string, want int) error {
 	if len(w) != want {

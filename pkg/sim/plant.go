@@ -67,6 +67,8 @@ const (
 	plantNoAnnounce
 	// plantGateServed: the start of a served address needs a lease.
 	plantGateServed
+	// plantForgetEdits: the DC does not know when a resource was edited.
+	plantForgetEdits
 )
 
 // Has reports whether a fault of this package is planted.
@@ -110,6 +112,7 @@ var plants = map[string]Plant{
 	"deafowner":      {bits: plantDeafOwner},
 	"noannounce":     {bits: plantNoAnnounce},
 	"gateserved":     {bits: plantGateServed},
+	"forgetedits":    {bits: plantForgetEdits},
 	"owntimers":      {Agree: agree.PlantOwnTimers},
 	"newestname":     {Agree: agree.PlantNewestName},
 	"noguard":        {bits: PlantNoGuard},

@@ -13,7 +13,7 @@ func TestReleaseOnlyOnProof(t *testing.T) {
 		"init-script": "monitorproof", "flushing": "monitorproof", "no-status": "monitorproof", "killed-stop": "killstop",
 		"migration": "noincoming", "migration-target": "noincoming", "full-run": "norecord", "started-at-boot": "noprobe",
 		"survivor": "forgetevidence", "survivor-slow-stop": "forgetevidence", "restart-before-detection": "forgetevidence",
-		"arbiter-stops": "novoting",
+		"arbiter-stops": "novoting", "changed-on-a-lost-node": "forgetedits", "changed-in-maintenance": "forgetedits",
 	}
 	files, err := filepath.Glob("testdata/proof/*.txt")
 	if err != nil {

@@ -38,12 +38,13 @@ type sim struct {
 	// armed are the steps that wait for a moment.
 	armed []*Step
 	// quiet: all faults are over.
-	quiet   bool
-	lives   uint64
-	disks   int
-	renames int
-	checks  checker
-	stats   Result
+	quiet bool
+	lives uint64
+	disks int
+	// revisions counts the renames and changes of resources.
+	revisions int
+	checks    checker
+	stats     Result
 }
 
 // Options say how a scenario is run.

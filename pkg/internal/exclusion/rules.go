@@ -84,6 +84,8 @@ type Rules struct {
 	OwnParams map[string]lrm.OwnParams
 	// Agents are those of the primitives.
 	Agents map[string]Agent
+	// Epochs tell when they were edited. The caller of [Read] sets it.
+	Epochs Epochs
 	// Sole are the limits of the primitives that have one.
 	Sole map[string]Sole
 	// Varied tells that some resource is unmanaged, is [Rule.ByStop] or has a release-timeout.

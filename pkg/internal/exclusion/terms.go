@@ -44,6 +44,8 @@ type Terms struct {
 	Holds map[string]time.Duration `json:"holds,omitempty"`
 	// ByStop are the addresses that count as services, because only their stop releases them.
 	ByStop map[string]bool `json:"-"`
+	// Runs are the definitions with which the node runs what it holds, for a DC that lacks its history.
+	Runs map[string]Fingerprint `json:"runs,omitempty"`
 
 	// Assumed terms stand in for lost ones, and do not tell what the node runs. Unrecorded: the DC
 	// has yet to put them into the state, after which edits can only add to them.
@@ -66,7 +68,7 @@ type Terms struct {
 
 // Same reports whether two terms say the same, whenever they were made.
 func (t Terms) Same(o Terms) bool {
-	return t.Mode == o.Mode && maps.Equal(t.Holds, o.Holds) && maps.Equal(t.ByStop, o.ByStop) && t.Leaving == o.Leaving && t.Left == o.Left &&
+	return t.Mode == o.Mode && maps.Equal(t.Holds, o.Holds) && maps.Equal(t.ByStop, o.ByStop) && maps.Equal(t.Runs, o.Runs) && t.Leaving == o.Leaving && t.Left == o.Left &&
 		t.Unhurried == o.Unhurried && t.Ready == o.Ready && t.Unguarded == o.Unguarded && slices.Equal(t.Warnings, o.Warnings)
 }
 

@@ -37,7 +37,8 @@ var cores = map[string]string{
 	"pkg/transition":         "pengine",
 	"pkg/internal/exclusion": "agents ccm/agree cib lrm pengine pkg/fencing/devices pkg/internal/claim",
 	"pkg/internal/claim":     "",
-	"pkg/controller":         "agents ccm cib lrm pengine pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/transition pkg/version",
+	"pkg/controller/amend":   "pengine pkg/internal/exclusion",
+	"pkg/controller":         "agents ccm cib lrm pengine pkg/controller/amend pkg/fencing pkg/fencing/devices pkg/internal/exclusion pkg/transition pkg/version",
 	"pkg/internal/nodecore":  "ccm ccm/agree cib lrm pengine pkg/attrd pkg/controller pkg/fencing pkg/internal/claim pkg/internal/exclusion pkg/internal/exitcode pkg/internal/finding pkg/member pkg/version",
 }
 

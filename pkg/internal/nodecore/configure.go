@@ -18,10 +18,10 @@ import (
 func (n *Node) configure() {
 	n.search.complete = false // a view that was never formed may have brought more resources
 	n.version = n.state.versions.Load()
-	if root := n.state.Root(); root != n.root {
-		n.root = root
+	if epochs := n.state.Epochs(); epochs.Root() != n.root {
+		n.root, n.epochs = epochs.Root(), epochs
 		n.readRules()
-		n.host.SetLimits(member.ActionLimit(root), member.LoadThreshold(root))
+		n.host.SetLimits(member.ActionLimit(n.root), member.LoadThreshold(n.root))
 	}
 	n.reportUnprobed()
 	n.Controller.Configuration(n.host.Now(), n.root)
@@ -36,6 +36,7 @@ func (n *Node) readRules() {
 		rules.Expires = time.Time{}
 	} else {
 		rules.Watchdog, rules.Succeeds = n.cfg.Means.Watchdog, exclusion.Successions(n.root)
+		rules.Epochs = n.epochs
 		rules.RetainOrder(n.rules, n.recorded())
 		rules.Retain(n.rules, n.host.Held)
 		rules.RetainRoles(n.rules, n.promotes)

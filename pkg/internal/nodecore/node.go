@@ -92,6 +92,7 @@ type Node struct {
 
 	version uint64 // of the state's configuration
 	root    *cib.Element
+	epochs  exclusion.Epochs
 	rules   *exclusion.Rules
 	terms   *map[string]exclusion.Terms
 	plan    *exclusion.Plan

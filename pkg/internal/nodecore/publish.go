@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/controller"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
@@ -100,7 +101,34 @@ func (n *Node) wanted() exclusion.Terms {
 		t.Mode = ""
 		n.keepUnmanaged(&t)
 	}
+	t.Runs = n.definitions(t)
 	return t
+}
+
+// definitions returns [exclusion.Terms.Runs]. It is unknown for a primitive whose instances differ.
+func (n *Node) definitions(t exclusion.Terms) map[string]exclusion.Fingerprint {
+	if len(t.Holds)+len(t.ByStop) == 0 {
+		return nil
+	}
+	runs := map[string]exclusion.Fingerprint{}
+	add := func(op *lrm.Op) {
+		id := exclusion.Base(op.Resource)
+		if t.Holds[id] == 0 && !t.ByStop[id] {
+			return
+		}
+		own := exclusion.FingerprintOf(exclusion.Agent{Class: op.Class, Provider: op.Provider, Type: op.Type}, pengine.OpDigest(op.Params, false))
+		if other, twice := runs[id]; twice && other != own {
+			own = ""
+		}
+		runs[id] = own
+	}
+	for _, l := range n.host.Held() {
+		add(&l.Op)
+	}
+	for _, op := range n.pub.starting {
+		add(&op)
+	}
+	return runs
 }
 
 // publish takes the next step towards the wanted terms.

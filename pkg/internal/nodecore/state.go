@@ -25,16 +25,32 @@ type State struct {
 	news     func()
 	pair     atomic.Pointer[pairEvidence] // nil until a node has read its rules
 	stores   atomic.Pointer[storeHistory]
+	epochs   atomic.Pointer[exclusion.Epochs]
+	// restoring are the epochs of the snapshot that is being restored, or nil.
+	restoring *exclusion.Epochs
 }
 
 // NewState returns the state of a new cluster. configured and published are called after a
 // change of the configuration and of the terms, and must return at once.
 func NewState(configured, published func()) *State {
 	s := &State{news: published}
-	s.Replica = member.NewReplica(func() { s.versions.Add(1); configured() })
+	s.Replica = member.NewReplica(func() { s.followEdit(); s.versions.Add(1); configured() })
+	s.epochs.Store(new(exclusion.Epochs{}.Of(s.Root())))
 	s.terms.Store(&map[string]exclusion.Terms{})
 	s.stores.Store(&storeHistory{})
 	return s
+}
+
+// Epochs returns those of the newest configuration, which they include.
+func (s *State) Epochs() exclusion.Epochs { return *s.epochs.Load() }
+
+// followEdit brings the epochs up to date. The replica does not tell of the changes that it loads from disk.
+func (s *State) followEdit() {
+	if s.restoring != nil {
+		s.epochs.Store(new(s.restoring.Of(s.Root())))
+		s.restoring = nil
+	}
+	s.epochs.Store(new(s.Epochs().After(s.Root())))
 }
 
 // Terms returns the published terms by node. The caller must not modify them.
@@ -74,10 +90,11 @@ type publication struct {
 var (
 	changeHead, changeTail, _ = bytes.Cut(cib.EncodeOp(cib.Op{Verb: cib.VerbDelete, Scope: "nodes", XML: cib.New("terms", "id", "terms", "value", "*")}), []byte("*"))
 	trailerHead, trailerTail  = []byte("<!--terms "), []byte("-->")
+	epochsHead                = []byte("<!--epochs ")
 )
 
 type packed interface {
-	publication | map[string]exclusion.Terms | storeHistory
+	publication | map[string]exclusion.Terms | storeHistory | *exclusion.Epochs
 }
 
 func pack[T packed](head []byte, v T, tail []byte) []byte {
@@ -106,6 +123,7 @@ func (s *State) Apply(seq uint64, change []byte) error {
 	text, ok := bytes.CutPrefix(change, changeHead)
 	if !ok {
 		defer s.countOwnEdit(s.Root())
+		defer s.followEdit()
 		return s.Replica.Apply(seq, change)
 	}
 	p, err := unpack[publication](bytes.TrimSuffix(text, changeTail))
@@ -126,7 +144,10 @@ func (s *State) Apply(seq uint64, change []byte) error {
 // Snapshot implements [agree.App].
 func (s *State) Snapshot() []byte {
 	b := s.Replica.Snapshot()
-	stores := s.history()
+	stores, epochs := s.history(), s.epochs.Load()
+	if epochs.Last > 0 { // version 0.3.0 reads the comments from the end, and does not get this far
+		b = append(b, pack(epochsHead, epochs, trailerTail)...)
+	}
 	if len(stores.Stores) > 0 {
 		b = append(b, pack(storesHead, stores, trailerTail)...)
 	}
@@ -142,13 +163,22 @@ func (s *State) Restore(snapshot []byte) error {
 	if err != nil {
 		return err
 	}
-	stores, _, err := cutTrailer[storeHistory](rest, storesHead)
+	stores, rest, err := cutTrailer[storeHistory](rest, storesHead)
 	if err != nil {
 		return err
 	}
-	if err := s.Replica.Restore(snapshot); err != nil {
+	if s.restoring, _, err = cutTrailer[*exclusion.Epochs](rest, epochsHead); err != nil {
 		return err
 	}
+	// Without epochs, the snapshot counts as one edit of the configuration that this node has, if it has any.
+	if s.restoring == nil && s.Epochs().Last == 0 && !exclusion.HasResources(s.Root()) {
+		s.restoring = &exclusion.Epochs{}
+	}
+	if err := s.Replica.Restore(snapshot); err != nil {
+		s.restoring = nil
+		return err
+	}
+	s.followEdit()
 	s.stores.Store(&stores)
 	s.terms.Store(&terms)
 	s.news()
