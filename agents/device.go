@@ -70,12 +70,8 @@ func DeviceAt(dir string) (Device, bool) {
 
 // MountedOn reports whether the device is known to be the uppermost mount of a directory.
 func (d Device) MountedOn(dir string) bool {
-	source := sourceOf(dir)
-	if source == "" {
-		return false
-	}
-	nodes, _ := d.nodes(false)
-	return slices.ContainsFunc(nodes, func(node string) bool { return sameDevice(node, source) })
+	nodes, _ := d.nodes(false) // one that cannot be found is not known to be
+	return among(nodes)(mountAt(dir))
 }
 
 func isSystemDir(dir string) bool { return dir == "/" || slices.Contains(systemDirs, dir) }
@@ -187,49 +183,44 @@ func (d Device) Free() error {
 	return nil
 }
 
-// Unmount takes away by force all mounts of the device that this process can see, and those that were unmounted lazily.
-func (d Device) Unmount(env Env) error {
-	nodes, err := d.nodes(false)
-	newest := mountsOf(nodes)
-	slices.Reverse(newest)
-	unmountIdle(newest)
-	for _, dir := range slices.Backward(mountsOf(nodes)) {
-		err = errors.Join(err, forceUnmount(&env, dir))
+// MountPoints returns a path to the file system of the device, and to those of the loop devices
+// that are mounted below it, whose files may be on it.
+func (d Device) MountPoints() (dirs []string) {
+	nodes, _ := d.nodes(false)           // one that cannot be found has none
+	table, _ := mountTable("/proc/self") // nor has an unreadable table
+	isOwn, uppermost, seen := among(nodes), map[string]string{}, map[string]bool{}
+	for _, m := range table {
+		uppermost[m.dir] = m.id
 	}
-	d.killDetachedUsers(&env, nodes)
-	return err
-}
-
-// MountPoints returns the mounts of the device that this process can reach, and then those of
-// loop devices below them, whose files may be on it.
-func (d Device) MountPoints() []string {
-	nodes, _ := d.nodes(false) // one that cannot be found has none
-	var loops []string
-	uppermost := map[string]string{}
-	_ = eachMount(func(m mount) bool { // an unreadable table names none
-		if uppermost[m.dir] = m.source; strings.HasPrefix(m.source, "/dev/loop") {
-			loops = append(loops, m.dir)
-		}
-		return true
-	})
-	isOwn := among(nodes)
-	dirs := slices.DeleteFunc(mountsOf(nodes), func(dir string) bool { return !isOwn(uppermost[dir]) })
-	for _, loop := range loops {
-		if !isOwn(uppermost[loop]) && slices.ContainsFunc(dirs, func(dir string) bool { return isBelow(loop, dir) }) {
-			dirs = append(dirs, loop)
+	for _, m := range table {
+		inner := strings.HasPrefix(m.source, "/dev/loop") && slices.ContainsFunc(dirs, func(dir string) bool { return isBelow(m.dir, dir) })
+		if !seen[m.device] && uppermost[m.dir] == m.id && (inner || isOwn(m)) {
+			dirs, seen[m.device] = append(dirs, m.dir), true
 		}
 	}
 	return dirs
 }
 
-// among returns a test for whether the source of a mount is one of some block devices. It looks each source up once.
-func among(nodes []string) func(source string) bool {
-	known := map[string]bool{}
-	return func(source string) bool {
-		if _, ok := known[source]; !ok {
-			known[source] = strings.HasPrefix(source, "/dev/") && slices.ContainsFunc(nodes, func(node string) bool { return sameDevice(node, source) })
+// deviceNumbers returns MAJOR:MINOR of those paths that are block devices.
+func deviceNumbers(paths []string) (numbers []string) {
+	for _, path := range paths {
+		var st unix.Stat_t
+		if unix.Stat(path, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK {
+			numbers = append(numbers, fmt.Sprintf("%d:%d", unix.Major(uint64(st.Rdev)), unix.Minor(uint64(st.Rdev))))
 		}
-		return known[source]
+	}
+	return numbers
+}
+
+// among returns a test for whether a mount is of one of some block devices. The number decides, because
+// a name can mean another device in another namespace. Only Btrfs and its like show none.
+func among(nodes []string) func(mount) bool {
+	numbers := deviceNumbers(nodes)
+	return func(m mount) bool {
+		if strings.HasPrefix(m.device, "0:") && strings.HasPrefix(m.source, "/dev/") {
+			return slices.ContainsFunc(deviceNumbers([]string{m.source}), func(n string) bool { return slices.Contains(numbers, n) })
+		}
+		return slices.Contains(numbers, m.device)
 	}
 }
 
@@ -241,7 +232,7 @@ func isBelow(path, dir string) bool {
 func mountsOf(nodes []string) (dirs []string) {
 	isOwn := among(nodes)
 	_ = eachMount(func(m mount) bool { // an unreadable table names none
-		if isOwn(m.source) {
+		if isOwn(m) {
 			dirs = append(dirs, m.dir)
 		}
 		return true

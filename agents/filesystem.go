@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,7 +53,7 @@ func forceUnmount(env *Env, dir string) error {
 		if err != nil || len(below) == 0 {
 			return err
 		}
-		if err = unmountPath(below[0], flags); err == nil {
+		if err = unix.Unmount(below[0], flags); err == nil {
 			unmountIdle(below[1:])
 			continue
 		}
@@ -69,7 +70,7 @@ func forceUnmount(env *Env, dir string) error {
 
 // unmountIdle unmounts some directories up to the first that refuses, without reading the table of mounts for each.
 func unmountIdle(dirs []string) {
-	for len(dirs) > 0 && unmountPath(dirs[0], 0) == nil {
+	for len(dirs) > 0 && unix.Unmount(dirs[0], 0) == nil {
 		dirs = dirs[1:]
 	}
 }
@@ -95,10 +96,10 @@ func leave(dir string) {
 // mount is one line of the table of mounts.
 type mount struct {
 	dir, fstype, source string
-	// id and parent number the mounts. what is the device and the directory of it that is
-	// mounted, and tags say how mounts propagate.
-	id, parent, what string
-	tags             []string
+	// id and parent number the mounts. device is MAJOR:MINOR, what is that and the directory of
+	// it that is mounted, and tags say how mounts propagate.
+	id, parent, device, what string
+	tags                     []string
 }
 
 // eachMount hands over the mounts of this process (proc_pid_mountinfo(5)), the
@@ -112,7 +113,16 @@ func eachMountOf(proc string, each func(mount) bool) error {
 		return err
 	}
 	defer f.Close()
-	sc := bufio.NewScanner(f)
+	return scanMounts(f, each)
+}
+
+func mountTable(proc string) (table []mount, err error) {
+	err = eachMountOf(proc, func(m mount) bool { table = append(table, m); return true })
+	return table, err
+}
+
+func scanMounts(mountinfo io.Reader, each func(mount) bool) error {
+	sc := bufio.NewScanner(mountinfo)
 	sc.Buffer(nil, 1<<20)
 	for sc.Scan() {
 		left, right, _ := strings.Cut(sc.Text(), " - ")
@@ -122,7 +132,7 @@ func eachMountOf(proc string, each func(mount) bool) error {
 			continue
 		}
 		if !each(mount{dir: unescapeMount(l[4]), fstype: r[0], source: unescapeMount(r[1]),
-			id: l[0], parent: l[1], what: l[2] + l[3], tags: l[min(6, len(l)):]}) {
+			id: l[0], parent: l[1], device: l[2], what: l[2] + l[3], tags: l[min(6, len(l)):]}) {
 			return nil
 		}
 	}
@@ -172,69 +182,44 @@ type user struct {
 }
 
 // usersOf returns the processes, but for this one and the first, that work in the directory, run a
-// program of it, or have a file of it open or mapped. One in another mount namespace, as under
-// systemd's PrivateTmp=, counts if it has the same file system there.
+// program of it, or have a file of it open or mapped, also through a copy of its mount.
 func usersOf(dir string) []user {
-	own, err := os.Readlink("/proc/self/ns/mnt")
-	if err != nil {
-		return nil
-	}
-	dirs := append(propagatedFrom(dir), dir)
+	table, _ := mountTable("/proc/self") // an unreadable table names no copies
+	dirs := map[string][]string{namespaceOf("/proc/self").name: append(copiesOf(dir, table, table), dir)}
 	return findUsers(func(proc, ns string) bool {
-		return slices.ContainsFunc(dirs, func(dir string) bool { return uses(proc, dir) && (ns == own || sameMount(proc, dir)) })
-	})
-}
-
-// sameMount reports whether another process has on a directory what this one has.
-func sameMount(proc, dir string) (same bool) {
-	own, mounted, _ := mountedOn(dir)
-	_ = eachMountOf(proc, func(m mount) bool { // an unreadable table names none
-		if m.dir == dir {
-			same = mounted && m.what == own.what
-		}
-		return true
-	})
-	return same
-}
-
-// propagatedFrom returns the other mount points that an unmount of a directory takes with it,
-// because their parents are peers (mount_namespaces(7)). Their users keep it busy too.
-func propagatedFrom(dir string) (dirs []string) {
-	var own mount
-	byID := map[string]mount{}
-	_ = eachMount(func(m mount) bool { // an unreadable table names none
-		if byID[m.id] = m; m.dir == dir {
-			own = m
-		}
-		return true
-	})
-	for _, tag := range byID[own.parent].tags {
-		group, shared := strings.CutPrefix(tag, "shared:")
-		for _, m := range byID {
-			tags := byID[m.parent].tags
-			if shared && m.parent != own.parent && m.what == own.what && filepath.Base(m.dir) == filepath.Base(dir) &&
-				(slices.Contains(tags, tag) || slices.Contains(tags, "master:"+group)) {
-				dirs = append(dirs, m.dir)
+		if _, known := dirs[ns]; !known {
+			if theirs, err := mountTable(proc); err == nil {
+				dirs[ns] = copiesOf(dir, table, theirs)
 			}
+		}
+		return slices.ContainsFunc(dirs[ns], func(dir string) bool { return uses(proc, dir) })
+	})
+}
+
+// copiesOf returns where the table of some namespace has the mount of a directory: on the same path, or
+// where its unmount propagates to (mount_namespaces(7)), as in a container that has the host's root.
+func copiesOf(dir string, own, other []mount) (dirs []string) {
+	var original mount
+	tags, uppermost := map[string][]string{}, map[string]mount{}
+	for _, m := range own {
+		if tags[m.id] = m.tags; m.dir == dir {
+			original = m
+		}
+	}
+	for _, m := range other {
+		tags[m.id], uppermost[m.dir] = m.tags, m
+	}
+	receives := func(tag string) bool {
+		_, group, _ := strings.Cut(tag, ":")
+		return slices.Contains(tags[original.parent], "shared:"+group)
+	}
+	for _, m := range uppermost {
+		propagated := m.parent != original.parent && filepath.Base(m.dir) == filepath.Base(dir) && slices.ContainsFunc(tags[m.parent], receives)
+		if m.what == original.what && m.id != original.id && (m.dir == dir || propagated) {
+			dirs = append(dirs, m.dir)
 		}
 	}
 	return dirs
-}
-
-// hasOwnFiles reports whether a thread is known to have another table of descriptors than its process.
-func hasOwnFiles(proc, thread string) bool {
-	const kcmpFiles = 2
-	pid, _ := strconv.Atoi(filepath.Base(proc)) // folders of /proc are numbers
-	tid, _ := strconv.Atoi(filepath.Base(thread))
-	order, _, errno := unix.Syscall6(unix.SYS_KCMP, uintptr(pid), uintptr(tid), kcmpFiles, 0, 0, 0)
-	return errno == 0 && order != 0
-}
-
-// onMount reports whether a file is on the mount of a directory. It asks no server.
-func onMount(file, dir string) bool {
-	var st unix.Statx_t
-	m, mounted, _ := mountedOn(dir)
-	return mounted && unix.Statx(unix.AT_FDCWD, file, unix.AT_STATX_DONT_SYNC, unix.STATX_MNT_ID, &st) == nil && strconv.FormatUint(st.Mnt_id, 10) == m.id
 }
 
 // fileLinks returns the links to the directories, program and open files of a process.
@@ -243,10 +228,7 @@ func fileLinks(proc string) []string {
 	fds, _ := filepath.Glob(proc + "/fd/*")
 	threads, _ := filepath.Glob(proc + "/task/*")
 	for _, thread := range threads { // those of a file server have working directories of their own
-		if links = append(links, thread+"/cwd", thread+"/root"); hasOwnFiles(proc, thread) {
-			own, _ := filepath.Glob(thread + "/fd/*")
-			fds = append(fds, own...)
-		}
+		links = append(links, thread+"/cwd", thread+"/root")
 	}
 	return append(links, fds...)
 }
@@ -256,7 +238,7 @@ func uses(proc, dir string) bool {
 	below := func(path string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 	for _, l := range fileLinks(proc) {
 		target, err := os.Readlink(l)
-		if err == nil && below(strings.TrimSuffix(target, " (deleted)")) || errors.Is(err, unix.ENAMETOOLONG) && onMount(l, dir) {
+		if err == nil && below(strings.TrimSuffix(target, " (deleted)")) {
 			return true
 		}
 	}

@@ -192,8 +192,8 @@ func mountStop(ctx context.Context, c *request) error {
 		return err
 	}
 	for _, m := range list {
-		// Starting umount(8) for each of hundreds of bind mounts would outlast a deadline, and it refuses very long paths.
-		if m != dir && (len(list) > manyMounts || len(m) >= unix.PathMax) && unmountPath(m, 0) == nil {
+		// Starting umount(8) for each of hundreds of bind mounts would outlast a deadline.
+		if m != dir && len(list) > manyMounts && unix.Unmount(m, 0) == nil {
 			continue
 		}
 		if err := unmount(ctx, c, m, c.str("force_unmount"), c.yes("fast_stop")); err != nil {
@@ -213,12 +213,16 @@ func mountsBelow(dir string) ([]string, error) {
 		}
 		return true
 	})
-	return unmountOrder(below), err
+	var dirs []string
+	for _, m := range unmountOrder(below) {
+		dirs = append(dirs, m.dir)
+	}
+	return dirs, err
 }
 
-// unmountOrder lists the points of some mounts, each after those that are mounted on it. Of two on
+// unmountOrder lists some mounts, each after those that are mounted on it. Of two on
 // the same one, that with the shorter path comes first, because it may hide the other.
-func unmountOrder(mounts []mount) (dirs []string) {
+func unmountOrder(mounts []mount) (order []mount) {
 	slices.SortStableFunc(mounts, func(a, b mount) int { return len(a.dir) - len(b.dir) })
 	children, known := map[string][]mount{}, map[string]bool{}
 	for _, m := range mounts {
@@ -229,16 +233,18 @@ func unmountOrder(mounts []mount) (dirs []string) {
 		own := children[m.id]
 		delete(children, m.id) // a table that changes while it is read can repeat a number
 		for _, child := range own {
-			visit(child)
+			if child.id != m.id { // the root of a namespace is its own parent
+				visit(child)
+			}
 		}
-		dirs = append(dirs, m.dir)
+		order = append(order, m)
 	}
 	for _, m := range mounts {
-		if !known[m.parent] {
+		if !known[m.parent] || m.parent == m.id {
 			visit(m)
 		}
 	}
-	return dirs
+	return order
 }
 
 // termTries and killTries are how often, at least, processes are asked to end and killed,

@@ -31,16 +31,6 @@ func isForeign(ctx context.Context, c *request, m mount) bool {
 	return own != "" && mounted != "" && own != mounted
 }
 
-// MayBeMountedOn reports whether a directory has the device, or another with the same file system
-// UUID, which may be a second path to the same disk.
-func (d Device) MayBeMountedOn(ctx context.Context, dir string) bool {
-	if d.MountedOn(dir) {
-		return true
-	}
-	own := uuidOf(ctx, d.path)
-	return own != "" && own == uuidOf(ctx, sourceOf(dir)) || ctx.Err() != nil
-}
-
 // uuidOf returns the UUID of the file system on a device, or "" if none can be read.
 func uuidOf(ctx context.Context, dev string) string {
 	out, err := new(request).command(ctx, "blkid", "-p", "-u", "filesystem", "-s", "UUID", "-o", "value", dev)

@@ -38,6 +38,21 @@ func (id Mount) Dir() (dir string, err error) {
 	return dir, err
 }
 
+// SameFileSystem reports whether two mounts show the same file system, as a bind mount and its source do.
+func (id Mount) SameFileSystem(other Mount) bool {
+	device := func(id Mount) string {
+		before, _, _ := strings.Cut(string(id), "/")
+		return before[strings.LastIndexByte(before, ' ')+1:]
+	}
+	return id != "" && device(id) == device(other)
+}
+
+// HasUsers reports whether a process uses the mount.
+func (id Mount) HasUsers() bool {
+	dir, _ := id.Dir() // an unreadable table names none
+	return dir != "" && len(usersOf(dir)) > 0
+}
+
 // Unmount takes the mount away by force, wherever it is.
 func (id Mount) Unmount(env Env) error {
 	dir, err := id.Dir()

@@ -38,10 +38,9 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		if err == nil {
 			err = l.mountOf(&op).Unmount(l.forceEnv(&op))
 		}
-		if dev, ok := l.deviceOf(&op); ok && err == nil {
-			err = dev.Unmount(l.forceEnv(&op))
-		}
-		if err != nil {
+		if dev, ok := l.deviceOf(&op); ok {
+			dev.Unmount(l.forceEnv(&op))
+		} else if err != nil {
 			r.Seen, r.ExitReason = Present, fmt.Sprintf("taking it away by force: %v", err)
 			return r
 		}

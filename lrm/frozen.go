@@ -26,9 +26,6 @@ const unitThawWait = time.Second
 // stuckAfterKill is when a killed service should be gone. It is well within the second that force has.
 const stuckAfterKill = 300 * time.Millisecond
 
-// thawWaiters bounds the processes that wait for a thaw, because a device may have hundreds of bind mounts.
-const thawWaiters = 8
-
 // fiThaw is the request FITHAW of linux/fs.h.
 const fiThaw = 0xC0045878
 
@@ -48,8 +45,8 @@ func (l *LRM) awaitThaw(ctx context.Context, op Op) {
 		})
 		defer overdue.Stop()
 		var writes sync.WaitGroup
-		for some := range slices.Chunk(dirs, len(dirs)/thawWaiters+1) {
-			writes.Go(func() { writeNothing(some) })
+		for _, dir := range dirs {
+			writes.Go(func() { writeNothing(dir) })
 		}
 		writes.Wait()
 	}()
@@ -66,12 +63,8 @@ func (l *LRM) awaitThaw(ctx context.Context, op Op) {
 
 // writeNothing waits, and keeps a mount busy, until it is thawed. Then the kernel refuses the long name.
 // No signal ends that wait, so in a thread of the daemon it would keep the daemon from exiting.
-func writeNothing(dirs []string) {
-	cmd := exec.Command("rmdir")
-	for _, dir := range dirs {
-		cmd.Args = append(cmd.Args, filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1)))
-	}
-	_ = realtime.Run(cmd)
+func writeNothing(dir string) {
+	_ = realtime.Run(exec.Command("rmdir", filepath.Join(dir, strings.Repeat("x", unix.NAME_MAX+1))))
 }
 
 // thaw ends a freeze that would otherwise cost a reset or fencing.
@@ -115,21 +108,16 @@ func (l *LRM) thawFor(service string) {
 func mayFreeze(op *Op) bool { return mayHoldDevice(op) || len(op.Devices) > 0 }
 
 // freezable returns where the devices of a resource are mounted, or its bind mount of another resource's device.
-func (l *LRM) freezable(op *Op) []string {
-	if !isBindMount(op) {
-		return mountPoints(op)
-	}
-	dir, _ := l.mountOf(op).Dir() // the proof fails on an unreadable table
-	if slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool { return slices.Contains(mountPoints(other), dir) }) {
-		return []string{dir}
-	}
-	return nil
-}
-
-func mountPoints(op *Op) (dirs []string) {
+func (l *LRM) freezable(op *Op) (dirs []string) {
 	for _, path := range slices.AppendSeq([]string{op.Device}, maps.Keys(op.Devices)) {
 		if dev, ok := mountedDevice(&Op{Device: path}); ok {
 			dirs = append(dirs, dev.MountPoints()...)
+		}
+	}
+	isSource := func(other *Op) bool { return other.Device != "" && other.Mount.SameFileSystem(op.Mount) }
+	if len(dirs) == 0 && slices.ContainsFunc(l.journal.activeOps(), isSource) {
+		if dir, _ := l.mountOf(op).Dir(); dir != "" { // the proof fails on an unreadable table
+			return []string{dir}
 		}
 	}
 	return dirs

@@ -1,9 +1,6 @@
 package lrm
 
 import (
-	"bytes"
-	"errors"
-	"os"
 	"os/exec"
 	"testing"
 	"time"
@@ -82,28 +79,4 @@ func TestForceThawsWhatAServiceWaitsFor(t *testing.T) {
 		return StopRule{Begin: now, Force: now, StopTimeout: time.Minute, Keep: op.Resource == "fs"}
 	}})
 	eventually(t, "the service is released", func() bool { return len(r.Active()) == 1 })
-}
-
-func TestFrozenDiskWithManyMounts(t *testing.T) {
-	r := newRig(t, nil)
-	fs, dir := mountedImage(t, r)
-	for range 100 {
-		inner, err := os.MkdirTemp(dir, "")
-		if err = errors.Join(err, unix.Mount(inner, inner, "", unix.MS_BIND, "")); err != nil {
-			t.Fatal(err)
-		}
-	}
-	thaw := freeze(t, dir)
-	fs.Name, fs.Timeout = "stop", time.Minute
-	r.Execute(fs)
-	eventually(t, "a few processes wait", func() bool {
-		out, _ := exec.Command("pgrep", "-f", "^rmdir "+dir).Output() // it fails while there is none
-		return len(bytes.Fields(out)) == thawWaiters
-	})
-	if err := thaw(); err != nil {
-		t.Fatal(err)
-	}
-	if res := <-r.Results(); res.Seen != DeviceFree {
-		t.Errorf("%+v", res)
-	}
 }

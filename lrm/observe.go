@@ -205,6 +205,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 		l.unmounted.Delete(op.Resource)
 		l.onFirstDevice.Delete(op.Resource)
 		op.Mount = agents.MountOf(op.Params)
+		go l.keepMountedAtShutdown(*op)
 		if dev, ok := agents.DeviceOf(op.Params); ok {
 			op.Device = dev.Path()
 		}

@@ -15,13 +15,13 @@ import (
 // at the directory takes the mount of one for the other, and its stop then unmounts that.
 
 // occupant returns the other resource whose different device is mounted on or below the directory of a file system, or "".
-func (l *LRM) occupant(ctx context.Context, op *Op) string {
+func (l *LRM) occupant(op *Op) string {
 	active := l.journal.activeOps()
 	if slices.ContainsFunc(active, func(o *Op) bool { return o.Resource == op.Resource && o.Mount != "" }) {
 		return "" // it has been mounted here itself
 	}
 	for _, other := range active {
-		if other.Mount != "" && directoryOf(other) == directoryOf(op) && other.Mount == agents.MountOf(op.Params) && namesOtherDevice(ctx, op, other) {
+		if other.Mount != "" && directoryOf(other) == directoryOf(op) && other.Mount == agents.MountOf(op.Params) && deviceName(op) != deviceName(other) {
 			return other.Resource
 		}
 		if op.Name != "monitor" && wouldCover(op, other) {
@@ -46,8 +46,10 @@ func (l *LRM) unmountedWith(stop *Op) (resources []string) {
 		return nil
 	}
 	for _, inner := range l.journal.activeOps() {
-		renamed := inner.Resource != stop.Resource && inner.Mount != "" && inner.Mount == stop.Mount
-		if !renamed && !mountedBelow(inner, stop) {
+		_, stopped := l.unmounted.Load(inner.Resource)
+		sameDisk := stop.Device != "" && !stopped && inner.Mount.SameFileSystem(stop.Mount)
+		renamed := inner.Mount != "" && inner.Mount == stop.Mount
+		if inner.Resource == stop.Resource || !sameDisk && !renamed && !mountedBelow(inner, stop) {
 			continue
 		}
 		if dir, _ := inner.Mount.Dir(); dir == "" { // a probe also settles what is unknown
@@ -61,21 +63,7 @@ func directoryOf(op *Op) string {
 	return strings.TrimRight(cmp.Or(op.Params["directory"], op.Params["2"]), "/")
 }
 
-// namesOtherDevice compares the device of a file system with that of a mounted one.
-// Names of different kinds, such as a label and a path, may mean one disk.
-func namesOtherDevice(ctx context.Context, op, mounted *Op) bool {
-	name := func(o *Op) string {
-		return strings.NewReplacer(`"`, "", " ", "").Replace(cmp.Or(o.Params["device"], o.Params["1"]))
-	}
-	own, other := name(op), name(mounted)
-	for _, kind := range []string{"UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=", "-U", "-L"} {
-		if a, b := strings.HasPrefix(own, kind), strings.HasPrefix(other, kind); a || b {
-			return a && b && !strings.EqualFold(own, other)
-		}
-	}
-	dev, found := agents.DeviceOf(op.Params)
-	return own != other && !(found && dev.MayBeMountedOn(ctx, directoryOf(op)))
-}
+func deviceName(op *Op) string { return cmp.Or(op.Params["device"], op.Params["1"]) }
 
 // answerOccupied answers in place of the agent while a file system has an [LRM.occupant], and
 // reports whether it has. A start waits for most of its time, because the two may be trading nodes.
@@ -84,8 +72,8 @@ func (l *LRM) answerOccupied(ctx context.Context, r *Result) bool {
 	if !isMount(op) || op.Name != "start" && op.Name != "monitor" && (op.Name != "stop" || !op.NeverRan) {
 		return false
 	}
-	other := l.occupant(ctx, op)
-	for end := mostOf(ctx); other != "" && op.Name == "start" && ctx.Err() == nil && time.Now().Before(end); other = l.occupant(ctx, op) {
+	other := l.occupant(op)
+	for end := mostOf(ctx); other != "" && op.Name == "start" && ctx.Err() == nil && time.Now().Before(end); other = l.occupant(op) {
 		time.Sleep(settlePause)
 	}
 	if other == "" {

@@ -1,25 +1,34 @@
 package lrm
 
 import (
-	"maps"
-	"os/exec"
-	"path/filepath"
 	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-// A copy of an image stands for a second path to a disk: it is another device with the same UUID.
-func TestProbeOfASecondPathToAMountedDisk(t *testing.T) {
-	r := newRig(t, nil)
-	mounted, _ := mountedImage(t, r)
-	if out, err := exec.Command("sh", "-ec", `cd "$0"; cp image same; mkfs.ext4 -q other 8M`, r.root).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	for device, want := range map[string]int{"other": NotRunning, "same": OK} {
-		probe := mounted
-		probe.Resource, probe.Name, probe.Params = device, "monitor", maps.Clone(mounted.Params)
-		probe.Params["device"] = filepath.Join(r.root, device)
-		if res := r.do(probe); res.RC != want {
-			t.Errorf("the probe of %s: %d, want %d", device, res.RC, want)
+// No probe, start or stop of a second file system may touch or hide the mount of the first.
+func TestFileSystemLeavesTheMountOfAnotherAlone(t *testing.T) {
+	for _, below := range []string{"", "/inner"} {
+		r, dir := newRig(t, nil), t.TempDir()
+		tmpfs := func(id, dir string) Op {
+			return Op{Resource: id, Class: "ocf", Provider: "quorate", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
+				Params: map[string]string{"device": id, "directory": dir, "fstype": "tmpfs"}}
+		}
+		if res := r.do(tmpfs("first", dir+below)); !res.Succeeded() {
+			t.Skipf("SKIPPED: nothing can be mounted: %s", res.ExitReason)
+		}
+		t.Cleanup(func() { _ = unix.Unmount(dir+below, unix.MNT_DETACH) })
+		r.write(dir+below+"/file", "")
+		second := tmpfs("second", dir)
+		for _, step := range []struct {
+			name string
+			rc   int
+		}{{"monitor", NotRunning}, {"start", ErrGeneric}, {"stop", OK}} {
+			second.Name = step.name
+			if res := r.do(second); res.RC != step.rc || unix.Access(dir+below+"/file", unix.F_OK) != nil {
+				t.Fatalf("%s beside a mount on %q: %+v", step.name, below, res)
+			}
 		}
 	}
 }

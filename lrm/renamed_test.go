@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"os/exec"
 	"slices"
 	"testing"
 	"time"
@@ -9,33 +8,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keepInUse holds the device of a mounted image in a mount namespace that no unmount reaches.
-func keepInUse(t *testing.T) (release func()) {
-	user := exec.Command("unshare", "-m", "--propagation", "private", "sh", "-c", "echo; exec sleep 1000")
-	out, err := user.StdoutPipe()
-	if err == nil {
-		err = user.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	release = func() { _, _ = user.Process.Kill(), user.Wait() }
-	t.Cleanup(release)
-	if _, err := out.Read(make([]byte, 1)); err != nil {
-		t.Fatal(err)
-	}
-	return release
+// keepInUse has a process in another mount namespace use a mounted image. A stop with force_unmount=false leaves it.
+func keepInUse(t *testing.T, dir string) (release func()) {
+	pid, _ := neighbour(t, dir, "unshare -m", "cd $d")
+	return func() { _ = unix.Kill(pid, unix.SIGKILL) }
 }
 
 func TestFormerNameExcusesNoBusyDevice(t *testing.T) {
 	r := newRig(t, nil)
-	disk, _ := mountedImage(t, r)
+	disk, dir := mountedImage(t, r, "force_unmount", "false")
 	r.Forget(disk.Resource)
 	disk.Resource, disk.Name = "disk", "monitor"
 	if res := r.do(disk); res.RC != OK {
 		t.Fatalf("the probe under the new name: %+v", res)
 	}
-	keepInUse(t)
+	keepInUse(t, dir)
 	disk.Name = "stop"
 	if res := r.do(disk); res.Succeeded() || res.Seen != Present {
 		t.Errorf("the stop: %+v", res)
@@ -44,8 +31,8 @@ func TestFormerNameExcusesNoBusyDevice(t *testing.T) {
 
 func TestProbeOfARemovedResourceSeesItsDevice(t *testing.T) {
 	r := newRig(t, nil)
-	fs, _ := mountedImage(t, r)
-	release := keepInUse(t)
+	fs, dir := mountedImage(t, r, "force_unmount", "false")
+	release := keepInUse(t, dir)
 	fs.Name = "stop"
 	if res := r.do(fs); res.Succeeded() {
 		t.Fatalf("the stop: %+v", res)
@@ -82,7 +69,7 @@ func TestStopUnderAFormerNameTellsOfTheNewOne(t *testing.T) {
 func TestCleanupDoesNotCountForAProbeUnderWay(t *testing.T) {
 	r := newRig(t, nil)
 	fs, dir := mountedImage(t, r)
-	keepInUse(t)
+	keepInUse(t, dir)
 	if err := unix.Unmount(dir, 0); err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,8 @@ type rig struct {
 func newRig(t *testing.T, change func(*Config)) *rig {
 	t.Helper()
 	r := &rig{t: t, root: t.TempDir(), run: t.TempDir()}
-	cfg := Config{Self: "litsha21", OCFRoot: r.root, RunDir: r.run, LSBDir: filepath.Join(r.root, "init.d"), HeartbeatDir: filepath.Join(r.root, "rc.d")}
+	cfg := Config{Self: "litsha21", OCFRoot: r.root, RunDir: r.run, LSBDir: filepath.Join(r.root, "init.d"), HeartbeatDir: filepath.Join(r.root, "rc.d"),
+		SystemdDir: filepath.Join(r.root, "no-systemd")} // the host's must get no units
 	if change != nil {
 		change(&cfg)
 	}

@@ -50,8 +50,8 @@ func (l *LRM) unmountUnit(ctx context.Context, b *bus, of *Op, unit string) {
 		err = rel.Release(l.forceEnv(&op))
 	}
 	for _, part := range unitDevices(of) {
-		if dev, ok := l.deviceOf(part); ok && err == nil {
-			err = dev.Unmount(l.forceEnv(&op))
+		if dev, ok := l.deviceOf(part); ok {
+			dev.Unmount(l.forceEnv(&op))
 		}
 	}
 	if err != nil {

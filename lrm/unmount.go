@@ -7,37 +7,23 @@ import (
 	"time"
 )
 
-// strayGrace is how long a mount that the cluster has not made gets to go by itself.
-const strayGrace = 10 * time.Second
+// userGrace is how long a process that still uses the device after the agent's stop has between TERM and KILL.
+const userGrace = 10 * time.Second
 
 // unmountMissed unmounts what a successful stop has left: the mount itself, if its path now leads
-// elsewhere, and other mounts of its device, such as a bind mount for a backup.
+// elsewhere, and all other mounts of its device, in every mount namespace.
 func (l *LRM) unmountMissed(ctx context.Context, op *Op) {
-	if slices.Contains([]string{"false", "no", "off", "0"}, strings.ToLower(op.Params["force_unmount"])) {
-		return
-	}
-	mount, env := l.mountOf(op), l.forceEnv(op)
-	attempt(ctx, func() error { return mount.Unmount(env) })
-
-	grace, cancel := context.WithTimeout(ctx, min(strayGrace, time.Until(mostOf(ctx))/2))
+	ctx, cancel := context.WithDeadline(ctx, mostOf(ctx)) // the proof needs the rest
 	defer cancel()
-	if seen, _ := l.awaitGone(grace, op); seen != Present || l.managesBindMount() {
-		return
+	mount, env := l.mountOf(op), l.forceEnv(op)
+	var killAt time.Time
+	if !slices.Contains([]string{"false", "no", "off", "0"}, strings.ToLower(op.Params["force_unmount"])) {
+		killAt = time.Now().Add(min(userGrace, time.Until(mostOf(ctx))/2))
+		attempt(ctx, func() error { return mount.Unmount(env) })
 	}
 	if dev, ok := l.deviceOf(op); ok {
-		attempt(ctx, func() error { return dev.Unmount(env) })
+		attempt(ctx, func() error { dev.Clear(ctx, env, killAt); return nil })
 	}
-}
-
-// managesBindMount reports whether another resource may be such a mount. That has a stop of its own.
-func (l *LRM) managesBindMount() bool {
-	return slices.ContainsFunc(l.journal.activeOps(), func(op *Op) bool {
-		return isBindMount(op) || isMountUnit(op.Unit) && op.Device == "" || op.Params["nfs_shared_infodir"] != ""
-	})
-}
-
-func isBindMount(op *Op) bool {
-	return isMount(op) && strings.Contains(op.Params["options"]+op.Params["4"], "bind")
 }
 
 // attempt runs an unmount, which may hang on stalled storage. The observation that follows shows a failure.

@@ -1,9 +1,9 @@
 package e2e
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
+
+// idleCopy keeps the mount in a namespace that its unmount does not reach.
+const idleCopy = "systemd-run -p Type=forking unshare -m setsid -f sleep 1000"
 
 // snapshot keeps the file system frozen until a stop has waited for it for two seconds.
 const snapshot = `fsfreeze -f /run/data; systemd-run sh -c 'until pgrep -x --older 2 rmdir; do sleep .1; done; fsfreeze -u /run/data'`
@@ -22,7 +22,7 @@ printf '[Mount]\nWhat=/run/image\nWhere=/run/data\nOptions=loop\nLazyUnmount=yes
 	const unkillable = `truncate -s 1M /run/data/disk
 echo 'exec 3<$1; losetup -d $1; for i in 1 2 3; do last=$(systemctl show -p ExecUnmount run-data.mount); until now=$(systemctl show -p ExecUnmount run-data.mount); [ "$now" != "$last" ] && echo "$now" | grep -q status=32; do sleep .1; done; done' >/run/detach
 systemd-run sh /run/detach $(losetup -f --show /run/data/disk)`
-	for _, use := range []string{"systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000", "mount --bind /run/data /run/backup", unkillable, snapshot} {
+	for _, use := range []string{"systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000", "mount --bind /run/data /run/backup", idleCopy, unkillable, snapshot} {
 		c.ok(holder, "quorate", "resource", "start", "data", "--force")
 		in("mountpoint /run/data; " + use)
 		c.ok(holder, "quorate", "resource", "stop", "data")
@@ -32,7 +32,7 @@ systemd-run sh /run/detach $(losetup -f --show /run/data/disk)`
 	}
 }
 
-// TestMountThatStopsWithAService: the stop of a service ends the users of its mount, and fails while the device is in use.
+// TestMountThatStopsWithAService: the stop of a service ends the users of its mount, and frees the device.
 func TestMountThatStopsWithAService(t *testing.T) {
 	c := shutdownCluster(t)
 	in := func(script string) string {
@@ -49,17 +49,12 @@ printf '[Unit]\nRequiresMountsFor=/run/data\n[Service]\nExecStart=/bin/sleep 100
 <operations><op id="store-stop" name="stop" interval="0" timeout="8s" on-fail="block"/></operations></primitive>`)
 	const user = "systemd-run -p Type=exec -p StandardOutput=file:/run/data/log sleep 1000"
 	const failedUnmount = "(cd /run/data; ! systemctl stop --job-mode=ignore-dependencies run-data.mount); umount /run/data"
-	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", failedUnmount}, {"PartOf=store.service", user}, {"PartOf=store.service", user + "; umount -l /run/data"}, {"PartOf=store.service", snapshot}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}} {
+	for _, x := range []struct{ tie, use string }{{"StopWhenUnneeded=yes", user}, {"PartOf=store.service", failedUnmount}, {"PartOf=store.service", user}, {"PartOf=store.service", user + "; umount -l /run/data"}, {"PartOf=store.service", snapshot}, {"StopWhenUnneeded=yes", "mount --bind /run/data /run/backup"}, {"PartOf=store.service", idleCopy}} {
 		tie(x.tie)
 		in("mountpoint /run/data; " + x.use)
 		c.ok(holder, "quorate", "resource", "stop", "store")
 		if left := in("losetup -j /run/image; systemctl --failed --no-legend list-units run-data.mount"); left != "" {
 			t.Fatalf("%+v: the stop has left %s", x, left)
 		}
-	}
-	tie("PartOf=store.service")
-	in("systemd-run -p Type=forking unshare -m setsid -f sleep 1000")
-	if out := c.ok(holder, "sh", "-c", "quorate resource stop store 2>&1; crm_mon -1"); !strings.Contains(out, "/run/image is still in use") {
-		t.Errorf("a stop beside a writer that it cannot find:\n%s", out)
 	}
 }

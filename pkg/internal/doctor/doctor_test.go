@@ -50,14 +50,6 @@ func TestMounts(t *testing.T) {
 	}
 }
 
-func TestNofailInFstab(t *testing.T) {
-	for options, want := range map[string]bool{"noauto": false, "noauto,nofail": true, "noauto,nofail,x-systemd.before=quorate.service": false} {
-		if unmountsEarly("/dev/sdb /srv ext4 "+options+" 0 0", "/srv") != want {
-			t.Errorf("%s: want %v", options, want)
-		}
-	}
-}
-
 // The files are judged without a daemon.
 func TestInspectStoppedNode(t *testing.T) {
 	for want, files := range map[string]map[string]string{

@@ -77,33 +77,17 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 
 func (in inspector) mountedAtBoot(id, directory string) {
 	text, _ := bounded.ReadFile("/etc/fstab", bounded.Config) // without one, nothing is mounted
-	switch {
-	case mounts(string(text), directory):
+	if mounts(string(text), directory) {
 		in.Findings.Add(health.Warning, "enabled-at-boot", id,
-			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto and leave out nofail")
-	case unmountsEarly(string(text), directory):
-		in.Findings.Add(health.Warning, "unmounted-early", id,
-			fmt.Sprintf("%s has the option nofail in /etc/fstab on %s: at shutdown systemd would unmount it while its services still write", directory, in.Name),
-			"remove the line or that option, then run systemctl daemon-reload")
+			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto")
 	}
 }
 
 // mounts reports whether an fstab mounts a directory at boot.
 func mounts(fstab, directory string) bool {
-	return hasEntry(fstab, directory, func(options []string) bool { return !slices.Contains(options, "noauto") })
-}
-
-// unmountsEarly reports whether an fstab takes from a mount the ordering that keeps it until the daemon has stopped.
-func unmountsEarly(fstab, directory string) bool {
-	return hasEntry(fstab, directory, func(options []string) bool {
-		return slices.Contains(options, "nofail") && !slices.Contains(options, "x-systemd.before=quorate.service")
-	})
-}
-
-func hasEntry(fstab, directory string, with func(options []string) bool) bool {
 	for line := range strings.Lines(fstab) {
 		f := append(strings.FieldsFunc(line, func(r rune) bool { return r <= ' ' }), "defaults")
-		if len(f) > 3 && f[0][0] != '#' && filepath.Clean(strings.ReplaceAll(f[1], `\040`, " ")) == filepath.Clean(directory) && with(strings.Split(f[3], ",")) {
+		if len(f) > 3 && f[0][0] != '#' && filepath.Clean(strings.ReplaceAll(f[1], `\040`, " ")) == filepath.Clean(directory) && !slices.Contains(strings.Split(f[3], ","), "noauto") {
 			return true
 		}
 	}
