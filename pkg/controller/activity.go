@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/cib"
@@ -28,12 +29,13 @@ func startDigest(rsc *cib.Element) string {
 	if last != nil && last.Get("op-status") != "-1" && showsActivity(last) && (last.Get("operation") != "stop" || failedStop(last)) {
 		return last.Get("op-digest")
 	}
-	for _, op := range slices.Backward(rsc.Children) {
-		if Gated(op.Get("operation")) {
-			return op.Get("op-digest")
+	var began *cib.Element
+	for _, op := range rsc.Children {
+		if Gated(op.Get("operation")) && number(op.Get("call-id")) >= number(began.Get("call-id")) {
+			began = op
 		}
 	}
-	return last.Get("op-digest")
+	return cmp.Or(began, last).Get("op-digest")
 }
 
 func agentIn(rsc *cib.Element) exclusion.Agent {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -70,5 +71,21 @@ func TestOnlyLaterEditsWait(t *testing.T) {
 				w.want("busy", "n3") // it is not stopped for a start that has to wait
 			}
 		})
+	}
+}
+
+// A guest that comes back has the entries of its earlier visits, in no order.
+func TestStartDigestIsThatOfTheLastStart(t *testing.T) {
+	entry := func(id, operation, call, status, digest string) *cib.Element {
+		return cib.New("lrm_rsc_op", "id", "vm_"+id, "operation", operation, "call-id", call, "op-status", status, "rc-code", "0", "op-digest", digest)
+	}
+	for name, ops := range map[string][]*cib.Element{
+		"migrated back": {entry("last_0", "stop", "3", "0", "old"), entry("migrate_from_0", "migrate_from", "4", "0", "running"), entry("migrate_to_0", "migrate_to", "2", "0", "old")},
+		"stopping":      {entry("last_0", "start", "1", "0", "running"), entry("pending_stop_0", "stop", "9", "-1", "new")},
+		"starting":      {entry("last_0", "stop", "1", "0", "old"), entry("pending_start_0", "start", "9", "-1", "running")},
+	} {
+		if got := startDigest(cib.New("lrm_resource", "id", "vm").WithChildren(ops...)); got != "running" {
+			t.Errorf("%s: the digest is %q", name, got)
+		}
 	}
 }

@@ -47,7 +47,8 @@ func (e Epochs) Of(root *cib.Element) Epochs {
 
 // After returns the epochs of a later configuration. All that differs counts as one edit.
 func (e Epochs) After(root *cib.Element) Epochs {
-	if root == e.root {
+	if cib.Equal(root.Path("configuration", "resources"), e.root.Path("configuration", "resources")) {
+		e.root = root
 		return e
 	}
 	next := e.Of(root)
