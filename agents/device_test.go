@@ -125,10 +125,10 @@ func TestUnmountWaitsForTheStopOfAnotherResource(t *testing.T) {
 	service.Dir = dir
 	must(t, service.Start())
 	stop := exec.Command("cat")
-	stop.Dir, stop.Env = dir, []string{StopVariable}
+	stop.Dir = dir
 	input, err := stop.StdinPipe()
 	must(t, err)
-	must(t, stop.Start())
+	startAsStop(t, stop)
 	go func() { _, _ = service.Wait(), input.Close() }() // the stop ends after the unmount has killed the service
 	life(t, "Filesystem", map[string]string{"device": "data", "directory": dir, "fstype": "tmpfs"}, step{"stop", 0})
 	if err := stop.Wait(); err != nil {

@@ -69,12 +69,6 @@ func pgProcesses() (all []pgProcess) {
 // is not enough either: a server goes on writing when that is renamed or hidden by a mount.
 func (s pgServer) processes() (running bool, all []int) { return pgProcessesIn(s.data()) }
 
-// PostgresProcesses returns the processes of the PostgreSQL server with this data directory.
-func PostgresProcesses(data string) []int {
-	_, all := pgProcessesIn(filepath.Clean(data))
-	return all
-}
-
 func pgProcessesIn(data string) (running bool, all []int) {
 	dir, _ := os.Stat(data)                                     // nothing is the same file as a missing one
 	text, _ := readNamed(filepath.Join(data, "postmaster.pid")) // the command line may still name the postmaster

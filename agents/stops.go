@@ -10,36 +10,13 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/cgroup"
 )
 
-// StopVariable is in the environment of every stop. Force spares such processes and their
-// descendants, because the success of a stop is what proves a release.
-const StopVariable = "QUORATE_STOP=1"
-
-// StopRecord begins the entry of a stop's environment that names a symbolic link ".stop-*" in the run directory,
-// to PID@START of the agent's process. When that has ended, what it has left behind is no longer spared.
-const StopRecord = "QUORATE_STOP_RECORD="
-
-func partOfStop(pid int) bool {
-	for depth := 0; pid > 1 && depth < 64; depth++ {
-		proc := "/proc/" + strconv.Itoa(pid)
-		text, _ := os.ReadFile(proc + "/environ") // it may have ended
-		if env := strings.Split(string(text), "\x00"); slices.Contains(env, StopVariable) && !slices.ContainsFunc(env, namesEndedStop) {
-			return true
-		}
-		pid = statusNumber(proc, "PPid")
-	}
-	return false
-}
-
-func namesEndedStop(entry string) bool {
-	link, ok := strings.CutPrefix(entry, StopRecord)
-	if !ok {
-		return false
-	}
-	agent, err := os.Readlink(link) // it is missing while the agent is being started
-	return err == nil && livePID(agent) == 0
-}
+// partOfStop reports whether a process is in the cgroup of a running stop. Force spares those, because
+// the success of a stop is a part of the proof of a release.
+func partOfStop(pid int) bool { return cgroup.Of(pid).Operation() == "stop" }
 
 // livePID returns the number of the process PID@START, or 0 if that has ended.
 func livePID(identity string) int {
@@ -54,7 +31,8 @@ func livePID(identity string) int {
 	return pid
 }
 
-// outsideStops returns the users that belong to no running stop. The records also tell one that has replaced its environment.
+// outsideStops returns the users that belong to no running stop. Without cgroup v2 a stop is known by a
+// symbolic link ".stop-*" in the run directory, to PID@START of its agent.
 func (e *Env) outsideStops(users []user) []user {
 	agents := map[int]bool{}
 	links, _ := fs.Glob(os.DirFS(e.runDir()), ".stop-*") // the pattern is valid

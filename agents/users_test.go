@@ -1,38 +1,47 @@
 package agents
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
+	"syscall"
 	"testing"
-	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/quorate/quorate/lrm/cgroup"
 )
 
-func TestHelperIsSparedWhileItsStopRuns(t *testing.T) {
-	const helper = `sh -c 'echo $$; exec sleep 1000'`
-	for _, script := range []string{"setsid -f " + helper, "(timeout 1000 " + helper + " &)"} {
-		stop := exec.Command("sh", "-c", `echo $( { `+script+`; } | head -1); cat`)
-		link := t.TempDir() + "/stop"
-		stop.Env = append(os.Environ(), StopVariable, StopRecord+link)
-		in, err := stop.StdinPipe()
-		must(t, err)
-		out, err := stop.StdoutPipe()
-		must(t, err)
-		must(t, stop.Start())
-		must(t, exec.Command("sh", "-c", `ln -s $0@$(cut -d' ' -f22 /proc/$0/stat) "$1"`, fmt.Sprint(stop.Process.Pid), link).Run())
-		var pid int
-		_, err = fmt.Fscan(out, &pid)
-		must(t, err)
-		defer unix.Kill(pid, unix.SIGKILL)
-		if !until(t.Context(), time.Minute, time.Millisecond, func() bool { return partOfStop(pid) }) {
-			t.Errorf("%s is not spared during its stop", script)
-		}
-		in.Close()
-		if must(t, stop.Wait()); partOfStop(pid) {
-			t.Errorf("%s is spared after its stop", script)
-		}
+// startAsStop starts a command in a cgroup like that of a stop.
+func startAsStop(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	resources := cgroup.Own().Resources(fmt.Sprint("test", os.Getpid()))
+	group, err := resources.Child("db").Create(cgroup.OperationName("stop", 1))
+	if err != nil {
+		t.Skipf("SKIPPED: no cgroup v2 can be made here: %v", err)
+	}
+	t.Cleanup(func() {
+		group.Kill()
+		must(t, group.AwaitEmpty(context.Background()))
+		resources.Remove()
+	})
+	dir, err := os.Open(string(group))
+	must(t, err)
+	defer dir.Close()
+	cmd.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd())}
+	must(t, cmd.Start())
+}
+
+func TestDetachedHelperOfAStopIsSpared(t *testing.T) {
+	stop := exec.Command("env", "-i", "setsid", "-f", "sh", "-c", "echo $$; exec sleep 1000")
+	out, err := stop.StdoutPipe()
+	must(t, err)
+	startAsStop(t, stop)
+	defer stop.Wait()
+	var pid int
+	_, err = fmt.Fscan(out, &pid)
+	must(t, err)
+	if !partOfStop(pid) || partOfStop(os.Getpid()) {
+		t.Errorf("process %d is not the one that is spared", pid)
 	}
 }
 

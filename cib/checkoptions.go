@@ -15,7 +15,7 @@ var optionTypes = map[string]string{
 	"join-integration-timeout": "time", "join-finalization-timeout": "time", "stonith-timeout": "time", "transition-delay": "time",
 	"node-pending-timeout": "time", "batch-limit": "int", "migration-limit": "int",
 	"no-quorum-policy": "stop,freeze,ignore,demote,fence,suicide", "stonith-action": "reboot,off,poweroff", "placement-strategy": "default,utilization,minimal,balanced",
-	"is-managed": "bool", "netwatch": "bool", "compare-nodes": "bool", "critical": "bool", "maintenance": "bool", "allow-migrate": "bool", "notify": "bool",
+	"is-managed": "bool", "netwatch": "bool", "keep-processes": "bool", "compare-nodes": "bool", "critical": "bool", "maintenance": "bool", "allow-migrate": "bool", "notify": "bool",
 	"ordered": "bool", "interleave": "bool", "globally-unique": "bool", "promotable": "bool", "collocated": "bool", "container-attribute-target": "text",
 	"resource-stickiness": "score", "priority": "score", "migration-threshold": "score", "failure-timeout": "time",
 	"clone-max": "int", "clone-node-max": "int", "clone-min": "int", "promoted-max": "int", "promoted-node-max": "int",

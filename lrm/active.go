@@ -105,8 +105,7 @@ var cloneAttributes = []string{"clone", "globally_unique", "clone_max", "clone_n
 // locateAs takes over what an earlier operation has found out about where the resource is.
 func (op *Op) locateAs(earlier *Op) {
 	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
-	op.Device, op.Devices, op.Mount, op.Launched = earlier.Device, earlier.Devices, earlier.Mount, earlier.Launched
-	op.DataDir, op.PidFiles, op.InPidFile = earlier.DataDir, earlier.PidFiles, earlier.InPidFile
+	op.Device, op.Devices, op.Mount = earlier.Device, earlier.Devices, earlier.Mount
 }
 
 // ofOperation tells parameters that belong to an operation, not to the resource.
@@ -181,20 +180,17 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
 	a.op.Migrated, a.op.StopFailed = false, a.op.StopFailed && op.Name == "monitor"
 	a.op.addWrappers(op.Wrappers...)
-	a.op.InPidFile = cmp.Or(op.InPidFile, a.op.InPidFile)
+	a.op.Unreachable = a.op.Unreachable || op.Unreachable
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
 		a.op.Unit, a.op.Unreachable = cmp.Or(op.Unit, a.op.Unit), op.Unreachable
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
-		a.op.DataDir = cmp.Or(a.op.DataDir, op.DataDir)
+		a.op.KeepProcesses = cmp.Or(op.KeepProcesses, a.op.KeepProcesses)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
 		a.op.Session = cmp.Or(op.Session, a.op.Session)
-		if !probe(op) || a.op.Launched == nil { // a later probe would count orphans among them
-			a.op.Launched, a.op.PidFiles = op.Launched, op.PidFiles
-		}
 	}
-	return a.op.addDevices(op.Devices) || !slices.Equal(was.Launched, a.op.Launched) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		was.InPidFile != a.op.InPidFile || was.Session != a.op.Session || was.Device != a.op.Device || was.DataDir != a.op.DataDir || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+	return a.op.addDevices(op.Devices) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
+		was.KeepProcesses != a.op.KeepProcesses || was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

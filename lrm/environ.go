@@ -70,6 +70,9 @@ func (l *LRM) environ(op *Op) []string {
 	if l.cfg.ToolsDir != "" {
 		env = append(env, "HA_SBIN_DIR="+l.cfg.ToolsDir)
 	}
+	if !op.keepsProcesses() {
+		env = append(env, noSession)
+	}
 	if op.Class == "ocf" {
 		env = append(env,
 			"OCF_ROOT="+l.cfg.OCFRoot,

@@ -20,6 +20,7 @@ const lockHolder = `exec 9>"$HA_RSCTMP/lock"; flock 9; setsid sleep 600 >/dev/nu
 // Force finds a detached service and spares its stop, whose success is the proof. The monitor,
 // which never finds anything, is not.
 func TestForceKillsADetachedService(t *testing.T) {
+	needCgroups(t)
 	for stop, want := range map[string]string{`flock "$HA_RSCTMP/lock" true`: ReleasedByForce, "sleep 5": NotReleased} {
 		r := newRig(t, nil)
 		r.script("slow", "case $1 in\nstart) "+lockHolder+" ;;\nstop) "+stop+" ;;\nmonitor) exit 7 ;;\nesac; exit 0")
@@ -163,7 +164,7 @@ func TestOneOfTwoStopsLooksAtASharedDevice(t *testing.T) {
 		o.Name = "stop"
 		stop := Result{Op: o}
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-		r.checkStop(ctx, &stop, earlier{})
+		r.checkStop(ctx, &stop, nil)
 		cancel()
 		seen = append(seen, stop.Seen)
 	}

@@ -15,6 +15,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/cgroup"
 )
 
 // Leftover is what an earlier daemon of this boot left on this node.
@@ -32,6 +34,8 @@ type Leftover struct {
 // journalLine is one line of the journal.
 type journalLine struct {
 	Boot string `json:"boot,omitempty"`
+	// Cgroups, in the first line, holds the cgroups of the resources.
+	Cgroups cgroup.Group `json:"cgroups,omitempty"`
 	// Begin and End are the call id of a state-changing operation.
 	Begin int `json:"begin,omitempty"`
 	End   int `json:"end,omitempty"`
@@ -53,8 +57,10 @@ const journalLimit = 1 << 20
 type journal struct {
 	mu   sync.Mutex
 	file string
-	f    *os.File
-	size int64
+	// cgroups is that of its first line, and does not change.
+	cgroups cgroup.Group
+	f       *os.File
+	size    int64
 	// base is the size after the last rewrite; the file may grow to twice that.
 	base  int64
 	state journalState
@@ -72,9 +78,10 @@ type journal struct {
 
 // journalState is what the lines add up to.
 type journalState struct {
-	order  []string
-	active map[string]activeLine
-	flight map[int]journalLine
+	cgroups cgroup.Group
+	order   []string
+	active  map[string]activeLine
+	flight  map[int]journalLine
 	// torn is the length of a last line that a crash has left incomplete.
 	torn int64
 	// lines is the number of the last line that was applied, or 0 if reading cannot go on from there.
@@ -89,6 +96,8 @@ type activeLine struct {
 
 func (s *journalState) apply(l journalLine) {
 	switch {
+	case l.Boot != "":
+		s.cgroups = l.Cgroups
 	case l.Active != "" && l.Op != nil:
 		if s.active[l.Active].op == nil {
 			s.order = append(s.order, l.Active)
@@ -201,9 +210,9 @@ func (s *journalState) leftovers() []Leftover {
 // openJournal takes over the file of an earlier daemon and begins a new one with
 // what still holds. The error is that of reading. A journal that cannot be written is still
 // usable, and catches up when it can.
-func openJournal(file string) (*journal, journalState, error) {
+func openJournal(file string, cgroups cgroup.Group) (*journal, journalState, error) {
 	old, err := readJournal(file)
-	j := &journal{file: file, lines: map[string]int64{}, state: newJournalState()}
+	j := &journal{file: file, cgroups: cgroups, lines: map[string]int64{}, state: newJournalState()}
 	for _, n := range old.order {
 		j.state.apply(journalLine{Active: n, Op: old.active[n].op, Promoted: old.active[n].promoted})
 	}
@@ -235,7 +244,7 @@ func (j *journal) rewrite() error {
 	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
 		return fmt.Errorf("journal of the local resource manager: %w", err)
 	}
-	text := j.encode(journalLine{Boot: bootID()})
+	text := j.encode(journalLine{Boot: bootID(), Cgroups: j.cgroups})
 	for _, n := range j.state.order {
 		text = append(text, j.encode(journalLine{Active: n, Op: j.state.active[n].op, Promoted: j.state.active[n].promoted})...)
 	}

@@ -8,7 +8,7 @@ import (
 
 // A journal whose live content exceeds journalLimit is not rewritten at every line.
 func TestLargeJournalIsRarelyRewritten(t *testing.T) {
-	j, _, err := openJournal(JournalFile(t.TempDir()))
+	j, _, err := openJournal(JournalFile(t.TempDir()), "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func (p *journalPrefix) extend(f io.ReadSeeker) (journalState, error) {
 	s := newJournalState()
 	if p.size > 0 {
 		if _, err := io.CopyN(&hash, f, p.size); err == nil && hash.Sum64() == p.sum {
-			s = journalState{order: slices.Clone(p.state.order), active: maps.Clone(p.state.active), flight: maps.Clone(p.state.flight), lines: p.state.lines}
+			s = journalState{cgroups: p.state.cgroups, order: slices.Clone(p.state.order), active: maps.Clone(p.state.active), flight: maps.Clone(p.state.flight), lines: p.state.lines}
 		} else if _, err := f.Seek(0, io.SeekStart); err != nil {
 			return s, err
 		} else {

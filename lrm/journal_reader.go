@@ -2,9 +2,13 @@ package lrm
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"os"
+	"path/filepath"
 	"time"
+
+	"github.com/quorate/quorate/lrm/cgroup"
 )
 
 // JournalReader follows the journal of another process, and remembers it for the case that
@@ -50,7 +54,7 @@ func (r *JournalReader) Restore() (damage, err error) {
 	if damage == nil || r.last == nil {
 		return damage, damage
 	}
-	j := &journal{file: r.file, lines: map[string]int64{}, state: s}
+	j := &journal{file: r.file, cgroups: s.cgroups, lines: map[string]int64{}, state: s}
 	defer j.close()
 	return damage, j.rewrite()
 }
@@ -75,6 +79,7 @@ func (r *JournalReader) read() (journalState, error) {
 		// A line that releases a resource may be older than a lost one that starts it again.
 		readable := s
 		s = newJournalState()
+		s.cgroups = r.last.cgroups
 		for _, from := range []*journalState{r.last, &readable} {
 			for _, name := range from.order {
 				s.apply(journalLine{Active: name, Op: from.active[name].op, Promoted: from.active[name].promoted || s.active[name].promoted})
@@ -83,4 +88,22 @@ func (r *JournalReader) read() (journalState, error) {
 		}
 	}
 	return s, err
+}
+
+// recordedCgroups returns where the writer of a journal has the cgroups of its resources,
+// or "" if that is not known or the writer's own cgroup is gone.
+func recordedCgroups(file string) cgroup.Group {
+	f, err := os.Open(file)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	var first journalLine
+	if json.NewDecoder(f).Decode(&first) != nil || first.Boot != bootID() {
+		return ""
+	}
+	if _, err := os.Stat(filepath.Dir(string(first.Cgroups))); err != nil {
+		return ""
+	}
+	return first.Cgroups
 }

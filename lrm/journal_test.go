@@ -98,7 +98,7 @@ func TestJournalOfAnotherBootSaysNothing(t *testing.T) {
 }
 
 func TestJournalStaysSmall(t *testing.T) {
-	j, _, err := openJournal(JournalFile(t.TempDir()))
+	j, _, err := openJournal(JournalFile(t.TempDir()), "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,22 +232,6 @@ func FuzzLines(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestCgroupFilesAreUnderstood(t *testing.T) {
-	mounts := "30 24 0:26 / /sys/fs/cgroup ro shared:9 - tmpfs tmpfs ro\n31 30 0:27 / /sys/fs/cgroup/unified rw,nosuid shared:10 - cgroup2 cgroup2 rw\n"
-	if m, root := cgroup2Mount(mounts); m != "/sys/fs/cgroup/unified" || root != "/" {
-		t.Errorf("%q %q", m, root)
-	}
-	if m, _ := cgroup2Mount(mounts + "40 30 0:27 / /sys/fs/cgroup rw - cgroup2 none rw\n"); m != "/sys/fs/cgroup" {
-		t.Errorf("under a later mount: %q", m)
-	}
-	if m, _ := cgroup2Mount("31 30 0:27 / /x rw - cgroup cgroup rw\n"); m != "" {
-		t.Errorf("%q", m)
-	}
-	if g, ok := ownCgroup("5:cpu:/a\n0::/system.slice/quorate.service\n"); !ok || g != "/system.slice/quorate.service" {
-		t.Errorf("%q %v", g, ok)
-	}
 }
 
 // A line that cannot be read hides none after it, however long they are.

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // LRM executes the operations of this node. Its methods may be called from any
@@ -22,8 +20,8 @@ type LRM struct {
 	quit      chan struct{}
 	gone      chan struct{}
 	closeOnce sync.Once
-	// scripts tells that a script was executed.
-	scripts atomic.Bool
+	// watches holds what ends the [LRM.watchCgroup] of each resource.
+	watches sync.Map
 	// deadlineRuns tells that some resource has yet to be released by a deadline.
 	deadlineRuns atomic.Bool
 	// reloadOwed tells that systemd still has drop-ins loaded whose files are gone.
@@ -86,7 +84,7 @@ func New(cfg Config) *LRM {
 	}
 	l.load = throttle{limit: l.cfg.MaxParallel, threshold: l.cfg.LoadThreshold, cpus: runtime.NumCPU(), read: loadAverage}
 	l.core = newCore(l.cfg.MaxParallel, l.report, func(line journalLine) { l.journal.write(line) })
-	j, old, err := openJournal(JournalFile(l.cfg.RunDir))
+	j, old, err := openJournal(JournalFile(l.cfg.RunDir), l.ownCgroups())
 	if err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
 	}
@@ -98,43 +96,6 @@ func New(cfg Config) *LRM {
 	l.takeOver(old)
 	go l.run()
 	return l
-}
-
-// takeOver deals with what an earlier daemon left.
-func (l *LRM) takeOver(old journalState) {
-	l.killChecks()
-	l.leftovers = old.leftovers()
-	l.inheritDevices(l.leftovers)
-	for _, n := range old.order {
-		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})
-	}
-	for _, f := range old.flight {
-		if f = l.withProcess(f); f.Op == nil || f.Group == 0 && f.Op.Name != "stop" {
-			continue
-		}
-		st, err := readStat(f.Group)
-		if alive := err == nil && st.startTime == f.Started; f.Op.Name == "stop" {
-			l.core.loseStop(f.Op.Resource, l.cfg.StopsKilled && (!alive || st.state == "Z"))
-			if alive {
-				l.adoptStop(f, st)
-			}
-		} else if alive {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed %s", f.Op.Name, f.Op.Resource, terminateAll(f.Group, &cgroup{}, nil, f.Op.hide)))
-		} else if unix.Kill(-f.Group, unix.SIGKILL) == nil {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed the rest of process group %d", f.Op.Name, f.Op.Resource, f.Group))
-		}
-		if f.Op.Name == "start" {
-			l.killStarted(f.Op.Resource)
-		}
-	}
-	for _, left := range l.leftovers {
-		if left.InFlight {
-			l.core.loseRole(&left.Op)
-		}
-		if left.InFlight && left.Op.Name == "start" {
-			l.core.loseStop(left.Op.Resource, false) // its stop has to see the processes gone as well
-		}
-	}
 }
 
 // Leftovers returns what an earlier daemon of this boot left active or in flight.
@@ -293,7 +254,7 @@ func (l *LRM) launch(e *Execution) {
 	}
 	go func() {
 		r := l.execute(ctx, e.task)
-		if l.clearForStop(ctx, r) {
+		if l.clearForStop(&r) {
 			r = l.execute(ctx, e.task)
 		}
 		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && answered(&r) && !futile(&r) && ctx.Err() == nil {
@@ -369,7 +330,5 @@ func (l *LRM) shutdown() {
 		}
 	}
 	l.journal.close()
-	if l.scripts.Load() {
-		removeCgroups()
-	}
+	l.journal.cgroups.Remove()
 }

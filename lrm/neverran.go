@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"maps"
 	"strconv"
 )
@@ -79,7 +80,7 @@ func (c *Core) prepare(op *Op) {
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type
 	}
-	op.mayShareDaemon = c.active.mayShareDaemon(op)
+	op.KeepProcesses = cmp.Or(op.KeepProcesses, started.KeepProcesses)
 	if started.Params != nil {
 		op.inheritWithOwn(&started)
 	}

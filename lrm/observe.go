@@ -138,7 +138,7 @@ func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how stri
 
 // checkStop compares the result of a stop with what can be observed. An agent's umount
 // succeeds although a bind mount remains, and systemctl although processes do.
-func (l *LRM) checkStop(ctx context.Context, r *Result, before earlier) {
+func (l *LRM) checkStop(ctx context.Context, r *Result, older []int) {
 	op := &r.Op
 	if r.Succeeded() && mayHoldDevice(op) { // before the device is looked at, so that two stops cannot each leave that to the other
 		l.unmounted.Store(op.Resource, true)
@@ -153,6 +153,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before earlier) {
 		l.endContainer(ctx, r)
 		l.endContained(ctx, r)
 	}
+	l.endScript(ctx, r, older)
 	switch {
 	case !r.Succeeded():
 		if op.NeverRan && op.StartRC != 0 && len(l.processesOf(op.Resource)) > 0 {
@@ -165,12 +166,10 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, before earlier) {
 	case op.StopKilled || op.Device != "" || len(op.Devices) > 0 || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
 		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
-		} else if r.Seen == Unobserved && op.StopLost {
-			l.awaitProcesses(ctx, r)
 		}
 	}
-	if r.Succeeded() {
-		l.endLeft(ctx, r, before)
+	if r.Succeeded() && r.Seen == Unobserved && l.isScriptService(op) && !op.keepsProcesses() {
+		r.Seen = CgroupEmpty
 	}
 	if r.Succeeded() && r.Seen == Unobserved && l.unitOf(op) != "" {
 		l.endUnstopped(ctx, r)
@@ -195,10 +194,6 @@ func mayHaveProcesses(op *Op) bool {
 	return op.Class != "stonith" && op.Provider != "pacemaker" && (!builtin || op.Class == "systemd" || slices.Contains(withProcesses, op.Type))
 }
 
-// stopNeedsService are the OCF agents whose stop fails for a service that was killed. pgsqlms
-// recovers a crashed server only by starting it, which a node without a lease must not do.
-var stopNeedsService = []string{"pgsqlms"}
-
 // noteReach notes in the result of a start or probe how force can reach the service.
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	if isMount(op) {
@@ -220,26 +215,7 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 		found, _ := l.canForceUnit(ctx, op) // what is unknown cannot be counted on
 		op.Unreachable = !found
 	} else {
-		_, builtin := l.builtin(op)
-		if !builtin && detaches(op) {
-			l.noteDetached(op)
-		}
-		l.noteTitled(ctx, op)
-		noteDataDir(ctx, op)
-		found := launchedBy(op, !builtin, l.processesOf)
-		op.Unreachable = op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || len(found) == 0
-		op.Launched, op.PidFiles = identities(topmost(found)), l.pidFilesOf(op, topmost(found))
+		op.Unreachable = l.scriptOutOfReach(op)
+		l.watchCgroup(op.Resource)
 	}
-}
-
-// launchedBy searches for the processes of a service. After a script's start or migration it repeats a search that finds none:
-// a server may be detaching just then.
-func launchedBy(op *Op, script bool, search func(resource string) []procStat) []procStat {
-	const repeats, pause = 2, 25 * time.Millisecond
-	found := search(op.Resource)
-	for i := 0; i < repeats && len(found) == 0 && script && op.Name != "monitor"; i++ {
-		time.Sleep(pause)
-		found = search(op.Resource)
-	}
-	return found
 }

@@ -18,32 +18,13 @@ type orphanStop struct {
 	ended  chan struct{}
 }
 
-// loseStop notes a stop whose result died with its daemon. Only a parent learns how a process
-// ends, so the processes of the service have to show that it is not still stopping. Where they
-// are not known, a stop that was probably killed counts as killed.
+// loseStop notes a stop whose result died with its daemon. The next stop empties the cgroup, but
+// nothing shows whether a service out of reach is still stopping. Its stop counts as killed if it probably was.
 func (c *Core) loseStop(resource string, probablyKilled bool) {
 	if a := c.active.m[resource]; a != nil {
 		a.doubtful = true
 		a.op.StopLost, a.op.StopKilled = true, a.op.StopKilled || probablyKilled && a.op.Unreachable
 		c.noteActive(resource)
-	}
-}
-
-// awaitProcesses fails a successful stop if processes of its service outlast ctx. Force ends
-// the wait by killing them.
-func (l *LRM) awaitProcesses(ctx context.Context, r *Result) {
-	for {
-		left := l.processesOf(r.Op.Resource)
-		if len(left) == 0 {
-			return
-		}
-		select {
-		case <-time.After(proofPause):
-		case <-ctx.Done():
-			r.RC, r.Seen = ErrGeneric, Present
-			r.ExitReason = fmt.Sprintf("the stop of %s has succeeded, but an earlier one may have been killed with its daemon, and these still run: %s", r.Op.Resource, describe(left, r.Op.hide))
-			return
-		}
 	}
 }
 
@@ -57,6 +38,7 @@ func (l *LRM) adoptStop(line journalLine, leader procStat) {
 	go func() {
 		for {
 			if p, err := readStat(leader.pid); err != nil || !p.same(leader) || p.state == "Z" {
+				closeStops(l.cgroupOf(line.Op.Resource))
 				l.journal.write(journalLine{End: line.Begin})
 				close(o.ended)
 				return
@@ -106,7 +88,7 @@ func (l *LRM) awaitOrphan(ctx context.Context, op *Op) bool {
 	case <-ctx.Done():
 	}
 	if p, err := readStat(o.leader.pid); err == nil && p.same(o.leader) && op.Name == "stop" {
-		killAll(p.pid, &cgroup{}, nil, op.hide)
+		killAll(p.pid, "", op.hide)
 	}
 	return false
 }

@@ -1,10 +1,7 @@
 package lrm
 
 import (
-	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +11,7 @@ import (
 // lostStop starts a service and leaves its stop to no executor. Every further stop says
 // "already stopped". It returns the process of the first.
 func lostStop(t *testing.T, start string) (*rig, int) {
+	needCgroups(t)
 	r := newRig(t, nil)
 	r.script("svc", `cd "$HA_RSCTMP"; case $1 in
 start) `+start+`
@@ -40,24 +38,18 @@ func (r *rig) successor(stopsKilled bool) *rig {
 	return newRig(r.t, func(c *Config) { c.OCFRoot, c.RunDir, c.StopsKilled = r.root, r.run, stopsKilled })
 }
 
-func TestStopAfterALostOneNeedsTheProcessesGone(t *testing.T) {
+func TestStopAfterALostOneEndsTheProcesses(t *testing.T) {
 	for _, adopted := range []bool{false, true} {
 		r, pid := lostStop(t, lockHolder)
 		if !adopted {
 			killStop(t, pid)
-			r.successor(false).Close() // the doubt outlasts this one too
 		}
 		next := r.successor(false)
 		if adopted {
 			killStop(t, pid)
 		}
-		stop := op("svc", "stop")
-		stop.Timeout = time.Second
-		if res := next.do(stop); res.Succeeded() || len(next.Active()) != 1 {
-			t.Fatalf("adopted %t: released while the service runs: %+v", adopted, res)
-		}
-		if got := stopWithin(next.LRM, 100*time.Millisecond, stopRules{}); len(got) != 1 || got[0].How != ReleasedByForce {
-			t.Errorf("adopted %t: with force: %+v", adopted, got)
+		if res := next.do(op("svc", "stop")); !res.Succeeded() || len(next.processesOf("r1")) > 0 {
+			t.Errorf("adopted %t: %+v", adopted, res)
 		}
 	}
 }
@@ -89,6 +81,7 @@ func TestStopKilledWithDaemonAndGuard(t *testing.T) {
 
 // The server has left the agent's session and pipes, and the agent cannot find it yet.
 func TestKilledStartLeavesNoServer(t *testing.T) {
+	needCgroups(t)
 	for _, daemonDies := range []bool{false, true} {
 		r := newRig(t, nil)
 		r.script("svc", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
@@ -125,41 +118,9 @@ func TestRejectedProbeOfWhatHasRunIsAFailure(t *testing.T) {
 	}
 }
 
-func TestStopEndsTheChildrenThatItsAgentMisses(t *testing.T) {
-	for _, agent := range []string{"anything", "pgsql", "apache"} {
-		r := newRig(t, nil)
-		r.script(agent, `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
-sh -c 'trap "touch flushed; exit" TERM; echo $$ >pid; touch there; while :; do sleep 0.01; done' >/dev/null 2>&1 &`)
-		t.Cleanup(func() { kill(r.processesOf("r1")) })
-		r.do(op(agent, "start"))
-		eventually(t, "the child runs", r.made)
-		res := r.do(op(agent, "stop"))
-		if _, err := os.Stat(filepath.Join(r.run, "flushed")); err != nil || !res.Succeeded() || len(r.processesOf("r1")) > 0 {
-			t.Errorf("%s: %+v; its orderly end: %v", agent, res, err)
-		}
-	}
-}
-
-func TestServiceWithoutItsEnvironmentIsKnownByItsMark(t *testing.T) {
-	r := newRig(t, nil)
-	r.script("anything", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
-while grep -q 'file locks *unlimited' /proc/$$/limits; do sleep 0.01; done
-env -i setsid -f sh -c 'echo $$ >pid; touch there; exec sleep 100' >/dev/null 2>&1`)
-	t.Cleanup(func() { kill(r.processesOf("r1")) })
-	r.do(op("anything", "start"))
-	eventually(t, "the child runs", r.made)
-	text, _ := os.ReadFile(filepath.Join(r.run, "pid"))
-	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
-	if !marked(pid, r.serviceTag("r1")) || marked(pid, r.serviceTag("r2")) || marked(os.Getpid(), r.serviceTag("r1")) {
-		t.Fatalf("process %d is not the one with the mark", pid)
-	}
-	if res := r.do(op("anything", "stop")); !res.Succeeded() || len(r.processesOf("r1")) > 0 {
-		t.Errorf("%+v", res)
-	}
-}
-
 // The monitor holds the lock by which its agent runs one action at a time.
 func TestMonitorOfADeadDaemonDelaysNoStop(t *testing.T) {
+	needCgroups(t)
 	r := newRig(t, nil)
 	r.script("svc", `cd "$HA_RSCTMP"; exec 9>lock; flock 9; [ $1 = monitor ] || exit 0; touch there; sleep 100`)
 	r.do(op("svc", "start"))
@@ -169,15 +130,6 @@ func TestMonitorOfADeadDaemonDelaysNoStop(t *testing.T) {
 	eventually(t, "the monitor runs", r.made)
 	if res := r.successor(false).do(op("svc", "stop")); !res.Succeeded() {
 		t.Errorf("%+v", res)
-	}
-}
-
-func TestEndedChecksLeaveNoRecord(t *testing.T) {
-	r := newRig(t, nil)
-	r.script("svc", "exit 7")
-	r.do(op("svc", "monitor"))
-	if left, err := os.ReadDir(checksDir(r.run)); err != nil || len(left) > 0 {
-		t.Errorf("%v, %v", left, err)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -43,12 +44,7 @@ type process struct {
 	credential     *syscall.Credential // nil: this process' own
 	stdout, stderr io.Writer
 	stdin          string
-	// tag names the service that it may leave running, or is "".
-	tag string
-	// marks tells that its processes get the tag as a resource limit too.
-	marks bool
-	// ownSession tells that it leads a session, and not only a process group.
-	ownSession bool
+	place          placement
 	// outlives tells a script that has to go on if this process dies.
 	outlives bool
 	// hide takes secrets out of the command lines that are told after a timeout.
@@ -74,7 +70,6 @@ func (p *process) run(ctx context.Context) (ended, error) {
 	if p.outlives {
 		outW, errW = withReader(outW), withReader(errW)
 	}
-	pipes := []string{pipeName(outR), pipeName(errR)}
 	c, cg, err := p.start(ctx, outW, errW)
 	p.launched = err == nil
 	_, _ = outW.Close(), errW.Close()
@@ -83,9 +78,6 @@ func (p *process) run(ctx context.Context) (ended, error) {
 		return ended{}, err
 	}
 	pgid := c.Process.Pid
-	if p.marks {
-		mark(pgid, p.tag)
-	}
 	if p.began != nil {
 		p.began(pgid)
 	}
@@ -100,20 +92,23 @@ func (p *process) run(ctx context.Context) (ended, error) {
 	case <-ctx.Done():
 		e.cause = context.Cause(ctx)
 		if p.outlives { // a stop, after which force has no time to lose
-			e.tree = killAll(pgid, cg, pipes, p.hide)
+			e.tree = killAll(pgid, cg, p.hide)
 		} else {
-			e.tree = terminateAll(pgid, cg, pipes, p.hide)
+			e.tree = terminateAll(pgid, cg, p.hide)
 		}
 		select {
 		case werr = <-exited:
 		case <-time.After(killWait):
 			e.immortal = true
 		}
+		brief, cancel := context.WithTimeout(context.Background(), reapPause)
+		_ = cg.AwaitEmpty(brief) // so that it can be removed
+		cancel()
 	}
 	for _, r := range readers {
 		r.finish()
 	}
-	cg.remove()
+	p.place.vacate(cg)
 	if e.immortal {
 		return e, nil
 	}
@@ -141,24 +136,25 @@ const busyPause = 50 * time.Millisecond
 
 // start starts the script. When the daemon has died, systemd removes the empty control groups of its
 // unit, just when the guard makes some for its stops; that must not count as a failure of the agent.
-func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd, *cgroup, error) {
+func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd, cgroup.Group, error) {
 	for attempt, end := 0, mostOf(ctx); ; {
 		c := exec.Command(p.file, p.args...)
 		c.Env, c.Dir, c.Stdout, c.Stderr = p.env, "/", stdout, stderr
 		if p.stdin != "" {
 			c.Stdin = strings.NewReader(p.stdin)
 		}
-		c.SysProcAttr = &syscall.SysProcAttr{Setpgid: !p.ownSession, Setsid: p.ownSession, Credential: p.credential}
-		cg := &cgroup{}
-		if attempt < groupAttempts {
-			cg = newCgroup(p.tag)
+		c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: p.credential}
+		var cg cgroup.Group
+		var err error
+		if attempt < groupAttempts && p.place.parent != "" {
+			cg, err = p.place.start(c)
+		} else {
+			err = realtime.Start(c)
 		}
-		cg.attach(c.SysProcAttr)
-		err := realtime.Start(c)
-		switch cg.started(); {
+		switch {
 		case err == nil:
 			return c, cg, nil
-		case cg.discard():
+		case errors.Is(err, errNoCgroup):
 			attempt++
 		case (p.mustLaunch || errors.Is(err, syscall.ETXTBSY)) && time.Now().Before(end) && ctx.Err() == nil:
 			time.Sleep(busyPause)
@@ -166,6 +162,39 @@ func (p *process) start(ctx context.Context, stdout, stderr *os.File) (*exec.Cmd
 			return c, cg, err
 		}
 	}
+}
+
+// errNoCgroup indicates a start that has failed because of its cgroup.
+var errNoCgroup = errors.New("no cgroup can be used")
+
+// start starts a command in a new cgroup.
+func (p placement) start(c *exec.Cmd) (cgroup.Group, error) {
+	group, err := p.parent.Create(p.name)
+	if err != nil {
+		return "", errNoCgroup
+	}
+	dir, err := os.Open(string(group))
+	if err != nil {
+		return "", errNoCgroup
+	}
+	defer dir.Close()
+	c.SysProcAttr.UseCgroupFD, c.SysProcAttr.CgroupFD = true, int(dir.Fd())
+	if err = realtime.Start(c); err == nil {
+		return group, nil
+	}
+	// Linux before 5.7 and some sandboxes cannot start a process in a cgroup.
+	if wasGone := os.Remove(string(group)) != nil; wasGone || errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.E2BIG) || errors.Is(err, unix.EOPNOTSUPP) {
+		return "", errNoCgroup
+	}
+	return "", err
+}
+
+// vacate gives back the cgroup of a script that has ended, unless its service stays there.
+func (p placement) vacate(group cgroup.Group) {
+	if p.left != "" {
+		_ = group.MoveTo(p.left) // what stays is below the resource's cgroup too
+	}
+	group.Remove()
 }
 
 // withReader reopens the end of a pipe for reading too, so that its writer gets no SIGPIPE
@@ -180,11 +209,11 @@ func withReader(w *os.File) *os.File {
 	return os.NewFile(uintptr(fd), w.Name())
 }
 
-// killAll kills a process group with all its descendants and who else writes to its
-// pipes, and the control group for those that hid better. It returns who was killed.
-func killAll(pgid int, cg *cgroup, pipes []string, hide func(string) string) string {
+// killAll kills a process group and a cgroup with all their descendants. It returns who was killed.
+func killAll(pgid int, cg cgroup.Group, hide func(string) string) string {
 	tree := treeOf(pgid, cg, nil)
-	return killTree(pgid, cg, pipes, hide, tree, describe(tree, hide))
+	defer killTree(pgid, cg, tree)
+	return describe(tree, hide)
 }
 
 // trapWait is how long a script may clean up before it is killed.
@@ -192,7 +221,7 @@ const trapWait = 100 * time.Millisecond
 
 // terminateAll is [killAll] after a TERM to the script, so that it can remove a lock which would fail its stop.
 // Its children get none, or a script that ignores it would go on as if they had finished.
-func terminateAll(pgid int, cg *cgroup, pipes []string, hide func(string) string) string {
+func terminateAll(pgid int, cg cgroup.Group, hide func(string) string) string {
 	tree := treeOf(pgid, cg, nil)
 	names := describe(tree, hide)
 	if len(tree) > 0 && tree[0].pid == pgid && unix.Kill(pgid, unix.SIGTERM) == nil {
@@ -201,30 +230,22 @@ func terminateAll(pgid int, cg *cgroup, pipes []string, hide func(string) string
 		}
 		tree = treeOf(pgid, cg, tree)
 	}
-	return killTree(pgid, cg, pipes, hide, tree, names)
+	killTree(pgid, cg, tree)
+	return names
 }
 
 // treeOf returns the processes of a process group and of a control group, some known ones, and their descendants.
-func treeOf(pgid int, cg *cgroup, known []procStat) []procStat {
-	inGroup := cg.members()
+func treeOf(pgid int, cg cgroup.Group, known []procStat) []procStat {
+	inGroup := cg.Processes()
 	return family(pgid, func(p *procStat) bool {
-		return p.pgrp == pgid || slices.Contains(inGroup, strconv.Itoa(p.pid)) || slices.ContainsFunc(known, p.same)
+		return p.pgrp == pgid || slices.Contains(inGroup, p.pid) || slices.ContainsFunc(known, p.same)
 	})
 }
 
-func killTree(pgid int, cg *cgroup, pipes []string, hide func(string) string, tree []procStat, names string) string {
+func killTree(pgid int, cg cgroup.Group, tree []procStat) {
 	_ = unix.Kill(-pgid, unix.SIGKILL) // gone already is as good
 	kill(tree)
-	cg.kill()
-	// The pipes find who left the group and whose parent has ended. That is looked for last:
-	// it reads the descriptors of all processes.
-	left := family(pgid, func(p *procStat) bool { return len(pipes) > 0 && p.pid != os.Getpid() && writes(p.pid, pipes) })
-	left = slices.DeleteFunc(left, func(p procStat) bool { return slices.ContainsFunc(tree, p.same) })
-	if len(left) > 0 {
-		names = strings.TrimPrefix(names+"; "+describe(left, hide), "; ")
-		kill(left)
-	}
-	return names
+	cg.Kill()
 }
 
 // kill kills processes, but none that has got the number of one meanwhile.

@@ -8,7 +8,6 @@ import (
 	"sort"
 	"strconv"
 	"strings"
-	"syscall"
 )
 
 // procStat is what /proc/PID/stat says of a process.
@@ -19,12 +18,19 @@ type procStat struct {
 	startTime uint64
 	// loading: it has the memory of a new program, but no code in it yet.
 	loading bool
-	// forked: it has executed no program since it was forked.
-	forked bool
 }
 
 // same tells whether both are one process.
 func (p procStat) same(q procStat) bool { return p.pid == q.pid && p.startTime == q.startTime }
+
+func (p procStat) identity() string { return fmt.Sprintf("%d@%d", p.pid, p.startTime) }
+
+// topmost returns those of some processes whose parent is not among them.
+func topmost(all []procStat) []procStat {
+	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool {
+		return slices.ContainsFunc(all, func(q procStat) bool { return q.pid == p.ppid })
+	})
+}
 
 func (p procStat) runs() bool {
 	now, err := readStat(p.pid)
@@ -55,9 +61,6 @@ func parseStat(s string) (procStat, error) {
 	if p.state == "Z" && f[17] != "0" && f[17] != "1" { // only its main thread has ended
 		p.state = "S"
 	}
-	const forkNoExec = 0x40                     // PF_FORKNOEXEC
-	flags, _ := strconv.ParseUint(f[6], 10, 64) // unknown is as none
-	p.forked = flags&forkNoExec != 0
 	var err [4]error
 	p.pid, err[0] = strconv.Atoi(strings.TrimSpace(s[:open]))
 	p.ppid, err[1] = strconv.Atoi(f[1])
@@ -69,32 +72,6 @@ func parseStat(s string) (procStat, error) {
 		}
 	}
 	return p, nil
-}
-
-// pipeName is what /proc/PID/fd calls either end of a pipe.
-func pipeName(f *os.File) string {
-	if st, err := f.Stat(); err == nil {
-		if st, ok := st.Sys().(*syscall.Stat_t); ok {
-			return fmt.Sprintf("pipe:[%d]", st.Ino)
-		}
-	}
-	return "" // held by nobody
-}
-
-// writes tells whether a process has one of these files open for writing. The ends to
-// read from are this process' own, and for a moment those of every child that it starts.
-func writes(pid int, names []string) bool {
-	dir := "/proc/" + strconv.Itoa(pid) + "/fd/"
-	fds, _ := os.ReadDir(dir) // it ended meanwhile, or is not ours
-	for _, fd := range fds {
-		if name, err := os.Readlink(dir + fd.Name()); err != nil || !slices.Contains(names, name) {
-			continue
-		}
-		if link, err := fd.Info(); err == nil && link.Mode()&0o200 != 0 { // proc_pid_fd(5)
-			return true
-		}
-	}
-	return false
 }
 
 // family returns the processes that belong, and all that descend from them, the leader

@@ -24,7 +24,7 @@ type Program struct {
 // and the end of its output; an error names what ended it otherwise.
 func (p Program) Run(ctx context.Context) (rc int, output string, err error) {
 	out := &tail{limit: cmp.Or(max(p.Limit, 0), outputLimit)}
-	e, err := (&process{file: p.File, args: p.Args, env: p.Env, credential: p.Credential, stdout: out, stderr: out, hide: strings.Clone}).run(ctx)
+	e, err := (&process{place: apart(), file: p.File, args: p.Args, env: p.Env, credential: p.Credential, stdout: out, stderr: out, hide: strings.Clone}).run(ctx)
 	switch {
 	case err != nil:
 		return -1, "", err

@@ -21,6 +21,8 @@ const (
 	DeviceFree
 	// UnitEmpty: the unit is inactive or failed, and none of its processes is left.
 	UnitEmpty
+	// CgroupEmpty: no process is left in the cgroup of a script. Its stop has to succeed as well.
+	CgroupEmpty
 )
 
 // proves reports whether a result proves that its resource has left this node. The list is
@@ -30,7 +32,7 @@ func proves(r *Result, disturbed bool) bool {
 	switch r.Seen {
 	case AddressGone, DeviceFree, UnitEmpty:
 		return true
-	case Unobserved:
+	case Unobserved, CgroupEmpty:
 		return r.Op.Name == "stop" && r.Succeeded() && !disturbed
 	}
 	return false
@@ -45,7 +47,7 @@ func (c *Core) judge(r *Result) {
 		return
 	}
 	if !answered(r) && !r.unlaunched && !a.op.StopKilled {
-		a.op.StopKilled = true
+		a.op.StopKilled, a.op.Unreachable = true, a.op.Unreachable || r.Op.Unreachable
 		c.noteActive(name)
 	}
 	if (answered(r) || !r.unlaunched) && !r.Succeeded() && !a.op.StopFailed {
@@ -67,7 +69,9 @@ func (c *Core) judge(r *Result) {
 	// A forced unmount leaves the table of mounts before it has written everything.
 	it := c.seq.item(name)
 	unmounting := it != nil && it.forcing && isMount(&it.op)
-	if !r.Succeeded() || proves(r, a.op.StopKilled || unmounting) {
+	// What a killed stop has begun cannot go on in an empty cgroup.
+	contained := r.Seen == CgroupEmpty && !a.op.Unreachable
+	if !r.Succeeded() || proves(r, a.op.StopKilled && !contained || unmounting) {
 		return
 	}
 	switch r.RC = ErrGeneric; {

@@ -4,8 +4,6 @@ import (
 	"net"
 	"path/filepath"
 	"testing"
-
-	"golang.org/x/sys/unix"
 )
 
 func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {
@@ -21,32 +19,8 @@ func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {
 	}
 }
 
-func TestStopIsRepeatedWithoutTheWorkersOfAnEndingServer(t *testing.T) {
-	for _, c := range []struct {
-		script         string
-		crashed, stops bool
-	}{{"nginx", true, true}, {"nginx", false, false}, {"apache2", true, true}, {"apache2", false, pidIn(apachePidFile("apache2")) == 0}} {
-		r := newRig(t, nil)
-		r.write(filepath.Join(r.root, "init.d", c.script), `cd `+r.run+`; exec >/dev/null 2>&1 9>lock
-flock -n 9 || exit 1
-[ $1 = start ] || exit 0
-setsid sh -c 'sleep 1000 & echo $$ >pid; wait' &
-until [ -s pid ]; do sleep 0.01; done`)
-		t.Cleanup(func() { kill(r.processesOf("r1")) })
-		o := op(c.script, "start")
-		o.Class, o.Provider = "lsb", ""
-		if r.do(o); c.crashed {
-			_ = unix.Kill(r.pid(), unix.SIGKILL)
-			eventually(t, "the main process has ended", func() bool { return !alive(r.pid()) })
-		}
-		o.Name = "stop"
-		if res := r.do(o); res.Succeeded() != c.stops {
-			t.Errorf("%+v: %+v", c, res)
-		}
-	}
-}
-
 func TestMySQLWithoutAFreeConnectionIsShutDownBySignal(t *testing.T) {
+	needCgroups(t)
 	r := newRig(t, nil)
 	r.write(filepath.Join(r.run, "mariadbd"), `trap "touch flushed; exit" TERM; touch there; while :; do sleep 0.01; done`)
 	r.write(filepath.Join(r.root, "init.d", "mariadb"), `cd `+r.run+`; exec >/dev/null 2>&1
@@ -63,6 +37,7 @@ if [ $1 = start ]; then ./mariadbd & else [ -e flushed ]; fi`)
 }
 
 func TestStopIsRepeatedWhenAKilledMySQLHasEnded(t *testing.T) {
+	needCgroups(t)
 	r := newRig(t, nil)
 	r.write(filepath.Join(r.root, "resource.d", "heartbeat", "mysql"), `cd `+r.run+`; exec >/dev/null 2>&1
 case $1 in

@@ -1,18 +1,19 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 )
 
 // noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
 // is plainly still there. What is merely unknown is left to the administrator, who has no other way out.
 func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
+	held.KeepProcesses = cmp.Or(r.Op.KeepProcesses, held.KeepProcesses)
 	ctx, cancel := context.WithTimeout(ctx, leastStopTimeout)
 	defer cancel()
-	answer, managed := make(chan string, 1), !r.Op.Unmanaged
-	go func() { answer <- l.remains(ctx, held, managed) }() // stalled storage may not answer
+	answer := make(chan string, 1)
+	go func() { answer <- l.remains(ctx, held) }() // stalled storage may not answer
 	select {
 	case text := <-answer:
 		if text != "" {
@@ -44,7 +45,7 @@ func (l *LRM) askFormerAgent(ctx context.Context, t *task, r *Result, held *Op) 
 }
 
 // remains describes something that a stop of the resource would have ended, or returns "".
-func (l *LRM) remains(ctx context.Context, op *Op, managed bool) string {
+func (l *LRM) remains(ctx context.Context, op *Op) string {
 	if dir, _ := l.mountOf(op).Dir(); dir != "" {
 		return "it is mounted on " + dir
 	}
@@ -67,13 +68,12 @@ func (l *LRM) remains(ctx context.Context, op *Op, managed bool) string {
 		}
 		return ""
 	}
-	left := l.leftBy(op)
-	alive := identities(left)
-	unaffected := !slices.ContainsFunc(op.Launched, func(id string) bool { return !slices.Contains(alive, id) })
-	// That one process has ended says nothing after a failed stop: it may have been a short job of the start.
-	// No later stop counts beside a shared daemon then, so the cleanup of an unmanaged resource must pass over that.
-	if suspect := op.StopFailed && managed || !op.StopFailed && unaffected; !needsMark(op) && !suspect { // the rest may be a shared daemon
-		left = append(workersAmong(left, left, op.Launched), namesakes(op, left)...)
+	var left []procStat
+	if !op.keepsProcesses() {
+		if _, err := l.cgroupOf(op.Resource).Populated(); err != nil {
+			return "its cgroup cannot be read: " + err.Error()
+		}
+		left = l.processesOf(op.Resource)
 	}
 	if left = append(left, l.containerOf(ctx, op).processes()...); len(left) == 0 {
 		return ""

@@ -40,6 +40,7 @@ func TestLazyUnmountHidesNoUser(t *testing.T) {
 }
 
 func TestRefreshHidesNoWorker(t *testing.T) {
+	needCgroups(t)
 	r := newRig(t, nil)
 	r.script("nginx", `[ $1 = start ] || exit 7; sleep 1000 &>/dev/null &`)
 	op := Op{Resource: "web", Class: "ocf", Provider: "test", Type: "nginx", Name: "start", Timeout: time.Minute}
@@ -47,25 +48,26 @@ func TestRefreshHidesNoWorker(t *testing.T) {
 	if res := r.refresh(op); res.RC != ErrGeneric || len(r.Active()) != 1 {
 		t.Errorf("with a worker: %+v", res)
 	}
-	r.killStarted(op.Resource)
+	r.killAll(op.Resource)
 	if res := r.refresh(op); res.RC != NotRunning || len(r.Active()) != 0 {
 		t.Errorf("without one: %+v", res)
 	}
 }
 
 func TestCleanupHidesNoServer(t *testing.T) {
+	needCgroups(t)
 	r := newRig(t, nil)
-	r.script("own", `case $1 in start) sleep 1000 &>/dev/null & ;; stop) exit 1;; *) exit 7;; esac`)
+	r.script("own", `case $1 in start) sleep 1000 &>/dev/null & ;; stop) kill -KILL $$;; *) exit 7;; esac`)
 	do := func(name string) Result {
 		return r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "own", Name: name, Timeout: time.Minute})
 	}
 	do("start")
 	do("stop")
 	r.Forget("db")
-	if res := do("monitor"); res.RC != ErrGeneric {
+	if res := r.refresh(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "own", Timeout: time.Minute}); res.RC != ErrGeneric {
 		t.Errorf("with its server: %+v", res)
 	}
-	r.killStarted("db")
+	r.killAll("db")
 	r.Forget("db")
 	if res := do("monitor"); res.RC != NotRunning {
 		t.Errorf("without it: %+v", res)
@@ -99,22 +101,6 @@ func TestForceSparesAStopWithoutEnvironment(t *testing.T) {
 	}
 }
 
-func TestRepeatedStopHidesNoServer(t *testing.T) {
-	r := newRig(t, nil)
-	r.script("own", `pid=`+r.root+`/own.pid; case $1 in start) sleep 1000 &>/dev/null & touch $pid;; stop) ! rm $pid;; esac`)
-	start, stop := op("own", "start"), op("own", "stop")
-	r.do(start)
-	for try := range 2 {
-		if res := r.do(stop); res.Succeeded() {
-			t.Errorf("stop %d with the server running: %+v", try+1, res)
-		}
-	}
-	r.killStarted(stop.Resource)
-	if res := r.do(stop); !res.Succeeded() {
-		t.Errorf("without it: %+v", res)
-	}
-}
-
 func TestRefreshAsksTheFormerAgent(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("former", `case $1 in start) touch $OCF_RESKEY_state;; stop) rm $OCF_RESKEY_state;; *) test -e "$OCF_RESKEY_state" || exit 7;; esac`)
@@ -135,70 +121,5 @@ func TestRefreshAsksTheFormerAgent(t *testing.T) {
 	}
 	if res := r.refresh(later); res.RC != NotRunning || len(r.Active()) != 0 {
 		t.Errorf("after a stop by hand: %+v", res)
-	}
-}
-
-// The first stop removes the pid file, so the next one does nothing, whatever the probe between them has said.
-func TestCleanupMakesNoEmptyStopAProof(t *testing.T) {
-	for name, script := range map[string]string{
-		"failed":           `stop) ! rm $pid;; *) exit 7;;`,
-		"killed":           `stop) ! rm $pid || sleep 1000;; *) exit 7;;`,
-		"failed and found": `stop) ! rm $pid;;`,
-		"killed and found": `stop) ! rm $pid || sleep 1000;;`,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := newRig(t, nil)
-			r.script("own", `pid=`+r.root+`/own.pid; case $1 in start) sleep 1000 &>/dev/null & touch $pid;; `+script+` esac`)
-			first, stop, probe := op("own", "stop"), op("own", "stop"), op("own", "monitor")
-			first.Timeout = time.Second
-			r.do(op("own", "start"))
-			r.do(first)
-			r.Forget(stop.Resource)
-			if res := r.do(probe); res.RC == NotRunning {
-				t.Errorf("the probe with the server running: %+v", res)
-			}
-			if res := r.do(stop); res.Succeeded() {
-				t.Errorf("the stop with the server running: %+v", res)
-			}
-			r.killStarted(stop.Resource)
-			if res := r.do(stop); !res.Succeeded() {
-				t.Errorf("the stop without it: %+v", res)
-			}
-		})
-	}
-}
-
-// Nothing tells the server from a shared daemon, so only the cleanup of an unmanaged resource passes over either.
-func TestCleanupHidesNoServerBesideAnEndedJob(t *testing.T) {
-	r := newRig(t, nil)
-	r.script("own", `cd `+r.root+`; case $1 in start) sleep 1000 &>/dev/null & sleep 1001 &>/dev/null & echo $! >job;;
-stop) kill $(cat job) || exit 0; rm job; exit 1;; *) exit 7;; esac`)
-	r.do(op("own", "start"))
-	r.do(op("own", "stop"))
-	probe := op("own", "monitor")
-	r.Forget(probe.Resource)
-	if res := r.do(probe); res.RC != ErrGeneric {
-		t.Errorf("managed: %+v", res)
-	}
-	if res := r.refresh(probe); res.RC != NotRunning || len(r.Active()) != 0 {
-		t.Errorf("unmanaged: %+v", res)
-	}
-	r.killStarted(probe.Resource)
-}
-
-// The agent has lost its pid file, and nothing that the start launched has ended.
-func TestRefreshInMaintenanceHidesNoServer(t *testing.T) {
-	r := newRig(t, nil)
-	r.script("own", `case $1 in start) sleep 1000 &>/dev/null & ;; *) exit 7;; esac`)
-	r.do(op("own", "start"))
-	probe := op("own", "monitor")
-	if res := r.refresh(probe); res.RC != ErrGeneric || len(r.Active()) != 1 {
-		t.Errorf("while it runs: %+v", res)
-	}
-	r.killStarted(probe.Resource)
-	eventually(t, "the server has ended", func() bool { return len(r.processesOf(probe.Resource)) == 0 })
-	if res := r.refresh(probe); res.RC != NotRunning || len(r.Active()) != 0 {
-		t.Errorf("after its end: %+v", res)
 	}
 }

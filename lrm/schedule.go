@@ -238,7 +238,7 @@ func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
 	changed := !t.rec.reported || r.RC != t.rec.last.RC || r.Status != t.rec.last.Status
 	// Other agents may put a changing figure into the reason, which would alert at every monitor.
 	changed = changed || r.RC == Degraded && t.op.Provider == "quorate" && r.ExitReason != t.rec.last.ExitReason
-	newDependencies := !slices.Equal(r.Op.PullsIn, t.rec.last.Op.PullsIn)
+	news := !slices.Equal(r.Op.PullsIn, t.rec.last.Op.PullsIn) || r.Op.Unreachable && !t.rec.last.Op.Unreachable
 	r.Recurring = t.rec.reported
 	if !changed {
 		r.LastRCChange = t.rec.last.LastRCChange
@@ -257,7 +257,7 @@ func (s *schedule) finished(t *task, r Result, now time.Time) (Result, bool) {
 		due, t.rec.outdated = now, false
 	}
 	heap.Push(&s.timers, timer{due: due, task: &task{op: t.op, callID: t.callID, rec: t.rec}})
-	return r, changed || newDependencies
+	return r, changed || news
 }
 
 // vacate makes way for the next operation on the resource.

@@ -2,15 +2,12 @@ package lrm
 
 import (
 	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -36,8 +33,19 @@ func newRig(t *testing.T, change func(*Config)) *rig {
 		change(&cfg)
 	}
 	r.LRM = New(cfg)
-	t.Cleanup(r.Close)
+	t.Cleanup(func() {
+		r.Close()
+		r.killAll("")
+		r.journal.cgroups.Remove()
+	})
 	return r
+}
+
+// killAll kills all processes of a resource, or of all for "".
+func (r *rig) killAll(resource string) {
+	r.t.Helper()
+	group := r.cgroupOf(resource)
+	eventually(r.t, "the processes have ended", func() bool { group.Kill(); return group.Empty() })
 }
 
 // script writes an agent ocf:test:NAME.
@@ -136,7 +144,7 @@ func TestScriptGetsExactlyItsEnvironment(t *testing.T) {
 		"OCF_RESKEY_CRM_meta_name=monitor", "OCF_RESKEY_CRM_meta_on_node=litsha21", "OCF_RESKEY_CRM_meta_timeout=10000",
 		"OCF_RESKEY_crm_feature_set=3.16.2", "OCF_RESKEY_ip=10.0.0.1", "OCF_RESKEY_text=a b", "c",
 		"OCF_RESOURCE_INSTANCE=r1", "OCF_RESOURCE_PROVIDER=test", "OCF_RESOURCE_TYPE=env", "OCF_ROOT=" + r.root,
-		"PATH=/opt/tools:" + agentPath, "PCMK_logfacility=daemon", "PCMK_service=pacemaker-execd", "QUORATE_SERVICE=", "/",
+		"PATH=/opt/tools:" + agentPath, "PCMK_logfacility=daemon", "PCMK_service=pacemaker-execd", "XDG_SESSION_CLASS=none", "/",
 	}
 	slices.Sort(got)
 	slices.Sort(want)
@@ -186,6 +194,7 @@ func sorted(s string) string {
 }
 
 func TestHangingScriptIsKilledWithAllItStarted(t *testing.T) {
+	needCgroups(t)
 	r := newRig(t, nil)
 	r.script("hang", `[ $1 = meta-data ] && exit 3
 trap "" TERM INT HUP
@@ -226,54 +235,13 @@ while :; do sleep 1; done`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if pid := strings.TrimSpace(string(hidden)); cgroupRoot() != "" {
-		pids = append(pids, pid)
-	} else {
-		t.Log("SKIPPED in part: without cgroup v2 a process that left the group, its parent and its output is not found")
-		if n, err := strconv.Atoi(pid); err == nil {
-			_ = syscall.Kill(n, syscall.SIGKILL)
-		}
-	}
+	pids = append(pids, strings.TrimSpace(string(hidden)))
 	for _, p := range pids {
 		pid, err := strconv.Atoi(p)
 		if err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "process "+p+" of the script is gone", func() bool { return !alive(pid) })
-	}
-}
-
-// A child of this process has, until it executes its program, copies of all descriptors,
-// so also those from which the output of other operations is read.
-func TestReaderOfOutputIsNotKilled(t *testing.T) {
-	out, in, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
-	start := func(f ...*os.File) int {
-		c := exec.Command("sleep", "300")
-		c.ExtraFiles, c.SysProcAttr = f, &syscall.SysProcAttr{Setpgid: true}
-		if err := c.Start(); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			_ = c.Process.Kill()
-			_ = c.Wait()
-		})
-		return c.Process.Pid
-	}
-	leader, writer, reader := start(), start(in), start(out)
-	_ = in.Close()
-	tree := killAll(leader, &cgroup{}, []string{pipeName(out)}, strings.Clone)
-	eventually(t, "the leader and who writes are gone", func() bool { return !alive(leader) && !alive(writer) })
-	if !alive(reader) {
-		t.Error("who has only the end to read from was killed")
-	}
-	for pid, told := range map[int]int{leader: 1, writer: 1, reader: 0} {
-		if strings.Count(tree, fmt.Sprintf("sleep 300 [%d child of %d, ", pid, os.Getpid())) != told {
-			t.Errorf("process %d of %d, %d, %d is not told %d times by %q", pid, leader, writer, reader, told, tree)
-		}
 	}
 }
 
@@ -321,23 +289,17 @@ esac`)
 	eventually(t, "the daemon ends", func() bool { return !alive(pid) })
 }
 
-// After a restart in place the process has the same number, and counts its operations anew:
-// a timeout still does not reach what an earlier one has left running.
-func TestTimeoutAfterARestartInPlace(t *testing.T) {
-	if cgroupRoot() == "" {
-		t.Skip("SKIPPED: there is no cgroup v2 here")
-	}
+func TestTimeoutSparesWhatAnotherOperationHasStarted(t *testing.T) {
+	needCgroups(t)
 	r := newRig(t, nil)
 	r.script("daemon", `[ $1 = start ] && { setsid sleep 300 >/dev/null 2>&1 & echo $! > $HA_RSCTMP/pid; }; exit 0`)
 	r.script("hang", `[ $1 = meta-data ] && exit 3; touch $HA_RSCTMP/there; sleep 300`)
-	cgroupCount.Store(0)
 	if res := r.do(op("daemon", "start")); res.RC != 0 {
 		t.Fatalf("%+v", res)
 	}
 	pid := r.pid()
 	t.Cleanup(func() { _ = unix.Kill(pid, unix.SIGKILL) })
 	for range 3 {
-		cgroupCount.Store(0)
 		o := op("hang", "monitor")
 		o.Timeout = 300 * time.Millisecond
 		if res := r.hangs(o, r.made); res.Status != TimedOut {

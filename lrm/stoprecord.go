@@ -4,45 +4,18 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
-
-	"github.com/quorate/quorate/agents"
 )
 
-// recordStop lets an unmount tell whether a stop still runs, also after the death of this process.
-// Errors are ignored, because without the record all processes of the stop are spared.
-func (l *LRM) recordStop(p *process, resource string) {
-	link, err := filepath.Abs(l.stopRecord(resource))
-	if err != nil {
-		return
-	}
-	if err := os.Remove(link); err != nil && !os.IsNotExist(err) {
-		return
-	}
-	began := p.began
-	p.env = append(p.env, agents.StopRecord+link)
-	p.began = func(pid int) {
-		began(pid)
-		if agent, err := readStat(pid); err == nil {
-			_ = os.Symlink(agent.identity(), link)
-		}
+// recordStop has force on a file system spare a running stop on a host without cgroup v2 too.
+func (l *LRM) recordStop(resource string, pid int) {
+	if agent, err := readStat(pid); err == nil {
+		link := l.stopRecord(resource)
+		_, _ = os.Remove(link), os.Symlink(agent.identity(), link) // the stop must go on
 	}
 }
 
 func (l *LRM) stopRecord(name string) string {
 	return filepath.Join(l.cfg.RunDir, ".stop-"+l.serviceTag(name))
-}
-
-// stopProcesses returns the processes of a resource's stop, if one runs.
-func (l *LRM) stopProcesses(resource string) []procStat {
-	identity, _ := os.Readlink(l.stopRecord(resource)) // without a record there is no process
-	number, _, _ := strings.Cut(identity, "@")
-	pid, _ := strconv.Atoi(number)
-	if agent, err := readStat(pid); err != nil || agent.identity() != identity {
-		return nil
-	}
-	return family(pid, func(p *procStat) bool { return p.pgrp == pid })
 }
 
 // recordWrapperStops has force on a file system spare the running stop commands of wrappers,

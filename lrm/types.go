@@ -43,6 +43,16 @@ const Pretended = "asyncmon"
 // resource from then on. No agent is called.
 const Incoming = "migrate_expect"
 
+// Choice is a boolean setting whose default depends on the agent.
+type Choice int
+
+// Values of Choice.
+const (
+	ByDefault Choice = iota
+	Yes
+	No
+)
+
 // Op is one operation to execute.
 type Op struct {
 	// Resource is the name under which the history is kept.
@@ -75,7 +85,7 @@ type Op struct {
 	// StopKilled, Incoming, Unit and Unreachable are the executor's too. StopKilled: a stop was
 	// killed, so the success of the next one proves nothing. Incoming: a migration may still
 	// bring the resource here. Unit is the unit of systemd behind an init script or an alias. Unreachable:
-	// force would find none of its processes, or its agent cannot stop it after they were killed.
+	// the service is out of reach, so force cannot release it.
 	StopKilled  bool   `json:",omitempty"`
 	Incoming    bool   `json:",omitempty"`
 	Unit        string `json:",omitempty"`
@@ -86,30 +96,18 @@ type Op struct {
 	Wrappers []string `json:",omitempty"`
 	// WrapperFailed is the executor's too: the ExecStop= of one of them has failed, which systemd may have forgotten since.
 	WrapperFailed bool `json:",omitempty"`
-	// Launched is the executor's too: the topmost processes of a script's service after its start, each as PID@START.
-	Launched []string `json:",omitempty"`
-	// PidFiles are the executor's too: the pid files that named any of those then, by PID@START.
-	PidFiles map[string]string `json:",omitempty"`
-	// InPidFile is the executor's too: the process that an init script's pid file last named, whoever has started it.
-	InPidFile string `json:",omitempty"`
-	// mayShareDaemon tells a stop that another resource may depend on a daemon that this one has launched.
-	mayShareDaemon bool
 	// Device is the executor's too: where the device of a file system was when it was mounted. A link
 	// to it may vanish or change.
 	Device string `json:",omitempty"`
 	// Devices are the executor's too: those of the mounts that stop with a unit, each with its mount point.
 	Devices map[string]string `json:",omitempty"`
-	// DataDir is the executor's too: where the pgdata of a pgsql resource led when it was started or first found.
-	DataDir string `json:",omitempty"`
 	// PullsIn is the executor's too: the other resources that a unit wants or requires.
 	PullsIn []string `json:"-"`
 	// Mount is the executor's too: the mount of a file system, whose path may come to lead elsewhere.
 	Mount agents.Mount `json:",omitempty"`
-	// StopLost is the executor's too: nobody saw how a start or stop of an earlier daemon ended, so the
-	// success of the next stop counts only when the processes of the service are gone.
+	// StopLost is the executor's too: nobody saw how a start or stop of an earlier daemon ended.
 	StopLost bool `json:",omitempty"`
-	// StopFailed is the executor's too: a stop has failed or was killed since the start. It may have removed the
-	// pid file by which the next one goes.
+	// StopFailed is the executor's too: a stop has failed or was killed since the start.
 	StopFailed bool `json:",omitempty"`
 	// RoleLost is the executor's too: a promotion or demotion was killed, or a demotion has failed. It may
 	// still take effect, so a probe cannot tell the role.
@@ -118,6 +116,8 @@ type Op struct {
 	Migrated bool `json:",omitempty"`
 	// Shared tells that no other node takes the resource over, so its stop may leave what KillMode= spares.
 	Shared bool `json:",omitempty"`
+	// KeepProcesses is the meta attribute keep-processes: what the agent has launched may outlive the resource.
+	KeepProcesses Choice `json:",omitempty"`
 	// OwnParams are those of the resource's stop, demote and notify. They are recorded for operations that no DC commands.
 	OwnParams OwnParams `json:",omitempty"`
 	// cleanedUp is, in the probe after a cleanup, what was known of the resource.
@@ -174,6 +174,8 @@ type Result struct {
 	Tolerated bool `json:"-"`
 	// unlaunched tells that no process of the agent was started, so none can have been killed.
 	unlaunched bool
+	// repeatable tells a failed stop whose service has ended since.
+	repeatable bool
 }
 
 // Succeeded tells whether an operation was carried out and ended with [OK].

@@ -2,14 +2,26 @@ package daemon
 
 import (
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/lrm/cgroup"
 )
 
 func TestDaemonDoesNotRunInsideAService(t *testing.T) {
-	t.Setenv("QUORATE_SERVICE", "1f")
+	own := cgroup.Own()
+	resources := own.Resources("test")
+	service, err := resources.Child("sshd").Create(cgroup.OperationName("start", 1))
+	if err != nil {
+		t.Skipf("SKIPPED: no cgroup v2 can be made here: %v", err)
+	}
+	defer resources.MoveTo(own)
+	if err := os.WriteFile(string(service)+"/cgroup.procs", []byte("0"), 0); err != nil {
+		t.Fatal(err)
+	}
 	dir := t.TempDir()
-	err := Run(t.Context(), t.Context(), Options{ConfigDir: dir, StateDir: dir, RunDir: dir}, slog.New(slog.DiscardHandler))
+	err = Run(t.Context(), t.Context(), Options{ConfigDir: dir, StateDir: dir, RunDir: dir}, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "systemctl start quorate") {
 		t.Error(err)
 	}

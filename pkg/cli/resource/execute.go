@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/result"
 	"github.com/quorate/quorate/pkg/cli/tool"
 	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/internal/plain"
 	"github.com/quorate/quorate/pkg/paths"
 	"github.com/quorate/quorate/pkg/version"
@@ -147,7 +148,7 @@ func (c *call) configuredOp() (lrm.Op, error) {
 		params["CRM_meta_"+k] = v
 	}
 	return lrm.Op{Resource: executed(r), Class: r.Class(), Provider: r.Provider(), Type: r.Type(), Params: params,
-		Timeout: r.Timeout(actions[c.command])}, nil
+		Timeout: r.Timeout(actions[c.command]), KeepProcesses: exclusion.KeepProcesses(r)}, nil
 }
 
 // agentOp is an operation of the agent of --class, --provider and --agent, with the

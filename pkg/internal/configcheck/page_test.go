@@ -100,6 +100,7 @@ func realDefault(name string) string {
 		"resource-stickiness": "`0`; 1 in a clone",
 		"requires":            "by the set-up",
 		"release-timeout":     "the option `stonith-watchdog-timeout`, else `release_timeout` of ha.cf, else the [stop bound](exclusion.md#leases-and-deadlines)",
+		"keep-processes":      "false, except for [some agents](writing-agents.md#processes) and shared clones of units",
 		"concurrent-fencing":  "`false`; true in schema 4.0",
 		"pcmk_host_argument":  "plug, or port if the agent has no plug",
 		"pcmk_host_check":     "static-list with a list or map; else dynamic-list or status, as the agent allows",

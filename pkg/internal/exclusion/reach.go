@@ -4,7 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
 )
 
 // guestAgents are the OCF agents that have a runtime or a hypervisor start their service.
@@ -15,6 +17,17 @@ var guestAgents = []string{"docker", "docker-compose", "lxc", "ManageVE", "podma
 // Every provider counts, because sites keep patched copies of these agents under their own.
 func OutOfReach(class, provider, typ string) bool {
 	return class == "ocf" && slices.Contains(guestAgents, typ)
+}
+
+// KeepProcesses returns the meta attribute keep-processes of a primitive.
+func KeepProcesses(p pengine.Resource) lrm.Choice {
+	switch keep, err := cib.ParseBool(p.Meta()["keep-processes"]); {
+	case err != nil:
+		return lrm.ByDefault
+	case keep:
+		return lrm.Yes
+	}
+	return lrm.No
 }
 
 // ReleaseFor returns the shortest release-timeout, in whole seconds, that lets a stop take

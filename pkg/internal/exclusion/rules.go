@@ -40,6 +40,8 @@ type Rule struct {
 	Spares bool `json:"-"`
 	// Migrates: it has allow-migrate.
 	Migrates bool `json:"-"`
+	// KeepProcesses is its keep-processes.
+	KeepProcesses lrm.Choice `json:"-"`
 	// Stop and Demote are timeouts; Demote is 0 unless the resource is promotable.
 	Stop   time.Duration `json:"stop,omitempty"`
 	Demote time.Duration `json:"demote,omitempty"`
@@ -242,7 +244,7 @@ func (r *Rules) add(p pengine.Resource, here pengine.Node, everywhere bool) {
 	id := p.XMLID()
 	rule := Rule{Address: agents.IsAddress(p.Class(), p.Provider(), p.Type()), Unmanaged: !p.Managed(), Stop: p.Timeout("stop"),
 		Release: r.timeout(ReleaseTimeout+" of "+id, p.Meta()[ReleaseTimeout])}
-	rule.Spares = p.StopSparesNode()
+	rule.Spares, rule.KeepProcesses = p.StopSparesNode(), KeepProcesses(p)
 	rule.Migrates, _ = cib.ParseBool(p.Meta()["allow-migrate"]) // unset is false
 	rule.Shared = everywhere && !rule.Address || p.Class() == "stonith"
 	rule.Numbered = p.Outermost().Kind() == pengine.Clone && p.Outermost().Unique()

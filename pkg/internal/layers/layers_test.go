@@ -16,7 +16,7 @@ const module = "github.com/quorate/quorate/"
 // A name stands for a directory and all below it, with "/*" only for what is below it; the
 // longest match counts. The first three are the leaves.
 var layers = []struct{ name, packages string }{
-	{"support", "lrm/complaint lrm/counters pkg/atomicfile pkg/boltfile pkg/diag pkg/echo pkg/lazyre pkg/memlock pkg/paths pkg/pidfile pkg/realtime pkg/secrets pkg/version pkg/internal/bounded pkg/internal/crowd pkg/internal/exitcode pkg/internal/finding pkg/internal/firewall pkg/internal/mask pkg/internal/options pkg/internal/plain pkg/internal/runnable pkg/internal/scsikey pkg/internal/secretstore"},
+	{"support", "lrm/cgroup lrm/complaint lrm/counters pkg/atomicfile pkg/boltfile pkg/diag pkg/echo pkg/lazyre pkg/memlock pkg/paths pkg/pidfile pkg/realtime pkg/secrets pkg/version pkg/internal/bounded pkg/internal/crowd pkg/internal/exitcode pkg/internal/finding pkg/internal/firewall pkg/internal/mask pkg/internal/options pkg/internal/plain pkg/internal/runnable pkg/internal/scsikey pkg/internal/secretstore"},
 	{"formats and drivers", "cib pkg/check pkg/fencing pkg/hacf pkg/haresources pkg/ipvs pkg/ldirectord pkg/moncf pkg/internal/cibmask"},
 	{"engines", "agents ccm lrm pengine pkg/fencing/devices"},
 	{"node", "pkg/accounts pkg/alert pkg/attrd pkg/authkeys pkg/controller pkg/guard pkg/h2c pkg/halog pkg/history pkg/member pkg/peinput pkg/transition pkg/v1 pkg/internal/claim pkg/internal/departed pkg/internal/evidence pkg/internal/exclusion pkg/internal/limits pkg/internal/neighbour pkg/internal/netwatch pkg/internal/nodecore"},

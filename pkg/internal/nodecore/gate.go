@@ -121,6 +121,7 @@ func (n *Node) handOver(e controller.Execute) {
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
 	e.Op.Unrecorded = n.pub.guardErr
 	e.Op.Shared = n.rules.Resources[exclusion.Base(e.Op.Resource)].Shared
+	e.Op.KeepProcesses = n.rules.Resources[exclusion.Base(e.Op.Resource)].KeepProcesses
 	e.Op.OwnParams = n.rules.OwnParams[exclusion.Base(e.Op.Resource)]
 	if e.Op.Name == "migrate_to" {
 		n.departures[e.Op.Resource] = n.host.Now().Add(2 * e.Op.Timeout)
@@ -138,6 +139,7 @@ func (n *Node) execute(op lrm.Op) {
 	op.StopTimeout = n.rules.Resources[exclusion.Base(op.Resource)].Stop
 	op.Shared = n.rules.Resources[exclusion.Base(op.Resource)].Shared
 	op.Spares = n.rules.Resources[exclusion.Base(op.Resource)].Spares
+	op.KeepProcesses = n.rules.Resources[exclusion.Base(op.Resource)].KeepProcesses
 	op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
 	n.host.Execute(op)

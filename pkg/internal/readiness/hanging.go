@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -145,17 +146,17 @@ func (p process) neighbor() bool {
 
 func (c *check) unitName() string { return strings.TrimSuffix(c.op.Type, ".service") + ".service" }
 
-// started reports whether a process is in the resource's unit or descends from its agent.
+// started reports whether a process is in the resource's unit or cgroup.
 func (c *check) started(p process) bool {
 	if c.real.Class == "systemd" {
 		return p.neighbor() && strings.Contains(p.read("cgroup"), "/"+c.unitName()+"\n")
 	}
 	return p.neighbor() && slices.ContainsFunc(c.Held, func(instance string) bool {
-		return Primitive(instance) == c.id && strings.Contains(p.read("environ"), lrm.ServiceMark(c.executor, instance)+"\x00")
+		return Primitive(instance) == c.id && lrm.CgroupOf(c.executor, instance).Contains(cgroup.Of(p.pid))
 	})
 }
 
-// recordedProcess returns the process in the agent's pid file, or 0. An agent that uses su passes on no environment.
+// recordedProcess returns the process in the agent's pid file, or 0. It finds a service that is out of reach.
 func (c *check) recordedProcess() int {
 	file := c.param("pidfile", c.param("pid", ""))
 	if file == "" && c.op.Type == "anything" {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -343,8 +344,17 @@ func TestHangingProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.Command("sleep", "600")
-	cmd.Env, cmd.ExtraFiles = []string{lrm.ServiceMark(lrm.Config{}, "x")}, []*os.File{socket}
+	cmd.ExtraFiles = []*os.File{socket}
+	resource := lrm.CgroupOf(lrm.Config{}, "x")
+	group, err := resource.Create("start-1")
+	if err != nil {
+		t.Skipf("SKIPPED: no cgroup v2 can be made here: %v", err)
+	}
+	t.Cleanup(cgroup.Group(filepath.Dir(string(resource))).Remove)
 	own, other := serve(t, cmd), serve(t, exec.Command("sleep", "600"))
+	if err := os.WriteFile(string(group)+"/cgroup.procs", fmt.Append(nil, own.Pid), 0); err != nil {
+		t.Fatal(err)
+	}
 	r := &running{T: t, agent: "anything", role: role{runs: true}}
 	_ = other.Signal(unix.SIGSTOP)
 	for range 2 {

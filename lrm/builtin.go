@@ -1,0 +1,116 @@
+package lrm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// builtin returns the built-in agent that answers the operation: always for
+// ocf:quorate, for ocf:heartbeat:IPaddr, and for the addresses of haresources, whose
+// lifetimes and release depend on it; else where no script is installed, or it is preferred.
+func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
+	a, ok := l.cfg.Registry(op.Class, op.Provider, op.Type)
+	if !ok {
+		return nil, false
+	}
+	if op.Class == "ocf" && (op.Provider == "quorate" || op.Provider == "heartbeat" && op.Type == "IPaddr") {
+		return a, true
+	}
+	if op.Class == "heartbeat" && (agents.IsAddress(op.Class, op.Provider, op.Type) || op.Type == "IPsrcaddr") { // its script would cost the node its routes
+		return a, true
+	}
+	_, _, err := l.script(op)
+	return a, errors.Is(err, ErrNotFound) || preferred(a, op)
+}
+
+// callsScript tells the start or stop of an address that runs a script of the administrator. Only
+// in a process of its own is that script recorded, spared by force, or killed like any other agent.
+func callsScript(op *Op) bool {
+	return changesState(op) && agents.IsAddress(op.Class, op.Provider, op.Type) && op.Params["local_"+op.Name+"_script"] != ""
+}
+
+// selfExe is this program, also when its file was replaced meanwhile.
+const selfExe = "/proc/self/exe"
+
+// orQuorate is the provider of a built-in agent that is known without one.
+func orQuorate(provider string) string {
+	if provider == "" {
+		return "quorate"
+	}
+	return provider
+}
+
+// runBuiltin runs an agent of our own in this process.
+func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
+	op := &r.Op
+	out := &tail{limit: outputLimit}
+	reason := ""
+	errs := &lines{each: func(line string) {
+		line = op.hide(line)
+		if why, ok := exitReason(line); ok {
+			reason = why
+			return
+		}
+		l.cfg.Logger.Info(fmt.Sprintf("%s[%d]: %s", op.Type, os.Getpid(), line), "resource", op.Resource)
+	}}
+	env := l.agentEnv(op)
+	env.Stdout, env.Stderr = l.outputs(op, out, errs)
+	type answer struct {
+		rc  int
+		err any
+	}
+	done := make(chan answer, 1)
+	go func() {
+		var ans answer
+		defer func() {
+			if p := recover(); p != nil {
+				ans = answer{ErrGeneric, p}
+			}
+			done <- ans
+		}()
+		ans.rc = a.Run(ctx, op.Name, env)
+	}()
+	select {
+	case ans := <-done:
+		errs.end()
+		if ctx.Err() != nil && ans.rc != OK {
+			return interrupted(r, context.Cause(ctx), "", reason, out.text())
+		}
+		r.RC, r.Status, r.ExitReason, r.Output = ans.rc, Done, reason, out.text()
+		if ans.err != nil {
+			return failed(r, ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
+		}
+		if r.RC == ErrUnimplemented {
+			r.Status = NotSupported
+		}
+		return r
+	case <-ctx.Done():
+	}
+	// It was asked to give up; one that does not is left behind.
+	select {
+	case <-done:
+	case <-time.After(killWait):
+	}
+	return interrupted(r, context.Cause(ctx), "", "", out.text())
+}
+
+// agentEnv is what a built-in agent sees.
+func (l *LRM) agentEnv(op *Op) agents.Env {
+	level, _ := strconv.Atoi(levelOf(op)) // checked before
+	lifetime := l.cfg.Lifetime
+	if op.WithoutLease {
+		lifetime = func() (int, bool) { return l.cfg.LifetimeWithoutLease, true }
+	}
+	return agents.Env{
+		Instance: op.Resource, Params: l.params(op), CheckLevel: level,
+		RunDir: l.cfg.RunDir, Stdout: io.Discard, Stderr: io.Discard, SetAttribute: l.cfg.SetAttribute,
+		Lifetime: lifetime,
+	}
+}
