@@ -68,7 +68,7 @@ func newIPsrcaddr() *standard {
 				if err = errors.Join(err, s.removeCopies(k)); err != nil || a == nil || copied {
 					return err
 				}
-				// Debian's agent and versions up to 0.2.0 changed the node's own routes.
+				// Debian's agent changes the node's own routes.
 				if ok, err := s.isSource(k); err != nil || !ok {
 					return err
 				}
@@ -267,7 +267,7 @@ func (s srcSpec) removeCopies(k *host) error {
 	return err
 }
 
-// convert puts copies in place of the changes that versions up to 0.2.0 made to the node's own
+// convert puts copies in place of the changes that Debian's agent has made to the node's own
 // IPv4 routes, which the kernel would remove together with the address.
 func (s srcSpec) convert(k *host) error {
 	a, err := s.address(k)

@@ -214,11 +214,6 @@ func (u *routeUser) release(r netlink.Route) error {
 
 func (u *routeUser) monitor() error {
 	r, err := u.find(u.want.Protocol)
-	if r == nil && err == nil && u.claim == "" && !u.probe {
-		// Versions up to 0.2.0 left neither mark nor claim. A probe cannot tell their route
-		// from the node's own, but a recurring monitor runs only where the resource does.
-		r, err = u.find(unix.RTPROT_BOOT)
-	}
 	switch {
 	case err != nil:
 		return err

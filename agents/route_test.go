@@ -162,7 +162,7 @@ func TestIPsrcaddrLeavesTheNodesOwn(t *testing.T) {
 	}
 }
 
-func TestIPsrcaddrConvertsTheRoutesOfAnOlderVersion(t *testing.T) {
+func TestIPsrcaddrConvertsTheRoutesOfDebiansAgent(t *testing.T) {
 	routedPair(t)
 	r := newResource(t, "IPsrcaddr", "r", t.TempDir(), "ipaddress=192.168.10.51;destination=10.9.0.0/16")
 	ipCommand(t, "addr add dev qagent-a 192.168.10.51/24")
@@ -188,21 +188,17 @@ func TestIPsrcaddrFollowsTheRoute(t *testing.T) {
 	r.do(step{"monitor", 7}, step{"start", 0})
 	wantWay(t, "10.1.1.1", "via 192.168.10.253 dev qagent-a src 192.168.10.51 ")
 	r.do(step{"stop", 0})
-	// This is what an earlier version left.
+	// This is what Debian's agent leaves.
 	ipCommand(t, "route replace default via 192.168.10.253 src 192.168.10.51")
 	r.do(step{"monitor", 0}, step{"stop", 0}, step{"monitor", 7})
 	wantWay(t, "10.1.1.1", "via 192.168.10.253 dev qagent-a src 192.168.10.1 ")
 }
 
-func TestRouteOfAnEarlierVersion(t *testing.T) {
+// A resource whose route was deleted does not take the node's own for it.
+func TestRouteThatWasDeleted(t *testing.T) {
 	routedPair(t)
 	before := allRoutes(t)
-	ipCommand(t, "route add 10.1.0.0/16 via 192.168.10.9")
-	r := newResource(t, "Route", "r", t.TempDir(), "destination=10.1.0.0/16;gateway=192.168.10.9;CRM_meta_interval=10000")
-	r.do(step{"monitor", 0}, step{"stop", 0})
-	wantRoutes(t, before)
-	// One of this version whose route was deleted does not take the node's own for it.
-	r.params["destination"], r.params["gateway"] = "default", "192.168.10.254"
+	r := newResource(t, "Route", "r", t.TempDir(), "destination=default;gateway=192.168.10.254;CRM_meta_interval=10000")
 	r.do(step{"start", 0})
 	ipCommand(t, "route del default proto 113")
 	r.do(step{"monitor", 7}, step{"monitor", 7}, step{"stop", 0})

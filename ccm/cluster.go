@@ -66,7 +66,7 @@ type View struct {
 	Event string
 	// Reason is one sentence: why there is or is not quorum.
 	Reason string
-	// Cause says the same for programs. It is "" before the first view, and from an older daemon.
+	// Cause says the same for programs. It is "" before the first view.
 	Cause agree.Cause `json:",omitempty"`
 	// Arbiters are the voters that run nothing, sorted: those in the view and
 	// those outside. They are neither Members nor Lost.
@@ -142,6 +142,8 @@ type PeerStatus struct {
 	ConfigDigest string
 	// Slow: messages to it leave by a serial line now, which has no room for much.
 	Slow bool `json:",omitempty"`
+	// Outdated: it is heard, and refused because it runs version 0.2.0 or older.
+	Outdated bool `json:",omitempty"`
 	// Twin is the address of a second machine with its name, which is ignored.
 	Twin string `json:",omitempty"`
 }

@@ -159,6 +159,7 @@ func (n *Node) Peers() []PeerStatus {
 		}
 		p.Version = n.versions[p.Name]
 		p.Unfit, p.Left, p.HeardBy, p.Deaf = info.Alive && info.Unfit, info.Left, info.HeardBy, info.Deaf
+		p.Outdated = info.Outdated
 		if p.Twin = cmp.Or(p.Twin, "an unknown address"); !info.Twin {
 			p.Twin = ""
 		}

@@ -72,6 +72,11 @@ func (n *Node) Shun(node string, d time.Duration) {
 	n.inbox.put(func() { n.m.Shun(n.clock(), node, int64(d)) })
 }
 
+// RefuseOutdated is [agree.Machine.RefuseOutdated].
+func (n *Node) RefuseOutdated(x Member) {
+	n.inbox.put(func() { n.m.RefuseOutdated(n.clock(), agree.Member{Name: x.Name, Incarnation: x.Incarnation}) })
+}
+
 // accept tells the transport of a node that is not in ha.cf.
 func (n *Node) accept(node string) {
 	if t, ok := n.tr.(Accepter); ok {

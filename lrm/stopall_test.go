@@ -201,5 +201,6 @@ func TestStopSequenceSaysWhatIsLeft(t *testing.T) {
 			t.Errorf("%+v", rel)
 		}
 		same(t, "active", l.Active(), []string{"a"})
+		time.Sleep(time.Minute) // until its stop has timed out
 	})
 }

@@ -15,7 +15,7 @@ func (m *Machine) newLife(p *peer, inc uint64) {
 	}
 	m.targetOK = false
 	p.firstInc = cmp.Or(p.firstInc, inc)
-	p.inc, p.profile, p.beaten = inc, profile{}, false
+	p.inc, p.profile, p.beaten, p.outdated = inc, profile{}, false, false
 	p.sent, p.shunned, p.stake = -1<<62, 0, stakeUnknown
 	p.row, p.open, p.stalledUntil = 0, Ballot{}, 0
 }

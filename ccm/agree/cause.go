@@ -19,6 +19,8 @@ const (
 	CauseNameInUse Cause = "name-in-use"
 	// CauseOtherVoters: the node's ha.cf names other voters than were agreed on.
 	CauseOtherVoters Cause = "other-voters"
+	// CauseOlderVersion: the nodes that are missing run a version that is refused.
+	CauseOlderVersion Cause = "older-version"
 	// CauseLeaving: the node is leaving, or its membership layer has stopped.
 	CauseLeaving Cause = "leaving"
 	// CauseDiskFull: the node cannot store its promises.

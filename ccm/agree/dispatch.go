@@ -39,7 +39,9 @@ func (m *Machine) handle(in Input) {
 	}
 	if !p.profile.known() {
 		p.profile = profileOf(in.Msg)
-		m.viewOld = m.viewOld || p.beaten && p.profile.known()
+	}
+	if m.ignoresVersion(p, in.Msg) {
+		return
 	}
 	if m.leaving != nil {
 		if _, ok := in.Msg.(*Left); !ok {

@@ -61,7 +61,7 @@ func (m *Machine) has(in func(name string) bool) bool {
 // hasEach is has, where in depends on the voters that are asked for.
 func (m *Machine) hasEach(in func(v Voters) func(name string) bool) bool {
 	v := m.voters()
-	if !m.cfg.Quorum.Has(v, in(v)) {
+	if !m.cfg.Quorum.Has(v, in(v)) || m.yields() {
 		return false
 	}
 	prior := m.prior()

@@ -167,6 +167,9 @@ func (m *Machine) answer(c *check) bool {
 	if c.certify {
 		lost = m.outside()
 	}
+	if slices.ContainsFunc(lost, m.hidesDeadlines) {
+		return false
+	}
 	if !c.sent {
 		for _, x := range lost {
 			if at, ok := m.looksExpired(x); !ok {

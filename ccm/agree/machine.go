@@ -155,6 +155,9 @@ type peer struct {
 	echoedAt int64
 	// absent tells that the incarnation before this one was going on without it.
 	absent bool
+	// outdated tells that incarnation inc is refused for its version; it counts as running until outdatedUntil.
+	outdated      bool
+	outdatedUntil int64
 
 	// restartBy is until when a view waits for it after its restart, or 0.
 	restartBy int64
@@ -215,6 +218,7 @@ type Machine struct {
 	gappy   Ballot // a view in which messages between the DC and a member got lost
 	view    View
 
+	outdated  []string          // the refused peers that may be running
 	viewOld   bool              // voters have changed since the view was told
 	lastView  map[string]uint64 // for [View.LastView]
 	targetOK  bool              // target below is what target() would find
@@ -455,6 +459,7 @@ func (m *Machine) settle() {
 	m.nextTimer = m.now + m.t.k
 	m.settleGeneration()
 	m.detect()
+	m.settleOutdated()
 	m.renewLease()
 	if m.leaving != nil {
 		m.settleLeave()

@@ -1,5 +1,7 @@
 package agree
 
+import "slices"
+
 // PeerInfo is another node as the failure detector sees it.
 type PeerInfo struct {
 	Name        string
@@ -23,6 +25,8 @@ type PeerInfo struct {
 	Deadtime int64
 	// Twin: a second machine with its name is heard, and ignored.
 	Twin bool
+	// Outdated: it is heard, and refused for its version.
+	Outdated bool
 	// Left: its last daemon has said that it ends.
 	Left bool
 }
@@ -32,6 +36,7 @@ func (m *Machine) Peers() []PeerInfo {
 	out := make([]PeerInfo, len(m.order))
 	for i, p := range m.order {
 		out[i] = PeerInfo{Name: p.name, Incarnation: p.inc, Alive: p.alive, Ever: p.ever, Config: p.config, Removed: m.wasRemoved(p.name), Unfit: p.unfit, Deadtime: m.deadtimeOf(p), Twin: m.twinned(p), Left: p.left != 0 && p.left >= p.inc}
+		out[i].Outdated = slices.Contains(m.outdated, p.name)
 		for _, q := range m.order {
 			if q != p && q.alive && q.row&p.bit != 0 {
 				out[i].HeardBy = append(out[i].HeardBy, q.name)

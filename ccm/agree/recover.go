@@ -204,7 +204,7 @@ func (m *Machine) settleGeneration() {
 
 // awaitsGone delays the first view after a start while a node declared gone may
 // run resources: such nodes can form their old quorum while all survivors are
-// down. The wait is bounded, because an older release never reports its release.
+// down. The wait is bounded, because such a node may never report its release.
 func (m *Machine) awaitsGone() bool {
 	first := generation(m.stamped.Number) * generationSize
 	if first == 0 || !m.inst.IsZero() || len(m.rep.meta.Removed) == 0 {

@@ -100,6 +100,8 @@ func (m *Machine) whyNotCounted() (Cause, string) {
 		return CauseRemoved, fmt.Sprintf("no quorum: the cluster was recovered without this node; quorate node add %s on a member takes it back", m.cfg.Self)
 	case m.isRemoved():
 		return CauseRemoved, fmt.Sprintf("no quorum: this node was removed from the cluster and does not count; hb_addnode %s on a member takes it back", m.cfg.Self)
+	case len(m.outdated) > 0 && !m.has(in):
+		return CauseOlderVersion, "no quorum: " + Outdated(m.outdated...)
 	case !m.listed(m.ownList, m.cfg.Autojoin):
 		return CauseOtherVoters, "no quorum: ha.cf of this node " + m.foreignList()
 	case m.has(in) && m.vetoed(in):

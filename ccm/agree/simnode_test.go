@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // simCmd is what the program above the machine says (rule 13).
@@ -38,8 +37,7 @@ func (n *simNode) onEvent(e Event) {
 		s.logf("%s: %s", n.name, e.Text)
 	case ViewEvent:
 		s.logf("%s view %v %s quorum=%v %v: %s", n.name, e.View.Ballot, e.View.Event, e.View.Quorum, e.View.Members, e.View.Reason)
-		// The commands of older versions go by the end of the sentence, newer ones by the cause.
-		if v := e.View; v.Cause == "" || (v.Cause == CauseRemoved) != strings.HasSuffix(v.Reason, "takes it back") {
+		if v := e.View; v.Cause == "" {
 			s.fail("%s gives the cause %q for: %s", n.name, v.Cause, v.Reason)
 		}
 	case PeerEvent:

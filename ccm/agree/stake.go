@@ -6,13 +6,13 @@ import "slices"
 type stake uint8
 
 const (
-	// stakeUnknown, from any candidate, makes all stakes count for nothing: an older version would rank without them.
+	// stakeUnknown, from any candidate, makes all stakes count for nothing.
 	stakeUnknown stake = iota
 	stakeIdle
 	stakeOwner
 )
 
-// A stake travels like a profile, in an echo to no incarnation, which older versions ignore.
+// A stake travels like a profile, in an echo to no incarnation.
 // It goes with the heartbeats after a change, and then with one in stakeRefresh.
 const (
 	stakeMark    = 0x51_54_4d_02

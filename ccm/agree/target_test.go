@@ -218,9 +218,10 @@ func BenchmarkBeatOf32(b *testing.B) {
 	m.bind(m.stamped, m.members(1<<32-1))
 	m.install(m.stamped)
 	names := m.list(1<<32 - 1)
+	seed, mask := profile{m.t.d, m.t.t, 0}.encode()
 	for i := range b.N {
 		now := int64(i) * 1000
-		m.Step(now, Input{From: "node05", Incarnation: 1, At: now, Msg: &Beat{Sent: int64(i) + 1, Row: names, Disk: "d", Promised: m.promised, Stamped: m.stamped}})
+		m.Step(now, Input{From: "node05", Incarnation: 1, At: now, Msg: &Beat{Sent: int64(i) + 1, Row: names, Seed: seed, Mask: mask, Disk: "d", Promised: m.promised, Stamped: m.stamped}})
 		m.Ready()
 		m.Next()
 	}

@@ -5,7 +5,7 @@ import (
 )
 
 // profile is what a node says about itself in its heartbeats (rule 32). The zero
-// value stands for a version that says nothing.
+// value stands for one that has not come yet.
 type profile struct {
 	deadtime, takeover int64 // whole milliseconds, in nanoseconds
 	machine            uint32
@@ -31,9 +31,8 @@ func decodeProfile(seed, mask uint64) profile {
 	return profile{deadtime: int64(mask>>32) * millisecond, takeover: int64(uint32(mask)) * millisecond, machine: uint32(seed)}
 }
 
-// attachProfile puts this node's profile where older versions do not look: into Seed
-// and Mask, which they read only if Row is empty, and otherwise into an echo that is
-// addressed to no incarnation.
+// attachProfile puts this node's profile into Seed and Mask, which are needed only if Row
+// is empty, and otherwise into an echo that is addressed to no incarnation.
 func (m *Machine) attachProfile(b *Beat) {
 	seed, mask := profile{ceilMillisecond(m.t.d), m.t.t, m.cfg.Machine}.encode()
 	if len(b.Row) > 0 {

@@ -38,7 +38,7 @@ func (m *Machine) contested(p *peer, in Input) bool {
 	case prof.machine == p.profile.machine && prof.machine != 0:
 		return false // a machine runs one daemon at a time
 	case i < 0 && !prof.known():
-		// An older version does not identify its machine.
+		// The message does not identify its machine.
 		return beat == nil || len(beat.Row) == 0 && p.alive || m.displaces(p, beat)
 	}
 	if i < 0 {

@@ -33,17 +33,17 @@ type Observed struct {
 	// ConfigDigest identifies the meaning of the ha.cf that the daemon runs with.
 	ConfigDigest string      `json:"config_digest"`
 	FenceTests   []FenceTest `json:"fence_tests,omitempty"`
-	// Quorum names the quorum rules in their order; it is empty from a daemon of an older version.
+	// Quorum names the quorum rules in their order.
 	Quorum []string `json:"quorum,omitempty"`
 	// OldPrograms are the processes of the node whose program was replaced on disk.
 	OldPrograms []OldProgram `json:"old_programs,omitempty"`
 	// Initdead is how long after its start the daemon waits for nodes that it has never heard.
 	Initdead time.Duration `json:"initdead_ns,omitempty"`
-	// Takeover is nil from a daemon of an older version.
+	// Takeover is nil only from version 0.2.0 and older, which quorate restart refuses.
 	Takeover *Takeover `json:"takeover,omitempty"`
 	// Files is what is wrong with ha.cf and authkeys on disk, which the next start would read.
 	Files []Finding `json:"files,omitempty"`
-	// Readiness is nil from a daemon of an older version, and in haresources mode.
+	// Readiness is nil in haresources mode.
 	Readiness *finding.Readiness `json:"readiness,omitempty"`
 	// Stop is "" unless the daemon is about to end.
 	Stop StopState `json:"stop,omitempty"`

@@ -243,7 +243,7 @@ type Status struct {
 	WithoutQuorum   []string `json:"without_quorum,omitempty"`
 	ServedHere      []string `json:"served_here,omitempty"`
 	ServedElsewhere []string `json:"served_elsewhere,omitempty"`
-	// Findings are conditions an operator should know. An older daemon sends only Problems.
+	// Findings are conditions an operator should know.
 	Findings []Finding `json:"findings,omitempty"`
 	// Problems are the same, one sentence each, for people.
 	Problems []string `json:"problems,omitempty"`

@@ -64,39 +64,39 @@ func optionIn(root *cib.Element, name string) (nv *cib.Element) {
 }
 
 // checkOption refuses an option that does not exist, and a value that it cannot have.
-func (w Wish) checkOption(root *cib.Element) error {
+func checkOption(root *cib.Element, name, value string) error {
 	options := Options(root)
-	i := slices.IndexFunc(options, func(o Option) bool { return o.Name == w.Name && !o.Own })
+	i := slices.IndexFunc(options, func(o Option) bool { return o.Name == name && !o.Own })
 	switch {
 	case i < 0:
-		return fmt.Errorf("%w: cluster option %q", errUnknown, w.Name)
-	case w.Value == "":
+		return fmt.Errorf("%w: cluster option %q", errUnknown, name)
+	case value == "":
 		return nil
 	}
-	return w.valid(options[i])
+	return checkValue(options[i], value)
 }
 
-func (w Wish) valid(o Option) error {
+func checkValue(o Option, value string) error {
 	var err error
 	want := ""
 	switch o.Type {
 	case "boolean":
-		_, err = cib.ParseBool(w.Value)
+		_, err = cib.ParseBool(value)
 		want = "true or false"
 	case "time":
-		_, err = cib.ParseInterval(w.Value)
+		_, err = cib.ParseInterval(value)
 		want = "a time such as 30s"
 	case "integer":
-		_, err = cib.ParseScore(w.Value)
+		_, err = cib.ParseScore(value)
 		want = "a whole number"
 	case "select":
 		want = "one of " + strings.Join(o.Allowed, ", ")
-		if !slices.Contains(o.Allowed, w.Value) {
+		if !slices.Contains(o.Allowed, value) {
 			err = errInvalid
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %s=%q, where %s is expected", errInvalid, w.Name, w.Value, want)
+		return fmt.Errorf("%w: %s=%q, where %s is expected", errInvalid, o.Name, value, want)
 	}
 	return nil
 }

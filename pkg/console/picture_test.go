@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/internal/edit"
 )
 
 // small is a cluster of two nodes: a runs the address and failed to run mail, b has left;
@@ -119,7 +120,7 @@ func TestPage(t *testing.T) {
 	if draw(first) != first {
 		t.Error("the same picture is another page")
 	}
-	change, err := (Wish{Do: "start", Resource: "old"}).Work(root, now)
+	change, err := work(t, edit.Request{Do: "start", Resource: "old"}, root)
 	if err != nil {
 		t.Fatal(err)
 	}

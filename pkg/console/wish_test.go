@@ -7,33 +7,39 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/internal/edit"
 )
+
+func work(t *testing.T, r edit.Request, root *cib.Element) (*edit.Change, error) {
+	return change(t.Context(), r, root, new(agentmeta.Catalog), now)
+}
 
 // TestWish: what each wish makes of the configuration, as differences.
 func TestWish(t *testing.T) {
 	for _, c := range []struct {
-		wish Wish
+		wish edit.Request
 		want string // in the differences; "" for none
 		err  error
 	}{
-		{wish: Wish{Do: "standby", Node: "b"}, want: `name="standby" value="on"`},
-		{wish: Wish{Do: "standby", Node: "c"}, err: errUnknown},
-		{wish: Wish{Do: "stop", Resource: "ip"}, want: `name="target-role" value="Stopped"`},
-		{wish: Wish{Do: "stop", Resource: "all"}, want: `name="target-role" value="Stopped"`},
-		{wish: Wish{Do: "start", Resource: "old"}, want: "nvpair[@id='q1']"},
-		{wish: Wish{Do: "start", Resource: "ip"}},
-		{wish: Wish{Do: "move", Resource: "ip", Node: "a", Span: "PT1H"}, want: `end="2023-11-14 23:13:38Z"`},
-		{wish: Wish{Do: "move", Resource: "ip", Node: "a", Span: "soon"}, err: errInvalid},
-		{wish: Wish{Do: "clear", Resource: "ip"}, want: "cli-prefer-ip"},
-		{wish: Wish{Do: "clear", Resource: "old"}},
-		{wish: Wish{Do: "option", Name: "no-quorum-policy", Value: "freeze"}, want: `value="freeze"`},
-		{wish: Wish{Do: "option", Name: "no-quorum-policy", Value: "melt"}, err: errInvalid},
-		{wish: Wish{Do: "option", Name: "stonith-enabled", Value: "perhaps"}, err: errInvalid},
-		{wish: Wish{Do: "option", Name: "stonith-enabled"}, want: "o1"},
-		{wish: Wish{Do: "option", Name: "dc-version", Value: "9"}, err: errUnknown},
-		{wish: Wish{Do: "reign"}, err: errInvalid},
+		{wish: edit.Request{Do: "standby", Node: "b"}, want: `name="standby" value="on"`},
+		{wish: edit.Request{Do: "standby", Node: "c"}, err: errUnknown},
+		{wish: edit.Request{Do: "stop", Resource: "ip"}, want: `name="target-role" value="Stopped"`},
+		{wish: edit.Request{Do: "stop", Resource: "all"}, want: `name="target-role" value="Stopped"`},
+		{wish: edit.Request{Do: "start", Resource: "old"}, want: "nvpair[@id='q1']"},
+		{wish: edit.Request{Do: "start", Resource: "ip"}},
+		{wish: edit.Request{Do: "move", Resource: "ip", Node: "a", Span: "PT1H"}, want: `end="2023-11-14 23:13:38Z"`},
+		{wish: edit.Request{Do: "move", Resource: "ip", Node: "a", Span: "soon"}, err: errInvalid},
+		{wish: edit.Request{Do: "clear", Resource: "ip"}, want: "cli-prefer-ip"},
+		{wish: edit.Request{Do: "clear", Resource: "old"}},
+		{wish: edit.Request{Do: "option", Name: "no-quorum-policy", Value: "freeze"}, want: `value="freeze"`},
+		{wish: edit.Request{Do: "option", Name: "no-quorum-policy", Value: "melt"}, err: errInvalid},
+		{wish: edit.Request{Do: "option", Name: "stonith-enabled", Value: "perhaps"}, err: errInvalid},
+		{wish: edit.Request{Do: "option", Name: "stonith-enabled"}, want: "o1"},
+		{wish: edit.Request{Do: "option", Name: "dc-version", Value: "9"}, err: errUnknown},
+		{wish: edit.Request{Do: "reign"}, err: errInvalid},
 	} {
-		change, err := c.wish.Work(document(t), now)
+		change, err := work(t, c.wish, document(t))
 		if !errors.Is(err, c.err) {
 			t.Errorf("%+v: %v, want %v", c.wish, err, c.err)
 		}
@@ -50,16 +56,16 @@ func TestWish(t *testing.T) {
 	}
 	// A clone is forgotten by what it is made of.
 	for _, id := range []string{"all", "ping"} {
-		change, err := (Wish{Do: "cleanup", Resource: id}).Work(document(t), now)
+		change, err := work(t, edit.Request{Do: "cleanup", Resource: id}, document(t))
 		if err != nil || len(change.Requests) != 1 || change.Requests[0].Resource != "ping" {
 			t.Errorf("cleanup of %s: %+v %v", id, change, err)
 		}
 	}
-	if _, err := (Wish{Do: "cleanup", Resource: "nobody"}).Work(document(t), now); !errors.Is(err, errUnknown) {
+	if _, err := work(t, edit.Request{Do: "cleanup", Resource: "nobody"}, document(t)); !errors.Is(err, errUnknown) {
 		t.Errorf("cleanup of nobody: %v", err)
 	}
 	// What holds until the next reboot ends, too.
-	change, err := (Wish{Do: "active", Node: "a"}).Work(document(t), now)
+	change, err := work(t, edit.Request{Do: "active", Node: "a"}, document(t))
 	if err != nil || len(change.Requests) != 1 || change.Requests[0].Attr.Name != "standby" || strings.Contains(change.Live.String(), `id="t3"`) {
 		t.Errorf("active: %+v %v", change, err)
 	}

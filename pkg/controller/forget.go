@@ -92,7 +92,7 @@ func (m *Machine) reportErased(name string) {
 func (m *Machine) eraseHistory(name string) {
 	rsc := m.hist.rsc[name]
 	m.hist.forget(name)
-	if rsc != nil && (mayBeActive(rsc) || rsc.Get(pengine.ForgottenAttribute) != "") && m.rules != nil && !m.removed(name) && len(m.view.Older) == 0 {
+	if rsc != nil && (mayBeActive(rsc) || rsc.Get(pengine.ForgottenAttribute) != "") && m.rules != nil && !m.removed(name) {
 		m.hist.set(rsc.WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
 	}
 }

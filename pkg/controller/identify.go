@@ -25,7 +25,7 @@ var newClusterOptions = []string{optionBuiltin, pengine.AutoRecoveryOption, peng
 func (m *Machine) isNew() bool {
 	conf := m.config.First("configuration")
 	unused := conf.Path("nodes", "node") == nil && conf.Path("resources").Walk(func(e *cib.Element) bool { return e.Name == "resources" })
-	return m.option(optionVersion) == "" && len(m.view.Older) == 0 && (unused || isEmpty(m.config))
+	return m.option(optionVersion) == "" && (unused || isEmpty(m.config))
 }
 
 // bootstrap is the set in which tools expect the options of the cluster itself.

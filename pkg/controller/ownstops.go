@@ -28,8 +28,7 @@ func (m *Machine) tellOwnStops() {
 // Otherwise the count stays behind, so that the member refuses the next start and reports again.
 func (n *nodeStatus) countOwnStops(msg *message) {
 	next := msg.TransitionKey == ownKey && countsAsStop(msg.Operation) && msg.OwnStops == n.ownStops+1
-	// A member of version 0.2.0 or older has the count in the repeated reports, and not in the refusal.
-	if next || msg.Refused != "" || msg.TransitionKey == toldAgainKey {
+	if next || msg.Refused != "" {
 		n.ownStops = max(n.ownStops, msg.OwnStops)
 	}
 }

@@ -42,7 +42,7 @@ func (msg *message) cleanProbe() bool {
 // CleanupAll is [Machine.Cleanup] for several resources, in one message to each member.
 func (m *Machine) CleanupAll(now time.Time, resources []string, node, operation string) {
 	m.now = now
-	if len(resources) == 1 || len(m.view.Older) > 0 || node != "" && !m.view.Has(node) {
+	if len(resources) == 1 || node != "" && !m.view.Has(node) {
 		for _, resource := range resources {
 			m.Cleanup(now, resource, node, operation)
 		}

@@ -73,7 +73,7 @@ func (m *Machine) reprobe() {
 			case !mayBeActive(rsc):
 				n.hist.forget(id)
 				changed = true
-			case m.unpromoted(rsc) && len(m.view.Older) == 0:
+			case m.unpromoted(rsc):
 				n.hist.set(rsc.WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
 				changed = true
 			}

@@ -12,7 +12,7 @@ import (
 // lack its shutdown locks or, in a pair, take it for crashed and fence it.
 
 // HandOver sends a leaving DC's last status to the members, once in each view, and reports
-// whether all have confirmed it. A member of version 0.2.0 or older never does. Any other node waits until it
+// whether all have confirmed it. Any other node waits until it
 // has joined, because a DC that has just started does not know that it is leaving.
 func (m *Machine) HandOver(now time.Time) bool {
 	d := m.dc

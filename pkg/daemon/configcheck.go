@@ -97,7 +97,6 @@ func (d *Daemon) checkedEdit(ctx context.Context, who apiserver.Caller, req *cli
 		before := d.replica.Root()
 		e, err := admitEdit(before, req.Edit, who)
 		if view, _ := d.cluster.View(); err == nil && e.after != nil {
-			err = configcheck.AdmitForOlder(e.acl.Readable(before), e.acl.Readable(e.after), view.Older)
 			e.makesSingle = len(view.Lost) > 0 && exclusion.MakesSingle(before, e.after, time.Now())
 		}
 		switch {

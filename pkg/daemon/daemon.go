@@ -90,9 +90,11 @@ type Daemon struct {
 	said       map[string]bool
 	strikes    map[string]context.CancelCauseFunc // the newest of each name
 	questions  questions
-	outputs    map[string]*output // that nodes fetch, by node and name
-	children   sync.Map           // the programs of ha.cf that run, by path
-	noEvidence bool               // evidenceFile is known not to exist
+	// versionAsked has the incarnation of each peer that [Daemon.checkVersions] has asked.
+	versionAsked map[string]uint64
+	outputs      map[string]*output // that nodes fetch, by node and name
+	children     sync.Map           // the programs of ha.cf that run, by path
+	noEvidence   bool               // evidenceFile is known not to exist
 	// runDirSeen is when the run directory was last checked.
 	runDirSeen time.Time
 }
@@ -106,6 +108,7 @@ type electorate interface {
 	Beats() ccm.BeatStats
 	Disk() ccm.DiskState
 	Writing() time.Duration
+	RefuseOutdated(ccm.Member)
 }
 
 // call runs f on the owner goroutine; it is dropped when the daemon has ended.

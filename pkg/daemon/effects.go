@@ -221,6 +221,7 @@ func (d *Daemon) takeView(ctx context.Context, v ccm.View) {
 	d.node.View(v)
 	d.saveEvidence()
 	d.expireAsks(time.Now())
+	d.checkVersions(v)
 	d.settleForced()
 	d.v1.view(v)
 }

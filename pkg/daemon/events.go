@@ -182,7 +182,7 @@ func (r *eventRecorder) catchUp(ctx context.Context, old, view ccm.View) {
 			have := apiserver.JSON(events.RevisionsOf(r.log.Entries()), nil).Data
 			var missed []events.Entry
 			if json.Unmarshal(r.d.askNode(ctx, m.Name, askPullEvents, string(have)).Data, &missed) != nil {
-				return // an older version, or gone again
+				return // gone again
 			}
 			if added := r.store(missed); len(added) > 0 && view.DC == self {
 				r.broadcast(eventPush{Entries: added, Old: true})

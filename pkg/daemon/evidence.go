@@ -10,14 +10,10 @@ import (
 	"github.com/quorate/quorate/pkg/internal/nodecore"
 )
 
-// inheritedEvidence returns what the daemon before this one knew of lost nodes, if that still holds. Older versions
-// leave only their lease. That shows that the node had quorum, so half of a pair keeps its resources.
+// inheritedEvidence returns what the daemon before this one knew of lost nodes, if that still holds.
 func (g guarding) inheritedEvidence(known *fencing.History, age, deadtime time.Duration, again handover) *fencing.History {
 	if !nodecore.EvidenceLasts(age, deadtime, g.plan != nil || again.inPlace) {
-		known = nil
-	}
-	if known == nil && again.Stop != 0 && !again.SavesEvidence {
-		return &fencing.History{}
+		return nil
 	}
 	return known
 }

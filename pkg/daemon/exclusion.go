@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/guard"
-	"github.com/quorate/quorate/pkg/member"
 )
 
 // guaranteed is the word for exclusion without a missing condition.
@@ -32,15 +31,8 @@ func (d *Daemon) exclusion(layer string) string {
 
 // setUpExclusion is what the set-up and the guard of this node allow to say.
 func (d *Daemon) setUpExclusion(layer string) string {
-	if d.node.Fencing() && len(d.view.Older) == 0 { // what has no enforced deadline waits for a device or an administrator
-		return guarantee(guaranteed, "", d.guard.Missing(), "")
-	}
-	policy := ""
-	if len(d.view.Older) > 0 { // it takes over by time alone
-		policy = member.Policy(d.replica.Root())
-	}
-	if d.node.Fencing() {
-		layer = guaranteed
+	if d.node.Fencing() { // what has no enforced deadline waits for a device or an administrator
+		return guarantee(guaranteed, d.guard.Missing(), "")
 	}
 	noReset := notEnforced(d.info.conf.Watchdog, d.opts.NoWatchdog, d.watchdog)
 	if d.info.conf.NoSysrqReset && d.watchdog == nil {
@@ -49,7 +41,7 @@ func (d *Daemon) setUpExclusion(layer string) string {
 	if d.node.OnlyAddresses() {
 		noReset = ""
 	}
-	return guarantee(layer, policy, d.guard.Missing(), noReset)
+	return guarantee(layer, d.guard.Missing(), noReset)
 }
 
 // resetProblems are the sentences of the status about what may keep this node from being reset.
@@ -78,16 +70,13 @@ func twins(peers []ccm.PeerStatus) (names []string) {
 	return names
 }
 
-// guarantee joins what the membership layer says with the policy without quorum,
+// guarantee joins what the membership layer says
 // with why there is no guard, and with why nothing resets this node ("": there
 // is, something does).
-func guarantee(layer, policy, noGuard, noReset string) string {
+func guarantee(layer, noGuard, noReset string) string {
 	var missing []string
 	if layer != guaranteed {
 		missing = append(missing, strings.TrimPrefix(layer, "not guaranteed: "))
-	}
-	if member.KeepsResources(policy) {
-		missing = append(missing, fmt.Sprintf("no-quorum-policy=%s keeps resources when the right to run them has ended", policy))
 	}
 	if noGuard != "" {
 		missing = append(missing, noGuard+", nobody lets go if the daemon dies")

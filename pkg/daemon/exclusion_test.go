@@ -13,15 +13,14 @@ func TestExclusionNamesWhatIsMissing(t *testing.T) {
 	t.Setenv(guard.ResetFile, "/dev/null") // something to reset by
 	twonodes := "not guaranteed: the quorum plug-in twonodes gives quorum to each half of a partition"
 	for _, c := range []struct {
-		layer, policy, noGuard, noReset, want string
+		layer, noGuard, noReset, want string
 	}{
-		{guaranteed, "stop", "", "", guaranteed},
-		{twonodes, "stop", "", "", twonodes},
-		{guaranteed, "ignore", "", "", "not guaranteed: no-quorum-policy=ignore keeps resources when the right to run them has ended"},
-		{guaranteed, "stop", "the guard has ended (signal: killed)", "", "not guaranteed: the guard has ended (signal: killed), nobody lets go if the daemon dies"},
-		{twonodes, "stop", "", "not enforced: why", twonodes + "; not enforced: why"},
+		{guaranteed, "", "", guaranteed},
+		{twonodes, "", "", twonodes},
+		{guaranteed, "the guard has ended (signal: killed)", "", "not guaranteed: the guard has ended (signal: killed), nobody lets go if the daemon dies"},
+		{twonodes, "", "not enforced: why", twonodes + "; not enforced: why"},
 	} {
-		if got := guarantee(c.layer, c.policy, c.noGuard, c.noReset); got != c.want {
+		if got := guarantee(c.layer, c.noGuard, c.noReset); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
-// addFindings adds findings to a status, and their sentences for people and for older commands.
+// addFindings adds findings to a status, and their sentences.
 func addFindings(s *client.Status, found finding.List) {
 	for _, f := range found {
 		f.Subject = s.Node
@@ -66,6 +66,9 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 		advise("see dmesg on " + s.Node + ", and check its storage")
 	}
 	for _, p := range s.Peers {
+		if p.Outdated && s.View.Cause != agree.CauseOlderVersion {
+			out.Report(finding.OlderVersion, p.Name, agree.Outdated(p.Name))
+		}
 		if p.Unfit {
 			out.Report(finding.DiskFull, p.Name, p.Name+" says that the file system of its state directory is full: it takes no changes, and is the DC only if no other member can be; crm_mon there tells more")
 			advise("free some space on " + p.Name)

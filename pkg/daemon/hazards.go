@@ -61,7 +61,7 @@ func (d *Daemon) ownAddresses(ctx context.Context, named bool) (all []hazard.Own
 	for i, m := range view.Members {
 		if !d.slow(m.Name) {
 			wg.Go(func() {
-				_ = json.Unmarshal(d.askNode(ctx, m.Name, askAddresses, "").Data, &answers[i]) // the probe finds those of an older or silent member
+				_ = json.Unmarshal(d.askNode(ctx, m.Name, askAddresses, "").Data, &answers[i]) // the probe finds those of a silent member
 			})
 		}
 	}

@@ -171,7 +171,7 @@ func (o *observer) askMember(name string, m *memberStatus) {
 	answer := o.d.askNode(ctx, name, askStatus, "")
 	var status *client.Status
 	if json.Unmarshal(answer.Data, &status) != nil {
-		status = nil // an older daemon refuses the question, and what it would take over is "not checked"
+		status = nil // what it would take over is "not checked"
 	}
 	o.judge.mu.Lock()
 	defer o.judge.mu.Unlock()

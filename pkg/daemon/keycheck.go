@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/link"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 )
 
@@ -64,7 +63,7 @@ func (d *Daemon) tellKeys() *client.Response {
 	return &client.Response{Data: data}
 }
 
-// membersAccept refuses keys that would separate this node from a member. Arbiters and older versions
+// membersAccept refuses keys that would separate this node from a member. Arbiters
 // cannot tell, and must not prevent a rotation. Not for the owner goroutine.
 func (d *Daemon) membersAccept(keys *link.Keys) error {
 	ctx, cancel := context.WithTimeout(context.Background(), keyCheckTimeout)
@@ -89,9 +88,6 @@ func (d *Daemon) membersAccept(keys *link.Keys) error {
 		}
 		asking.Go(func() {
 			errs[i] = d.waitFor(ctx, func(a *client.Response) error {
-				if a.Code == cli.ExitUsage { // an older version
-					return nil
-				}
 				var theirs keyDigests
 				if err := json.Unmarshal(a.Data, &theirs); err != nil {
 					return fmt.Errorf("the keys of %s are not known: %s; try again", p.Name, cmp.Or(a.Error, err.Error()))

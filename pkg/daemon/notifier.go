@@ -25,7 +25,7 @@ import (
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
-// Questions between the notifiers. Older daemons refuse them, and so count as nodes that deliver nothing.
+// Questions between the notifiers.
 const (
 	askAlertClaim  = "alert-claim"  // answer a notify.Claim
 	askAlertHealth = "alert-health" // take a healthNews, and answer with the notify.Health last told

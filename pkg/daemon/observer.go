@@ -21,7 +21,7 @@ import (
 )
 
 // Questions between daemons that the observer answers. The answers are JSON in
-// Response.Data. Older daemons refuse them, and the asker does without.
+// Response.Data.
 const (
 	askStatus     = "status"      // its client.Status
 	askInspect    = "inspect"     // its doctor.Inspection

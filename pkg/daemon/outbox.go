@@ -52,7 +52,7 @@ func (o *outbox) view(v ccm.View) {
 	}
 	o.queues = map[string]*outQueue{}
 	for _, m := range v.Members {
-		if v.Quorum && len(v.Older) == 0 && m.Name != o.self {
+		if v.Quorum && m.Name != o.self {
 			o.queues[m.Name] = &outQueue{}
 		}
 	}

@@ -9,30 +9,28 @@ import (
 	"github.com/quorate/quorate/ccm"
 )
 
-// A burst arrives whole and in order, in batches unless a member runs an older version.
+// A burst arrives whole and in order, in batches.
 func TestOutbox(t *testing.T) {
-	for _, older := range [][]string{nil, {"n2"}} {
-		wire := make(chan []byte, 2000)
-		o := outbox{self: "n1", send: func(_ string, payload []byte) { wire <- payload }}
-		o.view(ccm.View{Quorum: true, Members: []ccm.Member{{Name: "n1"}, {Name: "n2"}}, Older: older})
-		var sent, got [][]byte
-		for i := range cap(wire) {
-			payload := fmt.Appendf(nil, "c%d", i)
-			if i == 1000 {
-				payload = bytes.Repeat(payload, batchSize)
-			}
-			sent = append(sent, payload)
-			o.Send("n2", payload)
+	wire := make(chan []byte, 2000)
+	o := outbox{self: "n1", send: func(_ string, payload []byte) { wire <- payload }}
+	o.view(ccm.View{Quorum: true, Members: []ccm.Member{{Name: "n1"}, {Name: "n2"}}})
+	var sent, got [][]byte
+	for i := range cap(wire) {
+		payload := fmt.Appendf(nil, "c%d", i)
+		if i == 1000 {
+			payload = bytes.Repeat(payload, batchSize)
 		}
-		batched := false
-		for len(got) < len(sent) {
-			payload := <-wire
-			batched = batched || payload[0] == tagBatch
-			got = append(got, new(Daemon).unbatch(ccm.Message{Payload: payload})...)
-		}
-		if same := slices.EqualFunc(sent, got, bytes.Equal); !same || batched != (older == nil) {
-			t.Errorf("older %v: the same messages %v, batched %v", older, same, batched)
-		}
+		sent = append(sent, payload)
+		o.Send("n2", payload)
+	}
+	batched := false
+	for len(got) < len(sent) {
+		payload := <-wire
+		batched = batched || payload[0] == tagBatch
+		got = append(got, new(Daemon).unbatch(ccm.Message{Payload: payload})...)
+	}
+	if same := slices.EqualFunc(sent, got, bytes.Equal); !same || !batched {
+		t.Errorf("the same messages %v, batched %v", same, batched)
 	}
 }
 

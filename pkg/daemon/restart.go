@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -31,7 +30,7 @@ type handover struct {
 	// Watchdog is the descriptor of the open device Path, 0: none.
 	Watchdog int    `json:"watchdog,omitempty"`
 	Path     string `json:"path,omitempty"`
-	// SavesEvidence is false for version 0.2.0 and older.
+	// SavesEvidence is for 0.3.0, which without it takes the lease for evidence about lost nodes.
 	SavesEvidence bool `json:"saves_evidence,omitempty"`
 
 	inPlace bool // there was a handover
@@ -70,9 +69,6 @@ func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 	s, err := readSettings(d.opts, log)
 	if err != nil {
 		return settingsError{err}
-	}
-	if view, _ := d.cluster.View(); len(view.Older) > 0 && s.timing.Takeover != d.info.takeover {
-		return fmt.Errorf("%s: the timers cannot change while an older version runs on %s: upgrade that first", s.conf.File, strings.Join(view.Older, ", "))
 	}
 	if err := cmp.Or(d.reloader.admit(s.conf, s.plan), d.reloader.admitKeys(&s.keys)); err != nil {
 		return settingsError{err}

@@ -257,7 +257,6 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	resources := lrm.New(executor)
 	for _, l := range resources.Leftovers() {
 		addrs.hold(l.Op)
-		adoptRoute(life, l.Op, executor.RunDir)
 	}
 	text := ""
 	if s.candidate != nil {
@@ -269,7 +268,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		agentSetup: guard.Instructions{Scripts: executor.HeartbeatDir, Env: extra, Node: o.Self, OCFRoot: o.OCFRoot, Tools: executor.ToolsDir, CIB: filepath.Join(o.StateDir, "crm", "cib.xml")},
 		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(), timing: timing,
 			takeover: timing.Takeover, lease: timing.Lease, started: begun},
-		hurry: hurry.Done(), failed: node.Done(), said: map[string]bool{}, strikes: map[string]context.CancelCauseFunc{}, questions: questions{waiting: map[uint64]question{}}, outputs: map[string]*output{}, calls: make(chan func(), 64), done: make(chan struct{}), news: make(chan struct{}),
+		hurry: hurry.Done(), failed: node.Done(), said: map[string]bool{}, strikes: map[string]context.CancelCauseFunc{}, versionAsked: map[string]uint64{}, questions: questions{waiting: map[uint64]question{}}, outputs: map[string]*output{}, calls: make(chan func(), 64), done: make(chan struct{}), news: make(chan struct{}),
 		file: newCIBFile(o.StateDir, log), reloader: newReloader(o, s, log),
 	}
 	inherited, haresources := guarding.inheritance(o.RunDir, again, log)

@@ -31,7 +31,12 @@ esac
 // releasedProgram returns the path of the last release's program.
 func releasedProgram(t *testing.T) string {
 	t.Helper()
-	path, err := released.Last.Binary(t.Context())
+	return programOf(t, released.Last)
+}
+
+func programOf(t *testing.T, r released.Release) string {
+	t.Helper()
+	path, err := r.Binary(t.Context())
 	if errors.Is(err, released.ErrNoHistory) && os.Getenv("CI") == "" {
 		t.Skip("SKIPPED:", err)
 	}
@@ -199,7 +204,7 @@ func (c *cluster) rollingUpgrade(order []string, upgrade, check func(name string
 		upgrade(name)
 		c.until("a status that does not complain of an older version", func() (bool, string) {
 			r := c.run(name, "crm_mon", "-1")
-			return r.code == 0 && !strings.Contains(r.out, "older version"), r.String()
+			return r.code == 0 && !strings.Contains(r.out, "0.2.0 or older"), r.String()
 		})
 		for _, n := range directors {
 			check(n)

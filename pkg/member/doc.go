@@ -9,8 +9,5 @@
 //   - [Edits]: where a change of the configuration goes, and how it ends.
 //   - [Gate]: which view commanded an operation that is about to be executed.
 //
-// [LeaseEnd] and [Managed] remain for programs that import them; the node core has its own
-// rules for each resource.
-//
 // None of it is safe for concurrent use but Replica's readers.
 package member

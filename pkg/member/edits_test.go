@@ -104,40 +104,6 @@ func TestReplicaSurvivesAnyChange(t *testing.T) {
 	}
 }
 
-// Stopping begins once at the end of the lease, with a deadline before the
-// guard's, and again when something is still there.
-func TestLeaseEnd(t *testing.T) {
-	start := time.Unix(1000, 0)
-	sec := func(n int) time.Time { return start.Add(time.Duration(n) * time.Second) }
-	l := LeaseEnd{StopBound: 10 * time.Second, Deadtime: 30 * time.Second, Started: start}
-	over := ccm.LeaseState{Stop: sec(100), Release: sec(110)}
-	yes := func() bool { return true }
-	for i, c := range []struct {
-		now      int
-		lease    ccm.LeaseState
-		policy   string
-		active   func() bool
-		want     bool
-		deadline int
-		first    bool
-	}{
-		{10, ccm.LeaseState{}, "", yes, false, 0, false}, // never held, still early
-		{40, ccm.LeaseState{Valid: true}, "", yes, false, 0, false},
-		{100, over, "freeze", yes, false, 0, false},
-		{100, over, "", func() bool { return false }, false, 0, false},
-		{101, over, "", yes, true, 108, true},
-		{109, over, "", yes, false, 0, false},  // being stopped
-		{119, over, "", yes, true, 129, false}, // something is left
-		{120, ccm.LeaseState{Valid: true}, "", yes, false, 0, false},
-		{121, over, "", yes, true, 131, true},
-	} {
-		got, ok := l.Decide(sec(c.now), c.lease, c.policy, c.active)
-		if ok != c.want || ok && (got.First != c.first || !got.Deadline.Equal(sec(c.deadline))) {
-			t.Errorf("%d: %v %+v", i, ok, got)
-		}
-	}
-}
-
 func TestEditThatReachesTheDCBetweenTwoViews(t *testing.T) {
 	for dc, proposed := range map[string]int{"n1": 1, "n3": 0} {
 		h, now := &testHost{}, time.Unix(1, 0)

@@ -218,7 +218,7 @@ func (s stopper) others(in health.Input) (names []string, err error) {
 		case p.Slow || slices.ContainsFunc(in.Members, func(m *client.Status) bool { return m.Node == p.Name }):
 			names = append(names, p.Name)
 		default:
-			return nil, cli.Exitf(cli.ExitUnavailable, "nothing was stopped: %s does not answer, or runs an older version; stop it there first", p.Name)
+			return nil, cli.Exitf(cli.ExitUnavailable, "nothing was stopped: %s does not answer; stop it there first", p.Name)
 		}
 	}
 	if len(st.View.Lost) > 0 {

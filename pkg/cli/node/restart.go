@@ -41,24 +41,17 @@ func restart(ctx context.Context, env *cli.Env) error {
 	if err != nil {
 		return err
 	}
+	if old.Observed == nil || old.Observed.Takeover == nil { // which every status has since 0.3.0
+		return cli.Exitf(cli.ExitConfig, "nothing was restarted: Quorate 0.2.0 or older runs on %s; upgrade the cluster through 0.3.0, or stop it and upgrade all nodes", old.Node)
+	}
 	c, err := client.Dial(env.RunDir)
 	if err != nil {
 		return err
-	}
-	discard, err := saveAttributes(ctx, c, env.RunDir, old.Node)
-	if err != nil {
-		fmt.Fprintf(env.Stderr, "warning: the transient attributes of %s may not survive the restart: %v\n", old.Node, err)
-	}
-	discardEvidence, err := saveEvidence(ctx, c, env.RunDir, old)
-	if err != nil {
-		fmt.Fprintf(env.Stderr, "warning: after the restart, %s may ask you to confirm that its peer is off: %v\n", old.Node, err)
 	}
 	_, err = c.Do(ctx, &client.Request{Verb: client.VerbRestart})
 	c.Close()
 	// An answer that was lost may be that of a daemon that has begun.
 	if err != nil && cli.ExitCode(err) != cli.ExitDisconnect {
-		discard()
-		discardEvidence()
 		return err
 	}
 	s, err := restarted(ctx, env, old)

@@ -11,11 +11,6 @@ import (
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
-// DefaultPattern matches some of the names that every [Masker] takes for secret.
-//
-// Deprecated: No pattern describes them all.
-const DefaultPattern = "passw.*"
-
 // Masker hides the values of secret variables.
 type Masker struct{ names mask.Masker }
 

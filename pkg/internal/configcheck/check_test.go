@@ -160,18 +160,6 @@ func TestAdmit(t *testing.T) {
 	}
 }
 
-func TestAdmitForOlder(t *testing.T) {
-	option := func(p string) *cib.Element {
-		return document(t, "<crm_config>"+set("cluster_property_set", p)+"</crm_config>")
-	}
-	before, older := option("stonith-enabled=true"), []string{"n2"}
-	for i, after := range []*cib.Element{option("fencing-enabled=true"), option("no-quorum-policy=fence"), before.WithAttr("validate-with", "pacemaker-3.10")} {
-		if AdmitForOlder(before, after, older) == nil || AdmitForOlder(before, after, nil) != nil || AdmitForOlder(after, before, older) != nil {
-			t.Errorf("case %d", i)
-		}
-	}
-}
-
 func TestLoopBlamesOneOfItsConstraints(t *testing.T) {
 	root, err := cib.Parse([]byte(`<cib><configuration><resources><primitive id="a" class="lsb" type="x"/><primitive id="b" class="lsb" type="x"/><primitive id="c" class="lsb" type="x"/></resources><constraints>
 <rsc_order id="ab" first="a" then="b"/>

@@ -22,7 +22,7 @@ func Write(runDir string, nodes []string) error {
 	return os.WriteFile(file(runDir), []byte(text.String()), 0o644)
 }
 
-// Read returns the names. A daemon of version 0.2.0 or older does not write the file.
+// Read returns the names.
 func Read(runDir string) ([]string, error) {
 	b, err := bounded.ReadFile(file(runDir), bounded.State)
 	lines := strings.Split(string(b), "\n")

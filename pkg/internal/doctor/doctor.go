@@ -32,7 +32,7 @@ type Inspection struct {
 	Findings health.Findings `json:"findings"`
 	// Files has a fingerprint of each file that must be the same on all nodes.
 	Files map[string]string `json:"files"`
-	// Digest is that of ha.cf, and Settings has those of its values that are no secret. An older member sends neither.
+	// Digest is that of ha.cf, and Settings has those of its values that are no secret.
 	Digest   string            `json:"digest,omitempty"`
 	Settings map[string]string `json:"settings,omitempty"`
 	// MTU is that of each heartbeat interface.

@@ -9,10 +9,8 @@ import (
 // plainTerms has the fields of [Terms] without its methods.
 type plainTerms Terms
 
-// encodedTerms are terms as they are stored and sent. Version 0.2.0 moves every address at the
-// takeover time unless it is [Kept]. So an address that may stay longer is written as Kept, and
-// its real hold stands in ByStop. That version then waits for fencing or confirmation, and so
-// does a node that gets the terms from it.
+// encodedTerms are terms as they are stored and sent. An address that only its stop
+// releases is written as [Kept], and its real hold stands in ByStop.
 type encodedTerms struct {
 	plainTerms
 	ByStop map[string]time.Duration `json:"by_stop,omitempty"`

@@ -33,7 +33,6 @@ func TestAddressThatOnlyItsStopReleasesIsAService(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got Terms
-		var older plainTerms
 		if err := json.Unmarshal(encoded, &got); err != nil || !got.Same(want) {
 			t.Fatalf("%s is read as %+v (%v), want %+v", encoded, got, err, want)
 		}
@@ -42,9 +41,6 @@ func TestAddressThatOnlyItsStopReleasesIsAService(t *testing.T) {
 		}
 		if !r.Waits(got, "db", false) || r.Waits(got, "ip", false) {
 			t.Errorf("device %v: by %s, the address db must wait and the plain one must not", device, encoded)
-		}
-		if err := json.Unmarshal(encoded, &older); err != nil || Terms(older).Hold("db", true) != Kept {
-			t.Errorf("device %v: version 0.2.0 would move the address by time: %s (%v)", device, encoded, err)
 		}
 	}
 }

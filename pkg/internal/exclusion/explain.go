@@ -65,8 +65,6 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 		guarantee = "not guaranteed: each half of a partitioned pair has quorum; add an arbiter or a fence device"
 	case rule.NoLifetime && !s.Watchdog && !t.Keep:
 		guarantee = "not guaranteed: " + Lingers(id)
-	case s.Mixed && t.Keep:
-		guarantee = "not guaranteed: a member runs an older version, which takes over by time alone"
 	}
 	return []string{"set-up: " + r.setup(s), "deadline: " + deadline, "worst case for the node: " + worst, "exclusion: " + guarantee}
 }

@@ -6,7 +6,7 @@ type Cause string
 // Problem is the code of what a daemon reports about itself and its peers.
 const Problem = "problem"
 
-// The causes of a Problem. One from an older daemon may have none.
+// The causes of a Problem.
 const (
 	Config       Cause = "config"         // a mistake in the configuration
 	Unsupported  Cause = "unsupported"    // a bundle, remote node or guest node, which is not run
@@ -15,7 +15,7 @@ const (
 	Exclusion    Cause = "exclusion"      // a condition for mutual exclusion is missing
 	Deadlines    Cause = "deadlines"      // a deadline for stopping that cannot be kept
 	Unreleased   Cause = "unreleased"     // a takeover waits for a lost node, which may still run resources
-	OlderVersion Cause = "older-version"  // a member has not been upgraded yet
+	OlderVersion Cause = "older-version"  // a node is refused for its version
 	StopCutShort Cause = "stop-cut-short" // a resource did not simply stop when the node lost its lease
 	NoReset      Cause = "no-reset"       // --no-watchdog or a test hook may keep the node from being reset
 	Conflict     Cause = "conflict"       // a configuration that was forced without quorum, or that lost against another
@@ -63,7 +63,7 @@ func (fs *List) Report(cause Cause, object string, texts ...string) {
 // ConfigLabel begins the sentence about a mistake in the configuration.
 const ConfigLabel = "configuration: "
 
-// Sentence is a Problem as it is shown, and as older commands get it.
+// Sentence is a Problem as it is shown.
 func (f Finding) Sentence() string {
 	if f.Cause == Config {
 		return ConfigLabel + f.Text

@@ -14,9 +14,9 @@ type Readiness struct {
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
 	// Unchecked are the resources of which something could not be checked, or has not been yet.
 	Unchecked []Obstacle `json:"unchecked,omitempty"`
-	// Setups are compared between the nodes. A daemon of an older version sends none.
+	// Setups are compared between the nodes.
 	Setups []Setup `json:"setups,omitempty"`
-	// Network is compared too. It is empty without floating addresses, and from an older version.
+	// Network is compared too. It is empty without floating addresses.
 	Network Network `json:"network,omitzero"`
 }
 

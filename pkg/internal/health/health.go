@@ -141,7 +141,7 @@ func (r *Report) ExitCode() int {
 	return r.State.ExitCode()
 }
 
-// FetchMembers returns the statuses of the other members. Older daemons and restricted
+// FetchMembers returns the statuses of the other members. Restricted
 // accounts get none; the verdict then rests on what this node sees.
 func FetchMembers(ctx context.Context, c *client.Client) []*client.Status {
 	members, _ := client.Query[[]*client.Status](ctx, c, &client.Request{Verb: client.VerbMembers})
@@ -252,7 +252,7 @@ func (a *assessment) quorum() {
 
 // NoQuorum is the finding of a node whose view has no quorum.
 func NoQuorum(node string, v ccm.View) Finding {
-	return noQuorum(node, causeOf(v), node+" has no quorum: "+strings.TrimPrefix(v.Reason, "no quorum: "))
+	return noQuorum(node, v.Cause, node+" has no quorum: "+strings.TrimPrefix(v.Reason, "no quorum: "))
 }
 
 func noQuorum(node string, cause agree.Cause, text string) Finding {
@@ -260,6 +260,8 @@ func noQuorum(node string, cause agree.Cause, text string) Finding {
 	switch cause {
 	case agree.CauseRemoved:
 		remedy = "on a member: quorate node add " + node + "; or here: systemctl disable --now quorate"
+	case agree.CauseOlderVersion:
+		remedy = "" // the text has it
 	case agree.CauseNameInUse:
 		remedy = "unless this machine is meant to be " + node + ": systemctl disable --now quorate"
 	}
@@ -273,14 +275,14 @@ func (in Input) removed() bool {
 }
 
 func shutOut(v ccm.View) bool {
-	return causeOf(v) == agree.CauseRemoved || causeOf(v) == agree.CauseNameInUse
+	return v.Cause == agree.CauseRemoved || v.Cause == agree.CauseNameInUse || v.Cause == agree.CauseOlderVersion
 }
 
 // daemonProblems passes on what the daemons report.
 func (a *assessment) daemonProblems() {
 	var seen Findings
 	for _, st := range a.statuses() {
-		for _, f := range findingsOf(st) {
+		for _, f := range st.Findings {
 			// Exclusion has a field of its own, and every node compares every ha.cf.
 			if slices.ContainsFunc(seen, f.Same) || f.Cause == finding.Exclusion || f.Cause == finding.WithoutQuorum || st != a.Local && f.Cause == finding.HaCfDiffers {
 				continue

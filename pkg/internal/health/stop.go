@@ -19,7 +19,7 @@ func (in Input) StopRefusal(silent []string) error {
 }
 
 // leaving returns the members whose daemons are shutting down. A daemon says so before the CIB
-// does, unless it has an older version.
+// does.
 func (in Input) leaving() (names []string) {
 	for _, st := range append(slices.Clone(in.Members), in.Local) {
 		if st.Observed != nil && st.Observed.Stop == client.StopBegun {

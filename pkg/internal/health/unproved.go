@@ -25,7 +25,7 @@ func (a *assessment) gaps() gaps {
 	for _, st := range a.statuses() {
 		switch ready := readinessOf(st); {
 		case ready == nil:
-			g.whole[st.Node] = "no checks in haresources mode or an older version"
+			g.whole[st.Node] = "no checks in haresources mode"
 		case ready.At.IsZero():
 			g.whole[st.Node] = "not checked yet"
 		default:

@@ -32,7 +32,7 @@ func TestUnproved(t *testing.T) {
 	}{
 		{"checked", func(*Input) {}, Healthy, "", 0},
 		{"never run", func(in *Input) { in.Members[0].Observed.Readiness.At = time.Time{} }, Healthy, "failover of www to b (not checked yet)", 0},
-		{"older", func(in *Input) { in.Members[0].Observed = nil }, Healthy, "failover of www to b (no checks in haresources mode or an older version)", 0},
+		{"no checks", func(in *Input) { in.Members[0].Observed = nil }, Healthy, "failover of www to b (no checks in haresources mode)", 0},
 		{"predecessor", unchecked(finding.NeedsPredecessor, 2), Healthy, "", 0},
 		{"one hangs", unchecked(finding.CheckHangs, 1), Healthy, "failover of www to b (the check hangs)", 1},
 		{"all hang", unchecked(finding.CheckHangs, 2), Degraded, "failover of www to b (the check hangs)", 3},

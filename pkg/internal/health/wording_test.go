@@ -43,19 +43,19 @@ func withoutQuorum(cause agree.Cause, reason string) *client.Status {
 
 // The sentences of the releases.
 const (
-	wasRemoved   = "no quorum: this node was removed from the cluster and does not count; hb_addnode a on a member takes it back"
-	wasRecovered = "no quorum: the cluster was recovered without this node; quorate node add a on a member takes it back"
-	fewVotes     = "no quorum: 100 of 300 votes (without b, w), 151 needed"
-	noExclusion  = "exclusion not guaranteed: the quorum plug-in twonodes gives quorum to each half of a partition"
-	otherHaCf    = "ha.cf of c differs from the one here in more than its own links: make the files equal and restart the node whose file is wrong"
-	mistake      = "configuration: db: required parameter state is missing"
+	wasRemoved  = "no quorum: this node was removed from the cluster and does not count; hb_addnode a on a member takes it back"
+	fewVotes    = "no quorum: 100 of 300 votes (without b, w), 151 needed"
+	noExclusion = "exclusion not guaranteed: the quorum plug-in twonodes gives quorum to each half of a partition"
+	otherHaCf   = "ha.cf of c differs from the one here in more than its own links: make the files equal and restart the node whose file is wrong"
+	mistake     = "configuration: db: required parameter state is missing"
 )
 
 func TestRewordingChangesNoDecision(t *testing.T) {
 	for _, words := range []string{"something else", wasRemoved, fewVotes, noExclusion, otherHaCf, mistake} {
 		for cause, want := range map[agree.Cause][]string{
-			agree.CauseRemoved: {"down no-quorum/removed a", "down"},
-			agree.CauseVotes:   {"down no-quorum/votes a, recover", "degraded node-down/ w", "down"},
+			agree.CauseRemoved:      {"down no-quorum/removed a", "down"},
+			agree.CauseOlderVersion: {"down no-quorum/older-version a", "down"},
+			agree.CauseVotes:        {"down no-quorum/votes a, recover", "degraded node-down/ w", "down"},
 		} {
 			if got := decisions(t, withoutQuorum(cause, words), statusOf("b", "a")); !slices.Equal(got, want) {
 				t.Errorf("a view with the cause %s and the reason %q: got %q, want %q", cause, words, got, want)
@@ -77,28 +77,6 @@ func TestRewordingChangesNoDecision(t *testing.T) {
 				t.Errorf("%s on %s in the words %q: got %q, want %q", c.cause, c.on, words, got, want)
 			}
 		}
-	}
-}
-
-func TestOlderDaemons(t *testing.T) {
-	for reason, want := range map[string][]string{
-		wasRemoved:   {"down no-quorum/removed a", "down"},
-		wasRecovered: {"down no-quorum/removed a", "down"},
-		fewVotes:     {"down no-quorum/ a, recover", "degraded node-down/ w", "down"},
-	} {
-		if got := decisions(t, withoutQuorum("", reason), statusOf("b", "a")); !slices.Equal(got, want) {
-			t.Errorf("%q: got %q, want %q", reason, got, want)
-		}
-	}
-	// In the middle of an upgrade, both versions report the same mistake.
-	a, b := statusOf("a", "b"), statusOf("b", "a")
-	a.Findings = Findings{{Level: Degraded, Code: finding.Problem, Cause: finding.Config, Subject: "a", Text: "db: required parameter state is missing"}}
-	b.Problems = []string{noExclusion, otherHaCf, mistake, "b: the file system of /var is full"}
-	if got, want := decisions(t, a, b), []string{"degraded problem/config a", "degraded problem/ b", "degraded"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	if got := a.Findings[0].Sentence(); got != mistake {
-		t.Errorf("older commands get %q", got)
 	}
 }
 

@@ -30,9 +30,6 @@ type LeavingArbiter struct {
 // Needed announces the departure, and reports whether the arbiter has to keep voting.
 // awaited is the leaving node whose stops it waits for, if any.
 func (a *LeavingArbiter) Needed(now time.Time, v ccm.View) (needed bool, awaited string) {
-	if len(v.Older) > 0 {
-		return false, ""
-	}
 	announced := a.State.termsOf(a.Self).Left
 	if !announced && v.Quorum {
 		terms := exclusion.Terms{Serial: a.State.Terms()[a.Self.Name].Serial + 1, Incarnation: a.Self.Incarnation, View: v.Instance.Number, Leaving: true, Left: true}

@@ -171,7 +171,7 @@ func (n *Node) depart() {
 	n.host.Exit(d.suicide)
 }
 
-// handOverBound is how long a leaving DC waits for members that are dead or of an older version.
+// handOverBound is how long a leaving DC waits for members that are dead.
 const handOverBound = 2 * time.Second
 
 // handsOver reports whether this node still waits for the others to confirm its last status.
@@ -185,14 +185,14 @@ func (n *Node) handsOver() bool {
 		bound = max(bound, n.cfg.Means.Timing.Deadtime)
 	}
 	alone := d.paired && n.view.Apart && !n.leftTogether // a peer that has just restarted is about to join
-	return len(n.pub.older) == 0 && now.Sub(d.handingOver) < bound && (alone || !n.Controller.HandOver(now))
+	return now.Sub(d.handingOver) < bound && (alone || !n.Controller.HandOver(now))
 }
 
 // needed reports whether a node that has been done for so long stays a member.
 func (n *Node) needed(waited time.Duration) bool {
 	d := &n.departure
 	needed, awaited := lastVote{self: n.self, state: n.state, view: n.view, quorumWithout: n.host.QuorumWithout, waited: waited,
-		deadtime: n.cfg.Means.Timing.Deadtime, announced: n.pub.committed.Left, hasty: d.hasty || len(n.pub.older) > 0}.needed()
+		deadtime: n.cfg.Means.Timing.Deadtime, announced: n.pub.committed.Left, hasty: d.hasty}.needed()
 	if awaited != "" && d.awaited != awaited {
 		d.awaited = awaited
 		n.logf(slog.LevelInfo, "crmd", "this node keeps voting until %s, which is leaving too, has stopped its resources", awaited)

@@ -1,13 +1,11 @@
 package nodecore
 
 import (
-	"bytes"
 	"reflect"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/pkg/internal/exclusion"
-	"github.com/quorate/quorate/pkg/member"
 )
 
 func newState() *State { return NewState(func() {}, func() {}) }
@@ -39,26 +37,23 @@ func TestLatePublicationsAreIgnored(t *testing.T) {
 	}
 }
 
-// A bare replica is the whole state of a version that knows no terms.
-func TestOlderVersionsReplicateTerms(t *testing.T) {
-	s, old, restored := newState(), member.NewReplica(func() {}), newState()
-	before, change := old.Snapshot(), holding(1, time.Minute).encode()
-	for i, err := range []error{s.Apply(1, change), old.Apply(1, change), restored.Restore(s.Snapshot())} {
+// Stored snapshots of the first release have no terms.
+func TestTermsAreKeptBesideTheDocument(t *testing.T) {
+	s, restored := newState(), newState()
+	before, digest, change := s.Snapshot(), s.Digest(), holding(1, time.Minute).encode()
+	for i, err := range []error{s.Apply(1, change), restored.Restore(s.Snapshot())} {
 		if err != nil {
 			t.Fatalf("call %d: %v", i, err)
 		}
 	}
-	if !bytes.Equal(old.Snapshot(), before) || !reflect.DeepEqual(old.Digest(), s.Digest()) {
-		t.Errorf("a publication changed the configuration:\n%s", old.Snapshot())
-	}
-	if err := old.Restore(s.Snapshot()); err != nil || !reflect.DeepEqual(old.Digest(), s.Digest()) {
-		t.Errorf("the older version reads the snapshot differently: %v", err)
+	if !reflect.DeepEqual(digest, s.Digest()) {
+		t.Errorf("a publication changed the digest:\n%s", s.Snapshot())
 	}
 	if got := restored.Terms()["n1"].Holds["db"]; got != time.Minute {
 		t.Errorf("the restored hold is %v", got)
 	}
 	if err := restored.Restore(before); err != nil || len(restored.Terms()) > 0 {
-		t.Errorf("a snapshot of the older version: %v, terms %v", err, restored.Terms())
+		t.Errorf("a snapshot without terms: %v, terms %v", err, restored.Terms())
 	}
 }
 

@@ -177,9 +177,6 @@ func (n *Node) Findings() (out finding.List) {
 			out.Report(finding.Deadlines, m.Name, n.state.termsOf(m).Warnings...)
 		}
 	}
-	if len(n.view.Older) > 0 {
-		out.Report(finding.OlderVersion, "", fmt.Sprintf("an older version runs on %s: until it is upgraded, every resource has the same deadline, and the timers must be equal on all nodes", strings.Join(n.view.Older, ", ")))
-	}
 	if len(n.pub.deferred) > 0 && !n.pub.retryAt.IsZero() {
 		out.Report(finding.Deadlines, n.self, fmt.Sprintf("starts on %s wait: its deadlines cannot be written to the disks of a quorum", n.self))
 	}

@@ -73,11 +73,9 @@ func (s *survey) askHosts(ctx context.Context, consequence string) error {
 		case cli.ExitCode(err) == cli.ExitNoPerm:
 			s.note("only root may read ha.cf, so its addresses, links and further lines are %s", consequence)
 			return nil
-		case cli.ExitCode(err) == cli.ExitUsage, err == nil && r.Host == nil:
-			s.note("%s runs an older version, so its ha.cf is %s", name, consequence)
 		case err != nil:
 			return fmt.Errorf("ha.cf cannot be read on %s: %w", name, err)
-		default:
+		case r.Host != nil:
 			s.Hosts = append(s.Hosts, *r.Host)
 		}
 	}

@@ -77,8 +77,6 @@ func (s *survey) planTimers(ctx context.Context, want admin.Timers) (change host
 		_, err := admin.Call(ctx, s.env.RunDir, node, admin.Request{Action: admin.SetTimers, Timers: want, DryRun: true})
 		switch cli.ExitCode(err) {
 		case cli.ExitOK, cli.ExitNoPerm: // any administrator may see the plan
-		case cli.ExitUsage:
-			return change, cli.Exitf(cli.ExitConfig, "the timers cannot change while an older version runs on %s: upgrade that first. Nothing was changed.", node)
 		default:
 			return change, fmt.Errorf("the timers cannot change to %v on %s: %w", want.Unlike(have[node]), node, err)
 		}
@@ -98,8 +96,6 @@ func (s *survey) mayRestart(absent []string) error {
 		return cli.Exitf(cli.ExitUnavailable, "there is no answer from %s; apply the file when all nodes run, or leave the timers as they are", strings.Join(absent, ", "))
 	case !view.Quorum:
 		return cli.Exitf(cli.ExitQuorum, "%s", view.Reason)
-	case len(view.Older) > 0:
-		return cli.Exitf(cli.ExitConfig, "an older version runs on %s; upgrade that first", strings.Join(view.Older, ", "))
 	}
 	return nil
 }

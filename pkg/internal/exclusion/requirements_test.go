@@ -1,19 +1,16 @@
-package member
+package exclusion
 
 import (
 	"maps"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 )
 
-func parse(t *testing.T, policy string) *cib.Element {
-	t.Helper()
-	root, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="no-quorum-policy" value="`+policy+`"/></cluster_property_set></crm_config><nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes><resources>
+func TestRequirements(t *testing.T) {
+	root, err := cib.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes><resources>
 <group id="g"><primitive id="disk" class="ocf" type="x"/><primitive id="fs" class="ocf" type="x"/></group>
 <primitive id="web" class="ocf" type="x"/><primitive id="log" class="ocf" type="x"/><primitive id="s1" class="ocf" type="x"/><primitive id="s2" class="ocf" type="x"/>
 <clone id="dbs"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/></meta_attributes>
@@ -28,11 +25,7 @@ func parse(t *testing.T, policy string) *cib.Element {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return root
-}
-
-func TestRequirements(t *testing.T) {
-	got := Requirements(parse(t, "stop"))
+	got := Requirements(root)
 	var lines []string
 	for _, r := range slices.Sorted(maps.Keys(got)) {
 		slices.Sort(got[r])
@@ -44,33 +37,6 @@ func TestRequirements(t *testing.T) {
 	}
 	if got := Requirements(nil); len(got) != 0 {
 		t.Error(got)
-	}
-}
-
-func TestDemotable(t *testing.T) {
-	if got := Demotable(parse(t, "demote")); !slices.Equal(got, []string{"db"}) {
-		t.Errorf("%v: an address, a single instance and what is not promotable stop", got)
-	}
-	if got := Demotable(parse(t, "stop")); got != nil {
-		t.Error(got)
-	}
-}
-
-// Suicide needs a quorum that was there; then it ends a node that runs nothing, too.
-func TestSuicide(t *testing.T) {
-	policy := Policy(parse(t, "suicide"))
-	now := time.Now()
-	l := LeaseEnd{StopBound: time.Second, Deadtime: time.Second, Started: now.Add(-time.Minute)}
-	idle := func() bool { return false }
-	if s, due := l.Decide(now, ccm.LeaseState{}, policy, idle); due {
-		t.Errorf("never had a quorum: %+v", s)
-	}
-	had := ccm.LeaseState{Stop: now, Release: now.Add(time.Second)}
-	if s, due := l.Decide(now, had, "stop", idle); due {
-		t.Errorf("nothing to stop: %+v", s)
-	}
-	if s, due := l.Decide(now, had, policy, idle); !due || !s.Suicide {
-		t.Errorf("%+v %v", s, due)
 	}
 }
 
