@@ -76,8 +76,6 @@ type View struct {
 	// Apart: the lost nodes may have a quorum of their own (twonodes), so that their
 	// silence proves nothing.
 	Apart bool `json:",omitempty"`
-	// Older are the members and arbiters whose version does not publish its deadlines.
-	Older []string `json:",omitempty"`
 	// ExpiredFor is that of [agree.View].
 	ExpiredFor map[string]time.Duration `json:"-"`
 	// LastView is that of [agree.View].

@@ -22,7 +22,7 @@ func TestMajorityGoesOnWithoutAnOutdatedNode(t *testing.T) {
 		t.Fatalf("a has the view %+v, c the lease %+v\n%s", a.view, c.m.Lease(), s.story(t))
 	}
 	c.boot(false) // upgraded
-	if s.run(s.now + 3000*msec); !s.whole() || a.Peers()[1].Outdated {
+	if s.run(s.now + 3000*msec); len(a.view.Members) != 3 || a.Peers()[1].Outdated {
 		t.Errorf("the next daemon of c is not admitted\n%s", s.story(t))
 	}
 }

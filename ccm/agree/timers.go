@@ -132,16 +132,6 @@ func (m *Machine) echoAge(x *peer) int64 {
 	return limit - (x.until - m.now)
 }
 
-// older lists the members whose version has no profile.
-func (m *Machine) older(members []Member) (names []string) {
-	for _, x := range members {
-		if p := m.peers[x.Name]; p != nil && p.beaten && !p.profile.known() {
-			names = append(names, x.Name)
-		}
-	}
-	return names
-}
-
 // probe sends heartbeats eight times as often from the end of the lease until shortly
 // after deadtime, so that a network which returns in time is noticed in time.
 func (m *Machine) probe() {

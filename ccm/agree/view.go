@@ -35,8 +35,6 @@ type View struct {
 	// Apart: the nodes outside may have a quorum of their own (twonodes), so that
 	// their silence proves nothing.
 	Apart bool
-	// Older are the members whose version does not publish its deadlines, sorted.
-	Older []string
 	// ExpiredFor is, on the DC, for how long the leases of lost nodes had been over when the view
 	// was installed. It counts once the node is certified in this view.
 	ExpiredFor map[string]time.Duration
@@ -55,7 +53,7 @@ type ViewMember struct {
 
 func (v *View) equal(w *View) bool {
 	return v.Ballot == w.Ballot && v.Quorum == w.Quorum && v.Event == w.Event && v.Reason == w.Reason && v.Cause == w.Cause && v.Apart == w.Apart &&
-		slices.Equal(v.Members, w.Members) && slices.Equal(v.Lost, w.Lost) && slices.Equal(v.Arbiters, w.Arbiters) && slices.Equal(v.Older, w.Older)
+		slices.Equal(v.Members, w.Members) && slices.Equal(v.Lost, w.Lost) && slices.Equal(v.Arbiters, w.Arbiters)
 }
 
 // View returns the present view.
@@ -77,7 +75,7 @@ func (m *Machine) settleView() {
 			return
 		}
 		m.viewOld, m.spoiled = false, Ballot{}
-		next = View{Ballot: m.inst, Members: m.viewMembers(m.instM), Quorum: true, DC: m.inst.Proposer, Event: EventNew, Older: m.older(m.instM)}
+		next = View{Ballot: m.inst, Members: m.viewMembers(m.instM), Quorum: true, DC: m.inst.Proposer, Event: EventNew}
 		if m.view.Quorum && m.view.Ballot == m.inst {
 			next.Event = m.view.Event
 		} else if m.view.Event == EventNotPrimary && slices.Equal(next.Members, m.view.Members) {

@@ -57,7 +57,7 @@ func (m *Machine) broadcast(whole bool) {
 	}
 	whole = whole || d.resend
 	d.statusSerial++
-	msg := &message{Kind: msgStatus, Whole: whole, Serial: d.statusSerial, Tickets: new(m.tickets), NoTickets: m.noTickets, NumUpdates: d.numUpdates, Config: versionOf(m.config)}
+	msg := &message{Kind: msgStatus, Whole: whole, Serial: d.statusSerial, Tickets: m.tickets, NumUpdates: d.numUpdates, Config: versionOf(m.config)}
 	size := 0
 	text := func(e *cib.Element) string {
 		s := compact(e)
@@ -72,10 +72,6 @@ func (m *Machine) broadcast(whole bool) {
 			continue
 		}
 		state := n.element()
-		if d.noDeltas {
-			msg.Nodes = append(msg.Nodes, text(state))
-			continue
-		}
 		changed, removed := diffResources(n.told, resourcesOf(state))
 		delta := nodeDelta{State: text(withResources(state, nil)), Removed: removed}
 		for _, e := range changed {
@@ -104,11 +100,7 @@ func (m *Machine) takeStatus(msg *message) {
 		m.send(m.view.DC, &message{Kind: msgStatusLost})
 		return
 	}
-	if m.noTickets = msg.NoTickets; msg.Tickets != nil {
-		m.tickets = *msg.Tickets
-	} else { // they count on, for when another is the DC
-		m.noTickets = []string{m.view.DC}
-	}
+	m.tickets = msg.Tickets
 	if m.unread = append(m.unread, msg); len(m.unread) > unreadMax {
 		m.shownNodes()
 	}
@@ -125,9 +117,6 @@ const unreadMax = 100
 // shownNodes is the status as the DC told it. It is parsed when somebody looks.
 func (m *Machine) shownNodes() map[string]*cib.Element {
 	for _, msg := range m.unread {
-		for _, e := range m.parseAll(statusSource, msg.Nodes...) {
-			m.shown[e.Get("uname")] = e
-		}
 		for _, delta := range msg.Deltas {
 			m.applyDelta(delta)
 		}

@@ -100,10 +100,8 @@ type dc struct {
 	knownStops map[string]uint64
 	gate       gate
 
-	// tickets tells that a member has been where they counted, noTickets names those whose
-	// version knows none.
+	// tickets tells that a member has been where they counted.
 	tickets   bool
-	noTickets []string
 	forgotten time.Time // when old tickets were last to be forgotten
 
 	numUpdates uint64
@@ -115,7 +113,6 @@ type dc struct {
 	// statusSerial numbers the status messages; resend makes the next one whole.
 	statusSerial uint64
 	resend       bool
-	noDeltas     bool // a member's version takes none
 
 	informed map[string]bool // the members that have confirmed [Machine.HandOver]; nil before it
 }
@@ -322,7 +319,7 @@ func (m *Machine) fromMember(from string, msg *message) {
 
 func (m *Machine) joined(n *nodeStatus, msg *message) {
 	d := m.dc
-	if !d.waiting[n.uname] || msg.Round != 0 && msg.Round != d.round {
+	if !d.waiting[n.uname] || msg.Round != d.round {
 		return
 	}
 	hist := m.reported(n.uname, msg)
@@ -335,17 +332,15 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 		m.info("cib", "sync_our_cib: Syncing CIB to %s", n.uname)
 	}
 	n.online, n.leaving, n.hist, n.attrs = true, msg.Leaving, hist, map[string]string{}
-	n.expects = msg.Expects
 	for _, c := range msg.Owed {
 		if c != nil {
 			n.owed.open(c)
 		}
 	}
-	d.noDeltas = d.noDeltas || !msg.TakesDeltas
 	m.inherit(n, msg.Timeouts)
 	m.fences.Merge(msg.Fencing)
 	m.endEvidence(m.view)
-	m.ticketsOf(n.uname, msg.Tickets)
+	d.tickets = d.tickets || msg.Tickets
 	for _, work := range msg.Struck {
 		if d.striking[work] == "" {
 			d.striking[work] = n.uname
@@ -391,7 +386,7 @@ func (m *Machine) joined(n *nodeStatus, msg *message) {
 	m.info("crmd", "update_attrd: Connecting to attrd...")
 	m.info("cib", "sync_our_cib: Syncing CIB to all peers")
 	m.refreshed()
-	m.tickets, m.noTickets = m.tickets || d.tickets, d.noTickets
+	m.tickets = m.tickets || d.tickets
 	m.forgetTickets()
 	m.lastStatus, m.informed = nil, true
 	m.broadcastJoin()

@@ -213,7 +213,7 @@ func TestCommandWithoutOperation(t *testing.T) {
 	w.view("n2", "n1", "n3")
 	for _, kind := range []string{msgCommand, msgAttrSet, msgStatus, msgResult, msgForget, msgJoinRequest, msgJoinOffer, msgAttr} {
 		for _, to := range w.names() {
-			msg := &message{Kind: kind, Instance: w.nodes[to].m.view.Instance, Nodes: []string{"", "<x/>"}, Resources: []string{"<a>", "<b/>"}}
+			msg := &message{Kind: kind, Instance: w.nodes[to].m.view.Instance, Deltas: []nodeDelta{{State: ""}, {State: "<x/>"}}, Serial: 1, Resources: []string{"<a>", "<b/>"}}
 			if err := w.nodes[to].m.Message(w.now, "n2", msg.encode()); err != nil {
 				t.Error(err)
 			}

@@ -118,8 +118,7 @@ type Machine struct {
 	duties        map[string]*duty // by their work: what this member has devices do
 	shot          map[string]shot  // nodes that devices have fenced and that may still count as members
 
-	tickets   bool     // those in the configuration count
-	noTickets []string // members whose version knows none
+	tickets bool // those in the configuration count
 
 	offered bool // a DC has decided about our candidate
 

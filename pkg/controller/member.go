@@ -87,7 +87,7 @@ func (m *Machine) obey(msg *message) {
 func (m *Machine) refreshed() { m.info("attrd", "attrd_local_callback: Sending full refresh") }
 
 func (m *Machine) joinRequest(offered []byte) *message {
-	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, Expects: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: new(m.tickets), Striking: m.striking(), Struck: m.ended(), Owed: maps.Clone(m.owed)}
+	req := &message{Kind: msgJoinRequest, Round: m.round, TakesDeltas: true, Expects: true, UUID: m.cfg.UUID, Leaving: m.leaving, OwnStops: m.ownStops, Attrs: map[string]*string{}, Fencing: m.fences.Clone(), Tickets: m.tickets, Striking: m.striking(), Struck: m.ended(), Owed: maps.Clone(m.owed)}
 	if m.candidate != nil {
 		req.Candidate = m.cfg.Candidate
 	}

@@ -49,7 +49,7 @@ type message struct {
 	Calendar int64 `json:"calendar,omitempty"`
 	// Round counts how often the DC has gathered the members of this view, which it does
 	// anew when the voters change (what a DC sends, join_request). Who has answered one
-	// round obeys no command of an earlier one; 0 if the sender's version knows none.
+	// round obeys no command of an earlier one.
 	Round uint64 `json:"round,omitempty"`
 
 	// Node is the one that is down (lrm_unlock).
@@ -101,11 +101,9 @@ type message struct {
 	// Struck names the work of fence devices that has ended and that clients had asked
 	// for (join_request).
 	Struck []string `json:"struck,omitempty"`
-	// Tickets tells whether the tickets in the configuration count (join_request, status);
-	// nil if the sender's version knows none.
-	Tickets *bool `json:"tickets,omitempty"`
-	// NoTickets names the members whose version knows no tickets (status).
-	NoTickets []string `json:"no_tickets,omitempty"`
+	// Tickets tells whether the tickets in the configuration count (join_request, status).
+	// Version 0.3.0 takes a sender that leaves it out for an older one.
+	Tickets bool `json:"tickets"`
 	// Order is what a fence device is asked to do (st_fence).
 	Order *fencing.Order `json:"order,omitempty"`
 	// Rejoined tells that the target of the order is back, so the work must not begin if it has not yet (st_fence).
@@ -114,15 +112,12 @@ type message struct {
 	Superseded bool `json:"superseded,omitempty"`
 	// Later tells that the refused order is to be given again, and to no other member meanwhile (the answer to st_fence).
 	Later bool `json:"later,omitempty"`
-	// Nodes are node_state elements as text, one a node (status).
-	Nodes []string `json:"nodes,omitempty"`
-	// Deltas replace Nodes if every member has said TakesDeltas (join_request). They
-	// apply to the status with the previous Serial (status).
-	Deltas      []nodeDelta `json:"deltas,omitempty"`
-	TakesDeltas bool        `json:"takes_deltas,omitempty"`
-	Serial      uint64      `json:"serial,omitempty"`
-	// Expects tells that the sender takes [lrm.Incoming] (join_request).
-	Expects bool `json:"expects,omitempty"`
+	// Deltas apply to the status with the previous Serial (status).
+	Deltas []nodeDelta `json:"deltas,omitempty"`
+	Serial uint64      `json:"serial,omitempty"`
+	// TakesDeltas and Expects are always set, or a DC of 0.3.0 takes the sender for an older one (join_request).
+	TakesDeltas bool `json:"takes_deltas,omitempty"`
+	Expects     bool `json:"expects,omitempty"`
 	// Owed are the notifications that the sender still waits for (join_request).
 	Owed owedNotifications `json:"owed,omitempty"`
 	// Names are resources (lrm_forget_many, lrm_forgotten).

@@ -57,7 +57,7 @@ func (m *Machine) Expected(resource string) bool { return m.attrs[incomingPrefix
 // take it. It reports whether the action has to wait for the answer.
 func (m *Machine) announce(a *pengine.GraphAction, c *Command) bool {
 	target := m.dc.byName(a.Param("CRM_meta_migrate_target"))
-	if a.Operation != "migrate_to" || target == nil || !target.expects {
+	if a.Operation != "migrate_to" || target == nil {
 		return false
 	}
 	if m.dc.announced[a.ID] != nil {

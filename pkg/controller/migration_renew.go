@@ -26,7 +26,7 @@ func (m *Machine) onlyAnnouncements(instead *pengine.Graph) *pengine.Graph {
 			return
 		}
 		target := m.dc.byName(op.Get("migrate_target"))
-		if target == nil || !target.expects || !m.view.Has(target.uname) || target.attrs[incomingPrefix+id] != "" || m.dc.renewals[historyAt{target.uname, id}] >= maxRenewals {
+		if target == nil || !m.view.Has(target.uname) || target.attrs[incomingPrefix+id] != "" || m.dc.renewals[historyAt{target.uname, id}] >= maxRenewals {
 			return
 		}
 		// A target with more history than a probe has not forgotten: the guest has arrived, or was stopped there.

@@ -20,7 +20,7 @@ func (w *world) joinTexts(members ...string) (texts int) {
 }
 
 func TestJoinSendsOnlyWhatTheDCLacks(t *testing.T) {
-	w, _ := largeWorld(t, 20, nil)
+	w, _ := largeWorld(t, 20)
 	starts := len(w.starts)
 	for _, dc := range [][]string{{"n2", "n1", "n3"}, {"n3", "n1", "n2"}, {"n2", "n1", "n3"}} {
 		if n := w.joinTexts(dc...); n != 0 {
@@ -44,20 +44,8 @@ func TestJoinSendsOnlyWhatTheDCLacks(t *testing.T) {
 	w.want("ip", "n1")
 }
 
-func TestJoinWithoutDigests(t *testing.T) {
-	// To a member, an older DC is the same as its own older version: it sees no digests.
-	w, ids := largeWorld(t, 5, map[string][]string{"n2": {"digests"}})
-	starts := len(w.starts)
-	if n := w.joinTexts("n2", "n1", "n3"); n < 2*len(ids) {
-		t.Errorf("only %d resources came as text", n)
-	}
-	if w.wantSameStatus(); len(w.starts) != starts {
-		t.Errorf("started again: %v", w.starts[starts:])
-	}
-}
-
 func TestUnknownDigestRepeatsTheOffer(t *testing.T) {
-	w, _ := largeWorld(t, 5, nil)
+	w, _ := largeWorld(t, 5)
 	w.hold = func(from string, e Send) bool {
 		if from == "n1" && e.msg.Kind == msgJoinRequest && len(e.msg.Digests) > 0 {
 			e.msg.Digests[0]++
@@ -75,7 +63,7 @@ func TestUnknownDigestRepeatsTheOffer(t *testing.T) {
 }
 
 func TestFailoverComesBeforeABulkyStatus(t *testing.T) {
-	w, _ := largeWorld(t, bulkyStatus/2, nil)
+	w, _ := largeWorld(t, bulkyStatus/2)
 	var order []string
 	w.hold = func(_ string, e Send) bool {
 		if c := e.msg.Command; c != nil && c.Operation == "start" {
@@ -95,7 +83,7 @@ func TestFailoverComesBeforeABulkyStatus(t *testing.T) {
 }
 
 func TestEachJoinIsNewsOnTheDC(t *testing.T) {
-	w, _ := largeWorld(t, 1, nil)
+	w, _ := largeWorld(t, 1)
 	var request Send
 	w.hold = func(from string, e Send) bool {
 		if e.msg.Kind == msgJoinRequest && from == "n2" {
@@ -106,7 +94,7 @@ func TestEachJoinIsNewsOnTheDC(t *testing.T) {
 	w.view("n1", "n2", "n3")
 	// n3 has yet to answer, so the end of the round cannot be what tells of n2.
 	dc := w.nodes["n1"]
-	if err := dc.m.Message(w.clock(dc), "n2", w.payload("n2", request)); err != nil {
+	if err := dc.m.Message(w.clock(dc), "n2", request.Payload()); err != nil {
 		t.Fatal(err)
 	}
 	if !slices.ContainsFunc(dc.m.Effects(), func(e Effect) bool { _, is := e.(StatusChanged); return is }) {

@@ -10,7 +10,7 @@ import (
 )
 
 // largeWorld runs n more resources, with n2 as the DC.
-func largeWorld(t *testing.T, n int, leaveOut map[string][]string) (w *world, ids []string) {
+func largeWorld(t *testing.T, n int) (w *world, ids []string) {
 	w = newWorld(t, "n1", "n2", "n3")
 	conf := w.config.First("configuration")
 	resources := conf.First("resources")
@@ -18,7 +18,7 @@ func largeWorld(t *testing.T, n int, leaveOut map[string][]string) (w *world, id
 		ids = append(ids, fmt.Sprint("d", i))
 		resources = resources.WithChild(cib.New("primitive", "id", ids[i], "class", "ocf", "provider", "quorate", "type", "Dummy"))
 	}
-	w.config, w.leaveOut = w.config.WithReplaced(conf, conf.WithReplaced(conf.First("resources"), resources)), leaveOut
+	w.config = w.config.WithReplaced(conf, conf.WithReplaced(conf.First("resources"), resources))
 	for _, node := range w.nodes {
 		node.m.Configuration(w.now, w.config)
 	}
@@ -38,7 +38,7 @@ func (w *world) wantSameStatus() {
 }
 
 func TestUnusedAttributeIsCheap(t *testing.T) {
-	w, _ := largeWorld(t, 50, nil)
+	w, _ := largeWorld(t, 50)
 	runs, size := w.nodes["n2"].m.peSerial, 0
 	w.hold = func(_ string, e Send) bool { size += len(e.Payload()); return false }
 	w.nodes["n1"].m.Attribute(w.now, "load", ptr("1"))
@@ -49,18 +49,12 @@ func TestUnusedAttributeIsCheap(t *testing.T) {
 }
 
 func TestLostDeltaIsRepaired(t *testing.T) {
-	w, ids := largeWorld(t, 5, nil)
+	w, ids := largeWorld(t, 5)
 	w.hold = func(_ string, e Send) bool { return e.To == "n3" && e.msg.Kind == msgStatus }
 	w.nodes["n1"].m.CleanupAll(w.now, ids, "", "")
 	w.pass(time.Second)
 	w.hold = nil
 	w.nodes["n1"].m.Attribute(w.now, "load", ptr("1"))
-	w.wantSameStatus()
-}
-
-func TestOlderMemberGetsNoDeltas(t *testing.T) {
-	w, _ := largeWorld(t, 5, map[string][]string{"n3": {"takes_deltas"}, "n2": {"deltas", "serial"}})
-	w.nodes["n1"].m.Cleanup(w.now, "d1", "", "")
 	w.wantSameStatus()
 }
 
@@ -78,7 +72,7 @@ func slowRefresh(w *world, ids []string) {
 }
 
 func TestRefreshDecidesTwice(t *testing.T) {
-	w, ids := largeWorld(t, refreshLeast+10, nil)
+	w, ids := largeWorld(t, refreshLeast+10)
 	dc := w.nodes["n2"].m
 	runs, starts := dc.peSerial, len(w.starts)
 	if slowRefresh(w, ids); dc.State() == Idle {
@@ -92,7 +86,7 @@ func TestRefreshDecidesTwice(t *testing.T) {
 }
 
 func TestRecoveryDoesNotWaitForARefresh(t *testing.T) {
-	w, ids := largeWorld(t, refreshLeast, nil)
+	w, ids := largeWorld(t, refreshLeast)
 	slowRefresh(w, ids)
 	w.pass(time.Second)
 	delete(w.nodes["n1"].running, "ip")

@@ -24,9 +24,7 @@ type nodeStatus struct {
 	told      []*cib.Element // its resources as the members have them
 	// unanswered are the pending records of carried commands, by resource.
 	unanswered map[string][]*cib.Element
-	// expects tells that its version takes the announcement of a migration.
-	expects bool
-	owed    owedNotifications
+	owed       owedNotifications
 	// last is the history that a lost node had, and unreleased what of it may still run.
 	last       map[string]*cib.Element
 	unreleased []*cib.Element

@@ -1,8 +1,6 @@
 package controller
 
 import (
-	"fmt"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -18,33 +16,13 @@ func (ForgetTicket) effect() {}
 // it was down, another cluster may have been granted them. So members tell at the join
 // whether they have been in a cluster where they counted, and if none has, what there is
 // of before is forgotten first.
-//
-// A DC of a version that knows no tickets decides as if none were granted, and its first
-// change takes them out. So none is granted while there is such a member. One that comes
-// when there are tickets does not end them, and they can still be revoked.
 
-// TicketRefusal is one sentence why a change of tickets cannot be taken now, "" if it can;
-// grants tells that it grants one.
-func (m *Machine) TicketRefusal(grants bool) string {
-	switch {
-	case len(m.noTickets) > 0 && (grants || len(states(m.counted())) == 0):
-		return fmt.Sprintf("nothing was changed: the cluster would lose tickets, for an older version of quorate runs on %s; upgrade it there first", strings.Join(m.noTickets, ", "))
-	case !m.tickets:
+// TicketRefusal is one sentence why a change of tickets cannot be taken now, "" if it can.
+func (m *Machine) TicketRefusal() string {
+	if !m.tickets {
 		return "the cluster has not begun yet, and forgets what tickets it held before: nothing was changed, repeat the command in a moment"
 	}
 	return ""
-}
-
-// ticketsOf takes what a member tells the DC of tickets at the join.
-func (m *Machine) ticketsOf(name string, count *bool) {
-	if count != nil {
-		m.dc.tickets = m.dc.tickets || *count
-		return
-	}
-	m.dc.noTickets = append(m.dc.noTickets, name)
-	if len(states(m.config)) > 0 {
-		m.warn("crmd", "an older version of quorate runs on %s: the cluster loses its tickets when that node becomes the DC; upgrade it", name)
-	}
 }
 
 // states are the tickets in the configuration.

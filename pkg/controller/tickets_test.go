@@ -32,7 +32,7 @@ func TestTicketsOfBefore(t *testing.T) {
 	}
 	w.view("n1", "n2", "n3")
 	w.pass(time.Second)
-	if w.nodes["n2"].m.TicketRefusal(true) != "" {
+	if w.nodes["n2"].m.TicketRefusal() != "" {
 		t.Fatal("a new cluster takes no tickets")
 	}
 	tickets := cib.New("status").WithChild(cib.New("tickets").WithChild(cib.New("ticket_state", "id", "T", "granted", "true", "last-granted", "7")))
@@ -57,52 +57,7 @@ func TestTicketsOfBefore(t *testing.T) {
 		w.boot(n)
 	}
 	w.view("n3", "n1", "n2")
-	if w.nodes["n1"].m.TicketRefusal(true) != "" || shown("n1") || shown("n3") {
+	if w.nodes["n1"].m.TicketRefusal() != "" || shown("n1") || shown("n3") {
 		t.Error("after all nodes were down the ticket still counts")
 	}
-}
-
-// TestTicketsAndOlderVersions: no ticket is granted that a member of an older version would
-// lose as the DC, and such a member ends none by coming.
-func TestTicketsAndOlderVersions(t *testing.T) {
-	w := newWorld(t, "n1", "n2", "n3")
-	w.leaveOut = map[string][]string{"n3": {"tickets", "no_tickets"}}
-	refused := func(grants bool, names string) {
-		t.Helper()
-		w.pass(time.Second)
-		for _, n := range []string{"n1", "n2"} {
-			why := w.nodes[n].m.TicketRefusal(grants)
-			if names == "" && why != "" || names != "" && !strings.Contains(why, "older version of quorate runs on "+names+";") {
-				t.Errorf("%s (grants: %v): %q, want %q", n, grants, why, names)
-			}
-		}
-	}
-	for _, members := range [][]string{{"n1", "n2", "n3"}, {"n3", "n1", "n2"}} {
-		w.view(members...)
-		refused(true, "n3")
-		refused(false, "n3")
-	}
-	w.view("n1", "n2") // n3 is down for its upgrade
-	refused(true, "")
-
-	w.config = w.config.WithChild(cib.New("status").WithChild(cib.New("tickets").WithChild(cib.New("ticket_state", "id", "T", "granted", "true"))))
-	for _, n := range w.names() {
-		w.nodes[n].m.Configuration(w.now, w.config)
-	}
-	for _, members := range [][]string{{"n1", "n2", "n3"}, {"n3", "n1", "n2"}, {"n2", "n1", "n3"}} { // and comes as it was
-		w.view(members...)
-		refused(true, "n3")
-		refused(false, "") // another cluster may be waiting for it
-		if states(w.nodes["n2"].m.Document()) == nil {
-			t.Errorf("with %s as the DC the ticket is over", members[0])
-		}
-	}
-	if !w.logged("the cluster loses its tickets when that node becomes the DC") {
-		t.Error("nobody is warned")
-	}
-
-	w.leaveOut = nil
-	w.boot("n3")
-	w.view("n1", "n2", "n3")
-	refused(true, "")
 }

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -59,8 +58,6 @@ type world struct {
 	onAddNode  func(AddNode)
 	onImport   func(Import)
 	onForget   func(ForgetTicket)
-	// leaveOut names the parts of messages that the older version on a node does not have.
-	leaveOut map[string][]string
 	// hold keeps a message from its receiver if it says so.
 	hold func(from string, e Send) bool
 }
@@ -221,7 +218,7 @@ func (w *world) effect(n *worldNode, e Effect) {
 		to := w.nodes[e.To]
 		w.queue = append(w.queue, func() {
 			if to != nil && to.up && n.up {
-				if err := to.m.Message(w.clock(to), n.name, w.payload(n.name, e)); err != nil {
+				if err := to.m.Message(w.clock(to), n.name, e.Payload()); err != nil {
 					w.t.Error(err)
 				}
 			}
@@ -292,26 +289,6 @@ func (w *world) effect(n *worldNode, e Effect) {
 		checkTransition(w.t, e.Text)
 		w.log = append(w.log, fmt.Sprintf("%s %s: %s", n.name, e.Component, e.Text))
 	}
-}
-
-// payload is a message as the version on its sender writes it.
-func (w *world) payload(from string, e Send) []byte {
-	b := e.Payload()
-	if len(w.leaveOut[from]) == 0 {
-		return b
-	}
-	parts := map[string]json.RawMessage{}
-	if err := json.Unmarshal(b, &parts); err != nil {
-		w.t.Fatal(err)
-	}
-	for _, name := range w.leaveOut[from] {
-		delete(parts, name)
-	}
-	b, err := json.Marshal(parts)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return b
 }
 
 func (w *world) execute(n *worldNode, e Execute) {

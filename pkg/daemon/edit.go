@@ -46,7 +46,7 @@ func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.R
 		return
 	}
 	if onTickets {
-		if why := d.machine.TicketRefusal(member.Grants(&op)); why != "" && !d.view.Quorum {
+		if why := d.machine.TicketRefusal(); why != "" && !d.view.Quorum {
 			reply(cli.ExitQuorum, "tickets cannot be changed without quorum: "+d.view.Reason)
 			return
 		} else if why != "" {

@@ -43,7 +43,7 @@ func TestForcedTicket(t *testing.T) {
 		}
 	}
 	take(ccm.View{Quorum: true, DC: "n1", Instance: ccm.Instance{Number: 1, Proposer: "n1"}, Members: []ccm.Member{{Name: "n1", Incarnation: 1}}})
-	if why := d.machine.TicketRefusal(true); why != "" {
+	if why := d.machine.TicketRefusal(); why != "" {
 		t.Fatal(why)
 	}
 	take(ccm.View{Event: "OC_EV_MS_INVALID", Reason: "test", Members: []ccm.Member{{Name: "n1", Incarnation: 1}}})

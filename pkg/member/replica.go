@@ -171,11 +171,3 @@ func OnTickets(op *cib.Op) bool {
 	}
 	return false
 }
-
-// Grants reports whether a change grants a ticket, or writes one that is granted.
-func Grants(op *cib.Op) bool {
-	return !op.XML.Walk(func(e *cib.Element) bool {
-		granted, _ := cib.ParseBool(e.Get("granted"))
-		return e.Name != "ticket_state" || !granted
-	})
-}

@@ -77,20 +77,3 @@ func TestForcedWithTickets(t *testing.T) {
 		t.Errorf("settled: %s (%v)", cib.Print(out), err)
 	}
 }
-
-func TestGrants(t *testing.T) {
-	for text, want := range map[string]bool{
-		`<status><tickets><ticket_state id="T" granted="true"/></tickets></status>`: true,
-		`<ticket_state id="T" granted="yes"/>`:                                      true,
-		`<ticket_state id="T" granted="false"/>`:                                    false,
-		`<ticket_state id="T" standby="true"/>`:                                     false,
-	} {
-		e, err := cib.Parse([]byte(text), "test")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := Grants(&cib.Op{Verb: cib.VerbModify, Scope: "status", XML: e}); got != want {
-			t.Errorf("Grants(%s) = %v", text, got)
-		}
-	}
-}

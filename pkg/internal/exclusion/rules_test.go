@@ -55,7 +55,6 @@ func TestWhatWaitsForALostNode(t *testing.T) {
 		{"fencing without any means", func(r *Rules, s *Situation) { r.Fencing, s.Reset = true, false }, "fs db web db-ip", Unbounded},
 		{"freeze", func(r *Rules, _ *Situation) { r.Policy = "freeze" }, "fs db web ip db-ip", Kept},
 		{"maintenance", func(_ *Rules, s *Situation) { s.Maintenance = true }, "fs db web ip db-ip", Kept},
-		{"an older member", func(_ *Rules, s *Situation) { s.Mixed = true }, "", 0},
 	} {
 		r, s := sampleRules(t, "60s"), Situation{Means: means}
 		c.change(r, &s)

@@ -23,8 +23,6 @@ type Situation struct {
 	Means
 	// Maintenance is that of the cluster or of the node, permanent or transient.
 	Maintenance bool
-	// Mixed: some member takes over at the takeover time, whatever is published.
-	Mixed bool
 	// Unhurried asks for enough time for all stop timeouts.
 	Unhurried bool
 	// Running tells the primitives that are active on the node; nil stands for all.
@@ -47,7 +45,7 @@ func (r *Rules) Keeps(s Situation) time.Duration {
 func (r *Rules) Want(s Situation, held func() []string) Terms {
 	var t Terms
 	switch {
-	case s.Mixed || !r.Fencing || len(r.Resources) == 0:
+	case !r.Fencing || len(r.Resources) == 0:
 	case r.Device && !s.Watchdog:
 		t.Mode = ByDevice
 	default:
@@ -72,7 +70,7 @@ func (r *Rules) Want(s Situation, held func() []string) Terms {
 		case rule.Serves && !s.Maintenance:
 		case keeps != 0:
 			t.Holds[id] = keeps
-		case rule.Plain() || s.Mixed || t.Mode == ByDevice:
+		case rule.Plain() || t.Mode == ByDevice:
 		case unenforced:
 			t.Holds[id] = Unbounded
 		case times[id] > s.Timing.StopBound:

@@ -107,7 +107,7 @@ func (n *Node) situation() exclusion.Situation {
 		}
 		return held[id]
 	}
-	return exclusion.Situation{Means: n.cfg.Means, Maintenance: n.maintenance || n.rules.Maintenance, Mixed: len(n.pub.older) > 0, Running: running}
+	return exclusion.Situation{Means: n.cfg.Means, Maintenance: n.maintenance || n.rules.Maintenance, Running: running}
 }
 
 // instruct puts terms in force, here and in the guard, and reports whether the guard has them.

@@ -27,7 +27,6 @@ type publisher struct {
 	// guardMissing is published, because only this node can see it.
 	guardMissing bool
 	retryAt      time.Time
-	older        []string // of the last view with quorum
 	guardErr     error
 
 	// starting are the commands that may activate a resource and have no result, by
@@ -55,9 +54,8 @@ func (n *Node) rejoined(v ccm.View, now time.Time) {
 	if i >= 0 && v.Members[i].BornOn != n.joined {
 		n.joined, n.joinedAt, p.current = v.Members[i].BornOn, now, false
 	}
-	// An older version has not kept the terms, and the outcome of a change may be lost with a view.
-	if !slices.Equal(p.older, v.Older) || p.sent != nil {
-		p.older, p.current, p.sent = v.Older, false, nil
+	if p.sent != nil { // the outcome of a change may be lost with a view
+		p.current, p.sent = false, nil
 	}
 	p.dirty, p.retryAt = true, time.Time{}
 	n.noteLeavers(v)
@@ -84,7 +82,7 @@ func (n *Node) exclusive() (ids []string) {
 // outlook is the situation with what the other members have announced.
 func (n *Node) outlook() exclusion.Situation {
 	s := n.situation()
-	s.Unhurried = !s.Mixed && !n.departure.released && n.state.quorumLeaves(n.view, n.host.QuorumWithout)
+	s.Unhurried = !n.departure.released && n.state.quorumLeaves(n.view, n.host.QuorumWithout)
 	return s
 }
 

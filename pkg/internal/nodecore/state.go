@@ -15,9 +15,8 @@ import (
 )
 
 // State is the replicated state: the configuration, and beside it the terms that the nodes
-// have published. Older versions can replicate it: to them a publication deletes an element
-// that does not exist, and the terms in a snapshot are a comment after the document. The
-// digest leaves the terms out for the same reason.
+// have published. A publication has the form of a deletion, and the terms in a snapshot are a
+// comment after the document. The digest leaves them out.
 type State struct {
 	*member.Replica
 	terms    atomic.Pointer[map[string]exclusion.Terms]
