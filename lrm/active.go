@@ -2,7 +2,6 @@ package lrm
 
 import (
 	"cmp"
-	"slices"
 	"sort"
 	"strings"
 )
@@ -104,7 +103,7 @@ var cloneAttributes = []string{"clone", "globally_unique", "clone_max", "clone_n
 
 // locateAs takes over what an earlier operation has found out about where the resource is.
 func (op *Op) locateAs(earlier *Op) {
-	op.Unit, op.Session, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Session, earlier.Wrappers, earlier.WrapperFailed
+	op.Unit, op.Containers, op.Wrappers, op.WrapperFailed = earlier.Unit, earlier.Containers, earlier.Wrappers, earlier.WrapperFailed
 	op.Device, op.Devices, op.Mount = earlier.Device, earlier.Devices, earlier.Mount
 }
 
@@ -179,7 +178,7 @@ func (a *activeResource) seenRunning(op *Op) bool {
 	was := a.op
 	a.missing, a.confirmed, a.op.StopKilled, a.op.StopLost, a.op.Incoming = false, false, false, false, false
 	a.op.Migrated, a.op.StopFailed = false, a.op.StopFailed && op.Name == "monitor"
-	a.op.addWrappers(op.Wrappers...)
+	more := a.op.addOutside(op)
 	a.op.Unreachable = a.op.Unreachable || op.Unreachable
 	if op.Interval == 0 {
 		a.op.WrapperFailed = false
@@ -187,10 +186,9 @@ func (a *activeResource) seenRunning(op *Op) bool {
 		a.op.Device = cmp.Or(a.op.Device, op.Device)
 		a.op.KeepProcesses = cmp.Or(op.KeepProcesses, a.op.KeepProcesses)
 		a.op.Mount = cmp.Or(op.Mount, a.op.Mount)
-		a.op.Session = cmp.Or(op.Session, a.op.Session)
 	}
-	return a.op.addDevices(op.Devices) || !slices.Equal(was.Wrappers, a.op.Wrappers) || was.WrapperFailed != a.op.WrapperFailed ||
-		was.KeepProcesses != a.op.KeepProcesses || was.Session != a.op.Session || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
+	return a.op.addDevices(op.Devices) || more || was.WrapperFailed != a.op.WrapperFailed ||
+		was.KeepProcesses != a.op.KeepProcesses || was.Device != a.op.Device || was.Mount != a.op.Mount || was.StopKilled || was.StopLost || was.StopFailed != a.op.StopFailed || was.Incoming || was.Migrated || was.Unit != a.op.Unit || was.Unreachable != a.op.Unreachable
 }
 
 // running tells return codes of a monitor that mean active in some way.

@@ -25,9 +25,9 @@ type Config struct {
 	// journal. Default /run/resource-agents. It must not survive a reboot.
 	RunDir string
 	// SystemBus is the address of the bus on which systemd answers; default the
-	// system's. SystemdDir is where the units that the cluster controls get their
-	// overrides, default /run/systemd/system.
-	SystemBus, SystemdDir string
+	// system's. UnitDir and SystemdDir are systemd's lasting and volatile directories
+	// of units, default /etc/systemd/system and /run/systemd/system.
+	SystemBus, UnitDir, SystemdDir string
 	// ToolsDir is where agents find crm_attribute and the like (HA_SBIN_DIR, and
 	// first in PATH); "" leaves the system's folders.
 	ToolsDir string
@@ -53,9 +53,6 @@ type Config struct {
 	// OwnAddress tells an address that belongs to this machine for good. No agent is called for it,
 	// unless an earlier daemon has left it running as a resource. It is called from several goroutines.
 	OwnAddress func(ip netip.Addr, nic string) bool
-	// UnitOwners returns the other resources that systemd might start with the unit of a
-	// given one, by their unit, init script or mount point. It is called from several goroutines.
-	UnitOwners func(resource string) map[string]UnitOwner
 	// Before is called just before an operation that changes the state of a
 	// resource (not a monitor) is executed here, After with what came of any
 	// operation. Both are called from several goroutines and hold the operation
@@ -93,6 +90,7 @@ func (c Config) withDefaults() Config {
 	def(&c.LSBDir, "/etc/init.d")
 	def(&c.HeartbeatDir, filepath.Join(paths.Config, "resource.d"))
 	def(&c.RunDir, agents.DefaultRunDir)
+	def(&c.UnitDir, "/etc/systemd/system")
 	def(&c.SystemdDir, "/run/systemd/system")
 	def(&c.FeatureSet, "3.16.2")
 	def(&c.LogFacility, "daemon")

@@ -131,7 +131,7 @@ func (l *LRM) awaitTurn(ctx context.Context, c *call, r *Result) (answered bool)
 			return true
 		}
 	}
-	if obstacle := l.awaitPulledIn(ctx, op); obstacle != "" {
+	if obstacle := l.awaitNeeded(ctx, op); obstacle != "" {
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, obstacle
 		return true
 	}
@@ -146,31 +146,26 @@ func (l *LRM) perform(ctx context.Context, c *call, r Result) Result {
 	}
 	if op.Name == "start" {
 		l.unmounted.Delete(op.Resource)
-		l.forgetContainers(op)
 	}
 	if l.cfg.Before != nil && changesState(op) {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = c.real.Params
-	l.cancelQueuedStarts(ctx, op)
-	obstacle := l.awaitStoppable(ctx, &r.Op)
+	if op.Name == "start" || op.Name == "stop" {
+		if err := l.setPermit(op, op.Name == "start"); err != nil {
+			return failed(r, ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
+		}
+	}
 	var older []int
 	if op.Name == "stop" {
 		l.beforeUnmount(op)
 		l.awaitThaw(ctx, r.Op)
-		defer l.stopListenersIfBusy(ctx, r.Op)()
 		l.unwatchCgroup(op.Resource)
+		l.findUnit(ctx, &r.Op)
 		older = l.cgroupOf(op.Resource).Processes()
 	}
-	defer l.keepStopping(ctx, r.Op)()
-	endWatch := l.watchContainers(ctx, r.Op)
-	if obstacle != "" {
-		r.RC, r.Status, r.Seen, r.ExitReason = ErrGeneric, Done, Present, obstacle
-	} else {
-		r = l.callAgent(ctx, c, r)
-	}
-	endWatch()
-	l.judgeByParts(ctx, &r)
+	r = l.callAgent(ctx, c, r)
+	l.reviewUnit(ctx, &r)
 	r = concealSecrets(r, op, c.noSecret)
 	if c.agent == nil {
 		checkIPv6Monitor(&r)
@@ -193,7 +188,7 @@ func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
 			r.Op.Params = params
 			return l.runBuiltin(ctx, c.agent, r)
 		})
-	case real.Class == "systemd", l.isMaskedScript(op), l.lostItsUnit(ctx, op):
+	case real.Class == "systemd", l.leftToSystemd(&r.Op):
 		return l.runSystemd(ctx, r)
 	}
 	r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params
@@ -206,9 +201,6 @@ func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
 		}
 		return l.runScript(ctx, c.task, r, c.file, c.args)
 	})
-	for i := 0; i < scriptRepeats && l.stopWasCancelled(ctx, &r); i++ {
-		r = l.runScript(ctx, c.task, r, c.file, c.args)
-	}
 	r.Op.Class, r.Op.Provider, r.Op.Params = op.Class, op.Provider, op.Params
 	if real.Class == "stonith" && op.Name == "start" && r.Succeeded() {
 		l.devices.Store(op.Resource, true)
@@ -219,13 +211,10 @@ func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
 // afterStop looks for the proof of a release, and then forgets the resource.
 func (l *LRM) afterStop(ctx context.Context, c *call, r *Result, older []int) {
 	op := c.op
-	if l.checkStop(ctx, r, older); r.Succeeded() && c.real.Class != "ocf" {
-		l.removeHolds("*", holdName(op.Resource, "*"))
-	}
+	l.checkStop(ctx, r, older)
 	r.AlsoStopped = l.alsoStopped(r)
 	if r.Succeeded() {
 		l.forgetSecrets(op.Resource)
-		l.forgetContainers(op)
 	}
 }
 
@@ -235,15 +224,8 @@ func (l *LRM) noteService(ctx context.Context, r *Result) {
 	case op.Name == "start" && !answered(r):
 		l.killCgroup(context.Background(), op) // its server may have no pid file yet, and would be reported as stopped
 	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):
-		first := op.Name == "start" || op.Unit == ""
 		l.noteReach(ctx, op)
-		l.notePulledIn(ctx, op)
-		l.noteParts(ctx, op, first)
 	case op.Name == "monitor" && r.Status == Done && running(r.RC):
-		if r.Succeeded() { // a unit may become a wrapper after its start has returned
-			l.noteParts(ctx, op, false)
-			l.notePulledIn(ctx, op)
-		}
 		if l.isScriptService(op) { // it may have been restarted by hand
 			op.Unreachable = l.scriptOutOfReach(op)
 		}

@@ -27,7 +27,6 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		l.beforeUnmount(&op)
 		l.thawBriefly(ctx, op)
 		l.recordWrapperStops(ctx)
-		defer l.stopListenersIfBusy(ctx, op)()
 		err := rel.Release(l.forceEnv(&op))
 		if err == nil {
 			err = l.mountOf(&op).Unmount(l.forceEnv(&op))

@@ -2,6 +2,7 @@ package lrm
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,4 +38,34 @@ func (l *LRM) scriptUnit(op *Op) string {
 		return ""
 	}
 	return unit
+}
+
+// findUnit sets [Op.Unit] if the resource is an init script that systemd is running as a unit.
+// The unit must be seen at work: systemd also knows one for a script that bypasses it.
+func (l *LRM) findUnit(ctx context.Context, op *Op) {
+	name := l.scriptUnit(op)
+	if op.Unit != "" || name == "" || !l.hasSystemd() {
+		return
+	}
+	_ = l.withSystemd(ctx, func(b *bus) error { // the script itself is left then
+		s, err := b.status(ctx, name)
+		found, _ := b.processes(ctx, name)
+		if err == nil && (!s.idle() || len(found) > 0) {
+			op.Unit, err = b.realName(ctx, name)
+		}
+		return err
+	})
+}
+
+// leftToSystemd reports whether an operation goes to systemd and not to the init script. That would only pass it on, and to
+// another unit if its name was an alias that has changed. Once its unit is masked, it succeeds at everything without doing anything.
+func (l *LRM) leftToSystemd(op *Op) bool {
+	if op.Unit != "" && (op.Name == "stop" || op.Name == "monitor") {
+		return true
+	}
+	name := l.scriptUnit(op)
+	return name != "" && l.hasSystemd() && slices.ContainsFunc([]string{l.cfg.UnitDir, l.cfg.SystemdDir}, func(dir string) bool {
+		target, _ := os.Readlink(filepath.Join(dir, name)) // no link is no mask
+		return target == os.DevNull
+	})
 }

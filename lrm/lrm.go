@@ -24,10 +24,7 @@ type LRM struct {
 	watches sync.Map
 	// deadlineRuns tells that some resource has yet to be released by a deadline.
 	deadlineRuns atomic.Bool
-	// reloadOwed tells that systemd still has drop-ins loaded whose files are gone.
-	reloadOwed atomic.Bool
-	// shutdownTargetMu keeps systemd from reading that unit's file while it is written.
-	shutdownTargetMu sync.Mutex
+	units        configuredUnits
 	// busSlowAt is when the system bus last took longer than busPatience.
 	busSlowAt atomic.Pointer[time.Time]
 	known     traitsCache
@@ -37,13 +34,9 @@ type LRM struct {
 	devices sync.Map
 	// unmounted are the file systems whose agent has reported a stop since their last start.
 	unmounted sync.Map
-	// containers holds the [unitContainers] that were last written to each record, by its path.
-	containers sync.Map
-	files      openFiles
+	files     openFiles
 	// onFirstDevice has the file systems that [LRM.beforeUnmount] has found on the device of their start.
 	onFirstDevice sync.Map
-	// pulls has the [knownPulls] of each unit and script.
-	pulls sync.Map
 	// orphans are the stops that an earlier daemon left running, by resource; it is not changed after New.
 	orphans map[string]orphanStop
 
@@ -94,6 +87,7 @@ func New(cfg Config) *LRM {
 	l.journal = j
 	l.core.RecordWith(j.ready)
 	l.takeOver(old)
+	l.permitInherited()
 	go l.run()
 	return l
 }
@@ -103,7 +97,6 @@ func (l *LRM) Leftovers() []Leftover { return l.leftovers }
 
 // Recording says why the guard may not know all that is active here, or returns nil.
 func (l *LRM) Recording() error {
-	defer l.restoreContainers() // after the journal has restored their directory
 	return l.journal.ready()
 }
 
@@ -248,9 +241,8 @@ func (l *LRM) launch(e *Execution) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	l.flight[e.CallID()] = &flight{exec: e, cancel: cancel}
 	waited := time.Since(e.Queued())
-	if op := e.Op(); !l.watching && op.Interval > 0 && l.unitOf(op) != "" {
-		l.watching = true
-		go l.watchUnits()
+	if op := e.Op(); op.Interval > 0 && l.unitOf(op) != "" {
+		l.watchSystemd()
 	}
 	go func() {
 		r := l.execute(ctx, e.task)
@@ -329,6 +321,7 @@ func (l *LRM) shutdown() {
 			l.flight = nil
 		}
 	}
+	l.handOverUnits()
 	l.journal.close()
 	l.journal.cgroups.Remove()
 }

@@ -150,8 +150,9 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, older []int) {
 		}
 	}
 	if r.Succeeded() {
-		l.endContainer(ctx, r)
-		l.endContained(ctx, r)
+		if left := l.endContainers(ctx, op, agentContainers(op), false); left != "" {
+			r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, left
+		}
 	}
 	l.endScript(ctx, r, older)
 	switch {
@@ -163,17 +164,13 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, older []int) {
 		if op.StopKilled {
 			r.Seen, r.ExitReason = l.removeAddress(op)
 		}
-	case op.StopKilled || op.Device != "" || len(op.Devices) > 0 || l.resolved(op).Class != "systemd": // the stop of a unit has looked already
+	case op.StopKilled || op.Device != "" || len(op.Devices) > 0 || l.unitOf(op) == "": // the stop of a unit has looked already
 		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
 		}
 	}
 	if r.Succeeded() && r.Seen == Unobserved && l.isScriptService(op) && !op.keepsProcesses() {
 		r.Seen = CgroupEmpty
-	}
-	if r.Succeeded() && r.Seen == Unobserved && l.unitOf(op) != "" {
-		l.endUnstopped(ctx, r)
-		l.awaitSpared(ctx, r)
 	}
 }
 
@@ -210,10 +207,8 @@ func (l *LRM) noteReach(ctx context.Context, op *Op) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*killWait)
 	defer cancel()
-	l.findUnit(ctx, op)
 	if l.unitOf(op) != "" {
-		found, _ := l.canForceUnit(ctx, op) // what is unknown cannot be counted on
-		op.Unreachable = !found
+		op.Unreachable = !l.canForceUnit(ctx, op)
 	} else {
 		op.Unreachable = l.scriptOutOfReach(op)
 		l.watchCgroup(op.Resource)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -16,21 +15,12 @@ type procStat struct {
 	name, state     string
 	// startTime in ticks since boot tells a process from a later one of its number.
 	startTime uint64
-	// loading: it has the memory of a new program, but no code in it yet.
-	loading bool
 }
 
 // same tells whether both are one process.
 func (p procStat) same(q procStat) bool { return p.pid == q.pid && p.startTime == q.startTime }
 
 func (p procStat) identity() string { return fmt.Sprintf("%d@%d", p.pid, p.startTime) }
-
-// topmost returns those of some processes whose parent is not among them.
-func topmost(all []procStat) []procStat {
-	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool {
-		return slices.ContainsFunc(all, func(q procStat) bool { return q.pid == p.ppid })
-	})
-}
 
 func (p procStat) runs() bool {
 	now, err := readStat(p.pid)
@@ -57,7 +47,7 @@ func parseStat(s string) (procStat, error) {
 	if len(f) < 20 {
 		return procStat{}, fmt.Errorf("stat of a process is too short: %.80q", s)
 	}
-	p := procStat{name: s[open+1 : end], state: f[0], loading: len(f) > 23 && f[20] != "0" && f[23] == "0"}
+	p := procStat{name: s[open+1 : end], state: f[0]}
 	if p.state == "Z" && f[17] != "0" && f[17] != "1" { // only its main thread has ended
 		p.state = "S"
 	}

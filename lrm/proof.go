@@ -60,10 +60,9 @@ func (c *Core) judge(r *Result) {
 	}
 	if r.Op.WrapperFailed && !a.op.WrapperFailed {
 		a.op.WrapperFailed = true
-		a.op.addWrappers(r.Op.Wrappers...)
 		c.noteActive(name)
 	}
-	if a.op.addDevices(r.Op.Devices) {
+	if more := a.op.addOutside(&r.Op); a.op.addDevices(r.Op.Devices) || more {
 		c.noteActive(name)
 	}
 	// A forced unmount leaves the table of mounts before it has written everything.

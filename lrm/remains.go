@@ -59,14 +59,14 @@ func (l *LRM) remains(ctx context.Context, op *Op) string {
 	if op.Shared || !mayHaveProcesses(op) {
 		return ""
 	}
-	if unit := l.unitOf(op); unit != "" {
-		if found, _ := l.hasWorkLeft(ctx, op); found {
-			return fmt.Sprintf("unit %s has left processes or active parts", unit)
-		}
-		if len(l.containersOf(op).running()) > 0 {
-			return fmt.Sprintf("the container of unit %s still runs", unit)
-		}
-		return ""
+	if live, _ := l.liveContainers(ctx, op, append(agentContainers(op), op.Containers...)); len(live) > 0 {
+		return describeContainers(live, nil)
+	}
+	if l.unitOf(op) != "" {
+		certain := *op // the administrator answers for a wrapper
+		certain.Wrappers, certain.WrapperFailed, certain.Containers = nil, false, nil
+		_, how := l.observeUnit(ctx, &certain)
+		return how
 	}
 	var left []procStat
 	if !op.keepsProcesses() {
@@ -75,7 +75,7 @@ func (l *LRM) remains(ctx context.Context, op *Op) string {
 		}
 		left = l.processesOf(op.Resource)
 	}
-	if left = append(left, l.containerOf(ctx, op).processes()...); len(left) == 0 {
+	if len(left) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("its process %s [%d] still runs", clean(left[0].name), left[0].pid)

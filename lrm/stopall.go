@@ -67,7 +67,6 @@ func (l *LRM) step() {
 	s := l.core.seq
 	l.deadlineRuns.Store(s != nil && slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done && s.hurried(it) }))
 	if s == nil || !slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done }) {
-		l.reloadIfOwed()
 	}
 }
 

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,10 +36,15 @@ func unitName(typ string) string {
 	return typ + ".service"
 }
 
-// unitState is what systemd says of a unit.
+func isService(unit string) bool { return strings.HasSuffix(unit, ".service") }
+
+// unitState is what systemd says of a unit. Only [bus.status] fills in the type of its job.
 type unitState struct {
-	load, active, sub string
+	load, active, sub, job string
 }
+
+// idle reports whether a unit is stopped and nothing is queued for it.
+func (s unitState) idle() bool { return s.stopped() && s.job == "" }
 
 func (s unitState) running() bool {
 	return s.active == "active" || s.active == "reloading" || s.active == "refreshing"
@@ -46,11 +52,42 @@ func (s unitState) running() bool {
 
 func (s unitState) stopped() bool { return s.active == "inactive" || s.active == "failed" }
 
-// noUnit is the error of systemd for a unit that does not exist.
-const noUnit = systemdName + ".NoSuchUnit"
+// Errors of systemd: there is no such unit, and there can be none of that name.
+const (
+	noUnit      = systemdName + ".NoSuchUnit"
+	invalidArgs = "org.freedesktop.DBus.Error.InvalidArgs"
+)
 
-// unknownMethod is the error of an older systemd for a call that it lacks.
-const unknownMethod = "org.freedesktop.DBus.Error.UnknownMethod"
+func isBusError(err error, name string) bool {
+	e, ok := errors.AsType[dbus.Error](err)
+	return ok && e.Name == name
+}
+
+// call calls a method of systemd's manager.
+func (b *bus) call(ctx context.Context, method string, args ...any) error {
+	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, args...).Err; err != nil {
+		return fmt.Errorf("%w: %s: %w", ErrSystemd, method, err)
+	}
+	return nil
+}
+
+// properties are those of a unit. One that is missing reads as empty.
+type properties map[string]dbus.Variant
+
+func (p properties) text(name string) string {
+	text, _ := p[name].Value().(string)
+	return text
+}
+
+func (p properties) is(name string) bool { return p[name].Value() == true }
+
+func (p properties) units(relations ...string) (units []string) {
+	for _, relation := range relations {
+		names, _ := p[relation].Value().([]string)
+		units = append(units, names...)
+	}
+	return units
+}
 
 // load returns the object of a unit, which systemd makes if it must.
 func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
@@ -59,8 +96,7 @@ func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
 	}
 	var path dbus.ObjectPath
 	if err := b.manager.CallWithContext(ctx, systemdManager+".LoadUnit", 0, unit).Store(&path); err != nil {
-		var e dbus.Error
-		if errors.As(err, &e) && e.Name == noUnit {
+		if isBusError(err, noUnit) {
 			return nil, fmt.Errorf("systemd unit %s: %w", unit, ErrNotFound)
 		}
 		return nil, fmt.Errorf("%w: loading unit %s: %w", ErrSystemd, unit, err)
@@ -72,7 +108,7 @@ func (b *bus) load(ctx context.Context, unit string) (dbus.BusObject, error) {
 
 // properties returns some properties of a unit that belong to one interface, without those that
 // this version of systemd lacks. Asking for all would make systemd search its unit files each time.
-func (b *bus) properties(ctx context.Context, unit, iface string, names ...string) (map[string]dbus.Variant, error) {
+func (b *bus) properties(ctx context.Context, unit, iface string, names ...string) (properties, error) {
 	obj, err := b.load(ctx, unit)
 	if err != nil {
 		return nil, err
@@ -81,11 +117,11 @@ func (b *bus) properties(ctx context.Context, unit, iface string, names ...strin
 	for _, name := range names {
 		calls = append(calls, obj.GoWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, nil, iface, name))
 	}
-	all := map[string]dbus.Variant{}
+	all := properties{}
 	for i, call := range calls {
 		var v dbus.Variant
 		err := (<-call.Done).Store(&v)
-		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == "org.freedesktop.DBus.Error.UnknownProperty" {
+		if isBusError(err, "org.freedesktop.DBus.Error.UnknownProperty") {
 			continue
 		} else if err != nil {
 			return nil, fmt.Errorf("%w: state of unit %s: %w", ErrSystemd, unit, err)
@@ -99,8 +135,19 @@ func (b *bus) properties(ctx context.Context, unit, iface string, names ...strin
 // unit runs, as by "systemctl disable".
 func (b *bus) realName(ctx context.Context, name string) (string, error) {
 	all, err := b.properties(ctx, name, systemdUnit, "Id")
-	id, _ := all["Id"].Value().(string)
-	return id, err
+	return all.text("Id"), err
+}
+
+// service returns properties of a service; none of another kind of unit, or of one that does not exist.
+func (b *bus) service(ctx context.Context, unit string, names ...string) (properties, error) {
+	if !isService(unit) {
+		return nil, nil
+	}
+	all, err := b.properties(ctx, unit, systemdName+".Service", names...)
+	if errors.Is(err, ErrNotFound) {
+		return nil, nil
+	}
+	return all, err
 }
 
 // state asks for the state of a unit. One whose file was removed may still run.
@@ -109,13 +156,67 @@ func (b *bus) state(ctx context.Context, unit string) (s unitState, err error) {
 	if err != nil {
 		return s, err
 	}
-	for name, to := range map[string]*string{"LoadState": &s.load, "ActiveState": &s.active, "SubState": &s.sub} {
-		*to, _ = all[name].Value().(string)
-	}
+	s = unitState{load: all.text("LoadState"), active: all.text("ActiveState"), sub: all.text("SubState")}
 	if s.load == "not-found" && s.stopped() {
 		return s, fmt.Errorf("systemd unit %s: %w", unit, ErrNotFound)
 	}
 	return s, nil
+}
+
+// status returns the state and the job of a unit. One that does not exist is inactive.
+func (b *bus) status(ctx context.Context, unit string) (unitState, error) {
+	job, jobErr := b.jobType(ctx, unit) // asked first, because the end of the job changes the state
+	s, err := b.state(ctx, unit)
+	if errors.Is(err, ErrNotFound) {
+		return unitState{load: "not-found", active: "inactive"}, nil
+	}
+	s.job = job
+	return s, cmp.Or(jobErr, err)
+}
+
+// jobType returns the type of a unit's job, or "".
+func (b *bus) jobType(ctx context.Context, unit string) (string, error) {
+	for {
+		var job struct {
+			ID   uint32
+			Path dbus.ObjectPath
+		}
+		all, err := b.properties(ctx, unit, systemdUnit, "Job")
+		if v, known := all["Job"]; known {
+			err = v.Store(&job)
+		}
+		if job.ID == 0 || err != nil {
+			return "", err
+		}
+		var kind string
+		err = b.conn.Object(systemdName, job.Path).CallWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, systemdName+".Job", "JobType").Store(&kind)
+		if isBusError(err, "org.freedesktop.DBus.Error.UnknownObject") {
+			continue // it has ended, or another has replaced it
+		} else if err != nil {
+			return "", fmt.Errorf("%w: job of unit %s: %w", ErrSystemd, unit, err)
+		}
+		return kind, nil
+	}
+}
+
+// processes returns the members of a unit's cgroup. systemd knows them under either version of cgroups.
+func (b *bus) processes(ctx context.Context, unit string) (found []procStat, err error) {
+	var list []struct {
+		Group   string
+		PID     uint32
+		Command string
+	}
+	err = b.manager.CallWithContext(ctx, systemdManager+".GetUnitProcesses", 0, unit).Store(&list)
+	if err != nil && !isBusError(err, noUnit) {
+		return nil, fmt.Errorf("%w: processes of unit %s: %w", ErrSystemd, unit, err)
+	}
+	for _, listed := range list {
+		p, _ := readStat(int(listed.PID)) // one that has just ended may have left a child, so it counts
+		if p.pid = int(listed.PID); p.pid > 0 {
+			found = append(found, p)
+		}
+	}
+	return found, nil
 }
 
 // settled waits until a unit is neither starting nor stopping.
@@ -125,11 +226,18 @@ func (b *bus) settled(ctx context.Context, unit string) (unitState, error) {
 		if err != nil || s.running() || s.stopped() {
 			return s, err
 		}
-		select {
-		case <-ctx.Done():
-			return s, ctx.Err()
-		case <-time.After(settlePause):
+		if err := pause(ctx, settlePause); err != nil {
+			return s, err
 		}
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
 	}
 }
 
@@ -140,9 +248,8 @@ func (b *bus) subscribe(ctx context.Context, match ...dbus.MatchOption) error {
 			return fmt.Errorf("%w: %w", ErrSystemd, err)
 		}
 	}
-	err := b.manager.CallWithContext(ctx, systemdManager+".Subscribe", 0).Err
-	if e, _ := errors.AsType[dbus.Error](err); err != nil && e.Name != systemdName+".AlreadySubscribed" {
-		return fmt.Errorf("%w: subscribing to its signals: %w", ErrSystemd, err)
+	if err := b.call(ctx, "Subscribe"); !isBusError(err, systemdName+".AlreadySubscribed") {
+		return err
 	}
 	return nil
 }
@@ -152,21 +259,12 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 	if err := b.subscribe(ctx, dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember("JobRemoved")); err != nil {
 		return "", err
 	}
-	mode := "replace"
-	if method == "StopUnit" && b.waitsForCluster(ctx, unit) { // even the job of a stopped unit would wait
-		mode = "ignore-dependencies"
-	}
 	signals := make(chan *dbus.Signal, 64)
 	b.conn.Signal(signals)
 	defer b.conn.RemoveSignal(signals)
 	var job dbus.ObjectPath
-	call := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, mode)
-	if e, _ := errors.AsType[dbus.Error](call.Err); method == "StopUnit" && e.Name == onlyByDependency {
-		call = b.startConflicting(ctx, unit)
-	}
-	if err := call.Store(&job); err != nil {
-		var e dbus.Error
-		if errors.As(err, &e) && e.Name == noUnit {
+	if err := b.manager.CallWithContext(ctx, systemdManager+"."+method, 0, unit, "replace").Store(&job); err != nil {
+		if isBusError(err, noUnit) {
 			if other, _ := b.brokenRequirement(ctx, unit); other != "" {
 				unit = other + ", which " + unit + " requires"
 			}
@@ -196,181 +294,112 @@ func (b *bus) job(ctx context.Context, method, unit string) (string, error) {
 // runSystemd carries an operation on a unit out.
 func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 	op := &r.Op
-	missing, last := false, ""
+	if op.Name == "stop" {
+		return l.stopUnit(ctx, r)
+	}
+	last := ""
 	err := l.withSystemd(ctx, func(b *bus) error {
-		done, err := l.onRealUnit(ctx, b, &r)
-		if missing = errors.Is(err, ErrNotFound); err == nil { // the unit, not the bus
+		if err := l.nameUnit(ctx, b, op); err != nil {
+			return err
+		}
+		done, err := l.systemdOp(ctx, b, r, op.Unit)
+		if err == nil {
 			r = done
 		} else if ctx.Err() != nil {
-			last = b.lastState(l.unitOf(op))
+			short, cancel := context.WithTimeout(context.Background(), time.Second)
+			defer cancel()
+			if s, err := b.state(short, op.Unit); err == nil {
+				last = fmt.Sprintf("unit %s is %s (%s)", op.Unit, s.active, s.sub)
+			}
 		}
 		return err
 	})
-	if err == nil {
+	switch {
+	case err == nil:
 		return r
-	}
-	if ctx.Err() != nil {
+	case ctx.Err() != nil:
 		return interrupted(r, context.Cause(ctx), "", last, "")
-	}
-	if errors.Is(err, ErrNotFound) && (op.Name != "stop" || missing) {
-		if op.Name == "stop" && !op.WrapperFailed || op.Name == "monitor" && op.Interval == 0 {
-			// What is not there does not run.
-			r.RC = map[string]int{"stop": OK, "monitor": ErrInstalled}[op.Name]
-			r.Status, r.ExitReason = Done, err.Error()
-			return r
-		}
+	case errors.Is(err, ErrNotFound):
 		return notRunnable(r, err)
 	}
 	return failed(r, ErrGeneric, err.Error())
 }
 
-// onRealUnit carries an operation out on the unit behind its name. It notes that unit and its session
-// in r also if it fails, because a second attempt may no longer find them.
-func (l *LRM) onRealUnit(ctx context.Context, b *bus, r *Result) (done Result, err error) {
-	op := &r.Op
+// nameUnit sets [Op.Unit] to the unit behind a resource's name, unless that is known.
+func (l *LRM) nameUnit(ctx context.Context, b *bus, op *Op) (err error) {
 	if op.Unit == "" {
-		if op.Unit, err = b.realName(ctx, unitName(op.Type)); err != nil {
-			return *r, err
-		}
+		op.Unit, err = b.realName(ctx, l.systemdName(op))
 	}
-	unit, hasSessions := l.unitOf(op), l.resolved(op).Class == "systemd"
-	if hasSessions && op.Name == "stop" {
-		if err := b.noteSession(ctx, op, unit); err != nil {
-			return *r, err
-		}
-	}
-	done, err = l.systemdOp(ctx, b, *r, unit)
-	if hasSessions && err == nil && done.RC == OK && (op.Name == "start" || probe(op)) {
-		err = b.noteSession(ctx, &done.Op, unit)
-	}
-	return done, err
-}
-
-// lastState describes a unit whose operation has run out of time, or returns "".
-func (b *bus) lastState(unit string) string {
-	short, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	s, err := b.state(short, unit)
-	if err != nil {
-		return ""
-	}
-	last := fmt.Sprintf("unit %s is %s (%s)", unit, s.active, s.sub)
-	if left, _ := b.survivors(short, unit); s.stopped() {
-		last += left
-	}
-	parts, _ := b.withParts(short, unit)
-	for _, part := range parts {
-		if left, _ := b.unstopped(short, part); part != unit && left != "" {
-			return last + "; " + left
-		}
-	}
-	return last
+	return err
 }
 
 // systemdOp carries one operation out on a connection.
-func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	done := func(rc int, reason string, a ...any) (Result, error) {
-		r.RC, r.Status = rc, Done
-		if reason != "" {
-			r.ExitReason = fmt.Sprintf(reason, a...)
-		}
-		return r, nil
-	}
+func (l *LRM) systemdOp(ctx context.Context, b *bus, r Result, unit string) (_ Result, err error) {
+	r.RC, r.Status = OK, Done
 	switch r.Op.Name {
 	case "monitor", "status":
-		if probe(&r.Op) && r.Op.TransitionKey != "" && !r.Op.Unmanaged {
-			if err := b.endRestartLoop(ctx, unit); err != nil {
-				return r, err
-			}
-		}
-		s, err := b.settled(ctx, unit)
-		left := ""
-		if err == nil && s.stopped() {
-			left, err = b.survivors(ctx, unit)
-		}
-		switch {
-		case err != nil:
-			return r, err
-		case s.running():
-			// The cluster may have adopted it. A probe without a key is not the DC's.
-			if (r.Op.Interval > 0 || r.Op.TransitionKey != "") && !r.Op.Unmanaged {
-				if err := l.takeUnit(ctx, b, unit); err != nil {
-					l.cfg.Logger.Debug(fmt.Sprintf("%s lacks the cluster's settings: %v", unit, err))
-				}
-			}
-			return done(OK, "")
-		case left != "":
-			return done(ErrGeneric, "unit %s is %s%s", unit, s.active, left)
-		case s.active == "failed":
-			return done(NotRunning, "unit %s has failed (%s)", unit, s.sub)
-		}
-		return done(NotRunning, "")
+		r.RC, r.ExitReason, err = l.monitorUnit(ctx, b, &r.Op, unit)
 	case "validate-all":
-		s, err := b.state(ctx, unit)
-		if err != nil {
-			return r, err
-		}
-		if s.load != "loaded" {
-			return done(ErrConfigured, "unit %s is %s", unit, s.load)
-		}
-		if other, state := b.brokenRequirement(ctx, unit); other != "" {
-			rc := ErrConfigured
-			if strings.HasSuffix(other, ".mount") { // it appears if another resource mounts the file system
-				rc = ErrInstalled
-			}
-			return done(rc, "unit %s requires %s, which is %s", unit, other, state)
-		}
-		return done(OK, "")
+		r.RC, r.ExitReason, err = b.validate(ctx, unit)
 	case "start":
-		s, err := b.state(ctx, unit)
-		if err != nil {
+		if s, err := b.state(ctx, unit); err != nil {
 			return r, err
-		}
-		if err := l.takeUnit(ctx, b, unit); err != nil {
-			return r, err
-		}
-		if isMountUnit(unit) && s.stopped() {
+		} else if isMountUnit(unit) && s.stopped() {
 			return l.startMountUnit(ctx, b, r, unit)
 		}
 		return l.startUnit(ctx, b, r, unit)
-	case "stop":
-		return l.stopUnit(ctx, b, r, unit)
 	case "reload", "reload-agent":
-		return l.systemdJob(ctx, b, r, "ReloadOrRestartUnit", unit, "active")
+		return b.activate(ctx, r, "ReloadOrRestartUnit", unit)
+	default:
+		r.RC, r.Status, r.ExitReason = ErrUnimplemented, NotSupported, "units of systemd have no operation "+r.Op.Name
 	}
-	r.RC, r.Status = ErrUnimplemented, NotSupported
-	r.ExitReason = fmt.Sprintf("units of systemd have no operation %s", r.Op.Name)
-	return r, nil
+	return r, err
 }
 
-// systemdJob runs a job and looks at what came of it.
-func (l *LRM) systemdJob(ctx context.Context, b *bus, r Result, method, unit, want string) (Result, error) {
-	result, err := b.job(ctx, method, unit)
-	for result == "canceled" && method == "StopUnit" { // by the start of a unit that needs it, such as a backup
-		result, err = b.job(ctx, method, unit)
+func (b *bus) validate(ctx context.Context, unit string) (rc int, reason string, err error) {
+	s, err := b.state(ctx, unit)
+	if err != nil || s.load != "loaded" {
+		return ErrConfigured, fmt.Sprintf("unit %s is %s", unit, s.load), err
 	}
+	other, state := b.brokenRequirement(ctx, unit)
+	if other == "" {
+		return OK, "", nil
+	}
+	if rc = ErrConfigured; isMountUnit(other) { // it appears if another resource mounts the file system
+		rc = ErrInstalled
+	}
+	return rc, fmt.Sprintf("unit %s requires %s, which is %s", unit, other, state), nil
+}
+
+// activate runs a job after which a unit has to be active.
+func (b *bus) activate(ctx context.Context, r Result, method, unit string) (Result, error) {
+	result, err := b.job(ctx, method, unit)
 	if err != nil {
 		return r, err
 	}
 	s, err := b.settled(ctx, unit)
-	if err != nil && !errors.Is(err, ErrNotFound) {
-		return r, err
+	if err == nil && !s.running() {
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("job %s of unit %s ended with %q and the unit is %s (%s)", method, unit, result, s.active, s.sub)
 	}
-	if want == "active" && s.running() || want == "inactive" && (err != nil || s.stopped()) {
-		r.RC, r.Status = OK, Done
-		return r, nil
-	}
-	r.RC, r.Status = ErrGeneric, Done
-	r.ExitReason = fmt.Sprintf("job %s of unit %s ended with %q and the unit is %s (%s)", method, unit, result, s.active, s.sub)
-	return r, nil
+	return r, err
 }
 
 // reload makes systemd read its files anew.
-func (b *bus) reload(ctx context.Context) error {
-	if err := b.manager.CallWithContext(ctx, systemdManager+".Reload", 0).Err; err != nil {
-		return fmt.Errorf("%w: reading its files anew: %w", ErrSystemd, err)
+func (b *bus) reload(ctx context.Context) error { return b.call(ctx, "Reload") }
+
+// resolved returns the operation with the class that executes it here.
+func (l *LRM) resolved(op *Op) *Op {
+	real := *op
+	l.resolve(&real)
+	return &real
+}
+
+// unitOf returns the unit that runs a resource, or "".
+func (l *LRM) unitOf(op *Op) string {
+	if l.resolved(op).Class == "systemd" {
+		return cmp.Or(op.Unit, unitName(op.Type))
 	}
-	return nil
+	return op.Unit
 }
 
 // resolve replaces class service by the class that has such an agent here: an

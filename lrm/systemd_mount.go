@@ -8,9 +8,6 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// noLazyUnmount makes the stop of a mount unit wait for its users. After a lazy unmount they go on writing.
-const noLazyUnmount = "[Mount]\nLazyUnmount=no\n"
-
 func isMountUnit(unit string) bool { return strings.HasSuffix(unit, ".mount") }
 
 // mayHoldDevice reports whether the release of a resource may have to free a block device.
@@ -46,7 +43,6 @@ func (l *LRM) unmountUnit(ctx context.Context, b *bus, of *Op, unit string) {
 	op := Op{Resource: of.Resource, Class: "ocf", Provider: "quorate", Type: "Filesystem", Params: map[string]string{"directory": params["directory"]}}
 	if rel, can := l.releaser(&op); can && err == nil {
 		l.recordWrapperStops(ctx)
-		defer l.stopListenersIfBusy(ctx, op)()
 		err = rel.Release(l.forceEnv(&op))
 	}
 	for _, part := range unitDevices(of) {

@@ -2,7 +2,6 @@ package lrm
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -25,22 +24,6 @@ func (b *bus) noteDevices(ctx context.Context, op *Op, units []string) error {
 		}
 	}
 	return nil
-}
-
-// forbidLazyUnmount turns LazyUnmount= off in the mounts among some units, or their users could not be found.
-func (l *LRM) forbidLazyUnmount(ctx context.Context, b *bus, units []string) {
-	for _, unit := range units {
-		if !isMountUnit(unit) || l.isTaken(unit) {
-			continue
-		}
-		all, err := b.properties(ctx, unit, systemdName+".Mount", "LazyUnmount")
-		if all["LazyUnmount"].Value() == true {
-			err = l.setDropIn(ctx, b, unit, noLazyUnmount)
-		}
-		if err != nil { // the device still has to be free
-			l.cfg.Logger.Warn(fmt.Sprintf("%s may be unmounted lazily: %v", unit, err))
-		}
-	}
 }
 
 // addDevices reports whether that has changed anything.

@@ -11,84 +11,154 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
+// The relations of a unit: what starts with it, what stops with it, and what starts it.
+var (
+	startsWith = []string{"Requires", "BindsTo", "Wants", "Upholds"}
+	stopsWith  = []string{"ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo"}
+	startedBy  = []string{"RequiredBy", "BoundBy", "WantedBy", "UpheldBy"}
+)
+
+// bootTargets start what the system runs anyway. They count also while they are inactive, as during a shutdown.
+var bootTargets = []string{"local-fs.target", "remote-fs.target", "sysinit.target", "basic.target", "multi-user.target"}
+
 // related returns the units that some properties of a unit name; none if it is not loaded.
-func (b *bus) related(ctx context.Context, unit string, relations ...string) (units []string, err error) {
+func (b *bus) related(ctx context.Context, unit string, relations ...string) ([]string, error) {
 	all, err := b.properties(ctx, unit, systemdUnit, relations...)
 	if errors.Is(err, ErrNotFound) {
 		return nil, nil
 	}
-	for _, relation := range relations {
-		names, _ := all[relation].Value().([]string)
-		units = append(units, names...)
+	return all.units(relations...), err
+}
+
+// ties are the units that a start of some unit starts too, apart from those that the system starts anyway.
+type ties struct {
+	// parts belong to its resource: the units that also stop with it, and the disks that are mounted for it.
+	parts []string
+	// resources are the units of other resources. It cannot run without those that are also in needed.
+	resources, needed []string
+}
+
+// ties returns those of a resource's unit. A clone that runs everywhere leaves its disks mounted.
+func (l *LRM) ties(ctx context.Context, b *bus, op *Op, unit string) (ties, error) {
+	return b.tiesOf(ctx, unit, func(other string) bool { return l.readDropIn(other).resource != "" }, !op.Shared)
+}
+
+func (b *bus) tiesOf(ctx context.Context, unit string, isResource func(string) bool, withDisks bool) (t ties, err error) {
+	// Until this connection ends, the unit stays loaded. Otherwise systemd would load it and all
+	// its parts anew for each question about a stopped one. A refusal only costs that time.
+	_ = b.call(ctx, "RefUnit", unit)
+	own := func(u string) bool { return u == unit || slices.Contains(t.parts, u) }
+	started := []string{unit}
+	for i := 0; i < len(started); i++ {
+		u := started[i]
+		links, err := b.properties(ctx, u, systemdUnit, slices.Concat(startsWith, stopsWith, []string{"After", "Triggers", "TriggeredBy"})...)
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return t, err
+		}
+		for _, other := range added(nil, append(links.units(startsWith...), links.units("Triggers")...)...) {
+			is := func(relations ...string) bool { return slices.Contains(links.units(relations...), other) }
+			if own(other) || slices.Contains([]string{".device", ".slice"}, path.Ext(other)) || other == "sysinit.target" || other == "-.mount" {
+				continue
+			}
+			if isResource(other) {
+				t.resources = added(t.resources, other)
+				if is("BindsTo") || is("After") && !is("TriggeredBy") && path.Ext(u) != ".target" && (is("Requires") || isMountUnit(other)) { // a target is after all that it wants
+					t.needed = added(t.needed, other)
+				}
+				continue
+			}
+			its, err := b.properties(ctx, other, systemdUnit, append([]string{"PartOf", "FragmentPath"}, startedBy...)...)
+			if err != nil && !errors.Is(err, ErrNotFound) {
+				return t, err
+			}
+			servesOthers := slices.ContainsFunc(its.units("PartOf"), func(whole string) bool { return !own(whole) && !isResource(whole) })
+			atBoot := slices.ContainsFunc(its.units(startedBy...), func(by string) bool {
+				if slices.Contains(bootTargets, by) || path.Ext(by) != ".target" || slices.Contains(started, by) || isResource(by) {
+					return slices.Contains(bootTargets, by)
+				}
+				s, _ := b.status(ctx, by) // what is unknown is not the system's
+				return s.running()
+			})
+			switch {
+			case own(u) && !servesOthers && (is(stopsWith...) || is("Triggers", "TriggeredBy")):
+				t.parts = append(t.parts, other)
+			case atBoot:
+				continue
+			case withDisks && isMountUnit(other) && its.text("FragmentPath") != "":
+				params, err := b.mountParams(ctx, other)
+				if err != nil {
+					return t, err
+				}
+				if what := params["device"]; path.IsAbs(what) && !strings.HasPrefix(what, "//") { // no share of a file server
+					t.parts = append(t.parts, other)
+				}
+			}
+			started = added(started, other)
+		}
+	}
+	return t, nil
+}
+
+// unitsOf returns the unit of a resource and all that its release has to see stopped.
+func (l *LRM) unitsOf(ctx context.Context, b *bus, op *Op) ([]string, error) {
+	unit := l.unitOf(op)
+	t, err := l.ties(ctx, b, op, unit)
+	units := []string{unit}
+	add := func(more []string) {
+		units = added(units, slices.DeleteFunc(more, func(part string) bool { return l.heldByAnother(op, part) })...)
+	}
+	add(t.parts)
+	for i := 0; err == nil && i < len(units); i++ {
+		var more []string
+		more, err = b.stoppedWith(ctx, units[i], units)
+		add(more)
 	}
 	return units, err
 }
 
-// withParts returns a unit and those that systemd stops with it. The service of a unit such as
-// Debian's postgresql.service lives in its parts, which stop after it.
-func (b *bus) withParts(ctx context.Context, unit string) ([]string, error) {
-	return b.parts(ctx, unit, false)
-}
-
-// parts is [bus.withParts]. shared adds the units that would stop only after other users of theirs.
-func (b *bus) parts(ctx context.Context, unit string, shared bool) ([]string, error) {
-	// Until this connection ends, the unit stays loaded. Otherwise systemd would load it and all
-	// its parts anew for each question about a stopped one. A refusal only costs that time.
-	b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, unit)
-	units := []string{unit}
-	for i := 0; i < len(units); i++ {
-		parts, err := b.related(ctx, units[i], "ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo")
-		if err != nil {
-			return nil, err
-		}
-		triggered, err := b.triggeredBy(ctx, units[i])
-		if parts = append(parts, triggered...); err != nil {
-			return nil, err
-		}
-		needed, err := b.related(ctx, units[i], "Requires", "Wants", "BindsTo")
-		for _, other := range needed {
-			unneeded := false
-			if err == nil && path.Ext(other) != ".slice" && path.Ext(other) != ".device" && !slices.Contains(units, other) && !slices.Contains(parts, other) {
-				unneeded, err = b.unneededWithout(ctx, other, units, shared)
-			}
-			if unneeded {
-				parts = append(parts, other)
-			}
-		}
-		if err != nil {
-			return nil, err
-		}
-		for _, part := range parts {
-			if !slices.Contains(units, part) {
-				units = append(units, part)
-			}
-		}
-	}
-	return units, nil
-}
-
-// triggeredBy returns what a timer, socket, path or automount unit has started or may start.
-// That does its work, and systemd does not stop it with the unit.
-func (b *bus) triggeredBy(ctx context.Context, unit string) ([]string, error) {
-	if !slices.Contains([]string{".timer", ".socket", ".path", ".automount"}, path.Ext(unit)) {
+// stoppedWith returns the units that end with one of some units that stop.
+func (b *bus) stoppedWith(ctx context.Context, unit string, stopping []string) ([]string, error) {
+	links, err := b.properties(ctx, unit, systemdUnit, slices.Concat(stopsWith, startsWith)...)
+	if errors.Is(err, ErrNotFound) {
 		return nil, nil
 	}
-	units, err := b.related(ctx, unit, "Triggers")
-	name, isSocket := strings.CutSuffix(unit, ".socket")
-	if err != nil || !isSocket {
-		return units, err
+	units := links.units(stopsWith...)
+	for _, other := range links.units(startsWith...) {
+		if err != nil || slices.Contains([]string{".device", ".slice"}, path.Ext(other)) || slices.Contains(stopping, other) {
+			continue
+		}
+		var unneeded bool
+		if unneeded, err = b.unneededWithout(ctx, other, stopping); unneeded {
+			units = append(units, other)
+		}
 	}
-	all, err := b.properties(ctx, unit, systemdName+".Socket", "Accept")
-	if accepts, _ := all["Accept"].Value().(bool); errors.Is(err, ErrNotFound) || err == nil && !accepts {
-		siblings, err := b.siblingSockets(ctx, unit)
-		return append(siblings, units...), err
-	} else if err != nil {
-		return nil, err
+	if name, isSocket := strings.CutSuffix(unit, ".socket"); isSocket && err == nil {
+		// A reload makes systemd forget that the services of single connections belong to their socket.
+		var socket properties
+		if socket, err = b.properties(ctx, unit, systemdName+".Socket", "Accept"); socket.is("Accept") {
+			name, _, _ = strings.Cut(name, "@")
+			connections, err := b.matching(ctx, name+"@*.service")
+			return append(units, connections...), err
+		}
 	}
-	// A reload of systemd makes it forget that the services of single connections belong to the socket.
-	name, _, _ = strings.Cut(name, "@")
-	connections, err := b.matching(ctx, name+"@*.service")
-	return append(units, connections...), err
+	return units, err
+}
+
+// unneededWithout reports whether StopWhenUnneeded= stops a unit once some others have stopped.
+func (b *bus) unneededWithout(ctx context.Context, unit string, stopping []string) (bool, error) {
+	all, err := b.properties(ctx, unit, systemdUnit, "StopWhenUnneeded")
+	if errors.Is(err, ErrNotFound) {
+		return false, nil
+	} else if !all.is("StopWhenUnneeded") {
+		return false, err
+	}
+	users, err := b.related(ctx, unit, startedBy...)
+	for _, user := range users {
+		if s, err := b.status(ctx, user); err != nil || !s.idle() && !slices.Contains(stopping, user) {
+			return false, err
+		}
+	}
+	return err == nil, err
 }
 
 // matching returns the loaded units whose names match a pattern.
@@ -107,60 +177,6 @@ func (b *bus) matching(ctx context.Context, pattern string) (units []string, err
 		units = append(units, u.Name)
 	}
 	return units, nil
-}
-
-// unneededWithout reports whether StopWhenUnneeded= stops a unit once some others have stopped.
-func (b *bus) unneededWithout(ctx context.Context, unit string, stopping []string, shared bool) (bool, error) {
-	all, err := b.properties(ctx, unit, systemdUnit, "StopWhenUnneeded")
-	if errors.Is(err, ErrNotFound) {
-		return false, nil
-	}
-	if stops, _ := all["StopWhenUnneeded"].Value().(bool); !stops || shared {
-		return stops, err
-	}
-	user, err := b.firstActive(ctx, unit, stopping, "RequiredBy", "RequisiteOf", "WantedBy", "BoundBy", "UpheldBy")
-	return user == "" && err == nil, err
-}
-
-// firstActive returns a related unit that has not stopped or waits to start, and is none of some others, or "".
-func (b *bus) firstActive(ctx context.Context, unit string, except []string, relations ...string) (string, error) {
-	others, err := b.related(ctx, unit, relations...)
-	for _, other := range others {
-		if slices.Contains(except, other) {
-			continue
-		}
-		if left, err := b.unstopped(ctx, other); err != nil || left != "" {
-			return other, err
-		}
-	}
-	return "", err
-}
-
-// withHandlers adds the services that systemd starts when one of some units ends. A kill sets
-// them off, and they may start the unit again. One that runs as a resource has its own deadline.
-func (l *LRM) withHandlers(ctx context.Context, b *bus, units []string) ([]string, error) {
-	for i := 0; i < len(units); i++ { // a handler may have handlers
-		handlers, err := b.related(ctx, units[i], "OnFailure", "OnSuccess")
-		if err != nil {
-			return nil, err
-		}
-		for _, handler := range handlers {
-			if strings.HasSuffix(handler, ".service") && !slices.Contains(units, handler) && !l.runsAsResource(handler) && !l.neededBeyond(ctx, b, handler, units) {
-				units = append(units, handler)
-			}
-		}
-	}
-	return units, nil
-}
-
-// neededBeyond reports whether the stop of a unit would take down a resource that is not among some units.
-func (l *LRM) neededBeyond(ctx context.Context, b *bus, unit string, units []string) bool {
-	users, _ := b.related(ctx, unit, "RequiredBy", "BoundBy", "RequisiteOf") // if that is unknown, it is stopped
-	return slices.ContainsFunc(users, func(user string) bool { return !slices.Contains(units, user) && l.runsAsResource(user) })
-}
-
-func (l *LRM) runsAsResource(unit string) bool {
-	return l.isTaken(unit) || slices.ContainsFunc(l.journal.activeOps(), func(op *Op) bool { return op.Unit == unit })
 }
 
 // brokenRequirement returns a unit without which another cannot start, directly or not, and its state, or "".

@@ -1,8 +1,11 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -13,23 +16,84 @@ const startWatch = time.Second
 // startUnit fails if the program exits at once. That moves the resource, whereas
 // a failed monitor would restart it on the same node again and again.
 func (l *LRM) startUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	r, err := l.systemdJob(ctx, b, r, "StartUnit", unit, "active")
-	if err != nil || r.RC != OK || !strings.HasSuffix(unit, ".service") {
+	if all, _ := b.properties(ctx, unit, systemdUnit, "NeedDaemonReload"); all.is("NeedDaemonReload") {
+		if err := b.reload(ctx); err != nil {
+			return r, err
+		}
+	}
+	r, err := b.activate(ctx, r, "StartUnit", unit)
+	if err != nil || r.RC != OK || !isService(unit) {
 		return r, err
 	}
 	// A service whose type cannot be read is watched too.
-	service, err := b.properties(ctx, unit, systemdName+".Service", "Type")
-	if kind, _ := service["Type"].Value().(string); err == nil && kind != "simple" && kind != "exec" && kind != "idle" {
+	if service, err := b.service(ctx, unit, "Type"); err == nil && !slices.Contains([]string{"simple", "exec", "idle"}, service.text("Type")) {
 		return r, nil
 	}
-	select {
-	case <-ctx.Done():
-		return r, ctx.Err()
-	case <-time.After(min(startWatch, r.Op.Timeout/4)):
+	if err := pause(ctx, min(startWatch, r.Op.Timeout/4)); err != nil {
+		return r, err
 	}
 	s, err := b.settled(ctx, unit)
 	if err == nil && !s.running() {
 		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("unit %s ended right after its start and is %s; see journalctl -u %[1]s", unit, s.active)
 	}
 	return r, err
+}
+
+// awaitNeeded waits, for half of a start's time at most, for the resources that a unit cannot do without:
+// systemd would skip them, and start it all the same. It returns why the start must not be tried, or "".
+func (l *LRM) awaitNeeded(ctx context.Context, op *Op) (obstacle string) {
+	l.awaitDropIns(ctx, op)
+	unit := cmp.Or(l.unitOf(op), l.scriptUnit(op))
+	if op.Name != "start" || unit == "" || l.units.list.Load() == nil || !l.hasSystemd() {
+		return ""
+	}
+	end := time.Now().Add(time.Until(mostOf(ctx)) / 2)
+	err := l.withSystemd(ctx, func(b *bus) error {
+		unit, err := b.realName(ctx, unit)
+		if err != nil {
+			return err
+		}
+		t, err := l.ties(ctx, b, op, unit)
+		if obstacle = l.sharedDisk(t.parts); obstacle != "" {
+			return nil
+		}
+		for needed := t.needed; err == nil && len(needed) > 0; {
+			var s unitState
+			s, err = b.status(ctx, needed[0])
+			d := l.readDropIn(needed[0])
+			switch {
+			case !s.stopped() || len(d.permits) == 0 || l.permitted(d.permits[0], forCluster):
+				needed = needed[1:]
+			case time.Now().After(end):
+				obstacle = fmt.Sprintf("it needs %s, whose resource %s does not run on this node; start that first: quorate resource set %s --after %[2]s --with %[2]s", needed[0], d.resource, op.Resource)
+				return err
+			default:
+				err = cmp.Or(err, pause(ctx, settlePause))
+			}
+		}
+		return err
+	})
+	if err != nil && !errors.Is(err, ErrNotFound) && !isBusError(err, invalidArgs) { // the start itself reports those
+		return "what systemd would start with it is not known: " + err.Error()
+	}
+	return obstacle
+}
+
+// sharedDisk describes a disk among some parts that several resources could mount on different nodes, or returns "".
+func (l *LRM) sharedDisk(parts []string) string {
+	for _, part := range slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return !isMountUnit(part) }) {
+		permits := l.readDropIn(part).permits
+		users := slices.DeleteFunc(slices.Clone(*l.units.list.Load()), func(u Unit) bool { return !slices.Contains(permits, l.systemdName(&u.Op)) })
+		var ids []string
+		for _, u := range users {
+			ids = append(ids, u.Op.Resource)
+		}
+		leads := func(first string) bool {
+			return !slices.ContainsFunc(users, func(u Unit) bool { return u.Op.Resource != first && !slices.Contains(u.Follows, first) })
+		}
+		if len(ids) > 1 && !slices.ContainsFunc(ids, leads) {
+			return fmt.Sprintf("systemd mounts %s for each of %s, which could mount it on two nodes: put them in one group", part, strings.Join(ids, ", "))
+		}
+	}
+	return ""
 }

@@ -5,163 +5,183 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
-
-	"github.com/godbus/dbus/v5"
 )
 
-// stopUnit stops a unit, and succeeds only when its processes and its parts are gone.
-func (l *LRM) stopUnit(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	for _, wrapper := range r.Op.Wrappers { // under CollectMode=, systemd would forget its failure at once
-		b.manager.CallWithContext(ctx, systemdManager+".RefUnit", 0, wrapper)
-	}
-	siblings, _ := b.siblingSockets(ctx, unit) // an error comes again with the parts
-	for _, socket := range siblings {
-		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, socket, "replace")
-	}
-	// While quorate.service is stopping, the drop-in orders this job after the end of the
-	// daemon, which waits for this job. It is queued first all the same, so that it loses
-	// no time and no Restart= applies; systemdJob joins it and reports any error.
-	if len(r.Op.Wrappers) == 0 { // the daemon-reload below would erase how their stop commands ended
-		b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, unit, "replace")
-	}
-	warn := func(err error) {
-		if err != nil {
-			l.cfg.Logger.Warn(fmt.Sprintf("%s keeps the cluster's settings: %v", unit, err))
-		}
-	}
-	// A reload holds up the stops of other units too, so it does not matter whose deadline it is.
-	hurried := l.deadlineRuns.Load() && !slices.ContainsFunc(clusterUnits, func(own string) bool { return b.hasJob(ctx, own) })
-	if !isMountUnit(unit) || !l.isTaken(unit) { // an earlier version has put the drop-in under the alias
-		warn(errors.Join(l.returnUnit(ctx, b, unit, hurried), l.returnUnit(ctx, b, unitName(r.Op.Type), hurried)))
-	} else if !hurried { // the job may still be waiting for other units
-		warn(l.setDropIn(ctx, b, unit, noLazyUnmount))
-	}
-	r, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
-	if err == nil && r.RC != OK && l.stopTriggers(ctx, b, &r.Op, unit) {
-		r.ExitReason = ""
-		r, err = l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
-	}
-	if err == nil && r.RC != OK && isMountUnit(unit) {
-		r, err = l.stopBusyMount(ctx, b, r, unit)
-	}
-	if err != nil || r.RC != OK {
-		return r, err
-	}
-	if isMountUnit(unit) {
-		warn(l.returnUnit(ctx, b, unit, l.deadlineRuns.Load()))
-	}
-	units, err := b.withParts(ctx, unit)
-	for i := 0; err == nil && i < len(units); i++ {
-		var triggered []string
-		triggered, err = b.triggeredBy(ctx, units[i])
-		for _, job := range triggered { // if that is refused, the wait below fails
-			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, job, "replace")
-		}
-	}
-	for i := 1; err == nil && i < len(units); i++ {
-		if b.waitsForCluster(ctx, units[i]) {
-			b.manager.CallWithContext(ctx, systemdManager+".StopUnit", 0, units[i], "ignore-dependencies")
-		}
-	}
-	var sessions []string
-	if err == nil {
-		sessions, err = l.sessionsOf(ctx, b, &r.Op)
-	}
-	if err == nil {
-		err = b.endSessions(ctx, sessions)
-	}
-	if err == nil {
-		err = l.awaitParts(ctx, b, &r.Op, unit)
-	}
-	if err == nil {
-		err = l.stopContainers(ctx, b, &r.Op, unit)
-	}
-	if err == nil {
-		var left string
-		if left, err = b.unstoppedWrapper(ctx, &r.Op); left != "" {
-			r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, left
-		}
-	}
-	return r, err
+// foreignPatience is how long a stop waits for that of a unit which is only ordered after it.
+const foreignPatience = 300 * time.Millisecond
+
+// unitStop is the stop of a resource's units.
+type unitStop struct {
+	*LRM
+	b  *bus
+	op *Op
+	// units are all that stop, and asked those whose stop this has queued.
+	units, asked []string
+	// terminated are the processes that have had SIGTERM, and emptied their units.
+	terminated    []procStat
+	emptied       []string
+	began, killAt time.Time
+	killed        bool
+	// left says what the last look has found.
+	left string
 }
 
-// stopBusyMount ends the users of a mount unit, as a Filesystem does, and gives those that it
-// cannot end most of the stop's time, so that a shell or a short job costs no fencing.
-func (l *LRM) stopBusyMount(ctx context.Context, b *bus, r Result, unit string) (Result, error) {
-	only := &Op{Resource: r.Op.Resource} // other mounts of the device get their grace afterwards
-	r.ExitReason = ""
-	for end := mostOf(ctx); ; time.Sleep(settlePause) {
-		attempt(ctx, func() error { l.unmountUnit(ctx, b, only, unit); return nil })
-		last, err := l.systemdJob(ctx, b, r, "StopUnit", unit, "inactive")
-		if err != nil || last.RC == OK || time.Now().After(end) {
-			return last, err
-		}
-	}
-}
-
-// clusterUnits are the names under which systemd runs the daemon.
-var clusterUnits = []string{"quorate.service", "heartbeat.service"}
-
-// waitsForCluster reports whether the host's own settings order the stop of a unit after that of
-// the daemon, which is under way. At shutdown that also holds through other units with a job: a socket
-// waits for sockets.target, and that for all ordinary services.
-func (b *bus) waitsForCluster(ctx context.Context, unit string) bool {
-	leaving := slices.DeleteFunc(slices.Clone(clusterUnits), func(name string) bool {
-		s, err := b.state(ctx, name)
-		return err != nil || s.active != "deactivating"
+// stopUnit succeeds when the resource's units are stopped, have no job, and have left no process and no container.
+func (l *LRM) stopUnit(ctx context.Context, r Result) Result {
+	s := &unitStop{LRM: l, op: &r.Op, began: time.Now(), killAt: killTime(ctx)}
+	proof, cancel := withProofTime(ctx)
+	defer cancel()
+	obstacle := ""
+	err := l.withSystemd(proof, func(b *bus) (err error) {
+		s.b = b
+		obstacle, err = s.run(ctx, proof)
+		return err
 	})
-	seen := map[string]bool{unit: true}
-	for queue := []string{unit}; len(leaving) > 0 && len(queue) > 0; queue = queue[1:] {
-		later, _ := b.related(ctx, queue[0], "Before") // the stop itself reports a bus that fails
-		if slices.ContainsFunc(later, func(other string) bool { return slices.Contains(leaving, other) }) {
-			return true
-		}
-		for _, other := range later {
-			if !seen[other] && b.hasJob(ctx, other) {
-				queue = append(queue, other)
-			}
-			seen[other] = true
-		}
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return interrupted(r, context.Cause(ctx), "", s.left, "")
+	case err != nil:
+		return failed(r, ErrGeneric, err.Error())
+	case obstacle != "":
+		r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, obstacle
 	}
-	return false
+	r.Status = Done
+	return r
 }
 
-// serviceState holds properties of a service unit.
-type serviceState struct {
-	restart, killMode, result string
-	sendsKill                 bool
-}
-
-func (b *bus) service(ctx context.Context, unit string) (s serviceState, err error) {
-	all, err := b.properties(ctx, unit, systemdName+".Service", "Restart", "KillMode", "Result", "SendSIGKILL")
-	for name, to := range map[string]*string{"Restart": &s.restart, "KillMode": &s.killMode, "Result": &s.result} {
-		*to, _ = all[name].Value().(string)
-	}
-	s.sendsKill, _ = all["SendSIGKILL"].Value().(bool)
-	return s, err
-}
-
-// survivors describes the processes that a service should have ended and did not, or
-// returns "". systemd calls a service failed when it gives up on them (systemd.kill(5)).
-func (b *bus) survivors(ctx context.Context, unit string) (string, error) {
-	if !strings.HasSuffix(unit, ".service") {
-		return "", nil
-	}
-	list, err := b.processes(ctx, unit)
-	if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == unknownMethod {
-		return "", nil
-	} else if err != nil || len(list) == 0 {
+// run returns what keeps the resource from counting as stopped, or "".
+func (s *unitStop) run(ctx, proof context.Context) (obstacle string, err error) {
+	if err := s.nameUnit(ctx, s.b, s.op); errors.Is(err, ErrNotFound) || isBusError(err, invalidArgs) {
+		return "", nil // there can be no such unit
+	} else if err != nil {
 		return "", err
 	}
-	s, err := b.service(ctx, unit)
+	if s.units, err = s.unitsOf(ctx, s.b, s.op); err != nil {
+		return "", err
+	}
+	if obstacle, err = s.b.awaitStoppable(ctx, s.op, s.units); obstacle != "" || err != nil {
+		return obstacle, err
+	}
+	if err := s.b.noteUnits(ctx, s.op, s.units, false); err != nil {
+		return "", err
+	}
+	// Disks come last, because unmounting one kills its users.
+	if err := s.await(ctx, proof, slices.DeleteFunc(slices.Clone(s.units), isMountUnit)); err != nil {
+		return "", err
+	}
+	// systemd has waited for the container's client already, or there is no time to.
+	service, _ := s.b.service(proof, s.units[0], "Result")
+	if s.left = s.endContainers(ctx, s.op, s.op.Containers, service.text("Result") == "timeout"); s.left != "" {
+		return s.left, nil
+	}
+	if err := s.await(ctx, proof, slices.DeleteFunc(slices.Clone(s.units), func(unit string) bool { return !isMountUnit(unit) })); err != nil {
+		return "", err
+	}
+	return s.b.unstoppedWrapper(proof, s.op)
+}
+
+// await pushes some units on until nothing is left of them. Only the wait for killed processes may outlast ctx.
+func (s *unitStop) await(ctx, proof context.Context, units []string) error {
+	for {
+		left := ""
+		for _, unit := range units {
+			text, err := s.push(proof, unit)
+			if err != nil {
+				return err
+			} else if text != "" {
+				left = text
+			}
+		}
+		if s.left = left; left == "" {
+			return nil
+		}
+		if ctx.Err() != nil && !s.killed {
+			return ctx.Err()
+		}
+		if err := pause(proof, min(max(time.Since(s.began)/10, proofPause/2), settlePause)); err != nil {
+			return err
+		}
+	}
+}
+
+// push does the next thing that brings a unit to its end, and says what was left of it.
+func (s *unitStop) push(ctx context.Context, unit string) (left string, err error) {
+	state, err := s.b.status(ctx, unit)
 	if err != nil {
 		return "", err
 	}
-	// These modes leave processes behind on purpose, as sshd does its sessions.
-	if timedOut := s.result == "timeout"; s.killMode == "process" && (!timedOut || s.sendsKill) || s.killMode == "none" && !timedOut {
+	asked := slices.Contains(s.asked, unit)
+	switch left = fmt.Sprintf("unit %s is %s (%s)", unit, state.active, state.sub); {
+	case state.idle() && isMountUnit(unit):
+		if state.active == "failed" && (asked || len(s.op.Devices) > 0) { // a busy unmount would pass for an obstacle to the next start
+			_ = s.b.call(ctx, "ResetFailedUnit", unit)
+		}
 		return "", nil
+	case state.idle():
+		return s.endProcesses(ctx, unit)
+	case state.job != "stop": // the start of another unit may have replaced it
+		if asked && isMountUnit(unit) {
+			attempt(ctx, func() error { s.unmountUnit(ctx, s.b, &Op{Resource: s.op.Resource}, unit); return nil })
+		}
+		s.asked = added(s.asked, unit)
+		if err := s.b.call(ctx, "StopUnit", unit, "replace"); err != nil {
+			left += ": " + err.Error()
+		}
+	case state.active != "deactivating" && time.Since(s.began) > foreignPatience:
+		// At shutdown the job even waits for the end of the daemon, which waits for it.
+		first, err := s.b.stopsBefore(ctx, unit)
+		if len(first) > 0 && !slices.ContainsFunc(first, func(other string) bool { return slices.Contains(s.units, other) }) {
+			_ = s.b.call(ctx, "StopUnit", unit, "ignore-dependencies") // the next look tries again
+		}
+		return left, err
 	}
-	return fmt.Sprintf(", but %d of its processes still run (pid %d)", len(list), list[0]), nil
+	return left, nil
+}
+
+// endProcesses ends what KillMode= has spared in a stopped unit, or systemd has given up on.
+func (s *unitStop) endProcesses(ctx context.Context, unit string) (left string, err error) {
+	found, err := s.b.processes(ctx, unit)
+	if len(found) == 0 {
+		return "", err
+	}
+	service, err := s.b.service(ctx, unit, "Result")
+	timedOut := service.text("Result") == "timeout"
+	if err != nil || s.op.keepsProcesses() && !timedOut {
+		return "", err
+	}
+	if time.Now().After(s.killAt) {
+		s.killed = true
+		s.killFound(s.op.Resource, found)
+	} else if !timedOut { // a second signal could abort a final save
+		for _, p := range found {
+			// A later child may be doing that save.
+			saving := slices.Contains(s.emptied, unit) && slices.ContainsFunc(found, func(q procStat) bool { return q.pid == p.ppid })
+			if !saving && !slices.ContainsFunc(s.terminated, p.same) {
+				s.terminated = append(s.terminated, p)
+				terminate(p.pid)
+			}
+		}
+		s.emptied = added(s.emptied, unit)
+	}
+	return fmt.Sprintf("unit %s has stopped, but these processes of it still run: %s", unit, describe(found, s.op.hide)), nil
+}
+
+// stopsBefore returns the units whose stop jobs hold back that of a unit, directly or not.
+func (b *bus) stopsBefore(ctx context.Context, unit string) ([]string, error) {
+	units := []string{unit}
+	for i := 0; i < len(units); i++ {
+		later, err := b.related(ctx, units[i], "Before")
+		if err != nil {
+			return nil, err
+		}
+		for _, other := range later {
+			if kind, err := b.jobType(ctx, other); err != nil {
+				return nil, err
+			} else if kind == "stop" || kind == "restart" {
+				units = added(units, other)
+			}
+		}
+	}
+	return units[1:], nil
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,34 +22,23 @@ import (
 // are files in dir, jobs that take some time. It stands in for systemd, which
 // cannot be started here.
 type fakeSystemd struct {
-	notUTF8 bool // ExecStop= cannot be read
-
 	conn *dbus.Conn
 	dir  string
 
-	mu      sync.Mutex
-	jobs    int
-	reloads int
+	mu   sync.Mutex
+	jobs int
 	// units are the states of units by name; wont are units whose start fails,
 	// hang those whose start never ends.
 	units      map[string]string
 	wont, hang map[string]bool
-	// relation is the property of data.mount that names web.service, which under Wants stops when unneeded.
+	// relation is the property of data.mount that names web.service.
 	relation string
 	// exits: services are of Type=simple, and end once that has been asked.
 	exits bool
-	// stopModes are those of all stop jobs.
-	stopModes []string
 	// away is how many more calls get the bus's word that systemd has gone without an answer.
 	away int
 	// alias is the unit to which alias.service leads, if any.
 	alias string
-	// inSession: web.service runs in fakeSession, which has a process until it gets a signal.
-	inSession bool
-	// refuse is a property or GetUnitByPID, whose next call fails.
-	refuse string
-	// wraps gives every service the settings of a wrapper, and masked masks it.
-	wraps, masked bool
 }
 
 func escaped(unit string) string {
@@ -88,12 +78,7 @@ type unitProcess struct {
 
 func (f *fakeSystemd) Subscribe() *dbus.Error { return nil }
 
-func (f *fakeSystemd) Reload() *dbus.Error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.reloads++
-	return nil
-}
+func (f *fakeSystemd) GetUnitProcesses(string) ([]unitProcess, *dbus.Error) { return nil, nil }
 
 func (f *fakeSystemd) StartUnit(unit, mode string) (dbus.ObjectPath, *dbus.Error) {
 	return f.job(unit, "activating", "active")
@@ -104,9 +89,6 @@ func (f *fakeSystemd) ReloadOrRestartUnit(unit, mode string) (dbus.ObjectPath, *
 }
 
 func (f *fakeSystemd) StopUnit(unit, mode string) (dbus.ObjectPath, *dbus.Error) {
-	f.mu.Lock()
-	f.stopModes = append(f.stopModes, mode)
-	f.mu.Unlock()
 	return f.job(unit, "deactivating", "inactive")
 }
 
@@ -151,32 +133,14 @@ func (u unitObject) GetAll(string) (map[string]dbus.Variant, *dbus.Error) {
 	}
 	active, sub, _ := strings.Cut(active, "/")
 	return map[string]dbus.Variant{"LoadState": dbus.MakeVariant(load), "ActiveState": dbus.MakeVariant(active), "SubState": dbus.MakeVariant(cmp.Or(sub, "sub-"+active)),
-		"Id":               dbus.MakeVariant(u.unit),
-		"Before":           dbus.MakeVariant([]string{"quorate.service"}),
-		"StopWhenUnneeded": dbus.MakeVariant(u.f.relation == "Wants"),
-		u.f.relation:       dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}, "slow.service": {"data.mount"}}[u.unit])}, nil
+		"Id":         dbus.MakeVariant(u.unit),
+		u.f.relation: dbus.MakeVariant(map[string][]string{"data.mount": {"web.service"}, "slow.service": {"data.mount"}}[u.unit])}, nil
 }
 
 func (u unitObject) Get(iface, name string) (dbus.Variant, *dbus.Error) {
 	all, _ := u.GetAll(iface)
 	u.f.mu.Lock()
 	defer u.f.mu.Unlock()
-	if err := u.f.refusal(name); err != nil {
-		return dbus.Variant{}, err
-	}
-	if name == "MainPID" && u.f.inSession && u.f.units[u.unit] == "active" {
-		return dbus.MakeVariant(uint32(fakePID)), nil
-	}
-	switch {
-	case name == "ExecStop" && u.f.notUTF8:
-		return dbus.Variant{}, dbus.NewError(invalidArgs, nil)
-	case name == "ExecStop" && u.f.wraps:
-		return dbus.MakeVariant([]unitCommand{{Path: "/bin/true"}}), nil
-	case name == "RemainAfterExit":
-		return dbus.MakeVariant(u.f.wraps), nil
-	case name == "LoadState" && u.f.masked:
-		return dbus.MakeVariant("masked"), nil
-	}
 	if name == "Type" && u.f.exits {
 		u.f.units[u.unit] = "failed"
 		return dbus.MakeVariant("simple"), nil
@@ -237,7 +201,7 @@ func privateBus(t *testing.T) (*fakeSystemd, string) {
 	if err := conn.Export(f, systemdPath, systemdManager); err != nil {
 		t.Fatal(err)
 	}
-	for _, u := range []string{"web.service", "bad.service", "slow.service", "data.mount", "none.service", "quorate.service", fakeSession} {
+	for _, u := range []string{"web.service", "bad.service", "slow.service", "data.mount", "none.service", "quorate.service"} {
 		if err := conn.Export(unitObject{f, u}, f.path(u), "org.freedesktop.DBus.Properties"); err != nil {
 			t.Fatal(err)
 		}
@@ -251,13 +215,12 @@ func privateBus(t *testing.T) (*fakeSystemd, string) {
 
 func TestSystemdUnits(t *testing.T) {
 	f, address := privateBus(t)
-	units := filepath.Join(t.TempDir(), "system")
+	units := t.TempDir()
 	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, units })
 	r.write(filepath.Join(r.root, "init.d/old"), "[ $1 = status ] && exit 3; exit 0")
 	unit := func(class, typ, name string) Op {
 		return Op{Resource: "u", Class: class, Type: typ, Name: name, Timeout: 10 * time.Second}
 	}
-	override := filepath.Join(units, "web.service.d", dropInName)
 	for _, s := range []struct {
 		class, typ, name string
 		rc               int
@@ -278,7 +241,7 @@ func TestSystemdUnits(t *testing.T) {
 		{"systemd", "bad", "monitor", NotRunning, "", "unit bad.service has failed (sub-failed)"},
 		{"systemd", "bad", "stop", OK, "", ""},
 		{"systemd", "none", "start", ErrInstalled, "", "systemd unit none.service: agent is not installed"},
-		{"systemd", "none", "stop", OK, "", "systemd unit none.service: agent is not installed"},
+		{"systemd", "none", "stop", OK, "", ""},
 		{"systemd", "none", "monitor", ErrInstalled, "", "systemd unit none.service: agent is not installed"},
 		{"systemd", "web", "promote", ErrUnimplemented, "", "units of systemd have no operation promote"},
 		{"service", "old", "monitor", NotRunning, "", ""},
@@ -291,16 +254,9 @@ func TestSystemdUnits(t *testing.T) {
 		if s.state != "" && f.is("web.service") != s.state {
 			t.Errorf("after %s the unit is %s, want %s", s.name, f.is("web.service"), s.state)
 		}
-		text, err := os.ReadFile(override)
-		if under := f.is("web.service") == "active"; under != (err == nil) || under && !strings.Contains(string(text), "Restart=no") {
-			t.Errorf("after %s of %s: override %q, %v", s.name, s.typ, text, err)
+		if (f.is("web.service") == "active") != r.permitted("web.service", forCluster) {
+			t.Errorf("after %s of %s the permit does not fit the unit", s.name, s.typ)
 		}
-	}
-	f.mu.Lock()
-	reloads := f.reloads
-	f.mu.Unlock()
-	if reloads == 0 {
-		t.Error("systemd was never told of the override")
 	}
 	r.do(unit("systemd", "web", "start"))
 	for _, state := range []string{"reloading", "refreshing"} {
@@ -324,42 +280,6 @@ func TestSystemdUnits(t *testing.T) {
 	}
 	if _, err := r.MetaData(t.Context(), "systemd", "", "none"); err == nil {
 		t.Error("a unit that does not exist has meta-data")
-	}
-}
-
-func TestStopDoesNotWaitForTheEndOfTheDaemon(t *testing.T) {
-	for _, daemon := range []string{"active", "deactivating"} {
-		f, address := privateBus(t)
-		f.set("quorate.service", daemon)
-		r, _, _ := Once(t.Context(), Config{SystemBus: address, SystemdDir: t.TempDir()}, Op{Resource: "u", Class: "systemd", Type: "web", Name: "stop", Timeout: time.Minute})
-		f.mu.Lock()
-		if !r.Succeeded() || slices.Contains(f.stopModes, "ignore-dependencies") != (daemon == "deactivating") {
-			t.Errorf("while the daemon is %s: %v, %+v", daemon, f.stopModes, r)
-		}
-		f.mu.Unlock()
-	}
-}
-
-func TestServiceThatChangesItsKindIsNotLeftRunning(t *testing.T) {
-	_, address := privateBus(t)
-	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, t.TempDir() })
-	script := filepath.Join(r.root, "init.d/web")
-	do := func(name string, timeout time.Duration) Result {
-		return r.do(Op{Resource: "u", Class: "service", Type: "web", Name: name, Timeout: timeout})
-	}
-	t.Cleanup(func() { kill(r.processesOf("u")) })
-	r.write(script, "sleep 100 >/dev/null 2>&1 &")
-	do("start", time.Minute)
-	if err := os.Remove(script); err != nil {
-		t.Fatal(err)
-	}
-	if res := do("stop", time.Minute); !res.Succeeded() || len(r.processesOf("u")) > 0 {
-		t.Errorf("the script's process is left: %+v", res)
-	}
-	do("start", time.Minute)
-	r.write(script, "exit 0")
-	if res := do("stop", time.Second); res.Succeeded() {
-		t.Errorf("the unit is left: %+v", res)
 	}
 }
 
@@ -395,19 +315,6 @@ func TestUnitOutlivesTheAliasOfItsInitScript(t *testing.T) {
 	}
 }
 
-func TestAdoptedUnitGetsTheDropIn(t *testing.T) {
-	f, address := privateBus(t)
-	f.set("web.service", "active")
-	units := t.TempDir()
-	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, units })
-	for _, interval := range []time.Duration{0, time.Hour} {
-		r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: "monitor", Interval: interval, Timeout: time.Minute})
-		if _, err := os.Stat(filepath.Join(units, "web.service.d", dropInName)); (err == nil) != (interval > 0) {
-			t.Errorf("after a monitor with the interval %v: %v", interval, err)
-		}
-	}
-}
-
 func TestOperationsOutlastAReexecOfSystemd(t *testing.T) {
 	f, address := privateBus(t)
 	cfg := Config{SystemBus: address, SystemdDir: t.TempDir()}
@@ -427,53 +334,6 @@ func TestNoSystemBus(t *testing.T) {
 		res := r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Second})
 		if res.RC != rc || !strings.Contains(res.ExitReason, "the system bus at unix:path=/nonexistent/bus does not answer") {
 			t.Errorf("%s: %+v", name, res)
-		}
-	}
-}
-
-func TestStopWaitsForWhatSystemdStopsWithTheUnit(t *testing.T) {
-	f, address := privateBus(t)
-	cfg := Config{SystemBus: address, SystemdDir: t.TempDir()}
-	for _, relation := range []string{"ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo", "Wants", "WantedBy"} {
-		f.mu.Lock()
-		f.relation, f.units["data.mount"], f.units["web.service"] = relation, "active", "deactivating"
-		f.mu.Unlock()
-		op := Op{Resource: "u", Class: "systemd", Type: "data.mount", Name: "stop", Timeout: 500 * time.Millisecond}
-		if relation == "WantedBy" {
-			op.Timeout = time.Minute
-		}
-		if r, _, _ := Once(t.Context(), cfg, op); (r.RC == OK && r.Status == Done) != (relation == "WantedBy") {
-			t.Errorf("with a worker that is still stopping (%s): %+v", relation, r)
-		}
-	}
-}
-
-func TestUnitThatAnotherMayStartIsNotReleased(t *testing.T) {
-	f, address := privateBus(t)
-	for _, relation := range []string{"UpheldBy", "OnFailure", "OnSuccess"} {
-		for _, state := range []string{"active", "inactive"} {
-			f.mu.Lock()
-			f.relation, f.units["web.service"] = relation, state
-			f.mu.Unlock()
-			if seen, how := bare(Config{SystemBus: address}).observeUnit(t.Context(), &Op{Class: "systemd", Type: "data.mount"}); (seen == Present) != (state == "active") {
-				t.Errorf("with an %s unit in %s: %v, %s", state, relation, seen, how)
-			}
-		}
-	}
-}
-
-func TestForceLeavesAHandlerThatIsAResource(t *testing.T) {
-	for _, isResource := range []bool{false, true} {
-		f, address := privateBus(t)
-		f.relation = "OnFailure"
-		f.set("web.service", "active")
-		cfg := Config{SystemBus: address, SystemdDir: t.TempDir()}
-		if isResource {
-			Once(t.Context(), cfg, Op{Resource: "w", Class: "systemd", Type: "web", Name: "start", Timeout: time.Minute})
-		}
-		Kill(t.Context(), cfg, Op{Resource: "m", Class: "systemd", Type: "data.mount"})
-		if state := f.is("web.service"); (state == "active") != isResource {
-			t.Errorf("the handler is %s; it is a resource: %v", state, isResource)
 		}
 	}
 }
@@ -543,5 +403,29 @@ func TestMaskedInitScriptIsLeftToSystemd(t *testing.T) {
 	}
 	if res := do("monitor"); res.RC != NotRunning {
 		t.Errorf("the probe: %+v", res)
+	}
+}
+
+func TestDropInsFollowTheConfiguration(t *testing.T) {
+	for _, readOnly := range []bool{false, true} {
+		l := bare(Config{SystemdDir: t.TempDir(), UnitDir: t.TempDir()})
+		files := l.dropInFiles("web.service")
+		if _, err := writeIfNew(files[1], "of version 0.3.0"); err != nil {
+			t.Fatal(err)
+		}
+		if readOnly { // a file in the place of the directory stops root too
+			_, _ = writeIfNew(filepath.Dir(files[0]), "")
+			files[0], files[1] = files[1], files[0]
+		}
+		wanted := map[string]*dropIn{"web.service": {resource: "web", permits: []string{"web.service"}}}
+		if changed, err := l.writeDropIns(wanted, l.presentDropIns()); !changed || err != nil || !slices.Equal(l.presentDropIns(), files[:1]) {
+			t.Errorf("read-only %v: changed %v, %v, %v", readOnly, changed, err, l.presentDropIns())
+		}
+		if changed, _ := l.writeDropIns(wanted, l.presentDropIns()); changed || !reflect.DeepEqual(l.readDropIn("web.service"), *wanted["web.service"]) {
+			t.Errorf("read-only %v: changed again %v, and reads as %+v", readOnly, changed, l.readDropIn("web.service"))
+		}
+		if changed, _ := l.writeDropIns(nil, l.presentDropIns()); !changed || len(l.presentDropIns()) > 0 {
+			t.Errorf("read-only %v: left are %v", readOnly, l.presentDropIns())
+		}
 	}
 }

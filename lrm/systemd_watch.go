@@ -12,6 +12,14 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
+// watchSystemd starts [LRM.watchUnits] once. It belongs to the goroutine that owns the state.
+func (l *LRM) watchSystemd() {
+	if !l.watching {
+		l.watching = true
+		go l.watchUnits()
+	}
+}
+
 // watchUnits has the monitor of a unit run as soon as systemd says that the unit has ended.
 // The monitor alone judges, so a signal that is lost only leaves the crash to its interval.
 func (l *LRM) watchUnits() {
@@ -32,8 +40,14 @@ func (l *LRM) followSignals(b *bus) error {
 	if err := b.subscribe(l.open, dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchSender(systemdName), dbus.WithMatchArg(0, systemdUnit)); err != nil {
 		return err
 	}
+	if err := b.subscribe(l.open, dbus.WithMatchMember("Reloading"), dbus.WithMatchSender(systemdName)); err != nil {
+		return err
+	}
 	l.monitorNow(func(string) bool { return true }) // for what has ended while nobody listened
 	for s := range signals {
+		if s.Name == systemdManager+".Reloading" && slices.Contains(s.Body, any(false)) && l.units.list.Load() != nil {
+			l.refreshDropIns(settlePause) // a package may have brought a unit or a part of one
+		}
 		unit, failed := endedUnit(s)
 		if unit == "" {
 			continue
@@ -50,20 +64,20 @@ func (l *LRM) followSignals(b *bus) error {
 	return errors.New("the connection was closed")
 }
 
-// endedUnit returns the unit of which a signal says that it has ended, or "".
+// endedUnit returns the unit of which a signal says that it has ended or has lost its processes, or "".
 // One with a job has not: somebody is restarting it, as the upgrade of a package does.
 func endedUnit(s *dbus.Signal) (unit string, failed bool) {
 	var iface string
-	var changed map[string]dbus.Variant
-	if path.Dir(string(s.Path)) != string(systemdPath)+"/unit" || dbus.Store(s.Body, &iface, &changed, new([]string)) != nil || iface != systemdUnit {
+	var changed properties
+	if path.Dir(string(s.Path)) != string(systemdPath)+"/unit" || dbus.Store(s.Body, &iface, (*map[string]dbus.Variant)(&changed), new([]string)) != nil || iface != systemdUnit {
 		return "", false
 	}
 	var job struct {
 		ID   uint32
 		Path dbus.ObjectPath
 	}
-	active, _ := changed["ActiveState"].Value().(string)
-	if v, ok := changed["Job"]; !(unitState{active: active}).stopped() || ok && v.Store(&job) == nil && job.ID != 0 {
+	active := changed.text("ActiveState")
+	if v, ok := changed["Job"]; !(unitState{active: active}).stopped() && changed.text("SubState") != "exited" || ok && v.Store(&job) == nil && job.ID != 0 {
 		return "", false
 	}
 	// Object paths escape bytes as URLs do, but with an underscore.

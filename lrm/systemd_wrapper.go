@@ -2,111 +2,98 @@ package lrm
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-// mayWrap reports whether a unit has the settings of a wrapper: it stays active without a process,
-// and has a stop command. An empty forking unit counts only on request, because its daemon may have crashed.
-func (b *bus) mayWrap(ctx context.Context, unit string, forking bool) (bool, error) {
-	if commands, err := b.stopCommands(ctx, unit); len(commands) == 0 {
-		return false, err
-	}
-	all, err := b.properties(ctx, unit, systemdName+".Service", "Type", "RemainAfterExit")
-	return all["RemainAfterExit"].Value() == true && (forking || all["Type"].Value() != "forking"), err
+// The service of a wrapper runs outside its cgroup, so only a stop that has run to its end releases it. A wrapper stays
+// active without a process, like a unit for "docker compose up -d", or runs the client of a container that is not known.
+
+// unitCommand is an Exec line of a service with its last run (org.freedesktop.systemd1(5)).
+type unitCommand struct {
+	Path                                         string
+	Args                                         []string
+	MayFail                                      bool
+	Began, BeganMonotonic, Ended, EndedMonotonic uint64
+	PID                                          uint32
+	Code, Status                                 int32
 }
 
-// isWrapper reports whether such a unit is active without a process, also in its parts. What it has
-// started, such as a container, runs elsewhere, so its empty cgroup proves nothing.
-func (b *bus) isWrapper(ctx context.Context, unit string, forking bool) (bool, error) {
-	if may, err := b.mayWrap(ctx, unit, forking); !may {
-		return false, err
+// succeeded is false also if systemd has forgotten the run, as it does at a start or daemon-reload.
+func (c unitCommand) succeeded() bool {
+	const exited = 1 // CLD_EXITED
+	return c.Code == exited && (c.Status == 0 || c.MayFail)
+}
+
+// commands returns the lines of the first of some settings that a unit has.
+func (b *bus) commands(ctx context.Context, unit string, settings ...string) (commands []unitCommand, err error) {
+	all, err := b.service(ctx, unit, settings...)
+	if isBusError(err, invalidArgs) { // D-Bus cannot carry a command that is not UTF-8
+		return []unitCommand{{}}, nil
 	}
-	if s, err := b.state(ctx, unit); err != nil || !s.running() {
-		return false, err
-	}
-	parts, err := b.withParts(ctx, unit)
-	for _, part := range parts {
-		if pids, err := b.processes(ctx, part); err != nil || len(pids) > 0 {
-			return false, err
+	for _, name := range settings {
+		if v, ok := all[name]; ok && err == nil && len(commands) == 0 {
+			err = v.Store(&commands)
 		}
 	}
-	return err == nil, err
+	return commands, err
 }
 
-// noteParts adds to [Op.Wrappers] and [Op.Devices]. first tells that the resource has just been started or found.
-// A service in a known login session is no wrapper: force ends that.
-func (l *LRM) noteParts(ctx context.Context, op *Op, first bool) {
-	if l.unitOf(op) == "" {
-		return
-	}
-	err := l.withSystemd(ctx, func(b *bus) error { return l.examineParts(ctx, b, op, first) })
-	if err != nil && first && op.Unreachable { // any other is noted by a monitor or the stop
-		op.addWrappers(l.unitOf(op))
-	}
+func (b *bus) stopCommands(ctx context.Context, unit string) ([]unitCommand, error) {
+	return b.commands(ctx, unit, "ExecStop", "ExecStopPost")
 }
 
-func (l *LRM) examineParts(ctx context.Context, b *bus, op *Op, first bool) error {
-	units, err := b.withParts(ctx, l.unitOf(op))
-	mounts := units
-	if err == nil && op.Interval == 0 {
-		mounts, err = b.parts(ctx, l.unitOf(op), true)
-	}
-	if err == nil {
-		err = b.noteDevices(ctx, op, mounts)
-	}
-	if err == nil {
-		err = l.noteContainers(ctx, b, op, units)
-	}
-	if err != nil {
-		return err
-	}
-	if !op.Unmanaged && (!probe(op) || op.TransitionKey != "") {
-		l.forbidLazyUnmount(ctx, b, mounts[1:])
-	}
-	var found []string
+// noteUnits adds to [Op.Wrappers], [Op.Containers] and [Op.Devices]. first tells that the resource has
+// just been started or found: a forking service that is empty only later has lost its daemon.
+func (b *bus) noteUnits(ctx context.Context, op *Op, units []string, first bool) error {
 	for _, unit := range units {
-		if is, err := b.isWrapper(ctx, unit, first); err != nil {
+		service, err := b.service(ctx, unit, "Type", "RemainAfterExit", "WorkingDirectory")
+		if err != nil {
 			return err
-		} else if is {
-			found = append(found, unit)
-		}
-	}
-	if len(found) == 0 {
-		return nil
-	}
-	sessions, err := l.sessionsOf(ctx, b, op)
-	if !slices.ContainsFunc(sessions, isLogin) || op.Unreachable {
-		op.addWrappers(found...)
-	}
-	return err
-}
-
-func (op *Op) addWrappers(units ...string) {
-	for _, unit := range units {
-		if !slices.Contains(op.Wrappers, unit) {
-			op.Wrappers = append(slices.Clip(op.Wrappers), unit) // copies of the operation share the list
-		}
-	}
-}
-
-// unstoppedWrapper describes a wrapper whose stop command has not succeeded, or returns "". It sets [Op.WrapperFailed].
-func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
-	for _, unit := range op.Wrappers {
-		if missed, err := b.mayHaveMissedStop(ctx, unit); err != nil {
-			return "", err
-		} else if !missed {
+		} else if len(service) == 0 {
 			continue
 		}
-		s, err := b.service(ctx, unit)
+		found, err := b.processes(ctx, unit)
 		if err != nil {
-			return "", err
+			return err
 		}
-		unfinished, err := b.endedWhileStarting(ctx, unit)
-		if failedToRestart := unfinished && s.result == "exit-code"; !failedToRestart {
+		op.noteClients(unit, found)
+		s, err := b.status(ctx, unit)
+		if err != nil {
+			return err
+		}
+		if forking := service.text("Type") == "forking"; s.running() && len(found) == 0 && service.is("RemainAfterExit") && (first || !forking) {
+			if commands, err := b.stopCommands(ctx, unit); err != nil {
+				return err
+			} else if len(commands) > 0 || forking {
+				op.Wrappers = added(op.Wrappers, unit)
+			}
+		}
+		if s.active == "inactive" || op.keepsProcesses() {
+			continue
+		}
+		commands, err := b.commands(ctx, unit, "ExecStart")
+		if err != nil {
+			return err
+		}
+		for _, c := range commands {
+			op.noteCommand(c.Args, service.text("WorkingDirectory"))
+		}
+	}
+	return b.noteDevices(ctx, op, units)
+}
+
+// unstoppedWrapper describes a wrapper whose stop has not run to its end, or returns "". It sets [Op.WrapperFailed].
+func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
+	for _, unit := range op.Wrappers {
+		if missed, err := b.missedStop(ctx, unit); err != nil {
+			return "", err
+		} else if missed {
 			op.WrapperFailed = true
-			return fmt.Sprintf("unit %s has failed (%s), and only a successful stop command can end what it has started outside its cgroup", unit, s.result), err
+			return fmt.Sprintf("unit %s has failed, and only a stop that runs to its end can end what it has started outside its cgroup", unit), nil
 		}
 	}
 	if op.WrapperFailed {
@@ -115,15 +102,83 @@ func (b *bus) unstoppedWrapper(ctx context.Context, op *Op) (string, error) {
 	return "", nil
 }
 
+// missedStop reports whether the stop of a wrapper has failed, was killed or was skipped. Its job is "done" all the same.
+func (b *bus) missedStop(ctx context.Context, unit string) (bool, error) {
+	if s, err := b.status(ctx, unit); err != nil || s.active != "failed" {
+		return false, err
+	}
+	service, err := b.service(ctx, unit, "Result", "RemainAfterExit")
+	result := service.text("Result")
+	if err != nil || !service.is("RemainAfterExit") {
+		return result != "exit-code", err // a client exits by itself only when its container has ended
+	}
+	commands, err := b.stopCommands(ctx, unit)
+	if err != nil || len(commands) == 0 {
+		return false, err
+	}
+	times, err := b.properties(ctx, unit, systemdUnit, "InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic")
+	began, _ := times["InactiveExitTimestampMonotonic"].Value().(uint64)
+	active, _ := times["ActiveEnterTimestampMonotonic"].Value().(uint64)
+	failedToRestart := began > active && result == "exit-code"
+	// A command may exit with 0 at the SIGTERM of its timeout.
+	return !failedToRestart && (result == "timeout" || !commands[len(commands)-1].succeeded()), err
+}
+
 // unloadedWrapper describes an active wrapper that was masked or has lost its file, or returns "".
 // It must stay active: systemd would stop it without its ExecStop=.
 func (b *bus) unloadedWrapper(ctx context.Context, op *Op) (string, error) {
 	for _, unit := range op.Wrappers {
-		if s, err := b.state(ctx, unit); err != nil && !errors.Is(err, ErrNotFound) {
+		if s, err := b.status(ctx, unit); err != nil {
 			return "", err
 		} else if s.running() && s.load != "loaded" {
 			return fmt.Sprintf("unit %s is %s, so systemd does not know its ExecStop=: unmask or restore it, and run systemctl daemon-reload", unit, s.load), nil
 		}
 	}
 	return "", nil
+}
+
+// awaitStoppable waits, for about half of a stop's time at most, until no unit reloads and no wrapper starts.
+// systemd skips ExecStop= in those states. It returns why the stop must not be tried, or "".
+func (b *bus) awaitStoppable(ctx context.Context, op *Op, units []string) (obstacle string, err error) {
+	end := time.Now().Add(time.Until(mostOf(ctx)) / 2)
+	for _, unit := range units {
+		wraps := slices.Contains(op.Wrappers, unit)
+		if wraps { // under CollectMode=, systemd would forget its failure at once
+			_ = b.call(ctx, "RefUnit", unit)
+		}
+		for {
+			s, err := b.status(ctx, unit)
+			if err != nil {
+				return "", err
+			} else if s.active != "reloading" && (s.active != "activating" || !wraps) {
+				break
+			} else if time.Now().After(end) {
+				b.killReload(ctx, unit)
+				break
+			}
+			time.Sleep(settlePause)
+		}
+	}
+	return b.unloadedWrapper(ctx, op)
+}
+
+// killReload kills the reload command of a unit, if one runs. The unit stays active.
+func (b *bus) killReload(ctx context.Context, unit string) {
+	service, _ := b.service(ctx, unit, "ControlPID") // asked first, so that it is no later stop command
+	control, _ := service["ControlPID"].Value().(uint32)
+	reloads := func() bool { s, _ := b.state(ctx, unit); return s.active == "reloading" }
+	if control == 0 || !reloads() {
+		return
+	}
+	_ = unix.Kill(int(control), unix.SIGKILL) // gone already is as good
+	for end := time.Now().Add(settlePause); reloads() && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// addOutside takes over the wrappers and containers that another operation has found, and reports whether any is new.
+func (op *Op) addOutside(found *Op) bool {
+	before := len(op.Wrappers) + len(op.Containers)
+	op.Wrappers, op.Containers = added(op.Wrappers, found.Wrappers...), added(op.Containers, found.Containers...)
+	return len(op.Wrappers)+len(op.Containers) > before
 }

@@ -86,26 +86,6 @@ func terminate(pid int) {
 	_ = unix.Kill(pid, unix.SIGCONT) // a suspended one handles no signal
 }
 
-// endProcesses is [LRM.endCgroup] for processes that have no cgroup to themselves. It fails the stop if any remains.
-func endProcesses(ctx context.Context, r *Result, find func() []procStat, kill func()) {
-	left := find()
-	for _, p := range left {
-		terminate(p.pid)
-	}
-	end := killTime(ctx)
-	ctx, cancel := withProofTime(ctx)
-	defer cancel()
-	for ; len(left) > 0 && ctx.Err() == nil; left = find() {
-		if time.Now().After(end) {
-			kill()
-		}
-		time.Sleep(proofPause)
-	}
-	if len(left) > 0 {
-		r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, "these processes of its program do not end: "+describe(left, r.Op.hide)
-	}
-}
-
 func (l *LRM) killFound(resource string, found []procStat) {
 	kill(found)
 	l.logKilled(resource, found)

@@ -90,8 +90,8 @@ type Op struct {
 	Incoming    bool   `json:",omitempty"`
 	Unit        string `json:",omitempty"`
 	Unreachable bool   `json:",omitempty"`
-	// Session is the executor's too: the scope of the login session that a unit has opened for its processes.
-	Session string `json:",omitempty"`
+	// Containers are the executor's too: those that the units of the resource have started.
+	Containers []Container `json:",omitempty"`
 	// Wrappers are the executor's too: the units of the resource whose service runs outside their cgroups.
 	Wrappers []string `json:",omitempty"`
 	// WrapperFailed is the executor's too: the ExecStop= of one of them has failed, which systemd may have forgotten since.

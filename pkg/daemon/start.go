@@ -244,7 +244,6 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 			addrs.watchStart(&op)
 		}, After: addrs.after, Lifetime: addrs.lifetime, LifetimeWithoutLease: addressLifetime(timing, 0), Insist: addrs.stopAgain, StopsKilled: guarding.unguarded,
 		SetAttribute: func(name, value string) { d.setAttribute(name, value) },
-		UnitOwners:   func(resource string) map[string]lrm.UnitOwner { return d.node.UnitOwners(resource) },
 	}
 	if s.plan != nil {
 		executor.Began = func(op lrm.Op, pid int) { d.call(func() { d.v1.began(&op, pid) }) }
@@ -273,7 +272,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	inherited, haresources := guarding.inheritance(o.RunDir, again, log)
 	inherited.Evidence = ofLost
-	d.node = nodecore.New(nodecore.Config{Incarnation: node.Incarnation(), Means: guarding.means, Inherited: inherited,
+	d.node = nodecore.New(nodecore.Config{Incarnation: node.Incarnation(), Means: guarding.means, Inherited: inherited, Units: resources.SetUnits,
 		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.NewString(), Version: version.Version, Stack: stackName, Candidate: text}},
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
 	d.machine, d.edits = d.node.Controller, d.node.Edits

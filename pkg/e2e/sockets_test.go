@@ -38,16 +38,3 @@ unit loose; unit tied 'Requires=tied1.socket tied2.socket\nAfter=tied1.socket ti
 		in("! systemctl is-active tied tied1.socket tied2.socket")
 	}
 }
-
-// TestSocketUnitsOnAFileSystem: systemd holds their files, so the unmount fails until they have stopped.
-func TestSocketUnitsOnAFileSystem(t *testing.T) {
-	c := shutdownCluster(t)
-	in := c.besideSystemd
-	in(`mkdir /run/disk; ln -s disk /run/link; cd /etc/systemd/system
-socket() { printf "[Socket]\n$2\n" >$1.socket; printf '[Service]\nExecStart=sleep 1000\n' >$1.service; }
-socket stream ListenStream=/run/disk/s; socket pipe ListenFIFO=/run/link/p; socket other ListenStream=/run/disk.sock`)
-	c.expectExit(holder, 0, "quorate resource add --force disk ocf:quorate:Filesystem device=none fstype=tmpfs directory=/run/disk --op stop.timeout=20s --prefer "+holder)
-	in("mountpoint /run/disk && systemctl start stream.socket pipe.socket other.socket")
-	c.expectExit(holder, 0, "quorate resource stop disk")
-	in("! mountpoint /run/disk && systemctl is-active other.socket")
-}

@@ -28,17 +28,6 @@ printf '[Unit]\nPartOf=all.target\n[Service]\nKillMode=process\nExecStart=sh /ru
 	}
 }
 
-// TestSparedProcessesBeforeForce: they get SIGTERM also if the deadline comes long before the stop timeout.
-func TestSparedProcessesBeforeForce(t *testing.T) {
-	c := shutdownCluster(t)
-	in := c.besideSystemd
-	in(`echo 'echo >/run/outcome; (trap "echo flushed >/run/outcome; exit" TERM; while :; do sleep 0.3; done) & exec sleep 1000' >/run/master
-printf '[Service]\nKillMode=process\nExecStart=sh /run/master\n' >/etc/systemd/system/w.service`)
-	c.ok(holder, "quorate", "resource", "add", "w", "systemd:w", "--op", "stop.timeout=10min", "--meta", "release-timeout=15s", "--force")
-	must(t, c.nodes[holder].Cut())
-	c.until("the worker has flushed", func() (bool, string) { got := in("cat /run/outcome"); return got == "flushed", got })
-}
-
 func TestManyPartsAreWarnedOf(t *testing.T) {
 	c := shutdownCluster(t)
 	c.besideSystemd(`cd /etc/systemd/system; { echo '[Unit]'; seq -f Wants=w@%g.service 20; } >many.target

@@ -29,8 +29,7 @@ func installUnit(c *tableCluster, id string) tableService {
 	return c.writerService(id, "systemd:"+id)
 }
 
-// The main process is in a login session, and its worker outlives it there. So does a second
-// worker, in a session to which the main process does not lead.
+// PAMName= would take the main process and both workers into login sessions.
 func installSessionUnit(c *tableCluster, id string) tableService {
 	c.writeEverywhere(nodeUnits+id+".service", "[Service]\nUser=root\nPAMName=su\nExecStart=/bin/sh -c '"+c.writerCommand(id)+" serve & wait'\n"+
 		"ExecStartPost="+c.writerCommand(id+"-side")+" start\n")
@@ -80,10 +79,16 @@ ln -s usr/bin usr/lib usr/lib64 .
 tar -cf /tmp/image.tar .
 `
 
-func installPodman(c *tableCluster, id string) tableService {
+const podmanOptions = "--cgroups=disabled --network=host --uts=host --tmpfs /run -v /usr:/usr:ro -v " +
+	workload.Agent + ":" + workload.Agent + " -v " + workload.DiskPath + ":" + workload.DiskPath
+
+func preparePodman(c *tableCluster) {
 	c.everywhere(podmanNode)
 	// podman can be used only once systemd runs.
 	c.writeEverywhere(nodeUnits+"quorate.service.d/image.conf", "[Service]\nExecStartPre=podman import /tmp/image.tar localhost/writer\n")
-	return c.writerService(id, "ocf:heartbeat:podman", "image=localhost/writer", "run_cmd="+c.writerCommand(id)+" serve",
-		fmt.Sprintf("run_opts=--cgroups=disabled --network=host --uts=host --tmpfs /run -v /usr:/usr:ro -v %s:%[1]s -v %s:%[2]s", workload.Agent, workload.DiskPath))
+}
+
+func installPodman(c *tableCluster, id string) tableService {
+	preparePodman(c)
+	return c.writerService(id, "ocf:heartbeat:podman", "image=localhost/writer", "run_cmd="+c.writerCommand(id)+" serve", "run_opts="+podmanOptions)
 }

@@ -31,16 +31,15 @@ func TestUnitsAndDevices(t *testing.T) {
 	const units, sleeps = "/etc/systemd/system/", "[Service]\nExecStart=/bin/sleep 9999\n"
 	s.server(vm.Spec{Name: "n1", Files: map[string]string{"/usr/bin/quorate": bin}, Loadable: []string{"softdog"},
 		Links: []lab.Link{link("eth0", "lan", "192.168.30.1/24")}, Texts: map[string]string{
-			units + "stubborn.service":            sleeps + "KillSignal=SIGCONT\nSendSIGKILL=no\nTimeoutStopSec=200ms\n",
-			units + "sessions.service":            "[Service]\nExecStart=/bin/sh -c 'sleep 9999 & wait'\nKillMode=process\n",
-			units + "web.service":                 sleeps + "ExecReload=/bin/sleep 9999\nTimeoutStartSec=infinity\n",
-			units + "web.service.d/override.conf": "[Service]\nRestart=always\n",
-			units + "job.service":                 sleeps,
-			units + "job.timer":                   "[Timer]\nOnActiveSec=10ms\nAccuracySec=10ms\n",
-			units + "removed.service":             sleeps,
-			units + "quorate.service":             "[Service]\nType=notify\nExecStart=/usr/bin/quorate run\nKillMode=process\n",
-			"/etc/ha.d/ha.cf":                     "node n1\nbcast eth0\nkeepalive 2\ndeadtime 30\nwatchdog /dev/watchdog\ncrm yes\n",
-			"/etc/ha.d/authkeys":                  authkeys,
+			units + "stubborn.service": sleeps + "KillSignal=SIGCONT\nSendSIGKILL=no\nTimeoutStopSec=200ms\n",
+			units + "sessions.service": "[Service]\nExecStart=/bin/sh -c 'sleep 9999 & wait'\nKillMode=process\n",
+			units + "web.service":      sleeps + "ExecReload=/bin/sleep 9999\nTimeoutStartSec=infinity\n",
+			units + "job.service":      sleeps,
+			units + "job.timer":        "[Timer]\nOnActiveSec=10ms\nAccuracySec=10ms\n",
+			units + "removed.service":  sleeps,
+			units + "quorate.service":  "[Service]\nType=notify\nExecStart=/usr/bin/quorate run\nKillMode=process\n",
+			"/etc/ha.d/ha.cf":          "node n1\nbcast eth0\nkeepalive 2\ndeadtime 30\nwatchdog /dev/watchdog\ncrm yes\n",
+			"/etc/ha.d/authkeys":       authkeys,
 		}})
 	if t.Failed() {
 		return
@@ -64,9 +63,6 @@ func TestUnitsAndDevices(t *testing.T) {
 	})
 	s.step("processes that outlive the stop", func() {
 		do("start", "stubborn", 0)
-		do("stop", "stubborn", 1, "--timeout=4s")
-		do("check", "stubborn", 1)
-		s.ok("n1", "systemctl", "kill", "--signal=KILL", "stubborn")
 		do("stop", "stubborn", 0)
 		do("check", "stubborn", 7)
 		do("start", "sessions", 0)
@@ -80,9 +76,8 @@ func TestUnitsAndDevices(t *testing.T) {
 			t.Errorf("the job has %s", out)
 		}
 	})
-	s.step("an override, and a long reload", func() {
+	s.step("a long reload", func() {
 		do("start", "web", 0)
-		s.says("n1", "Restart=no", "systemctl", "show", "--property=Restart", "web")
 		s.ok("n1", "systemctl", "--no-block", "reload", "web")
 		do("check", "web", 0)
 		do("stop", "web", 0)

@@ -3,12 +3,14 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/hacf"
@@ -68,7 +70,8 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 		return
 	}
 	for _, unit := range enabledUnits() {
-		if unit == r.Type() || unit == r.Type()+".service" {
+		_, unguarded := os.Stat(filepath.Join("/etc/systemd/system", unit+".d", lrm.DropInName))
+		if unguarded != nil && (unit == r.Type() || unit == r.Type()+".service") {
 			in.Findings.Add(health.Warning, "enabled-at-boot", r.XMLID(),
 				fmt.Sprintf("%s is managed by the cluster but also enabled in systemd on %s: after a reboot it would run twice", unit, in.Name), "on "+in.Name+": systemctl disable "+unit)
 		}

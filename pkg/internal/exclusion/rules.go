@@ -115,8 +115,7 @@ type Rules struct {
 	Expires time.Time
 
 	unmanaged []string
-	unitNames map[string]string   // of the primitives that may run on only one node
-	anchors   map[string][]string // of the same primitives
+	units     []unit
 }
 
 // ReleaseTimeout is the meta attribute that gives a resource longer to stop.
@@ -140,7 +139,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	fence := devices.Read(root, res)
 	steps := fence.Orders(node, fence.Action)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, OwnParams: map[string]lrm.OwnParams{}, Agents: map[string]Agent{}, Sole: map[string]Sole{}, unitNames: map[string]string{}, anchors: map[string][]string{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, OwnParams: map[string]lrm.OwnParams{}, Agents: map[string]Agent{}, Sole: map[string]Sole{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -163,9 +162,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 			if device := deviceName(p, here); device != "" && top.Kind() != pengine.Clone {
 				onDevice[device] = append(onDevice[device], p.XMLID())
 			}
-			if name := unitName(p, here); name != "" && !everywhere && !r.Resources[p.XMLID()].Address {
-				r.unitNames[p.XMLID()], r.anchors[p.XMLID()] = name, anchors(res, p, nil)
-			}
+			r.addUnit(res, p, here)
 			r.Agents[p.XMLID()] = Agent{p.Class(), p.Provider(), p.Type()}
 			if sole, limited := SoleOf(p); limited {
 				r.Sole[p.XMLID()] = sole

@@ -1,6 +1,7 @@
 package exclusion
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -9,17 +10,26 @@ import (
 	"github.com/quorate/quorate/pengine"
 )
 
-// unitName returns the name by which systemd may know a primitive, or "". That of a file system is its mount point.
-func unitName(p pengine.Resource, here pengine.Node) string {
-	switch {
-	case p.Type() == "Filesystem" && p.Class() == "heartbeat":
-		return filepath.Clean(p.Params(here)["2"])
-	case p.Type() == "Filesystem":
-		return filepath.Clean(p.Params(here)["directory"])
-	case slices.Contains([]string{"systemd", "service", "lsb", "heartbeat"}, p.Class()):
-		return p.Type()
+func mountPoint(p pengine.Resource) string {
+	params := p.Params(pengine.Node{})
+	return filepath.Clean(cmp.Or(params["directory"], params["2"]))
+}
+
+// unit is a primitive that systemd may be able to start.
+type unit struct {
+	op      lrm.Op
+	anchors []string
+}
+
+// addUnit notes a primitive if it is a unit, an init script or a file system.
+func (r *Rules) addUnit(res *pengine.Result, p pengine.Resource, here pengine.Node) {
+	op := lrm.Op{Resource: p.XMLID(), Class: p.Class(), Provider: p.Provider(), Type: p.Type()}
+	if op.Type == "Filesystem" {
+		op.Params = p.Params(here)
+	} else if r.Resources[op.Resource].Address || !slices.Contains([]string{"systemd", "service", "lsb", "heartbeat"}, op.Class) {
+		return
 	}
-	return ""
+	r.units = append(r.units, unit{op, anchors(res, p, nil)})
 }
 
 // anchors returns the ids of a resource and of all that it must share its node with, added to some known ones.
@@ -38,20 +48,23 @@ func anchors(res *pengine.Result, x pengine.Resource, known []string) []string {
 	return known
 }
 
-// together reports whether two primitives with units always run on the same node.
-func (r *Rules) together(id, other string) bool {
-	return slices.ContainsFunc(r.anchors[id], func(anchor string) bool { return slices.Contains(r.anchors[other], anchor) })
-}
-
-// UnitOwners is [lrm.Config.UnitOwners].
-func (r *Rules) UnitOwners(id string) map[string]lrm.UnitOwner {
-	owners := map[string]lrm.UnitOwner{}
-	for other, name := range r.unitNames {
-		if other != id {
-			owners[name] = lrm.UnitOwner{Resource: other, Later: r.together(id, other) && r.Needs(other, id)}
-		}
+// Units returns what [lrm.LRM.SetUnits] takes. maintenance is that of the node.
+func (r *Rules) Units(maintenance bool) (units []lrm.Unit) {
+	anchored := map[string][]string{}
+	for _, u := range r.units {
+		anchored[u.op.Resource] = u.anchors
 	}
-	return owners
+	for _, u := range r.units {
+		rule, out := r.Resources[u.op.Resource], lrm.Unit{Op: u.op}
+		out.Op.Shared, out.Op.Unmanaged, out.Op.KeepProcesses = rule.Shared, rule.Unmanaged || r.Maintenance || maintenance, rule.KeepProcesses
+		r.withRequired(slices.Clone(r.Requires[u.op.Resource]), func(other string) {
+			if slices.ContainsFunc(anchored[other], func(anchor string) bool { return slices.Contains(u.anchors, anchor) }) {
+				out.Follows = append(out.Follows, other)
+			}
+		})
+		units = append(units, out)
+	}
+	return units
 }
 
 // Needs reports whether a primitive is another or requires it, directly or not.

@@ -1,14 +1,16 @@
 package exclusion
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
 )
 
-func TestUnitMayPullInALaterResourceOnlyOnItsOwnNode(t *testing.T) {
+func TestUnitFollowsAnotherOnlyOnItsOwnNode(t *testing.T) {
 	const first, second = `<primitive id="first" class="systemd" type="first"/>`, `<primitive id="second" class="systemd" type="second"/>`
 	const apart = first + second + `<clone id="disks"><meta_attributes id="p"><nvpair id="p1" name="promotable" value="true"/></meta_attributes>
 <primitive id="disk" class="ocf" provider="heartbeat" type="Stateful"/></clone>`
@@ -41,7 +43,8 @@ func TestUnitMayPullInALaterResourceOnlyOnItsOwnNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := r.UnitOwners("first")["second"]; got.Resource != "second" || got.Later != c.want {
+		units := r.Units(false)
+		if got := units[slices.IndexFunc(units, func(u lrm.Unit) bool { return u.Op.Resource == "second" })]; slices.Contains(got.Follows, "first") != c.want {
 			t.Errorf("%+v for %s %s", got, c.resources, c.constraints)
 		}
 	}

@@ -56,7 +56,7 @@ func Twins(res *pengine.Result) (twins []Twin) {
 				continue
 			}
 			tied := anchors(res, other, nil)
-			if disk == "" || unitName(p, pengine.Node{}) == unitName(other, pengine.Node{}) ||
+			if disk == "" || mountPoint(p) == mountPoint(other) ||
 				!slices.ContainsFunc(anchors(res, p, nil), func(id string) bool { return slices.Contains(tied, id) }) {
 				twins = append(twins, Twin{p.XMLID(), other.XMLID(), thing})
 			}

@@ -121,6 +121,7 @@ func (n *Node) writeTransient(name string, value *string) {
 	if n.maintenance, n.pub.dirty = false, true; value != nil {
 		n.maintenance, _ = cib.ParseBool(*value) // anything else is false
 	}
+	n.announceUnits()
 }
 
 // ID returns the id of this node in the configuration.

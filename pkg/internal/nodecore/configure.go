@@ -47,6 +47,7 @@ func (n *Node) readRules() {
 	n.rules, n.pub.dirty, n.serving.stale = rules, true, true
 	n.ownership.current = false
 	n.sharedRules.Store(rules)
+	n.announceUnits()
 	n.Controller.Exclusion(rules, n.effectiveTerms())
 	n.instruct(n.pub.inForce)
 }

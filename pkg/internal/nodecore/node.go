@@ -24,6 +24,8 @@ type Config struct {
 	Incarnation uint64
 	Means       exclusion.Means
 	Inherited   Inheritance
+	// Units, if set, is [lrm.LRM.SetUnits].
+	Units func([]lrm.Unit)
 }
 
 // Inheritance is what the daemon before this one has left, on the same boot.
@@ -132,7 +134,6 @@ type Node struct {
 	met            []string // see [Node.HasMet]
 	// unreachable are the active primitives that force would not reach; unrecorded is [Executor.Recording].
 	unreachable map[string]bool
-	mounts      unitMounts
 	pulled      pulledResources
 	unrecorded  error
 	// sharedRules are the rules for other goroutines.
@@ -149,7 +150,7 @@ func New(cfg Config, state *State, host Host) *Node {
 	cfg.Controller.Deadtime, cfg.Controller.Initdead = cfg.Means.Timing.Deadtime, cfg.Means.Timing.Initdead
 	cfg.Controller.Evidence, cfg.Controller.Membership = cfg.Inherited.Evidence, host
 	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
-		unreachable: map[string]bool{}, mounts: unitMounts{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
+		unreachable: map[string]bool{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}, departures: map[string]time.Time{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting, n.migrationTargets = map[string]lrm.Op{}, map[string]string{}

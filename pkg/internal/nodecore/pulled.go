@@ -9,19 +9,29 @@ import (
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
-// UnitOwners is [lrm.Config.UnitOwners]. Any goroutine may call it.
-func (n *Node) UnitOwners(resource string) map[string]lrm.UnitOwner {
-	if rules := n.Rules(); rules != nil {
-		return rules.UnitOwners(exclusion.Base(resource))
+// announceUnits tells the executor what systemd must leave to the cluster.
+func (n *Node) announceUnits() {
+	if n.cfg.Units != nil && n.root != nil {
+		n.cfg.Units(n.rules.Units(n.maintenance))
 	}
-	return nil
 }
 
 // pulledResources has [lrm.Op.PullsIn] for each active unit.
 type pulledResources map[string][]string
 
 // note takes a result, and reports whether it has changed anything.
-func (p pulledResources) note(r *lrm.Result) bool { return noteWhileActive(p, r, r.Op.PullsIn) }
+func (p pulledResources) note(r *lrm.Result) bool {
+	id := exclusion.Base(r.Op.Resource)
+	before := p[id]
+	switch {
+	case r.Refused:
+	case r.Op.Name == "stop" && r.Succeeded(), r.Op.Interval == 0 && r.RC == lrm.NotRunning:
+		delete(p, id)
+	case len(r.Op.PullsIn) > 0:
+		p[id] = r.Op.PullsIn
+	}
+	return !slices.Equal(before, p[id])
+}
 
 // unordered describes the first dependency that only systemd knows, or returns "".
 func (p pulledResources) unordered(rules *exclusion.Rules) string {

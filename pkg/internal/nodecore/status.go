@@ -30,7 +30,6 @@ func (n *Node) noteStop(resource string, took time.Duration) {
 // noteReach follows which services force would not reach.
 func (n *Node) noteReach(r *lrm.Result) {
 	op := &r.Op
-	n.pub.dirty = n.mounts.note(r) || n.pub.dirty
 	n.pub.dirty = n.pulled.note(r) || n.pub.dirty
 	switch id := exclusion.Base(op.Resource); {
 	case r.Refused || op.Interval > 0:
@@ -62,7 +61,7 @@ func (n *Node) unguarded() string {
 		}
 		return fmt.Sprintf("%s cannot record its resources for its guard, and starts none (%v)%s; make room there, then run crm_resource --cleanup", n.self, err, stale)
 	}
-	return n.mounts.unordered(n.rules)
+	return ""
 }
 
 // Unguarded returns the reasons, of the configuration and of the members, why exclusion is not

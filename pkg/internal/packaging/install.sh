@@ -47,6 +47,12 @@ if [[ $verb == uninstall ]]; then
 		exit 1
 	fi
 	remove <"$manifest"
+	# These let only the cluster start its units. They stay if the package takes over.
+	dropins=("$destdir"/{etc,run}/systemd/system/*.d/zzz-quorate.conf)
+	if [[ ! -x $destdir/usr/bin/quorate && ( -e ${dropins[0]} || -e ${dropins[-1]} ) ]]; then
+		rm -f "${dropins[@]}"
+		[[ -n $destdir ]] || systemctl daemon-reload || true
+	fi
 	echo "Removed Quorate from $root. Configuration, state and accounts are kept."
 	exit
 fi

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/internal/finding"
 )
 
@@ -88,7 +89,7 @@ func readUnit(name string) (u unit, masked bool) {
 			}
 			files, _ := os.ReadDir(filepath.Join(dir, name+".d"))
 			for _, f := range files {
-				if strings.HasSuffix(f.Name(), ".conf") && dropIns[f.Name()] == "" {
+				if strings.HasSuffix(f.Name(), ".conf") && f.Name() != lrm.DropInName && dropIns[f.Name()] == "" {
 					dropIns[f.Name()] = filepath.Join(dir, name+".d", f.Name())
 				}
 			}

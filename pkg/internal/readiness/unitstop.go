@@ -73,9 +73,9 @@ func (u *unitLinks) stoppedWith(unit string) []string {
 	return units
 }
 
-// checkUnitStops reports a service that would stay, or come back, after the stop of a running unit.
+// checkUnitStops reports a service that would stay after the stop of a running target.
 func (c *check) checkUnitStops(ctx context.Context) {
-	if c.real.Class != "systemd" || !c.alone || !exists("/run/systemd/system") {
+	if c.real.Class != "systemd" || !c.alone || path.Ext(c.op.Type) != ".target" || !exists("/run/systemd/system") {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -86,25 +86,12 @@ func (c *check) checkUnitStops(ctx context.Context) {
 			c.unknown(finding.NotCheckable, "whether a stop of %s would end its services is not known: systemd has not answered, or more than %d units are involved", unit, maxLinkedUnits)
 		}
 	}()
-	isTarget := path.Ext(unit) == ".target"
-	if !isTarget && len(u.of(unit, "UpheldBy")) == 0 {
-		return
-	}
 	stopped := u.stoppedWith(unit)
 	isResource := func(other string) bool {
 		return slices.ContainsFunc(c.resources, func(r *resource) bool { return r.op.Type == other || r.op.Type+".service" == other })
 	}
 	stays := func(other string) bool {
 		return !slices.Contains(stopped, other) && u.is(other, "ActiveState", "active")
-	}
-	for _, other := range u.of(unit, "UpheldBy") {
-		if stays(other) && !isResource(other) && !u.incomplete {
-			c.problem(finding.Degraded, finding.OutlivesStop, "take it out of Upholds= there", "%s upholds its unit, so its stop will fail, which can get the node fenced", other)
-			return
-		}
-	}
-	if !isTarget {
-		return
 	}
 	for _, other := range u.of(unit, startsWith...) {
 		if path.Ext(other) != ".service" || isResource(other) || !stays(other) || u.is(other, "MainPID", "0") || u.is(other, "StopWhenUnneeded", "yes") {

@@ -1,0 +1,184 @@
+package lrm
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// reviewUnit corrects what systemd or an init script has said at a start or monitor, and notes what a stop will need to know.
+func (l *LRM) reviewUnit(ctx context.Context, r *Result) {
+	op := &r.Op
+	if op.Name != "start" && op.Name != "monitor" || r.Status != Done {
+		return
+	}
+	if unit := cmp.Or(l.unitOf(op), l.scriptUnit(op)); unit != "" && l.hasSystemd() && (r.RC == OK || r.RC == NotRunning) {
+		short, cancel := context.WithTimeout(ctx, op.Timeout/4) // an answer must not fail because systemd hangs now
+		defer cancel()
+		err := l.withSystemd(short, func(b *bus) error { return l.judgeUnit(short, b, r, unit) })
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			l.cfg.Logger.Warn(fmt.Sprintf("what systemd runs for %s is not known: %v", op.Resource, err))
+		}
+	}
+	// The cluster adopts what its monitors find. A probe without a key is not the DC's.
+	if op.Name == "monitor" && (op.Interval > 0 || op.TransitionKey != "") && (r.RC == OK || r.RC == NotRunning && probe(op)) {
+		if err := l.setPermit(op, r.RC == OK); err != nil {
+			l.cfg.Logger.Warn(fmt.Sprintf("systemd would skip a restart of %s: %v", op.Resource, err))
+		}
+	}
+}
+
+func (l *LRM) judgeUnit(ctx context.Context, b *bus, r *Result, name string) error {
+	op := &r.Op
+	unit, err := b.realName(ctx, name)
+	if err != nil {
+		return err
+	}
+	s, err := b.status(ctx, unit)
+	if err != nil || r.RC == OK && s.stopped() && op.Unit == "" { // systemd also knows a unit for a script that bypasses it
+		return err
+	}
+	t, err := l.ties(ctx, b, op, unit)
+	if err != nil {
+		return err
+	}
+	known := l.recorded(op)
+	first := op.Name == "start" || known == nil || known.Unit == ""
+	if r.RC == OK {
+		op.Unit = unit
+	}
+	if r.RC == OK && s.sub == "exited" {
+		err = l.judgeEmpty(ctx, b, r, unit, !first && !slices.Contains(known.Wrappers, unit))
+	}
+	if err == nil && !op.Shared {
+		err = l.judgeByParts(ctx, b, r, unit, t.parts)
+	}
+	if r.RC != NotRunning {
+		op.Unit = unit
+	}
+	if err != nil || r.RC != OK {
+		return err
+	}
+	for _, other := range t.resources {
+		if d := l.readDropIn(other); len(d.permits) > 0 {
+			op.PullsIn = added(op.PullsIn, d.resource)
+		}
+	}
+	slices.Sort(op.PullsIn)
+	units, err := l.unitsOf(ctx, b, op)
+	if err != nil {
+		return err
+	}
+	return b.noteUnits(ctx, op, units, first)
+}
+
+// recorded returns what the journal has of an operation's resource, or nil.
+func (l *LRM) recorded(op *Op) *Op {
+	active := l.journal.activeOps()
+	if i := slices.IndexFunc(active, func(other *Op) bool { return other.Resource == op.Resource }); i >= 0 {
+		return active[i]
+	}
+	return nil
+}
+
+// judgeEmpty looks at a forking service that systemd calls active although it has no process. That is
+// right for an init script that sets up a firewall, and wrong for one whose daemon has died.
+func (l *LRM) judgeEmpty(ctx context.Context, b *bus, r *Result, unit string, hadProcesses bool) error {
+	service, err := b.service(ctx, unit, "Type")
+	if service.text("Type") != "forking" {
+		return err
+	}
+	all, err := b.properties(ctx, unit, systemdUnit, "SourcePath")
+	if err != nil {
+		return err
+	}
+	dead, script := hadProcesses, all.text("SourcePath")
+	if source, _ := os.ReadFile(script); filepath.Base(filepath.Dir(script)) == "init.d" && bytes.Contains(source, []byte("status")) {
+		// Debian's and Red Hat's libraries would pass the question back to systemd.
+		env := append(l.environ(&r.Op), "SYSTEMCTL_SKIP_REDIRECT=1")
+		rc, _, err := Program{File: script, Args: []string{"status"}, Env: env}.Run(ctx)
+		if err != nil {
+			return err
+		}
+		dead = rc == 1 || rc == 3 || rc != 0 && hadProcesses // with other codes it may not know the action
+	}
+	if dead {
+		if r.RC, r.ExitReason = NotRunning, fmt.Sprintf("the daemon of %s has ended; see journalctl -u %[1]s", unit); r.Op.Name == "start" {
+			r.RC = ErrGeneric
+		}
+	}
+	return nil
+}
+
+// judgeByParts looks beyond the state of a resource's unit. That of an umbrella, a target or a RemainAfterExit= service, says
+// little: Debian's postgresql stays active when its instance has crashed, and inactive when pg_ctlcluster starts that.
+func (l *LRM) judgeByParts(ctx context.Context, b *bus, r *Result, unit string, parts []string) error {
+	op := &r.Op
+	service, err := b.service(ctx, unit, "RemainAfterExit")
+	if err != nil {
+		return err
+	}
+	umbrella := path.Ext(unit) == ".target" || service.is("RemainAfterExit")
+	var live, failed, mounted string
+	complete := true
+	for _, part := range parts {
+		s, err := b.status(ctx, part)
+		switch {
+		case err != nil:
+			return err
+		case len(l.readDropIn(part).permits) > 1 && r.RC != OK: // it may be running for another resource
+		case isMountUnit(part) && !s.stopped():
+			mounted = part
+		case !umbrella || !isService(part) && path.Ext(part) != ".socket":
+		case !s.stopped():
+			live, complete = part, complete && s.running()
+		case s.active == "failed":
+			failed, complete = part, false
+		default:
+			complete = false
+		}
+	}
+	switch missed := op.Name == "monitor" && r.RC == NotRunning; {
+	case missed && live != "":
+		if r.RC, r.ExitReason = OK, fmt.Sprintf("unit %s is inactive, but its part %s runs", unit, live); !complete && !probe(op) {
+			r.RC = ErrGeneric
+		}
+	case missed && mounted != "" && probe(op):
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("unit %s is inactive, but its disk %s is mounted", unit, mounted)
+	case r.RC == OK && !probe(op) && live == "" && failed != "": // one failure among running parts is not worth their restart
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("unit %s is active, but its part %s has failed and no other runs", unit, failed)
+	}
+	return nil
+}
+
+// monitorUnit asks systemd whether a unit runs.
+func (l *LRM) monitorUnit(ctx context.Context, b *bus, op *Op, unit string) (rc int, reason string, err error) {
+	s, err := b.state(ctx, unit)
+	for ; err == nil && !s.running() && !s.stopped(); s, err = b.state(ctx, unit) {
+		// The next try of a unit that keeps failing could succeed beside the copy on another node.
+		if strings.HasPrefix(s.sub, "auto-restart") && probe(op) && op.TransitionKey != "" && !op.Unmanaged {
+			_ = b.call(ctx, "StopUnit", unit, "replace") // it is tried again
+		}
+		time.Sleep(settlePause / 2) // the default RestartSec= is one settlePause
+	}
+	if err != nil || s.running() {
+		return OK, "", err
+	}
+	switch found, err := b.processes(ctx, unit); {
+	case err != nil:
+		return 0, "", err
+	case len(found) > 0 && !op.keepsProcesses():
+		return ErrGeneric, fmt.Sprintf("unit %s is %s, but these processes of it still run: %s", unit, s.active, describe(found, op.hide)), nil
+	case s.active == "failed":
+		return NotRunning, fmt.Sprintf("unit %s has failed (%s)", unit, s.sub), nil
+	}
+	return NotRunning, "", nil
+}
