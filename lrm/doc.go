@@ -13,10 +13,9 @@
 // Agents are scripts of the classes ocf, lsb and heartbeat, executed as processes,
 // units of systemd (class systemd, over D-Bus; class service takes an init script
 // where there is one), and the built-in ones of package agents, executed in this process. A script gets
-// its own process group and, where control groups (v2) are mounted, a group of its
-// own, a clean environment, and at its timeout a SIGKILL for all that belongs to
-// it. What it leaves running when it ends by itself lives on. Without control
-// groups a process that left both the group and its parents is not found.
+// its own process group, a clean environment and, where cgroup v2 is mounted, a cgroup below that of
+// its resource (contain.go). At its timeout all that belongs to it is killed. What it leaves running
+// lives on until the resource stops (terminate.go), also across daemons (takeover.go).
 //
 // Besides the history there is the set of resources believed active: what a start
 // was begun for or a probe found, until its release is proved (proof.go). [LRM.StopBy] empties it when

@@ -243,6 +243,8 @@ type Status struct {
 	WithoutQuorum   []string `json:"without_quorum,omitempty"`
 	ServedHere      []string `json:"served_here,omitempty"`
 	ServedElsewhere []string `json:"served_elsewhere,omitempty"`
+	// OutOfReach are the services on this node that force cannot release.
+	OutOfReach []string `json:"out_of_reach,omitempty"`
 	// Findings are conditions an operator should know.
 	Findings []Finding `json:"findings,omitempty"`
 	// Problems are the same, one sentence each, for people.

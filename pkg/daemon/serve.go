@@ -190,6 +190,7 @@ func (d *Daemon) status() *client.Status {
 		s.Holding = d.v1.m.Holding()
 	}
 	s.WithoutQuorum, s.ServedHere, s.ServedElsewhere = d.node.Served()
+	s.OutOfReach = d.node.OutOfReach()
 	s.Electorate = d.electorate.Electorate()
 	s.Indispensable = s.View.Quorum && !d.electorate.QuorumWithout(append(toBeFenced(s.Fencing), s.Node))
 	addFindings(s, d.findings(s))

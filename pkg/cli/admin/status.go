@@ -127,6 +127,7 @@ func printStatus(w io.Writer, r *health.Report, all bool, now time.Time) {
 	if len(r.WithoutQuorum) > 0 {
 		fmt.Fprintf(w, "Except:\t%s (served without quorum)\n", plain.Line(strings.Join(r.WithoutQuorum, ", ")))
 	}
+	printOutOfReach(w, r.Resources)
 	if r.Unproved != "" {
 		fmt.Fprintf(w, "Unproved:\t%s\n", plain.Line(r.Unproved))
 	}
@@ -236,4 +237,20 @@ func withLossWorker(env *cli.Env, c *cobra.Command) *cobra.Command {
 		return run(cmd, args)
 	}
 	return c
+}
+
+func printOutOfReach(w io.Writer, resources []health.Resource) {
+	const shown = 10
+	var ids []string
+	for _, r := range resources {
+		if len(r.OutOfReach) > 0 {
+			ids = append(ids, plain.Line(r.ID))
+		}
+	}
+	if len(ids) > shown {
+		ids = append(ids[:shown], fmt.Sprintf("and %d more", len(ids)-shown))
+	}
+	if len(ids) > 0 {
+		fmt.Fprintf(w, "Out of reach:\t%s (released only by a stop, not by force; see quorate why %s)\n", strings.Join(ids, ", "), ids[0])
+	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/client"
 )
 
 // ResourceState is what a resource is doing.
@@ -61,6 +62,8 @@ type Resource struct {
 	// Unreleased are the lost nodes that may still run it, and UnreleasedPromoted those that may have it promoted.
 	Unreleased         []string `json:"unreleased,omitempty"`
 	UnreleasedPromoted []string `json:"unreleased_promoted,omitempty"`
+	// OutOfReach are those of Nodes on which force cannot release it.
+	OutOfReach []string `json:"out_of_reach,omitempty"`
 	// Unprobed are the members that may run it, and whose history of it a cleanup or a new daemon has erased.
 	Unprobed []string `json:"-"`
 	// Action is what is under way on the nodes of ActionOn: "starting", "promoting" and the
@@ -238,10 +241,22 @@ func instanceState(r pengine.Resource, active int) ResourceState {
 	return Running
 }
 
+// outOfReach returns the nodes of a resource that report it as out of reach.
+func (a *assessment) outOfReach(r Resource) (nodes []string) {
+	for _, node := range r.Nodes {
+		if slices.ContainsFunc(a.statuses(), func(st *client.Status) bool { return st.Node == node && slices.Contains(st.OutOfReach, r.ID) }) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
 func (a *assessment) resources() {
 	all, failures, nodes := Primitives(a.res), Failures(a.res), a.res.Nodes()
 	for _, instances := range all {
-		a.Resources = append(a.Resources, Describe(instances))
+		r := Describe(instances)
+		r.OutOfReach = a.outOfReach(r)
+		a.Resources = append(a.Resources, r)
 	}
 	leaving := map[string]bool{}
 	for i, r := range a.Resources {

@@ -31,13 +31,29 @@ func (n *Node) noteStop(resource string, took time.Duration) {
 func (n *Node) noteReach(r *lrm.Result) {
 	op := &r.Op
 	n.pub.dirty = n.pulled.note(r) || n.pub.dirty
-	switch id := exclusion.Base(op.Resource); {
-	case r.Refused || op.Interval > 0:
+	id := exclusion.Base(op.Resource)
+	was := n.unreachable[id]
+	switch {
+	case r.Refused:
 	case op.Name == "stop" && r.Succeeded():
 		delete(n.unreachable, id)
 	case op.Unreachable && op.Name != "stop", r.Succeeded() && (exclusion.OutOfReach(op.Class, op.Provider, op.Type) || n.rules.Resources[id].ByStop):
 		n.unreachable[id] = true
+	case op.Name == "start" && r.Succeeded():
+		delete(n.unreachable, id)
 	}
+	n.pub.dirty = n.pub.dirty || was != n.unreachable[id]
+}
+
+// OutOfReach returns the services of this node that force cannot release, sorted.
+func (n *Node) OutOfReach() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(n.unreachable)), func(id string) bool { return !n.outOfReach(id) })
+}
+
+// outOfReach leaves out what force is never used on, and the addresses, which have no processes.
+func (n *Node) outOfReach(id string) bool {
+	rule := n.rules.Resources[id]
+	return n.unreachable[id] && !rule.Address && rule.Exclusive(true)
 }
 
 // checkRecording notices when the journal or the plan stops, or resumes, reaching the guard.
@@ -231,6 +247,9 @@ func (n *Node) Explain(id string) []string {
 	}
 	if len(why) > 0 {
 		out[len(out)-1] = "exclusion: not guaranteed: " + strings.Join(why, "; ")
+	}
+	if n.outOfReach(id) {
+		out = append(out, "out of reach: force cannot release it, only a stop that runs to its end can; if it was started by hand or before an upgrade, run: crm_resource --restart --resource "+id)
 	}
 	if risk := n.resetRisk(id); risk != "" && n.unreachable[id] {
 		out = append(out, risk)
