@@ -31,12 +31,7 @@ esac
 // releasedProgram returns the path of the last release's program.
 func releasedProgram(t *testing.T) string {
 	t.Helper()
-	return programOf(t, released.Last)
-}
-
-func programOf(t *testing.T, r released.Release) string {
-	t.Helper()
-	path, err := r.Binary(t.Context())
+	path, err := released.Last.Binary(t.Context())
 	if errors.Is(err, released.ErrNoHistory) && os.Getenv("CI") == "" {
 		t.Skip("SKIPPED:", err)
 	}

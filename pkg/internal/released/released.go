@@ -18,9 +18,6 @@ type Release struct{ Name, Commit string }
 // Last is the only release from which a running cluster upgrades node by node.
 var Last = Release{"0.3.0", "b5250971edf1b002348a26d719c48e65cd367567"}
 
-// Refused is the newest release that is refused as a member.
-var Refused = Release{"0.2.0", "91603ee1cc09117750086d409e3870f540a09619"}
-
 // ErrNoHistory means that the working directory is not in a clone that has the release.
 var ErrNoHistory = errors.New("the released commit is not in the git history (in a shallow clone, run git fetch --unshallow)")
 
