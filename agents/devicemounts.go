@@ -111,9 +111,12 @@ func (s deviceMounts) unmountIdle(env *Env) (progress bool, stuck []string) {
 		}
 		var last string
 		var failure error
+		own := h.isOwn()
 		_ = h.visit(func([]mount) { // the namespace may have ended
+			// The unmount of an inner mount, such as a bound /dev, must not spread to its original. The host's
+			// unmounts must spread, because only they reach the tree that lies beneath the root of a sandboxed unit.
 			for _, m := range h.mounts {
-				if m.reachable() { // the unmount of an inner mount, such as a bound /dev, must not spread to its original
+				if !own && m.reachable() {
 					_ = unix.Mount("", m.dir, "", unix.MS_SLAVE|unix.MS_REC, "")
 				}
 			}

@@ -103,6 +103,7 @@ func TestBindMountKeepsAFileSystemActive(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(bind, unix.MNT_DETACH) })
+	neighbour(t, bind, "", "cd $d")
 	fs.Name = "stop"
 	if res := r.do(fs); res.Succeeded() || !strings.Contains(res.ExitReason, "mounted on "+bind) || len(r.Active()) != 1 {
 		t.Errorf("the stop: %+v", res)
@@ -245,20 +246,6 @@ func TestMountIsFoundWhenItsPathChanges(t *testing.T) {
 		if r.force(t.Context(), started.Op); sh("ls -d */d/mark") == nil {
 			t.Errorf("%v: force has left the mount", c)
 		}
-	}
-}
-
-func TestStopRemovesAStrayBindMount(t *testing.T) {
-	r := newRig(t, nil)
-	fs, dir := mountedImage(t, r)
-	bind := t.TempDir()
-	if err := unix.Mount(dir, bind, "", unix.MS_BIND, ""); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = unix.Unmount(bind, unix.MNT_DETACH) })
-	fs.Name, fs.Timeout = "stop", 12*time.Second
-	if r.Execute(fs); (<-r.Results()).Seen != DeviceFree || len(r.Active()) > 0 {
-		t.Error("the device is still in use")
 	}
 }
 

@@ -34,7 +34,6 @@ type LRM struct {
 	devices sync.Map
 	// unmounted are the file systems whose agent has reported a stop since their last start.
 	unmounted sync.Map
-	files     openFiles
 	// onFirstDevice has the file systems that [LRM.beforeUnmount] has found on the device of their start.
 	onFirstDevice sync.Map
 	// orphans are the stops that an earlier daemon left running, by resource; it is not changed after New.

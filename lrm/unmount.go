@@ -15,7 +15,8 @@ const userGrace = 10 * time.Second
 func (l *LRM) unmountMissed(ctx context.Context, op *Op) {
 	ctx, cancel := context.WithDeadline(ctx, mostOf(ctx)) // the proof needs the rest
 	defer cancel()
-	mount, env := l.mountOf(op), l.forceEnv(op)
+	mount, env := l.mountOf(op), l.agentEnv(op)
+	env.Stderr = &lines{each: func(line string) { l.cfg.Logger.Info(op.Resource + ": after its stop: " + line) }}
 	var killAt time.Time
 	if !slices.Contains([]string{"false", "no", "off", "0"}, strings.ToLower(op.Params["force_unmount"])) {
 		killAt = time.Now().Add(min(userGrace, time.Until(mostOf(ctx))/2))
