@@ -34,3 +34,10 @@ func mistakenFor(found, stopped *Op) bool {
 	params := ownParams(stopped)
 	return maps.Equal(ownParams(found), params) && (len(params) > 0 || stopped.Class != "ocf")
 }
+
+// ownParams returns the parameters of the resource among those of an operation.
+func ownParams(op *Op) map[string]string {
+	params := maps.Clone(op.Params)
+	maps.DeleteFunc(params, func(name, _ string) bool { return ofOperation(name) })
+	return params
+}

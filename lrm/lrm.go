@@ -251,7 +251,6 @@ func (l *LRM) launch(e *Execution) {
 		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && answered(&r) && !futile(&r) && ctx.Err() == nil {
 			r = l.insist(ctx, e.task, r)
 		}
-		r = l.stopRefreshed(ctx, e.task, r)
 		if held := e.task.op.cleanedUp; held != nil && probe(&r.Op) && (absent(&r) || !running(r.RC)) {
 			l.noteRemains(ctx, &r, held)
 			l.askFormerAgent(ctx, e.task, &r, held)

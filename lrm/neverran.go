@@ -63,7 +63,6 @@ func (c *Core) prepare(op *Op) {
 		if a := c.active.m[op.Resource]; a != nil && probe(op) && !a.op.NeverRan && (a.confirmed || a.cleaned && (op.Unmanaged || op.Params == nil)) {
 			op.cleanedUp = new(a.op)
 		}
-		c.noteRefreshed(op)
 		c.active.asStarted(op)
 		return
 	}
@@ -75,7 +74,6 @@ func (c *Core) prepare(op *Op) {
 	}
 	op.NeverRan, op.StartRC, op.StopKilled, op.StopLost = !known || started.NeverRan, started.StartRC, started.StopKilled, started.StopLost
 	op.StopFailed, op.Spares = started.StopFailed, op.Spares || started.Spares
-	op.Refreshed = started.Refreshed
 	op.locateAs(&started)
 	if known {
 		op.Class, op.Provider, op.Type = started.Class, started.Provider, started.Type

@@ -127,43 +127,17 @@ func TestOnlyMaintenanceHandsAServiceBack(t *testing.T) {
 	}
 }
 
-func TestStopEndsTheCopyOfARefresh(t *testing.T) {
+func TestStopAfterARefreshHasTheFormerParameters(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("own", `f=`+r.root+`/$OCF_RESKEY_name; case $1 in start) : >$f;; stop) rm -f $f;; monitor) test -e $f || exit 7;; esac`)
-	with := func(resource, task, name string) Op {
+	with := func(task, name string) Op {
 		o := op("own", task)
-		o.Resource, o.Params = resource, map[string]string{"name": name}
+		o.Params = map[string]string{"name": name}
 		return o
 	}
-	runs := func(name string) bool { return unix.Access(r.root+"/"+name, unix.F_OK) == nil }
-	r.do(with("other", "start", "taken"))
-	for name, stays := range map[string]bool{"new": false, "taken": true} {
-		r.do(with("db", "start", "old"))
-		r.write(r.root+"/"+name, "")
-		r.refresh(with("db", "monitor", name))
-		if res := r.do(with("db", "stop", name)); !res.Succeeded() || runs("old") || runs(name) != stays {
-			t.Errorf("%s: old runs: %v; it runs: %v; %+v", name, runs("old"), runs(name), res)
-		}
-	}
-}
-
-func TestCopyOfARefreshIsNotPresumedStopped(t *testing.T) {
-	for _, c := range []struct {
-		monitor, stop  string
-		tried, stopped bool
-	}{{"1", "0", true, true}, {"1", "1", true, false}, {"7", "1", false, true}, {"6", "1", false, true}} {
-		r := newRig(t, nil)
-		r.script("own", `case $1-$OCF_RESKEY_name in monitor-new) exit `+c.monitor+`;; stop-new) : >`+r.root+`/tried; exit `+c.stop+`;; esac`)
-		with := func(task, name string) Op {
-			o := op("own", task)
-			o.Params = map[string]string{"name": name}
-			return o
-		}
-		r.do(with("start", "old"))
-		r.refresh(with("monitor", "new"))
-		res := r.do(with("stop", "new"))
-		if tried := unix.Access(r.root+"/tried", unix.F_OK) == nil; tried != c.tried || res.Succeeded() != c.stopped {
-			t.Errorf("%+v: the copy's stop was tried: %v; %+v", c, tried, res)
-		}
+	r.do(with("start", "old"))
+	r.refresh(with("monitor", "new"))
+	if res := r.do(with("stop", "new")); !res.Succeeded() || unix.Access(r.root+"/old", unix.F_OK) == nil {
+		t.Errorf("%+v", res)
 	}
 }

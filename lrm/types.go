@@ -70,8 +70,6 @@ type Op struct {
 	TransitionKey string
 	// Serial orders the commands of one view; OnDone gets it back.
 	Serial uint64
-	// Refreshed are other parameters than those of its start, with which the resource may run too. The executor sets them.
-	Refreshed map[string]string `json:",omitempty"`
 	// HandBack marks the probe of a removed resource. If that is unmanaged and found running, the node no longer holds it.
 	HandBack bool `json:"-"`
 	// Spares tells that a failed stop must not get the node fenced. The journal keeps it for a removed resource.
