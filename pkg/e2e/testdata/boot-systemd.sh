@@ -37,4 +37,5 @@ mount -t cgroup2 none /sys/fs/cgroup
 mount --bind /proc/sys/net /proc/sys/net
 mount --rbind /proc/sys /proc/sys
 mount -o remount,bind,ro /proc/sys
+mount --make-rshared / # systemd does that itself, except in a container
 exec env -i container=lab setpriv --bounding-set -sys_time,-sys_module /lib/systemd/systemd --unit=quorate.service --log-target=console
