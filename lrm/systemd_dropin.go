@@ -110,10 +110,12 @@ func (l *LRM) readDropIn(unit string) (d dropIn) {
 	return d
 }
 
-// configuredUnits keeps the drop-ins in step with the configuration.
+// configuredUnits is what the executor knows of units. It keeps their drop-ins in step with the configuration.
 type configuredUnits struct {
 	list  atomic.Pointer[[]Unit]
 	stale atomic.Bool
+	// statusWorks has, by unit, the start time of the last run in which its init script has reported it as running.
+	statusWorks sync.Map
 	// mu is held while drop-ins are written, and guards what follows.
 	mu            sync.Mutex
 	inMaintenance []string

@@ -1,7 +1,6 @@
 package lrm
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,9 +8,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/lazyre"
 )
 
 // reviewUnit corrects what systemd or an init script has said at a start or monitor, and notes what a stop will need to know.
@@ -28,8 +30,8 @@ func (l *LRM) reviewUnit(ctx context.Context, r *Result) {
 			l.cfg.Logger.Warn(fmt.Sprintf("what systemd runs for %s is not known: %v", op.Resource, err))
 		}
 	}
-	// The cluster adopts what its monitors find. A probe without a key is not the DC's.
-	if op.Name == "monitor" && (op.Interval > 0 || op.TransitionKey != "") && (r.RC == OK || r.RC == NotRunning && probe(op)) {
+	// The node holds what its monitors find, but not what a check beside the cluster does.
+	if op.Name == "monitor" && l.gone != nil && (r.RC == OK || r.RC == NotRunning && l.recorded(op) == nil) {
 		if err := l.setPermit(op, r.RC == OK); err != nil {
 			l.cfg.Logger.Warn(fmt.Sprintf("systemd would skip a restart of %s: %v", op.Resource, err))
 		}
@@ -54,9 +56,7 @@ func (l *LRM) judgeUnit(ctx context.Context, b *bus, r *Result, name string) err
 	first := op.Name == "start" || known == nil || known.Unit == ""
 	if r.RC == OK {
 		op.Unit = unit
-	}
-	if r.RC == OK && s.sub == "exited" {
-		err = l.judgeEmpty(ctx, b, r, unit, !first && !slices.Contains(known.Wrappers, unit))
+		err = l.judgeDaemon(ctx, b, r, unit, !first && !slices.Contains(known.Wrappers, unit))
 	}
 	if err == nil && !op.Shared {
 		err = l.judgeByParts(ctx, b, r, unit, t.parts)
@@ -89,31 +89,46 @@ func (l *LRM) recorded(op *Op) *Op {
 	return nil
 }
 
-// judgeEmpty looks at a forking service that systemd calls active although it has no process. That is
-// right for an init script that sets up a firewall, and wrong for one whose daemon has died.
-func (l *LRM) judgeEmpty(ctx context.Context, b *bus, r *Result, unit string, hadProcesses bool) error {
-	service, err := b.service(ctx, unit, "Type")
-	if service.text("Type") != "forking" {
+var statusAction = lazyre.Pattern{Expr: `\bstatus["']?\s*[)|]`}
+
+// judgeDaemon looks at a forking service that systemd calls active whatever becomes of its processes. It is right
+// to have none for an init script that sets up a firewall, so the script is asked where it can tell.
+func (l *LRM) judgeDaemon(ctx context.Context, b *bus, r *Result, unit string, hadProcesses bool) error {
+	service, err := b.service(ctx, unit, "Type", "RemainAfterExit")
+	if service.text("Type") != "forking" || !service.is("RemainAfterExit") {
 		return err
 	}
-	all, err := b.properties(ctx, unit, systemdUnit, "SourcePath")
+	look := func() (properties, error) {
+		return b.properties(ctx, unit, systemdUnit, "SourcePath", "ActiveState", "SubState", "ActiveEnterTimestampMonotonic")
+	}
+	before, err := look()
 	if err != nil {
 		return err
 	}
-	dead, script := hadProcesses, all.text("SourcePath")
-	if source, _ := os.ReadFile(script); filepath.Base(filepath.Dir(script)) == "init.d" && bytes.Contains(source, []byte("status")) {
-		// Debian's and Red Hat's libraries would pass the question back to systemd.
-		env := append(l.environ(&r.Op), "SYSTEMCTL_SKIP_REDIRECT=1")
-		rc, _, err := Program{File: script, Args: []string{"status"}, Env: env}.Run(ctx)
+	empty, script := before.text("SubState") == "exited", before.text("SourcePath")
+	dead := empty && hadProcesses
+	if source, _ := os.ReadFile(script); filepath.Base(filepath.Dir(script)) == "init.d" && statusAction.Get().Match(source) {
+		// The distribution's library would pass the question back to systemd.
+		rc, _, err := Program{File: script, Args: []string{"status"}, Env: append(l.environ(&r.Op), "SYSTEMCTL_SKIP_REDIRECT=1")}.Run(ctx)
 		if err != nil {
 			return err
 		}
-		dead = rc == 1 || rc == 3 || rc != 0 && hadProcesses // with other codes it may not know the action
-	}
-	if dead {
-		if r.RC, r.ExitReason = NotRunning, fmt.Sprintf("the daemon of %s has ended; see journalctl -u %[1]s", unit); r.Op.Name == "start" {
-			r.RC = ErrGeneric
+		// Beside processes, only a status that has been right about this run is believed.
+		run := before["ActiveEnterTimestampMonotonic"].Value()
+		if rc == 0 {
+			l.units.statusWorks.Store(unit, run)
 		}
+		worked, _ := l.units.statusWorks.Load(unit)
+		dead = rc != 0 && dead || 1 <= rc && rc <= 3 && (empty || worked == run)
+	}
+	if !dead {
+		return nil
+	}
+	if after, err := look(); err != nil || !reflect.DeepEqual(before, after) { // somebody is restarting it
+		return err
+	}
+	if r.RC, r.ExitReason = NotRunning, fmt.Sprintf("the daemon of %s has ended; see journalctl -u %[1]s", unit); r.Op.Name == "start" {
+		r.RC = ErrGeneric
 	}
 	return nil
 }

@@ -76,12 +76,16 @@ func TestCrashBehindAnActiveUnit(t *testing.T) {
 	c.onEachSystemd(`printf '[Unit]\nWants=part.service\n' >whole.target; unit part PartOf=whole.target
 script() { printf '#!/bin/sh\n### BEGIN INIT INFO\n# Provides: %s\n### END INIT INFO\n. /lib/lsb/init-functions\ncase $1 in %s esac\n' "$1" "$2" >/etc/init.d/$1; chmod +x /etc/init.d/$1; }
 script shop 'start) setsid -f sleep 1001;; stop) pkill -fx "sleep 1001";; status) pgrep -fx "sleep 1001" || exit 3;;'
+script pair 'start) setsid -f sleep 1003; setsid -f sleep 1004;; status) pgrep -fx "sleep 1003" || exit 1;;'
 script mute 'start) setsid -f sleep 1002;;'
 script rules 'start) touch /run/rules;; stop) rm /run/rules;; status) test -e /run/rules || exit 3;;'`)
 	for id, agent := range map[string]string{"whole": "systemd:whole.target", "shop": "lsb:shop", "mute": "systemd:mute", "rules": "lsb:rules"} {
 		c.ok(holder, "quorate", "resource", "add", id, agent, "--op", "monitor.interval=1h", "--force")
 	}
+	c.ok(holder, "quorate", "resource", "add", "pair", "lsb:pair", "--op", "monitor.interval=1s", "--force")
 	c.ok(holder, "crm_resource", "--wait")
+	c.besideSystemd("pkill -fx 'sleep 1003'") // its cgroup does not empty
+	c.untilPrints(holder, "pgrep -cfx 'sleep 100[34]' || true", "2")
 	for _, unit := range []string{"part", "shop", "mute"} {
 		processes := "cat /sys/fs/cgroup/system.slice/" + unit + ".service/cgroup.procs 2>/dev/null || true"
 		first := c.besideSystemd(processes + "; systemctl kill -s KILL " + unit)
