@@ -273,7 +273,7 @@ func (g *generator) fill(use []kind, total int64, every time.Duration) {
 				break
 			}
 		}
-		if slices.Contains([]string{"agent", "fail", "cleanup", "unmanage", "rename", "enable"}, e.Verb) && e.Resource == "" {
+		if e.At >= sc.Length || slices.Contains([]string{"agent", "fail", "cleanup", "unmanage", "rename", "enable"}, e.Verb) && e.Resource == "" {
 			continue
 		}
 		if g.moments > 0 && g.r.chance(g.moments) {
