@@ -85,6 +85,7 @@ func TestEndOfMaintenanceFindsWhatWasMoved(t *testing.T) {
 		c.says(other, []string{"cat", "/run/stops"}, "db")
 		c.says(home, []string{"ls", "/run"}, "counted-db")
 		c.ok(home, "crm_resource", "--wait")
+		c.ok(home, "quorate", "resource", "retry", "db") // a third failure would move it
 	}
 }
 
