@@ -105,9 +105,8 @@ truncate -s 8M /var/lib/ext4.img; mkfs.ext4 -q -F /var/lib/ext4.img`)
 	c.sub("started", func(t *testing.T, c *cluster) { run(c, first) })
 	c.sub("broken and recovered", func(t *testing.T, c *cluster) {
 		for _, a := range list {
-			if r := c.sh(first, a.kill); r.code != 0 {
-				t.Errorf("%s: %v", a.id, r)
-			}
+			// A monitor under way keeps a file system busy.
+			c.until(a.id+" is broken", func() (bool, string) { r := c.sh(first, a.kill); return r.code == 0, r.String() })
 		}
 		for _, a := range list {
 			c.says(second, []string{"crm_mon", "-1", "-f"}, a.id+": migration-threshold=1000000 fail-count=1 ", a.id+" 1000ms-interval monitor on "+first+" returned '")

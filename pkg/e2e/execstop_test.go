@@ -126,7 +126,7 @@ printf '[Mount]\nWhat=none\nWhere=/run/data\nType=tmpfs\n' >run-data.mount`)
 	c.expectExit(holder, 1, addFailing+"indirect systemd:indirect", "would also start db.service")
 	c.expectExit(holder, 1, addFailing+"files systemd:files", "would also start run-data.mount")
 	c.expectExit(holder, 1, addFailing+"timer systemd:app.timer", "would also start db.service")
-	c.expectExit(holder, 0, "quorate resource stop timer")
+	c.expectExit(holder, 0, "for r in indirect files timer; do quorate resource stop $r; done") // or they would be tried again
 	in("! systemctl is-active db run-data.mount")
 	c.expectExit(holder, 0, add+`second 'systemd:sec\x2dond' --meta target-role=Stopped`)
 	c.expectExit(holder, 0, add+"first systemd:first --meta target-role=Stopped")
