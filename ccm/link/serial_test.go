@@ -173,16 +173,21 @@ func TestDataLeavesTheSerialLine(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	whole(t, nodes, "eth0")
 	eventually(t, "the line is up", func() bool { return a.up("node2", cable.Ends[0]) && b.up("node1", cable.Ends[1]) })
-	l.cut(2, 0)
-	eventually(t, "the network is down", func() bool { return !a.up("node2", "eth0") && !b.up("node1", "eth0") })
 	slow := func() bool {
 		peers := a.Peers()
 		return peers[slices.IndexFunc(peers, func(p ccm.PeerStatus) bool { return p.Name == "node2" })].Slow
 	}
+	l.cut(2, 0)
+	a.Message("node2", ccm.Control, []byte("sent again"))
+	eventually(t, "a message by every path", func() bool { return len(b.messages("node1")) == 1 })
+	if slow() && a.up("node2", "eth0") {
+		t.Error("a few lost packets have moved the data to the line")
+	}
+	eventually(t, "the network is down", func() bool { return !a.up("node2", "eth0") && !b.up("node1", "eth0") })
 	a.Message("node2", ccm.Control, []byte("by the line"))
-	eventually(t, "a message by the line", func() bool { return len(b.messages("node1")) == 1 && slow() })
+	eventually(t, "a message by the line", func() bool { return len(b.messages("node1")) == 2 && slow() })
 	l.mend(2, 0)
 	whole(t, nodes, "eth0")
 	a.Message("node2", ccm.Bulk, pattern(200_000, 1))
-	eventually(t, "200 kB", func() bool { return len(b.messages("node1")) == 2 && !slow() })
+	eventually(t, "200 kB", func() bool { return len(b.messages("node1")) == 3 && !slow() })
 }

@@ -262,11 +262,12 @@ func (t *Transport) dataPath(p *peer) *path {
 	return p.current
 }
 
-// nextPath turns to another path after a timeout.
+// nextPath turns to another path after a timeout, but not from a network to a serial line. A delay of
+// milliseconds would leave the data there for good, and what is lost twice goes by every path anyway.
 func (t *Transport) nextPath(p *peer) {
 	i := slices.Index(p.paths, p.current)
 	for n := 1; n < len(p.paths); n++ {
-		if x := p.paths[(i+n)%len(p.paths)]; x.up && x != p.current {
+		if x := p.paths[(i+n)%len(p.paths)]; x.up && x != p.current && (!x.medium.traits().slow || p.slow.Load()) {
 			p.current = x
 			return
 		}
