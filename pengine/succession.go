@@ -39,34 +39,40 @@ func (s *scheduler) withSuccessors() *scheduler {
 	if !s.opts.LocalOnly {
 		return s
 	}
-	var stale, waiting []softBan
+	var stale, waiting, doubtful []softBan
 	for _, clone := range s.resources {
 		if clone.is(rPromotable) && clone.is(rManaged) && clone.mayLoseData() {
-			stale, waiting = append(stale, s.staleReplicaBans(clone)...), append(waiting, s.startBans(clone)...)
+			starts, roles := s.successionBans(clone)
+			stale, waiting, doubtful = append(stale, s.staleReplicaBans(clone)...), append(waiting, starts...), append(doubtful, roles...)
 		}
 	}
 	s = s.withBansWhile(stale, func(_, _ *resource) bool { return true })
-	return s.withBansWhile(waiting, func(_, clone *resource) bool { return clone.state(false) == rolePromoted })
+	promotes := func(_, clone *resource) bool { return clone.state(false) == rolePromoted }
+	return s.withBansWhile(waiting, promotes).withBansWhile(doubtful, promotes)
 }
 
-// startBans holds back the instances that would start or restart, if no primary works and a replica does.
-func (s *scheduler) startBans(clone *resource) (bans []softBan) {
+// successionBans applies if no primary works and a replica does. It holds back the instances that would start,
+// and keeps the role from those that may not have copied the last primary yet: one that is starting, or an earlier primary.
+func (s *scheduler) successionBans(clone *resource) (starts, roles []softBan) {
 	hasReplica := false
 	for _, c := range clone.children {
 		switch n := c.nextNode(); {
 		case c.state(true) == rolePromoted && slices.ContainsFunc(s.nodes, func(n *node) bool { return n.online && !n.unclean && c.keepsRunningOn(n) }):
-			return nil
+			return nil, nil
 		case n == nil:
 		case c.keepsRunningOn(n):
 			hasReplica = hasReplica || !c.isStarting()
+			if c.isStarting() || primaryHasFailed(clone, n) {
+				roles = append(roles, softBan{resource: clone.id, node: n.uname, id: successorFirstID, role: rolePromoted})
+			}
 		default:
-			bans = append(bans, softBan{resource: clone.id, node: n.uname, id: successorFirstID})
+			starts = append(starts, softBan{resource: clone.id, node: n.uname, id: successorFirstID})
 		}
 	}
 	if !hasReplica {
-		return nil
+		return nil, nil
 	}
-	return bans
+	return starts, roles
 }
 
 // keepsRunningOn is healthyOn, but also true after a failure that on-fail answers without a stop.

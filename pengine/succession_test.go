@@ -34,6 +34,7 @@ func TestReplicaSucceedsAFailedPrimary(t *testing.T) {
 		{"and stays a replica", "redis", prefer("100"), [3]recoveryNode{node(1000, restarted), node(2, primary), node(1, replica)}, ""},
 		{"until it is moved there", "redis", prefer("INFINITY"), [3]recoveryNode{node(1, restarted), node(2, primary), node(1, replica)}, "promote kv on a"},
 		{"or its successor crashes", "redis", "", [3]recoveryNode{node(1, restarted), node(1000, crashed), node(-1, replica)}, "promote kv on a"},
+		{"beside a replica that never failed", "redis", prefer("100"), [3]recoveryNode{node(1, restarted), node(1000, crashed), node(1, replica)}, "promote kv on c"},
 		{"no replica can take it", "redis", "", [3]recoveryNode{node(1000, crashed), node(-1, replica), node(-1, replica)}, "promote kv on a, start kv on a"},
 		{"an agent that keeps its data", "mysql", "", [3]recoveryNode{node(1000, crashed), node(1, replica), node(2, replica)}, "promote kv on a, start kv on a"},
 		{"a stale replica", "redis", "", [3]recoveryNode{node(1000, crashed), node(1, replica), node(2, replica, staleFor(90))}, "promote kv on b"},
