@@ -33,7 +33,7 @@ type Report struct {
 type Setup struct {
 	// Pair tells that each of two nodes has quorum without the other.
 	Pair bool
-	// fencing is stonith-enabled, and device tells that there is one to fence with.
+	// fencing is stonith-enabled, and device tells that there is an enabled one.
 	fencing, device bool
 	writers         []string
 	twins           []exclusion.Twin
@@ -53,7 +53,7 @@ func Read(root *cib.Element, pair bool) (Setup, error) {
 		return Setup{}, err
 	}
 	fence := devices.Read(root, res)
-	s := Setup{Pair: pair, fencing: fence.Enabled, device: len(fence.Devices) > 0,
+	s := Setup{Pair: pair, fencing: fence.Enabled, device: slices.ContainsFunc(fence.Devices, func(d *devices.Device) bool { return !d.Disabled }),
 		writers: exclusion.SingleWriters(res), twins: exclusion.Twins(res), addresses: map[netip.Addr]floating{}}
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]

@@ -81,6 +81,7 @@ func TestAdded(t *testing.T) {
 		"fencing is turned off":         {cluster{true, true, db + device}, bare(db + device), "both would run db,"},
 		"off without a device":          {cluster{true, true, db}, bare(db), "both would run db,"},
 		"the last device goes":          {cluster{true, true, db + device}, cluster{true, true, db}, "never take over db"},
+		"the last device is stopped":    {cluster{true, true, db + device}, cluster{true, true, db + within("group", device, "target-role=Stopped")}, "never take over db"},
 		"the third voter goes":          {three(db), bare(db), "both would run db,"},
 		"an address and its route":      {bare(""), bare(within("group", address("10.0.0.9")+primitive("r", "ocf:heartbeat:Route", "destination=default"), "")), ""},
 		"a check":                       {bare(""), bare(within("clone", primitive("t", "ocf:quorate:Track"), "")), ""},

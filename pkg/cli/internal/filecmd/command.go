@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/diag"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/clusterfile"
+	"github.com/quorate/quorate/pkg/internal/hazard"
 	"github.com/quorate/quorate/pkg/internal/plain"
 )
 
@@ -96,6 +97,15 @@ func (a *applier) check(ctx context.Context) error {
 	built, err := a.file.Build(ctx, nil, &a.Catalog)
 	if err != nil {
 		return refused(err)
+	}
+	// Only the cluster knows whether it is like that already, which would be no reason to refuse the file.
+	m := a.file.Membership()
+	setup, err := hazard.Read(built.Want, len(m.Nodes) == 2 && m.Arbiter == nil)
+	if err != nil {
+		return err
+	}
+	for _, text := range hazard.Added(hazard.Setup{}, setup, func() []hazard.Own { return nil }) {
+		built.Warnings = append(built.Warnings, diag.Diagnostic{File: a.file.Name, Text: text})
 	}
 	a.warn(built.Warnings)
 	if len(built.Mistakes) > 0 && !a.Force {
