@@ -124,8 +124,12 @@ func (s *unitStop) push(ctx context.Context, unit string) (left string, err erro
 		if asked && isMountUnit(unit) {
 			attempt(ctx, func() error { s.unmountUnit(ctx, s.b, &Op{Resource: s.op.Resource}, unit); return nil })
 		}
+		mode := "replace"
+		if asked {
+			mode = "replace-irreversibly" // a busy socket would cancel the stop again and again
+		}
 		s.asked = added(s.asked, unit)
-		if err := s.b.call(ctx, "StopUnit", unit, "replace"); err != nil {
+		if err := s.b.call(ctx, "StopUnit", unit, mode); err != nil {
 			left += ": " + err.Error()
 		}
 	case state.active != "deactivating" && time.Since(s.began) > foreignPatience:
