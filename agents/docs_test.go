@@ -13,7 +13,9 @@ func TestDocumentation(t *testing.T) {
 	b, err := os.ReadFile("../docs/agents.md")
 	must(t, err)
 	rows := map[string]string{}
-	for line := range strings.Lines(string(b)) {
+	_, table, _ := strings.Cut(string(b), "\n## Agents\n")
+	table, _, _ = strings.Cut(table, "\n## ")
+	for line := range strings.Lines(table) {
 		cells := strings.Split(line, "|")
 		if len(cells) < 4 {
 			continue

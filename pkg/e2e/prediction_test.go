@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -204,6 +205,7 @@ func (f *randomFile) try() string {
 func (f *randomFile) String() string {
 	var b strings.Builder
 	b.WriteString("fence: disable\nresources:\n")
+	members := map[string][]string{}
 	for _, e := range f.entries {
 		if e.address != "" {
 			fmt.Fprintf(&b, "  %s: {agent: IPaddr, params: {ip: %s}", e.name, e.address)
@@ -218,6 +220,12 @@ func (f *randomFile) String() string {
 			}
 		}
 		b.WriteString("}\n")
+		if e.group != "" {
+			members[e.group] = append(members[e.group], e.name)
+		}
+	}
+	for _, group := range slices.Sorted(maps.Keys(members)) {
+		fmt.Fprintf(&b, "  %s: {members: [%s]}\n", group, strings.Join(members[group], ", "))
 	}
 	return b.String()
 }
