@@ -31,7 +31,7 @@ cgroup_manager = "cgroupfs"
 events_logger = "file"
 runtime = "crun"
 END
-mount -t cgroup2 -o ro none /sys/fs/cgroup
+mountpoint -q /sys/fs/cgroup || mount -t cgroup2 -o ro none /sys/fs/cgroup
 cp /lab/bin/quorate /var/lib/image
 `
 
