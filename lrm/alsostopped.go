@@ -1,16 +1,20 @@
 package lrm
 
-import "maps"
+import (
+	"maps"
+
+	"github.com/quorate/quorate/lrm/core"
+)
 
 // alsoStopped returns [Result.AlsoStopped] for the result of a stop.
 func (l *LRM) alsoStopped(r *Result) (resources []string) {
-	if isMount(&r.Op) {
+	if core.IsMount(&r.Op) {
 		return l.unmountedWith(&r.Op)
 	}
 	if !r.Succeeded() {
 		return nil
 	}
-	for _, other := range l.journal.activeOps() {
+	for _, other := range l.journal.ActiveOps() {
 		if mistakenFor(other, &r.Op) {
 			resources = append(resources, other.Resource)
 		}
@@ -21,13 +25,13 @@ func (l *LRM) alsoStopped(r *Result) (resources []string) {
 // mistakenFor reports whether the probe that has found one resource has probably seen another,
 // which was renamed or still had the parameters that the first has now.
 func mistakenFor(found, stopped *Op) bool {
-	if !probe(found) || base(found.Resource) == base(stopped.Resource) {
+	if !core.IsProbe(found) || core.Base(found.Resource) == core.Base(stopped.Resource) {
 		return false
 	}
 	if address := servedAddress(stopped); address.IsValid() {
 		return servedAddress(found) == address
 	}
-	if !sameAgent(found, stopped) || stopped.Class == "stonith" {
+	if !core.SameAgent(found, stopped) || stopped.Class == "stonith" {
 		return false
 	}
 	// OCF agents without parameters, such as Dummy, often tell their resources apart by name.
@@ -38,6 +42,6 @@ func mistakenFor(found, stopped *Op) bool {
 // ownParams returns the parameters of the resource among those of an operation.
 func ownParams(op *Op) map[string]string {
 	params := maps.Clone(op.Params)
-	maps.DeleteFunc(params, func(name, _ string) bool { return ofOperation(name) })
+	maps.DeleteFunc(params, func(name, _ string) bool { return core.OfOperation(name) })
 	return params
 }

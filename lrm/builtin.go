@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // builtin returns the built-in agent that answers the operation: always for
@@ -33,7 +34,7 @@ func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 // callsScript tells the start or stop of an address that runs a script of the administrator. Only
 // in a process of its own is that script recorded, spared by force, or killed like any other agent.
 func callsScript(op *Op) bool {
-	return changesState(op) && agents.IsAddress(op.Class, op.Provider, op.Type) && op.Params["local_"+op.Name+"_script"] != ""
+	return core.ChangesState(op) && agents.IsAddress(op.Class, op.Provider, op.Type) && op.Params["local_"+op.Name+"_script"] != ""
 }
 
 // selfExe is this program, also when its file was replaced meanwhile.
@@ -53,7 +54,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 	out := &tail{limit: outputLimit}
 	reason := ""
 	errs := &lines{each: func(line string) {
-		line = op.hide(line)
+		line = op.Hide(line)
 		if why, ok := exitReason(line); ok {
 			reason = why
 			return
@@ -85,7 +86,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 		}
 		r.RC, r.Status, r.ExitReason, r.Output = ans.rc, Done, reason, out.text()
 		if ans.err != nil {
-			return failed(r, ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
+			return core.Fail(r, ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
 		}
 		if r.RC == ErrUnimplemented {
 			r.Status = NotSupported
@@ -103,7 +104,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 
 // agentEnv is what a built-in agent sees.
 func (l *LRM) agentEnv(op *Op) agents.Env {
-	level, _ := strconv.Atoi(levelOf(op)) // checked before
+	level, _ := strconv.Atoi(core.LevelOf(op)) // checked before
 	lifetime := l.cfg.Lifetime
 	if op.WithoutLease {
 		lifetime = func() (int, bool) { return l.cfg.LifetimeWithoutLease, true }

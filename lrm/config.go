@@ -108,6 +108,3 @@ func (c Config) withDefaults() Config {
 	}
 	return c
 }
-
-// JournalFile is where the journal of a resource manager with this RunDir is.
-func JournalFile(runDir string) string { return filepath.Join(runDir, "quorate-lrm.journal") }

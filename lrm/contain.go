@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // Each resource has a cgroup, and each operation of its script runs in a group below that. What
@@ -34,10 +36,10 @@ func (l *LRM) ownCgroups() cgroup.Group { return cgroup.Own().Resources(l.servic
 
 // cgroupOf returns the cgroup of a resource. Without a journal of its own, an executor uses that of the daemon.
 func (l *LRM) cgroupOf(resource string) cgroup.Group {
-	if l.journal.file != "" {
-		return l.journal.cgroups.Child(resource)
+	if l.journal.Kept() {
+		return l.journal.Cgroups().Child(resource)
 	}
-	return cmp.Or(recordedCgroups(JournalFile(l.cfg.RunDir)), l.ownCgroups()).Child(resource)
+	return cmp.Or(journal.RecordedCgroups(journal.File(l.cfg.RunDir)), l.ownCgroups()).Child(resource)
 }
 
 // CgroupOf returns the cgroup in which a manager with this configuration runs the script of a resource.
@@ -64,29 +66,14 @@ func apart() placement {
 
 // placementOf returns the placement of an operation. A check beside the cluster must not count as a part of the service.
 func (l *LRM) placementOf(op *Op, call int) placement {
-	if op.Name == "meta-data" || l.journal.file == "" && !changesState(op) {
+	if op.Name == "meta-data" || !l.journal.Kept() && !core.ChangesState(op) {
 		return apart()
 	}
 	p := placement{parent: l.cgroupOf(op.Resource), name: cgroup.OperationName(op.Name, call)}
-	if !changesState(op) || op.Name == "stop" {
+	if !core.ChangesState(op) || op.Name == "stop" {
 		p.left = p.parent.Child(leftGroup)
 	}
 	return p
-}
-
-// sharingAgents launch what has to outlive their resource: a mail on its way, the copy of a list of
-// connections, or a daemon for the whole node, such as iscsid, mdmon, dmeventd or rpcbind.
-var sharingAgents = []string{"MailTo", "portblock", "iscsi", "Raid1", "mdraid", "ManageRAID", "LVM", "LVM-activate", "vdo-vol", "nfsserver", "nfsnotify"}
-
-// keepsProcesses reports whether neither the stop of a resource nor force ends what its agent has left.
-func (op *Op) keepsProcesses() bool {
-	if op.KeepProcesses != ByDefault {
-		return op.KeepProcesses == Yes
-	}
-	if op.Class == "systemd" || op.Unit != "" {
-		return op.Shared
-	}
-	return (op.Class == "ocf" || op.Class == "heartbeat") && slices.Contains(sharingAgents, op.Type)
 }
 
 // isScriptService reports whether a resource may run as processes that its agent has launched.
@@ -98,7 +85,7 @@ var stopNeedsService = []string{"pgsqlms"}
 
 // scriptOutOfReach reports whether force could not release the running service of a script.
 func (l *LRM) scriptOutOfReach(op *Op) bool {
-	return op.keepsProcesses() || op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || l.cgroupOf(op.Resource).Empty()
+	return op.KeepsProcesses() || op.Class == "ocf" && slices.Contains(stopNeedsService, op.Type) || l.cgroupOf(op.Resource).Empty()
 }
 
 // processesOf returns the live processes in the cgroup of a resource.
@@ -118,7 +105,7 @@ func processesIn(g cgroup.Group) (found []procStat) {
 // killCgroup kills the processes in the cgroup of a resource, and waits briefly until they are gone.
 // It spares a running stop, whose success is a part of the proof.
 func (l *LRM) killCgroup(ctx context.Context, op *Op) {
-	if op.keepsProcesses() {
+	if op.KeepsProcesses() {
 		return
 	}
 	var killed []procStat
@@ -158,7 +145,7 @@ func (l *LRM) watchCgroup(resource string) {
 		time.Sleep(reapPause)
 		l.post(func() {
 			if ctx.Err() == nil {
-				l.core.sched.bringForward(time.Now(), func(op *Op) bool { return op.Resource == resource })
+				l.core.BringForward(time.Now(), func(op *Op) bool { return op.Resource == resource })
 			}
 		})
 	}()

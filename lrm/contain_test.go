@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // needCgroups skips a test where no cgroup can be made.
@@ -84,7 +85,7 @@ func TestKeepProcesses(t *testing.T) {
 		start, stop := op(c.agent, "start"), op(c.agent, "stop")
 		start.KeepProcesses, stop.KeepProcesses = c.atStart, c.atStop
 		r := serviceRig(t, start, `start) [ -n "$XDG_SESSION_CLASS" ] || touch session; `+server("exit")+";;")
-		if held := r.Held()[0].Op; held.Unreachable != start.keepsProcesses() || r.has("session") != start.keepsProcesses() {
+		if held := r.Held()[0].Op; held.Unreachable != start.KeepsProcesses() || r.has("session") != start.KeepsProcesses() {
 			t.Errorf("%+v: su may open a session: %t; %+v", c, r.has("session"), held)
 		} else if held.Unreachable {
 			Kill(t.Context(), r.cfg, held)
@@ -153,7 +154,7 @@ func TestServicesOfAnEarlierDaemonAreAdopted(t *testing.T) {
 	needCgroups(t)
 	for _, earlier := range []string{"version 0.3.0", "in another cgroup"} {
 		run := t.TempDir()
-		tag, first := bare(Config{RunDir: run}).serviceTag("r1"), journalLine{Boot: bootID()}
+		tag, first := bare(Config{RunDir: run}).serviceTag("r1"), journal.Line{Boot: journal.BootID()}
 		parent, name := cgroup.Own().Child("quorate-lrm-"+strconv.Itoa(os.Getpid())), "7-"+tag
 		if earlier == "in another cgroup" {
 			first.Cgroups = cgroup.Own().Resources(tag)
@@ -164,11 +165,11 @@ func TestServicesOfAnEarlierDaemonAreAdopted(t *testing.T) {
 		for _, resource := range []string{"r1", "escaped"} {
 			text = fmt.Appendf(text, "\n"+`{"active":%[1]q,"op":{"Resource":%[1]q,"Class":"ocf","Provider":"test","Type":"svc","Name":"start","Launched":["1@2"]}}`, resource)
 		}
-		if err := os.WriteFile(JournalFile(run), text, 0o600); err != nil {
+		if err := os.WriteFile(journal.File(run), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		r := newRig(t, func(c *Config) { c.RunDir = run })
-		held, err := ReadJournal(JournalFile(run))
+		held, err := journal.Read(journal.File(run))
 		if err != nil || len(held) != 2 || held[0].Op.Unreachable || !held[1].Op.Unreachable || !alive(pid) {
 			t.Fatalf("%s: %+v, %v", earlier, held, err)
 		}

@@ -15,17 +15,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/realtime"
 )
-
-// Container leads to containers of a resource. They run outside its cgroups, and outlive the client or conmon in them.
-type Container struct {
-	// Cgroup is that of a container whose conmon was seen.
-	Cgroup cgroup.Group `json:",omitempty"`
-	// Otherwise Filter selects them in the list of an Engine.
-	Engine string `json:",omitempty"`
-	Filter string `json:",omitempty"`
-}
 
 const (
 	docker = "docker"
@@ -35,21 +27,21 @@ const (
 // monitorOf has the name of the process that an engine keeps for each running container.
 var monitorOf = map[string]string{docker: "containerd-shim", podman: "conmon"}
 
-func named(engine, name string) Container {
-	return Container{Engine: engine, Filter: "name=^/?" + regexp.QuoteMeta(name) + "$"}
+func named(engine, name string) core.Container {
+	return core.Container{Engine: engine, Filter: "name=^/?" + regexp.QuoteMeta(name) + "$"}
 }
 
 // agentContainers returns the container of a podman resource. Its agent calls that "not running",
 // and does not stop it, once its health check fails or its stop has begun.
-func agentContainers(op *Op) []Container {
+func agentContainers(op *Op) []core.Container {
 	if op.Class != "ocf" || op.Type != podman {
 		return nil
 	}
-	return []Container{named(podman, cmp.Or(op.Params["name"], strings.ReplaceAll(op.Resource, ":", "-")))}
+	return []core.Container{named(podman, cmp.Or(op.Params["name"], strings.ReplaceAll(op.Resource, ":", "-")))}
 }
 
 // containersOf returns the containers that a command line starts. It reports false if Docker starts some that it does not name.
-func containersOf(args []string, dir string) (started []Container, known bool) {
+func containersOf(args []string, dir string) (started []core.Container, known bool) {
 	words := strings.FieldsFunc(strings.Join(args, " "), func(r rune) bool { return strings.ContainsRune(` ="';`, r) })
 	program := slices.IndexFunc(words, func(w string) bool { return slices.Contains([]string{docker, "docker-compose", podman}, path.Base(w)) })
 	words = words[max(program, 0):]
@@ -74,7 +66,7 @@ func containersOf(args []string, dir string) (started []Container, known bool) {
 		} else {
 			dir = path.Join("/", dir, home)
 		}
-		c := Container{Engine: engine, Filter: project + ".working_dir=" + path.Clean(dir)}
+		c := core.Container{Engine: engine, Filter: project + ".working_dir=" + path.Clean(dir)}
 		if name := value(before, "-p", "--project-name"); name != "" {
 			c.Filter = project + "=" + name
 		}
@@ -92,28 +84,28 @@ func containersOf(args []string, dir string) (started []Container, known bool) {
 }
 
 // noteCommand adds the containers that a command line starts, and reports whether it names them all.
-func (op *Op) noteCommand(args []string, dir string) bool {
+func noteCommand(op *Op, args []string, dir string) bool {
 	started, known := containersOf(args, strings.TrimPrefix(dir, "!")) // as systemd marks an optional directory
-	op.Containers = added(op.Containers, started...)
+	op.Containers = core.Added(op.Containers, started...)
 	return known
 }
 
 // noteClients adds the containers to which the processes of a unit lead.
-func (op *Op) noteClients(unit string, processes []procStat) {
+func noteClients(op *Op, unit string, processes []procStat) {
 	for _, p := range processes {
 		switch {
-		case op.keepsProcesses():
+		case op.KeepsProcesses():
 		case p.name == monitorOf[podman]:
 			for _, child := range family(0, func(c *procStat) bool { return c.ppid == p.pid }) {
 				if g := cgroup.Of(child.pid); g != "" && !g.Contains(cgroup.Of(p.pid)) && child.ppid == p.pid {
-					op.Containers = added(op.Containers, Container{Cgroup: g})
+					op.Containers = core.Added(op.Containers, core.Container{Cgroup: g})
 				}
 			}
 		case p.name == docker || p.name == "docker-compose" || p.name == podman:
 			args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.pid)) // it may have ended
 			dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", p.pid))
-			if !op.noteCommand(strings.Split(string(args), "\x00"), dir) {
-				op.Wrappers = added(op.Wrappers, unit)
+			if !noteCommand(op, strings.Split(string(args), "\x00"), dir) {
+				op.Wrappers = core.Added(op.Wrappers, unit)
 			}
 		}
 	}
@@ -123,19 +115,19 @@ func (op *Op) noteClients(unit string, processes []procStat) {
 func (l *LRM) askEngine(ctx context.Context, op *Op, args ...string) ([]string, error) {
 	// The shell looks the program up in the agent's PATH.
 	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", `exec "$@"`, "sh"}, args...)...)
-	cmd.Env, cmd.WaitDelay = l.environ(op), proofPause
+	cmd.Env, cmd.WaitDelay = l.environ(op), core.ProofPause
 	out, _, err := realtime.Output(cmd)
 	return strings.Fields(out), err
 }
 
 // liveContainer is a container that runs or is about to be restarted.
 type liveContainer struct {
-	Container
+	core.Container
 	id  string
 	pid int
 }
 
-func (l *LRM) liveContainers(ctx context.Context, op *Op, containers []Container) (live []liveContainer, failure error) {
+func (l *LRM) liveContainers(ctx context.Context, op *Op, containers []core.Container) (live []liveContainer, failure error) {
 	for _, c := range containers {
 		if c.Engine == "" {
 			if !c.Cgroup.Empty() {
@@ -178,12 +170,12 @@ func describeContainers(live []liveContainer, err error) string {
 }
 
 // containersLeft says what is left of some containers, or returns "".
-func (l *LRM) containersLeft(ctx context.Context, op *Op, containers []Container) string {
+func (l *LRM) containersLeft(ctx context.Context, op *Op, containers []core.Container) string {
 	return describeContainers(l.liveContainers(ctx, op, containers))
 }
 
 // killContainers kills those that the kernel alone leads to.
-func killContainers(containers []Container) {
+func killContainers(containers []core.Container) {
 	for _, c := range containers {
 		c.Cgroup.Kill()
 	}
@@ -191,7 +183,7 @@ func killContainers(containers []Container) {
 
 // endContainers ends the containers that a stop has left, and says what is left then, or returns "".
 // overdue tells that they have had their time.
-func (l *LRM) endContainers(stop context.Context, op *Op, containers []Container, overdue bool) string {
+func (l *LRM) endContainers(stop context.Context, op *Op, containers []core.Container, overdue bool) string {
 	killAt, asked := killTime(stop), map[string]bool{}
 	ctx, cancel := withProofTime(stop)
 	defer cancel()
@@ -211,7 +203,7 @@ func (l *LRM) endContainers(stop context.Context, op *Op, containers []Container
 			case c.Engine != "" && first: // the engine would take any other end for a reason to apply the restart policy
 				grace := max(0, time.Until(killAt))
 				args := []string{c.Engine, "stop", c.id} // the container knows how long it needs
-				if late || op.hurried {
+				if late || op.Hurried {
 					args = []string{c.Engine, "stop", "-t", "0", c.id}
 				}
 				limited, cancel := context.WithTimeout(ctx, grace+time.Second)

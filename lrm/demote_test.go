@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // Under the policy demote what is promoted is demoted, what is not stays, both
@@ -61,7 +63,7 @@ func TestStopSequenceDemotes(t *testing.T) {
 			t.Errorf("monitors after the release: %s", story)
 		}
 		// The journal knows the roles: a guard demotes no more.
-		left, err := ReadJournal(JournalFile(l.cfg.RunDir))
+		left, err := journal.Read(journal.File(l.cfg.RunDir))
 		if err != nil || len(left) != 2 || left[0].Promoted || left[1].Promoted {
 			t.Errorf("%+v %v", left, err)
 		}
@@ -73,7 +75,7 @@ func TestStopSequenceDemotes(t *testing.T) {
 		refuse = false
 		l.Execute(act("db:0", "promote"))
 		time.Sleep(500 * time.Millisecond)
-		left, _ = ReadJournal(JournalFile(l.cfg.RunDir))
+		left, _ = journal.Read(journal.File(l.cfg.RunDir))
 		if !slices.ContainsFunc(left, func(f Leftover) bool { return f.Promoted && f.InFlight }) {
 			t.Errorf("a promotion under way: %+v", left)
 		}

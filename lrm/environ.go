@@ -9,14 +9,12 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // agentPath is PATH for agents; nothing of the daemon's own environment is passed on.
 const agentPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-
-// checkLevel is the operation attribute passed on as a variable of its own.
-const checkLevel = "OCF_CHECK_LEVEL"
 
 // params returns what an agent gets as parameters: those of the operation and
 // the CRM_meta_* entries the executor knows better.
@@ -26,16 +24,16 @@ func (l *LRM) params(op *Op) map[string]string {
 		if strings.HasPrefix(k, "CRM_meta_") {
 			k = strings.ReplaceAll(k, "-", "_")
 		}
-		if k != checkLevel && k != "CRM_meta_op_target_rc" { // that is for the cluster
+		if k != core.CheckLevel && k != "CRM_meta_op_target_rc" { // that is for the cluster
 			p[k] = v
 		}
 	}
 	p["crm_feature_set"] = l.cfg.FeatureSet
 	p["CRM_meta_interval"] = fmt.Sprint(op.Interval.Milliseconds())
 	if op.Timeout > 0 {
-		p["CRM_meta_timeout"] = fmt.Sprint(cmp.Or(op.told, op.Timeout).Milliseconds())
+		p["CRM_meta_timeout"] = fmt.Sprint(cmp.Or(op.Told, op.Timeout).Milliseconds())
 	}
-	if op.Unmanaged && probe(op) && op.Type == "Track" {
+	if op.Unmanaged && core.IsProbe(op) && op.Type == "Track" {
 		p["CRM_meta_is_managed"] = "false"
 	}
 	if p["CRM_meta_name"] == "" {
@@ -45,14 +43,6 @@ func (l *LRM) params(op *Op) map[string]string {
 		p["CRM_meta_on_node"] = l.cfg.Self
 	}
 	return p
-}
-
-// levelOf returns OCF_CHECK_LEVEL of the operation, "" when it has none.
-func levelOf(op *Op) string {
-	if v := op.Params[checkLevel]; v != "" {
-		return v
-	}
-	return op.Params["CRM_meta_"+checkLevel]
 }
 
 // environ returns the whole environment of a script.
@@ -70,7 +60,7 @@ func (l *LRM) environ(op *Op) []string {
 	if l.cfg.ToolsDir != "" {
 		env = append(env, "HA_SBIN_DIR="+l.cfg.ToolsDir)
 	}
-	if !op.keepsProcesses() {
+	if !op.KeepsProcesses() {
 		env = append(env, noSession)
 	}
 	if op.Class == "ocf" {
@@ -81,8 +71,8 @@ func (l *LRM) environ(op *Op) []string {
 			"OCF_RESOURCE_PROVIDER="+op.Provider, "OCF_RESOURCE_TYPE="+op.Type,
 			"OCF_EXIT_REASON_PREFIX="+agents.ExitReasonPrefix, "OCF_OUTPUT_FORMAT=text",
 		)
-		if lv := levelOf(op); lv != "" {
-			env = append(env, checkLevel+"="+lv)
+		if lv := core.LevelOf(op); lv != "" {
+			env = append(env, core.CheckLevel+"="+lv)
 		}
 		p := l.params(op)
 		names := make([]string, 0, len(p))

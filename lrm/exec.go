@@ -10,12 +10,13 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // call is one execution of an operation.
 type call struct {
-	task *task
+	exec *core.Execution
 	// op is the operation as it is configured, which the result repeats. real is what
 	// is executed: its class may be another, and it has the secrets.
 	op   *Op
@@ -30,14 +31,14 @@ type call struct {
 
 // execute carries an operation out and returns its result; call id, queue time
 // and history are the caller's.
-func (l *LRM) execute(ctx context.Context, t *task) Result {
-	c := &call{task: t, op: new(t.op)} // what asks for the traits outlives this execution, and the task may go on as a stop
+func (l *LRM) execute(ctx context.Context, t *core.Execution) Result {
+	c := &call{exec: t, op: new(*t.Op())} // what asks for the traits outlives this execution, and a probe may go on as a stop
 	op := c.op
-	r := Result{Op: *op, CallID: t.callID, LastRun: time.Now()}
+	r := Result{Op: *op, CallID: t.CallID(), LastRun: time.Now()}
 	if l.answerWithoutAgent(&r) || l.findAgent(ctx, c, &r) {
 		return r
 	}
-	if _, inherited := l.orphans[op.Resource]; inherited && probe(op) { // the time of that stop is not the probe's
+	if _, inherited := l.orphans[op.Resource]; inherited && core.IsProbe(op) { // the time of that stop is not the probe's
 		wait, cancel := context.WithTimeout(ctx, op.StopTimeout-op.Timeout/2)
 		l.awaitOrphan(wait, op)
 		cancel()
@@ -67,12 +68,12 @@ func (l *LRM) execute(ctx context.Context, t *task) Result {
 // answerWithoutAgent completes the result of an operation that needs no agent, and reports whether it is one.
 func (l *LRM) answerWithoutAgent(r *Result) bool {
 	op := &r.Op
-	_, notNumber := strconv.Atoi(levelOf(op))
+	_, notNumber := strconv.Atoi(core.LevelOf(op))
 	switch err := checkNames(op); {
 	case err != nil:
-		*r = failed(*r, ErrConfigured, err.Error())
-	case levelOf(op) != "" && notNumber != nil:
-		*r = failed(*r, ErrConfigured, fmt.Sprintf("%s=%q of %s is not a number", checkLevel, levelOf(op), op.Resource))
+		*r = core.Fail(*r, ErrConfigured, err.Error())
+	case core.LevelOf(op) != "" && notNumber != nil:
+		*r = core.Fail(*r, ErrConfigured, fmt.Sprintf("%s=%q of %s is not a number", core.CheckLevel, core.LevelOf(op), op.Resource))
 	case op.Name == Pretended:
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, "Simulated failure"
 	case l.answerOwnAddress(r):
@@ -96,7 +97,7 @@ func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool)
 	real := &c.real
 	l.resolve(real)
 	l.resolveShipped(real)
-	if c.noSecret = revealSecrets(ctx, real); c.noSecret != nil && activates(real.Name) {
+	if c.noSecret = revealSecrets(ctx, real); c.noSecret != nil && core.Activates(real.Name) {
 		*r = secretMissing(*r, c.noSecret)
 		return true
 	}
@@ -147,13 +148,13 @@ func (l *LRM) perform(ctx context.Context, c *call, r Result) Result {
 	if op.Name == "start" {
 		l.unmounted.Delete(op.Resource)
 	}
-	if l.cfg.Before != nil && changesState(op) {
+	if l.cfg.Before != nil && core.ChangesState(op) {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = c.real.Params
 	if op.Name == "start" || op.Name == "stop" {
 		if err := l.setPermit(op, op.Name == "start"); err != nil {
-			return failed(r, ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
+			return core.Fail(r, ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
 		}
 	}
 	var older []int
@@ -199,7 +200,7 @@ func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
 				c.args = with
 			}
 		}
-		return l.runScript(ctx, c.task, r, c.file, c.args)
+		return l.runScript(ctx, c.exec, r, c.file, c.args)
 	})
 	r.Op.Class, r.Op.Provider, r.Op.Params = op.Class, op.Provider, op.Params
 	if real.Class == "stonith" && op.Name == "start" && r.Succeeded() {
@@ -221,11 +222,11 @@ func (l *LRM) afterStop(ctx context.Context, c *call, r *Result, older []int) {
 // noteService notes in the result of a start or monitor where the service runs.
 func (l *LRM) noteService(ctx context.Context, r *Result) {
 	switch op := &r.Op; {
-	case op.Name == "start" && !answered(r):
+	case op.Name == "start" && !core.Answered(r):
 		l.killCgroup(context.Background(), op) // its server may have no pid file yet, and would be reported as stopped
-	case (op.Name == "start" || op.Name == "migrate_from" || probe(op)) && r.Status == Done && running(r.RC):
+	case (op.Name == "start" || op.Name == "migrate_from" || core.IsProbe(op)) && r.Status == Done && core.Running(r.RC):
 		l.noteReach(ctx, op)
-	case op.Name == "monitor" && r.Status == Done && running(r.RC):
+	case op.Name == "monitor" && r.Status == Done && core.Running(r.RC):
 		if l.isScriptService(op) { // it may have been restarted by hand
 			op.Unreachable = l.scriptOutOfReach(op)
 		}
@@ -247,19 +248,13 @@ func (l *LRM) noteTraits(c *call, r *Result) {
 
 // gated returns a refusal, and false, if an operation would activate a resource and may not.
 func (l *LRM) gated(r Result) (Result, bool) {
-	if op := r.Op; activates(op.Name) && !op.WithoutLease && l.cfg.Gate != nil {
+	if op := r.Op; core.Activates(op.Name) && !op.WithoutLease && l.cfg.Gate != nil {
 		if err := l.cfg.Gate(op); err != nil {
 			r.Refused = true
-			return failed(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
+			return core.Fail(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
 		}
 	}
 	return r, true
-}
-
-// failed completes a result with an error.
-func failed(r Result, rc int, reason string) Result {
-	r.RC, r.Status, r.ExitReason = rc, Failed, reason
-	return r
 }
 
 // notRunnable is the result where there is no script to run.
@@ -267,26 +262,20 @@ func notRunnable(r Result, err error) Result {
 	// A failed probe counts as a second copy, and would have the service restarted where it runs.
 	broken := errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.ELOOP)
 	switch {
-	case errors.Is(err, ErrNotFound), errors.Is(err, fencing.ErrNoAgent), broken && probe(&r.Op):
+	case errors.Is(err, ErrNotFound), errors.Is(err, fencing.ErrNoAgent), broken && core.IsProbe(&r.Op):
 		r.RC, r.Status, r.ExitReason = ErrInstalled, Done, err.Error()
 		return r
 	case errors.Is(err, ErrClass):
 		r.RC, r.Status, r.ExitReason = ErrUnimplemented, NotSupported, err.Error()
 		return r
 	case errors.Is(err, syscall.ENOEXEC), errors.Is(err, syscall.ENAMETOOLONG), errors.Is(err, syscall.ELOOP):
-		return failed(r, ErrInstalled, err.Error())
+		return core.Fail(r, ErrInstalled, err.Error())
 	case errors.Is(err, syscall.E2BIG):
-		return failed(r, ErrConfigured, err.Error())
+		return core.Fail(r, ErrConfigured, err.Error())
 	case errors.Is(err, os.ErrPermission):
-		return failed(r, ErrPerm, err.Error())
+		return core.Fail(r, ErrPerm, err.Error())
 	}
-	return failed(r, ErrGeneric, err.Error())
-}
-
-// hide takes secrets out of what an agent says, and out of the command lines of what it
-// runs: both go into logs and the status.
-func (o *Op) hide(said string) string {
-	return fencing.Hide(said, o.Params, o.Class == "stonith")
+	return core.Fail(r, ErrGeneric, err.Error())
 }
 
 // interrupted is the result of an operation that was not let end.

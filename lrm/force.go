@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // force takes a resource away without its agent, and returns what can be observed afterwards.
@@ -23,7 +24,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		l.thawBriefly(ctx, op)
 		time.AfterFunc(stuckAfterKill, func() { l.thawFor(op.Resource) })
 		l.kill(ctx, &r.Op)
-	case isMount(&op):
+	case core.IsMount(&op):
 		l.beforeUnmount(&op)
 		l.thawBriefly(ctx, op)
 		l.recordWrapperStops(ctx)
@@ -47,7 +48,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		l.kill(ctx, &r.Op)
 		return r
 	}
-	ctx, cancel := context.WithTimeout(ctx, 4*proofPause)
+	ctx, cancel := context.WithTimeout(ctx, 4*core.ProofPause)
 	defer cancel()
 	r.Seen, r.ExitReason = l.awaitGone(ctx, &r.Op)
 	return r
@@ -81,7 +82,7 @@ func (l *LRM) forceEnv(op *Op) agents.Env {
 // Force takes a resource away that a manager with this configuration has started. It returns nil
 // if that alone proves the release. It changes no journal.
 func Force(ctx context.Context, cfg Config, op Op) error {
-	if r := bare(cfg).force(ctx, op); !proves(&Result{Seen: r.Seen}, false) {
+	if r := bare(cfg).force(ctx, op); !core.Proves(&Result{Seen: r.Seen}, false) {
 		return errors.New(cmp.Or(r.ExitReason, "only its stop can prove its release"))
 	}
 	return nil

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // lockHolder starts a service that has left the session of its agent and holds a lock.
@@ -57,11 +59,11 @@ touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended`)
 	r.Execute(op("svc", "stop"))
 	eventually(t, "the stop runs", r.made)
 	r.Close()
-	text, err := os.ReadFile(r.journal.file)
+	text, err := os.ReadFile(journal.File(r.cfg.RunDir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(r.journal.file, []byte(strings.ReplaceAll(string(text), `"group"`, field)), 0o600); err != nil {
+	if err := os.WriteFile(journal.File(r.cfg.RunDir), []byte(strings.ReplaceAll(string(text), `"group"`, field)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	next := New(Config{OCFRoot: r.root, RunDir: r.run})

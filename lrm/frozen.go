@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/realtime"
 )
 
@@ -51,7 +52,7 @@ func (l *LRM) awaitThaw(ctx context.Context, op Op) {
 		writes.Wait()
 	}()
 	var enough <-chan time.Time
-	if !isMount(&op) {
+	if !core.IsMount(&op) {
 		enough = time.After(unitThawWait)
 	}
 	select {
@@ -94,7 +95,7 @@ func (l *LRM) thawBriefly(ctx context.Context, op Op) {
 // thawFor thaws all file systems of the cluster if force has not released a service. It may be
 // in a write to any of them, which no signal ends, and the node is about to reset.
 func (l *LRM) thawFor(service string) {
-	active := l.journal.activeOps()
+	active := l.journal.ActiveOps()
 	if !slices.ContainsFunc(active, func(op *Op) bool { return op.Resource == service }) {
 		return
 	}
@@ -115,7 +116,7 @@ func (l *LRM) freezable(op *Op) (dirs []string) {
 		}
 	}
 	isSource := func(other *Op) bool { return other.Device != "" && other.Mount.SameFileSystem(op.Mount) }
-	if len(dirs) == 0 && slices.ContainsFunc(l.journal.activeOps(), isSource) {
+	if len(dirs) == 0 && slices.ContainsFunc(l.journal.ActiveOps(), isSource) {
 		if dir, _ := l.mountOf(op).Dir(); dir != "" { // the proof fails on an unreadable table
 			return []string{dir}
 		}

@@ -63,7 +63,7 @@ func TestForceEndsAFreeze(t *testing.T) {
 	}
 	freeze(t, dir+"/inner")
 	freeze(t, dir)
-	if err := Force(t.Context(), r.cfg, *r.journal.activeOps()[0]); err != nil {
+	if err := Force(t.Context(), r.cfg, *r.journal.ActiveOps()[0]); err != nil {
 		t.Error(err)
 	}
 }

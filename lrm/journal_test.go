@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 func TestRestartedDaemonKnowsWhatIsLeft(t *testing.T) {
@@ -42,7 +44,7 @@ esac; exit 0`)
 		return err == nil
 	})
 	// The daemon dies here: what it would have written at its end is not there.
-	file := JournalFile(r.run)
+	file := journal.File(r.run)
 	var b []byte
 	eventually(t, "the journal has its process", func() bool { // under another run directory nothing else finds it
 		b, _ = os.ReadFile(file)
@@ -50,7 +52,7 @@ esac; exit 0`)
 	})
 	crashed := t.TempDir()
 	torn := append(append([]byte{}, b...), `{"active":"torn","o`...)
-	if err := os.WriteFile(JournalFile(crashed), torn, 0o600); err != nil {
+	if err := os.WriteFile(journal.File(crashed), torn, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var log logged
@@ -77,48 +79,12 @@ esac; exit 0`)
 	r.script("svc", `[ $1 = stop ] || exit 7`)
 	next.Execute(probe)
 	<-next.Results()
-	left, err := ReadJournal(JournalFile(crashed))
+	left, err := journal.Read(journal.File(crashed))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(left) != 2 || left[0].Op.Resource != "one" || left[1].Op.Resource != "three" {
 		t.Errorf("journal: %+v", left)
-	}
-}
-
-func TestJournalOfAnotherBootSaysNothing(t *testing.T) {
-	file := JournalFile(t.TempDir())
-	text := `{"boot":"another"}` + "\n" + `{"active":"a","op":{"Resource":"a"}}` + "\n"
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if left, err := ReadJournal(file); err != nil || len(left) != 0 {
-		t.Errorf("%+v, %v", left, err)
-	}
-}
-
-func TestJournalStaysSmall(t *testing.T) {
-	j, _, err := openJournal(JournalFile(t.TempDir()), "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer j.close()
-	o := Op{Resource: "keep", Params: map[string]string{"text": strings.Repeat("x", 500)}}
-	j.write(journalLine{Active: "keep", Op: &o})
-	for i := range 10000 {
-		j.write(journalLine{Begin: i + 1, Op: &o})
-		j.write(journalLine{End: i + 1})
-	}
-	st, err := os.Stat(j.file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if st.Size() > journalLimit+4096 {
-		t.Errorf("the journal has %d bytes", st.Size())
-	}
-	left, err := ReadJournal(j.file)
-	if err != nil || len(left) != 1 || !reflect.DeepEqual(left[0].Op, o) {
-		t.Errorf("%+v, %v", left, err)
 	}
 }
 
@@ -154,14 +120,14 @@ func TestJournalOnAFullFileSystem(t *testing.T) {
 	for res := start(started); res.Succeeded(); res = start(started) {
 		started++
 	}
-	if left, err := ReadJournal(JournalFile(run)); err != nil || len(left) != started || r.Recording() == nil && len(r.Active()) != started {
+	if left, err := journal.Read(journal.File(run)); err != nil || len(left) != started || r.Recording() == nil && len(r.Active()) != started {
 		t.Fatalf("%d were started, and the journal has %d: %v", started, len(left), err)
 	}
 	r.Close()
 	next := New(Config{OCFRoot: r.root, RunDir: run})
 	defer next.Close()
 	stopWithin(next, time.Minute, stopRules{})
-	if left, err := ReadJournal(JournalFile(run)); err != nil || len(left) > 0 {
+	if left, err := journal.Read(journal.File(run)); err != nil || len(left) > 0 {
 		t.Errorf("after their stops the journal has %+v: %v", left, err)
 	}
 	if err := errors.Join(os.Remove(filler), next.Recording()); err != nil {
@@ -176,23 +142,9 @@ func TestRemovedJournalIsWrittenAgain(t *testing.T) {
 	if err := errors.Join(os.RemoveAll(r.run), r.Recording()); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := ReadJournal(JournalFile(r.run)); err != nil || len(left) != 1 {
+	if left, err := journal.Read(journal.File(r.run)); err != nil || len(left) != 1 {
 		t.Errorf("%+v, %v", left, err)
 	}
-}
-
-func FuzzReadJournal(f *testing.F) {
-	f.Add([]byte(`{"boot":"x"}` + "\n" + `{"active":"a","op":{}}` + "\n" + `{"begin":1,"group":-1}`))
-	f.Add([]byte("\x00\n{}"))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		file := JournalFile(t.TempDir())
-		if err := os.WriteFile(file, append([]byte(`{"boot":"`+bootID()+`"}`+"\n"), b...), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := ReadJournal(file); err != nil && !errors.Is(err, errDamaged) {
-			t.Fatal(err)
-		}
-	})
 }
 
 func FuzzParseStat(f *testing.F) {
@@ -234,23 +186,11 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
-// A line that cannot be read hides none after it, however long they are.
-func TestDamagedJournalSaysSo(t *testing.T) {
-	file := JournalFile(t.TempDir())
-	long := `{"active":"b","op":{"Resource":"b","Params":{"p":"` + strings.Repeat("x", 2<<20) + `"}}}`
-	if err := os.WriteFile(file, []byte(`{"boot":"`+bootID()+`"}`+"\n?\n"+long+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if left, err := ReadJournal(file); err == nil || len(left) != 1 {
-		t.Errorf("%d are active: %v", len(left), err)
-	}
-}
-
 func TestDamagedJournalIsWrittenAgain(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("svc", "exit 0")
 	r.do(op("svc", "start"))
-	file := JournalFile(r.run)
+	file := journal.File(r.run)
 	for name, damage := range map[string]func() error{
 		"emptied": func() error { return os.Truncate(file, 0) },
 		"renamed": func() error { return os.Rename(file, file+".old") },
@@ -258,7 +198,7 @@ func TestDamagedJournalIsWrittenAgain(t *testing.T) {
 		if err := errors.Join(damage(), r.Recording()); err != nil {
 			t.Fatal(err)
 		}
-		if left, err := ReadJournal(file); err != nil || len(left) != 1 {
+		if left, err := journal.Read(file); err != nil || len(left) != 1 {
 			t.Errorf("%s: %+v, %v", name, left, err)
 		}
 	}
@@ -269,9 +209,9 @@ func TestStopIsRecordedInARemovedJournal(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("svc", "exit 0")
 	r.do(op("svc", "start"))
-	reader := NewJournalReader(JournalFile(r.run))
+	reader := journal.NewReader(journal.File(r.run))
 	reader.Accept()
-	if err := os.Remove(JournalFile(r.run)); err != nil {
+	if err := os.Remove(journal.File(r.run)); err != nil {
 		t.Fatal(err)
 	}
 	r.do(op("svc", "stop"))

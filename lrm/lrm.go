@@ -7,13 +7,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // LRM executes the operations of this node. Its methods may be called from any
 // goroutine; one goroutine, run, owns the state.
 type LRM struct {
 	cfg       Config
-	journal   *journal
+	journal   *journal.Journal
 	leftovers []Leftover
 	results   chan Result
 	ended     chan *finish
@@ -44,7 +47,7 @@ type LRM struct {
 	wake chan struct{}
 
 	// What follows is owned by run.
-	core   *Core
+	core   *core.Core
 	outbox []Result
 	flight map[int]*flight
 	load   throttle
@@ -55,13 +58,13 @@ type LRM struct {
 
 // flight is an execution under way.
 type flight struct {
-	exec   *Execution
+	exec   *core.Execution
 	cancel context.CancelCauseFunc
 }
 
 // finish is an execution that ended.
 type finish struct {
-	exec   *Execution
+	exec   *core.Execution
 	result Result
 }
 
@@ -75,16 +78,16 @@ func New(cfg Config) *LRM {
 		flight: map[int]*flight{}, orphans: map[string]orphanStop{}, known: newTraitsCache(),
 	}
 	l.load = throttle{limit: l.cfg.MaxParallel, threshold: l.cfg.LoadThreshold, cpus: runtime.NumCPU(), read: loadAverage}
-	l.core = newCore(l.cfg.MaxParallel, l.report, func(line journalLine) { l.journal.write(line) })
-	j, old, err := openJournal(JournalFile(l.cfg.RunDir), l.ownCgroups())
+	l.core = core.NewRecording(l.cfg.MaxParallel, l.report, func(c core.Change) { l.journal.Write(journal.Line{Change: c}) })
+	j, old, err := journal.Open(journal.File(l.cfg.RunDir), l.ownCgroups())
 	if err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
 	}
-	if j.behind != nil {
-		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", j.behind))
+	if err := j.Behind(); err != nil {
+		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", err))
 	}
 	l.journal = j
-	l.core.RecordWith(j.ready)
+	l.core.RecordWith(j.Ready)
 	l.takeOver(old)
 	l.permitInherited()
 	go l.run()
@@ -96,7 +99,7 @@ func (l *LRM) Leftovers() []Leftover { return l.leftovers }
 
 // Recording says why the guard may not know all that is active here, or returns nil.
 func (l *LRM) Recording() error {
-	return l.journal.ready()
+	return l.journal.Ready()
 }
 
 // Execute queues an operation. Its result comes from [LRM.Results]. The map of
@@ -123,7 +126,7 @@ func (l *LRM) Results() <-chan Result { return l.results }
 // History returns the last result of every operation of every resource, and the
 // last failure besides, by resource and in the order of the calls.
 func (l *LRM) History() (out []Result) {
-	l.ask(func() { out = l.core.hist.list() })
+	l.ask(func() { out = l.core.History() })
 	return out
 }
 
@@ -145,7 +148,7 @@ func (l *LRM) Active() (out []string) {
 	return out
 }
 
-// Held is [Core.Held].
+// Held is [core.Core.Held].
 func (l *LRM) Held() (out []Leftover) {
 	l.ask(func() { out = l.core.Held() })
 	return out
@@ -236,7 +239,7 @@ func (l *LRM) run() {
 }
 
 // launch begins an execution.
-func (l *LRM) launch(e *Execution) {
+func (l *LRM) launch(e *core.Execution) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	l.flight[e.CallID()] = &flight{exec: e, cancel: cancel}
 	waited := time.Since(e.Queued())
@@ -244,16 +247,16 @@ func (l *LRM) launch(e *Execution) {
 		l.watchSystemd()
 	}
 	go func() {
-		r := l.execute(ctx, e.task)
+		r := l.execute(ctx, e)
 		if l.clearForStop(&r) {
-			r = l.execute(ctx, e.task)
+			r = l.execute(ctx, e)
 		}
-		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && answered(&r) && !futile(&r) && ctx.Err() == nil {
-			r = l.insist(ctx, e.task, r)
+		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && core.Answered(&r) && !core.Futile(&r) && ctx.Err() == nil {
+			r = l.insist(ctx, e, r)
 		}
-		if held := e.task.op.cleanedUp; held != nil && probe(&r.Op) && (absent(&r) || !running(r.RC)) {
+		if held := e.Op().CleanedUp; held != nil && core.IsProbe(&r.Op) && (core.Absent(&r) || !core.Running(r.RC)) {
 			l.noteRemains(ctx, &r, held)
-			l.askFormerAgent(ctx, e.task, &r, held)
+			l.askFormerAgent(ctx, e, &r, held)
 		}
 		r.QueueTime = waited
 		cancel(nil)
@@ -265,13 +268,13 @@ func (l *LRM) launch(e *Execution) {
 }
 
 // insist has a failed stop repeated. The last stop counts.
-func (l *LRM) insist(ctx context.Context, t *task, r Result) Result {
+func (l *LRM) insist(ctx context.Context, t *core.Execution, r Result) Result {
 	newest := r
 	l.cfg.Insist(ctx, r, func(op Op) Result {
-		if !answered(&newest) {
+		if !core.Answered(&newest) {
 			return newest // after a killed stop, the success of another proves nothing
 		}
-		result := l.execute(ctx, &task{op: op, callID: t.callID})
+		result := l.execute(ctx, core.Unqueued(op, t.CallID()))
 		if op.Name == "stop" {
 			newest = result
 		}
@@ -287,7 +290,7 @@ func (l *LRM) insist(ctx context.Context, t *task, r Result) Result {
 func (l *LRM) finished(f *finish) {
 	delete(l.flight, f.exec.CallID())
 	l.core.Finished(f.exec, f.result, time.Now())
-	if err := l.journal.takeError(); err != nil {
+	if err := l.journal.TakeError(); err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("journal of the local resource manager: %v: nothing is started on this node until it can be written", err))
 	}
 }
@@ -320,6 +323,17 @@ func (l *LRM) shutdown() {
 		}
 	}
 	l.handOverUnits()
-	l.journal.close()
-	l.journal.cgroups.Remove()
+	l.journal.Close()
+	l.journal.Cgroups().Remove()
+}
+
+// SetOwnParams takes the new [Op.OwnParams] of some primitives, so that a stop without a DC has them too.
+func (l *LRM) SetOwnParams(changed map[string]OwnParams) {
+	l.post(func() { l.core.SetOwnParams(changed) })
+}
+
+// Repeats returns the counters of recurring operations.
+func (l *LRM) Repeats() (out Repeats) {
+	l.ask(func() { out = l.core.Repeats() })
+	return out
 }

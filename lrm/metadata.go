@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // metaDataLimit bounds the meta-data of an agent, in bytes.
@@ -84,7 +86,7 @@ func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string
 	if op.Class != "ocf" {
 		return fmt.Sprintf(plainMetaData, typ, "Started and stopped by "+file, scriptActions), nil
 	}
-	r := l.execute(ctx, &task{op: op})
+	r := l.execute(ctx, core.Unqueued(op, 0))
 	if r.Status != Done || r.RC != OK {
 		return "", fmt.Errorf("meta-data of %s: the agent returned %d: %s", name, r.RC, r.ExitReason)
 	}

@@ -19,7 +19,7 @@ func (l *LRM) removeMissedAddress(r *Result) {
 	shares := func(other *Op) bool {
 		return other.Resource != op.Resource && !other.NeverRan && servedAddress(other) == address
 	}
-	if !address.IsValid() || slices.ContainsFunc(l.journal.activeOps(), shares) {
+	if !address.IsValid() || slices.ContainsFunc(l.journal.ActiveOps(), shares) {
 		return
 	}
 	if seen, how := l.removeAddress(op); seen == Present {

@@ -3,71 +3,11 @@ package lrm
 import (
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
-)
 
-func TestOnlyWhatNeverRanIsExcusedFromStopping(t *testing.T) {
-	// A story is the answers of an agent, in order; T is a timeout. "check" is the monitor
-	// that the core adds by itself.
-	for story, stopped := range map[string]bool{
-		"probe=6 stop=6 check=6":                 true,
-		"probe=7 start=5 stop=5 check=5":         true,
-		"probe=7 start=1 stop=1 check=7":         true,
-		"start=0 stop=0 start=6 stop=6 check=6":  true,
-		"probe=1 stop=1 check=1":                 false,
-		"probe=6 stop=6 check=T":                 false,
-		"probe=1 stop=T":                         false,
-		"probe=0 stop=6":                         false,
-		"probe=1 probe=9 stop=6":                 false,
-		"start=0 stop=5":                         false,
-		"start=0 forget probe=6 stop=6":          false,
-		"start=0 start=6 stop=6":                 false,
-		"start=0 monitor=7 stop=1":               false,
-		"start=0 monitor=7 start=6 stop=6":       false,
-		"start=6 start=0 stop=6":                 false,
-		"start=T stop=6":                         false,
-		"migrate_from=6 stop=6":                  false,
-		"start=1 stop=5 check=5":                 false,
-		"start=6 stop=6 check=0 stop=6":          false,
-		"probe=6 stop=6 check=0 stop=6":          false,
-		"probe=7 start=6 probe=0 forget stop=6 ": false,
-		"start=0 stop=1 forget":                  false,
-		"start=T stop=1 forget":                  false,
-	} {
-		var last Result
-		c, now := NewCore(4, func(r Result) { last = r }), time.Unix(1, 0)
-		for step := range strings.FieldsSeq(story) {
-			name, answer, _ := strings.Cut(step, "=")
-			switch name {
-			case "forget":
-				c.Forget("a")
-				continue
-			case "probe":
-				c.Submit(act("a", "monitor"), now, nil)
-			case "monitor":
-				c.Submit(every("a", name, time.Hour), now, nil)
-			case "check":
-			default:
-				c.Submit(act("a", name), now, nil)
-			}
-			due := c.Tick(now)
-			if len(due) != 1 {
-				t.Fatalf("%s: %d executions at %s", story, len(due), step)
-			}
-			r := Result{Op: *due[0].Op(), RC: ErrGeneric, Status: TimedOut}
-			if rc, err := strconv.Atoi(answer); err == nil {
-				r.RC, r.Status = rc, Done
-			}
-			c.Finished(due[0], r, now)
-		}
-		if last.Op.Name != "stop" || last.Succeeded() != stopped || (len(c.Active()) == 0) != stopped && !strings.HasSuffix(story, "monitor=7 stop=1") || len(c.Tick(now)) > 0 {
-			t.Errorf("%s: reported %s rc=%d, active %v", story, last.Op.Name, last.RC, c.Active())
-		}
-	}
-}
+	"github.com/quorate/quorate/lrm/core"
+)
 
 // A broken resource that was deleted and cleaned up is not stopped again at a shutdown.
 func TestCleanupDismissesWhatNeverRan(t *testing.T) {
@@ -126,7 +66,7 @@ func TestStopUsesTheAgentAndParametersOfTheStart(t *testing.T) {
 	if res := r.do(Op{Resource: "a", Class: "ocf", Provider: "quorate", Type: "Dummy", Name: "start", Params: map[string]string{"state": state}}); !res.Succeeded() {
 		t.Fatalf("%+v", res)
 	}
-	res := r.do(Op{Resource: "a", Class: "lsb", Type: "Dumy", Name: "stop", Params: map[string]string{"op_sleep": "x", checkLevel: "deep"}})
+	res := r.do(Op{Resource: "a", Class: "lsb", Type: "Dumy", Name: "stop", Params: map[string]string{"op_sleep": "x", core.CheckLevel: "deep"}})
 	if _, err := os.Stat(state); !res.Succeeded() || err == nil {
 		t.Errorf("it still runs: %+v", res)
 	}
@@ -138,7 +78,7 @@ func TestDemoteUsesTheAgentAndParametersOfTheStart(t *testing.T) {
 	for _, name := range []string{"start", "promote", "notify", "demote", "stop"} {
 		o := op("x", name)
 		o.Params = map[string]string{"data": "good", "CRM_meta_step": name}
-		if !activates(name) {
+		if !core.Activates(name) {
 			o.Type, o.Params["data"] = "typo", "nonsense"
 		}
 		if res := r.do(o); !res.Succeeded() {

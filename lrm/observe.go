@@ -9,15 +9,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // observePause is the time between two observations of a resource that is still present.
 const observePause = 20 * time.Millisecond
-
-func isMount(op *Op) bool {
-	_, forcible := agents.LookupReleaser(op.Class, op.Provider, op.Type)
-	return forcible && op.Type == "Filesystem"
-}
 
 // observe asks the kernel or systemd about a file system or a unit. If it is present, the
 // text says in what way.
@@ -37,7 +33,7 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 	seen, how := l.observeDevice(ctx, op)
 	// In maintenance it may have been mounted again, under the same name from another device.
 	_, unchanged := l.onFirstDevice.Load(op.Resource)
-	if now, ok := agents.DeviceOf(op.Params); ok && !unchanged && isMount(op) && seen != Present && op.Device != "" && now.Path() != op.Device {
+	if now, ok := agents.DeviceOf(op.Params); ok && !unchanged && core.IsMount(op) && seen != Present && op.Device != "" && now.Path() != op.Device {
 		renamed := *op
 		renamed.Device = ""
 		if other, text := l.observeDevice(ctx, &renamed); other == Present {
@@ -50,7 +46,7 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 // beforeUnmount notes whether a file system is still mounted from the device of its start. Then it does
 // not matter where its name leads now, as to a snapshot with the same UUID.
 func (l *LRM) beforeUnmount(op *Op) {
-	if !isMount(op) || op.Device == "" || agents.MountOf(op.Params) == "" {
+	if !core.IsMount(op) || op.Device == "" || agents.MountOf(op.Params) == "" {
 		return
 	}
 	if dev, ok := mountedDevice(op); ok && dev.MountedOn(cmp.Or(op.Params["directory"], op.Params["2"])) {
@@ -88,11 +84,11 @@ func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
 		return agents.Device{}, false
 	}
 	dev, ok := mountedDevice(op)
-	return dev, ok && !slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
+	return dev, ok && !slices.ContainsFunc(l.journal.ActiveOps(), func(other *Op) bool {
 		if _, stopped := l.unmounted.Load(other.Resource); stopped || other.Resource == op.Resource || !mayHoldDevice(other) {
 			return false
 		}
-		if isMount(op) && directoryOf(op) != "" && directoryOf(other) == directoryOf(op) { // the same mount under a former name
+		if core.IsMount(op) && directoryOf(op) != "" && directoryOf(other) == directoryOf(op) { // the same mount under a former name
 			return false
 		}
 		theirs, ok := mountedDevice(other)
@@ -102,7 +98,7 @@ func (l *LRM) deviceOf(op *Op) (agents.Device, bool) {
 
 // mountOf returns the mount that a file system had when it was started or found, unless another resource has it now.
 func (l *LRM) mountOf(op *Op) agents.Mount {
-	if op.Mount == "" || slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
+	if op.Mount == "" || slices.ContainsFunc(l.journal.ActiveOps(), func(other *Op) bool {
 		_, stopped := l.unmounted.Load(other.Resource)
 		return !stopped && other.Resource != op.Resource && other.Mount == op.Mount
 	}) {
@@ -169,7 +165,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, older []int) {
 			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
 		}
 	}
-	if r.Succeeded() && r.Seen == Unobserved && l.isScriptService(op) && !op.keepsProcesses() {
+	if r.Succeeded() && r.Seen == Unobserved && l.isScriptService(op) && !op.KeepsProcesses() {
 		r.Seen = CgroupEmpty
 	}
 }
@@ -179,7 +175,7 @@ func mostOf(ctx context.Context) time.Time {
 	if deadline, ok := ctx.Deadline(); ok {
 		return deadline.Add(-time.Until(deadline) / 10)
 	}
-	return time.Now().Add(leastStopTimeout)
+	return time.Now().Add(core.LeastStopTimeout)
 }
 
 // withProcesses are the built-in agents, and the scripts of the same names, that start a
@@ -193,7 +189,7 @@ func mayHaveProcesses(op *Op) bool {
 
 // noteReach notes in the result of a start or probe how force can reach the service.
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
-	if isMount(op) {
+	if core.IsMount(op) {
 		l.unmounted.Delete(op.Resource)
 		l.onFirstDevice.Delete(op.Resource)
 		op.Mount = agents.MountOf(op.Params)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // Two Filesystem resources may have one directory, to be used on different nodes. An agent that looks only
@@ -16,7 +17,7 @@ import (
 
 // occupant returns the other resource whose different device is mounted on or below the directory of a file system, or "".
 func (l *LRM) occupant(op *Op) string {
-	active := l.journal.activeOps()
+	active := l.journal.ActiveOps()
 	if slices.ContainsFunc(active, func(o *Op) bool { return o.Resource == op.Resource && o.Mount != "" }) {
 		return "" // it has been mounted here itself
 	}
@@ -42,10 +43,10 @@ func mountedBelow(inner, outer *Op) bool {
 
 // unmountedWith returns the other active resources whose mounts a stop has taken with it.
 func (l *LRM) unmountedWith(stop *Op) (resources []string) {
-	if !isMount(stop) {
+	if !core.IsMount(stop) {
 		return nil
 	}
-	for _, inner := range l.journal.activeOps() {
+	for _, inner := range l.journal.ActiveOps() {
 		_, stopped := l.unmounted.Load(inner.Resource)
 		sameDisk := stop.Device != "" && !stopped && inner.Mount.SameFileSystem(stop.Mount)
 		renamed := inner.Mount != "" && inner.Mount == stop.Mount
@@ -69,7 +70,7 @@ func deviceName(op *Op) string { return cmp.Or(op.Params["device"], op.Params["1
 // reports whether it has. A start waits for most of its time, because the two may be trading nodes.
 func (l *LRM) answerOccupied(ctx context.Context, r *Result) bool {
 	op := &r.Op
-	if !isMount(op) || op.Name != "start" && op.Name != "monitor" && (op.Name != "stop" || !op.NeverRan) {
+	if !core.IsMount(op) || op.Name != "start" && op.Name != "monitor" && (op.Name != "stop" || !op.NeverRan) {
 		return false
 	}
 	other := l.occupant(op)

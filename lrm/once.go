@@ -3,6 +3,9 @@ package lrm
 import (
 	"context"
 	"io"
+
+	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // printedLimit bounds each of the two outputs that Once returns, in bytes: enough
@@ -15,7 +18,7 @@ const printedLimit = 8 << 20
 func Once(ctx context.Context, cfg Config, op Op) (r Result, stdout, stderr string) {
 	l := bare(cfg)
 	l.stdout, l.stderr = &tail{limit: printedLimit}, &tail{limit: printedLimit}
-	r = l.execute(ctx, &task{op: op})
+	r = l.execute(ctx, core.Unqueued(op, 0))
 	return r, l.stdout.untrimmed(), l.stderr.untrimmed()
 }
 
@@ -34,6 +37,6 @@ func AgentMetaData(ctx context.Context, cfg Config, class, provider, typ string)
 
 // bare is a resource manager that does nothing by itself and has no journal.
 func bare(cfg Config) *LRM {
-	return &LRM{cfg: cfg.withDefaults(), journal: &journal{},
+	return &LRM{cfg: cfg.withDefaults(), journal: &journal.Journal{},
 		known: newTraitsCache()}
 }

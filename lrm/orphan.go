@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // orphanStop is a stop that an earlier daemon began and that is still running. Killing it would
@@ -18,28 +20,18 @@ type orphanStop struct {
 	ended  chan struct{}
 }
 
-// loseStop notes a stop whose result died with its daemon. The next stop empties the cgroup, but
-// nothing shows whether a service out of reach is still stopping. Its stop counts as killed if it probably was.
-func (c *Core) loseStop(resource string, probablyKilled bool) {
-	if a := c.active.m[resource]; a != nil {
-		a.doubtful = true
-		a.op.StopLost, a.op.StopKilled = true, a.op.StopKilled || probablyKilled && a.op.Unreachable
-		c.noteActive(resource)
-	}
-}
-
 // adoptStop keeps a stop in the journal until it has ended.
-func (l *LRM) adoptStop(line journalLine, leader procStat) {
+func (l *LRM) adoptStop(line journal.Line, leader procStat) {
 	o := orphanStop{leader, make(chan struct{})}
 	l.orphans[line.Op.Resource] = o
 	line.Begin = -leader.pid // no call of this process has that number
-	l.journal.write(line)
+	l.journal.Write(line)
 	discardOutput(leader.pid)
 	go func() {
 		for {
 			if p, err := readStat(leader.pid); err != nil || !p.same(leader) || p.state == "Z" {
 				closeStops(l.cgroupOf(line.Op.Resource))
-				l.journal.write(journalLine{End: line.Begin})
+				l.journal.Write(journal.Line{End: line.Begin})
 				close(o.ended)
 				return
 			}
@@ -88,7 +80,7 @@ func (l *LRM) awaitOrphan(ctx context.Context, op *Op) bool {
 	case <-ctx.Done():
 	}
 	if p, err := readStat(o.leader.pid); err == nil && p.same(o.leader) && op.Name == "stop" {
-		killAll(p.pid, "", op.hide)
+		killAll(p.pid, "", op.Hide)
 	}
 	return false
 }

@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 func TestAdoptedStopDoesNotBlockOnItsOutput(t *testing.T) {
@@ -27,7 +29,7 @@ func TestAdoptedStopDoesNotBlockOnItsOutput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	newRig(t, nil).adoptStop(journalLine{Op: &Op{Resource: "r", Name: "stop"}}, leader)
+	newRig(t, nil).adoptStop(journal.Line{Op: &Op{Resource: "r", Name: "stop"}}, leader)
 	if err := stop.Wait(); err != nil {
 		t.Errorf("the stop has hung, or has lost data of its own pipeline: %v", err)
 	}

@@ -7,11 +7,6 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// PreferBuiltin is the parameter that, set to "true", asks for the built-in agent
-// although a script is installed. It is part of the operation so that the guard, and a
-// stop after the option has changed, use the agent that started the resource.
-const PreferBuiltin = "CRM_meta_prefer_builtin_agents"
-
 // commonParams are the parameters of IPaddr2 that mean the same to the script and to the
 // built-in agent or that only the latter has, and with which all state is in the kernel.
 var commonParams = strings.Fields(`ip nic cidr_netmask broadcast iflabel arp_interval arp_count arp_bg

@@ -21,7 +21,7 @@ func TestPreferred(t *testing.T) {
 		}
 	}
 	stop := Op{Type: "IPaddr2", Name: "stop", Params: map[string]string{"ip": "10.0.0.1"}}
-	if stop.inherit(&start); !preferred(agent, &stop) {
+	if stop.Inherit(&start); !preferred(agent, &stop) {
 		t.Error("the script stops what the built-in agent has started")
 	}
 }

@@ -34,7 +34,7 @@ func checkIPv6Monitor(r *Result) {
 
 // clearForStop removes what has made a stop fail, and reports whether that is worth repeating.
 func (l *LRM) clearForStop(r *Result) bool {
-	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || r.repeatable)
+	return r.Op.Name == "stop" && r.Status == Done && r.RC != OK && (l.removeDeadInterface(&r.Op) || r.Repeatable)
 }
 
 // removeDeadInterface removes the interface of a resource if it has no carrier, without which its agent refuses to.

@@ -4,20 +4,22 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
 // is plainly still there. What is merely unknown is left to the administrator, who has no other way out.
 func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 	held.KeepProcesses = cmp.Or(r.Op.KeepProcesses, held.KeepProcesses)
-	ctx, cancel := context.WithTimeout(ctx, leastStopTimeout)
+	ctx, cancel := context.WithTimeout(ctx, core.LeastStopTimeout)
 	defer cancel()
 	answer := make(chan string, 1)
 	go func() { answer <- l.remains(ctx, held) }() // stalled storage may not answer
 	select {
 	case text := <-answer:
 		if text != "" {
-			if r.Seen = Present; absent(r) || r.ExitReason == "" {
+			if r.Seen = Present; core.Absent(r) || r.ExitReason == "" {
 				r.ExitReason = text
 			}
 		}
@@ -28,18 +30,18 @@ func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 
 // askFormerAgent overrules a cleanup if the agent was replaced, and the one that has started the service
 // still finds it. The new one may look for another pid file, port or unit.
-func (l *LRM) askFormerAgent(ctx context.Context, t *task, r *Result, held *Op) {
-	if r.Seen == Present || sameAgent(held, &t.op) || held.Class == "stonith" {
+func (l *LRM) askFormerAgent(ctx context.Context, t *core.Execution, r *Result, held *Op) {
+	if r.Seen == Present || core.SameAgent(held, t.Op()) || held.Class == "stonith" {
 		return
 	}
-	op := t.op
+	op := *t.Op()
 	op.Class, op.Provider, op.Type, op.Unmanaged = held.Class, held.Provider, held.Type, true
-	op.inherit(held)
-	op.locateAs(held)
-	found := l.execute(ctx, &task{op: op, callID: t.callID})
+	op.Inherit(held)
+	op.LocateAs(held)
+	found := l.execute(ctx, core.Unqueued(op, t.CallID()))
 	// A script without "status" runs from its start to its stop.
-	statusless := held.Class == "heartbeat" && !probe(held) && found.RC == NotRunning && !hasStatus(found.Output)
-	if found.Status == TimedOut || found.Status == Done && (running(found.RC) || statusless) {
+	statusless := held.Class == "heartbeat" && !core.IsProbe(held) && found.RC == NotRunning && !core.HasStatus(found.Output)
+	if found.Status == TimedOut || found.Status == Done && (core.Running(found.RC) || statusless) {
 		r.Seen, r.ExitReason = Present, fmt.Sprintf("its former agent %s does not report it as stopped", held.Type)
 	}
 }
@@ -69,7 +71,7 @@ func (l *LRM) remains(ctx context.Context, op *Op) string {
 		return how
 	}
 	var left []procStat
-	if !op.keepsProcesses() {
+	if !op.KeepsProcesses() {
 		if _, err := l.cgroupOf(op.Resource).Populated(); err != nil {
 			return "its cgroup cannot be read: " + err.Error()
 		}

@@ -9,11 +9,13 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/lrm/complaint"
+	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // runScript runs a script as a process.
-func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, args []string) Result {
+func (l *LRM) runScript(ctx context.Context, t *core.Execution, r Result, file string, args []string) Result {
 	op := &r.Op
 	limit := outputLimit
 	if op.Name == "meta-data" {
@@ -23,7 +25,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 	reason := ""
 	var said []string
 	errs := &lines{each: func(line string) {
-		line = op.hide(line)
+		line = op.Hide(line)
 		if why, ok := exitReason(line); ok {
 			reason = why
 			return
@@ -32,7 +34,7 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 			said = said[1:]
 		}
 	}}
-	p := &process{file: file, args: args, env: l.environ(op), place: l.placementOf(op, t.callID), hide: op.hide,
+	p := &process{file: file, args: args, env: l.environ(op), place: l.placementOf(op, t.CallID()), hide: op.Hide,
 		mustLaunch: mustLaunch(op), outlives: op.Name == "stop"}
 	p.stdout, p.stderr = l.outputs(op, out, errs)
 	stdout := &tail{limit: limit}
@@ -44,11 +46,11 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 			p.stdin, p.env = c.Input, append(p.env, c.Env...)
 		}
 	}
-	if changesState(op) {
+	if core.ChangesState(op) {
 		p.began = func(pgid int) { l.noteBegan(t, *op, pgid) }
 	}
 	e, err := p.run(ctx)
-	r.unlaunched = !p.launched
+	r.Unlaunched = !p.launched
 	if err != nil {
 		if errors.Is(err, os.ErrNotExist) {
 			return notRunnable(r, fmt.Errorf("%s or its interpreter: %w", file, ErrNotFound))
@@ -64,18 +66,18 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 		if e.immortal {
 			tree += "; it does not end although killed"
 		}
-		if last := lastLine(op.hide(out.text())); last != "" && tree != "" {
+		if last := lastLine(op.Hide(out.text())); last != "" && tree != "" {
 			tree += fmt.Sprintf("; it printed last: %q", last)
 		}
 		return interrupted(r, e.cause, tree, reason, out.text())
 	}
 	if e.signal != 0 {
 		r.Output = out.text()
-		return failed(r, ErrGeneric, fmt.Sprintf("%s of %s was ended by signal %d (%s)", op.Name, op.Resource, int(e.signal), e.signal))
+		return core.Fail(r, ErrGeneric, fmt.Sprintf("%s of %s was ended by signal %d (%s)", op.Name, op.Resource, int(e.signal), e.signal))
 	}
-	r.RC, r.Status, r.ExitReason, r.Output = mapCode(op, e.rc, statusAnswer(stdout.text(), out.text())), Done, reason, out.text()
-	if reason == "" && r.RC != OK && (op.Name != "monitor" || r.RC != NotRunning && !running(r.RC)) {
-		r.ExitReason = complaint.Line(op.hide(r.Output))
+	r.RC, r.Status, r.ExitReason, r.Output = mapCode(op, e.rc, core.StatusAnswer(stdout.text(), out.text())), Done, reason, out.text()
+	if reason == "" && r.RC != OK && (op.Name != "monitor" || r.RC != NotRunning && !core.Running(r.RC)) {
+		r.ExitReason = complaint.Line(op.Hide(r.Output))
 	}
 	if r.RC == ErrUnimplemented {
 		r.Status = NotSupported
@@ -84,16 +86,16 @@ func (l *LRM) runScript(ctx context.Context, t *task, r Result, file string, arg
 }
 
 // noteBegan records the process of an operation that changes the state of its resource.
-func (l *LRM) noteBegan(t *task, op Op, pgid int) {
-	line := journalLine{Begin: t.callID, Group: pgid}
+func (l *LRM) noteBegan(t *core.Execution, op Op, pgid int) {
+	line := journal.Line{Begin: t.CallID(), Group: pgid}
 	if st, err := readStat(pgid); err == nil {
 		line.Started = st.startTime
 	}
-	if l.journal.write(line); op.Name == "stop" {
+	if l.journal.Write(line); op.Name == "stop" {
 		l.recordStop(op.Resource, pgid)
 	}
 	if l.cfg.Began != nil {
-		op.Params = t.op.Params // without secrets
+		op.Params = t.Op().Params // without secrets
 		l.cfg.Began(op, pgid)
 	}
 }
@@ -125,7 +127,7 @@ func mapCode(op *Op, rc int, output string) int {
 			return ErrGeneric
 		}
 	case "heartbeat":
-		return v1Status(rc, output)
+		return core.V1Status(rc, output)
 	}
 	return rc
 }

@@ -36,7 +36,7 @@ func newRig(t *testing.T, change func(*Config)) *rig {
 	t.Cleanup(func() {
 		r.Close()
 		r.killAll("")
-		r.journal.cgroups.Remove()
+		r.journal.Cgroups().Remove()
 	})
 	return r
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/secrets"
 )
 
@@ -25,7 +26,7 @@ func revealSecrets(ctx context.Context, op *Op) (missing error) {
 	configured := op.Params
 	for waited := time.Duration(0); ; waited += secretPoll {
 		op.Params, missing = secrets.Resolve(op.Resource, configured)
-		if missing == nil || waited >= secretWait || !probe(op) && !activates(op.Name) {
+		if missing == nil || waited >= secretWait || !core.IsProbe(op) && !core.Activates(op.Name) {
 			return missing
 		}
 		select {

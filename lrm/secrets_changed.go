@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/secrets"
 )
@@ -62,7 +64,7 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	default:
 		r = l.releaseWithLater(op, revealed, others, call)
 	}
-	switch found := op.Name == "monitor" && r.Status == Done && running(r.RC); {
+	switch found := op.Name == "monitor" && r.Status == Done && core.Running(r.RC); {
 	case op.Name == "start" && !r.Succeeded(): // a wrong value must not outlive its correction
 		l.forgetSecrets(op.Resource)
 	case found && start.Values == nil:
@@ -70,8 +72,8 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	case found && changed && !monitored:
 		start.Later = slices.Insert(others[:min(len(others), maxLaterSecrets-1)], 0, current)
 		l.keepSecrets(op.Resource, start)
-	case changed && probe(op) && r.Status == Done && absent(&r):
-		if again := call(former); mayMiss && !absent(&again) || again.Status == Done && running(again.RC) {
+	case changed && core.IsProbe(op) && r.Status == Done && core.Absent(&r):
+		if again := call(former); mayMiss && !core.Absent(&again) || again.Status == Done && core.Running(again.RC) {
 			r = again
 		}
 	}
@@ -131,14 +133,14 @@ func (l *LRM) secretsRecord(resource string) string {
 // keptSecrets returns the zero value if nothing is recorded in this boot.
 func (l *LRM) keptSecrets(resource string) (s startSecrets) {
 	b, err := os.ReadFile(l.secretsRecord(resource))
-	if err != nil || json.Unmarshal(b, &s) != nil || s.Boot != bootID() {
+	if err != nil || json.Unmarshal(b, &s) != nil || s.Boot != journal.BootID() {
 		return startSecrets{}
 	}
 	return s
 }
 
 func (l *LRM) keepSecrets(resource string, s startSecrets) {
-	s.Boot = bootID()
+	s.Boot = journal.BootID()
 	b, _ := json.Marshal(s) // only strings
 	if err := atomicfile.Durable(l.secretsRecord(resource), b, 0o600); err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("stop %s before you change its secrets, which cannot be recorded: %v", resource, err))

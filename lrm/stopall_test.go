@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // stopRules describe a [StopPlan] by the names of the resources.
@@ -19,10 +20,10 @@ type stopRules struct {
 
 // plan has one deadline for everything.
 func (r stopRules) plan(now time.Time, limit time.Duration) StopPlan {
-	timeout := limit + 3*killWait
+	timeout := limit + 3*time.Second
 	plan := StopPlan{Rule: func(op *Op, _ bool) StopRule {
 		return StopRule{Begin: now, Force: now.Add(limit), StopTimeout: timeout, DemoteTimeout: timeout,
-			Keep: slices.Contains(r.keep, base(op.Resource)), Demote: slices.Contains(r.demotes, base(op.Resource))}
+			Keep: slices.Contains(r.keep, core.Base(op.Resource)), Demote: slices.Contains(r.demotes, core.Base(op.Resource))}
 	}}
 	if r.requires != nil {
 		plan.Requires = func(name string) []string { return r.requires[name] }
@@ -33,7 +34,7 @@ func (r stopRules) plan(now time.Time, limit time.Duration) StopPlan {
 // due returns what the rules would stop or demote, sorted.
 func (r stopRules) due(l *LRM) (names []string) {
 	l.ask(func() {
-		for _, x := range l.core.plan(r.plan(time.Now(), 0)) {
+		for _, x := range l.core.Plan(r.plan(time.Now(), 0)) {
 			names = append(names, x.Op.Resource)
 		}
 	})
@@ -50,12 +51,7 @@ func stopWithin(l *LRM, limit time.Duration, rules stopRules) (out []Released) {
 	for {
 		var open []Released
 		l.ask(func() {
-			out = append(out, l.core.Progress().Outcomes...)
-			for _, it := range l.core.seq.items {
-				if !it.done {
-					open = append(open, Released{Resource: it.op.Resource, How: NotReleased, Reason: it.reason})
-				}
-			}
+			out, open = append(out, l.core.Progress().Outcomes...), l.core.Unreleased()
 		})
 		if len(open) == 0 || time.Since(began) > limit+2*killWait {
 			return slices.SortedFunc(slices.Values(append(out, open...)), func(a, b Released) int { return strings.Compare(a.Resource, b.Resource) })

@@ -4,6 +4,8 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // recordStop has force on a file system spare a running stop on a host without cgroup v2 too.
@@ -21,9 +23,9 @@ func (l *LRM) stopRecord(name string) string {
 // recordWrapperStops has force on a file system spare the running stop commands of wrappers,
 // because nothing else can prove their release.
 func (l *LRM) recordWrapperStops(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, 4*proofPause)
+	ctx, cancel := context.WithTimeout(ctx, 4*core.ProofPause)
 	defer cancel()
-	for _, op := range l.journal.activeOps() {
+	for _, op := range l.journal.ActiveOps() {
 		for _, unit := range op.Wrappers {
 			_ = l.withSystemd(ctx, func(b *bus) error { // force must go on
 				all, err := b.properties(ctx, unit, systemdName+".Service", "ControlPID")

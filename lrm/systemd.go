@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // Names of the interface of systemd on the bus (org.freedesktop.systemd1(5)).
@@ -322,7 +324,7 @@ func (l *LRM) runSystemd(ctx context.Context, r Result) Result {
 	case errors.Is(err, ErrNotFound):
 		return notRunnable(r, err)
 	}
-	return failed(r, ErrGeneric, err.Error())
+	return core.Fail(r, ErrGeneric, err.Error())
 }
 
 // nameUnit sets [Op.Unit] to the unit behind a resource's name, unless that is known.

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/atomicfile"
 )
 
@@ -218,11 +219,11 @@ func (l *LRM) wantedDropIns(ctx context.Context, b *bus, units []Unit) (map[stri
 		} else if err != nil {
 			return nil, err
 		}
-		d := cmp.Or(wanted[unit], &dropIn{resource: op.Resource, ordered: !isFilesystem(op), monitored: l.resolved(op).Class == "systemd", sessions: op.keepsProcesses(), maintenance: op.Unmanaged})
+		d := cmp.Or(wanted[unit], &dropIn{resource: op.Resource, ordered: !isFilesystem(op), monitored: l.resolved(op).Class == "systemd", sessions: op.KeepsProcesses(), maintenance: op.Unmanaged})
 		if wanted[unit] = d; op.Shared {
 			continue
 		}
-		d.permits = added(d.permits, name)
+		d.permits = core.Added(d.permits, name)
 		if !isFilesystem(op) {
 			withParts[unit] = op
 		}
@@ -242,8 +243,8 @@ func (l *LRM) wantedDropIns(ctx context.Context, b *bus, units []Unit) (map[stri
 			return nil, err
 		}
 		for _, part := range t.parts {
-			wanted[part] = cmp.Or(wanted[part], &dropIn{ordered: true, sessions: op.keepsProcesses(), maintenance: op.Unmanaged})
-			wanted[part].permits = added(wanted[part].permits, wanted[unit].permits...)
+			wanted[part] = cmp.Or(wanted[part], &dropIn{ordered: true, sessions: op.KeepsProcesses(), maintenance: op.Unmanaged})
+			wanted[part].permits = core.Added(wanted[part].permits, wanted[unit].permits...)
 			slices.Sort(wanted[part].permits)
 		}
 	}
@@ -323,14 +324,4 @@ func (l *LRM) handOverUnits() {
 			l.cfg.Logger.Warn(fmt.Sprintf("only Quorate can start its unit after a reboot: %v", err))
 		}
 	}
-}
-
-// added returns a list with more entries, each once. Copies of the list do not change.
-func added[T comparable](list []T, more ...T) []T {
-	for _, entry := range more {
-		if !slices.Contains(list, entry) {
-			list = append(slices.Clip(list), entry)
-		}
-	}
-	return list
 }

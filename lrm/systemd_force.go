@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // observeUnit reports whether the units of a resource are stopped, and they and their containers are empty.
@@ -24,10 +26,10 @@ func (l *LRM) observeUnit(ctx context.Context, op *Op) (seen Observation, how st
 			}
 			if found, err := b.processes(ctx, unit); err != nil {
 				return err
-			} else if len(found) > 0 && op.keepsProcesses() {
+			} else if len(found) > 0 && op.KeepsProcesses() {
 				seen = Unobserved
 			} else if len(found) > 0 {
-				how = fmt.Sprintf("unit %s has left processes: %s", unit, describe(found, op.hide))
+				how = fmt.Sprintf("unit %s has left processes: %s", unit, describe(found, op.Hide))
 				return nil
 			}
 		}
@@ -62,8 +64,8 @@ func (l *LRM) canForceUnit(ctx context.Context, op *Op) bool {
 		found = found && len(units) <= forcibleUnits
 		return err
 	})
-	return found && err == nil && !op.keepsProcesses() && !slices.Contains(op.Wrappers, op.Unit) &&
-		!slices.ContainsFunc(op.Containers, func(c Container) bool { return c.Engine == docker })
+	return found && err == nil && !op.KeepsProcesses() && !slices.Contains(op.Wrappers, op.Unit) &&
+		!slices.ContainsFunc(op.Containers, func(c core.Container) bool { return c.Engine == docker })
 }
 
 // killUnit tells systemd to stop a resource's units, and kills their processes except a running ExecStop=.
@@ -86,7 +88,7 @@ func (l *LRM) killUnit(ctx context.Context, op *Op) {
 			_ = b.call(ctx, "StopUnit", unit, "ignore-dependencies") // no slow stop of another unit may hold it back
 			if isMountUnit(unit) {
 				l.unmountUnit(ctx, b, op, unit)
-			} else if !op.keepsProcesses() {
+			} else if !op.KeepsProcesses() {
 				if err := l.killProcessesOfUnit(ctx, b, op, unit); err != nil {
 					return err
 				}
@@ -105,7 +107,7 @@ func (l *LRM) killProcessesOfUnit(ctx context.Context, b *bus, op *Op, unit stri
 	if len(found) == 0 {
 		return err
 	}
-	op.noteClients(unit, found)
+	noteClients(op, unit, found)
 	// Asked after the list, so that a stop command in the list is known.
 	service, err := b.service(ctx, unit, "ControlPID")
 	if err != nil {

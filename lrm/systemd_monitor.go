@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/lazyre"
 )
 
@@ -69,7 +70,7 @@ func (l *LRM) judgeUnit(ctx context.Context, b *bus, r *Result, name string) err
 	}
 	for _, other := range t.resources {
 		if d := l.readDropIn(other); len(d.permits) > 0 {
-			op.PullsIn = added(op.PullsIn, d.resource)
+			op.PullsIn = core.Added(op.PullsIn, d.resource)
 		}
 	}
 	slices.Sort(op.PullsIn)
@@ -82,7 +83,7 @@ func (l *LRM) judgeUnit(ctx context.Context, b *bus, r *Result, name string) err
 
 // recorded returns what the journal has of an operation's resource, or nil.
 func (l *LRM) recorded(op *Op) *Op {
-	active := l.journal.activeOps()
+	active := l.journal.ActiveOps()
 	if i := slices.IndexFunc(active, func(other *Op) bool { return other.Resource == op.Resource }); i >= 0 {
 		return active[i]
 	}
@@ -163,12 +164,12 @@ func (l *LRM) judgeByParts(ctx context.Context, b *bus, r *Result, unit string, 
 	}
 	switch missed := op.Name == "monitor" && r.RC == NotRunning; {
 	case missed && live != "":
-		if r.RC, r.ExitReason = OK, fmt.Sprintf("unit %s is inactive, but its part %s runs", unit, live); !complete && !probe(op) {
+		if r.RC, r.ExitReason = OK, fmt.Sprintf("unit %s is inactive, but its part %s runs", unit, live); !complete && !core.IsProbe(op) {
 			r.RC = ErrGeneric
 		}
-	case missed && mounted != "" && probe(op):
+	case missed && mounted != "" && core.IsProbe(op):
 		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("unit %s is inactive, but its disk %s is mounted", unit, mounted)
-	case r.RC == OK && !probe(op) && live == "" && failed != "": // one failure among running parts is not worth their restart
+	case r.RC == OK && !core.IsProbe(op) && live == "" && failed != "": // one failure among running parts is not worth their restart
 		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("unit %s is active, but its part %s has failed and no other runs", unit, failed)
 	}
 	return nil
@@ -179,7 +180,7 @@ func (l *LRM) monitorUnit(ctx context.Context, b *bus, op *Op, unit string) (rc 
 	s, err := b.state(ctx, unit)
 	for ; err == nil && !s.running() && !s.stopped(); s, err = b.state(ctx, unit) {
 		// The next try of a unit that keeps failing could succeed beside the copy on another node.
-		if strings.HasPrefix(s.sub, "auto-restart") && probe(op) && op.TransitionKey != "" && !op.Unmanaged {
+		if strings.HasPrefix(s.sub, "auto-restart") && core.IsProbe(op) && op.TransitionKey != "" && !op.Unmanaged {
 			_ = b.call(ctx, "StopUnit", unit, "replace") // it is tried again
 		}
 		time.Sleep(settlePause / 2) // the default RestartSec= is one settlePause
@@ -190,8 +191,8 @@ func (l *LRM) monitorUnit(ctx context.Context, b *bus, op *Op, unit string) (rc 
 	switch found, err := b.processes(ctx, unit); {
 	case err != nil:
 		return 0, "", err
-	case len(found) > 0 && !op.keepsProcesses():
-		return ErrGeneric, fmt.Sprintf("unit %s is %s, but these processes of it still run: %s", unit, s.active, describe(found, op.hide)), nil
+	case len(found) > 0 && !op.KeepsProcesses():
+		return ErrGeneric, fmt.Sprintf("unit %s is %s, but these processes of it still run: %s", unit, s.active, describe(found, op.Hide)), nil
 	case s.active == "failed":
 		return NotRunning, fmt.Sprintf("unit %s has failed (%s)", unit, s.sub), nil
 	}

@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 func isMountUnit(unit string) bool { return strings.HasSuffix(unit, ".mount") }
 
 // mayHoldDevice reports whether the release of a resource may have to free a block device.
-func mayHoldDevice(op *Op) bool { return isMount(op) || op.Device != "" }
+func mayHoldDevice(op *Op) bool { return core.IsMount(op) || op.Device != "" }
 
 // mountParams describes a mount unit by the parameters of a Filesystem. Once it is mounted,
 // systemd answers from the kernel's table, where a bind mount looks like one of the whole device.

@@ -20,22 +20,10 @@ func (b *bus) noteDevices(ctx context.Context, op *Op, units []string) error {
 			return err
 		}
 		if dev, ok := agents.DeviceAt(params["directory"]); ok && dev.Path() != op.Device && op.Params["CRM_meta_clone"] == "" {
-			op.addDevices(map[string]string{dev.Path(): params["directory"]})
+			op.AddDevices(map[string]string{dev.Path(): params["directory"]})
 		}
 	}
 	return nil
-}
-
-// addDevices reports whether that has changed anything.
-func (op *Op) addDevices(devices map[string]string) bool {
-	all := map[string]string{} // copies of the operation share the former
-	maps.Copy(all, op.Devices)
-	maps.Copy(all, devices)
-	if maps.Equal(all, op.Devices) {
-		return false
-	}
-	op.Devices = all
-	return true
 }
 
 // unitDevices returns an operation for each device that a stopped unit must have freed. A mount

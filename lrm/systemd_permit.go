@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // Only the cluster starts its units: the drop-in makes systemd skip a start unless the resource's directory
@@ -94,7 +96,7 @@ func (l *LRM) permitInherited() {
 
 // awaitDropIns gives the drop-ins a part of an operation's time. A probe's "not running" must stay true, and a start needs its settings.
 func (l *LRM) awaitDropIns(ctx context.Context, op *Op) {
-	if l.units.list.Load() == nil || op.Name != "start" && !probe(op) || l.systemdName(op) == "" {
+	if l.units.list.Load() == nil || op.Name != "start" && !core.IsProbe(op) || l.systemdName(op) == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, op.Timeout/2)

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // The relations of a unit: what starts with it, what stops with it, and what starts it.
@@ -55,15 +57,15 @@ func (b *bus) tiesOf(ctx context.Context, unit string, isResource func(string) b
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return t, err
 		}
-		for _, other := range added(nil, append(links.units(startsWith...), links.units("Triggers")...)...) {
+		for _, other := range core.Added(nil, append(links.units(startsWith...), links.units("Triggers")...)...) {
 			is := func(relations ...string) bool { return slices.Contains(links.units(relations...), other) }
 			if own(other) || slices.Contains([]string{".device", ".slice"}, path.Ext(other)) || other == "sysinit.target" || other == "-.mount" {
 				continue
 			}
 			if isResource(other) {
-				t.resources = added(t.resources, other)
+				t.resources = core.Added(t.resources, other)
 				if is("BindsTo") || is("After") && !is("TriggeredBy") && path.Ext(u) != ".target" && (is("Requires") || isMountUnit(other)) { // a target is after all that it wants
-					t.needed = added(t.needed, other)
+					t.needed = core.Added(t.needed, other)
 				}
 				continue
 			}
@@ -93,7 +95,7 @@ func (b *bus) tiesOf(ctx context.Context, unit string, isResource func(string) b
 					t.parts = append(t.parts, other)
 				}
 			}
-			started = added(started, other)
+			started = core.Added(started, other)
 		}
 	}
 	return t, nil
@@ -105,7 +107,7 @@ func (l *LRM) unitsOf(ctx context.Context, b *bus, op *Op) ([]string, error) {
 	t, err := l.ties(ctx, b, op, unit)
 	units := []string{unit}
 	add := func(more []string) {
-		units = added(units, slices.DeleteFunc(more, func(part string) bool { return l.heldByAnother(op, part) })...)
+		units = core.Added(units, slices.DeleteFunc(more, func(part string) bool { return l.heldByAnother(op, part) })...)
 	}
 	add(t.parts)
 	for i := 0; err == nil && i < len(units); i++ {

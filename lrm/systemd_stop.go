@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // foreignPatience is how long a stop waits for that of a unit which is only ordered after it.
@@ -42,7 +44,7 @@ func (l *LRM) stopUnit(ctx context.Context, r Result) Result {
 	case err != nil && ctx.Err() != nil:
 		return interrupted(r, context.Cause(ctx), "", s.left, "")
 	case err != nil:
-		return failed(r, ErrGeneric, err.Error())
+		return core.Fail(r, ErrGeneric, err.Error())
 	case obstacle != "":
 		r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, obstacle
 	}
@@ -99,7 +101,7 @@ func (s *unitStop) await(ctx, proof context.Context, units []string) error {
 		if ctx.Err() != nil && !s.killed {
 			return ctx.Err()
 		}
-		if err := pause(proof, min(max(time.Since(s.began)/10, proofPause/2), settlePause)); err != nil {
+		if err := pause(proof, min(max(time.Since(s.began)/10, core.ProofPause/2), settlePause)); err != nil {
 			return err
 		}
 	}
@@ -128,7 +130,7 @@ func (s *unitStop) push(ctx context.Context, unit string) (left string, err erro
 		if asked {
 			mode = "replace-irreversibly" // a busy socket would cancel the stop again and again
 		}
-		s.asked = added(s.asked, unit)
+		s.asked = core.Added(s.asked, unit)
 		if err := s.b.call(ctx, "StopUnit", unit, mode); err != nil {
 			left += ": " + err.Error()
 		}
@@ -151,7 +153,7 @@ func (s *unitStop) endProcesses(ctx context.Context, unit string) (left string, 
 	}
 	service, err := s.b.service(ctx, unit, "Result")
 	timedOut := service.text("Result") == "timeout"
-	if err != nil || s.op.keepsProcesses() && !timedOut {
+	if err != nil || s.op.KeepsProcesses() && !timedOut {
 		return "", err
 	}
 	if time.Now().After(s.killAt) {
@@ -166,9 +168,9 @@ func (s *unitStop) endProcesses(ctx context.Context, unit string) (left string, 
 				terminate(p.pid)
 			}
 		}
-		s.emptied = added(s.emptied, unit)
+		s.emptied = core.Added(s.emptied, unit)
 	}
-	return fmt.Sprintf("unit %s has stopped, but these processes of it still run: %s", unit, describe(found, s.op.hide)), nil
+	return fmt.Sprintf("unit %s has stopped, but these processes of it still run: %s", unit, describe(found, s.op.Hide)), nil
 }
 
 // stopsBefore returns the units whose stop jobs hold back that of a unit, directly or not.
@@ -183,7 +185,7 @@ func (b *bus) stopsBefore(ctx context.Context, unit string) ([]string, error) {
 			if kind, err := b.jobType(ctx, other); err != nil {
 				return nil, err
 			} else if kind == "stop" || kind == "restart" {
-				units = added(units, other)
+				units = core.Added(units, other)
 			}
 		}
 	}

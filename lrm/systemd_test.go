@@ -385,6 +385,7 @@ func TestUnitThatExitsAtOnceFailsItsStart(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 }
+
 func TestMaskedInitScriptIsLeftToSystemd(t *testing.T) {
 	f, address := privateBus(t)
 	units := t.TempDir()

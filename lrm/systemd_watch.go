@@ -88,6 +88,6 @@ func endedUnit(s *dbus.Signal) (unit string, failed bool) {
 // monitorNow brings the recurring monitors of some units forward.
 func (l *LRM) monitorNow(match func(unit string) bool) {
 	l.post(func() {
-		l.core.sched.bringForward(time.Now(), func(op *Op) bool { unit := l.unitOf(op); return unit != "" && match(unit) })
+		l.core.BringForward(time.Now(), func(op *Op) bool { unit := l.unitOf(op); return unit != "" && match(unit) })
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // The service of a wrapper runs outside its cgroup, so only a stop that has run to its end releases it. A wrapper stays
@@ -60,7 +62,7 @@ func (b *bus) noteUnits(ctx context.Context, op *Op, units []string, first bool)
 		if err != nil {
 			return err
 		}
-		op.noteClients(unit, found)
+		noteClients(op, unit, found)
 		s, err := b.status(ctx, unit)
 		if err != nil {
 			return err
@@ -69,10 +71,10 @@ func (b *bus) noteUnits(ctx context.Context, op *Op, units []string, first bool)
 			if commands, err := b.stopCommands(ctx, unit); err != nil {
 				return err
 			} else if len(commands) > 0 || forking {
-				op.Wrappers = added(op.Wrappers, unit)
+				op.Wrappers = core.Added(op.Wrappers, unit)
 			}
 		}
-		if s.active == "inactive" || op.keepsProcesses() {
+		if s.active == "inactive" || op.KeepsProcesses() {
 			continue
 		}
 		commands, err := b.commands(ctx, unit, "ExecStart")
@@ -80,7 +82,7 @@ func (b *bus) noteUnits(ctx context.Context, op *Op, units []string, first bool)
 			return err
 		}
 		for _, c := range commands {
-			op.noteCommand(c.Args, service.text("WorkingDirectory"))
+			noteCommand(op, c.Args, service.text("WorkingDirectory"))
 		}
 	}
 	return b.noteDevices(ctx, op, units)
@@ -174,11 +176,4 @@ func (b *bus) killReload(ctx context.Context, unit string) {
 	for end := time.Now().Add(settlePause); reloads() && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
-}
-
-// addOutside takes over the wrappers and containers that another operation has found, and reports whether any is new.
-func (op *Op) addOutside(found *Op) bool {
-	before := len(op.Wrappers) + len(op.Containers)
-	op.Wrappers, op.Containers = added(op.Wrappers, found.Wrappers...), added(op.Containers, found.Containers...)
-	return len(op.Wrappers)+len(op.Containers) > before
 }

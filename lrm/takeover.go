@@ -8,24 +8,27 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/journal"
 )
 
 // takeOver deals with what an earlier daemon left.
-func (l *LRM) takeOver(old journalState) {
-	l.leftovers = old.leftovers()
+func (l *LRM) takeOver(old journal.State) {
+	l.leftovers = old.Leftovers()
 	l.inheritDevices(l.leftovers)
-	for _, n := range old.order {
-		l.core.Inherit(Leftover{Op: *old.active[n].op, Active: true, Promoted: old.active[n].promoted})
+	for _, left := range old.Active() {
+		l.core.Inherit(left)
 	}
-	if old.cgroups == "" || old.cgroups != l.journal.cgroups {
+	if old.Cgroups() == "" || old.Cgroups() != l.journal.Cgroups() {
 		l.adoptCgroups(old)
+		l.core.MarkUnreachable(func(op *Op) bool { return l.isScriptService(op) && l.scriptOutOfReach(op) })
 	}
-	for _, line := range old.flight {
+	for _, line := range old.InFlight() {
 		if line.Op != nil {
 			l.takeOverScript(l.withProcess(line))
 		}
 	}
-	for _, resource := range l.journal.cgroups.Children() {
+	for _, resource := range l.journal.Cgroups().Children() {
 		l.endChecks(resource)
 		if _, stopping := l.orphans[resource.Name()]; !stopping {
 			closeStops(resource)
@@ -33,31 +36,31 @@ func (l *LRM) takeOver(old journalState) {
 	}
 	for _, left := range l.leftovers {
 		if left.InFlight {
-			l.core.loseRole(&left.Op)
+			l.core.LoseRole(&left.Op)
 		}
 		if left.InFlight && left.Op.Name == "start" {
-			l.core.loseStop(left.Op.Resource, false)
+			l.core.LoseStop(left.Op.Resource, false)
 		}
 	}
 }
 
 // adoptCgroups moves the processes of resources into the cgroups of this executor. The earlier one may have run
 // elsewhere, as in a login session, or it was of version 0.3.0, which had groups quorate-lrm-PID/NUMBER-TAG.
-func (l *LRM) adoptCgroups(old journalState) {
+func (l *LRM) adoptCgroups(old journal.State) {
 	move := func(resource string, from cgroup.Group, name string) {
 		if err := from.MoveTo(l.cgroupOf(resource).Child(name)); err != nil {
 			l.cfg.Logger.Warn(fmt.Sprintf("force may miss processes of %s until it is restarted: %v", resource, err))
 		}
 	}
-	for _, resource := range old.cgroups.Children() {
+	for _, resource := range old.Cgroups().Children() {
 		for _, g := range resource.Children() {
 			move(resource.Name(), g, g.Name())
 		}
 	}
-	old.cgroups.Remove()
+	old.Cgroups().Remove()
 	resources := map[string]string{}
-	for _, name := range old.order {
-		resources[l.serviceTag(name)] = name
+	for _, left := range old.Active() {
+		resources[l.serviceTag(left.Op.Resource)] = left.Op.Resource
 	}
 	for _, daemon := range cgroup.Own().Children() {
 		if !strings.HasPrefix(daemon.Name(), "quorate-lrm-") {
@@ -70,16 +73,10 @@ func (l *LRM) adoptCgroups(old journalState) {
 		}
 		daemon.Remove()
 	}
-	for _, name := range old.order {
-		if a := l.core.active.m[name]; !a.op.Unreachable && l.isScriptService(&a.op) && l.scriptOutOfReach(&a.op) {
-			a.op.Unreachable = true
-			l.core.noteActive(name)
-		}
-	}
 }
 
 // withProcess adds to a line of the journal the script that it lacks: a script runs a moment before the journal has its process.
-func (l *LRM) withProcess(line journalLine) journalLine {
+func (l *LRM) withProcess(line journal.Line) journal.Line {
 	if line.Group != 0 {
 		return line
 	}
@@ -93,17 +90,17 @@ func (l *LRM) withProcess(line journalLine) journalLine {
 }
 
 // takeOverScript waits for a stop that was in flight, and kills any other operation: nobody would learn its result.
-func (l *LRM) takeOverScript(line journalLine) {
+func (l *LRM) takeOverScript(line journal.Line) {
 	op := line.Op
 	leader, err := readStat(line.Group)
 	switch alive := err == nil && leader.startTime == line.Started; {
 	case op.Name == "stop":
-		l.core.loseStop(op.Resource, l.cfg.StopsKilled && (!alive || leader.state == "Z"))
+		l.core.LoseStop(op.Resource, l.cfg.StopsKilled && (!alive || leader.state == "Z"))
 		if alive {
 			l.adoptStop(line, leader)
 		}
 	case alive:
-		l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed %s", op.Name, op.Resource, terminateAll(line.Group, "", op.hide)))
+		l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed %s", op.Name, op.Resource, terminateAll(line.Group, "", op.Hide)))
 	case line.Group != 0 && unix.Kill(-line.Group, unix.SIGKILL) == nil:
 		l.cfg.Logger.Warn(fmt.Sprintf("%s of %s was in flight when an earlier daemon ended: killed the rest of process group %d", op.Name, op.Resource, line.Group))
 	}
@@ -116,7 +113,7 @@ func (l *LRM) takeOverScript(line journalLine) {
 // its daemon has no timeout any more, and may hold a lock that the stop needs.
 func (l *LRM) endChecks(resource cgroup.Group) {
 	for _, g := range resource.Children() {
-		if name := g.Operation(); name == "" || changesState(&Op{Name: name}) {
+		if name := g.Operation(); name == "" || core.ChangesState(&Op{Name: name}) {
 			continue
 		}
 		if found := processesIn(g); len(found) > 0 {

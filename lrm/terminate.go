@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // endScript completes the stop of a script by ending what is left in its cgroup. older are the processes
@@ -20,7 +21,7 @@ func (l *LRM) endScript(ctx context.Context, r *Result, older []int) {
 		op.Unreachable = true // it has crashed, or was restarted by hand
 	}
 	// An agent that refuses to stop a primary gets a demotion first.
-	if op.keepsProcesses() || r.Status != Done || r.RC == RunningPromoted {
+	if op.KeepsProcesses() || r.Status != Done || r.RC == RunningPromoted {
 		return
 	}
 	group := l.cgroupOf(op.Resource)
@@ -29,7 +30,7 @@ func (l *LRM) endScript(ctx context.Context, r *Result, older []int) {
 		return
 	}
 	group.Remove()
-	if r.repeatable = !r.Succeeded() && len(older) > 0; r.repeatable {
+	if r.Repeatable = !r.Succeeded() && len(older) > 0; r.Repeatable {
 		l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s has failed, and its processes have ended: the stop is repeated", op.Resource))
 	}
 }
@@ -62,7 +63,7 @@ func (l *LRM) endCgroup(ctx context.Context, op *Op, group cgroup.Group, older [
 			}
 			killed = true
 		}
-		pause, cancel := context.WithTimeout(ctx, proofPause)
+		pause, cancel := context.WithTimeout(ctx, core.ProofPause)
 		if group.AwaitEmpty(pause) != nil {
 			<-pause.Done()
 		}
@@ -75,7 +76,7 @@ func (l *LRM) endCgroup(ctx context.Context, op *Op, group cgroup.Group, older [
 		case err != nil:
 			return fmt.Errorf("its cgroup cannot be read: %w", err)
 		default:
-			return errors.New("these processes of its program do not end: " + describe(processesIn(group), op.hide))
+			return errors.New("these processes of its program do not end: " + describe(processesIn(group), op.Hide))
 		}
 	}
 }

@@ -12,16 +12,6 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Traits are what the meta-data of an agent says of its parameters.
-type Traits struct {
-	// Reloads tells that the agent can take new values of some parameters without
-	// a restart (it advertises reload-agent and a reloadable parameter).
-	Reloads bool
-	// Restart are the parameters that need a restart, Private those whose values
-	// are secrets, both in the order of the meta-data.
-	Restart, Private []string
-}
-
 // parseTraits reads meta-data of an agent.
 func parseTraits(text string) (*Traits, error) {
 	m, err := cib.ParseAgentMetadata(text, true)

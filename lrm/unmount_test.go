@@ -79,7 +79,7 @@ func TestDeviceIsFreedInEveryMountNamespace(t *testing.T) {
 				fs, dir := sharedDisk(t, r)
 				pid, ended := neighbour(t, dir, c.unshare, c.script)
 				if fs.Name = "stop"; how == "force" {
-					eventually(t, "force proves the release", func() bool { return Force(t.Context(), r.cfg, *r.journal.activeOps()[0]) == nil })
+					eventually(t, "force proves the release", func() bool { return Force(t.Context(), r.cfg, *r.journal.ActiveOps()[0]) == nil })
 				} else if res := r.do(fs); !res.Succeeded() || res.Seen != DeviceFree {
 					t.Fatalf("%+v", res)
 				}

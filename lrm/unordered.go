@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // An unmount kills the users of its file system. A service that no constraint orders after it
@@ -30,18 +31,18 @@ func UnmountDelay(agent string) time.Duration {
 }
 
 // awaitUnordered delays the stop of a file system while it is in use and the node is stopping other resources.
-func (l *LRM) awaitUnordered(ctx context.Context, t *task, op *Op) {
+func (l *LRM) awaitUnordered(ctx context.Context, t *core.Execution, op *Op) {
 	if op.Name != "stop" || l.gone == nil || UnmountDelay(op.Type) == 0 || !l.mayServeOthers(ctx, *op) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, UnmountDelay(op.Type))
 	defer cancel()
-	defer l.ask(func() { t.delayed = false })
+	defer l.ask(func() { l.core.EndDelay(t) })
 	var awaited []string
-	for lastStop := time.Now(); ctx.Err() == nil && time.Since(lastStop) < stopGap; time.Sleep(proofPause) {
+	for lastStop := time.Now(); ctx.Err() == nil && time.Since(lastStop) < stopGap; time.Sleep(core.ProofPause) {
 		var stopping []string
 		var inTime bool
-		l.ask(func() { stopping, inTime = l.core.delay(t, time.Now()), l.core.seq.mayAwait(op.Resource, time.Now()) })
+		l.ask(func() { stopping, inTime = l.core.Delay(t, time.Now()) })
 		oneEnded := slices.ContainsFunc(awaited, func(name string) bool { return !slices.Contains(stopping, name) })
 		if !inTime || oneEnded && !l.mayServeOthers(ctx, *op) {
 			return
@@ -57,7 +58,7 @@ func (l *LRM) awaitUnordered(ctx context.Context, t *task, op *Op) {
 
 // mayServeOthers reports whether a file system is seen to have users, and these may belong to another resource.
 func (l *LRM) mayServeOthers(ctx context.Context, op Op) bool {
-	if !slices.ContainsFunc(l.journal.activeOps(), func(other *Op) bool {
+	if !slices.ContainsFunc(l.journal.ActiveOps(), func(other *Op) bool {
 		return other.Resource != op.Resource && other.Class != "stonith" && other.Device == "" && !agents.IsAddress(other.Class, other.Provider, other.Type)
 	}) {
 		return false
@@ -78,30 +79,4 @@ func (l *LRM) mayServeOthers(ctx context.Context, op Op) bool {
 	case <-ctx.Done():
 		return false
 	}
-}
-
-// mayAwait reports whether the stop of a file system can still wait. It keeps half of the time until
-// force for itself and for what stops after it.
-func (s *sequence) mayAwait(mount string, now time.Time) bool {
-	it := s.item(mount)
-	return it == nil || !s.urgent || it.Force.IsZero() || now.Before(it.share(1, 2))
-}
-
-// delay notes that an execution waits for others. Then it holds no slot, and its timeout has not begun.
-// It returns the other resources that do not wait too, and whose stop, or a step towards it, is queued or under way.
-func (c *Core) delay(t *task, now time.Time) (stopping []string) {
-	if t.delayed = true; !t.began.IsZero() {
-		c.sched.free(t)
-		t.began = now
-	}
-	stops := func(t *task) bool {
-		return t != nil && slices.Contains([]string{"stop", "demote", "notify", "migrate_to"}, t.op.Name)
-	}
-	for name, lane := range c.sched.lanes {
-		waiting := lane.current != nil && lane.current.delayed
-		if name != t.op.Resource && !waiting && (stops(lane.current) || slices.ContainsFunc(lane.queue, stops)) {
-			stopping = append(stopping, name)
-		}
-	}
-	return stopping
 }

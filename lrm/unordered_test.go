@@ -31,8 +31,9 @@ func TestUnmountWaitsForAnUnorderedService(t *testing.T) {
 		r.Execute(stop)
 		eventually(t, "the unmount has waited for longer than its timeout", func() (waited bool) {
 			r.ask(func() {
-				task := r.core.current("fs")
-				waited = task != nil && task.began.Sub(task.queued) > unmount.Timeout
+				for _, f := range r.flight {
+					waited = waited || f.exec.Op().Resource == "fs" && time.Since(f.exec.Queued()) > unmount.Timeout+killWait
+				}
 			})
 			return waited
 		})
@@ -63,12 +64,4 @@ func TestUnorderedServiceDoesNotDelayForce(t *testing.T) {
 		return StopRule{Begin: now, Force: now.Add(force[op.Resource]), StopTimeout: time.Minute}
 	}})
 	eventually(t, "the file system is released", func() bool { return slices.Equal(r.Active(), []string{"r1"}) })
-}
-
-func TestDeadlineHalvesTheWaitOfAnUnmount(t *testing.T) {
-	begin := time.Now()
-	s := &sequence{urgent: true, byName: map[string]*stopItem{"fs": {StopRule: StopRule{Begin: begin, Force: begin.Add(10)}}}}
-	if !s.mayAwait("fs", begin.Add(4)) || s.mayAwait("fs", begin.Add(5)) {
-		t.Error("it does not wait for half of the time")
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/core"
 )
 
 // A monitor with an interval-origin runs at whole intervals from it, however long the
@@ -22,16 +23,16 @@ func TestIntervalOrigin(t *testing.T) {
 		}
 	}
 	var began []time.Time
-	core := lrm.NewCore(4, func(lrm.Result) {})
-	core.Submit(w.nodes["n1"].ops["ip_monitor_60000"], w.nodes["n1"].at["ip_monitor_60000"], nil)
+	executor := core.New(4, func(lrm.Result) {})
+	executor.Submit(w.nodes["n1"].ops["ip_monitor_60000"], w.nodes["n1"].at["ip_monitor_60000"], nil)
 	now, reloaded := w.now, false
 	for len(began) < 20 {
 		now = now.Add(100 * time.Millisecond)
 		if len(began) == 7 && !reloaded {
 			reloaded = true
-			core.Submit(lrm.Op{Resource: "ip", Name: "reload"}, now, nil) // keeps the next check waiting
+			executor.Submit(lrm.Op{Resource: "ip", Name: "reload"}, now, nil) // keeps the next check waiting
 		}
-		for _, e := range core.Tick(now) {
+		for _, e := range executor.Tick(now) {
 			took := time.Second
 			if e.Op().Name == "monitor" {
 				began = append(began, now)
@@ -39,7 +40,7 @@ func TestIntervalOrigin(t *testing.T) {
 				took = 70 * time.Second
 			}
 			now = now.Add(took)
-			core.Finished(e, lrm.Result{Op: *e.Op(), Status: lrm.Done}, now)
+			executor.Finished(e, lrm.Result{Op: *e.Op(), Status: lrm.Done}, now)
 		}
 	}
 	off := 0

@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -42,8 +43,8 @@ const (
 	wideBound = 4 * time.Second
 )
 
-// journal writes what an earlier daemon of this boot had active.
-func journal(t *testing.T, runDir string, ops ...lrm.Op) {
+// writeJournal writes what an earlier daemon of this boot had active.
+func writeJournal(t *testing.T, runDir string, ops ...lrm.Op) {
 	t.Helper()
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -55,7 +56,7 @@ func journal(t *testing.T, runDir string, ops ...lrm.Op) {
 	for _, op := range ops {
 		enc.Encode(map[string]any{"active": op.Resource, "op": op})
 	}
-	file := lrm.JournalFile(filepath.Join(runDir, ResourceDir))
+	file := journal.File(filepath.Join(runDir, ResourceDir))
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +114,7 @@ func startTest(t *testing.T, o Options) *Guard {
 func TestResetWhatCannotBeStopped(t *testing.T) {
 	run, file := t.TempDir(), filepath.Join(t.TempDir(), "reset")
 	t.Setenv(ResetFile, file)
-	journal(t, run, stubborn, dummyOp("easy"))
+	writeJournal(t, run, stubborn, dummyOp("easy"))
 	log := logFile(t)
 	g := startTest(t, Options{RunDir: run, ErrOut: log, Bound: wideBound})
 	stop := ccm.Boottime() + int64(testLease)
@@ -151,13 +152,13 @@ func TestGuardLeavesTheUnpromoted(t *testing.T) {
 	if err := g.Instruct(Instructions{Plan: plan}); err != nil {
 		t.Fatal(err)
 	}
-	journal(t, run, stubborn, dummyOp("other"))
+	writeJournal(t, run, stubborn, dummyOp("other"))
 	g.SetLease(ccm.Boottime() + int64(10*time.Millisecond))
 	waitFor(t, "the release", func() bool { return strings.Contains(text(log.Name()), "the guard is done") })
 	if got := text(file); got != "" || !strings.Contains(text(log.Name()), "other: stopped") {
 		t.Errorf("reset: %q\n%s", got, text(log.Name()))
 	}
-	left, err := lrm.ReadJournal(lrm.JournalFile(filepath.Join(run, ResourceDir)))
+	left, err := journal.Read(journal.File(filepath.Join(run, ResourceDir)))
 	if err != nil || len(left) != 1 || left[0].Op.Resource != "stubborn" {
 		t.Errorf("left: %+v %v", left, err)
 	}
@@ -169,7 +170,7 @@ func TestGuardLeavesTheUnpromoted(t *testing.T) {
 func TestGuardLeavesAGoodDaemonAlone(t *testing.T) {
 	run, file := t.TempDir(), filepath.Join(t.TempDir(), "reset")
 	t.Setenv(ResetFile, file)
-	journal(t, run, stubborn)
+	writeJournal(t, run, stubborn)
 	const lease, bound = time.Second, 2 * time.Second
 	g := startTest(t, Options{RunDir: run, Lease: lease, Bound: bound})
 	for end := time.Now().Add(lease + bound); time.Now().Before(end); time.Sleep(lease / 10) {
@@ -177,7 +178,7 @@ func TestGuardLeavesAGoodDaemonAlone(t *testing.T) {
 	}
 	g.SetLease(ccm.Boottime())
 	g.State.Begun(g.State.Stop())
-	journal(t, run) // released in time
+	writeJournal(t, run) // released in time
 	time.Sleep(bound + bound/4)
 	if got := text(file); got != "" {
 		t.Errorf("reset: %q", got)
@@ -197,7 +198,7 @@ func TestUnmanagedStays(t *testing.T) {
 	if err := g.Instruct(Instructions{Plan: plan}); err != nil {
 		t.Fatal(err)
 	}
-	journal(t, run, stubborn, dummyOp("easy"))
+	writeJournal(t, run, stubborn, dummyOp("easy"))
 	g.SetLease(ccm.Boottime() + int64(10*time.Millisecond))
 	waitFor(t, "the release", func() bool { return strings.Contains(text(log.Name()), "the guard is done") })
 	if got := text(file); got != "" {
@@ -242,7 +243,7 @@ func TestWatchdogIsPettedWhileTheLeaseHolds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	journal(t, run, dummyOp("web"))
+	writeJournal(t, run, dummyOp("web"))
 	const lease = 1500 * time.Millisecond
 	g := startTest(t, Options{RunDir: run, Watchdog: w, Lease: lease, Bound: wideBound})
 	renewed, before := 0, len(text(file))
@@ -283,7 +284,7 @@ func TestWatchdogIsNotPettedForWhatStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	journal(t, run, stubborn)
+	writeJournal(t, run, stubborn)
 	g := startTest(t, Options{RunDir: run, Watchdog: w})
 	g.SetLease(ccm.Boottime() + int64(testLease))
 	waitFor(t, "the reset", func() bool { return text(reset) != "" })
@@ -427,7 +428,7 @@ func TestLateDaemonLosesItsAddresses(t *testing.T) {
 	run := t.TempDir()
 	log := logFile(t)
 	vip := lrm.Op{Resource: "vip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr", Name: "start", Params: map[string]string{"ip": "198.51.100.77"}}
-	journal(t, run, vip)
+	writeJournal(t, run, vip)
 	g := startTest(t, Options{RunDir: run, ErrOut: log, Bound: wideBound})
 	stop := ccm.Boottime() + int64(testLease)
 	g.SetLease(stop)
@@ -444,7 +445,7 @@ func TestLateDaemonLosesItsAddresses(t *testing.T) {
 	if strings.Contains(text(log.Name()), "it is killed") {
 		t.Errorf("the guard said %s", text(log.Name()))
 	}
-	journal(t, run)
+	writeJournal(t, run)
 	g.State.Goodbye()
 	g.Stop()
 }

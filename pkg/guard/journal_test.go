@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -28,7 +28,7 @@ var damages = map[string]func(file string) error{
 
 func damage(t *testing.T, run string, how func(file string) error) {
 	t.Helper()
-	if err := how(lrm.JournalFile(filepath.Join(run, ResourceDir))); err != nil {
+	if err := how(journal.File(filepath.Join(run, ResourceDir))); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -48,7 +48,7 @@ func TestGuardStopsWhatItReadLast(t *testing.T) {
 		t.Setenv(ResetFile, reset)
 		g := startTest(t, Options{RunDir: run, ErrOut: log, Bound: wideBound})
 		g.SetLease(ccm.Boottime() + int64(time.Hour))
-		journal(t, run, dummyOp("web"))
+		writeJournal(t, run, dummyOp("web"))
 		for range 2 { // the first of these looks has ended when the second begins
 			since := ccm.Boottime()
 			waitFor(t, "a look", func() bool { return g.State.p.seen.Load() > since })
@@ -70,7 +70,7 @@ func TestGuardThatKnowsNothingResets(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run, reset, log := t.TempDir(), filepath.Join(t.TempDir(), "reset"), logFile(t)
 			t.Setenv(ResetFile, reset)
-			journal(t, run, dummyOp("web"))
+			writeJournal(t, run, dummyOp("web"))
 			damage(t, run, how)
 			g := startTest(t, Options{RunDir: run, ErrOut: log, Stop: ccm.Boottime() + int64(time.Hour)})
 			if reset, said := outcome(t, g, reset, log); !strings.Contains(reset, unknown.Op.Resource) {
@@ -89,7 +89,7 @@ func TestDamagedJournalCausesNoNeedlessReset(t *testing.T) {
 	}{"damaged before the first lease": {}, "everything is kept": {ccm.Boottime() + int64(time.Hour), frozen}} {
 		run, reset, log := t.TempDir(), filepath.Join(t.TempDir(), "reset"), logFile(t)
 		t.Setenv(ResetFile, reset)
-		journal(t, run)
+		writeJournal(t, run)
 		damage(t, run, damages["overwritten"])
 		g := startTest(t, Options{RunDir: run, ErrOut: log, Stop: c.lease})
 		if err := g.Instruct(Instructions{Plan: c.plan}); err != nil {
@@ -116,7 +116,7 @@ func TestDaemonStartsWithADamagedJournal(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run, reset := memoryDir(t), filepath.Join(t.TempDir(), "reset")
 			t.Setenv(ResetFile, reset)
-			journal(t, run, dummyOp("web"))
+			writeJournal(t, run, dummyOp("web"))
 			damage(t, run, damages["overwritten"])
 			if c.earlier != nil {
 				earlierDaemon(t, run, c.earlier)
@@ -176,7 +176,7 @@ func TestStopThatDiedWithTheGuardIsNoProof(t *testing.T) {
 	t.Setenv(ResetFile, reset)
 	guest := dummyOp("guest")
 	guest.Unreachable = true
-	journal(t, run, guest)
+	writeJournal(t, run, guest)
 	damage(t, run, func(file string) error {
 		return os.WriteFile(file, []byte(text(file)+`{"begin":1,"group":1073741824,"op":{"Resource":"guest","Name":"stop"}}`+"\n"), 0o600)
 	})

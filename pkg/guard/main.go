@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 	"github.com/quorate/quorate/pkg/memlock"
 	"github.com/quorate/quorate/pkg/realtime"
@@ -51,7 +51,7 @@ type process struct {
 	orphaned, stopping bool
 	stopped            atomic.Bool
 
-	reader *lrm.JournalReader
+	reader *journal.Reader
 	// complained: the log says that the journal cannot be read. blind: the stop sequence began
 	// with such a journal, and has replaced it by one that may lack resources.
 	complained, blind bool

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/internal/bounded"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
@@ -34,9 +35,9 @@ func (p *process) held() []lrm.Leftover {
 	return found
 }
 
-func (p *process) journal() *lrm.JournalReader {
+func (p *process) journal() *journal.Reader {
 	if p.reader == nil {
-		p.reader = lrm.NewJournalReader(lrm.JournalFile(filepath.Join(p.runDir, ResourceDir)))
+		p.reader = journal.NewReader(journal.File(filepath.Join(p.runDir, ResourceDir)))
 	}
 	return p.reader
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/internal/exclusion"
 )
 
@@ -15,7 +16,7 @@ import (
 type executor struct {
 	n      *node
 	d      *daemon // nil for a guard's
-	core   *lrm.Core
+	core   *core.Core
 	flight map[int]*operation // under way, by call
 	gen    int
 	due    time.Time
@@ -24,7 +25,7 @@ type executor struct {
 // newExecutor takes over the journal of the machine, and kills the agents that the
 // executor before it has left, except stops.
 func (n *node) newExecutor(d *daemon, report func(lrm.Result)) *executor {
-	x := &executor{n: n, d: d, core: lrm.NewCore(defaultActions, report), flight: map[int]*operation{}}
+	x := &executor{n: n, d: d, core: core.New(defaultActions, report), flight: map[int]*operation{}}
 	for _, l := range n.held() {
 		x.core.Inherit(l)
 	}
@@ -120,7 +121,7 @@ func (x *executor) dispatch() {
 }
 
 // execute begins an operation, after the stop that an earlier executor has left running.
-func (x *executor) execute(e *lrm.Execution) {
+func (x *executor) execute(e *core.Execution) {
 	n := x.n
 	o := &operation{x: x, exec: e, began: n.s.now, inst: n.instance(e.Op().Resource)}
 	x.flight[e.CallID()] = o

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/core"
 	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/controller"
 )
@@ -17,7 +18,7 @@ type agentFault struct{ resource, kind, op string }
 // operation is an execution of an agent.
 type operation struct {
 	x     *executor
-	exec  *lrm.Execution
+	exec  *core.Execution
 	inst  *instance
 	began int64
 	begun bool // it has passed the gate

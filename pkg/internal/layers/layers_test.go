@@ -32,6 +32,7 @@ var layers = []struct{ name, packages string }{
 // from this module.
 var cores = map[string]string{
 	"ccm/agree":              "",
+	"lrm/core":               "agents lrm/cgroup lrm/counters pkg/fencing pkg/lazyre",
 	"pengine":                "cib",
 	"pkg/attrd":              "",
 	"pkg/transition":         "pengine",
