@@ -68,7 +68,7 @@ agent-table: ## take real services from a node in every way of the table in docs
 QUICK = ./pkg/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate ./pkg/cli/program \
   $(addprefix ./pkg/,attrd authkeys controller hacf haresources member transition v1) \
   $(addprefix ./pkg/internal/,configcheck exclusion health layers nodecore)
-THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/apiserver internal/netwatch)
+THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./lrm/internal/,mount proc script unit) $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/apiserver internal/netwatch)
 # These measure time or memory, or need short timers, so they run alone and without the race detector.
 MEASURING = '^Test(Timed.*|BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall)$$'
 # These go first in the group "rest", so that none of them runs alone at its end.

@@ -3,6 +3,7 @@ package lrm
 import (
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ const debianRoot = "/usr/lib/ocf"
 
 func needDebian(t *testing.T, name string) {
 	t.Helper()
-	if executable(filepath.Join(debianRoot, "resource.d/heartbeat", name)) != nil {
+	if _, err := exec.LookPath(filepath.Join(debianRoot, "resource.d/heartbeat", name)); err != nil {
 		t.Skipf("SKIPPED: Debian's resource agent %s is not installed (apt-get install resource-agents)", name)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/internal/unit"
 )
 
 // The executor's interface is made of the core's types, which are described there.
@@ -96,3 +98,12 @@ func OpKey(resource, op string, interval time.Duration) string {
 
 // Expected is [core.Expected].
 func Expected(operation string, rc, target int) bool { return core.Expected(operation, rc, target) }
+
+// Program is a program that is executed as the script of an agent is.
+type Program = proc.Program
+
+// Unit is a configured resource that systemd may be able to start: a unit, an init script or a file system.
+type Unit = unit.Resource
+
+// DropInName is the drop-in that each unit of a resource has on every node.
+const DropInName = unit.DropInName

@@ -9,7 +9,7 @@ import (
 // alsoStopped returns [Result.AlsoStopped] for the result of a stop.
 func (l *LRM) alsoStopped(r *Result) (resources []string) {
 	if core.IsMount(&r.Op) {
-		return l.unmountedWith(&r.Op)
+		return l.mounts.UnmountedWith(&r.Op)
 	}
 	if !r.Succeeded() {
 		return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 // builtin returns the built-in agent that answers the operation: always for
@@ -27,7 +28,7 @@ func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 	if op.Class == "heartbeat" && (agents.IsAddress(op.Class, op.Provider, op.Type) || op.Type == "IPsrcaddr") { // its script would cost the node its routes
 		return a, true
 	}
-	_, _, err := l.script(op)
+	_, _, err := l.scripts.Find(op)
 	return a, errors.Is(err, ErrNotFound) || preferred(a, op)
 }
 
@@ -51,18 +52,18 @@ func orQuorate(provider string) string {
 // runBuiltin runs an agent of our own in this process.
 func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 	op := &r.Op
-	out := &tail{limit: outputLimit}
+	out := &proc.Tail{Limit: proc.OutputLimit}
 	reason := ""
-	errs := &lines{each: func(line string) {
+	errs := &proc.Lines{Each: func(line string) {
 		line = op.Hide(line)
-		if why, ok := exitReason(line); ok {
+		if why, ok := proc.ExitReason(line); ok {
 			reason = why
 			return
 		}
 		l.cfg.Logger.Info(fmt.Sprintf("%s[%d]: %s", op.Type, os.Getpid(), line), "resource", op.Resource)
 	}}
 	env := l.agentEnv(op)
-	env.Stdout, env.Stderr = l.outputs(op, out, errs)
+	env.Stdout, env.Stderr = l.scripts.Outputs(op, out, errs)
 	type answer struct {
 		rc  int
 		err any
@@ -80,11 +81,11 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 	}()
 	select {
 	case ans := <-done:
-		errs.end()
+		errs.End()
 		if ctx.Err() != nil && ans.rc != OK {
-			return interrupted(r, context.Cause(ctx), "", reason, out.text())
+			return proc.Interrupted(r, context.Cause(ctx), "", reason, out.Text())
 		}
-		r.RC, r.Status, r.ExitReason, r.Output = ans.rc, Done, reason, out.text()
+		r.RC, r.Status, r.ExitReason, r.Output = ans.rc, Done, reason, out.Text()
 		if ans.err != nil {
 			return core.Fail(r, ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
 		}
@@ -97,9 +98,9 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 	// It was asked to give up; one that does not is left behind.
 	select {
 	case <-done:
-	case <-time.After(killWait):
+	case <-time.After(proc.KillWait):
 	}
-	return interrupted(r, context.Cause(ctx), "", "", out.text())
+	return proc.Interrupted(r, context.Cause(ctx), "", "", out.Text())
 }
 
 // agentEnv is what a built-in agent sees.
@@ -110,7 +111,7 @@ func (l *LRM) agentEnv(op *Op) agents.Env {
 		lifetime = func() (int, bool) { return l.cfg.LifetimeWithoutLease, true }
 	}
 	return agents.Env{
-		Instance: op.Resource, Params: l.params(op), CheckLevel: level,
+		Instance: op.Resource, Params: l.scripts.Params(op), CheckLevel: level,
 		RunDir: l.cfg.RunDir, Stdout: io.Discard, Stderr: io.Discard, SetAttribute: l.cfg.SetAttribute,
 		Lifetime: lifetime,
 	}

@@ -14,6 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/internal/script"
 	"github.com/quorate/quorate/lrm/journal"
 )
 
@@ -143,7 +145,7 @@ func startIn(t *testing.T, parent cgroup.Group, name string) int {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "sleep", "1000")
 	cmd.SysProcAttr = &syscall.SysProcAttr{}
-	if _, err := (placement{parent: parent, name: name}).start(cmd); err != nil {
+	if _, err := (proc.Placement{Parent: parent, Name: name}).Start(cmd); err != nil {
 		t.Fatal(err)
 	}
 	go cmd.Wait()
@@ -154,7 +156,7 @@ func TestServicesOfAnEarlierDaemonAreAdopted(t *testing.T) {
 	needCgroups(t)
 	for _, earlier := range []string{"version 0.3.0", "in another cgroup"} {
 		run := t.TempDir()
-		tag, first := bare(Config{RunDir: run}).serviceTag("r1"), journal.Line{Boot: journal.BootID()}
+		tag, first := script.ServiceTag(run, "r1"), journal.Line{Boot: journal.BootID()}
 		parent, name := cgroup.Own().Child("quorate-lrm-"+strconv.Itoa(os.Getpid())), "7-"+tag
 		if earlier == "in another cgroup" {
 			first.Cgroups = cgroup.Own().Resources(tag)
@@ -183,7 +185,7 @@ func TestNewDaemonLeavesWhatEndedOperationsHaveLaunched(t *testing.T) {
 	r := serviceRig(t, op("svc", "start"), "monitor) "+server("exit")+";;")
 	r.do(op("svc", "monitor"))
 	r.Close()
-	if next := r.successor(false); !alive(r.pid()) || len(next.processesOf("r1")) == 0 {
+	if next := r.successor(false); !alive(r.pid()) || len(next.scripts.ProcessesOf("r1")) == 0 {
 		t.Error("it has ended, or is not in the cgroup")
 	}
 }

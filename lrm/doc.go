@@ -14,8 +14,9 @@
 // units of systemd (class systemd, over D-Bus; class service takes an init script
 // where there is one), and the built-in ones of package agents, executed in this process. A script gets
 // its own process group, a clean environment and, where cgroup v2 is mounted, a cgroup below that of
-// its resource (contain.go). At its timeout all that belongs to it is killed. What it leaves running
-// lives on until the resource stops (terminate.go), also across daemons (takeover.go).
+// its resource. At its timeout all that belongs to it is killed. What it leaves running
+// lives on until the resource stops, also across daemons. Scripts, file systems and units each
+// have a driver below internal; exec.go, force.go and observe.go call them.
 //
 // Besides the history there is the set of resources believed active: what a start
 // was begun for or a probe found, until its release is proved (package core). [LRM.StopBy] empties it when

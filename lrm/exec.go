@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/internal/script"
 )
 
 // call is one execution of an operation.
@@ -38,15 +37,15 @@ func (l *LRM) execute(ctx context.Context, t *core.Execution) Result {
 	if l.answerWithoutAgent(&r) || l.findAgent(ctx, c, &r) {
 		return r
 	}
-	if _, inherited := l.orphans[op.Resource]; inherited && core.IsProbe(op) { // the time of that stop is not the probe's
+	if l.scripts.HasOrphan(op.Resource) && core.IsProbe(op) { // the time of that stop is not the probe's
 		wait, cancel := context.WithTimeout(ctx, op.StopTimeout-op.Timeout/2)
-		l.awaitOrphan(wait, op)
+		l.scripts.AwaitOrphan(wait, op)
 		cancel()
 	}
 	l.awaitUnordered(ctx, t, op)
 	if op.Timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, op.Timeout, errTimeout)
+		ctx, cancel = context.WithTimeoutCause(ctx, op.Timeout, proc.ErrTimeout)
 		defer cancel()
 	}
 	if l.awaitTurn(ctx, c, &r) {
@@ -69,7 +68,7 @@ func (l *LRM) execute(ctx context.Context, t *core.Execution) Result {
 func (l *LRM) answerWithoutAgent(r *Result) bool {
 	op := &r.Op
 	_, notNumber := strconv.Atoi(core.LevelOf(op))
-	switch err := checkNames(op); {
+	switch err := script.CheckNames(op); {
 	case err != nil:
 		*r = core.Fail(*r, ErrConfigured, err.Error())
 	case core.LevelOf(op) != "" && notNumber != nil:
@@ -95,7 +94,7 @@ func (l *LRM) answerWithoutAgent(r *Result) bool {
 func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool) {
 	c.real = *c.op
 	real := &c.real
-	l.resolve(real)
+	l.scripts.Resolve(real)
 	l.resolveShipped(real)
 	if c.noSecret = revealSecrets(ctx, real); c.noSecret != nil && core.Activates(real.Name) {
 		*r = secretMissing(*r, c.noSecret)
@@ -109,9 +108,9 @@ func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool)
 	case isBuiltin:
 		c.agent = agent
 	case real.Class != "systemd":
-		c.file, c.args, c.noScript = l.script(real)
-		if c.noScript != nil && (!mustLaunch(c.op) || errors.Is(c.noScript, ErrClass)) {
-			*r = notRunnable(*r, c.noScript)
+		c.file, c.args, c.noScript = l.scripts.Find(real)
+		if c.noScript != nil && (!script.MustLaunch(c.op) || errors.Is(c.noScript, ErrClass)) {
+			*r = proc.NotRunnable(*r, c.noScript)
 			return true
 		}
 	}
@@ -121,22 +120,22 @@ func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool)
 // awaitTurn waits for all that has to come before a call. If that is in vain, it completes the result and returns true.
 func (l *LRM) awaitTurn(ctx context.Context, c *call, r *Result) (answered bool) {
 	op := c.op
-	if op.Name != "meta-data" && !l.awaitOrphan(ctx, op) {
-		*r = interrupted(*r, context.Cause(ctx), "", "the stop that an earlier daemon began has not ended", "")
+	if op.Name != "meta-data" && !l.scripts.AwaitOrphan(ctx, op) {
+		*r = proc.Interrupted(*r, context.Cause(ctx), "", "the stop that an earlier daemon began has not ended", "")
 		return true
 	}
 	if c.noScript != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("the stop of %s waits for its agent: %v", op.Resource, c.noScript))
-		if c.file, c.args, c.noScript = l.awaitScript(ctx, &c.real); c.noScript != nil {
-			*r = notRunnable(*r, c.noScript)
+		if c.file, c.args, c.noScript = l.scripts.Await(ctx, &c.real); c.noScript != nil {
+			*r = proc.NotRunnable(*r, c.noScript)
 			return true
 		}
 	}
-	if obstacle := l.awaitNeeded(ctx, op); obstacle != "" {
+	if obstacle := l.units.AwaitNeeded(ctx, op); obstacle != "" {
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, obstacle
 		return true
 	}
-	return l.answerOccupied(ctx, r)
+	return l.mounts.AnswerOccupied(ctx, r)
 }
 
 // perform prepares the node, calls the agent, and compares its answer with what can be observed.
@@ -146,27 +145,27 @@ func (l *LRM) perform(ctx context.Context, c *call, r Result) Result {
 		l.known.hurry(op)
 	}
 	if op.Name == "start" {
-		l.unmounted.Delete(op.Resource)
+		l.mounts.BeforeStart(op.Resource)
 	}
 	if l.cfg.Before != nil && core.ChangesState(op) {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = c.real.Params
 	if op.Name == "start" || op.Name == "stop" {
-		if err := l.setPermit(op, op.Name == "start"); err != nil {
+		if err := l.units.SetPermit(op, op.Name == "start"); err != nil {
 			return core.Fail(r, ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
 		}
 	}
 	var older []int
 	if op.Name == "stop" {
-		l.beforeUnmount(op)
-		l.awaitThaw(ctx, r.Op)
+		l.mounts.BeforeUnmount(op)
+		l.mounts.AwaitThaw(ctx, r.Op)
 		l.unwatchCgroup(op.Resource)
-		l.findUnit(ctx, &r.Op)
-		older = l.cgroupOf(op.Resource).Processes()
+		l.units.Find(ctx, &r.Op)
+		older = l.scripts.CgroupOf(op.Resource).Processes()
 	}
 	r = l.callAgent(ctx, c, r)
-	l.reviewUnit(ctx, &r)
+	l.units.Review(ctx, &r)
 	r = concealSecrets(r, op, c.noSecret)
 	if c.agent == nil {
 		checkIPv6Monitor(&r)
@@ -189,18 +188,18 @@ func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
 			r.Op.Params = params
 			return l.runBuiltin(ctx, c.agent, r)
 		})
-	case real.Class == "systemd", l.leftToSystemd(&r.Op):
-		return l.runSystemd(ctx, r)
+	case real.Class == "systemd", l.units.LeftToSystemd(&r.Op):
+		return l.units.Run(ctx, r)
 	}
 	r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params
 	r = l.callWithSecrets(op, real.Params, func(params map[string]string) Result {
 		r.Op.Params = params
 		if real.Class == "heartbeat" { // its parameters are its arguments
-			if _, with, err := l.script(&r.Op); err == nil {
+			if _, with, err := l.scripts.Find(&r.Op); err == nil {
 				c.args = with
 			}
 		}
-		return l.runScript(ctx, c.exec, r, c.file, c.args)
+		return l.scripts.Run(ctx, c.exec, r, c.file, c.args)
 	})
 	r.Op.Class, r.Op.Provider, r.Op.Params = op.Class, op.Provider, op.Params
 	if real.Class == "stonith" && op.Name == "start" && r.Succeeded() {
@@ -223,12 +222,12 @@ func (l *LRM) afterStop(ctx context.Context, c *call, r *Result, older []int) {
 func (l *LRM) noteService(ctx context.Context, r *Result) {
 	switch op := &r.Op; {
 	case op.Name == "start" && !core.Answered(r):
-		l.killCgroup(context.Background(), op) // its server may have no pid file yet, and would be reported as stopped
+		l.scripts.Force(context.Background(), op) // its server may have no pid file yet, and would be reported as stopped
 	case (op.Name == "start" || op.Name == "migrate_from" || core.IsProbe(op)) && r.Status == Done && core.Running(r.RC):
 		l.noteReach(ctx, op)
 	case op.Name == "monitor" && r.Status == Done && core.Running(r.RC):
-		if l.isScriptService(op) { // it may have been restarted by hand
-			op.Unreachable = l.scriptOutOfReach(op)
+		if l.scripts.IsService(op) { // it may have been restarted by hand
+			op.Unreachable = l.scripts.OutOfReach(op)
 		}
 	}
 }
@@ -255,45 +254,4 @@ func (l *LRM) gated(r Result) (Result, bool) {
 		}
 	}
 	return r, true
-}
-
-// notRunnable is the result where there is no script to run.
-func notRunnable(r Result, err error) Result {
-	// A failed probe counts as a second copy, and would have the service restarted where it runs.
-	broken := errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.ELOOP)
-	switch {
-	case errors.Is(err, ErrNotFound), errors.Is(err, fencing.ErrNoAgent), broken && core.IsProbe(&r.Op):
-		r.RC, r.Status, r.ExitReason = ErrInstalled, Done, err.Error()
-		return r
-	case errors.Is(err, ErrClass):
-		r.RC, r.Status, r.ExitReason = ErrUnimplemented, NotSupported, err.Error()
-		return r
-	case errors.Is(err, syscall.ENOEXEC), errors.Is(err, syscall.ENAMETOOLONG), errors.Is(err, syscall.ELOOP):
-		return core.Fail(r, ErrInstalled, err.Error())
-	case errors.Is(err, syscall.E2BIG):
-		return core.Fail(r, ErrConfigured, err.Error())
-	case errors.Is(err, os.ErrPermission):
-		return core.Fail(r, ErrPerm, err.Error())
-	}
-	return core.Fail(r, ErrGeneric, err.Error())
-}
-
-// interrupted is the result of an operation that was not let end.
-func interrupted(r Result, cause error, tree, reason, output string) Result {
-	op := &r.Op
-	r.RC, r.Output = ErrGeneric, output
-	if errors.Is(cause, errTimeout) {
-		r.Status = TimedOut
-		r.ExitReason = fmt.Sprintf("%s of %s did not end within %s and was killed", op.Name, op.Resource, op.Timeout)
-	} else {
-		r.Status = Failed
-		r.ExitReason = fmt.Sprintf("%s of %s was killed: %v", op.Name, op.Resource, cause)
-	}
-	if reason != "" {
-		r.ExitReason += "; it said: " + reason
-	}
-	if tree != "" {
-		r.ExitReason += "; running were: " + tree
-	}
-	return r
 }

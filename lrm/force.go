@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 // force takes a resource away without its agent, and returns what can be observed afterwards.
@@ -21,20 +22,14 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 	}
 	switch _, located := agents.AddressOf(op.Class, op.Provider, op.Type, op.Params); {
 	case !can:
-		l.thawBriefly(ctx, op)
-		time.AfterFunc(stuckAfterKill, func() { l.thawFor(op.Resource) })
+		l.mounts.ThawBriefly(ctx, op)
+		l.mounts.ThawIfStuck(op.Resource)
 		l.kill(ctx, &r.Op)
 	case core.IsMount(&op):
-		l.beforeUnmount(&op)
-		l.thawBriefly(ctx, op)
-		l.recordWrapperStops(ctx)
-		err := rel.Release(l.forceEnv(&op))
-		if err == nil {
-			err = l.mountOf(&op).Unmount(l.forceEnv(&op))
-		}
-		if dev, ok := l.deviceOf(&op); ok {
-			dev.Unmount(l.forceEnv(&op))
-		} else if err != nil {
+		l.mounts.BeforeUnmount(&op)
+		l.mounts.ThawBriefly(ctx, op)
+		l.units.RecordWrapperStops(ctx)
+		if err := l.mounts.Force(&op, rel); err != nil {
 			r.Seen, r.ExitReason = Present, fmt.Sprintf("taking it away by force: %v", err)
 			return r
 		}
@@ -73,7 +68,7 @@ func (l *LRM) removeAddress(op *Op) (Observation, string) {
 
 func (l *LRM) forceEnv(op *Op) agents.Env {
 	env := l.agentEnv(op)
-	env.Stderr = &lines{each: func(line string) {
+	env.Stderr = &proc.Lines{Each: func(line string) {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s: forced release: %s", op.Resource, line))
 	}}
 	return env
@@ -94,11 +89,11 @@ func Kill(ctx context.Context, cfg Config, op Op) { bare(cfg).kill(ctx, &op) }
 
 // kill kills the processes of a resource, and waits briefly until they are gone.
 func (l *LRM) kill(ctx context.Context, op *Op) {
-	short, cancel := context.WithTimeout(ctx, killWait)
-	l.findUnit(short, op)
+	short, cancel := context.WithTimeout(ctx, proc.KillWait)
+	l.units.Find(short, op)
 	cancel()
-	if l.unitOf(op) != "" {
-		l.killUnit(ctx, op)
+	if l.units.Of(op) != "" {
+		l.units.Force(ctx, op)
 	}
-	l.killCgroup(ctx, op)
+	l.scripts.Force(ctx, op)
 }

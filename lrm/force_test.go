@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/internal/proc"
 	"github.com/quorate/quorate/lrm/journal"
 )
 
@@ -219,7 +220,7 @@ func TestForceProvesNothingForAnAddressWithUnknownParameters(t *testing.T) {
 func TestStartSaysThatForceBreaksTheStop(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("pgsqlms", lockHolder)
-	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	t.Cleanup(func() { proc.Kill(r.scripts.ProcessesOf("r1")) })
 	if res := r.do(op("pgsqlms", "start")); !res.Succeeded() || !res.Op.Unreachable {
 		t.Errorf("%+v", res)
 	}

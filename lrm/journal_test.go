@@ -147,45 +147,6 @@ func TestRemovedJournalIsWrittenAgain(t *testing.T) {
 	}
 }
 
-func FuzzParseStat(f *testing.F) {
-	f.Add("12 (a (b) c) S 1 12 12 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 4711 0 0")
-	f.Add(") (")
-	f.Fuzz(func(t *testing.T, s string) {
-		if p, err := parseStat(s); err == nil && !strings.Contains(s, "("+p.name+")") {
-			t.Errorf("name %q of %q", p.name, s)
-		}
-	})
-}
-
-func FuzzLines(f *testing.F) {
-	f.Add("a\nocf-exit-reason:b\n", 3)
-	f.Add(strings.Repeat("x", 3000)+"\ny", 7)
-	f.Fuzz(func(t *testing.T, s string, cut int) {
-		if cut < 1 || cut > 4096 {
-			return
-		}
-		var whole, parts []string
-		w := &lines{each: func(l string) { whole = append(whole, l) }}
-		_, _ = w.Write([]byte(s))
-		w.end()
-		p := &lines{each: func(l string) { parts = append(parts, l) }}
-		for b := []byte(s); len(b) > 0; {
-			n := min(cut, len(b))
-			_, _ = p.Write(b[:n])
-			b = b[n:]
-		}
-		p.end()
-		if !reflect.DeepEqual(whole, parts) {
-			t.Errorf("%q cut at %d: %q and %q", s, cut, whole, parts)
-		}
-		for _, l := range whole {
-			if len(l) > lineLimit {
-				t.Errorf("a line of %d bytes", len(l))
-			}
-		}
-	})
-}
-
 func TestDamagedJournalIsWrittenAgain(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("svc", "exit 0")

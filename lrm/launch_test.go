@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 // onWrite calls a function for each line of a log.
@@ -26,7 +28,7 @@ func TestStopWaitsForItsAgent(t *testing.T) {
 			repair := func() {
 				select {
 				case f := <-repairs:
-					time.AfterFunc(2*busyPause, f)
+					time.AfterFunc(2*proc.BusyPause, f)
 				default:
 				}
 			}
@@ -42,7 +44,7 @@ func TestStopWaitsForItsAgent(t *testing.T) {
 				t.Fatal(err)
 			}
 			short := op("svc", "stop")
-			short.Timeout = 4 * busyPause
+			short.Timeout = 4 * proc.BusyPause
 			if res := r.do(short); res.Succeeded() {
 				t.Errorf("without an agent: %+v", res)
 			}

@@ -9,6 +9,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/mount"
+	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/internal/script"
+	"github.com/quorate/quorate/lrm/internal/unit"
 	"github.com/quorate/quorate/lrm/journal"
 )
 
@@ -18,6 +22,9 @@ type LRM struct {
 	cfg       Config
 	journal   *journal.Journal
 	leftovers []Leftover
+	scripts   *script.Driver
+	mounts    *mount.Driver
+	units     *unit.Driver
 	results   chan Result
 	ended     chan *finish
 	quit      chan struct{}
@@ -27,20 +34,9 @@ type LRM struct {
 	watches sync.Map
 	// deadlineRuns tells that some resource has yet to be released by a deadline.
 	deadlineRuns atomic.Bool
-	units        configuredUnits
-	// busSlowAt is when the system bus last took longer than busPatience.
-	busSlowAt atomic.Pointer[time.Time]
-	known     traitsCache
-	// stdout and stderr get what the agent of [Once] prints; otherwise they are nil.
-	stdout, stderr *tail
+	known        traitsCache
 	// devices are the fencing devices that are active here, by resource.
 	devices sync.Map
-	// unmounted are the file systems whose agent has reported a stop since their last start.
-	unmounted sync.Map
-	// onFirstDevice has the file systems that [LRM.beforeUnmount] has found on the device of their start.
-	onFirstDevice sync.Map
-	// orphans are the stops that an earlier daemon left running, by resource; it is not changed after New.
-	orphans map[string]orphanStop
 
 	mu   sync.Mutex
 	mail []func()
@@ -52,7 +48,7 @@ type LRM struct {
 	flight map[int]*flight
 	load   throttle
 	open   context.Context // ends with run
-	// watching tells that [LRM.watchUnits] runs.
+	// watching tells that [unit.Driver.Watch] runs.
 	watching bool
 }
 
@@ -75,23 +71,39 @@ func New(cfg Config) *LRM {
 	l := &LRM{
 		cfg: cfg.withDefaults(), results: make(chan Result), ended: make(chan *finish),
 		quit: make(chan struct{}), gone: make(chan struct{}), wake: make(chan struct{}, 1),
-		flight: map[int]*flight{}, orphans: map[string]orphanStop{}, known: newTraitsCache(),
+		flight: map[int]*flight{}, known: newTraitsCache(),
 	}
 	l.load = throttle{limit: l.cfg.MaxParallel, threshold: l.cfg.LoadThreshold, cpus: runtime.NumCPU(), read: loadAverage}
 	l.core = core.NewRecording(l.cfg.MaxParallel, l.report, func(c core.Change) { l.journal.Write(journal.Line{Change: c}) })
-	j, old, err := journal.Open(journal.File(l.cfg.RunDir), l.ownCgroups())
+	j, old, err := journal.Open(journal.File(l.cfg.RunDir), script.OwnCgroups(l.cfg.RunDir))
 	if err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
 	}
 	if err := j.Behind(); err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", err))
 	}
-	l.journal = j
+	l.attach(j)
 	l.core.RecordWith(j.Ready)
 	l.takeOver(old)
-	l.permitInherited()
+	l.units.PermitInherited(l.leftovers)
 	go l.run()
 	return l
+}
+
+// attach gives an executor its journal and its drivers.
+func (l *LRM) attach(j *journal.Journal) {
+	c := &l.cfg
+	l.journal = j
+	l.scripts = &script.Driver{
+		Self: c.Self, OCFRoot: c.OCFRoot, LSBDir: c.LSBDir, HeartbeatDir: c.HeartbeatDir, RunDir: c.RunDir, ToolsDir: c.ToolsDir,
+		ExtraEnv: c.ExtraEnv, FeatureSet: c.FeatureSet, LogFacility: c.LogFacility, Logger: c.Logger, Began: c.Began,
+		StopsKilled: c.StopsKilled, Journal: j,
+	}
+	l.mounts = &mount.Driver{Logger: c.Logger, Journal: j, Env: l.agentEnv, ForceEnv: l.forceEnv, Releaser: l.releaser}
+	l.units = &unit.Driver{
+		SystemBus: c.SystemBus, UnitDir: c.UnitDir, SystemdDir: c.SystemdDir, LSBDir: c.LSBDir, Logger: c.Logger, Journal: j,
+		Scripts: l.scripts, Mounts: l.mounts, Closed: l.gone, DeadlineRuns: &l.deadlineRuns,
+	}
 }
 
 // Leftovers returns what an earlier daemon of this boot left active or in flight.
@@ -243,7 +255,7 @@ func (l *LRM) launch(e *core.Execution) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	l.flight[e.CallID()] = &flight{exec: e, cancel: cancel}
 	waited := time.Since(e.Queued())
-	if op := e.Op(); op.Interval > 0 && l.unitOf(op) != "" {
+	if op := e.Op(); op.Interval > 0 && l.units.Of(op) != "" {
 		l.watchSystemd()
 	}
 	go func() {
@@ -312,7 +324,7 @@ func (l *LRM) shutdown() {
 			f.cancel(ErrClosed)
 		}
 	}
-	late := time.NewTimer(2 * killWait)
+	late := time.NewTimer(2 * proc.KillWait)
 	defer late.Stop()
 	for len(l.flight) > 0 {
 		select {
@@ -322,7 +334,7 @@ func (l *LRM) shutdown() {
 			l.flight = nil
 		}
 	}
-	l.handOverUnits()
+	l.units.HandOver()
 	l.journal.Close()
 	l.journal.Cgroups().Remove()
 }
@@ -336,4 +348,22 @@ func (l *LRM) SetOwnParams(changed map[string]OwnParams) {
 func (l *LRM) Repeats() (out Repeats) {
 	l.ask(func() { out = l.core.Repeats() })
 	return out
+}
+
+// takeOver deals with what an earlier daemon left.
+func (l *LRM) takeOver(old journal.State) {
+	l.leftovers = old.Leftovers()
+	l.inheritDevices(l.leftovers)
+	for _, left := range old.Active() {
+		l.core.Inherit(left)
+	}
+	l.scripts.TakeOver(old, l.core, l.quit)
+	for _, left := range l.leftovers {
+		if left.InFlight {
+			l.core.LoseRole(&left.Op)
+		}
+		if left.InFlight && left.Op.Name == "start" {
+			l.core.LoseStop(left.Op.Resource, false)
+		}
+	}
 }

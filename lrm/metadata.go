@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/script"
+	"github.com/quorate/quorate/lrm/internal/unit"
 )
-
-// metaDataLimit bounds the meta-data of an agent, in bytes.
-const metaDataLimit = 1 << 20
 
 // metaDataTimeout bounds how long an agent may take to say it.
 const metaDataTimeout = 30 * time.Second
@@ -49,23 +48,18 @@ const (
 
 // systemdMetaData is [LRM.MetaData] for a unit.
 func (l *LRM) systemdMetaData(ctx context.Context, typ string) (string, error) {
-	unit := unitName(typ)
-	b, err := l.dialSystemd(ctx)
-	if err != nil {
+	name := unit.Name(typ)
+	if err := l.units.CheckUnit(ctx, name); err != nil {
 		return "", fmt.Errorf("meta-data of systemd:%s: %w", typ, err)
 	}
-	defer b.close()
-	if _, err := b.state(ctx, unit); err != nil {
-		return "", fmt.Errorf("meta-data of systemd:%s: %w", typ, err)
-	}
-	return fmt.Sprintf(plainMetaData, typ, "Started and stopped by systemd as "+unit, unitActions), nil
+	return fmt.Sprintf(plainMetaData, typ, "Started and stopped by systemd as "+name, unitActions), nil
 }
 
 // MetaData returns the OCF meta-data of an agent. It waits for the agent, and is
 // not queued with the operations.
 func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string, error) {
 	op := Op{Resource: filepath.Base(typ), Class: class, Provider: provider, Type: typ, Name: "meta-data", Timeout: metaDataTimeout}
-	if err := checkNames(&op); err != nil {
+	if err := script.CheckNames(&op); err != nil {
 		return "", err
 	}
 	name := class + ":" + typ
@@ -75,11 +69,11 @@ func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string
 	if a, ok := l.builtin(&op); ok {
 		return a.MetaData(), nil
 	}
-	l.resolve(&op)
+	l.scripts.Resolve(&op)
 	if op.Class == "systemd" {
 		return l.systemdMetaData(ctx, typ)
 	}
-	file, _, err := l.script(&op)
+	file, _, err := l.scripts.Find(&op)
 	if err != nil {
 		return "", fmt.Errorf("meta-data of %s: %w", name, err)
 	}

@@ -2,9 +2,10 @@ package lrm
 
 import (
 	"context"
-	"io"
 
+	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/proc"
 	"github.com/quorate/quorate/lrm/journal"
 )
 
@@ -17,17 +18,9 @@ const printedLimit = 8 << 20
 // act beside the cluster, and returns what the agent has printed, too.
 func Once(ctx context.Context, cfg Config, op Op) (r Result, stdout, stderr string) {
 	l := bare(cfg)
-	l.stdout, l.stderr = &tail{limit: printedLimit}, &tail{limit: printedLimit}
+	l.scripts.Stdout, l.scripts.Stderr = &proc.Tail{Limit: printedLimit}, &proc.Tail{Limit: printedLimit}
 	r = l.execute(ctx, core.Unqueued(op, 0))
-	return r, l.stdout.untrimmed(), l.stderr.untrimmed()
-}
-
-// outputs returns where an agent prints to: both into out, and messages into errs too.
-func (l *LRM) outputs(op *Op, out, errs io.Writer) (stdout, stderr io.Writer) {
-	if l.stdout == nil || op.Name == "meta-data" { // which is asked for beside a start
-		return out, io.MultiWriter(out, errs)
-	}
-	return io.MultiWriter(out, l.stdout), io.MultiWriter(out, errs, l.stderr)
+	return r, l.scripts.Stdout.Untrimmed(), l.scripts.Stderr.Untrimmed()
 }
 
 // AgentMetaData returns the OCF meta-data of an agent, as [LRM.MetaData] does.
@@ -37,6 +30,14 @@ func AgentMetaData(ctx context.Context, cfg Config, class, provider, typ string)
 
 // bare is a resource manager that does nothing by itself and has no journal.
 func bare(cfg Config) *LRM {
-	return &LRM{cfg: cfg.withDefaults(), journal: &journal.Journal{},
-		known: newTraitsCache()}
+	l := &LRM{cfg: cfg.withDefaults(), known: newTraitsCache()}
+	l.attach(new(journal.Journal))
+	return l
 }
+
+// CgroupOf returns the cgroup in which a manager with this configuration runs the script of a resource.
+func CgroupOf(cfg Config, resource string) cgroup.Group { return bare(cfg).scripts.CgroupOf(resource) }
+
+// InsideService reports whether this process descends from a service that an agent has started.
+// The stop of that service would end it too.
+func InsideService() bool { return cgroup.Own().InResource() }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 // lostStop starts a service and leaves its stop to no executor. Every further stop says
@@ -19,7 +21,7 @@ start) `+start+`
 stop) [ -e there ] && exit 0; echo $$ >pid; touch there; until [ -e go ]; do sleep 0.01; done ;;
 esac; exit 0`)
 	r.do(op("svc", "start"))
-	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	t.Cleanup(func() { proc.Kill(r.scripts.ProcessesOf("r1")) })
 	r.Execute(op("svc", "stop"))
 	eventually(t, "the stop runs", r.made)
 	r.Close()
@@ -48,7 +50,7 @@ func TestStopAfterALostOneEndsTheProcesses(t *testing.T) {
 		if adopted {
 			killStop(t, pid)
 		}
-		if res := next.do(op("svc", "stop")); !res.Succeeded() || len(next.processesOf("r1")) > 0 {
+		if res := next.do(op("svc", "stop")); !res.Succeeded() || len(next.scripts.ProcessesOf("r1")) > 0 {
 			t.Errorf("adopted %t: %+v", adopted, res)
 		}
 	}
@@ -86,7 +88,7 @@ func TestKilledStartLeavesNoServer(t *testing.T) {
 		r := newRig(t, nil)
 		r.script("svc", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
 setsid -f sh -c 'echo $$ >pid; touch there; exec sleep 100' </dev/null >/dev/null 2>&1; sleep 100`)
-		t.Cleanup(func() { kill(r.processesOf("r1")) })
+		t.Cleanup(func() { proc.Kill(r.scripts.ProcessesOf("r1")) })
 		start := op("svc", "start")
 		if !daemonDies {
 			start.Timeout = 2 * time.Second

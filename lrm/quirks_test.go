@@ -4,6 +4,8 @@ import (
 	"net"
 	"path/filepath"
 	"testing"
+
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {
@@ -25,7 +27,7 @@ func TestMySQLWithoutAFreeConnectionIsShutDownBySignal(t *testing.T) {
 	r.write(filepath.Join(r.run, "mariadbd"), `trap "touch flushed; exit" TERM; touch there; while :; do sleep 0.01; done`)
 	r.write(filepath.Join(r.root, "init.d", "mariadb"), `cd `+r.run+`; exec >/dev/null 2>&1
 if [ $1 = start ]; then ./mariadbd & else [ -e flushed ]; fi`)
-	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	t.Cleanup(func() { proc.Kill(r.scripts.ProcessesOf("r1")) })
 	for _, name := range []string{"start", "stop"} {
 		o := op("mariadb", name)
 		o.Class, o.Provider = "lsb", ""
@@ -44,7 +46,7 @@ case $1 in
 start) sleep 1000 & echo $! >pid;;
 stop) [ -e killed ] || { touch killed; kill -KILL $(cat pid); false; };;
 esac`)
-	t.Cleanup(func() { kill(r.processesOf("r1")) })
+	t.Cleanup(func() { proc.Kill(r.scripts.ProcessesOf("r1")) })
 	for _, name := range []string{"start", "stop"} {
 		o := op("mysql", name)
 		o.Provider = "heartbeat"

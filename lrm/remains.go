@@ -6,6 +6,9 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/internal/script"
+	"github.com/quorate/quorate/lrm/internal/unit"
 )
 
 // noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
@@ -48,37 +51,30 @@ func (l *LRM) askFormerAgent(ctx context.Context, t *core.Execution, r *Result, 
 
 // remains describes something that a stop of the resource would have ended, or returns "".
 func (l *LRM) remains(ctx context.Context, op *Op) string {
-	if dir, _ := l.mountOf(op).Dir(); dir != "" {
-		return "it is mounted on " + dir
+	if left := l.mounts.Remains(op); left != "" {
+		return left
 	}
-	for _, part := range unitDevices(op) {
-		if dev, ok := l.deviceOf(part); ok {
-			if use := dev.Use(); use != "" {
-				return use
-			}
-		}
-	}
-	if op.Shared || !mayHaveProcesses(op) {
+	if op.Shared || !script.MayHaveProcesses(op) {
 		return ""
 	}
-	if live, _ := l.liveContainers(ctx, op, append(agentContainers(op), op.Containers...)); len(live) > 0 {
-		return describeContainers(live, nil)
+	if live, _ := l.units.LiveContainers(ctx, op, append(unit.AgentContainers(op), op.Containers...)); len(live) > 0 {
+		return unit.DescribeContainers(live, nil)
 	}
-	if l.unitOf(op) != "" {
+	if l.units.Of(op) != "" {
 		certain := *op // the administrator answers for a wrapper
 		certain.Wrappers, certain.WrapperFailed, certain.Containers = nil, false, nil
-		_, how := l.observeUnit(ctx, &certain)
+		_, how := l.units.Observe(ctx, &certain)
 		return how
 	}
-	var left []procStat
+	var left []proc.Stat
 	if !op.KeepsProcesses() {
-		if _, err := l.cgroupOf(op.Resource).Populated(); err != nil {
+		if _, err := l.scripts.CgroupOf(op.Resource).Populated(); err != nil {
 			return "its cgroup cannot be read: " + err.Error()
 		}
-		left = l.processesOf(op.Resource)
+		left = l.scripts.ProcessesOf(op.Resource)
 	}
 	if len(left) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("its process %s [%d] still runs", clean(left[0].name), left[0].pid)
+	return fmt.Sprintf("its process %s [%d] still runs", proc.Clean(left[0].Name), left[0].PID)
 }

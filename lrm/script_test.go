@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/internal/proc"
 	"github.com/quorate/quorate/pkg/seedrow"
 )
 
@@ -41,10 +42,10 @@ func newRig(t *testing.T, change func(*Config)) *rig {
 	return r
 }
 
-// killAll kills all processes of a resource, or of all for "".
+// KillAll kills all processes of a resource, or of all for "".
 func (r *rig) killAll(resource string) {
 	r.t.Helper()
-	group := r.cgroupOf(resource)
+	group := r.scripts.CgroupOf(resource)
 	eventually(r.t, "the processes have ended", func() bool { group.Kill(); return group.Empty() })
 }
 
@@ -144,7 +145,7 @@ func TestScriptGetsExactlyItsEnvironment(t *testing.T) {
 		"OCF_RESKEY_CRM_meta_name=monitor", "OCF_RESKEY_CRM_meta_on_node=litsha21", "OCF_RESKEY_CRM_meta_timeout=10000",
 		"OCF_RESKEY_crm_feature_set=3.16.2", "OCF_RESKEY_ip=10.0.0.1", "OCF_RESKEY_text=a b", "c",
 		"OCF_RESOURCE_INSTANCE=r1", "OCF_RESOURCE_PROVIDER=test", "OCF_RESOURCE_TYPE=env", "OCF_ROOT=" + r.root,
-		"PATH=/opt/tools:" + agentPath, "PCMK_logfacility=daemon", "PCMK_service=pacemaker-execd", "XDG_SESSION_CLASS=none", "/",
+		"PATH=/opt/tools:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "PCMK_logfacility=daemon", "PCMK_service=pacemaker-execd", "XDG_SESSION_CLASS=none", "/",
 	}
 	slices.Sort(got)
 	slices.Sort(want)
@@ -246,8 +247,8 @@ while :; do sleep 1; done`)
 }
 
 func alive(pid int) bool {
-	st, err := readStat(pid)
-	return err == nil && st.state != "Z" && !errors.Is(unix.Kill(pid, 0), unix.ESRCH)
+	st, err := proc.ReadStat(pid)
+	return err == nil && st.State != "Z" && !errors.Is(unix.Kill(pid, 0), unix.ESRCH)
 }
 
 func eventually(t *testing.T, what string, ok func() bool) {
@@ -335,7 +336,7 @@ func TestFloodOfOutputIsBounded(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	res := r.do(op("flood", "start"))
 	runtime.ReadMemStats(&after)
-	if res.RC != 1 || res.ExitReason != "early" || !strings.HasSuffix(res.Output, "the end") || len(res.Output) > outputLimit+8 {
+	if res.RC != 1 || res.ExitReason != "early" || !strings.HasSuffix(res.Output, "the end") || len(res.Output) > proc.OutputLimit+8 {
 		t.Errorf("rc %d reason %q, %d bytes of output", res.RC, res.ExitReason, len(res.Output))
 	}
 	// Counted is everything ever allocated meanwhile, garbage included, which no
@@ -498,7 +499,7 @@ esac`)
 func TestAgentThatIsBeingWrittenIsWaitedFor(t *testing.T) {
 	var writer *os.File
 	r := newRig(t, func(c *Config) {
-		c.Before = func(Op) { time.AfterFunc(2*busyPause, func() { _ = writer.Close() }) }
+		c.Before = func(Op) { time.AfterFunc(2*proc.BusyPause, func() { _ = writer.Close() }) }
 	})
 	r.script("svc", "exit 0")
 	writer, err := os.OpenFile(filepath.Join(r.root, "resource.d", "test", "svc"), os.O_WRONLY, 0)

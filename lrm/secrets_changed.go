@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/script"
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/secrets"
@@ -112,7 +113,7 @@ func (l *LRM) releaseWithLater(op *Op, current map[string]string, later []map[st
 
 // releaseWithFormer stops or demotes a service whose secrets have changed since its start.
 func (l *LRM) releaseWithFormer(op *Op, current, former map[string]string, later []map[string]string, mayMiss bool, call agentCall) Result {
-	remains := func() bool { return op.Name == "stop" && len(l.processesOf(op.Resource)) > 0 }
+	remains := func() bool { return op.Name == "stop" && len(l.scripts.ProcessesOf(op.Resource)) > 0 }
 	tracked := remains()
 	first := l.releaseWithLater(op, current, later, call)
 	if first.Status != Done || first.RC == OK && (tracked || !mayMiss) && !remains() {
@@ -127,7 +128,7 @@ func (l *LRM) releaseWithFormer(op *Op, current, former map[string]string, later
 }
 
 func (l *LRM) secretsRecord(resource string) string {
-	return filepath.Join(l.cfg.RunDir, ".secrets-"+l.serviceTag(resource))
+	return filepath.Join(l.cfg.RunDir, ".secrets-"+script.ServiceTag(l.cfg.RunDir, resource))
 }
 
 // keptSecrets returns the zero value if nothing is recorded in this boot.

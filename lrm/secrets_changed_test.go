@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 func TestOperationsAfterASecretHasChanged(t *testing.T) {
@@ -47,7 +49,7 @@ start) `+c.start+`;;
 `+c.op+`) echo $v >>calls; `+c.body+`;;
 meta-data) exit 3;;
 esac`)
-			t.Cleanup(func() { kill(r.processesOf("r1")) })
+			t.Cleanup(func() { proc.Kill(r.scripts.ProcessesOf("r1")) })
 			with := func(name, secret string) Op {
 				if err := os.WriteFile(store, []byte(`[{"resource":"r1","name":"`+c.param+`","version":1,"value":"`+secret+`"}]`), 0o600); err != nil {
 					t.Fatal(err)

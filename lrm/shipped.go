@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 
+	"github.com/quorate/quorate/lrm/internal/script"
 	"github.com/quorate/quorate/pkg/haresources"
 )
 
@@ -13,11 +14,11 @@ func (l *LRM) resolveShipped(op *Op) {
 	if op.Class != "heartbeat" {
 		return
 	}
-	r := haresources.Resource{Script: op.Type, Args: positional(op.Params)}
+	r := haresources.Resource{Script: op.Type, Args: script.Positional(op.Params)}
 	if _, builtin := l.cfg.Registry(op.Class, op.Provider, op.Type); builtin || !r.Shipped() {
 		return
 	}
-	if _, _, err := l.script(op); !errors.Is(err, ErrNotFound) {
+	if _, _, err := l.scripts.Find(op); !errors.Is(err, ErrNotFound) {
 		return
 	}
 	params := map[string]string{}

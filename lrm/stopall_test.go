@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 // stopRules describe a [StopPlan] by the names of the resources.
@@ -53,7 +54,7 @@ func stopWithin(l *LRM, limit time.Duration, rules stopRules) (out []Released) {
 		l.ask(func() {
 			out, open = append(out, l.core.Progress().Outcomes...), l.core.Unreleased()
 		})
-		if len(open) == 0 || time.Since(began) > limit+2*killWait {
+		if len(open) == 0 || time.Since(began) > limit+2*proc.KillWait {
 			return slices.SortedFunc(slices.Values(append(out, open...)), func(a, b Released) int { return strings.Compare(a.Resource, b.Resource) })
 		}
 		time.Sleep(10 * time.Millisecond)

@@ -6,8 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +14,12 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+)
+
+const (
+	fakeName    = "org.freedesktop.systemd1"
+	fakePath    = dbus.ObjectPath("/org/freedesktop/systemd1")
+	fakeManager = fakeName + ".Manager"
 )
 
 // fakeSystemd answers as org.freedesktop.systemd1 on a private bus: units that
@@ -54,7 +58,7 @@ func escaped(unit string) string {
 }
 
 func (f *fakeSystemd) path(unit string) dbus.ObjectPath {
-	return systemdPath + dbus.ObjectPath("/unit/"+escaped(unit))
+	return fakePath + dbus.ObjectPath("/unit/"+escaped(unit))
 }
 
 func (f *fakeSystemd) LoadUnit(unit string) (dbus.ObjectPath, *dbus.Error) {
@@ -96,11 +100,11 @@ func (f *fakeSystemd) job(unit, during, after string) (dbus.ObjectPath, *dbus.Er
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if _, ok := f.units[unit]; !ok {
-		return "", dbus.NewError(noUnit, []any{"Unit " + unit + " not found."})
+		return "", dbus.NewError(fakeName+".NoSuchUnit", []any{"Unit " + unit + " not found."})
 	}
 	f.jobs++
 	id := uint32(f.jobs)
-	job := systemdPath + dbus.ObjectPath("/job/"+strconv.Itoa(f.jobs))
+	job := fakePath + dbus.ObjectPath("/job/"+strconv.Itoa(f.jobs))
 	f.units[unit] = during
 	if f.hang[unit] && after == "active" {
 		return job, nil
@@ -113,7 +117,7 @@ func (f *fakeSystemd) job(unit, during, after string) (dbus.ObjectPath, *dbus.Er
 			result, f.units[unit] = "failed", "failed"
 		}
 		f.mu.Unlock()
-		_ = f.conn.Emit(systemdPath, systemdManager+".JobRemoved", id, job, unit, result)
+		_ = f.conn.Emit(fakePath, fakeManager+".JobRemoved", id, job, unit, result)
 	})
 	return job, nil
 }
@@ -198,7 +202,7 @@ func privateBus(t *testing.T) (*fakeSystemd, string) {
 	t.Cleanup(func() { _ = conn.Close() })
 	f := &fakeSystemd{conn: conn, dir: dir, units: map[string]string{"web.service": "inactive", "bad.service": "inactive", "slow.service": "inactive", "quorate.service": "active", "data.mount": "inactive"},
 		wont: map[string]bool{"bad.service": true}, hang: map[string]bool{"slow.service": true}}
-	if err := conn.Export(f, systemdPath, systemdManager); err != nil {
+	if err := conn.Export(f, fakePath, fakeManager); err != nil {
 		t.Fatal(err)
 	}
 	for _, u := range []string{"web.service", "bad.service", "slow.service", "data.mount", "none.service", "quorate.service"} {
@@ -206,7 +210,7 @@ func privateBus(t *testing.T) (*fakeSystemd, string) {
 			t.Fatal(err)
 		}
 	}
-	if r, err := conn.RequestName(systemdName, dbus.NameFlagDoNotQueue); err != nil || r != dbus.RequestNameReplyPrimaryOwner {
+	if r, err := conn.RequestName(fakeName, dbus.NameFlagDoNotQueue); err != nil || r != dbus.RequestNameReplyPrimaryOwner {
 		t.Fatalf("%v %v", r, err)
 	}
 	t.Log("systemd is a stand-in: a fake org.freedesktop.systemd1 on a private dbus-daemon")
@@ -254,7 +258,8 @@ func TestSystemdUnits(t *testing.T) {
 		if s.state != "" && f.is("web.service") != s.state {
 			t.Errorf("after %s the unit is %s, want %s", s.name, f.is("web.service"), s.state)
 		}
-		if (f.is("web.service") == "active") != r.permitted("web.service", forCluster) {
+		_, missing := os.Stat(filepath.Join(filepath.Dir(r.cfg.SystemdDir), "only-quorate-starts/web.service/started"))
+		if (f.is("web.service") == "active") != (missing == nil) {
 			t.Errorf("after %s of %s the permit does not fit the unit", s.name, s.typ)
 		}
 	}
@@ -404,29 +409,5 @@ func TestMaskedInitScriptIsLeftToSystemd(t *testing.T) {
 	}
 	if res := do("monitor"); res.RC != NotRunning {
 		t.Errorf("the probe: %+v", res)
-	}
-}
-
-func TestDropInsFollowTheConfiguration(t *testing.T) {
-	for _, readOnly := range []bool{false, true} {
-		l := bare(Config{SystemdDir: t.TempDir(), UnitDir: t.TempDir()})
-		files := l.dropInFiles("web.service")
-		if _, err := writeIfNew(files[1], "of version 0.3.0"); err != nil {
-			t.Fatal(err)
-		}
-		if readOnly { // a file in the place of the directory stops root too
-			_, _ = writeIfNew(filepath.Dir(files[0]), "")
-			files[0], files[1] = files[1], files[0]
-		}
-		wanted := map[string]*dropIn{"web.service": {resource: "web", permits: []string{"web.service"}}}
-		if changed, err := l.writeDropIns(wanted, l.presentDropIns()); !changed || err != nil || !slices.Equal(l.presentDropIns(), files[:1]) {
-			t.Errorf("read-only %v: changed %v, %v, %v", readOnly, changed, err, l.presentDropIns())
-		}
-		if changed, _ := l.writeDropIns(wanted, l.presentDropIns()); changed || !reflect.DeepEqual(l.readDropIn("web.service"), *wanted["web.service"]) {
-			t.Errorf("read-only %v: changed again %v, and reads as %+v", readOnly, changed, l.readDropIn("web.service"))
-		}
-		if changed, _ := l.writeDropIns(nil, l.presentDropIns()); !changed || len(l.presentDropIns()) > 0 {
-			t.Errorf("read-only %v: left are %v", readOnly, l.presentDropIns())
-		}
 	}
 }

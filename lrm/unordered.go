@@ -7,24 +7,20 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/internal/unit"
 )
 
 // An unmount kills the users of its file system. A service that no constraint orders after it
 // may be saving its data just then, or running the stop command that proves its release.
 
-const (
-	// stopGap is how long the DC may take between one stop on a node and the next.
-	stopGap = time.Second
-	// userSearch bounds one search for the users of a file system.
-	userSearch = time.Second
-)
+// stopGap is how long the DC may take between one stop on a node and the next.
+const stopGap = time.Second
 
 // UnmountDelay is how long the stop of a resource with this agent or unit may wait for other
 // stops before its timeout begins.
 func UnmountDelay(agent string) time.Duration {
-	if agent == "Filesystem" || isMountUnit(agent) {
+	if agent == "Filesystem" || unit.IsMount(agent) {
 		return 5 * time.Minute
 	}
 	return 0
@@ -32,7 +28,7 @@ func UnmountDelay(agent string) time.Duration {
 
 // awaitUnordered delays the stop of a file system while it is in use and the node is stopping other resources.
 func (l *LRM) awaitUnordered(ctx context.Context, t *core.Execution, op *Op) {
-	if op.Name != "stop" || l.gone == nil || UnmountDelay(op.Type) == 0 || !l.mayServeOthers(ctx, *op) {
+	if op.Name != "stop" || l.gone == nil || UnmountDelay(op.Type) == 0 || !l.mounts.MayServeOthers(ctx, *op) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, UnmountDelay(op.Type))
@@ -44,7 +40,7 @@ func (l *LRM) awaitUnordered(ctx context.Context, t *core.Execution, op *Op) {
 		var inTime bool
 		l.ask(func() { stopping, inTime = l.core.Delay(t, time.Now()) })
 		oneEnded := slices.ContainsFunc(awaited, func(name string) bool { return !slices.Contains(stopping, name) })
-		if !inTime || oneEnded && !l.mayServeOthers(ctx, *op) {
+		if !inTime || oneEnded && !l.mounts.MayServeOthers(ctx, *op) {
 			return
 		}
 		if len(awaited) == 0 && len(stopping) > 0 {
@@ -53,30 +49,5 @@ func (l *LRM) awaitUnordered(ctx context.Context, t *core.Execution, op *Op) {
 		if awaited = stopping; len(stopping) > 0 {
 			lastStop = time.Now()
 		}
-	}
-}
-
-// mayServeOthers reports whether a file system is seen to have users, and these may belong to another resource.
-func (l *LRM) mayServeOthers(ctx context.Context, op Op) bool {
-	if !slices.ContainsFunc(l.journal.ActiveOps(), func(other *Op) bool {
-		return other.Resource != op.Resource && other.Class != "stonith" && other.Device == "" && !agents.IsAddress(other.Class, other.Provider, other.Type)
-	}) {
-		return false
-	}
-	used := make(chan bool, 1)
-	go func() { // stalled storage may not answer
-		if dev, ok := l.deviceOf(&op); ok {
-			used <- dev.HasUsers()
-		} else {
-			used <- l.mountOf(&op).HasUsers()
-		}
-	}()
-	select {
-	case answer := <-used:
-		return answer
-	case <-time.After(userSearch):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

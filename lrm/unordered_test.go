@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/internal/proc"
 )
 
 // unorderedService starts a service that works on a file system. Its stop and demotion wait for the file "saved".
@@ -32,7 +34,7 @@ func TestUnmountWaitsForAnUnorderedService(t *testing.T) {
 		eventually(t, "the unmount has waited for longer than its timeout", func() (waited bool) {
 			r.ask(func() {
 				for _, f := range r.flight {
-					waited = waited || f.exec.Op().Resource == "fs" && time.Since(f.exec.Queued()) > unmount.Timeout+killWait
+					waited = waited || f.exec.Op().Resource == "fs" && time.Since(f.exec.Queued()) > unmount.Timeout+proc.KillWait
 				}
 			})
 			return waited

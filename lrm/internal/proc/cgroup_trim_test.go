@@ -1,0 +1,32 @@
+package proc
+
+import (
+	"io"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/quorate/quorate/lrm/cgroup"
+)
+
+// systemd removes the empty control groups of a unit whose main process has died.
+func TestScriptsRunWhileEmptyGroupsAreRemoved(t *testing.T) {
+	needCgroups(t)
+	root := cgroup.Own().Child("quorate-trimmed")
+	defer root.Remove()
+	var over atomic.Bool
+	var trimming sync.WaitGroup
+	trimming.Go(func() {
+		for !over.Load() {
+			root.Remove()
+		}
+	})
+	defer trimming.Wait()
+	defer over.Store(true)
+	for range 200 {
+		p := Process{File: "/bin/true", Place: Placement{Parent: root.Child("r1"), Name: "stop-1"}, Stdout: io.Discard, Stderr: io.Discard}
+		if e, err := p.Run(t.Context()); err != nil || e != (Ended{}) {
+			t.Fatalf("%+v, %v", e, err)
+		}
+	}
+}
