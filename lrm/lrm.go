@@ -74,7 +74,7 @@ func New(cfg Config) *LRM {
 		flight: map[int]*flight{}, known: newTraitsCache(),
 	}
 	l.load = throttle{limit: l.cfg.MaxParallel, threshold: l.cfg.LoadThreshold, cpus: runtime.NumCPU(), read: loadAverage}
-	l.core = core.NewRecording(l.cfg.MaxParallel, l.report, func(c core.Change) { l.journal.Write(journal.Line{Change: c}) })
+	l.core = core.New(l.cfg.MaxParallel, func(r Result) { l.outbox = append(l.outbox, r) })
 	j, old, err := journal.Open(journal.File(l.cfg.RunDir), script.OwnCgroups(l.cfg.RunDir))
 	if err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
@@ -83,6 +83,7 @@ func New(cfg Config) *LRM {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", err))
 	}
 	l.attach(j)
+	l.core.NoteTo(func(c core.Change) { j.Write(journal.Line{Change: c}) })
 	l.core.RecordWith(j.Ready)
 	l.takeOver(old)
 	l.units.PermitInherited(l.leftovers)
@@ -116,11 +117,8 @@ func (l *LRM) Recording() error {
 
 // Execute queues an operation. Its result comes from [LRM.Results]. The map of
 // parameters must not be changed afterwards.
-func (l *LRM) Execute(op Op) { l.submit(op, nil) }
-
-// submit queues an operation; done gets the result besides.
-func (l *LRM) submit(op Op, done func(Result)) {
-	l.post(func() { l.core.Submit(op, time.Now(), done) })
+func (l *LRM) Execute(op Op) {
+	l.post(func() { l.core.Submit(op, time.Now()) })
 }
 
 // Cancel withdraws a recurring operation, or (interval 0) those of that name that
@@ -304,14 +302,6 @@ func (l *LRM) finished(f *finish) {
 	l.core.Finished(f.exec, f.result, time.Now())
 	if err := l.journal.TakeError(); err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("journal of the local resource manager: %v: nothing is started on this node until it can be written", err))
-	}
-}
-
-// report sends a result out.
-func (l *LRM) report(r Result, done func(Result)) {
-	l.outbox = append(l.outbox, r)
-	if done != nil {
-		done(r)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestProbeFailsForWhatTheGuardCannotLearnOf(t *testing.T) {
 		}
 		probe := op("db", "monitor")
 		probe.Unmanaged, probe.Shared = c.unmanaged, c.shared
-		core.Submit(probe, now, nil)
+		core.Submit(probe, now)
 		for _, e := range core.Tick(now) {
 			core.Finished(e, Result{Op: *e.Op(), Status: Done, RC: c.found}, now)
 		}

@@ -15,12 +15,12 @@ type Core struct {
 	active *activeSet
 	checks stopChecks
 	limit  int
-	// repeatsPaused counts the callers of [lrm.LRM.PauseMonitors] that have not resumed them.
+	// repeatsPaused counts the calls of [Core.PauseRepeats] that are still in effect.
 	repeatsPaused int
 	seq           *sequence // nil while nothing is being stopped by a plan
 	outcomes      []Released
 	// report takes results, in order; note takes lines for the journal.
-	report func(r Result, done func(Result))
+	report func(Result)
 	note   func(Change)
 	// recorded says why the journal lacks something that it was given; nil: it never does.
 	recorded func() error
@@ -46,48 +46,39 @@ func (e *Execution) Queued() time.Time { return e.task.queued }
 // Unqueued returns an execution that no core has scheduled: a step within another, or a command beside the cluster.
 func Unqueued(op Op, callID int) *Execution { return &Execution{task: &task{op: op, callID: callID}} }
 
-// New returns a core that lets at most limit operations run at a time and
-// hands results to report.
+// New returns a core that lets at most limit operations run at a time and hands results to report.
 func New(limit int, report func(Result)) *Core {
-	return NewRecording(limit, func(r Result, done func(Result)) {
-		report(r)
-		if done != nil {
-			done(r)
-		}
-	}, func(Change) {})
+	return &Core{sched: newSchedule(limit), hist: history{}, active: newActiveSet(), limit: limit, report: report, note: func(Change) {}}
 }
 
-// NewRecording is [New] for a caller that keeps a journal, and calls the done of [Core.Submit] itself.
-func NewRecording(limit int, report func(Result, func(Result)), note func(Change)) *Core {
-	return &Core{sched: newSchedule(limit), hist: history{}, active: newActiveSet(), limit: limit, report: report, note: note}
-}
+// NoteTo has the core hand each change that a journal needs to note.
+func (c *Core) NoteTo(note func(Change)) { c.note = note }
 
-// Submit queues an operation; done, which may be nil, gets its first result
-// besides.
-func (c *Core) Submit(op Op, now time.Time, done func(Result)) {
+// Submit queues an operation.
+func (c *Core) Submit(op Op, now time.Time) {
 	if c.seq.refuses(&op) {
 		c.sched.calls++
 		r := Fail(Result{Op: op, CallID: c.sched.calls, LastRun: now, Refused: true}, ErrGeneric,
 			fmt.Sprintf("%s of %s refused: all resources of this node are being released", op.Name, op.Resource))
-		c.report(r, done)
+		c.report(r)
 		return
 	}
-	lost, late := c.sched.submit(op, now, done)
+	lost, late := c.sched.submit(op, now)
 	c.lost(lost)
 	for _, t := range late {
 		c.report(Result{Op: t.op, CallID: t.callID, Status: Cancelled, Refused: true,
-			ExitReason: fmt.Sprintf("withdrawn before its start-delay was over: %s was commanded after it", op.Name)}, t.done)
+			ExitReason: fmt.Sprintf("withdrawn before its start-delay was over: %s was commanded after it", op.Name)})
 	}
 }
 
 // lost reports recurring operations that ended before their first result.
 func (c *Core) lost(recs []*recurring) {
 	for _, rec := range recs {
-		c.report(Result{Op: rec.op, CallID: rec.callID, Status: Cancelled}, nil)
+		c.report(Result{Op: rec.op, CallID: rec.callID, Status: Cancelled})
 	}
 }
 
-// Cancel is [lrm.LRM.Cancel].
+// Cancel withdraws a recurring operation, or (interval 0) those of that name that still wait. Each is reported as cancelled.
 func (c *Core) Cancel(resource, name string, interval time.Duration) {
 	gone := c.sched.cancel(resource, name, interval)
 	for _, t := range gone {
@@ -97,14 +88,14 @@ func (c *Core) Cancel(resource, name string, interval time.Duration) {
 		if interval > 0 {
 			c.hist.drop(&t.op)
 		}
-		c.report(Result{Op: t.op, CallID: t.callID, Status: Cancelled}, t.done)
+		c.report(Result{Op: t.op, CallID: t.callID, Status: Cancelled})
 	}
 	if len(gone) == 0 {
-		c.report(Result{Op: Op{Resource: resource, Name: name, Interval: interval}, Status: Cancelled}, nil)
+		c.report(Result{Op: Op{Resource: resource, Name: name, Interval: interval}, Status: Cancelled})
 	}
 }
 
-// Forget is [lrm.LRM.Forget].
+// Forget is [Core.DropHistory] with the administrator's word that the next probe can be believed.
 func (c *Core) Forget(resource string) {
 	if a := c.active.m[resource]; a != nil {
 		a.cleaned = true
@@ -113,7 +104,7 @@ func (c *Core) Forget(resource string) {
 	c.DropHistory(resource)
 }
 
-// DropHistory is [lrm.LRM.DropHistory].
+// DropHistory drops the results and the recurring operations of a resource, but not that it is active.
 func (c *Core) DropHistory(resource string) {
 	delete(c.hist, resource)
 	c.lost(c.sched.endRecurring(resource))
@@ -130,13 +121,13 @@ func (c *Core) SetLimit(n int) {
 	}
 }
 
-// Active is [lrm.LRM.Active].
+// Active returns the active resources in the order of their starts.
 func (c *Core) Active() []string { return c.active.names() }
 
-// InFlight is [lrm.LRM.InFlight].
+// InFlight returns the operations that have no result yet.
 func (c *Core) InFlight() []Op { return c.sched.pending() }
 
-// History is [lrm.LRM.History].
+// History returns the last result of each operation, and the last failure of each resource.
 func (c *Core) History() []Result { return c.hist.list() }
 
 // BringForward makes the next run of some recurring operations due.
@@ -302,7 +293,7 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 	}
 	if t.void {
 		if r.Refused = true; t.op.TransitionKey != "" {
-			c.report(r, t.done)
+			c.report(r)
 		}
 		return
 	}
@@ -314,10 +305,7 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 		return
 	}
 	if ownDemotion(&t.op) && (r.Status != Done || r.RC != OK) {
-		if t.done != nil { // a stop follows, and tells what became of the resource
-			t.done(r)
-		}
-		return
+		return // a stop follows, and tells what became of the resource
 	}
 	if t.rec != nil && t.rec.cancelled {
 		return
@@ -326,7 +314,7 @@ func (c *Core) Finished(e *Execution, result Result, now time.Time) {
 		c.hist.record(r)
 	}
 	if report {
-		c.report(r, t.done)
+		c.report(r)
 	}
 }
 
@@ -365,7 +353,7 @@ func (c *Core) Released(op Op, now time.Time) {
 	c.sched.calls++
 	r := Result{Op: op, CallID: c.sched.calls, Status: Done, RC: OK, ExitReason: "taken away by force", LastRun: now, LastRCChange: now}
 	c.hist.record(r)
-	c.report(r, nil)
+	c.report(r)
 }
 
 // Migrating returns the call ID of the migrate_to that is being executed on a resource, or 0.

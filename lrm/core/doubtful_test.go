@@ -23,7 +23,7 @@ func newBench(t *testing.T) *bench {
 // does executes one operation, which ends so, and returns its parameters.
 func (b *bench) does(op Op, status Status, rc int) map[string]string {
 	b.t.Helper()
-	b.c.Submit(op, b.now, nil)
+	b.c.Submit(op, b.now)
 	return b.ends(status, rc)
 }
 
@@ -90,7 +90,7 @@ func TestProbeCutByARelease(t *testing.T) {
 func (b *bench) endProbe(status Status, rc int) {
 	b.does(Op{Resource: "r", Name: "start"}, Done, OK)
 	b.c.Forget("r")
-	b.c.Submit(Op{Resource: "r", Name: "monitor"}, b.now, nil)
+	b.c.Submit(Op{Resource: "r", Name: "monitor"}, b.now)
 	out := b.c.Tick(b.now)
 	b.c.StopBy(stopRules{}.plan(b.now, time.Minute), b.now)
 	b.c.Step(b.now)

@@ -21,9 +21,9 @@ func TestFallenResourceIsStoppedAtRelease(t *testing.T) {
 		now = now.Add(10 * time.Second)
 	}
 	start := Op{Resource: "r", Name: "start", Params: map[string]string{"ip": "10.0.0.1"}}
-	c.Submit(start, now, nil)
+	c.Submit(start, now)
 	done(OK)
-	c.Submit(Op{Resource: "r", Name: "monitor", Interval: 10 * time.Second}, now, nil)
+	c.Submit(Op{Resource: "r", Name: "monitor", Interval: 10 * time.Second}, now)
 	done(OK)
 	done(NotRunning)
 	if a := c.Active(); len(a) != 1 {
@@ -33,13 +33,13 @@ func TestFallenResourceIsStoppedAtRelease(t *testing.T) {
 	if len(plan) != 1 || plan[0].Op.Resource != "r" || plan[0].Op.Name != "stop" || plan[0].Op.Params["ip"] != "10.0.0.1" {
 		t.Fatalf("the plan is %+v", plan)
 	}
-	c.Submit(plan[0].Op, now, nil)
+	c.Submit(plan[0].Op, now)
 	done(OK)
 	if plan := c.Plan(stopRules{}.plan(now, 0)); len(plan) != 0 {
 		t.Errorf("stopped, and planned again: %+v", plan)
 	}
 	// What was never active here has not fallen.
-	c.Submit(Op{Resource: "probed", Name: "monitor"}, now, nil)
+	c.Submit(Op{Resource: "probed", Name: "monitor"}, now)
 	done(NotRunning)
 	if plan := c.Plan(stopRules{}.plan(now, 0)); len(plan) != 0 {
 		t.Errorf("a probe that found nothing is planned: %+v", plan)

@@ -44,12 +44,12 @@ func TestOnlyWhatNeverRanIsExcusedFromStopping(t *testing.T) {
 				c.Forget("a")
 				continue
 			case "probe":
-				c.Submit(act("a", "monitor"), now, nil)
+				c.Submit(act("a", "monitor"), now)
 			case "monitor":
-				c.Submit(every("a", name, time.Hour), now, nil)
+				c.Submit(every("a", name, time.Hour), now)
 			case "check":
 			default:
-				c.Submit(act("a", name), now, nil)
+				c.Submit(act("a", name), now)
 			}
 			due := c.Tick(now)
 			if len(due) != 1 {

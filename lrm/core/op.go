@@ -15,6 +15,7 @@ func Activates(name string) bool {
 	return name == "start" || name == "promote" || name == "migrate_from" || name == Incoming
 }
 
+// SameAgent reports whether two operations have the same class, provider and type.
 func SameAgent(a, b *Op) bool {
 	return a.Class == b.Class && a.Provider == b.Provider && a.Type == b.Type
 }
@@ -74,6 +75,7 @@ func OpKey(resource, op string, interval time.Duration) string {
 	return resource + "_" + op + "_" + strconv.FormatInt(interval.Milliseconds(), 10)
 }
 
+// IsMount reports whether a resource is a file system that force can unmount.
 func IsMount(op *Op) bool {
 	_, forcible := agents.LookupReleaser(op.Class, op.Provider, op.Type)
 	return forcible && op.Type == "Filesystem"

@@ -5,7 +5,7 @@ import "maps"
 // OwnParams are the instance attributes of a resource's operations, by the name of the operation.
 type OwnParams map[string]map[string]string
 
-// SetOwnParams is [lrm.LRM.SetOwnParams].
+// SetOwnParams takes the new [Op.OwnParams] of some primitives.
 func (c *Core) SetOwnParams(changed map[string]OwnParams) {
 	for _, name := range c.active.names() {
 		if params, ok := changed[Base(name)]; ok && !maps.EqualFunc(c.active.m[name].op.OwnParams, params, maps.Equal) {

@@ -30,7 +30,7 @@ func play(t *testing.T, c *Core, story string) {
 		}
 		own, added := strings.CutPrefix(name, "+")
 		if !added {
-			c.Submit(o, now, nil)
+			c.Submit(o, now)
 		}
 		due := c.Tick(now)
 		if len(due) != 1 || added && due[0].Op().Name != own {
@@ -233,7 +233,7 @@ func TestForceUnmountsAfterALateStop(t *testing.T) {
 	for _, stopEnds := range []bool{true, false} {
 		s := &stopping{New(4, func(Result) {}), time.Unix(2, 0)}
 		for _, r := range [][2]string{{"fs", "Filesystem"}, {"app", "app"}, {"db", "db"}} {
-			s.Submit(Op{Resource: r[0], Class: "ocf", Provider: "heartbeat", Type: r[1], Name: "start"}, s.now, nil)
+			s.Submit(Op{Resource: r[0], Class: "ocf", Provider: "heartbeat", Type: r[1], Name: "start"}, s.now)
 			s.end(s.Tick(s.now)[0], OK)
 		}
 		rule := StopRule{Begin: s.now, Force: s.now.Add(2 * time.Second), StopTimeout: time.Minute}

@@ -24,9 +24,9 @@ func TestRouteIsMonitoredWhenAnAddressIsPutBack(t *testing.T) {
 	}
 	for _, agent := range []string{"IPaddr2", "Route", "Dummy"} {
 		op := Op{Resource: agent, Class: "ocf", Provider: "heartbeat", Type: agent, Name: "start", Timeout: time.Minute}
-		core.Submit(op, now, nil)
+		core.Submit(op, now)
 		op.Name, op.Interval = "monitor", time.Hour
-		core.Submit(op, now, nil)
+		core.Submit(op, now)
 	}
 	settle()
 	core.StopBy(StopPlan{Rule: func(op *Op, _ bool) StopRule {

@@ -30,8 +30,6 @@ type task struct {
 	void bool
 	// probed is the result of the probe that this task was, while it goes on as a stop.
 	probed *Result
-	// done takes the result besides the channel of results; it may be nil.
-	done func(Result)
 }
 
 // recurring is an operation that repeats until cancelled.
@@ -97,9 +95,9 @@ const intervalOrigin = "CRM_meta_interval_origin"
 // policy engine orders those anew for the new state. Those that end before their
 // first result are returned, and what was to change the state after a delay that
 // is not over: it must not come after what was commanded later.
-func (s *schedule) submit(op Op, now time.Time, done func(Result)) (lost []*recurring, late []*task) {
+func (s *schedule) submit(op Op, now time.Time) (lost []*recurring, late []*task) {
 	s.calls++
-	t := &task{op: op, callID: s.calls, queued: now, done: done}
+	t := &task{op: op, callID: s.calls, queued: now}
 	if ChangesState(&op) {
 		lost = s.endRecurring(op.Resource)
 		if s.delayed[op.Resource] {

@@ -12,7 +12,7 @@ func TestAddressesDoNotQueueBehindServices(t *testing.T) {
 		if op.Resource[:2] == "ip" {
 			op.Type = "IPaddr"
 		}
-		s.submit(op, now, nil)
+		s.submit(op, now)
 	}
 	var order []string
 	for begun := s.tick(now); len(begun) > 0; begun = s.tick(now) {

@@ -151,7 +151,7 @@ func (c *Core) withdraw(tasks []*task) {
 			continue
 		}
 		c.report(Result{Op: t.op, CallID: t.callID, Status: Cancelled, Refused: true,
-			ExitReason: "withdrawn: all resources of this node are being released"}, t.done)
+			ExitReason: "withdrawn: all resources of this node are being released"})
 	}
 }
 
@@ -422,7 +422,7 @@ func (c *Core) conclude(it *stopItem, how string, now time.Time) {
 		it.reason = ""
 	}
 	for _, r := range it.interrupted {
-		c.report(r, nil)
+		c.report(r)
 	}
 	it.done, it.interrupted, it.notBefore = true, nil, time.Time{}
 	c.outcomes = append(c.outcomes, Released{Resource: it.op.Resource, How: how, Reason: it.reason, Took: now.Sub(c.seq.began)})

@@ -120,7 +120,7 @@ func (c *Core) giveUp(it *stopItem, now time.Time) {
 		r.Op.Name = "monitor"
 	}
 	c.hist.record(*r)
-	c.report(*r, nil)
+	c.report(*r)
 	c.conclude(it, NotReleased, now)
 	it.notBefore = now.Add(stopRetry)
 }

@@ -212,6 +212,7 @@ func (j *Journal) ActiveOps() (ops []*core.Op) {
 	return ops
 }
 
+// Close ends the writing. The file stays.
 func (j *Journal) Close() {
 	j.mu.Lock()
 	defer j.mu.Unlock()

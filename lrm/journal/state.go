@@ -119,6 +119,7 @@ func (s *State) read(r *bufio.Reader) (damage error) {
 	}
 }
 
+// Leftovers returns what is in flight, and then the other active resources in the order of their starts.
 func (s *State) Leftovers() []core.Leftover {
 	var out []core.Leftover
 	flying := map[string]bool{}
@@ -138,6 +139,7 @@ func (s *State) Leftovers() []core.Leftover {
 	return out
 }
 
+// BootID returns the identifier of this boot.
 var BootID = sync.OnceValue(func() string {
 	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

@@ -24,13 +24,13 @@ func TestIntervalOrigin(t *testing.T) {
 	}
 	var began []time.Time
 	executor := core.New(4, func(lrm.Result) {})
-	executor.Submit(w.nodes["n1"].ops["ip_monitor_60000"], w.nodes["n1"].at["ip_monitor_60000"], nil)
+	executor.Submit(w.nodes["n1"].ops["ip_monitor_60000"], w.nodes["n1"].at["ip_monitor_60000"])
 	now, reloaded := w.now, false
 	for len(began) < 20 {
 		now = now.Add(100 * time.Millisecond)
 		if len(began) == 7 && !reloaded {
 			reloaded = true
-			executor.Submit(lrm.Op{Resource: "ip", Name: "reload"}, now, nil) // keeps the next check waiting
+			executor.Submit(lrm.Op{Resource: "ip", Name: "reload"}, now) // keeps the next check waiting
 		}
 		for _, e := range executor.Tick(now) {
 			took := time.Second

@@ -99,7 +99,7 @@ func (d *daemon) Execute(op lrm.Op) {
 	}
 	submit := func() {
 		d.checkCommand(&controller.Execute{Op: op})
-		d.x.core.Submit(op, d.now(), nil)
+		d.x.core.Submit(op, d.now())
 		d.x.dispatch()
 	}
 	if submit(); d.n.s.opts.Plant.Has(PlantDupCommand) && op.Interval == 0 {

@@ -67,7 +67,7 @@ func directoryOf(op *core.Op) string {
 
 func deviceName(op *core.Op) string { return cmp.Or(op.Params["device"], op.Params["1"]) }
 
-// AnswerOccupied answers in place of the agent while a file system has an [Driver.occupant], and
+// AnswerOccupied answers in place of the agent while a file system has a [Driver.occupant], and
 // reports whether it has. A start waits for most of its time, because the two may be trading nodes.
 func (d *Driver) AnswerOccupied(ctx context.Context, r *core.Result) bool {
 	op := &r.Op

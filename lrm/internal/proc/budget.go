@@ -22,6 +22,7 @@ func MostOf(ctx context.Context) time.Time {
 // SettlePause is the time between two looks at a unit that is on its way.
 const SettlePause = 100 * time.Millisecond
 
+// Pause waits for some time, or until ctx ends.
 func Pause(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():

@@ -41,6 +41,7 @@ func (t *Tail) Write(p []byte) (int, error) {
 // Text returns what is kept, as clean UTF-8 without control characters.
 func (t *Tail) Text() string { return strings.TrimSpace(t.Untrimmed()) }
 
+// Untrimmed is [Tail.Text] with the white space at its ends.
 func (t *Tail) Untrimmed() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 type Ended struct {
 	RC     int
 	Signal syscall.Signal
-	// Cause is set when it was killed: ErrTimeout, errCut, or of the context.
+	// Cause is set when it was killed: [ErrTimeout], or another cause of its context.
 	Cause error
 	// Tree names the processes that were killed.
 	Tree string
@@ -31,8 +31,8 @@ type Ended struct {
 
 // Process is one run of a script.
 type Process struct {
-	MustLaunch bool // see [script.MustLaunch]
-	Launched   bool
+	// MustLaunch has a start that fails tried again for most of the time. Launched tells that one has succeeded.
+	MustLaunch, Launched bool
 
 	File           string
 	Args, Env      []string
@@ -125,8 +125,8 @@ func (p *Process) Run(ctx context.Context) (Ended, error) {
 // groupAttempts is how often a script is started in a new control group before it does without.
 const groupAttempts = 3
 
-// Linux refuses to execute a file that is open for writing. An agent that is being replaced in
-// place is tried again after BusyPause, for most of its operation's time.
+// BusyPause is how soon an agent that is being replaced in place is tried again.
+// Linux refuses to execute a file that is open for writing.
 const BusyPause = 50 * time.Millisecond
 
 // start starts the script. When the daemon has died, systemd removes the empty control groups of its

@@ -35,6 +35,7 @@ type Stat struct {
 // Same tells whether both are one process.
 func (p Stat) Same(q Stat) bool { return p.PID == q.PID && p.StartTime == q.StartTime }
 
+// Identity is a name that no later process of the same number has.
 func (p Stat) Identity() string { return fmt.Sprintf("%d@%d", p.PID, p.StartTime) }
 
 func (p Stat) runs() bool {

@@ -103,6 +103,7 @@ func (d *Driver) Force(ctx context.Context, op *core.Op) {
 // daemon. The others only change settings of the kernel or files.
 var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql", "pgsqlms"}
 
+// MayHaveProcesses reports whether an agent may start a daemon.
 func MayHaveProcesses(op *core.Op) bool {
 	_, builtin := agents.Lookup("ocf", "quorate", op.Type)
 	return op.Class != "stonith" && op.Provider != "pacemaker" && (!builtin || op.Class == "systemd" || slices.Contains(withProcesses, op.Type))

@@ -153,6 +153,7 @@ func (d *Driver) recordStop(resource string, pid int) {
 	}
 }
 
+// StopRecord returns the link that names the process of a running stop.
 func (d *Driver) StopRecord(name string) string {
 	return filepath.Join(d.RunDir, ".stop-"+ServiceTag(d.RunDir, name))
 }

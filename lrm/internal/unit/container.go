@@ -128,6 +128,7 @@ type LiveContainer struct {
 	pid int
 }
 
+// LiveContainers returns those of some containers that run or are about to. After a failure there may be more.
 func (d *Driver) LiveContainers(ctx context.Context, op *core.Op, containers []core.Container) (live []LiveContainer, failure error) {
 	for _, c := range containers {
 		if c.Engine == "" {
@@ -161,6 +162,7 @@ func (d *Driver) LiveContainers(ctx context.Context, op *core.Op, containers []c
 	return live, failure
 }
 
+// DescribeContainers words the answer of [Driver.LiveContainers]. It returns "" if all have ended.
 func DescribeContainers(live []LiveContainer, err error) string {
 	if len(live) > 0 {
 		return fmt.Sprintf("its container %.19s still runs", live[0].id)

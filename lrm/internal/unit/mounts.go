@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/lrm/internal/mount"
 )
 
+// IsMount reports whether a unit is a mount.
 func IsMount(unit string) bool { return strings.HasSuffix(unit, ".mount") }
 
 // mountParams describes a mount unit by the parameters of a Filesystem. Once it is mounted,
