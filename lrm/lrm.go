@@ -346,6 +346,9 @@ func (l *LRM) takeOver(old journal.State) {
 	l.inheritDevices(l.leftovers)
 	for _, left := range old.Active() {
 		l.core.Inherit(left)
+		if old.Cgroups() == "" {
+			l.units.AdoptSessions(&left.Op)
+		}
 	}
 	l.scripts.TakeOver(old, l.core, l.quit)
 	for _, left := range l.leftovers {

@@ -3,6 +3,9 @@ package script
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -49,7 +52,11 @@ func (d *Driver) adoptCgroups(old journal.State) {
 	old.Cgroups().Remove()
 	resources := map[string]string{}
 	for _, left := range old.Active() {
-		resources[ServiceTag(d.RunDir, left.Op.Resource)] = left.Op.Resource
+		tag := ServiceTag(d.RunDir, left.Op.Resource)
+		resources[tag] = left.Op.Resource
+		for _, session := range proc.SessionsWith(d.formerMarks(tag)...) {
+			move(left.Op.Resource, session, leftGroup)
+		}
 	}
 	for _, daemon := range cgroup.Own().Children() {
 		if !strings.HasPrefix(daemon.Name(), "quorate-lrm-") {
@@ -62,6 +69,20 @@ func (d *Driver) adoptCgroups(old journal.State) {
 		}
 		daemon.Remove()
 	}
+}
+
+// formerMarks returns how version 0.3.0 knew the processes of a resource: by their environment, by a resource
+// limit for servers that overwrite that, and after "su -" by the scheduler's name for their session.
+func (d *Driver) formerMarks(tag string) []proc.Mark {
+	number, _ := strconv.ParseUint(tag, 16, 64) // ServiceTag has made it
+	marks := []proc.Mark{{File: "environ", Text: "QUORATE_SERVICE=" + tag + "\x00"}, {File: "limits", Text: fmt.Sprintf(" %d ", number>>2|1<<62)}}
+	record, _ := os.Readlink(filepath.Join(d.RunDir, ".session-"+tag)) // most have none
+	if groups, thisBoot := strings.CutPrefix(record, journal.BootID()); thisBoot {
+		for group := range strings.FieldsSeq(groups) {
+			marks = append(marks, proc.Mark{File: "autogroup", Text: group + " "})
+		}
+	}
+	return marks
 }
 
 // withProcess adds to a line of the journal the script that it lacks: a script runs a moment before the journal has its process.
