@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,8 +41,7 @@ func restart(ctx context.Context, env *cli.Env) error {
 	if err != nil {
 		return err
 	}
-	// Every status has this since 0.3.0, unless roles hide it.
-	if os.Geteuid() == 0 && (old.Observed == nil || old.Observed.Takeover == nil) {
+	if old.Observed != nil && old.Observed.Takeover == nil { // every full status has that since 0.3.0
 		return cli.Exitf(cli.ExitConfig, "nothing was restarted: Quorate 0.2.0 or older runs on %s; upgrade the cluster through 0.3.0, or stop it and upgrade all nodes", old.Node)
 	}
 	c, err := client.Dial(env.RunDir)
