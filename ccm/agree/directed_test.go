@@ -287,15 +287,17 @@ func TestLongNamesTravelAsBits(t *testing.T) {
 	}
 	a.Tick(int64(timing.Beat))
 	rd, _ := a.Ready()
-	frame := Encode(7, rd.Messages[len(rd.Messages)-1].Msg)
-	if len(frame) > 1200 {
-		t.Errorf("a beat of %d bytes", len(frame))
+	for _, e := range rd.Messages { // the profile comes apart from such a heartbeat, and before it
+		frame := Encode(7, e.Msg)
+		if len(frame) > 1200 {
+			t.Errorf("a message of %d bytes", len(frame))
+		}
+		msg, err := Decode(7, frame)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.Step(1000, Input{From: names[0], Incarnation: 1, At: 1000, Msg: msg})
 	}
-	msg, err := Decode(7, frame)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.Step(1000, Input{From: names[0], Incarnation: 1, At: 1000, Msg: msg})
 	if got := b.peers[names[0]].row; got != 1<<32-1 {
 		t.Errorf("row %b", got)
 	}

@@ -53,7 +53,9 @@ func TestAssess(t *testing.T) {
 		{name: "dead arbiter", change: func(a, _ *client.Status) { a.Peers[1].Status = "dead" }, state: Degraded, code: "node-down"},
 		{name: "second link one-way", change: func(a, b *client.Status) { b.Peers[0].Links[1].Up = false }, state: Degraded, code: "one-way"},
 		{name: "second link dead", change: func(a, b *client.Status) { a.Peers[0].Links[1].Up, b.Peers[0].Links[1].Up = false, false }, state: Degraded, code: "link-down"},
-		{name: "problem on another node", change: func(_, b *client.Status) { b.Problems = []string{"disk full"} }, state: Degraded, code: "problem"},
+		{name: "problem on another node", change: func(_, b *client.Status) {
+			b.Findings = Findings{{Level: Degraded, Code: "problem", Subject: b.Node, Text: "disk full"}}
+		}, state: Degraded, code: "problem"},
 		{name: "recent failure", replace: failedAt("9990"), state: Degraded, code: "resource-failed"},
 		{name: "old failure", replace: failedAt("10"), state: Healthy, code: "resource-failed"},
 		{name: "stopped", replace: []string{"start", "stop"}, state: Down, code: "resource-down"},
