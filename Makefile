@@ -3,8 +3,8 @@ GO      ?= go
 PREFIX  ?= /usr/local
 DESTDIR ?=
 COMMIT  := $(shell git describe --always --dirty=.dirty --exclude '*' 2>/dev/null)
-LDFLAGS := -s -w -X github.com/quorate/quorate/pkg/version.commit=$(COMMIT)$(if $(VERSION), -X github.com/quorate/quorate/pkg/version.Version=$(VERSION))
-PACKAGING := pkg/internal/packaging
+LDFLAGS := -s -w -X github.com/quorate/quorate/pkg/sys/version.commit=$(COMMIT)$(if $(VERSION), -X github.com/quorate/quorate/pkg/sys/version.Version=$(VERSION))
+PACKAGING := pkg/sys/packaging
 
 .PHONY: lab-vm accounts seed-checklist sim-campaign sim-plants help build install demo campaign test test-short check fmt-check vet bench bench-pengine fuzz fuzz-long fuzz-oracle fuzz-corpus session-oracle text-oracle text-random clean
 
@@ -45,45 +45,45 @@ demo: build ## watch a floating address survive the death of its node
 	bin/quorate demo $(DEMO)
 
 campaign: build ## measure fail-over, false alarms and costs of a real cluster for over an hour (CAMPAIGN="-short" for minutes)
-	$(GO) run ./pkg/campaign/main $(CAMPAIGN)
+	$(GO) run ./pkg/test/campaign/main $(CAMPAIGN)
 
 .PHONY: chaos
 chaos: build ## inject 300 random faults under PostgreSQL and judge by the data; needs root (CHAOS="-short" for two minutes)
-	$(GO) run ./pkg/campaign/main $(CHAOS) -parts chaos
+	$(GO) run ./pkg/test/campaign/main $(CHAOS) -parts chaos
 
 .PHONY: rejoin
 rejoin: ## interrupt and refuse the rebuilds of PostgreSQL servers in real clusters; needs root
-	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 30m -v -run '^TestRejoin' ./pkg/campaign
+	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 30m -v -run '^TestRejoin' ./pkg/test/campaign
 
 STEADY ?= 30m
 .PHONY: figures
 figures: ## measure failover, false takeovers and idle cost beside keepalived and Pacemaker; needs root, a quiet machine and an hour and a half
-	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 4h -v -run '^TestBesideKeepalived$$|^TestFalseTakeovers$$|^TestBesidePacemaker$$/idle' ./pkg/e2e -steady $(STEADY)
+	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 4h -v -run '^TestBesideKeepalived$$|^TestFalseTakeovers$$|^TestBesidePacemaker$$/idle' ./pkg/test/e2e -steady $(STEADY)
 
 .PHONY: agent-table
 agent-table: ## take real services from a node in every way of the table in docs/figures.md, and print it; needs root
-	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 40m -v -run '^TestAgentTable$$' ./pkg/e2e
+	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 40m -v -run '^TestAgentTable$$' ./pkg/test/e2e
 
 # Each test belongs to "test" or to one group of "test-all". A new package is in the group "rest".
-QUICK = ./pkg/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate ./pkg/cli/program \
-  $(addprefix ./pkg/,attrd authkeys controller hacf haresources member transition v1) \
-  $(addprefix ./pkg/internal/,configcheck exclusion health layers nodecore)
-THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./lrm/internal/,mount proc script unit) $(addprefix ./pkg/,daemon guard alert check client console director halog history mon peinput internal/apiserver internal/netwatch)
+QUICK = ./pkg/test/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate ./pkg/cli/program \
+  ./pkg/node/... ./pkg/health ./pkg/test/layers $(addprefix ./pkg/config/,authkeys configcheck hacf haresources)
+THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./lrm/,mount proc script unit) $(addprefix ./pkg/daemon/,apiserver guard netwatch peinput) \
+  $(addprefix ./pkg/,alert/cibalert client config/history console daemon lvs/director lvs/mon probe sys/halog)
 # These measure time or memory, or need short timers, so they run alone and without the race detector.
 MEASURING = '^Test(Timed.*|BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall)$$'
 # These go first in the group "rest", so that none of them runs alone at its end.
-LONGEST = ./pkg/clients ./pkg/sim ./agents
+LONGEST = ./pkg/test/clients ./pkg/test/sim ./agents
 TEST_GROUPS ?= clusters rest threaded measuring
 # Clusters mostly wait, so more of them run at once than there are processors.
 CLUSTERS ?= 6
 
 gotest = $(GO) test -json -count=1 -vet=off -timeout 20m $(1) || echo "go test: exit status $$?";
-report = $(GO) run ./pkg/internal/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))
-tests.clusters  = $(call gotest,-parallel $(CLUSTERS) -skip $(MEASURING) ./pkg/e2e)
-tests.rest      = $(call gotest,-p 3 $(LONGEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(LONGEST) $(QUICK) $(THREADED) ./pkg/e2e ./pkg/campaign)"))
+report = $(GO) run ./pkg/test/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))
+tests.clusters  = $(call gotest,-parallel $(CLUSTERS) -skip $(MEASURING) ./pkg/test/e2e)
+tests.rest      = $(call gotest,-p 3 $(LONGEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(LONGEST) $(QUICK) $(THREADED) ./pkg/test/e2e ./pkg/test/campaign)"))
 tests.threaded  = $(if $(RACE),CGO_ENABLED=1 GORACE=atexit_sleep_ms=0) $(call gotest,$(if $(RACE),-race) -p 3 -skip $(MEASURING) $(THREADED))
-tests.raced     = QUORATE_E2E_RACE=1 $(call gotest,-run '^TestEdits$$' ./pkg/e2e)
-tests.measuring = $(call gotest,-p 1 -run $(MEASURING) ./ccm ./lrm ./pkg/guard ./pkg/e2e) $(call gotest,./pkg/campaign)
+tests.raced     = QUORATE_E2E_RACE=1 $(call gotest,-run '^TestEdits$$' ./pkg/test/e2e)
+tests.measuring = $(call gotest,-p 1 -run $(MEASURING) ./ccm ./lrm ./pkg/daemon/guard ./pkg/test/e2e) $(call gotest,./pkg/test/campaign)
 
 # With the flags of "build", also where a test builds the program, each package is compiled once.
 test test-all: export CGO_ENABLED = 0
@@ -107,7 +107,7 @@ vm-packages:
 	@dpkg -s $(VM_PACKAGES) >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(VM_PACKAGES) >/dev/null; }
 
 lab-vm: vm-packages ## run the tests that need a kernel of their own, in emulated machines (VM_TESTS=NAME for one, VM_FLAGS=-short for a short form); installs QEMU if it is missing
-	QUORATE_VM=1 $(GO) test -count=1 -p 1 -timeout 6h -v -run '$(VM_TESTS)' $(VM_FLAGS) ./pkg/lab/vm ./pkg/e2e/machines
+	QUORATE_VM=1 $(GO) test -count=1 -p 1 -timeout 6h -v -run '$(VM_TESTS)' $(VM_FLAGS) ./pkg/test/lab/vm ./pkg/test/e2e/machines
 ifeq ($(VM_TESTS),.)
 	$(MAKE) lab-kernel
 endif
@@ -115,21 +115,21 @@ endif
 STORAGE_FAULTS ?= 30
 .PHONY: storage
 storage: vm-packages ## follow the DRBD and NFS guides in emulated machines, and judge STORAGE_FAULTS faults on each by the data; takes hours
-	QUORATE_VM=1 $(GO) test -count=1 -timeout 12h -v -run '^Test(DRBD(Guide|Linbit|Haresources|SplitBrain)|NFSGuide)$$' ./pkg/e2e/machines -faults $(STORAGE_FAULTS)
+	QUORATE_VM=1 $(GO) test -count=1 -timeout 12h -v -run '^Test(DRBD(Guide|Linbit|Haresources|SplitBrain)|NFSGuide)$$' ./pkg/test/e2e/machines -faults $(STORAGE_FAULTS)
 
 # The machine has all that these tests need, so no skip is allowed.
-KERNEL_VM = $(GO) run github.com/quorate/quorate/pkg/lab/vm/exec --modules ip_vs,veth,dummy,nf_tables,tcp_diag --loadable 'ip_vs_*,nft_*,softdog' --programs ip,nft
+KERNEL_VM = $(GO) run github.com/quorate/quorate/pkg/test/lab/vm/exec --modules ip_vs,veth,dummy,nf_tables,tcp_diag --loadable 'ip_vs_*,nft_*,softdog' --programs ip,nft
 lab-kernel: export CGO_ENABLED = 0
 lab-kernel: override ALLOWED_SKIPS = /dev/null
 lab-kernel: vm-packages ## the part of lab-vm that runs the packages' own tests of IPVS, agents and the watchdog
-	@{ $(call gotest,-p 1 -run 'Kernel|LVS|Session|Portblock' -exec "$(KERNEL_VM)" ./pkg/guard ./pkg/ipvs ./pkg/cli/ipvsadm ./agents) } | $(report)
+	@{ $(call gotest,-p 1 -run 'Kernel|LVS|Session|Portblock' -exec "$(KERNEL_VM)" ./pkg/daemon/guard ./pkg/lvs/ipvs ./pkg/cli/compat/ipvsadm ./agents) } | $(report)
 
 SEED_LIST ?= ../shared/reference/seed-checklist.md
-seed-checklist: ## run all tests and write the report pkg/seedrow/report.md
+seed-checklist: ## run all tests and write the report pkg/test/seedrow/report.md
 	rm -f bin/seed-rows && mkdir -p bin
-	QUORATE_SEED_ROWS=$(CURDIR)/bin/seed-rows $(GO) test -count=1 -timeout 40m $$($(GO) list ./... | grep -v -e /pkg/campaign -e /pkg/seedrow)
-	QUORATE_SEED_ROWS=$(CURDIR)/bin/seed-rows QUORATE_VM=1 $(GO) test -count=1 -timeout 25m ./pkg/e2e/machines
-	$(GO) run ./pkg/seedrow/main $(SEED_LIST) bin/seed-rows pkg/seedrow/report.md
+	QUORATE_SEED_ROWS=$(CURDIR)/bin/seed-rows $(GO) test -count=1 -timeout 40m $$($(GO) list ./... | grep -v -e /pkg/test/campaign -e /pkg/test/seedrow)
+	QUORATE_SEED_ROWS=$(CURDIR)/bin/seed-rows QUORATE_VM=1 $(GO) test -count=1 -timeout 25m ./pkg/test/e2e/machines
+	$(GO) run ./pkg/test/seedrow/main $(SEED_LIST) bin/seed-rows pkg/test/seedrow/report.md
 
 fmt-check:
 	@out=$$(gofmt -l $$(git ls-files '*.go')); test -z "$$out" || { echo "not gofmt-ed: $$out"; exit 1; }
@@ -168,7 +168,7 @@ fuzz: ## run every fuzz target for FUZZTIME each
 
 # What reads untrusted or foreign bytes: documents, patches, schema checks, and the frames and requests of the wire.
 FUZZ_LONG = ./cib:FuzzParse ./cib:FuzzParseLike ./cib:FuzzApplyPatch ./cib:FuzzApplyOp ./cib:FuzzFind ./cib:FuzzUpgrade ./cib/grammar:FuzzCheck \
-  ./ccm/link:FuzzFrame ./ccm/link:FuzzEnvelope ./ccm/link:FuzzStreamPayload ./ccm/agree:FuzzDecode ./ccm/agree:FuzzStored ./pkg/internal/apiserver:FuzzRequest
+  ./ccm/link:FuzzFrame ./ccm/link:FuzzEnvelope ./ccm/link:FuzzStreamPayload ./ccm/agree:FuzzDecode ./ccm/agree:FuzzStored ./pkg/daemon/apiserver:FuzzRequest
 FUZZ_LONG_TIME ?= 10m
 FUZZ_PARALLEL ?= $(shell nproc)
 fuzz-long: ## run the fuzz targets of parser, patch, schema and wire for FUZZ_LONG_TIME (10m) each
@@ -182,14 +182,14 @@ fuzz-corpus: ## the same on 1,000 mutants of the CIBs in the directory CORPUS
 	$(GO) run ./pengine/oraclefuzz/main -corpus $(CORPUS) -n 1000 -seed 1 -jobs 1
 
 text-oracle: ## compare the text of all commands on all conformance cases with Debian's commands (needs pacemaker-cli-utils; an hour)
-	QUORATE_LONG=1 $(GO) test ./pkg/cli/oracle -run TestTextEqualsDebian -v -timeout 3h
+	QUORATE_LONG=1 $(GO) test ./pkg/test/oracle -run TestTextEqualsDebian -v -timeout 3h
 
 session-oracle: ## check the session that a running cluster is tested by against three nodes of Debian's Pacemaker (needs pacemaker, corosync)
-	QUORATE_LONG=1 $(GO) test -count=1 ./pkg/e2e -run TestSessionOfPacemaker -v
+	QUORATE_LONG=1 $(GO) test -count=1 ./pkg/test/e2e -run TestSessionOfPacemaker -v
 
 TEXT_SEED ?= 1
 text-random: ## the same on 1,000 random documents, from TEXT_SEED on, with random options
-	QUORATE_LINES=1000 QUORATE_SEED=$(TEXT_SEED) $(GO) test ./pkg/cli/oracle -run TestRandomTextEqualsDebian -v -timeout 3h
+	QUORATE_LINES=1000 QUORATE_SEED=$(TEXT_SEED) $(GO) test ./pkg/test/oracle -run TestRandomTextEqualsDebian -v -timeout 3h
 
 clean: ## remove what was built
 	rm -rf bin dist

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/quorate/quorate/pkg/echo"
+	"github.com/quorate/quorate/pkg/sys/echo"
 )
 
 // Announcements of an address that is up already, by [Announce].

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/check"
+	"github.com/quorate/quorate/pkg/probe"
 )
 
 // newApache makes the agent of the Apache web server, under that name and as httpd.
@@ -320,7 +320,7 @@ func (s *apacheServer) get(ctx context.Context, page, pattern string) error {
 	if pattern != "" {
 		pattern = "(?is)" + pattern
 	}
-	if err := check.URL(ctx, u, pattern); err != nil {
+	if err := probe.URL(ctx, u, pattern); err != nil {
 		return fmt.Errorf("the web server runs, but %s fails: %w", u.Redacted(), err)
 	}
 	return nil

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/pkg/config/haresources"
 )
 
 func TestDRBDDiskAll(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // followAction is the action of the process that keeps the promotion score in step with

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/ipvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
 )
 
 // deepLevel is the level from which on a monitor of LVS compares real servers too.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/ipvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
 )
 
 const articleRules = "-A -t 192.168.71.205:80 -s rr; -a -t 192.168.71.205:80 -r 192.168.71.220:80 -m -w 1; -a -t 192.168.71.205:80 -r 192.168.71.150:80 -m"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/pkg/ipvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
 )
 
 // bothRoles is the role of directors that announce their connections and learn others'.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lazyre"
+	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // testTable is what may be asked for: a table or database and table.

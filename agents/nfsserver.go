@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // Where an NFS server has its parts. Tests have others.

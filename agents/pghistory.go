@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // The election prefers the higher timeline, which is sound only if each promotion takes a higher

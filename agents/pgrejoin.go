@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // rejoinAction is the action of the process that looks after a standby until it replicates. It

@@ -18,8 +18,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
-	"github.com/quorate/quorate/pkg/lazyre"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // pgServer is this node's PostgreSQL server, which is asked and run by PostgreSQL's own tools.

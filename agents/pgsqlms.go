@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lazyre"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // newPgsqlms makes the agent that wraps PAF's script of the same name. The script does all that

@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // pidSlack is how much later than its pid file a process may seem to have begun:

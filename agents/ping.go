@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/echo"
+	"github.com/quorate/quorate/pkg/sys/echo"
 )
 
 // newPing makes the agent that keeps the number of reachable hosts in a node

@@ -10,7 +10,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorate/quorate/pkg/echo"
+	"github.com/quorate/quorate/pkg/sys/echo"
 )
 
 // attrd is a stand-in for the cluster's attributes: the last value of each.

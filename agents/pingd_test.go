@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 func TestPingdOptions(t *testing.T) {

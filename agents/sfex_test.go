@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // lockFile makes a file that stands for a shared disk.

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )

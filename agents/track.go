@@ -11,7 +11,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorate/quorate/pkg/check"
+	"github.com/quorate/quorate/pkg/probe"
 )
 
 // newTrack makes the agent that keeps the result of a script or a check, or the state of an
@@ -151,7 +151,7 @@ func testTracked(ctx context.Context, c *request) error {
 		}
 		return nil
 	}
-	run, err := check.New(check.Spec{Kind: check.External, Shell: true, Command: c.str("script"), Timeout: c.seconds("script_timeout")})
+	run, err := probe.New(probe.Spec{Kind: probe.External, Shell: true, Command: c.str("script"), Timeout: c.seconds("script_timeout")})
 	if err != nil {
 		return err
 	}

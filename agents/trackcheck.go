@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/check"
+	"github.com/quorate/quorate/pkg/probe"
 )
 
 // steadyCheck passes once its own instance has run, and other instances have been ok, for a time.
@@ -41,8 +41,8 @@ func trackedCheck(c *request) (func(context.Context) error, error) {
 	if err != nil || c.num("port") > 65535 {
 		return nil, badSpec("address=%q and port=%q are not an IP address and a port", c.str("address"), c.str("port"))
 	}
-	spec := check.Spec{
-		Kind: check.Kind(c.str("check")), Addr: netip.AddrPortFrom(address, uint16(c.num("port"))), Timeout: c.seconds("script_timeout"),
+	spec := probe.Spec{
+		Kind: probe.Kind(c.str("check")), Addr: netip.AddrPortFrom(address, uint16(c.num("port"))), Timeout: c.seconds("script_timeout"),
 		Request: c.str("request"), Receive: c.str("expect"), Host: c.str("host"), Status: c.str("status"), Digest: c.str("digest"),
 		Method: c.str("method"), Login: c.str("login"), Database: c.str("database"), Tries: c.num("tries"),
 	}
@@ -50,19 +50,19 @@ func trackedCheck(c *request) (func(context.Context) error, error) {
 	case steadyCheck:
 		return func(context.Context) error { return steady(c) }, nil
 	case "tcp":
-		spec.Kind = check.Connect
-	case "process", "shell", check.External:
+		spec.Kind = probe.Connect
+	case "process", "shell", probe.External:
 		if spec.Request == "" {
 			return nil, badSpec("check=%s needs the parameter request", kind)
 		}
 		if kind == "process" {
-			return func(context.Context) error { return check.Process(spec.Request) }, nil
+			return func(context.Context) error { return probe.Process(spec.Request) }, nil
 		}
 		port := cmp.Or(c.str("port"), "0")
-		spec.Kind, spec.Shell, spec.Command, spec.Request = check.External, kind == "shell", spec.Request, ""
+		spec.Kind, spec.Shell, spec.Command, spec.Request = probe.External, kind == "shell", spec.Request, ""
 		spec.Args = [4]string{address.String(), port, address.String(), port}
 	}
-	run, err := check.New(spec)
+	run, err := probe.New(spec)
 	if err != nil {
 		return nil, badSpec("%v", err)
 	}

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // ConflictDir is the directory beside cluster.db of states that lost against

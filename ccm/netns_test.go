@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // The runner over real links: each node is a process in its own network

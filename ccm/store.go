@@ -15,7 +15,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/boltfile"
+	"github.com/quorate/quorate/pkg/sys/boltfile"
 )
 
 // Buckets and keys of cluster.db.

@@ -11,7 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/boltfile"
+	"github.com/quorate/quorate/pkg/sys/boltfile"
 )
 
 // keySeal, in the bucket of the node, holds the id of a transaction and the CRC-32C of

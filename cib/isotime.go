@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lazyre"
+	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // The forms of a date, the first that fits counts: calendar, week, day of the

@@ -3,101 +3,101 @@ package lrm
 import (
 	"time"
 
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/lrm/internal/unit"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // The executor's interface is made of the core's types, which are described there.
 type (
-	Op          = core.Op
-	Result      = core.Result
-	Status      = core.Status
-	Choice      = core.Choice
-	OwnParams   = core.OwnParams
-	Traits      = core.Traits
-	Leftover    = core.Leftover
-	Repeats     = core.Repeats
-	Observation = core.Observation
-	StopRule    = core.StopRule
-	StopPlan    = core.StopPlan
-	AddressFate = core.AddressFate
-	Progress    = core.Progress
-	Released    = core.Released
+	Op          = lrmcore.Op
+	Result      = lrmcore.Result
+	Status      = lrmcore.Status
+	Choice      = lrmcore.Choice
+	OwnParams   = lrmcore.OwnParams
+	Traits      = lrmcore.Traits
+	Leftover    = lrmcore.Leftover
+	Repeats     = lrmcore.Repeats
+	Observation = lrmcore.Observation
+	StopRule    = lrmcore.StopRule
+	StopPlan    = lrmcore.StopPlan
+	AddressFate = lrmcore.AddressFate
+	Progress    = lrmcore.Progress
+	Released    = lrmcore.Released
 )
 
 // Return codes of resource agents.
 const (
-	OK               = core.OK
-	ErrGeneric       = core.ErrGeneric
-	ErrArgs          = core.ErrArgs
-	ErrUnimplemented = core.ErrUnimplemented
-	ErrPerm          = core.ErrPerm
-	ErrInstalled     = core.ErrInstalled
-	ErrConfigured    = core.ErrConfigured
-	NotRunning       = core.NotRunning
-	RunningPromoted  = core.RunningPromoted
-	FailedPromoted   = core.FailedPromoted
-	Degraded         = core.Degraded
-	DegradedPromoted = core.DegradedPromoted
+	OK               = lrmcore.OK
+	ErrGeneric       = lrmcore.ErrGeneric
+	ErrArgs          = lrmcore.ErrArgs
+	ErrUnimplemented = lrmcore.ErrUnimplemented
+	ErrPerm          = lrmcore.ErrPerm
+	ErrInstalled     = lrmcore.ErrInstalled
+	ErrConfigured    = lrmcore.ErrConfigured
+	NotRunning       = lrmcore.NotRunning
+	RunningPromoted  = lrmcore.RunningPromoted
+	FailedPromoted   = lrmcore.FailedPromoted
+	Degraded         = lrmcore.Degraded
+	DegradedPromoted = lrmcore.DegradedPromoted
 )
 
 // Values of [Status].
 const (
-	Pending      = core.Pending
-	Done         = core.Done
-	Cancelled    = core.Cancelled
-	TimedOut     = core.TimedOut
-	NotSupported = core.NotSupported
-	Failed       = core.Failed
+	Pending      = lrmcore.Pending
+	Done         = lrmcore.Done
+	Cancelled    = lrmcore.Cancelled
+	TimedOut     = lrmcore.TimedOut
+	NotSupported = lrmcore.NotSupported
+	Failed       = lrmcore.Failed
 )
 
 // Operations that call no agent, and the parameter that chooses one.
 const (
-	Pretended     = core.Pretended
-	Incoming      = core.Incoming
-	PreferBuiltin = core.PreferBuiltin
+	Pretended     = lrmcore.Pretended
+	Incoming      = lrmcore.Incoming
+	PreferBuiltin = lrmcore.PreferBuiltin
 )
 
 // Values of [Choice].
 const (
-	ByDefault = core.ByDefault
-	Yes       = core.Yes
-	No        = core.No
+	ByDefault = lrmcore.ByDefault
+	Yes       = lrmcore.Yes
+	No        = lrmcore.No
 )
 
 // Values of [Observation].
 const (
-	Unobserved  = core.Unobserved
-	Present     = core.Present
-	AddressGone = core.AddressGone
-	DeviceFree  = core.DeviceFree
-	UnitEmpty   = core.UnitEmpty
-	CgroupEmpty = core.CgroupEmpty
+	Unobserved  = lrmcore.Unobserved
+	Present     = lrmcore.Present
+	AddressGone = lrmcore.AddressGone
+	DeviceFree  = lrmcore.DeviceFree
+	UnitEmpty   = lrmcore.UnitEmpty
+	CgroupEmpty = lrmcore.CgroupEmpty
 )
 
 // Values of [AddressFate].
 const (
-	AddressesWait   = core.AddressesWait
-	AddressesReturn = core.AddressesReturn
-	AddressesMoved  = core.AddressesMoved
+	AddressesWait   = lrmcore.AddressesWait
+	AddressesReturn = lrmcore.AddressesReturn
+	AddressesMoved  = lrmcore.AddressesMoved
 )
 
 // Values of [Released.How].
 const (
-	ReleasedByStop   = core.ReleasedByStop
-	ReleasedByForce  = core.ReleasedByForce
-	ReleasedByDemote = core.ReleasedByDemote
-	NotReleased      = core.NotReleased
+	ReleasedByStop   = lrmcore.ReleasedByStop
+	ReleasedByForce  = lrmcore.ReleasedByForce
+	ReleasedByDemote = lrmcore.ReleasedByDemote
+	NotReleased      = lrmcore.NotReleased
 )
 
-// OpKey is [core.OpKey].
+// OpKey is [lrmcore.OpKey].
 func OpKey(resource, op string, interval time.Duration) string {
-	return core.OpKey(resource, op, interval)
+	return lrmcore.OpKey(resource, op, interval)
 }
 
-// Expected is [core.Expected].
-func Expected(operation string, rc, target int) bool { return core.Expected(operation, rc, target) }
+// Expected is [lrmcore.Expected].
+func Expected(operation string, rc, target int) bool { return lrmcore.Expected(operation, rc, target) }
 
 // Program is a program that is executed as the script of an agent is.
 type Program = proc.Program

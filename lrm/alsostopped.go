@@ -3,12 +3,12 @@ package lrm
 import (
 	"maps"
 
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // alsoStopped returns [Result.AlsoStopped] for the result of a stop.
 func (l *LRM) alsoStopped(r *Result) (resources []string) {
-	if core.IsMount(&r.Op) {
+	if lrmcore.IsMount(&r.Op) {
 		return l.mounts.UnmountedWith(&r.Op)
 	}
 	if !r.Succeeded() {
@@ -25,13 +25,13 @@ func (l *LRM) alsoStopped(r *Result) (resources []string) {
 // mistakenFor reports whether the probe that has found one resource has probably seen another,
 // which was renamed or still had the parameters that the first has now.
 func mistakenFor(found, stopped *Op) bool {
-	if !core.IsProbe(found) || core.Base(found.Resource) == core.Base(stopped.Resource) {
+	if !lrmcore.IsProbe(found) || lrmcore.Base(found.Resource) == lrmcore.Base(stopped.Resource) {
 		return false
 	}
 	if address := servedAddress(stopped); address.IsValid() {
 		return servedAddress(found) == address
 	}
-	if !core.SameAgent(found, stopped) || stopped.Class == "stonith" {
+	if !lrmcore.SameAgent(found, stopped) || stopped.Class == "stonith" {
 		return false
 	}
 	// OCF agents without parameters, such as Dummy, often tell their resources apart by name.
@@ -42,6 +42,6 @@ func mistakenFor(found, stopped *Op) bool {
 // ownParams returns the parameters of the resource among those of an operation.
 func ownParams(op *Op) map[string]string {
 	params := maps.Clone(op.Params)
-	maps.DeleteFunc(params, func(name, _ string) bool { return core.OfOperation(name) })
+	maps.DeleteFunc(params, func(name, _ string) bool { return lrmcore.OfOperation(name) })
 	return params
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // builtin returns the built-in agent that answers the operation: always for
@@ -35,7 +35,7 @@ func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 // callsScript tells the start or stop of an address that runs a script of the administrator. Only
 // in a process of its own is that script recorded, spared by force, or killed like any other agent.
 func callsScript(op *Op) bool {
-	return core.ChangesState(op) && agents.IsAddress(op.Class, op.Provider, op.Type) && op.Params["local_"+op.Name+"_script"] != ""
+	return lrmcore.ChangesState(op) && agents.IsAddress(op.Class, op.Provider, op.Type) && op.Params["local_"+op.Name+"_script"] != ""
 }
 
 // selfExe is this program, also when its file was replaced meanwhile.
@@ -87,7 +87,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 		}
 		r.RC, r.Status, r.ExitReason, r.Output = ans.rc, Done, reason, out.Text()
 		if ans.err != nil {
-			return core.Fail(r, ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
+			return lrmcore.Fail(r, ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
 		}
 		if r.RC == ErrUnimplemented {
 			r.Status = NotSupported
@@ -105,7 +105,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 
 // agentEnv is what a built-in agent sees.
 func (l *LRM) agentEnv(op *Op) agents.Env {
-	level, _ := strconv.Atoi(core.LevelOf(op)) // checked before
+	level, _ := strconv.Atoi(lrmcore.LevelOf(op)) // checked before
 	lifetime := l.cfg.Lifetime
 	if op.WithoutLease {
 		lifetime = func() (int, bool) { return l.cfg.LifetimeWithoutLease, true }

@@ -8,7 +8,7 @@ import (
 	"runtime"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // Config says what a local resource manager works with. The zero value of each

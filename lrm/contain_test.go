@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/lrm/internal/script"
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/script"
 )
 
 // needCgroups skips a test where no cgroup can be made.

@@ -3,8 +3,8 @@ package lrm
 import (
 	"errors"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/lrm/internal/unit"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // Sentinel errors of this package.

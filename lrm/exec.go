@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/lrm/internal/script"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/script"
 )
 
 // call is one execution of an operation.
 type call struct {
-	exec *core.Execution
+	exec *lrmcore.Execution
 	// op is the operation as it is configured, which the result repeats. real is what
 	// is executed: its class may be another, and it has the secrets.
 	op   *Op
@@ -30,14 +30,14 @@ type call struct {
 
 // execute carries an operation out and returns its result; call id, queue time
 // and history are the caller's.
-func (l *LRM) execute(ctx context.Context, t *core.Execution) Result {
+func (l *LRM) execute(ctx context.Context, t *lrmcore.Execution) Result {
 	c := &call{exec: t, op: new(*t.Op())} // what asks for the traits outlives this execution, and a probe may go on as a stop
 	op := c.op
 	r := Result{Op: *op, CallID: t.CallID(), LastRun: time.Now()}
 	if l.answerWithoutAgent(&r) || l.findAgent(ctx, c, &r) {
 		return r
 	}
-	if l.scripts.HasOrphan(op.Resource) && core.IsProbe(op) { // the time of that stop is not the probe's
+	if l.scripts.HasOrphan(op.Resource) && lrmcore.IsProbe(op) { // the time of that stop is not the probe's
 		wait, cancel := context.WithTimeout(ctx, op.StopTimeout-op.Timeout/2)
 		l.scripts.AwaitOrphan(wait, op)
 		cancel()
@@ -67,12 +67,12 @@ func (l *LRM) execute(ctx context.Context, t *core.Execution) Result {
 // answerWithoutAgent completes the result of an operation that needs no agent, and reports whether it is one.
 func (l *LRM) answerWithoutAgent(r *Result) bool {
 	op := &r.Op
-	_, notNumber := strconv.Atoi(core.LevelOf(op))
+	_, notNumber := strconv.Atoi(lrmcore.LevelOf(op))
 	switch err := script.CheckNames(op); {
 	case err != nil:
-		*r = core.Fail(*r, ErrConfigured, err.Error())
-	case core.LevelOf(op) != "" && notNumber != nil:
-		*r = core.Fail(*r, ErrConfigured, fmt.Sprintf("%s=%q of %s is not a number", core.CheckLevel, core.LevelOf(op), op.Resource))
+		*r = lrmcore.Fail(*r, ErrConfigured, err.Error())
+	case lrmcore.LevelOf(op) != "" && notNumber != nil:
+		*r = lrmcore.Fail(*r, ErrConfigured, fmt.Sprintf("%s=%q of %s is not a number", lrmcore.CheckLevel, lrmcore.LevelOf(op), op.Resource))
 	case op.Name == Pretended:
 		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, "Simulated failure"
 	case l.answerOwnAddress(r):
@@ -96,7 +96,7 @@ func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool)
 	real := &c.real
 	l.scripts.Resolve(real)
 	l.resolveShipped(real)
-	if c.noSecret = revealSecrets(ctx, real); c.noSecret != nil && core.Activates(real.Name) {
+	if c.noSecret = revealSecrets(ctx, real); c.noSecret != nil && lrmcore.Activates(real.Name) {
 		*r = secretMissing(*r, c.noSecret)
 		return true
 	}
@@ -147,13 +147,13 @@ func (l *LRM) perform(ctx context.Context, c *call, r Result) Result {
 	if op.Name == "start" {
 		l.mounts.BeforeStart(op.Resource)
 	}
-	if l.cfg.Before != nil && core.ChangesState(op) {
+	if l.cfg.Before != nil && lrmcore.ChangesState(op) {
 		l.cfg.Before(*op)
 	}
 	r.Op.Params = c.real.Params
 	if op.Name == "start" || op.Name == "stop" {
 		if err := l.units.SetPermit(op, op.Name == "start"); err != nil {
-			return core.Fail(r, ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
+			return lrmcore.Fail(r, ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
 		}
 	}
 	var older []int
@@ -221,11 +221,11 @@ func (l *LRM) afterStop(ctx context.Context, c *call, r *Result, older []int) {
 // noteService notes in the result of a start or monitor where the service runs.
 func (l *LRM) noteService(ctx context.Context, r *Result) {
 	switch op := &r.Op; {
-	case op.Name == "start" && !core.Answered(r):
+	case op.Name == "start" && !lrmcore.Answered(r):
 		l.scripts.Force(context.Background(), op) // its server may have no pid file yet, and would be reported as stopped
-	case (op.Name == "start" || op.Name == "migrate_from" || core.IsProbe(op)) && r.Status == Done && core.Running(r.RC):
+	case (op.Name == "start" || op.Name == "migrate_from" || lrmcore.IsProbe(op)) && r.Status == Done && lrmcore.Running(r.RC):
 		l.noteReach(ctx, op)
-	case op.Name == "monitor" && r.Status == Done && core.Running(r.RC):
+	case op.Name == "monitor" && r.Status == Done && lrmcore.Running(r.RC):
 		if l.scripts.IsService(op) { // it may have been restarted by hand
 			op.Unreachable = l.scripts.OutOfReach(op)
 		}
@@ -247,10 +247,10 @@ func (l *LRM) noteTraits(c *call, r *Result) {
 
 // gated returns a refusal, and false, if an operation would activate a resource and may not.
 func (l *LRM) gated(r Result) (Result, bool) {
-	if op := r.Op; core.Activates(op.Name) && !op.WithoutLease && l.cfg.Gate != nil {
+	if op := r.Op; lrmcore.Activates(op.Name) && !op.WithoutLease && l.cfg.Gate != nil {
 		if err := l.cfg.Gate(op); err != nil {
 			r.Refused = true
-			return core.Fail(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
+			return lrmcore.Fail(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
 		}
 	}
 	return r, true

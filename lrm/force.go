@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // force takes a resource away without its agent, and returns what can be observed afterwards.
@@ -25,7 +25,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		l.mounts.ThawBriefly(ctx, op)
 		l.mounts.ThawIfStuck(op.Resource)
 		l.kill(ctx, &r.Op)
-	case core.IsMount(&op):
+	case lrmcore.IsMount(&op):
 		l.mounts.BeforeUnmount(&op)
 		l.mounts.ThawBriefly(ctx, op)
 		l.units.RecordWrapperStops(ctx)
@@ -43,7 +43,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		l.kill(ctx, &r.Op)
 		return r
 	}
-	ctx, cancel := context.WithTimeout(ctx, 4*core.ProofPause)
+	ctx, cancel := context.WithTimeout(ctx, 4*lrmcore.ProofPause)
 	defer cancel()
 	r.Seen, r.ExitReason = l.awaitGone(ctx, &r.Op)
 	return r
@@ -77,7 +77,7 @@ func (l *LRM) forceEnv(op *Op) agents.Env {
 // Force takes a resource away that a manager with this configuration has started. It returns nil
 // if that alone proves the release. It changes no journal.
 func Force(ctx context.Context, cfg Config, op Op) error {
-	if r := bare(cfg).force(ctx, op); !core.Proves(&Result{Seen: r.Seen}, false) {
+	if r := bare(cfg).force(ctx, op); !lrmcore.Proves(&Result{Seen: r.Seen}, false) {
 		return errors.New(cmp.Or(r.ExitReason, "only its stop can prove its release"))
 	}
 	return nil

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // lockHolder starts a service that has left the session of its agent and holds a lock.

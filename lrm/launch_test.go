@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // onWrite calls a function for each line of a log.

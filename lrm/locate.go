@@ -1,6 +1,6 @@
 package lrm
 
-import "github.com/quorate/quorate/lrm/internal/script"
+import "github.com/quorate/quorate/lrm/script"
 
 // Locate tells what would carry an operation out. It returns the operation with the class that is
 // executed, and the script, which is "" for a built-in agent or a unit of systemd. An error says

@@ -8,12 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/mount"
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/lrm/internal/script"
-	"github.com/quorate/quorate/lrm/internal/unit"
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/mount"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/script"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // LRM executes the operations of this node. Its methods may be called from any
@@ -43,7 +43,7 @@ type LRM struct {
 	wake chan struct{}
 
 	// What follows is owned by run.
-	core   *core.Core
+	core   *lrmcore.Core
 	outbox []Result
 	flight map[int]*flight
 	load   throttle
@@ -54,13 +54,13 @@ type LRM struct {
 
 // flight is an execution under way.
 type flight struct {
-	exec   *core.Execution
+	exec   *lrmcore.Execution
 	cancel context.CancelCauseFunc
 }
 
 // finish is an execution that ended.
 type finish struct {
-	exec   *core.Execution
+	exec   *lrmcore.Execution
 	result Result
 }
 
@@ -74,7 +74,7 @@ func New(cfg Config) *LRM {
 		flight: map[int]*flight{}, known: newTraitsCache(),
 	}
 	l.load = throttle{limit: l.cfg.MaxParallel, threshold: l.cfg.LoadThreshold, cpus: runtime.NumCPU(), read: loadAverage}
-	l.core = core.New(l.cfg.MaxParallel, func(r Result) { l.outbox = append(l.outbox, r) })
+	l.core = lrmcore.New(l.cfg.MaxParallel, func(r Result) { l.outbox = append(l.outbox, r) })
 	j, old, err := journal.Open(journal.File(l.cfg.RunDir), script.OwnCgroups(l.cfg.RunDir))
 	if err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
@@ -83,7 +83,7 @@ func New(cfg Config) *LRM {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: nothing is started on this node until it can be written", err))
 	}
 	l.attach(j)
-	l.core.NoteTo(func(c core.Change) { j.Write(journal.Line{Change: c}) })
+	l.core.NoteTo(func(c lrmcore.Change) { j.Write(journal.Line{Change: c}) })
 	l.core.RecordWith(j.Ready)
 	l.takeOver(old)
 	l.units.PermitInherited(l.leftovers)
@@ -158,7 +158,7 @@ func (l *LRM) Active() (out []string) {
 	return out
 }
 
-// Held is [core.Core.Held].
+// Held is [lrmcore.Core.Held].
 func (l *LRM) Held() (out []Leftover) {
 	l.ask(func() { out = l.core.Held() })
 	return out
@@ -249,7 +249,7 @@ func (l *LRM) run() {
 }
 
 // launch begins an execution.
-func (l *LRM) launch(e *core.Execution) {
+func (l *LRM) launch(e *lrmcore.Execution) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	l.flight[e.CallID()] = &flight{exec: e, cancel: cancel}
 	waited := time.Since(e.Queued())
@@ -261,10 +261,10 @@ func (l *LRM) launch(e *core.Execution) {
 		if l.clearForStop(&r) {
 			r = l.execute(ctx, e)
 		}
-		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && core.Answered(&r) && !core.Futile(&r) && ctx.Err() == nil {
+		if l.cfg.Insist != nil && r.Op.Name == "stop" && !r.Succeeded() && lrmcore.Answered(&r) && !lrmcore.Futile(&r) && ctx.Err() == nil {
 			r = l.insist(ctx, e, r)
 		}
-		if held := e.Op().CleanedUp; held != nil && core.IsProbe(&r.Op) && (core.Absent(&r) || !core.Running(r.RC)) {
+		if held := e.Op().CleanedUp; held != nil && lrmcore.IsProbe(&r.Op) && (lrmcore.Absent(&r) || !lrmcore.Running(r.RC)) {
 			l.noteRemains(ctx, &r, held)
 			l.askFormerAgent(ctx, e, &r, held)
 		}
@@ -278,13 +278,13 @@ func (l *LRM) launch(e *core.Execution) {
 }
 
 // insist has a failed stop repeated. The last stop counts.
-func (l *LRM) insist(ctx context.Context, t *core.Execution, r Result) Result {
+func (l *LRM) insist(ctx context.Context, t *lrmcore.Execution, r Result) Result {
 	newest := r
 	l.cfg.Insist(ctx, r, func(op Op) Result {
-		if !core.Answered(&newest) {
+		if !lrmcore.Answered(&newest) {
 			return newest // after a killed stop, the success of another proves nothing
 		}
-		result := l.execute(ctx, core.Unqueued(op, t.CallID()))
+		result := l.execute(ctx, lrmcore.Unqueued(op, t.CallID()))
 		if op.Name == "stop" {
 			newest = result
 		}

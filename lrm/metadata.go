@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/script"
-	"github.com/quorate/quorate/lrm/internal/unit"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/script"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // metaDataTimeout bounds how long an agent may take to say it.
@@ -80,7 +80,7 @@ func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string
 	if op.Class != "ocf" {
 		return fmt.Sprintf(plainMetaData, typ, "Started and stopped by "+file, scriptActions), nil
 	}
-	r := l.execute(ctx, core.Unqueued(op, 0))
+	r := l.execute(ctx, lrmcore.Unqueued(op, 0))
 	if r.Status != Done || r.RC != OK {
 		return "", fmt.Errorf("meta-data of %s: the agent returned %d: %s", name, r.RC, r.ExitReason)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A broken resource that was deleted and cleaned up is not stopped again at a shutdown.
@@ -66,7 +66,7 @@ func TestStopUsesTheAgentAndParametersOfTheStart(t *testing.T) {
 	if res := r.do(Op{Resource: "a", Class: "ocf", Provider: "quorate", Type: "Dummy", Name: "start", Params: map[string]string{"state": state}}); !res.Succeeded() {
 		t.Fatalf("%+v", res)
 	}
-	res := r.do(Op{Resource: "a", Class: "lsb", Type: "Dumy", Name: "stop", Params: map[string]string{"op_sleep": "x", core.CheckLevel: "deep"}})
+	res := r.do(Op{Resource: "a", Class: "lsb", Type: "Dumy", Name: "stop", Params: map[string]string{"op_sleep": "x", lrmcore.CheckLevel: "deep"}})
 	if _, err := os.Stat(state); !res.Succeeded() || err == nil {
 		t.Errorf("it still runs: %+v", res)
 	}
@@ -78,7 +78,7 @@ func TestDemoteUsesTheAgentAndParametersOfTheStart(t *testing.T) {
 	for _, name := range []string{"start", "promote", "notify", "demote", "stop"} {
 		o := op("x", name)
 		o.Params = map[string]string{"data": "good", "CRM_meta_step": name}
-		if !core.Activates(name) {
+		if !lrmcore.Activates(name) {
 			o.Type, o.Params["data"] = "typo", "nonsense"
 		}
 		if res := r.do(o); !res.Succeeded() {

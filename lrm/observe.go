@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/lrm/internal/script"
-	"github.com/quorate/quorate/lrm/internal/unit"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/script"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // observe asks the kernel or systemd about a file system or a unit. If it is present, the
@@ -75,7 +75,7 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, older []int) {
 
 // noteReach notes in the result of a start or probe how force can reach the service.
 func (l *LRM) noteReach(ctx context.Context, op *Op) {
-	if core.IsMount(op) {
+	if lrmcore.IsMount(op) {
 		l.mounts.NoteMounted(op)
 		go l.units.KeepMountedAtShutdown(*op)
 	}

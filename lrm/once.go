@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/lrm/cgroup"
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // printedLimit bounds each of the two outputs that Once returns, in bytes: enough
@@ -19,7 +19,7 @@ const printedLimit = 8 << 20
 func Once(ctx context.Context, cfg Config, op Op) (r Result, stdout, stderr string) {
 	l := bare(cfg)
 	l.scripts.Stdout, l.scripts.Stderr = &proc.Tail{Limit: printedLimit}, &proc.Tail{Limit: printedLimit}
-	r = l.execute(ctx, core.Unqueued(op, 0))
+	r = l.execute(ctx, lrmcore.Unqueued(op, 0))
 	return r, l.scripts.Stdout.Untrimmed(), l.scripts.Stderr.Untrimmed()
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // lostStop starts a service and leaves its stop to no executor. Every further stop says

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 var seed = flag.Int64("lrm.seed", 1, "seed of the random test; 0 takes a new one")
@@ -179,7 +179,7 @@ func randomRound(t *testing.T, rnd *rand.Rand, dir string) {
 			t.Errorf("%s runs and is not known as active (%s)", name, active)
 		}
 	}
-	if w.most > 4 && releases == 0 || w.most > core.ReleaseParallel {
+	if w.most > 4 && releases == 0 || w.most > lrmcore.ReleaseParallel {
 		t.Errorf("%d operations at one time", w.most)
 	}
 }

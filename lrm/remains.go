@@ -5,24 +5,24 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/lrm/internal/script"
-	"github.com/quorate/quorate/lrm/internal/unit"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/script"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
 // is plainly still there. What is merely unknown is left to the administrator, who has no other way out.
 func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 	held.KeepProcesses = cmp.Or(r.Op.KeepProcesses, held.KeepProcesses)
-	ctx, cancel := context.WithTimeout(ctx, core.LeastStopTimeout)
+	ctx, cancel := context.WithTimeout(ctx, lrmcore.LeastStopTimeout)
 	defer cancel()
 	answer := make(chan string, 1)
 	go func() { answer <- l.remains(ctx, held) }() // stalled storage may not answer
 	select {
 	case text := <-answer:
 		if text != "" {
-			if r.Seen = Present; core.Absent(r) || r.ExitReason == "" {
+			if r.Seen = Present; lrmcore.Absent(r) || r.ExitReason == "" {
 				r.ExitReason = text
 			}
 		}
@@ -33,18 +33,18 @@ func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 
 // askFormerAgent overrules a cleanup if the agent was replaced, and the one that has started the service
 // still finds it. The new one may look for another pid file, port or unit.
-func (l *LRM) askFormerAgent(ctx context.Context, t *core.Execution, r *Result, held *Op) {
-	if r.Seen == Present || core.SameAgent(held, t.Op()) || held.Class == "stonith" {
+func (l *LRM) askFormerAgent(ctx context.Context, t *lrmcore.Execution, r *Result, held *Op) {
+	if r.Seen == Present || lrmcore.SameAgent(held, t.Op()) || held.Class == "stonith" {
 		return
 	}
 	op := *t.Op()
 	op.Class, op.Provider, op.Type, op.Unmanaged = held.Class, held.Provider, held.Type, true
 	op.Inherit(held)
 	op.LocateAs(held)
-	found := l.execute(ctx, core.Unqueued(op, t.CallID()))
+	found := l.execute(ctx, lrmcore.Unqueued(op, t.CallID()))
 	// A script without "status" runs from its start to its stop.
-	statusless := held.Class == "heartbeat" && !core.IsProbe(held) && found.RC == NotRunning && !core.HasStatus(found.Output)
-	if found.Status == TimedOut || found.Status == Done && (core.Running(found.RC) || statusless) {
+	statusless := held.Class == "heartbeat" && !lrmcore.IsProbe(held) && found.RC == NotRunning && !lrmcore.HasStatus(found.Output)
+	if found.Status == TimedOut || found.Status == Done && (lrmcore.Running(found.RC) || statusless) {
 		r.Seen, r.ExitReason = Present, fmt.Sprintf("its former agent %s does not report it as stopped", held.Type)
 	}
 }

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // rig is a resource manager with its own folder of agents.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/pkg/secrets"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 )
 
 // A node that has just joined gets its first probes and its secrets at the same
@@ -26,7 +26,7 @@ func revealSecrets(ctx context.Context, op *Op) (missing error) {
 	configured := op.Params
 	for waited := time.Duration(0); ; waited += secretPoll {
 		op.Params, missing = secrets.Resolve(op.Resource, configured)
-		if missing == nil || waited >= secretWait || !core.IsProbe(op) && !core.Activates(op.Name) {
+		if missing == nil || waited >= secretWait || !lrmcore.IsProbe(op) && !lrmcore.Activates(op.Name) {
 			return missing
 		}
 		select {

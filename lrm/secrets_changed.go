@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/script"
 	"github.com/quorate/quorate/lrm/journal"
-	"github.com/quorate/quorate/pkg/atomicfile"
-	"github.com/quorate/quorate/pkg/secrets"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/script"
+	"github.com/quorate/quorate/pkg/auth/secrets"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // Unlike a change of the CIB, a new secret restarts nothing. An agent that finds its service by
@@ -65,7 +65,7 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	default:
 		r = l.releaseWithLater(op, revealed, others, call)
 	}
-	switch found := op.Name == "monitor" && r.Status == Done && core.Running(r.RC); {
+	switch found := op.Name == "monitor" && r.Status == Done && lrmcore.Running(r.RC); {
 	case op.Name == "start" && !r.Succeeded(): // a wrong value must not outlive its correction
 		l.forgetSecrets(op.Resource)
 	case found && start.Values == nil:
@@ -73,8 +73,8 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	case found && changed && !monitored:
 		start.Later = slices.Insert(others[:min(len(others), maxLaterSecrets-1)], 0, current)
 		l.keepSecrets(op.Resource, start)
-	case changed && core.IsProbe(op) && r.Status == Done && core.Absent(&r):
-		if again := call(former); mayMiss && !core.Absent(&again) || again.Status == Done && core.Running(again.RC) {
+	case changed && lrmcore.IsProbe(op) && r.Status == Done && lrmcore.Absent(&r):
+		if again := call(former); mayMiss && !lrmcore.Absent(&again) || again.Status == Done && lrmcore.Running(again.RC) {
 			r = again
 		}
 	}

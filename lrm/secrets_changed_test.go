@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 func TestOperationsAfterASecretHasChanged(t *testing.T) {

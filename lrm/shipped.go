@@ -4,8 +4,8 @@ import (
 	"errors"
 	"maps"
 
-	"github.com/quorate/quorate/lrm/internal/script"
-	"github.com/quorate/quorate/pkg/haresources"
+	"github.com/quorate/quorate/lrm/script"
+	"github.com/quorate/quorate/pkg/config/haresources"
 )
 
 // resolveShipped turns an operation of one of Heartbeat's resource scripts that is

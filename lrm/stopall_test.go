@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // stopRules describe a [StopPlan] by the names of the resources.
@@ -24,7 +24,7 @@ func (r stopRules) plan(now time.Time, limit time.Duration) StopPlan {
 	timeout := limit + 3*time.Second
 	plan := StopPlan{Rule: func(op *Op, _ bool) StopRule {
 		return StopRule{Begin: now, Force: now.Add(limit), StopTimeout: timeout, DemoteTimeout: timeout,
-			Keep: slices.Contains(r.keep, core.Base(op.Resource)), Demote: slices.Contains(r.demotes, core.Base(op.Resource))}
+			Keep: slices.Contains(r.keep, lrmcore.Base(op.Resource)), Demote: slices.Contains(r.demotes, lrmcore.Base(op.Resource))}
 	}}
 	if r.requires != nil {
 		plan.Requires = func(name string) []string { return r.requires[name] }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm/core"
-	"github.com/quorate/quorate/lrm/internal/unit"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // An unmount kills the users of its file system. A service that no constraint orders after it
@@ -27,7 +27,7 @@ func UnmountDelay(agent string) time.Duration {
 }
 
 // awaitUnordered delays the stop of a file system while it is in use and the node is stopping other resources.
-func (l *LRM) awaitUnordered(ctx context.Context, t *core.Execution, op *Op) {
+func (l *LRM) awaitUnordered(ctx context.Context, t *lrmcore.Execution, op *Op) {
 	if op.Name != "stop" || l.gone == nil || UnmountDelay(op.Type) == 0 || !l.mounts.MayServeOthers(ctx, *op) {
 		return
 	}
@@ -35,7 +35,7 @@ func (l *LRM) awaitUnordered(ctx context.Context, t *core.Execution, op *Op) {
 	defer cancel()
 	defer l.ask(func() { l.core.EndDelay(t) })
 	var awaited []string
-	for lastStop := time.Now(); ctx.Err() == nil && time.Since(lastStop) < stopGap; time.Sleep(core.ProofPause) {
+	for lastStop := time.Now(); ctx.Err() == nil && time.Since(lastStop) < stopGap; time.Sleep(lrmcore.ProofPause) {
 		var stopping []string
 		var inTime bool
 		l.ask(func() { stopping, inTime = l.core.Delay(t, time.Now()) })

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm/internal/proc"
+	"github.com/quorate/quorate/lrm/proc"
 )
 
 // unorderedService starts a service that works on a file system. Its stop and demotion wait for the file "saved".

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // testKeys has one key of each method.

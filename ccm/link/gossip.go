@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/quorate/quorate/pkg/lazyre"
+	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Opinion is what gossip thinks of a node.

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // Each kind of medium forms a cluster, finds a peer for datagrams, and carries a

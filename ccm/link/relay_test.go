@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/lab"
+	"github.com/quorate/quorate/pkg/test/lab"
 )
 
 // ring joins n nodes by serial lines alone: node i and i+1 have one in common,

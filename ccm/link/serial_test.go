@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/lab"
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/test/lab"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // newCable joins two pseudo terminals at the pace of a line.

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // sizeLimit is the least size at which a journal is written anew, in bytes.
@@ -188,7 +188,7 @@ func (j *Journal) Ready() error {
 	}
 	if need := j.size + j.room(); need > j.reserved {
 		if err := allocate(j.f, j.reserved, need); err != nil {
-			return core.ReserveError{Err: err}
+			return lrmcore.ReserveError{Err: err}
 		}
 		j.reserved = need
 	}
@@ -203,7 +203,7 @@ func (j *Journal) intact() bool {
 }
 
 // ActiveOps returns the operations that have made resources active.
-func (j *Journal) ActiveOps() (ops []*core.Op) {
+func (j *Journal) ActiveOps() (ops []*lrmcore.Op) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, a := range j.state.active {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A journal whose live content exceeds sizeLimit is not rewritten at every line.
@@ -15,7 +15,7 @@ func TestLargeJournalIsRarelyRewritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer j.Close()
-	rewrites, op := 0, core.Op{Params: map[string]string{"text": strings.Repeat("x", sizeLimit/20)}}
+	rewrites, op := 0, lrmcore.Op{Params: map[string]string{"text": strings.Repeat("x", sizeLimit/20)}}
 	for i := range 60 {
 		file := j.f
 		if j.Write(Line{Active: fmt.Sprint("r", i), Op: &op}); j.f != file {

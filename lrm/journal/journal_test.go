@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestJournalOfAnotherBootSaysNothing(t *testing.T) {
@@ -27,7 +27,7 @@ func TestJournalStaysSmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer j.Close()
-	o := core.Op{Resource: "keep", Params: map[string]string{"text": strings.Repeat("x", 500)}}
+	o := lrmcore.Op{Resource: "keep", Params: map[string]string{"text": strings.Repeat("x", 500)}}
 	j.Write(Line{Active: "keep", Op: &o})
 	for i := range 10000 {
 		j.Write(Line{Begin: i + 1, Op: &o})

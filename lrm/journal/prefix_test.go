@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // However a journal grows, is truncated or is damaged, reading on gives what a first reading gives.
@@ -20,7 +20,7 @@ func TestJournalPrefixChangesNoResult(t *testing.T) {
 		j := &Journal{lines: map[string]int64{}}
 		text := j.encode(Line{Boot: BootID()})
 		for range 40 {
-			op, call := &core.Op{Resource: fmt.Sprint("r", rnd.IntN(4))}, 1+rnd.IntN(3)
+			op, call := &lrmcore.Op{Resource: fmt.Sprint("r", rnd.IntN(4))}, 1+rnd.IntN(3)
 			lines := []Line{{Active: op.Resource, Op: op}, {Inactive: op.Resource}, {Begin: call, Op: op}, {End: call}}
 			text = append(text, j.encode(lines[rnd.IntN(len(lines))])...)
 			shown := append([]byte(nil), text...)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/cgroup"
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Reader follows the journal of another process, and remembers it for the case that
@@ -28,7 +28,7 @@ func NewReader(file string) *Reader { return &Reader{file: file} }
 
 // Read is [Read], but adds what was read last to a journal that cannot be read in full.
 // It returns an error only if there is no such earlier reading.
-func (r *Reader) Read() ([]core.Leftover, error) {
+func (r *Reader) Read() ([]lrmcore.Leftover, error) {
 	s, damage := r.read()
 	if r.last != nil {
 		damage = nil

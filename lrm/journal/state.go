@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/lrm/cgroup"
-	"github.com/quorate/quorate/lrm/core"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Line is one line of the journal.
@@ -21,7 +21,7 @@ type Line struct {
 	Boot string `json:"boot,omitempty"`
 	// Cgroups, in the first line, holds the cgroups of the resources.
 	Cgroups cgroup.Group `json:"cgroups,omitempty"`
-	core.Change
+	lrmcore.Change
 	// Group and Started identify the process group of call Begin.
 	Group   int    `json:"group,omitempty"`
 	Started uint64 `json:"started,omitempty"`
@@ -41,7 +41,7 @@ type State struct {
 
 // activeLine is what the journal says of an active resource.
 type activeLine struct {
-	op       *core.Op
+	op       *lrmcore.Op
 	promoted bool
 }
 
@@ -79,7 +79,7 @@ var errDamaged = errors.New("is damaged")
 // active, in the order of the starts, and what was in flight. That there is no
 // journal is no error, nor is a last line torn by a crash. With an error it returns
 // what could be read, and more may be active.
-func Read(file string) ([]core.Leftover, error) {
+func Read(file string) ([]lrmcore.Leftover, error) {
 	s, err := readState(file)
 	return s.Leftovers(), err
 }
@@ -120,20 +120,20 @@ func (s *State) read(r *bufio.Reader) (damage error) {
 }
 
 // Leftovers returns what is in flight, and then the other active resources in the order of their starts.
-func (s *State) Leftovers() []core.Leftover {
-	var out []core.Leftover
+func (s *State) Leftovers() []lrmcore.Leftover {
+	var out []lrmcore.Leftover
 	flying := map[string]bool{}
 	for _, l := range s.flight {
 		if l.Op != nil {
 			a := s.active[l.Op.Resource]
-			out = append(out, core.Leftover{Op: *l.Op, InFlight: true, Active: a.op != nil, Promoted: a.promoted})
+			out = append(out, lrmcore.Leftover{Op: *l.Op, InFlight: true, Active: a.op != nil, Promoted: a.promoted})
 			flying[l.Op.Resource] = true
 		}
 	}
 	out = slices.Grow(out, len(s.order))
 	for _, n := range s.order {
 		if !flying[n] {
-			out = append(out, core.Leftover{Op: *s.active[n].op, Active: true, Promoted: s.active[n].promoted})
+			out = append(out, lrmcore.Leftover{Op: *s.active[n].op, Active: true, Promoted: s.active[n].promoted})
 		}
 	}
 	return out
@@ -152,9 +152,9 @@ var BootID = sync.OnceValue(func() string {
 func (s *State) Cgroups() cgroup.Group { return s.cgroups }
 
 // Active returns the active resources in the order of their starts, as if nothing were in flight.
-func (s *State) Active() (out []core.Leftover) {
+func (s *State) Active() (out []lrmcore.Leftover) {
 	for _, name := range s.order {
-		out = append(out, core.Leftover{Op: *s.active[name].op, Active: true, Promoted: s.active[name].promoted})
+		out = append(out, lrmcore.Leftover{Op: *s.active[name].op, Active: true, Promoted: s.active[name].promoted})
 	}
 	return out
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/simulate"
+	"github.com/quorate/quorate/pkg/cli/compat/simulate"
 )
 
 // foundRules are rules that random documents have shown. testdata holds for

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // nobody stands for the controller in the keys of simulated transitions.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/pkg/internal/plain"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/sys/plain"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // Env is what a command sees of the world.

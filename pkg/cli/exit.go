@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"github.com/quorate/quorate/pkg/internal/exitcode"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Exit codes as Pacemaker's tools use them (crm_error --exit).

@@ -4,7 +4,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // withheld reports whether a request is dropped because it comes from an agent that a readiness

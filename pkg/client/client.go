@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/internal/exitcode"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // ErrDown indicates that no daemon answers on this node.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/internal/exitcode"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // watch looks after a daemon while it owes an answer, until the returned function

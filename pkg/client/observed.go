@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/link"
-	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // Verbs for day-to-day operation. Their answer is JSON in Response.Data; see [Query].

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/exitcode"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Environment variables that lead a command to a cluster over the network, as

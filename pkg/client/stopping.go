@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/exitcode"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // leasePoll is how often an edit in an agent's stop looks whether its node still has a lease.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm/counters"
+	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/history"
-	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // SocketName is the name of the socket in the run directory.

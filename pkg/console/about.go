@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/explain"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/plan"
+	"github.com/quorate/quorate/pkg/config/plan"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/explain"
 )
 
 // About is everything about one resource.

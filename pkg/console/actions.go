@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/access"
-	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/edit"
 )
 
 // askTime bounds a question to the daemon, longer than an edit may take.

@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/accounts"
+	"github.com/quorate/quorate/pkg/auth/accounts"
+	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/internal/visit"
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // defaultListen is the port where hb_gui found its cluster.

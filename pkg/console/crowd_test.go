@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/accounts"
-	"github.com/quorate/quorate/pkg/internal/visit"
+	"github.com/quorate/quorate/pkg/auth/accounts"
+	"github.com/quorate/quorate/pkg/auth/visit"
 )
 
 // TestCrowd: one place takes its share of the connections and of the waiting logins, and

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/access"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
 )
 
 // ask makes one of the console's own requests.

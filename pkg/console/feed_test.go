@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/visit"
 )
 
 // TestRefused: an account that loses its rights sees the refusal, and nothing of what it

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/mask"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/edit"
 )
 
 // field is one input of a form. The browser sends only those that the user has changed.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/history"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/events"
+	"github.com/quorate/quorate/pkg/config/history"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health/events"
 )
 
 // timelineLength is how many events are listed.

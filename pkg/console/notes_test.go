@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/edit"
 )
 
 func TestPlanTellsWhatAContainerCosts(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/internal/options"
+	"github.com/quorate/quorate/pkg/config/options"
 )
 
 // Option is a cluster option.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/explain"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/explain"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 // assets are the page, what it is made of, and the templates of its blocks.

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/explain"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/loss"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/explain"
+	"github.com/quorate/quorate/pkg/health/loss"
 )
 
 // Tone is how a state is to be taken: the class of its element.

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/edit"
 )
 
 // small is a cluster of two nodes: a runs the address and failed to run mail, b has left;

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/quorate/quorate/pkg/internal/visit"
+	"github.com/quorate/quorate/pkg/auth/visit"
 )
 
 // dropPrivileges makes a console that root has started the account of [visit.Owner], for good.

@@ -16,12 +16,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/accounts"
+	"github.com/quorate/quorate/pkg/auth/access"
+	"github.com/quorate/quorate/pkg/auth/accounts"
+	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/access"
-	"github.com/quorate/quorate/pkg/internal/crowd"
-	"github.com/quorate/quorate/pkg/internal/visit"
+	"github.com/quorate/quorate/pkg/sys/crowd"
 )
 
 // Bounds of what browsers, and strangers, can cost.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/visit"
+	"github.com/quorate/quorate/pkg/auth/visit"
 )
 
 // TestServer: who comes in, without a daemon: the console answers all the same.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 func TestRealServersAreShown(t *testing.T) {

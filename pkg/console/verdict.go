@@ -3,7 +3,7 @@ package console
 import (
 	"slices"
 
-	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // addHealth adds to the nodes and resources what the health model knows beyond the document.

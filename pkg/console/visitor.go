@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/pkg/auth/access"
+	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/access"
-	"github.com/quorate/quorate/pkg/internal/visit"
 )
 
 // visitor is who looks at the console.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/edit"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/edit"
 )
 
 func work(t *testing.T, r edit.Request, root *cib.Element) (*edit.Change, error) {

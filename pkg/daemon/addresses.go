@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/guard"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/daemon/guard"
+	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // addresses keeps the lifetimes that the kernel gives the floating addresses of

@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/atomicfile"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/admin"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // verbAdmin is both a verb of clients and a question between daemons.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/internal/notify"
+	"github.com/quorate/quorate/pkg/alert"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // alertCheckEvery is the pause between two looks at the programs of alerts.
@@ -35,7 +35,7 @@ func programAccount() (string, *syscall.Credential, error) {
 
 // checkAlerts finds the alerts that cannot work on this node, before one is needed.
 func (n *notifier) checkAlerts() {
-	var programs notify.Programs
+	var programs alert.Programs
 	for {
 		config := n.config.Load()
 		n.unfit.Store(new(n.inspect(config, &programs)))
@@ -52,7 +52,7 @@ func (n *notifier) checkAlerts() {
 	}
 }
 
-func (n *notifier) inspect(config *alertConfig, programs *notify.Programs) (out finding.List) {
+func (n *notifier) inspect(config *alertConfig, programs *alert.Programs) (out finding.List) {
 	report := func(name string, err error) {
 		if err != nil && !slices.ContainsFunc(out, func(f finding.Finding) bool { return f.Object == name }) {
 			out.Report(finding.AlertUnusable, name, fmt.Sprintf("alert %s cannot work on %s: %v", name, n.d.opts.Self, err))

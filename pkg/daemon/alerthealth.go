@@ -8,31 +8,31 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/notify"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 const (
-	// toldFile, in the state directory, has the notify.Health that was last told, so that
+	// toldFile, in the state directory, has the alert.Health that was last told, so that
 	// it is not told again after a restart.
 	toldFile = "alerted.json"
 	// judgeEvery is the pause between two verdicts in a cluster at rest, judgeSoon the least.
 	judgeEvery = 20 * time.Second
-	judgeSoon  = notify.Settle / 2
+	judgeSoon  = alert.Settle / 2
 )
 
 // healthNews goes from the node that judges to the others, which deliver the message if it cannot.
 type healthNews struct {
-	Told    notify.Health   `json:"told"`
-	Message *notify.Message `json:"message,omitempty"`
+	Told    alert.Health   `json:"told"`
+	Message *alert.Message `json:"message,omitempty"`
 }
 
 // learn takes what another node knows to have been told, and returns the newest.
-func (n *notifier) learn(told notify.Health) notify.Health {
+func (n *notifier) learn(told alert.Health) alert.Health {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.told = n.told.Newer(told)
@@ -54,7 +54,7 @@ func (n *notifier) heard(text string) *client.Response {
 // exchange brings this node and others to the same knowledge, and reports whether any answered.
 func (n *notifier) exchange(nodes []string, news healthNews) bool {
 	news.Told = n.learn(news.Told)
-	answers := askEach[notify.Health](n.life, n.d, nodes, askAlertHealth, apiserver.JSON(news, nil).Data)
+	answers := askEach[alert.Health](n.life, n.d, nodes, askAlertHealth, apiserver.JSON(news, nil).Data)
 	for _, told := range answers {
 		n.learn(told)
 	}
@@ -64,11 +64,11 @@ func (n *notifier) exchange(nodes []string, news healthNews) bool {
 // watchHealth posts the changes of the cluster's health.
 func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, error)) {
 	path := filepath.Join(n.d.opts.StateDir, toldFile)
-	var stored notify.Health
+	var stored alert.Health
 	if text, err := bounded.ReadFile(path, bounded.State); err == nil && json.Unmarshal(text, &stored) == nil {
 		n.learn(stored)
 	}
-	var watch notify.Watch
+	var watch alert.Watch
 	for {
 		var again <-chan time.Time
 		if len(n.config.Load().targets) > 0 {
@@ -98,7 +98,7 @@ func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, er
 }
 
 // judge looks at the health, unless a node with a lower name does.
-func (n *notifier) judge(watch *notify.Watch, verdict func(context.Context) (*health.Report, error)) {
+func (n *notifier) judge(watch *alert.Watch, verdict func(context.Context) (*health.Report, error)) {
 	d := n.d
 	view, _ := d.cluster.View()
 	members := memberNames(view)
@@ -106,7 +106,7 @@ func (n *notifier) judge(watch *notify.Watch, verdict func(context.Context) (*he
 	// A node that has just started has no quorum yet, and a node that stays alone says so later.
 	starting := !view.Quorum && time.Since(d.info.started) < d.info.conf.Initdead
 	if starting || slices.ContainsFunc(lower, func(node string) bool { return n.exchange([]string{node}, healthNews{}) }) {
-		*watch = notify.Watch{}
+		*watch = alert.Watch{}
 		return
 	}
 	ctx, cancel := context.WithTimeout(n.life, workPatience)
@@ -122,7 +122,7 @@ func (n *notifier) judge(watch *notify.Watch, verdict func(context.Context) (*he
 		found = report.Findings
 	}
 	n.exchange(members, healthNews{})
-	if m, told := watch.Observe(d.info.conf.Cluster, n.learn(notify.Health{}), found, time.Now()); m != nil {
+	if m, told := watch.Observe(d.info.conf.Cluster, n.learn(alert.Health{}), found, time.Now()); m != nil {
 		n.courier.Post(*m)
 		n.exchange(members, healthNews{Told: told, Message: m})
 	}

@@ -10,33 +10,33 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/alert"
-	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
-	"github.com/quorate/quorate/pkg/internal/notify"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/alert/cibalert"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // alertUser is the account under which alert agents run.
 const alertUser = "hacluster"
 
-func newAlerts(log *slog.Logger) *alert.Runner {
-	return alert.NewRunner(alert.Config{Version: version.Version, Logger: log,
-		Env: []string{notify.SearchPath}, Credential: agentAccount})
+func newAlerts(log *slog.Logger) *cibalert.Runner {
+	return cibalert.NewRunner(cibalert.Config{Version: version.Version, Logger: log,
+		Env: []string{alert.SearchPath}, Credential: agentAccount})
 }
 
 // configureAlerts takes the alerts of the newest configuration.
 func (d *Daemon) configureAlerts() {
-	agents, remarks := alert.Parse(d.replica.Root())
+	agents, remarks := cibalert.Parse(d.replica.Root())
 	for _, s := range remarks {
 		if d.sayOnce(s) {
 			d.log.Warn(s, "component", "crmd")
 		}
 	}
 	d.alerts.Configure(agents)
-	d.observer.alerts.configure(&alertConfig{targets: notify.Targets(d.replica.Root()), agents: agents})
+	d.observer.alerts.configure(&alertConfig{targets: alert.Targets(d.replica.Root()), agents: agents})
 }
 
-func (d *Daemon) alert(e alert.Event) {
+func (d *Daemon) alert(e cibalert.Event) {
 	e.Time = time.Now()
 	d.alerts.Send(context.Background(), e)
 }
@@ -56,15 +56,15 @@ func (d *Daemon) alertView(v ccm.View) {
 			now[m.Name] = old
 		}
 		if again { // a restart is a death and a join
-			d.alert(alert.Event{Kind: alert.Node, Node: m.Name, NodeID: d.idOfNode(m.Name), Desc: "lost"})
+			d.alert(cibalert.Event{Kind: cibalert.Node, Node: m.Name, NodeID: d.idOfNode(m.Name), Desc: "lost"})
 		}
 		if !known || again {
-			d.alert(alert.Event{Kind: alert.Node, Node: m.Name, NodeID: d.idOfNode(m.Name), Desc: "member"})
+			d.alert(cibalert.Event{Kind: cibalert.Node, Node: m.Name, NodeID: d.idOfNode(m.Name), Desc: "member"})
 		}
 	}
 	for name := range d.alerted {
 		if _, still := now[name]; !still {
-			d.alert(alert.Event{Kind: alert.Node, Node: name, NodeID: d.idOfNode(name), Desc: "lost"})
+			d.alert(cibalert.Event{Kind: cibalert.Node, Node: name, NodeID: d.idOfNode(name), Desc: "lost"})
 		}
 	}
 	d.alerted = now
@@ -91,19 +91,19 @@ func (d *Daemon) alertResult(r *lrm.Result) {
 	if r.Status == lrm.TimedOut {
 		took = r.Op.Timeout
 	}
-	d.alert(alert.Event{Kind: alert.Resource, Node: d.opts.Self, Resource: r.Op.Resource, Task: r.Op.Name, Interval: r.Op.Interval,
-		RC: r.RC, TargetRC: target, Status: int(r.Status), Desc: alert.Outcome(int(r.Status), r.RC), ExecTime: took})
+	d.alert(cibalert.Event{Kind: cibalert.Resource, Node: d.opts.Self, Resource: r.Op.Resource, Task: r.Op.Name, Interval: r.Op.Interval,
+		RC: r.RC, TargetRC: target, Status: int(r.Status), Desc: cibalert.Outcome(int(r.Status), r.RC), ExecTime: took})
 }
 
 func (d *Daemon) alertAttribute(name, value string) {
 	if lvshealth.IsReport(name) {
 		return
 	}
-	d.alert(alert.Event{Kind: alert.Attribute, Node: d.opts.Self, AttributeName: name, AttributeValue: value})
+	d.alert(cibalert.Event{Kind: cibalert.Attribute, Node: d.opts.Self, AttributeName: name, AttributeValue: value})
 }
 
 func (d *Daemon) alertFenced(e controller.Fenced) {
 	f := e.Event
-	d.alert(alert.Event{Kind: alert.Fencing, Node: f.Target, Task: f.Action,
+	d.alert(cibalert.Event{Kind: cibalert.Fencing, Node: f.Target, Task: f.Action,
 		Desc: fmt.Sprintf("Operation %s of %s by %s for %s@%s: OK", f.Action, f.Target, f.Delegate, f.Client, f.Origin)})
 }

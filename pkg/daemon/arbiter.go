@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
-	"github.com/quorate/quorate/pkg/paths"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/paths"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // DefaultArbiterDir is where an arbiter keeps what must survive.

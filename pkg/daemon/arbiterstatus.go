@@ -10,8 +10,8 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // serveArbiterStatus answers "quorate status" for the arbiter's own user until ctx ends.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // askTimeout is how long a member may take to answer a question of a client

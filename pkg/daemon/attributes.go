@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/attrd"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/controller"
-	limit "github.com/quorate/quorate/pkg/internal/limits"
+	limit "github.com/quorate/quorate/pkg/config/limits"
+	"github.com/quorate/quorate/pkg/node/attrd"
+	"github.com/quorate/quorate/pkg/node/controller"
 )
 
 // attributes serves the clients and agents that change attributes of this node. Owner

@@ -11,17 +11,17 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/diag"
-	"github.com/quorate/quorate/pkg/internal/access"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/configcheck"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	limit "github.com/quorate/quorate/pkg/internal/limits"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/config/configcheck"
+	"github.com/quorate/quorate/pkg/config/diag"
+	limit "github.com/quorate/quorate/pkg/config/limits"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/node/exclusion"
+	"github.com/quorate/quorate/pkg/node/member"
 )
 
 const (

@@ -10,15 +10,15 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/alert"
-	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/guard"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/neighbour"
-	"github.com/quorate/quorate/pkg/internal/netwatch"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
-	"github.com/quorate/quorate/pkg/member"
-	"github.com/quorate/quorate/pkg/peinput"
+	"github.com/quorate/quorate/pkg/alert/cibalert"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/daemon/guard"
+	"github.com/quorate/quorate/pkg/daemon/neighbour"
+	"github.com/quorate/quorate/pkg/daemon/netwatch"
+	"github.com/quorate/quorate/pkg/daemon/peinput"
+	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // Tags of the messages between daemons: the first byte. The node core has c, e and f.
@@ -49,7 +49,7 @@ type Daemon struct {
 	cutShort   map[string]string // resources that were not simply stopped when everything had to go, and why
 	notified   notified          // the configuration that the log has told of
 	fencing    bool              // this node ends itself, as no-quorum-policy=suicide says
-	alerts     *alert.Runner
+	alerts     *cibalert.Runner
 	alerted    map[string]uint64 // the members that alerts have been told of, and their incarnations
 	edits      *member.Edits
 	file       *cibFile

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/quorate/quorate/pkg/internal/departed"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/daemon/departed"
+	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // saveDeparted records which nodes have published that their stops are done.

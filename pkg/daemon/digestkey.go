@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"path/filepath"
 
-	"github.com/quorate/quorate/pkg/authkeys"
+	"github.com/quorate/quorate/pkg/config/authkeys"
 )
 
 // digestKey derives the key for the digests of configuration files from the cluster's. A short

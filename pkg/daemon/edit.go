@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // onNodeStatus reports whether an edit is aimed at what the nodes report of themselves.

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/peinput"
+	"github.com/quorate/quorate/pkg/daemon/peinput"
+	"github.com/quorate/quorate/pkg/node/controller"
 )
 
 // schedule runs the policy engine; the answer comes back as a call.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
 // environment returns the variables that the env lines of ha.cf give to agents and other children.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
 func TestEnvironmentOfChildren(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"os"
 	"time"
 
+	"github.com/quorate/quorate/pkg/daemon/evidence"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/internal/evidence"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // inheritedEvidence returns what the daemon before this one knew of lost nodes, if that still holds.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/daemon/guard"
 )
 
 // guaranteed is the word for exclusion without a missing condition.

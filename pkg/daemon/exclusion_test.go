@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/daemon/guard"
 )
 
 func TestExclusionNamesWhatIsMissing(t *testing.T) {

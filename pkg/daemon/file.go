@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/internal/configcheck"
+	"github.com/quorate/quorate/pkg/config/configcheck"
 )
 
 // cibFile keeps crm/cib.xml, the copy of the configuration for people and old

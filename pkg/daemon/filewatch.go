@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/doctor"
-	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/doctor"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // forced keeps what administrators have written by force while this node had no

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // harc calls the handlers of rc.d, one after another, as Heartbeat's program of

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/hazard"
-	"github.com/quorate/quorate/pkg/internal/readiness"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/edit/hazard"
+	"github.com/quorate/quorate/pkg/health/readiness"
 )
 
 // askAddresses asks a member for its addresses, a list of hazard.Own.

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/history"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
+	"github.com/quorate/quorate/pkg/config/history"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
 )
 
 // memory is the history of the configuration on this node. Without it the

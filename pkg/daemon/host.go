@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/controller"
+	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/guard"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/node/exclusion"
+	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // coreHost is the daemon as its node core sees it: a [nodecore.Host].

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/hacf"
-	v1 "github.com/quorate/quorate/pkg/v1"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/node/v1"
 )
 
 // stopTries is how often a failed stop of haresources is repeated, stopPause the time

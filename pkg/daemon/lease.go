@@ -2,7 +2,7 @@ package daemon
 
 import (
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/guard"
+	"github.com/quorate/quorate/pkg/daemon/guard"
 )
 
 // takeCuts remembers what the guard has cut short. Owner goroutine only.

@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/halog"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/halog"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // logBound is how long the end of the daemon waits for its log to be taken.

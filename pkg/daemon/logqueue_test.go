@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // valve is a writer that can be shut.

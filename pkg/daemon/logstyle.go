@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // levelNews is printed as "info", but is never taken for a step.

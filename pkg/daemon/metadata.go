@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
 )
 
 // metadata asks an installed agent for its metadata.

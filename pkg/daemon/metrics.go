@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/crowd"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/metrics"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/metrics"
+	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/sys/crowd"
 )
 
 const (

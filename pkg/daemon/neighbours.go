@@ -3,9 +3,9 @@ package daemon
 import (
 	"context"
 
-	"github.com/quorate/quorate/pkg/internal/claim"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
-	"github.com/quorate/quorate/pkg/internal/neighbour"
+	"github.com/quorate/quorate/pkg/daemon/neighbour"
+	"github.com/quorate/quorate/pkg/node/claim"
+	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // watchNeighbours connects the node core to the service network until ctx ends.

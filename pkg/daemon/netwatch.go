@@ -8,10 +8,10 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/attrd"
-	"github.com/quorate/quorate/pkg/guard"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/netwatch"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/daemon/guard"
+	"github.com/quorate/quorate/pkg/daemon/netwatch"
+	"github.com/quorate/quorate/pkg/node/attrd"
 )
 
 // newNetwatch makes the watch of addresses and carriers, and hooks it into the executor.

@@ -16,26 +16,26 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/alert"
+	"github.com/quorate/quorate/pkg/alert/cibalert"
+	"github.com/quorate/quorate/pkg/auth/secretstore"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/events"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/internal/notify"
-	"github.com/quorate/quorate/pkg/internal/secretstore"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/events"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // Questions between the notifiers.
 const (
-	askAlertClaim  = "alert-claim"  // answer a notify.Claim
-	askAlertHealth = "alert-health" // take a healthNews, and answer with the notify.Health last told
+	askAlertClaim  = "alert-claim"  // answer an alert.Claim
+	askAlertHealth = "alert-health" // take a healthNews, and answer with the alert.Health last told
 )
 
 // notifier delivers the alerts of "quorate alert add", and finds out which alerts are broken.
 // While none is configured, its goroutines sleep.
 type notifier struct {
 	d       *Daemon
-	courier *notify.Courier
+	courier *alert.Courier
 	config  atomic.Pointer[alertConfig]
 	// unfit has a finding for each alert that cannot work on this node.
 	unfit atomic.Pointer[finding.List]
@@ -44,22 +44,22 @@ type notifier struct {
 	life             context.Context
 
 	mu   sync.Mutex
-	told notify.Health
+	told alert.Health
 }
 
 type alertConfig struct {
-	targets []notify.Target
-	agents  []alert.Agent
+	targets []alert.Target
+	agents  []cibalert.Agent
 }
 
 func newNotifier(life context.Context, d *Daemon) *notifier {
 	n := &notifier{d: d, life: life, recheck: make(chan struct{}, 1), rejudge: make(chan struct{}, 1)}
 	n.config.Store(new(alertConfig))
 	n.unfit.Store(new(finding.List))
-	n.courier = &notify.Courier{Deliver: n.deliver, Log: d.log,
+	n.courier = &alert.Courier{Deliver: n.deliver, Log: d.log,
 		Rank: func() int { return max(0, slices.Index(n.members(), d.opts.Self)) },
-		Ask: func(ctx context.Context, c notify.Claim) []notify.Answer {
-			return askEach[notify.Answer](ctx, d, n.members(), askAlertClaim, apiserver.JSON(c, nil).Data)
+		Ask: func(ctx context.Context, c alert.Claim) []alert.Answer {
+			return askEach[alert.Answer](ctx, d, n.members(), askAlertClaim, apiserver.JSON(c, nil).Data)
 		}}
 	return n
 }
@@ -101,7 +101,7 @@ func askEach[T any](ctx context.Context, d *Daemon, nodes []string, what string,
 }
 
 func (n *notifier) claimed(text string) *client.Response {
-	var claim notify.Claim
+	var claim alert.Claim
 	if err := json.Unmarshal([]byte(text), &claim); err != nil {
 		return apiserver.Refusal(err)
 	}
@@ -115,7 +115,7 @@ func (n *notifier) tell(entries []events.Entry, before *ccm.View) {
 		return
 	}
 	for _, e := range entries {
-		m, ok := notify.OfEvent(n.d.info.conf.Cluster, e)
+		m, ok := alert.OfEvent(n.d.info.conf.Cluster, e)
 		// Each node of a partition notes its own loss of quorum. The view that they
 		// had in common makes those one message.
 		if len(e.Findings) > 0 {
@@ -131,7 +131,7 @@ func (n *notifier) tell(entries []events.Entry, before *ccm.View) {
 }
 
 // secret returns what root has stored for a target.
-func (n *notifier) secret(t notify.Target) (string, error) {
+func (n *notifier) secret(t alert.Target) (string, error) {
 	if secret, err := t.Secret(n.d.secrets.learn(nil)); err == nil {
 		return secret, nil
 	}
@@ -144,9 +144,9 @@ func (n *notifier) secret(t notify.Target) (string, error) {
 
 // deliver makes one attempt in a process of its own, so that TLS and the list of authorities
 // take neither the daemon's class nor its memory. The process outlives a daemon that stops.
-func (n *notifier) deliver(ctx context.Context, t notify.Target, m notify.Message) (err error) {
+func (n *notifier) deliver(ctx context.Context, t alert.Target, m alert.Message) (err error) {
 	m.Node = n.d.opts.Self
-	job := notify.Job{Target: t, Message: m}
+	job := alert.Job{Target: t, Message: m}
 	if job.Secret, err = n.secret(t); err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (n *notifier) deliver(ctx context.Context, t notify.Target, m notify.Messag
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), notify.Timeout+5*time.Second)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), alert.Timeout+5*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", "alert", "deliver")
 	cmd.Env, cmd.Stdin, cmd.WaitDelay = append(os.Environ(), "GOMAXPROCS=1"), bytes.NewReader(apiserver.JSON(job, nil).Data), time.Second
@@ -176,9 +176,9 @@ func (n *notifier) test(name string) error {
 	defer notice(n.recheck)
 	for _, t := range config.targets {
 		if t.Name == name {
-			return n.courier.Test(ctx, t, notify.OfTest(d.info.conf.Cluster, d.opts.Self, name, time.Now()))
+			return n.courier.Test(ctx, t, alert.OfTest(d.info.conf.Cluster, d.opts.Self, name, time.Now()))
 		}
 	}
 	id, _ := snapshot(d, func() string { return d.idOfNode(d.opts.Self) })
-	return d.alerts.Test(ctx, name, alert.Event{Kind: alert.Node, Time: time.Now(), Node: d.opts.Self, NodeID: id, Desc: "member"})
+	return d.alerts.Test(ctx, name, cibalert.Event{Kind: cibalert.Node, Time: time.Now(), Node: d.opts.Self, NodeID: id, Desc: "member"})
 }

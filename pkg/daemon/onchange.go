@@ -20,12 +20,12 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/complaint"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/internal/mask"
-	"github.com/quorate/quorate/pkg/internal/onchange"
-	"github.com/quorate/quorate/pkg/internal/runnable"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/alert/notify"
+	"github.com/quorate/quorate/pkg/auth/mask"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/realtime"
+	"github.com/quorate/quorate/pkg/sys/runnable"
 )
 
 const (
@@ -52,8 +52,8 @@ type onChange struct {
 	ended      chan struct{}
 
 	mu      sync.Mutex
-	machine *onchange.Machine // nil before start
-	queue   []onchange.Call
+	machine *notify.Machine // nil before start
+	queue   []notify.Call
 	// By resource: settings that cannot be read, programs that cannot run, and failures of the last call.
 	broken, unusable map[string]error
 	failed           map[string]failedCall
@@ -61,7 +61,7 @@ type onChange struct {
 
 type failedCall struct {
 	program string
-	event   onchange.Event
+	event   notify.Event
 	err     error
 }
 
@@ -79,26 +79,26 @@ func (c *onChange) follow(executor *lrm.Config) {
 	after, forcing := executor.After, executor.Forcing
 	executor.After = func(r lrm.Result) {
 		after(r)
-		c.feed(func(m *onchange.Machine) []onchange.Call { return m.Result(r) })
+		c.feed(func(m *notify.Machine) []notify.Call { return m.Result(r) })
 	}
 	executor.Forcing = func(op lrm.Op) {
 		forcing(op)
-		c.feed(func(m *onchange.Machine) []onchange.Call { return m.Forced(op.Resource) })
+		c.feed(func(m *notify.Machine) []notify.Call { return m.Forced(op.Resource) })
 	}
 }
 
 // start must come before the first operation. The end of running begins the daemon's shutdown.
 func (c *onChange) start(running context.Context, left []lrm.Leftover, attributes map[string]string, root *cib.Element) {
-	told := map[string]onchange.Event{}
+	told := map[string]notify.Event{}
 	text, err := bounded.ReadFile(c.file, bounded.State)
 	if err == nil {
 		err = json.Unmarshal(text, &told)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) || told == nil {
-		told = map[string]onchange.Event{}
+		told = map[string]notify.Event{}
 		c.log.Warn(fmt.Sprintf("%s cannot be read, so notify programs may run again: %v", c.file, err))
 	}
-	m := onchange.New(told, left)
+	m := notify.New(told, left)
 	for name, value := range attributes {
 		m.Attribute(name, value) // nothing is due without a configuration
 	}
@@ -106,11 +106,11 @@ func (c *onChange) start(running context.Context, left []lrm.Leftover, attribute
 	c.machine = m
 	c.mu.Unlock()
 	c.configure(root)
-	context.AfterFunc(running, func() { c.feed((*onchange.Machine).Stopping) })
+	context.AfterFunc(running, func() { c.feed((*notify.Machine).Stopping) })
 	go c.run(told)
 }
 
-func (c *onChange) feed(input func(*onchange.Machine) []onchange.Call) {
+func (c *onChange) feed(input func(*notify.Machine) []notify.Call) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.machine == nil {
@@ -119,7 +119,7 @@ func (c *onChange) feed(input func(*onchange.Machine) []onchange.Call) {
 	for _, call := range input(c.machine) {
 		// Only the latest state of a resource is kept once the programs are far behind.
 		if len(c.queue) >= maxCalls {
-			c.queue = slices.DeleteFunc(c.queue, func(old onchange.Call) bool { return old.Resource == call.Resource })
+			c.queue = slices.DeleteFunc(c.queue, func(old notify.Call) bool { return old.Resource == call.Resource })
 		}
 		c.queue = append(c.queue, call)
 		notice(c.wake)
@@ -127,11 +127,11 @@ func (c *onChange) feed(input func(*onchange.Machine) []onchange.Call) {
 }
 
 func (c *onChange) attribute(name, value string) {
-	c.feed(func(m *onchange.Machine) []onchange.Call { return m.Attribute(name, value) })
+	c.feed(func(m *notify.Machine) []notify.Call { return m.Attribute(name, value) })
 }
 
 func (c *onChange) configure(root *cib.Element) {
-	c.feed(func(m *onchange.Machine) (calls []onchange.Call) {
+	c.feed(func(m *notify.Machine) (calls []notify.Call) {
 		calls, c.broken = m.Configure(root)
 		return calls
 	})
@@ -151,7 +151,7 @@ func (c *onChange) finish() {
 	}
 }
 
-func (c *onChange) next() (call onchange.Call, ok bool) {
+func (c *onChange) next() (call notify.Call, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if ok = len(c.queue) > 0; ok {
@@ -160,7 +160,7 @@ func (c *onChange) next() (call onchange.Call, ok bool) {
 	return call, ok
 }
 
-func (c *onChange) run(told map[string]onchange.Event) {
+func (c *onChange) run(told map[string]notify.Event) {
 	defer close(c.ended)
 	for last := false; ; {
 		for call, ok := c.next(); ok; call, ok = c.next() {
@@ -184,7 +184,7 @@ func (c *onChange) run(told map[string]onchange.Event) {
 	}
 }
 
-func (c *onChange) save(told map[string]onchange.Event) {
+func (c *onChange) save(told map[string]notify.Event) {
 	text, err := json.Marshal(told)
 	if err == nil {
 		err = os.WriteFile(c.file+".new", text, 0o600) // not synced: it matters while this boot lasts
@@ -199,7 +199,7 @@ func (c *onChange) save(told map[string]onchange.Event) {
 
 // make runs the programs of a call in order. One without a timeout may never end, so it is left
 // to run beside those that follow it.
-func (c *onChange) make(call onchange.Call) {
+func (c *onChange) make(call notify.Call) {
 	var failedNow atomic.Bool
 	for _, words := range call.Commands {
 		c.log.Info(fmt.Sprintf("%s of %s: running %s", call.Event, call.Resource, words[0]))
@@ -233,7 +233,7 @@ func (c *onChange) make(call onchange.Call) {
 }
 
 // execute runs a program in a process group of its own, so that a timeout kills its children too.
-func (c *onChange) execute(call onchange.Call, words []string) error {
+func (c *onChange) execute(call notify.Call, words []string) error {
 	ctx := context.Background()
 	if call.Timeout > 0 {
 		var cancel context.CancelFunc
@@ -256,7 +256,7 @@ func (c *onChange) execute(call onchange.Call, words []string) error {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
-		return fmt.Errorf("it was killed after %v (%s)", call.Timeout, onchange.Timeout)
+		return fmt.Errorf("it was killed after %v (%s)", call.Timeout, notify.Timeout)
 	}
 	said := make([]byte, 4096)
 	n, _ := out.ReadAt(said, 0) // what there is

@@ -10,9 +10,9 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // Options are the command line of the daemon.

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // longestPause sleeps in short steps for a time, and returns by how much it overslept at worst. Where

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"sync"
 
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // processors keeps the Go runtime on few processors while the node idles: waking

@@ -14,8 +14,8 @@ import (
 
 	"github.com/quorate/quorate/lrm/complaint"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // programCheck is how often the daemon looks whether its program was replaced.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/memlock"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/sys/memlock"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // enterRealtime protects this process from the OOM killer. If ha.cf wants that, it also

@@ -14,12 +14,12 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
-	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	v1 "github.com/quorate/quorate/pkg/v1"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/node/v1"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // reloader reads the files anew that may change while the daemon runs. It

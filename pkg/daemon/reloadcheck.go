@@ -12,13 +12,13 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
-	"github.com/quorate/quorate/pkg/diag"
-	"github.com/quorate/quorate/pkg/guard"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/haresources"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/configcheck"
-	v1 "github.com/quorate/quorate/pkg/v1"
+	"github.com/quorate/quorate/pkg/config/configcheck"
+	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/config/haresources"
+	"github.com/quorate/quorate/pkg/daemon/guard"
+	"github.com/quorate/quorate/pkg/node/v1"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // admit refuses files that can be read, but with which a running daemon would not come

@@ -3,8 +3,8 @@ package daemon
 import (
 	"fmt"
 
-	"github.com/quorate/quorate/pkg/diag"
-	"github.com/quorate/quorate/pkg/v1"
+	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/node/v1"
 )
 
 // renamedLines refuses a haresources in which the unchanged beginning of a line would get other ids,

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/haresources"
-	"github.com/quorate/quorate/pkg/v1"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/config/haresources"
+	"github.com/quorate/quorate/pkg/node/v1"
 )
 
 func TestReloadRenamesNoLine(t *testing.T) {

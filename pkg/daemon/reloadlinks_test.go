@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
 func TestReloadKeepsAWorkingLink(t *testing.T) {

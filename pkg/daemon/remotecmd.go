@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/quorate/quorate/pkg/accounts"
+	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/internal/bounded"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // NewRemoteCommand returns "quorate remote".

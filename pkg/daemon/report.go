@@ -13,7 +13,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
 )
 
 // maxPart bounds what may be asked of a part of a report, in bytes.

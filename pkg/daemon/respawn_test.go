@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // TestRespawn: a client that dies is started again, as the account it has, until

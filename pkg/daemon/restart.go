@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // handoverEnv carries a handover to the program that replaces this one.

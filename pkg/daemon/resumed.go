@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/attrd"
+	"github.com/quorate/quorate/pkg/node/attrd"
 )
 
 // probation is how long a node that was paused gets no address back. What paused it, such as

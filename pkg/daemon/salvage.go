@@ -13,10 +13,10 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/boltfile"
-	"github.com/quorate/quorate/pkg/history"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
+	"github.com/quorate/quorate/pkg/config/history"
+	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/boltfile"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // salvage sets damaged state files aside before they are opened. Whatever else is wrong

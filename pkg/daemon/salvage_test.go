@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/history"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/config/history"
+	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // openState opens both databases as a single node does, makes some changes, and returns

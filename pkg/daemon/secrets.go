@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/authkeys"
+	"github.com/quorate/quorate/pkg/auth/secretstore"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/internal/admin"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/secretstore"
+	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
 )
 
 // secretsRetry is the pause before secrets are sent again to a member that did not

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/internal/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // secretState is what a daemon knows of the secrets beyond their file. Its lock is never

@@ -12,14 +12,14 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/internal/access"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // apiNode is the daemon as its server sees it: an [apiserver.Node].

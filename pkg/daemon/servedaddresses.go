@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/internal/exclusion"
+	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // servedRenewal is the renewal of the addresses that are served without quorum. The node core asks

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/pkg/internal/finding"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 func TestUnwritableStateDirectory(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // The lines stonith and stonith_host of ha.cf are devices with named parameters; what

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // stopTurn lets one node at a time decide whether the others can do without it. A node shows its wish

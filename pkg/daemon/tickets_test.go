@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/controller"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // soundDisk is the membership layer of a node whose disk is well.

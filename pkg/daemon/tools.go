@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // toolLinks are the commands that resource agents call. They get them as links

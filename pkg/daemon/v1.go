@@ -20,13 +20,13 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/config/haresources"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/haresources"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/member"
-	v1 "github.com/quorate/quorate/pkg/v1"
+	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/v1"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // v1Mode joins the machine of haresources to the daemon: with "crm no" only.

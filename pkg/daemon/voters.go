@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/apiserver"
-	"github.com/quorate/quorate/pkg/internal/nodecore"
-	"github.com/quorate/quorate/pkg/member"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // changeVoter serves VerbVoter. The change goes to the DC like an edit.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/realtime"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // ErrNoAgent indicates a fence agent that is not installed.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/seedrow"
+	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
 // agentIn puts an agent into a folder of its own on PATH.

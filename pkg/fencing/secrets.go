@@ -1,6 +1,6 @@
 package fencing
 
-import "github.com/quorate/quorate/pkg/secrets"
+import "github.com/quorate/quorate/pkg/auth/secrets"
 
 // withSecrets returns a copy of the order with this node's secrets filled in. The
 // order itself travels between nodes and keeps its placeholders.

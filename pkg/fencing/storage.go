@@ -6,8 +6,8 @@ import (
 	"maps"
 	"path/filepath"
 
-	"github.com/quorate/quorate/pkg/internal/scsikey"
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/fencing/scsikey"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // Reserves reports whether an agent fences by SCSI reservations. Its "on" registers the

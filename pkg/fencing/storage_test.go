@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 func TestOnlyTheTargetUnfences(t *testing.T) {

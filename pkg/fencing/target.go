@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/quorate/quorate/pkg/internal/scsikey"
+	"github.com/quorate/quorate/pkg/fencing/scsikey"
 )
 
 // parameters are those of the device, and the target as its agent wants it named.

@@ -14,11 +14,11 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // connected runs f with a connection to the local daemon.

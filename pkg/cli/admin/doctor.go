@@ -16,11 +16,11 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/doctor"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/readiness"
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/doctor"
+	"github.com/quorate/quorate/pkg/health/readiness"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // diagnosis is what "quorate doctor" prints.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/events"
-	"github.com/quorate/quorate/pkg/internal/plain"
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/health/events"
+	"github.com/quorate/quorate/pkg/sys/paths"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 const followEvery = 500 * time.Millisecond

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // NewNode returns "quorate node".

@@ -11,9 +11,9 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/cli/runner"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // NewResource returns "quorate resource".

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/health"
+	"github.com/quorate/quorate/pkg/cli/runner"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // optionalText is the value of a flag that may be left out, or be given empty.

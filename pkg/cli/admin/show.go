@@ -11,12 +11,12 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 func document(ctx context.Context, c *client.Client) (*cib.Element, error) { return c.Document(ctx) }

@@ -18,12 +18,12 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/loss"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
-	"github.com/quorate/quorate/pkg/internal/plain"
-	"github.com/quorate/quorate/pkg/paths"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/loss"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/paths"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // What "quorate status" shows without --all, so that it fits 24 lines.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/internal/health"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 func TestStatusFitsOneScreen(t *testing.T) {

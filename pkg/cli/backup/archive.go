@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // The members of the archive, a gzip-compressed tar file.

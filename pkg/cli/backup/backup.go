@@ -12,15 +12,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/auth/secretstore"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/admin"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/secretstore"
-	"github.com/quorate/quorate/pkg/paths"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/paths"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // maxConfigFile bounds one file of the configuration directory, in bytes.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // entry is a file, link or directory of the backup, with what lies in it.

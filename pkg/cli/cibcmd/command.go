@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/history"
-	"github.com/quorate/quorate/pkg/internal/plain"
-	"github.com/quorate/quorate/pkg/internal/plan"
+	"github.com/quorate/quorate/pkg/config/history"
+	"github.com/quorate/quorate/pkg/config/plan"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // timeout bounds one command.

@@ -10,12 +10,12 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
-	changes "github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/plain"
-	"github.com/quorate/quorate/pkg/internal/plan"
+	"github.com/quorate/quorate/pkg/config/plan"
+	changes "github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // planTag is the root of a stored plan, and planFor its attribute that tells

@@ -12,11 +12,11 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
-	changes "github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/plan"
+	"github.com/quorate/quorate/pkg/config/plan"
+	changes "github.com/quorate/quorate/pkg/edit"
 )
 
 // firstResults bounds the wait for checks. A rollback is often urgent.

@@ -12,11 +12,11 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/directors"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
-	"github.com/quorate/quorate/pkg/internal/edit"
-	"github.com/quorate/quorate/pkg/internal/lvs"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/cli/directors"
+	"github.com/quorate/quorate/pkg/cli/runner"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 // New returns the command lvs.

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/directors"
-	"github.com/quorate/quorate/pkg/internal/lvs"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/cli/directors"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 const syntaxHelp = `A real server is 'ADDRESS[:PORT] [OPTION=VALUE]...', with the options weight,

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli/internal/directors"
-	"github.com/quorate/quorate/pkg/internal/lvs"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
-	"github.com/quorate/quorate/pkg/internal/plain"
-	"github.com/quorate/quorate/pkg/ipvs"
+	"github.com/quorate/quorate/pkg/cli/directors"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // deviations says where directors do something else than a service's definition asks for.

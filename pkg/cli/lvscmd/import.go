@@ -14,15 +14,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/alertcmd"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
+	"github.com/quorate/quorate/pkg/cli/alertcmd"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/lvs"
-	"github.com/quorate/quorate/pkg/internal/lvsimport"
-	"github.com/quorate/quorate/pkg/internal/notify"
-	"github.com/quorate/quorate/pkg/ldirectord"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/ldirectord"
+	"github.com/quorate/quorate/pkg/migrate/lvsimport"
 )
 
 const importHelp = `
@@ -160,7 +160,7 @@ func importedQuorum(p *lvsimport.Plan, s lvs.Service) []string {
 	return nil
 }
 
-func mailCommand(t notify.Target) string {
+func mailCommand(t alert.Target) string {
 	text := "quorate alert add " + t.Name + " --mail " + lvs.ShellQuote(t.To) + " --smtp " + lvs.ShellQuote(t.Server)
 	if t.From != "" {
 		text += " --from " + lvs.ShellQuote(t.From)
@@ -169,12 +169,12 @@ func mailCommand(t notify.Target) string {
 }
 
 // addMail adds the alert of an import, unless that has failed.
-func addMail(ctx context.Context, ch *changer, t *notify.Target, err error) error {
+func addMail(ctx context.Context, ch *changer, t *alert.Target, err error) error {
 	if t == nil {
 		return err
 	}
 	if err == nil {
-		err = alertcmd.Add(ctx, &runner.Runner{Env: ch.Env, DryRun: ch.DryRun, Why: ch.Why, NoWait: true}, *t, notify.NoSecret)
+		err = alertcmd.Add(ctx, &runner.Runner{Env: ch.Env, DryRun: ch.DryRun, Why: ch.Why, NoWait: true}, *t, alert.NoSecret)
 	}
 	if err != nil {
 		fmt.Fprintln(ch.Env.Stderr, "warning: mail is not set up. As root, run: "+mailCommand(*t))

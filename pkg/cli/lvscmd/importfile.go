@@ -6,15 +6,15 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/importfile"
 	"github.com/quorate/quorate/pkg/cli/source"
-	"github.com/quorate/quorate/pkg/internal/clusterfile"
-	"github.com/quorate/quorate/pkg/internal/notify"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/migrate/importfile"
 )
 
 // printFile prints want, which is doc with the import added, as a cluster file.
-func printFile(ctx context.Context, env *cli.Env, doc *source.Document, want *cib.Element, mail *notify.Target) error {
+func printFile(ctx context.Context, env *cli.Env, doc *source.Document, want *cib.Element, mail *alert.Target) error {
 	if doc.Partial {
 		return fmt.Errorf("%w: this account may read only a part of the configuration, and the cluster file is all of it", cib.ErrDenied)
 	}
@@ -32,14 +32,14 @@ func printFile(ctx context.Context, env *cli.Env, doc *source.Document, want *ci
 }
 
 // withAlert adds an alert, in place of that of an earlier import.
-func withAlert(root *cib.Element, t notify.Target) *cib.Element {
+func withAlert(root *cib.Element, t alert.Target) *cib.Element {
 	conf := root.First("configuration")
 	old := conf.First("alerts")
 	if old == nil {
 		return root.WithReplaced(conf, conf.WithChild(cib.New("alerts").WithChild(t.Element())))
 	}
 	others := slices.DeleteFunc(slices.Clone(old.Children), func(e *cib.Element) bool {
-		earlier, ours := notify.TargetOf(e)
+		earlier, ours := alert.TargetOf(e)
 		return ours && earlier.Name == t.Name
 	})
 	return root.WithReplaced(conf, conf.WithReplaced(old, old.WithChildren(append(others, t.Element())...)))

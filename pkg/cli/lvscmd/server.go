@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/directors"
+	"github.com/quorate/quorate/pkg/cli/directors"
 	"github.com/quorate/quorate/pkg/cli/source"
-	"github.com/quorate/quorate/pkg/internal/lvs"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 // editServer edits a real server of one service, or of all for "".

@@ -10,13 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/directors"
+	"github.com/quorate/quorate/pkg/cli/directors"
 	"github.com/quorate/quorate/pkg/cli/source"
-	"github.com/quorate/quorate/pkg/internal/lvs"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
-	"github.com/quorate/quorate/pkg/internal/mask"
-	"github.com/quorate/quorate/pkg/ipvs"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 func newShow(env *cli.Env) *cobra.Command {

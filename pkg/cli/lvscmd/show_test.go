@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/cli/internal/directors"
-	"github.com/quorate/quorate/pkg/internal/lvs"
+	"github.com/quorate/quorate/pkg/cli/directors"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 func TestNATAdviceNamesAReachableRouter(t *testing.T) {

@@ -13,12 +13,12 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/directors"
+	"github.com/quorate/quorate/pkg/cli/directors"
 	"github.com/quorate/quorate/pkg/cli/source"
-	"github.com/quorate/quorate/pkg/internal/finding"
-	"github.com/quorate/quorate/pkg/internal/lvs"
-	"github.com/quorate/quorate/pkg/internal/lvshealth"
-	"github.com/quorate/quorate/pkg/internal/plain"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // status is the output of lvs status.

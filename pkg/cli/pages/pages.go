@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // Commands are the constructors of commands by name: "quorate NAME" is one that has

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/lazyre"
+	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // optionIn finds the options that a help text names.

@@ -11,39 +11,39 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/admin"
-	"github.com/quorate/quorate/pkg/cli/mon"
+	"github.com/quorate/quorate/pkg/cli/compat/crmmon"
 	"github.com/quorate/quorate/pkg/client"
 )
 
 // newMon joins crm_mon to the daemon: at its end it answers what an operator
 // asks next.
 func newMon(env *cli.Env) *cobra.Command {
-	return mon.New(env, mon.Backend{
-		Dial: func() (mon.Source, error) { return client.Dial(env.RunDir) },
-		Extra: func(ctx context.Context) mon.Beyond {
+	return crmmon.New(env, crmmon.Backend{
+		Dial: func() (crmmon.Source, error) { return client.Dial(env.RunDir) },
+		Extra: func(ctx context.Context) crmmon.Beyond {
 			c, err := client.Dial(env.RunDir)
 			if err != nil {
-				return mon.Beyond{}
+				return crmmon.Beyond{}
 			}
 			defer c.Close()
 			st, err := c.Status(ctx)
 			if err != nil {
-				return mon.Beyond{}
+				return crmmon.Beyond{}
 			}
 			if st.Budget == "" { // the account may not read the nodes
-				return mon.Beyond{Extra: []mon.Section{{Title: "Problems", Lines: admin.Problems(st)}}}
+				return crmmon.Beyond{Extra: []crmmon.Section{{Title: "Problems", Lines: admin.Problems(st)}}}
 			}
-			return mon.Beyond{Fencing: st.Fencing, Extra: sections(st)}
+			return crmmon.Beyond{Fencing: st.Fencing, Extra: sections(st)}
 		},
 	})
 }
 
-func sections(st *client.Status) []mon.Section {
+func sections(st *client.Status) []crmmon.Section {
 	lease := "not valid: this node may not run resources"
 	if st.Lease.Valid {
 		lease = fmt.Sprintf("valid, ends %v after the last confirmation", time.Until(st.Lease.Stop).Round(10*time.Millisecond))
 	}
-	out := []mon.Section{{Title: "Membership", Lines: []string{
+	out := []crmmon.Section{{Title: "Membership", Lines: []string{
 		fmt.Sprintf("%s sees view %d: %s", st.Node, st.View.Instance.Number, st.View.Reason),
 		decider(st),
 		"Lease: " + lease,
@@ -64,10 +64,10 @@ func sections(st *client.Status) []mon.Section {
 		}
 	}
 	if len(links) > 0 {
-		out = append(out, mon.Section{Title: "Links", Lines: links})
+		out = append(out, crmmon.Section{Title: "Links", Lines: links})
 	}
 	if problems := admin.Problems(st); len(problems) > 0 {
-		out = append(out, mon.Section{Title: "Problems", Lines: problems})
+		out = append(out, crmmon.Section{Title: "Problems", Lines: problems})
 	}
 	return out
 }

@@ -2,8 +2,8 @@ package program
 
 import (
 	"github.com/quorate/quorate/pkg/cli"
-	plaintext "github.com/quorate/quorate/pkg/internal/plain"
-	"github.com/quorate/quorate/pkg/lab"
+	plaintext "github.com/quorate/quorate/pkg/sys/plain"
+	"github.com/quorate/quorate/pkg/test/lab"
 )
 
 // filtered returns the surroundings of a command. Its output is stripped of control characters,

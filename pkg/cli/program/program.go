@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/version"
+	"github.com/quorate/quorate/pkg/sys/version"
 )
 
 // Main runs the command that the arguments of the process name, and exits.

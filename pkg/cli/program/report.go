@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/report"
-	"github.com/quorate/quorate/pkg/cli/verify"
+	"github.com/quorate/quorate/pkg/cli/compat/report"
+	"github.com/quorate/quorate/pkg/cli/compat/verify"
 	"github.com/quorate/quorate/pkg/daemon"
 )
 

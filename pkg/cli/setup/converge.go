@@ -12,15 +12,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
-	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/filecmd"
+	"github.com/quorate/quorate/pkg/cli/filecmd"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/hacf"
-	"github.com/quorate/quorate/pkg/internal/admin"
-	"github.com/quorate/quorate/pkg/internal/bounded"
-	"github.com/quorate/quorate/pkg/internal/clusterfile"
+	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // outcome is the output of init --json.

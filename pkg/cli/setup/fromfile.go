@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/filecmd"
-	"github.com/quorate/quorate/pkg/diag"
-	"github.com/quorate/quorate/pkg/internal/clusterfile"
+	"github.com/quorate/quorate/pkg/cli/filecmd"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
 )
 
 // wish is the cluster that init is asked for, by a file or by arguments.

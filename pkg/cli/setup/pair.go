@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/cli/internal/runner"
-	"github.com/quorate/quorate/pkg/internal/hazard"
+	"github.com/quorate/quorate/pkg/cli/runner"
+	"github.com/quorate/quorate/pkg/edit/hazard"
 )
 
 const forcePair = "go on even if that leaves services on two nodes with neither arbiter nor fencing"

@@ -12,9 +12,9 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/internal/prompt"
+	"github.com/quorate/quorate/pkg/cli/prompt"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/internal/admin"
+	"github.com/quorate/quorate/pkg/client/admin"
 )
 
 // NewRecover returns "quorate recover".

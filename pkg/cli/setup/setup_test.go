@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/pkg/authkeys"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
 func call(t *testing.T, dir string, join bool, args ...string) (code int, out, errs string) {

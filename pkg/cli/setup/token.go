@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/authkeys"
-	"github.com/quorate/quorate/pkg/hacf"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
 // ErrToken indicates a token that neither init nor node add printed.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/internal/limits"
+	"github.com/quorate/quorate/pkg/config/limits"
 )
 
 // XML reads what a change is made of, in any dialect: the text itself, or else a

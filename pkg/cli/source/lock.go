@@ -3,7 +3,7 @@ package source
 import (
 	"os"
 
-	"github.com/quorate/quorate/pkg/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // lock keeps other commands from changing a file. Standard input and pipes need no lock.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/diag"
-	"github.com/quorate/quorate/pkg/internal/agentmeta"
-	"github.com/quorate/quorate/pkg/internal/configcheck"
-	"github.com/quorate/quorate/pkg/internal/limits"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/config/configcheck"
+	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/config/limits"
 )
 
 // sendable leaves out a status that the cluster would ignore, and refuses a change that

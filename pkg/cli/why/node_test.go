@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/internal/explain"
+	"github.com/quorate/quorate/pkg/health/explain"
 )
 
 // A lost node with a topology: what is planned, by which devices in which order, and

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/internal/explain"
+	"github.com/quorate/quorate/pkg/health/explain"
 )
 
 // text writes explanations for people.

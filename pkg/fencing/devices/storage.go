@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/internal/scsikey"
+	"github.com/quorate/quorate/pkg/fencing/scsikey"
 )
 
 // Nodelists returns the different values of pcmk_nodelist among the fence_scsi devices.

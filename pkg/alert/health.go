@@ -1,0 +1,92 @@
+package alert
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/pkg/finding"
+)
+
+const (
+	// Settle is how long a new health must last to be told, so that the steps of a failover are not.
+	Settle = 10 * time.Second
+	// restless is when a health that keeps changing is told all the same.
+	restless = time.Minute
+)
+
+// Health is what was last told of the cluster's health. The zero value is a healthy cluster.
+type Health struct {
+	// Serial grows with each message, so that nodes can tell the newer of two without clocks.
+	Serial uint64 `json:"serial"`
+	Digest string `json:"digest,omitempty"`
+}
+
+// Newer returns the later of two.
+func (h Health) Newer(other Health) Health {
+	if cmp.Or(cmp.Compare(other.Serial, h.Serial), cmp.Compare(other.Digest, h.Digest)) > 0 {
+		return other
+	}
+	return h
+}
+
+func faults(found finding.List) finding.List {
+	return slices.DeleteFunc(slices.Clone(found), func(f finding.Finding) bool { return f.Level.ExitCode() == 0 })
+}
+
+// digest identifies what is wrong. It leaves out the texts, which have ages in them,
+// and which node reported a problem, which depends on who asks.
+func digest(faults finding.List) string {
+	var keys []string
+	for _, f := range faults {
+		if f.Code == finding.Problem {
+			f.Subject = ""
+		}
+		keys = append(keys, fmt.Sprintf("%q", []string{string(f.Level), f.Code, string(f.Cause), f.Subject, f.Object}))
+	}
+	if len(keys) == 0 {
+		return ""
+	}
+	slices.Sort(keys)
+	return fmt.Sprintf("%.12x", sha256.Sum256([]byte(strings.Join(slices.Compact(keys), ""))))
+}
+
+// Watch decides when a change of health is told. It is a pure state machine.
+type Watch struct {
+	seen    string
+	since   time.Time // when seen was first seen
+	differs time.Time // since when the health has not been the one told; zero if it is
+}
+
+// Pending reports whether a change waits to settle.
+func (w *Watch) Pending() bool { return !w.differs.IsZero() }
+
+// Observe takes the cluster's findings. If they are to be told, it returns the message
+// and what has then been told.
+func (w *Watch) Observe(cluster string, told Health, found finding.List, now time.Time) (*Message, Health) {
+	wrong := faults(found)
+	is := digest(wrong)
+	if is == told.Digest {
+		*w = Watch{}
+		return nil, told
+	}
+	if !w.Pending() {
+		*w = Watch{seen: is, since: now, differs: now}
+	} else if is != w.seen {
+		w.seen, w.since = is, now
+	}
+	if now.Sub(w.since) < Settle && now.Sub(w.differs) < restless {
+		return nil, told
+	}
+	told = Health{Serial: told.Serial + 1, Digest: is}
+	m := Message{ID: fmt.Sprintf("health-%d-%x", told.Serial, now.UnixMicro()), Kind: AboutHealth, Cluster: cluster, Time: w.since, State: wrong.State()}
+	headline := strings.ToUpper(string(m.State))
+	if len(wrong) > 0 {
+		headline += ": " + wrong[0].Text
+	}
+	*w = Watch{}
+	return new(compose(m, headline, wrong)), told
+}

@@ -1,0 +1,116 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/cli/source"
+)
+
+// flags are the options of one call.
+type flags struct {
+	source.Source
+	live    bool
+	save    string
+	dtd     string
+	explain bool
+	strict  bool
+}
+
+// New returns the command.
+func New(env *cli.Env) *cobra.Command {
+	f := new(flags)
+	c, _ := tool.Command(env, "crm_verify", "crm_verify [-V] -L | -x FILE | -X TEXT | -p", "check a configuration for errors",
+		`crm_verify checks a complete configuration: that it is well-formed, that the
+schema allows it, and that the policy engine can make something of all of it.
+Errors must be corrected before the cluster works properly; whether to do
+something about warnings is up to you.
+
+The exit code is 0 for a good configuration, 78 for one with errors or warnings,
+1 if it cannot be read at all.`, f.run)
+	p := c.Flags()
+	p.BoolVarP(&f.live, "live-check", "L", false, "check the configuration of the running cluster")
+	p.StringVarP(&f.File, "xml-file", "x", "", "check the configuration in a file (.bz2 too)")
+	p.StringVarP(&f.Text, "xml-text", "X", "", "check the configuration given here")
+	p.BoolVarP(&f.Pipe, "xml-pipe", "p", false, "check the configuration on standard input")
+	p.StringVarP(&f.save, "save-xml", "S", "", "write the checked configuration to a file")
+	p.StringVarP(&f.dtd, "dtd-file", "D", "", "of old: the schema is built in, the file is not read")
+	p.BoolVar(&f.explain, "explain", false, "say what is wrong, what is done about it, and in which line of the file it stands")
+	p.BoolVar(&f.strict, "strict", false, "count unknown agents, parameters and options, loops and exceeded limits as errors")
+	return c
+}
+
+// run checks. Findings and verdict are on standard error in every form, where clients
+// read them; JSON has the findings besides.
+func (f *flags) run(ctx context.Context, t *tool.Tool, _ []string) error {
+	err := f.check(ctx, &check{t: t, explain: f.explain, strict: f.strict})
+	if err == nil {
+		return nil
+	}
+	fmt.Fprintln(t.Env.Stderr, t.Env.Words(err))
+	return &cli.Exit{Code: cli.ExitCode(err)}
+}
+
+func (f *flags) check(ctx context.Context, c *check) error {
+	if !f.live && f.File == "" && f.Text == "" && !f.Pipe {
+		return cli.Exitf(cli.ExitError, "crm_verify: No configuration source specified.  Use --help for usage information.")
+	}
+	if f.dtd != "" {
+		fmt.Fprintf(c.t.Env.Stderr, "crm_verify: --dtd-file %s is not read: the schema is built in\n", f.dtd)
+	}
+	if f.live {
+		f.Source = source.Source{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	doc, err := source.Load(ctx, c.t.Env, f.Source)
+	if err != nil {
+		return f.unread(c, err)
+	}
+	if f.save != "" {
+		if err := os.WriteFile(f.save, cib.Print(doc.Root), 0o640); err != nil {
+			return cli.Exitf(cli.ExitCantCreate, "crm_verify: Could not save the configuration: %w", err)
+		}
+	}
+	c.document(ctx, doc)
+	return c.verdict()
+}
+
+// unread says why there is nothing to check.
+func (f *flags) unread(c *check, err error) error {
+	if f.live {
+		return source.Reworded(fmt.Errorf("crm_verify: CIB query failed: %w", err), cli.ExitNoInput, "crm_verify: CIB query failed: Input file not available")
+	}
+	partial := errors.Is(err, source.ErrNoCIB)
+	malformed := !partial && cli.ExitCode(err) == cli.ExitDataErr
+	if malformed || f.explain || c.t.Verbose > 0 || c.t.Env.Terminal() {
+		fmt.Fprintln(c.t.Env.Stderr, err)
+	}
+	if partial {
+		return cli.Exitf(cli.ExitProtocol, "crm_verify: This tool can only check complete configurations (i.e. those starting with <cib>).")
+	}
+	what := "input file: " + f.File
+	switch {
+	case f.Text != "":
+		what = "input string: " + f.Text
+	case f.File == "" || f.File == "-":
+		what = "input from STDIN."
+	}
+	return cli.Exitf(cli.ExitError, "crm_verify: Couldn't parse %s", what)
+}
+
+// schedule asks the policy engine. A configuration without a status, as clients have it
+// checked before they commit it, says nothing about nodes, and so nothing is planned: all
+// of them would be fenced, for nobody has seen them.
+func schedule(doc *source.Document) (*pengine.Result, error) {
+	return pengine.Schedule(doc.Root, time.Now(), pengine.Options{Log: true, StatusOnly: doc.Root.First("status") == nil})
+}

@@ -1,0 +1,101 @@
+package clusterfile
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/config/plan"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/lvs"
+)
+
+// Diff compares two documents as files, without secrets. It is not empty if they differ.
+func Diff(ctx context.Context, before, after *cib.Element, catalog *agentmeta.Catalog) (out []edit.DiffLine) {
+	var files []*value
+	use := forDiff
+	if a, b := lvs.Stored(before).SyncID, lvs.Stored(after).SyncID; a != b && a != 0 && b != 0 {
+		use = forDiffOfSync
+	}
+	for _, root := range []*cib.Element{before, after} {
+		root, _ = withReferences(cib.WithoutStatus(root))
+		if top, err := describe(ctx, root, catalog, Membership{}, use); err == nil {
+			files = append(files, top)
+		}
+	}
+	if len(files) == 2 {
+		out = diffFields(files[0], files[1], "")
+	}
+	if len(out) == 0 { // as when only a secret in the CIB differs
+		for _, d := range plan.Diff(before, after) {
+			out = append(out, edit.DiffLine{Sign: "~", Text: d.String()})
+		}
+	}
+	return out
+}
+
+func linesOf(sign, indent string, v *value) (out []edit.DiffLine) {
+	source, _ := v.yaml() // describe has written it before
+	for line := range strings.Lines(string(source)) {
+		out = append(out, edit.DiffLine{Sign: sign, Text: indent + strings.TrimSuffix(line, "\n")})
+	}
+	return out
+}
+
+func (f field) alone() *value { return &value{kind: kindMap, fields: []field{f}} }
+
+func diffFields(a, b *value, indent string) (out []edit.DiffLine) {
+	var kept []field
+	for _, f := range a.fields {
+		if b.get(f.name) == nil {
+			out = append(out, linesOf("-", indent, f.alone())...)
+		} else {
+			kept = append(kept, f)
+		}
+	}
+	for _, f := range b.fields {
+		i := slices.IndexFunc(kept, func(k field) bool { return k.name == f.name })
+		if i < 0 {
+			out = append(out, linesOf("+", indent, f.alone())...)
+			continue
+		}
+		old := kept[i]
+		kept = slices.Delete(kept, i, i+1)
+		var inner []edit.DiffLine
+		switch {
+		case slices.Equal(linesOf("", "", old.value), linesOf("", "", f.value)):
+			continue
+		case old.kind == kindMap && f.kind == kindMap:
+			if inner = diffFields(old.value, f.value, indent+"  "); inner == nil {
+				continue
+			}
+		case old.kind == kindList && f.kind == kindList && f.name != "members": // their order counts
+			inner = slices.Concat(itemsOnlyIn("-", old.value, f.value, indent+"  "), itemsOnlyIn("+", f.value, old.value, indent+"  "))
+		}
+		if inner == nil {
+			out = slices.Concat(out, linesOf("-", indent, old.alone()), linesOf("+", indent, f.alone()))
+		} else {
+			out = append(append(out, edit.DiffLine{Sign: " ", Text: indent + f.name + ":"}), inner...)
+		}
+	}
+	return out
+}
+
+func itemsOnlyIn(sign string, list, other *value, indent string) (out []edit.DiffLine) {
+	key := func(v *value) string {
+		source, _ := v.yaml() // describe has written it before
+		return string(source)
+	}
+	has := map[string]bool{}
+	for _, item := range other.items {
+		has[key(item)] = true
+	}
+	for _, item := range list.items {
+		if !has[key(item)] {
+			out = append(out, linesOf(sign, indent, &value{kind: kindList, items: []*value{item}})...)
+		}
+	}
+	return out
+}

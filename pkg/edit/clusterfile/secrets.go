@@ -1,0 +1,220 @@
+package clusterfile
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/alert"
+	"github.com/quorate/quorate/pkg/auth/cibmask"
+	"github.com/quorate/quorate/pkg/auth/mask"
+	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+)
+
+// The references that stand for secrets.
+const (
+	// fromFile and fromEnv begin a reference to a value that apply puts into the store.
+	fromFile, fromEnv = "file://", "env://"
+	// inStore and inCIB are values that the cluster has already.
+	inStore, inCIB = secretstore.Placeholder, "cib://"
+	// notSecret begins a value that only looks like a secret or a reference.
+	notSecret = "plain://"
+	// IsSecret goes before a reference where the name does not suggest a secret, so that it could be a URL.
+	IsSecret = "secret:"
+
+	referenceRemedy = "write file:///PATH or env://NAME, or lrm:// if the cluster has stored it"
+)
+
+// Secret is an entry that the cluster's store must have.
+type Secret struct {
+	// Entry has its value only if there is no Reference.
+	Entry           secretstore.Entry
+	Reference, What string
+	Line            int
+	// Alert is the alert that it belongs to, or nil.
+	Alert *alert.Target
+}
+
+func isReference(s string) bool {
+	return s == inStore || isRead(s)
+}
+
+// isRead reports whether apply has to read what a reference refers to.
+func isRead(s string) bool { return strings.HasPrefix(s, fromFile) || strings.HasPrefix(s, fromEnv) }
+
+// sameCount reports whether two documents have as many values that only their order tells apart.
+func sameCount(at slot, a, b map[slot]string) bool {
+	for at.number = 1; ; at.number++ {
+		_, inA := a[at]
+		if _, inB := b[at]; !inA || !inB {
+			return inA == inB
+		}
+	}
+}
+
+// need notes a secret. The store has one value for each name of a resource.
+func (b *builder) need(s Secret, first map[secretstore.Entry]Secret) (isNew bool) {
+	other, known := first[s.Entry]
+	if known && other.Reference != s.Reference {
+		b.add(s.Line, "use one reference, or a resource for each value", "%s has another reference in line %d, but the store has only one value for it", s.What, other.Line)
+	}
+	first[s.Entry] = s
+	return !known
+}
+
+// Stored reports whether the file leaves the value to the cluster's store.
+func (s Secret) Stored() bool { return s.Reference == inStore }
+
+// Value reads the secret. dir is where a relative path begins.
+func (s Secret) Value(dir string) (string, error) {
+	if s.Reference == "" {
+		return s.Entry.Value, nil
+	}
+	secret, err := ReadReference(s.Reference, dir)
+	if err == nil && s.Alert != nil {
+		err = s.Alert.Check(secret)
+	}
+	if err != nil {
+		return "", err
+	}
+	return secret, secretstore.CheckValue(secret)
+}
+
+// ReadReference returns what file:// or env:// refers to, without the last line ending.
+func ReadReference(reference, dir string) (secret string, err error) {
+	if name, ok := strings.CutPrefix(reference, fromEnv); ok {
+		secret = os.Getenv(name)
+	} else if path, ok := strings.CutPrefix(reference, fromFile); ok {
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(dir, path)
+		}
+		b, err := bounded.ReadFile(path, bounded.Config)
+		if err != nil {
+			return "", err
+		}
+		secret = strings.TrimRight(strings.TrimPrefix(string(b), "\ufeff"), "\r\n")
+	} else {
+		return "", errors.New("it must be a reference: file:///PATH or env://NAME")
+	}
+	if secret == "" {
+		return "", fmt.Errorf("%s is empty or not set", reference)
+	}
+	return secret, nil
+}
+
+// isPath reports whether a value with a secret's name only says where the secret is.
+func isPath(name, value string) bool {
+	return filepath.IsAbs(value) && slices.ContainsFunc([]string{"file", "script", "path", "dir", "sshkey"}, func(end string) bool { return strings.HasSuffix(strings.ToLower(name), end) })
+}
+
+// slot is a place for a value that two versions of a configuration have in common.
+type slot struct {
+	owner, tag, name, attribute string
+	// rule is the id of the rule of its set. number tells apart the values that have all else in common.
+	rule   string
+	number int
+}
+
+// mapValues applies f to every attribute but ids. owner is the nearest element with an id that means something.
+func mapValues(root *cib.Element, f func(at slot, owner, e *cib.Element, value string) string) *cib.Element {
+	count := map[slot]int{}
+	var visit func(e, owner *cib.Element, set, rule string) *cib.Element
+	visit = func(e, owner *cib.Element, set, rule string) *cib.Element {
+		if isSet(e.Name) {
+			if set, rule = e.Name, ""; e.First("rule") != nil {
+				rule = e.First("rule").ID()
+			}
+		} else if !(matcher{}).anonymous(e) {
+			owner = e
+		}
+		out := e
+		for _, a := range e.Attrs {
+			if a.Name != "id" {
+				at := slot{owner: owner.Name + " " + owner.ID(), tag: set + " " + e.Name, name: e.Get("name"), attribute: a.Name, rule: rule}
+				count[at]++
+				at.number = count[at]
+				out = out.WithAttr(a.Name, f(at, owner, e, a.Value))
+			}
+		}
+		children := slices.Clone(e.Children)
+		for i, c := range children {
+			children[i] = visit(c, owner, set, rule)
+		}
+		return out.WithChildren(children...)
+	}
+	conf := root.First("configuration")
+	return root.WithReplaced(conf, visit(conf, conf, "", ""))
+}
+
+func valuesIn(root *cib.Element) map[slot]string {
+	out := map[slot]string{}
+	mapValues(root, func(at slot, _, _ *cib.Element, value string) string {
+		out[at] = value
+		return value
+	})
+	return out
+}
+
+// withReferences replaces the secrets in a document, and names those that only the CIB has.
+func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
+	masked := valuesIn(root.WithChildren(cibmask.XML(mask.Masker{}, root.First("configuration"))))
+	return mapValues(root, func(at slot, owner, _ *cib.Element, value string) string {
+		switch shown, known := masked[at]; {
+		case known && (shown != value || value == mask.Hidden) && !isPath(at.name, value):
+			hidden = append(hidden, strings.TrimSpace(at.name+" of "+owner.ID()))
+			return inCIB
+		case value == inCIB || strings.HasPrefix(value, notSecret) || isRead(strings.TrimPrefix(value, IsSecret)):
+			return notSecret + value
+		}
+		return value
+	}), hidden
+}
+
+// resolveSecrets gives the references the values that the CIB has for them, and refuses secrets in the file.
+func (b *builder) resolveSecrets(want *cib.Element) *cib.Element {
+	live, wanted, first := valuesIn(b.live), valuesIn(want), map[secretstore.Entry]Secret{}
+	return mapValues(b.withLines(want, "", 0), func(at slot, owner, e *cib.Element, value string) string {
+		what := strings.TrimSpace(at.name + " of " + owner.ID())
+		_, _, ofService := lvs.SecretSetting(at.name)
+		storable := owner.Name == "primitive" && at.attribute == "value" && (at.tag == "instance_attributes nvpair" || ofService && owner.ID() == lvs.DirectorID) &&
+			!agents.IsAddress(owner.Get("class"), owner.Get("provider"), owner.Get("type"))
+		named := at.attribute == "value" && e.Name == "nvpair" && mask.Secret(at.name)
+		if rest, marked := strings.CutPrefix(value, IsSecret); marked && isRead(rest) {
+			named, value = true, rest
+		}
+		switch old, has := live[at]; {
+		case strings.HasPrefix(value, notSecret):
+			return value[len(notSecret):]
+		case value == inCIB && has && !sameCount(at, live, wanted):
+			b.add(e.Line, "keep the sets as they are, or give the value", "%s is in several sets, and it is not clear which of them %s stands for", what, inCIB)
+		case value == inCIB && has:
+			return old
+		case value == inCIB && !b.offline:
+			b.add(e.Line, "write secret:file:///PATH or secret:env://NAME, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, what)
+		case storable && (value == inStore || named && isReference(value)):
+			s := Secret{Entry: secretstore.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line}
+			if b.need(s, first) && (value != inStore || old != inStore) {
+				b.Secrets = append(b.Secrets, s)
+			}
+			return inStore
+		case isRead(value) && storable:
+			b.add(e.Line, "put "+IsSecret+" before it to have it read, or "+notSecret+" if it is the value itself", "%s could be a reference to a secret, or a URL", what)
+		case isRead(value):
+			b.add(e.Line, "put "+notSecret+" before it if it is the value itself", "%s cannot be a reference: only the parameters of agents other than addresses can be secret", what)
+		case named && value != "" && value != inCIB && value != inStore && !isPath(at.name, value):
+			remedy := "if it is no secret, put " + notSecret + " before it"
+			if storable {
+				remedy = referenceRemedy + "; " + remedy
+			}
+			b.add(e.Line, remedy, "%s looks like a secret, which must not be in this file", what)
+		}
+		return value
+	})
+}

@@ -1,0 +1,30 @@
+package doctor
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/quorate/quorate/pkg/health"
+)
+
+// enabledUnits returns the names of the units that systemd starts at boot.
+func enabledUnits() (units []string) {
+	wanted, _ := filepath.Glob("/etc/systemd/system/*.wants/*")
+	required, _ := filepath.Glob("/etc/systemd/system/*.requires/*")
+	for _, path := range append(wanted, required...) {
+		units = append(units, filepath.Base(path))
+	}
+	return units
+}
+
+// compareBoot reports a node whose daemon would stay down after a reboot. If that is so on all nodes, it is a policy.
+func compareBoot(fs *health.Findings, all []*Inspection) {
+	i := slices.IndexFunc(all, func(in *Inspection) bool { return in.AtBoot != nil && *in.AtBoot })
+	for _, in := range all {
+		if i >= 0 && in.AtBoot != nil && !*in.AtBoot {
+			fs.Add(health.Warning, "disabled-at-boot", in.Node,
+				fmt.Sprintf("quorate.service is enabled on %s but not on %s, which would not rejoin after a reboot", all[i].Node, in.Node), "on "+in.Node+": systemctl enable quorate")
+		}
+	}
+}

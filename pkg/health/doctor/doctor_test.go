@@ -1,0 +1,106 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pkg/health"
+)
+
+const denyInput = "chain in {\ntype filter hook input priority 0; policy drop;\n"
+
+var firewalls = map[string]bool{
+	"udp dport 694 drop":                                                           true,
+	"udp dport { 53, 600-700 } counter reject":                                     true,
+	"udp dport 6940 drop":                                                          false,
+	"tcp dport 694 drop":                                                           false,
+	"udp dport 53 counter packets 694 drop":                                        false,
+	denyInput + "tcp dport 694 accept":                                             true,
+	denyInput + "udp dport 694 accept":                                             false,
+	"type filter hook forward priority 0; policy drop;":                            false,
+	":INPUT DROP [0:0]\n:FORWARD DROP [0:0]":                                       true,
+	":INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]":                                     false,
+	"-A INPUT -j REJECT --reject-with icmp-host-prohibited":                        true,
+	"-A INPUT -p udp -m multiport --dports 53,690:699 -j ACCEPT\n-A INPUT -j DROP": false,
+}
+
+func TestBlockingRule(t *testing.T) {
+	for rules, want := range firewalls {
+		if got := blockingRule(rules, 694); (got != "") != want {
+			t.Errorf("%q: found %q, want a rule: %v", rules, got, want)
+		}
+	}
+}
+
+func TestMounts(t *testing.T) {
+	for fstab, want := range map[string]bool{
+		"/dev/sdb /srv/my\\040data/ ext4 defaults 0 2\r\n": true,
+		"/dev/sdb\t/srv/my\\040data\text4":                 true,
+		"/dev/sdb /srv/my\\040data ext4 rw,noauto 0 0":     false,
+		"#/dev/sdb /srv/my\\040data ext4 defaults":         false,
+		"/dev/sdb /srv ext4 defaults":                      false,
+	} {
+		if mounts(fstab, "/srv/my data") != want {
+			t.Errorf("%q: want %v", fstab, want)
+		}
+	}
+}
+
+// The files are judged without a daemon.
+func TestInspectStoppedNode(t *testing.T) {
+	for want, files := range map[string]map[string]string{
+		"haresources:2: resource no-such-script: agent": {"ha.cf": "crm no", "haresources": "a 192.0.2.1\na 192.0.2.2 no-such-script\n"},
+		"cib.xml:2: ": {"ha.cf": "crm yes", "crm/cib.xml": "<cib>\n</bic>"},
+		"":            {"ha.cf": "crm yes", "crm/cib.xml": "<cib>\n</bic>", "cluster.db": ""},
+	} {
+		dir := t.TempDir()
+		files["ha.cf"] += "\nnode a b\nserial /dev/null\n"
+		files["authkeys"] = "auth 1\n1 aes-gcm 0123456789abcdef0123456789abcdef\n"
+		for name, text := range files {
+			path := filepath.Join(dir, name)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := Inspect(t.Context(), Host{Name: "a", ConfigDir: dir, StateDir: dir}).Findings
+		if len(got) != min(len(want), 1) || !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("want %q, got %v", want, got)
+		}
+	}
+}
+
+func FuzzSystemFiles(f *testing.F) {
+	for rules := range firewalls {
+		f.Add(rules)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if rule, _, _ := strings.Cut(blockingRule(text, 694), " (and no rule"); !strings.Contains(text, rule) {
+			t.Errorf("%q is not one of the rules", rule)
+		}
+		if mounts(text, "/srv") && !strings.Contains(text, "srv") {
+			t.Error("a directory that is not named is mounted")
+		}
+	})
+}
+
+func TestMergeKnowsWhatTheDaemonHasReported(t *testing.T) {
+	const mistake = "db: there is no parameter prot"
+	list := health.Findings{{Level: health.Degraded, Code: "problem", Text: "on b: configuration: " + mistake + "o", Found: mistake + "o"}}
+	found := health.Findings{{Level: health.Warning, Code: "config", Text: mistake + "o"}, {Level: health.Warning, Code: "config", Text: mistake}}
+	Merge(&list, []*Inspection{{Node: "a", Findings: found}, {Node: "b", Findings: found}})
+	if len(list) != 2 || list[1].Text != mistake {
+		t.Errorf("want the daemon's finding and the other mistake, once each: %+v", list)
+	}
+}
+
+func TestTrustedNetworkMayCarryTheHeartbeats(t *testing.T) {
+	for rule, blocks := range map[string]bool{"-i eth1": false, "-s 10.1.0.0/24": false, "-i lo": true, "-i eth1 -p tcp": true} {
+		if got := blockingRule(":INPUT DROP [0:0]\n-A INPUT "+rule+" -j ACCEPT\n", 694); (got != "") != blocks {
+			t.Errorf("%s: got %q", rule, got)
+		}
+	}
+}

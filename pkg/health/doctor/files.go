@@ -1,0 +1,136 @@
+package doctor
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/configcheck"
+	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/config/haresources"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+)
+
+// fingerprint is short on purpose: enough to tell files apart, of little use for guessing a key.
+func fingerprint(text string) string { return fmt.Sprintf("%.2x", sha256.Sum256([]byte(text))) }
+
+// badFile reports a file with which the daemon would not start.
+func (in inspector) badFile(err error) {
+	const remedy = "correct the file; the daemon does not start with it"
+	var list diag.Errors
+	if !errors.As(err, &list) {
+		in.Findings.Add(health.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, strings.Join(strings.Fields(err.Error()), " ")), remedy)
+	}
+	for _, d := range list {
+		in.Findings.Add(health.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, d), remedy)
+	}
+}
+
+func (in inspector) hacf() *hacf.Config {
+	conf, _, err := hacf.Load(filepath.Join(in.ConfigDir, "ha.cf"), in.Name, hacf.Options{})
+	if err != nil {
+		in.badFile(err)
+		return nil
+	}
+	if timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
+		in.badFile(fmt.Errorf("%s: %w", conf.File, err))
+	} else if in.Status != nil {
+		in.Findings = append(in.Findings, health.LongPause(in.Name, timing, in.Status.Beats.Pause, in.Status.Beats.PauseAge)...)
+	}
+	in.Files["ha.cf"], in.Digest, in.Settings = fingerprint(conf.Digest()), conf.Digest(), conf.Params()
+	if _, err := os.Stat(conf.Watchdog); conf.Watchdog != "" && err != nil {
+		in.Findings.Add(health.Degraded, "no-watchdog", in.Name, fmt.Sprintf("the watchdog %s of ha.cf does not exist on %s", conf.Watchdog, in.Name), "load its driver (without hardware: modprobe softdog)")
+	}
+	return conf
+}
+
+func (in inspector) authkeys() *link.Keys {
+	keys, _, err := authkeys.Load(filepath.Join(in.ConfigDir, "authkeys"))
+	if err != nil {
+		in.badFile(err)
+		return nil
+	}
+	in.Files["authkeys"] = fingerprint(fmt.Sprint(*keys))
+	const rotate = `change to an aes-gcm key: see "Rotate the cluster key" in docs/operations.md`
+	if m := keys.ByID[keys.Sign].Method; m != link.AESGCM {
+		in.Findings.Add(health.Warning, "not-encrypted", "authkeys", fmt.Sprintf("cluster traffic is not encrypted (authkeys uses %s): passwords in the configuration cross the wire in clear", m), rotate)
+	}
+	for _, k := range keys.ByID {
+		if k.Method == link.CRC {
+			in.Findings.Add(health.Warning, "not-authenticated", "authkeys", "authkeys accepts crc: any host on the link can join or command the cluster", "remove the crc line once another key is in use")
+		}
+	}
+	return keys
+}
+
+func (in inspector) haresources(ctx context.Context, conf *hacf.Config) {
+	if conf.CRM.Enabled() || conf.HasArbiter(in.Name) {
+		return
+	}
+	path := filepath.Join(in.ConfigDir, "haresources")
+	f, err := bounded.Open(path)
+	if err != nil {
+		in.badFile(err)
+		return
+	}
+	defer f.Close()
+	groups, _, err := haresources.Parse(f, path)
+	if err != nil {
+		in.badFile(err)
+	}
+	for _, mistake := range configcheck.Haresources(ctx, groups, in.catalog()) {
+		code := "config"
+		if mistake.Missing != (agentmeta.Name{}) {
+			code = "agent-missing"
+		}
+		in.Findings.Add(health.Degraded, code, in.Name, fmt.Sprintf("on %s: %s:%d: %s", in.Name, path, mistake.Line, mistake.Text), "correct the line on all nodes, or install the script; then: quorate reload")
+	}
+	in.compareFile(path)
+}
+
+// firstConfiguration reports a cib.xml that keeps a node without a state of its own from starting.
+func (in inspector) firstConfiguration() {
+	if _, err := os.Stat(filepath.Join(in.StateDir, "cluster.db")); !errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	if _, err := cib.LoadFile(filepath.Join(in.StateDir, "crm", "cib.xml")); err != nil && !errors.Is(err, os.ErrNotExist) {
+		in.badFile(err)
+	}
+}
+
+// compareFile fingerprints a file without its comment lines and spacing.
+func (in inspector) compareFile(path string) {
+	text, err := bounded.ReadFile(path, bounded.Config)
+	if err != nil {
+		in.Files[path] = "missing"
+		return
+	}
+	var lines []string
+	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
+		if words := strings.Fields(line); len(words) > 0 && words[0][0] != '#' {
+			lines = append(lines, strings.Join(words, " "))
+		}
+	}
+	in.Files[path] = fingerprint(strings.Join(lines, "\n"))
+}
+
+// diskSpace is for a daemon that is down; one that runs watches its own disk.
+func (in inspector) diskSpace() {
+	var fs unix.Statfs_t
+	if in.Status == nil && unix.Statfs(in.StateDir, &fs) == nil && (fs.Blocks > 0 && fs.Bavail*uint64(fs.Bsize) < 1<<20 || fs.Flags&unix.ST_RDONLY != 0) {
+		in.Findings.Add(health.Degraded, "disk-full", in.Name, fmt.Sprintf("the file system of %s on %s is full or read-only", in.StateDir, in.Name), "free some space, or mount it read-write")
+	}
+}

@@ -1,0 +1,80 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/readiness"
+)
+
+const (
+	// freshFor is the age up to which a result may be that of the round which the doctor asked for.
+	freshFor = 25 * time.Second
+	// offlinePatience bounds the checks of a node without a daemon.
+	offlinePatience = 20 * time.Second
+)
+
+// readiness takes the result of the round that the daemon has just run, or runs one if it is down.
+func (in inspector) readiness(ctx context.Context) {
+	var ready *finding.Readiness
+	if in.Status == nil {
+		round := readiness.Round{Node: in.Name, HeartbeatDir: filepath.Join(in.ConfigDir, "resource.d"), Asked: true, Offline: true, Patience: offlinePatience}
+		if result, err := round.Run(ctx, in.Root); err == nil {
+			ready = &result.Readiness
+		}
+	} else if in.Status.Observed != nil {
+		ready = in.Status.Observed.Readiness
+	}
+	if ready == nil || time.Since(ready.At) > freshFor {
+		in.Findings.Add(health.Warning, "not-inspected", in.Name, in.Name+" could not finish checking whether it could take over the resources",
+			"run quorate doctor again when nothing is starting or stopping")
+	}
+	if ready == nil {
+		return
+	}
+	for _, o := range ready.Obstacles {
+		f := health.Finding{Level: health.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: o.Resource, Object: in.Name,
+			Text: fmt.Sprintf("%s could not take over %s: %s", in.Name, o.Resource, o.Text), Remedy: o.Remedy}
+		if o.Cause == finding.AgentMissing || o.Cause == finding.SecretMissing { // which have been codes of their own for longer
+			f.Level, f.Code = health.Degraded, string(o.Cause)
+		}
+		in.Findings.Put(f)
+	}
+	in.Unchecked = ready.Unchecked
+	for _, o := range ready.Unchecked {
+		if o.Cause == finding.CheckHangs {
+			in.Findings.Put(health.Hanging(in.Name, o))
+		}
+	}
+}
+
+func refuted(all []*Inspection, f health.Finding) bool {
+	return slices.ContainsFunc(all, func(in *Inspection) bool {
+		return (&finding.Readiness{Unchecked: in.Unchecked}).Refutes(finding.Obstacle{Resource: f.Subject, Cause: f.Cause})
+	})
+}
+
+// mergeObstacle reports whether a list has the obstacle of a node already, from the health model.
+// The entry there then gets the doctor's code and level.
+func mergeObstacle(list health.Findings, f health.Finding) (found bool) {
+	for i, g := range list {
+		if f.Cause != "" && g.Code == finding.Unfit && g.Cause == f.Cause && g.Subject == f.Subject && g.Object == f.Object {
+			list[i].Level, list[i].Code, found = f.Level, f.Code, true
+		}
+	}
+	return found
+}
+
+// withoutEchoes drops the report that another machine has an address, if that is a node which says so itself.
+func withoutEchoes(list health.Findings) health.Findings {
+	outside := map[string]bool{}
+	for _, f := range list {
+		outside[f.Object] = outside[f.Object] || f.Cause == finding.RunsOutside
+	}
+	return slices.DeleteFunc(list, func(f health.Finding) bool { return f.Cause == finding.AddressTaken && outside[f.Object] })
+}

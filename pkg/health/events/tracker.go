@@ -1,0 +1,287 @@
+package events
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/health"
+)
+
+const (
+	// Quiet is how long the DC must be idle for an incident to end.
+	Quiet = 100 * time.Millisecond
+	// announceAfter is when an unfinished incident gets a first entry.
+	announceAfter = 5 * time.Second
+	// longest ends an incident in a cluster that never comes to rest.
+	longest = 15 * time.Minute
+	// repeatWindow is how close identical incidents must be to share an entry.
+	repeatWindow = 10 * time.Minute
+)
+
+// Snapshot is the cluster at one moment, as one node sees it.
+type Snapshot struct {
+	Time    time.Time
+	Root    *cib.Element
+	View    ccm.View
+	Peers   []ccm.PeerStatus
+	Fencing []fencing.Event
+	// Changed tells that Root differs from the previous snapshot's.
+	Changed bool
+	// Idle tells that this node is the DC and has nothing to do.
+	Idle bool
+
+	summary *summary
+}
+
+// Tracker turns snapshots into entries. It is a pure state machine.
+//
+// An incident is everything between two moments at which the DC is idle. Only the DC
+// describes it, but every node keeps the state from before, so that a new DC can describe
+// the failure of the old one.
+type Tracker struct {
+	Self     string
+	Deadtime time.Duration
+	// Compute, if set, runs the parts that call the policy engine.
+	Compute func(func())
+
+	before   Snapshot // when the cluster was last at rest
+	last     Snapshot
+	view     ccm.View  // the last one that was not in flux
+	begun    time.Time // of the open incident; zero without one
+	changed  time.Time
+	causes   []string // changes of membership since begun
+	leaving  map[string]bool
+	struck   map[string]fencing.Event // the fencing of nodes that were still members in the last view
+	draft    Entry                    // what was announced of the open incident
+	drafted  time.Time
+	previous Entry
+}
+
+// Open reports whether this node must keep looking to see an incident end.
+func (t *Tracker) Open() bool { return !t.begun.IsZero() && t.view.DC == t.Self }
+
+// Rest tells that the DC has described everything up to this snapshot.
+func (t *Tracker) Rest(s Snapshot) {
+	t.before, t.begun, t.causes, t.draft = s, time.Time{}, nil, Entry{}
+	if s.View.Quorum {
+		t.view = s.View
+	}
+}
+
+// Observe takes the next snapshot. It returns new and updated entries, and whether this
+// node, as the DC, has ended an incident.
+func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
+	if t.leaving == nil {
+		t.before, t.leaving = s, map[string]bool{}
+	}
+	if !t.begun.IsZero() && t.view.DC != t.Self && s.Time.Sub(t.changed) > longest {
+		t.Rest(t.last) // a DC of an older version ends no incident
+	}
+	t.last = s
+	if s.Changed || s.View.Instance != t.view.Instance {
+		// What a member saw long ago is not the beginning of what it now takes over.
+		if t.begun.IsZero() || t.view.DC != t.Self && s.Time.Sub(t.changed) > announceAfter {
+			t.begun, t.drafted = s.Time, s.Time
+		}
+		t.changed = s.Time
+	}
+	if s.View.Event == agree.EventNotPrimary {
+		return nil, false
+	}
+	hadQuorum := t.view.Quorum
+	t.membership(s)
+	switch {
+	case hadQuorum && !s.View.Quorum:
+		e := Note(t.Self, s.Time, append([]string{t.Self + " lost quorum"}, t.causes...)...)
+		e.Findings.Put(health.NoQuorum(t.Self, s.View))
+		t.Rest(s)
+		return []Entry{e}, false
+	case !s.View.Quorum:
+		t.Rest(s)
+	case !t.Open():
+	case atRest(s) && s.Time.Sub(t.changed) >= Quiet, s.Time.Sub(t.begun) > longest:
+		return t.finish(s), true
+	case s.Time.Sub(t.drafted) >= max(t.patience(s), t.drafted.Sub(t.begun)):
+		t.drafted = s.Time
+		e := t.describe(&s)
+		if e.Unfinished = true; len(e.Causes)+len(e.Decisions) > 0 && e.String() != t.draft.String() {
+			t.draft = e
+			return []Entry{e}, false
+		}
+	}
+	return nil, false
+}
+
+// patience is when an unfinished incident gets its first entry. Planned work on thousands
+// of resources is expected to take a while, and describing it slows it down.
+func (t *Tracker) patience(s Snapshot) time.Duration {
+	resources := s.Root.Path("configuration", "resources")
+	if len(t.causes) > 0 || resources == nil {
+		return announceAfter
+	}
+	return max(announceAfter, time.Duration(len(resources.Children))*10*time.Millisecond)
+}
+
+func atRest(s Snapshot) bool {
+	return s.Idle && !slices.ContainsFunc(s.Fencing, func(e fencing.Event) bool { return e.Status == fencing.Pending })
+}
+
+func (t *Tracker) id(at time.Time) string { return fmt.Sprintf("%s-%x", t.Self, at.UnixMicro()) }
+
+func (t *Tracker) describe(s *Snapshot) Entry {
+	var decisions, causes []string
+	if work := func() { decisions, causes = compare(&t.before, s, t.causes) }; t.Compute != nil {
+		t.Compute(work)
+	} else {
+		work()
+	}
+	return Entry{ID: t.id(t.begun), Revision: t.draft.Revision + 1, Time: t.begun, Node: t.Self,
+		Decisions: shorten(decisions), Causes: shorten(causes), Seconds: t.changed.Sub(t.begun).Round(time.Millisecond).Seconds()}
+}
+
+func (t *Tracker) finish(s Snapshot) []Entry {
+	draft := t.draft
+	e := t.describe(&s)
+	t.Rest(s)
+	if len(e.Causes)+len(e.Decisions) == 0 {
+		if draft.ID == "" {
+			return nil
+		}
+		e.Causes = append(slices.Clone(draft.Causes), "nothing changed in the end")
+	}
+	// A flapping resource must not push everything else out of the log.
+	if p := t.previous; draft.ID == "" && e.Time.Sub(p.Time) < repeatWindow && slices.Equal(p.Causes, e.Causes) && slices.Equal(p.Decisions, e.Decisions) {
+		e.ID, e.Revision, e.Repeats = p.ID, p.Revision+1, p.Repeats+1
+	}
+	t.previous = e
+	return []Entry{e}
+}
+
+// membership notes who came and went since the last view.
+func (t *Tracker) membership(s Snapshot) {
+	old := t.view
+	t.view = s.View
+	defer func() { t.struck = t.struckMembers(s) }()
+	note := func(text string) {
+		if !slices.Contains(t.causes, text) {
+			t.causes = append(t.causes, text)
+		}
+	}
+	if !old.Quorum {
+		var names []string
+		for _, m := range s.View.Members {
+			names = append(names, m.Name)
+		}
+		note("quorum formed by " + strings.Join(names, ", "))
+		return
+	}
+	for _, m := range old.Members {
+		if !s.View.Has(m.Name) {
+			note(m.Name + " " + t.departure(s, m.Name))
+			delete(t.leaving, m.Name)
+		}
+	}
+	for _, m := range s.View.Members {
+		switch i := slices.IndexFunc(old.Members, func(x ccm.Member) bool { return x.Name == m.Name }); {
+		case i < 0:
+			note(m.Name + " joined")
+		case s.View.Quorum && old.Members[i].Incarnation != m.Incarnation:
+			note(t.restart(s, m.Name))
+		}
+	}
+	for _, n := range s.Root.First("status").All("node_state") {
+		if n.Get("crmd") == "online" {
+			t.leaving[n.Get("uname")] = n.Get("expected") == "down"
+		}
+	}
+}
+
+// struckMembers returns the fencing that is under way, or has just ended, of nodes that are
+// still members. Their silence is then its effect, not its cause.
+func (t *Tracker) struckMembers(s Snapshot) map[string]fencing.Event {
+	out := map[string]fencing.Event{}
+	for _, e := range slices.Backward(s.Fencing) {
+		done := e.Status == fencing.Success && e.Lived == 0 && s.Time.Sub(e.Time()) < t.Deadtime+announceAfter
+		if (done || e.Status == fencing.Pending) && e.Action != "on" && e.Delegate != fencing.Lease && e.Delegate != fencing.Human && s.View.Has(e.Target) {
+			out[e.Target] = e
+		}
+	}
+	return out
+}
+
+// restart says why a member has a new daemon. A node that is fenced may be back before it is missed.
+func (t *Tracker) restart(s Snapshot, node string) string {
+	next := fencing.Next(t.before.Fencing)
+	for _, e := range s.Fencing {
+		if e.Target == node && e.Index >= next && e.Status != fencing.Failed && e.Action != "on" && e.Delegate != fencing.Lease && e.Delegate != fencing.Human {
+			return node + " " + wasFenced(e.After)
+		}
+	}
+	if e, was := t.struck[node]; was && e.Status == fencing.Success {
+		return node + " " + wasFenced(e.After)
+	}
+	return "the daemon on " + node + " restarted"
+}
+
+// wasFenced names the instance whose failure has led to the fencing, if there is one.
+func wasFenced(after string) string {
+	if failed, _, _ := strings.Cut(after, ":"); failed != "" {
+		return "was fenced after " + failed + " had failed there"
+	}
+	return "was fenced"
+}
+
+// departure says how a node left the view.
+func (t *Tracker) departure(s Snapshot, node string) string {
+	if e, was := t.struck[node]; was {
+		// The fencing of an earlier life of the node explains nothing, and neither does one that failed.
+		i := slices.IndexFunc(s.Fencing, func(x fencing.Event) bool { return x.Target == node })
+		if i >= 0 && s.Fencing[i].Status != fencing.Failed && (e.Status == fencing.Pending || silentSince(s, node, e.Time())) {
+			return wasFenced(cmp.Or(s.Fencing[i].After, e.After))
+		}
+	}
+	if t.leaving[node] {
+		return "shut down"
+	}
+	for _, p := range s.Peers {
+		switch {
+		case p.Name != node:
+		case !slices.ContainsFunc(p.Links, func(l ccm.LinkStatus) bool { return l.Silence >= 0 && l.Silence < t.Deadtime/2 }):
+		case p.Status == "dead": // before deadtime was over, so it said goodbye
+			return "shut down"
+		default:
+			return "lost contact with part of the cluster"
+		}
+	}
+	return "stopped answering"
+}
+
+// silentSince reports whether a node has not been heard since a time, which has whole seconds.
+func silentSince(s Snapshot, node string, at time.Time) bool {
+	since := s.Time.Sub(at) - 2*time.Second
+	return !slices.ContainsFunc(s.Peers, func(p ccm.PeerStatus) bool {
+		return p.Name == node && slices.ContainsFunc(p.Links, func(l ccm.LinkStatus) bool { return l.Silence >= 0 && l.Silence < since })
+	})
+}
+
+// shorten bounds the size of an entry.
+func shorten(list []string) (out []string) {
+	const most, width = 8, 300
+	for _, s := range list[:min(len(list), most)] {
+		if len(s) > width {
+			s = strings.ToValidUTF8(s[:width], "") + "..."
+		}
+		out = append(out, s)
+	}
+	if len(list) > most {
+		out = append(out, fmt.Sprintf("and %d more", len(list)-most))
+	}
+	return out
+}

@@ -1,0 +1,334 @@
+// Package health decides whether a cluster is healthy, degraded or down, and says why.
+// The status and doctor commands, the console and the metrics all use its verdict.
+package health
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/loss"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+)
+
+// The health model is made of findings.
+type (
+	Level    = finding.Level
+	Finding  = finding.Finding
+	Findings = finding.List
+)
+
+// The levels, from best to worst.
+const (
+	Healthy  = finding.Healthy
+	Warning  = finding.Warning
+	Degraded = finding.Degraded
+	Down     = finding.Down
+	// Unsure takes the place of Healthy where roles hide a part of the cluster.
+	Unsure Level = "unknown"
+)
+
+// Report is the health of a cluster as one node sees it.
+type Report struct {
+	State    Level    `json:"state"`
+	Findings Findings `json:"findings"`
+	// Node is whose view this is.
+	Node string `json:"node,omitempty"`
+	// Arbiter tells that Node is one: it knows nothing of resources.
+	Arbiter bool   `json:"arbiter,omitempty"`
+	DC      string `json:"dc,omitempty"`
+	// DCUnknown: the account may not read the nodes.
+	DCUnknown bool   `json:"dc_unknown,omitempty"`
+	Quorum    bool   `json:"quorum"`
+	Exclusion string `json:"exclusion,omitempty"`
+	// WithoutQuorum are the resources that are served without quorum, to which Exclusion does not apply.
+	WithoutQuorum  []string `json:"without_quorum,omitempty"`
+	FencingEnabled bool     `json:"fencing_enabled"`
+	// FencingUnknown: the account may not read the cluster options.
+	FencingUnknown bool               `json:"fencing_unknown,omitempty"`
+	Nodes          []Node             `json:"nodes"`
+	Resources      []Resource         `json:"resources"`
+	FenceTests     []client.FenceTest `json:"fence_tests,omitempty"`
+	Directors      []lvshealth.Report `json:"directors,omitempty"`
+	// Losses is what the loss of each online node would do, if that was worked out.
+	Losses []Loss `json:"losses,omitempty"`
+	// Unproved says in one line which failovers rest on checks that are missing.
+	Unproved string `json:"unproved,omitempty"`
+	// Until is when time alone may change the report; see [Input.Key].
+	Until time.Time `json:"-"`
+}
+
+// Input is what a verdict is based on.
+type Input struct {
+	Root *cib.Element
+	// Local is the status of this node's daemon; nil judges the document alone.
+	Local *client.Status
+	// Members are the statuses of the other members, as far as they are known.
+	Members []*client.Status
+	Now     time.Time
+	// Explain runs the whole policy engine, if needed, to say why a resource is stopped.
+	Explain bool
+	// Analyze works out the loss of each node; nil leaves that out.
+	Analyze func(loss.Input) (*loss.Analysis, error)
+	// Silent tells for how long each member has not answered. Members may hold its last answer.
+	Silent map[string]time.Duration
+	// stalled are those of Silent that have let two questions pass while their heartbeats arrived.
+	stalled []string
+}
+
+// Fetch asks a daemon for an Input. It asks again if a member that is heard does not answer, because
+// that one may have been busy for a moment.
+func Fetch(ctx context.Context, c *client.Client) (Input, error) {
+	in, err := fetch(ctx, c)
+	first := in.heardButSilent()
+	if err != nil || len(first) == 0 {
+		return in, err
+	}
+	again, err := fetch(ctx, c)
+	if err != nil { // the caller's time may be over
+		return in, nil
+	}
+	again.stalled = slices.DeleteFunc(again.heardButSilent(), func(name string) bool { return !slices.Contains(first, name) })
+	return again, nil
+}
+
+func fetch(ctx context.Context, c *client.Client) (in Input, err error) {
+	asked := time.Now()
+	in = Input{Members: FetchMembers(ctx, c), Explain: true, Analyze: loss.Analyze}
+	waited := time.Since(asked)
+	if in.Root, err = c.Document(ctx); err != nil {
+		return in, err
+	}
+	in.Local, err = c.Status(ctx)
+	in.Now = time.Now()
+	in.Silent = in.unanswered(waited)
+	return in, err
+}
+
+// Query asks a daemon and judges its answers.
+func Query(ctx context.Context, c *client.Client) (*Report, error) {
+	in, err := Fetch(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return Assess(in)
+}
+
+// Glance is [Query] without the loss of each node, which is most of the work in a large cluster.
+func Glance(ctx context.Context, c *client.Client) (*Report, error) {
+	in, err := Fetch(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	in.Analyze = nil
+	return Assess(in)
+}
+
+// ExitCode is that of "quorate status". A partial view in which nothing is wrong is no failure.
+func (r *Report) ExitCode() int {
+	if r.State == Unsure {
+		return 0
+	}
+	return r.State.ExitCode()
+}
+
+// FetchMembers returns the statuses of the other members. Restricted
+// accounts get none; the verdict then rests on what this node sees.
+func FetchMembers(ctx context.Context, c *client.Client) []*client.Status {
+	members, _ := client.Query[[]*client.Status](ctx, c, &client.Request{Verb: client.VerbMembers})
+	return members
+}
+
+// Unreachable is the report when the local daemon cannot be asked.
+func Unreachable(err error) *Report {
+	return &Report{State: Down, Nodes: []Node{}, Resources: []Resource{},
+		Findings: Findings{{Level: Down, Code: "daemon-down", Text: err.Error(), Remedy: "quorate doctor checks what would keep it from starting or joining"}}}
+}
+
+// assessment is a report in the making.
+type assessment struct {
+	Input
+	*Report
+	res       *pengine.Result
+	explained *pengine.Result
+	// unfenceable says for a node why fencing it would not work.
+	unfenceable map[string]string
+	// histories has the nodes and resources whose history a partial view shows.
+	histories map[[2]string]bool
+	// probes has the primitives that are yet to be probed somewhere.
+	probes map[string]bool
+}
+
+// Assess judges a cluster. It is a pure function.
+func Assess(in Input) (*Report, error) {
+	res, err := pengine.Schedule(in.Root, in.Now, pengine.Options{StatusOnly: true, Constraints: true, ShowPending: true})
+	if err != nil {
+		return nil, err
+	}
+	a := &assessment{Input: in, res: res, Report: &Report{Findings: Findings{}, Nodes: []Node{}, Resources: []Resource{}}}
+	a.Until = in.Now.Add(longestReuse)
+	a.expires(res.NextChange)
+	a.quorum()
+	for _, st := range a.statuses() {
+		for _, f := range Network(st) {
+			a.Findings.Put(f)
+		}
+		if o := st.Observed; o != nil {
+			a.FenceTests = append(a.FenceTests, o.FenceTests...)
+			a.Findings = append(a.Findings, o.Files...)
+		}
+	}
+	a.fencing()
+	a.nodes()
+	a.links()
+	a.deafPeers()
+	a.carriers()
+	a.resources()
+	a.blockedStops()
+	a.silentMembers()
+	a.failover()
+	a.leftoverBans()
+	a.recovery()
+	a.oldPrograms()
+	a.realServers()
+	a.daemonProblems()
+	if a.partial() {
+		a.keepToView()
+	}
+	a.Findings.Sort()
+	a.ageFindings()
+	if a.State = a.Findings.State(); a.State == Healthy && a.partial() {
+		a.State = Unsure
+	}
+	return a.Report, nil
+}
+
+// statuses returns the local status and then the members'.
+func (in Input) statuses() []*client.Status {
+	if in.Local == nil {
+		return nil
+	}
+	return append([]*client.Status{in.Local}, in.Members...)
+}
+
+func (a *assessment) quorum() {
+	a.Quorum, _ = cib.ParseBool(a.Root.Get("have-quorum"))
+	f := noQuorum("", "", "no quorum")
+	if st := a.Local; st != nil {
+		a.Node, a.DC, a.Quorum, a.Exclusion = st.Node, st.View.DC, st.View.Quorum, st.Lease.Exclusion
+		f, a.WithoutQuorum = NoQuorum(st.Node, st.View), st.WithoutQuorum
+		if len(st.ServedHere) > 0 {
+			f.Text += "; it serves " + strings.Join(st.ServedHere, ", ") + " all the same"
+		}
+		if len(st.ServedElsewhere) > 0 {
+			f.Text += "; another machine answers for " + strings.Join(st.ServedElsewhere, ", ")
+		}
+		if a.onlyServes(slices.Concat(st.ServedHere, st.ServedElsewhere)) {
+			f.Level = Degraded
+		}
+		if text := Countdown(st, a.Now); text != "" {
+			f.Text, f.Remedy = text, "start the missing nodes, or wait"
+		}
+	}
+	if !a.Quorum {
+		a.Findings.Put(f)
+	}
+	if st := a.Local; a.Quorum && st != nil && slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Name == st.View.DC && p.Status == "dead" }) {
+		a.Findings.Put(noQuorum(st.Node, agree.CauseNotAgreed, "the DC "+st.View.DC+" does not answer and no other is agreed on: nothing is recovered, and this status is outdated"))
+	}
+	if a.res.Maintenance() {
+		a.Findings.Add(Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
+	}
+}
+
+// NoQuorum is the finding of a node whose view has no quorum.
+func NoQuorum(node string, v ccm.View) Finding {
+	return noQuorum(node, v.Cause, node+" has no quorum: "+strings.TrimPrefix(v.Reason, "no quorum: "))
+}
+
+func noQuorum(node string, cause agree.Cause, text string) Finding {
+	remedy := "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help"
+	switch cause {
+	case agree.CauseRemoved:
+		remedy = "on a member: quorate node add " + node + "; or here: systemctl disable --now quorate"
+	case agree.CauseOlderVersion:
+		remedy = "" // the text has it
+	case agree.CauseNameInUse:
+		remedy = "unless this machine is meant to be " + node + ": systemctl disable --now quorate"
+	}
+	return Finding{Level: Down, Code: "no-quorum", Cause: finding.Cause(cause), Subject: node, Text: text, Remedy: remedy}
+}
+
+// removed reports whether the cluster has gone on without this node. The others are then
+// not down, and advice to recover from their loss would start the resources a second time.
+func (in Input) removed() bool {
+	return in.Local != nil && shutOut(in.Local.View)
+}
+
+func shutOut(v ccm.View) bool {
+	return v.Cause == agree.CauseRemoved || v.Cause == agree.CauseNameInUse || v.Cause == agree.CauseOlderVersion
+}
+
+// daemonProblems passes on what the daemons report.
+func (a *assessment) daemonProblems() {
+	var seen Findings
+	for _, st := range a.statuses() {
+		for _, f := range st.Findings {
+			// Exclusion has a field of its own, and every node compares every ha.cf.
+			if slices.ContainsFunc(seen, f.Same) || f.Cause == finding.Exclusion || f.Cause == finding.WithoutQuorum || st != a.Local && f.Cause == finding.HaCfDiffers {
+				continue
+			}
+			seen = append(seen, f)
+			a.Exclusion = ExclusionBeside(a.Exclusion, st.Node, f)
+			f.Found, f.Text = f.Text, f.Sentence()
+			if f.Cause == finding.HaCfDiffers {
+				f.Text += a.differingDirectives(f.Object)
+			}
+			if st != a.Local && !strings.HasPrefix(f.Text, f.Object+" on "+st.Node+": ") && !strings.HasPrefix(f.Text, st.Node+": ") {
+				f.Text = "on " + st.Node + ": " + f.Text
+			}
+			a.Findings.Put(f)
+		}
+	}
+}
+
+// differingDirectives names what a member runs with that this node does not, or returns "".
+func (a *assessment) differingDirectives(node string) string {
+	for _, st := range a.Members {
+		if st.Node == node && st.Observed != nil && a.Local.Observed != nil {
+			if names := hacf.DigestDiff(a.Local.Observed.ConfigDigest, st.Observed.ConfigDigest); len(names) > 0 {
+				return " (they differ in " + strings.Join(names, ", ") + ")"
+			}
+		}
+	}
+	return ""
+}
+
+func (a *assessment) realServers() {
+	a.Directors = lvshealth.Read(a.Root)
+	for _, f := range lvshealth.Findings(a.Directors) {
+		a.Findings.Put(f)
+	}
+}
+
+// Age formats a duration with one unit.
+func Age(d time.Duration) string {
+	switch d = max(d, 0); {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%.0f s", d.Seconds())
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%.0f h", d.Hours())
+	}
+	return fmt.Sprintf("%.0f days", d.Hours()/24)
+}

@@ -1,0 +1,107 @@
+package metrics
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/loss"
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+)
+
+func scrape() string {
+	now := time.Unix(5000, 0)
+	sample := &Sample{Time: now,
+		Status: &client.Status{Node: "a", Observed: &client.Observed{}, Lease: ccm.LeaseState{Valid: true, Stop: now.Add(1500 * time.Millisecond)},
+			Peers:   []ccm.PeerStatus{{Name: "b", Links: []ccm.LinkStatus{{Name: "eth1"}}}},
+			Fencing: []fencing.Event{{Target: "b", Action: "reboot", Status: fencing.Success, Completed: 4000}}},
+		Report: &health.Report{State: health.Degraded, Findings: health.Findings{{Level: health.Degraded, Code: "node-down"}, {Level: health.Degraded, Code: finding.Problem, Cause: finding.DiskFull}},
+			Nodes:      []health.Node{{Name: "b", State: health.Offline}},
+			Resources:  []health.Resource{{ID: "vip", State: health.Running, Nodes: []string{"a"}, FailCounts: map[string]int{"a": 2}}},
+			Losses:     []health.Loss{{Loss: loss.Loss{Node: "a", Effects: []loss.Effect{{Resource: "vip", Outcome: loss.Nowhere}}}}, {Loss: loss.Loss{Node: "c"}}},
+			FenceTests: []client.FenceTest{{Device: "pdu", Target: "b", From: "a", Error: "no answer"}},
+			Directors: []lvshealth.Report{{Node: "a", Services: []lvshealth.Service{{Name: `w"w`, Protocol: "tcp",
+				Servers: []lvshealth.Server{{Address: "192.0.2.1:80", State: lvshealth.Up}}}}}}}}
+	w := httptest.NewRecorder()
+	Handler(func() (*Sample, error) { return sample, nil }, nil).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	return w.Body.String()
+}
+
+func TestValues(t *testing.T) {
+	text := scrape()
+	for _, want := range []string{
+		`lease_margin_seconds 1.5`,
+		`findings{code="problem",level="degraded"} 1`,
+		`finding_causes{cause="disk-full",code="problem"} 1`,
+		`failover_possible{lost="a"} 0`,
+		`failover_possible{lost="c"} 1`,
+		`link_up{link="eth1",peer="b"} 0`,
+		`resource_state{resource="vip",state="running"} 1`,
+		`resource_state{resource="vip",state="failed"} 0`,
+		`resource_failures{node="a",resource="vip"} 2`,
+		`fencing_last_timestamp_seconds{target="b"} 4000`,
+		`fence_test_last_success_timestamp_seconds{device="pdu",target="b"} 0`,
+		`real_server_up{protocol="tcp",server="192.0.2.1:80",service="w\"w"} 1`,
+	} {
+		if !strings.Contains(text, "\nquorate_"+want+"\n") {
+			t.Errorf("%s is missing from:\n%s", want, text)
+		}
+	}
+	rules, err := os.ReadFile("../../../docs/examples/prometheus-alerts.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range regexp.MustCompile(`quorate_\w+`).FindAllString(string(rules), -1) {
+		if !strings.Contains(text, "# TYPE "+name+" ") {
+			t.Errorf("an alert rule uses %s, which is not served", name)
+		}
+	}
+}
+
+func TestPromtool(t *testing.T) {
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("SKIPPED: promtool is not installed")
+	}
+	for _, args := range [][]string{{"check", "metrics"}, {"test", "rules", "testdata/alerts.yml"}} {
+		cmd := exec.Command("promtool", args...)
+		cmd.Stdin = strings.NewReader(scrape())
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("promtool %v: %v\n%s", args, err, out)
+		}
+	}
+}
+
+func TestPortIsReadOnly(t *testing.T) {
+	for _, path := range []string{"/metrics", "/healthz", "/active/vip"} {
+		w := httptest.NewRecorder()
+		Handler(nil, nil).ServeHTTP(w, httptest.NewRequest("POST", path, nil))
+		if w.Code != http.StatusMethodNotAllowed {
+			t.Errorf("POST %s: %d", path, w.Code)
+		}
+	}
+}
+
+func TestResourceURLs(t *testing.T) {
+	h := Handler(nil, func(id string) (health.Presence, bool, error) {
+		p, known := map[string]health.Presence{"vip": {}, "standby": {Active: true}, "primary": {Active: true, Promoted: true}}[id]
+		return p, known, nil
+	})
+	for path, want := range map[string]int{"/active/vip": 503, "/active/standby": 200, "/promoted/standby": 503, "/promoted/primary": 200, "/active/other": 404, "/active/": 404} {
+		for _, method := range []string{"GET", "HEAD", "OPTIONS"} {
+			w := httptest.NewRecorder()
+			if h.ServeHTTP(w, httptest.NewRequest(method, path, nil)); w.Code != want {
+				t.Errorf("%s %s: %d, want %d", method, path, w.Code, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,253 @@
+package readiness
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/pkg/finding"
+)
+
+// process is a process without a terminal, as a service has them.
+type process struct {
+	pid, parent int
+	name        string
+	stopped     bool
+}
+
+// parseProcess reads /proc/PID/stat. It leaves out kernel threads and what somebody runs in a terminal.
+func parseProcess(stat string) (p process, ok bool) {
+	open, end := strings.Index(stat, " ("), strings.LastIndexByte(stat, ')')
+	if open < 0 || end < open {
+		return p, false
+	}
+	f := strings.SplitN(strings.TrimSpace(stat[end+1:]), " ", 8)
+	if len(f) < 8 {
+		return p, false
+	}
+	const kernelThread = 0x200000
+	flags, _ := strconv.ParseUint(f[6], 10, 64)
+	p.pid, _ = strconv.Atoi(stat[:open])
+	p.parent, _ = strconv.Atoi(f[1])
+	p.name, p.stopped = stat[open+2:end], f[0] == "T"
+	return p, p.pid > 0 && f[4] == "0" && flags&kernelThread == 0
+}
+
+func readProcess(pid string) (process, bool) {
+	fd, err := unix.Open("/proc/"+pid+"/stat", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return process{}, false
+	}
+	defer unix.Close(fd)
+	var buf [256]byte
+	n, _ := unix.Read(fd, buf[:])
+	return parseProcess(string(buf[:max(n, 0)]))
+}
+
+func readProcesses() (out []process) {
+	entries, _ := os.ReadDir("/proc")
+	for _, e := range entries {
+		if name := e.Name(); name[0] >= '1' && name[0] <= '9' {
+			if p, ok := readProcess(name); ok {
+				out = append(out, p)
+			}
+		}
+	}
+	return out
+}
+
+func (p process) path(name string) string { return fmt.Sprintf("/proc/%d/%s", p.pid, name) }
+
+func (p process) read(name string) string {
+	text, _ := os.ReadFile(p.path(name))
+	return string(text)
+}
+
+// frozen reports whether the control group of the process is frozen, as by systemctl freeze.
+func (p process) frozen() bool {
+	for line := range strings.Lines(p.read("cgroup")) {
+		if group, ok := strings.CutPrefix(strings.TrimSpace(line), "0::"); ok {
+			return groupFrozen(group)
+		}
+	}
+	return false
+}
+
+func groupFrozen(group string) bool {
+	events, _ := os.ReadFile(filepath.Join("/sys/fs/cgroup", group, "cgroup.events"))
+	return strings.Contains(string(events), "frozen 1")
+}
+
+// holds reports whether the process has a listening socket open. Those are opened early.
+func (p process) holds(inode uint32) bool {
+	for fd := range 256 {
+		if target, _ := os.Readlink(p.path("fd/" + strconv.Itoa(fd))); target == fmt.Sprintf("socket:[%d]", inode) {
+			return true
+		}
+	}
+	return false
+}
+
+// processNames returns the names that the processes of a well-known service have.
+func (r *resource) processNames() []string {
+	switch name := strings.TrimSuffix(r.op.Type, ".service"); name {
+	case "mysql", "mariadb":
+		return []string{"mysqld", "mariadbd"}
+	case "pgsql", "pgsqlms":
+		return []string{"postgres", "postmaster"}
+	case "apache", "apache2", "httpd":
+		return []string{"apache2", "httpd"}
+	case "ssh", "sshd": // the node has another for its administrators
+		return nil
+	default:
+		return strings.Fields(services[name].program)
+	}
+}
+
+// named returns the processes of a well-known service by their name, because such servers overwrite
+// their environment. It returns none if the node has several servers of that name.
+func (c *check) named() (out []process) {
+	names := c.processNames()
+	for _, p := range c.host.processes() {
+		if slices.Contains(names, p.name) && p.neighbor() {
+			out = append(out, p)
+		}
+	}
+	servers := 0
+	for _, p := range out {
+		if !slices.ContainsFunc(out, func(o process) bool { return o.pid == p.parent }) {
+			servers++
+		}
+	}
+	if servers != 1 {
+		return nil
+	}
+	return out
+}
+
+// neighbor reports whether the process is on this node's network, and so in no container.
+func (p process) neighbor() bool {
+	own, _ := os.Readlink("/proc/self/ns/net")
+	its, _ := os.Readlink(p.path("ns/net"))
+	return own == its
+}
+
+func (c *check) unitName() string { return strings.TrimSuffix(c.op.Type, ".service") + ".service" }
+
+// started reports whether a process is in the resource's unit or cgroup.
+func (c *check) started(p process) bool {
+	if c.real.Class == "systemd" {
+		return p.neighbor() && strings.Contains(p.read("cgroup"), "/"+c.unitName()+"\n")
+	}
+	return p.neighbor() && slices.ContainsFunc(c.Held, func(instance string) bool {
+		return Primitive(instance) == c.id && lrm.CgroupOf(c.executor, instance).Contains(cgroup.Of(p.pid))
+	})
+}
+
+// recordedProcess returns the process in the agent's pid file, or 0. It finds a service that is out of reach.
+func (c *check) recordedProcess() int {
+	file := c.param("pidfile", c.param("pid", ""))
+	if file == "" && c.op.Type == "anything" {
+		file = "/var/run/anything_" + c.id + ".pid"
+	}
+	if !filepath.IsAbs(file) || c.onClusterStorage(file) {
+		return 0
+	}
+	pid, _ := strconv.Atoi(strings.TrimSpace(readText(file)))
+	return pid
+}
+
+// hangs reports a service whose processes exist but do no work.
+func (c *check) hangs(ctx context.Context, s *service) bool {
+	if c.link != "" || c.script == "" && c.real.Class == "ocf" && s == nil {
+		return false // a built-in agent without processes
+	}
+	var named []process
+	if s != nil {
+		named = c.named()
+	}
+	main := sync.OnceValue(c.recordedProcess)
+	owns := func(p process) bool {
+		return slices.Contains(named, p) || main() > 1 && (p.pid == main() || p.parent == main()) || c.started(p)
+	}
+	frozen := func() bool {
+		return len(named) > 0 && named[0].frozen() || c.real.Class == "systemd" && groupFrozen("system.slice/"+c.unitName())
+	}
+	if frozen() && stays(ctx, frozen) {
+		c.problem(finding.Degraded, finding.ServiceHangs, "thaw them, with systemctl thaw or by writing 0 to cgroup.freeze", "its processes are frozen and do no work")
+		return true
+	}
+	return c.stalls(ctx, owns)
+}
+
+// stalls reports a process of the service that is stopped, or accepts no connections.
+func (c *check) stalls(ctx context.Context, owns func(process) bool) bool {
+	for _, p := range c.host.processes() {
+		if p.stopped && owns(p) && stays(ctx, func() bool { now, _ := readProcess(strconv.Itoa(p.pid)); return now.stopped }) {
+			c.problem(finding.Degraded, finding.ServiceHangs, fmt.Sprintf("on %s: kill -CONT %d, and likewise for the others that ps shows in state T", c.Node, p.pid),
+				"its process %d (%s) is stopped by a signal and does no work", p.pid, p.name)
+			return true
+		}
+	}
+	for _, q := range c.host.fullQueues() {
+		if slices.ContainsFunc(c.host.processes(), func(p process) bool { return owns(p) && p.holds(q.inode) }) &&
+			stays(ctx, func() bool { return slices.Contains(readFullQueues(), q) }) {
+			c.problem(finding.Degraded, finding.ServiceHangs, "it hangs or is overloaded: see its log, and restart it",
+				"it does not accept the connections to TCP port %d, whose queue is full", q.port)
+			return true
+		}
+	}
+	return false
+}
+
+// stays reports whether a state is seen throughout a second, so that a burst or a snapshot is no finding.
+func stays(ctx context.Context, seen func() bool) bool {
+	for range 10 {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(100 * time.Millisecond):
+		}
+		if !seen() {
+			return false
+		}
+	}
+	return true
+}
+
+// queue is the accept queue of a TCP socket.
+type queue struct {
+	port  uint16
+	inode uint32
+}
+
+// readFullQueues asks sock_diag(7) for the listeners, because /proc does not show the limit of a queue.
+func readFullQueues() (out []queue) {
+	const listening = 10
+	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
+		body := make([]byte, 56) // struct inet_diag_req_v2
+		body[0], body[1] = family, unix.IPPROTO_TCP
+		binary.NativeEndian.PutUint32(body[4:], 1<<listening)
+		request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
+		request.AddRawData(body)
+		answers, _ := request.Execute(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY)
+		for _, m := range answers { // struct inet_diag_msg
+			if len(m) >= 72 && binary.NativeEndian.Uint32(m[56:]) > binary.NativeEndian.Uint32(m[60:]) {
+				out = append(out, queue{binary.BigEndian.Uint16(m[4:]), binary.NativeEndian.Uint32(m[68:])})
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,250 @@
+// Package readiness checks whether this node could take over the resources that may move to it,
+// and finds what is active on it behind the cluster's back. A [Round] starts nothing and records
+// nothing in the cluster. It may block in the kernel, so the daemon runs it in a process of its own.
+package readiness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pkg/auth/secrets"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/firewall"
+)
+
+// checkTimeout bounds the checks of one resource.
+const checkTimeout = 10 * time.Second
+
+// Round is the order for one round of checks.
+type Round struct {
+	Node string
+	// OCFRoot, HeartbeatDir, RunDir, ToolsDir and Env are those of the node's executor.
+	OCFRoot, HeartbeatDir, RunDir, ToolsDir string
+	Env                                     []string
+	// Held are the resources that the executor has, and Changing those that it is starting or stopping.
+	Held, Changing []string
+	// Asked: somebody waits for the result. Several resources are then checked at a time,
+	// and agents that are not well known are probed too.
+	Asked bool
+	// Offline: no daemon runs, so nobody knows what should be active.
+	Offline bool
+	// Patience is the time after which no further resource is begun.
+	Patience time.Duration
+	// Memory is that of the last result.
+	Memory Memory
+	// DigestKey is a secret of the members. Without it no files are compared.
+	DigestKey []byte
+	// Addresses are those of the nodes in ha.cf.
+	Addresses []string
+
+	timeout time.Duration // in place of checkTimeout
+}
+
+// Memory has the last deep check of each resource. A large cluster needs several rounds for all.
+type Memory map[string]Checked
+
+// Checked is what the deep check of one resource found.
+type Checked struct {
+	Digest    uint64             `json:"d"`
+	At        int64              `json:"t"` // milliseconds of the epoch
+	Obstacles []finding.Obstacle `json:"o,omitempty"`
+	Unchecked []finding.Obstacle `json:"u,omitempty"`
+	Found     finding.List       `json:"f,omitempty"`
+	Setup     *finding.Setup     `json:"s,omitempty"`
+	// Steady is since when it has run here with the same roles, and Symptoms since when each has been seen.
+	Steady   int64            `json:"b,omitempty"`
+	Symptoms map[string]int64 `json:"y,omitempty"`
+	// Loaded is the configuration that its running server was last known to have read.
+	Loaded loadedConfig `json:"l,omitzero"`
+	// Denied: its database does not let the check log in.
+	Denied bool `json:"n,omitempty"`
+	// Hung is the session in which the check did not end.
+	Hung int `json:"h,omitempty"`
+}
+
+func (c Checked) passed() bool { return c.At != 0 && c.Hung == 0 && len(c.Obstacles)+len(c.Found) == 0 }
+
+// Result is the outcome of a round.
+type Result struct {
+	Readiness finding.Readiness
+	// Found is what runs where it should not.
+	Found  finding.List
+	Memory Memory
+	// Resources is how many primitives are configured.
+	Resources int
+	// Cost is the processor time of the process and its children.
+	Cost time.Duration
+}
+
+// round is a Round under way.
+type round struct {
+	Round
+	*plan
+	root     *cib.Element
+	host     *host
+	executor lrm.Config
+	catalog  *agentmeta.Catalog
+	// These are read when a check first needs them. identity has the names of the nodes (false) and their known addresses (true).
+	firewall                   *firewall.Firewall
+	firewallErr                error
+	identity                   map[string]bool
+	firewallOnce, identityOnce sync.Once
+	outgoingRules              *firewall.Firewall
+	outgoingErr                error
+	outgoingOnce               sync.Once
+	// unchecked is what the description of the network leaves open.
+	unchecked []finding.Obstacle
+}
+
+// Run checks the resources of a document. Agents, secrets, addresses and mounts are looked at for
+// all of them. The deep checks go to those that have waited longest, as far as the budget allows.
+func (o Round) Run(ctx context.Context, root *cib.Element) (*Result, error) {
+	p, err := newPlan(root, o.Node, slices.Concat(o.Held, o.Changing))
+	if err != nil {
+		return nil, err
+	}
+	h, err := readHost()
+	if err != nil {
+		return nil, err
+	}
+	r := &round{Round: o, plan: p, root: root, host: h, catalog: &agentmeta.Catalog{OCFRoot: o.OCFRoot, HeartbeatDir: o.HeartbeatDir},
+		executor: lrm.Config{Self: o.Node, OCFRoot: o.OCFRoot, HeartbeatDir: o.HeartbeatDir, RunDir: o.RunDir, ToolsDir: o.ToolsDir,
+			ExtraEnv: append(slices.Clone(o.Env), finding.CheckingVariable+"=1")}}
+	out := &Result{Memory: Memory{}, Resources: len(p.resources)}
+	var due []*check
+	for _, rsc := range p.resources {
+		out.Found = append(out.Found, r.setByHand(rsc)...)
+		// A failed health check bans its address, just when the server is worth a look.
+		if !rsc.candidate && !slices.ContainsFunc(rsc.trackers, func(t *resource) bool { return t.here }) {
+			continue
+		}
+		c := &check{round: r, resource: rsc, Checked: Checked{Digest: rsc.digest(), Loaded: o.Memory[rsc.id].Loaded}}
+		c.locate()
+		if out.Readiness.Obstacles = append(out.Readiness.Obstacles, c.Obstacles...); len(c.Obstacles) > 0 || rsc.disabled {
+			continue
+		}
+		if last := o.Memory[rsc.id]; last.Digest == c.Digest || last.Hung != 0 {
+			out.Memory[rsc.id] = last
+		} else {
+			out.Memory[rsc.id] = Checked{Unchecked: []finding.Obstacle{{Resource: rsc.id, Cause: finding.NotYetChecked, Text: "it has not been checked yet"}}}
+		}
+		if !slices.Contains(o.Changing, rsc.id) && !lingers(out.Memory[rsc.id].Hung) {
+			due = append(due, c)
+		}
+	}
+	r.deepen(ctx, due, out.Memory)
+	out.Readiness.Setups = p.setups(out.Memory)
+	out.Readiness.Network = r.describeNetwork(ctx)
+	out.Readiness.Unchecked, out.Found = r.unchecked, append(out.Found, r.foreignSubnets(out.Readiness.Network)...)
+	out.Readiness.At, out.Cost = time.Now(), cpuTime()
+	for _, rsc := range p.resources {
+		m := out.Memory[rsc.id]
+		// Checks have low priority, so a busy moment can delay one. The next round decides.
+		if m.Hung != 0 && !o.Asked && o.Memory[rsc.id].passed() {
+			m.Unchecked = []finding.Obstacle{{Resource: rsc.id, Cause: finding.NotYetChecked, Text: "its check took too long, and will be repeated"}}
+		}
+		out.Readiness.Obstacles, out.Readiness.Unchecked = append(out.Readiness.Obstacles, m.Obstacles...), append(out.Readiness.Unchecked, m.Unchecked...)
+		out.Found = append(out.Found, m.Found...)
+	}
+	for i := range out.Found {
+		out.Found[i].FromCheck = true
+	}
+	return out, ctx.Err()
+}
+
+// locate finds the agent and the secrets.
+func (c *check) locate() {
+	var err error
+	c.real, c.script, err = lrm.Locate(c.executor, c.op)
+	remedy := fmt.Sprintf("install it there, or: quorate resource set %s --avoid %s", c.id, c.Node)
+	switch {
+	case errors.Is(err, lrm.ErrNotFound):
+		c.fault(finding.AgentMissing, remedy, "the agent %s is not installed", c.agent)
+	case err != nil:
+		c.fault(finding.AgentMissing, remedy, "the agent %s cannot be run: %v", c.agent, err)
+	}
+	if c.revealed, err = secrets.Resolve(c.id, c.op.Params); err != nil {
+		c.fault(finding.SecretMissing, "", "%v", err)
+	}
+}
+
+// urgency orders the deep checks, lowest first: new and changed resources, then by age.
+// A fault ages ten times as fast, so that its repair is seen soon and nothing starves.
+// So does a setup, because an old one would differ from the newer one of another node.
+func urgency(m Checked, now int64) int64 {
+	if age := now - m.At; m.At != 0 && (len(m.Obstacles)+len(m.Found) > 0 || m.Setup != nil) {
+		return -10 * age
+	}
+	return m.At - now
+}
+
+// deepen runs deep checks until time or budget is used up, and stores their results.
+func (r *round) deepen(ctx context.Context, due []*check, memory Memory) {
+	began, spent := time.Now(), cpuTime()
+	slices.SortStableFunc(due, func(a, b *check) int {
+		return cmp.Compare(urgency(memory[a.id], began.UnixMilli()), urgency(memory[b.id], began.UnixMilli()))
+	})
+	parallel, limited := 1, len(r.resources) > smallCluster
+	if r.Asked {
+		parallel, limited = 4, false
+	}
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, parallel)
+	results := make([]Checked, len(due))
+	for i, c := range due {
+		slots <- struct{}{}
+		if ctx.Err() != nil || time.Since(began) > r.Patience || limited && cpuTime()-spent > roundBudget {
+			due = due[:i]
+			break
+		}
+		wg.Go(func() {
+			results[i] = c.within(ctx, cmp.Or(r.timeout, checkTimeout))
+			<-slots
+		})
+	}
+	wg.Wait()
+	r.unanswered(ctx, due, results)
+	taken := r.contested(ctx, due)
+	for i, c := range due {
+		results[i].At, results[i].Found = time.Now().UnixMilli(), append(results[i].Found, taken[c.id]...)
+		memory[c.id] = results[i]
+	}
+}
+
+// within runs a deep check, and leaves it behind if it blocks in the kernel.
+func (c *check) within(ctx context.Context, limit time.Duration) Checked {
+	hung := Checked{Digest: c.Digest, Loaded: c.Loaded, Unchecked: []finding.Obstacle{{Resource: c.id, Cause: finding.CheckHangs,
+		Text: fmt.Sprintf("its check did not end within %s", limit), Remedy: "look for a mount, device or name server that does not answer"}}}
+	if hung.Hung, _ = unix.Getsid(0); hung.Hung == 0 {
+		hung.Hung = -1 // the session's leader is outside this PID namespace
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	done := make(chan struct{})
+	go func() {
+		c.run(ctx)
+		close(done)
+	}()
+	select {
+	case <-done:
+		if ctx.Err() == nil {
+			return c.Checked
+		}
+	case <-ctx.Done():
+		select { // while its programs are killed
+		case <-done:
+		case <-time.After(time.Second):
+		}
+	}
+	return hung
+}

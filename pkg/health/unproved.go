@@ -1,0 +1,185 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/loss"
+)
+
+// gaps is what the nodes have not checked.
+type gaps struct {
+	// whole says why a node has checked nothing; "" is a node whose last round is complete.
+	whole map[string]string
+	parts map[[2]string]finding.Obstacle
+}
+
+func (a *assessment) gaps() gaps {
+	g := gaps{map[string]string{}, map[[2]string]finding.Obstacle{}}
+	for _, st := range a.statuses() {
+		switch ready := readinessOf(st); {
+		case ready == nil:
+			g.whole[st.Node] = "no checks in haresources mode"
+		case ready.At.IsZero():
+			g.whole[st.Node] = "not checked yet"
+		default:
+			g.whole[st.Node] = ""
+			for _, o := range ready.Unchecked {
+				if !o.HindersPromotion() { // which a primary says of its standbys, not of itself
+					g.parts[[2]string{st.Node, o.Resource}] = o
+				}
+			}
+		}
+	}
+	for node, silence := range a.Silent {
+		if silence > 0 {
+			g.whole[node] = "no answer"
+		}
+	}
+	return g
+}
+
+// of says in a few words why a node has not checked all of a resource. The text is "" if it has.
+func (g gaps) of(node, id string) finding.Obstacle {
+	why, known := g.whole[node]
+	if !known {
+		why = "its checks are not known here"
+	}
+	o, open := g.parts[[2]string{node, id}]
+	if why != "" || !open {
+		return finding.Obstacle{Text: why}
+	}
+	o.Text = cmp.Or(map[finding.Cause]string{finding.NotYetChecked: "not checked yet", finding.CheckHangs: "the check hangs"}[o.Cause], "only a start would tell")
+	return o
+}
+
+// unproved sums up the failovers that are expected to work without having been checked. What
+// appears only once a predecessor has started is left out: nobody could check it.
+func (a *assessment) unproved(g gaps) {
+	var order []string
+	ids := map[string][]string{}
+	note := func(id, text string) {
+		if ids[text] == nil {
+			order = append(order, text)
+		}
+		ids[text] = append(ids[text], id)
+	}
+	for _, r := range a.Resources {
+		switch f := r.Failover; {
+		case f == nil || f.Fails():
+		case f.Outcome == loss.Undecided:
+			note(r.ID, "(it has only just started)")
+		case f.Outcome == loss.Moves || f.Outcome == loss.Promotes:
+			for _, node := range f.To {
+				if o := g.of(node, r.ID); o.Text != "" && o.Cause != finding.NeedsPredecessor {
+					note(r.ID, "to "+node+" ("+o.Text+")")
+					break
+				}
+			}
+		}
+	}
+	if len(order) == 0 {
+		return
+	}
+	a.Unproved = "failover of " + few(ids[order[0]]) + " " + order[0]
+	more := 0
+	for _, text := range order[1:] {
+		more += len(ids[text])
+	}
+	if more > 0 {
+		a.Unproved += fmt.Sprintf(", and of %d more", more)
+	}
+}
+
+// Hanging is the finding about a check that does not end on a node.
+func Hanging(node string, o finding.Obstacle) Finding {
+	return Finding{Level: Warning, Code: "not-inspected", Cause: finding.CheckHangs, Subject: node, Object: o.Resource,
+		Text: fmt.Sprintf("whether %s could take over %s is not known: %s", node, o.Resource, o.Text), Remedy: o.Remedy}
+}
+
+// hangingChecks reports the checks that do not end. What holds up a check would probably hold up
+// a start, so the cluster is degraded if that is so on every node that is left to take over.
+func (a *assessment) hangingChecks(g gaps, obstacles map[string][]finding.Obstacle) {
+	resources := a.resourcesByID()
+	for _, r := range a.Resources {
+		var hung []string
+		var last finding.Obstacle
+		f, hope := r.Failover, false
+		together := func(o finding.Obstacle) bool {
+			return o.Resource == r.ID || len(r.Parents) > 0 && resources[o.Resource].Within(r.Parents[0])
+		}
+		for _, n := range a.Nodes {
+			hangs := g.of(n.Name, r.ID).Cause == finding.CheckHangs
+			if hangs && r.State != Disabled {
+				last = g.parts[[2]string{n.Name, r.ID}]
+				a.Findings.Put(Hanging(n.Name, last))
+			}
+			switch {
+			case f == nil || n.Name == f.From || n.State != Online || n.Arbiter:
+			case hangs:
+				hung = append(hung, n.Name)
+			case len(g.parts) > 0 && !hope:
+				hope = !slices.ContainsFunc(obstacles[n.Name], together) && !Banned(a.res.Find(r.ID), n.Name)
+			}
+		}
+		if len(hung) > 0 && !hope && (f.Outcome == loss.Moves || f.Outcome == loss.Promotes) {
+			a.Findings.Put(Finding{Level: Degraded, Code: "not-checked", Cause: finding.CheckHangs, Subject: r.ID, Object: f.From, Remedy: last.Remedy,
+				Text: fmt.Sprintf("if %s is lost, no node is known to be able to take over %s (%s: %s)", f.From, r.ID, strings.Join(hung, ", "), last.Text)})
+		}
+	}
+}
+
+// longSilence is when a member that does not answer is more than busy.
+const longSilence = 20 * time.Second
+
+// Silence is the finding about a member that does not answer. Heartbeats are small and answers
+// are not, so a path that loses large packets looks like this.
+func Silence(node string, level Level) Finding {
+	return Finding{Level: level, Code: "not-checked", Subject: node,
+		Text:   node + " is a member but does not answer, so what is wrong there is not known: probably large packets are lost (MTU), or it is overloaded",
+		Remedy: "try ping -M do -s 1400 over the heartbeat links, and run quorate doctor on " + node}
+}
+
+// silentMembers reports the members whose findings are unknown.
+func (a *assessment) silentMembers() {
+	for _, n := range a.Nodes {
+		if silence := a.Silent[n.Name]; silence > 0 && n.State != Offline && n.State != Unclean {
+			level := Warning
+			if silence >= longSilence || slices.Contains(a.stalled, n.Name) {
+				level = Degraded
+			}
+			a.Findings.Put(Silence(n.Name, level))
+		}
+	}
+}
+
+// unanswered returns the members for whose status the daemon has waited in vain. A refusal,
+// as from an older member, takes no time, and a member on a serial line is not asked.
+func (in Input) unanswered(waited time.Duration) map[string]time.Duration {
+	if in.Local == nil || in.partial() || !in.Local.View.Quorum || waited < time.Second {
+		return nil
+	}
+	out := map[string]time.Duration{}
+	for _, m := range in.Local.View.Members {
+		if !peerOf(in.Local, m.Name).Slow && !slices.ContainsFunc(in.statuses(), func(st *client.Status) bool { return st.Node == m.Name }) {
+			out[m.Name] = waited
+		}
+	}
+	return out
+}
+
+// heardButSilent returns the silent members of which a small packet has arrived while the daemon waited.
+func (in Input) heardButSilent() (out []string) {
+	for name, waited := range in.Silent {
+		if slices.ContainsFunc(peerOf(in.Local, name).Links, func(l ccm.LinkStatus) bool { return l.Silence >= 0 && l.Silence < waited }) {
+			out = append(out, name)
+		}
+	}
+	return out
+}

@@ -1,0 +1,14 @@
+package controller
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+)
+
+// The controller lies below the directors, so the prefix is written in both.
+func TestReportPrefixIsTheDirectors(t *testing.T) {
+	if reportPrefix != lvshealth.Prefix {
+		t.Errorf("directors report in %q, and the DC schedules for all but %q", lvshealth.Prefix, reportPrefix)
+	}
+}

@@ -1,0 +1,170 @@
+package campaign
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/pkg/test/rack"
+)
+
+// setup is one of the ways to ensure exclusion: see docs/exclusion.md.
+type setup string
+
+const (
+	withDevice   setup = "device"
+	withWatchdog setup = "watchdog"
+	withNeither  setup = "neither"
+)
+
+var setups = []setup{withDevice, withWatchdog, withNeither}
+
+// chaos runs one cluster per set-up, side by side, through random faults.
+func (c *campaign) chaos(ctx context.Context, p *Part) error {
+	chosen, err := selected("set-up", setups, c.Setups, func(s setup) string { return string(s) })
+	if err != nil {
+		return err
+	}
+	kinds, err := selected("kind of fault", chaosKinds, c.Kinds, func(k chaosKind) string { return k.name })
+	if err != nil {
+		return err
+	}
+	p.Setting = fmt.Sprintf("set-ups %v; 3 nodes each, keepalive %v, deadtime %v", chosen, chaosKeepalive, chaosDeadtime)
+	var (
+		workers  sync.WaitGroup
+		mu       sync.Mutex
+		verdicts []verdict
+		errs     = make([]error, len(chosen))
+	)
+	for i, s := range chosen {
+		faults := deal(c.Seed, s, kinds, (c.Chaos+i)/len(chosen))
+		workers.Go(func() {
+			errs[i] = c.endure(ctx, s, faults, func(v verdict) {
+				mu.Lock()
+				defer mu.Unlock()
+				verdicts = append(verdicts, v)
+				fmt.Fprintf(c.Out, "%3d %v\n", len(verdicts), v)
+			})
+		})
+	}
+	workers.Wait()
+	chaosFigures(p, verdicts)
+	return errors.Join(errs...)
+}
+
+// selected returns the items with these names, or all of them if none is named.
+func selected[T any](what string, all []T, names []string, nameOf func(T) string) (out []T, err error) {
+	if len(names) == 0 {
+		return all, nil
+	}
+	var known []string
+	for _, item := range all {
+		known = append(known, nameOf(item))
+	}
+	for _, name := range names {
+		i := slices.Index(known, name)
+		if i < 0 {
+			return nil, fmt.Errorf("there is no %s %q; choose from %s", what, name, strings.Join(known, ", "))
+		}
+		out = append(out, all[i])
+	}
+	return out, nil
+}
+
+// deal draws the faults of a set-up from a shuffled deck, so that each kind comes
+// once before any comes twice. They depend on nothing that happens in the run.
+func deal(seed uint64, s setup, kinds []chaosKind, n int) (out []chaosFault) {
+	rnd := rand.New(rand.NewPCG(seed, uint64(slices.Index(setups, s))))
+	deck := slices.DeleteFunc(slices.Clone(kinds), func(k chaosKind) bool { return k.only != nil && !slices.Contains(k.only, s) })
+	for len(out) < n && len(deck) > 0 {
+		for _, i := range rnd.Perm(len(deck))[:min(len(deck), n-len(out))] {
+			f := chaosFault{chaosKind: deck[i], chance: rnd.Float64()}
+			if f.target == "" {
+				f.target = targets[rnd.IntN(len(targets))]
+			}
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// endure injects the faults one by one. After a violation it keeps the lab's
+// directory as evidence and goes on with a new cluster.
+func (c *campaign) endure(ctx context.Context, s setup, faults []chaosFault, report func(verdict)) (err error) {
+	var k *chaosCluster
+	defer func() {
+		if k != nil {
+			k.dismantle(false)
+		}
+	}()
+	for _, f := range faults {
+		if k == nil {
+			if k, err = c.newChaosCluster(ctx, s); err != nil {
+				return fmt.Errorf("set-up %s: %w", s, err)
+			}
+		}
+		v := k.try(ctx, f)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if len(v.violations()) > 0 {
+			v.logs, k = k.dismantle(true), nil
+		}
+		report(v)
+	}
+	return nil
+}
+
+func chaosFigures(p *Part, verdicts []verdict) {
+	var (
+		sum         verdict
+		unrecovered int
+		resets      = map[rack.Cause]int{}
+	)
+	for _, v := range verdicts {
+		sum.twoWriters += v.twoWriters
+		sum.twoPrimaries += v.twoPrimaries
+		sum.twoAddresses += v.twoAddresses
+		sum.acknowledged += v.acknowledged
+		sum.lost += v.lost
+		sum.rebuilds += v.rebuilds
+		sum.needlessResets = append(sum.needlessResets, v.needlessResets...)
+		sum.needlessStops = append(sum.needlessStops, v.needlessStops...)
+		for _, r := range v.resets {
+			resets[r.Cause]++
+		}
+		if v.err != nil {
+			unrecovered++
+		}
+		r := Round{Kind: string(v.setup) + "/" + v.fault.name, From: v.victim, OutageMS: ms(v.outage),
+			DoubleMS: ms(v.twoWriters + v.twoPrimaries + v.twoAddresses), Remark: strings.Join(v.violations(), "; ")}
+		if p.Rounds = append(p.Rounds, r); r.Remark != "" {
+			p.note("%s: the logs are in %s", r.Kind, v.logs)
+		}
+	}
+	p.add("faults", float64(len(verdicts)), "")
+	p.zero("two writers on the shared file", ms(sum.twoWriters), "ms")
+	p.zero("two PostgreSQL primaries", ms(sum.twoPrimaries), "ms")
+	p.zero("an address on two nodes", ms(sum.twoAddresses), "ms")
+	p.add("rows acknowledged", float64(sum.acknowledged), "")
+	p.zero("acknowledged rows lost", float64(sum.lost), "")
+	for _, cause := range []rack.Cause{rack.ByDevice, rack.ByWatchdog, rack.BySelf} {
+		p.add("resets of a node by "+string(cause), float64(resets[cause]), "")
+	}
+	p.zero("needless resets", float64(len(sum.needlessResets)), "")
+	p.zero("needless stops", float64(len(sum.needlessStops)), "")
+	p.zero("faults without recovery", float64(unrecovered), "")
+	p.add("former primaries rebuilt", float64(sum.rebuilds), "")
+}
+
+// every calls f at an interval until ctx ends.
+func every(ctx context.Context, interval time.Duration, f func()) {
+	for pause(ctx, interval) == nil {
+		f()
+	}
+}

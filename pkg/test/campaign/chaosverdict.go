@@ -1,0 +1,122 @@
+package campaign
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/pkg/test/lab"
+	"github.com/quorate/quorate/pkg/test/rack"
+	"github.com/quorate/quorate/pkg/test/workload"
+)
+
+// verdict is what the observers saw of one fault. None of it is the cluster's own word.
+type verdict struct {
+	setup  setup
+	fault  chaosFault
+	victim string
+	// took is the time until full recovery, outage the longest wait for a commit.
+	took, outage time.Duration
+
+	twoWriters, twoPrimaries, twoAddresses time.Duration
+	acknowledged, lost, rebuilds           int
+	resets, needlessResets                 []rack.Reset
+	needlessStops                          []target
+	// err is a state that was not reached, or an operator's command that failed.
+	err  error
+	logs string
+}
+
+func (v verdict) violations() (out []string) {
+	add := func(violated bool, format string, a ...any) {
+		if violated {
+			out = append(out, fmt.Sprintf(format, a...))
+		}
+	}
+	add(v.twoWriters > 0, "two writers for %v", v.twoWriters)
+	add(v.twoPrimaries > 0, "two primaries for %v", v.twoPrimaries)
+	add(v.twoAddresses > 0, "an address on two nodes for %v", v.twoAddresses)
+	add(v.lost > 0, "%d acknowledged rows lost", v.lost)
+	add(len(v.needlessResets) > 0, "needless reset: %v", v.needlessResets)
+	add(len(v.needlessStops) > 0, "needless stop: %v", v.needlessStops)
+	add(v.err != nil, "%v", v.err)
+	return out
+}
+
+func (v verdict) String() string {
+	s := fmt.Sprintf("%-8s %-19s %s %-8s %5.1f s, no commit for %4.1f s, %d reset, %d rebuilt",
+		v.setup, v.fault.name, v.victim, v.fault.target, v.took.Seconds(), v.outage.Seconds(), len(v.resets), v.rebuilds)
+	if bad := v.violations(); len(bad) > 0 {
+		s += "  VIOLATION: " + strings.Join(bad, "; ") + " " + v.logs
+	}
+	return s
+}
+
+// try injects one fault into a healthy cluster, waits for the recovery and judges
+// all that happened since the previous verdict.
+func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
+	v := verdict{setup: k.setup, fault: f}
+	before := k.holders(time.Time{})
+	if v.victim, v.err = k.victim(ctx, f, before); v.err == nil {
+		k.logf("FAULT %s on %s, chance %.2f; holders %v", f.name, v.victim, f.chance, before)
+		v.err = f.inject(injection{k, ctx, k.rack.Machine(v.victim), f.chance})
+	}
+	if v.err == nil {
+		v.err = k.recovered(ctx)
+	}
+	if v.err == nil {
+		v.lost, v.err = k.postgres.clients.lostRows()
+	}
+	since := k.judged
+	k.judged = time.Now()
+	v.took = k.judged.Sub(since)
+	v.acknowledged, v.outage = k.postgres.clients.commits(since, k.judged)
+	v.rebuilds = k.postgres.rebuilt()
+
+	writers, err := k.disk.Runs(writerID)
+	v.err = errors.Join(v.err, err)
+	primaries := k.postgres.clients.primaryRuns()
+	// A cluster is replaced after a violation, so any overlap is this fault's.
+	v.twoWriters, v.twoPrimaries = workload.Overlap(writers), workload.Overlap(primaries)
+	v.twoAddresses = k.address.Double(since, k.judged) + k.primaryAddress.Double(since, k.judged)
+
+	for _, r := range k.rack.Resets() {
+		if r.At.After(since) && !r.At.After(k.judged) {
+			k.logf("%v", r)
+			v.resets = append(v.resets, r)
+			if r.Node != v.victim && f.harm != losesAll || !f.justifies(k.setup, r.Cause) {
+				v.needlessResets = append(v.needlessResets, r)
+			}
+		}
+	}
+	begunSince := func(r workload.Run) bool { return r.First.After(since) }
+	interrupted := map[target]bool{
+		atWriter:  slices.ContainsFunc(writers, begunSince),
+		atPrimary: slices.ContainsFunc(primaries, begunSince),
+		atAddress: slices.ContainsFunc(k.address.History(), func(c lab.Change) bool {
+			// While no node can be reached, the address may be removed and put back.
+			moved := len(c.Owners) > 0 && c.Owners[0] != before[atAddress]
+			return c.At.After(since) && (moved || f.harm != blips)
+		}),
+	}
+	for _, w := range workloads {
+		if interrupted[w] && !f.mayStop(k.setup, w, before[w] == v.victim) {
+			v.needlessStops = append(v.needlessStops, w)
+		}
+	}
+	k.logf("%v", v)
+	return v
+}
+
+func (k *chaosCluster) victim(ctx context.Context, f chaosFault, holders map[target]string) (string, error) {
+	if f.target == atDC {
+		return k.dc(ctx, k.names[0])
+	}
+	if holders[f.target] == "" {
+		return "", fmt.Errorf("the %s stopped before the fault", f.target)
+	}
+	return holders[f.target], nil
+}
