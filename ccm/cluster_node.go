@@ -54,7 +54,7 @@ func (n *Node) Propose(ctx context.Context, requestID string, change []byte) (ui
 		}})
 	})
 	if err != nil {
-		return 0, fmt.Errorf("change %q: %w: %w", requestID, ErrUnknown, err)
+		return 0, fmt.Errorf("change %q: %w: %w", requestID, agree.ErrUnknown, err)
 	}
 	return a.seq, a.err
 }
@@ -100,7 +100,7 @@ func (n *Node) MayStart(in Instance) error {
 	case err := <-ch:
 		return err
 	case <-n.done:
-		return fmt.Errorf("%w: %w", ErrLease, ErrClosed)
+		return fmt.Errorf("%w: %w", agree.ErrLease, ErrClosed)
 	}
 }
 

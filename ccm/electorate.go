@@ -8,23 +8,14 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 )
 
-// ErrVoters indicates a change of the electorate that is refused.
-var ErrVoters = agree.ErrVoters
-
-// VoterChange adds one voter, removes it, or gives it another weight.
-type VoterChange = agree.VoterChange
-
-// Elector is a node as the electorate sees it.
-type Elector = agree.Elector
-
 // ChangeVoter changes the electorate; it returns when a quorum of the old and
 // of the new voters has it on disk. Only on the DC. No node outside the view
 // may still hold a lease, so it can take a takeover time. Errors: those of
 // [Cluster].Propose, and ErrVoters.
-func (n *Node) ChangeVoter(ctx context.Context, requestID string, c VoterChange) error {
+func (n *Node) ChangeVoter(ctx context.Context, requestID string, c agree.VoterChange) error {
 	a, err := n.ask(ctx, func(token uint64) { n.m.ChangeVoter(n.clock(), token, requestID, c) })
 	if err != nil {
-		return fmt.Errorf("electorate, %s: %w: %w", c.Name, ErrUnknown, err)
+		return fmt.Errorf("electorate, %s: %w: %w", c.Name, agree.ErrUnknown, err)
 	}
 	return a.err
 }
@@ -55,8 +46,8 @@ func (n *Node) Stamp() agree.Ballot {
 }
 
 // Electorate lists the voters, and the nodes heard that are none.
-func (n *Node) Electorate() []Elector {
-	ch := make(chan []Elector, 1)
+func (n *Node) Electorate() []agree.Elector {
+	ch := make(chan []agree.Elector, 1)
 	n.inbox.put(func() { ch <- n.m.Electorate() })
 	select {
 	case e := <-ch:

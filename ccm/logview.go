@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/ccm/agree"
 )
 
 // logView writes the lines on membership that users know, under the names of
@@ -69,7 +71,7 @@ func logView(log *slog.Logger, self string, old, v View) {
 
 // logVotes writes how the votes stand, in the words that users know; it is for debug.
 // The cluster of a ha.cf without a name is linux-ha.
-func logVotes(log *slog.Logger, clusterID string, plugins []string, voters []Elector, v View) {
+func logVotes(log *slog.Logger, clusterID string, plugins []string, voters []agree.Elector, v View) {
 	if len(plugins) == 0 {
 		plugins = []string{"majority"}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -106,7 +107,7 @@ crmd: crmd_client_status_callback: Status update: Client litsha21/crmd now has s
 
 func TestLogVotes(t *testing.T) {
 	seedrow.Shows(t, "003-075", "003-076", "003-101")
-	voters := []Elector{{Name: "litsha21", Votes: 100}, {Name: "litsha22", Votes: 100}, {Name: "litsha23", Votes: 100}, {Name: "stranger"}}
+	voters := []agree.Elector{{Name: "litsha21", Votes: 100}, {Name: "litsha22", Votes: 100}, {Name: "litsha23", Votes: 100}, {Name: "stranger"}}
 	for members, want := range map[int]string{
 		2: "ccm: quorum plugin: majority\nccm: cluster:linux-ha, member_count=2, member_quorum_votes=200\nccm: total_node_count=3, total_quorum_votes=300",
 		1: "ccm: quorum plugin: majority\nccm: cluster:linux-ha, member_count=1, member_quorum_votes=100\nccm: total_node_count=3, total_quorum_votes=300",

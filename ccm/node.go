@@ -221,7 +221,7 @@ func (n *Node) run(ctx context.Context) {
 		n.log.Error("the membership layer has stopped: " + err.Error())
 	}
 	for _, ch := range n.waiting {
-		ch <- answer{err: fmt.Errorf("%w: %w", ErrUnknown, ErrClosed)}
+		ch <- answer{err: fmt.Errorf("%w: %w", agree.ErrUnknown, ErrClosed)}
 	}
 	n.mu.Lock()
 	n.err = err

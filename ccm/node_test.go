@@ -178,7 +178,7 @@ func TestThreeNodesFormReplicateAndFailOver(t *testing.T) {
 		if dc == "a" {
 			other = "b"
 		}
-		if _, err := l.nodes[other].Propose(ctx, "r3", []byte("x")); !errors.Is(err, ErrNotDC) {
+		if _, err := l.nodes[other].Propose(ctx, "r3", []byte("x")); !errors.Is(err, agree.ErrNotDC) {
 			t.Fatalf("not the DC: %v", err)
 		}
 		// Starts are confirmed once a beat was echoed in the view.
@@ -219,7 +219,7 @@ func TestThreeNodesFormReplicateAndFailOver(t *testing.T) {
 		if time.Since(begin) > 20*time.Millisecond {
 			t.Errorf("takeover %v fits in deadtime, yet the certificate took %v", l.timing.Takeover, time.Since(begin))
 		}
-		if err := l.nodes[rest[0]].MayStart(v.Instance); !errors.Is(err, ErrStale) {
+		if err := l.nodes[rest[0]].MayStart(v.Instance); !errors.Is(err, agree.ErrStale) {
 			t.Errorf("an old token: %v", err)
 		}
 
@@ -232,7 +232,7 @@ func TestThreeNodesFormReplicateAndFailOver(t *testing.T) {
 			t.Errorf("the lease ended after %v, it is %v", d, l.timing.Lease)
 		}
 		l.await(rest[0], "loss of quorum", func(v View) bool { return !v.Quorum && v.Event == agree.EventInvalid })
-		if _, err := l.nodes[rest[0]].Propose(ctx, "r4", []byte("x")); !errors.Is(err, ErrNoQuorum) {
+		if _, err := l.nodes[rest[0]].Propose(ctx, "r4", []byte("x")); !errors.Is(err, agree.ErrNoQuorum) {
 			t.Errorf("no quorum: %v", err)
 		}
 
@@ -429,7 +429,7 @@ func TestFailedDiskStopsTheNode(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		if _, err := dc.Propose(ctx, "r", []byte("x")); !errors.Is(err, ErrUnknown) {
+		if _, err := dc.Propose(ctx, "r", []byte("x")); !errors.Is(err, agree.ErrUnknown) {
 			t.Errorf("proposal on a failed disk: %v", err)
 		}
 		<-dc.Done()
@@ -439,7 +439,7 @@ func TestFailedDiskStopsTheNode(t *testing.T) {
 		if v, _ := dc.View(); v.Quorum {
 			t.Errorf("a stopped node shows %+v", v)
 		}
-		if err := dc.MayStart(v.Instance); !errors.Is(err, ErrLease) {
+		if err := dc.MayStart(v.Instance); !errors.Is(err, agree.ErrLease) {
 			t.Errorf("a stopped node may start: %v", err)
 		}
 		delete(l.nodes, v.DC)
@@ -520,10 +520,10 @@ func TestCertificateWaitsForTheLease(t *testing.T) {
 		if v.DC == "a" {
 			other = "b"
 		}
-		if err := l.nodes[other].Confirm(ctx, v.Instance); !errors.Is(err, ErrStale) {
+		if err := l.nodes[other].Confirm(ctx, v.Instance); !errors.Is(err, agree.ErrStale) {
 			t.Errorf("another node is not the DC: %v", err)
 		}
-		if _, err := l.nodes[v.DC].Certify(ctx, Instance{Number: 1, Proposer: "z"}); !errors.Is(err, ErrStale) {
+		if _, err := l.nodes[v.DC].Certify(ctx, Instance{Number: 1, Proposer: "z"}); !errors.Is(err, agree.ErrStale) {
 			t.Errorf("another view: %v", err)
 		}
 		// A stuck DC hands over.

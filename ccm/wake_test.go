@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/quorate/quorate/ccm/agree"
 )
 
 // A node whose clock has jumped ahead, as after a suspend, refuses every start
@@ -32,7 +34,7 @@ func TestWakesFromASuspend(t *testing.T) {
 			}
 		}
 		jump.Store(int64(time.Minute))
-		if err := node.MayStart(v.Instance); !errors.Is(err, ErrLease) && !errors.Is(err, ErrStale) {
+		if err := node.MayStart(v.Instance); !errors.Is(err, agree.ErrLease) && !errors.Is(err, agree.ErrStale) {
 			t.Fatalf("a minute later, without a word of the others, a start may run: %v", err)
 		}
 		for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(10 * time.Millisecond) {

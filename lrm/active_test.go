@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A stop gets the parameters of the start: after a change of the configuration
@@ -16,7 +18,7 @@ func TestStopHasTheParametersOfTheStart(t *testing.T) {
 		l.Execute(start)
 		l.Execute(stop)
 		l.Execute(stop) // already stopped: nothing is known any more
-		var results []Result
+		var results []lrmcore.Result
 		for range 3 {
 			select {
 			case r := <-l.Results():

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // debianRoot is where Debian's resource-agents are.
@@ -68,8 +70,8 @@ func addresses(t *testing.T, l netlink.Link) string {
 	return strings.Join(out, " ")
 }
 
-func heartbeatOp(resource, typ, name string, params map[string]string) Op {
-	return Op{Resource: resource, Class: "ocf", Provider: "heartbeat", Type: typ, Name: name, Timeout: 20 * time.Second, Params: params}
+func heartbeatOp(resource, typ, name string, params map[string]string) lrmcore.Op {
+	return lrmcore.Op{Resource: resource, Class: "ocf", Provider: "heartbeat", Type: typ, Name: name, Timeout: 20 * time.Second, Params: params}
 }
 
 func TestDebiansAgentsUnmodified(t *testing.T) {
@@ -91,7 +93,7 @@ func TestDebiansAgentsUnmodified(t *testing.T) {
 				rc     int
 			}{{"validate-all", 0}, {"monitor", 7}, {"start", 0}, {"monitor", 0}, {"start", 0}, {"stop", 0}, {"stop", 0}, {"monitor", 7}} {
 				res := r.do(heartbeatOp("x", typ, s.action, p))
-				if res.RC != s.rc || res.Status != Done {
+				if res.RC != s.rc || res.Status != lrmcore.Done {
 					t.Fatalf("%s: rc %d status %d, want %d: %s %s", s.action, res.RC, res.Status, s.rc, res.ExitReason, res.Output)
 				}
 				if s.action == "start" && typ == "IPaddr2" && addresses(t, nic) != "192.168.71.1/24 192.168.71.205/24" {
@@ -122,7 +124,7 @@ exec /usr/lib/ocf/resource.d/heartbeat/IPaddr2 "$@"`)
 	}
 	began := time.Now()
 	rel := stopWithin(r.LRM, 300*time.Millisecond, stopRules{})
-	if len(rel) != 1 || rel[0].How != ReleasedByForce {
+	if len(rel) != 1 || rel[0].How != lrmcore.ReleasedByForce {
 		t.Errorf("%+v", rel)
 	}
 	if a := addresses(t, nic); a != "192.168.71.1/24" {
@@ -155,7 +157,7 @@ func TestWhichAgentAnswers(t *testing.T) {
 	if res := r.do(heartbeatOp("s", "Stateful", "promote", nil)); res.RC != 0 {
 		t.Errorf("%+v", res)
 	}
-	if res := r.do(heartbeatOp("s", "Stateful", "monitor", nil)); res.RC != RunningPromoted {
+	if res := r.do(heartbeatOp("s", "Stateful", "monitor", nil)); res.RC != lrmcore.RunningPromoted {
 		t.Errorf("%+v", res)
 	}
 	p := map[string]string{"ip": "192.168.71.205", "netmask": "24", "nic": "qlrm-a"}
@@ -165,7 +167,7 @@ func TestWhichAgentAnswers(t *testing.T) {
 	if a := addresses(t, nic); a != "192.168.71.1/24 192.168.71.205/24" {
 		t.Errorf("addresses %s", a)
 	}
-	v1 := Op{Resource: "v1", Class: "heartbeat", Type: "IPaddr", Name: "monitor", Timeout: 5 * time.Second, Params: map[string]string{"1": "192.168.71.205/24/qlrm-a"}}
+	v1 := lrmcore.Op{Resource: "v1", Class: "heartbeat", Type: "IPaddr", Name: "monitor", Timeout: 5 * time.Second, Params: map[string]string{"1": "192.168.71.205/24/qlrm-a"}}
 	if res := r.do(v1); res.RC != 0 {
 		t.Errorf("heartbeat:IPaddr: %+v", res)
 	}
@@ -185,7 +187,7 @@ func TestWhichAgentAnswers(t *testing.T) {
 func TestABadBuiltinParameterIsARefusal(t *testing.T) {
 	r := newRig(t, nil)
 	res := r.do(heartbeatOp("vip", "IPaddr", "start", map[string]string{"ip": "192.168.71.999"}))
-	if res.RC != ErrConfigured || res.ExitReason != `ip="192.168.71.999" is not an address` {
+	if res.RC != lrmcore.ErrConfigured || res.ExitReason != `ip="192.168.71.999" is not an address` {
 		t.Errorf("%+v", res)
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // alsoStopped returns [Result.AlsoStopped] for the result of a stop.
-func (l *LRM) alsoStopped(r *Result) (resources []string) {
+func (l *LRM) alsoStopped(r *lrmcore.Result) (resources []string) {
 	if lrmcore.IsMount(&r.Op) {
 		return l.mounts.UnmountedWith(&r.Op)
 	}
@@ -24,7 +24,7 @@ func (l *LRM) alsoStopped(r *Result) (resources []string) {
 
 // mistakenFor reports whether the probe that has found one resource has probably seen another,
 // which was renamed or still had the parameters that the first has now.
-func mistakenFor(found, stopped *Op) bool {
+func mistakenFor(found, stopped *lrmcore.Op) bool {
 	if !lrmcore.IsProbe(found) || lrmcore.Base(found.Resource) == lrmcore.Base(stopped.Resource) {
 		return false
 	}
@@ -40,7 +40,7 @@ func mistakenFor(found, stopped *Op) bool {
 }
 
 // ownParams returns the parameters of the resource among those of an operation.
-func ownParams(op *Op) map[string]string {
+func ownParams(op *lrmcore.Op) map[string]string {
 	params := maps.Clone(op.Params)
 	maps.DeleteFunc(params, func(name, _ string) bool { return lrmcore.OfOperation(name) })
 	return params

@@ -1,10 +1,14 @@
 package lrm
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
+)
 
 func TestMistakenFor(t *testing.T) {
-	op := func(resource, name, class, agent string, params ...string) *Op {
-		o := &Op{Resource: resource, Name: name, Class: class, Type: agent, Params: map[string]string{"CRM_meta_timeout": name}}
+	op := func(resource, name, class, agent string, params ...string) *lrmcore.Op {
+		o := &lrmcore.Op{Resource: resource, Name: name, Class: class, Type: agent, Params: map[string]string{"CRM_meta_timeout": name}}
 		if class == "ocf" {
 			o.Provider = "heartbeat"
 		}
@@ -17,7 +21,7 @@ func TestMistakenFor(t *testing.T) {
 	server := op("a:0", "stop", "ocf", "redis", "port", "1")
 	for _, tc := range []struct {
 		what           string
-		found, stopped *Op
+		found, stopped *lrmcore.Op
 		want           bool
 	}{
 		{"the address under another agent", op("b", "monitor", "ocf", "IPaddr", "ip", "192.0.2.1"), address, true},

@@ -17,7 +17,7 @@ import (
 // builtin returns the built-in agent that answers the operation: always for
 // ocf:quorate, for ocf:heartbeat:IPaddr, and for the addresses of haresources, whose
 // lifetimes and release depend on it; else where no script is installed, or it is preferred.
-func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
+func (l *LRM) builtin(op *lrmcore.Op) (agents.Agent, bool) {
 	a, ok := l.cfg.Registry(op.Class, op.Provider, op.Type)
 	if !ok {
 		return nil, false
@@ -29,12 +29,12 @@ func (l *LRM) builtin(op *Op) (agents.Agent, bool) {
 		return a, true
 	}
 	_, _, err := l.scripts.Find(op)
-	return a, errors.Is(err, ErrNotFound) || preferred(a, op)
+	return a, errors.Is(err, proc.ErrNotFound) || preferred(a, op)
 }
 
 // callsScript tells the start or stop of an address that runs a script of the administrator. Only
 // in a process of its own is that script recorded, spared by force, or killed like any other agent.
-func callsScript(op *Op) bool {
+func callsScript(op *lrmcore.Op) bool {
 	return lrmcore.ChangesState(op) && agents.IsAddress(op.Class, op.Provider, op.Type) && op.Params["local_"+op.Name+"_script"] != ""
 }
 
@@ -50,7 +50,7 @@ func orQuorate(provider string) string {
 }
 
 // runBuiltin runs an agent of our own in this process.
-func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
+func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r lrmcore.Result) lrmcore.Result {
 	op := &r.Op
 	out := &proc.Tail{Limit: proc.OutputLimit}
 	reason := ""
@@ -73,7 +73,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 		var ans answer
 		defer func() {
 			if p := recover(); p != nil {
-				ans = answer{ErrGeneric, p}
+				ans = answer{lrmcore.ErrGeneric, p}
 			}
 			done <- ans
 		}()
@@ -82,15 +82,15 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 	select {
 	case ans := <-done:
 		errs.End()
-		if ctx.Err() != nil && ans.rc != OK {
+		if ctx.Err() != nil && ans.rc != lrmcore.OK {
 			return proc.Interrupted(r, context.Cause(ctx), "", reason, out.Text())
 		}
-		r.RC, r.Status, r.ExitReason, r.Output = ans.rc, Done, reason, out.Text()
+		r.RC, r.Status, r.ExitReason, r.Output = ans.rc, lrmcore.Done, reason, out.Text()
 		if ans.err != nil {
-			return lrmcore.Fail(r, ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
+			return lrmcore.Fail(r, lrmcore.ErrGeneric, fmt.Sprintf("built-in agent %s failed badly: %v", op.Type, ans.err))
 		}
-		if r.RC == ErrUnimplemented {
-			r.Status = NotSupported
+		if r.RC == lrmcore.ErrUnimplemented {
+			r.Status = lrmcore.NotSupported
 		}
 		return r
 	case <-ctx.Done():
@@ -104,7 +104,7 @@ func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r Result) Result {
 }
 
 // agentEnv is what a built-in agent sees.
-func (l *LRM) agentEnv(op *Op) agents.Env {
+func (l *LRM) agentEnv(op *lrmcore.Op) agents.Env {
 	level, _ := strconv.Atoi(lrmcore.LevelOf(op)) // checked before
 	lifetime := l.cfg.Lifetime
 	if op.WithoutLease {

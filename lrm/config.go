@@ -8,6 +8,7 @@ import (
 	"runtime"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
@@ -49,7 +50,7 @@ type Config struct {
 	// Gate is asked at the moment of execution of operations that make a
 	// resource active here (start, promote, migrate_from). An error refuses.
 	// It is called from several goroutines.
-	Gate func(op Op) error
+	Gate func(op lrmcore.Op) error
 	// OwnAddress tells an address that belongs to this machine for good. No agent is called for it,
 	// unless an earlier daemon has left it running as a resource. It is called from several goroutines.
 	OwnAddress func(ip netip.Addr, nic string) bool
@@ -57,18 +58,18 @@ type Config struct {
 	// resource (not a monitor) is executed here, After with what came of any
 	// operation. Both are called from several goroutines and hold the operation
 	// up.
-	Before func(op Op)
-	After  func(r Result)
+	Before func(op lrmcore.Op)
+	After  func(r lrmcore.Result)
 	// Forcing is called just before an address or a mount is taken away by force.
-	Forcing func(op Op)
+	Forcing func(op lrmcore.Op)
 	// Began tells which process executes an operation that changes the state of a
 	// resource, once there is one: built-in agents may have none. It is called like
 	// Before.
-	Began func(op Op, pid int)
+	Began func(op lrmcore.Op, pid int)
 	// Insist is given the result of each stop that has failed and was not killed. It may have
 	// more operations executed, each with its own time limit; the last stop among them counts,
 	// whatever it returns. The slot of the stop stays taken. nil: what failed has failed.
-	Insist func(ctx context.Context, r Result, execute func(op Op) Result) Result
+	Insist func(ctx context.Context, r lrmcore.Result, execute func(op lrmcore.Op) lrmcore.Result) lrmcore.Result
 	// Lifetime is what built-in agents are told of how long an address may last
 	// without this process; see [agents.Env].
 	Lifetime func() (seconds int, may bool)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/lrm/script"
 )
@@ -35,7 +36,7 @@ func server(onTerm string) string {
 }
 
 // serviceRig has an agent "svc" with these actions, in the run directory, and has started it.
-func serviceRig(t *testing.T, start Op, actions string) *rig {
+func serviceRig(t *testing.T, start lrmcore.Op, actions string) *rig {
 	t.Helper()
 	needCgroups(t)
 	r := newRig(t, nil)
@@ -71,7 +72,7 @@ func TestWhatAResourceStartsEndsWithIt(t *testing.T) {
 			if !c.saved {
 				stop.Timeout = 2 * time.Second
 			}
-			if res := r.do(stop); !res.Succeeded() || res.Seen != CgroupEmpty || alive(r.pid()) || r.has("saved") != c.saved {
+			if res := r.do(stop); !res.Succeeded() || res.Seen != lrmcore.CgroupEmpty || alive(r.pid()) || r.has("saved") != c.saved {
 				t.Errorf("alive %t, saved %t: %+v", alive(r.pid()), r.has("saved"), res)
 			}
 		})
@@ -81,9 +82,9 @@ func TestWhatAResourceStartsEndsWithIt(t *testing.T) {
 func TestKeepProcesses(t *testing.T) {
 	for _, c := range []struct {
 		agent           string
-		atStart, atStop Choice
+		atStart, atStop lrmcore.Choice
 		kept            bool
-	}{{"svc", Yes, ByDefault, true}, {"svc", ByDefault, Yes, true}, {"svc", Yes, No, false}, {"iscsi", ByDefault, ByDefault, true}, {"iscsi", No, No, false}} {
+	}{{"svc", lrmcore.Yes, lrmcore.ByDefault, true}, {"svc", lrmcore.ByDefault, lrmcore.Yes, true}, {"svc", lrmcore.Yes, lrmcore.No, false}, {"iscsi", lrmcore.ByDefault, lrmcore.ByDefault, true}, {"iscsi", lrmcore.No, lrmcore.No, false}} {
 		start, stop := op(c.agent, "start"), op(c.agent, "stop")
 		start.KeepProcesses, stop.KeepProcesses = c.atStart, c.atStop
 		r := serviceRig(t, start, `start) [ -n "$XDG_SESSION_CLASS" ] || touch session; `+server("exit")+";;")
@@ -100,7 +101,7 @@ func TestKeepProcesses(t *testing.T) {
 
 func TestPrimaryThatRefusesItsStopLivesOn(t *testing.T) {
 	r := serviceRig(t, op("svc", "start"), "start) "+server("exit")+";; stop) exit 8;;")
-	if res := r.do(op("svc", "stop")); res.RC != RunningPromoted || !alive(r.pid()) {
+	if res := r.do(op("svc", "stop")); res.RC != lrmcore.RunningPromoted || !alive(r.pid()) {
 		t.Errorf("%+v", res)
 	}
 }

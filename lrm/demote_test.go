@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Under the policy demote what is promoted is demoted, what is not stays, both
@@ -20,24 +21,24 @@ func TestStopSequenceDemotes(t *testing.T) {
 			return 0, 1
 		}
 		if action == "monitor" && instance == "db:0" {
-			return time.Second, RunningPromoted
+			return time.Second, lrmcore.RunningPromoted
 		}
 		return time.Second, 0
 	}}
 	rules := stopRules{demotes: []string{"db", "idle", "fails", "above"}, requires: map[string][]string{"vip": {"db"}, "above": {"disk"}}}
 	refuse := false
-	gate := func(Op) error {
+	gate := func(lrmcore.Op) error {
 		if refuse {
 			return errors.New("no lease")
 		}
 		return nil
 	}
 	stage(t, a, func(c *Config) { c.Gate = gate }, func(t *testing.T, l *LRM) {
-		for _, o := range []Op{act("disk", "start"), act("db:0", "start"), act("idle", "start"), act("fails", "start")} {
+		for _, o := range []lrmcore.Op{act("disk", "start"), act("db:0", "start"), act("idle", "start"), act("fails", "start")} {
 			l.Execute(o)
 		}
 		time.Sleep(2 * time.Second)
-		for _, o := range []Op{act("db:0", "promote"), act("fails", "promote"), act("vip", "start"), act("above", "start")} {
+		for _, o := range []lrmcore.Op{act("db:0", "promote"), act("fails", "promote"), act("vip", "start"), act("above", "start")} {
 			l.Execute(o)
 		}
 		time.Sleep(2 * time.Second)
@@ -76,7 +77,7 @@ func TestStopSequenceDemotes(t *testing.T) {
 		l.Execute(act("db:0", "promote"))
 		time.Sleep(500 * time.Millisecond)
 		left, _ = journal.Read(journal.File(l.cfg.RunDir))
-		if !slices.ContainsFunc(left, func(f Leftover) bool { return f.Promoted && f.InFlight }) {
+		if !slices.ContainsFunc(left, func(f lrmcore.Leftover) bool { return f.Promoted && f.InFlight }) {
 			t.Errorf("a promotion under way: %+v", left)
 		}
 	})

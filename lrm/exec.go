@@ -18,8 +18,8 @@ type call struct {
 	exec *lrmcore.Execution
 	// op is the operation as it is configured, which the result repeats. real is what
 	// is executed: its class may be another, and it has the secrets.
-	op   *Op
-	real Op
+	op   *lrmcore.Op
+	real lrmcore.Op
 	// agent is the built-in agent, or nil. file and args are the program, unless the agent runs in this process or is systemd.
 	agent agents.Agent
 	file  string
@@ -30,10 +30,10 @@ type call struct {
 
 // execute carries an operation out and returns its result; call id, queue time
 // and history are the caller's.
-func (l *LRM) execute(ctx context.Context, t *lrmcore.Execution) Result {
+func (l *LRM) execute(ctx context.Context, t *lrmcore.Execution) lrmcore.Result {
 	c := &call{exec: t, op: new(*t.Op())} // what asks for the traits outlives this execution, and a probe may go on as a stop
 	op := c.op
-	r := Result{Op: *op, CallID: t.CallID(), LastRun: time.Now()}
+	r := lrmcore.Result{Op: *op, CallID: t.CallID(), LastRun: time.Now()}
 	if l.answerWithoutAgent(&r) || l.findAgent(ctx, c, &r) {
 		return r
 	}
@@ -65,23 +65,23 @@ func (l *LRM) execute(ctx context.Context, t *lrmcore.Execution) Result {
 }
 
 // answerWithoutAgent completes the result of an operation that needs no agent, and reports whether it is one.
-func (l *LRM) answerWithoutAgent(r *Result) bool {
+func (l *LRM) answerWithoutAgent(r *lrmcore.Result) bool {
 	op := &r.Op
 	_, notNumber := strconv.Atoi(lrmcore.LevelOf(op))
 	switch err := script.CheckNames(op); {
 	case err != nil:
-		*r = lrmcore.Fail(*r, ErrConfigured, err.Error())
+		*r = lrmcore.Fail(*r, lrmcore.ErrConfigured, err.Error())
 	case lrmcore.LevelOf(op) != "" && notNumber != nil:
-		*r = lrmcore.Fail(*r, ErrConfigured, fmt.Sprintf("%s=%q of %s is not a number", lrmcore.CheckLevel, lrmcore.LevelOf(op), op.Resource))
-	case op.Name == Pretended:
-		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, "Simulated failure"
+		*r = lrmcore.Fail(*r, lrmcore.ErrConfigured, fmt.Sprintf("%s=%q of %s is not a number", lrmcore.CheckLevel, lrmcore.LevelOf(op), op.Resource))
+	case op.Name == lrmcore.Pretended:
+		r.RC, r.Status, r.ExitReason = lrmcore.ErrGeneric, lrmcore.Done, "Simulated failure"
 	case l.answerOwnAddress(r):
-	case op.Name == Incoming:
+	case op.Name == lrmcore.Incoming:
 		*r, _ = l.gated(*r)
 	case op.Class == "stonith":
 		rc, answered := l.device(op)
 		if answered {
-			r.RC, r.Status = rc, Done
+			r.RC, r.Status = rc, lrmcore.Done
 		}
 		return answered
 	default:
@@ -91,7 +91,7 @@ func (l *LRM) answerWithoutAgent(r *Result) bool {
 }
 
 // findAgent notes in a call what is to be executed. If nothing can be, it completes the result and returns true.
-func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool) {
+func (l *LRM) findAgent(ctx context.Context, c *call, r *lrmcore.Result) (answered bool) {
 	c.real = *c.op
 	real := &c.real
 	l.scripts.Resolve(real)
@@ -109,7 +109,7 @@ func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool)
 		c.agent = agent
 	case real.Class != "systemd":
 		c.file, c.args, c.noScript = l.scripts.Find(real)
-		if c.noScript != nil && (!script.MustLaunch(c.op) || errors.Is(c.noScript, ErrClass)) {
+		if c.noScript != nil && (!script.MustLaunch(c.op) || errors.Is(c.noScript, proc.ErrClass)) {
 			*r = proc.NotRunnable(*r, c.noScript)
 			return true
 		}
@@ -118,7 +118,7 @@ func (l *LRM) findAgent(ctx context.Context, c *call, r *Result) (answered bool)
 }
 
 // awaitTurn waits for all that has to come before a call. If that is in vain, it completes the result and returns true.
-func (l *LRM) awaitTurn(ctx context.Context, c *call, r *Result) (answered bool) {
+func (l *LRM) awaitTurn(ctx context.Context, c *call, r *lrmcore.Result) (answered bool) {
 	op := c.op
 	if op.Name != "meta-data" && !l.scripts.AwaitOrphan(ctx, op) {
 		*r = proc.Interrupted(*r, context.Cause(ctx), "", "the stop that an earlier daemon began has not ended", "")
@@ -132,14 +132,14 @@ func (l *LRM) awaitTurn(ctx context.Context, c *call, r *Result) (answered bool)
 		}
 	}
 	if obstacle := l.units.AwaitNeeded(ctx, op); obstacle != "" {
-		r.RC, r.Status, r.ExitReason = ErrGeneric, Done, obstacle
+		r.RC, r.Status, r.ExitReason = lrmcore.ErrGeneric, lrmcore.Done, obstacle
 		return true
 	}
 	return l.mounts.AnswerOccupied(ctx, r)
 }
 
 // perform prepares the node, calls the agent, and compares its answer with what can be observed.
-func (l *LRM) perform(ctx context.Context, c *call, r Result) Result {
+func (l *LRM) perform(ctx context.Context, c *call, r lrmcore.Result) lrmcore.Result {
 	op := c.op
 	if op.Name == "stop" || op.Name == "demote" {
 		l.known.hurry(op)
@@ -153,7 +153,7 @@ func (l *LRM) perform(ctx context.Context, c *call, r Result) Result {
 	r.Op.Params = c.real.Params
 	if op.Name == "start" || op.Name == "stop" {
 		if err := l.units.SetPermit(op, op.Name == "start"); err != nil {
-			return lrmcore.Fail(r, ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
+			return lrmcore.Fail(r, lrmcore.ErrGeneric, "systemd cannot be allowed to start it: "+err.Error())
 		}
 	}
 	var older []int
@@ -180,11 +180,11 @@ func (l *LRM) perform(ctx context.Context, c *call, r Result) Result {
 }
 
 // callAgent runs the built-in agent, the job of systemd or the script.
-func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
+func (l *LRM) callAgent(ctx context.Context, c *call, r lrmcore.Result) lrmcore.Result {
 	op, real := c.op, &c.real
 	switch {
 	case c.agent != nil && c.file == "":
-		return l.callWithSecrets(op, real.Params, func(params map[string]string) Result {
+		return l.callWithSecrets(op, real.Params, func(params map[string]string) lrmcore.Result {
 			r.Op.Params = params
 			return l.runBuiltin(ctx, c.agent, r)
 		})
@@ -192,7 +192,7 @@ func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
 		return l.units.Run(ctx, r)
 	}
 	r.Op.Class, r.Op.Provider, r.Op.Params = real.Class, real.Provider, real.Params
-	r = l.callWithSecrets(op, real.Params, func(params map[string]string) Result {
+	r = l.callWithSecrets(op, real.Params, func(params map[string]string) lrmcore.Result {
 		r.Op.Params = params
 		if real.Class == "heartbeat" { // its parameters are its arguments
 			if _, with, err := l.scripts.Find(&r.Op); err == nil {
@@ -209,7 +209,7 @@ func (l *LRM) callAgent(ctx context.Context, c *call, r Result) Result {
 }
 
 // afterStop looks for the proof of a release, and then forgets the resource.
-func (l *LRM) afterStop(ctx context.Context, c *call, r *Result, older []int) {
+func (l *LRM) afterStop(ctx context.Context, c *call, r *lrmcore.Result, older []int) {
 	op := c.op
 	l.checkStop(ctx, r, older)
 	r.AlsoStopped = l.alsoStopped(r)
@@ -219,13 +219,13 @@ func (l *LRM) afterStop(ctx context.Context, c *call, r *Result, older []int) {
 }
 
 // noteService notes in the result of a start or monitor where the service runs.
-func (l *LRM) noteService(ctx context.Context, r *Result) {
+func (l *LRM) noteService(ctx context.Context, r *lrmcore.Result) {
 	switch op := &r.Op; {
 	case op.Name == "start" && !lrmcore.Answered(r):
 		l.scripts.Force(context.Background(), op) // its server may have no pid file yet, and would be reported as stopped
-	case (op.Name == "start" || op.Name == "migrate_from" || lrmcore.IsProbe(op)) && r.Status == Done && lrmcore.Running(r.RC):
+	case (op.Name == "start" || op.Name == "migrate_from" || lrmcore.IsProbe(op)) && r.Status == lrmcore.Done && lrmcore.Running(r.RC):
 		l.noteReach(ctx, op)
-	case op.Name == "monitor" && r.Status == Done && lrmcore.Running(r.RC):
+	case op.Name == "monitor" && r.Status == lrmcore.Done && lrmcore.Running(r.RC):
 		if l.scripts.IsService(op) { // it may have been restarted by hand
 			op.Unreachable = l.scripts.OutOfReach(op)
 		}
@@ -233,24 +233,24 @@ func (l *LRM) noteService(ctx context.Context, r *Result) {
 }
 
 // noteTraits adds to a result what its agent says of its parameters.
-func (l *LRM) noteTraits(c *call, r *Result) {
+func (l *LRM) noteTraits(c *call, r *lrmcore.Result) {
 	op := c.op
 	learn, wait := wantsTraits(op)
-	if !learn || r.Status != Done {
+	if !learn || r.Status != lrmcore.Done {
 		return
 	}
 	// What a probe found active is remembered by that probe until it is started anew.
-	if traits := l.traits(op, c.agent, c.file); wait && r.RC == OK || op.Name == "monitor" && (r.RC == OK || r.RC == RunningPromoted) {
+	if traits := l.traits(op, c.agent, c.file); wait && r.RC == lrmcore.OK || op.Name == "monitor" && (r.RC == lrmcore.OK || r.RC == lrmcore.RunningPromoted) {
 		r.Traits = traits()
 	}
 }
 
 // gated returns a refusal, and false, if an operation would activate a resource and may not.
-func (l *LRM) gated(r Result) (Result, bool) {
+func (l *LRM) gated(r lrmcore.Result) (lrmcore.Result, bool) {
 	if op := r.Op; lrmcore.Activates(op.Name) && !op.WithoutLease && l.cfg.Gate != nil {
 		if err := l.cfg.Gate(op); err != nil {
 			r.Refused = true
-			return lrmcore.Fail(r, ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
+			return lrmcore.Fail(r, lrmcore.ErrGeneric, fmt.Sprintf("%s of %s refused: %v", op.Name, op.Resource, err)), false
 		}
 	}
 	return r, true

@@ -14,8 +14,8 @@ import (
 
 // force takes a resource away without its agent, and returns what can be observed afterwards.
 // For most services that is nothing: their stop has to succeed.
-func (l *LRM) force(ctx context.Context, op Op) Result {
-	r := Result{Op: op, LastRun: time.Now()}
+func (l *LRM) force(ctx context.Context, op lrmcore.Op) lrmcore.Result {
+	r := lrmcore.Result{Op: op, LastRun: time.Now()}
 	rel, can := l.releaser(&op)
 	if can && l.cfg.Forcing != nil {
 		l.cfg.Forcing(op)
@@ -30,7 +30,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 		l.mounts.ThawBriefly(ctx, op)
 		l.units.RecordWrapperStops(ctx)
 		if err := l.mounts.Force(&op, rel); err != nil {
-			r.Seen, r.ExitReason = Present, fmt.Sprintf("taking it away by force: %v", err)
+			r.Seen, r.ExitReason = lrmcore.Present, fmt.Sprintf("taking it away by force: %v", err)
 			return r
 		}
 	case !agents.IsAddress(op.Class, op.Provider, op.Type) || agents.Understood(op.Class, op.Provider, op.Type, op.Params):
@@ -49,7 +49,7 @@ func (l *LRM) force(ctx context.Context, op Op) Result {
 	return r
 }
 
-func (l *LRM) releaser(op *Op) (agents.Releaser, bool) {
+func (l *LRM) releaser(op *lrmcore.Op) (agents.Releaser, bool) {
 	agent, _ := l.cfg.Registry(op.Class, op.Provider, op.Type)
 	if rel, can := agent.(agents.Releaser); can {
 		return rel, true
@@ -58,15 +58,15 @@ func (l *LRM) releaser(op *Op) (agents.Releaser, bool) {
 }
 
 // removeAddress takes an address off its interface, or calls the Releaser of a program's own agent.
-func (l *LRM) removeAddress(op *Op) (Observation, string) {
+func (l *LRM) removeAddress(op *lrmcore.Op) (lrmcore.Observation, string) {
 	rel, _ := l.releaser(op) // the caller knows that there is one
 	if err := rel.Release(l.forceEnv(op)); err != nil {
-		return Present, fmt.Sprintf("taking it away by force: %v", err)
+		return lrmcore.Present, fmt.Sprintf("taking it away by force: %v", err)
 	}
-	return AddressGone, ""
+	return lrmcore.AddressGone, ""
 }
 
-func (l *LRM) forceEnv(op *Op) agents.Env {
+func (l *LRM) forceEnv(op *lrmcore.Op) agents.Env {
 	env := l.agentEnv(op)
 	env.Stderr = &proc.Lines{Each: func(line string) {
 		l.cfg.Logger.Warn(fmt.Sprintf("%s: forced release: %s", op.Resource, line))
@@ -76,8 +76,8 @@ func (l *LRM) forceEnv(op *Op) agents.Env {
 
 // Force takes a resource away that a manager with this configuration has started. It returns nil
 // if that alone proves the release. It changes no journal.
-func Force(ctx context.Context, cfg Config, op Op) error {
-	if r := bare(cfg).force(ctx, op); !lrmcore.Proves(&Result{Seen: r.Seen}, false) {
+func Force(ctx context.Context, cfg Config, op lrmcore.Op) error {
+	if r := bare(cfg).force(ctx, op); !lrmcore.Proves(&lrmcore.Result{Seen: r.Seen}, false) {
 		return errors.New(cmp.Or(r.ExitReason, "only its stop can prove its release"))
 	}
 	return nil
@@ -85,10 +85,10 @@ func Force(ctx context.Context, cfg Config, op Op) error {
 
 // Kill kills the processes of a resource that a manager with this configuration has
 // started. It changes no journal.
-func Kill(ctx context.Context, cfg Config, op Op) { bare(cfg).kill(ctx, &op) }
+func Kill(ctx context.Context, cfg Config, op lrmcore.Op) { bare(cfg).kill(ctx, &op) }
 
 // kill kills the processes of a resource, and waits briefly until they are gone.
-func (l *LRM) kill(ctx context.Context, op *Op) {
+func (l *LRM) kill(ctx context.Context, op *lrmcore.Op) {
 	short, cancel := context.WithTimeout(ctx, proc.KillWait)
 	l.units.Find(short, op)
 	cancel()

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
 
@@ -24,7 +25,7 @@ const lockHolder = `exec 9>"$HA_RSCTMP/lock"; flock 9; setsid sleep 600 >/dev/nu
 // which never finds anything, is not.
 func TestForceKillsADetachedService(t *testing.T) {
 	needCgroups(t)
-	for stop, want := range map[string]string{`flock "$HA_RSCTMP/lock" true`: ReleasedByForce, "sleep 5": NotReleased} {
+	for stop, want := range map[string]string{`flock "$HA_RSCTMP/lock" true`: lrmcore.ReleasedByForce, "sleep 5": lrmcore.NotReleased} {
 		r := newRig(t, nil)
 		r.script("slow", "case $1 in\nstart) "+lockHolder+" ;;\nstop) "+stop+" ;;\nmonitor) exit 7 ;;\nesac; exit 0")
 		if res := r.do(op("slow", "start")); !res.Succeeded() || res.Op.Unreachable {
@@ -78,14 +79,14 @@ touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended`)
 }
 
 // mountedImage starts a Filesystem on a loop device, with symbolic links as its device and directory.
-func mountedImage(t *testing.T, r *rig, params ...string) (fs Op, dir string) {
+func mountedImage(t *testing.T, r *rig, params ...string) (fs lrmcore.Op, dir string) {
 	t.Helper()
 	image, dir, link := filepath.Join(r.root, "image"), filepath.Join(r.root, "real"), filepath.Join(r.root, "link")
 	if out, err := exec.Command("sh", "-c", `truncate -s 8M "$1" && mkfs.ext4 -q "$1" && mkdir "$2" && ln -s "$2" "$3" && ln -s "$1" "$1.link" && mount -o loop "$1" "$2"`, "sh", image, dir, link).CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: no image can be mounted: %v: %s", err, out)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
-	fs = Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
+	fs = lrmcore.Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
 		Params: map[string]string{"device": image + ".link", "directory": link, "options": "loop", "fstype": "ext4"}}
 	for i := 0; i < len(params); i += 2 {
 		fs.Params[params[i]] = params[i+1]
@@ -135,7 +136,7 @@ func TestDeviceIsRememberedWhenItsLinkVanishes(t *testing.T) {
 	defer next.Close()
 	fs.Name, fs.Timeout = "stop", 300*time.Millisecond
 	next.Execute(fs)
-	if res := <-next.Results(); res.Succeeded() || res.Seen != Present {
+	if res := <-next.Results(); res.Succeeded() || res.Seen != lrmcore.Present {
 		t.Errorf("the stop: %+v", res)
 	}
 }
@@ -145,7 +146,7 @@ func TestDeviceThatTheNameLeadsToNowMustBeFreeToo(t *testing.T) {
 	fs, _ := mountedImage(t, r)
 	fs.Device = filepath.Join(t.TempDir(), "former")
 	r.write(fs.Device, "")
-	if seen, how := r.observe(t.Context(), &fs); seen != Present {
+	if seen, how := r.observe(t.Context(), &fs); seen != lrmcore.Present {
 		t.Errorf("observed %d: %s", seen, how)
 	}
 }
@@ -163,16 +164,16 @@ func TestOneOfTwoStopsLooksAtASharedDevice(t *testing.T) {
 	}
 	defer open.Close()
 	// Both are active until their results have been taken in.
-	var seen []Observation
-	for _, o := range []Op{fs, other} {
+	var seen []lrmcore.Observation
+	for _, o := range []lrmcore.Op{fs, other} {
 		o.Name = "stop"
-		stop := Result{Op: o}
+		stop := lrmcore.Result{Op: o}
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		r.checkStop(ctx, &stop, nil)
 		cancel()
 		seen = append(seen, stop.Seen)
 	}
-	if seen[0] != Unobserved || seen[1] != Present {
+	if seen[0] != lrmcore.Unobserved || seen[1] != lrmcore.Present {
 		t.Errorf("observed: %v", seen)
 	}
 }
@@ -210,7 +211,7 @@ func TestForceFollowsASymbolicLink(t *testing.T) {
 
 func TestForceProvesNothingForAnAddressWithUnknownParameters(t *testing.T) {
 	for _, name := range []string{"unique_clone_address", "network_namespace", "local_stop_script", "CRM_meta_globally_unique"} {
-		o := Op{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Params: map[string]string{"ip": "192.0.2.77", name: "true"}}
+		o := lrmcore.Op{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Params: map[string]string{"ip": "192.0.2.77", name: "true"}}
 		if Force(t.Context(), Config{RunDir: t.TempDir()}, o) == nil {
 			t.Errorf("with %s force has proved a release", name)
 		}
@@ -235,7 +236,7 @@ func TestMountIsFoundWhenItsPathChanges(t *testing.T) {
 			t.Skipf("SKIPPED: nothing can be mounted: %v", err)
 		}
 		t.Cleanup(func() { _ = sh("umount */d") })
-		fs := Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
+		fs := lrmcore.Op{Resource: "fs", Class: "ocf", Provider: "heartbeat", Type: "Filesystem", Name: "start", Timeout: 2 * time.Second,
 			Params: map[string]string{"device": top + "/data", "directory": top + "/link/d", "options": "bind", "fstype": "none", "force_unmount": c.force}}
 		r.write(filepath.Join(r.root, "resource.d", "heartbeat", "Filesystem"), `[ $1 != stop ] || umount "$OCF_RESKEY_directory" || true`)
 		started := r.do(fs)
@@ -258,9 +259,9 @@ func TestSnapshotThatTookTheNameNeedNotBeFree(t *testing.T) {
 	snapshot, _ := mountedImage(t, newRig(t, nil))
 	r.noteReach(t.Context(), &fs)
 	fs.Params["device"] = snapshot.Params["device"]
-	if res := r.force(t.Context(), fs); res.Seen == Present {
-		eventually(t, "the first device is free", func() bool { seen, _ := r.observe(t.Context(), &fs); return seen == DeviceFree })
-	} else if res.Seen != DeviceFree {
+	if res := r.force(t.Context(), fs); res.Seen == lrmcore.Present {
+		eventually(t, "the first device is free", func() bool { seen, _ := r.observe(t.Context(), &fs); return seen == lrmcore.DeviceFree })
+	} else if res.Seen != lrmcore.DeviceFree {
 		t.Errorf("%+v", res)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func freeze(t *testing.T, dir string) (thaw func() error) {
@@ -29,7 +31,7 @@ func TestStopWaitsForTheThaw(t *testing.T) {
 	t.Cleanup(func() { _ = unix.Unmount(target, unix.MNT_DETACH) })
 	r.do(bind)
 	for _, c := range []struct {
-		op  Op
+		op  lrmcore.Op
 		dir string
 	}{{bind, target}, {fs, dir}} {
 		thaw := freeze(t, c.dir)
@@ -50,7 +52,7 @@ func TestStopEndsALongFreeze(t *testing.T) {
 	fs, dir := mountedImage(t, r)
 	freeze(t, dir)
 	fs.Name, fs.Timeout = "stop", 6*time.Second
-	if res := r.do(fs); !res.Succeeded() || res.Seen != DeviceFree {
+	if res := r.do(fs); !res.Succeeded() || res.Seen != lrmcore.DeviceFree {
 		t.Errorf("%+v", res)
 	}
 }
@@ -75,8 +77,8 @@ func TestForceThawsWhatAServiceWaitsFor(t *testing.T) {
 	r.do(op("app", "start"))
 	freeze(t, dir)
 	now := time.Now()
-	r.StopBy(StopPlan{Rule: func(op *Op, _ bool) StopRule {
-		return StopRule{Begin: now, Force: now, StopTimeout: time.Minute, Keep: op.Resource == "fs"}
+	r.StopBy(lrmcore.StopPlan{Rule: func(op *lrmcore.Op, _ bool) lrmcore.StopRule {
+		return lrmcore.StopRule{Begin: now, Force: now, StopTimeout: time.Minute, Keep: op.Resource == "fs"}
 	}})
 	eventually(t, "the service is released", func() bool { return len(r.Active()) == 1 })
 }

@@ -3,10 +3,12 @@ package lrm
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestStoppedRoleMonitorWithoutItsProgram(t *testing.T) {
-	for started, want := range map[bool]int{false: NotRunning, true: ErrInstalled} {
+	for started, want := range map[bool]int{false: lrmcore.NotRunning, true: lrmcore.ErrInstalled} {
 		r := newRig(t, nil)
 		r.script("app", "[ $1 != monitor ] || exit 5")
 		if started {

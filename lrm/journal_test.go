@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestRestartedDaemonKnowsWhatIsLeft(t *testing.T) {
@@ -21,7 +22,7 @@ func TestRestartedDaemonKnowsWhatIsLeft(t *testing.T) {
 	r.script("svc", `case $1 in
 start) [ $OCF_RESOURCE_INSTANCE = slow ] && { (exec -a "mysql -p$OCF_RESKEY_passwd" sleep 300) & echo $$ > $HA_RSCTMP/slow.pid; wait; }; exit 0;;
 esac; exit 0`)
-	mk := func(resource, name string) Op {
+	mk := func(resource, name string) lrmcore.Op {
 		o := op("svc", name)
 		o.Resource, o.Params = resource, map[string]string{"p": resource, "passwd": "hunter22"}
 		return o
@@ -61,7 +62,7 @@ esac; exit 0`)
 		t.Errorf("the log says %s", said)
 	}
 	defer next.Close()
-	want := []Leftover{
+	want := []lrmcore.Leftover{
 		{Op: slow, InFlight: true, Active: true},
 		{Op: mk("one", "start"), Active: true},
 		{Op: mk("three", "start"), Active: true},
@@ -91,7 +92,7 @@ esac; exit 0`)
 func TestWithoutAJournalNothingStarts(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.RunDir = "/proc/nowhere" })
 	r.script("svc", "touch "+r.run+"/there")
-	if res := r.do(op("svc", "start")); res.RC != ErrInstalled || !strings.Contains(res.ExitReason, "/proc/nowhere") || r.made() || len(r.Active()) > 0 || r.Recording() == nil {
+	if res := r.do(op("svc", "start")); res.RC != lrmcore.ErrInstalled || !strings.Contains(res.ExitReason, "/proc/nowhere") || r.made() || len(r.Active()) > 0 || r.Recording() == nil {
 		t.Errorf("%+v", res)
 	}
 }
@@ -106,7 +107,7 @@ func TestJournalOnAFullFileSystem(t *testing.T) {
 	t.Cleanup(func() { _ = unix.Unmount(run, unix.MNT_DETACH) })
 	r := newRig(t, func(c *Config) { c.RunDir = run })
 	r.script("svc", "exit 0")
-	start := func(i int) Result {
+	start := func(i int) lrmcore.Result {
 		o := op("svc", "start")
 		o.Resource = "r" + strconv.Itoa(i)
 		return r.do(o)

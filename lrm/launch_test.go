@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
 
@@ -34,7 +35,7 @@ func TestStopWaitsForItsAgent(t *testing.T) {
 			}
 			r := newRig(t, func(c *Config) {
 				c.Logger = slog.New(slog.NewTextHandler(onWrite(repair), nil))
-				c.Before = func(Op) { repair() }
+				c.Before = func(lrmcore.Op) { repair() }
 			})
 			r.script("svc", "exit 0")
 			r.script("svc.new", "exit 0")

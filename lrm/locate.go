@@ -1,11 +1,14 @@
 package lrm
 
-import "github.com/quorate/quorate/lrm/script"
+import (
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/script"
+)
 
 // Locate tells what would carry an operation out. It returns the operation with the class that is
 // executed, and the script, which is "" for a built-in agent or a unit of systemd. An error says
 // why the script cannot be run.
-func Locate(cfg Config, op Op) (real Op, file string, err error) {
+func Locate(cfg Config, op lrmcore.Op) (real lrmcore.Op, file string, err error) {
 	if err := script.CheckNames(&op); err != nil {
 		return op, "", err
 	}

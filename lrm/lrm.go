@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/lrm/counters"
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/mount"
@@ -21,11 +22,11 @@ import (
 type LRM struct {
 	cfg       Config
 	journal   *journal.Journal
-	leftovers []Leftover
+	leftovers []lrmcore.Leftover
 	scripts   *script.Driver
 	mounts    *mount.Driver
 	units     *unit.Driver
-	results   chan Result
+	results   chan lrmcore.Result
 	ended     chan *finish
 	quit      chan struct{}
 	gone      chan struct{}
@@ -44,7 +45,7 @@ type LRM struct {
 
 	// What follows is owned by run.
 	core   *lrmcore.Core
-	outbox []Result
+	outbox []lrmcore.Result
 	flight map[int]*flight
 	load   throttle
 	open   context.Context // ends with run
@@ -61,7 +62,7 @@ type flight struct {
 // finish is an execution that ended.
 type finish struct {
 	exec   *lrmcore.Execution
-	result Result
+	result lrmcore.Result
 }
 
 // New starts a local resource manager. What an earlier daemon of this boot left
@@ -69,12 +70,12 @@ type finish struct {
 // killed, except stops. While the journal cannot be written, nothing is started.
 func New(cfg Config) *LRM {
 	l := &LRM{
-		cfg: cfg.withDefaults(), results: make(chan Result), ended: make(chan *finish),
+		cfg: cfg.withDefaults(), results: make(chan lrmcore.Result), ended: make(chan *finish),
 		quit: make(chan struct{}), gone: make(chan struct{}), wake: make(chan struct{}, 1),
 		flight: map[int]*flight{}, known: newTraitsCache(),
 	}
 	l.load = throttle{limit: l.cfg.MaxParallel, threshold: l.cfg.LoadThreshold, cpus: runtime.NumCPU(), read: loadAverage}
-	l.core = lrmcore.New(l.cfg.MaxParallel, func(r Result) { l.outbox = append(l.outbox, r) })
+	l.core = lrmcore.New(l.cfg.MaxParallel, func(r lrmcore.Result) { l.outbox = append(l.outbox, r) })
 	j, old, err := journal.Open(journal.File(l.cfg.RunDir), script.OwnCgroups(l.cfg.RunDir))
 	if err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("%v: more may be active here than it lists", err))
@@ -108,7 +109,7 @@ func (l *LRM) attach(j *journal.Journal) {
 }
 
 // Leftovers returns what an earlier daemon of this boot left active or in flight.
-func (l *LRM) Leftovers() []Leftover { return l.leftovers }
+func (l *LRM) Leftovers() []lrmcore.Leftover { return l.leftovers }
 
 // Recording says why the guard may not know all that is active here, or returns nil.
 func (l *LRM) Recording() error {
@@ -117,7 +118,7 @@ func (l *LRM) Recording() error {
 
 // Execute queues an operation. Its result comes from [LRM.Results]. The map of
 // parameters must not be changed afterwards.
-func (l *LRM) Execute(op Op) {
+func (l *LRM) Execute(op lrmcore.Op) {
 	l.post(func() { l.core.Submit(op, time.Now()) })
 }
 
@@ -131,11 +132,11 @@ func (l *LRM) Cancel(resource, name string, interval time.Duration) {
 
 // Results returns the channel of results: every operation's, and of recurring
 // ones the first and each that differs from the one before. It is closed by Close.
-func (l *LRM) Results() <-chan Result { return l.results }
+func (l *LRM) Results() <-chan lrmcore.Result { return l.results }
 
 // History returns the last result of every operation of every resource, and the
 // last failure besides, by resource and in the order of the calls.
-func (l *LRM) History() (out []Result) {
+func (l *LRM) History() (out []lrmcore.Result) {
 	l.ask(func() { out = l.core.History() })
 	return out
 }
@@ -159,14 +160,14 @@ func (l *LRM) Active() (out []string) {
 }
 
 // Held is [lrmcore.Core.Held].
-func (l *LRM) Held() (out []Leftover) {
+func (l *LRM) Held() (out []lrmcore.Leftover) {
 	l.ask(func() { out = l.core.Held() })
 	return out
 }
 
 // InFlight returns the operations that wait or are being executed and have no
 // result yet; repeats of recurring ones are not among them.
-func (l *LRM) InFlight() (out []Op) {
+func (l *LRM) InFlight() (out []lrmcore.Op) {
 	l.ask(func() { out = l.core.InFlight() })
 	return out
 }
@@ -221,8 +222,8 @@ func (l *LRM) run() {
 		} else {
 			timer.Stop()
 		}
-		var out chan<- Result
-		var first Result
+		var out chan<- lrmcore.Result
+		var first lrmcore.Result
 		if len(l.outbox) > 0 {
 			out, first = l.results, l.outbox[0]
 		}
@@ -238,7 +239,7 @@ func (l *LRM) run() {
 		case f := <-l.ended:
 			l.finished(f)
 		case out <- first:
-			l.outbox[0] = Result{}
+			l.outbox[0] = lrmcore.Result{}
 			l.outbox = l.outbox[1:]
 		case <-timer.C:
 		case <-l.quit:
@@ -278,9 +279,9 @@ func (l *LRM) launch(e *lrmcore.Execution) {
 }
 
 // insist has a failed stop repeated. The last stop counts.
-func (l *LRM) insist(ctx context.Context, t *lrmcore.Execution, r Result) Result {
+func (l *LRM) insist(ctx context.Context, t *lrmcore.Execution, r lrmcore.Result) lrmcore.Result {
 	newest := r
-	l.cfg.Insist(ctx, r, func(op Op) Result {
+	l.cfg.Insist(ctx, r, func(op lrmcore.Op) lrmcore.Result {
 		if !lrmcore.Answered(&newest) {
 			return newest // after a killed stop, the success of another proves nothing
 		}
@@ -330,12 +331,12 @@ func (l *LRM) shutdown() {
 }
 
 // SetOwnParams takes the new [Op.OwnParams] of some primitives, so that a stop without a DC has them too.
-func (l *LRM) SetOwnParams(changed map[string]OwnParams) {
+func (l *LRM) SetOwnParams(changed map[string]lrmcore.OwnParams) {
 	l.post(func() { l.core.SetOwnParams(changed) })
 }
 
 // Repeats returns the counters of recurring operations.
-func (l *LRM) Repeats() (out Repeats) {
+func (l *LRM) Repeats() (out counters.Repeats) {
 	l.ask(func() { out = l.core.Repeats() })
 	return out
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // actor is a built-in agent whose operations take virtual time and are written down.
@@ -79,11 +80,11 @@ func stage(t *testing.T, a *actor, change func(*Config), f func(t *testing.T, l 
 	})
 }
 
-func act(resource, name string) Op {
-	return Op{Resource: resource, Class: "ocf", Provider: "quorate", Type: "actor", Name: name, Timeout: time.Minute}
+func act(resource, name string) lrmcore.Op {
+	return lrmcore.Op{Resource: resource, Class: "ocf", Provider: "quorate", Type: "actor", Name: name, Timeout: time.Minute}
 }
 
-func every(resource, name string, interval time.Duration) Op {
+func every(resource, name string, interval time.Duration) lrmcore.Op {
 	o := act(resource, name)
 	o.Interval = interval
 	return o
@@ -270,7 +271,7 @@ func TestTimeoutOfABuiltinAgent(t *testing.T) {
 		began := time.Now()
 		l.Execute(act("a", "start"))
 		r := <-l.Results()
-		if r.Status != TimedOut || time.Since(began) != time.Minute || r.ExitReason != "start of a did not end within 1m0s and was killed" {
+		if r.Status != lrmcore.TimedOut || time.Since(began) != time.Minute || r.ExitReason != "start of a did not end within 1m0s and was killed" {
 			t.Errorf("after %s: %+v", time.Since(began), r)
 		}
 		same(t, "active", l.Active(), []string{"a"}) // it may have got somewhere
@@ -281,7 +282,7 @@ func TestGateRefusesAtTheMomentOfExecution(t *testing.T) {
 	var mu sync.Mutex
 	var refuse error
 	a := &actor{act: func(action, _ string) (time.Duration, int) { return time.Second, 0 }}
-	gate := func(Op) error { mu.Lock(); defer mu.Unlock(); return refuse }
+	gate := func(lrmcore.Op) error { mu.Lock(); defer mu.Unlock(); return refuse }
 	stage(t, a, func(c *Config) { c.Gate = gate }, func(t *testing.T, l *LRM) {
 		l.Execute(act("a", "monitor"))
 		l.Execute(act("a", "start")) // is allowed now, and not when its turn comes
@@ -292,12 +293,12 @@ func TestGateRefusesAtTheMomentOfExecution(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		<-l.Results()
 		r := <-l.Results()
-		if !r.Refused || r.Status != Failed || r.ExitReason != "start of a refused: lease not valid" {
+		if !r.Refused || r.Status != lrmcore.Failed || r.ExitReason != "start of a refused: lease not valid" {
 			t.Errorf("%+v", r)
 		}
 		same(t, "story", a.story(), []string{"0s a monitor begins", "1s a monitor ends"})
 		l.Execute(act("a", "stop")) // needs no right
-		if r := <-l.Results(); r.RC != OK || r.Refused {
+		if r := <-l.Results(); r.RC != lrmcore.OK || r.Refused {
 			t.Errorf("%+v", r)
 		}
 		same(t, "active", l.Active(), nil)
@@ -314,17 +315,17 @@ func TestActiveIsBelievedCautiously(t *testing.T) {
 			l.Execute(act(resource, action))
 			<-l.Results()
 		}
-		do("probed", "monitor", OK)
-		do("idle", "monitor", NotRunning)
-		do("missing", "monitor", ErrInstalled)
-		do("halfway", "start", ErrGeneric)
-		do("stuck", "start", OK)
-		do("stuck", "stop", ErrGeneric)
-		do("fine", "start", OK)
-		do("died", "start", OK)
-		do("died", "monitor", NotRunning)
-		do("lostagent", "start", OK)
-		do("lostagent", "monitor", ErrInstalled)
+		do("probed", "monitor", lrmcore.OK)
+		do("idle", "monitor", lrmcore.NotRunning)
+		do("missing", "monitor", lrmcore.ErrInstalled)
+		do("halfway", "start", lrmcore.ErrGeneric)
+		do("stuck", "start", lrmcore.OK)
+		do("stuck", "stop", lrmcore.ErrGeneric)
+		do("fine", "start", lrmcore.OK)
+		do("died", "start", lrmcore.OK)
+		do("died", "monitor", lrmcore.NotRunning)
+		do("lostagent", "start", lrmcore.OK)
+		do("lostagent", "monitor", lrmcore.ErrInstalled)
 		same(t, "active", l.Active(), []string{"probed", "halfway", "stuck", "fine", "lostagent"})
 		l.Forget("stuck")
 		same(t, "active", l.Active(), []string{"probed", "halfway", "stuck", "fine", "lostagent"})

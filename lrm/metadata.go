@@ -58,7 +58,7 @@ func (l *LRM) systemdMetaData(ctx context.Context, typ string) (string, error) {
 // MetaData returns the OCF meta-data of an agent. It waits for the agent, and is
 // not queued with the operations.
 func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string, error) {
-	op := Op{Resource: filepath.Base(typ), Class: class, Provider: provider, Type: typ, Name: "meta-data", Timeout: metaDataTimeout}
+	op := lrmcore.Op{Resource: filepath.Base(typ), Class: class, Provider: provider, Type: typ, Name: "meta-data", Timeout: metaDataTimeout}
 	if err := script.CheckNames(&op); err != nil {
 		return "", err
 	}
@@ -81,7 +81,7 @@ func (l *LRM) MetaData(ctx context.Context, class, provider, typ string) (string
 		return fmt.Sprintf(plainMetaData, typ, "Started and stopped by "+file, scriptActions), nil
 	}
 	r := l.execute(ctx, lrmcore.Unqueued(op, 0))
-	if r.Status != Done || r.RC != OK {
+	if r.Status != lrmcore.Done || r.RC != lrmcore.OK {
 		return "", fmt.Errorf("meta-data of %s: the agent returned %d: %s", name, r.RC, r.ExitReason)
 	}
 	i := strings.Index(r.Output, "<?xml")

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestKillMigrationKillsNothingElse(t *testing.T) {
@@ -15,7 +17,7 @@ func TestKillMigrationKillsNothingElse(t *testing.T) {
 		for _, resource := range []string{"a", "b", "unknown"} {
 			l.KillMigration(resource)
 		}
-		if r := <-l.Results(); r.Refused || r.Status != Failed || r.ExitReason != "migrate_to of a was killed: its target has been lost" {
+		if r := <-l.Results(); r.Refused || r.Status != lrmcore.Failed || r.ExitReason != "migrate_to of a was killed: its target has been lost" {
 			t.Errorf("the migration: %+v", r)
 		}
 		if r := <-l.Results(); r.Op.Resource != "b" || !r.Succeeded() {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestAddressThatAScriptMissesIsRemoved(t *testing.T) {
@@ -25,7 +27,7 @@ func TestAddressThatAScriptMissesIsRemoved(t *testing.T) {
 		{"one", "start", "", true}, {"twin", "start", "", true},
 		{"twin", "stop", "", true}, {"one", "stop", "", false},
 	} {
-		res := r.do(Op{Resource: step.resource, Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Name: step.action, Timeout: time.Minute,
+		res := r.do(lrmcore.Op{Resource: step.resource, Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Name: step.action, Timeout: time.Minute,
 			Params: map[string]string{"ip": "192.0.2.77", "nic": step.nic, "table": "7"}})
 		have, err := netlink.AddrList(link, netlink.FAMILY_V4)
 		if err != nil || !res.Succeeded() || slices.ContainsFunc(have, address.Equal) != step.stays {

@@ -63,10 +63,10 @@ func TestNeverRanSurvivesARestart(t *testing.T) {
 func TestStopUsesTheAgentAndParametersOfTheStart(t *testing.T) {
 	r := newRig(t, nil)
 	state := filepath.Join(r.run, "state")
-	if res := r.do(Op{Resource: "a", Class: "ocf", Provider: "quorate", Type: "Dummy", Name: "start", Params: map[string]string{"state": state}}); !res.Succeeded() {
+	if res := r.do(lrmcore.Op{Resource: "a", Class: "ocf", Provider: "quorate", Type: "Dummy", Name: "start", Params: map[string]string{"state": state}}); !res.Succeeded() {
 		t.Fatalf("%+v", res)
 	}
-	res := r.do(Op{Resource: "a", Class: "lsb", Type: "Dumy", Name: "stop", Params: map[string]string{"op_sleep": "x", lrmcore.CheckLevel: "deep"}})
+	res := r.do(lrmcore.Op{Resource: "a", Class: "lsb", Type: "Dumy", Name: "stop", Params: map[string]string{"op_sleep": "x", lrmcore.CheckLevel: "deep"}})
 	if _, err := os.Stat(state); !res.Succeeded() || err == nil {
 		t.Errorf("it still runs: %+v", res)
 	}
@@ -97,7 +97,7 @@ func TestProbeOfAnAgentThatCannotBeExecuted(t *testing.T) {
 			t.Fatal(err)
 		}
 		res := r.do(op("svc", "monitor"))
-		if absent := res.RC == ErrInstalled && res.Status == Done; absent == started || len(r.Active()) > 0 != started {
+		if absent := res.RC == lrmcore.ErrInstalled && res.Status == lrmcore.Done; absent == started || len(r.Active()) > 0 != started {
 			t.Errorf("started %t: rc %d, status %d, active %v", started, res.RC, res.Status, r.Active())
 		}
 	}

@@ -14,10 +14,10 @@ import (
 
 // observe asks the kernel or systemd about a file system or a unit. If it is present, the
 // text says in what way.
-func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
+func (l *LRM) observe(ctx context.Context, op *lrmcore.Op) (lrmcore.Observation, string) {
 	if l.units.Of(op) != "" {
 		seen, how := l.units.Observe(ctx, op)
-		if seen != Present {
+		if seen != lrmcore.Present {
 			return l.mounts.ObserveDevices(ctx, op, seen)
 		}
 		return seen, how
@@ -26,13 +26,13 @@ func (l *LRM) observe(ctx context.Context, op *Op) (Observation, string) {
 }
 
 // awaitGone observes a resource until it is no longer present, or ctx ends.
-func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how string) {
+func (l *LRM) awaitGone(ctx context.Context, op *lrmcore.Op) (seen lrmcore.Observation, how string) {
 	for {
 		next, text := l.observe(ctx, op)
-		if seen == Present && ctx.Err() != nil && next <= Present {
+		if seen == lrmcore.Present && ctx.Err() != nil && next <= lrmcore.Present {
 			return seen, how // an observation that was interrupted says less than the one before
 		}
-		if seen, how = next, text; seen != Present {
+		if seen, how = next, text; seen != lrmcore.Present {
 			return seen, how
 		}
 		select {
@@ -45,12 +45,12 @@ func (l *LRM) awaitGone(ctx context.Context, op *Op) (seen Observation, how stri
 
 // checkStop compares the result of a stop with what can be observed. An agent's umount
 // succeeds although a bind mount remains, and systemctl although processes do.
-func (l *LRM) checkStop(ctx context.Context, r *Result, older []int) {
+func (l *LRM) checkStop(ctx context.Context, r *lrmcore.Result, older []int) {
 	op := &r.Op
 	if r.Succeeded() {
 		l.mounts.FinishStop(ctx, op)
 		if left := l.units.EndContainers(ctx, op, unit.AgentContainers(op), false); left != "" {
-			r.RC, r.Seen, r.ExitReason = ErrGeneric, Present, left
+			r.RC, r.Seen, r.ExitReason = lrmcore.ErrGeneric, lrmcore.Present, left
 		}
 	}
 	l.scripts.FinishStop(ctx, r, older)
@@ -64,17 +64,17 @@ func (l *LRM) checkStop(ctx context.Context, r *Result, older []int) {
 			r.Seen, r.ExitReason = l.removeAddress(op)
 		}
 	case op.StopKilled || op.Device != "" || len(op.Devices) > 0 || l.units.Of(op) == "": // the stop of a unit has looked already
-		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == Present {
-			r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
+		if r.Seen, r.ExitReason = l.awaitGone(ctx, op); r.Seen == lrmcore.Present {
+			r.RC, r.ExitReason = lrmcore.ErrGeneric, fmt.Sprintf("the stop of %s has succeeded, but %s", op.Resource, r.ExitReason)
 		}
 	}
-	if r.Succeeded() && r.Seen == Unobserved && l.scripts.IsService(op) && !op.KeepsProcesses() {
-		r.Seen = CgroupEmpty
+	if r.Succeeded() && r.Seen == lrmcore.Unobserved && l.scripts.IsService(op) && !op.KeepsProcesses() {
+		r.Seen = lrmcore.CgroupEmpty
 	}
 }
 
 // noteReach notes in the result of a start or probe how force can reach the service.
-func (l *LRM) noteReach(ctx context.Context, op *Op) {
+func (l *LRM) noteReach(ctx context.Context, op *lrmcore.Op) {
 	if lrmcore.IsMount(op) {
 		l.mounts.NoteMounted(op)
 		go l.units.KeepMountedAtShutdown(*op)

@@ -16,7 +16,7 @@ const printedLimit = 8 << 20
 // Once carries one operation out without a resource manager around it: nothing
 // is queued, no gate is asked and no history is kept. It is for commands that
 // act beside the cluster, and returns what the agent has printed, too.
-func Once(ctx context.Context, cfg Config, op Op) (r Result, stdout, stderr string) {
+func Once(ctx context.Context, cfg Config, op lrmcore.Op) (r lrmcore.Result, stdout, stderr string) {
 	l := bare(cfg)
 	l.scripts.Stdout, l.scripts.Stderr = &proc.Tail{Limit: printedLimit}, &proc.Tail{Limit: printedLimit}
 	r = l.execute(ctx, lrmcore.Unqueued(op, 0))

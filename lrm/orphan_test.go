@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
 
@@ -103,7 +104,7 @@ setsid -f sh -c 'echo $$ >pid; touch there; exec sleep 100' </dev/null >/dev/nul
 }
 
 func TestRejectedProbeOfWhatHasRunIsAFailure(t *testing.T) {
-	for role, want := range map[string]int{"start": ErrGeneric, "promote": FailedPromoted} {
+	for role, want := range map[string]int{"start": lrmcore.ErrGeneric, "promote": lrmcore.FailedPromoted} {
 		for _, rejection := range []string{"exit 2", "exit 5", ""} {
 			r := newRig(t, nil)
 			r.script("svc", "exit 0")
@@ -113,7 +114,7 @@ func TestRejectedProbeOfWhatHasRunIsAFailure(t *testing.T) {
 				r.script("svc", rejection)
 				probe = op("svc", "monitor")
 			}
-			if res := r.do(probe); res.RC != want || res.Status != Done || len(r.Active()) != 1 {
+			if res := r.do(probe); res.RC != want || res.Status != lrmcore.Done || len(r.Active()) != 1 {
 				t.Errorf("%q after a %s: %+v", rejection, role, res)
 			}
 		}
@@ -137,7 +138,7 @@ func TestMonitorOfADeadDaemonDelaysNoStop(t *testing.T) {
 
 func TestForceEndsADelay(t *testing.T) {
 	r := newRig(t, nil)
-	delay := Op{Resource: "r1", Class: "ocf", Provider: "quorate", Type: "Delay", Name: "start", Timeout: 10 * time.Second, Params: map[string]string{"startdelay": "0", "stopdelay": "1000"}}
+	delay := lrmcore.Op{Resource: "r1", Class: "ocf", Provider: "quorate", Type: "Delay", Name: "start", Timeout: 10 * time.Second, Params: map[string]string{"startdelay": "0", "stopdelay": "1000"}}
 	r.do(delay)
 	if err := Force(t.Context(), r.cfg, delay); err != nil {
 		t.Error(err)

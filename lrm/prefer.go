@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // commonParams are the parameters of IPaddr2 that mean the same to the script and to the
@@ -14,8 +15,8 @@ var commonParams = strings.Fields(`ip nic cidr_netmask broadcast iflabel arp_int
 
 // preferred reports whether a built-in agent is asked for and can replace the script.
 // Other agents keep state files of their own, and could not take a running resource over.
-func preferred(a agents.Agent, op *Op) bool {
-	if op.Params[PreferBuiltin] != "true" || op.Type != "IPaddr2" || op.Params["CRM_meta_clone"] != "" {
+func preferred(a agents.Agent, op *lrmcore.Op) bool {
+	if op.Params[lrmcore.PreferBuiltin] != "true" || op.Type != "IPaddr2" || op.Params["CRM_meta_clone"] != "" {
 		return false
 	}
 	for name := range op.Params {

@@ -5,16 +5,17 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
 
 func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {
-	cases := map[string]int{"2001:db8::77": NotRunning}
+	cases := map[string]int{"2001:db8::77": lrmcore.NotRunning}
 	if l, err := net.Listen("tcp6", "[::1]:0"); err == nil {
-		cases["::1"], _ = OK, l.Close()
+		cases["::1"], _ = lrmcore.OK, l.Close()
 	}
 	for ip, want := range cases {
-		r := Result{Op: Op{Class: "ocf", Provider: "heartbeat", Type: "IPv6addr", Name: "monitor", TransitionKey: "1:1:7:dc", Params: map[string]string{"ipv6addr": ip}}}
+		r := lrmcore.Result{Op: lrmcore.Op{Class: "ocf", Provider: "heartbeat", Type: "IPv6addr", Name: "monitor", TransitionKey: "1:1:7:dc", Params: map[string]string{"ipv6addr": ip}}}
 		if checkIPv6Monitor(&r); r.RC != want {
 			t.Errorf("%s: code %d, want %d", ip, r.RC, want)
 		}

@@ -59,19 +59,19 @@ func (w *watcher) Run(ctx context.Context, action string, env agents.Env) int {
 		// A start that fails or is interrupted has got somewhere all the same.
 		w.up[name] = true
 		if fails || interrupted {
-			return ErrGeneric
+			return lrmcore.ErrGeneric
 		}
 	case "stop":
 		if fails || interrupted {
-			return ErrGeneric
+			return lrmcore.ErrGeneric
 		}
 		w.up[name] = false
 	default:
 		if !w.up[name] {
-			return NotRunning
+			return lrmcore.NotRunning
 		}
 	}
-	return OK
+	return lrmcore.OK
 }
 
 func (w *watcher) Release(env agents.Env) error {
@@ -109,7 +109,7 @@ func randomRound(t *testing.T, rnd *rand.Rand, dir string) {
 	defer l.Close()
 	// Each operation carries its number; recurring ones are answered at least once.
 	answers := map[uint64]int{}
-	var asked []Op
+	var asked []lrmcore.Op
 	collect := func() {
 		for {
 			synctest.Wait()

@@ -13,7 +13,7 @@ import (
 
 // noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
 // is plainly still there. What is merely unknown is left to the administrator, who has no other way out.
-func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
+func (l *LRM) noteRemains(ctx context.Context, r *lrmcore.Result, held *lrmcore.Op) {
 	held.KeepProcesses = cmp.Or(r.Op.KeepProcesses, held.KeepProcesses)
 	ctx, cancel := context.WithTimeout(ctx, lrmcore.LeastStopTimeout)
 	defer cancel()
@@ -22,19 +22,19 @@ func (l *LRM) noteRemains(ctx context.Context, r *Result, held *Op) {
 	select {
 	case text := <-answer:
 		if text != "" {
-			if r.Seen = Present; lrmcore.Absent(r) || r.ExitReason == "" {
+			if r.Seen = lrmcore.Present; lrmcore.Absent(r) || r.ExitReason == "" {
 				r.ExitReason = text
 			}
 		}
 	case <-ctx.Done():
-		r.Seen, r.ExitReason = Present, "the search for what it has left did not end in time"
+		r.Seen, r.ExitReason = lrmcore.Present, "the search for what it has left did not end in time"
 	}
 }
 
 // askFormerAgent overrules a cleanup if the agent was replaced, and the one that has started the service
 // still finds it. The new one may look for another pid file, port or unit.
-func (l *LRM) askFormerAgent(ctx context.Context, t *lrmcore.Execution, r *Result, held *Op) {
-	if r.Seen == Present || lrmcore.SameAgent(held, t.Op()) || held.Class == "stonith" {
+func (l *LRM) askFormerAgent(ctx context.Context, t *lrmcore.Execution, r *lrmcore.Result, held *lrmcore.Op) {
+	if r.Seen == lrmcore.Present || lrmcore.SameAgent(held, t.Op()) || held.Class == "stonith" {
 		return
 	}
 	op := *t.Op()
@@ -43,14 +43,14 @@ func (l *LRM) askFormerAgent(ctx context.Context, t *lrmcore.Execution, r *Resul
 	op.LocateAs(held)
 	found := l.execute(ctx, lrmcore.Unqueued(op, t.CallID()))
 	// A script without "status" runs from its start to its stop.
-	statusless := held.Class == "heartbeat" && !lrmcore.IsProbe(held) && found.RC == NotRunning && !lrmcore.HasStatus(found.Output)
-	if found.Status == TimedOut || found.Status == Done && (lrmcore.Running(found.RC) || statusless) {
-		r.Seen, r.ExitReason = Present, fmt.Sprintf("its former agent %s does not report it as stopped", held.Type)
+	statusless := held.Class == "heartbeat" && !lrmcore.IsProbe(held) && found.RC == lrmcore.NotRunning && !lrmcore.HasStatus(found.Output)
+	if found.Status == lrmcore.TimedOut || found.Status == lrmcore.Done && (lrmcore.Running(found.RC) || statusless) {
+		r.Seen, r.ExitReason = lrmcore.Present, fmt.Sprintf("its former agent %s does not report it as stopped", held.Type)
 	}
 }
 
 // remains describes something that a stop of the resource would have ended, or returns "".
-func (l *LRM) remains(ctx context.Context, op *Op) string {
+func (l *LRM) remains(ctx context.Context, op *lrmcore.Op) string {
 	if left := l.mounts.Remains(op); left != "" {
 		return left
 	}

@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // refresh cleans up an unmanaged resource and returns its probe.
-func (r *rig) refresh(op Op) Result {
+func (r *rig) refresh(op lrmcore.Op) lrmcore.Result {
 	r.Forget(op.Resource)
 	op.Name, op.Unmanaged = "monitor", true
 	return r.do(op)
@@ -30,11 +32,11 @@ func TestLazyUnmountHidesNoUser(t *testing.T) {
 	if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
 		t.Fatal(err)
 	}
-	if res := r.refresh(fs); res.RC != ErrGeneric {
+	if res := r.refresh(fs); res.RC != lrmcore.ErrGeneric {
 		t.Fatalf("the probe: %+v", res)
 	}
 	fs.Name, fs.Timeout = "stop", 8*time.Second
-	if res := r.do(fs); !res.Succeeded() || res.Seen != DeviceFree {
+	if res := r.do(fs); !res.Succeeded() || res.Seen != lrmcore.DeviceFree {
 		t.Errorf("the stop: %+v", res)
 	}
 }
@@ -43,13 +45,13 @@ func TestRefreshHidesNoWorker(t *testing.T) {
 	needCgroups(t)
 	r := newRig(t, nil)
 	r.script("nginx", `[ $1 = start ] || exit 7; sleep 1000 &>/dev/null &`)
-	op := Op{Resource: "web", Class: "ocf", Provider: "test", Type: "nginx", Name: "start", Timeout: time.Minute}
+	op := lrmcore.Op{Resource: "web", Class: "ocf", Provider: "test", Type: "nginx", Name: "start", Timeout: time.Minute}
 	r.do(op)
-	if res := r.refresh(op); res.RC != ErrGeneric || len(r.Active()) != 1 {
+	if res := r.refresh(op); res.RC != lrmcore.ErrGeneric || len(r.Active()) != 1 {
 		t.Errorf("with a worker: %+v", res)
 	}
 	r.killAll(op.Resource)
-	if res := r.refresh(op); res.RC != NotRunning || len(r.Active()) != 0 {
+	if res := r.refresh(op); res.RC != lrmcore.NotRunning || len(r.Active()) != 0 {
 		t.Errorf("without one: %+v", res)
 	}
 }
@@ -58,18 +60,18 @@ func TestCleanupHidesNoServer(t *testing.T) {
 	needCgroups(t)
 	r := newRig(t, nil)
 	r.script("own", `case $1 in start) sleep 1000 &>/dev/null & ;; stop) kill -KILL $$;; *) exit 7;; esac`)
-	do := func(name string) Result {
-		return r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "own", Name: name, Timeout: time.Minute})
+	do := func(name string) lrmcore.Result {
+		return r.do(lrmcore.Op{Resource: "db", Class: "ocf", Provider: "test", Type: "own", Name: name, Timeout: time.Minute})
 	}
 	do("start")
 	do("stop")
 	r.Forget("db")
-	if res := r.refresh(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "own", Timeout: time.Minute}); res.RC != ErrGeneric {
+	if res := r.refresh(lrmcore.Op{Resource: "db", Class: "ocf", Provider: "test", Type: "own", Timeout: time.Minute}); res.RC != lrmcore.ErrGeneric {
 		t.Errorf("with its server: %+v", res)
 	}
 	r.killAll("db")
 	r.Forget("db")
-	if res := do("monitor"); res.RC != NotRunning {
+	if res := do("monitor"); res.RC != lrmcore.NotRunning {
 		t.Errorf("without it: %+v", res)
 	}
 }
@@ -78,7 +80,7 @@ func TestForceKillsWhatAStopHasLeft(t *testing.T) {
 	r := newRig(t, nil)
 	fs, dir := mountedImage(t, r)
 	r.script("upload", "cd "+dir+"; timeout 100 sleep 100 &>/dev/null &")
-	r.do(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "upload", Name: "stop", Timeout: time.Minute})
+	r.do(lrmcore.Op{Resource: "db", Class: "ocf", Provider: "test", Type: "upload", Name: "stop", Timeout: time.Minute})
 	if err := Force(t.Context(), r.cfg, fs); err != nil {
 		t.Error(err)
 	}
@@ -88,7 +90,7 @@ func TestForceSparesAStopWithoutEnvironment(t *testing.T) {
 	r := newRig(t, nil)
 	fs, dir := mountedImage(t, r)
 	r.script("flush", "cd "+dir+"; exec env -i sh -c ': >busy; while test -e busy; do sleep 0.05; done'")
-	r.Execute(Op{Resource: "db", Class: "ocf", Provider: "test", Type: "flush", Name: "stop", Timeout: time.Minute})
+	r.Execute(lrmcore.Op{Resource: "db", Class: "ocf", Provider: "test", Type: "flush", Name: "stop", Timeout: time.Minute})
 	eventually(t, "the stop works and is recorded", func() bool {
 		records, _ := filepath.Glob(r.run + "/.stop-*")
 		return len(records) > 0 && unix.Access(dir+"/busy", unix.F_OK) == nil
@@ -106,10 +108,10 @@ func TestRefreshAsksTheFormerAgent(t *testing.T) {
 	r.script("former", `case $1 in start) touch $OCF_RESKEY_state;; stop) rm $OCF_RESKEY_state;; *) test -e "$OCF_RESKEY_state" || exit 7;; esac`)
 	r.script("later", `exit 7`)
 	state := r.root + "/state"
-	former := Op{Resource: "db", Class: "ocf", Provider: "test", Type: "former", Name: "start", Timeout: time.Minute, Params: map[string]string{"state": state}}
-	later := Op{Resource: "db", Class: "ocf", Provider: "test", Type: "later", Name: "stop", Timeout: time.Minute, Params: map[string]string{}}
+	former := lrmcore.Op{Resource: "db", Class: "ocf", Provider: "test", Type: "former", Name: "start", Timeout: time.Minute, Params: map[string]string{"state": state}}
+	later := lrmcore.Op{Resource: "db", Class: "ocf", Provider: "test", Type: "later", Name: "stop", Timeout: time.Minute, Params: map[string]string{}}
 	r.do(former)
-	if res := r.refresh(later); res.RC != ErrGeneric || len(r.Active()) != 1 {
+	if res := r.refresh(later); res.RC != lrmcore.ErrGeneric || len(r.Active()) != 1 {
 		t.Errorf("while it runs: %+v", res)
 	}
 	if res := r.do(later); !res.Succeeded() || unix.Access(state, unix.F_OK) == nil {
@@ -119,7 +121,7 @@ func TestRefreshAsksTheFormerAgent(t *testing.T) {
 	if err := unix.Unlink(state); err != nil {
 		t.Fatal(err)
 	}
-	if res := r.refresh(later); res.RC != NotRunning || len(r.Active()) != 0 {
+	if res := r.refresh(later); res.RC != lrmcore.NotRunning || len(r.Active()) != 0 {
 		t.Errorf("after a stop by hand: %+v", res)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // keepInUse has a process in another mount namespace use a mounted image. A stop with force_unmount=false leaves it.
@@ -19,12 +21,12 @@ func TestFormerNameExcusesNoBusyDevice(t *testing.T) {
 	disk, dir := mountedImage(t, r, "force_unmount", "false")
 	r.Forget(disk.Resource)
 	disk.Resource, disk.Name = "disk", "monitor"
-	if res := r.do(disk); res.RC != OK {
+	if res := r.do(disk); res.RC != lrmcore.OK {
 		t.Fatalf("the probe under the new name: %+v", res)
 	}
 	keepInUse(t, dir)
 	disk.Name = "stop"
-	if res := r.do(disk); res.Succeeded() || res.Seen != Present {
+	if res := r.do(disk); res.Succeeded() || res.Seen != lrmcore.Present {
 		t.Errorf("the stop: %+v", res)
 	}
 }
@@ -37,21 +39,21 @@ func TestProbeOfARemovedResourceSeesItsDevice(t *testing.T) {
 	if res := r.do(fs); res.Succeeded() {
 		t.Fatalf("the stop: %+v", res)
 	}
-	probe := Op{Resource: fs.Resource, Class: fs.Class, Provider: fs.Provider, Type: fs.Type, Name: "monitor", Timeout: time.Minute}
+	probe := lrmcore.Op{Resource: fs.Resource, Class: fs.Class, Provider: fs.Provider, Type: fs.Type, Name: "monitor", Timeout: time.Minute}
 	r.write(r.root+"/resource.d/heartbeat/Filesystem", `exit 1`)
 	r.Forget(fs.Resource)
-	if res := r.do(probe); res.Seen != Present {
+	if res := r.do(probe); res.Seen != lrmcore.Present {
 		t.Errorf("with a failing agent: %+v", res)
 	}
 	r.write(r.root+"/resource.d/heartbeat/Filesystem", `[ $1 = monitor -a -n "$OCF_RESKEY_directory" ] && exit 7; exit 1`)
 	r.Forget(fs.Resource)
-	if res := r.do(probe); res.RC != ErrGeneric || res.Seen != Present {
+	if res := r.do(probe); res.RC != lrmcore.ErrGeneric || res.Seen != lrmcore.Present {
 		t.Errorf("while the device is in use: %+v", res)
 	}
 	release()
 	eventually(t, "the probe is believed", func() bool {
 		r.Forget(fs.Resource)
-		return r.do(probe).RC == NotRunning
+		return r.do(probe).RC == lrmcore.NotRunning
 	})
 }
 
@@ -82,7 +84,7 @@ func TestCleanupDoesNotCountForAProbeUnderWay(t *testing.T) {
 	if len(r.Active()) != 1 || unix.Unlink(busy) != nil {
 		t.Fatal("the probe has ended too early")
 	}
-	if res := r.next(); res.RC != ErrGeneric || len(r.Active()) != 1 {
+	if res := r.next(); res.RC != lrmcore.ErrGeneric || len(r.Active()) != 1 {
 		t.Errorf("%+v", res)
 	}
 }
@@ -130,7 +132,7 @@ func TestOnlyMaintenanceHandsAServiceBack(t *testing.T) {
 func TestStopAfterARefreshHasTheFormerParameters(t *testing.T) {
 	r := newRig(t, nil)
 	r.script("own", `f=`+r.root+`/$OCF_RESKEY_name; case $1 in start) : >$f;; stop) rm -f $f;; monitor) test -e $f || exit 7;; esac`)
-	with := func(task, name string) Op {
+	with := func(task, name string) lrmcore.Op {
 		o := op("own", task)
 		o.Params = map[string]string{"name": name}
 		return o

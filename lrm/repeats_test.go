@@ -3,6 +3,8 @@ package lrm
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/counters"
 )
 
 // A monitor that has to wait for a slot begins late, and is counted as missed
@@ -17,7 +19,7 @@ func TestRepeats(t *testing.T) {
 	stage(t, a, func(c *Config) { c.MaxParallel = 1 }, func(t *testing.T, l *LRM) {
 		l.Execute(every("watched", "monitor", time.Second))
 		time.Sleep(3500 * time.Millisecond)
-		if r := l.Repeats(); r != (Repeats{Active: 1, Runs: 3}) {
+		if r := l.Repeats(); r != (counters.Repeats{Active: 1, Runs: 3}) {
 			t.Errorf("%+v", r)
 		}
 		l.Execute(act("slow", "start"))

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // cpu returns the processor time this process has used.
@@ -43,7 +45,7 @@ func TestThreeHundredAddresses(t *testing.T) {
 	rel := stopWithin(r.LRM, 20*time.Second, stopRules{})
 	t.Logf("the stops took %s and %s of processor time", time.Since(began), cpu(t)-used)
 	for _, x := range rel {
-		if x.How != ReleasedByStop {
+		if x.How != lrmcore.ReleasedByStop {
 			t.Errorf("%+v", x)
 		}
 	}
@@ -82,6 +84,6 @@ func TestTwoThousandMonitors(t *testing.T) {
 	wall := time.Since(began)
 	t.Logf("%d monitors each %s use %.1f %% of a core", n, interval, 100*float64(cpu(t)-used)/float64(wall))
 	eventually(t, "every monitor has run again", func() bool {
-		return !slices.ContainsFunc(r.History(), func(h Result) bool { return h.Op.Interval > 0 && h.LastRun.Before(began.Add(3*interval)) })
+		return !slices.ContainsFunc(r.History(), func(h lrmcore.Result) bool { return h.Op.Interval > 0 && h.LastRun.Before(began.Add(3*interval)) })
 	})
 }

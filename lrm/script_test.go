@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
@@ -66,13 +67,13 @@ func (r *rig) write(file, body string) {
 }
 
 // do executes one operation and returns its result.
-func (r *rig) do(op Op) Result {
+func (r *rig) do(op lrmcore.Op) lrmcore.Result {
 	r.t.Helper()
 	r.Execute(op)
 	return r.next()
 }
 
-func (r *rig) next() Result {
+func (r *rig) next() lrmcore.Result {
 	r.t.Helper()
 	select {
 	case res := <-r.Results():
@@ -85,7 +86,7 @@ func (r *rig) next() Result {
 
 // hangs executes an operation that never ends, and returns its result. A busy machine may need
 // longer than the timeout until it is where it hangs: then it gets a longer one.
-func (r *rig) hangs(op Op, there func() bool) Result {
+func (r *rig) hangs(op lrmcore.Op, there func() bool) lrmcore.Result {
 	r.t.Helper()
 	for {
 		res := r.do(op)
@@ -118,8 +119,8 @@ func (r *rig) pid() int {
 	return n
 }
 
-func op(typ, name string) Op {
-	return Op{Resource: "r1", Class: "ocf", Provider: "test", Type: typ, Name: name, Timeout: 10 * time.Second}
+func op(typ, name string) lrmcore.Op {
+	return lrmcore.Op{Resource: "r1", Class: "ocf", Provider: "test", Type: typ, Name: name, Timeout: 10 * time.Second}
 }
 
 func TestScriptGetsExactlyItsEnvironment(t *testing.T) {
@@ -130,7 +131,7 @@ func TestScriptGetsExactlyItsEnvironment(t *testing.T) {
 	o := op("env", "monitor")
 	o.Interval = 5 * time.Second
 	o.Params = map[string]string{"ip": "10.0.0.1", "text": "a b\nc", "CRM_meta_clone-max": "3", "CRM_meta_op_target_rc": "0", "OCF_CHECK_LEVEL": "10"}
-	if res := r.do(o); res.RC != 0 || res.Status != Done {
+	if res := r.do(o); res.RC != 0 || res.Status != lrmcore.Done {
 		t.Fatalf("%+v", res)
 	}
 	b, err := os.ReadFile(file)
@@ -165,17 +166,17 @@ func TestScriptResults(t *testing.T) {
 	for _, c := range []struct {
 		typ, name string
 		rc        int
-		status    Status
+		status    lrmcore.Status
 		reason    string
 		output    string
 	}{
-		{"plain", "start", 5, Done, "no disk", "out\nerr\nocf-exit-reason:no disk"},
-		{"odd", "start", 255, Done, "", ""},
-		{"lacks", "reload", 3, NotSupported, "", ""},
-		{"nul", "start", 0, Done, "", "ab[1mc"},
-		{"suicide", "start", 1, Failed, "ended by signal 11", ""},
-		{"suicidal", "start", 0, Done, "", ""},
-		{"suicidal", "monitor", 1, Done, "agent is not installed", ""}, // it was started, so it may still run
+		{"plain", "start", 5, lrmcore.Done, "no disk", "out\nerr\nocf-exit-reason:no disk"},
+		{"odd", "start", 255, lrmcore.Done, "", ""},
+		{"lacks", "reload", 3, lrmcore.NotSupported, "", ""},
+		{"nul", "start", 0, lrmcore.Done, "", "ab[1mc"},
+		{"suicide", "start", 1, lrmcore.Failed, "ended by signal 11", ""},
+		{"suicidal", "start", 0, lrmcore.Done, "", ""},
+		{"suicidal", "monitor", 1, lrmcore.Done, "agent is not installed", ""}, // it was started, so it may still run
 	} {
 		res := r.do(op(c.typ, c.name))
 		if res.RC != c.rc || res.Status != c.status || !strings.Contains(res.ExitReason, c.reason) || c.reason == "" && res.ExitReason != "" {
@@ -213,7 +214,7 @@ while :; do sleep 1; done`)
 	o := op("hang", "start")
 	o.Timeout = 700 * time.Millisecond
 	res := r.hangs(o, r.made)
-	if res.Status != TimedOut || res.RC != ErrGeneric {
+	if res.Status != lrmcore.TimedOut || res.RC != lrmcore.ErrGeneric {
 		t.Errorf("status %d rc %d", res.Status, res.RC)
 	}
 	for _, w := range []string{"start of r1 did not end within " + res.Op.Timeout.String(), "running were: ", "sleep 300 [", " child of ", " in nanosleep()", `it printed last: "about to hang`} {
@@ -303,7 +304,7 @@ func TestTimeoutSparesWhatAnotherOperationHasStarted(t *testing.T) {
 	for range 3 {
 		o := op("hang", "monitor")
 		o.Timeout = 300 * time.Millisecond
-		if res := r.hangs(o, r.made); res.Status != TimedOut {
+		if res := r.hangs(o, r.made); res.Status != lrmcore.TimedOut {
 			t.Errorf("%+v", res)
 		}
 	}
@@ -320,7 +321,7 @@ setsid sleep 300 >/dev/null 2>&1 & echo $! >$HA_RSCTMP/pid; : >$HA_RSCTMP/there;
 	o.Timeout = 300 * time.Millisecond
 	eventually(t, "a trap in time, even on a busy machine", func() bool {
 		res := r.hangs(o, r.made)
-		if res.Status != TimedOut {
+		if res.Status != lrmcore.TimedOut {
 			t.Fatalf("%+v", res)
 		}
 		return strings.Contains(res.Output, "unlocked")
@@ -357,17 +358,17 @@ func TestFloodOfOutputIsBounded(t *testing.T) {
 func TestNamesThatLeadAstrayAreRefused(t *testing.T) {
 	r := newRig(t, nil)
 	r.write(filepath.Join(r.root, "evil"), "touch "+filepath.Join(r.run, "done"))
-	for _, change := range []func(*Op){
-		func(o *Op) { o.Type = "../../evil" },
-		func(o *Op) { o.Provider = ".." },
-		func(o *Op) { o.Type = "" },
-		func(o *Op) { o.Type = "a\nb" },
-		func(o *Op) { o.Resource = "a/../../b" },
+	for _, change := range []func(*lrmcore.Op){
+		func(o *lrmcore.Op) { o.Type = "../../evil" },
+		func(o *lrmcore.Op) { o.Provider = ".." },
+		func(o *lrmcore.Op) { o.Type = "" },
+		func(o *lrmcore.Op) { o.Type = "a\nb" },
+		func(o *lrmcore.Op) { o.Resource = "a/../../b" },
 	} {
 		o := op("x", "start")
 		change(&o)
 		res := r.do(o)
-		if res.RC != ErrConfigured || res.Status != Failed || !strings.Contains(res.ExitReason, ErrName.Error()) {
+		if res.RC != lrmcore.ErrConfigured || res.Status != lrmcore.Failed || !strings.Contains(res.ExitReason, proc.ErrName.Error()) {
 			t.Errorf("%+v", res)
 		}
 	}
@@ -376,7 +377,7 @@ func TestNamesThatLeadAstrayAreRefused(t *testing.T) {
 	}
 	o := op("x", "start")
 	o.Params = map[string]string{"a=b": "c"}
-	if res := r.do(o); res.RC != ErrConfigured {
+	if res := r.do(o); res.RC != lrmcore.ErrConfigured {
 		t.Errorf("%+v", res)
 	}
 }
@@ -394,14 +395,14 @@ func TestWhatCannotBeExecutedIsSaid(t *testing.T) {
 	for _, c := range []struct {
 		class, typ string
 		rc         int
-		status     Status
+		status     lrmcore.Status
 		reason     string
 	}{
-		{"ocf", "missing", ErrInstalled, Done, "agent is not installed"},
-		{"ocf", "nointerp", ErrInstalled, Done, "or its interpreter"},
-		{"ocf", "noexec", ErrPerm, Failed, "may not be executed"},
-		{"upstart", "nginx", ErrUnimplemented, NotSupported, "class of agents is not supported: upstart"},
-		{"lsb", "missing", ErrInstalled, Done, "agent is not installed"},
+		{"ocf", "missing", lrmcore.ErrInstalled, lrmcore.Done, "agent is not installed"},
+		{"ocf", "nointerp", lrmcore.ErrInstalled, lrmcore.Done, "or its interpreter"},
+		{"ocf", "noexec", lrmcore.ErrPerm, lrmcore.Failed, "may not be executed"},
+		{"upstart", "nginx", lrmcore.ErrUnimplemented, lrmcore.NotSupported, "class of agents is not supported: upstart"},
+		{"lsb", "missing", lrmcore.ErrInstalled, lrmcore.Done, "agent is not installed"},
 	} {
 		o := op(c.typ, "start")
 		o.Class = c.class
@@ -422,8 +423,8 @@ func TestClassesLSBAndHeartbeat(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	lsb := Op{Resource: "web", Class: "lsb", Type: "web", Name: "monitor", Timeout: 5 * time.Second}
-	for rc, want := range map[string]int{"0": OK, "1": NotRunning, "2": NotRunning, "3": NotRunning, "4": ErrGeneric, "150": ErrGeneric} {
+	lsb := lrmcore.Op{Resource: "web", Class: "lsb", Type: "web", Name: "monitor", Timeout: 5 * time.Second}
+	for rc, want := range map[string]int{"0": lrmcore.OK, "1": lrmcore.NotRunning, "2": lrmcore.NotRunning, "3": lrmcore.NotRunning, "4": lrmcore.ErrGeneric, "150": lrmcore.ErrGeneric} {
 		put("rc", rc)
 		if res := r.do(lsb); res.RC != want {
 			t.Errorf("lsb status %s is %d, want %d", rc, res.RC, want)
@@ -433,8 +434,8 @@ func TestClassesLSBAndHeartbeat(t *testing.T) {
 	if res := r.do(lsb); res.RC != 0 || res.Output != "lsb start\n0" {
 		t.Errorf("%+v", res)
 	}
-	v1 := Op{Resource: "res", Class: "heartbeat", Type: "res", Name: "monitor", Timeout: 5 * time.Second, Params: map[string]string{"1": "a b", "2": "c"}}
-	for said, want := range map[string]int{"running OK": OK, "it is OK": OK, "is stopped": NotRunning, "not running": NotRunning, "": NotRunning} {
+	v1 := lrmcore.Op{Resource: "res", Class: "heartbeat", Type: "res", Name: "monitor", Timeout: 5 * time.Second, Params: map[string]string{"1": "a b", "2": "c"}}
+	for said, want := range map[string]int{"running OK": lrmcore.OK, "it is OK": lrmcore.OK, "is stopped": lrmcore.NotRunning, "not running": lrmcore.NotRunning, "": lrmcore.NotRunning} {
 		put("said", said)
 		if res := r.do(v1); res.RC != want {
 			t.Errorf("heartbeat status %q is %d, want %d", said, res.RC, want)
@@ -463,18 +464,18 @@ status) running && exit 0; [ -s $pid ] && exit 1; exit 3;;
 esac`)
 		do := func(action string, want int) {
 			t.Helper()
-			if res := r.do(Op{Resource: name, Class: "lsb", Type: name, Name: action, Timeout: 10 * time.Second}); res.RC != want {
+			if res := r.do(lrmcore.Op{Resource: name, Class: "lsb", Type: name, Name: action, Timeout: 10 * time.Second}); res.RC != want {
 				t.Errorf("%s %s: %+v, want %d", name, action, res, want)
 			}
 		}
-		do("monitor", NotRunning)
-		do("start", OK)
-		do("start", OK)
-		do("monitor", OK)
-		do("stop", OK)
-		do("stop", OK)
-		do("monitor", NotRunning)
-		do("start", OK)
+		do("monitor", lrmcore.NotRunning)
+		do("start", lrmcore.OK)
+		do("start", lrmcore.OK)
+		do("monitor", lrmcore.OK)
+		do("stop", lrmcore.OK)
+		do("stop", lrmcore.OK)
+		do("monitor", lrmcore.NotRunning)
+		do("start", lrmcore.OK)
 		b, err := os.ReadFile(pid)
 		if err != nil {
 			t.Fatal(err)
@@ -487,19 +488,19 @@ esac`)
 			t.Fatal(err)
 		}
 		for end := time.Now().Add(5 * time.Second); time.Now().Before(end); {
-			if r.do(Op{Resource: name, Class: "lsb", Type: name, Name: "monitor", Timeout: 10 * time.Second}).RC == NotRunning {
+			if r.do(lrmcore.Op{Resource: name, Class: "lsb", Type: name, Name: "monitor", Timeout: 10 * time.Second}).RC == lrmcore.NotRunning {
 				break
 			}
 		}
-		do("monitor", NotRunning)
-		do("stop", OK)
+		do("monitor", lrmcore.NotRunning)
+		do("stop", lrmcore.OK)
 	}
 }
 
 func TestAgentThatIsBeingWrittenIsWaitedFor(t *testing.T) {
 	var writer *os.File
 	r := newRig(t, func(c *Config) {
-		c.Before = func(Op) { time.AfterFunc(2*proc.BusyPause, func() { _ = writer.Close() }) }
+		c.Before = func(lrmcore.Op) { time.AfterFunc(2*proc.BusyPause, func() { _ = writer.Close() }) }
 	})
 	r.script("svc", "exit 0")
 	writer, err := os.OpenFile(filepath.Join(r.root, "resource.d", "test", "svc"), os.O_WRONLY, 0)

@@ -19,7 +19,7 @@ const (
 // revealSecrets fills in the secret parameters of the operation to be executed,
 // and returns which is missing. Only a start fails for that: a stop or monitor is
 // tried all the same, because most need no password.
-func revealSecrets(ctx context.Context, op *Op) (missing error) {
+func revealSecrets(ctx context.Context, op *lrmcore.Op) (missing error) {
 	if agents.IsAddress(op.Class, op.Provider, op.Type) {
 		return nil // the daemon and the guard read these parameters themselves
 	}
@@ -39,18 +39,18 @@ func revealSecrets(ctx context.Context, op *Op) (missing error) {
 
 // secretMissing is the result of a start without its secret. It rules out this
 // node only: another one may have the secret.
-func secretMissing(r Result, missing error) Result {
-	r.RC, r.Status, r.ExitReason = ErrInstalled, Done, missing.Error()
+func secretMissing(r lrmcore.Result, missing error) lrmcore.Result {
+	r.RC, r.Status, r.ExitReason = lrmcore.ErrInstalled, lrmcore.Done, missing.Error()
 	return r
 }
 
 // concealSecrets takes the secrets out of a result again.
-func concealSecrets(r Result, configured *Op, missing error) Result {
+func concealSecrets(r lrmcore.Result, configured *lrmcore.Op, missing error) lrmcore.Result {
 	r.Output, r.ExitReason = secrets.Mask(r.Output, r.Op.Params), secrets.Mask(r.ExitReason, r.Op.Params)
 	r.Op.Params = configured.Params
 	switch {
-	case missing == nil || r.RC == OK || r.RC == NotRunning || r.RC == RunningPromoted:
-	case r.RC == ErrConfigured: // which would stop the resource on all nodes
+	case missing == nil || r.RC == lrmcore.OK || r.RC == lrmcore.NotRunning || r.RC == lrmcore.RunningPromoted:
+	case r.RC == lrmcore.ErrConfigured: // which would stop the resource on all nodes
 		r = secretMissing(r, missing)
 	case r.ExitReason == "":
 		r.ExitReason = missing.Error()

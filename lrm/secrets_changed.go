@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/script"
-	"github.com/quorate/quorate/pkg/auth/secrets"
+	"github.com/quorate/quorate/pkg/auth/mask"
+	"github.com/quorate/quorate/pkg/auth/secretstore"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
@@ -32,13 +33,13 @@ type startSecrets struct {
 const maxLaterSecrets = 3
 
 // agentCall executes the agent of one operation with the given parameters.
-type agentCall func(params map[string]string) Result
+type agentCall func(params map[string]string) lrmcore.Result
 
 // callWithSecrets executes an operation with its revealed parameters, and also with the secrets
 // of the start where the current ones may have missed the service.
-func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall) Result {
+func (l *LRM) callWithSecrets(op *lrmcore.Op, revealed map[string]string, call agentCall) lrmcore.Result {
 	current := maps.Clone(revealed)
-	maps.DeleteFunc(current, func(name, _ string) bool { return op.Params[name] != secrets.Placeholder })
+	maps.DeleteFunc(current, func(name, _ string) bool { return op.Params[name] != secretstore.Placeholder })
 	// A check beside the cluster could overwrite the record of a start, or print a former value.
 	outside := l.core == nil && op.Name != "stop" && op.Name != "demote"
 	if len(current) == 0 || op.Class == "stonith" || outside {
@@ -53,10 +54,10 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	others := slices.DeleteFunc(start.Later, isCurrent)
 	former, mayMiss := withSecrets(op, revealed, start.Values), false
 	for name, now := range current {
-		mayMiss = mayMiss || former[name] != now && !secrets.IsPassword(name) && !monitored
+		mayMiss = mayMiss || former[name] != now && !mask.Secret(name) && !monitored
 	}
 	changed := !maps.Equal(former, revealed)
-	var r Result
+	var r lrmcore.Result
 	switch {
 	case op.Name != "stop" && op.Name != "demote":
 		r = call(revealed)
@@ -65,7 +66,7 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	default:
 		r = l.releaseWithLater(op, revealed, others, call)
 	}
-	switch found := op.Name == "monitor" && r.Status == Done && lrmcore.Running(r.RC); {
+	switch found := op.Name == "monitor" && r.Status == lrmcore.Done && lrmcore.Running(r.RC); {
 	case op.Name == "start" && !r.Succeeded(): // a wrong value must not outlive its correction
 		l.forgetSecrets(op.Resource)
 	case found && start.Values == nil:
@@ -73,8 +74,8 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 	case found && changed && !monitored:
 		start.Later = slices.Insert(others[:min(len(others), maxLaterSecrets-1)], 0, current)
 		l.keepSecrets(op.Resource, start)
-	case changed && lrmcore.IsProbe(op) && r.Status == Done && lrmcore.Absent(&r):
-		if again := call(former); mayMiss && !lrmcore.Absent(&again) || again.Status == Done && lrmcore.Running(again.RC) {
+	case changed && lrmcore.IsProbe(op) && r.Status == lrmcore.Done && lrmcore.Absent(&r):
+		if again := call(former); mayMiss && !lrmcore.Absent(&again) || again.Status == lrmcore.Done && lrmcore.Running(again.RC) {
 			r = again
 		}
 	}
@@ -82,10 +83,10 @@ func (l *LRM) callWithSecrets(op *Op, revealed map[string]string, call agentCall
 }
 
 // withSecrets returns the revealed parameters of an operation with other values for its secrets.
-func withSecrets(op *Op, revealed, values map[string]string) map[string]string {
+func withSecrets(op *lrmcore.Op, revealed, values map[string]string) map[string]string {
 	params := maps.Clone(revealed)
 	for name, value := range values {
-		if op.Params[name] == secrets.Placeholder && value != secrets.Placeholder {
+		if op.Params[name] == secretstore.Placeholder && value != secretstore.Placeholder {
 			params[name] = value
 		}
 	}
@@ -94,17 +95,17 @@ func withSecrets(op *Op, revealed, values map[string]string) map[string]string {
 
 // releaseWithLater stops or demotes a service, and after a failure tries the passwords that its server
 // may have been given while it ran. Only the current values can report a success.
-func (l *LRM) releaseWithLater(op *Op, current map[string]string, later []map[string]string, call agentCall) Result {
+func (l *LRM) releaseWithLater(op *lrmcore.Op, current map[string]string, later []map[string]string, call agentCall) lrmcore.Result {
 	r := call(current)
 	for _, values := range later {
-		if r.Status != Done || r.RC == OK {
+		if r.Status != lrmcore.Done || r.RC == lrmcore.OK {
 			break
 		}
 		l.cfg.Logger.Warn(fmt.Sprintf("the %s of %s has failed, and is repeated with an earlier value of a secret", op.Name, op.Resource))
 		switch earlier := call(withSecrets(op, current, values)); {
-		case earlier.Status != Done: // after a killed stop, the success of another proves nothing
+		case earlier.Status != lrmcore.Done: // after a killed stop, the success of another proves nothing
 			return earlier
-		case earlier.RC == OK:
+		case earlier.RC == lrmcore.OK:
 			r = call(current)
 		}
 	}
@@ -112,16 +113,16 @@ func (l *LRM) releaseWithLater(op *Op, current map[string]string, later []map[st
 }
 
 // releaseWithFormer stops or demotes a service whose secrets have changed since its start.
-func (l *LRM) releaseWithFormer(op *Op, current, former map[string]string, later []map[string]string, mayMiss bool, call agentCall) Result {
+func (l *LRM) releaseWithFormer(op *lrmcore.Op, current, former map[string]string, later []map[string]string, mayMiss bool, call agentCall) lrmcore.Result {
 	remains := func() bool { return op.Name == "stop" && len(l.scripts.ProcessesOf(op.Resource)) > 0 }
 	tracked := remains()
 	first := l.releaseWithLater(op, current, later, call)
-	if first.Status != Done || first.RC == OK && (tracked || !mayMiss) && !remains() {
+	if first.Status != lrmcore.Done || first.RC == lrmcore.OK && (tracked || !mayMiss) && !remains() {
 		return first
 	}
 	l.cfg.Logger.Warn(fmt.Sprintf("a secret of %s has changed since its start: the %s is repeated with the former value, from %s", op.Resource, op.Name, l.secretsRecord(op.Resource)))
 	second := call(former)
-	if second.Succeeded() && first.RC == ErrGeneric && (!tracked || remains()) {
+	if second.Succeeded() && first.RC == lrmcore.ErrGeneric && (!tracked || remains()) {
 		return call(current) // an agent that cannot log in any more may take its service for stopped
 	}
 	return second

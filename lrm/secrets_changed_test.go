@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
 
@@ -50,7 +51,7 @@ start) `+c.start+`;;
 meta-data) exit 3;;
 esac`)
 			t.Cleanup(func() { proc.Kill(r.scripts.ProcessesOf("r1")) })
-			with := func(name, secret string) Op {
+			with := func(name, secret string) lrmcore.Op {
 				if err := os.WriteFile(store, []byte(`[{"resource":"r1","name":"`+c.param+`","version":1,"value":"`+secret+`"}]`), 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -65,7 +66,7 @@ esac`)
 			for secret := range strings.FieldsSeq(c.monitored) {
 				r.do(with("monitor", secret))
 			}
-			var res Result
+			var res lrmcore.Result
 			if o := with(c.op, "new"); c.op == "monitor" {
 				res = r.do(o)
 			} else {
@@ -83,7 +84,7 @@ esac`)
 }
 
 func TestFormerSecretReachesOtherKindsOfAgents(t *testing.T) {
-	for _, o := range []Op{
+	for _, o := range []lrmcore.Op{
 		{Resource: "r1", Class: "heartbeat", Type: "marker", Timeout: time.Minute, Params: map[string]string{"1": "lrm://"}},
 		{Resource: "r1", Class: "ocf", Provider: "quorate", Type: "Dummy", Timeout: time.Minute, Params: map[string]string{"state": "lrm://"}},
 	} {

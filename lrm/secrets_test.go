@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // TestPasswordsAreNotLogged: what an agent prints goes to the log and into the status of
@@ -24,7 +26,7 @@ exit 1`
 	r.write(filepath.Join(bin, "fence_talks"), body)
 	t.Setenv("PATH", bin+":/usr/bin:/bin")
 	params := map[string]string{"login": "admin", "passwd": "hunter22"}
-	for _, op := range []Op{
+	for _, op := range []lrmcore.Op{
 		{Resource: "a", Class: "ocf", Provider: "test", Type: "talks", Name: "start", Params: params, Timeout: time.Minute},
 		{Resource: "f", Class: "stonith", Type: "fence_talks", Name: "start", Params: params, Timeout: time.Minute},
 	} {
@@ -51,14 +53,14 @@ until grep -q ^mysql /proc/$one/cmdline && grep -q ^mysql /proc/$two/cmdline; do
 touch $HA_RSCTMP/there
 wait`)
 	const password = "correct-horse-battery"
-	res := r.hangs(Op{Resource: "a", Class: "ocf", Provider: "test", Type: "asks", Name: "start", Params: map[string]string{"passwd": password}, Timeout: 700 * time.Millisecond}, r.made)
+	res := r.hangs(lrmcore.Op{Resource: "a", Class: "ocf", Provider: "test", Type: "asks", Name: "start", Params: map[string]string{"passwd": password}, Timeout: 700 * time.Millisecond}, r.made)
 	for _, w := range []string{"mysql -p...", "sock.1 -p...", "it printed last: "} {
 		if !strings.Contains(res.ExitReason, w) {
 			t.Errorf("%q does not say %q", res.ExitReason, w)
 		}
 	}
 	for _, part := range []string{password[:5], password[len(password)-5:]} {
-		if res.Status != TimedOut || strings.Contains(res.ExitReason, part) {
+		if res.Status != lrmcore.TimedOut || strings.Contains(res.ExitReason, part) {
 			t.Errorf("status %d: %q tells %q", res.Status, res.ExitReason, part)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Built-in agents that may wait for programs run as a process of their own: under
@@ -14,9 +16,9 @@ import (
 // script of that name goes before.
 func TestBuiltInAgentsApart(t *testing.T) {
 	r := newRig(t, nil)
-	run := func(class, provider, name string, params map[string]string) Result {
+	run := func(class, provider, name string, params map[string]string) lrmcore.Result {
 		t.Helper()
-		return r.do(Op{Resource: "r1", Class: class, Provider: provider, Type: "anything", Name: name, Timeout: 10 * time.Second, Params: params})
+		return r.do(lrmcore.Op{Resource: "r1", Class: class, Provider: provider, Type: "anything", Name: name, Timeout: 10 * time.Second, Params: params})
 	}
 	pidfile := filepath.Join(r.run, "pid")
 	p := map[string]string{"binfile": "/bin/sleep", "cmdline_options": "77", "pidfile": pidfile}
@@ -24,41 +26,41 @@ func TestBuiltInAgentsApart(t *testing.T) {
 		for _, s := range []struct {
 			action string
 			rc     int
-		}{{"monitor", NotRunning}, {"start", OK}, {"monitor", OK}, {"stop", OK}, {"monitor", NotRunning}} {
-			if res := run("ocf", provider, s.action, p); res.RC != s.rc || res.Status != Done || res.Op.Provider != provider {
+		}{{"monitor", lrmcore.NotRunning}, {"start", lrmcore.OK}, {"monitor", lrmcore.OK}, {"stop", lrmcore.OK}, {"monitor", lrmcore.NotRunning}} {
+			if res := run("ocf", provider, s.action, p); res.RC != s.rc || res.Status != lrmcore.Done || res.Op.Provider != provider {
 				t.Fatalf("ocf:%s %s: %+v", provider, s.action, res)
 			}
 		}
 	}
-	if res := run("ocf", "heartbeat", "start", nil); res.RC != ErrConfigured || !strings.Contains(res.ExitReason, "parameter binfile is missing") {
+	if res := run("ocf", "heartbeat", "start", nil); res.RC != lrmcore.ErrConfigured || !strings.Contains(res.ExitReason, "parameter binfile is missing") {
 		t.Errorf("without a parameter: %+v", res)
 	}
-	if res := run("ocf", "heartbeat", "reload-agent", p); res.RC != ErrUnimplemented || res.Status != NotSupported {
+	if res := run("ocf", "heartbeat", "reload-agent", p); res.RC != lrmcore.ErrUnimplemented || res.Status != lrmcore.NotSupported {
 		t.Errorf("an action it does not have: %+v", res)
 	}
 	// The timeout kills it with all that it started.
-	if res := run("ocf", "heartbeat", "start", p); res.RC != OK {
+	if res := run("ocf", "heartbeat", "start", p); res.RC != lrmcore.OK {
 		t.Fatalf("%+v", res)
 	}
 	slow := map[string]string{"binfile": "/bin/sleep", "pidfile": pidfile, "monitor_hook": "sleep 78 & until grep -q '(sleep) S' /proc/$!/stat; do sleep 0.02; done; touch " + filepath.Join(r.run, "there") + "; wait"}
-	res := r.hangs(Op{Resource: "r2", Class: "ocf", Provider: "heartbeat", Type: "anything", Name: "monitor", Timeout: 300 * time.Millisecond, Params: slow}, r.made)
-	if res.Status != TimedOut || !strings.Contains(res.ExitReason, "sleep 78 [") {
+	res := r.hangs(lrmcore.Op{Resource: "r2", Class: "ocf", Provider: "heartbeat", Type: "anything", Name: "monitor", Timeout: 300 * time.Millisecond, Params: slow}, r.made)
+	if res.Status != lrmcore.TimedOut || !strings.Contains(res.ExitReason, "sleep 78 [") {
 		t.Errorf("a monitor that hangs: %+v", res)
 	}
-	if res := run("ocf", "heartbeat", "stop", p); res.RC != OK {
+	if res := run("ocf", "heartbeat", "stop", p); res.RC != lrmcore.OK {
 		t.Errorf("%+v", res)
 	}
 
 	// Row 002-069: class heartbeat, with arguments, where there is no script.
-	fs := func(name string) Result {
-		return r.do(Op{Resource: "fs", Class: "heartbeat", Type: "portblock", Name: name, Timeout: 10 * time.Second,
+	fs := func(name string) lrmcore.Result {
+		return r.do(lrmcore.Op{Resource: "fs", Class: "heartbeat", Type: "portblock", Name: name, Timeout: 10 * time.Second,
 			Params: map[string]string{"1": "tcp", "2": "7777", "3": "block"}})
 	}
 	if _, err := exec.LookPath("nft"); err == nil && os.Getenv(inNamespace) != "" {
 		for _, s := range []struct {
 			action string
 			rc     int
-		}{{"monitor", NotRunning}, {"start", OK}, {"monitor", OK}, {"stop", OK}, {"monitor", NotRunning}} {
+		}{{"monitor", lrmcore.NotRunning}, {"start", lrmcore.OK}, {"monitor", lrmcore.OK}, {"stop", lrmcore.OK}, {"monitor", lrmcore.NotRunning}} {
 			if res := fs(s.action); res.RC != s.rc || res.Op.Class != "heartbeat" {
 				t.Errorf("class heartbeat, %s: %+v", s.action, res)
 			}
@@ -70,7 +72,7 @@ func TestBuiltInAgentsApart(t *testing.T) {
 	if res := run("ocf", "heartbeat", "start", p); res.RC != 42 {
 		t.Errorf("an installed script did not go before: %+v", res)
 	}
-	if res := r.do(Op{Resource: "r3", Class: "ocf", Provider: "quorate", Type: "anything", Name: "monitor", Params: p}); res.RC != NotRunning {
+	if res := r.do(lrmcore.Op{Resource: "r3", Class: "ocf", Provider: "quorate", Type: "anything", Name: "monitor", Params: p}); res.RC != lrmcore.NotRunning {
 		t.Errorf("ocf:quorate: %+v", res)
 	}
 }

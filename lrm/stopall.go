@@ -1,20 +1,24 @@
 package lrm
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
+)
 
 // StopBy is [core.Core.StopBy].
-func (l *LRM) StopBy(plan StopPlan) {
+func (l *LRM) StopBy(plan lrmcore.StopPlan) {
 	l.post(func() { l.core.StopBy(plan, time.Now()); l.step() })
 }
 
 // Resume is [core.Core.Resume].
-func (l *LRM) Resume(addresses AddressFate) {
+func (l *LRM) Resume(addresses lrmcore.AddressFate) {
 	l.post(func() { l.core.Resume(addresses); l.step() })
 }
 
 // Progress is [core.Core.Progress]. Results that nobody has read yet count as work that is
 // overdue.
-func (l *LRM) Progress() (p Progress) {
+func (l *LRM) Progress() (p lrmcore.Progress) {
 	l.ask(func() {
 		if p = l.core.Progress(); len(l.outbox) > 0 {
 			p.Busy, p.Overdue = true, true

@@ -20,10 +20,10 @@ type stopRules struct {
 }
 
 // plan has one deadline for everything.
-func (r stopRules) plan(now time.Time, limit time.Duration) StopPlan {
+func (r stopRules) plan(now time.Time, limit time.Duration) lrmcore.StopPlan {
 	timeout := limit + 3*time.Second
-	plan := StopPlan{Rule: func(op *Op, _ bool) StopRule {
-		return StopRule{Begin: now, Force: now.Add(limit), StopTimeout: timeout, DemoteTimeout: timeout,
+	plan := lrmcore.StopPlan{Rule: func(op *lrmcore.Op, _ bool) lrmcore.StopRule {
+		return lrmcore.StopRule{Begin: now, Force: now.Add(limit), StopTimeout: timeout, DemoteTimeout: timeout,
 			Keep: slices.Contains(r.keep, lrmcore.Base(op.Resource)), Demote: slices.Contains(r.demotes, lrmcore.Base(op.Resource))}
 	}}
 	if r.requires != nil {
@@ -45,17 +45,17 @@ func (r stopRules) due(l *LRM) (names []string) {
 
 // stopWithin runs a stop sequence and returns its outcomes, sorted by resource. A release
 // that is not proved soon after force counts as none, for the node would reset then.
-func stopWithin(l *LRM, limit time.Duration, rules stopRules) (out []Released) {
+func stopWithin(l *LRM, limit time.Duration, rules stopRules) (out []lrmcore.Released) {
 	began := time.Now()
 	l.StopBy(rules.plan(began, limit))
-	defer l.Resume(AddressesWait)
+	defer l.Resume(lrmcore.AddressesWait)
 	for {
-		var open []Released
+		var open []lrmcore.Released
 		l.ask(func() {
 			out, open = append(out, l.core.Progress().Outcomes...), l.core.Unreleased()
 		})
 		if len(open) == 0 || time.Since(began) > limit+2*proc.KillWait {
-			return slices.SortedFunc(slices.Values(append(out, open...)), func(a, b Released) int { return strings.Compare(a.Resource, b.Resource) })
+			return slices.SortedFunc(slices.Values(append(out, open...)), func(a, b lrmcore.Released) int { return strings.Compare(a.Resource, b.Resource) })
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -194,7 +194,7 @@ func TestStopSequenceSaysWhatIsLeft(t *testing.T) {
 		l.Execute(act("a", "start"))
 		synctest.Wait()
 		rel := stopWithin(l, time.Second, stopRules{})
-		if len(rel) != 1 || rel[0].How != NotReleased || rel[0].Reason != "its stop did not end in time" {
+		if len(rel) != 1 || rel[0].How != lrmcore.NotReleased || rel[0].Reason != "its stop did not end in time" {
 			t.Errorf("%+v", rel)
 		}
 		same(t, "active", l.Active(), []string{"a"})

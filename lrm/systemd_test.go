@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 const (
@@ -222,34 +224,34 @@ func TestSystemdUnits(t *testing.T) {
 	units := t.TempDir()
 	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, units })
 	r.write(filepath.Join(r.root, "init.d/old"), "[ $1 = status ] && exit 3; exit 0")
-	unit := func(class, typ, name string) Op {
-		return Op{Resource: "u", Class: class, Type: typ, Name: name, Timeout: 10 * time.Second}
+	unit := func(class, typ, name string) lrmcore.Op {
+		return lrmcore.Op{Resource: "u", Class: class, Type: typ, Name: name, Timeout: 10 * time.Second}
 	}
 	for _, s := range []struct {
 		class, typ, name string
 		rc               int
 		state, reason    string
 	}{
-		{"systemd", "web", "monitor", NotRunning, "inactive", ""},
-		{"systemd", "web", "validate-all", OK, "inactive", ""},
-		{"systemd", "web", "start", OK, "active", ""},
-		{"systemd", "web", "start", OK, "active", ""},
-		{"systemd", "web.service", "monitor", OK, "active", ""},
-		{"systemd", "web", "reload", OK, "active", ""},
-		{"service", "web", "monitor", OK, "active", ""},
-		{"systemd", "web", "monitor", OK, "active", ""}, // the agent that found it last stops it
-		{"systemd", "web", "stop", OK, "inactive", ""},
-		{"systemd", "web", "stop", OK, "inactive", ""},
-		{"systemd", "data.mount", "start", OK, "", ""},
-		{"systemd", "bad", "start", ErrGeneric, "", `job StartUnit of unit bad.service ended with "failed" and the unit is failed (sub-failed)`},
-		{"systemd", "bad", "monitor", NotRunning, "", "unit bad.service has failed (sub-failed)"},
-		{"systemd", "bad", "stop", OK, "", ""},
-		{"systemd", "none", "start", ErrInstalled, "", "systemd unit none.service: agent is not installed"},
-		{"systemd", "none", "stop", OK, "", ""},
-		{"systemd", "none", "monitor", ErrInstalled, "", "systemd unit none.service: agent is not installed"},
-		{"systemd", "web", "promote", ErrUnimplemented, "", "units of systemd have no operation promote"},
-		{"service", "old", "monitor", NotRunning, "", ""},
-		{"service", "none", "start", ErrInstalled, "", "systemd unit none.service: agent is not installed"},
+		{"systemd", "web", "monitor", lrmcore.NotRunning, "inactive", ""},
+		{"systemd", "web", "validate-all", lrmcore.OK, "inactive", ""},
+		{"systemd", "web", "start", lrmcore.OK, "active", ""},
+		{"systemd", "web", "start", lrmcore.OK, "active", ""},
+		{"systemd", "web.service", "monitor", lrmcore.OK, "active", ""},
+		{"systemd", "web", "reload", lrmcore.OK, "active", ""},
+		{"service", "web", "monitor", lrmcore.OK, "active", ""},
+		{"systemd", "web", "monitor", lrmcore.OK, "active", ""}, // the agent that found it last stops it
+		{"systemd", "web", "stop", lrmcore.OK, "inactive", ""},
+		{"systemd", "web", "stop", lrmcore.OK, "inactive", ""},
+		{"systemd", "data.mount", "start", lrmcore.OK, "", ""},
+		{"systemd", "bad", "start", lrmcore.ErrGeneric, "", `job StartUnit of unit bad.service ended with "failed" and the unit is failed (sub-failed)`},
+		{"systemd", "bad", "monitor", lrmcore.NotRunning, "", "unit bad.service has failed (sub-failed)"},
+		{"systemd", "bad", "stop", lrmcore.OK, "", ""},
+		{"systemd", "none", "start", lrmcore.ErrInstalled, "", "systemd unit none.service: agent is not installed"},
+		{"systemd", "none", "stop", lrmcore.OK, "", ""},
+		{"systemd", "none", "monitor", lrmcore.ErrInstalled, "", "systemd unit none.service: agent is not installed"},
+		{"systemd", "web", "promote", lrmcore.ErrUnimplemented, "", "units of systemd have no operation promote"},
+		{"service", "old", "monitor", lrmcore.NotRunning, "", ""},
+		{"service", "none", "start", lrmcore.ErrInstalled, "", "systemd unit none.service: agent is not installed"},
 	} {
 		res := r.do(unit(s.class, s.typ, s.name))
 		if res.RC != s.rc || res.ExitReason != s.reason || res.Op.Class != s.class {
@@ -266,18 +268,18 @@ func TestSystemdUnits(t *testing.T) {
 	r.do(unit("systemd", "web", "start"))
 	for _, state := range []string{"reloading", "refreshing"} {
 		f.set("web.service", state)
-		if res := r.do(unit("systemd", "web", "monitor")); res.RC != OK {
+		if res := r.do(unit("systemd", "web", "monitor")); res.RC != lrmcore.OK {
 			t.Errorf("%s: %+v", state, res)
 		}
 	}
 	// A unit that dies by itself.
 	f.set("web.service", "failed")
-	if res := r.do(unit("systemd", "web", "monitor")); res.RC != NotRunning {
+	if res := r.do(unit("systemd", "web", "monitor")); res.RC != lrmcore.NotRunning {
 		t.Errorf("%+v", res)
 	}
 	slow := unit("systemd", "slow", "start")
 	slow.Timeout = 300 * time.Millisecond
-	if res := r.hangs(slow, func() bool { return f.is("slow.service") == "activating" }); res.Status != TimedOut || !strings.Contains(res.ExitReason, "unit slow.service is activating") {
+	if res := r.hangs(slow, func() bool { return f.is("slow.service") == "activating" }); res.Status != lrmcore.TimedOut || !strings.Contains(res.ExitReason, "unit slow.service is activating") {
 		t.Errorf("%+v", res)
 	}
 	if text, err := r.MetaData(t.Context(), "systemd", "", "web"); err != nil || !strings.Contains(text, `<resource-agent name="web"`) {
@@ -296,8 +298,8 @@ func TestUnitOutlivesItsAlias(t *testing.T) {
 			f.mu.Lock()
 			f.alias = step.alias
 			f.mu.Unlock()
-			res := r.do(Op{Resource: "u", Class: "systemd", Type: "alias", Name: step.op, Timeout: time.Minute})
-			if res.RC != OK || f.is("web.service") != step.state {
+			res := r.do(lrmcore.Op{Resource: "u", Class: "systemd", Type: "alias", Name: step.op, Timeout: time.Minute})
+			if res.RC != lrmcore.OK || f.is("web.service") != step.state {
 				t.Errorf("after a %s with the alias %q, the unit is %s: %+v", step.op, step.alias, f.is("web.service"), res)
 			}
 		}
@@ -313,8 +315,8 @@ func TestUnitOutlivesTheAliasOfItsInitScript(t *testing.T) {
 		f.mu.Lock()
 		f.alias = step.alias
 		f.mu.Unlock()
-		res := r.do(Op{Resource: "u", Class: "lsb", Type: "alias", Name: step.op, Timeout: time.Minute})
-		if res.RC != OK || f.is("web.service") != step.state {
+		res := r.do(lrmcore.Op{Resource: "u", Class: "lsb", Type: "alias", Name: step.op, Timeout: time.Minute})
+		if res.RC != lrmcore.OK || f.is("web.service") != step.state {
 			t.Errorf("after a %s, the unit is %s: %+v", step.op, f.is("web.service"), res)
 		}
 	}
@@ -327,7 +329,7 @@ func TestOperationsOutlastAReexecOfSystemd(t *testing.T) {
 		f.mu.Lock()
 		f.away = 5
 		f.mu.Unlock()
-		if r, _, _ := Once(t.Context(), cfg, Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Minute}); !r.Succeeded() {
+		if r, _, _ := Once(t.Context(), cfg, lrmcore.Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Minute}); !r.Succeeded() {
 			t.Errorf("%s: %s", name, r.ExitReason)
 		}
 	}
@@ -335,8 +337,8 @@ func TestOperationsOutlastAReexecOfSystemd(t *testing.T) {
 
 func TestNoSystemBus(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.SystemBus = "unix:path=/nonexistent/bus" })
-	for name, rc := range map[string]int{"monitor": ErrInstalled, "start": ErrInstalled, "stop": ErrGeneric} {
-		res := r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Second})
+	for name, rc := range map[string]int{"monitor": lrmcore.ErrInstalled, "start": lrmcore.ErrInstalled, "stop": lrmcore.ErrGeneric} {
+		res := r.do(lrmcore.Op{Resource: "u", Class: "systemd", Type: "web", Name: name, Timeout: time.Second})
 		if res.RC != rc || !strings.Contains(res.ExitReason, "the system bus at unix:path=/nonexistent/bus does not answer") {
 			t.Errorf("%s: %+v", name, res)
 		}
@@ -350,7 +352,7 @@ func TestValidationNamesAMissingRequirement(t *testing.T) {
 		f.relation = relation
 		delete(f.units, "web.service")
 		f.mu.Unlock()
-		op := Op{Resource: "u", Class: "systemd", Type: "data.mount", Name: "validate-all", Timeout: time.Minute}
+		op := lrmcore.Op{Resource: "u", Class: "systemd", Type: "data.mount", Name: "validate-all", Timeout: time.Minute}
 		if r, _, _ := Once(t.Context(), Config{SystemBus: address}, op); r.ExitReason != want {
 			t.Errorf("%s: %+v", relation, r)
 		}
@@ -364,16 +366,16 @@ func TestValidationLooksAtRequiredMounts(t *testing.T) {
 		rc    int
 		says  string
 	}{
-		{map[string]string{"data.mount": "inactive", "web.service": "failed"}, OK, ""},
-		{map[string]string{"data.mount": "failed"}, ErrInstalled, "data.mount, which is failed"},
-		{map[string]string{}, ErrInstalled, "data.mount, which is not-found"},
-		{map[string]string{"data.mount": "inactive"}, ErrConfigured, "web.service, which is not-found"},
+		{map[string]string{"data.mount": "inactive", "web.service": "failed"}, lrmcore.OK, ""},
+		{map[string]string{"data.mount": "failed"}, lrmcore.ErrInstalled, "data.mount, which is failed"},
+		{map[string]string{}, lrmcore.ErrInstalled, "data.mount, which is not-found"},
+		{map[string]string{"data.mount": "inactive"}, lrmcore.ErrConfigured, "web.service, which is not-found"},
 	} {
 		c.units["slow.service"] = "inactive"
 		f.mu.Lock()
 		f.relation, f.units = "Requires", c.units
 		f.mu.Unlock()
-		op := Op{Resource: "u", Class: "systemd", Type: "slow", Name: "validate-all", Timeout: time.Minute}
+		op := lrmcore.Op{Resource: "u", Class: "systemd", Type: "slow", Name: "validate-all", Timeout: time.Minute}
 		if r, _, _ := Once(t.Context(), Config{SystemBus: address}, op); r.RC != c.rc || !strings.HasSuffix(r.ExitReason, c.says) {
 			t.Errorf("%v: %+v", c.units, r)
 		}
@@ -386,7 +388,7 @@ func TestUnitThatExitsAtOnceFailsItsStart(t *testing.T) {
 	f.exits = true
 	f.mu.Unlock()
 	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, t.TempDir() })
-	if res := r.do(Op{Resource: "u", Class: "systemd", Type: "web", Name: "start", Timeout: time.Minute}); res.RC != ErrGeneric || !strings.Contains(res.ExitReason, "right after its start") {
+	if res := r.do(lrmcore.Op{Resource: "u", Class: "systemd", Type: "web", Name: "start", Timeout: time.Minute}); res.RC != lrmcore.ErrGeneric || !strings.Contains(res.ExitReason, "right after its start") {
 		t.Errorf("%+v", res)
 	}
 }
@@ -397,8 +399,8 @@ func TestMaskedInitScriptIsLeftToSystemd(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.SystemBus, c.SystemdDir = address, units })
 	r.write(filepath.Join(r.root, "init.d/web"), ": /lib/lsb/init-functions")
 	f.set("web.service", "active")
-	do := func(name string) Result {
-		return r.do(Op{Resource: "u", Class: "lsb", Type: "web", Name: name, Timeout: 10 * time.Second})
+	do := func(name string) lrmcore.Result {
+		return r.do(lrmcore.Op{Resource: "u", Class: "lsb", Type: "web", Name: name, Timeout: 10 * time.Second})
 	}
 	do("start")
 	if err := os.Symlink(os.DevNull, filepath.Join(units, "web.service")); err != nil {
@@ -407,7 +409,7 @@ func TestMaskedInitScriptIsLeftToSystemd(t *testing.T) {
 	if res := do("stop"); !res.Succeeded() || f.is("web.service") != "inactive" {
 		t.Errorf("the stop: %+v", res)
 	}
-	if res := do("monitor"); res.RC != NotRunning {
+	if res := do("monitor"); res.RC != lrmcore.NotRunning {
 		t.Errorf("the probe: %+v", res)
 	}
 }

@@ -10,15 +10,16 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // parseTraits reads meta-data of an agent.
-func parseTraits(text string) (*Traits, error) {
+func parseTraits(text string) (*lrmcore.Traits, error) {
 	m, err := cib.ParseAgentMetadata(text, true)
 	if err != nil {
 		return nil, err
 	}
-	t, reloadable := &Traits{}, false
+	t, reloadable := &lrmcore.Traits{}, false
 	for _, p := range m.Params {
 		if p.Reloadable {
 			reloadable = true
@@ -52,7 +53,7 @@ func newTraitsCache() traitsCache {
 type knownTraits struct {
 	changed time.Time // of the script
 	size    int64
-	traits  *Traits // nil: the agent does not say
+	traits  *lrmcore.Traits // nil: the agent does not say
 }
 
 // traitsTimeout bounds how long the meta-data of an agent may take that is about
@@ -64,7 +65,7 @@ const (
 )
 
 // hurry leaves an agent only a moment to describe itself: it may hold a lock that its stop needs.
-func (c *traitsCache) hurry(op *Op) {
+func (c *traitsCache) hurry(op *lrmcore.Op) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if cancel := c.interrupt[[3]string{op.Class, op.Provider, op.Type}]; cancel != nil {
@@ -74,7 +75,7 @@ func (c *traitsCache) hurry(op *Op) {
 
 // wantsTraits tells operations whose history tells what needs a restart, and
 // those after which it is time to find that out, so that no start waits for it.
-func wantsTraits(op *Op) (learn, wait bool) {
+func wantsTraits(op *lrmcore.Op) (learn, wait bool) {
 	if op.Class != "ocf" || op.Interval != 0 {
 		return false, false
 	}
@@ -89,7 +90,7 @@ func wantsTraits(op *Op) (learn, wait bool) {
 
 // traits begins to find out the traits of an operation's agent; the answer comes
 // without waiting when it is known.
-func (l *LRM) traits(op *Op, agent agents.Agent, file string) func() *Traits {
+func (l *LRM) traits(op *lrmcore.Op, agent agents.Agent, file string) func() *lrmcore.Traits {
 	key := [3]string{op.Class, op.Provider, op.Type}
 	var now knownTraits
 	if agent == nil {
@@ -101,9 +102,9 @@ func (l *LRM) traits(op *Op, agent agents.Agent, file string) func() *Traits {
 	known, ok := l.known.m[key]
 	l.known.mu.Unlock()
 	if ok && known.changed.Equal(now.changed) && known.size == now.size {
-		return func() *Traits { return known.traits }
+		return func() *lrmcore.Traits { return known.traits }
 	}
-	store := func(text string, err error) *Traits {
+	store := func(text string, err error) *lrmcore.Traits {
 		if err == nil {
 			now.traits, err = parseTraits(text)
 		}
@@ -117,7 +118,7 @@ func (l *LRM) traits(op *Op, agent agents.Agent, file string) func() *Traits {
 	}
 	if agent != nil {
 		t := store(agent.MetaData(), nil)
-		return func() *Traits { return t }
+		return func() *lrmcore.Traits { return t }
 	}
 	l.known.mu.Lock()
 	got := l.known.asking[key]
@@ -142,7 +143,7 @@ func (l *LRM) traits(op *Op, agent agents.Agent, file string) func() *Traits {
 		}()
 	}
 	l.known.mu.Unlock()
-	return func() *Traits {
+	return func() *lrmcore.Traits {
 		select {
 		case <-got:
 			l.known.mu.Lock()

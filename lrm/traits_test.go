@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestTraitsOfAgents(t *testing.T) {
@@ -16,7 +18,7 @@ func TestTraitsOfAgents(t *testing.T) {
 X
 esac`)
 	r.script("mute", `[ $1 = meta-data ] && sleep 300; exit 0`)
-	want := &Traits{Reloads: true, Restart: []string{"state", "passwd"}, Private: []string{"passwd"}}
+	want := &lrmcore.Traits{Reloads: true, Restart: []string{"state", "passwd"}, Private: []string{"passwd"}}
 	// A result waits a second for them; on a busy machine the next one has them.
 	eventually(t, "what the agent says of itself is known", func() bool { return r.do(op("a", "start")).Traits != nil })
 	for _, name := range []string{"start", "promote", "demote"} {
@@ -28,7 +30,7 @@ esac`)
 	if err != nil || strings.Count(string(asked), "x") != 1 {
 		t.Errorf("the agent was asked %q, %v", asked, err)
 	}
-	if res := r.do(op("mute", "start")); res.RC != OK || res.Traits != nil {
+	if res := r.do(op("mute", "start")); res.RC != lrmcore.OK || res.Traits != nil {
 		t.Errorf("an agent without meta-data: %+v", res)
 	}
 	d := op("Dummy", "start")

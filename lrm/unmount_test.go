@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // neighbour runs a script in another mount namespace, and then stays there. In the script $d is the
@@ -36,7 +38,7 @@ func neighbour(t *testing.T, dir, unshare, script string) (pid int, ended chan s
 }
 
 // sharedDisk is [mountedImage] below a shared mount, as on a machine with systemd, and with the built-in agent.
-func sharedDisk(t *testing.T, r *rig) (fs Op, dir string) {
+func sharedDisk(t *testing.T, r *rig) (fs lrmcore.Op, dir string) {
 	top := t.TempDir()
 	if err := errors.Join(unix.Mount("top", top, "tmpfs", 0, ""), unix.Mount("", top, "", unix.MS_SHARED, "")); err != nil {
 		t.Skipf("SKIPPED: nothing can be mounted: %v", err)
@@ -46,7 +48,7 @@ func sharedDisk(t *testing.T, r *rig) (fs Op, dir string) {
 	if out, err := exec.Command("sh", "-ec", `truncate -s 8M "$0"; mkfs.ext4 -q "$0"; mkdir "$1"; mount -o loop "$0" "$1"; mkdir "$1/sub"`, image, dir).CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: no image can be mounted: %v: %s", err, out)
 	}
-	fs = Op{Resource: "fs", Class: "ocf", Provider: "quorate", Type: "Filesystem", Name: "start", Timeout: 4 * time.Second,
+	fs = lrmcore.Op{Resource: "fs", Class: "ocf", Provider: "quorate", Type: "Filesystem", Name: "start", Timeout: 4 * time.Second,
 		Params: map[string]string{"device": image, "directory": dir, "options": "loop", "fstype": "ext4"}}
 	if res := r.do(fs); !res.Succeeded() {
 		t.Fatalf("%+v", res)
@@ -80,7 +82,7 @@ func TestDeviceIsFreedInEveryMountNamespace(t *testing.T) {
 				pid, ended := neighbour(t, dir, c.unshare, c.script)
 				if fs.Name = "stop"; how == "force" {
 					eventually(t, "force proves the release", func() bool { return Force(t.Context(), r.cfg, *r.journal.ActiveOps()[0]) == nil })
-				} else if res := r.do(fs); !res.Succeeded() || res.Seen != DeviceFree {
+				} else if res := r.do(fs); !res.Succeeded() || res.Seen != lrmcore.DeviceFree {
 					t.Fatalf("%+v", res)
 				}
 				if c.ends {
@@ -115,7 +117,7 @@ func TestUnmountOfACopyDoesNotSpread(t *testing.T) {
 	fs, dir := sharedDisk(t, r)
 	neighbour(t, dir, "unshare -m --propagation unchanged", `o=$d/../other; mkdir -p $o/inner; mount -t tmpfs inner $o/inner; touch $o/inner/file
 mount --bind $d $t; mount --make-private $t; mount --rbind $o $t/sub`)
-	if fs.Name = "stop"; r.do(fs).Seen != DeviceFree || unix.Access(dir+"/../other/inner/file", unix.F_OK) != nil {
+	if fs.Name = "stop"; r.do(fs).Seen != lrmcore.DeviceFree || unix.Access(dir+"/../other/inner/file", unix.F_OK) != nil {
 		t.Error("the device is in use, or the host has lost another mount")
 	}
 }
@@ -127,7 +129,7 @@ func TestStopTellsOfABindMountThatItHasTaken(t *testing.T) {
 	bind.Resource, bind.Params = "bind", map[string]string{"device": dir + "/sub", "directory": t.TempDir(), "options": "bind"}
 	r.do(bind)
 	fs.Name = "stop"
-	if res := r.do(fs); res.Seen != DeviceFree || !slices.Equal(res.AlsoStopped, []string{"bind"}) {
+	if res := r.do(fs); res.Seen != lrmcore.DeviceFree || !slices.Equal(res.AlsoStopped, []string{"bind"}) {
 		t.Errorf("%+v", res)
 	}
 }

@@ -27,7 +27,7 @@ func UnmountDelay(agent string) time.Duration {
 }
 
 // awaitUnordered delays the stop of a file system while it is in use and the node is stopping other resources.
-func (l *LRM) awaitUnordered(ctx context.Context, t *lrmcore.Execution, op *Op) {
+func (l *LRM) awaitUnordered(ctx context.Context, t *lrmcore.Execution, op *lrmcore.Op) {
 	if op.Name != "stop" || l.gone == nil || UnmountDelay(op.Type) == 0 || !l.mounts.MayServeOthers(ctx, *op) {
 		return
 	}

@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
 
 // unorderedService starts a service that works on a file system. Its stop and demotion wait for the file "saved".
-func unorderedService(t *testing.T) (r *rig, unmount Op, saved string) {
+func unorderedService(t *testing.T) (r *rig, unmount lrmcore.Op, saved string) {
 	r = newRig(t, nil)
 	unmount, dir := mountedImage(t, r)
 	saved = filepath.Join(r.root, "saved")
@@ -61,9 +62,9 @@ func TestUnorderedServiceDoesNotDelayForce(t *testing.T) {
 	r, _, saved := unorderedService(t)
 	defer r.write(saved, "")
 	now := time.Now()
-	r.StopBy(StopPlan{Requires: func(string) []string { return nil }, Rule: func(op *Op, _ bool) StopRule {
+	r.StopBy(lrmcore.StopPlan{Requires: func(string) []string { return nil }, Rule: func(op *lrmcore.Op, _ bool) lrmcore.StopRule {
 		force := map[string]time.Duration{"fs": time.Second / 2, "r1": time.Hour}
-		return StopRule{Begin: now, Force: now.Add(force[op.Resource]), StopTimeout: time.Minute}
+		return lrmcore.StopRule{Begin: now, Force: now.Add(force[op.Resource]), StopTimeout: time.Minute}
 	}})
 	eventually(t, "the file system is released", func() bool { return slices.Equal(r.Active(), []string{"r1"}) })
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/lrm/unit"
 )
 
 // watchCgroup has the monitors of a resource run as soon as its cgroup empties. They alone judge.
@@ -23,7 +25,7 @@ func (l *LRM) watchCgroup(resource string) {
 		time.Sleep(proc.ReapPause)
 		l.post(func() {
 			if ctx.Err() == nil {
-				l.core.BringForward(time.Now(), func(op *Op) bool { return op.Resource == resource })
+				l.core.BringForward(time.Now(), func(op *lrmcore.Op) bool { return op.Resource == resource })
 			}
 		})
 	}()
@@ -36,7 +38,7 @@ func (l *LRM) unwatchCgroup(resource string) {
 }
 
 // SetUnits tells the executor which resources are configured. It does not block.
-func (l *LRM) SetUnits(units []Unit) {
+func (l *LRM) SetUnits(units []unit.Resource) {
 	if l.units.Configure(units) && len(units) > 0 {
 		l.post(l.watchSystemd)
 	}
@@ -53,6 +55,6 @@ func (l *LRM) watchSystemd() {
 // monitorNow brings the recurring monitors of some units forward.
 func (l *LRM) monitorNow(match func(unit string) bool) {
 	l.post(func() {
-		l.core.BringForward(time.Now(), func(op *Op) bool { unit := l.units.Of(op); return unit != "" && match(unit) })
+		l.core.BringForward(time.Now(), func(op *lrmcore.Op) bool { unit := l.units.Of(op); return unit != "" && match(unit) })
 	})
 }

@@ -6,11 +6,8 @@ import (
 	"github.com/quorate/quorate/lrm/counters"
 )
 
-// Repeats counts the repeated runs of recurring operations since the start.
-type Repeats = counters.Repeats
-
 // countRepeat counts a repeat that begins.
-func countRepeat(r *Repeats, t *task, now time.Time) {
+func countRepeat(r *counters.Repeats, t *task, now time.Time) {
 	if t.due.IsZero() || !t.rec.reported {
 		return // the first run of an operation
 	}
@@ -23,7 +20,7 @@ func countRepeat(r *Repeats, t *task, now time.Time) {
 }
 
 // Repeats returns the counters of recurring operations.
-func (c *Core) Repeats() Repeats {
+func (c *Core) Repeats() counters.Repeats {
 	out := c.sched.repeats
 	out.Active = len(c.sched.recurring)
 	return out

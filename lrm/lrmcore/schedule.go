@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrm/counters"
 )
 
 // task is one execution that is waiting or under way.
@@ -70,7 +71,7 @@ type schedule struct {
 	timers      timerHeap
 	// delayed are the resources for which a change of state may be among the timers.
 	delayed map[string]bool
-	repeats Repeats
+	repeats counters.Repeats
 	// ready are the lanes with something to run, in order of arrival, but the first
 	// urgent of them are addresses, which do not wait behind services.
 	ready  []string

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
@@ -63,13 +64,13 @@ func (e *Explained) Unwrap() error { return e.Why }
 
 // Explain returns an Exit with an Explained in it.
 func Explain(code int, words string, why error) error {
-	return &Exit{Code: code, Err: &Explained{words, why}}
+	return &exitcode.Exit{Code: code, Err: &Explained{words, why}}
 }
 
 // Words is the text of an error as the reader of this Env gets it.
 func (env *Env) Words(err error) string {
 	var x *Explained
-	if errors.As(err, &x) && !env.Explains() && ExitCode(err) != ExitConfig { // nobody can fix a refused document without the cause
+	if errors.As(err, &x) && !env.Explains() && exitcode.Of(err) != exitcode.Config { // nobody can fix a refused document without the cause
 		return x.Words
 	}
 	return err.Error()
@@ -81,7 +82,7 @@ func Run(env *Env, cmd *cobra.Command, args []string) int {
 	args, only := spelledOut(cmd, args)
 	if only {
 		fmt.Fprintln(env.Stdout, Version())
-		return ExitOK
+		return exitcode.OK
 	}
 	cmd.SetArgs(args)
 	cmd.SetIn(env.Stdin)
@@ -89,7 +90,7 @@ func Run(env *Env, cmd *cobra.Command, args []string) int {
 	cmd.SetErr(env.Stderr)
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
 	cmd.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return Exitf(ExitUsage, "%s: %s", c.Name(), flagError(err))
+		return exitcode.Errorf(exitcode.Usage, "%s: %s", c.Name(), flagError(err))
 	})
 	checkArgs(cmd)
 	listPlainSwitches(cmd)
@@ -97,7 +98,7 @@ func Run(env *Env, cmd *cobra.Command, args []string) int {
 	if err != nil && err.Error() != "" {
 		fmt.Fprintln(env.Stderr, env.Words(err))
 	}
-	return ExitCode(err)
+	return exitcode.Of(err)
 }
 
 // Version is what a command answers to --version.

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Annotations by which [Run] knows the spellings that pflag has not.
@@ -110,14 +112,14 @@ func beginningWith(f *pflag.FlagSet, prefix string) *pflag.Flag {
 
 // argsError says that a command cannot do anything with the words beside its options.
 func argsError(c *cobra.Command, args []string, err error) error {
-	var said *Exit
+	var said *exitcode.Exit
 	switch {
 	case err == nil || errors.As(err, &said):
 		return err
 	case len(args) == 0:
-		return Exitf(ExitUsage, "%s: an argument is missing; see %s --help", c.CommandPath(), c.CommandPath())
+		return exitcode.Errorf(exitcode.Usage, "%s: an argument is missing; see %s --help", c.CommandPath(), c.CommandPath())
 	}
-	return Exitf(ExitUsage, "%s: the arguments are too many, too few or without their option: %s; see %s --help", c.CommandPath(), strings.Join(args, " "), c.CommandPath())
+	return exitcode.Errorf(exitcode.Usage, "%s: the arguments are too many, too few or without their option: %s; see %s --help", c.CommandPath(), strings.Join(args, " "), c.CommandPath())
 }
 
 // flagError says what is wrong with the options in the tools' words.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // TestHung: a daemon that answers nothing is told from one whose answer takes
@@ -65,8 +65,8 @@ func TestHung(t *testing.T) {
 	}
 	lives.Store(false)
 	err = <-answer
-	var exit *cli.Exit
-	if !errors.Is(err, ErrHung) || !errors.As(err, &exit) || exit.Code != cli.ExitTimeout {
+	var exit *exitcode.Exit
+	if !errors.Is(err, ErrHung) || !errors.As(err, &exit) || exit.Code != exitcode.Timeout {
 		t.Fatalf("%v", err)
 	}
 	want := fmt.Sprintf("the cluster daemon on this node does not answer (pid %d): it took the question and has been silent for 3s; it is stopped (go on with: kill -CONT %[1]d)", os.Getpid())

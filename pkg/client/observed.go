@@ -42,7 +42,7 @@ type Observed struct {
 	// Takeover is nil only from version 0.2.0 and older, which quorate restart refuses.
 	Takeover *Takeover `json:"takeover,omitempty"`
 	// Files is what is wrong with ha.cf and authkeys on disk, which the next start would read.
-	Files []Finding `json:"files,omitempty"`
+	Files []finding.Finding `json:"files,omitempty"`
 	// Readiness is nil in haresources mode.
 	Readiness *finding.Readiness `json:"readiness,omitempty"`
 	// Stop is "" unless the daemon is about to end.

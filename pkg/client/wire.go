@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm/counters"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/fencing"
@@ -130,7 +131,7 @@ type Request struct {
 	// none.
 	Agent string `json:"agent,omitempty"`
 	// Voter is for VerbVoter.
-	Voter *ccm.VoterChange `json:"voter,omitempty"`
+	Voter *agree.VoterChange `json:"voter,omitempty"`
 	// Part is for VerbReport.
 	Part *Part `json:"part,omitempty"`
 }
@@ -219,7 +220,7 @@ type Status struct {
 	Lease ccm.LeaseState   `json:"lease"`
 	Peers []ccm.PeerStatus `json:"peers"`
 	// Electorate are the voters, and nodes heard that are none.
-	Electorate []ccm.Elector `json:"electorate,omitempty"`
+	Electorate []agree.Elector `json:"electorate,omitempty"`
 	// Indispensable tells that the other voters would not have quorum without this node and those that are to be fenced.
 	Indispensable bool `json:"indispensable,omitempty"`
 	// Beats tells how well this node beats, Dropped how many frames were dropped,
@@ -246,7 +247,7 @@ type Status struct {
 	// OutOfReach are the services on this node that force cannot release.
 	OutOfReach []string `json:"out_of_reach,omitempty"`
 	// Findings are conditions an operator should know.
-	Findings []Finding `json:"findings,omitempty"`
+	Findings []finding.Finding `json:"findings,omitempty"`
 	// Problems are the same, one sentence each, for people.
 	Problems []string `json:"problems,omitempty"`
 	// Partial tells that roles may hide something from the account; Findings and Problems are hidden then.
@@ -254,10 +255,6 @@ type Status struct {
 	// Observed is nil from a daemon of an older version.
 	Observed *Observed `json:"observed,omitempty"`
 }
-
-// Finding is one thing that is wrong. Programs go by its Level, Code and Cause; docs/monitoring.md
-// describes them.
-type Finding = finding.Finding
 
 // asPrefix has a daemon that does not know of As refuse the request, instead of answering
 // it with the caller's own rights.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/access"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // askTime bounds a question to the daemon, longer than an edit may take.
@@ -45,7 +45,7 @@ func take(ctx context.Context, places chan struct{}) error {
 	case places <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return cli.Exitf(cli.ExitTimeout, "the console is busy with other questions; try again in a minute")
+		return exitcode.Errorf(exitcode.Timeout, "the console is busy with other questions; try again in a minute")
 	}
 }
 

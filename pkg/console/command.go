@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
@@ -46,7 +47,7 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 			log := slog.New(slog.NewTextHandler(env.Stderr, nil))
 			cert, print, err := accounts.Certificate(state)
 			if err != nil {
-				return cli.Exitf(cli.ExitIOErr, "console: %w", err)
+				return exitcode.Errorf(exitcode.IOErr, "console: %w", err)
 			}
 			s, err := newServer(ctx, env.RunDir, log)
 			if err != nil {
@@ -54,10 +55,10 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 			}
 			ln, err := net.Listen("tcp", listen)
 			if err != nil {
-				return cli.Exitf(cli.ExitUnavailable, "console: %w; another address is chosen with --listen", err)
+				return exitcode.Errorf(exitcode.Unavailable, "console: %w; another address is chosen with --listen", err)
 			}
 			if err := dropPrivileges(log); err != nil {
-				return cli.Exitf(cli.ExitNoPerm, "console: %w", err)
+				return exitcode.Errorf(exitcode.NoPerm, "console: %w", err)
 			}
 			log.Info(fmt.Sprintf("the console is at https://%s; the SHA-256 of its certificate is %s", address(ln.Addr().String()), print))
 			return s.serve(ctx, ln, cert)
@@ -73,11 +74,11 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if hours < 1 {
-				return cli.Exitf(cli.ExitUsage, "console: --hours %d: a link holds for an hour or more", hours)
+				return exitcode.Errorf(exitcode.Usage, "console: --hours %d: a link holds for an hour or more", hours)
 			}
 			secret, err := visit.Visit{User: cib.Owner, ReadOnly: true, Until: time.Now().Add(time.Duration(hours) * time.Hour)}.Ticket(state)
 			if err != nil {
-				return cli.Exitf(cli.ExitIOErr, "console: %w", err)
+				return exitcode.Errorf(exitcode.IOErr, "console: %w", err)
 			}
 			fmt.Fprintf(env.Stdout, "https://%s/view/%s/\n", address(listen), secret)
 			return nil

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/auth/access"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // ask makes one of the console's own requests.
@@ -40,7 +40,7 @@ func (d daemonAgents) List(ctx context.Context, class string) []agentmeta.Name {
 func (d daemonAgents) Metadata(ctx context.Context, n agentmeta.Name) (string, error) {
 	r, err := ask(ctx, d.Client, access.VerbMetadata, n)
 	switch {
-	case cli.ExitCode(err) == cli.ExitNoSuchObject:
+	case exitcode.Of(err) == exitcode.NoSuchObject:
 		return "", fmt.Errorf("agent %s is %w", n, agentmeta.ErrMissing)
 	case err != nil:
 		return "", err

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/auth/visit"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // TestRefused: an account that loses its rights sees the refusal, and nothing of what it
@@ -49,7 +49,7 @@ func TestRefused(t *testing.T) {
 						out.Encode(client.Response{XML: small})
 						<-revoked
 					}
-					out.Encode(client.Response{Code: cli.ExitNoPerm, Error: "permission denied: no role"})
+					out.Encode(client.Response{Code: exitcode.NoPerm, Error: "permission denied: no role"})
 				}
 			}()
 		}

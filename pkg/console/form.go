@@ -132,11 +132,11 @@ func (f *resourceForm) settings(prefix string, current, helps []edit.Pair) {
 // usualForFencing are optional in the metadata of fence agents, but nearly always needed.
 var usualForFencing = []string{"ip", "username", "password"}
 
-func (f *resourceForm) parameters(e *cib.Element, described []agentmeta.Param) {
+func (f *resourceForm) parameters(e *cib.Element, described []cib.AgentParam) {
 	params := slices.Clone(described)
 	for _, p := range edit.Pairs(e, "instance_attributes") {
-		if !slices.ContainsFunc(params, func(x agentmeta.Param) bool { return x.Name == p.Name }) {
-			params = append(params, agentmeta.Param{Name: p.Name})
+		if !slices.ContainsFunc(params, func(x cib.AgentParam) bool { return x.Name == p.Name }) {
+			params = append(params, cib.AgentParam{Name: p.Name})
 		}
 	}
 	for _, p := range params {

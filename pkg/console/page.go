@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/explain"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
@@ -44,8 +45,8 @@ type headline struct {
 	Health *health.Report
 }
 
-func tone(l health.Level) Tone {
-	return map[health.Level]Tone{health.Healthy: Good, health.Warning: Idle, health.Unsure: Idle, health.Degraded: Busy, health.Down: Bad}[l]
+func tone(l finding.Level) Tone {
+	return map[finding.Level]Tone{finding.Healthy: Good, finding.Warning: Idle, health.Unsure: Idle, finding.Degraded: Busy, finding.Down: Bad}[l]
 }
 
 // news is what a browser gets: all blocks that are new to it, and the order if that is.

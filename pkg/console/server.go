@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/auth/visit"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/crowd"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Bounds of what browsers, and strangers, can cost.
@@ -226,14 +226,14 @@ func answers(f func(http.ResponseWriter, *http.Request, visitor) error) func(htt
 // refuse answers with a sentence and the status that fits its error.
 func refuse(w http.ResponseWriter, err error) {
 	code := http.StatusUnprocessableEntity
-	var x *cli.Exit
+	var x *exitcode.Exit
 	errors.As(err, &x)
 	switch {
 	case errors.Is(err, cib.ErrMoved), x != nil && x.Code == cib.ExitCode(cib.ErrMoved):
 		code = http.StatusConflict
 	case denied(err):
 		code = http.StatusForbidden
-	case x != nil && (x.Code == cli.ExitDisconnect || x.Code == cli.ExitTimeout || x.Code == cli.ExitQuorum):
+	case x != nil && (x.Code == exitcode.Disconnect || x.Code == exitcode.Timeout || x.Code == exitcode.Quorum):
 		code = http.StatusServiceUnavailable
 	}
 	http.Error(w, strings.TrimSpace(err.Error()), code)
@@ -241,8 +241,8 @@ func refuse(w http.ResponseWriter, err error) {
 
 // denied tells whether an account may not do or see something.
 func denied(err error) bool {
-	var x *cli.Exit
-	return errors.Is(err, cib.ErrDenied) || errors.As(err, &x) && (x.Code == cib.ExitCode(cib.ErrDenied) || x.Code == cli.ExitNoPerm)
+	var x *exitcode.Exit
+	return errors.Is(err, cib.ErrDenied) || errors.As(err, &x) && (x.Code == cib.ExitCode(cib.ErrDenied) || x.Code == exitcode.NoPerm)
 }
 
 func answer(w http.ResponseWriter, v any) {
@@ -259,7 +259,7 @@ func (s *server) who(w http.ResponseWriter, _ *http.Request, v visitor) {
 func (s *server) signIn(r *http.Request, login client.Login) (visitor, error) {
 	leave := s.logins.Enter(r.RemoteAddr)
 	if leave == nil {
-		return visitor{}, &cli.Exit{Code: cli.ExitUnavailable, Err: accounts.ErrBusy}
+		return visitor{}, &exitcode.Exit{Code: exitcode.Unavailable, Err: accounts.ErrBusy}
 	}
 	defer leave()
 	c, err := s.dial("")
@@ -281,7 +281,7 @@ func (s *server) login(w http.ResponseWriter, r *http.Request) {
 	user := r.PostFormValue("user")
 	v, err := s.signIn(r, client.Login{User: user, Password: r.PostFormValue("password")})
 	switch {
-	case cli.ExitCode(err) == cli.ExitUnavailable:
+	case exitcode.Of(err) == exitcode.Unavailable:
 		http.Error(w, err.Error(), http.StatusTooManyRequests)
 		return
 	case denied(err):

@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/auth/visit"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // visitor is who looks at the console.
@@ -45,7 +45,7 @@ func (s *server) verify(ctx context.Context, ticket string) (v visitor, err erro
 // so that the page can say so: nothing new is learnt or changed without the daemon.
 func (s *server) holds(ctx context.Context, v visitor) bool {
 	_, err := s.verify(ctx, v.ticket)
-	return !denied(err) && cli.ExitCode(err) != cli.ExitTempFail && time.Now().Before(v.Until)
+	return !denied(err) && exitcode.Of(err) != exitcode.TempFail && time.Now().Before(v.Until)
 }
 
 // sessions are visits by a secret: that in the browser's cookie, or a link.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // startPoll is how often the address of a slow start is looked for.
@@ -12,7 +12,7 @@ const startPoll = 250 * time.Millisecond
 
 // watchStart includes an address in the renewals while its start lasts. A script adds it without a
 // lifetime, and the one that a built-in agent gives it may end before the announcements do.
-func (a *addresses) watchStart(op *lrm.Op) {
+func (a *addresses) watchStart(op *lrmcore.Op) {
 	if op.Name != "start" || !agents.IsAddress(op.Class, op.Provider, op.Type) {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -44,7 +44,7 @@ type addresses struct {
 	held map[string]netip.Addr // by resource
 	said string
 	// starting are the starts under way, by resource.
-	starting map[string]*lrm.Op
+	starting map[string]*lrmcore.Op
 	// ends is when the lifetime ends that an address was given last.
 	ends map[netip.Addr]int64
 	// gone are the resources whose lifetimes have ended, which were all there at goneAfter.
@@ -59,7 +59,7 @@ type addresses struct {
 const kernelSlack = 270 * time.Millisecond
 
 func newAddresses(state *guard.State, timing agree.Timing, log *slog.Logger) *addresses {
-	return &addresses{state: state, timing: timing, log: log, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), held: map[string]netip.Addr{}, starting: map[string]*lrm.Op{}, ends: map[netip.Addr]int64{}}
+	return &addresses{state: state, timing: timing, log: log, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), held: map[string]netip.Addr{}, starting: map[string]*lrmcore.Op{}, ends: map[netip.Addr]int64{}}
 }
 
 // follow takes the plan that is in force.
@@ -250,7 +250,7 @@ func (a *addresses) complain(err error) {
 }
 
 // before is [lrm.Config.Before]: from here on the address is the agent's.
-func (a *addresses) before(op lrm.Op) {
+func (a *addresses) before(op lrmcore.Op) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.starting, op.Resource)
@@ -262,11 +262,11 @@ func (a *addresses) before(op lrm.Op) {
 }
 
 // after is [lrm.Config.After].
-func (a *addresses) after(r lrm.Result) {
+func (a *addresses) after(r lrmcore.Result) {
 	if r.Op.Name == "start" {
 		a.before(r.Op) // ends watchStart
 	}
-	ok := r.Status == lrm.Done && r.RC == lrm.OK
+	ok := r.Status == lrmcore.Done && r.RC == lrmcore.OK
 	if ok && r.Op.HandBack && r.Op.Unmanaged { // maintenance has taken its lifetime off, and it gets none again
 		a.before(r.Op)
 		return
@@ -285,8 +285,8 @@ func (a *addresses) after(r lrm.Result) {
 
 // stopAgain is [lrm.Config.Insist]. The lifetime of an address may end while its script is
 // about to remove it, which then fails; asked again the script finds the address gone.
-func (a *addresses) stopAgain(_ context.Context, r lrm.Result, execute func(lrm.Op) lrm.Result) lrm.Result {
-	if r.Status != lrm.Done || !agents.IsAddress(r.Op.Class, r.Op.Provider, r.Op.Type) {
+func (a *addresses) stopAgain(_ context.Context, r lrmcore.Result, execute func(lrmcore.Op) lrmcore.Result) lrmcore.Result {
+	if r.Status != lrmcore.Done || !agents.IsAddress(r.Op.Class, r.Op.Provider, r.Op.Type) {
 		return r
 	}
 	a.log.Info(fmt.Sprintf("the stop of %s has failed (%s); the kernel may have taken the address away meanwhile: it is stopped once more", r.Op.Resource, r.ExitReason))
@@ -294,7 +294,7 @@ func (a *addresses) stopAgain(_ context.Context, r lrm.Result, execute func(lrm.
 }
 
 // hold takes note that a resource is active here.
-func (a *addresses) hold(op lrm.Op) {
+func (a *addresses) hold(op lrmcore.Op) {
 	if !agents.IsAddress(op.Class, op.Provider, op.Type) {
 		return
 	}

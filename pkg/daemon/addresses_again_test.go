@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Who joins a view with quorum has the others announce their addresses; a view
@@ -49,12 +49,12 @@ func TestFailedStopOfAnAddressIsRepeated(t *testing.T) {
 	a := newAddresses(nil, agree.Timing{}, slog.New(slog.DiscardHandler))
 	for _, c := range []struct {
 		typ    string
-		status lrm.Status
+		status lrmcore.Status
 		want   int
-	}{{"IPaddr2", lrm.Done, lrm.OK}, {"Dummy", lrm.Done, lrm.ErrGeneric}, {"IPaddr2", lrm.TimedOut, lrm.ErrGeneric}} {
-		op := lrm.Op{Resource: "r", Class: "ocf", Provider: "heartbeat", Type: c.typ, Name: "stop"}
-		r := a.stopAgain(t.Context(), lrm.Result{Op: op, Status: c.status, RC: lrm.ErrGeneric}, func(again lrm.Op) lrm.Result {
-			return lrm.Result{Op: again, Status: lrm.Done, RC: lrm.OK}
+	}{{"IPaddr2", lrmcore.Done, lrmcore.OK}, {"Dummy", lrmcore.Done, lrmcore.ErrGeneric}, {"IPaddr2", lrmcore.TimedOut, lrmcore.ErrGeneric}} {
+		op := lrmcore.Op{Resource: "r", Class: "ocf", Provider: "heartbeat", Type: c.typ, Name: "stop"}
+		r := a.stopAgain(t.Context(), lrmcore.Result{Op: op, Status: c.status, RC: lrmcore.ErrGeneric}, func(again lrmcore.Op) lrmcore.Result {
+			return lrmcore.Result{Op: again, Status: lrmcore.Done, RC: lrmcore.OK}
 		})
 		if r.RC != c.want {
 			t.Errorf("%s, %v: rc %d, want %d", c.typ, c.status, r.RC, c.want)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // An address never outlasts the takeover where whole seconds allow it, and from
@@ -110,7 +110,7 @@ func TestExpiredAddress(t *testing.T) {
 		}
 	}
 	// A stop that fails after it has removed the address.
-	a.before(lrm.Op{Resource: "ip", Name: "stop"})
+	a.before(lrmcore.Op{Resource: "ip", Name: "stop"})
 	if a.expired(one, none, at(60), at(61)) {
 		t.Error("a failed stop counts as an end of the lifetime")
 	}

@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // verbAdmin is both a verb of clients and a question between daemons.
@@ -36,7 +36,7 @@ var adminFiles sync.Mutex
 func (d *Daemon) serveAdmin(ctx context.Context, who apiserver.Caller, req *client.Request) *client.Response {
 	var r admin.Request
 	if json.Unmarshal(req.Edit, &r) != nil {
-		return &client.Response{Code: cli.ExitUsage, Error: "the request cannot be read"}
+		return &client.Response{Code: exitcode.Usage, Error: "the request cannot be read"}
 	}
 	switch r.Action {
 	case admin.Recover:
@@ -85,7 +85,7 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 	case admin.MergeSecrets:
 		go func() { later(adminAnswer(nil, d.mergeSecrets(r.Sealed))) }()
 	default:
-		reply(&client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("%s does not know the action %q: it has another version", d.opts.Self, r.Action)})
+		reply(&client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("%s does not know the action %q: it has another version", d.opts.Self, r.Action)})
 	}
 }
 
@@ -121,9 +121,9 @@ func (d *Daemon) recoverMajority(who apiserver.Caller, r *admin.Request) error {
 	err := node.Recover(r.Gone, r.DryRun)
 	switch {
 	case errors.Is(err, agree.ErrTooSoon):
-		return &cli.Exit{Code: cli.ExitTempFail, Err: err}
+		return &exitcode.Exit{Code: exitcode.TempFail, Err: err}
 	case err != nil:
-		return &cli.Exit{Code: cli.ExitUnsafe, Err: err}
+		return &exitcode.Exit{Code: exitcode.Unsafe, Err: err}
 	case !r.DryRun:
 		d.log.Warn(fmt.Sprintf("%s (pid %d) recovered the cluster; declared gone: %v", who.User, who.PID, r.Gone), "component", "ccm")
 		d.observer.events.note(fmt.Sprintf("%s on %s recovered the cluster; declared gone: %s", who.User, d.opts.Self, cmp.Or(strings.Join(r.Gone, ", "), "none")))
@@ -180,10 +180,10 @@ func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
 	defer os.Remove(draft)
 	conf, _, err := hacf.Load(draft, d.opts.Self, hacf.Options{Haresources: filepath.Join(d.opts.ConfigDir, "haresources")})
 	if err != nil {
-		return nil, cli.Exitf(cli.ExitConfig, "%s", strings.ReplaceAll(err.Error(), draft, path))
+		return nil, exitcode.Errorf(exitcode.Config, "%s", strings.ReplaceAll(err.Error(), draft, path))
 	}
 	if _, err := admin.Timing(conf); err != nil {
-		return nil, cli.Exitf(cli.ExitConfig, "%s: %w", path, err)
+		return nil, exitcode.Errorf(exitcode.Config, "%s: %w", path, err)
 	}
 	running := d.info.conf
 	reply := &admin.Reply{Stale: !slices.Equal(admin.Addresses(conf), admin.Addresses(running)) || r.Voters != nil && conf.Digest() != running.Digest()}
@@ -202,7 +202,7 @@ func (d *Daemon) editedHACF(old string, r *admin.Request) (what, text string, er
 	}
 	// The restart that follows would also load an edit that was in no plan.
 	if text = admin.WithTimers(old, r.Timers); !admin.SameDirectives(text, admin.WithTimers(string(d.reloader.hacf), r.Timers)) {
-		err = cli.Exitf(cli.ExitConfig, "ha.cf was edited after the daemon had read it; run quorate reload there, or undo the edit")
+		err = exitcode.Errorf(exitcode.Config, "ha.cf was edited after the daemon had read it; run quorate reload there, or undo the edit")
 	}
 	return "timers", text, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
@@ -115,9 +116,9 @@ func (n *notifier) judge(watch *alert.Watch, verdict func(context.Context) (*hea
 	if n.life.Err() != nil {
 		return
 	}
-	var found health.Findings
+	var found finding.List
 	if err != nil {
-		found.Add(health.Degraded, "unknown", "", "the health of the cluster cannot be worked out: "+err.Error(), "quorate doctor")
+		found.Add(finding.Degraded, "unknown", "", "the health of the cluster cannot be worked out: "+err.Error(), "quorate doctor")
 	} else {
 		found = report.Findings
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/alert/cibalert"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
@@ -82,13 +82,13 @@ func (d *Daemon) idOfNode(name string) string {
 
 // alertResult tells of an operation's end; a probe that found what was expected
 // is no news.
-func (d *Daemon) alertResult(r *lrm.Result) {
+func (d *Daemon) alertResult(r *lrmcore.Result) {
 	target := r.Op.TargetRC()
-	if r.Op.Name == "monitor" && r.Op.Interval == 0 && r.Status == lrm.Done && r.RC == target || r.Op.Name == "notify" {
+	if r.Op.Name == "monitor" && r.Op.Interval == 0 && r.Status == lrmcore.Done && r.RC == target || r.Op.Name == "notify" {
 		return
 	}
 	took := r.ExecTime
-	if r.Status == lrm.TimedOut {
+	if r.Status == lrmcore.TimedOut {
 		took = r.Op.Timeout
 	}
 	d.alert(cibalert.Event{Kind: cibalert.Resource, Node: d.opts.Self, Resource: r.Op.Resource, Task: r.Op.Name, Interval: r.Op.Interval,

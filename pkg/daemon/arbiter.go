@@ -151,7 +151,7 @@ standard error.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.ConfigDir, "config-dir", DefaultConfigDir, "directory of ha.cf and authkeys")
+	f.StringVar(&o.ConfigDir, "config-dir", paths.Config, "directory of ha.cf and authkeys")
 	f.StringVar(&o.StateDir, "state-dir", DefaultArbiterDir, "directory of its own store, cluster.db")
 	f.StringVar(&o.Self, "node", "", "name of this arbiter (default: uname -n)")
 	f.BoolVar(&o.Debug, "debug", false, "log more")

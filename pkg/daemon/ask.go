@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // askTimeout is how long a member may take to answer a question of a client
@@ -83,14 +83,14 @@ func (d *Daemon) ask(req *client.Request, what, name string, reply func(*client.
 			dead = dead || p.Name == node && (p.Status == "dead" || p.Type == "ping")
 		}
 		if !known {
-			reply(&client.Response{Code: cli.ExitNoHost, Error: fmt.Sprintf("there is no node %q in this cluster", req.Node)})
+			reply(&client.Response{Code: exitcode.NoHost, Error: fmt.Sprintf("there is no node %q in this cluster", req.Node)})
 			return
 		}
 		if dead && what == askClient {
 			reply(&client.Response{Text: client.Offline})
 			return
 		}
-		reply(&client.Response{Code: cli.ExitNoHost,
+		reply(&client.Response{Code: exitcode.NoHost,
 			Error: fmt.Sprintf("%s is not a member of this partition (%s): it cannot be asked", node, d.view.Reason)})
 		return
 	}
@@ -133,16 +133,16 @@ func (d *Daemon) expireAsks(now time.Time) {
 		replaced := current != 0 && q.incarnation != 0 && current != q.incarnation
 		switch {
 		case !d.view.Has(q.to):
-			q.reply(&client.Response{Code: cli.ExitNoHost, Error: q.to + " left the partition before it answered"})
+			q.reply(&client.Response{Code: exitcode.NoHost, Error: q.to + " left the partition before it answered"})
 		case now.Sub(q.since) > askTimeout:
-			q.reply(&client.Response{Code: cli.ExitTimeout, Error: fmt.Sprintf("%s did not answer within %v", q.to, askTimeout)})
+			q.reply(&client.Response{Code: exitcode.Timeout, Error: fmt.Sprintf("%s did not answer within %v", q.to, askTimeout)})
 		case replaced && slices.Contains(repeatable, q.message.What):
 			q.incarnation = current
 			d.questions.waiting[id] = q
 			d.sendAsk(q.to, q.message)
 			continue
 		case replaced:
-			q.reply(&client.Response{Code: cli.ExitTimeout, Error: "the daemon of " + q.to + " restarted before it answered"})
+			q.reply(&client.Response{Code: exitcode.Timeout, Error: "the daemon of " + q.to + " restarted before it answered"})
 		default:
 			continue
 		}
@@ -193,7 +193,7 @@ func (d *Daemon) tell(what, name string) *client.Response {
 	case askForget:
 		return outcome(nodecore.FenceOutcome(name, d.machine.ForgetFencing(time.Now(), name)))
 	}
-	return &client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("%s does not know the question %q: it has another version", d.opts.Self, what)}
+	return &client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("%s does not know the question %q: it has another version", d.opts.Self, what)}
 }
 
 // parts are the clients of a classic set-up that are parts of this daemon.

@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	limit "github.com/quorate/quorate/pkg/config/limits"
 	"github.com/quorate/quorate/pkg/node/attrd"
 	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // attributes serves the clients and agents that change attributes of this node. Owner
@@ -97,7 +97,7 @@ const pingPoll = 250 * time.Millisecond
 func (a *attributes) change(encoded string) *client.Response {
 	var r client.AttrUpdate
 	if err := json.Unmarshal([]byte(encoded), &r); err != nil {
-		return &client.Response{Code: cli.ExitUsage, Error: "the change of an attribute cannot be read: " + err.Error()}
+		return &client.Response{Code: exitcode.Usage, Error: "the change of an attribute cannot be read: " + err.Error()}
 	}
 	if r.Refresh {
 		a.d.node.RefreshAttributes()
@@ -111,15 +111,15 @@ func (a *attributes) change(encoded string) *client.Response {
 		u.Value = *r.Value
 	}
 	if err := limit.AdmitAttribute(u.Name, u.Value); err != nil && !u.Delete {
-		return &client.Response{Code: cli.ExitDataErr, Error: err.Error() + "; nothing was changed"}
+		return &client.Response{Code: exitcode.DataErr, Error: err.Error() + "; nothing was changed"}
 	}
 	if r.DampenMS != nil {
 		u.Dampen, u.SetDampen = time.Duration(*r.DampenMS)*time.Millisecond, true
 	}
 	if err := a.d.node.UpdateAttribute(u); err != nil {
-		code := cli.ExitUsage
+		code := exitcode.Usage
 		if errors.Is(err, attrd.ErrUnknown) {
-			code = cli.ExitNoSuchObject
+			code = exitcode.NoSuchObject
 		}
 		return &client.Response{Code: code, Error: err.Error()}
 	}
@@ -135,7 +135,7 @@ func (a *attributes) change(encoded string) *client.Response {
 func (a *attributes) changeFailure(name string, value *string) *client.Response {
 	if value != nil {
 		if _, err := cib.ParseScore(*value); err != nil {
-			return &client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("%s cannot be %q: it is a number or INFINITY", name, *value)}
+			return &client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("%s cannot be %q: it is a number or INFINITY", name, *value)}
 		}
 	}
 	a.d.machine.Attribute(time.Now(), name, value)

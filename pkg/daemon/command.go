@@ -12,7 +12,9 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // foreground runs a daemon until it ends: with the name of this node, its log on
@@ -39,7 +41,7 @@ func (o *Options) foreground(env *cli.Env, parent context.Context, run func(ctx,
 	defer o.outlets.detail.Close(logBound)
 	defer o.outlets.Turn(nil)
 	if err := run(ctx, hurry, newLogger(out, level, o.outlets)); err != nil {
-		return &cli.Exit{Code: exitStart, Err: err}
+		return &exitcode.Exit{Code: exitStart, Err: err}
 	}
 	return nil
 }
@@ -62,8 +64,8 @@ guest that is migrating here has arrived.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.ConfigDir, "config-dir", DefaultConfigDir, "directory of ha.cf, authkeys and haresources")
-	f.StringVar(&o.StateDir, "state-dir", DefaultStateDir, "directory of what must survive: crm/cib.xml, cluster.db")
+	f.StringVar(&o.ConfigDir, "config-dir", paths.Config, "directory of ha.cf, authkeys and haresources")
+	f.StringVar(&o.StateDir, "state-dir", paths.State, "directory of what must survive: crm/cib.xml, cluster.db")
 	f.StringVar(&o.RunDir, "run-dir", env.RunDir, "directory of the socket and of volatile state")
 	f.StringVar(&o.Self, "node", "", "name of this node (default: uname -n)")
 	f.BoolVar(&o.NoWatchdog, "no-watchdog", false, "do without the watchdog of ha.cf; the status says \"not enforced\"")

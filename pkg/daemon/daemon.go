@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/alert/cibalert"
@@ -102,8 +103,8 @@ type Daemon struct {
 // electorate is what the daemon asks of who votes; *ccm.Node is one.
 type electorate interface {
 	IsHeardBy(name string) bool
-	ChangeVoter(ctx context.Context, requestID string, c ccm.VoterChange) error
-	Electorate() []ccm.Elector
+	ChangeVoter(ctx context.Context, requestID string, c agree.VoterChange) error
+	Electorate() []agree.Elector
 	QuorumWithout(names []string) bool
 	Beats() ccm.BeatStats
 	Disk() ccm.DiskState

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // onNodeStatus reports whether an edit is aimed at what the nodes report of themselves.
@@ -17,17 +17,17 @@ func onNodeStatus(op *cib.Op) bool { return op.Scope == "status" && !member.OnTi
 func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.Response)) {
 	reply := func(code int, text string) { done(&client.Response{Code: code, Error: text}) }
 	if s := d.electorate.Disk().Sentence(); s != "" {
-		reply(cli.ExitIOErr, "the configuration cannot be changed through this node: "+s+", or run the command on another node; nothing was changed")
+		reply(exitcode.IOErr, "the configuration cannot be changed through this node: "+s+", or run the command on another node; nothing was changed")
 		return
 	}
 	op := e.op
 	if d.v1 != nil && (op.Verb != cib.VerbDelete || op.Scope != "nodes" || op.XPath != "") { // the nodes do not come from haresources
-		reply(cli.ExitUnavailable, errV1Edit)
+		reply(exitcode.Unavailable, errV1Edit)
 		return
 	}
 	if e.makesSingle {
 		if node := unaccountedFor(d.document()); node != "" {
-			reply(cli.ExitUnavailable, fmt.Sprintf("this makes a clone a single service, and %[1]s may still run its instance; wait until %[1]s is back, "+
+			reply(exitcode.Unavailable, fmt.Sprintf("this makes a clone a single service, and %[1]s may still run its instance; wait until %[1]s is back, "+
 				"or power it off and run stonith_admin --confirm %[1]s; nothing was changed", node))
 			return
 		}
@@ -42,15 +42,15 @@ func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.R
 		}
 	}
 	if onNodeStatus(&op) {
-		reply(cli.ExitUsage, "the section status is written by the cluster itself; to make it look again at a resource use crm_resource --cleanup")
+		reply(exitcode.Usage, "the section status is written by the cluster itself; to make it look again at a resource use crm_resource --cleanup")
 		return
 	}
 	if onTickets {
 		if why := d.machine.TicketRefusal(); why != "" && !d.view.Quorum {
-			reply(cli.ExitQuorum, "tickets cannot be changed without quorum: "+d.view.Reason)
+			reply(exitcode.Quorum, "tickets cannot be changed without quorum: "+d.view.Reason)
 			return
 		} else if why != "" {
-			reply(cli.ExitUnavailable, why)
+			reply(exitcode.Unavailable, why)
 			return
 		}
 	}

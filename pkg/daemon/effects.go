@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/daemon/peinput"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -285,9 +285,9 @@ func (d *Daemon) message(ctx context.Context, msg ccm.Message) {
 }
 
 // result takes a result of the local resource manager.
-func (d *Daemon) result(r *lrm.Result) {
+func (d *Daemon) result(r *lrmcore.Result) {
 	d.v1.result(r)
-	if !r.Refused && r.Op.Name != lrm.Incoming {
+	if !r.Refused && r.Op.Name != lrmcore.Incoming {
 		d.alertResult(r)
 		d.wellAgain(r)
 	}

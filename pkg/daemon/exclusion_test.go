@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/daemon/guard"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func TestExclusionNamesWhatIsMissing(t *testing.T) {
@@ -66,10 +67,10 @@ func TestTimingCommand(t *testing.T) {
 	if _, out, _ := run("--keepalive", "75ms", "--deadtime", "300ms"); !strings.Contains(out, "may outlast the takeover by up to 985ms") {
 		t.Error(out)
 	}
-	if code, out, err := run("--keepalive", "2s", "--deadtime", "3s"); code != cli.ExitConfig || out != "" || !strings.Contains(err, "deadtime 3s must be more than twice keepalive 2s") {
+	if code, out, err := run("--keepalive", "2s", "--deadtime", "3s"); code != exitcode.Config || out != "" || !strings.Contains(err, "deadtime 3s must be more than twice keepalive 2s") {
 		t.Errorf("%d %q %q", code, out, err)
 	}
-	if code, _, err := run("--config-dir", t.TempDir()); code != cli.ExitConfig || !strings.Contains(err, "ha.cf") {
+	if code, _, err := run("--config-dir", t.TempDir()); code != exitcode.Config || !strings.Contains(err, "ha.cf") {
 		t.Errorf("%d %q", code, err)
 	}
 	if code, out, err := run("--config-dir", "../../docs/examples"); code != 0 || !strings.Contains(out, "deadtime       10s ") {

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/fencing"
@@ -18,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // errReturned is why a fence agent is killed that has not done its work yet.
@@ -65,11 +65,11 @@ func (d *Daemon) confirmDown(who apiserver.Caller, req *client.Request, done fun
 	node := strings.ToLower(req.Node)
 	switch {
 	case node == "":
-		done(&client.Response{Code: cli.ExitUsage, Error: "the request names no node"})
+		done(&client.Response{Code: exitcode.Usage, Error: "the request names no node"})
 	case node == d.opts.Self:
-		done(&client.Response{Code: cli.ExitUnsafe, Error: fmt.Sprintf("%s is this node, and it is alive: nothing was changed", node)})
+		done(&client.Response{Code: exitcode.Unsafe, Error: fmt.Sprintf("%s is this node, and it is alive: nothing was changed", node)})
 	case !d.view.Quorum:
-		done(&client.Response{Code: cli.ExitQuorum, Error: "nothing was changed: " + d.view.Reason})
+		done(&client.Response{Code: exitcode.Quorum, Error: "nothing was changed: " + d.view.Reason})
 	default:
 		tellNews(d.log, "crmd", fmt.Sprintf("%s (pid %d) of %s confirms that %s is down", who.Program, who.PID, who.User, node))
 		keepDown := d.keepDown(node)
@@ -85,17 +85,17 @@ func (d *Daemon) fence(who apiserver.Caller, req *client.Request, done func(*cli
 	r := nodecore.FenceRequest{Node: strings.ToLower(req.Node), Action: req.Action, Client: fmt.Sprintf("%s.%d", cmp.Or(who.Program, "client"), who.PID), Origin: d.opts.Self}
 	switch {
 	case r.Node == "" || !slices.Contains([]string{"reboot", "off", "on"}, r.Action):
-		done(&client.Response{Code: cli.ExitUsage, Error: "the request names no node, or no action (reboot, off, on)"})
+		done(&client.Response{Code: exitcode.Usage, Error: "the request names no node, or no action (reboot, off, on)"})
 		return
 	case !d.view.Quorum:
-		done(&client.Response{Code: cli.ExitQuorum, Error: "nothing was done: " + d.view.Reason})
+		done(&client.Response{Code: exitcode.Quorum, Error: "nothing was done: " + d.view.Reason})
 		return
 	}
 	root := d.document()
 	go func() {
 		res, err := runEngine(root, time.Now(), 0)
 		if err != nil {
-			done(&client.Response{Code: cli.ExitConfig, Error: err.Error()})
+			done(&client.Response{Code: exitcode.Config, Error: err.Error()})
 			return
 		}
 		r.Steps = devices.Read(root, res).Orders(r.Node, r.Action)
@@ -116,7 +116,7 @@ func (h *coreHost) AskFence(dc string, r nodecore.FenceRequest, reply member.Rep
 func (d *Daemon) fenceAsked(text string) *client.Response {
 	var r nodecore.FenceRequest
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
-		return &client.Response{Code: cli.ExitUsage, Error: "the request cannot be read: its node has another version"}
+		return &client.Response{Code: exitcode.Usage, Error: "the request cannot be read: its node has another version"}
 	}
 	return outcome(d.node.AcceptFence(r))
 }
@@ -125,7 +125,7 @@ func (d *Daemon) fenceAsked(text string) *client.Response {
 func (d *Daemon) confirmed(word string) *client.Response {
 	f := strings.Fields(word)
 	if len(f) != 3 {
-		return &client.Response{Code: cli.ExitUsage, Error: "the confirmation cannot be read: its node has another version"}
+		return &client.Response{Code: exitcode.Usage, Error: "the confirmation cannot be read: its node has another version"}
 	}
 	node, client, origin := f[0], f[1], f[2]
 	return outcome(nodecore.Confirm(d.machine, time.Now(), nodecore.Confirmation{Node: node, Client: client, Origin: origin, Hearers: d.hearers(node)}))

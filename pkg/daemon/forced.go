@@ -9,9 +9,9 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // forced keeps what administrators have written by force while this node had no
@@ -43,7 +43,7 @@ func (d *Daemon) force(op cib.Op, done func(*client.Response)) {
 		return
 	}
 	if err := draft.Save(d.forced.path); err != nil {
-		done(&client.Response{Code: cli.ExitIOErr, Error: fmt.Sprintf("nothing is changed: %v", err)})
+		done(&client.Response{Code: exitcode.IOErr, Error: fmt.Sprintf("nothing is changed: %v", err)})
 		return
 	}
 	d.forced.draft = draft

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -79,7 +79,7 @@ func (h *harc) run() {
 	for job := range h.todo {
 		file := filepath.Join(h.dir, job.name)
 		ctx, cancel := context.WithTimeout(context.Background(), handlerBound)
-		rc, out, err := lrm.Program{File: file, Args: []string{job.name}, Env: job.env}.Run(ctx)
+		rc, out, err := proc.Program{File: file, Args: []string{job.name}, Env: job.env}.Run(ctx)
 		cancel()
 		switch {
 		case err != nil:

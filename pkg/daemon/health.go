@@ -14,11 +14,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -175,7 +175,7 @@ func (o *observer) askMember(name string, m *memberStatus) {
 	}
 	o.judge.mu.Lock()
 	defer o.judge.mu.Unlock()
-	if answer.Code != cli.ExitTimeout {
+	if answer.Code != exitcode.Timeout {
 		m.status, m.silent = status, time.Time{}
 	}
 	close(m.asking)

@@ -19,6 +19,8 @@ import (
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/guard"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
@@ -68,8 +70,8 @@ configuration is wrong; 4 permission denied, or it does not answer.`,
 	f.BoolVarP(&h.status, "status", "s", false, "tell whether the daemon runs")
 	f.BoolVarP(&h.stop, "kill", "k", false, "stop the daemon")
 	f.BoolVarP(&h.reload, "reload", "r", false, "read the files anew")
-	f.StringVar(&h.o.ConfigDir, "config-dir", DefaultConfigDir, "directory of ha.cf, authkeys and haresources")
-	f.StringVar(&h.o.StateDir, "state-dir", DefaultStateDir, "directory of what must survive")
+	f.StringVar(&h.o.ConfigDir, "config-dir", paths.Config, "directory of ha.cf, authkeys and haresources")
+	f.StringVar(&h.o.StateDir, "state-dir", paths.State, "directory of what must survive")
 	f.StringVar(&h.o.RunDir, "run-dir", env.RunDir, "directory of the socket and of volatile state")
 	c.MarkFlagsMutuallyExclusive("status", "kill", "reload")
 	return c
@@ -82,16 +84,16 @@ func (h *heartbeat) run(ctx context.Context) error {
 	}
 	switch {
 	case (h.status || h.stop) && err != nil && !errors.Is(err, client.ErrDown):
-		return cli.Exitf(exitUnknown, "heartbeat: %v", err)
+		return exitcode.Errorf(exitUnknown, "heartbeat: %v", err)
 	case h.status && st != nil:
 		fmt.Fprintf(h.env.Stdout, "heartbeat OK [pid %d et al] is running on %s [%s]...\n", st.PID, host(), st.Node)
 		return nil
 	case h.status:
 		fmt.Fprintln(h.env.Stdout, "heartbeat is stopped. No process")
 		if _, err := os.Stat(PIDFile(h.o.RunDir)); err == nil {
-			return &cli.Exit{Code: exitDead}
+			return &exitcode.Exit{Code: exitDead}
 		}
-		return &cli.Exit{Code: exitStopped}
+		return &exitcode.Exit{Code: exitStopped}
 	case h.stop && st == nil:
 		fmt.Fprintln(h.env.Stderr, "INFO: Heartbeat already stopped.")
 		return guard.AwaitRelease(ctx, h.o.RunDir, h.env.Stderr)
@@ -135,7 +137,7 @@ func (h *heartbeat) end(ctx context.Context, pid int) error {
 		if errors.Is(err, syscall.EPERM) {
 			code = 4
 		}
-		return cli.Exitf(code, "heartbeat: process %d: %w", pid, err)
+		return exitcode.Errorf(code, "heartbeat: process %d: %w", pid, err)
 	}
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -168,7 +170,7 @@ func (h *heartbeat) renew(ctx context.Context) error {
 	defer c.Close()
 	resp, err := c.Do(ctx, &client.Request{Verb: client.VerbReload})
 	if err != nil {
-		return cli.Exitf(1, "%w", err)
+		return exitcode.Errorf(1, "%w", err)
 	}
 	fmt.Fprintln(h.env.Stdout, resp.Text)
 	return nil
@@ -195,7 +197,7 @@ func (h *heartbeat) start(ctx context.Context) error {
 		if errors.Is(err, os.ErrPermission) {
 			code = 4
 		}
-		return cli.Exitf(code, "%w\nConfiguration error, heartbeat not started.", err)
+		return exitcode.Errorf(code, "%w\nConfiguration error, heartbeat not started.", err)
 	}
 	program, err := os.Executable()
 	if err != nil {
@@ -206,7 +208,7 @@ func (h *heartbeat) start(ctx context.Context) error {
 	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := realtime.Start(cmd); err != nil {
-		return cli.Exitf(1, "heartbeat: %w", err)
+		return exitcode.Errorf(1, "heartbeat: %w", err)
 	}
 	gone := make(chan error, 1)
 	go func() { gone <- cmd.Wait() }()
@@ -220,10 +222,10 @@ func (h *heartbeat) start(ctx context.Context) error {
 		}
 		select {
 		case err := <-gone:
-			return cli.Exitf(exitStart, "heartbeat: the daemon ended at once (%v); its log tells why, as does: quorate run", err)
+			return exitcode.Errorf(exitStart, "heartbeat: the daemon ended at once (%v); its log tells why, as does: quorate run", err)
 		case <-tick.C:
 		case <-ctx.Done():
-			return cli.Exitf(1, "heartbeat: the daemon does not answer after %v; its log tells why", startWait)
+			return exitcode.Errorf(1, "heartbeat: the daemon does not answer after %v; its log tells why", startWait)
 		}
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // memory is the history of the configuration on this node. Without it the
@@ -65,26 +65,26 @@ func (m *memory) close() {
 // remembered serves VerbHistory and VerbVersion, from any goroutine.
 func (d *Daemon) remembered(req *client.Request) *client.Response {
 	if d.memory.store == nil {
-		return &client.Response{Code: cli.ExitUnavailable, Error: d.memory.err.Error()}
+		return &client.Response{Code: exitcode.Unavailable, Error: d.memory.err.Error()}
 	}
 	d.memory.recorder.Flush() // who has made a change finds it
 	if req.Verb == client.VerbHistory {
 		list, err := d.memory.store.List()
 		if err != nil {
-			return &client.Response{Code: cli.ExitIOErr, Error: err.Error()}
+			return &client.Response{Code: exitcode.IOErr, Error: err.Error()}
 		}
 		return &client.Response{History: list}
 	}
 	v, err := cib.ParseVersion(req.Version)
 	if err != nil {
-		return &client.Response{Code: cli.ExitUsage, Error: err.Error()}
+		return &client.Response{Code: exitcode.Usage, Error: err.Error()}
 	}
 	root, err := d.memory.store.Document(v)
 	switch {
 	case errors.Is(err, history.ErrUnknown):
-		return &client.Response{Code: cli.ExitNoSuchObject, Error: err.Error() + "; quorate cib log lists those that are"}
+		return &client.Response{Code: exitcode.NoSuchObject, Error: err.Error() + "; quorate cib log lists those that are"}
 	case err != nil:
-		return &client.Response{Code: cli.ExitIOErr, Error: err.Error()}
+		return &client.Response{Code: exitcode.IOErr, Error: err.Error()}
 	}
 	return apiserver.Printed(root)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -122,7 +123,7 @@ func (h *coreHost) Certify(in ccm.Instance) {
 	}()
 }
 
-func (h *coreHost) Execute(op lrm.Op) {
+func (h *coreHost) Execute(op lrmcore.Op) {
 	h.v1.executing(&op)
 	h.LRM.Execute(op)
 }
@@ -169,8 +170,8 @@ func (h *coreHost) AttributeWritten(name, value string) {
 	h.onChange.attribute(name, value)
 }
 
-func (h *coreHost) Released(r lrm.Released) {
-	if r.How == lrm.ReleasedByForce || r.How == lrm.NotReleased {
+func (h *coreHost) Released(r lrmcore.Released) {
+	if r.How == lrmcore.ReleasedByForce || r.How == lrmcore.NotReleased {
 		h.cut([]guard.Cut{{Resource: r.Resource, At: time.Now(), How: r.How, Reason: r.Reason}})
 	}
 }

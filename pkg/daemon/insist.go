@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/node/v1"
 )
@@ -44,7 +44,7 @@ func newInsister(conf *hacf.Config, plan func() *v1.Plan, script func(string) st
 
 // stop is [lrm.Config.Insist]. A status of "stopped" does not excuse a stop that keeps
 // failing, because a script without "status" always says so.
-func (x *insister) stop(ctx context.Context, r lrm.Result, execute func(lrm.Op) lrm.Result) lrm.Result {
+func (x *insister) stop(ctx context.Context, r lrmcore.Result, execute func(lrmcore.Op) lrmcore.Result) lrmcore.Result {
 	plan := x.plan()
 	if plan == nil {
 		return r

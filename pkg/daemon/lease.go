@@ -1,7 +1,7 @@
 package daemon
 
 import (
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 )
 
@@ -16,8 +16,8 @@ func (d *Daemon) cut(cuts []guard.Cut) {
 
 // wellAgain forgets that a resource was cut short: an operation of it has
 // succeeded since.
-func (d *Daemon) wellAgain(r *lrm.Result) {
-	if r.Status == lrm.Done && r.RC == lrm.OK && r.Op.TransitionKey != "" {
+func (d *Daemon) wellAgain(r *lrmcore.Result) {
+	if r.Status == lrmcore.Done && r.RC == lrmcore.OK && r.Op.TransitionKey != "" {
 		delete(d.cutShort, r.Op.Resource)
 	}
 }

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // metadata asks an installed agent for its metadata.
@@ -20,7 +20,7 @@ func (d *Daemon) metadata(ctx context.Context, req *client.Request) *client.Resp
 	a, err := d.checks.agents(&d.opts).Load(ctx, name)
 	switch {
 	case errors.Is(err, agentmeta.ErrMissing):
-		return &client.Response{Code: cli.ExitNoSuchObject, Error: err.Error()}
+		return &client.Response{Code: exitcode.NoSuchObject, Error: err.Error()}
 	case err != nil:
 		return apiserver.Refusal(err)
 	}

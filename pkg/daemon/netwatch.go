@@ -7,6 +7,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/guard"
@@ -27,10 +28,10 @@ func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource
 		Publish:   func(value string) { set(pengine.NoCarrierAttribute, value) },
 		NoCarrier: func(resources []string) error { return agents.NoteNoCarrier(executor.RunDir, resources) },
 	})
-	executor.Before = func(op lrm.Op) { w.Before(op); before(op) }
+	executor.Before = func(op lrmcore.Op) { w.Before(op); before(op) }
 	forcing := executor.Forcing
-	executor.Forcing = func(op lrm.Op) { w.Before(op); forcing(op) }
-	executor.After = func(r lrm.Result) { after(r); w.After(r) }
+	executor.Forcing = func(op lrmcore.Op) { w.Before(op); forcing(op) }
+	executor.After = func(r lrmcore.Result) { after(r); w.After(r) }
 	return w
 }
 

@@ -12,11 +12,11 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/access"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -113,7 +113,7 @@ func compute(root *cib.Element, f func() error) (err error) {
 
 // askNode puts a question to a node and waits. Not for the owner goroutine.
 func (d *Daemon) askNode(ctx context.Context, node, what, argument string) *client.Response {
-	answer := &client.Response{Code: cli.ExitTimeout, Error: node + " did not answer in time"}
+	answer := &client.Response{Code: exitcode.Timeout, Error: node + " did not answer in time"}
 	_ = d.waitFor(ctx, func(r *client.Response) error { // the only error is the end of ctx
 		answer = r
 		return nil

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/complaint"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/alert/notify"
 	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/finding"
@@ -77,18 +78,18 @@ func newOnChange(o Options, log *slog.Logger) *onChange {
 // follow hooks into the executor, so that the programs follow what really happens here.
 func (c *onChange) follow(executor *lrm.Config) {
 	after, forcing := executor.After, executor.Forcing
-	executor.After = func(r lrm.Result) {
+	executor.After = func(r lrmcore.Result) {
 		after(r)
 		c.feed(func(m *notify.Machine) []notify.Call { return m.Result(r) })
 	}
-	executor.Forcing = func(op lrm.Op) {
+	executor.Forcing = func(op lrmcore.Op) {
 		forcing(op)
 		c.feed(func(m *notify.Machine) []notify.Call { return m.Forced(op.Resource) })
 	}
 }
 
 // start must come before the first operation. The end of running begins the daemon's shutdown.
-func (c *onChange) start(running context.Context, left []lrm.Leftover, attributes map[string]string, root *cib.Element) {
+func (c *onChange) start(running context.Context, left []lrmcore.Leftover, attributes map[string]string, root *cib.Element) {
 	told := map[string]notify.Event{}
 	text, err := bounded.ReadFile(c.file, bounded.State)
 	if err == nil {

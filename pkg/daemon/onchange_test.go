@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -24,19 +25,19 @@ func TestNotifyPrograms(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	daemon := func(ops ...lrm.Op) *onChange {
-		executor := lrm.Config{After: func(lrm.Result) {}}
+	daemon := func(ops ...lrmcore.Op) *onChange {
+		executor := lrm.Config{After: func(lrmcore.Result) {}}
 		c := newOnChange(Options{Self: "n1", RunDir: dir}, slog.New(slog.DiscardHandler))
 		c.follow(&executor)
 		c.start(t.Context(), nil, nil, root)
 		for _, op := range ops {
-			executor.After(lrm.Result{Op: op})
+			executor.After(lrmcore.Result{Op: op})
 		}
 		c.finish()
 		return c
 	}
-	start := lrm.Op{Resource: "a", Name: "start"}
-	c := daemon(lrm.Op{Resource: "hangs", Name: "start"}, start, lrm.Op{Resource: "a", Name: "stop"}, start)
+	start := lrmcore.Op{Resource: "a", Name: "start"}
+	c := daemon(lrmcore.Op{Resource: "hangs", Name: "start"}, start, lrmcore.Op{Resource: "a", Name: "stop"}, start)
 	c.inspect()
 	if f := c.findings(); len(f) != 2 || f[0].Cause != finding.NotifyUnusable || f[0].Object != "missing" || f[1].Cause != finding.NotifyFailed || f[1].Object != "hangs" {
 		t.Errorf("findings: %+v", f)
@@ -58,7 +59,7 @@ func TestLongKeepalivedScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	executor := lrm.Config{After: func(lrm.Result) {}}
+	executor := lrm.Config{After: func(lrmcore.Result) {}}
 	c := newOnChange(Options{Self: "n1", RunDir: dir}, slog.New(slog.DiscardHandler))
 	c.patience = 50 * time.Millisecond
 	c.follow(&executor)
@@ -74,9 +75,9 @@ func TestLongKeepalivedScript(t *testing.T) {
 	exists := func(name string) func() bool {
 		return func() bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil }
 	}
-	executor.After(lrm.Result{Op: lrm.Op{Resource: "a", Name: "start"}})
+	executor.After(lrmcore.Result{Op: lrmcore.Op{Resource: "a", Name: "start"}})
 	await("the gain", exists("gained"))
-	executor.After(lrm.Result{Op: lrm.Op{Resource: "a", Name: "stop"}})
+	executor.After(lrmcore.Result{Op: lrmcore.Op{Resource: "a", Name: "stop"}})
 	await("the loss", exists("lost"))
 	await("the end of the first script", exists("finished"))
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
-	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // Options are the command line of the daemon.
@@ -37,12 +36,6 @@ type Options struct {
 	// namedByHost: Self is the host name at the start.
 	namedByHost bool
 }
-
-// Defaults of Options.
-var (
-	DefaultConfigDir = paths.Config
-	DefaultStateDir  = paths.State
-)
 
 // More defaults of Options.
 const (

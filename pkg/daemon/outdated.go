@@ -2,8 +2,8 @@ package daemon
 
 import (
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // checkVersions has the membership layer refuse daemons of version 0.2.0. Their heartbeats do not
@@ -16,10 +16,10 @@ func (d *Daemon) checkVersions(v ccm.View) {
 		d.versionAsked[m.Name] = m.Incarnation
 		d.ask(&client.Request{Node: m.Name}, askKeys, "", func(answer *client.Response) {
 			switch answer.Code {
-			case cli.ExitOK:
-			case cli.ExitUsage:
+			case exitcode.OK:
+			case exitcode.Usage:
 				d.electorate.RefuseOutdated(m)
-			case cli.ExitTimeout:
+			case exitcode.Timeout:
 				delete(d.versionAsked, m.Name)
 				d.checkVersions(d.view)
 			default: // the next view asks again

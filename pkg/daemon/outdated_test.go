@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // refusals notes whom the membership layer is told to refuse.
@@ -45,9 +45,9 @@ func TestOnlyADaemonThatLacksTheQuestionIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	answer("new", cli.ExitOK)
-	answer("old", cli.ExitTimeout) // it is asked again
-	answer("old", cli.ExitUsage)
+	answer("new", exitcode.OK)
+	answer("old", exitcode.Timeout) // it is asked again
+	answer("old", exitcode.Usage)
 	if !slices.Equal(layer.refused, d.view.Members[1:]) {
 		t.Errorf("refused: %v", layer.refused)
 	}

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -62,7 +62,7 @@ func (d *Daemon) piece(from, text string, reply func(*client.Response)) {
 	}
 	var q pieceQuestion
 	if err := json.Unmarshal([]byte(text), &q); err != nil || len(text) > maxPart {
-		refuse(cli.ExitUsage, "%s does not understand the question for a part of a report", d.opts.Self)
+		refuse(exitcode.Usage, "%s does not understand the question for a part of a report", d.opts.Self)
 		return
 	}
 	key := from + "/" + q.Output
@@ -78,13 +78,13 @@ func (d *Daemon) piece(from, text string, reply func(*client.Response)) {
 		if o != nil {
 			o.cancel()
 		}
-		refuse(cli.ExitUnavailable, "%s reaches %s by a serial line only, which a report would fill for hours", d.opts.Self, from)
+		refuse(exitcode.Unavailable, "%s reaches %s by a serial line only, which a report would fill for hours", d.opts.Self, from)
 		return
 	case o == nil && q.Part == nil:
-		refuse(cli.ExitTimeout, "%s has broken off its part of the report: its daemon was restarted, or not asked for the rest for %v", d.opts.Self, pieceIdle)
+		refuse(exitcode.Timeout, "%s has broken off its part of the report: its daemon was restarted, or not asked for the rest for %v", d.opts.Self, pieceIdle)
 		return
 	case o == nil && len(d.outputs) >= maxOutputs:
-		refuse(cli.ExitTempFail, "%s gathers for %d reports already: try again later", d.opts.Self, maxOutputs)
+		refuse(exitcode.TempFail, "%s gathers for %d reports already: try again later", d.opts.Self, maxOutputs)
 		return
 	case o == nil:
 		d.log.Info(fmt.Sprintf("gathering this node's part of a report for %s, from %s on", from, time.Unix(q.Part.From, 0).Format(time.DateTime)))
@@ -100,7 +100,7 @@ func (d *Daemon) piece(from, text string, reply func(*client.Response)) {
 	select {
 	case o.asks <- reply:
 	default:
-		refuse(cli.ExitTempFail, "%s was asked for a piece of the report before it had sent the last", d.opts.Self)
+		refuse(exitcode.TempFail, "%s was asked for a piece of the report before it had sent the last", d.opts.Self)
 	}
 }
 
@@ -114,7 +114,7 @@ func (o *output) serve(cmd *exec.Cmd, self string, cancelled, gone <-chan struct
 		w.Close()
 	}
 	if err != nil {
-		(<-o.asks)(&client.Response{Code: cli.ExitError, Error: fmt.Sprintf("%s cannot gather its part of the report: %v", self, err)})
+		(<-o.asks)(&client.Response{Code: exitcode.Error, Error: fmt.Sprintf("%s cannot gather its part of the report: %v", self, err)})
 		return
 	}
 	stop := func() {
@@ -147,7 +147,7 @@ func (o *output) serve(cmd *exec.Cmd, self string, cancelled, gone <-chan struct
 			continue
 		}
 		if err := cmd.Wait(); err != nil {
-			reply(&client.Response{Code: cli.ExitError, Error: fmt.Sprintf("%s has not finished its part of the report (%v); its log may tell why", self, err)})
+			reply(&client.Response{Code: exitcode.Error, Error: fmt.Sprintf("%s has not finished its part of the report (%v); its log may tell why", self, err)})
 			return
 		}
 		reply(&client.Response{Data: data})

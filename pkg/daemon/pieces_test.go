@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // fetch runs a line of the shell and asks for its output until the last piece.
@@ -50,7 +50,7 @@ func TestOutputComesInPieces(t *testing.T) {
 		t.Errorf("%d bytes in %d pieces, the last %+v", len(text), pieces, last)
 	}
 	text, _, last = fetch(t, "echo begun; exit 3")
-	if last.Code != cli.ExitError || !strings.Contains(last.Error, "alice has not finished its part of the report (exit status 3)") {
+	if last.Code != exitcode.Error || !strings.Contains(last.Error, "alice has not finished its part of the report (exit status 3)") {
 		t.Errorf("a program that fails: %q, then %+v", text, last)
 	}
 }

@@ -3,9 +3,9 @@ package daemon
 import (
 	"strings"
 
-	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // pretendedKey is the transition key of a failure that an administrator pretends: no
@@ -18,8 +18,8 @@ func (d *Daemon) pretendFailure(what string) *client.Response {
 	rsc, agent, _ := strings.Cut(what, " ")
 	f := strings.SplitN(agent, ":", 3)
 	if rsc == "" || len(f) != 3 {
-		return &client.Response{Code: cli.ExitUsage, Error: "the request names no resource with its agent"}
+		return &client.Response{Code: exitcode.Usage, Error: "the request names no resource with its agent"}
 	}
-	d.lrm.Execute(lrm.Op{Resource: rsc, Class: f[0], Provider: f[1], Type: f[2], Name: lrm.Pretended, TransitionKey: pretendedKey})
+	d.lrm.Execute(lrmcore.Op{Resource: rsc, Class: f[0], Provider: f[1], Type: f[2], Name: lrmcore.Pretended, TransitionKey: pretendedKey})
 	return &client.Response{}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/readiness"
@@ -64,11 +65,11 @@ func newReadinessChecker() *readinessChecker {
 func (c *readinessChecker) follow(executor *lrm.Config) {
 	c.executor = *executor
 	before, after := executor.Before, executor.After
-	executor.Before = func(op lrm.Op) {
+	executor.Before = func(op lrmcore.Op) {
 		c.touched(op.Resource)
 		before(op)
 	}
-	executor.After = func(r lrm.Result) {
+	executor.After = func(r lrmcore.Result) {
 		after(r)
 		if r.Op.Interval == 0 {
 			c.learn(r)
@@ -96,7 +97,7 @@ func (c *readinessChecker) touched(instance string) {
 
 // learn weighs an operation against the obstacles of its resource. A start has disproved them,
 // and a probe follows the retry after a repair.
-func (c *readinessChecker) learn(r lrm.Result) {
+func (c *readinessChecker) learn(r lrmcore.Result) {
 	about := func(o finding.Obstacle) bool { return o.Resource == readiness.Primitive(r.Op.Resource) }
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -104,9 +105,9 @@ func (c *readinessChecker) learn(r lrm.Result) {
 	case !slices.ContainsFunc(c.last.Readiness.Obstacles, about):
 	case r.Op.Name == "monitor":
 		c.retried = true
-	case r.Op.Name == "start" && r.Status == lrm.Done && r.RC == lrm.OK:
+	case r.Op.Name == "start" && r.Status == lrmcore.Done && r.RC == lrmcore.OK:
 		c.last.Readiness.Obstacles = slices.DeleteFunc(slices.Clone(c.last.Readiness.Obstacles), about) // statuses share the old list
-	case r.Op.Name == "promote" && r.Status == lrm.Done && r.RC == lrm.OK:
+	case r.Op.Name == "promote" && r.Status == lrmcore.Done && r.RC == lrmcore.OK:
 		c.retried = true // what was found concerns a standby
 	}
 }

@@ -14,12 +14,12 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/node/v1"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // reloader reads the files anew that may change while the daemon runs. It
@@ -172,7 +172,7 @@ func (r *reloader) ask(ctx context.Context, reply func(*client.Response) error) 
 	answered := make(chan *client.Response, 1)
 	done := func(text string, restarts bool, err error) {
 		if err != nil {
-			answered <- &client.Response{Code: cli.ExitConfig, Error: "reload refused, nothing has changed: " + err.Error()}
+			answered <- &client.Response{Code: exitcode.Config, Error: "reload refused, nothing has changed: " + err.Error()}
 			return
 		}
 		answered <- &client.Response{Text: text, Restarts: restarts}

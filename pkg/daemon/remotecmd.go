@@ -13,11 +13,13 @@ import (
 	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // NewRemoteCommand returns "quorate remote".
 func NewRemoteCommand(env *cli.Env) *cobra.Command {
-	conf, state := DefaultConfigDir, DefaultStateDir
+	conf, state := paths.Config, paths.State
 	c := &cobra.Command{
 		Use:   "remote passwd NAME | remove NAME | fingerprint",
 		Short: "who may use the CIB over the network",
@@ -37,7 +39,7 @@ CIB_fingerprint in the environment.`,
 			case args[0] == "fingerprint" && len(args) == 1:
 				_, print, err := accounts.Certificate(state)
 				if err != nil {
-					return cli.Exitf(cli.ExitIOErr, "%w", err)
+					return exitcode.Errorf(exitcode.IOErr, "%w", err)
 				}
 				fmt.Fprintln(env.Stdout, print)
 				return nil
@@ -50,7 +52,7 @@ CIB_fingerprint in the environment.`,
 				}
 				return usable(accounts.Set(conf, args[1], password))
 			}
-			return cli.Exitf(cli.ExitUsage, "remote: passwd NAME, remove NAME or fingerprint is expected")
+			return exitcode.Errorf(exitcode.Usage, "remote: passwd NAME, remove NAME or fingerprint is expected")
 		},
 	}
 	c.Flags().StringVar(&conf, "config-dir", conf, "directory of ha.cf and "+accounts.File)
@@ -60,7 +62,7 @@ CIB_fingerprint in the environment.`,
 
 func usable(err error) error {
 	if err != nil {
-		return cli.Exitf(cli.ExitCantCreate, "remote: %w", err)
+		return exitcode.Errorf(exitcode.CantCreate, "remote: %w", err)
 	}
 	return nil
 }
@@ -76,16 +78,16 @@ func readPassword(env *cli.Env) (string, error) {
 		b, err := term.ReadPassword(int(f.Fd()))
 		fmt.Fprintln(env.Stderr)
 		if err != nil {
-			return "", cli.Exitf(cli.ExitNoInput, "remote: %w", err)
+			return "", exitcode.Errorf(exitcode.NoInput, "remote: %w", err)
 		}
 		line = string(b)
 	} else if s, err := bufio.NewReader(bounded.Reader(env.Stdin, "the password", maxPassword)).ReadString('\n'); err != nil && err != io.EOF {
-		return "", cli.Exitf(cli.ExitNoInput, "remote: %w", err)
+		return "", exitcode.Errorf(exitcode.NoInput, "remote: %w", err)
 	} else {
 		line = strings.TrimRight(s, "\r\n")
 	}
 	if line == "" {
-		return "", cli.Exitf(cli.ExitUsage, "remote: the password is empty; nothing is changed")
+		return "", exitcode.Errorf(exitcode.Usage, "remote: the password is empty; nothing is changed")
 	}
 	return line, nil
 }

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // maxPart bounds what may be asked of a part of a report, in bytes.
@@ -24,7 +24,7 @@ const maxPart = 16 << 10
 func (d *Daemon) report(ctx context.Context, who apiserver.Caller, req *client.Request, reply func(*client.Response) error) error {
 	q := pieceQuestion{Output: rand.Text(), Part: req.Part}
 	if b, err := json.Marshal(q); err != nil || q.Part == nil || len(b) > maxPart {
-		return reply(&client.Response{Code: cli.ExitUsage, Error: fmt.Sprintf("the request does not say what to gather, in at most %d kB", maxPart>>10)})
+		return reply(&client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("the request does not say what to gather, in at most %d kB", maxPart>>10)})
 	}
 	d.log.Info(fmt.Sprintf("%s (pid %d, %s) has %s gather its part of a report", who.User, who.PID, who.Program, cmp.Or(req.Node, d.opts.Self)))
 	for {

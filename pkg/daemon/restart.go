@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -82,7 +82,7 @@ func (d *Daemon) successorCanRun(ctx context.Context, log *slog.Logger) error {
 // idle reports whether no operation, migration or fencing is under way. A monitor with a start-delay or interval-origin may
 // not begin for hours, and the next daemon gets it anew.
 func (d *Daemon) idle() bool {
-	operates := slices.ContainsFunc(d.lrm.InFlight(), func(op lrm.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
+	operates := slices.ContainsFunc(d.lrm.InFlight(), func(op lrmcore.Op) bool { return op.Interval == 0 || op.StartDelay == 0 })
 	busy, _ := snapshot(d, func() bool { return d.node.FencingUnsettled() || d.node.AwaitsGuest() || d.node.HandsOverGuest() })
 	return !operates && !busy
 }
@@ -178,7 +178,7 @@ func (d *Daemon) restartLogged(ctx context.Context, ready func()) string {
 func (d *Daemon) serveRestart(done func(int, string)) {
 	go func() {
 		if text := d.restartLogged(context.Background(), func() { done(0, "") }); text != "" {
-			done(cli.ExitConfig, text)
+			done(exitcode.Config, text)
 		}
 	}()
 }

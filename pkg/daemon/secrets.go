@@ -13,10 +13,10 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/auth/secretstore"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // secretsRetry is the pause before secrets are sent again to a member that did not
@@ -71,7 +71,7 @@ func (d *Daemon) changeSecrets(who apiserver.Caller, entries []secretstore.Entry
 func (d *Daemon) setSecrets(ctx context.Context, who apiserver.Caller, entries []secretstore.Entry) error {
 	view, _ := d.cluster.View()
 	if !view.Quorum {
-		return cli.Exitf(cli.ExitQuorum, "secrets are changed only with quorum: %s", view.Reason)
+		return exitcode.Errorf(exitcode.Quorum, "secrets are changed only with quorum: %s", view.Reason)
 	}
 	if _, err := d.seal(nil); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (d *Daemon) sendSecrets(ctx context.Context, s secretstore.Set, to []ccm.Me
 		}
 		wg.Go(func() {
 			if r := d.askAdmin(ctx, m.Name, &admin.Request{Action: admin.MergeSecrets, Sealed: sealed}); r.Code != 0 {
-				errs[i] = cli.Exitf(r.Code, "%s: %s", m.Name, r.Error)
+				errs[i] = exitcode.Errorf(r.Code, "%s: %s", m.Name, r.Error)
 			}
 		})
 	}

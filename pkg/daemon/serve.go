@@ -13,12 +13,12 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/access"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -55,7 +55,7 @@ func (d apiNode) Serve(ctx context.Context, who apiserver.Caller, view access.Vi
 	case client.VerbAttr:
 		b, err := json.Marshal(req.Attr)
 		if err != nil || req.Attr == nil {
-			return reply(&client.Response{Code: cli.ExitUsage, Error: "the request names no attribute"})
+			return reply(&client.Response{Code: exitcode.Usage, Error: "the request names no attribute"})
 		}
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askSetAttr, string(b), done) })
 	case client.VerbAttrs:
@@ -169,7 +169,7 @@ func (d *Daemon) waitFor(ctx context.Context, reply func(*client.Response) error
 			return reply(r)
 		default:
 		}
-		return reply(&client.Response{Code: cli.ExitTimeout,
+		return reply(&client.Response{Code: exitcode.Timeout,
 			Error: "the daemon shut down before the outcome was known"})
 	}
 }
@@ -205,17 +205,17 @@ func (d *Daemon) status() *client.Status {
 // resources, then the policy engine probes them anew.
 func (d *Daemon) cleanup(req *client.Request, done func(int, string)) {
 	if n := len(req.Resources()); n > client.MaxResources {
-		done(cli.ExitUsage, fmt.Sprintf("the request names %d resources; ask for %d at most at a time", n, client.MaxResources))
+		done(exitcode.Usage, fmt.Sprintf("the request names %d resources; ask for %d at most at a time", n, client.MaxResources))
 		return
 	}
 	if !d.view.Quorum {
-		done(cli.ExitQuorum, "nothing can be probed anew without quorum: "+d.view.Reason)
+		done(exitcode.Quorum, "nothing can be probed anew without quorum: "+d.view.Reason)
 		return
 	}
 	node := strings.ToLower(req.Node)
 	unlocked := func(resource string) bool { return !controller.Locked(d.document(), resource, node) }
 	if node != "" && !d.view.Has(node) && slices.ContainsFunc(req.Resources(), unlocked) {
-		done(cli.ExitNoHost, fmt.Sprintf("%s is not a member of this partition: it cannot forget anything", req.Node))
+		done(exitcode.NoHost, fmt.Sprintf("%s is not a member of this partition: it cannot forget anything", req.Node))
 		return
 	}
 	d.machine.CleanupAll(time.Now(), req.Resources(), node, req.Action)

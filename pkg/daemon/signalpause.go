@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // signalPause is how long after the request to stop no stop or demotion is launched. "systemctl kill"
@@ -12,13 +12,13 @@ import (
 const signalPause = 100 * time.Millisecond
 
 // pauseAfterSignal returns a function that holds an operation back for that time after the end of asked.
-func pauseAfterSignal(asked context.Context) func(*lrm.Op) {
+func pauseAfterSignal(asked context.Context) func(*lrmcore.Op) {
 	passed := make(chan struct{})
 	context.AfterFunc(asked, func() {
 		time.Sleep(signalPause)
 		close(passed)
 	})
-	return func(op *lrm.Op) {
+	return func(op *lrmcore.Op) {
 		if asked.Err() != nil && (op.Name == "stop" || op.Name == "demote") {
 			<-passed
 		}

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestOnlyStopsRightAfterTheSignalWait(t *testing.T) {
@@ -15,7 +15,7 @@ func TestOnlyStopsRightAfterTheSignalWait(t *testing.T) {
 		pause := pauseAfterSignal(asked)
 		waits := func(when, op string, want time.Duration) {
 			began := time.Now()
-			pause(&lrm.Op{Name: op})
+			pause(&lrmcore.Op{Name: op})
 			if got := time.Since(began); got != want {
 				t.Errorf("%s, a %s waits %v, want %v", when, op, got, want)
 			}

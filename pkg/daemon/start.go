@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/diag"
@@ -235,9 +236,9 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	executor := lrm.Config{
 		Self: o.Self, OCFRoot: o.OCFRoot, RunDir: filepath.Join(o.RunDir, guard.ResourceDir),
 		FeatureSet: version.FeatureSet, Logger: log.With("component", "lrmd"), Forcing: addrs.before,
-		Gate:     func(op lrm.Op) error { return node.MayStart(d.node.Commanded(&op)) },
+		Gate:     func(op lrmcore.Op) error { return node.MayStart(d.node.Commanded(&op)) },
 		ToolsDir: toolsDir(o.RunDir, log), ExtraEnv: extra, HeartbeatDir: filepath.Join(o.ConfigDir, "resource.d"),
-		Before: func(op lrm.Op) {
+		Before: func(op lrmcore.Op) {
 			pause(&op)
 			running(log, plan.Load(), script, &op)
 			addrs.before(op)
@@ -246,7 +247,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		SetAttribute: func(name, value string) { d.setAttribute(name, value) },
 	}
 	if s.plan != nil {
-		executor.Began = func(op lrm.Op, pid int) { d.call(func() { d.v1.began(&op, pid) }) }
+		executor.Began = func(op lrmcore.Op, pid int) { d.call(func() { d.v1.began(&op, pid) }) }
 		executor.Insist = newInsister(s.conf, plan.Load, script, func(resource string) { d.call(func() { d.v1.stopFailed(resource) }) }, log).stop
 	}
 	network := newNetwatch(&executor, watch.State, addrs.managed, func() bool { v, _ := node.View(); return v.Apart && len(v.Lost) > 0 }, s.conf.Media, guarding.leaseEnd != 0, log)

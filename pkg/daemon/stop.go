@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // stopTurn lets one node at a time decide whether the others can do without it. A node shows its wish
@@ -62,7 +62,7 @@ func (t *stopTurn) decide(ctx context.Context, look func() (in health.Input, sil
 		select {
 		case <-time.After(rand.N(time.Duration(min(round, 20)) * 50 * time.Millisecond)):
 		case <-ctx.Done():
-			return cli.Exitf(cli.ExitTempFail, "nothing was stopped: the members kept changing or asking to stop; try again")
+			return exitcode.Errorf(exitcode.TempFail, "nothing was stopped: the members kept changing or asking to stop; try again")
 		}
 	}
 }

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func TestSimultaneousStopsLeaveAQuorum(t *testing.T) {
@@ -26,7 +27,7 @@ func TestSimultaneousStopsLeaveAQuorum(t *testing.T) {
 				life, begin[i] = context.WithCancel(t.Context())
 				turns[i].begun = life.Done()
 				common.View.Members = append(common.View.Members, ccm.Member{Name: fmt.Sprint("n", i)})
-				common.Electorate = append(common.Electorate, ccm.Elector{Name: fmt.Sprint("n", i), Votes: 100, Counts: true})
+				common.Electorate = append(common.Electorate, agree.Elector{Name: fmt.Sprint("n", i), Votes: 100, Counts: true})
 			}
 			var stopped atomic.Int32
 			var wg sync.WaitGroup
@@ -46,10 +47,10 @@ func TestSimultaneousStopsLeaveAQuorum(t *testing.T) {
 					return in, nil
 				}
 				wg.Go(func() {
-					switch err := turns[self].decide(t.Context(), look, begin[self]); cli.ExitCode(err) {
+					switch err := turns[self].decide(t.Context(), look, begin[self]); exitcode.Of(err) {
 					case 0:
 						stopped.Add(1)
-					case cli.ExitUnsafe:
+					case exitcode.Unsafe:
 					default:
 						t.Error(err)
 					}

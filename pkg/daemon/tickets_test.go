@@ -9,11 +9,11 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // soundDisk is the membership layer of a node whose disk is well.
@@ -52,7 +52,7 @@ func TestForcedTicket(t *testing.T) {
 		XML: cib.New("status").WithChild(cib.New("tickets").WithChild(cib.New("ticket_state", "id", "T", "granted", "true")))}
 	var got *client.Response
 	d.clientEdit(admitted{op: op, acl: cib.ACLOf(nil, cib.Account{Name: "root"})}, &client.Request{Force: true}, func(r *client.Response) { got = r })
-	if got == nil || got.Code != cli.ExitQuorum || d.forced.draft != nil {
+	if got == nil || got.Code != exitcode.Quorum || d.forced.draft != nil {
 		t.Errorf("answer %+v, written %v", got, d.forced.draft)
 	}
 }

@@ -11,15 +11,18 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // NewTimingCommand returns "quorate timing".
 func NewTimingCommand(env *cli.Env) *cobra.Command {
 	var keepalive, deadtime, measure time.Duration
 	var watchdog bool
-	dir := DefaultConfigDir
+	dir := paths.Config
 	c := &cobra.Command{
 		Use:   "timing [--keepalive TIME --deadtime TIME [--watchdog]] [--measure TIME]",
 		Short: "the time budget that keepalive and deadtime leave",
@@ -30,7 +33,7 @@ It warns if this machine pauses for longer than the timers allow.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if measure < 0 {
-				return &cli.Exit{Code: cli.ExitUsage, Err: fmt.Errorf("--measure %v is negative: give a time such as 10m", measure)}
+				return &exitcode.Exit{Code: exitcode.Usage, Err: fmt.Errorf("--measure %v is negative: give a time such as 10m", measure)}
 			}
 			var t agree.Timing
 			var err error
@@ -40,7 +43,7 @@ It warns if this machine pauses for longer than the timers allow.`,
 				t, err = timingOf(dir, env.Stderr)
 			}
 			if err != nil {
-				return &cli.Exit{Code: cli.ExitConfig, Err: err}
+				return &exitcode.Exit{Code: exitcode.Config, Err: err}
 			}
 			if err := printTiming(env.Stdout, t); err != nil {
 				return err
@@ -75,7 +78,7 @@ func timingOf(dir string, warnings io.Writer) (agree.Timing, error) {
 		return agree.Timing{}, err
 	}
 	for _, r := range remarks {
-		if r.Severity == hacf.Warning {
+		if r.Severity == diag.Warning {
 			fmt.Fprintln(warnings, r)
 		}
 	}

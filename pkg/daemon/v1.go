@@ -17,8 +17,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/config/haresources"
@@ -27,6 +26,7 @@ import (
 	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/v1"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // v1Mode joins the machine of haresources to the daemon: with "crm no" only.
@@ -179,7 +179,7 @@ func v1Env(conf *hacf.Config, o Options) []string {
 
 // running writes the line of a script that is about to be called. Any goroutine
 // may call it.
-func running(log *slog.Logger, plan *v1.Plan, script func(string) string, op *lrm.Op) {
+func running(log *slog.Logger, plan *v1.Plan, script func(string) string, op *lrmcore.Op) {
 	if plan == nil {
 		return
 	}
@@ -301,14 +301,14 @@ func (x *v1Mode) configured() {
 	x.impose()
 }
 
-func (x *v1Mode) executing(op *lrm.Op) {
+func (x *v1Mode) executing(op *lrmcore.Op) {
 	if x != nil {
 		x.m.Executing(time.Now(), op)
 		x.effects(context.Background())
 	}
 }
 
-func (x *v1Mode) began(op *lrm.Op, pid int) {
+func (x *v1Mode) began(op *lrmcore.Op, pid int) {
 	if x != nil {
 		x.m.Began(time.Now(), op, pid)
 		x.effects(context.Background())
@@ -333,7 +333,7 @@ func (d *Daemon) die() {
 	}()
 }
 
-func (x *v1Mode) result(r *lrm.Result) {
+func (x *v1Mode) result(r *lrmcore.Result) {
 	if x != nil {
 		x.m.Result(time.Now(), r)
 	}
@@ -374,19 +374,19 @@ func (d *Daemon) serveV1(req *client.Request) *client.Response {
 		scope = "all"
 	}
 	if d.v1 == nil {
-		return &client.Response{Code: cli.ExitUnavailable, Error: "crm is on"}
+		return &client.Response{Code: exitcode.Unavailable, Error: "crm is on"}
 	}
 	refused := ""
 	if req.Verb == client.VerbStandby {
 		if name := d.v1.unlisted(); name != "" {
-			return &client.Response{Code: cli.ExitError, Error: "nothing was handed over: " + name + " runs here by another version of haresources than the one on this node; make the files equal, then reload"}
+			return &client.Response{Code: exitcode.Error, Error: "nothing was handed over: " + name + " runs here by another version of haresources than the one on this node; make the files equal, then reload"}
 		}
 		refused = d.v1.m.Standby(time.Now(), scope)
 	} else {
 		refused = d.v1.m.Takeover(time.Now(), scope)
 	}
 	if refused != "" {
-		return &client.Response{Code: cli.ExitError, Error: refused}
+		return &client.Response{Code: exitcode.Error, Error: refused}
 	}
 	return &client.Response{}
 }

@@ -7,18 +7,18 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // changeVoter serves VerbVoter. The change goes to the DC like an edit.
 func (d *Daemon) changeVoter(who apiserver.Caller, req *client.Request, reply member.Reply) {
 	if req.Voter == nil || req.Voter.Name == "" {
-		reply(cli.ExitUsage, "the change of the electorate names no node")
+		reply(exitcode.Usage, "the change of the electorate names no node")
 		return
 	}
 	c := *req.Voter
@@ -36,7 +36,7 @@ func (d *Daemon) changeVoter(who apiserver.Caller, req *client.Request, reply me
 func (d *Daemon) voterBound() time.Duration { return member.EditTimeout + 2*d.info.takeover }
 
 // voterChange puts a change into words.
-func voterChange(c ccm.VoterChange) string {
+func voterChange(c agree.VoterChange) string {
 	switch {
 	case c.Remove:
 		return "remove " + c.Name + " from the cluster"

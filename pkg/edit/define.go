@@ -126,7 +126,7 @@ func (c *Change) add(ctx context.Context, r Request, catalog *agentmeta.Catalog,
 
 // defaultOperations are the monitor and the timeouts that the agent suggests.
 func (c *Change) defaultOperations(r Request, name agentmeta.Name, agent *agentmeta.Agent) *cib.Element {
-	suggested := func(op string, roles ...string) agentmeta.Action {
+	suggested := func(op string, roles ...string) cib.AgentAction {
 		for _, role := range append(roles, "") {
 			for _, a := range agent.Actions {
 				if a.Name == op && a.Role == role && (a.Depth == "" || a.Depth == "0") {
@@ -134,10 +134,10 @@ func (c *Change) defaultOperations(r Request, name agentmeta.Name, agent *agentm
 				}
 			}
 		}
-		return agentmeta.Action{Name: op}
+		return cib.AgentAction{Name: op}
 	}
 	ops := cib.New("operations")
-	add := func(a agentmeta.Action, role string, every time.Duration) {
+	add := func(a cib.AgentAction, role string, every time.Duration) {
 		op := cib.New("op", "id", c.freeID(strings.TrimSuffix(r.Resource+"-"+a.Name+"-"+role, "-")), "name", a.Name, "interval", fmt.Sprintf("%.0fs", every.Seconds()))
 		for _, p := range []Pair{{"timeout", a.Timeout}, {"role", role}} {
 			if p.Value != "" {
@@ -146,7 +146,7 @@ func (c *Change) defaultOperations(r Request, name agentmeta.Name, agent *agentm
 		}
 		ops = ops.WithChild(op)
 	}
-	interval := func(a agentmeta.Action) time.Duration {
+	interval := func(a cib.AgentAction) time.Duration {
 		if d, err := cib.ParseInterval(a.Interval); err == nil && d >= time.Second {
 			return d
 		}
@@ -319,7 +319,7 @@ func Operations(e *cib.Element) (out []Pair) {
 }
 
 func can(agent *agentmeta.Agent, action string) bool {
-	return slices.ContainsFunc(agent.Actions, func(a agentmeta.Action) bool { return a.Name == action })
+	return slices.ContainsFunc(agent.Actions, func(a cib.AgentAction) bool { return a.Name == action })
 }
 
 // fenceTargets returns the parameters that tie a fence device to its nodes.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // phases are the operations that change a resource, in the order in which a move runs them.
@@ -101,10 +101,10 @@ func (j *Journal) take(at instance, op *cib.Element) []string {
 	switch rc, _ := strconv.Atoi(op.Get("rc-code")); {
 	case op.Get("op-status") != "0":
 		return nil
-	case name == "monitor" && rc == lrm.NotRunning:
+	case name == "monitor" && rc == lrmcore.NotRunning:
 		j.last[at] = "stop"
 		return nil
-	case rc != lrm.OK || !slices.Contains(phases, name):
+	case rc != lrmcore.OK || !slices.Contains(phases, name):
 		return nil
 	}
 	j.last[at] = name

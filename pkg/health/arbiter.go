@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -39,19 +40,19 @@ func QueryArbiter(ctx context.Context, runDir string) (*Report, error) {
 
 // assessArbiter judges what an arbiter knows: who is there, and whether they have quorum.
 func assessArbiter(st *client.Status) *Report {
-	r := &Report{Arbiter: true, Node: st.Node, DC: st.View.DC, Quorum: st.View.Quorum, Findings: Findings{}, Nodes: []Node{}, Resources: []Resource{}}
+	r := &Report{Arbiter: true, Node: st.Node, DC: st.View.DC, Quorum: st.View.Quorum, Findings: finding.List{}, Nodes: []Node{}, Resources: []Resource{}}
 	for _, e := range st.Electorate {
 		n := Node{Name: e.Name, State: Online, Arbiter: e.Arbiter}
 		if e.Name != st.Node && !heard(peerOf(st, e.Name)) {
 			n.State = Offline
-			r.Findings.Add(Degraded, "node-down", e.Name, "this arbiter does not hear "+e.Name, fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", e.Name))
+			r.Findings.Add(finding.Degraded, "node-down", e.Name, "this arbiter does not hear "+e.Name, fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", e.Name))
 		}
 		r.Nodes = append(r.Nodes, n)
 	}
 	if !r.Quorum {
 		// The nodes may well have quorum without it.
 		f := NoQuorum(st.Node, st.View)
-		f.Level, f.Remedy = Degraded, "quorate status on a node shows whether the cluster runs without this arbiter"
+		f.Level, f.Remedy = finding.Degraded, "quorate status on a node shows whether the cluster runs without this arbiter"
 		r.Findings = slices.Insert(r.Findings, 0, f)
 	}
 	r.State = r.Findings.State()

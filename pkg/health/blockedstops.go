@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // schedule runs the whole policy engine, at most once.
@@ -34,7 +35,7 @@ func (a *assessment) blockedStops() {
 				continue
 			}
 			if slices.ContainsFunc(a.explained.Summary(), func(c pengine.Change) bool { return c.Resource == r.ID && c.Blocked }) {
-				a.Findings.Add(Down, "resource-down", r.ID,
+				a.Findings.Add(finding.Down, "resource-down", r.ID,
 					fmt.Sprintf("%s cannot leave %s: the ordering %s waits for a demotion of %s, which is not promoted there", r.ID, r.Nodes[0], order.ID(), order.Get("first")),
 					fmt.Sprintf(`cibadmin --modify --xml-text '<rsc_order id=%q kind="Optional"/>'`, order.ID()))
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 func TestCausesByName(t *testing.T) {
@@ -82,7 +83,7 @@ func TestDeadDCIsDown(t *testing.T) {
 	local := statusOf("a", "b")
 	local.View.DC, local.Peers[0].Status = "b", "dead"
 	r := assessed(t, Input{Root: parsed(t), Local: local, Now: time.Unix(10000, 0)})
-	if len(r.Findings) == 0 || r.Findings[0].Level != Down || r.Findings[0].Code != "no-quorum" {
+	if len(r.Findings) == 0 || r.Findings[0].Level != finding.Down || r.Findings[0].Code != "no-quorum" {
 		t.Errorf("%+v", r.Findings)
 	}
 }

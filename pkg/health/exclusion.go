@@ -8,7 +8,7 @@ import (
 )
 
 // ExclusionBeside withdraws the guarantee of exclusion if a node has found a copy of a resource that no deadline covers, or one that no stop ends.
-func ExclusionBeside(exclusion, node string, found ...Finding) string {
+func ExclusionBeside(exclusion, node string, found ...finding.Finding) string {
 	for _, f := range found {
 		if exclusion == agree.Guaranteed && f.Cause == finding.RunsOutside {
 			return fmt.Sprintf("not guaranteed: %s is active on %s outside the cluster", f.Object, node)

@@ -20,7 +20,7 @@ func TestCopyOutsideEndsGuarantee(t *testing.T) {
 	} {
 		a, b := statusOf("a", "b"), statusOf("b", "a")
 		a.Lease.Exclusion = "guaranteed"
-		b.Findings, b.Problems = Findings{{Level: Degraded, Code: finding.Problem, Cause: cause, Object: "db", Text: "text"}}, []string{"text"}
+		b.Findings, b.Problems = finding.List{{Level: finding.Degraded, Code: finding.Problem, Cause: cause, Object: "db", Text: "text"}}, []string{"text"}
 		r, err := Assess(Input{Root: root, Local: a, Members: []*client.Status{b}, Now: time.Unix(10000, 0)})
 		if err != nil {
 			t.Fatal(err)

@@ -101,7 +101,7 @@ func (a *assessment) obstacles() map[string][]finding.Obstacle {
 			} else if Banned(a.res.Find(r.ID), st.Node) {
 				continue
 			}
-			a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: st.Node, Text: text, Remedy: o.Remedy})
+			a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: st.Node, Text: text, Remedy: o.Remedy})
 		}
 	}
 	return out
@@ -128,7 +128,7 @@ func (a *assessment) failover() {
 	}
 	analysis, err := a.Analyze(loss.Input{Root: a.Root, Now: a.Now, Obstacles: obstacles})
 	if err != nil {
-		a.Findings.Add(Warning, "not-checked", "", "what the loss of a node would do is not known: "+err.Error(), "quorate why NODE works it out")
+		a.Findings.Add(finding.Warning, "not-checked", "", "what the loss of a node would do is not known: "+err.Error(), "quorate why NODE works it out")
 		return
 	}
 	a.expires(analysis.Until)
@@ -147,7 +147,7 @@ func (a *assessment) failover() {
 	a.lastVotes()
 	for _, r := range analysis.Unfit {
 		if !named[[2]string{r.Node, r.Text}] {
-			a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: r.Cause, Subject: r.Resource, Object: r.Node,
+			a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: r.Cause, Subject: r.Resource, Object: r.Node,
 				Text: fmt.Sprintf("%s could not take over %s: %s", r.Node, r.Resource, r.Text), Remedy: r.Remedy})
 		}
 	}
@@ -182,7 +182,7 @@ func (a *assessment) stranded(l Loss, named map[[2]string]bool) {
 		for _, e := range members[g] {
 			ids = append(ids, e.Resource)
 		}
-		f := Finding{Level: Degraded, Code: finding.NoFailover, Subject: ids[0], Object: l.Node}
+		f := finding.Finding{Level: finding.Degraded, Code: finding.NoFailover, Subject: ids[0], Object: l.Node}
 		for _, r := range members[g][0].Reasons {
 			named[[2]string{r.Node, r.Text}] = true
 			if f.Cause == "" || f.Cause == finding.Constraint { // a constraint is seldom what has changed
@@ -277,7 +277,7 @@ func (a *assessment) lastVotes() {
 		}
 	}
 	if len(nodes) > 0 {
-		a.Findings.Put(Finding{Level: Degraded, Code: finding.NoFailover, Cause: finding.QuorumLost, Object: nodes[0],
+		a.Findings.Put(finding.Finding{Level: finding.Degraded, Code: finding.NoFailover, Cause: finding.QuorumLost, Object: nodes[0],
 			Text:   fmt.Sprintf("if %s is lost, so is quorum, and nothing takes over: %s", strings.Join(nodes, " or "), why),
 			Remedy: "bring back what is missing, or add an arbiter (quorate arbiter --help)"})
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
@@ -46,7 +47,7 @@ func (s scene) input(t testing.TB) Input {
 	t.Helper()
 	names := strings.Fields(cmp.Or(s.nodes, "a b c"))
 	var nodes, states string
-	view, electorate := ccm.View{Quorum: true, DC: "a"}, []ccm.Elector{}
+	view, electorate := ccm.View{Quorum: true, DC: "a"}, []agree.Elector{}
 	for _, n := range names {
 		pairs := ""
 		for i, word := range strings.Fields(s.attributes) {
@@ -58,7 +59,7 @@ func (s scene) input(t testing.TB) Input {
 		nodes += fmt.Sprintf(`<node id=%q uname=%[1]q>%s</node>`, n, s.inNode[n])
 		states += fmt.Sprintf(`<node_state id=%q uname=%[1]q in_ccm="true" crmd="online" join="member" expected="member">
 <transient_attributes id=%[1]q><instance_attributes id="s%[1]s">%s</instance_attributes></transient_attributes></node_state>`, n, pairs)
-		view.Members, electorate = append(view.Members, ccm.Member{Name: n}), append(electorate, ccm.Elector{Name: n, Votes: 100, Counts: true})
+		view.Members, electorate = append(view.Members, ccm.Member{Name: n}), append(electorate, agree.Elector{Name: n, Votes: 100, Counts: true})
 	}
 	root, err := cib.ParseText(fmt.Sprintf(`<cib have-quorum="1" dc-uuid="a" epoch="1" crm_feature_set="3.16.1"><configuration><crm_config>%s</crm_config><nodes>%s</nodes>
 <resources>%s</resources><constraints>%s</constraints></configuration><status>%s</status></cib>`,

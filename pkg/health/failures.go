@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -54,13 +54,13 @@ func Failures(res *pengine.Result) map[string][]Failure {
 			op = "probe"
 		}
 		outcome := pengine.ResultText(rc)
-		if status := number("op-status"); status != int(lrm.Done) {
+		if status := number("op-status"); status != int(lrmcore.Done) {
 			outcome = strings.ToLower(pengine.StatusText(status))
 		}
 		x := Failure{Resource: f.Resource.XMLID(), Node: f.Node.Name(), At: time.Unix(int64(number("last-rc-change")), 0), Call: f.Op.Get("call-id"),
-			Unusable: op == "probe" && (rc == lrm.ErrInstalled || rc == lrm.ErrArgs)}
+			Unusable: op == "probe" && (rc == lrmcore.ErrInstalled || rc == lrmcore.ErrArgs)}
 		x.operation, x.outcome = op, "("+outcome+")"
-		x.tolerated = op == "monitor" && (rc == lrm.Degraded || rc == lrm.DegradedPromoted)
+		x.tolerated = op == "monitor" && (rc == lrmcore.Degraded || rc == lrmcore.DegradedPromoted)
 		if reason := strings.Join(strings.Fields(f.Op.Get("exit-reason")), " "); reason != "" {
 			x.outcome += ": " + reason
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // fenceActions are the actions of fence agents that stop a node.
@@ -34,26 +35,26 @@ func (a *assessment) fencing() {
 	switch {
 	case !conf.Enabled:
 		if slices.ContainsFunc(conf.Devices, func(d *devices.Device) bool { return !d.Disabled }) {
-			a.Findings.Add(Warning, "fencing-off", "", "fence devices are configured, but fencing is disabled", "quorate fence enable")
+			a.Findings.Add(finding.Warning, "fencing-off", "", "fence devices are configured, but fencing is disabled", "quorate fence enable")
 		}
 		return
 	case a.Root.Path("configuration", "crm_config") == nil: // hidden from this account
 		return
 	case len(conf.Devices) == 0 && !watchdogs:
-		level, unless := Warning, " unless the nodes have watchdogs" // the DC announces those with the first resource
+		level, unless := finding.Warning, " unless the nodes have watchdogs" // the DC announces those with the first resource
 		if len(a.res.Top()) > 0 {
-			level, unless = Degraded, ""
+			level, unless = finding.Degraded, ""
 		}
 		a.Findings.Add(level, "no-fence-device", "", "fencing is enabled and there is no fence device, so no resource is started or moved"+unless, "quorate fence add, or quorate fence disable if the nodes share no data")
 		return
 	}
 	for _, text := range conf.Problems {
-		a.Findings.Add(Warning, "fence-config", "", text, "correct the device with quorate resource set")
+		a.Findings.Add(finding.Warning, "fence-config", "", text, "correct the device with quorate resource set")
 	}
 	a.sameOutlets(conf)
 	for _, d := range conf.Devices { // no test tries this action
 		if command := d.Action(conf.Action).Command; strings.HasPrefix(d.Agent, "fence_") && !slices.Contains(fenceActions, command) {
-			a.Findings.Add(Warning, "fence-config", d.ID, fmt.Sprintf("fence device %s would be asked for %q, which fence agents do not know: fencing would fail", d.ID, command),
+			a.Findings.Add(finding.Warning, "fence-config", d.ID, fmt.Sprintf("fence device %s would be asked for %q, which fence agents do not know: fencing would fail", d.ID, command),
 				fmt.Sprintf("quorate resource set %s pcmk_%s_action=", d.ID, conf.Action))
 		}
 	}
@@ -66,7 +67,7 @@ func (a *assessment) fencing() {
 			if address := DeviceAddress(a.res.Find(t.Device), a.res.FindNode(t.From)); address != "" {
 				text += " (device at " + address + ")"
 			}
-			a.Findings.Add(Degraded, "fence-test-failed", t.Device, text,
+			a.Findings.Add(finding.Degraded, "fence-test-failed", t.Device, text,
 				"check the device and its parameters, then run: quorate fence test "+t.Device)
 		}
 	}
@@ -108,10 +109,10 @@ func (a *assessment) fenceable(conf *devices.Config, notListed map[[2]string]boo
 				a.unfenceable[name] += ", because its device " + device + " was stopped (target-role=Stopped)"
 				remedy = "quorate resource start " + device
 			}
-			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, a takeover rests on its own deadline or needs a confirmation", remedy)
+			a.Findings.Add(finding.Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, a takeover rests on its own deadline or needs a confirmation", remedy)
 		} else if device, none := drop(nobodyMayUse(false)); none {
 			a.unfenceable[name] = fmt.Sprintf("fence device %s is banned from every node but its target %s (%s)", device, name, strings.Join(bansOf(a.res.Find(device), name), ", "))
-			a.Findings.Add(Degraded, "unfenceable", name, a.unfenceable[name]+": if that fails, nothing takes over", "allow "+device+" on another node; quorate why "+device+" names the constraints")
+			a.Findings.Add(finding.Degraded, "unfenceable", name, a.unfenceable[name]+": if that fails, nothing takes over", "allow "+device+" on another node; quorate why "+device+" names the constraints")
 		} else if device, none := drop(nobodyMayUse(true)); none { // this and the next have findings of their own
 			a.unfenceable[name] = "no other online node may use fence device " + device
 		} else if device, none := drop(func(device string) bool { return failing[[2]string{device, name}] }); none {

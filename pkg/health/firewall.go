@@ -26,11 +26,11 @@ func (a *assessment) shutPorts(active nodeSetup, all []nodeSetup) {
 		} else if !active.Unreachable {
 			continue
 		}
-		level := Warning
+		level := finding.Warning
 		if active.Unreachable {
-			level = Degraded
+			level = finding.Degraded
 		}
-		a.Findings.Put(Finding{Level: level, Code: finding.Problem, Cause: finding.PortBlocked, Subject: active.node, Object: active.Resource,
+		a.Findings.Put(finding.Finding{Level: level, Code: finding.Problem, Cause: finding.PortBlocked, Subject: active.node, Object: active.Resource,
 			Text:   fmt.Sprintf("%s runs on %s, whose firewall drops its TCP port %d, %s: %s", active.Resource, active.node, port, why, active.Blocked[port]),
 			Remedy: unlessIntended(fmt.Sprintf("allow TCP port %d on %s", port, active.node), active.Resource)})
 	}

@@ -20,27 +20,13 @@ import (
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
-// The health model is made of findings.
-type (
-	Level    = finding.Level
-	Finding  = finding.Finding
-	Findings = finding.List
-)
-
-// The levels, from best to worst.
-const (
-	Healthy  = finding.Healthy
-	Warning  = finding.Warning
-	Degraded = finding.Degraded
-	Down     = finding.Down
-	// Unsure takes the place of Healthy where roles hide a part of the cluster.
-	Unsure Level = "unknown"
-)
+// Unsure takes the place of Healthy where roles hide a part of the cluster.
+const Unsure finding.Level = "unknown"
 
 // Report is the health of a cluster as one node sees it.
 type Report struct {
-	State    Level    `json:"state"`
-	Findings Findings `json:"findings"`
+	State    finding.Level `json:"state"`
+	Findings finding.List  `json:"findings"`
 	// Node is whose view this is.
 	Node string `json:"node,omitempty"`
 	// Arbiter tells that Node is one: it knows nothing of resources.
@@ -150,8 +136,8 @@ func FetchMembers(ctx context.Context, c *client.Client) []*client.Status {
 
 // Unreachable is the report when the local daemon cannot be asked.
 func Unreachable(err error) *Report {
-	return &Report{State: Down, Nodes: []Node{}, Resources: []Resource{},
-		Findings: Findings{{Level: Down, Code: "daemon-down", Text: err.Error(), Remedy: "quorate doctor checks what would keep it from starting or joining"}}}
+	return &Report{State: finding.Down, Nodes: []Node{}, Resources: []Resource{},
+		Findings: finding.List{{Level: finding.Down, Code: "daemon-down", Text: err.Error(), Remedy: "quorate doctor checks what would keep it from starting or joining"}}}
 }
 
 // assessment is a report in the making.
@@ -174,7 +160,7 @@ func Assess(in Input) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &assessment{Input: in, res: res, Report: &Report{Findings: Findings{}, Nodes: []Node{}, Resources: []Resource{}}}
+	a := &assessment{Input: in, res: res, Report: &Report{Findings: finding.List{}, Nodes: []Node{}, Resources: []Resource{}}}
 	a.Until = in.Now.Add(longestReuse)
 	a.expires(res.NextChange)
 	a.quorum()
@@ -206,7 +192,7 @@ func Assess(in Input) (*Report, error) {
 	}
 	a.Findings.Sort()
 	a.ageFindings()
-	if a.State = a.Findings.State(); a.State == Healthy && a.partial() {
+	if a.State = a.Findings.State(); a.State == finding.Healthy && a.partial() {
 		a.State = Unsure
 	}
 	return a.Report, nil
@@ -233,7 +219,7 @@ func (a *assessment) quorum() {
 			f.Text += "; another machine answers for " + strings.Join(st.ServedElsewhere, ", ")
 		}
 		if a.onlyServes(slices.Concat(st.ServedHere, st.ServedElsewhere)) {
-			f.Level = Degraded
+			f.Level = finding.Degraded
 		}
 		if text := Countdown(st, a.Now); text != "" {
 			f.Text, f.Remedy = text, "start the missing nodes, or wait"
@@ -246,16 +232,16 @@ func (a *assessment) quorum() {
 		a.Findings.Put(noQuorum(st.Node, agree.CauseNotAgreed, "the DC "+st.View.DC+" does not answer and no other is agreed on: nothing is recovered, and this status is outdated"))
 	}
 	if a.res.Maintenance() {
-		a.Findings.Add(Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
+		a.Findings.Add(finding.Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
 	}
 }
 
 // NoQuorum is the finding of a node whose view has no quorum.
-func NoQuorum(node string, v ccm.View) Finding {
+func NoQuorum(node string, v ccm.View) finding.Finding {
 	return noQuorum(node, v.Cause, node+" has no quorum: "+strings.TrimPrefix(v.Reason, "no quorum: "))
 }
 
-func noQuorum(node string, cause agree.Cause, text string) Finding {
+func noQuorum(node string, cause agree.Cause, text string) finding.Finding {
 	remedy := "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help"
 	switch cause {
 	case agree.CauseRemoved:
@@ -265,7 +251,7 @@ func noQuorum(node string, cause agree.Cause, text string) Finding {
 	case agree.CauseNameInUse:
 		remedy = "unless this machine is meant to be " + node + ": systemctl disable --now quorate"
 	}
-	return Finding{Level: Down, Code: "no-quorum", Cause: finding.Cause(cause), Subject: node, Text: text, Remedy: remedy}
+	return finding.Finding{Level: finding.Down, Code: "no-quorum", Cause: finding.Cause(cause), Subject: node, Text: text, Remedy: remedy}
 }
 
 // removed reports whether the cluster has gone on without this node. The others are then
@@ -280,7 +266,7 @@ func shutOut(v ccm.View) bool {
 
 // daemonProblems passes on what the daemons report.
 func (a *assessment) daemonProblems() {
-	var seen Findings
+	var seen finding.List
 	for _, st := range a.statuses() {
 		for _, f := range st.Findings {
 			// Exclusion has a field of its own, and every node compares every ha.cf.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
@@ -26,7 +27,7 @@ const pair = `<cib have-quorum="1" dc-uuid="1"><configuration>
 
 func statusOf(self, peer string) *client.Status {
 	return &client.Status{Node: self, Version: "2", View: ccm.View{Quorum: true, Members: []ccm.Member{{Name: "a"}, {Name: "b"}}},
-		Electorate: []ccm.Elector{{Name: "w", Votes: 100, Arbiter: true}},
+		Electorate: []agree.Elector{{Name: "w", Votes: 100, Arbiter: true}},
 		Observed:   &client.Observed{Links: link.Diagnosis{Gossip: map[string]link.Probed{}}},
 		Peers: []ccm.PeerStatus{{Name: peer, Status: "active", Links: []ccm.LinkStatus{{Name: "eth0", Up: true}, {Name: "eth1", Up: true}}},
 			{Name: "w", Type: "arbiter", Status: "active", Links: []ccm.LinkStatus{{Name: "eth0", Up: true}, {Name: "eth1", Silence: -1}}}}}
@@ -40,26 +41,26 @@ func TestAssess(t *testing.T) {
 		name    string
 		replace []string
 		change  func(a, b *client.Status)
-		state   Level
+		state   finding.Level
 		code    string
 	}{
-		{name: "healthy, with a link that never reached the arbiter", state: Healthy},
-		{name: "fencing by watchdogs alone", replace: []string{`name="stonith-enabled" value="false"`, `name="have-watchdog" value="true"`}, state: Healthy},
-		{name: "clock skew", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{ClockOffset: -time.Minute} }, state: Healthy, code: "clock-skew"},
-		{name: "other version", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{Version: "1"} }, state: Healthy, code: "version-differs"},
-		{name: "a neighbour's packets", change: func(a, _ *client.Status) { a.Observed.Links.Rejected = map[string]string{"cluster": "x"} }, state: Healthy},
-		{name: "older daemon", change: func(a, _ *client.Status) { a.Observed = nil }, state: Healthy},
-		{name: "no arbiter", change: func(a, _ *client.Status) { a.Electorate = nil }, state: Healthy, code: "unsafe-pair"},
-		{name: "dead arbiter", change: func(a, _ *client.Status) { a.Peers[1].Status = "dead" }, state: Degraded, code: "node-down"},
-		{name: "second link one-way", change: func(a, b *client.Status) { b.Peers[0].Links[1].Up = false }, state: Degraded, code: "one-way"},
-		{name: "second link dead", change: func(a, b *client.Status) { a.Peers[0].Links[1].Up, b.Peers[0].Links[1].Up = false, false }, state: Degraded, code: "link-down"},
+		{name: "healthy, with a link that never reached the arbiter", state: finding.Healthy},
+		{name: "fencing by watchdogs alone", replace: []string{`name="stonith-enabled" value="false"`, `name="have-watchdog" value="true"`}, state: finding.Healthy},
+		{name: "clock skew", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{ClockOffset: -time.Minute} }, state: finding.Healthy, code: "clock-skew"},
+		{name: "other version", change: func(a, _ *client.Status) { a.Observed.Links.Gossip["b"] = link.Probed{Version: "1"} }, state: finding.Healthy, code: "version-differs"},
+		{name: "a neighbour's packets", change: func(a, _ *client.Status) { a.Observed.Links.Rejected = map[string]string{"cluster": "x"} }, state: finding.Healthy},
+		{name: "older daemon", change: func(a, _ *client.Status) { a.Observed = nil }, state: finding.Healthy},
+		{name: "no arbiter", change: func(a, _ *client.Status) { a.Electorate = nil }, state: finding.Healthy, code: "unsafe-pair"},
+		{name: "dead arbiter", change: func(a, _ *client.Status) { a.Peers[1].Status = "dead" }, state: finding.Degraded, code: "node-down"},
+		{name: "second link one-way", change: func(a, b *client.Status) { b.Peers[0].Links[1].Up = false }, state: finding.Degraded, code: "one-way"},
+		{name: "second link dead", change: func(a, b *client.Status) { a.Peers[0].Links[1].Up, b.Peers[0].Links[1].Up = false, false }, state: finding.Degraded, code: "link-down"},
 		{name: "problem on another node", change: func(_, b *client.Status) {
-			b.Findings = Findings{{Level: Degraded, Code: "problem", Subject: b.Node, Text: "disk full"}}
-		}, state: Degraded, code: "problem"},
-		{name: "recent failure", replace: failedAt("9990"), state: Degraded, code: "resource-failed"},
-		{name: "old failure", replace: failedAt("10"), state: Healthy, code: "resource-failed"},
-		{name: "stopped", replace: []string{"start", "stop"}, state: Down, code: "resource-down"},
-		{name: "never promoted", replace: []string{"<resources>", `<resources><master id="m">`, "</resources>", "</master></resources>"}, state: Down, code: "not-promoted"},
+			b.Findings = finding.List{{Level: finding.Degraded, Code: "problem", Subject: b.Node, Text: "disk full"}}
+		}, state: finding.Degraded, code: "problem"},
+		{name: "recent failure", replace: failedAt("9990"), state: finding.Degraded, code: "resource-failed"},
+		{name: "old failure", replace: failedAt("10"), state: finding.Healthy, code: "resource-failed"},
+		{name: "stopped", replace: []string{"start", "stop"}, state: finding.Down, code: "resource-down"},
+		{name: "never promoted", replace: []string{"<resources>", `<resources><master id="m">`, "</resources>", "</master></resources>"}, state: finding.Down, code: "not-promoted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root, err := cib.Parse([]byte(strings.NewReplacer(c.replace...).Replace(pair)), "test")

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // NodeState is what a node is doing.
@@ -82,9 +82,9 @@ func (a *assessment) nodes() {
 			if a.res.FindNode(n.Name).StandbyOnFail() {
 				fix = "crm_resource --cleanup --node " + n.Name
 			}
-			a.Findings.Add(Warning, "standby", n.Name, n.Name+" is in standby and takes over nothing", fix)
+			a.Findings.Add(finding.Warning, "standby", n.Name, n.Name+" is in standby and takes over nothing", fix)
 		case Maintenance:
-			a.Findings.Add(Degraded, "maintenance", n.Name, n.Name+" is in maintenance: its resources are not monitored or recovered", "quorate node online "+n.Name)
+			a.Findings.Add(finding.Degraded, "maintenance", n.Name, n.Name+" is in maintenance: its resources are not monitored or recovered", "quorate node online "+n.Name)
 		case Offline, Unclean:
 			if a.removed() {
 				continue
@@ -94,17 +94,17 @@ func (a *assessment) nodes() {
 				remedy = "run quorate doctor on " + n.Name
 			} else if a.Local != nil && a.Local.View.Has(n.Name) && n.State == Unclean {
 				remedy = "quorate why " + n.Name
-			} else if a.Local != nil && slices.ContainsFunc(a.Local.Electorate, func(e ccm.Elector) bool { return e.Name == n.Name && e.Why != "" }) {
+			} else if a.Local != nil && slices.ContainsFunc(a.Local.Electorate, func(e agree.Elector) bool { return e.Name == n.Name && e.Why != "" }) {
 				remedy = "a machine with this name runs and is kept out; quorate status --all tells why"
 			}
-			a.Findings.Add(Degraded, "node-down", n.Name, a.absence(n), remedy)
+			a.Findings.Add(finding.Degraded, "node-down", n.Name, a.absence(n), remedy)
 		}
 	}
 	if len(a.Nodes) == 2 && !a.FencingEnabled && (a.Local == nil || a.Exclusion != agree.Guaranteed) {
-		a.Findings.Add(Warning, "unsafe-pair", "", "two nodes with neither arbiter nor fencing: neither can tell a dead peer from a failed link, so both may run the resources", "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)")
+		a.Findings.Add(finding.Warning, "unsafe-pair", "", "two nodes with neither arbiter nor fencing: neither can tell a dead peer from a failed link, so both may run the resources", "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)")
 	}
 	if len(a.Nodes) > 2 && a.res.Option("no-quorum-policy") == "ignore" {
-		a.Findings.Add(Warning, "quorum-ignored", "", "no-quorum-policy=ignore: a node that is cut off keeps its resources, so after a crash no takeover happens until the node is fenced or confirmed to be off",
+		a.Findings.Add(finding.Warning, "quorum-ignored", "", "no-quorum-policy=ignore: a node that is cut off keeps its resources, so after a crash no takeover happens until the node is fenced or confirmed to be off",
 			"crm_attribute -n no-quorum-policy -D; for addresses that guard no data: quorate resource set NAME --without-quorum serve")
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // PartialView is the caveat on whatever is worked out for an account from which roles hide something.
@@ -41,7 +42,7 @@ func (a *assessment) keepToView() {
 	a.Nodes = slices.DeleteFunc(a.Nodes, func(n Node) bool { return !n.Arbiter && !seen[n.Name] })
 	a.DCUnknown = a.DC == "" && len(a.Local.View.Members) == 0
 	a.FencingUnknown = a.Root.Path("configuration", "crm_config") == nil
-	a.Findings = slices.DeleteFunc(a.Findings, func(f Finding) bool {
+	a.Findings = slices.DeleteFunc(a.Findings, func(f finding.Finding) bool {
 		switch f.Code {
 		case "node-down":
 			return !slices.ContainsFunc(a.Nodes, func(n Node) bool { return n.Name == f.Subject })
@@ -50,5 +51,5 @@ func (a *assessment) keepToView() {
 		}
 		return false
 	})
-	a.Findings.Add(Warning, "partial-view", "", PartialView, "for a verdict, ask with an account that may read everything")
+	a.Findings.Add(finding.Warning, "partial-view", "", PartialView, "for a verdict, ask with an account that may read everything")
 }

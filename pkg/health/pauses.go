@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // LongPause returns a finding if a pause of a node, measured age ago, is too long for the timers.
-func LongPause(node string, t agree.Timing, pause, age time.Duration) (found Findings) {
+func LongPause(node string, t agree.Timing, pause, age time.Duration) (found finding.List) {
 	if pause <= t.PauseLimit() {
 		return nil
 	}
@@ -17,7 +18,7 @@ func LongPause(node string, t agree.Timing, pause, age time.Duration) (found Fin
 	if advice := (8*pause + 100*time.Millisecond).Truncate(100 * time.Millisecond); advice <= 2*time.Minute {
 		remedy += fmt.Sprintf(", or set deadtime to %dms", advice.Milliseconds())
 	}
-	found.Add(Warning, "long-pause", node,
+	found.Add(finding.Warning, "long-pause", node,
 		fmt.Sprintf("%s did not run for %v, %s ago; at deadtime %v a pause of more than %v can stop its resources", node, pause.Round(100*time.Microsecond), Age(age), t.Deadtime, t.PauseLimit()), remedy)
 	return found
 }

@@ -1,6 +1,10 @@
 package health
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/pkg/finding"
+)
 
 // oldPrograms reports processes that an upgrade has not reached.
 func (a *assessment) oldPrograms() {
@@ -13,7 +17,7 @@ func (a *assessment) oldPrograms() {
 			if p.PID == st.PID {
 				name, remedy = "the daemon", "run quorate restart on "+st.Node
 			}
-			a.Findings.Add(Warning, "old-program", st.Node, fmt.Sprintf("%s on %s still runs the old program, whose file was replaced or removed", name, st.Node), remedy)
+			a.Findings.Add(finding.Warning, "old-program", st.Node, fmt.Sprintf("%s on %s still runs the old program, whose file was replaced or removed", name, st.Node), remedy)
 		}
 	}
 }

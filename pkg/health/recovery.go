@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // maxUnmonitored is how many resources without a monitor are named.
@@ -19,7 +20,7 @@ const fenceLoopWindow = time.Hour
 
 // recovery reports resources whose failure would go unnoticed, or keeps fencing nodes.
 func (a *assessment) recovery() {
-	var unmonitored Findings
+	var unmonitored finding.List
 	for _, instances := range Primitives(a.res) {
 		r := instances[0]
 		a.fenceLoop(r)
@@ -29,7 +30,7 @@ func (a *assessment) recovery() {
 	}
 	a.Findings = append(a.Findings, unmonitored[:min(len(unmonitored), maxUnmonitored)]...)
 	if n := len(unmonitored) - maxUnmonitored; n > 0 {
-		a.Findings.Add(Warning, "no-monitor", "", fmt.Sprintf("and %d more without a monitor", n), "add the monitors above, and the next are named")
+		a.Findings.Add(finding.Warning, "no-monitor", "", fmt.Sprintf("and %d more without a monitor", n), "add the monitors above, and the next are named")
 	}
 }
 
@@ -49,7 +50,7 @@ func isDisabledMonitor(op *cib.Element) bool {
 	return op.Get("name") == "monitor" && err == nil && !enabled
 }
 
-func missingMonitor(r pengine.Resource) (fs Findings) {
+func missingMonitor(r pengine.Resource) (fs finding.List) {
 	id, roles := r.XMLID(), r.MonitoredRoles()
 	promoted := func(role string) bool {
 		role, _ = cib.CanonicalRole(role)
@@ -58,11 +59,11 @@ func missingMonitor(r pengine.Resource) (fs Findings) {
 	top := r.Outermost()
 	switch {
 	case len(roles) == 0 && slices.ContainsFunc(r.Config().First("operations").All("op"), isDisabledMonitor):
-		fs.Add(Warning, "no-monitor", id, id+" has a disabled monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.enabled=true")
+		fs.Add(finding.Warning, "no-monitor", id, id+" has a disabled monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.enabled=true")
 	case len(roles) == 0:
-		fs.Add(Warning, "no-monitor", id, id+" has no monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.interval=10s")
+		fs.Add(finding.Warning, "no-monitor", id, id+" has no monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.interval=10s")
 	case top.Promotable() && !slices.ContainsFunc(roles, promoted):
-		fs.Add(Warning, "no-monitor", id, id+" has no monitor for the role Promoted: if that instance fails, no other is promoted", "add a monitor with role=Promoted and an interval of its own")
+		fs.Add(finding.Warning, "no-monitor", id, id+" has no monitor for the role Promoted: if that instance fails, no other is promoted", "add a monitor with role=Promoted and an interval of its own")
 	}
 	return fs
 }
@@ -85,9 +86,9 @@ func (a *assessment) fenceLoop(r pengine.Resource) {
 	if count < 2 || !r.FencesOnFailure() {
 		return
 	}
-	level := Warning
+	level := finding.Warning
 	if a.Now.Sub(latest) < recentFailure {
-		level = Degraded
+		level = finding.Degraded
 	}
 	slices.Sort(nodes)
 	a.Findings.Add(level, "fence-loop", id, fmt.Sprintf("%s keeps failing, and on-fail=fence fences its node each time: %d times within an hour (%s)", id, count, strings.Join(slices.Compact(nodes), ", ")),

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // ResourceState is what a resource is doing.
@@ -363,9 +364,9 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		retry = "it is no longer configured: stop it by hand, then run: quorate resource retry --force " + r.ID
 	}
 	const outcomeLater = "wait; quorate events --follow shows the outcome"
-	outage := Down
+	outage := finding.Down
 	if first.Class() == "stonith" || r.State == Unknown && (len(r.Unprobed) > 0 && first.Disabled() || !first.Managed()) {
-		outage = Degraded
+		outage = finding.Degraded
 	}
 	switch r.State {
 	case Disabled:
@@ -392,7 +393,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		}
 	case Unmanaged:
 		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
-			a.Findings.Add(Warning, "unmanaged", r.ID, r.ID+" is unmanaged: it is not recovered if it fails", "quorate resource set "+r.ID+" --meta is-managed= --meta maintenance=")
+			a.Findings.Add(finding.Warning, "unmanaged", r.ID, r.ID+" is unmanaged: it is not recovered if it fails", "quorate resource set "+r.ID+" --meta is-managed= --meta maintenance=")
 		}
 	case Running:
 		switch top := first.Outermost(); {
@@ -405,13 +406,13 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		case r.Action == starting: // a promotion waits for all starts
 			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
 		case len(r.UnreleasedPromoted) > 0:
-			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no member, and may still be promoted on "+strings.Join(r.UnreleasedPromoted, ", "), "quorate why "+top.ID())
+			a.Findings.Add(finding.Down, "not-promoted", r.ID, r.ID+" is promoted on no member, and may still be promoted on "+strings.Join(r.UnreleasedPromoted, ", "), "quorate why "+top.ID())
 		default:
 			remedy := "quorate why " + top.ID()
 			if first.Type() == "drbd" {
 				remedy += "; if drbdadm status shows no UpToDate disk, bring back the other node, which may have newer data"
 			}
-			a.Findings.Add(Down, "not-promoted", r.ID, r.ID+" is promoted on no node"+a.whyUnpromoted(r.ID, top.ID()), remedy)
+			a.Findings.Add(finding.Down, "not-promoted", r.ID, r.ID+" is promoted on no node"+a.whyUnpromoted(r.ID, top.ID()), remedy)
 		}
 	}
 	for _, x := range instances {
@@ -420,14 +421,14 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 			if !x.Managed() {
 				remedy = "the cluster leaves it alone now: stop it on all nodes but one, or let the cluster manage it again"
 			}
-			a.Findings.Add(Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", remedy)
+			a.Findings.Add(finding.Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", remedy)
 		}
 	}
 	// The record of a failure goes when its node is fenced or restarts, and the count stays.
 	for _, node := range slices.Sorted(maps.Keys(r.FailCounts)) {
 		limit := int(first.MigrationThreshold())
 		if limit > 0 && r.FailCounts[node] >= limit && a.res.FindNode(node).Online() && !slices.ContainsFunc(failures, func(f Failure) bool { return f.Node == node }) {
-			a.Findings.Add(Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: it has failed there, and its fail count has reached migration-threshold; quorate events shows the failure", r.ID, node), retry)
+			a.Findings.Add(finding.Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: it has failed there, and its fail count has reached migration-threshold; quorate events shows the failure", r.ID, node), retry)
 		}
 	}
 	for _, f := range failures {
@@ -442,25 +443,25 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		switch {
 		case f.Unusable && Banned(first, f.Node):
 		case f.Unusable, limit > 0 && count >= limit:
-			a.Findings.Add(Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: %s", r.ID, f.Node, f.Text), retry)
+			a.Findings.Add(finding.Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: %s", r.ID, f.Node, f.Text), retry)
 		case a.Now.Sub(f.At) < recentFailure:
-			a.Findings.Add(Degraded, "resource-failed", r.ID, f.Text, remedy)
+			a.Findings.Add(finding.Degraded, "resource-failed", r.ID, f.Text, remedy)
 		default:
-			a.Findings.Add(Warning, "resource-failed", r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text, remedy)
+			a.Findings.Add(finding.Warning, "resource-failed", r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text, remedy)
 		}
 	}
 }
 
 // pendingLevel judges an operation under way. Within its timeout it is ordinary work, unless
 // it follows a failure of the resource or the loss of a node.
-func (a *assessment) pendingLevel(failures []Failure) Level {
+func (a *assessment) pendingLevel(failures []Failure) finding.Level {
 	if slices.ContainsFunc(failures, func(f Failure) bool { return !f.Unusable && a.Now.Sub(f.At) < recentFailure }) ||
 		slices.ContainsFunc(a.Nodes, func(n Node) bool {
 			return n.State == Unclean || n.State == Offline && a.Local != nil && slices.Contains(a.Local.View.Lost, n.Name)
 		}) {
-		return Degraded
+		return finding.Degraded
 	}
-	return Warning
+	return finding.Warning
 }
 
 // Banned reports whether a location constraint keeps a resource off a node.
@@ -507,9 +508,9 @@ func (a *assessment) leftoverBans() {
 		switch {
 		case node == "": // a rule, with a lifetime
 		case strings.HasPrefix(e.ID(), "cli-ban-"):
-			a.Findings.Add(Warning, "forgotten-ban", rsc, fmt.Sprintf("%s is banned from %s without an end (%s), even if no other node is left", rsc, node, e.ID()), remedy)
+			a.Findings.Add(finding.Warning, "forgotten-ban", rsc, fmt.Sprintf("%s is banned from %s without an end (%s), even if no other node is left", rsc, node, e.ID()), remedy)
 		case strings.HasPrefix(e.ID(), "cli-prefer-"):
-			a.Findings.Add(Warning, "forgotten-move", rsc, fmt.Sprintf("%s is pinned to %s by a move (%s), and goes back whenever %[2]s returns", rsc, node, e.ID()), remedy)
+			a.Findings.Add(finding.Warning, "forgotten-move", rsc, fmt.Sprintf("%s is pinned to %s by a move (%s), and goes back whenever %[2]s returns", rsc, node, e.ID()), remedy)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // oneMachineAgents begin the names of fence agents whose device controls a single machine.
@@ -46,7 +47,7 @@ func (a *assessment) sameOutlets(conf *devices.Config) {
 				case !taken:
 					first[o] = user{use.Device, n.Name()}
 				case other.node != n.Name() && (other.device != use.Device || use.Port != n.Name() && o.plug == use.Port):
-					a.Findings.Add(Degraded, "fence-config", use.Device,
+					a.Findings.Add(finding.Degraded, "fence-config", use.Device,
 						fmt.Sprintf("fence device %s for %s switches the same machine or outlet as %s for %s: fencing would hit the wrong node", use.Device, n.Name(), other.device, other.node),
 						"correct the address or outlet with quorate resource set")
 				}

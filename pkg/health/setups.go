@@ -72,11 +72,11 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 			if found {
 				o.Starts = true
 				obstacles[s.node] = append(obstacles[s.node], o)
-				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: s.node,
+				a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: s.node,
 					Text: fmt.Sprintf("%s could not take over %s: %s", s.node, r.ID, o.Text), Remedy: o.Remedy})
 			}
 			for _, d := range differences(s.Setup, list[i].Setup, list[i].node) {
-				a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: d.Cause, Subject: r.ID, Object: s.node,
+				a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: d.Cause, Subject: r.ID, Object: s.node,
 					Text:   fmt.Sprintf("%s is not set up for %s as %s is: %s", s.node, r.ID, list[i].node, d.Text),
 					Remedy: unlessIntended(d.Remedy, r.ID)})
 			}

@@ -38,7 +38,7 @@ func TestSetups(t *testing.T) {
 		in.Local.Observed.Readiness.Setups, in.Members[0].Observed.Readiness.Setups = []finding.Setup{active}, []finding.Setup{c.standby}
 		var texts []string
 		for _, f := range assess(t, in).Findings {
-			if f.Code == finding.Unfit && f.Level == Warning {
+			if f.Code == finding.Unfit && f.Level == finding.Warning {
 				texts = append(texts, f.Text)
 			}
 		}
@@ -49,7 +49,7 @@ func TestSetups(t *testing.T) {
 }
 
 func TestDatabaseOfAnotherUIDCannotTakeOver(t *testing.T) {
-	for numbers, want := range map[string]Level{"2:1": Degraded, "1:2": Healthy} {
+	for numbers, want := range map[string]finding.Level{"2:1": finding.Degraded, "1:2": finding.Healthy} {
 		in := scene{resources: primitive("r"), constraints: location("l", "r", "a", "100")}.input(t)
 		in.Local.Observed.Readiness.Setups = []finding.Setup{{Resource: "r", Active: true, Owners: map[string]string{"db": "1:1"}}}
 		for _, m := range in.Members {

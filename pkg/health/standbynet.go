@@ -100,7 +100,7 @@ func (a *assessment) networks(obstacles map[string][]finding.Obstacle) {
 		if s.unfit {
 			text = fmt.Sprintf("%s could not take over %s: %s", s.standby, few(ids[s]), s.Text)
 		}
-		a.Findings.Put(Finding{Level: Warning, Code: finding.Unfit, Cause: s.Cause, Subject: ids[s][0], Object: s.standby, Text: text, Remedy: unlessIntended(s.Remedy, ids[s][0])})
+		a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: s.Cause, Subject: ids[s][0], Object: s.standby, Text: text, Remedy: unlessIntended(s.Remedy, ids[s][0])})
 	}
 }
 

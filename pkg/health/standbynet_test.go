@@ -26,30 +26,30 @@ func TestStandbyNetworks(t *testing.T) {
 	far := prefix("10.9.0.0/16")
 	for name, c := range map[string]struct {
 		change func(owner, standby *network)
-		state  Level
+		state  finding.Level
 		says   string
 	}{
-		"alike":              {func(_, _ *network) {}, Healthy, ""},
-		"no default route":   {func(_, s *network) { s.Routes = nil }, Degraded, "no default route"},
-		"only the standby's": {func(o, _ *network) { o.Routes = nil }, Healthy, ""},
-		"another router":     {func(_, s *network) { s.Routes[0].Via = ip("10.0.0.253") }, Healthy, ""},
-		"too many routes":    {func(_, s *network) { s.Routes, s.AllRoutes = nil, false }, Healthy, ""},
-		"older version":      {func(_, s *network) { *s = network{} }, Healthy, ""},
-		"unknown agent":      {func(o, s *network) { s.Routes, o.Exempt = nil, []string{"v"} }, Healthy, ""},
-		"static route":       {route(finding.Route{To: far, Via: ip("10.0.0.253"), Link: "eth0"}), Healthy, "lacks the route 10.9.0.0/16 via 10.0.0.253"},
-		"same router":        {route(finding.Route{To: far, Via: ip("10.0.0.254"), Link: "eth0"}), Healthy, ""},
-		"other interface":    {route(finding.Route{To: far, Link: "wg0"}), Healthy, ""},
-		"learned":            {route(finding.Route{To: far, Link: "eth0", Learned: true}), Healthy, ""},
-		"rule":               {route(finding.Route{To: prefix("0.0.0.0/0"), Via: ip("10.0.0.253"), Link: "eth0", From: prefix("10.0.0.9/32")}), Healthy, "by a rule from 10.0.0.9/32"},
-		"rule for the node":  {route(finding.Route{To: far, Link: "eth0", From: prefix("10.0.0.1/32")}), Healthy, ""},
-		"lower MTU":          {func(_, s *network) { s.Links[0].MTU = 1400 }, Healthy, "MTU is 1400, not 1500"},
-		"strict":             {func(_, s *network) { s.Links[0].Sysctls["rp_filter"] = 1 }, Healthy, "rp_filter is 1, not 0"},
+		"alike":              {func(_, _ *network) {}, finding.Healthy, ""},
+		"no default route":   {func(_, s *network) { s.Routes = nil }, finding.Degraded, "no default route"},
+		"only the standby's": {func(o, _ *network) { o.Routes = nil }, finding.Healthy, ""},
+		"another router":     {func(_, s *network) { s.Routes[0].Via = ip("10.0.0.253") }, finding.Healthy, ""},
+		"too many routes":    {func(_, s *network) { s.Routes, s.AllRoutes = nil, false }, finding.Healthy, ""},
+		"older version":      {func(_, s *network) { *s = network{} }, finding.Healthy, ""},
+		"unknown agent":      {func(o, s *network) { s.Routes, o.Exempt = nil, []string{"v"} }, finding.Healthy, ""},
+		"static route":       {route(finding.Route{To: far, Via: ip("10.0.0.253"), Link: "eth0"}), finding.Healthy, "lacks the route 10.9.0.0/16 via 10.0.0.253"},
+		"same router":        {route(finding.Route{To: far, Via: ip("10.0.0.254"), Link: "eth0"}), finding.Healthy, ""},
+		"other interface":    {route(finding.Route{To: far, Link: "wg0"}), finding.Healthy, ""},
+		"learned":            {route(finding.Route{To: far, Link: "eth0", Learned: true}), finding.Healthy, ""},
+		"rule":               {route(finding.Route{To: prefix("0.0.0.0/0"), Via: ip("10.0.0.253"), Link: "eth0", From: prefix("10.0.0.9/32")}), finding.Healthy, "by a rule from 10.0.0.9/32"},
+		"rule for the node":  {route(finding.Route{To: far, Link: "eth0", From: prefix("10.0.0.1/32")}), finding.Healthy, ""},
+		"lower MTU":          {func(_, s *network) { s.Links[0].MTU = 1400 }, finding.Healthy, "MTU is 1400, not 1500"},
+		"strict":             {func(_, s *network) { s.Links[0].Sysctls["rp_filter"] = 1 }, finding.Healthy, "rp_filter is 1, not 0"},
 		"more generous": {func(_, s *network) {
 			s.Links[0].MTU, s.Links[0].Sysctls = 9000, map[string]int{"rp_filter": 2, "ip_forward": 1}
-		}, Healthy, ""},
-		"drops replies": {func(_, s *network) { s.NAT[0].Drops = "the rule" }, Degraded, "real servers of web: the rule"},
-		"both drop":     {func(o, s *network) { o.NAT[0].Drops, s.NAT[0].Drops = "x", "x" }, Healthy, ""},
-		"no source NAT": {func(o, _ *network) { o.NAT[0].Translates = "the rule" }, Healthy, "no source NAT"},
+		}, finding.Healthy, ""},
+		"drops replies": {func(_, s *network) { s.NAT[0].Drops = "the rule" }, finding.Degraded, "real servers of web: the rule"},
+		"both drop":     {func(o, s *network) { o.NAT[0].Drops, s.NAT[0].Drops = "x", "x" }, finding.Healthy, ""},
+		"no source NAT": {func(o, _ *network) { o.NAT[0].Translates = "the rule" }, finding.Healthy, "no source NAT"},
 	} {
 		in := scene{resources: vip, constraints: location("l", "v", "a", "100")}.input(t)
 		owner, standby := usual(), usual()
@@ -65,13 +65,13 @@ func TestStandbyNetworks(t *testing.T) {
 }
 
 func TestOtherFilesystem(t *testing.T) {
-	for uuid, want := range map[string]Level{"1": Healthy, "": Healthy, "2": Degraded} {
+	for uuid, want := range map[string]finding.Level{"1": finding.Healthy, "": finding.Healthy, "2": finding.Degraded} {
 		in := scene{nodes: "a b c", resources: primitive("fs"), constraints: location("l", "fs", "a", "100")}.input(t)
 		in.Local.Observed.Readiness.Setups = []finding.Setup{{Resource: "fs", Active: true, UUID: "1"}}
 		for _, st := range in.Members {
 			st.Observed.Readiness.Setups = []finding.Setup{{Resource: "fs", UUID: uuid}}
 		}
-		if r := assess(t, in); r.State != want || says(r, "another file system") != (want == Degraded) {
+		if r := assess(t, in); r.State != want || says(r, "another file system") != (want == finding.Degraded) {
 			t.Errorf("UUID %q: %s with %v", uuid, r.State, r.Findings)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client"
 )
 
@@ -11,7 +12,7 @@ func TestStopInAPairNeedsThePingNodeOfTheOther(t *testing.T) {
 	status := func(node, ping string) *client.Status {
 		return &client.Status{Node: node, Peers: []ccm.PeerStatus{{Name: "gateway", Type: "ping", Status: ping}},
 			View:       ccm.View{Quorum: true, Members: []ccm.Member{{Name: "n1"}, {Name: "n2"}}},
-			Electorate: []ccm.Elector{{Name: "n1", Votes: 100, Counts: true}, {Name: "n2", Votes: 100, Counts: true}}}
+			Electorate: []agree.Elector{{Name: "n1", Votes: 100, Counts: true}, {Name: "n2", Votes: 100, Counts: true}}}
 	}
 	for _, c := range []struct {
 		leaves, stays string

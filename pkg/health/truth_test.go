@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 func parsed(t *testing.T, replace ...string) *cib.Element {
@@ -39,7 +41,7 @@ var (
 func TestSlowStart(t *testing.T) {
 	r := assessed(t, Input{Root: parsed(t, slices.Concat(slowStart, withVIP)...), Local: statusOf("a", "b")})
 	db, vip := r.Resources[0], r.Resources[1]
-	if r.State != Healthy || db.State != Pending || db.Summary() != "starting on a" || vip.Summary() != "waiting to start" || vip.Address != "192.0.2.1" {
+	if r.State != finding.Healthy || db.State != Pending || db.Summary() != "starting on a" || vip.Summary() != "waiting to start" || vip.Address != "192.0.2.1" {
 		t.Errorf("%+v", r)
 	}
 }
@@ -80,8 +82,8 @@ func TestFencedMemberIsOffline(t *testing.T) {
 	now := time.Unix(10000, 0)
 	for _, c := range []struct {
 		fenced, silence time.Duration
-		want            Level
-	}{{0, 100 * time.Millisecond, Degraded}, {3 * time.Second, 3 * time.Second, Degraded}, {time.Minute, time.Second, Healthy}} {
+		want            finding.Level
+	}{{0, 100 * time.Millisecond, finding.Degraded}, {3 * time.Second, 3 * time.Second, finding.Degraded}, {time.Minute, time.Second, finding.Healthy}} {
 		st := statusOf("a", "b")
 		st.Fencing = []fencing.Event{{Target: "b", Action: "reboot", Status: fencing.Success, Completed: now.Add(-c.fenced).Unix()}}
 		st.Peers[0].Links = []ccm.LinkStatus{{Name: "eth0", Up: true, Silence: c.silence}, {Name: "eth1", Up: true, Silence: c.silence}}
@@ -92,7 +94,7 @@ func TestFencedMemberIsOffline(t *testing.T) {
 }
 
 func TestCountdown(t *testing.T) {
-	st := &client.Status{Node: "a", Started: time.Unix(0, 0), Electorate: []ccm.Elector{{Name: "a", Votes: 100}, {Name: "b", Votes: 100}},
+	st := &client.Status{Node: "a", Started: time.Unix(0, 0), Electorate: []agree.Elector{{Name: "a", Votes: 100}, {Name: "b", Votes: 100}},
 		Observed: &client.Observed{Quorum: []string{"majority", "twonodes"}, Initdead: time.Minute}}
 	if got := Countdown(st, time.Unix(17, 5e8)); !strings.Contains(got, "waits for b: 43 s") {
 		t.Errorf("got %q", got)
@@ -100,7 +102,7 @@ func TestCountdown(t *testing.T) {
 	if got := Countdown(st, time.Unix(61, 0)); got != "" {
 		t.Errorf("after initdead: %q", got)
 	}
-	st.Electorate = append(st.Electorate, ccm.Elector{Name: "c", Votes: 100})
+	st.Electorate = append(st.Electorate, agree.Elector{Name: "c", Votes: 100})
 	if got := Countdown(st, time.Unix(17, 0)); got != "" {
 		t.Errorf("one of three gains nothing by waiting: %q", got)
 	}
@@ -108,12 +110,12 @@ func TestCountdown(t *testing.T) {
 
 func TestArbiterReport(t *testing.T) {
 	st := &client.Status{Node: "w", View: ccm.View{Quorum: true, DC: "a"}, Peers: []ccm.PeerStatus{{Name: "a", Status: "active"}, {Name: "b", Status: "active"}},
-		Electorate: []ccm.Elector{{Name: "a"}, {Name: "b"}, {Name: "w", Arbiter: true}}}
-	if r := assessArbiter(st); r.State != Healthy {
+		Electorate: []agree.Elector{{Name: "a"}, {Name: "b"}, {Name: "w", Arbiter: true}}}
+	if r := assessArbiter(st); r.State != finding.Healthy {
 		t.Errorf("%+v", r)
 	}
 	st.Peers[1].Status = "dead"
-	if r := assessArbiter(st); r.State != Degraded || r.Findings[0].Subject != "b" {
+	if r := assessArbiter(st); r.State != finding.Degraded || r.Findings[0].Subject != "b" {
 		t.Errorf("%+v", r)
 	}
 }

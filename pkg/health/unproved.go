@@ -98,8 +98,8 @@ func (a *assessment) unproved(g gaps) {
 }
 
 // Hanging is the finding about a check that does not end on a node.
-func Hanging(node string, o finding.Obstacle) Finding {
-	return Finding{Level: Warning, Code: "not-inspected", Cause: finding.CheckHangs, Subject: node, Object: o.Resource,
+func Hanging(node string, o finding.Obstacle) finding.Finding {
+	return finding.Finding{Level: finding.Warning, Code: "not-inspected", Cause: finding.CheckHangs, Subject: node, Object: o.Resource,
 		Text: fmt.Sprintf("whether %s could take over %s is not known: %s", node, o.Resource, o.Text), Remedy: o.Remedy}
 }
 
@@ -129,7 +129,7 @@ func (a *assessment) hangingChecks(g gaps, obstacles map[string][]finding.Obstac
 			}
 		}
 		if len(hung) > 0 && !hope && (f.Outcome == loss.Moves || f.Outcome == loss.Promotes) {
-			a.Findings.Put(Finding{Level: Degraded, Code: "not-checked", Cause: finding.CheckHangs, Subject: r.ID, Object: f.From, Remedy: last.Remedy,
+			a.Findings.Put(finding.Finding{Level: finding.Degraded, Code: "not-checked", Cause: finding.CheckHangs, Subject: r.ID, Object: f.From, Remedy: last.Remedy,
 				Text: fmt.Sprintf("if %s is lost, no node is known to be able to take over %s (%s: %s)", f.From, r.ID, strings.Join(hung, ", "), last.Text)})
 		}
 	}
@@ -140,8 +140,8 @@ const longSilence = 20 * time.Second
 
 // Silence is the finding about a member that does not answer. Heartbeats are small and answers
 // are not, so a path that loses large packets looks like this.
-func Silence(node string, level Level) Finding {
-	return Finding{Level: level, Code: "not-checked", Subject: node,
+func Silence(node string, level finding.Level) finding.Finding {
+	return finding.Finding{Level: level, Code: "not-checked", Subject: node,
 		Text:   node + " is a member but does not answer, so what is wrong there is not known: probably large packets are lost (MTU), or it is overloaded",
 		Remedy: "try ping -M do -s 1400 over the heartbeat links, and run quorate doctor on " + node}
 }
@@ -150,9 +150,9 @@ func Silence(node string, level Level) Finding {
 func (a *assessment) silentMembers() {
 	for _, n := range a.Nodes {
 		if silence := a.Silent[n.Name]; silence > 0 && n.State != Offline && n.State != Unclean {
-			level := Warning
+			level := finding.Warning
 			if silence >= longSilence || slices.Contains(a.stalled, n.Name) {
-				level = Degraded
+				level = finding.Degraded
 			}
 			a.Findings.Put(Silence(n.Name, level))
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 func says(r *Report, text string) bool {
-	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return strings.Contains(f.Text, text) })
+	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return strings.Contains(f.Text, text) })
 }
 
 func TestUnproved(t *testing.T) {
@@ -26,20 +26,20 @@ func TestUnproved(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		change   func(*Input)
-		state    Level
+		state    finding.Level
 		unproved string
 		findings int
 	}{
-		{"checked", func(*Input) {}, Healthy, "", 0},
-		{"never run", func(in *Input) { in.Members[0].Observed.Readiness.At = time.Time{} }, Healthy, "failover of www to b (not checked yet)", 0},
-		{"no checks", func(in *Input) { in.Members[0].Observed = nil }, Healthy, "failover of www to b (no checks in haresources mode)", 0},
-		{"predecessor", unchecked(finding.NeedsPredecessor, 2), Healthy, "", 0},
-		{"one hangs", unchecked(finding.CheckHangs, 1), Healthy, "failover of www to b (the check hangs)", 1},
-		{"all hang", unchecked(finding.CheckHangs, 2), Degraded, "failover of www to b (the check hangs)", 3},
+		{"checked", func(*Input) {}, finding.Healthy, "", 0},
+		{"never run", func(in *Input) { in.Members[0].Observed.Readiness.At = time.Time{} }, finding.Healthy, "failover of www to b (not checked yet)", 0},
+		{"no checks", func(in *Input) { in.Members[0].Observed = nil }, finding.Healthy, "failover of www to b (no checks in haresources mode)", 0},
+		{"predecessor", unchecked(finding.NeedsPredecessor, 2), finding.Healthy, "", 0},
+		{"one hangs", unchecked(finding.CheckHangs, 1), finding.Healthy, "failover of www to b (the check hangs)", 1},
+		{"all hang", unchecked(finding.CheckHangs, 2), finding.Degraded, "failover of www to b (the check hangs)", 3},
 		{"one hangs and the other is unfit", func(in *Input) {
 			unchecked(finding.CheckHangs, 1)(in)
 			in.Members[1].Observed.Readiness.Obstacles = []finding.Obstacle{{Resource: "www", Cause: finding.FileMissing, Text: "x"}}
-		}, Degraded, "failover of www to b (the check hangs)", 3},
+		}, finding.Degraded, "failover of www to b (the check hangs)", 3},
 	} {
 		in := scene{resources: primitive("www", `<operations><op id="m" name="monitor" interval="9s"/></operations>`), constraints: location("l", "www", "a", "9")}.input(t)
 		c.change(&in)
@@ -90,7 +90,7 @@ func TestNamedCauses(t *testing.T) {
 
 func TestSlowStartAfterAFailure(t *testing.T) {
 	failure := []string{"</lrm_resource>", `<lrm_rsc_op id="db_last_failure_0" operation_key="db_monitor_1000" operation="monitor" interval="1000" call-id="3" rc-code="7" op-status="0" transition-key="1:0:0:x" last-rc-change="9990"/></lrm_resource>`}
-	if r := assessed(t, Input{Root: parsed(t, slices.Concat(slowStart, failure)...), Local: statusOf("a", "b"), Now: time.Unix(10000, 0)}); r.State == Healthy {
+	if r := assessed(t, Input{Root: parsed(t, slices.Concat(slowStart, failure)...), Local: statusOf("a", "b"), Now: time.Unix(10000, 0)}); r.State == finding.Healthy {
 		t.Errorf("%+v", r)
 	}
 }
@@ -113,7 +113,7 @@ func TestKeyIgnoresOnlyMeasurements(t *testing.T) {
 		"unheard":  func(st *client.Status) { st.Peers[0].Links[0].Silence = -time.Second },
 		"obstacle": func(st *client.Status) { st.Observed.Readiness.Obstacles = []finding.Obstacle{{}} },
 		"no round": func(st *client.Status) { st.Observed.Readiness.At = time.Time{} },
-		"file":     func(st *client.Status) { st.Observed.Files = Findings{{}} },
+		"file":     func(st *client.Status) { st.Observed.Files = finding.List{{}} },
 	} {
 		if key(change) == base {
 			t.Errorf("%s does not change the key", name)

@@ -67,7 +67,7 @@ func TestRewordingChangesNoDecision(t *testing.T) {
 			shown bool
 		}{{finding.Exclusion, "a", false}, {finding.HaCfDiffers, "a", true}, {finding.HaCfDiffers, "b", false}, {finding.DiskFull, "b", true}, {"of-a-later-version", "b", true}} {
 			nodes := map[string]*client.Status{"a": statusOf("a", "b"), "b": statusOf("b", "a")}
-			nodes[c.on].Findings = Findings{{Level: Degraded, Code: finding.Problem, Cause: c.cause, Subject: c.on, Text: words}}
+			nodes[c.on].Findings = finding.List{{Level: finding.Degraded, Code: finding.Problem, Cause: c.cause, Subject: c.on, Text: words}}
 			nodes[c.on].Problems = []string{words}
 			want := []string{"healthy"}
 			if c.shown {
@@ -82,7 +82,7 @@ func TestRewordingChangesNoDecision(t *testing.T) {
 
 func TestUnknownLevelIsNotHealthy(t *testing.T) {
 	a := statusOf("a", "b")
-	a.Findings = Findings{{Level: "critical", Code: "later", Subject: "a"}}
+	a.Findings = finding.List{{Level: "critical", Code: "later", Subject: "a"}}
 	if got, want := decisions(t, a, statusOf("b", "a")), []string{"critical later/ a", "degraded"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/sys/runnable"
 )
 
@@ -157,7 +157,7 @@ func (r *Runner) run(ctx context.Context, a Agent, env []string) (failure error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
-	rc, output, err := lrm.Program{File: a.Path, Env: env, Credential: cred}.Run(ctx)
+	rc, output, err := proc.Program{File: a.Path, Env: env, Credential: cred}.Run(ctx)
 	if (err != nil || rc != 0) && ctx.Err() == nil {
 		err = cmp.Or(runnable.Check(a.Path, env...), err)
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -50,7 +50,7 @@ type Machine struct {
 }
 
 // New returns a machine that goes on from what an earlier daemon has told and left running.
-func New(told map[string]Event, left []lrm.Leftover) *Machine {
+func New(told map[string]Event, left []lrmcore.Leftover) *Machine {
 	m := &Machine{instances: map[string]instance{}, failing: map[string]bool{}, told: map[string]Event{}}
 	maps.Copy(m.told, told)
 	for _, l := range left {
@@ -152,20 +152,20 @@ func (m *Machine) Programs() map[string][]string {
 }
 
 // Result takes the end of an operation on this node.
-func (m *Machine) Result(r lrm.Result) []Call {
+func (m *Machine) Result(r lrmcore.Result) []Call {
 	was := m.instances[r.Op.Resource]
-	now, done := was, r.Status == lrm.Done
+	now, done := was, r.Status == lrmcore.Done
 	switch name := r.Op.Name; {
 	case r.Refused:
-	case name == "monitor" && done && slices.Contains([]int{lrm.OK, lrm.Degraded, lrm.RunningPromoted, lrm.DegradedPromoted}, r.RC):
+	case name == "monitor" && done && slices.Contains([]int{lrmcore.OK, lrmcore.Degraded, lrmcore.RunningPromoted, lrmcore.DegradedPromoted}, r.RC):
 		// A recurring monitor may have looked just before the resource was taken away by force.
 		if r.Op.Interval == 0 || was.failed {
-			now = instance{active: true, promoted: r.RC == lrm.RunningPromoted || r.RC == lrm.DegradedPromoted}
+			now = instance{active: true, promoted: r.RC == lrmcore.RunningPromoted || r.RC == lrmcore.DegradedPromoted}
 		}
-	case name == "monitor" && done && r.RC == lrm.NotRunning:
+	case name == "monitor" && done && r.RC == lrmcore.NotRunning:
 		now = instance{failed: was.active || was.failed && r.Op.Interval > 0}
 	case name == "monitor":
-		now.failed = was.failed || was.active && r.Status != lrm.Cancelled
+		now.failed = was.failed || was.active && r.Status != lrmcore.Cancelled
 	case !r.Succeeded():
 	case name == "start", name == "migrate_from":
 		now = instance{active: true}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -34,7 +34,7 @@ func play(t *testing.T, m *Machine, root *cib.Element, steps string) string {
 		var rc int
 		_, _ = fmt.Sscan(step, &verb, &name, &rc) // the later words are optional
 		var due []Call
-		switch r := (lrm.Result{Op: lrm.Op{Resource: name, Name: verb}, RC: rc}); verb {
+		switch r := (lrmcore.Result{Op: lrmcore.Op{Resource: name, Name: verb}, RC: rc}); verb {
 		case "check":
 			due = m.Attribute("c", name)
 		case "carrier":
@@ -106,7 +106,7 @@ func TestEvents(t *testing.T) {
 
 func TestNextDaemon(t *testing.T) {
 	root, told := document(t, primitive, "program=/p"), map[string]Event{"a": Gain}
-	if got := play(t, New(told, []lrm.Leftover{{Op: lrm.Op{Resource: "a"}, Active: true}}), root, "probe a"); got != "" {
+	if got := play(t, New(told, []lrmcore.Leftover{{Op: lrmcore.Op{Resource: "a"}, Active: true}}), root, "probe a"); got != "" {
 		t.Errorf("a restart that keeps the resource runs %q", got)
 	}
 	if got := play(t, New(told, nil), root, "probe a 7"); got != "/p a loss" {

@@ -11,11 +11,11 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func TestManualHasTheTable(t *testing.T) {
@@ -70,7 +70,7 @@ func asJoe(root *cib.Element, req client.Request) (View, error) {
 
 func TestUnknownVerbIsRefusedToRoot(t *testing.T) {
 	_, err := Authorize(Caller{Account: cib.Account{Name: "root"}, Way: Socket, Root: true}, &client.Request{Verb: "new"}, "n1", nil)
-	if cli.ExitCode(err) != cli.ExitUsage {
+	if exitcode.Of(err) != exitcode.Usage {
 		t.Errorf("a verb without a rule: %v", err)
 	}
 }
@@ -123,7 +123,7 @@ func TestAnswersKeepToTheView(t *testing.T) {
 	if got := only.Attributes("n1"); len(got) != 1 {
 		t.Errorf("the one attribute that may be read: %v", got)
 	}
-	status := &client.Status{Problems: []string{"db fails"}, Findings: []client.Finding{{Object: "db"}}, Fencing: []fencing.Event{{Reason: "db fails"}}, Lease: ccm.LeaseState{Exclusion: "not for db"},
+	status := &client.Status{Problems: []string{"db fails"}, Findings: []finding.Finding{{Object: "db"}}, Fencing: []fencing.Event{{Reason: "db fails"}}, Lease: ccm.LeaseState{Exclusion: "not for db"},
 		Observed: &client.Observed{FenceTests: []client.FenceTest{{Device: "db"}}}, View: ccm.View{DC: "n9"}}
 	text := func(v View) string {
 		b, _ := json.Marshal(v.Status(status))

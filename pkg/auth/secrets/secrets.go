@@ -11,13 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/auth/secretstore"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
-
-// Placeholder is the value of a secret parameter in the CIB.
-const Placeholder = secretstore.Placeholder
 
 // pacemakerDir holds RESOURCE/PARAMETER files on a node that ran Pacemaker.
 var pacemakerDir = "/var/lib/pacemaker/lrm/secrets"
@@ -28,7 +24,7 @@ var pacemakerDir = "/var/lib/pacemaker/lrm/secrets"
 func Resolve(resource string, params map[string]string) (map[string]string, error) {
 	var names []string
 	for name, v := range params {
-		if v == Placeholder {
+		if v == secretstore.Placeholder {
 			names = append(names, name)
 		}
 	}
@@ -47,7 +43,7 @@ func Resolve(resource string, params map[string]string) (map[string]string, erro
 		if e.Value == "" && err == nil {
 			err = fmt.Errorf("the secret parameter %s of %s is not stored on this node; run: cibsecret set %s %s", name, resource, resource, name)
 		}
-		out[name] = cmp.Or(e.Value, Placeholder)
+		out[name] = cmp.Or(e.Value, secretstore.Placeholder)
 	}
 	out[secretstore.ListParam] = strings.Join(names, " ")
 	return out, err
@@ -58,9 +54,6 @@ func fromPacemaker(resource, name string) string {
 	line, _, _ := strings.Cut(string(b), "\n")
 	return strings.TrimRight(line, " \t\r")
 }
-
-// IsPassword reports whether a parameter is named like a password, key or token.
-func IsPassword(name string) bool { return mask.Secret(name) }
 
 // Mask removes from an agent's output the secrets that Resolve put into params.
 func Mask(text string, params map[string]string) string {

@@ -22,9 +22,9 @@ func TestResolve(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	params := map[string]string{"own": Placeholder, "taken": Placeholder, "deleted": Placeholder, "user": "joe"}
+	params := map[string]string{"own": secretstore.Placeholder, "taken": secretstore.Placeholder, "deleted": secretstore.Placeholder, "user": "joe"}
 	got, err := Resolve("db:1", params)
-	if got["own"] != "abc" || got["taken"] != "abcdef" || got["deleted"] != Placeholder || params["own"] != Placeholder {
+	if got["own"] != "abc" || got["taken"] != "abcdef" || got["deleted"] != secretstore.Placeholder || params["own"] != secretstore.Placeholder {
 		t.Errorf("%v from %v", got, params)
 	}
 	if err == nil || !strings.Contains(err.Error(), "cibsecret set db deleted") {

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -68,7 +69,7 @@ func queryCommand[T any](env *cli.Env, c *cobra.Command, get func(context.Contex
 			err = table.Flush()
 		}
 		if err == nil && verdict != nil && verdict(value) != 0 {
-			return &cli.Exit{Code: verdict(value)}
+			return &exitcode.Exit{Code: verdict(value)}
 		}
 		return err
 	}
@@ -96,7 +97,7 @@ func optional(args []string, i int) string {
 	return ""
 }
 
-func printFindings(w io.Writer, list health.Findings) {
+func printFindings(w io.Writer, list finding.List) {
 	for _, f := range list {
 		fmt.Fprintf(w, "  %-8s  %s\n", f.Level, plain.Line(f.Text))
 		if f.Remedy != "" {

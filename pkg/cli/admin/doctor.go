@@ -20,13 +20,14 @@ import (
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/doctor"
 	"github.com/quorate/quorate/pkg/health/readiness"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // diagnosis is what "quorate doctor" prints.
 type diagnosis struct {
-	State    health.Level    `json:"state"`
-	Findings health.Findings `json:"findings"`
+	State    finding.Level `json:"state"`
+	Findings finding.List  `json:"findings"`
 	// Checked are the nodes that were inspected.
 	Checked    []string           `json:"checked"`
 	FenceTests []client.FenceTest `json:"fence_tests,omitempty"`
@@ -114,7 +115,7 @@ func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, 
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(silent)) {
-		f := health.Silence(name, health.Degraded)
+		f := health.Silence(name, finding.Degraded)
 		report.Findings = append(slices.DeleteFunc(report.Findings, f.Same), f)
 	}
 	var inspections []*doctor.Inspection
@@ -122,10 +123,10 @@ func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, 
 		switch {
 		case errs[i] == nil:
 			inspections = append(inspections, answers[i])
-		case cli.ExitCode(errs[i]) == cli.ExitNoPerm:
+		case exitcode.Of(errs[i]) == exitcode.NoPerm:
 			return nil, errs[i]
 		default:
-			report.Findings.Add(health.Warning, "not-inspected", m.Name, fmt.Sprintf("%s could not be inspected: %v", m.Name, errs[i]), "run quorate doctor there")
+			report.Findings.Add(finding.Warning, "not-inspected", m.Name, fmt.Sprintf("%s could not be inspected: %v", m.Name, errs[i]), "run quorate doctor there")
 		}
 	}
 	return conclude(report, inspections), nil
@@ -141,7 +142,7 @@ func diagnoseOffline(ctx context.Context, host doctor.Host, cause error) (*diagn
 	report.Findings[0].Remedy = "correct any other finding, then run: systemctl enable --now quorate"
 	in := doctor.Inspect(ctx, host)
 	if in.Arbiter {
-		report.Findings = health.Findings{}
+		report.Findings = finding.List{}
 	}
 	return conclude(report, []*doctor.Inspection{in}), nil
 }

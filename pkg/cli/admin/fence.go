@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
@@ -119,5 +120,5 @@ func reportDevice(ctx context.Context, env *cli.Env, id string, report *health.R
 }
 
 func printOnly(w io.Writer, report *health.Report, codes ...string) {
-	printFindings(w, slices.DeleteFunc(slices.Clone(report.Findings), func(f health.Finding) bool { return !slices.Contains(codes, f.Code) }))
+	printFindings(w, slices.DeleteFunc(slices.Clone(report.Findings), func(f finding.Finding) bool { return !slices.Contains(codes, f.Code) }))
 }

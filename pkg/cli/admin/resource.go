@@ -13,7 +13,9 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // NewResource returns "quorate resource".
@@ -56,10 +58,10 @@ func (d *definitionFlags) apply(ctx context.Context, r *runner.Runner, action ed
 		for _, word := range words {
 			name, value, ok := strings.Cut(word, "=")
 			if !ok || name == "" {
-				return cli.Exitf(cli.ExitUsage, "%q is not NAME=VALUE", word)
+				return exitcode.Errorf(exitcode.Usage, "%q is not NAME=VALUE", word)
 			}
 			if slices.ContainsFunc(*to, func(p edit.Pair) bool { return p.Name == name }) {
-				return cli.Exitf(cli.ExitUsage, "%s is given twice", name)
+				return exitcode.Errorf(exitcode.Usage, "%s is given twice", name)
 			}
 			*to = append(*to, edit.Pair{Name: name, Value: value})
 		}
@@ -123,7 +125,7 @@ func newMove(env *cli.Env) *cobra.Command {
 		req := edit.Request{Do: edit.Move, Resource: args[0], Node: args[1]}
 		if c.Flags().Changed("for") {
 			if *span < time.Second {
-				return cli.Exitf(cli.ExitUsage, "--for must be at least 1s")
+				return exitcode.Errorf(exitcode.Usage, "--for must be at least 1s")
 			}
 			req.Span = fmt.Sprintf("PT%.0fS", span.Seconds())
 		}
@@ -146,7 +148,7 @@ func checkMoved(report *health.Report, id, node string) error {
 			continue
 		}
 		at := x.Nodes
-		if len(x.Promoted) > 0 || slices.ContainsFunc(report.Findings, func(f health.Finding) bool { return f.Code == "not-promoted" && f.Subject == x.ID }) {
+		if len(x.Promoted) > 0 || slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.Code == "not-promoted" && f.Subject == x.ID }) {
 			at = x.Promoted
 		}
 		if !slices.ContainsFunc(at, func(n string) bool { return strings.EqualFold(n, node) }) {
@@ -170,7 +172,7 @@ stop fails or does not end within --timeout.`}
 		noWait := r.NoWait
 		r.NoWait = false
 		if _, err := r.Run(ctx, func(root *cib.Element) (*edit.Change, error) { return edit.StopForRemoval(root, args[0]) }); err != nil {
-			if !r.Force || cli.ExitCode(err) == cli.ExitNoSuchObject {
+			if !r.Force || exitcode.Of(err) == exitcode.NoSuchObject {
 				return err
 			}
 			fmt.Fprintln(env.Stderr, "warning:", err)

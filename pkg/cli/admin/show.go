@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -44,7 +45,7 @@ func newResourceShow(env *cli.Env) *cobra.Command {
 			}
 			e, err := edit.Find(root, args[0])
 			if err != nil {
-				return nil, &cli.Exit{Code: cli.ExitNoSuchObject, Err: err}
+				return nil, &exitcode.Exit{Code: exitcode.NoSuchObject, Err: err}
 			}
 			out := settings{}
 			for kind, pairs := range map[string][]edit.Pair{"parameter": edit.Pairs(e, "instance_attributes"), "meta": edit.Pairs(e, "meta_attributes"), "op": edit.Operations(e)} {
@@ -91,7 +92,7 @@ func newAgents(env *cli.Env, classes ...string) *cobra.Command {
 			}
 			_, agent, err := edit.LoadAgent(ctx, catalog, args[0])
 			if err != nil {
-				return nil, &cli.Exit{Code: cli.ExitNoSuchObject, Err: err}
+				return nil, &exitcode.Exit{Code: exitcode.NoSuchObject, Err: err}
 			}
 			for _, p := range agent.Params {
 				if !p.Deprecated {

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
@@ -58,7 +59,7 @@ func withoutDaemon(ctx context.Context, env *cli.Env, cause error) (*health.Repo
 	case err == nil:
 		return report, nil
 	case errors.Is(err, fs.ErrPermission) && isArbiter():
-		return nil, cli.Exitf(cli.ExitNoPerm, "only root may ask the arbiter of this machine; use sudo")
+		return nil, exitcode.Errorf(exitcode.NoPerm, "only root may ask the arbiter of this machine; use sudo")
 	case !isArbiter():
 		return health.Unreachable(cause), nil
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
@@ -78,7 +79,7 @@ func isArbiter() bool {
 }
 
 func daemonDown(err error) bool {
-	return cli.ExitCode(err) == cli.ExitDisconnect || cli.ExitCode(err) == cli.ExitTimeout
+	return exitcode.Of(err) == exitcode.Disconnect || exitcode.Of(err) == exitcode.Timeout
 }
 
 // Problems returns what a daemon reports, after the causes of its network trouble.

@@ -6,15 +6,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 func TestStatusFitsOneScreen(t *testing.T) {
-	r := &health.Report{State: health.Down, Node: "a", Directors: []lvshealth.Report{{}}}
+	r := &health.Report{State: finding.Down, Node: "a", Directors: []lvshealth.Report{{}}}
 	for i := range 500 {
 		r.Resources = append(r.Resources, health.Resource{ID: fmt.Sprint("r", i), State: health.Running})
-		r.Findings.Add(health.Down, "x", "", fmt.Sprint("\x1b[2J\n", i), "remedy")
+		r.Findings.Add(finding.Down, "x", "", fmt.Sprint("\x1b[2J\n", i), "remedy")
 	}
 	r.Resources[499].State = health.Failed
 	var out strings.Builder

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 type stopper struct {
@@ -114,7 +115,7 @@ func keepsWrites(ctx context.Context, c *client.Client, in health.Input) error {
 	if err := p.CheckSwitchovers(ctx, c); err != nil || len(p.Objections) == 0 {
 		return err
 	}
-	return cli.Exitf(cli.ExitUnsafe, "refused: %s; or use --force", strings.Join(p.Objections, "\n  "))
+	return exitcode.Errorf(exitcode.Unsafe, "refused: %s; or use --force", strings.Join(p.Objections, "\n  "))
 }
 
 // statusLag is how long a member may take to learn of a fencing or confirmation that has just returned.
@@ -138,7 +139,7 @@ func (s stopper) unconfirmed(others []string) error {
 	if len(others) == 0 {
 		return nil
 	}
-	return cli.Exitf(cli.ExitUnavailable, "resources may still run on %s: this daemon ended without news of their stop; run quorate stop there", strings.Join(others, ", "))
+	return exitcode.Errorf(exitcode.Unavailable, "resources may still run on %s: this daemon ended without news of their stop; run quorate stop there", strings.Join(others, ", "))
 }
 
 // warnOfUnmanaged names the resources that the stop of these nodes leaves running.
@@ -182,12 +183,12 @@ func unreleased(in health.Input) error {
 	}
 	for _, instances := range health.Primitives(res) {
 		if r := health.Describe(instances); len(r.Unreleased) > 0 {
-			return cli.Exitf(cli.ExitUnavailable, "%s may still run on %s, which is out of reach; stop it there", r.ID, strings.Join(r.Unreleased, ", "))
+			return exitcode.Errorf(exitcode.Unavailable, "%s may still run on %s, which is out of reach; stop it there", r.ID, strings.Join(r.Unreleased, ", "))
 		}
 	}
 	for _, n := range res.Nodes() {
 		if !n.Online() && n.Unclean() {
-			return cli.Exitf(cli.ExitUnavailable, "%s is out of reach and not known to be down; make sure that it runs nothing", n.Name())
+			return exitcode.Errorf(exitcode.Unavailable, "%s is out of reach and not known to be down; make sure that it runs nothing", n.Name())
 		}
 	}
 	return nil
@@ -218,7 +219,7 @@ func (s stopper) others(in health.Input) (names []string, err error) {
 		case p.Slow || slices.ContainsFunc(in.Members, func(m *client.Status) bool { return m.Node == p.Name }):
 			names = append(names, p.Name)
 		default:
-			return nil, cli.Exitf(cli.ExitUnavailable, "nothing was stopped: %s does not answer; stop it there first", p.Name)
+			return nil, exitcode.Errorf(exitcode.Unavailable, "nothing was stopped: %s does not answer; stop it there first", p.Name)
 		}
 	}
 	if len(st.View.Lost) > 0 {
@@ -266,5 +267,5 @@ func (s stopper) await(ctx context.Context, self string, nodes []string) (joined
 			}
 		}
 	}
-	return nil, cli.Exitf(cli.ExitTimeout, "the daemon is still stopping after %v; see quorate status", s.timeout)
+	return nil, exitcode.Errorf(exitcode.Timeout, "the daemon is still stopping after %v; see quorate status", s.timeout)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // newRunner returns a runner that does not wait: alerts move no resource.
@@ -57,9 +58,9 @@ input, and so is the URL with --webhook -.`,
 		}
 		switch {
 		case kinds != 1:
-			return cli.Exitf(cli.ExitUsage, "give one of --mail, --webhook and --program")
+			return exitcode.Errorf(exitcode.Usage, "give one of --mail, --webhook and --program")
 		case t.Kind != alert.Mail && t.Server+t.User+t.From != "":
-			return cli.Exitf(cli.ExitUsage, "--smtp, --smtp-user and --from go with --mail")
+			return exitcode.Errorf(exitcode.Usage, "--smtp, --smtp-user and --from go with --mail")
 		case *hook == "-":
 			secret, err = prompt.ReadSecret(env, "URL of the webhook: ")
 		case t.User != "" && t.Server != "":
@@ -69,7 +70,7 @@ input, and so is the URL with --webhook -.`,
 			return err
 		}
 		if err := t.Check(secret); err != nil {
-			return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+			return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 		}
 		return Add(c.Context(), r, t, secret)
 	}
@@ -177,5 +178,5 @@ func notFound(root *cib.Element, name string) error {
 	for _, e := range alerts(root) {
 		known = append(known, e.ID())
 	}
-	return &cli.Exit{Code: cli.ExitNoSuchObject, Err: edit.NotFound("alert", name, known)}
+	return &exitcode.Exit{Code: exitcode.NoSuchObject, Err: edit.NotFound("alert", name, known)}
 }

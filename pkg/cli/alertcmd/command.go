@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // New returns the command.
@@ -27,11 +28,11 @@ func newDeliver(env *cli.Env) *cobra.Command {
 	return &cobra.Command{Use: "deliver", Hidden: true, Args: cobra.NoArgs, RunE: func(c *cobra.Command, _ []string) error {
 		var job alert.Job
 		if json.NewDecoder(io.LimitReader(env.Stdin, int64(bounded.Config))).Decode(&job) != nil {
-			return cli.Exitf(cli.ExitUsage, "only the daemon runs this command; use quorate alert test")
+			return exitcode.Errorf(exitcode.Usage, "only the daemon runs this command; use quorate alert test")
 		}
 		if err := job.Run(c.Context()); err != nil {
 			fmt.Fprintln(env.Stdout, err)
-			return &cli.Exit{Code: 1}
+			return &exitcode.Exit{Code: 1}
 		}
 		return nil
 	}}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -140,7 +141,7 @@ Exit code: 0 if every message was delivered, otherwise 1.`}
 			return notFound(in.Root, args[0])
 		}
 		if len(names) == 0 {
-			return cli.Exitf(cli.ExitNoSuchObject, "there is no alert to test; add one with: quorate alert add")
+			return exitcode.Errorf(exitcode.NoSuchObject, "there is no alert to test; add one with: quorate alert add")
 		}
 		nodes := []string{*only}
 		if *only == "" {
@@ -168,7 +169,7 @@ func test(ctx context.Context, env *cli.Env, names, nodes []string) (failed erro
 		for i, err := range errs {
 			result := "delivered"
 			if err != nil {
-				result, failed = "FAILED: "+plain.Line(err.Error()), &cli.Exit{Code: 1}
+				result, failed = "FAILED: "+plain.Line(err.Error()), &exitcode.Exit{Code: 1}
 			}
 			fmt.Fprintf(env.Stdout, "%s from %s: %s\n", name, nodes[i], result)
 		}

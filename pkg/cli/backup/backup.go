@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
@@ -86,7 +87,7 @@ and is not encrypted. An existing FILE is replaced only if it is a backup.`,
 
 func (n *node) backup(ctx context.Context, path string) error {
 	if path != "-" && !replaceable(path) {
-		return cli.Exitf(cli.ExitCantCreate, "%s exists and is not a backup; choose another name", path)
+		return exitcode.Errorf(exitcode.CantCreate, "%s exists and is not a backup; choose another name", path)
 	}
 	a, err := n.collect(ctx, path)
 	if err != nil {
@@ -104,7 +105,7 @@ func (n *node) backup(ctx context.Context, path string) error {
 		return err
 	}
 	if err := atomicfile.Durable(path, b, 0o600); err != nil {
-		return cli.Exitf(cli.ExitCantCreate, "%s cannot be written: %w", path, err)
+		return exitcode.Errorf(exitcode.CantCreate, "%s cannot be written: %w", path, err)
 	}
 	fmt.Fprintf(n.env.Stdout, "Saved in %s: %s.\nIt contains the cluster key; keep it private and off the cluster.\n", path, a.summary())
 	return nil

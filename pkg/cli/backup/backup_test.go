@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func sample(t testing.TB) []byte {
@@ -75,7 +76,7 @@ func TestUnusableBackupWritesNothing(t *testing.T) {
 	dir := t.TempDir()
 	for i, b := range append(bad, flipped) {
 		code, _, errs := offline(dir, NewRestore, b, "-")
-		if left, _ := os.ReadDir(dir); code != cli.ExitDataErr || len(left) > 0 {
+		if left, _ := os.ReadDir(dir); code != exitcode.DataErr || len(left) > 0 {
 			t.Fatalf("case %d: exit code %d, wrote %v: %s", i, code, left, errs)
 		}
 	}

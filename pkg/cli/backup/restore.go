@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health/readiness"
 	"github.com/quorate/quorate/pkg/node/exclusion"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -74,13 +75,13 @@ func (r *restore) run(ctx context.Context) (err error) {
 	if r.path != "-" {
 		f, err := os.Open(r.path)
 		if err != nil {
-			return &cli.Exit{Code: cli.ExitNoInput, Err: err}
+			return &exitcode.Exit{Code: exitcode.NoInput, Err: err}
 		}
 		defer f.Close()
 		in = f
 	}
 	if r.archive, err = decode(in, r.path); err != nil {
-		return cli.Exitf(cli.ExitDataErr, "%w; nothing was changed", err)
+		return exitcode.Errorf(exitcode.DataErr, "%w; nothing was changed", err)
 	}
 	if m := r.manifest; m.Format != 0 {
 		r.say("Backup of %s, %s: %s.", m.Node, m.Time.Format(time.RFC3339), r.summary())
@@ -101,7 +102,7 @@ func (r *restore) run(ctx context.Context) (err error) {
 
 func (r *restore) intoCluster(ctx context.Context) error {
 	if !r.daemon.Ready {
-		return cli.Exitf(cli.ExitQuorum, "this node has no quorum; start the other nodes, or if they are gone for good see: quorate recover --help")
+		return exitcode.Errorf(exitcode.Quorum, "this node has no quorum; start the other nodes, or if they are gone for good see: quorate recover --help")
 	}
 	plan, err := r.plan(ctx)
 	if plan != nil {
@@ -228,7 +229,7 @@ func (r *restore) ontoDisk(ctx context.Context) error {
 	if r.root != nil {
 		for _, p := range cib.Check(r.root) {
 			if p.Severity == cib.Error {
-				return cli.Exitf(cli.ExitConfig, "%s: line %d of the CIB: %s; nothing was changed", r.path, p.Line, p.Sentence)
+				return exitcode.Errorf(exitcode.Config, "%s: line %d of the CIB: %s; nothing was changed", r.path, p.Line, p.Sentence)
 			}
 		}
 	}
@@ -236,7 +237,7 @@ func (r *restore) ontoDisk(ctx context.Context) error {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(r.stateDir, "cluster.db")); err == nil && r.root != nil {
-		return cli.Exitf(cli.ExitUnsafe, "the configuration was not restored: this node has its own in %s. Start the cluster and repeat the command", r.stateDir)
+		return exitcode.Errorf(exitcode.Unsafe, "the configuration was not restored: this node has its own in %s. Start the cluster and repeat the command", r.stateDir)
 	}
 	if len(r.secrets) > 0 {
 		if err := r.put(secretstore.File(r.stateDir), r.secrets.Encode()); err != nil {

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const withoutCRM = "node a b\nbcast eth0\ncrm no\n"
@@ -108,7 +108,7 @@ func TestLinkWithoutItsTargetBecomesAPrivateFile(t *testing.T) {
 func TestRestoreFollowsNoLink(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
 	link, below := file{name: "d", mode: fs.ModeSymlink | 0o777, link: outside}, file{name: "d/x", mode: 0o644}
-	if code, said := restored(t, dir, link, below); code != cli.ExitDataErr {
+	if code, said := restored(t, dir, link, below); code != exitcode.DataErr {
 		t.Errorf("exit code %d: %s", code, said)
 	}
 	restored(t, dir, link)

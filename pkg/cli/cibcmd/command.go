@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/config/plan"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -29,7 +30,7 @@ func New(env *cli.Env) *cobra.Command {
 		Short: "what the configuration was, who changed it, and what a change would do",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.Exitf(cli.ExitUsage, "cib: no command: one of log, show, diff, rollback, plan, apply, schemas; see quorate cib --help")
+			return exitcode.Errorf(exitcode.Usage, "cib: no command: one of log, show, diff, rollback, plan, apply, schemas; see quorate cib --help")
 		},
 	}
 	c.AddCommand(newLog(env), newShow(env), newDiff(env), newRollback(env), newPlan(env), newApply(env), newSchemas(env))
@@ -126,7 +127,7 @@ func document(ctx context.Context, c *client.Client, version string) (*cib.Eleme
 	}
 	root, err := cib.Parse([]byte(r.XML), "version "+v.String())
 	if err != nil {
-		return nil, cli.Exitf(cli.ExitDataErr, "cib: %w", err)
+		return nil, exitcode.Errorf(exitcode.DataErr, "cib: %w", err)
 	}
 	return root, nil
 }
@@ -135,7 +136,7 @@ func document(ctx context.Context, c *client.Client, version string) (*cib.Eleme
 func find(ctx context.Context, c *client.Client, version string) (cib.Version, error) {
 	v, err := cib.ParseVersion(version)
 	if err != nil {
-		return v, cli.Exitf(cli.ExitUsage, "cib: %w", err)
+		return v, exitcode.Errorf(exitcode.Usage, "cib: %w", err)
 	}
 	r, err := c.Do(ctx, &client.Request{Verb: client.VerbHistory})
 	if err != nil {
@@ -146,7 +147,7 @@ func find(ctx context.Context, c *client.Client, version string) (cib.Version, e
 			return e.Version, nil
 		}
 	}
-	return v, cli.Exitf(cli.ExitNoSuchObject, "cib: %w: %s; quorate cib log lists those that are", history.ErrUnknown, version)
+	return v, exitcode.Errorf(exitcode.NoSuchObject, "cib: %w: %s; quorate cib log lists those that are", history.ErrUnknown, version)
 }
 
 // tell prints what differs, by id.
@@ -206,14 +207,14 @@ func edit(ctx context.Context, env *cli.Env, c *client.Client, op cib.Op) error 
 		return nil
 	}
 	code := cib.ExitCode(err)
-	var x *cli.Exit
+	var x *exitcode.Exit
 	if errors.As(err, &x) {
 		code = x.Code
 	}
-	if code == cli.ExitDisconnect || code == cli.ExitTimeout {
+	if code == exitcode.Disconnect || code == exitcode.Timeout {
 		return err // whether it was made is not known
 	}
-	return &cli.Exit{Code: code, Err: unchanged(err)}
+	return &exitcode.Exit{Code: code, Err: unchanged(err)}
 }
 
 // unchanged adds to a refusal that nothing was changed, unless the daemon has said so itself.

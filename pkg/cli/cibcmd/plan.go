@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/plan"
 	changes "github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -96,7 +97,7 @@ func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
 		return nil
 	}
 	if err := cib.SaveFile(out, cib.New(planTag, planFor, p.For).WithChild(p.Op("").XML)); err != nil {
-		return cli.Exitf(cli.ExitCantCreate, "cib: the plan is not stored: %w", err)
+		return exitcode.Errorf(exitcode.CantCreate, "cib: the plan is not stored: %w", err)
 	}
 	return nil
 }
@@ -139,7 +140,7 @@ func newApply(env *cli.Env) *cobra.Command {
 			}
 			patch := p.First("diff")
 			if p.Name != planTag || patch == nil || p.Get(planFor) == "" {
-				return cli.Exitf(cli.ExitDataErr, "cib: %s is no plan: quorate cib plan FILE --out PLAN makes one", args[0])
+				return exitcode.Errorf(exitcode.DataErr, "cib: %s is no plan: quorate cib plan FILE --out PLAN makes one", args[0])
 			}
 			return with(cmd, env, func(ctx context.Context, c *client.Client) error {
 				// A new promotion score is a change too: the plan may no longer say what would happen.

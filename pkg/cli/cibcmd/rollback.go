@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/plan"
 	changes "github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // firstResults bounds the wait for checks. A rollback is often urgent.
@@ -83,7 +84,7 @@ func (r *rollback) run(cmd *cobra.Command) error {
 		return nil
 	}
 	if err := r.show(change); err != nil {
-		return &cli.Exit{Code: cli.ExitCode(err), Err: unchanged(err)}
+		return &exitcode.Exit{Code: exitcode.Of(err), Err: unchanged(err)}
 	}
 	if err := with(cmd, r.env, func(ctx context.Context, c *client.Client) error {
 		return (&runner.Runner{Env: r.env, DryRun: r.dryRun, Force: r.force}).RefuseHazards(ctx, c, "Rollback to "+r.version, *op)
@@ -176,7 +177,7 @@ func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
 	}
 	run := &runner.Runner{Env: r.env, Force: true, Timeout: firstResults, Why: r.why}
 	if err := run.Permitted(ctx, func(*cib.Element) (*changes.Change, error) { return c, nil }); err != nil {
-		return &cli.Exit{Code: cli.ExitCode(err), Err: unchanged(err)}
+		return &exitcode.Exit{Code: exitcode.Of(err), Err: unchanged(err)}
 	}
 	if checks {
 		if err := r.tryChecks(ctx, run, trial); err != nil {
@@ -193,7 +194,7 @@ func (r *rollback) prepare(ctx context.Context, c *changes.Change) error {
 		now, _ := r.change(root)
 		return cmp.Or(stops(now), &changes.Change{Title: "Stop what is removed", Live: root, Want: root}), nil
 	})
-	late := cli.ExitCode(failure) == cli.ExitTimeout
+	late := exitcode.Of(failure) == exitcode.Timeout
 	if r.stopped = report != nil || late; late {
 		fmt.Fprintln(r.env.Stderr, "warning:", failure)
 	}
@@ -233,7 +234,7 @@ func (r *rollback) tryChecks(ctx context.Context, run *runner.Runner, trial *cha
 	if _, err := undo.Run(context.WithoutCancel(ctx), trial.Abandon); err != nil {
 		fmt.Fprintln(r.env.Stderr, "warning: those checks stay, although nothing needs them:", err)
 	}
-	return cli.Exitf(cli.ExitConfig, "Not rolled back: with the results of the checks of %s, the cluster would also %s.\nIf this is intended, add --force.", r.version, strings.Join(steps, ", "))
+	return exitcode.Errorf(exitcode.Config, "Not rolled back: with the results of the checks of %s, the cluster would also %s.\nIf this is intended, add --force.", r.version, strings.Join(steps, ", "))
 }
 
 func (r *rollback) store(ctx context.Context, c *client.Client) error {

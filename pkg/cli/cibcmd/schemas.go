@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib/grammar"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // newSchemas is "cib schemas": the schemas that are known, or their grammars in
@@ -30,10 +31,10 @@ tables that every check of the configuration here uses.`,
 					continue
 				}
 				if err := os.MkdirAll(args[0], 0o755); err != nil {
-					return &cli.Exit{Code: cli.ExitCantCreate, Err: err}
+					return &exitcode.Exit{Code: exitcode.CantCreate, Err: err}
 				}
 				if err := os.WriteFile(filepath.Join(args[0], s.FileName()), s.RelaxNG(), 0o644); err != nil {
-					return &cli.Exit{Code: cli.ExitCantCreate, Err: err}
+					return &exitcode.Exit{Code: exitcode.CantCreate, Err: err}
 				}
 			}
 			return nil

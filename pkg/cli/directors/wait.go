@@ -9,12 +9,12 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const (
@@ -51,7 +51,7 @@ func Await(ctx context.Context, c *runner.Runner, missing func([]lvshealth.Repor
 			return reports, nil
 		}
 		if time.Since(begun) > c.Timeout {
-			return nil, cli.Exitf(cli.ExitTimeout, "still waiting for %s after %v. The change is stored; see quorate lvs status", what, c.Timeout)
+			return nil, exitcode.Errorf(exitcode.Timeout, "still waiting for %s after %v. The change is stored; see quorate lvs status", what, c.Timeout)
 		}
 		if what != printed && time.Since(printedAt) > progressEvery {
 			printed, printedAt = what, time.Now()

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/alert"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/directors"
 	"github.com/quorate/quorate/pkg/cli/prompt"
 	"github.com/quorate/quorate/pkg/cli/runner"
@@ -21,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // applier applies one file. Most changes are one step. Two kinds need a step before: new checks
@@ -62,7 +62,7 @@ type work struct {
 
 func (a *applier) run(ctx context.Context) (err error) {
 	if source.Local() != "" {
-		return cli.Exitf(cli.ExitUsage, "this command changes the running cluster; unset CIB_file and CIB_shadow")
+		return exitcode.Errorf(exitcode.Usage, "this command changes the running cluster; unset CIB_file and CIB_shadow")
 	}
 	if a.client, err = client.Dial(a.Env.RunDir); err != nil {
 		return err
@@ -178,7 +178,7 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 		return false, err
 	}
 	if len(objections) > 0 && !a.Force {
-		return false, cli.Exitf(cli.ExitConfig, "Apply %s: refused\n  %s\nIf this is intended, add --force.", a.file.Name, strings.Join(objections, "\n  "))
+		return false, exitcode.Errorf(exitcode.Config, "Apply %s: refused\n  %s\nIf this is intended, add --force.", a.file.Name, strings.Join(objections, "\n  "))
 	}
 	if !a.prepared {
 		for _, text := range objections {
@@ -290,7 +290,7 @@ func (a *applier) confirm(w *work) (err error) {
 	switch {
 	case a.yes, len(names) == 0 && !(w.again && a.asked):
 	case !prompt.Possible(a.Env):
-		return cli.Exitf(cli.ExitConfig, "%s lacks %s. Add that to the file, or remove it with --yes.", a.file.Name, strings.Join(names, ", "))
+		return exitcode.Errorf(exitcode.Config, "%s lacks %s. Add that to the file, or remove it with --yes.", a.file.Name, strings.Join(names, ", "))
 	case len(names) == 0:
 		err = prompt.Confirm(a.Env, "Go on?")
 	default:
@@ -312,7 +312,7 @@ func (a *applier) prepare(ctx context.Context, w *work) error {
 	}
 	if a.prepared = true; len(w.host.lines) > 0 {
 		err := w.host.make(ctx)
-		if a.result.Changed = cli.ExitCode(err) != cli.ExitNoPerm; err != nil {
+		if a.result.Changed = exitcode.Of(err) != exitcode.NoPerm; err != nil {
 			return err
 		}
 		again, err := client.Dial(a.Env.RunDir) // the daemon has restarted

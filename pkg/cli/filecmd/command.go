@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/edit/hazard"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -43,7 +44,7 @@ promotion scores stay as they are. quorate export writes a file to start from.`,
 	c.MarkFlagsMutuallyExclusive("check", "dry-run")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if *exitCode && !a.DryRun {
-			return cli.Exitf(cli.ExitUsage, "--exit-code goes with --dry-run")
+			return exitcode.Errorf(exitcode.Usage, "--exit-code goes with --dry-run")
 		}
 		if *asJSON {
 			quiet := *env
@@ -59,7 +60,7 @@ promotion scores stay as they are. quorate export writes a file to start from.`,
 			err = errors.Join(err, a.result.print(env.Stdout, err))
 		}
 		if err == nil && *exitCode && a.result.Changed {
-			return &cli.Exit{Code: exitDiffers}
+			return &exitcode.Exit{Code: exitDiffers}
 		}
 		return err
 	}
@@ -77,7 +78,7 @@ func Read(env *cli.Env, path string) (*clusterfile.File, error) {
 		text, err = bounded.ReadArgument(path, bounded.Config)
 	}
 	if err != nil {
-		return nil, &cli.Exit{Code: source.NoInput(err), Err: err}
+		return nil, &exitcode.Exit{Code: source.NoInput(err), Err: err}
 	}
 	f, err := clusterfile.Parse(path, text)
 	if err == nil {
@@ -90,7 +91,7 @@ func refused(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+	return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 }
 
 func (a *applier) check(ctx context.Context) error {
@@ -109,7 +110,7 @@ func (a *applier) check(ctx context.Context) error {
 	}
 	a.warn(built.Warnings)
 	if len(built.Mistakes) > 0 && !a.Force {
-		return &cli.Exit{Code: cli.ExitConfig, Err: diag.Errors(built.Mistakes)}
+		return &exitcode.Exit{Code: exitcode.Config, Err: diag.Errors(built.Mistakes)}
 	}
 	a.warn(built.Mistakes)
 	if len(built.Warnings)+len(built.Mistakes) == 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -62,7 +63,7 @@ func exported(ctx context.Context, env *cli.Env) (root *cib.Element, members clu
 func Write(ctx context.Context, env *cli.Env, root *cib.Element, members clusterfile.Membership) error {
 	out, err := clusterfile.Export(ctx, root, new(agentmeta.Catalog), members)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitConfig, Err: err}
+		return &exitcode.Exit{Code: exitcode.Config, Err: err}
 	}
 	for _, note := range out.State {
 		fmt.Fprintln(env.Stderr, "note: set at run time, and not in the file:", plain.Line(note))

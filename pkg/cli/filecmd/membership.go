@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -70,7 +71,7 @@ func (s *survey) askHosts(ctx context.Context, consequence string) error {
 			continue
 		}
 		switch r, err := admin.Call(ctx, s.env.RunDir, name, admin.Request{Action: admin.Describe}); {
-		case cli.ExitCode(err) == cli.ExitNoPerm:
+		case exitcode.Of(err) == exitcode.NoPerm:
 			s.note("only root may read ha.cf, so its addresses, links and further lines are %s", consequence)
 			return nil
 		case err != nil:
@@ -134,7 +135,7 @@ func planMembership(ctx context.Context, env *cli.Env, f *clusterfile.File, root
 		return hostChange{}, err
 	}
 	if err := Differences(env, m.Compare(f.Name, s.Running)); err != nil {
-		return hostChange{}, cli.Exitf(cli.ExitConfig, "%w\nOf ha.cf, apply changes only the timers. Nothing was changed.", err)
+		return hostChange{}, exitcode.Errorf(exitcode.Config, "%w\nOf ha.cf, apply changes only the timers. Nothing was changed.", err)
 	}
 	return s.planTimers(ctx, m.GivenTimers())
 }

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // timersInForce returns the timers of each member that answers. Every administrator may ask, and every version tells.
@@ -71,12 +71,12 @@ func (s *survey) planTimers(ctx context.Context, want admin.Timers) (change host
 		return change, nil
 	}
 	if err := s.mayRestart(unknown); err != nil {
-		return change, cli.Exitf(cli.ExitCode(err), "the timers cannot change to %v: %w. Nothing was changed.", want.Unlike(have[stale[0]]), err)
+		return change, exitcode.Errorf(exitcode.Of(err), "the timers cannot change to %v: %w. Nothing was changed.", want.Unlike(have[stale[0]]), err)
 	}
 	for _, node := range stale {
 		_, err := admin.Call(ctx, s.env.RunDir, node, admin.Request{Action: admin.SetTimers, Timers: want, DryRun: true})
-		switch cli.ExitCode(err) {
-		case cli.ExitOK, cli.ExitNoPerm: // any administrator may see the plan
+		switch exitcode.Of(err) {
+		case exitcode.OK, exitcode.NoPerm: // any administrator may see the plan
 		default:
 			return change, fmt.Errorf("the timers cannot change to %v on %s: %w", want.Unlike(have[node]), node, err)
 		}
@@ -93,9 +93,9 @@ func (s *survey) mayRestart(absent []string) error {
 	}
 	switch view := s.status.View; {
 	case len(absent) > 0:
-		return cli.Exitf(cli.ExitUnavailable, "there is no answer from %s; apply the file when all nodes run, or leave the timers as they are", strings.Join(absent, ", "))
+		return exitcode.Errorf(exitcode.Unavailable, "there is no answer from %s; apply the file when all nodes run, or leave the timers as they are", strings.Join(absent, ", "))
 	case !view.Quorum:
-		return cli.Exitf(cli.ExitQuorum, "%s", view.Reason)
+		return exitcode.Errorf(exitcode.Quorum, "%s", view.Reason)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func timerDiff(want admin.Timers, have map[string]admin.Timers, nodes []string) 
 // setTimers changes one node after the other, and stops at the first that fails.
 func (s *survey) setTimers(ctx context.Context, want admin.Timers, nodes []string) error {
 	for i, node := range nodes {
-		if err := s.setTimersOn(ctx, node, want); cli.ExitCode(err) == cli.ExitNoPerm {
+		if err := s.setTimersOn(ctx, node, want); exitcode.Of(err) == exitcode.NoPerm {
 			return fmt.Errorf("the timers cannot change: %w", err)
 		} else if err != nil {
 			return fmt.Errorf("%s: %w\nThe new timers are not known to be in force on %s; apply the file again to finish", node, err, strings.Join(nodes[i:], ", "))
@@ -159,7 +159,7 @@ func (s *survey) allReady(ctx context.Context) error {
 			return err
 		}
 		if !r.Ready {
-			return cli.Exitf(cli.ExitTimeout, "%s has not rejoined; see its log", node)
+			return exitcode.Errorf(exitcode.Timeout, "%s has not rejoined; see its log", node)
 		}
 	}
 	return nil

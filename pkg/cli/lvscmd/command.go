@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // New returns the command lvs.
@@ -29,7 +30,7 @@ real servers. Its definition lives in the CIB. Every node is a director: it keep
 the kernel's table and checks the real servers, and one of them has the address.`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return cli.Exitf(cli.ExitUsage, "lvs: no command: one of add, set, remove, weight, drain, enable, status, show; see quorate lvs --help")
+			return exitcode.Errorf(exitcode.Usage, "lvs: no command: one of add, set, remove, weight, drain, enable, status, show; see quorate lvs --help")
 		},
 	}
 	c.AddCommand(newAdd(env), newSet(env), newRemove(env), newWeight(env), newDrain(env), newEnable(env), newStatus(env), newShow(env))
@@ -89,11 +90,11 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 	report, err := c.Run(ctx, func(root *cib.Element) (*edit.Change, error) {
 		want, err := f(root)
 		if err != nil {
-			code := cli.ExitCode(err)
-			if code == cli.ExitError {
-				code = cli.ExitDataErr
+			code := exitcode.Of(err)
+			if code == exitcode.Error {
+				code = exitcode.DataErr
 			}
-			return nil, cli.Exitf(code, "%w\nNothing was changed.", err)
+			return nil, exitcode.Errorf(code, "%w\nNothing was changed.", err)
 		}
 		c.setup = lvs.Stored(want)
 		change := &edit.Change{Title: title, Live: root, Want: want, Notes: c.notes, Objections: directors.Objections(ctx, root, want, !c.DryRun && !c.Force)}
@@ -133,5 +134,5 @@ func find(setup *lvs.Setup, name string) (*lvs.Service, error) {
 	for _, s := range setup.Services {
 		names = append(names, s.Name)
 	}
-	return nil, cli.Exitf(cli.ExitNoSuchObject, "there is no virtual service %q in the CIB; known: %s", name, cmp.Or(strings.Join(names, ", "), "none"))
+	return nil, exitcode.Errorf(exitcode.NoSuchObject, "there is no virtual service %q in the CIB; known: %s", name, cmp.Or(strings.Join(names, ", "), "none"))
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 	"github.com/quorate/quorate/pkg/migrate/lvsimport"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const importHelp = `
@@ -38,7 +39,7 @@ func NewImport(env *cli.Env) *cobra.Command {
 		Short: "take over the configuration of another cluster manager or load balancer",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return cli.Exitf(cli.ExitUsage, "import: name the program to import from; see quorate import --help")
+			return exitcode.Errorf(exitcode.Usage, "import: name the program to import from; see quorate import --help")
 		},
 	}
 	c.AddCommand(newImportKeepalived(env), newImportLdirectord(env))
@@ -90,9 +91,9 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 		}
 		plan, err := read(cmd.Context(), args[0], doc.Root)
 		if errors.Is(err, fs.ErrNotExist) {
-			return &cli.Exit{Code: cli.ExitNoInput, Err: err}
+			return &exitcode.Exit{Code: exitcode.NoInput, Err: err}
 		} else if err != nil {
-			return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+			return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 		}
 		if *asXML || *asYAML {
 			printPlan(env.Stderr, plan)
@@ -102,13 +103,13 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 		want, err := plan.Apply(doc.Root)
 		switch {
 		case err != nil:
-			return cli.Exitf(cli.ExitDataErr, "%s: %w", args[0], err)
+			return exitcode.Errorf(exitcode.DataErr, "%s: %w", args[0], err)
 		case *asYAML:
 			err = printFile(cmd.Context(), env, doc, want, plan.Mail)
 		case *asXML:
 			_, err = want.First("configuration").WriteTo(env.Stdout)
 		case *apply && !ch.Force && slices.ContainsFunc(plan.Notes, func(n lvsimport.Note) bool { return n.Fate == lvsimport.Unsafe }):
-			return cli.Exitf(cli.ExitUnsafe, "nothing was changed, because checks depend on keepalived, and an address could stay on a node that has failed. Correct the lines marked UNSAFE, or add --force.")
+			return exitcode.Errorf(exitcode.Unsafe, "nothing was changed, because checks depend on keepalived, and an address could stay on a node that has failed. Correct the lines marked UNSAFE, or add --force.")
 		case *apply || ch.DryRun && doc.Live:
 			reports, err := ch.store(cmd.Context(), "Import "+args[0], plan.Apply)
 			ch.summarise("", reports)

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // editServer edits a real server of one service, or of all for "".
@@ -34,7 +35,7 @@ func editServer(setup *lvs.Setup, name, server string, f func(*lvs.Real) (keep b
 		}
 	}
 	if !found {
-		return cli.Exitf(cli.ExitNoSuchObject, "%s is not a real server of %s; see quorate lvs show", server, cmp.Or(name, "any service in the CIB"))
+		return exitcode.Errorf(exitcode.NoSuchObject, "%s is not a real server of %s; see quorate lvs show", server, cmp.Or(name, "any service in the CIB"))
 	}
 	return nil
 }
@@ -94,7 +95,7 @@ func (t target) leavesAnother(setup *lvs.Setup, reports []lvshealth.Report) erro
 			}
 		}
 		if serving && !another {
-			return cli.Exitf(cli.ExitUnsafe, "%s is the last working real server of %s. If this is intended, add --force.", t.server, s.Name)
+			return exitcode.Errorf(exitcode.Unsafe, "%s is the last working real server of %s. If this is intended, add --force.", t.server, s.Name)
 		}
 	}
 	return nil
@@ -112,7 +113,7 @@ func newWeight(env *cli.Env) *cobra.Command {
 		t, text := targetOf(args[:len(args)-1]), args[len(args)-1]
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 || n > lvs.MaxWeight {
-			return cli.Exitf(cli.ExitUsage, "weight %q is not a number from 0 to %d", text, lvs.MaxWeight)
+			return exitcode.Errorf(exitcode.Usage, "weight %q is not a number from 0 to %d", text, lvs.MaxWeight)
 		}
 		return ch.changeServer(cmd.Context(), fmt.Sprintf("Set the weight of %s to %d", t, n), t, n == 0, func(r *lvs.Real) { r.Weight = n })
 	}

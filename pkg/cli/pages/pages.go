@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -120,7 +121,7 @@ func Completion(w io.Writer, c *cobra.Command, shell string) error {
 		_, err := fish.WriteTo(w)
 		return err
 	default:
-		return cli.Exitf(cli.ExitUsage, "completion: %q is none of bash, zsh and fish", shell)
+		return exitcode.Errorf(exitcode.Usage, "completion: %q is none of bash, zsh and fish", shell)
 	}
 	return nil
 }
@@ -140,11 +141,11 @@ func NewMan(env *cli.Env, all Commands) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := os.MkdirAll(args[0], 0o755); err != nil {
-				return cli.Exitf(cli.ExitCantCreate, "man: %w", err)
+				return exitcode.Errorf(exitcode.CantCreate, "man: %w", err)
 			}
 			for _, name := range slices.Sorted(maps.Keys(all)) {
 				if err := writePages(args[0], name, all[name](env)); err != nil {
-					return cli.Exitf(cli.ExitCantCreate, "man: %w", err)
+					return exitcode.Errorf(exitcode.CantCreate, "man: %w", err)
 				}
 			}
 			return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func sample(*cli.Env) *cobra.Command {
@@ -38,7 +39,7 @@ func TestCompletion(t *testing.T) {
 		}
 	}
 	env := &cli.Env{Stdout: new(bytes.Buffer), Stderr: new(bytes.Buffer)}
-	if code := cli.Run(env, NewCompletion(env, Commands{"x": sample}), []string{"ksh"}); code != cli.ExitUsage {
+	if code := cli.Run(env, NewCompletion(env, Commands{"x": sample}), []string{"ksh"}); code != exitcode.Usage {
 		t.Errorf("an unknown shell: %d", code)
 	}
 }

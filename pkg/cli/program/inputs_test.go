@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const shopCIB = `<cib crm_feature_set="3.20.1" validate-with="pacemaker-3.9" admin_epoch="1" epoch="5" num_updates="0" have-quorum="1" dc-uuid="1"><configuration>
@@ -63,7 +64,7 @@ func TestUnknownNodeState(t *testing.T) {
 	answers(t, 0, `unknown value crmd="soon"`, "crm_mon", "-1")
 	answers(t, 0, `online="true"`, "crm_mon", "--output-as=xml")
 	answers(t, 0, `unknown value crmd="soon"`, "crm_simulate", "-R", "-x", path)
-	answers(t, cli.ExitConfig, `unknown value crmd="soon"`, "crm_verify", "-x", path)
+	answers(t, exitcode.Config, `unknown value crmd="soon"`, "crm_verify", "-x", path)
 }
 
 func TestOptionUnderTwoNames(t *testing.T) {
@@ -79,10 +80,10 @@ func TestTrialOfACLs(t *testing.T) {
 	useShadow(t, "</cluster_property_set>", `<nvpair id="a" name="enable-acl" value="true"/></cluster_property_set>`, "</configuration>",
 		`<acls><acl_target id="joe"><role id="r"/></acl_target><acl_role id="r"><acl_permission id="p" kind="write" object-type="resources"/></acl_role></acls></configuration>`)
 	t.Setenv("CIB_user", "stranger")
-	answers(t, cli.ExitPrivileges, "stranger", "cibadmin", "-Q")
+	answers(t, exitcode.Privileges, "stranger", "cibadmin", "-Q")
 	t.Setenv("CIB_user", "joe")
-	answers(t, cli.ExitNoSuchObject, "", "cibadmin", "-Q", "-o", "nodes")
-	answers(t, cli.ExitPrivileges, "", "crm_attribute", "-n", "maintenance-mode", "-v", "true")
+	answers(t, exitcode.NoSuchObject, "", "cibadmin", "-Q", "-o", "nodes")
+	answers(t, exitcode.Privileges, "", "crm_attribute", "-n", "maintenance-mode", "-v", "true")
 	answers(t, 0, "", "crm_resource", "-r", "app", "--meta", "-p", "priority", "-v", "77")
 	t.Setenv("CIB_user", "root")
 	answers(t, 0, `value="77"`, "cibadmin", "-Q")
@@ -91,13 +92,13 @@ func TestTrialOfACLs(t *testing.T) {
 
 func TestScriptsGetTheLineOfAParseError(t *testing.T) {
 	broken := useShadow(t, "</nodes>", "</node>")
-	answers(t, cli.ExitDataErr, broken+":3:", "cibadmin", "-Q")
-	answers(t, cli.ExitDataErr, broken+":3:", "cibadmin", "-B")
-	answers(t, cli.ExitError, broken+":3:", "crm_verify", "-x", broken)
-	answers(t, cli.ExitError, ":3:", "crm_verify", "--output-as=xml", "-X", strings.Replace(shopCIB, "</nodes>", "</node>", 1))
+	answers(t, exitcode.DataErr, broken+":3:", "cibadmin", "-Q")
+	answers(t, exitcode.DataErr, broken+":3:", "cibadmin", "-B")
+	answers(t, exitcode.Error, broken+":3:", "crm_verify", "-x", broken)
+	answers(t, exitcode.Error, ":3:", "crm_verify", "--output-as=xml", "-X", strings.Replace(shopCIB, "</nodes>", "</node>", 1))
 	useShadow(t)
-	answers(t, cli.ExitConfig, broken+":3:", "cibadmin", "-R", "-x", broken)
-	answers(t, cli.ExitConfig, "command line:2:", "cibadmin", "-M", "-X", "<nodes>\n</node>")
+	answers(t, exitcode.Config, broken+":3:", "cibadmin", "-R", "-x", broken)
+	answers(t, exitcode.Config, "command line:2:", "cibadmin", "-M", "-X", "<nodes>\n</node>")
 }
 
 func TestExpectedInstant(t *testing.T) {
@@ -164,22 +165,22 @@ func TestEmptyArguments(t *testing.T) {
 	answers(t, 0, "value=150", "crm_attribute", "-N", "n1", "-n", "score", "-G", "")
 	answers(t, 0, "n1", "crm_node", "", "-p")
 	answers(t, 0, "<resources>", "cibadmin", "", "-Q", "-o", "resources")
-	answers(t, cli.ExitUsage, "", "crm_attribute", "stray", "-N", "n1", "-n", "score", "-v", "150")
+	answers(t, exitcode.Usage, "", "crm_attribute", "stray", "-N", "n1", "-n", "score", "-v", "150")
 }
 
 func TestRefusedDocumentNamesItsCause(t *testing.T) {
 	useShadow(t)
-	answers(t, cli.ExitConfig, "colour", "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="x" class="lsb" type="x" colour="red"/>`)
+	answers(t, exitcode.Config, "colour", "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="x" class="lsb" type="x" colour="red"/>`)
 }
 
 func TestPacemakerd(t *testing.T) {
 	answers(t, 0, "Pacemaker 2.1.5\n", "pacemakerd", "", "-$")
 	answers(t, 0, "\n Supporting v3.16.1: ", "pacemakerd", "--features")
 	answers(t, 0, `feature_set="3.16.1">`, "pacemakerd", "--features", "--output-as=xml")
-	answers(t, cli.ExitUsage, "quorate run", "pacemakerd")
+	answers(t, exitcode.Usage, "quorate run", "pacemakerd")
 }
 
 func TestFenceSBDIsAMistake(t *testing.T) {
 	path := useShadow(t, "</resources>", `<primitive id="d" class="stonith" type="fence_sbd"/></resources>`)
-	answers(t, cli.ExitConfig, "proves nothing", "crm_verify", "--strict", "-x", path)
+	answers(t, exitcode.Config, "proves nothing", "crm_verify", "--strict", "-x", path)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -27,17 +28,17 @@ func run(env *cli.Env, args []string) int {
 		switch args[1] {
 		case "--version", "version":
 			fmt.Fprintf(env.Stdout, "quorate %s (feature set %s)\n", version.Version, version.FeatureSet)
-			return cli.ExitOK
+			return exitcode.OK
 		case "--list":
 			for _, n := range linkNames() {
 				fmt.Fprintln(env.Stdout, n)
 			}
-			return cli.ExitOK
+			return exitcode.OK
 		case "--list-agents":
 			for _, n := range agents.Types() {
 				fmt.Fprintln(env.Stdout, n)
 			}
-			return cli.ExitOK
+			return exitcode.OK
 		}
 		// Only the command that runs is constructed; the whole tree is for the help.
 		if c, ok := find(args[1]); ok {

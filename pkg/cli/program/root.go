@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/pages"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // group is a section of the help.
@@ -130,7 +131,7 @@ func unknownCommand(c *cobra.Command, args []string) error {
 	if near := c.SuggestionsFor(args[0]); len(near) > 0 {
 		hint = "did you mean " + strings.Join(near, " or ") + "?"
 	}
-	return cli.Exitf(cli.ExitUsage, "%s: there is no command %q; %s", c.CommandPath(), args[0], hint)
+	return exitcode.Errorf(exitcode.Usage, "%s: there is no command %q; %s", c.CommandPath(), args[0], hint)
 }
 
 // newRoot builds the whole tree of commands.
@@ -143,7 +144,7 @@ func newRoot(env *cli.Env) *cobra.Command {
 moves them when a machine fails.`,
 		Example: "  quorate resource add vip IPaddr ip=192.0.2.10\n  quorate status",
 		Args:    unknownCommand,
-		RunE:    func(c *cobra.Command, _ []string) error { return &cli.Exit{Code: cli.ExitUsage, Err: c.Help()} },
+		RunE:    func(c *cobra.Command, _ []string) error { return &exitcode.Exit{Code: exitcode.Usage, Err: c.Help()} },
 		// A misspelt command is the mistake to report, not the options after it.
 		FParseErrWhitelist: cobra.FParseErrWhitelist{UnknownFlags: true},
 	}

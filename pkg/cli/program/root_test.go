@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func call(t *testing.T, args ...string) (int, string) {
@@ -45,7 +46,7 @@ func TestUsageErrors(t *testing.T) {
 		"lab rnu":      "did you mean run?",
 		"cib show":     "see quorate cib show --help",
 	} {
-		if code, out := call(t, strings.Fields(line)...); code != cli.ExitUsage || !strings.Contains(out, want) {
+		if code, out := call(t, strings.Fields(line)...); code != exitcode.Usage || !strings.Contains(out, want) {
 			t.Errorf("quorate %s: exit %d, want %q in:\n%s", line, code, want, out)
 		}
 	}

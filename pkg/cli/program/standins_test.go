@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func TestListOptions(t *testing.T) {
@@ -41,8 +42,8 @@ func TestListOptions(t *testing.T) {
 			t.Errorf("%s:\n%s", c.kind, cib.Print(root))
 		}
 	}
-	answers(t, cli.ExitUsage, "Allowed values: fencing, primitive", "crm_resource", "--list-options=cluster")
-	answers(t, cli.ExitUsage, "Allowed values: cluster", "crm_attribute", "--list-options=")
+	answers(t, exitcode.Usage, "Allowed values: fencing, primitive", "crm_resource", "--list-options=cluster")
+	answers(t, exitcode.Usage, "Allowed values: cluster", "crm_attribute", "--list-options=")
 	answers(t, 0, "--list-options", "crm_attribute", "--help-all") // by this pcs decides whether to use it
 }
 
@@ -53,11 +54,11 @@ func TestCmapctl(t *testing.T) {
 	useShadow(t, "</resources>", device("a", "gone,n1")+"</resources>")
 	answers(t, 0, "nodelist.node.1.name (str) = n1\n", "corosync-cmapctl", "nodelist")
 	answers(t, 0, "= n1\nnodelist.node.1.name", "corosync-cmapctl", "nodelist", "nodelist.node")
-	answers(t, cli.ExitUsage, "answers only totem.cluster_name and nodelist", "corosync-cmapctl", "-g", "runtime.votequorum.two_node")
+	answers(t, exitcode.Usage, "answers only totem.cluster_name and nodelist", "corosync-cmapctl", "-g", "runtime.votequorum.two_node")
 	answers(t, 102, "", "corosync-cmapctl", "totem.cluster_name") // no daemon, so no name
 
 	useShadow(t, "</resources>", device("a", "gone,n1")+device("b", "n1")+"</resources>")
-	answers(t, cli.ExitConfig, "differ in pcmk_nodelist", "corosync-cmapctl", "nodelist")
+	answers(t, exitcode.Config, "differ in pcmk_nodelist", "corosync-cmapctl", "nodelist")
 	t.Setenv("QUORATE_NODELIST", "x,y,n1")
 	answers(t, 0, "nodelist.node.2.name (str) = n1\n", "corosync-cmapctl", "nodelist")
 

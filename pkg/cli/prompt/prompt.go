@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // terminal returns the descriptor of standard input if a person types there.
@@ -39,7 +40,7 @@ func Confirm(env *cli.Env, question string) error {
 	if a := strings.ToLower(strings.TrimSpace(line)); a == "y" || a == "yes" {
 		return nil
 	}
-	return cli.Exitf(cli.ExitError, "Nothing was changed.")
+	return exitcode.Errorf(exitcode.Error, "Nothing was changed.")
 }
 
 // ReadSecret returns standard input without its last line ending. At a terminal it

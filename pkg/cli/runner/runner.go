@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Runner makes changes for a command: it checks, previews or applies, waits, and reports.
@@ -77,7 +78,7 @@ func (r *Runner) stillStored(ctx context.Context, work func(*cib.Element) (*edit
 // cluster once it has reacted; it is nil with --dry-run and --no-wait.
 func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Change, error)) (*health.Report, error) {
 	if source.Local() != "" {
-		return nil, cli.Exitf(cli.ExitUsage, "this command changes the running cluster; unset CIB_file and CIB_shadow")
+		return nil, exitcode.Errorf(exitcode.Usage, "this command changes the running cluster; unset CIB_file and CIB_shadow")
 	}
 	c, err := client.Dial(r.Env.RunDir)
 	if err != nil {
@@ -136,7 +137,7 @@ func (r *Runner) Permitted(ctx context.Context, work func(root *cib.Element) (*e
 	if p, _ := plan.Preview(change.Live, change.Want, true); p != nil {
 		_, err = c.Do(ctx, &client.Request{Verb: access.VerbTryEdit, Edit: cib.EncodeOp(p.Op(""))})
 	}
-	if cli.ExitCode(err) != cib.ExitCode(cib.ErrDenied) {
+	if exitcode.Of(err) != cib.ExitCode(cib.ErrDenied) {
 		return nil
 	}
 	return err
@@ -155,9 +156,9 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	change, err := work(root)
 	switch {
 	case errors.Is(err, edit.ErrUnknown):
-		return nil, &cli.Exit{Code: cli.ExitNoSuchObject, Err: err}
+		return nil, &exitcode.Exit{Code: exitcode.NoSuchObject, Err: err}
 	case errors.Is(err, edit.ErrInvalid):
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	case err != nil:
 		return nil, err
 	}
@@ -174,7 +175,7 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 // Refuse fails if there are objections to a change. With --force it only warns of them.
 func (r *Runner) Refuse(title string, objections []string) error {
 	if len(objections) > 0 && !r.Force {
-		return cli.Exitf(cli.ExitConfig, "%s: refused\n  %s\nNothing was changed. If this is intended, add --force.", title, strings.Join(objections, "\n  "))
+		return exitcode.Errorf(exitcode.Config, "%s: refused\n  %s\nNothing was changed. If this is intended, add --force.", title, strings.Join(objections, "\n  "))
 	}
 	r.warn(objections)
 	return nil

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/node/controller"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -112,7 +112,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		switch quiet++; {
 		case len(ops) == 0:
 		case time.Since(begun) > r.Timeout:
-			return nil, cli.Exitf(cli.ExitTimeout, "still waiting for %s after %v. The change is stored and the cluster carries on; see quorate status", ops[0], r.Timeout)
+			return nil, exitcode.Errorf(exitcode.Timeout, "still waiting for %s after %v. The change is stored and the cluster carries on; see quorate status", ops[0], r.Timeout)
 		default:
 			if quiet = 0; time.Since(lastPrint) > progressEvery {
 				progress(fmt.Sprintf("waiting for %s (%s)", ops[0], health.Age(time.Since(begun))))

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/edit/hazard"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // cluster is the running cluster, as the commands that change its members use it.
@@ -73,7 +74,7 @@ func (c *cluster) await(ctx context.Context, what string, reached func() bool) e
 			c.say("Waiting for quorum (%s).", v.Reason)
 		}
 		if !c.status.View.Quorum || !reached() {
-			return cli.Exitf(cli.ExitTimeout, "timed out waiting for %s (%s)", what, c.status.View.Reason)
+			return exitcode.Errorf(exitcode.Timeout, "timed out waiting for %s (%s)", what, c.status.View.Reason)
 		}
 		return nil
 	}, nil)
@@ -85,17 +86,17 @@ func (c *cluster) needQuorum(ctx context.Context) error {
 		return err
 	}
 	if v := c.status.View; !v.Quorum && v.Event != agree.EventNotPrimary {
-		return cli.Exitf(cli.ExitQuorum, "%s; start the other nodes, or if they are gone for good see: quorate recover --help", v.Reason)
+		return exitcode.Errorf(exitcode.Quorum, "%s; start the other nodes, or if they are gone for good see: quorate recover --help", v.Reason)
 	}
 	return c.await(ctx, "the membership to settle", func() bool { return true })
 }
 
 // elector returns what the status says of a voter, or of a node that is heard.
-func (c *cluster) elector(name string) (ccm.Elector, bool) {
-	if i := slices.IndexFunc(c.status.Electorate, func(e ccm.Elector) bool { return e.Name == name }); i >= 0 {
+func (c *cluster) elector(name string) (agree.Elector, bool) {
+	if i := slices.IndexFunc(c.status.Electorate, func(e agree.Elector) bool { return e.Name == name }); i >= 0 {
 		return c.status.Electorate[i], true
 	}
-	return ccm.Elector{}, false
+	return agree.Elector{}, false
 }
 
 func (c *cluster) voters() agree.Voters { return hazard.Voters(c.status.Electorate) }
@@ -106,11 +107,11 @@ func (c *cluster) running(name string) bool {
 }
 
 // changeVoter makes a change, and waits until this node has it.
-func (c *cluster) changeVoter(ctx context.Context, change ccm.VoterChange) error {
+func (c *cluster) changeVoter(ctx context.Context, change agree.VoterChange) error {
 	if err := admin.Retry(ctx, func() error {
 		_, err := c.do(ctx, client.Request{Verb: client.VerbVoter, Voter: &change})
 		return err
-	}, func(err error) bool { return cli.ExitCode(err) == cli.ExitTimeout }); err != nil {
+	}, func(err error) bool { return exitcode.Of(err) == exitcode.Timeout }); err != nil {
 		return err
 	}
 	return c.await(ctx, "the new list of voters", func() bool {

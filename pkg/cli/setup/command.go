@@ -16,7 +16,9 @@ import (
 	"github.com/quorate/quorate/pkg/cli/prompt"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
@@ -69,7 +71,7 @@ another cluster, are refused. Only timers are updated, and only while no daemon 
 				return o.remove()
 			}
 			if file != "" && len(args) > 0 || file == "" && key != "" {
-				return cli.Exitf(cli.ExitUsage, "give either the nodes, or --file and perhaps --authkey")
+				return exitcode.Errorf(exitcode.Usage, "give either the nodes, or --file and perhaps --authkey")
 			}
 			if asJSON {
 				quiet := *env
@@ -178,22 +180,22 @@ input, which keeps the key out of the shell's history and the process list.`,
 				}
 			}
 			if text == "" {
-				return cli.Exitf(cli.ExitUsage, "quorate join needs the token that quorate init or quorate node add printed")
+				return exitcode.Errorf(exitcode.Usage, "quorate join needs the token that quorate init or quorate node add printed")
 			}
 			p, err := ParseToken(text)
 			if err != nil {
-				return cli.Exitf(cli.ExitDataErr, "quorate join: %w", err)
+				return exitcode.Errorf(exitcode.DataErr, "quorate join: %w", err)
 			}
 			// State from another cluster could outrank that of the running one.
 			added := p.copied != nil && o.dir == paths.Config
 			if _, err := os.Stat(filepath.Join(paths.State, "cluster.db")); err == nil && added {
-				return cli.Exitf(cli.ExitUnsafe, "this machine has been in a cluster; if it was this one and ha.cf and authkeys are still there, just start it; otherwise move %s away first", paths.State)
+				return exitcode.Errorf(exitcode.Unsafe, "this machine has been in a cluster; if it was this one and ha.cf and authkeys are still there, just start it; otherwise move %s away first", paths.State)
 			}
 			if err := o.put(p); err != nil || !added || o.dryRun {
 				return err
 			}
 			if err := admin.MarkAdded(paths.State); err != nil {
-				return cli.Exitf(cli.ExitCantCreate, "%w", err)
+				return exitcode.Errorf(exitcode.CantCreate, "%w", err)
 			}
 			return nil
 		},
@@ -219,7 +221,7 @@ func (p *Plan) lists(self string) error {
 	for _, n := range p.Nodes {
 		names = append(names, n.Name)
 	}
-	return cli.Exitf(cli.ExitUsage, "this machine is %s (uname -n), which is none of the nodes %s; to add it to a running cluster, run on a member: quorate node add %[1]s=ADDRESS", self, strings.Join(names, ", "))
+	return exitcode.Errorf(exitcode.Usage, "this machine is %s (uname -n), which is none of the nodes %s; to add it to a running cluster, run on a member: quorate node add %[1]s=ADDRESS", self, strings.Join(names, ", "))
 }
 
 // put shows and writes the files of a plan.
@@ -240,18 +242,18 @@ func (o *options) put(p *Plan) error {
 		return nil
 	}
 	if err := p.write(o.dir); err != nil {
-		return cli.Exitf(cli.ExitCantCreate, "%w", err)
+		return exitcode.Errorf(exitcode.CantCreate, "%w", err)
 	}
 	// What the daemon would say is said now.
 	_, remarks, err := hacf.Load(filepath.Join(o.dir, "ha.cf"), self, hacf.Options{})
 	for _, r := range remarks {
-		if r.Severity == hacf.Warning {
+		if r.Severity == diag.Warning {
 			fmt.Fprintln(o.env.Stderr, r.String())
 		}
 	}
 	if err != nil {
 		_, undone := undo(o.dir)
-		return cli.Exitf(cli.ExitConfig, "the daemon would refuse this ha.cf, which was removed again: %w", errors.Join(err, undone))
+		return exitcode.Errorf(exitcode.Config, "the daemon would refuse this ha.cf, which was removed again: %w", errors.Join(err, undone))
 	}
 	fmt.Fprintf(o.env.Stdout, "Written, mode 600: %s.\n", strings.Join(written, " and "))
 	return nil
@@ -261,14 +263,14 @@ func (o *options) put(p *Plan) error {
 func (o *options) remove() error {
 	if c, err := client.Dial(o.env.RunDir); err == nil {
 		c.Close()
-		return cli.Exitf(cli.ExitUnavailable, "the daemon runs here with these files: stop it first; nothing was removed")
+		return exitcode.Errorf(exitcode.Unavailable, "the daemon runs here with these files: stop it first; nothing was removed")
 	}
 	removed, err := undo(o.dir)
 	if err == nil && o.dir == paths.Config {
 		err = admin.UnmarkAdded(paths.State)
 	}
 	if err != nil {
-		return cli.Exitf(cli.ExitCantCreate, "%w", err)
+		return exitcode.Errorf(exitcode.CantCreate, "%w", err)
 	}
 	for _, path := range removed {
 		fmt.Fprintln(o.env.Stdout, "Removed: "+path)

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/filecmd"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/admin"
@@ -21,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // outcome is the output of init --json.
@@ -45,7 +45,7 @@ func (o *options) converge(ctx context.Context, w *wish) (out outcome, err error
 		err = o.agrees(ctx, w, self, have)
 	}
 	if err != nil {
-		return out, cli.Exitf(cli.ExitCantCreate, "%w", err)
+		return out, exitcode.Errorf(exitcode.CantCreate, "%w", err)
 	}
 	p, err := w.planBeside(have)
 	if err == nil {
@@ -191,7 +191,7 @@ func (o *options) setTimers(w *wish, self string, arbiter bool) (changed string,
 		_, err = admin.Timing(conf)
 	}
 	if err != nil {
-		return "", cli.Exitf(cli.ExitConfig, "%v does not fit the rest of ha.cf, which stays as it is: %w", other, err)
+		return "", exitcode.Errorf(exitcode.Config, "%v does not fit the rest of ha.cf, which stays as it is: %w", other, err)
 	}
 	if o.dryRun {
 		fmt.Fprintf(o.env.Stdout, "%s would get %v.\n", path, other)

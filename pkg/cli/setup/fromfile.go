@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/filecmd"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // wish is the cluster that init is asked for, by a file or by arguments.
@@ -32,7 +32,7 @@ type wish struct {
 func (o *options) wishOfArguments(ctx context.Context, args []string) (*wish, error) {
 	p, err := o.plan(ctx, args)
 	if err != nil {
-		return nil, cli.Exitf(cli.ExitUsage, "quorate init: %w", err)
+		return nil, exitcode.Errorf(exitcode.Usage, "quorate init: %w", err)
 	}
 	w := &wish{source: "the arguments", plan: func() (*Plan, error) { return p, nil }}
 	w.Interface = o.iface
@@ -58,10 +58,10 @@ func (o *options) wishOfFile(ctx context.Context, path, key string) (*wish, erro
 	}
 	switch {
 	case key != "" && !clusterfile.IsKeyReference(key):
-		return nil, cli.Exitf(cli.ExitUsage, "--authkey takes a reference, file:///PATH or env://NAME, and never the key")
+		return nil, exitcode.Errorf(exitcode.Usage, "--authkey takes a reference, file:///PATH or env://NAME, and never the key")
 	case key != "":
 		if w.authkeys, err = readKey(key, "."); err != nil {
-			return nil, cli.Exitf(cli.ExitDataErr, "--authkey: %w", err)
+			return nil, exitcode.Errorf(exitcode.DataErr, "--authkey: %w", err)
 		}
 	case w.Key != "":
 		if w.authkeys, err = readKey(w.Key, filepath.Dir(path)); err != nil {
@@ -73,7 +73,7 @@ func (o *options) wishOfFile(ctx context.Context, path, key string) (*wish, erro
 }
 
 func (w *wish) mistake(line int, remedy string, err error) error {
-	return &cli.Exit{Code: cli.ExitDataErr, Err: diag.Errors{diag.New(w.source, line, diag.Error, remedy, err.Error())}}
+	return &exitcode.Exit{Code: exitcode.DataErr, Err: diag.Errors{diag.New(w.source, line, diag.Error, remedy, err.Error())}}
 }
 
 // readKey returns the text of authkeys for a reference to one key, or to a whole authkeys.

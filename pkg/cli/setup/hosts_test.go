@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func TestInitWithHostNames(t *testing.T) {
@@ -46,7 +47,7 @@ func TestJoinReadsStandardInput(t *testing.T) {
 	for _, bob := range []string{"b", "bo", "bob"} { // each length of the last base64 group
 		_, out, _ := call(t, t.TempDir(), false, "--node", "alice", "-i", "lo", "alice=10.0.0.1", bob+"=10.0.0.2")
 		token := strings.Fields(out[strings.Index(out, tokenPrefix):])[0]
-		for text, want := range map[string]int{token + "\r\n": 0, out: 0, token[:80] + "\n  " + token[80:]: 0, token[:len(token)-4]: cli.ExitDataErr, "": cli.ExitUsage} {
+		for text, want := range map[string]int{token + "\r\n": 0, out: 0, token[:80] + "\n  " + token[80:]: 0, token[:len(token)-4]: exitcode.DataErr, "": exitcode.Usage} {
 			var said bytes.Buffer
 			env := &cli.Env{Stdin: strings.NewReader(text), Stdout: &said, Stderr: &said}
 			if code := cli.Run(env, NewJoin(env), []string{"--node", bob, "--config-dir", filepath.Join(t.TempDir(), "ha.d")}); code != want {

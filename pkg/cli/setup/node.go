@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // NewNodeAdd returns "quorate node add".
@@ -63,12 +64,12 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 	}
 	conf, _, err := hacf.Load(filepath.Join(local.ConfigDir, "ha.cf"), c.status.Node, hacf.Options{})
 	if err != nil {
-		return cli.Exitf(cli.ExitConfig, "%w", err)
+		return exitcode.Errorf(exitcode.Config, "%w", err)
 	}
 	name, given, _ := strings.Cut(strings.ToLower(arg), "=")
 	addresses, err := c.addressesOf(ctx, conf, name, given)
 	if err != nil {
-		return cli.Exitf(cli.ExitUsage, "%w", err)
+		return exitcode.Errorf(exitcode.Usage, "%w", err)
 	}
 	_, heard := c.elector(name)
 	voters := c.voters()
@@ -80,7 +81,7 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 		}
 		voters[name] = v
 	} else if arbiter && !v.Arbiter {
-		return cli.Exitf(cli.ExitUsage, "%s is a full node; remove it before you add it as an arbiter", name)
+		return exitcode.Errorf(exitcode.Usage, "%s is a full node; remove it before you add it as an arbiter", name)
 	}
 	if err := c.refuseHazards(ctx, "Add "+name, voters); err != nil {
 		return err
@@ -165,7 +166,7 @@ func (c *cluster) keepsQuorum(name string, v agree.Voter) error {
 	if len(absent) == 0 || 2*have > total+v.Weight {
 		return nil
 	}
-	return cli.Exitf(cli.ExitQuorum, "with %s added the running nodes would have no majority; start or remove %s first", name, strings.Join(absent, ", "))
+	return exitcode.Errorf(exitcode.Quorum, "with %s added the running nodes would have no majority; start or remove %s first", name, strings.Join(absent, ", "))
 }
 
 func (c *cluster) giveVote(ctx context.Context, name string, v agree.Voter, addresses []string) error {
@@ -180,9 +181,9 @@ func (c *cluster) giveVote(ctx context.Context, name string, v agree.Voter, addr
 		}
 	}
 	c.say("Giving %s a vote.", name)
-	change := ccm.VoterChange{Name: name, Weight: v.Weight, Arbiter: v.Arbiter}
+	change := agree.VoterChange{Name: name, Weight: v.Weight, Arbiter: v.Arbiter}
 	err := c.changeVoter(ctx, change)
-	if alone && cli.ExitCode(err) == cli.ExitQuorum {
+	if alone && exitcode.Of(err) == exitcode.Quorum {
 		// Without twonodes, half of the votes could not admit the newcomer.
 		change.Weight = voters[c.status.Node].Weight - 1
 		c.say("%s gets %d votes, so that this node keeps its majority meanwhile.", name, change.Weight)
@@ -305,7 +306,7 @@ func (c *cluster) remove(ctx context.Context, names []string) error {
 func (c *cluster) removeEverywhere(ctx context.Context, names []string) error {
 	for _, name := range names {
 		c.say("Removing %s.", name)
-		if err := c.changeVoter(ctx, ccm.VoterChange{Name: name, Remove: true, DespiteLost: true}); err != nil {
+		if err := c.changeVoter(ctx, agree.VoterChange{Name: name, Remove: true, DespiteLost: true}); err != nil {
 			return err
 		}
 		if err := c.deleteEntry(ctx, name, "node remove "+name); err != nil {
@@ -314,7 +315,7 @@ func (c *cluster) removeEverywhere(ctx context.Context, names []string) error {
 	}
 	// A repeated change is answered once the former voters have stopped counting.
 	for _, name := range names[:min(1, len(names))] {
-		if err := c.changeVoter(ctx, ccm.VoterChange{Name: name, Remove: true}); err != nil {
+		if err := c.changeVoter(ctx, agree.VoterChange{Name: name, Remove: true}); err != nil {
 			return err
 		}
 	}
@@ -329,7 +330,7 @@ func (c *cluster) removable(ctx context.Context, names []string) error {
 	}
 	conf, _, err := hacf.Load(filepath.Join(local.ConfigDir, "ha.cf"), c.status.Node, hacf.Options{})
 	if err != nil {
-		return cli.Exitf(cli.ExitConfig, "%w", err)
+		return exitcode.Errorf(exitcode.Config, "%w", err)
 	}
 	root, err := c.document(ctx)
 	if err != nil {
@@ -343,11 +344,11 @@ func (c *cluster) removable(ctx context.Context, names []string) error {
 		_, known := c.elector(name)
 		switch n := res.FindNode(name); {
 		case c.running(name):
-			return cli.Exitf(cli.ExitUnavailable, "%s is running; stop it first (quorate stop, on %s), then remove it from another node", name, name)
+			return exitcode.Errorf(exitcode.Unavailable, "%s is running; stop it first (quorate stop, on %s), then remove it from another node", name, name)
 		case !known && !n.OK() && !conf.HasNode(name) && !conf.HasArbiter(name):
-			return cli.Exitf(cli.ExitNoHost, "there is no node %s; the voters are: %s", name, c.voters().Sentence())
+			return exitcode.Errorf(exitcode.NoHost, "there is no node %s; the voters are: %s", name, c.voters().Sentence())
 		case n.OK() && (n.Unclean() || n.State().Get("expected") == "member"): // without fencing too: it may have frozen
-			return cli.Exitf(cli.ExitUnsafe, "%s may still run resources: it has neither stopped them all nor been fenced; power it off, then run: stonith_admin --confirm %s", name, name)
+			return exitcode.Errorf(exitcode.Unsafe, "%s may still run resources: it has neither stopped them all nor been fenced; power it off, then run: stonith_admin --confirm %s", name, name)
 		}
 	}
 	return nil

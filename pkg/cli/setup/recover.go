@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/prompt"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // NewRecover returns "quorate recover".
@@ -96,7 +97,7 @@ func (c *cluster) mayRecover(ctx context.Context, gone []string, local *admin.Re
 		_, err := c.call(ctx, "", admin.Request{Action: admin.Recover, Gone: gone, DryRun: true})
 		return err
 	}, func(err error) bool {
-		soon := cli.ExitCode(err) == cli.ExitTempFail
+		soon := exitcode.Of(err) == exitcode.TempFail
 		if soon && !told {
 			told = true
 			c.say("Waiting: %v.", err)
@@ -117,7 +118,7 @@ func (c *cluster) mayRecover(ctx context.Context, gone []string, local *admin.Re
 		return err
 	}
 	if c.rejected() > rejected && !ignoreRejected {
-		return cli.Exitf(cli.ExitUnsafe, "heartbeats with a wrong key, name or version are arriving, so the lost nodes may be running; the log names the sender. If it belongs to another cluster, use --ignore-rejected")
+		return exitcode.Errorf(exitcode.Unsafe, "heartbeats with a wrong key, name or version are arriving, so the lost nodes may be running; the log names the sender. If it belongs to another cluster, use --ignore-rejected")
 	}
 	for _, m := range c.status.View.Members {
 		r, err := c.call(ctx, m.Name, admin.Request{Action: admin.Inspect})
@@ -126,7 +127,7 @@ func (c *cluster) mayRecover(ctx context.Context, gone []string, local *admin.Re
 		}
 		// Between different stamps the daemon has decided already.
 		if r.Stamp == local.Stamp && r.Version.Compare(local.Version) > 0 {
-			return cli.Exitf(cli.ExitUnsafe, "%s has configuration %s, which is newer than %s here; recover there", m.Name, r.Version.Configuration(), local.Version.Configuration())
+			return exitcode.Errorf(exitcode.Unsafe, "%s has configuration %s, which is newer than %s here; recover there", m.Name, r.Version.Configuration(), local.Version.Configuration())
 		}
 	}
 	return nil
@@ -148,7 +149,7 @@ func (c *cluster) dismiss(ctx context.Context, name string) error {
 		if err != nil || nodeEntry(root, name) == nil {
 			return err
 		}
-		if _, err := c.do(ctx, client.Request{Verb: client.VerbConfirm, Node: name}); err != nil && cli.ExitCode(err) != cli.ExitNoSuchObject {
+		if _, err := c.do(ctx, client.Request{Verb: client.VerbConfirm, Node: name}); err != nil && exitcode.Of(err) != exitcode.NoSuchObject {
 			return err
 		}
 		return nil

@@ -11,12 +11,13 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Edit makes a change of the document that [Load] returns when it is given no
 // other source: of the file that [Local] names, otherwise of the running cluster,
 // where it is on the disks of a quorum of nodes when Edit returns. Errors carry
-// an exit code: a *cli.Exit or a sentinel of package cib.
+// an exit code: a *exitcode.Exit or a sentinel of package cib.
 func Edit(ctx context.Context, env *cli.Env, op cib.Op) error { return edit(ctx, env, op, false) }
 
 // ForceEdit is Edit which, on a node without quorum, writes on that node alone;
@@ -62,20 +63,20 @@ func EditFile(env *cli.Env, path string, op cib.Op, apply func(*cib.Element, cib
 		return err
 	}
 	if set := root.Get("crm_feature_set"); cib.CompareDotted(set, unknownFeatureSet) >= 0 {
-		return cli.Exitf(cli.ExitProtocol, "%s is not changed: its crm_feature_set %s is newer than that of Pacemaker 3.0, so this program may misunderstand it", path, set)
+		return exitcode.Errorf(exitcode.Protocol, "%s is not changed: its crm_feature_set %s is newer than that of Pacemaker 3.0, so this program may misunderstand it", path, set)
 	}
 	if lockErr != nil {
-		return cli.Exitf(cli.ExitIOErr, "%w", lockErr)
+		return exitcode.Errorf(exitcode.IOErr, "%w", lockErr)
 	}
 	if len(doc.Report) > 0 && path != "-" {
 		kept, err := cib.KeepOriginal(path)
 		if err != nil {
-			return cli.Exitf(cli.ExitIOErr, "%s is in the dialect of Heartbeat 2 and is not changed, since the original cannot be kept: %w", path, err)
+			return exitcode.Errorf(exitcode.IOErr, "%s is in the dialect of Heartbeat 2 and is not changed, since the original cannot be kept: %w", path, err)
 		}
 		fmt.Fprintf(env.Stderr, "%s was in the dialect of Heartbeat 2 and is now in that of %s; the original is kept as %s\n", path, root.Get("validate-with"), kept)
 	}
 	if err := cib.SaveFile(path, root); err != nil {
-		return cli.Exitf(cli.ExitIOErr, "%w", err)
+		return exitcode.Errorf(exitcode.IOErr, "%w", err)
 	}
 	tellMistakes(env, doc.Root, root)
 	return nil
@@ -97,7 +98,7 @@ func ListRefused(env *cli.Env, err error) {
 
 // ExitCode returns that of an error of [Edit].
 func ExitCode(err error) int {
-	if x := (*cli.Exit)(nil); errors.As(err, &x) {
+	if x := (*exitcode.Exit)(nil); errors.As(err, &x) {
 		return x.Code
 	}
 	return cib.ExitCode(err)

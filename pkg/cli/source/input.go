@@ -6,11 +6,12 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/config/limits"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // XML reads what a change is made of, in any dialect: the text itself, or else a
 // file, or else standard input. A document of Heartbeat 2 is upgraded, and what
-// that changed goes to standard error. Errors are *cli.Exit and name the
+// that changed goes to standard error. Errors are *exitcode.Exit and name the
 // caller's own file and line.
 func XML(env *cli.Env, text, file string, stdin bool) (*cib.Element, error) {
 	var err error
@@ -25,21 +26,21 @@ func XML(env *cli.Env, text, file string, stdin bool) (*cib.Element, error) {
 		text, err = ReadFile(file)
 	}
 	if err != nil {
-		return nil, &cli.Exit{Code: NoInput(err), Err: err}
+		return nil, &exitcode.Exit{Code: NoInput(err), Err: err}
 	}
 	if err := limits.AdmitText(text); err != nil && Local() == "" {
-		return nil, cli.Exitf(cli.ExitDataErr, "%s: %w\nnothing was changed", name, err)
+		return nil, exitcode.Errorf(exitcode.DataErr, "%s: %w\nnothing was changed", name, err)
 	}
 	root, err := cib.ParseText(text, name)
 	if err != nil {
-		return nil, cli.Exitf(cli.ExitDataErr, "%w\nnothing was changed", err)
+		return nil, exitcode.Errorf(exitcode.DataErr, "%w\nnothing was changed", err)
 	}
 	if root.Name != "cib" || !cib.IsHeartbeat2(root) {
 		return root, nil
 	}
 	up, report, err := cib.Upgrade(root)
 	if err != nil {
-		return nil, cli.Exitf(cli.ExitConfig, "%s: %w\nnothing was changed", name, err)
+		return nil, exitcode.Errorf(exitcode.Config, "%s: %w\nnothing was changed", name, err)
 	}
 	for _, r := range report {
 		if r.Kind != cib.Kept {
@@ -52,8 +53,8 @@ func XML(env *cli.Env, text, file string, stdin bool) (*cib.Element, error) {
 // NoInput is the exit code of an input that could not be read: what it holds may
 // be the reason, or that there is none.
 func NoInput(err error) int {
-	if code := cib.ExitCode(err); code != cli.ExitError {
+	if code := cib.ExitCode(err); code != exitcode.Error {
 		return code
 	}
-	return cli.ExitNoInput
+	return exitcode.NoInput
 }

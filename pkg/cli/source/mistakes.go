@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/limits"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // sendable leaves out a status that the cluster would ignore, and refuses a change that
@@ -22,7 +23,7 @@ func sendable(op cib.Op) (cib.Op, error) {
 		op.XML = cib.WithoutStatus(op.XML)
 	}
 	if err := limits.AdmitSize(op.XML); err != nil {
-		return op, cli.Exitf(cli.ExitDataErr, "%w; nothing was changed", err)
+		return op, exitcode.Errorf(exitcode.DataErr, "%w; nothing was changed", err)
 	}
 	return op, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // ErrNoCIB tells that a document is well-formed but is no CIB.
@@ -66,7 +67,7 @@ type Document struct {
 	Partial bool
 }
 
-// Load reads the document. Errors are *cli.Exit: no input, bad data (with file
+// Load reads the document. Errors are *exitcode.Exit: no input, bad data (with file
 // and line), no daemon.
 func Load(ctx context.Context, env *cli.Env, s Source) (*Document, error) {
 	switch {
@@ -136,7 +137,7 @@ func readLocal(env *cli.Env, path string) (*Document, error) {
 	}
 	st, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, cli.Explain(cli.ExitNoSuchObject, NotConnected, fmt.Errorf("%s: %w; without CIB_file and CIB_shadow the running cluster is asked", path, ErrNoFile))
+		return nil, cli.Explain(exitcode.NoSuchObject, NotConnected, fmt.Errorf("%s: %w; without CIB_file and CIB_shadow the running cluster is asked", path, ErrNoFile))
 	}
 	if err == nil {
 		Frugal(int(st.Size()))
@@ -147,11 +148,11 @@ func readLocal(env *cli.Env, path string) (*Document, error) {
 func file(path string) (*Document, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		code := cli.ExitNoInput
+		code := exitcode.NoInput
 		if errors.Is(err, fs.ErrPermission) {
-			code = cli.ExitNoPerm
+			code = exitcode.NoPerm
 		}
-		return nil, &cli.Exit{Code: code, Err: err}
+		return nil, &exitcode.Exit{Code: code, Err: err}
 	}
 	defer f.Close()
 	return parse(f, path)
@@ -164,22 +165,22 @@ var lastRead atomic.Pointer[cib.Element]
 func parse(r io.Reader, name string) (*Document, error) {
 	text, err := read(r, name)
 	if err != nil {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	if strings.TrimSpace(text) == "" {
-		return nil, cli.Exitf(cli.ExitDataErr, "%s is empty", name)
+		return nil, exitcode.Errorf(exitcode.DataErr, "%s is empty", name)
 	}
 	root, err := cib.ParseLike(text, name, lastRead.Load())
 	if err != nil {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	if root.Name != "cib" {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: fmt.Errorf("%s:%d: %w: it starts with <%s>, not with <cib>", name, root.Line, ErrNoCIB, root.Name)}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: fmt.Errorf("%s:%d: %w: it starts with <%s>, not with <cib>", name, root.Line, ErrNoCIB, root.Name)}
 	}
 	lastRead.Store(root)
 	up, report, err := cib.Upgrade(root)
 	if err != nil {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: fmt.Errorf("%s: %w", name, err)}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: fmt.Errorf("%s: %w", name, err)}
 	}
 	return &Document{Root: up, Name: name, Report: report}, nil
 }

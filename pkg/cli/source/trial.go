@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // trialAccount returns the account that CIB_user names, to try access control on a
@@ -32,7 +33,7 @@ func readableLocal(env *cli.Env, path string) (*Document, error) {
 	}
 	if doc.Root = cib.ACLOf(doc.Root, account).Readable(doc.Root); doc.Root == nil {
 		err := fmt.Errorf("%w: no role lets the user %s (CIB_user) read anything of %s", cib.ErrDenied, account.Name, path)
-		return nil, &cli.Exit{Code: cib.ExitCode(err), Err: err}
+		return nil, &exitcode.Exit{Code: cib.ExitCode(err), Err: err}
 	}
 	return doc, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // flags are the options of one call.
@@ -82,7 +83,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 	}
 	res, err := pengine.Schedule(doc.Root, now, pengine.Options{Explain: true, LocalOnly: doc.Live}) // as the cluster itself does
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	w, refused := res.Why(args[0]), res.Refused[args[0]]
 	if w == nil && refused != "" {
@@ -175,7 +176,7 @@ func (f *flags) now(doc *source.Document) (time.Time, error) {
 	if f.date != "" {
 		t, ok := pengine.ParseTime(f.date, time.Local)
 		if !ok {
-			return t, cli.Exitf(cli.ExitUsage, "the date %q cannot be read; write it as in ISO 8601", f.date)
+			return t, exitcode.Errorf(exitcode.Usage, "the date %q cannot be read; write it as in ISO 8601", f.date)
 		}
 		return t, nil
 	}
@@ -210,7 +211,7 @@ func unknown(what, name string, all []string) error {
 	if list == "" {
 		list = "none"
 	}
-	return cli.Exitf(cli.ExitNoSuchObject, "there is no %s %q in the CIB; known: %s", what, name, list)
+	return exitcode.Errorf(exitcode.NoSuchObject, "there is no %s %q in the CIB; known: %s", what, name, list)
 }
 
 // only drops what is about other nodes.

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const web = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1">
@@ -92,16 +93,16 @@ func TestJSONHoldsTheSum(t *testing.T) {
 }
 
 func TestUnknownNamesAreSaid(t *testing.T) {
-	if _, errs, code := call(t, New, web, "nix"); code != cli.ExitNoSuchObject || !strings.Contains(errs, "webfs") {
+	if _, errs, code := call(t, New, web, "nix"); code != exitcode.NoSuchObject || !strings.Contains(errs, "webfs") {
 		t.Errorf("code %d, %q", code, errs)
 	}
-	if _, errs, code := call(t, NewNot, web, "webfs", "n9"); code != cli.ExitNoSuchObject || !strings.Contains(errs, "n1, n2, n3") {
+	if _, errs, code := call(t, NewNot, web, "webfs", "n9"); code != exitcode.NoSuchObject || !strings.Contains(errs, "n1, n2, n3") {
 		t.Errorf("code %d, %q", code, errs)
 	}
 	if _, errs, code := call(t, NewNot, web, "webfs"); code == 0 || errs == "" {
 		t.Errorf("a node is needed: code %d, %q", code, errs)
 	}
-	if _, errs, code := call(t, New, "<cib>\n<configuration>\n</cib>", "webfs"); code != cli.ExitDataErr || !strings.Contains(errs, ":3:") {
+	if _, errs, code := call(t, New, "<cib>\n<configuration>\n</cib>", "webfs"); code != exitcode.DataErr || !strings.Contains(errs, ":3:") {
 		t.Errorf("code %d, %q", code, errs)
 	}
 }

@@ -72,24 +72,18 @@ func (t *text) scores(w *pengine.Why) {
 		fmt.Fprintf(t.out, "  %s: %s%s\n", n.Node, n.Score, mark)
 		width, wide := 0, 0
 		for _, c := range n.Contributions {
-			width = max(width, len(Value(c)))
-			wide = max(wide, len(Label(c)))
+			width = max(width, len(explain.Value(c)))
+			wide = max(wide, len(explain.Label(c)))
 		}
 		for _, c := range n.Contributions {
-			line := fmt.Sprintf("    %*s  %-*s  = %s", width, Value(c), wide, Label(c), c.Sum)
+			line := fmt.Sprintf("    %*s  %-*s  = %s", width, explain.Value(c), wide, explain.Label(c), c.Sum)
 			if d := n.Deciding; d != nil && d.Node == n.Node && d.Kind == c.Kind && d.ID == c.ID && d.Option == c.Option {
 				line += "  <- decides"
 			}
 			fmt.Fprintln(t.out, line)
 		}
 		if d := n.Deciding; d != nil && d.Node != n.Node {
-			fmt.Fprintf(t.out, "    decided by %s %s on %s\n", Label(d.Contribution), d.Value, d.Node)
+			fmt.Fprintf(t.out, "    decided by %s %s on %s\n", explain.Label(d.Contribution), d.Value, d.Node)
 		}
 	}
 }
-
-// Value is what a contribution does to the sum, as text.
-func Value(c pengine.Contribution) string { return explain.Value(c) }
-
-// Label names what a contribution comes from.
-func Label(c pengine.Contribution) string { return explain.Label(c) }

@@ -46,14 +46,8 @@ type Agent struct {
 	Builtin agents.Agent
 }
 
-// Param is one parameter.
-type Param = cib.AgentParam
-
-// Action is an operation with the times that the agent suggests.
-type Action = cib.AgentAction
-
 // Param returns the parameter of that name, or nil.
-func (a *Agent) Param(name string) *Param {
+func (a *Agent) Param(name string) *cib.AgentParam {
 	for i := range a.Params {
 		if a.Params[i].Name == name {
 			return &a.Params[i]

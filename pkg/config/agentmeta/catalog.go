@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
@@ -110,7 +111,7 @@ func (c *Catalog) ask(ctx context.Context, n Name) (*Agent, error) {
 	var err error
 	switch {
 	case !c.installed(ctx, n):
-		err = cmp.Or(ctx.Err(), lrm.ErrNotFound)
+		err = cmp.Or(ctx.Err(), proc.ErrNotFound)
 	case n.Class == "stonith":
 		text, err = fencing.MetaData(ctx, n.Type)
 	default:
@@ -119,7 +120,7 @@ func (c *Catalog) ask(ctx context.Context, n Name) (*Agent, error) {
 	switch {
 	case errors.Is(err, os.ErrPermission):
 		return nil, fmt.Errorf("agent %s is %w as an executable file", n, ErrMissing)
-	case errors.Is(err, lrm.ErrNotFound), errors.Is(err, lrm.ErrClass), errors.Is(err, lrm.ErrName), errors.Is(err, fencing.ErrNoAgent):
+	case errors.Is(err, proc.ErrNotFound), errors.Is(err, proc.ErrClass), errors.Is(err, proc.ErrName), errors.Is(err, fencing.ErrNoAgent):
 		return nil, fmt.Errorf("agent %s is %w", n, ErrMissing)
 	case err != nil:
 		return nil, err

@@ -256,7 +256,7 @@ func (c *checker) types(e *cib.Element, a *agentmeta.Agent, given []pair) {
 }
 
 // expected describes the values of a parameter if this is not one of them.
-func expected(x *agentmeta.Param, value string) (want string) {
+func expected(x *cib.AgentParam, value string) (want string) {
 	if value = strings.TrimSpace(value); value == "" {
 		return ""
 	}

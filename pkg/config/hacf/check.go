@@ -25,40 +25,40 @@ func (p *parser) finish() {
 	at := func(directive string) int { return p.first[directive] }
 
 	if len(c.Media) == 0 {
-		p.add(Error, 0, "add a line such as: ucast eth1 192.168.68.202", "No heartbeat media defined")
+		p.add(diag.Error, 0, "add a line such as: ucast eth1 192.168.68.202", "No heartbeat media defined")
 	}
 	if len(c.Nodes) == 0 && c.Autojoin != "any" {
-		p.add(Error, 0, "add a line for each member: node NAME", "no nodes defined")
+		p.add(diag.Error, 0, "add a line for each member: node NAME", "no nodes defined")
 	}
 	if c.Deadtime <= 2*c.Keepalive {
-		p.add(Error, at("deadtime"), "deadtime must be more than twice keepalive",
+		p.add(diag.Error, at("deadtime"), "deadtime must be more than twice keepalive",
 			"Dead time [%d] is too small compared to keeplive [%d]", milliseconds(c.Deadtime), milliseconds(c.Keepalive))
 	}
 	if deadpingSet && c.Deadping <= 2*c.Keepalive {
-		p.add(Error, at("deadping"), "deadping must be more than twice keepalive",
+		p.add(diag.Error, at("deadping"), "deadping must be more than twice keepalive",
 			"Ping dead time [%d] is too small compared to keeplive [%d]", milliseconds(c.Deadping), milliseconds(c.Keepalive))
 	}
 	if c.Initdead < c.Deadtime {
-		p.add(Error, at("initdead"), "initdead must be at least deadtime",
+		p.add(diag.Error, at("initdead"), "initdead must be at least deadtime",
 			"Initial dead time [%d] is smaller than deadtime [%d]", milliseconds(c.Initdead), milliseconds(c.Deadtime))
 	} else if c.Initdead < 10*time.Second {
-		p.add(Warning, at("initdead"), "interfaces and switches often need longer after a boot",
+		p.add(diag.Warning, at("initdead"), "interfaces and switches often need longer after a boot",
 			"Initial dead time [%d] may be too small!", milliseconds(c.Initdead))
 	}
 	switch set := at("warntime") != 0; {
 	case set && c.Warntime >= c.Deadtime:
-		p.add(Warning, at("warntime"), "warntime lies between keepalive and deadtime",
+		p.add(diag.Warning, at("warntime"), "warntime lies between keepalive and deadtime",
 			"Warn time [%d] is not below deadtime [%d]: a node is dead before its heartbeat is late", milliseconds(c.Warntime), milliseconds(c.Deadtime))
 	case c.Warntime <= c.Keepalive:
-		p.add(Warning, at("warntime"), "warntime lies between keepalive and deadtime",
+		p.add(diag.Warning, at("warntime"), "warntime lies between keepalive and deadtime",
 			"Warn time [%d] is not above keepalive [%d]: every heartbeat would be late", milliseconds(c.Warntime), milliseconds(c.Keepalive))
 	}
 	if !c.CRM.Enabled() && c.Autojoin != "none" {
-		p.add(Error, at("autojoin"), "write autojoin none, or crm yes",
+		p.add(diag.Error, at("autojoin"), "write autojoin none, or crm yes",
 			"R1 style resource management conflicts with  autojoin set")
 	}
 	if !c.CRM.Enabled() && at("auto_failback") == 0 && at("nice_failback") == 0 {
-		p.add(Warning, 0, "write auto_failback on or off", "Deprecated 'legacy' auto_failback option selected.")
+		p.add(diag.Warning, 0, "write auto_failback on or off", "Deprecated 'legacy' auto_failback option selected.")
 	}
 	p.checkVoters()
 	p.checkSerial()
@@ -90,7 +90,7 @@ func (p *parser) checkSerial() {
 		// Half of the line is for everything else.
 		least := 2 * serialBits * time.Second / time.Duration(m.Baud)
 		if least = least.Round(10 * time.Millisecond); p.cfg.Keepalive < least {
-			p.add(Warning, m.Line, fmt.Sprintf("write keepalive %dms or more, or a higher baud", milliseconds(least)),
+			p.add(diag.Warning, m.Line, fmt.Sprintf("write keepalive %dms or more, or a higher baud", milliseconds(least)),
 				"Heartbeats each %d ms take more than half of a serial line of %d baud", milliseconds(p.cfg.Keepalive), m.Baud)
 		}
 	}
@@ -99,7 +99,7 @@ func (p *parser) checkSerial() {
 	}
 	for _, m := range p.cfg.Media {
 		if m.Kind == Serial {
-			p.add(Warning, m.Line, "add a network link between all nodes",
+			p.add(diag.Warning, m.Line, "add a network link between all nodes",
 				"A serial link reaches one other node; frames are not passed on to the rest of the %d nodes", len(p.cfg.Nodes))
 			return
 		}
@@ -111,9 +111,9 @@ func (p *parser) checkLog() {
 	unset := l.File == "" && l.DebugFile == "" && l.Facility == ""
 	switch {
 	case unset && l.UseLogd == nil:
-		p.add(Info, 0, "", "No log entry found in ha.cf -- use logd")
+		p.add(diag.Info, 0, "", "No log entry found in ha.cf -- use logd")
 	case unset && !*l.UseLogd:
-		p.add(Error, p.first["use_logd"], "add logfile, debugfile or logfacility, or write use_logd yes",
+		p.add(diag.Error, p.first["use_logd"], "add logfile, debugfile or logfacility, or write use_logd yes",
 			"use_logd is off and no other place for logs is given")
 	case !unset && l.Logd():
 		var ignored []string
@@ -126,7 +126,7 @@ func (p *parser) checkLog() {
 		if len(ignored) > 1 {
 			verb = "are"
 		}
-		p.add(Warning, p.first[ignored[0]], "", "%s %s ignored: use_logd is on", strings.Join(ignored, ", "), verb)
+		p.add(diag.Warning, p.first[ignored[0]], "", "%s %s ignored: use_logd is on", strings.Join(ignored, ", "), verb)
 	}
 }
 
@@ -136,9 +136,9 @@ func (p *parser) checkPing() {
 		low := strings.ToLower(name)
 		switch {
 		case p.cfg.HasNode(name):
-			p.add(Error, line, "ping a router or a switch", "Ping node [%s] is a node of the cluster", name)
+			p.add(diag.Error, line, "ping a router or a switch", "Ping node [%s] is a node of the cluster", name)
 		case seen[low]:
-			p.add(Warning, line, "remove one of the two", "ping node %s is listed twice", name)
+			p.add(diag.Warning, line, "remove one of the two", "ping node %s is listed twice", name)
 		}
 		seen[low] = true
 	}
@@ -151,7 +151,7 @@ func (p *parser) checkPing() {
 }
 
 // CheckSelf returns the remark that this node is missing, or nil.
-func (c *Config) CheckSelf(self string) *Diagnostic {
+func (c *Config) CheckSelf(self string) *diag.Diagnostic {
 	if c.HasNode(self) || c.HasArbiter(self) || c.Autojoin == "any" {
 		return nil
 	}
@@ -170,6 +170,6 @@ func (c *Config) CheckSelf(self string) *Diagnostic {
 	if len(like) > 0 {
 		remedy += "; is " + strings.Join(like, " or ") + " meant to be this machine?"
 	}
-	d := diag.New(c.File, 0, Error, remedy, fmt.Sprintf("Current node [%s] not in configuration!", self))
+	d := diag.New(c.File, 0, diag.Error, remedy, fmt.Sprintf("Current node [%s] not in configuration!", self))
 	return &d
 }

@@ -65,7 +65,7 @@ type Options struct {
 // Load reads ha.cf at path for the node self (its uname -n, any case) and
 // compares it with the machine. The results are those of [Parse]; a file that
 // cannot be opened is an error of one sentence.
-func Load(path, self string, opts Options) (*Config, []Diagnostic, error) {
+func Load(path, self string, opts Options) (*Config, []diag.Diagnostic, error) {
 	m := opts.Machine
 	if m == nil {
 		m = ThisMachine()
@@ -119,15 +119,15 @@ func whoami() string {
 }
 
 // checkMachine compares media and children with the machine.
-func (c *Config) checkMachine(m *Machine) (ds []Diagnostic) {
+func (c *Config) checkMachine(m *Machine) (ds []diag.Diagnostic) {
 	add := func(s diag.Severity, line int, remedy, format string, a ...any) {
 		ds = append(ds, diag.New(c.File, line, s, remedy, fmt.Sprintf(format, a...)))
 	}
 	// One link is enough to join; the others are opened when they appear.
-	missing := Error
+	missing := diag.Error
 	for _, d := range c.Media {
 		if _, err := m.Stat(d.Device); d.Kind == Serial && err == nil || d.Kind != Serial && m.Iface(d.Iface) {
-			missing = Warning
+			missing = diag.Warning
 		}
 	}
 	for _, d := range c.Media {
@@ -137,7 +137,7 @@ func (c *Config) checkMachine(m *Machine) (ds []Diagnostic) {
 			if err != nil {
 				add(missing, d.Line, "correct the device or remove the line", "Illegal serial port [%s]: %v", d.Device, reason(err))
 			} else if fi.Mode()&fs.ModeCharDevice == 0 {
-				add(Error, d.Line, "correct the device", "Illegal serial port [%s]: it is not a character device", d.Device)
+				add(diag.Error, d.Line, "correct the device", "Illegal serial port [%s]: it is not a character device", d.Device)
 			}
 		case Bcast, Mcast:
 			if !m.Iface(d.Iface) {
@@ -145,7 +145,7 @@ func (c *Config) checkMachine(m *Machine) (ds []Diagnostic) {
 			}
 		case Ucast:
 			if !m.Iface(d.Iface) {
-				add(Warning, d.Line, "ip link shows the interfaces", "ucast %s: there is no such interface now; the link stays down until there is", d.Iface)
+				add(diag.Warning, d.Line, "ip link shows the interfaces", "ucast %s: there is no such interface now; the link stays down until there is", d.Iface)
 			}
 		}
 	}
@@ -155,21 +155,21 @@ func (c *Config) checkMachine(m *Machine) (ds []Diagnostic) {
 		if k.Builtin != "" {
 			if !account && !noAccount[k.User] {
 				noAccount[k.User] = true
-				add(Warning, k.Line, "useradd -r "+k.User+" would make it", "There is no account %s: built-in programs run without it", k.User)
+				add(diag.Warning, k.Line, "useradd -r "+k.User+" would make it", "There is no account %s: built-in programs run without it", k.User)
 			}
 			continue
 		}
 		if !account {
-			add(Error, k.Line, "useradd -r "+k.User+" would make it", "Invalid uid [%s] specified for client child", k.User)
+			add(diag.Error, k.Line, "useradd -r "+k.User+" would make it", "Invalid uid [%s] specified for client child", k.User)
 		}
 		fi, err := m.Stat(k.Path)
 		switch {
 		case err != nil && inTree(k.Path, "heartbeat"):
-			add(Error, k.Line, "remove the line; of Heartbeat's clients, ipfail and pingd are built in", "Client child [%s] is not executable: %v", k.Path, reason(err))
+			add(diag.Error, k.Line, "remove the line; of Heartbeat's clients, ipfail and pingd are built in", "Client child [%s] is not executable: %v", k.Path, reason(err))
 		case err != nil:
-			add(Error, k.Line, "correct the path or remove the line", "Client child [%s] is not executable: %v", k.Path, reason(err))
+			add(diag.Error, k.Line, "correct the path or remove the line", "Client child [%s] is not executable: %v", k.Path, reason(err))
 		case fi.IsDir() || fi.Mode()&0o111 == 0:
-			add(Error, k.Line, "chmod +x "+k.Path, "Client child [%s] is not executable", k.Path)
+			add(diag.Error, k.Line, "chmod +x "+k.Path, "Client child [%s] is not executable", k.Path)
 		}
 	}
 	return ds
@@ -185,7 +185,7 @@ func reason(err error) error {
 }
 
 // checkHaresources looks whether the other file fits the value of crm.
-func (c *Config) checkHaresources(path string) []Diagnostic {
+func (c *Config) checkHaresources(path string) []diag.Diagnostic {
 	f, err := bounded.Open(path)
 	if c.CRM.Enabled() {
 		if err != nil {
@@ -195,17 +195,17 @@ func (c *Config) checkHaresources(path string) []Diagnostic {
 		if fi, err := os.Stat(path); err == nil && fi.Size() == 0 {
 			return nil
 		}
-		return []Diagnostic{diag.New(path, 0, Warning, "haresources2cib converts it; empty it afterwards",
+		return []diag.Diagnostic{diag.New(path, 0, diag.Warning, "haresources2cib converts it; empty it afterwards",
 			"File exists and is not used because crm is enabled")}
 	}
 	if err != nil {
-		return []Diagnostic{diag.New(c.File, 0, Error, "", OpenError("resources", path, haresources.Sample, err).Error())}
+		return []diag.Diagnostic{diag.New(c.File, 0, diag.Error, "", OpenError("resources", path, haresources.Sample, err).Error())}
 	}
 	defer f.Close()
 	groups, ds, _ := haresources.Parse(f, path)
 	for _, g := range groups {
 		if !c.HasNode(g.Node) {
-			ds = append(ds, diag.New(path, g.Line, Error, "the nodes are "+strings.Join(c.Nodes, ", "),
+			ds = append(ds, diag.New(path, g.Line, diag.Error, "the nodes are "+strings.Join(c.Nodes, ", "),
 				fmt.Sprintf("Bad nodename in %s [%s]", path, g.Node)))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -32,7 +33,7 @@ func plain() *Machine {
 	}
 }
 
-func load(t *testing.T, m *Machine, self string, files map[string]string) (*Config, []Diagnostic, error) {
+func load(t *testing.T, m *Machine, self string, files map[string]string) (*Config, []diag.Diagnostic, error) {
 	t.Helper()
 	return Load(filepath.Join(dirWith(t, files), "ha.cf"), self, Options{Machine: m})
 }

@@ -16,11 +16,11 @@ const maxSize = 1 << 20
 // the text. The Config is returned as far as it was understood even when the
 // error is not nil, and must not be run then. The error is a [diag.Errors] value,
 // or what the reader said.
-func Parse(r io.Reader, file string) (*Config, []Diagnostic, error) {
+func Parse(r io.Reader, file string) (*Config, []diag.Diagnostic, error) {
 	return parse(r, file, DefaultPort)
 }
 
-func parse(r io.Reader, file string, port int) (*Config, []Diagnostic, error) {
+func parse(r io.Reader, file string, port int) (*Config, []diag.Diagnostic, error) {
 	text, err := io.ReadAll(io.LimitReader(r, maxSize+1))
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot read %s: %w", file, err)
@@ -32,7 +32,7 @@ func parse(r io.Reader, file string, port int) (*Config, []Diagnostic, error) {
 	for i, l := range diag.Lines(string(text)) {
 		p.line = i + 1
 		if len(p.diags) > bounded.Remarks {
-			p.diags = append(p.diags, diag.New(file, p.line, Error, "check that it is the right file", fmt.Sprintf("More than %d errors and warnings; the rest is not read", bounded.Remarks)))
+			p.diags = append(p.diags, diag.New(file, p.line, diag.Error, "check that it is the right file", fmt.Sprintf("More than %d errors and warnings; the rest is not read", bounded.Remarks)))
 			break
 		}
 		p.oneLine(l)
@@ -45,7 +45,7 @@ func parse(r io.Reader, file string, port int) (*Config, []Diagnostic, error) {
 // parser is the state of reading one file.
 type parser struct {
 	cfg   *Config
-	diags []Diagnostic
+	diags []diag.Diagnostic
 	// line is the present line, dir the present directive.
 	line int
 	dir  *Directive
@@ -130,7 +130,7 @@ func (p *parser) oneLine(text string) {
 		n := len(p.diags)
 		d.set(p, v)
 		// One refused value is enough: what follows it is usually a remark.
-		if len(p.diags) > n && p.diags[len(p.diags)-1].Severity == Error {
+		if len(p.diags) > n && p.diags[len(p.diags)-1].Severity == diag.Error {
 			return
 		}
 	}
@@ -185,14 +185,14 @@ func (p *parser) add(s diag.Severity, line int, remedy, format string, a ...any)
 }
 
 func (p *parser) errorf(remedy, format string, a ...any) {
-	p.add(Error, p.line, remedy, format, a...)
+	p.add(diag.Error, p.line, remedy, format, a...)
 	if p.dir != nil {
 		p.broken = p.line
 	}
 }
 
 func (p *parser) warnf(remedy, format string, a ...any) {
-	p.add(Warning, p.line, remedy, format, a...)
+	p.add(diag.Warning, p.line, remedy, format, a...)
 }
 
 // invalid reports a value that the present directive does not take.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -15,7 +16,7 @@ const base = "node a b\nucast eth0 10.0.0.1\nlogfacility daemon\ncrm yes\n"
 
 // remarks are the diagnostics without the notices of directives that have no
 // effect yet.
-func remarks(ds []Diagnostic) (out []Diagnostic) {
+func remarks(ds []diag.Diagnostic) (out []diag.Diagnostic) {
 	for _, d := range ds {
 		if !strings.Contains(d.Text, "is not implemented yet") {
 			out = append(out, d)
@@ -24,7 +25,7 @@ func remarks(ds []Diagnostic) (out []Diagnostic) {
 	return out
 }
 
-func mustParse(t *testing.T, text string) (*Config, []Diagnostic) {
+func mustParse(t *testing.T, text string) (*Config, []diag.Diagnostic) {
 	t.Helper()
 	c, ds, err := Parse(strings.NewReader(text), "ha.cf")
 	if err != nil {
@@ -255,7 +256,7 @@ func TestNoEffectIsSaidOnce(t *testing.T) {
 		_, ds, _ := Parse(strings.NewReader(d.Name+" 1\n"+d.Name+" 1\n"), "f")
 		n := 0
 		for _, x := range ds {
-			if x.Severity == Warning && strings.HasPrefix(x.Text, "Directive "+d.Name+" ") {
+			if x.Severity == diag.Warning && strings.HasPrefix(x.Text, "Directive "+d.Name+" ") {
 				n++
 			}
 		}
@@ -383,7 +384,7 @@ func TestVoters(t *testing.T) {
 		"arbiter d\narbiter d":   "arbiter d is listed twice",
 	} {
 		_, ds, _ := Parse(strings.NewReader(base+line+"\n"), "ha.cf")
-		if !slices.ContainsFunc(ds, func(d Diagnostic) bool { return strings.Contains(d.String(), want) }) {
+		if !slices.ContainsFunc(ds, func(d diag.Diagnostic) bool { return strings.Contains(d.String(), want) }) {
 			t.Errorf("%q: %q is not among %v", line, want, ds)
 		}
 	}

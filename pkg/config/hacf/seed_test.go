@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -25,7 +26,7 @@ func seedLines(t *testing.T, file string, from, to int) []string {
 
 // parseSeed parses text and checks that ucast interfaces and the like do not
 // matter: it looks at the text alone.
-func parseSeed(t *testing.T, text string) (*Config, []Diagnostic) {
+func parseSeed(t *testing.T, text string) (*Config, []diag.Diagnostic) {
 	t.Helper()
 	c, ds, err := Parse(strings.NewReader(text), "ha.cf")
 	if err != nil {

@@ -5,9 +5,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/config/diag"
 )
 
-func parsePair(lines string) (*Config, []Diagnostic, error) {
+func parsePair(lines string) (*Config, []diag.Diagnostic, error) {
 	return Parse(strings.NewReader("node n1 n2\nbcast eth1\nauto_failback on\nlogfacility daemon\n"+lines), "ha.cf")
 }
 

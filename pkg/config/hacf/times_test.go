@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/config/diag"
 )
 
 const shortHead = "node a b\nbcast eth0\nkeepalive 5ms\n"
@@ -15,7 +17,7 @@ func TestDecimalCommaInATimeGetsAWarning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		warned := slices.ContainsFunc(remarks, func(d Diagnostic) bool { return d.Line == 4 && d.Severity == Warning })
+		warned := slices.ContainsFunc(remarks, func(d diag.Diagnostic) bool { return d.Line == 4 && d.Severity == diag.Warning })
 		if warned != want || c.Deadtime != 3*time.Second {
 			t.Errorf("deadtime %s is %v, with %v", value, c.Deadtime, remarks)
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sort"
 	"strings"
+
+	"github.com/quorate/quorate/pkg/config/diag"
 )
 
 // maxVotes bounds "weight".
@@ -48,11 +50,11 @@ func (p *parser) checkVoters() {
 	c := p.cfg
 	for _, a := range c.Arbiters {
 		if c.HasNode(a) {
-			p.add(Error, p.first["arbiter"], "an arbiter is a third machine", "arbiter %s is a node of the cluster", a)
+			p.add(diag.Error, p.first["arbiter"], "an arbiter is a third machine", "arbiter %s is a node of the cluster", a)
 		}
 	}
 	if n := len(c.Nodes); len(c.Arbiters) > 0 && n%2 == 1 && len(c.Arbiters)%2 == 1 {
-		p.add(Warning, p.first["arbiter"], "an arbiter helps an even number of nodes", "an arbiter beside %d nodes makes the number of voters even: half of them are no quorum", n)
+		p.add(diag.Warning, p.first["arbiter"], "an arbiter helps an even number of nodes", "an arbiter beside %d nodes makes the number of voters even: half of them are no quorum", n)
 	}
 	var names []string
 	for name := range c.Weights {
@@ -61,7 +63,7 @@ func (p *parser) checkVoters() {
 	sort.Strings(names)
 	for _, name := range names {
 		if !c.HasNode(name) && !c.HasArbiter(name) {
-			p.add(Error, p.first["weight"], "the nodes are "+strings.Join(append(append([]string(nil), c.Nodes...), c.Arbiters...), ", "), "weight of %s, which is no node and no arbiter", name)
+			p.add(diag.Error, p.first["weight"], "the nodes are "+strings.Join(append(append([]string(nil), c.Nodes...), c.Arbiters...), ", "), "weight of %s, which is no node and no arbiter", name)
 		}
 	}
 	votes := len(c.Nodes) == 0
@@ -70,7 +72,7 @@ func (p *parser) checkVoters() {
 		votes = votes || !set || w > 0
 	}
 	if !votes {
-		p.add(Error, p.first["weight"], "give at least one node votes", "no node has a vote")
+		p.add(diag.Error, p.first["weight"], "give at least one node votes", "no node has a vote")
 	}
 }
 

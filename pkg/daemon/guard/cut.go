@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -22,7 +22,7 @@ const cutName = "guard.cut"
 type Cut struct {
 	Resource string    `json:"resource"`
 	At       time.Time `json:"at"`
-	// How is [lrm.ReleasedByForce] or [lrm.NotReleased].
+	// How is [lrmcore.ReleasedByForce] or [lrm.NotReleased].
 	How    string `json:"how"`
 	Reason string `json:"reason"`
 	// By is "the guard", or "" for the daemon itself.
@@ -35,7 +35,7 @@ func (c Cut) String() string {
 	if c.By != "" {
 		by = " by " + c.By
 	}
-	if c.How == lrm.ReleasedByForce {
+	if c.How == lrmcore.ReleasedByForce {
 		return fmt.Sprintf("%s was taken away by force%s at %s when the right to run it had ended: %s", c.Resource, by, at, c.Reason)
 	}
 	return fmt.Sprintf("%s was not released in time%s at %s and may still be active here: %s", c.Resource, by, at, c.Reason)

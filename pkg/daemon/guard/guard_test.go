@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -44,7 +44,7 @@ const (
 )
 
 // writeJournal writes what an earlier daemon of this boot had active.
-func writeJournal(t *testing.T, runDir string, ops ...lrm.Op) {
+func writeJournal(t *testing.T, runDir string, ops ...lrmcore.Op) {
 	t.Helper()
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -65,12 +65,12 @@ func writeJournal(t *testing.T, runDir string, ops ...lrm.Op) {
 	}
 }
 
-func dummyOp(name string) lrm.Op {
-	return lrm.Op{Resource: name, Class: "ocf", Provider: "quorate", Type: "Dummy", Name: "start"}
+func dummyOp(name string) lrmcore.Op {
+	return lrmcore.Op{Resource: name, Class: "ocf", Provider: "quorate", Type: "Dummy", Name: "start"}
 }
 
 // stubborn is a resource whose agent does not exist: nobody can stop it.
-var stubborn = lrm.Op{Resource: "stubborn", Class: "ocf", Provider: "none", Type: "None", Name: "start"}
+var stubborn = lrmcore.Op{Resource: "stubborn", Class: "ocf", Provider: "none", Type: "None", Name: "start"}
 
 // waitFor polls for a state.
 func waitFor(t *testing.T, what string, look func() bool) {
@@ -427,7 +427,7 @@ func logFile(t *testing.T) *os.File {
 func TestLateDaemonLosesItsAddresses(t *testing.T) {
 	run := t.TempDir()
 	log := logFile(t)
-	vip := lrm.Op{Resource: "vip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr", Name: "start", Params: map[string]string{"ip": "198.51.100.77"}}
+	vip := lrmcore.Op{Resource: "vip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr", Name: "start", Params: map[string]string{"ip": "198.51.100.77"}}
 	writeJournal(t, run, vip)
 	g := startTest(t, Options{RunDir: run, ErrOut: log, Bound: wideBound})
 	stop := ccm.Boottime() + int64(testLease)

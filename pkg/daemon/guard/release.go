@@ -12,16 +12,17 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/journal"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // unknown stands for whatever a journal that cannot be read may list. No stop releases it, and it
 // has the earliest deadline of any service.
-var unknown = lrm.Leftover{Op: lrm.Op{Resource: "an unknown resource"}, Active: true, InFlight: true, Promoted: true}
+var unknown = lrmcore.Leftover{Op: lrmcore.Op{Resource: "an unknown resource"}, Active: true, InFlight: true, Promoted: true}
 
 // held returns what the journal says is active or in flight here.
-func (p *process) held() []lrm.Leftover {
+func (p *process) held() []lrmcore.Leftover {
 	if p.state != nil && !p.state.Enforced() {
 		return nil
 	}
@@ -50,7 +51,7 @@ func (p *process) mayHold() bool {
 	}
 	plan := p.plan()
 	for id := range plan.Resources {
-		if !plan.Times(&lrm.Op{Resource: id}, true).Keep {
+		if !plan.Times(&lrmcore.Op{Resource: id}, true).Keep {
 			return true
 		}
 	}
@@ -110,7 +111,7 @@ func (p *process) executor(in Instructions) lrm.Config {
 
 // cutAddresses removes the addresses that go at the end of the lease.
 func (p *process) cutAddresses() {
-	var ops []lrm.Op
+	var ops []lrmcore.Op
 	for _, l := range p.plan().Goes(p.held()) {
 		if agents.IsAddress(l.Op.Class, l.Op.Provider, l.Op.Type) {
 			ops = append(ops, l.Op)
@@ -118,13 +119,13 @@ func (p *process) cutAddresses() {
 	}
 	var cuts []Cut
 	for _, name := range p.removeAddresses(ops) {
-		cuts = append(cuts, Cut{Resource: name, At: time.Now(), How: lrm.ReleasedByForce, By: "the guard", Reason: "this node, or its daemon, was not run in time"})
+		cuts = append(cuts, Cut{Resource: name, At: time.Now(), How: lrmcore.ReleasedByForce, By: "the guard", Reason: "this node, or its daemon, was not run in time"})
 	}
 	noteCuts(p.runDir, cuts, p.log)
 }
 
 // removeAddresses removes addresses on this thread, and returns those that are gone.
-func (p *process) removeAddresses(ops []lrm.Op) (gone []string) {
+func (p *process) removeAddresses(ops []lrmcore.Op) (gone []string) {
 	for _, op := range ops {
 		if err := lrm.Force(context.Background(), lrm.Config{RunDir: filepath.Join(p.runDir, ResourceDir)}, op); err != nil {
 			p.log.Error(fmt.Sprintf("%s: %v", op.Resource, err))
@@ -161,13 +162,13 @@ func (p *process) follow(plan *exclusion.Plan, in Instructions, leaseEnd time.Ti
 }
 
 // report logs outcomes and keeps them for the status.
-func (p *process) report(outcomes []lrm.Released) {
+func (p *process) report(outcomes []lrmcore.Released) {
 	var cuts []Cut
 	for _, r := range outcomes {
-		if r.How == lrm.NotReleased || r.How == lrm.ReleasedByForce {
+		if r.How == lrmcore.NotReleased || r.How == lrmcore.ReleasedByForce {
 			cuts = append(cuts, Cut{Resource: r.Resource, At: time.Now(), How: r.How, Reason: r.Reason, By: "the guard"})
 		}
-		if r.How == lrm.NotReleased {
+		if r.How == lrmcore.NotReleased {
 			p.log.Error(fmt.Sprintf("%s may still be active here: %s", r.Resource, r.Reason))
 			continue
 		}

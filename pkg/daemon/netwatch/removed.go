@@ -6,14 +6,14 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // An interface may be a resource itself, such as a VLAN in the group of its address. When its stop
 // removes it, the node has lost no carrier: the next start creates it again.
 
 // noteStop follows the stops of resources that are no addresses.
-func (w *Watch) noteStop(op *lrm.Op, underWay bool) {
+func (w *Watch) noteStop(op *lrmcore.Op, underWay bool) {
 	w.stopsMu.Lock()
 	defer w.stopsMu.Unlock()
 	if underWay && op.Name == "stop" {

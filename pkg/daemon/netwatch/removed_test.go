@@ -6,7 +6,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestParentStandsForAnInterfaceThatAStopRemoves(t *testing.T) {
@@ -26,7 +26,7 @@ func TestParentStandsForAnInterfaceThatAStopRemoves(t *testing.T) {
 				r.Before(operation("vip", "stop"))
 			}
 			if c.byStop {
-				r.Before(lrm.Op{Resource: "vlan", Name: "stop"})
+				r.Before(lrmcore.Op{Resource: "vlan", Name: "stop"})
 			}
 			r.must(netlink.LinkDel(child))
 			if r.scan(); !strings.HasPrefix(r.published, c.watched+":") {

@@ -10,7 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // An address is restored only if it was seen here during the current, unbroken lease. No
@@ -48,7 +48,7 @@ func (h *held) followHardware(ip netip.Addr) {
 const logEvery = 10 * time.Second
 
 // Before is [lrm.Config.Before]: the address now belongs to its agent.
-func (w *Watch) Before(op lrm.Op) {
+func (w *Watch) Before(op lrmcore.Op) {
 	if ip, ok := agents.AddressKey(op.Class, op.Provider, op.Type, op.Params); ok {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -60,7 +60,7 @@ func (w *Watch) Before(op lrm.Op) {
 }
 
 // After is [lrm.Config.After].
-func (w *Watch) After(r lrm.Result) {
+func (w *Watch) After(r lrmcore.Result) {
 	ip, ok := agents.AddressKey(r.Op.Class, r.Op.Provider, r.Op.Type, r.Op.Params)
 	if !ok {
 		w.noteStop(&r.Op, false)
@@ -84,7 +84,7 @@ func (w *Watch) After(r lrm.Result) {
 	case h == nil:
 	case r.Op.Name == "stop":
 		delete(w.held, ip)
-	case monitor && h.resource == r.Op.Resource && r.Status == lrm.Done && r.RC == lrm.NotRunning:
+	case monitor && h.resource == r.Op.Resource && r.Status == lrmcore.Done && r.RC == lrmcore.NotRunning:
 		w.forget(ip)
 		// The cluster now believes it stopped, and may start it elsewhere.
 		if h.restored.After(r.LastRun) {

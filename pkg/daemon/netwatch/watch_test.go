@@ -14,7 +14,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestCarrierIsDebounced(t *testing.T) {
@@ -82,8 +82,8 @@ func (r *rig) addOwn(l netlink.Link) {
 
 func (r *rig) delete() { r.must(netlink.AddrDel(r.nic, r.address())) }
 
-func operation(resource, name string) lrm.Op {
-	return lrm.Op{Resource: resource, Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Name: name, Params: map[string]string{"ip": vip.String()}}
+func operation(resource, name string) lrmcore.Op {
+	return lrmcore.Op{Resource: resource, Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Name: name, Params: map[string]string{"ip": vip.String()}}
 }
 
 func newRig(t *testing.T) *rig {
@@ -99,7 +99,7 @@ func newRig(t *testing.T) *rig {
 	r.Configure(cib.New("cib").WithChild(cib.New("configuration").WithChild(cib.New("resources").WithChild(primitive))))
 	r.addInterface()
 	r.must(netlink.AddrAdd(r.nic, r.address()))
-	r.After(lrm.Result{Op: operation("vip", "start")})
+	r.After(lrmcore.Result{Op: operation("vip", "start")})
 	r.scan()
 	return r
 }
@@ -157,7 +157,7 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 		{"started apart from its network", true, func(r *rig) {
 			r.addOwn(r.bridge())
 			r.Before(operation("vip", "start"))
-			r.After(lrm.Result{Op: operation("vip", "start")})
+			r.After(lrmcore.Result{Op: operation("vip", "start")})
 			r.scan()
 			r.delete()
 		}},
@@ -167,7 +167,7 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 		{"stop under way", false, func(r *rig) { r.Before(operation("vip", "stop")); r.delete() }},
 		{"stop under its former name", false, func(r *rig) {
 			r.Before(operation("old", "stop"))
-			r.After(lrm.Result{Op: operation("vip", "monitor")})
+			r.After(lrmcore.Result{Op: operation("vip", "monitor")})
 			r.scan()
 			r.delete()
 		}},
@@ -176,7 +176,7 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 			began := time.Now()
 			r.delete()
 			r.scan()
-			r.After(lrm.Result{Op: operation("vip", "monitor"), RC: lrm.NotRunning, LastRun: began})
+			r.After(lrmcore.Result{Op: operation("vip", "monitor"), RC: lrmcore.NotRunning, LastRun: began})
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

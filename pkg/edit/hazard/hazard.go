@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
@@ -66,7 +65,7 @@ func Read(root *cib.Element, pair bool) (Setup, error) {
 }
 
 // Voters returns those of an electorate that have a vote.
-func Voters(electorate []ccm.Elector) agree.Voters {
+func Voters(electorate []agree.Elector) agree.Voters {
 	v := agree.Voters{}
 	for _, e := range electorate {
 		if e.Votes > 0 || e.Counts {

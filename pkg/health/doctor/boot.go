@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // enabledUnits returns the names of the units that systemd starts at boot.
@@ -19,11 +19,11 @@ func enabledUnits() (units []string) {
 }
 
 // compareBoot reports a node whose daemon would stay down after a reboot. If that is so on all nodes, it is a policy.
-func compareBoot(fs *health.Findings, all []*Inspection) {
+func compareBoot(fs *finding.List, all []*Inspection) {
 	i := slices.IndexFunc(all, func(in *Inspection) bool { return in.AtBoot != nil && *in.AtBoot })
 	for _, in := range all {
 		if i >= 0 && in.AtBoot != nil && !*in.AtBoot {
-			fs.Add(health.Warning, "disabled-at-boot", in.Node,
+			fs.Add(finding.Warning, "disabled-at-boot", in.Node,
 				fmt.Sprintf("quorate.service is enabled on %s but not on %s, which would not rejoin after a reboot", all[i].Node, in.Node), "on "+in.Node+": systemctl enable quorate")
 		}
 	}

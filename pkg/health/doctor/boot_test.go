@@ -3,7 +3,7 @@ package doctor
 import (
 	"testing"
 
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 func TestDisabledAtBoot(t *testing.T) {
@@ -12,7 +12,7 @@ func TestDisabledAtBoot(t *testing.T) {
 		a, b *bool
 		want string
 	}{{&yes, &yes, ""}, {&no, &no, ""}, {&yes, nil, ""}, {&yes, &no, "disabled-at-boot b"}} {
-		var fs health.Findings
+		var fs finding.List
 		Merge(&fs, []*Inspection{{Node: "a", AtBoot: c.a}, {Node: "b", AtBoot: c.b}})
 		got := ""
 		for _, f := range fs {

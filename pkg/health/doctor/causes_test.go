@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/config/hacf"
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 func TestEditedFiles(t *testing.T) {
@@ -32,14 +32,14 @@ func TestEditedFiles(t *testing.T) {
 	if got := fmt.Sprint(NextStart("a", dir, running)); !strings.Contains(got, "env, ping, udpport is 695 (was 694)") || strings.Contains(got, "s3cret") {
 		t.Error(got)
 	}
-	var merged health.Findings
+	var merged finding.List
 	if Merge(&merged, []*Inspection{a, b}); !strings.Contains(fmt.Sprint(merged), "ping (a's version on a; b's version on b), udpport (694 on a; 695 on b)") {
 		t.Error(merged)
 	}
 	if err := os.Chmod(filepath.Join(dir, "authkeys"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if found := NextStart("a", dir, running); found.State() != health.Degraded {
+	if found := NextStart("a", dir, running); found.State() != finding.Degraded {
 		t.Errorf("readable authkeys: %+v", found)
 	}
 }

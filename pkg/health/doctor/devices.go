@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/echo"
 )
@@ -41,7 +42,7 @@ func (in inspector) fenceDevices(ctx context.Context, res *pengine.Result) {
 			what = "cannot be resolved"
 		}
 		if errs[i] != nil {
-			in.Findings.Add(health.Warning, "fence-unreachable", device[0], fmt.Sprintf("fence device %s seems unreachable from %s: its address %s %s", device[0], in.Name, device[1], what),
+			in.Findings.Add(finding.Warning, "fence-unreachable", device[0], fmt.Sprintf("fence device %s seems unreachable from %s: its address %s %s", device[0], in.Name, device[1], what),
 				"check the address, the device's power and cable, and the route and firewall on the way")
 		}
 	}

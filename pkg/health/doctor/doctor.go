@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/health"
 )
 
 // Host is the node to inspect, which is the one that this process runs on.
@@ -28,8 +27,8 @@ type Host struct {
 
 // Inspection is what was found on one node.
 type Inspection struct {
-	Node     string          `json:"node"`
-	Findings health.Findings `json:"findings"`
+	Node     string       `json:"node"`
+	Findings finding.List `json:"findings"`
 	// Files has a fingerprint of each file that must be the same on all nodes.
 	Files map[string]string `json:"files"`
 	// Digest is that of ha.cf, and Settings has those of its values that are no secret.
@@ -78,7 +77,7 @@ func (in inspector) catalog() *agentmeta.Catalog {
 }
 
 // Merge adds the findings of all nodes, and the differences between them.
-func Merge(fs *health.Findings, all []*Inspection) {
+func Merge(fs *finding.List, all []*Inspection) {
 	for _, in := range all {
 		for _, f := range in.Findings {
 			if refuted(all, f) {
@@ -94,10 +93,10 @@ func Merge(fs *health.Findings, all []*Inspection) {
 		if directives := differingDirectives(all); d.name == "ha.cf" && directives != "" {
 			d.text = directives
 		}
-		fs.Add(health.Warning, "file-differs", d.name, fmt.Sprintf("%s differs between nodes: %s", d.name, d.text), "copy the right version to every node")
+		fs.Add(finding.Warning, "file-differs", d.name, fmt.Sprintf("%s differs between nodes: %s", d.name, d.text), "copy the right version to every node")
 	}
 	for _, d := range differences(all, func(in *Inspection) map[string]string { return in.MTU }) {
-		fs.Add(health.Warning, "mtu", d.name, fmt.Sprintf("the MTU of %s differs between nodes: %s", d.name, d.text), "set the same MTU everywhere: ip link set "+d.name+" mtu N")
+		fs.Add(finding.Warning, "mtu", d.name, fmt.Sprintf("the MTU of %s differs between nodes: %s", d.name, d.text), "set the same MTU everywhere: ip link set "+d.name+" mtu N")
 	}
 	compareBoot(fs, all)
 	*fs = withoutEchoes(*fs)

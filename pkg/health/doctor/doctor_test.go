@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 const denyInput = "chain in {\ntype filter hook input priority 0; policy drop;\n"
@@ -89,8 +89,8 @@ func FuzzSystemFiles(f *testing.F) {
 
 func TestMergeKnowsWhatTheDaemonHasReported(t *testing.T) {
 	const mistake = "db: there is no parameter prot"
-	list := health.Findings{{Level: health.Degraded, Code: "problem", Text: "on b: configuration: " + mistake + "o", Found: mistake + "o"}}
-	found := health.Findings{{Level: health.Warning, Code: "config", Text: mistake + "o"}, {Level: health.Warning, Code: "config", Text: mistake}}
+	list := finding.List{{Level: finding.Degraded, Code: "problem", Text: "on b: configuration: " + mistake + "o", Found: mistake + "o"}}
+	found := finding.List{{Level: finding.Warning, Code: "config", Text: mistake + "o"}, {Level: finding.Warning, Code: "config", Text: mistake}}
 	Merge(&list, []*Inspection{{Node: "a", Findings: found}, {Node: "b", Findings: found}})
 	if len(list) != 2 || list[1].Text != mistake {
 		t.Errorf("want the daemon's finding and the other mistake, once each: %+v", list)

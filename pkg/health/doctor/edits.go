@@ -7,20 +7,20 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/config/hacf"
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // NextStart returns what a node would meet at its next start: a fault in ha.cf or authkeys,
 // or an ha.cf that is no longer the one that its daemon runs with.
-func NextStart(node, configDir string, running *hacf.Config) health.Findings {
+func NextStart(node, configDir string, running *hacf.Config) finding.List {
 	in := inspector{Host{Name: node, ConfigDir: configDir}, &Inspection{Files: map[string]string{}}}
 	conf, _ := in.hacf(), in.authkeys()
-	found := slices.DeleteFunc(in.Findings, func(f health.Finding) bool { return f.Code != "bad-file" })
+	found := slices.DeleteFunc(in.Findings, func(f finding.Finding) bool { return f.Code != "bad-file" })
 	if conf == nil {
 		return found
 	}
 	if edits := edited(running, conf); len(edits) > 0 {
-		found.Add(health.Warning, "not-reloaded", node, fmt.Sprintf("ha.cf on %s has changed since its daemon started: %s", node, strings.Join(edits, ", ")), "run quorate restart there, or undo the change")
+		found.Add(finding.Warning, "not-reloaded", node, fmt.Sprintf("ha.cf on %s has changed since its daemon started: %s", node, strings.Join(edits, ", ")), "run quorate restart there, or undo the change")
 	}
 	return found
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/config/haresources"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
@@ -32,10 +33,10 @@ func (in inspector) badFile(err error) {
 	const remedy = "correct the file; the daemon does not start with it"
 	var list diag.Errors
 	if !errors.As(err, &list) {
-		in.Findings.Add(health.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, strings.Join(strings.Fields(err.Error()), " ")), remedy)
+		in.Findings.Add(finding.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, strings.Join(strings.Fields(err.Error()), " ")), remedy)
 	}
 	for _, d := range list {
-		in.Findings.Add(health.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, d), remedy)
+		in.Findings.Add(finding.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, d), remedy)
 	}
 }
 
@@ -52,7 +53,7 @@ func (in inspector) hacf() *hacf.Config {
 	}
 	in.Files["ha.cf"], in.Digest, in.Settings = fingerprint(conf.Digest()), conf.Digest(), conf.Params()
 	if _, err := os.Stat(conf.Watchdog); conf.Watchdog != "" && err != nil {
-		in.Findings.Add(health.Degraded, "no-watchdog", in.Name, fmt.Sprintf("the watchdog %s of ha.cf does not exist on %s", conf.Watchdog, in.Name), "load its driver (without hardware: modprobe softdog)")
+		in.Findings.Add(finding.Degraded, "no-watchdog", in.Name, fmt.Sprintf("the watchdog %s of ha.cf does not exist on %s", conf.Watchdog, in.Name), "load its driver (without hardware: modprobe softdog)")
 	}
 	return conf
 }
@@ -66,11 +67,11 @@ func (in inspector) authkeys() *link.Keys {
 	in.Files["authkeys"] = fingerprint(fmt.Sprint(*keys))
 	const rotate = `change to an aes-gcm key: see "Rotate the cluster key" in docs/operations.md`
 	if m := keys.ByID[keys.Sign].Method; m != link.AESGCM {
-		in.Findings.Add(health.Warning, "not-encrypted", "authkeys", fmt.Sprintf("cluster traffic is not encrypted (authkeys uses %s): passwords in the configuration cross the wire in clear", m), rotate)
+		in.Findings.Add(finding.Warning, "not-encrypted", "authkeys", fmt.Sprintf("cluster traffic is not encrypted (authkeys uses %s): passwords in the configuration cross the wire in clear", m), rotate)
 	}
 	for _, k := range keys.ByID {
 		if k.Method == link.CRC {
-			in.Findings.Add(health.Warning, "not-authenticated", "authkeys", "authkeys accepts crc: any host on the link can join or command the cluster", "remove the crc line once another key is in use")
+			in.Findings.Add(finding.Warning, "not-authenticated", "authkeys", "authkeys accepts crc: any host on the link can join or command the cluster", "remove the crc line once another key is in use")
 		}
 	}
 	return keys
@@ -96,7 +97,7 @@ func (in inspector) haresources(ctx context.Context, conf *hacf.Config) {
 		if mistake.Missing != (agentmeta.Name{}) {
 			code = "agent-missing"
 		}
-		in.Findings.Add(health.Degraded, code, in.Name, fmt.Sprintf("on %s: %s:%d: %s", in.Name, path, mistake.Line, mistake.Text), "correct the line on all nodes, or install the script; then: quorate reload")
+		in.Findings.Add(finding.Degraded, code, in.Name, fmt.Sprintf("on %s: %s:%d: %s", in.Name, path, mistake.Line, mistake.Text), "correct the line on all nodes, or install the script; then: quorate reload")
 	}
 	in.compareFile(path)
 }
@@ -131,6 +132,6 @@ func (in inspector) compareFile(path string) {
 func (in inspector) diskSpace() {
 	var fs unix.Statfs_t
 	if in.Status == nil && unix.Statfs(in.StateDir, &fs) == nil && (fs.Blocks > 0 && fs.Bavail*uint64(fs.Bsize) < 1<<20 || fs.Flags&unix.ST_RDONLY != 0) {
-		in.Findings.Add(health.Degraded, "disk-full", in.Name, fmt.Sprintf("the file system of %s on %s is full or read-only", in.StateDir, in.Name), "free some space, or mount it read-write")
+		in.Findings.Add(finding.Degraded, "disk-full", in.Name, fmt.Sprintf("the file system of %s on %s is full or read-only", in.StateDir, in.Name), "free some space, or mount it read-write")
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/firewall"
 )
 
@@ -17,18 +17,18 @@ import (
 func (in inspector) firewall(ctx context.Context, port int, silent bool, peers []string) {
 	wall, err := firewall.Read(ctx)
 	if err != nil {
-		in.Findings.Add(health.Warning, "not-inspected", in.Name, fmt.Sprintf("whether %s blocks UDP port %d is not known: %v", in.Name, port, err),
+		in.Findings.Add(finding.Warning, "not-inspected", in.Name, fmt.Sprintf("whether %s blocks UDP port %d is not known: %v", in.Name, port, err),
 			"run quorate doctor as root, with nft or iptables installed")
 		return
 	}
 	for _, l := range wall.Listings {
 		if rule := blockingRule(l.Text, port); rule != "" && (silent || namesPort(ruleWords(rule), port)) {
-			in.Findings.Add(health.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to block UDP port %d: %s", in.Name, port, rule),
+			in.Findings.Add(finding.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to block UDP port %d: %s", in.Name, port, rule),
 				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, l.Command))
 			return
 		}
 		if rule, what := peerRule(l.Text, port, peers); rule != "" {
-			in.Findings.Add(health.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to drop the heartbeats %s: %s", in.Name, what, rule),
+			in.Findings.Add(finding.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to drop the heartbeats %s: %s", in.Name, what, rule),
 				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, l.Command))
 			return
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/sys/bounded"
@@ -67,7 +68,7 @@ func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, crm b
 		return text + "; without a watchdog an address can then be on two nodes if daemon and guard both fail"
 	}
 	if running["ntpd"] != nil && len(all) > 0 && deadtime < ntpdDeadtime {
-		in.Findings.Add(health.Warning, "address-lifetime", in.Name,
+		in.Findings.Add(finding.Warning, "address-lifetime", in.Name,
 			fmt.Sprintf("ntpd on %s may never answer on %s: it looks for new addresses after two seconds without a change, and at deadtime %v their lifetimes are renewed more often", in.Name, strings.Join(all, ", "), deadtime),
 			fmt.Sprintf("set deadtime to at least %.0f, or use chrony%s", ntpdDeadtime.Seconds(), off(all)))
 	}
@@ -76,11 +77,11 @@ func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, crm b
 	}
 	switch found, unread := constructs(running["dnsmasq"], "/etc/dnsmasq.conf"); {
 	case found:
-		in.Findings.Add(health.Warning, "address-lifetime", in.Name,
+		in.Findings.Add(finding.Warning, "address-lifetime", in.Name,
 			fmt.Sprintf("dnsmasq on %s has a dhcp-range with constructor:, which hands the lifetime of %s, a few seconds, to its clients", in.Name, strings.Join(advertised, ", ")),
 			"write the prefix in dhcp-range instead"+off(advertised))
 	case unread != nil:
-		in.Findings.Add(health.Warning, "address-lifetime", in.Name,
+		in.Findings.Add(finding.Warning, "address-lifetime", in.Name,
 			fmt.Sprintf("dnsmasq on %s may hand the lifetime of %s, a few seconds, to its clients; its configuration was not checked: %v", in.Name, strings.Join(advertised, ", "), unread),
 			"make sure that no dhcp-range has constructor:")
 	}

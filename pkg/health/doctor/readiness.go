@@ -31,17 +31,17 @@ func (in inspector) readiness(ctx context.Context) {
 		ready = in.Status.Observed.Readiness
 	}
 	if ready == nil || time.Since(ready.At) > freshFor {
-		in.Findings.Add(health.Warning, "not-inspected", in.Name, in.Name+" could not finish checking whether it could take over the resources",
+		in.Findings.Add(finding.Warning, "not-inspected", in.Name, in.Name+" could not finish checking whether it could take over the resources",
 			"run quorate doctor again when nothing is starting or stopping")
 	}
 	if ready == nil {
 		return
 	}
 	for _, o := range ready.Obstacles {
-		f := health.Finding{Level: health.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: o.Resource, Object: in.Name,
+		f := finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: o.Resource, Object: in.Name,
 			Text: fmt.Sprintf("%s could not take over %s: %s", in.Name, o.Resource, o.Text), Remedy: o.Remedy}
 		if o.Cause == finding.AgentMissing || o.Cause == finding.SecretMissing { // which have been codes of their own for longer
-			f.Level, f.Code = health.Degraded, string(o.Cause)
+			f.Level, f.Code = finding.Degraded, string(o.Cause)
 		}
 		in.Findings.Put(f)
 	}
@@ -53,7 +53,7 @@ func (in inspector) readiness(ctx context.Context) {
 	}
 }
 
-func refuted(all []*Inspection, f health.Finding) bool {
+func refuted(all []*Inspection, f finding.Finding) bool {
 	return slices.ContainsFunc(all, func(in *Inspection) bool {
 		return (&finding.Readiness{Unchecked: in.Unchecked}).Refutes(finding.Obstacle{Resource: f.Subject, Cause: f.Cause})
 	})
@@ -61,7 +61,7 @@ func refuted(all []*Inspection, f health.Finding) bool {
 
 // mergeObstacle reports whether a list has the obstacle of a node already, from the health model.
 // The entry there then gets the doctor's code and level.
-func mergeObstacle(list health.Findings, f health.Finding) (found bool) {
+func mergeObstacle(list finding.List, f finding.Finding) (found bool) {
 	for i, g := range list {
 		if f.Cause != "" && g.Code == finding.Unfit && g.Cause == f.Cause && g.Subject == f.Subject && g.Object == f.Object {
 			list[i].Level, list[i].Code, found = f.Level, f.Code, true
@@ -71,10 +71,10 @@ func mergeObstacle(list health.Findings, f health.Finding) (found bool) {
 }
 
 // withoutEchoes drops the report that another machine has an address, if that is a node which says so itself.
-func withoutEchoes(list health.Findings) health.Findings {
+func withoutEchoes(list finding.List) finding.List {
 	outside := map[string]bool{}
 	for _, f := range list {
 		outside[f.Object] = outside[f.Object] || f.Cause == finding.RunsOutside
 	}
-	return slices.DeleteFunc(list, func(f health.Finding) bool { return f.Cause == finding.AddressTaken && outside[f.Object] })
+	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Cause == finding.AddressTaken && outside[f.Object] })
 }

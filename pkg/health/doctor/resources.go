@@ -10,12 +10,13 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/unit"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
@@ -35,11 +36,11 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 		switch {
 		case f.UnknownNode != "":
 			if conf != nil && !conf.HasNode(f.UnknownNode) { // or it has yet to join
-				in.Findings.Add(health.Warning, "config", f.ID, f.Text, "correct the name, or remove what refers to it")
+				in.Findings.Add(finding.Warning, "config", f.ID, f.Text, "correct the name, or remove what refers to it")
 			}
 		case f.Missing == agentmeta.Name{}:
 			if f.Severity != diag.Info {
-				in.Findings.Add(health.Warning, "config", f.ID, f.Text, "")
+				in.Findings.Add(finding.Warning, "config", f.ID, f.Text, "")
 			}
 		}
 	}
@@ -69,11 +70,11 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 	if !slices.Contains([]string{"systemd", "service", "lsb", "heartbeat"}, r.Class()) {
 		return
 	}
-	for _, unit := range enabledUnits() {
-		_, unguarded := os.Stat(filepath.Join("/etc/systemd/system", unit+".d", lrm.DropInName))
-		if unguarded != nil && (unit == r.Type() || unit == r.Type()+".service") {
-			in.Findings.Add(health.Warning, "enabled-at-boot", r.XMLID(),
-				fmt.Sprintf("%s is managed by the cluster but also enabled in systemd on %s: after a reboot it would run twice", unit, in.Name), "on "+in.Name+": systemctl disable "+unit)
+	for _, u := range enabledUnits() {
+		_, unguarded := os.Stat(filepath.Join("/etc/systemd/system", u+".d", unit.DropInName))
+		if unguarded != nil && (u == r.Type() || u == r.Type()+".service") {
+			in.Findings.Add(finding.Warning, "enabled-at-boot", r.XMLID(),
+				fmt.Sprintf("%s is managed by the cluster but also enabled in systemd on %s: after a reboot it would run twice", u, in.Name), "on "+in.Name+": systemctl disable "+u)
 		}
 	}
 }
@@ -81,7 +82,7 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 func (in inspector) mountedAtBoot(id, directory string) {
 	text, _ := bounded.ReadFile("/etc/fstab", bounded.Config) // without one, nothing is mounted
 	if mounts(string(text), directory) {
-		in.Findings.Add(health.Warning, "enabled-at-boot", id,
+		in.Findings.Add(finding.Warning, "enabled-at-boot", id,
 			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto")
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs/lvshealth"
@@ -66,7 +67,7 @@ func (c collector) cluster(out output) {
 	out.family("lease_margin_seconds", "Time until this node stops its resources unless the lease is renewed.")(one(st.Lease.Valid) * max(0, st.Lease.Stop.Sub(c.Time).Seconds()))
 	out.family("exclusion_guaranteed", "Whether every condition for mutual exclusion is met.")(one(r.Exclusion == agree.Guaranteed))
 	state := out.family("health", "The state of the cluster as this node sees it.", "state")
-	for _, l := range []health.Level{health.Healthy, health.Degraded, health.Down} {
+	for _, l := range []finding.Level{finding.Healthy, finding.Degraded, finding.Down} {
 		state(one(r.State == l), string(l))
 	}
 	counts, byCause := map[[2]string]float64{}, map[[2]string]float64{}

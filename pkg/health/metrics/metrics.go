@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 )
 
@@ -36,7 +37,7 @@ func Handler(take func() (*Sample, error), locate Locate) http.Handler {
 	mux.Handle("GET /metrics", s.handle(serveMetrics))
 	mux.Handle("GET /healthz", s.handle(func(w http.ResponseWriter, _ *http.Request, sample *Sample) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		if sample.Report.State == health.Down {
+		if sample.Report.State == finding.Down {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		fmt.Fprintln(w, sample.Report.State) // no findings: agents' messages are not for everybody

@@ -12,8 +12,11 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/complaint"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
@@ -28,7 +31,7 @@ type check struct {
 	*resource
 	Checked
 	// real and script are what the executor would run.
-	real   lrm.Op
+	real   lrmcore.Op
 	script string
 	// revealed are the parameters with their secrets.
 	revealed map[string]string
@@ -45,7 +48,7 @@ type check struct {
 	unitUser        account
 	unitDirectories []string
 	// unit is nil unless systemd runs the service.
-	unit unit
+	unit unitSettings
 	// ownPath, ownLibraries: the service may look for programs or libraries elsewhere than this process does.
 	ownPath, ownLibraries bool
 	// freeBind: the service may listen on an address that the node does not have.
@@ -161,7 +164,7 @@ func (c *check) waits(what string, p *resource) bool {
 }
 
 // once calls the agent beside the executor, so that the cluster learns nothing of it.
-func (c *check) once(ctx context.Context, action string) (r lrm.Result, output string) {
+func (c *check) once(ctx context.Context, action string) (r lrmcore.Result, output string) {
 	op := c.op
 	op.Name, op.Timeout = action, 2*checkTimeout
 	r, stdout, stderr := lrm.Once(ctx, c.executor, op)
@@ -176,7 +179,7 @@ func (c *check) validate(ctx context.Context) {
 	if c.real.Class != "systemd" && c.waits("the agent's validate-all", c.neededByAgent()) {
 		return
 	}
-	var r lrm.Result
+	var r lrmcore.Result
 	var output string
 	// The built-in agents write nothing for it.
 	if call := func() { r, output = c.once(ctx, "validate-all") }; c.script == "" {
@@ -187,24 +190,24 @@ func (c *check) validate(ctx context.Context) {
 	}
 	reason := cmp.Or(r.ExitReason, fmt.Sprintf("exit code %d", r.RC))
 	switch {
-	case r.RC == lrm.OK, r.RC == lrm.ErrUnimplemented:
-	case r.RC == lrm.NotRunning, r.RC == lrm.ErrGeneric && r.Status != lrm.Done && (c.real.Class != "systemd" || exists("/run/systemd/system")):
+	case r.RC == lrmcore.OK, r.RC == lrmcore.ErrUnimplemented:
+	case r.RC == lrmcore.NotRunning, r.RC == lrmcore.ErrGeneric && r.Status != lrmcore.Done && (c.real.Class != "systemd" || exists("/run/systemd/system")):
 		c.unknown(finding.NotCheckable, "the agent's validate-all gave no verdict: %s", reason)
 	case c.real.Class == "systemd":
-		if r.RC != lrm.ErrInstalled || !c.waits("the unit", c.mounter()) {
+		if r.RC != lrmcore.ErrInstalled || !c.waits("the unit", c.mounter()) {
 			c.fault(finding.AgentMissing, "see systemctl status "+c.op.Type+" there", "%s", reason)
 		}
 	case c.address.IsValid():
 		c.fault(finding.NoNetwork, "give the node an interface in that network, or correct the parameters ip and nic",
 			"the agent finds no place for %s: %s", c.address, strings.TrimPrefix(reason, c.address.String()+": "))
-	case r.RC != lrm.ErrInstalled && c.op.Type == "nginx" && c.op.Provider == "heartbeat":
+	case r.RC != lrmcore.ErrInstalled && c.op.Type == "nginx" && c.op.Provider == "heartbeat":
 		// Debian's agent rejects the status URL that it has made up itself.
 	case slices.ContainsFunc(slices.Collect(maps.Values(c.op.Params)), func(value string) bool { return c.unseen("the agent's validate-all", value) }):
-	case r.RC != lrm.ErrInstalled && c.here:
+	case r.RC != lrmcore.ErrInstalled && c.here:
 		c.Unchecked = append(c.Unchecked, finding.Obstacle{Resource: c.id, Cause: finding.NotValid, Text: c.say("the agent's validate-all fails although it runs: %s", steady(reason))})
 	case !c.excused("the agent's validate-all", reason+"\n"+output) && !c.waits("the agent's validate-all", c.firstAbsent(c.mayHide)):
 		c.fault(finding.NotValid, "", "the agent's validate-all fails: %s", steady(reason))
-		c.Obstacles[len(c.Obstacles)-1].Traps = r.RC == lrm.ErrConfigured
+		c.Obstacles[len(c.Obstacles)-1].Traps = r.RC == lrmcore.ErrConfigured
 	}
 }
 
@@ -218,7 +221,7 @@ func (c *check) offersValidate(ctx context.Context) bool {
 		c.unknown(finding.NotCheckable, "the agent's metadata cannot be read: %v", err)
 		return false
 	}
-	return slices.ContainsFunc(meta.Actions, func(a agentmeta.Action) bool { return a.Name == "validate-all" })
+	return slices.ContainsFunc(meta.Actions, func(a cib.AgentAction) bool { return a.Name == "validate-all" })
 }
 
 // probe reports a service that is active although the cluster has not started it here.
@@ -237,7 +240,7 @@ func (c *check) probe(ctx context.Context, s *service) bool {
 		return false
 	}
 	r, _ := c.once(ctx, "monitor")
-	if r.Status != lrm.Done || r.RC != lrm.OK && r.RC != lrm.RunningPromoted {
+	if r.Status != lrmcore.Done || r.RC != lrmcore.OK && r.RC != lrmcore.RunningPromoted {
 		return false
 	}
 	c.Found = append(c.Found, outside(c.id, fmt.Sprintf("%s (%s) is running on %s, where the cluster has not started it", c.id, c.agent, c.Node), "stop it on "+c.Node+", and check whether it starts at boot or has survived its agent's stop"))
@@ -278,7 +281,7 @@ func (c *check) command(ctx context.Context, as *syscall.Credential, args ...str
 	file, err := findProgram(args[0])
 	rc := 0
 	if err == nil {
-		rc, output, err = lrm.Program{File: file, Args: args[1:], Env: []string{"PATH=" + searchPath, "LC_ALL=C", "HOME=/root"}, Credential: as, Limit: maxAnswer}.Run(ctx)
+		rc, output, err = proc.Program{File: file, Args: args[1:], Env: []string{"PATH=" + searchPath, "LC_ALL=C", "HOME=/root"}, Credential: as, Limit: maxAnswer}.Run(ctx)
 	}
 	if err != nil {
 		c.unknown(finding.NotCheckable, "%v", err)

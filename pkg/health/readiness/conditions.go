@@ -29,7 +29,7 @@ func isNeed(setting string) bool {
 }
 
 // needConditions checks the files by which systemd decides not to start a unit.
-func (c *check) needConditions(u unit) {
+func (c *check) needConditions(u unitSettings) {
 	prepared := slices.ContainsFunc(startsFirst, func(setting string) bool {
 		return slices.ContainsFunc(strings.Fields(strings.Join(u[setting], " ")), func(other string) bool { return !strings.HasPrefix(other, "network") })
 	})

@@ -14,7 +14,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/config/haresources"
 	"github.com/quorate/quorate/pkg/health"
@@ -24,7 +24,7 @@ import (
 type resource struct {
 	id, agent string
 	// op has the agent and the parameters that an operation on this node would get.
-	op lrm.Op
+	op lrmcore.Op
 	// address is that of a floating address, and directory the mount point of a file system.
 	address   netip.Addr
 	directory string
@@ -186,7 +186,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 			params["CRM_meta_"+name] = cmp.Or(params["CRM_meta_"+name], value)
 		}
 	}
-	r.op = lrm.Op{Resource: r.id, Class: first.Class(), Provider: first.Provider(), Type: first.Type(), Name: "validate-all", Params: params}
+	r.op = lrmcore.Op{Resource: r.id, Class: first.Class(), Provider: first.Provider(), Type: first.Type(), Name: "validate-all", Params: params}
 	r.peers = r.namedPeers(node, instances)
 	if r.op.Class == "heartbeat" {
 		nameArguments(r.op)
@@ -195,7 +195,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 		r.address = ip
 		r.activeOn = r.otherHolder(first)
 		if isTrue(res.Option("prefer-builtin-agents")) {
-			params[lrm.PreferBuiltin] = "true"
+			params[lrmcore.PreferBuiltin] = "true"
 		}
 	}
 	if r.op.Type == "Filesystem" && filepath.IsAbs(params["directory"]) {
@@ -208,7 +208,7 @@ func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resour
 }
 
 // nameArguments adds the named parameters that the arguments of one of Heartbeat's scripts stand for.
-func nameArguments(op lrm.Op) {
+func nameArguments(op lrmcore.Op) {
 	script := haresources.Resource{Script: op.Type}
 	for i := 1; op.Params[strconv.Itoa(i)] != ""; i++ {
 		script.Args = append(script.Args, op.Params[strconv.Itoa(i)])

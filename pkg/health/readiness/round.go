@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/finding"
@@ -168,7 +169,7 @@ func (c *check) locate() {
 	c.real, c.script, err = lrm.Locate(c.executor, c.op)
 	remedy := fmt.Sprintf("install it there, or: quorate resource set %s --avoid %s", c.id, c.Node)
 	switch {
-	case errors.Is(err, lrm.ErrNotFound):
+	case errors.Is(err, proc.ErrNotFound):
 		c.fault(finding.AgentMissing, remedy, "the agent %s is not installed", c.agent)
 	case err != nil:
 		c.fault(finding.AgentMissing, remedy, "the agent %s cannot be run: %v", c.agent, err)

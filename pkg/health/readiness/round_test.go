@@ -306,7 +306,7 @@ func FuzzParsers(f *testing.F) {
 		if slices.ContainsFunc(statements(text), func(words []string) bool { return len(words) == 0 }) {
 			t.Error("a statement has no words")
 		}
-		u := unit{}
+		u := unitSettings{}
 		u.parse(text)
 		for _, line := range u["ExecStart"] {
 			if len(strings.Fields(line)) == 0 {

@@ -10,7 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/finding"
 )
@@ -149,7 +150,7 @@ func (c *check) ask(ctx context.Context, as *syscall.Credential, env []string, a
 	file, err := findProgram(args[0])
 	rc := 0
 	if err == nil {
-		rc, answer, err = lrm.Program{File: file, Args: args[1:], Env: append(env, "PATH="+searchPath, "LC_ALL=C"), Credential: as, Limit: maxAnswer}.Run(ctx)
+		rc, answer, err = proc.Program{File: file, Args: args[1:], Env: append(env, "PATH="+searchPath, "LC_ALL=C"), Credential: as, Limit: maxAnswer}.Run(ctx)
 	}
 	if err != nil || rc != 0 {
 		c.unanswered()
@@ -185,7 +186,7 @@ func (c *check) checkMounted(ctx context.Context) {
 		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(list, name) })
 	}
 	if !mounted { // the agent decides, because it may know the mount under another path
-		if r, _ := c.once(ctx, "monitor"); r.Status == lrm.Done && r.RC == lrm.NotRunning {
+		if r, _ := c.once(ctx, "monitor"); r.Status == lrmcore.Done && r.RC == lrmcore.NotRunning {
 			c.problem(finding.Degraded, finding.CannotMount, "stop what still uses it; the cluster recovers it after its next monitor", "%s is no longer mounted", dir)
 		}
 	}

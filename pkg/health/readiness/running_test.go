@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -50,7 +51,7 @@ func (r *running) look() string {
 			r.last.Symptoms[symptom] = 1
 		}
 	}
-	op := lrm.Op{Class: "ocf", Provider: "heartbeat", Type: r.agent}
+	op := lrmcore.Op{Class: "ocf", Provider: "heartbeat", Type: r.agent}
 	c := &check{round: &round{Round: Round{Node: "b", Held: []string{"x"}, Memory: Memory{"x": r.last}}, plan: &plan{nodes: map[string]bool{"a": true, "b": true}}, host: h},
 		resource: &resource{id: "x", op: op, role: r.role, copies: r.copies, directory: r.params["directory"]}, real: op, script: "agent", revealed: r.params, ctx: r.Context()}
 	c.checkRunning(r.Context(), c.service())

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -189,7 +189,7 @@ func (c *check) active(ctx context.Context) bool {
 		return true
 	}
 	r, _ := c.once(ctx, "monitor")
-	return r.RC != lrm.NotRunning
+	return r.RC != lrmcore.NotRunning
 }
 
 func (c *check) server(ctx context.Context, s *service) (ports []netip.AddrPort) {

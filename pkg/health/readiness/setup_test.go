@@ -12,13 +12,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
 // checkOn returns a check of an OCF agent on a node of the cluster n1, n2.
 func checkOn(address, agent string, params map[string]string, others ...*resource) *check {
-	op := lrm.Op{Class: "ocf", Type: agent, Params: params}
+	op := lrmcore.Op{Class: "ocf", Type: agent, Params: params}
 	return &check{resource: &resource{id: "r", op: op}, real: op, revealed: params, Checked: Checked{Setup: &finding.Setup{}}, round: &round{Round: Round{DigestKey: []byte("key"), Addresses: []string{"10.0.0.1", "10.0.0.2"}},
 		plan: &plan{resources: others, nodes: map[string]bool{"n1": true, "n2": true}},
 		host: &host{links: []*link{{addresses: []netip.Prefix{netip.MustParsePrefix(address + "/24")}}}}}}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -90,7 +90,7 @@ func TestBackendListens(t *testing.T) {
 		tied    bool
 		missing int
 	}{{"anything", false, 1}, {"anything", true, 0}, {"Dummy", true, 1}} {
-		other := &resource{op: lrm.Op{Type: x.agent}}
+		other := &resource{op: lrmcore.Op{Type: x.agent}}
 		c := checkOn("10.0.0.1", "nginx", nil, other)
 		if c.Setup.Unusable = map[string]finding.Obstacle{}; x.tied {
 			other.with = []*resource{c.resource}
@@ -102,7 +102,7 @@ func TestBackendListens(t *testing.T) {
 }
 
 func TestAloneAtAddress(t *testing.T) {
-	address, app := &resource{address: netip.MustParseAddr("10.0.0.9"), provides: true}, &resource{op: lrm.Op{Type: "app"}}
+	address, app := &resource{address: netip.MustParseAddr("10.0.0.9"), provides: true}, &resource{op: lrmcore.Op{Type: "app"}}
 	c := checkOn("10.0.0.1", "mysql", nil, address, app)
 	before := c.aloneAtAddress()
 	address.with = []*resource{c.resource}

@@ -3,7 +3,7 @@ package readiness
 import (
 	"testing"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -19,7 +19,7 @@ func TestFaultsThatTrapAStart(t *testing.T) {
 		{"ocf", "apache", finding.ProgramMissing, false},
 		{"ocf", "nginx", finding.ConfigTest, false},
 	} {
-		op := lrm.Op{Class: tc.class, Type: tc.agent}
+		op := lrmcore.Op{Class: tc.class, Type: tc.agent}
 		c := check{resource: &resource{op: op}, real: op, script: tc.agent}
 		if c.traps(tc.cause) != tc.traps {
 			t.Errorf("%+v does not hold", tc)

@@ -7,22 +7,22 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/unit"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
 // unitDirs are where systemd looks for units, in the order of precedence.
 var unitDirs = []string{"/etc/systemd/system.control", "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"}
 
-// unit has the values of each setting in the section Service, and its needs from the section Unit. Whether systemd has loaded
+// unitSettings has the values of each setting in the section Service, and its needs from the section Unit. Whether systemd has loaded
 // the unit is for validate-all to say.
-type unit map[string][]string
+type unitSettings map[string][]string
 
 // unitFiles is the entry of a unit that lists the files it was read from. No setting has that name.
 const unitFiles = "#files"
 
 // parse adds the settings of a file. An empty one resets the list.
-func (u unit) parse(text string) {
+func (u unitSettings) parse(text string) {
 	section := ""
 	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
 		line = strings.TrimSpace(line)
@@ -42,7 +42,7 @@ func (u unit) parse(text string) {
 }
 
 // literal returns the last value of a setting, unless it is optional or systemd would have to expand it.
-func (u unit) literal(name string) string {
+func (u unitSettings) literal(name string) string {
 	if v := u[name]; len(v) > 0 && !strings.ContainsAny(v[len(v)-1], `%$~"'\`) && !strings.HasPrefix(v[len(v)-1], "-") {
 		return v[len(v)-1]
 	}
@@ -50,7 +50,7 @@ func (u unit) literal(name string) string {
 }
 
 // command returns the words of ExecStart, with the variables of the unit filled in.
-func (u unit) command() []string {
+func (u unitSettings) command() []string {
 	if len(u["ExecStart"]) == 0 {
 		return nil
 	}
@@ -68,8 +68,8 @@ func (u unit) command() []string {
 }
 
 // readUnit reads a service and its drop-ins, and reports whether it is masked.
-func readUnit(name string) (u unit, masked bool) {
-	u = unit{}
+func readUnit(name string) (u unitSettings, masked bool) {
+	u = unitSettings{}
 	names := []string{name}
 	if template, _, ok := strings.Cut(name, "@"); ok {
 		names = append(names, template+"@.service")
@@ -89,7 +89,7 @@ func readUnit(name string) (u unit, masked bool) {
 			}
 			files, _ := os.ReadDir(filepath.Join(dir, name+".d"))
 			for _, f := range files {
-				if strings.HasSuffix(f.Name(), ".conf") && f.Name() != lrm.DropInName && dropIns[f.Name()] == "" {
+				if strings.HasSuffix(f.Name(), ".conf") && f.Name() != unit.DropInName && dropIns[f.Name()] == "" {
 					dropIns[f.Name()] = filepath.Join(dir, name+".d", f.Name())
 				}
 			}
@@ -171,7 +171,7 @@ func (c *check) checkUnit(name string) (command []string, ok bool) {
 
 // movesFiles reports whether a bind mount shows the service files under another path.
 // A device or the like is none: Debian's HAProxy has /dev/log in its chroot.
-func (u unit) movesFiles() bool {
+func (u unitSettings) movesFiles() bool {
 	for bind := range strings.FieldsSeq(strings.Join(slices.Concat(u["BindPaths"], u["BindReadOnlyPaths"]), " ")) {
 		paths := strings.Split(strings.TrimPrefix(bind, "-"), ":")
 		if len(paths) > 1 && paths[0] != paths[1] && !strings.Contains(paths[1], "/dev/") {
@@ -182,7 +182,7 @@ func (u unit) movesFiles() bool {
 }
 
 // protects returns the setting that makes a path read-only for the service, or "". The longest path decides.
-func (u unit) protects(path string) (setting string) {
+func (u unitSettings) protects(path string) (setting string) {
 	if strings.ContainsAny(strings.Join(slices.Concat(u["ReadWritePaths"], u["ReadWriteDirectories"]), ""), `%"'\`) ||
 		len(u["TemporaryFileSystem"])+len(u["BindPaths"]) > 0 || strings.HasPrefix(strings.TrimLeft(strings.Join(u["ExecStart"], ""), "-@:"), "+") {
 		return ""
@@ -239,7 +239,7 @@ func (c *check) needRunDirectory(what, path string, as account) {
 }
 
 // makesAtRunTime reports whether RuntimeDirectory= may create a directory.
-func (u unit) makesAtRunTime(dir string) bool {
+func (u unitSettings) makesAtRunTime(dir string) bool {
 	dir = strings.Replace(dir, "/var/run/", "/run/", 1)
 	return slices.ContainsFunc(strings.Fields(strings.Join(u["RuntimeDirectory"], " ")), func(name string) bool {
 		top, _, _ := strings.Cut(name, "/")

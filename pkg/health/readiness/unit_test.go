@@ -20,7 +20,7 @@ func TestUnitProtectsPaths(t *testing.T) {
 		{"ProtectHome=true", "/home/db", "ProtectHome"},
 		{"ReadWritePaths=/srv\nReadOnlyPaths=/srv/a", "/srv/a/log", "ReadOnlyPaths"},
 	} {
-		u := unit{}
+		u := unitSettings{}
 		u.parse("[Service]\n" + c.settings)
 		if got := u.protects(c.path); got != c.want {
 			t.Errorf("%s under %q: got %q, want %q", c.path, c.settings, got, c.want)
@@ -55,7 +55,7 @@ func TestAliasHasTheDropInsOfItsUnit(t *testing.T) {
 func TestRunDirectoryThatNothingCreates(t *testing.T) {
 	for settings, ok := range map[string]bool{"User=mysql": false, "User=mysql\nRuntimeDirectory=no-such": true, "User=mysql\nRuntimeDirectory=other": false, "": true} {
 		c := onNodeB()
-		c.unit = unit{}
+		c.unit = unitSettings{}
 		c.unit.parse("[Service]\n" + settings)
 		if c.needRunDirectory("socket", "/run/no-such/socket", account{}); c.ok() != ok {
 			t.Errorf("%q: %v", settings, c.Obstacles)
@@ -65,7 +65,7 @@ func TestRunDirectoryThatNothingCreates(t *testing.T) {
 
 func TestBindMountsThatMoveFiles(t *testing.T) {
 	for bind, want := range map[string]bool{"/dev/log:/var/lib/haproxy/dev/log": false, "-/srv /etc:/etc:rbind": false, "/srv /srv/conf:/etc/haproxy": true} {
-		if got := (unit{"BindReadOnlyPaths": {bind}}).movesFiles(); got != want {
+		if got := (unitSettings{"BindReadOnlyPaths": {bind}}).movesFiles(); got != want {
 			t.Errorf("%s: %v", bind, got)
 		}
 	}
@@ -79,7 +79,7 @@ func TestConditionsOfAUnit(t *testing.T) {
 		"ConditionPathExists=DIR/gone\nConditionHost=": true, "AssertPathExists=DIR/gone\nConditionHost=": false,
 		"ConditionPathExists=DIR/gone\nRequiresMountsFor=DIR": true, "ConditionPathExists=DIR/gone\nWants=network-online.target": false,
 	} {
-		c, u := onNodeB(), unit{}
+		c, u := onNodeB(), unitSettings{}
 		u.parse("[Unit]\n" + strings.ReplaceAll(settings, "DIR", dir))
 		if c.needConditions(u); c.ok() != ok {
 			t.Errorf("%q: %v", settings, c.Obstacles)

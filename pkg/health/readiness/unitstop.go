@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -46,7 +46,7 @@ func (u *unitLinks) show(unit string) map[string][]string {
 		return nil
 	}
 	names := slices.Concat(strings.Fields("Id ActiveState MainPID StopWhenUnneeded"), stopsWith, startsWith, startedBy)
-	rc, answer, err := lrm.Program{File: file, Args: []string{"show", "--property=" + strings.Join(names, ","), "--", unit}, Limit: maxAnswer}.Run(u.ctx)
+	rc, answer, err := proc.Program{File: file, Args: []string{"show", "--property=" + strings.Join(names, ","), "--", unit}, Limit: maxAnswer}.Run(u.ctx)
 	u.incomplete = u.incomplete || err != nil || rc != 0
 	properties := map[string][]string{}
 	for line := range strings.Lines(answer) {

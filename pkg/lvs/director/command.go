@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
 	"github.com/quorate/quorate/pkg/sys/plain"
@@ -89,7 +90,7 @@ func (c *control) do(ctx context.Context, args []string) error {
 		if action == "stop" && errors.Is(err, fs.ErrNotExist) {
 			return c.stop(ctx) // the daemon may be there although its file is gone
 		}
-		return cli.Exitf(1, "Config file %s not found: %w", c.name, err)
+		return exitcode.Errorf(1, "Config file %s not found: %w", c.name, err)
 	}
 	c.path = path
 	switch action {
@@ -116,7 +117,7 @@ func (c *control) do(ctx context.Context, args []string) error {
 	case serveAction:
 		return c.serve(ctx)
 	}
-	return cli.Exitf(cli.ExitUsage, "ldirectord: there is no action %q; start, stop, restart, try-restart, reload, force-reload and status are", action)
+	return exitcode.Errorf(exitcode.Usage, "ldirectord: there is no action %q; start, stop, restart, try-restart, reload, force-reload and status are", action)
 }
 
 // file is one of the daemon's files in the run directory.
@@ -140,7 +141,7 @@ func (c *control) check(ctx context.Context) (*ldirectord.Config, error) {
 	}
 	cfg, remarks, err := ldirectord.Load(ctx, c.path)
 	if err != nil {
-		return nil, cli.Exitf(1, "%w", err)
+		return nil, exitcode.Errorf(1, "%w", err)
 	}
 	for _, r := range remarks {
 		if r.Severity == diag.Warning {
@@ -164,7 +165,7 @@ func (c *control) start(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, actionTime)
 	defer cancel()
 	if err := pidfile.Start(ctx, c.file("pid"), c.env.Stderr, "ldirectord", c.name, serveAction); err != nil {
-		return cli.Exitf(1, "ldirectord for %s: %w; %s tells why", c.path, err, cfg.LogFile)
+		return exitcode.Errorf(1, "ldirectord for %s: %w; %s tells why", c.path, err, cfg.LogFile)
 	}
 	return c.others(ctx, cfg, "start")
 }
@@ -185,7 +186,7 @@ func (c *control) stop(ctx context.Context) error {
 	defer cancel()
 	pid := c.running()
 	if err := c.terminate(ctx, pid); err != nil {
-		return cli.Exitf(1, "ldirectord for %s: %w", c.path, err)
+		return exitcode.Errorf(1, "ldirectord for %s: %w", c.path, err)
 	}
 	if _, died := pidfile.Holder(c.file("pid")); died {
 		c.uplink().withdraw()
@@ -235,7 +236,7 @@ func (c *control) restart(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, actionTime)
 	defer cancel()
 	if err := pidfile.Renew(ctx, c.file("pid"), renewSignal); err != nil {
-		return cli.Exitf(1, "ldirectord for %s: %w; its log tells why", c.path, err)
+		return exitcode.Errorf(1, "ldirectord for %s: %w; its log tells why", c.path, err)
 	}
 	return nil
 }
@@ -246,7 +247,7 @@ const renewSignal = syscall.SIGUSR2
 func (c *control) reload(ctx context.Context) error {
 	pid := c.running()
 	if pid == 0 {
-		return cli.Exitf(1, "ldirectord is stopped for %s", c.path)
+		return exitcode.Errorf(1, "ldirectord is stopped for %s", c.path)
 	}
 	if _, err := c.check(ctx); err != nil {
 		return err
@@ -258,7 +259,7 @@ func (c *control) status(ctx context.Context) error {
 	pid, stale := pidfile.Holder(c.file("pid"))
 	switch {
 	case pid > 0 && c.pulse().hangs(ctx, pid):
-		return cli.Exitf(exitStale, "ldirectord for %s (pid %d) hangs and checks no real server; restart it", c.path, pid)
+		return exitcode.Errorf(exitStale, "ldirectord for %s (pid %d) hangs and checks no real server; restart it", c.path, pid)
 	case pid > 0:
 		fmt.Fprintf(c.env.Stderr, "ldirectord for %s is running with pid: %d\n", c.path, pid)
 		if b, err := bounded.ReadFile(c.file("status"), bounded.State); err == nil {
@@ -266,10 +267,10 @@ func (c *control) status(ctx context.Context) error {
 		}
 		return nil
 	case stale:
-		return cli.Exitf(exitStale, "ldirectord for %s has died; start it again", c.path)
+		return exitcode.Errorf(exitStale, "ldirectord for %s has died; start it again", c.path)
 	}
 	fmt.Fprintf(c.env.Stdout, "ldirectord is stopped for %s\n", c.path)
-	return &cli.Exit{Code: exitStopped}
+	return &exitcode.Exit{Code: exitStopped}
 }
 
 // serve is the daemon itself.
@@ -280,7 +281,7 @@ func (c *control) serve(ctx context.Context) error {
 	}
 	pid, err := pidfile.Keep(c.file("pid"))
 	if err != nil {
-		return cli.Exitf(1, "ldirectord: %w", err)
+		return exitcode.Errorf(1, "ldirectord: %w", err)
 	}
 	release := sync.OnceFunc(pid.Release)
 	defer release()
@@ -289,7 +290,7 @@ func (c *control) serve(ctx context.Context) error {
 	defer end()
 	kernel, way, err := ipvs.Open(ctx)
 	if err != nil {
-		return cli.Exitf(1, "ldirectord: %w", err)
+		return exitcode.Errorf(1, "ldirectord: %w", err)
 	}
 	reload, renew := make(chan os.Signal, 1), make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
@@ -317,7 +318,7 @@ func (c *control) serve(ctx context.Context) error {
 	}
 	if err != nil {
 		log(err.Error())
-		return cli.Exitf(1, "ldirectord: %w", err)
+		return exitcode.Errorf(1, "ldirectord: %w", err)
 	}
 	return nil
 }

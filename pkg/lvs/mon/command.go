@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/lvs/moncf"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
 	"github.com/quorate/quorate/pkg/sys/plain"
@@ -117,15 +118,15 @@ func (o *options) start(cmd *cobra.Command) error {
 		}
 	}
 	if o.config == "" {
-		return cli.Exitf(1, "mon: there is neither /etc/mon/mon.cf nor /etc/mon.cf; name the file by -c")
+		return exitcode.Errorf(1, "mon: there is neither /etc/mon/mon.cf nor /etc/mon.cf; name the file by -c")
 	}
 	c, remarks, err := o.load()
 	if err != nil {
-		return cli.Exitf(1, "%w", err)
+		return exitcode.Errorf(1, "%w", err)
 	}
 	o.pidFile = cmp.Or(o.pidFile, c.PidFile, filepath.Join(filepath.Dir(o.env.RunDir), "mon.pid"))
 	if pid, _ := pidfile.Holder(o.pidFile); pid > 0 {
-		return cli.Exitf(1, "mon runs already with pid %d", pid)
+		return exitcode.Errorf(1, "mon runs already with pid %d", pid)
 	}
 	if !o.fork {
 		return o.serve(c)
@@ -142,7 +143,7 @@ func (o *options) start(cmd *cobra.Command) error {
 	ctx, cancel := context.WithTimeout(context.Background(), startTime)
 	defer cancel()
 	if err := pidfile.Start(ctx, o.pidFile, o.env.Stderr, args...); err != nil {
-		return cli.Exitf(1, "mon: %w", err)
+		return exitcode.Errorf(1, "mon: %w", err)
 	}
 	return nil
 }
@@ -151,7 +152,7 @@ func (o *options) start(cmd *cobra.Command) error {
 func (o *options) serve(c *moncf.Config) error {
 	pid, err := pidfile.Keep(o.pidFile)
 	if err != nil {
-		return cli.Exitf(1, "mon: %w", err)
+		return exitcode.Errorf(1, "mon: %w", err)
 	}
 	defer pid.Release()
 	log := func(text string) { fmt.Fprintf(o.env.Stderr, "mon[%d]: %s\n", os.Getpid(), plain.Line(text)) }
@@ -171,7 +172,7 @@ func (o *options) serve(c *moncf.Config) error {
 	d := &Daemon{Load: o.load, Log: log, Reset: reset, Stopped: o.stopped}
 	if err := d.Run(ctx, pid.Ready); err != nil {
 		log(err.Error())
-		return cli.Exitf(1, "mon: %w", err)
+		return exitcode.Errorf(1, "mon: %w", err)
 	}
 	return nil
 }

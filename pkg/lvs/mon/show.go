@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // client is a connection to a server.
@@ -39,7 +40,7 @@ const clientTime = 10 * time.Second
 func (c *client) dial() error {
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(c.server, strconv.Itoa(c.port)), clientTime)
 	if err != nil {
-		return cli.Exitf(1, "mon on %s does not answer: %w", c.server, err)
+		return exitcode.Errorf(1, "mon on %s does not answer: %w", c.server, err)
 	}
 	c.c, c.in = conn, bufio.NewReader(conn)
 	if c.user != "" {
@@ -64,7 +65,7 @@ func (c *client) ask(line string) ([]string, error) {
 		l = strings.TrimSuffix(l, "\n")
 		if len(l) > 4 && l[3] == ' ' && strings.Trim(l[:3], "0123456789") == "" {
 			if l[0] != '2' {
-				return out, cli.Exitf(1, "%s", l)
+				return out, exitcode.Errorf(1, "%s", l)
 			}
 			return append(out, l), nil
 		}
@@ -157,7 +158,7 @@ func (c *client) show(full bool) error {
 		}
 		n, err := strconv.Atoi(v["opstatus"])
 		if err != nil || n < 0 || n >= len(statusWords) {
-			return cli.Exitf(1, "this is no state of a service: %s", l)
+			return exitcode.Errorf(1, "this is no state of a service: %s", l)
 		}
 		if !full && status(n).good() && status(n) != unknown {
 			continue

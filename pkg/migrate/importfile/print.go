@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -19,7 +20,7 @@ func Print(ctx context.Context, env *cli.Env, root, live *cib.Element, members c
 	catalog := new(agentmeta.Catalog)
 	out, err := clusterfile.Export(ctx, root, catalog, members)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitConfig, Err: err}
+		return &exitcode.Exit{Code: exitcode.Config, Err: err}
 	}
 	for _, note := range out.State {
 		Note(env, "set at run time, and not in the file: %s", note)
@@ -33,7 +34,7 @@ func Print(ctx context.Context, env *cli.Env, root, live *cib.Element, members c
 		}
 	}
 	if _, err := fmt.Fprint(env.Stdout, text); err != nil {
-		return cli.Exitf(cli.ExitIOErr, "cannot print: %w", err)
+		return exitcode.Errorf(exitcode.IOErr, "cannot print: %w", err)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
@@ -78,7 +79,7 @@ func (c *command) run(ctx context.Context) error {
 	}
 	if c.statusOnly {
 		if !hasStatus(c.root) {
-			return cli.Exitf(cli.ExitDataErr, "%s has no status: pipe cibadmin -Q into --cib -", c.cibFile)
+			return exitcode.Errorf(exitcode.DataErr, "%s has no status: pipe cibadmin -Q into --cib -", c.cibFile)
 		}
 		_, err := fmt.Fprint(c.env.Stdout, scriptHead, statusCommands(c.root))
 		return err
@@ -100,7 +101,7 @@ func (c *command) run(ctx context.Context) error {
 		fmt.Fprintln(c.env.Stderr, d)
 	}
 	if diag.Refusal(conv.findings) != nil {
-		return cli.Exitf(cli.ExitConfig, "this cluster cannot be imported as it is; nothing was written")
+		return exitcode.Errorf(exitcode.Config, "this cluster cannot be imported as it is; nothing was written")
 	}
 	if c.asYAML {
 		return conv.printFile(ctx, c.env)
@@ -110,7 +111,7 @@ func (c *command) run(ctx context.Context) error {
 		return err
 	}
 	if db := filepath.Join(c.stateDir, "cluster.db"); exists(db) {
-		return cli.Exitf(cli.ExitExists, "%s exists, so Quorate has run on this node: stop it and move %s away; nothing was written", db, c.stateDir)
+		return exitcode.Errorf(exitcode.Exists, "%s exists, so Quorate has run on this node: stop it and move %s away; nothing was written", db, c.stateDir)
 	}
 	files := []file{
 		{filepath.Join(c.configDir, "ha.cf"), []byte(conv.hacf.String())},
@@ -130,20 +131,20 @@ func (c *command) run(ctx context.Context) error {
 func (c *command) read(ctx context.Context) error {
 	text, err := source.ReadFile(c.corosyncFile)
 	if err != nil {
-		return cli.Exitf(source.NoInput(err), "%w; --corosync names another file", err)
+		return exitcode.Errorf(source.NoInput(err), "%w; --corosync names another file", err)
 	}
 	if c.corosync, err = parseCorosync(text, c.corosyncFile); err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	if c.cibFile == "" {
-		return cli.Exitf(cli.ExitUsage, "--cib needs the name of a file")
+		return exitcode.Errorf(exitcode.Usage, "--cib needs the name of a file")
 	}
 	doc, err := source.Load(ctx, c.env, source.Source{File: c.cibFile})
 	if err != nil {
 		return fmt.Errorf("%w; --cib names another file", err)
 	}
 	if doc.Root.Path("configuration", "crm_config") == nil {
-		return cli.Exitf(cli.ExitDataErr, "%s is not a whole CIB: use the output of cibadmin -Q", doc.Name)
+		return exitcode.Errorf(exitcode.DataErr, "%s is not a whole CIB: use the output of cibadmin -Q", doc.Name)
 	}
 	c.root, c.cibFile, c.options = doc.Root, doc.Name, pengine.ClusterOptions(doc.Root, time.Now())
 	hostname, err := os.Hostname()

@@ -11,11 +11,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 type file struct {
@@ -101,7 +101,7 @@ func writeAll(files []file) error {
 		if !exists(f.path) {
 			missing = append(missing, f)
 		} else if old, err := readRegular(f.path); err != nil || !bytes.Equal(old, f.text) {
-			return cli.Exitf(cli.ExitExists, "%s exists with other content: move it away; nothing was written", f.path)
+			return exitcode.Errorf(exitcode.Exists, "%s exists with other content: move it away; nothing was written", f.path)
 		}
 	}
 	for i, f := range missing {
@@ -113,7 +113,7 @@ func writeAll(files []file) error {
 			for _, made := range missing[:i] {
 				os.Remove(made.path)
 			}
-			return cli.Exitf(cli.ExitCantCreate, "%w; nothing was written", err)
+			return exitcode.Errorf(exitcode.CantCreate, "%w; nothing was written", err)
 		}
 	}
 	return nil

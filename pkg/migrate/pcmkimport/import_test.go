@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // conf writes corosync.conf from a text in which ";" ends a line.
@@ -140,7 +141,7 @@ func TestFiles(t *testing.T) {
 	if err := os.Remove(dir + "/out/ha.cf"); err != nil {
 		t.Fatal(err)
 	}
-	if code, said := run(t, dir, pair, document(`<primitive id="b" class="lsb" type="b"/>`)); code != cli.ExitExists || exists(dir+"/out/ha.cf") {
+	if code, said := run(t, dir, pair, document(`<primitive id="b" class="lsb" type="b"/>`)); code != exitcode.Exists || exists(dir+"/out/ha.cf") {
 		t.Errorf("over another cib.xml: %d\n%s", code, said)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -14,7 +14,7 @@ func TestCorrectedAgentStarts(t *testing.T) {
 		w := newWorld(t, "n1", "n2", "n3")
 		w.view("n1", "n2", "n3")
 		for _, n := range w.nodes {
-			n.fail[failing] = lrm.ErrInstalled
+			n.fail[failing] = lrmcore.ErrInstalled
 		}
 		w.configure(`</resources>`, `<primitive id="x" class="lsb" type="typo"/></resources>`,
 			`</constraints>`, `<rsc_location id="x-n2" rsc="x" node="n2" score="10"/></constraints>`)

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // Probes returns the probes that a DC would ask of this node, which has none.
-func (m *Machine) Probes(now time.Time) (ops []lrm.Op, err error) {
+func (m *Machine) Probes(now time.Time) (ops []lrmcore.Op, err error) {
 	m.now = now
 	root := forPlanning(m.Document())
 	if m.read().ids[m.cfg.Self] == "" { // no DC has entered it yet, and the policy engine plans only for such nodes
@@ -25,8 +25,8 @@ func (m *Machine) Probes(now time.Time) (ops []lrm.Op, err error) {
 	}
 	for _, a := range d.Graph.Actions {
 		if p := a.Primitive; a.Kind == pengine.RscOp && p != nil && a.Node == m.cfg.Self && a.Operation == "monitor" && metaMS(a, "CRM_meta_interval", 0) == 0 {
-			ops = append(ops, lrm.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type, Name: "monitor", Timeout: timeout(a), Params: m.commandParams(a),
-				TransitionKey: fmt.Sprintf("%d:0:%d:%s-alone", a.ID, lrm.NotRunning, m.cfg.TransitionerID)})
+			ops = append(ops, lrmcore.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type, Name: "monitor", Timeout: timeout(a), Params: m.commandParams(a),
+				TransitionKey: fmt.Sprintf("%d:0:%d:%s-alone", a.ID, lrmcore.NotRunning, m.cfg.TransitionerID)})
 		}
 	}
 	return ops, nil

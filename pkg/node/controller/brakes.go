@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -27,7 +27,7 @@ const (
 // resource instead.
 const refenceWindow = time.Hour
 
-// neverRanAttribute marks a stop with [lrm.Op.NeverRan].
+// neverRanAttribute marks a stop with [lrmcore.Op.NeverRan].
 const neverRanAttribute = "quorate-never-ran"
 
 // backoff adds the delay of the next recovery to the attributes that a failure sets. The
@@ -60,9 +60,9 @@ func failedStop(op *cib.Element) bool {
 
 // rejectedUnderFence tells a start or probe with on-fail=fence whose agent is missing or
 // refuses its parameters. Every node in turn would be fenced for that mistake.
-func rejectedUnderFence(o *lrm.Op, rc int) bool {
+func rejectedUnderFence(o *lrmcore.Op, rc int) bool {
 	return strings.EqualFold(o.Params["CRM_meta_on_fail"], "fence") && o.Interval == 0 && (o.Name == "start" || o.Name == "monitor") &&
-		slices.Contains([]int{lrm.ErrArgs, lrm.ErrUnimplemented, lrm.ErrPerm, lrm.ErrInstalled, lrm.ErrConfigured}, rc)
+		slices.Contains([]int{lrmcore.ErrArgs, lrmcore.ErrUnimplemented, lrmcore.ErrPerm, lrmcore.ErrInstalled, lrmcore.ErrConfigured}, rc)
 }
 
 // lastOp returns the newest start, stop, probe or the like of an lrm_resource, or nil.
@@ -133,7 +133,7 @@ func (m *Machine) whyNotFence(n *nodeStatus, rsc, stop *cib.Element) string {
 func (m *Machine) worksSomewhere(rsc *cib.Element, digest string) bool {
 	broken := func(op *cib.Element) bool {
 		return op.Get("interval") == "0" && op.Get("op-status") != "-1" &&
-			!slices.Contains([]int64{lrm.OK, lrm.NotRunning, lrm.RunningPromoted}, number(op.Get("rc-code")))
+			!slices.Contains([]int64{lrmcore.OK, lrmcore.NotRunning, lrmcore.RunningPromoted}, number(op.Get("rc-code")))
 	}
 	for _, n := range m.dc.nodes {
 		other := n.hist.rsc[rsc.ID()]

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -21,7 +21,7 @@ func (w *world) wantBrake(node, text string) {
 func TestRestartsBackOff(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
 	w.configure(`<primitive id="ip"`, `<group id="g"><primitive id="ip"`, `</resources>`, `<primitive id="web" class="lsb" type="web"/></group></resources>`)
-	w.nodes["n1"].fail["ip_monitor_5000"] = lrm.ErrGeneric
+	w.nodes["n1"].fail["ip_monitor_5000"] = lrmcore.ErrGeneric
 	w.view("n2", "n1", "n3")
 	starts := func(after time.Duration, want int) {
 		t.Helper()
@@ -48,7 +48,7 @@ func TestRestartsBackOff(t *testing.T) {
 func TestCleanupEndsBackoff(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
 	w.configure(`value="false"/>`, `value="false"/><nvpair id="f" name="start-failure-is-fatal" value="false"/>`)
-	w.nodes["n1"].fail["ip_start_0"] = lrm.ErrGeneric
+	w.nodes["n1"].fail["ip_start_0"] = lrmcore.ErrGeneric
 	w.view("n2", "n1", "n3")
 	w.pass(20 * time.Second)
 	w.wantBrake("n1", "restarts back off")
@@ -62,7 +62,7 @@ func TestOneFencingForTheSameFailedStop(t *testing.T) {
 	w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
 	w.power = w.powerOff
 	breakIt := func() {
-		w.nodes["n1"].fail["ip_stop_0"] = lrm.ErrGeneric
+		w.nodes["n1"].fail["ip_stop_0"] = lrmcore.ErrGeneric
 		delete(w.nodes["n1"].running, "ip")
 		w.repeatMonitor("n1", "ip")
 		w.nodes["n1"].running["ip"] = true
@@ -93,7 +93,7 @@ func TestNeverRanBlocksOrFences(t *testing.T) {
 		w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
 		w.power = w.powerOff
 		for _, name := range broken {
-			w.nodes[name].fail["x_monitor_0"], w.nodes[name].hang["x_stop_0"] = lrm.ErrGeneric, true
+			w.nodes[name].fail["x_monitor_0"], w.nodes[name].hang["x_stop_0"] = lrmcore.ErrGeneric, true
 		}
 		w.configure(`</resources>`, `<primitive id="x" class="lsb" type="x"/></resources>`)
 		w.pass(time.Second)
@@ -101,7 +101,7 @@ func TestNeverRanBlocksOrFences(t *testing.T) {
 			n := w.nodes[name]
 			op := n.m.flight[n.flightKey("x_stop_0")]
 			op.NeverRan = true
-			n.m.Result(w.now, &lrm.Result{Op: op, CallID: 99, RC: lrm.ErrGeneric, LastRCChange: w.now})
+			n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: 99, RC: lrmcore.ErrGeneric, LastRCChange: w.now})
 		}
 		w.pass(time.Second)
 		if fenced := len(w.strikes) > 0; fenced != (len(broken) == 1) {
@@ -215,7 +215,7 @@ func TestMisspeltNodeIsNotFenced(t *testing.T) {
 
 func TestRejectedStartFencesNobody(t *testing.T) {
 	for _, key := range []string{"x_start_0", "x_monitor_0"} {
-		for rc, fences := range map[int]bool{lrm.ErrConfigured: false, lrm.ErrInstalled: false, lrm.ErrArgs: false, lrm.ErrGeneric: true} {
+		for rc, fences := range map[int]bool{lrmcore.ErrConfigured: false, lrmcore.ErrInstalled: false, lrmcore.ErrArgs: false, lrmcore.ErrGeneric: true} {
 			w := deviceWorld(t, "n1 n2 n3", "n1", "n2", "n3")
 			w.power = w.powerOff
 			for _, n := range w.nodes {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -168,12 +168,12 @@ func TestInstanceInTheWrongRoleIsNotWorking(t *testing.T) {
 	for node, monitor := range map[string]string{"n3": "db_monitor_5000", "n2": "db_monitor_6000"} {
 		t.Run(node, func(t *testing.T) {
 			w := primaryWithoutN1(t)
-			n, rc := w.nodes[node], lrm.OK
+			n, rc := w.nodes[node], lrmcore.OK
 			if node == "n2" {
-				rc = lrm.RunningPromoted
+				rc = lrmcore.RunningPromoted
 			}
 			n.calls++
-			n.m.Result(w.now, &lrm.Result{Op: n.ops[monitor], CallID: n.calls, RC: rc, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+			n.m.Result(w.now, &lrmcore.Result{Op: n.ops[monitor], CallID: n.calls, RC: rc, Status: lrmcore.Done, LastRun: w.now, LastRCChange: w.now})
 			w.await("it is demoted", func() bool { return w.ran(node, "db_demote_0") > 0 })
 		})
 	}
@@ -415,7 +415,7 @@ func TestPrimaryIsLeftAloneWhenItsSuccessorFails(t *testing.T) {
 	w.pass(time.Second)
 	n := w.nodes["n2"]
 	n.calls++
-	n.m.Result(w.now, &lrm.Result{Op: n.ops["db_monitor_6000"], CallID: n.calls, RC: lrm.NotRunning, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+	n.m.Result(w.now, &lrmcore.Result{Op: n.ops["db_monitor_6000"], CallID: n.calls, RC: lrmcore.NotRunning, Status: lrmcore.Done, LastRun: w.now, LastRCChange: w.now})
 	w.pass(20 * time.Second)
 	w.want("db promoted", "n3")
 	w.expired["n1"] = true

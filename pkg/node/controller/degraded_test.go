@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A resource that its monitor finds degraded is active: it stays, and nothing is
@@ -13,7 +14,7 @@ import (
 func TestDegraded(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
 	n1 := w.nodes["n1"]
-	n1.fail["ip_monitor_5000"] = lrm.Degraded // from the first one on
+	n1.fail["ip_monitor_5000"] = lrmcore.Degraded // from the first one on
 	w.view("n2", "n1", "n3")
 	w.pass(5 * time.Second)
 	w.want("ip", "n1")
@@ -41,7 +42,7 @@ func TestDegraded(t *testing.T) {
 		{"monitor", 190, 0, true}, {"monitor", 191, 8, true}, {"monitor", 190, 8, false}, {"monitor", 191, 0, false},
 		{"monitor", 190, 7, false}, {"start", 190, 0, false}, {"promote", 191, 8, false}, {"monitor", 7, 0, false},
 	} {
-		if got := lrm.Expected(c.operation, c.rc, c.target); got != c.want {
+		if got := lrmcore.Expected(c.operation, c.rc, c.target); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
@@ -70,7 +71,7 @@ func TestRecheckInterval(t *testing.T) {
 
 // The history of an operation has the fields that tools read.
 func TestHistoryFields(t *testing.T) {
-	e := record("n1", &lrm.Result{Op: lrm.Op{Resource: "app", Class: "ocf", Provider: "heartbeat", Type: "Dummy", Name: "start",
+	e := record("n1", &lrmcore.Result{Op: lrmcore.Op{Resource: "app", Class: "ocf", Provider: "heartbeat", Type: "Dummy", Name: "start",
 		TransitionKey: "3:4:0:uuid", Params: map[string]string{"state": "/run/x"}}, CallID: 17, LastRun: time.Unix(1000, 0),
 		LastRCChange: time.Unix(1000, 0), ExecTime: 1234 * time.Millisecond, QueueTime: 56 * time.Millisecond, ExitReason: "why"})
 	op := e.Children[0]

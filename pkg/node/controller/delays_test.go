@@ -23,14 +23,14 @@ func TestIntervalOrigin(t *testing.T) {
 		}
 	}
 	var began []time.Time
-	executor := lrmcore.New(4, func(lrm.Result) {})
+	executor := lrmcore.New(4, func(lrmcore.Result) {})
 	executor.Submit(w.nodes["n1"].ops["ip_monitor_60000"], w.nodes["n1"].at["ip_monitor_60000"])
 	now, reloaded := w.now, false
 	for len(began) < 20 {
 		now = now.Add(100 * time.Millisecond)
 		if len(began) == 7 && !reloaded {
 			reloaded = true
-			executor.Submit(lrm.Op{Resource: "ip", Name: "reload"}, now) // keeps the next check waiting
+			executor.Submit(lrmcore.Op{Resource: "ip", Name: "reload"}, now) // keeps the next check waiting
 		}
 		for _, e := range executor.Tick(now) {
 			took := time.Second
@@ -40,7 +40,7 @@ func TestIntervalOrigin(t *testing.T) {
 				took = 70 * time.Second
 			}
 			now = now.Add(took)
-			executor.Finished(e, lrm.Result{Op: *e.Op(), Status: lrm.Done}, now)
+			executor.Finished(e, lrmcore.Result{Op: *e.Op(), Status: lrmcore.Done}, now)
 		}
 	}
 	off := 0

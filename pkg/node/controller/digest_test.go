@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A changed parameter that the agent can reload reloads the resource, another
 // restarts it (Pacemaker Explained, "Advanced Configuration").
 func TestReloadableParameter(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
-	w.traits = &lrm.Traits{Reloads: true, Restart: []string{"state"}, Private: []string{"passwd"}}
+	w.traits = &lrmcore.Traits{Reloads: true, Restart: []string{"state"}, Private: []string{"passwd"}}
 	const params = `<nvpair id="ip-p-ip" name="ip" value="10.0.0.1"/>`
 	w.configure(params, `<nvpair id="p-f" name="fake" value="1"/><nvpair id="p-s" name="state" value="/a"/>`)
 	w.view("n2", "n1", "n3")
@@ -42,7 +42,7 @@ func TestReloadableParameter(t *testing.T) {
 // the start.
 func TestReloadOfAPromotedResource(t *testing.T) {
 	w := newWorld(t, "n1", "n2", "n3")
-	w.traits = &lrm.Traits{Reloads: true, Restart: []string{"state"}}
+	w.traits = &lrmcore.Traits{Reloads: true, Restart: []string{"state"}}
 	w.shared = map[string]bool{"db": true}
 	w.configure(`</resources>`, `<clone id="dbs"><meta_attributes id="dbs-m"><nvpair id="dbs-p" name="promotable" value="true"/></meta_attributes><primitive id="db" class="ocf" provider="heartbeat" type="Stateful"><instance_attributes id="db-p"><nvpair id="db-f" name="fake" value="1"/><nvpair id="db-s" name="state" value="/a"/></instance_attributes></primitive></clone></resources>`,
 		`</constraints>`, `<rsc_location id="db-l" rsc="dbs" role="Promoted" node="n1" score="100"/></constraints>`)

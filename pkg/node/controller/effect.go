@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -27,7 +27,7 @@ func (s Send) Payload() []byte { return s.msg.encode() }
 // Execute asks the local resource manager to run an operation commanded in the
 // given view.
 type Execute struct {
-	Op       lrm.Op
+	Op       lrmcore.Op
 	Instance ccm.Instance
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -68,7 +68,7 @@ func takesOver(a *pengine.GraphAction) bool {
 
 // waitsAtGate reports whether an operation needs evidence about other nodes first.
 func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
-	if a.Operation == lrm.Incoming { // it starts nothing, and the fencing that it would wait for comes after it
+	if a.Operation == lrmcore.Incoming { // it starts nothing, and the fencing that it would wait for comes after it
 		return false
 	}
 	a = cmp.Or(m.dc.lateProbes[a.ID], a)

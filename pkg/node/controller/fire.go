@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -68,7 +68,7 @@ func (m *Machine) commandParams(a *pengine.GraphAction) map[string]string {
 	out := params(a)
 	if p := a.Primitive; p != nil && agents.IsAddress(p.Class, p.Provider, p.Type) {
 		if on, _ := cib.ParseBool(m.option(optionBuiltin)); on { // unset is false
-			out[lrm.PreferBuiltin] = "true"
+			out[lrmcore.PreferBuiltin] = "true"
 		}
 	}
 	return out
@@ -94,7 +94,7 @@ func (m *Machine) initiate(a *pengine.GraphAction) {
 	}
 	c.Params = m.commandParams(a)
 	c.known(m.dc, a.Node)
-	if old := m.dc.inFlight(a.Node, c.Resource, lrm.OpKey(c.Resource, c.Operation, time.Duration(c.IntervalMS)*time.Millisecond)); old != "" {
+	if old := m.dc.inFlight(a.Node, c.Resource, lrmcore.OpKey(c.Resource, c.Operation, time.Duration(c.IntervalMS)*time.Millisecond)); old != "" {
 		if postponed(c) {
 			m.dc.engine.Confirm(a.ID, true)
 			return

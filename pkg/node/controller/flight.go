@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
@@ -185,7 +186,7 @@ func (m *Machine) unwanted(g *pengine.Graph) string {
 		if op.name != "stop" && op.name != "demote" && op.name != "promote" && (op.name != "start" || !m.startsUserOf(g, op, a)) {
 			continue
 		}
-		migrates := planned[place{op.node, lrm.OpKey(op.resource, "migrate_to", 0)}] != nil
+		migrates := planned[place{op.node, lrmcore.OpKey(op.resource, "migrate_to", 0)}] != nil
 		if a == nil || op.name == "start" || op.name == "stop" && (migrates || slices.ContainsFunc(stops[instanceKey(a)], goesOn)) {
 			m.dc.awaited = append(m.dc.awaited, key)
 			found = op.key + " on " + op.node

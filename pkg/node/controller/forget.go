@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -84,7 +84,7 @@ func (m *Machine) Reprobe(now time.Time, name string) {
 
 func (m *Machine) reportErased(name string) {
 	m.send(m.view.DC, &message{Kind: msgResult, Resource: name, TransitionKey: "cleanup",
-		OpKey: lrm.OpKey(name, "delete", 0), Resources: m.resourceText(name)})
+		OpKey: lrmcore.OpKey(name, "delete", 0), Resources: m.resourceText(name)})
 }
 
 // eraseHistory forgets what has happened to a resource here. One that may be active keeps a mark
@@ -99,7 +99,7 @@ func (m *Machine) eraseHistory(name string) {
 
 // Inherits tells that an earlier daemon has left a resource active. Its history went with that
 // daemon, so it gets the same mark, and what depends on it keeps running until it is probed.
-func (m *Machine) Inherits(op lrm.Op) {
+func (m *Machine) Inherits(op lrmcore.Op) {
 	m.knowsShares = true
 	m.hist.set(pendingRecord(m.cfg.Self, &op, pendingCall).WithChildren().WithAttr(pengine.ForgottenAttribute, "true"))
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A cleanup counts only if the next probe sees nothing left. No DC probes a
@@ -49,22 +49,22 @@ func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
 		}
 		cleared = slices.DeleteFunc(cleared, func(r string) bool { return r == name || r == configuredName(name) })
 		m.do(Forget{name})
-		m.do(Execute{lrm.Op{Resource: name, Class: rsc.Get("class"), Provider: rsc.Get("provider"), Type: rsc.Get("type"),
+		m.do(Execute{lrmcore.Op{Resource: name, Class: rsc.Get("class"), Provider: rsc.Get("provider"), Type: rsc.Get("type"),
 			Name: "monitor", Timeout: max(20*time.Second, m.lastTimeout(name, "stop")), TransitionKey: cleanupProbeKey, HandBack: m.mayHandBack(rsc)}, m.view.Instance})
 	}
 	return names, cleared
 }
 
 // endCleanup takes the result of that probe. What is merely unknown is left to the administrator, who has no other way out.
-func (m *Machine) endCleanup(r *lrm.Result) {
+func (m *Machine) endCleanup(r *lrmcore.Result) {
 	name := r.Op.Resource
 	rsc := m.hist.rsc[name]
 	// Without its history no DC would stop it, and a new name could find it without the ties to its users.
 	stops, err := cib.ParseBool(m.option("stop-orphan-resources"))
 	due := rsc != nil && !r.Op.Unmanaged && (stops || err != nil) && !m.takenOver(rsc)
-	runs := (!r.Op.HandBack || due) && r.Status == lrm.Done &&
-		slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
-	if mayHaveRemains(rsc) && (runs || r.Seen == lrm.Present || r.Status == lrm.Cancelled) {
+	runs := (!r.Op.HandBack || due) && r.Status == lrmcore.Done &&
+		slices.Contains([]int{lrmcore.OK, lrmcore.RunningPromoted, lrmcore.FailedPromoted, lrmcore.Degraded, lrmcore.DegradedPromoted}, r.RC)
+	if mayHaveRemains(rsc) && (runs || r.Seen == lrmcore.Present || r.Status == lrmcore.Cancelled) {
 		why := "the cleanup of " + name + " has no effect: " + cmp.Or(r.ExitReason, "it is not known to have ended; stop it by hand first")
 		m.warn("crmd", "%s", why)
 		// The changed record tells the status why, and a command that waits for the cleanup that it has ended.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -19,7 +19,7 @@ func TestCleanupOfARemovedResourceNeedsAProbe(t *testing.T) {
 			w.publish(exclusion.Terms{})
 			w.view("n2", "n1", "n3")
 			w.awaitOwners("ip", "n1")
-			w.nodes["n1"].fail["ip_stop_0"] = lrm.ErrGeneric
+			w.nodes["n1"].fail["ip_stop_0"] = lrmcore.ErrGeneric
 			w.configure(`id="ip"`, `id="vip"`, `rsc="ip" node="n1"`, `rsc="vip" node="n3"`)
 			w.publish(exclusion.Terms{})
 			w.await("the start is held", func() bool { return len(w.nodes["n2"].m.dc.gate.blocked) > 0 })
@@ -32,7 +32,7 @@ func TestCleanupOfARemovedResourceNeedsAProbe(t *testing.T) {
 				t.Errorf("the status gives the reason %q", why)
 			}
 			// An agent that cannot tell must not block the cluster for good.
-			w.nodes["n1"].fail["ip_monitor_0"] = lrm.ErrGeneric
+			w.nodes["n1"].fail["ip_monitor_0"] = lrmcore.ErrGeneric
 			cleanup(w)
 			w.awaitOwners("vip", "n3")
 		})

@@ -3,7 +3,7 @@ package controller
 import (
 	"testing"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -18,7 +18,7 @@ func TestReprobeFindsALossAndKeepsAFailedStop(t *testing.T) {
 	n.m.Reprobe(w.now, "ip")
 	w.awaitOwners("ip", "n1")
 
-	n.fail["ip_stop_0"] = lrm.ErrGeneric
+	n.fail["ip_stop_0"] = lrmcore.ErrGeneric
 	w.configure(`rsc="ip" node="n1"`, `rsc="ip" node="n3"`)
 	w.await("the stop fails", func() bool { return len(n.m.hist.failedStops()) > 0 })
 	n.m.Reprobe(w.now, "ip")

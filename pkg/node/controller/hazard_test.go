@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -200,7 +200,7 @@ func TestCancelledBeforeItsFirstResult(t *testing.T) {
 	w.pass(time.Second)
 	op := n1.m.flight[n1.flightKey("ip_monitor_5000")]
 	n1.hang, n1.stuck = map[string]bool{}, map[string]bool{}
-	n1.m.Result(w.now, &lrm.Result{Op: op, CallID: 50, Status: lrm.Cancelled})
+	n1.m.Result(w.now, &lrmcore.Result{Op: op, CallID: 50, Status: lrmcore.Cancelled})
 	w.settle()
 	w.pass(3 * time.Second)
 	if n := w.ran("n1", "ip_monitor_5000"); n != 2 {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	pkgversion "github.com/quorate/quorate/pkg/sys/version"
 )
@@ -183,7 +183,7 @@ func (h *history) element(nodeID string) *cib.Element {
 
 // failed reports whether a result is not what the transition expected.
 func failed(operation string, rc, status, target int) bool {
-	return status != int(lrm.Done) || !lrm.Expected(operation, rc, target)
+	return status != int(lrmcore.Done) || !lrmcore.Expected(operation, rc, target)
 }
 
 // targetRC returns the expected return code of a transition key
@@ -206,12 +206,12 @@ const ownKey = "0:0:0:00000000-0000-0000-0000-000000000000"
 // RESOURCE_last_0, as Pacemaker 2.1 names them. A migration is kept under its
 // key, as it matters beyond the next operation, and a successful reload counts
 // as a start with new parameters.
-func record(node string, r *lrm.Result) *cib.Element {
+func record(node string, r *lrmcore.Result) *cib.Element {
 	o := &r.Op
 	if o.TransitionKey == "" {
 		o.TransitionKey = ownKey
 	}
-	if strings.HasPrefix(o.Name, "reload") && r.RC == lrm.OK && r.Status == lrm.Done {
+	if strings.HasPrefix(o.Name, "reload") && r.RC == lrmcore.OK && r.Status == lrmcore.Done {
 		started := *o
 		started.Name = "start"
 		o = &started
@@ -224,7 +224,7 @@ func record(node string, r *lrm.Result) *cib.Element {
 	interval := o.Interval.Milliseconds()
 	var ids []string
 	switch {
-	case bad && o.Name == lrm.Pretended: // the operation before it stays known
+	case bad && o.Name == lrmcore.Pretended: // the operation before it stays known
 		ids = []string{o.Resource + "_last_failure_0"}
 	case bad && interval == 0:
 		ids = []string{o.Resource + "_last_failure_0", last}
@@ -266,7 +266,7 @@ func record(node string, r *lrm.Result) *cib.Element {
 		if o.NeverRan {
 			attrs = append(attrs, neverRanAttribute, "true")
 		}
-		if o.Spares && o.Name == "stop" && r.RC != lrm.OK {
+		if o.Spares && o.Name == "stop" && r.RC != lrmcore.OK {
 			attrs = append(attrs, pengine.SparesAttribute, "true")
 		}
 		if rejectedUnderFence(o, r.RC) {
@@ -279,7 +279,7 @@ func record(node string, r *lrm.Result) *cib.Element {
 
 // withDigests adds what tells a later run of the policy engine whether a changed
 // configuration needs a restart.
-func withDigests(attrs []string, o *lrm.Op, t *lrm.Traits) []string {
+func withDigests(attrs []string, o *lrmcore.Op, t *lrmcore.Traits) []string {
 	attrs = append(attrs, "op-digest", pengine.OpDigest(o.Params, o.Interval > 0))
 	if t == nil || o.Interval > 0 {
 		return attrs
@@ -310,8 +310,8 @@ func withDigests(attrs []string, o *lrm.Op, t *lrm.Traits) []string {
 // came before, or the policy engine would take a failure from before that stop for
 // one of the instance that is starting, and plan to stop it. Only a probe replaces
 // what it is about to find out anew.
-func pendingRecord(node string, o *lrm.Op, callID int) *cib.Element {
-	r := &lrm.Result{Op: *o, CallID: callID, RC: 193, Status: lrm.Pending}
+func pendingRecord(node string, o *lrmcore.Op, callID int) *cib.Element {
+	r := &lrmcore.Result{Op: *o, CallID: callID, RC: 193, Status: lrmcore.Pending}
 	el := record(node, r)
 	// A pending operation is no failure: one entry.
 	op := el.Children[len(el.Children)-1]

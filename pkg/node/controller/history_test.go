@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A monitor that fails in the second of its success is the later of the two,
@@ -12,8 +12,8 @@ import (
 func TestRepeatsOfOneSecond(t *testing.T) {
 	h := newHistory()
 	at := time.Unix(1000, 0)
-	result := func(rc int) *lrm.Result {
-		return &lrm.Result{Op: lrm.Op{Resource: "app", Class: "ocf", Provider: "heartbeat", Type: "Dummy", Name: "monitor",
+	result := func(rc int) *lrmcore.Result {
+		return &lrmcore.Result{Op: lrmcore.Op{Resource: "app", Class: "ocf", Provider: "heartbeat", Type: "Dummy", Name: "monitor",
 			Interval: 300 * time.Millisecond, TransitionKey: "1:2:0:x"}, CallID: 7, RC: rc, LastRCChange: at}
 	}
 	for _, step := range []struct {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 const kindsOfResources = `<group id="g"><primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><instance_attributes id="a-p"><nvpair id="a-p-s" name="state" value="/x/a"/></instance_attributes><operations><op id="a-m" name="monitor" interval="10s"/></operations></primitive><primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/></group>
@@ -51,7 +51,7 @@ func TestKindsOfResources(t *testing.T) {
 		delete(n.running, rsc)
 		op := n.ops[rsc+"_monitor_10000"]
 		n.calls++
-		n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, RC: lrm.NotRunning, Status: lrm.Done, Recurring: true, LastRun: w.now, LastRCChange: w.now})
+		n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: n.calls, RC: lrmcore.NotRunning, Status: lrmcore.Done, Recurring: true, LastRun: w.now, LastRCChange: w.now})
 		w.settle()
 		w.pass(3 * time.Second)
 		name := configuredName(rsc)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -19,7 +19,7 @@ import (
 func mayBeActive(rsc *cib.Element) bool {
 	last := lastOp(rsc)
 	if last.Get("operation") == "monitor" && last.Get("rc-code") != "0" && !slices.ContainsFunc(rsc.Children, showsActivity) {
-		return last.Get("op-status") != "-1" && slices.Contains([]int64{lrm.ErrGeneric, lrm.ErrPerm}, number(last.Get("rc-code")))
+		return last.Get("op-status") != "-1" && slices.Contains([]int64{lrmcore.ErrGeneric, lrmcore.ErrPerm}, number(last.Get("rc-code")))
 	}
 	if last.Get("operation") != "stop" || last.Get("rc-code") != "0" {
 		return len(rsc.Children) > 0
@@ -33,7 +33,7 @@ func mayBeActive(rsc *cib.Element) bool {
 func showsActivity(op *cib.Element) bool {
 	switch op.Get("operation") {
 	case "monitor":
-		return slices.Contains([]int64{lrm.OK, lrm.RunningPromoted, lrm.FailedPromoted, lrm.Degraded, lrm.DegradedPromoted}, number(op.Get("rc-code")))
+		return slices.Contains([]int64{lrmcore.OK, lrmcore.RunningPromoted, lrmcore.FailedPromoted, lrmcore.Degraded, lrmcore.DegradedPromoted}, number(op.Get("rc-code")))
 	case "stop":
 		return op.Get(neverRanAttribute) == ""
 	}
@@ -112,7 +112,7 @@ func unreleasedOf(state *cib.Element) []*cib.Element {
 		if incoming && !slices.ContainsFunc(out, func(rsc *cib.Element) bool { return rsc.ID() == id }) {
 			class, rest, _ := strings.Cut(nv.Get("value"), ":")
 			provider, typ, _ := strings.Cut(rest, ":")
-			out = append(out, assumed(state.Get("uname"), lrm.Op{Resource: id, Class: class, Provider: provider, Type: typ, Name: "start"}))
+			out = append(out, assumed(state.Get("uname"), lrmcore.Op{Resource: id, Class: class, Provider: provider, Type: typ, Name: "start"}))
 		}
 	}
 	return out
@@ -143,7 +143,7 @@ func (m *Machine) addHeld(n *nodeStatus) {
 		case m.rules.Resources[e.ID()].Numbered: // a hold does not tell which instances
 			n.unreleased = append(n.unreleased, unknown(e.ID()))
 		default:
-			op := lrm.Op{Resource: e.ID(), Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type"), Name: "start"}
+			op := lrmcore.Op{Resource: e.ID(), Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type"), Name: "start"}
 			if !m.rules.Resources[e.ID()].Exclusive(false) {
 				op.Name = "promote"
 			}
@@ -243,7 +243,7 @@ func isUnknown(rsc *cib.Element) bool { return rsc.Get(pengine.UnreleasedAttribu
 func mayBePromoted(rsc *cib.Element) bool {
 	last := lastOp(rsc)
 	return last.Get("operation") == "promote" ||
-		slices.Contains([]int64{lrm.RunningPromoted, lrm.FailedPromoted, lrm.DegradedPromoted}, number(last.Get("rc-code"))) ||
+		slices.Contains([]int64{lrmcore.RunningPromoted, lrmcore.FailedPromoted, lrmcore.DegradedPromoted}, number(last.Get("rc-code"))) ||
 		slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool { return op.Get("operation") == "promote" && op.Get("op-status") == "-1" })
 }
 
@@ -253,7 +253,7 @@ func promoting(node string, rsc *cib.Element, guess bool) *cib.Element {
 	if mayBePromoted(rsc) {
 		return rsc
 	}
-	op := pendingRecord(node, &lrm.Op{Resource: rsc.ID(), Name: "promote"}, pendingCall).Children[0]
+	op := pendingRecord(node, &lrmcore.Op{Resource: rsc.ID(), Name: "promote"}, pendingCall).Children[0]
 	if guess {
 		op = op.WithAttr(assumedAttribute, "true")
 	}
@@ -272,8 +272,8 @@ func (m *Machine) dropGuesses(n *nodeStatus) {
 }
 
 // assumed stands in for the history of a resource that a lost node may have activated.
-func assumed(node string, op lrm.Op) *cib.Element {
-	return record(node, &lrm.Result{Op: op, CallID: 1}).WithAttr(assumedAttribute, "true")
+func assumed(node string, op lrmcore.Op) *cib.Element {
+	return record(node, &lrmcore.Result{Op: op, CallID: 1}).WithAttr(assumedAttribute, "true")
 }
 
 // assumedAttribute marks such a history. It does not show that the resource has ever run.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/crmmon"
 	"github.com/quorate/quorate/pkg/cli/compat/resource"
@@ -219,8 +219,8 @@ func TestLostTargetOfMigration(t *testing.T) {
 			w.awaitOwners("ip", "n3")
 			w.nodes[c.node].hang["ip_"+c.operation+"_0"] = true
 			w.configure(`node="n3" score`, `node="n1" score`)
-			w.await("the announcement", func() bool { return w.nodes["n1"].ops["ip_"+lrm.Incoming+"_0"].Name != "" })
-			w.nodes["n1"].m.Expects(w.now, []lrm.Op{w.nodes["n1"].ops["ip_"+lrm.Incoming+"_0"]})
+			w.await("the announcement", func() bool { return w.nodes["n1"].ops["ip_"+lrmcore.Incoming+"_0"].Name != "" })
+			w.nodes["n1"].m.Expects(w.now, []lrmcore.Op{w.nodes["n1"].ops["ip_"+lrmcore.Incoming+"_0"]})
 			w.await(c.operation, func() bool { return w.nodes[c.node].stuck["ip"] })
 			w.awaitStatus(c.dc)
 			w.crash("n1", "n2", "n3")

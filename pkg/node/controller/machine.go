@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -59,9 +59,9 @@ type Machine struct {
 	hist       *history        // what was run on this node
 	promoted   map[string]bool // resources that may be promoted here; true if they have worked in that role
 	attrs      map[string]string
-	calendar   calendar            // of the DC, beside this node's, by which hist and attrs are dated
-	flight     map[string]lrm.Op   // in flight here, by transition key
-	flightKeys map[string][]string // the keys of flight by resource, sorted
+	calendar   calendar              // of the DC, beside this node's, by which hist and attrs are dated
+	flight     map[string]lrmcore.Op // in flight here, by transition key
+	flightKeys map[string][]string   // the keys of flight by resource, sorted
 	// ownStops counts the stops that were reported and that no DC asked for: those
 	// at the end of the lease.
 	ownStops  uint64
@@ -150,7 +150,7 @@ func New(cfg Config) *Machine {
 	m := &Machine{
 		cfg: cfg, state: Starting,
 		config: cib.New("cib").WithChild(cib.New("configuration")),
-		hist:   newHistory(), promoted: map[string]bool{}, orphans: map[string]exclusion.Rule{}, attrs: map[string]string{}, flight: map[string]lrm.Op{}, flightKeys: map[string][]string{},
+		hist:   newHistory(), promoted: map[string]bool{}, orphans: map[string]exclusion.Rule{}, attrs: map[string]string{}, flight: map[string]lrmcore.Op{}, flightKeys: map[string][]string{},
 		shown: map[string]*cib.Element{}, uncounted: map[string]*message{}, shunned: map[string]int{}, lives: map[string]uint64{}, machines: map[string]uint32{},
 		digests: map[string]digestCache{}, strikes: map[string]*strike{}, duties: map[string]*duty{}, shot: map[string]shot{}, owed: owedNotifications{},
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestPlacesAndMonitors(t *testing.T) {
@@ -170,8 +170,8 @@ func TestQuorumComesBackAfterOwnStop(t *testing.T) {
 	w.view("n1")
 	n1 := w.nodes["n1"]
 	delete(n1.running, "ip")
-	n1.m.Result(w.now, &lrm.Result{Op: lrm.Op{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr", Name: "stop"},
-		CallID: 100, RC: lrm.OK, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+	n1.m.Result(w.now, &lrmcore.Result{Op: lrmcore.Op{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr", Name: "stop"},
+		CallID: 100, RC: lrmcore.OK, Status: lrmcore.Done, LastRun: w.now, LastRCChange: w.now})
 	w.pass(time.Second)
 	w.boot("n3")
 	w.expired["n2"] = true

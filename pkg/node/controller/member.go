@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // obey carries out a message of the DC.
@@ -118,10 +118,10 @@ func (m *Machine) command(c *Command) {
 	ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 	switch c.Operation {
 	case "cancel":
-		m.hist.cancel(c.Resource, lrm.OpKey(c.Resource, c.CancelOp, ms(c.IntervalMS)))
+		m.hist.cancel(c.Resource, lrmcore.OpKey(c.Resource, c.CancelOp, ms(c.IntervalMS)))
 		m.do(Cancel{c.Resource, c.CancelOp, ms(c.IntervalMS)})
 		m.send(m.view.DC, &message{Kind: msgResult, TransitionKey: c.TransitionKey,
-			OpKey:    lrm.OpKey(c.Resource, c.CancelOp, ms(c.IntervalMS)),
+			OpKey:    lrmcore.OpKey(c.Resource, c.CancelOp, ms(c.IntervalMS)),
 			Resource: c.Resource, Resources: m.resourceText(c.Resource)})
 		return
 	case "delete":
@@ -134,7 +134,7 @@ func (m *Machine) command(c *Command) {
 			OpKey: c.Resource + "_delete_0", Resource: c.Resource})
 		return
 	}
-	op := lrm.Op{
+	op := lrmcore.Op{
 		Resource: c.Resource, Class: c.Class, Provider: c.Provider, Type: c.Type,
 		Name: c.Operation, Interval: ms(c.IntervalMS), Timeout: ms(c.TimeoutMS),
 		StartDelay: ms(c.StartDelayMS), Params: c.Params, TransitionKey: c.TransitionKey,
@@ -154,7 +154,7 @@ func (m *Machine) command(c *Command) {
 	m.do(Execute{op, m.view.Instance})
 }
 
-func (m *Machine) addFlight(op lrm.Op) {
+func (m *Machine) addFlight(op lrmcore.Op) {
 	m.endFlight(op.TransitionKey)
 	m.flight[op.TransitionKey] = op
 	m.flightKeys[op.Resource] = append(m.flightKeys[op.Resource], op.TransitionKey)
@@ -198,19 +198,19 @@ func (m *Machine) resourceElement(resource string) *cib.Element {
 
 // remembered tells whether an operation belongs to the history: a notification
 // or announcement says nothing about the state of the resource.
-func remembered(o *lrm.Op) bool { return o.Name != "notify" && o.Name != lrm.Incoming }
+func remembered(o *lrmcore.Op) bool { return o.Name != "notify" && o.Name != lrmcore.Incoming }
 
 // pendingCall is the call-id of what is in flight: after everything that ended.
 const pendingCall = 1 << 30
 
 // Result takes the result of an operation from the local resource manager.
-func (m *Machine) Result(now time.Time, r *lrm.Result) {
+func (m *Machine) Result(now time.Time, r *lrmcore.Result) {
 	if r.Op.TransitionKey == cleanupProbeKey {
 		m.now = now
 		m.endCleanup(r)
 		return
 	}
-	if r.Status == lrm.Cancelled {
+	if r.Status == lrmcore.Cancelled {
 		if _, began := m.flight[r.Op.TransitionKey]; began { // withdrawn before its first result
 			m.Refused(now, &r.Op, "it was cancelled before it had a result")
 		}
@@ -224,7 +224,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		m.ownStops++
 	}
 	e := m.hist.inOrder(m.markSingle(r, record(m.cfg.Self, r)))
-	if r.Op.Interval == 0 && r.RC == lrm.OK && (r.Op.Name == "stop" || own && r.Op.Name == "demote") {
+	if r.Op.Interval == 0 && r.RC == lrmcore.OK && (r.Op.Name == "stop" || own && r.Op.Name == "demote") {
 		// What was repeated while it ran is over.
 		m.dropRecurring(r.Op.Resource)
 	}
@@ -240,7 +240,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		r.Op.Key(), r.CallID, r.RC, int(r.Status))
 	if failed(r.Op.Name, r.RC, int(r.Status), targetRC(r.Op.TransitionKey)) {
 		switch {
-		case r.Status == lrm.TimedOut:
+		case r.Status == lrmcore.TimedOut:
 			m.warn("crmd", "process_lrm_event: LRM operation %s Timed Out (timeout=%dms): %s", r.Op.Key(), r.Op.Timeout.Milliseconds(), r.ExitReason)
 		case r.ExitReason != "":
 			m.warn("crmd", "process_lrm_event: LRM operation %s failed (rc=%d): %s", r.Op.Key(), r.RC, r.ExitReason)
@@ -261,12 +261,12 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 
 // noteUntried records a stop after a start that was never tried. The node holds nothing, so it would not stop
 // the resource at the end of a lease, and the failed start would pass for a second copy when it rejoins.
-func (m *Machine) noteUntried(r *lrm.Result) {
+func (m *Machine) noteUntried(r *lrmcore.Result) {
 	if r.Op.Name != "start" || !r.Op.NeverRan {
 		return
 	}
 	m.callsBefore++
-	stop := lrm.Result{Op: r.Op, CallID: r.CallID + 1, LastRun: r.LastRun, LastRCChange: r.LastRCChange}
+	stop := lrmcore.Result{Op: r.Op, CallID: r.CallID + 1, LastRun: r.LastRun, LastRCChange: r.LastRCChange}
 	stop.Op.Name = "stop"
 	m.hist.merge(record(m.cfg.Self, &stop))
 }
@@ -287,7 +287,7 @@ func (m *Machine) dropRecurring(resource string) {
 
 // Refused takes the news that an operation was not executed because this node
 // may not run resources now. Nothing was done, so nothing is recorded.
-func (m *Machine) Refused(now time.Time, op *lrm.Op, reason string) {
+func (m *Machine) Refused(now time.Time, op *lrmcore.Op, reason string) {
 	m.now = now
 	m.endFlight(op.TransitionKey)
 	m.warn("crmd", "%s refused: %s", op.Key(), reason)

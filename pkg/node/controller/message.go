@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -158,7 +158,7 @@ type Command struct {
 // certificate of the lost nodes and a confirmed lease.
 func Gated(operation string) bool {
 	switch operation {
-	case "start", "promote", "migrate_to", "migrate_from", lrm.Incoming:
+	case "start", "promote", "migrate_to", "migrate_from", lrmcore.Incoming:
 		return true
 	}
 	return false
@@ -167,7 +167,7 @@ func Gated(operation string) bool {
 // presumes reports whether the operation is right only where the resources are as the
 // DC knew them: whatever is no stop, no probe and no notification. A monitor that is to
 // repeat would find failed what the node itself has stopped.
-func presumes(op *lrm.Op) bool {
+func presumes(op *lrmcore.Op) bool {
 	switch op.Name {
 	case "stop", "notify":
 		return false

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
@@ -30,7 +30,7 @@ func aboutMigration(attribute string) bool {
 }
 
 // Expects takes the resources that a migration may still bring to this node.
-func (m *Machine) Expects(now time.Time, ops []lrm.Op) {
+func (m *Machine) Expects(now time.Time, ops []lrmcore.Op) {
 	want := map[string]string{}
 	for _, op := range ops {
 		want[incomingPrefix+op.Resource] = op.Class + ":" + op.Provider + ":" + op.Type
@@ -66,7 +66,7 @@ func (m *Machine) announce(a *pengine.GraphAction, c *Command) bool {
 	}
 	m.dc.announced[a.ID], m.dc.announcing[a.ID] = a, true
 	notice := *c
-	notice.Operation, notice.StartDelayMS = lrm.Incoming, 0
+	notice.Operation, notice.StartDelayMS = lrmcore.Incoming, 0
 	for _, b := range m.dc.engine.Graph().Actions {
 		if b.Operation == "migrate_from" && b.Primitive != nil && b.Primitive.ID == c.Resource && b.Node == target.uname {
 			notice.Params = params(b) // they may depend on the node
@@ -96,7 +96,7 @@ func (m *Machine) stopsGuestOfOther(a *pengine.GraphAction, node string) bool {
 // migratingFrom returns the member on which the migration of a resource is under way, or "".
 func (m *Machine) migratingFrom(resource string) string {
 	for _, mem := range m.view.Members {
-		if m.dc.inFlight(mem.Name, resource, lrm.OpKey(resource, "migrate_to", 0)) != "" {
+		if m.dc.inFlight(mem.Name, resource, lrmcore.OpKey(resource, "migrate_to", 0)) != "" {
 			return mem.Name
 		}
 	}
@@ -160,7 +160,7 @@ func (m *Machine) goOnMigrating(g *pengine.Graph) {
 			if takesDown(a) && a.Node != from.Node && a.Node != from.Param("CRM_meta_migrate_source") {
 				fencings = append(fencings, a.ID)
 			}
-			own[a.ID] = a.Primitive != nil && a.Primitive.ID == from.Primitive.ID || a.Kind == pengine.PseudoEvent && a.Key == lrm.OpKey(from.Primitive.ID, "start", 0)
+			own[a.ID] = a.Primitive != nil && a.Primitive.ID == from.Primitive.ID || a.Kind == pengine.PseudoEvent && a.Key == lrmcore.OpKey(from.Primitive.ID, "start", 0)
 		}
 		waits := amend.Reachable(amend.Successors(g), fencings)
 		for _, a := range g.Actions {
@@ -192,7 +192,7 @@ func agentParams(a *pengine.GraphAction) []pengine.Param {
 // newStop returns a stop that the policy engine has not planned, with the next ID of a graph.
 func (m *Machine) newStop(g *pengine.Graph, on *nodeStatus, p pengine.PrimitiveRef, cause string) *pengine.GraphAction {
 	timeout := cmp.Or(m.rules.Resources[configuredName(p.ID)].Stop, 20*time.Second)
-	return &pengine.GraphAction{ID: amend.NextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrm.OpKey(p.ID, "stop", 0), Node: on.uname, NodeID: on.id, Primitive: &p,
+	return &pengine.GraphAction{ID: amend.NextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrmcore.OpKey(p.ID, "stop", 0), Node: on.uname, NodeID: on.id, Primitive: &p,
 		Params: []pengine.Param{{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout.Milliseconds(), 10)}}, Cause: cause}
 }
 

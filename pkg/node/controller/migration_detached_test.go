@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -22,7 +22,7 @@ func slowMigration(t *testing.T) *world {
 	w.nodes["n1"].slow["ip_migrate_to_0"] = time.Minute
 	w.configure(`rsc="ip" node="n1"`, `rsc="ip" node="n3"`)
 	w.await("the migration begins", func() bool { return w.ran("n1", "ip_migrate_to_0") == 1 })
-	w.nodes["n3"].m.Expects(w.now, []lrm.Op{{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr"}})
+	w.nodes["n3"].m.Expects(w.now, []lrmcore.Op{{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr"}})
 	w.pass(time.Second)
 	return w
 }

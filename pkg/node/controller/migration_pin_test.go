@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -21,7 +21,7 @@ func TestMigrationIsFinishedInANewView(t *testing.T) {
 		w.configure(`rsc="ip" node="n1"`, `rsc="ip" node="n3"`)
 		w.await("the migration begins", func() bool { return w.ran("n1", "ip_migrate_to_0") == 1 })
 		target := w.nodes["n3"].m
-		target.Expects(w.now, []lrm.Op{{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr"}})
+		target.Expects(w.now, []lrmcore.Op{{Resource: "ip", Class: "ocf", Provider: "heartbeat", Type: "IPaddr"}})
 		w.configure(`rsc="ip" node="n3"`, `rsc="ip" node="n1"`, `</constraints>`, constraint+`</constraints>`)
 		w.view("n1", "n3", "n2")
 		w.await("the target acts", func() bool { return w.ran("n3", "ip_migrate_from_0")+w.ran("n3", "ip_stop_0") > 0 })

@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
@@ -55,7 +55,7 @@ func (m *Machine) probeBeforeGuests(g *pengine.Graph) {
 			if n.uname == start.Node || n.attrs[incomingPrefix+id] != "" || n.leaving || !probed && !probesEarly {
 				continue
 			}
-			probe := &pengine.GraphAction{ID: amend.NextID(g), Kind: pengine.RscOp, Operation: "monitor", Key: lrm.OpKey(id, "monitor", 0), TargetRC: lrm.NotRunning,
+			probe := &pengine.GraphAction{ID: amend.NextID(g), Kind: pengine.RscOp, Operation: "monitor", Key: lrmcore.OpKey(id, "monitor", 0), TargetRC: lrmcore.NotRunning,
 				Node: n.uname, NodeID: n.id, Primitive: start.Primitive, Inputs: slices.Clone(inputs), Cause: "a migration may have brought it here",
 				Params: append(agentParams(start), pengine.Param{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout(start).Milliseconds(), 10)})}
 			if probesEarly {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
@@ -98,7 +98,7 @@ func announcement(g *pengine.Graph, resource, source string, target *nodeStatus)
 	if model == nil {
 		return nil
 	}
-	return &pengine.GraphAction{Kind: pengine.RscOp, Operation: lrm.Incoming, Key: lrm.OpKey(resource, lrm.Incoming, 0), Node: target.uname, NodeID: target.id, Primitive: model.Primitive,
+	return &pengine.GraphAction{Kind: pengine.RscOp, Operation: lrmcore.Incoming, Key: lrmcore.OpKey(resource, lrmcore.Incoming, 0), Node: target.uname, NodeID: target.id, Primitive: model.Primitive,
 		Params: append(agentParams(model), pengine.Param{Name: "CRM_meta_timeout", Value: strconv.FormatInt(longest, 10)},
 			pengine.Param{Name: "CRM_meta_migrate_source", Value: source}, pengine.Param{Name: "CRM_meta_migrate_target", Value: target.uname})}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -83,7 +83,7 @@ func TestStopOnTheTargetWaitsOnlyForItsSource(t *testing.T) {
 		w := withoutN1(t, true)
 		w.configure(disableDB...)
 		w.awaitOwners("db", "")
-		w.nodes["n2"].m.Expects(w.now, []lrm.Op{{Resource: "db", Class: "ocf", Provider: "test", Type: "db", Params: map[string]string{"CRM_meta_migrate_source": source}}})
+		w.nodes["n2"].m.Expects(w.now, []lrmcore.Op{{Resource: "db", Class: "ocf", Provider: "test", Type: "db", Params: map[string]string{"CRM_meta_migrate_source": source}}})
 		w.configure(changeDB...)
 		w.pass(20 * time.Second)
 		if stopped := w.ran("n2", "db_stop_0") > 0; stopped == waits {
@@ -96,10 +96,10 @@ func TestGuestThatHasNeverArrivedIsNotMigratedBack(t *testing.T) {
 	w := withN1(t, false)
 	w.configure(`<nvpair id="db-r"`, `<nvpair id="db-a" name="allow-migrate" value="true"/><nvpair id="db-r"`)
 	source := w.nodes["n3"]
-	source.slow["db_migrate_to_0"], source.fail["db_migrate_to_0"] = 5*time.Second, lrm.ErrGeneric
+	source.slow["db_migrate_to_0"], source.fail["db_migrate_to_0"] = 5*time.Second, lrmcore.ErrGeneric
 	w.configure(`rsc="g" node="n3"`, `rsc="g" node="n1"`)
 	w.await("the migration begins", func() bool { return w.ran("n3", "db_migrate_to_0") == 1 })
-	w.nodes["n1"].m.Expects(w.now, []lrm.Op{{Resource: "db", Class: "ocf", Provider: "test", Type: "db"}})
+	w.nodes["n1"].m.Expects(w.now, []lrmcore.Op{{Resource: "db", Class: "ocf", Provider: "test", Type: "db"}})
 	w.view("n2", "n3")
 	w.configure(`rsc="g" node="n1"`, `rsc="g" node="n3"`)
 	w.await("the source has stopped", func() bool { return w.ran("n3", "db_stop_0") == 1 })
@@ -163,7 +163,7 @@ func TestMigrationFromALostSourceIsAnnouncedAgain(t *testing.T) {
 func TestFailedMigrationIsAnnouncedAgainUntilTheSourceHasStopped(t *testing.T) {
 	w := migratingWorld(t, false, "n3", "n1")
 	source := w.nodes["n3"]
-	source.fail["db_migrate_to_0"], source.slow["db_stop_0"] = lrm.ErrGeneric, 15*time.Second
+	source.fail["db_migrate_to_0"], source.slow["db_stop_0"] = lrmcore.ErrGeneric, 15*time.Second
 	w.crash("n1", "n2", "n3")
 	w.expired["n1"] = true
 	w.configure(`rsc="g" node="n1"`, `rsc="g" node="n3"`)
@@ -200,7 +200,7 @@ func TestOrdinaryStartOfAGuestProbesNoOtherNode(t *testing.T) {
 func TestFailedAnnouncementDoesNotHoldUpTheRecovery(t *testing.T) {
 	w := migratingWorld(t, true, "n1", "n3")
 	w.boot("n3")
-	w.nodes["n3"].fail["db_migrate_expect_0"] = lrm.ErrInstalled
+	w.nodes["n3"].fail["db_migrate_expect_0"] = lrmcore.ErrInstalled
 	w.loseN1(true)
 	w.power = w.powerOff
 	w.awaitOwners("app", "n2")

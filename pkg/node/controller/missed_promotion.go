@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -35,7 +35,7 @@ func (m *Machine) notePrimaries() {
 }
 
 // followPrimaries keeps the mark over a demotion without quorum, and removes it once the instance is in touch again.
-func (m *Machine) followPrimaries(r *lrm.Result) {
+func (m *Machine) followPrimaries(r *lrmcore.Result) {
 	switch op := &r.Op; {
 	case op.Name == "demote" && op.TransitionKey == ownKey:
 		m.markInstance(op.Resource, pengine.KnownPrimariesAttribute, m.cfg.Self)

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -62,7 +62,7 @@ func (w *world) demoteWithoutQuorum(node string) {
 	n.calls++
 	op := n.ops["db_promote_0"]
 	op.Name, op.TransitionKey = "demote", ""
-	n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, Status: lrm.Done, LastRCChange: w.now})
+	n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: n.calls, Status: lrmcore.Done, LastRCChange: w.now})
 }
 
 func TestFreshestReplicaWinsATie(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
@@ -83,7 +83,7 @@ func (m *Machine) onlyNotifications(instead *pengine.Graph) *pengine.Graph {
 				continue
 			}
 			last := lastOp(n.hist.rsc[resource])
-			listens := leavesPromoted(last) || mayBeActive(n.hist.rsc[resource]) && number(last.Get("rc-code")) == lrm.OK
+			listens := leavesPromoted(last) || mayBeActive(n.hist.rsc[resource]) && number(last.Get("rc-code")) == lrmcore.OK
 			if listens && m.dc.tookEffect(n.owed[resource]) {
 				g.Actions = append(g.Actions, afterPromotion(n.owed[resource], n, amend.NextID(g)))
 			}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestNotificationsFollowAPromotionWhoseTransitionWasGivenUp(t *testing.T) {
@@ -29,7 +29,7 @@ func TestNotificationsFollowAPromotionWhoseTransitionWasGivenUp(t *testing.T) {
 			`<constraints>`, `<constraints><rsc_location id="home" rsc="dbs" role="Promoted" node="n2" score="50"/>`)
 		w.shared, w.expired["n3"] = map[string]bool{"db": true}, true
 		if w.nodes["n2"].slow["db_promote_0"] = 40 * time.Second; c.want == 0 {
-			w.nodes["n2"].fail["db_promote_0"] = lrm.ErrGeneric
+			w.nodes["n2"].fail["db_promote_0"] = lrmcore.ErrGeneric
 		}
 		w.view("n2", "n1")
 		w.await("the promotion begins", func() bool { return w.ran("n2", "db_promote_0") == 1 })

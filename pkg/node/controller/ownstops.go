@@ -1,6 +1,6 @@
 package controller
 
-import "github.com/quorate/quorate/lrm"
+import "github.com/quorate/quorate/lrm/lrmcore"
 
 // toldAgainKey is the transition key of the reports of tellOwnStops.
 const toldAgainKey = "stopped"
@@ -20,7 +20,7 @@ func (m *Machine) tellOwnStops() {
 	m.toldStops = m.ownStops
 	for _, n := range m.hist.names() {
 		m.send(m.view.DC, &message{Kind: msgResult, Resource: n, TransitionKey: toldAgainKey,
-			OpKey: lrm.OpKey(n, "stop", 0), Resources: m.resourceText(n)})
+			OpKey: lrmcore.OpKey(n, "stop", 0), Resources: m.resourceText(n)})
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 const pairCIB = `<group id="web"><primitive id="fs" class="ocf" provider="heartbeat" type="Filesystem"/>` +
@@ -36,7 +36,7 @@ func testOwnStops(t *testing.T, lost bool) {
 		op.Name, op.TransitionKey = "stop", ""
 		delete(n.running, rsc)
 		n.calls++
-		n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+		n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: n.calls, Status: lrmcore.Done, LastRun: w.now, LastRCChange: w.now})
 		for _, e := range n.m.Effects() {
 			if s, ok := e.(Send); ok && s.To == "n2" {
 				report = s.Payload()
@@ -115,7 +115,7 @@ func TestCommandsOlderThanTheNodesOwnStops(t *testing.T) {
 			Resource: "ip", TransitionKey: "7:7:0:late", OwnStops: &known}}).encode()
 		op := n.ops["ip_start_0"]
 		op.Name, op.TransitionKey = "stop", ""
-		n.m.Result(w.now, &lrm.Result{Op: op, CallID: 100, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+		n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: 100, Status: lrmcore.Done, LastRun: w.now, LastRCChange: w.now})
 		if err := n.m.Message(w.now, "n2", command); err != nil {
 			t.Fatal(err)
 		}
@@ -166,7 +166,7 @@ func TestLostStopIsNotCountedAsKnown(t *testing.T) {
 				op.Name, op.TransitionKey = "stop", ""
 				delete(n.running, rsc)
 				n.calls++
-				n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, Status: lrm.Done, LastRun: w.now, LastRCChange: w.now})
+				n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: n.calls, Status: lrmcore.Done, LastRun: w.now, LastRCChange: w.now})
 			}
 			w.pass(time.Second)
 			if got := w.starts[began:]; len(got) > 0 {

@@ -4,24 +4,24 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // noteRole follows which resources may be promoted on this node, and keeps that in the
 // history when a stop or a probe fails. The failure replaces the promotion there, so the policy
 // engine would take the instance for unpromoted and promote a second one.
-func (m *Machine) noteRole(r *lrm.Result) {
-	resource, done := r.Op.Resource, r.Status == lrm.Done
+func (m *Machine) noteRole(r *lrmcore.Result) {
+	resource, done := r.Op.Resource, r.Status == lrmcore.Done
 	is := func(name string, codes ...int) bool { return done && r.Op.Name == name && slices.Contains(codes, r.RC) }
 	entry := resource + "_promote_0"
 	switch {
-	case r.Op.Name == "promote", is("monitor", lrm.RunningPromoted, lrm.DegradedPromoted):
+	case r.Op.Name == "promote", is("monitor", lrmcore.RunningPromoted, lrmcore.DegradedPromoted):
 		m.promoted[resource] = true
-	case is("monitor", lrm.FailedPromoted):
+	case is("monitor", lrmcore.FailedPromoted):
 		if _, known := m.promoted[resource]; !known {
 			m.promoted[resource] = false
 		}
-	case is("stop", lrm.OK), is("demote", lrm.OK, lrm.NotRunning), is("monitor", lrm.OK, lrm.Degraded, lrm.NotRunning):
+	case is("stop", lrmcore.OK), is("demote", lrmcore.OK, lrmcore.NotRunning), is("monitor", lrmcore.OK, lrmcore.Degraded, lrmcore.NotRunning):
 		delete(m.promoted, resource)
 		m.hist.cancel(resource, entry)
 	case r.Op.Name == "stop", r.Op.Name == "monitor" && r.Op.Interval == 0:
@@ -29,7 +29,7 @@ func (m *Machine) noteRole(r *lrm.Result) {
 		if !may {
 			return
 		}
-		promotion := lrm.Result{Op: r.Op, CallID: r.CallID - 1, Status: lrm.Done, LastRCChange: r.LastRCChange}
+		promotion := lrmcore.Result{Op: r.Op, CallID: r.CallID - 1, Status: lrmcore.Done, LastRCChange: r.LastRCChange}
 		promotion.Op.Name, promotion.Op.TransitionKey = "promote", ownKey
 		e := record(m.cfg.Self, &promotion)
 		op := e.Children[0].WithAttr("id", entry)
@@ -89,5 +89,5 @@ func (m *Machine) hasPrimary(resource string) bool {
 
 // leavesPromoted tells the last operation of a primary.
 func leavesPromoted(last *cib.Element) bool {
-	return last.Get("operation") == "promote" && last.Get("rc-code") == "0" || last.Get("operation") == "monitor" && number(last.Get("rc-code")) == lrm.RunningPromoted
+	return last.Get("operation") == "promote" && last.Get("rc-code") == "0" || last.Get("operation") == "monitor" && number(last.Get("rc-code")) == lrmcore.RunningPromoted
 }

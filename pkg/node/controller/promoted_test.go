@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // An instance that cannot be stopped counts as promoted, unless it was only ever found crashed
@@ -15,9 +15,9 @@ func TestCrashedPrimaryBesideAWorkingOne(t *testing.T) {
 		found, peer int
 		counts      bool
 	}{
-		{"crashed beside a primary", lrm.FailedPromoted, lrm.RunningPromoted, false},
-		{"crashed beside a standby", lrm.FailedPromoted, lrm.OK, true},
-		{"working beside a primary", lrm.RunningPromoted, lrm.RunningPromoted, true},
+		{"crashed beside a primary", lrmcore.FailedPromoted, lrmcore.RunningPromoted, false},
+		{"crashed beside a standby", lrmcore.FailedPromoted, lrmcore.OK, true},
+		{"working beside a primary", lrmcore.RunningPromoted, lrmcore.RunningPromoted, true},
 	} {
 		w := newWorld(t, "n1", "n2", "n3")
 		w.view("n1", "n2", "n3")
@@ -25,14 +25,14 @@ func TestCrashedPrimaryBesideAWorkingOne(t *testing.T) {
 		report := func(node, name string, call, rc int) {
 			m := New(Config{Self: node})
 			if name == "stop" {
-				m.noteRole(&lrm.Result{Op: lrm.Op{Resource: "db", Name: "monitor"}, RC: tc.found})
+				m.noteRole(&lrmcore.Result{Op: lrmcore.Op{Resource: "db", Name: "monitor"}, RC: tc.found})
 			}
-			m.Result(w.now, &lrm.Result{Op: lrm.Op{Resource: "db", Class: "ocf", Type: "db", Name: name, TransitionKey: "1:1:0:x"}, CallID: call, RC: rc})
+			m.Result(w.now, &lrmcore.Result{Op: lrmcore.Op{Resource: "db", Class: "ocf", Type: "db", Name: name, TransitionKey: "1:1:0:x"}, CallID: call, RC: rc})
 			dc.dc.nodes[node].hist.set(m.hist.rsc["db"])
 			dc.dc.nodes[node].dirty()
 		}
 		report("n1", "monitor", 1, tc.peer)
-		report("n2", "stop", 3, lrm.ErrGeneric)
+		report("n2", "stop", 3, lrmcore.ErrGeneric)
 		if counts := strings.Contains(compact(dc.sparePrimaries(dc.Document())), `id="db_promote_0"`); counts != tc.counts {
 			t.Errorf("%s: it counts as promoted: %t", tc.name, counts)
 		}

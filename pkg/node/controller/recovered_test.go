@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -15,14 +15,14 @@ func TestDemotionKeepsARecoveryInTheHistory(t *testing.T) {
 		"start !promote demote":                            false,
 		"!promote start promote !demote":                   false,
 		"!promote start promote demote !promote demote":    false,
-		"promote !" + lrm.Pretended + " demote":            false,
+		"promote !" + lrmcore.Pretended + " demote":        false,
 	} {
 		h := newHistory()
 		for call, word := range strings.Fields(ops) {
 			name, fails := strings.CutPrefix(word, "!")
-			r := lrm.Result{Op: lrm.Op{Resource: "db", Name: name}, CallID: call + 1}
+			r := lrmcore.Result{Op: lrmcore.Op{Resource: "db", Name: name}, CallID: call + 1}
 			if fails {
-				r.RC = lrm.ErrGeneric
+				r.RC = lrmcore.ErrGeneric
 			}
 			h.merge(record("n1", &r))
 		}

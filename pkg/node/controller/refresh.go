@@ -4,7 +4,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // refresh is the cleanup of many resources in a cluster that was idle. Every forgotten
@@ -35,8 +35,8 @@ func (d *dc) progress(now time.Time) {
 
 // cleanProbe reports whether a result is that of a probe which found nothing wrong.
 func (msg *message) cleanProbe() bool {
-	return msg.Operation == "monitor" && msg.IntervalMS == 0 && msg.Status == int(lrm.Done) &&
-		(msg.RC == lrm.OK || msg.RC == lrm.NotRunning || msg.RC == lrm.RunningPromoted)
+	return msg.Operation == "monitor" && msg.IntervalMS == 0 && msg.Status == int(lrmcore.Done) &&
+		(msg.RC == lrmcore.OK || msg.RC == lrmcore.NotRunning || msg.RC == lrmcore.RunningPromoted)
 }
 
 // CleanupAll is [Machine.Cleanup] for several resources, in one message to each member.

@@ -3,7 +3,7 @@ package controller
 import (
 	"testing"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -16,7 +16,7 @@ func TestFailedStopOfRemovedResourceHoldsItsNamesake(t *testing.T) {
 			op := n.ops["ip_stop_0"]
 			op.TransitionKey = ""
 			n.calls++
-			n.m.Result(w.now, &lrm.Result{Op: op, CallID: n.calls, Status: lrm.Done, LastRCChange: w.now})
+			n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: n.calls, Status: lrmcore.Done, LastRCChange: w.now})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -25,7 +25,7 @@ func TestFailedStopOfRemovedResourceHoldsItsNamesake(t *testing.T) {
 			w.view("n2", "n1", "n3")
 			w.awaitOwners("ip", "n1")
 			w.awaitStatus("n2")
-			w.nodes["n1"].fail["ip_stop_0"] = lrm.ErrGeneric
+			w.nodes["n1"].fail["ip_stop_0"] = lrmcore.ErrGeneric
 			w.configure(`id="ip"`, `id="vip"`, `rsc="ip" node="n1"`, `rsc="vip" node="n3"`,
 				`</resources>`, address("other", "10.0.0.2")+`</resources>`)
 			w.publish(exclusion.Terms{})
@@ -60,8 +60,8 @@ func TestRemovedResourceThatNeverRanHoldsNothing(t *testing.T) {
 	w.awaitOwners("ip", "n1")
 	n := w.nodes["n1"]
 	n.calls++
-	n.m.Result(w.now, &lrm.Result{Op: lrm.Op{Resource: "typo", Class: "ocf", Provider: "test", Type: "db", Name: "stop", NeverRan: true},
-		CallID: n.calls, RC: lrm.ErrGeneric, Status: lrm.Done})
+	n.m.Result(w.now, &lrmcore.Result{Op: lrmcore.Op{Resource: "typo", Class: "ocf", Provider: "test", Type: "db", Name: "stop", NeverRan: true},
+		CallID: n.calls, RC: lrmcore.ErrGeneric, Status: lrmcore.Done})
 	w.configure(`</resources>`, `<primitive id="db" class="ocf" provider="test" type="db"/></resources>`)
 	w.publish(exclusion.Terms{})
 	w.await("db starts", func() bool { return w.owners("db") != "" })
@@ -77,7 +77,7 @@ func TestFailedStopOfRemovedServiceHoldsEveryNewService(t *testing.T) {
 	w.await("db starts", func() bool { return w.owners("db") != "" })
 	holder := w.owners("db")
 	w.awaitStatus("n2")
-	w.nodes[holder].fail["db_stop_0"] = lrm.ErrGeneric
+	w.nodes[holder].fail["db_stop_0"] = lrmcore.ErrGeneric
 	w.configure(old, `<primitive id="next" class="ocf" provider="test" type="other"/>`)
 	w.publish(exclusion.Terms{})
 	w.await("the start is held", func() bool { return len(w.nodes["n2"].m.dc.gate.blocked) > 0 })

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -99,5 +99,5 @@ func (h *history) uneventful(id string) bool {
 // hasFailed leaves out a probe that has found the resource, which is recorded like a failure.
 func (h *history) hasFailed(id string) bool {
 	failure := h.failure(id)
-	return failure != nil && !slices.Contains([]int64{lrm.OK, lrm.RunningPromoted}, number(failure.Get("rc-code")))
+	return failure != nil && !slices.Contains([]int64{lrmcore.OK, lrmcore.RunningPromoted}, number(failure.Get("rc-code")))
 }

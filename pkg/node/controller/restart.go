@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Memory is what decides where resources run, and what neither probes nor other members would tell
@@ -89,7 +89,7 @@ func (m *Machine) Resume(saved Memory) {
 
 // restoreFailure enters the failed monitor from before a restart again, after a probe whose failure was tolerated.
 // A dead resource under on-fail=block would otherwise count as running, and its dependants would start.
-func (m *Machine) restoreFailure(r *lrm.Result) {
+func (m *Machine) restoreFailure(r *lrmcore.Result) {
 	i := slices.IndexFunc(m.failing, func(rsc *cib.Element) bool { return rsc.ID() == r.Op.Resource })
 	if i < 0 {
 		return

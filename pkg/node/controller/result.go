@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -66,9 +66,9 @@ func (m *Machine) lostResult(a *pengine.GraphAction) {
 
 // commanded is the operation of a fired action, under the key of the command
 // that was given.
-func (m *Machine) commanded(a *pengine.GraphAction) lrm.Op {
+func (m *Machine) commanded(a *pengine.GraphAction) lrmcore.Op {
 	p := a.Primitive
-	op := lrm.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type,
+	op := lrmcore.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type,
 		Name: a.Operation, Interval: metaMS(a, "CRM_meta_interval", 0), TransitionKey: m.key(a), Params: params(a)}
 	if key, ok := m.dc.adoptedKey[a.ID]; ok {
 		op.TransitionKey = key
@@ -118,10 +118,10 @@ func (m *Machine) result(n *nodeStatus, msg *message) {
 	if ok {
 		m.lock(n, msg, id)
 	}
-	if msg.Operation == lrm.Incoming {
+	if msg.Operation == lrmcore.Incoming {
 		d.renewals[historyAt{n.uname, msg.Resource}] = maxRenewals
 	}
-	if a := d.announced[id]; a != nil && ok && msg.Operation == lrm.Incoming {
+	if a := d.announced[id]; a != nil && ok && msg.Operation == lrmcore.Incoming {
 		delete(d.announcing, id)
 		m.initiate(a)
 		return
@@ -164,7 +164,7 @@ func (m *Machine) failure(n *nodeStatus, msg *message) {
 	}
 	task := msg.Operation
 	count := "1"
-	fatal := task == "stop" || task == lrm.Incoming || task == "start" && m.option("start-failure-is-fatal") != "false"
+	fatal := task == "stop" || task == lrmcore.Incoming || task == "start" && m.option("start-failure-is-fatal") != "false"
 	if fatal {
 		count = "INFINITY"
 	} else if old := n.attrs["fail-count-"+suffix]; old == "INFINITY" {

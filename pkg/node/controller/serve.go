@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/node/transition"
@@ -16,19 +16,19 @@ import (
 // PlanAlone asks the policy engine what a cluster of only this node would do if the banned
 // top-level resources could not run. Of the operations on what is served without quorum it
 // returns all, and those that can begin at once.
-func (m *Machine) PlanAlone(now time.Time, banned []string) (all, ready []lrm.Op, err error) {
+func (m *Machine) PlanAlone(now time.Time, banned []string) (all, ready []lrmcore.Op, err error) {
 	m.now = now
 	_, d, err := Schedule{At: now, Root: m.documentAlone(banned)}.Run()
 	if err != nil {
 		return nil, nil, err
 	}
 	m.transition++
-	op := func(a *pengine.GraphAction) (lrm.Op, bool) {
+	op := func(a *pengine.GraphAction) (lrmcore.Op, bool) {
 		p := a.Primitive
 		if a.Kind != pengine.RscOp || p == nil || !m.rules.Resources[exclusion.Base(p.ID)].Serves || !slices.Contains([]string{"start", "stop", "monitor"}, a.Operation) {
-			return lrm.Op{}, false
+			return lrmcore.Op{}, false
 		}
-		return lrm.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type, Name: a.Operation, Interval: metaMS(a, "CRM_meta_interval", 0),
+		return lrmcore.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type, Name: a.Operation, Interval: metaMS(a, "CRM_meta_interval", 0),
 			Timeout: timeout(a), StartDelay: metaMS(a, "CRM_meta_start_delay", 0), Params: m.commandParams(a), WithoutLease: true,
 			TransitionKey: fmt.Sprintf("%d:%d:%d:%s-alone", a.ID, m.transition, a.TargetRC, m.cfg.TransitionerID)}, true
 	}
@@ -103,7 +103,7 @@ func (m *Machine) historyAlone() *history {
 
 // BeginAlone notes that an operation of [Machine.PlanAlone] is in flight, so that a DC will hear of it.
 // It reports false if the same operation already is.
-func (m *Machine) BeginAlone(op lrm.Op) bool {
+func (m *Machine) BeginAlone(op lrmcore.Op) bool {
 	if slices.ContainsFunc(m.flightKeys[op.Resource], func(key string) bool { o := m.flight[key]; return o.Key() == op.Key() }) {
 		return false
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // A single service that is made promotable while it runs goes on writing, but the policy engine
@@ -15,7 +15,7 @@ import (
 const singleAttribute = "quorate-single"
 
 // markSingle returns the record of a result with that mark, where it applies.
-func (m *Machine) markSingle(r *lrm.Result, record *cib.Element) *cib.Element {
+func (m *Machine) markSingle(r *lrmcore.Result, record *cib.Element) *cib.Element {
 	o, last := &r.Op, lastOp(record)
 	if last == nil || o.Class != "ocf" || agents.IsAddress(o.Class, o.Provider, o.Type) || !mayBeActive(record) {
 		return record
@@ -25,8 +25,8 @@ func (m *Machine) markSingle(r *lrm.Result, record *cib.Element) *cib.Element {
 	case o.Params["CRM_meta_promoted_max"] == "" && (o.Name == "start" || o.Name == "monitor"):
 		single = number(o.Params["CRM_meta_clone_max"]) <= 1
 	case old != nil:
-		tells := r.Status == lrm.Done && slices.Contains([]string{"start", "monitor", "promote", "demote"}, o.Name) &&
-			slices.Contains([]int{lrm.OK, lrm.RunningPromoted, lrm.Degraded, lrm.DegradedPromoted}, r.RC)
+		tells := r.Status == lrmcore.Done && slices.Contains([]string{"start", "monitor", "promote", "demote"}, o.Name) &&
+			slices.Contains([]int{lrmcore.OK, lrmcore.RunningPromoted, lrmcore.Degraded, lrmcore.DegradedPromoted}, r.RC)
 		single = !tells && lastOp(old).Get(singleAttribute) != ""
 	}
 	if !single {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -57,7 +57,7 @@ func (m *Machine) foundByProbe(id string, promoted bool) bool {
 		if rsc == nil {
 			continue
 		}
-		if last := lastOp(rsc); last.Get("operation") == "monitor" && (leavesPromoted(last) || !promoted && number(last.Get("rc-code")) == lrm.OK) {
+		if last := lastOp(rsc); last.Get("operation") == "monitor" && (leavesPromoted(last) || !promoted && number(last.Get("rc-code")) == lrmcore.OK) {
 			return true
 		}
 	}

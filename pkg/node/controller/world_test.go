@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -53,7 +53,7 @@ type world struct {
 	strikes []string // "order at node" as they came
 	// onSchedule is called while the policy engine works.
 	onSchedule func()
-	traits     *lrm.Traits // of all agents
+	traits     *lrmcore.Traits // of all agents
 	flood      int
 	onAddNode  func(AddNode)
 	onImport   func(Import)
@@ -78,12 +78,12 @@ type worldNode struct {
 	refuse    string         // a reason to refuse starts
 	releasing string         // a resource that the node is stopping by itself
 	left      bool
-	reset     bool                 // its machine is reset once nothing runs there
-	ahead     time.Duration        // of its calendar
-	ops       map[string]lrm.Op    // the newest of each kind
-	at        map[string]time.Time // and when it was commanded
-	hang      map[string]bool      // operations that never answer
-	stuck     map[string]bool      // resources with such an operation
+	reset     bool                  // its machine is reset once nothing runs there
+	ahead     time.Duration         // of its calendar
+	ops       map[string]lrmcore.Op // the newest of each kind
+	at        map[string]time.Time  // and when it was commanded
+	hang      map[string]bool       // operations that never answer
+	stuck     map[string]bool       // resources with such an operation
 	slow      map[string]time.Duration
 	busy      map[string]time.Time // by resource: when its last operation ends
 	spared    map[string]bool      // strikes that are given up
@@ -113,7 +113,7 @@ func newWorld(t *testing.T, names ...string) *world {
 
 func (w *world) boot(name string) {
 	old := w.nodes[name]
-	n := &worldNode{name: name, up: true, running: map[string]bool{}, fail: map[string]int{}, hang: map[string]bool{}, stuck: map[string]bool{}, slow: map[string]time.Duration{}, busy: map[string]time.Time{}, spared: map[string]bool{}, ops: map[string]lrm.Op{}, at: map[string]time.Time{},
+	n := &worldNode{name: name, up: true, running: map[string]bool{}, fail: map[string]int{}, hang: map[string]bool{}, stuck: map[string]bool{}, slow: map[string]time.Duration{}, busy: map[string]time.Time{}, spared: map[string]bool{}, ops: map[string]lrmcore.Op{}, at: map[string]time.Time{},
 		m: New(Config{Self: name, UUID: "uuid-" + name, TransitionerID: "te-" + name})}
 	n.life = 1
 	if old != nil {
@@ -355,9 +355,9 @@ func (w *world) execute(n *worldNode, e Execute) {
 			case "monitor":
 				switch {
 				case n.running[op.Resource+" promoted"]:
-					rc = lrm.RunningPromoted
+					rc = lrmcore.RunningPromoted
 				case !n.running[op.Resource]:
-					rc = lrm.NotRunning
+					rc = lrmcore.NotRunning
 				}
 			}
 		}
@@ -365,7 +365,7 @@ func (w *world) execute(n *worldNode, e Execute) {
 		if op.Name != "start" && op.Name != "reload-agent" && op.Name != "promote" {
 			traits = nil
 		}
-		n.m.Result(w.clock(n), &lrm.Result{Op: op, CallID: call, RC: rc, Traits: traits, Status: lrm.Done, LastRun: w.clock(n), LastRCChange: w.clock(n)})
+		n.m.Result(w.clock(n), &lrmcore.Result{Op: op, CallID: call, RC: rc, Traits: traits, Status: lrmcore.Done, LastRun: w.clock(n), LastRCChange: w.clock(n)})
 	}})
 }
 
@@ -409,12 +409,12 @@ func (w *world) repeatMonitor(node, rsc string) {
 	if !known {
 		w.t.Fatalf("%s has no monitor on %s", rsc, node)
 	}
-	rc := lrm.OK
+	rc := lrmcore.OK
 	if !n.running[rsc] {
-		rc = lrm.NotRunning
+		rc = lrmcore.NotRunning
 	}
 	n.calls++
-	n.m.Result(w.clock(n), &lrm.Result{Op: n.ops[rsc+"_monitor_5000"], CallID: n.calls, RC: rc, Status: lrm.Done, Recurring: true, LastRun: w.clock(n), LastRCChange: w.clock(n)})
+	n.m.Result(w.clock(n), &lrmcore.Result{Op: n.ops[rsc+"_monitor_5000"], CallID: n.calls, RC: rc, Status: lrmcore.Done, Recurring: true, LastRun: w.clock(n), LastRCChange: w.clock(n)})
 	w.settle()
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestAddressThatOnlyItsStopReleasesIsAService(t *testing.T) {
@@ -19,7 +19,7 @@ func TestAddressThatOnlyItsStopReleasesIsAService(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	op := &lrm.Op{Resource: "db", Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Params: map[string]string{"local_stop_script": "/bin/true"}}
+	op := &lrmcore.Op{Resource: "db", Class: "ocf", Provider: "heartbeat", Type: "IPaddr2", Params: map[string]string{"local_stop_script": "/bin/true"}}
 	for device, deadline := range map[bool]time.Duration{false: time.Minute, true: 0} {
 		r, err := Read(root, "n1", nil, time.Unix(0, 0))
 		if err != nil {

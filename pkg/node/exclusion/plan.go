@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Plan says what a node does with each resource when its lease ends. The guard reads it
@@ -60,7 +60,7 @@ const (
 )
 
 // Times returns the times of the resource that an operation has made active.
-func (p *Plan) Times(op *lrm.Op, promoted bool) Times {
+func (p *Plan) Times(op *lrmcore.Op, promoted bool) Times {
 	address := agents.IsAddress(op.Class, op.Provider, op.Type)
 	t := p.times(Base(op.Resource), address, promoted)
 	if t.Address && t.Deadline > 0 && !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
@@ -117,10 +117,10 @@ type Occasion struct {
 }
 
 // StopPlan returns the plan for the stop sequence.
-func (p *Plan) StopPlan(o Occasion) lrm.StopPlan {
-	plan := lrm.StopPlan{Rule: func(op *lrm.Op, promoted bool) lrm.StopRule {
+func (p *Plan) StopPlan(o Occasion) lrmcore.StopPlan {
+	plan := lrmcore.StopPlan{Rule: func(op *lrmcore.Op, promoted bool) lrmcore.StopRule {
 		t, rule := p.Times(op, promoted), p.Resources[Base(op.Resource)]
-		r := lrm.StopRule{Keep: t.Keep, Address: t.Address, Demote: t.Demote, Begin: o.LeaseEnd.Add(t.Begin),
+		r := lrmcore.StopRule{Keep: t.Keep, Address: t.Address, Demote: t.Demote, Begin: o.LeaseEnd.Add(t.Begin),
 			StopTimeout: cmp.Or(rule.Stop, max(t.Deadline, defaultTimeout)), DemoteTimeout: rule.Demote}
 		if t.Serves && o.Leave.IsZero() {
 			r.Keep = true
@@ -142,25 +142,25 @@ func (p *Plan) StopPlan(o Occasion) lrm.StopPlan {
 }
 
 // Goes returns the resources that the end of the lease would stop or demote.
-func (p *Plan) Goes(held []lrm.Leftover) []lrm.Leftover {
-	return slices.DeleteFunc(slices.Clone(held), func(l lrm.Leftover) bool {
+func (p *Plan) Goes(held []lrmcore.Leftover) []lrmcore.Leftover {
+	return slices.DeleteFunc(slices.Clone(held), func(l lrmcore.Leftover) bool {
 		t := p.Times(&l.Op, l.Promoted)
 		return t.Keep || t.Demote && !l.Promoted && !l.InFlight
 	})
 }
 
 // NeedLease returns those of [Plan.Goes] that are not served without quorum.
-func (p *Plan) NeedLease(held []lrm.Leftover) []lrm.Leftover {
-	return slices.DeleteFunc(p.Goes(held), func(l lrm.Leftover) bool { return p.Times(&l.Op, l.Promoted).Serves })
+func (p *Plan) NeedLease(held []lrmcore.Leftover) []lrmcore.Leftover {
+	return slices.DeleteFunc(p.Goes(held), func(l lrmcore.Leftover) bool { return p.Times(&l.Op, l.Promoted).Serves })
 }
 
 // Adopts reports whether a new daemon may keep what the one before it has left running:
 // the lease must hold, and a probe must be able to tell what came of the operations that were
 // under way. It cannot for a migration, which may still complete afterwards; after a change of
 // role the probe fails, so that the resource is restarted.
-func (p *Plan) Adopts(held []lrm.Leftover, leaseValid bool) bool {
+func (p *Plan) Adopts(held []lrmcore.Leftover, leaseValid bool) bool {
 	goes := p.NeedLease(held)
-	return len(goes) == 0 || leaseValid && !slices.ContainsFunc(goes, func(l lrm.Leftover) bool {
+	return len(goes) == 0 || leaseValid && !slices.ContainsFunc(goes, func(l lrmcore.Leftover) bool {
 		return l.InFlight && !slices.Contains([]string{"start", "stop", "promote", "demote"}, l.Op.Name)
 	})
 }
@@ -178,7 +178,7 @@ func (p *Plan) Equal(o *Plan) bool {
 }
 
 // Names returns the names of resources, sorted.
-func Names(held []lrm.Leftover) (names []string) {
+func Names(held []lrmcore.Leftover) (names []string) {
 	for _, l := range held {
 		names = append(names, l.Op.Resource)
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -20,14 +20,14 @@ func OutOfReach(class, provider, typ string) bool {
 }
 
 // KeepProcesses returns the meta attribute keep-processes of a primitive.
-func KeepProcesses(p pengine.Resource) lrm.Choice {
+func KeepProcesses(p pengine.Resource) lrmcore.Choice {
 	switch keep, err := cib.ParseBool(p.Meta()["keep-processes"]); {
 	case err != nil:
-		return lrm.ByDefault
+		return lrmcore.ByDefault
 	case keep:
-		return lrm.Yes
+		return lrmcore.Yes
 	}
-	return lrm.No
+	return lrmcore.No
 }
 
 // ReleaseFor returns the shortest release-timeout, in whole seconds, that lets a stop take
@@ -41,6 +41,6 @@ func ReleaseFor(stop time.Duration) time.Duration {
 }
 
 // endsByKill reports whether a resource is known to write nothing more once force has killed its processes.
-func endsByKill(op *lrm.Op) bool {
+func endsByKill(op *lrmcore.Op) bool {
 	return !op.NeverRan && !op.Unreachable && !OutOfReach(op.Class, op.Provider, op.Type) && op.Type != "Filesystem" && op.Device == "" && len(op.Devices) == 0
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 )
@@ -41,7 +41,7 @@ type Rule struct {
 	// Migrates: it has allow-migrate.
 	Migrates bool `json:"-"`
 	// KeepProcesses is its keep-processes.
-	KeepProcesses lrm.Choice `json:"-"`
+	KeepProcesses lrmcore.Choice `json:"-"`
 	// Stop and Demote are timeouts; Demote is 0 unless the resource is promotable.
 	Stop   time.Duration `json:"stop,omitempty"`
 	Demote time.Duration `json:"demote,omitempty"`
@@ -83,7 +83,7 @@ type Rules struct {
 	// parameters may differ by node or operation have none.
 	Digests map[string]string
 	// OwnParams are the [lrm.Op.OwnParams] of the primitives that have any.
-	OwnParams map[string]lrm.OwnParams
+	OwnParams map[string]lrmcore.OwnParams
 	// Agents are those of the primitives.
 	Agents map[string]Agent
 	// Epochs tell when they were edited. The caller of [Read] sets it.
@@ -115,7 +115,7 @@ type Rules struct {
 	Expires time.Time
 
 	unmanaged []string
-	units     []unit
+	units     []unitResource
 }
 
 // ReleaseTimeout is the meta attribute that gives a resource longer to stop.
@@ -139,7 +139,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	fence := devices.Read(root, res)
 	steps := fence.Orders(node, fence.Action)
 	r = &Rules{Policy: strings.ToLower(res.Option("no-quorum-policy")), Fencing: fence.Enabled, Device: len(steps) > 0, StorageOnly: devices.StorageOnly(steps),
-		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, OwnParams: map[string]lrm.OwnParams{}, Agents: map[string]Agent{}, Sole: map[string]Sole{}, Expires: res.NextChange}
+		Resources: map[string]Rule{}, Requires: requires, With: map[string][]string{}, Digests: map[string]string{}, OwnParams: map[string]lrmcore.OwnParams{}, Agents: map[string]Agent{}, Sole: map[string]Sole{}, Expires: res.NextChange}
 	if n := res.FindNode(node); n.OK() {
 		r.Maintenance, _ = cib.ParseBool(n.Attrs()["maintenance"]) // unset is false
 	}
@@ -311,7 +311,7 @@ func (r *Rules) Waits(t Terms, id string, promotion bool) bool {
 
 // Retain keeps the old rules of resources that were removed from the configuration and have
 // not stopped yet.
-func (r *Rules) Retain(old *Rules, held func() []lrm.Leftover) {
+func (r *Rules) Retain(old *Rules, held func() []lrmcore.Leftover) {
 	var active map[string]bool
 	for id, rule := range old.Resources {
 		if _, configured := r.Resources[id]; configured {

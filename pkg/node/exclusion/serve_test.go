@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func servedAddress(id string, host int, meta string) string {
@@ -87,13 +87,13 @@ func TestServedAddressAndGuard(t *testing.T) {
 	var s Situation
 	s.Timing.StopBound = time.Second
 	terms := r.Want(s, func() []string { return []string{"vip"} })
-	plan, op := r.Plan(s, terms), lrm.Op{Resource: "vip", Class: "ocf", Provider: "quorate", Type: "IPaddr2", Params: map[string]string{"ip": "192.0.2.1"}}
+	plan, op := r.Plan(s, terms), lrmcore.Op{Resource: "vip", Class: "ocf", Provider: "quorate", Type: "IPaddr2", Params: map[string]string{"ip": "192.0.2.1"}}
 	ended := time.Unix(1000, 0)
 	if stays, leaves := plan.StopPlan(Occasion{LeaseEnd: ended}).Rule(&op, false), plan.StopPlan(Occasion{LeaseEnd: ended, Leave: ended}).Rule(&op, false); terms.Longest() != 0 || !stays.Keep || leaves.Keep {
 		t.Errorf("hold %v; without a lease %+v; without a daemon %+v", terms.Longest(), stays, leaves)
 	}
 	for silence, hung := range map[time.Duration]bool{time.Second: false, 4 * time.Second: true} {
-		v := new(Watch).Look(plan, Sight{Now: int64(time.Hour), LeaseEnd: 1, Pulse: int64(time.Hour - silence), Held: []lrm.Leftover{{Op: op, Active: true}}})
+		v := new(Watch).Look(plan, Sight{Now: int64(time.Hour), LeaseEnd: 1, Pulse: int64(time.Hour - silence), Held: []lrmcore.Leftover{{Op: op, Active: true}}})
 		if v.Hung != hung || len(v.Reset)+len(v.Withdraw) > 0 || v.PetUntil != Never {
 			t.Errorf("after %v of silence: %+v", silence, v)
 		}
@@ -109,7 +109,7 @@ func TestEndOfServingWaitsForALease(t *testing.T) {
 	}
 	var s Situation
 	s.Timing.StopBound = time.Second
-	sight := Sight{Now: int64(time.Hour), LeaseEnd: 1, Pulse: int64(time.Hour), Held: []lrm.Leftover{{Op: lrm.Op{Resource: "route", Class: "ocf", Provider: "quorate", Type: "Route"}, Active: true}}}
+	sight := Sight{Now: int64(time.Hour), LeaseEnd: 1, Pulse: int64(time.Hour), Held: []lrmcore.Leftover{{Op: lrmcore.Op{Resource: "route", Class: "ocf", Provider: "quorate", Type: "Route"}, Active: true}}}
 	r := group("stop")
 	if v := new(Watch).Look(r.Plan(s, Terms{}), sight); len(v.Reset) == 0 {
 		t.Fatalf("an overdue route costs no reset: %+v", v)

@@ -6,7 +6,8 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/unit"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -15,21 +16,21 @@ func mountPoint(p pengine.Resource) string {
 	return filepath.Clean(cmp.Or(params["directory"], params["2"]))
 }
 
-// unit is a primitive that systemd may be able to start.
-type unit struct {
-	op      lrm.Op
+// unitResource is a primitive that systemd may be able to start.
+type unitResource struct {
+	op      lrmcore.Op
 	anchors []string
 }
 
 // addUnit notes a primitive if it is a unit, an init script or a file system.
 func (r *Rules) addUnit(res *pengine.Result, p pengine.Resource, here pengine.Node) {
-	op := lrm.Op{Resource: p.XMLID(), Class: p.Class(), Provider: p.Provider(), Type: p.Type()}
+	op := lrmcore.Op{Resource: p.XMLID(), Class: p.Class(), Provider: p.Provider(), Type: p.Type()}
 	if op.Type == "Filesystem" {
 		op.Params = p.Params(here)
 	} else if r.Resources[op.Resource].Address || !slices.Contains([]string{"systemd", "service", "lsb", "heartbeat"}, op.Class) {
 		return
 	}
-	r.units = append(r.units, unit{op, anchors(res, p, nil)})
+	r.units = append(r.units, unitResource{op, anchors(res, p, nil)})
 }
 
 // anchors returns the ids of a resource and of all that it must share its node with, added to some known ones.
@@ -49,13 +50,13 @@ func anchors(res *pengine.Result, x pengine.Resource, known []string) []string {
 }
 
 // Units returns what [lrm.LRM.SetUnits] takes. maintenance is that of the node.
-func (r *Rules) Units(maintenance bool) (units []lrm.Unit) {
+func (r *Rules) Units(maintenance bool) (units []unit.Resource) {
 	anchored := map[string][]string{}
 	for _, u := range r.units {
 		anchored[u.op.Resource] = u.anchors
 	}
 	for _, u := range r.units {
-		rule, out := r.Resources[u.op.Resource], lrm.Unit{Op: u.op}
+		rule, out := r.Resources[u.op.Resource], unit.Resource{Op: u.op}
 		out.Op.Shared, out.Op.Unmanaged, out.Op.KeepProcesses = rule.Shared, rule.Unmanaged || r.Maintenance || maintenance, rule.KeepProcesses
 		r.withRequired(slices.Clone(r.Requires[u.op.Resource]), func(other string) {
 			if slices.ContainsFunc(anchored[other], func(anchor string) bool { return slices.Contains(u.anchors, anchor) }) {

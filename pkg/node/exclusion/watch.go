@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // Sight is what the guard sees. Times are nanoseconds of one clock.
@@ -17,14 +17,14 @@ type Sight struct {
 	// Late tells that the guard itself was not running when it should have been.
 	Late bool
 	// Held is what the journal lists.
-	Held []lrm.Leftover
+	Held []lrmcore.Leftover
 }
 
 // Verdict is what the guard has to do.
 type Verdict struct {
 	// Withdraw are addresses to remove, and Kill services whose processes are killed, at
 	// once: their deadline has passed.
-	Withdraw, Kill []lrm.Op
+	Withdraw, Kill []lrmcore.Op
 	// Hung tells that a live daemon is killed, and the guard stops the resources.
 	Hung bool
 	// Reset names the resources for which the machine is reset.

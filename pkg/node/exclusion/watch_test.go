@@ -4,19 +4,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 const leaseEnd = int64(time.Hour)
 
 // sight is the guard's view some time after the end of the lease, with a live daemon.
 func sight(resource string, after time.Duration) Sight {
-	op := lrm.Op{Resource: resource, Name: "start", Class: "ocf", Provider: "heartbeat", Type: "Dummy"}
+	op := lrmcore.Op{Resource: resource, Name: "start", Class: "ocf", Provider: "heartbeat", Type: "Dummy"}
 	if resource == "ip" {
 		op.Type = "IPaddr2"
 	}
 	now := leaseEnd + int64(after)
-	return Sight{Now: now, LeaseEnd: leaseEnd, Pulse: now, Held: []lrm.Leftover{{Op: op, Active: true}}}
+	return Sight{Now: now, LeaseEnd: leaseEnd, Pulse: now, Held: []lrmcore.Leftover{{Op: op, Active: true}}}
 }
 
 func samplePlan(t *testing.T, device, watchdog bool) *Plan {
@@ -95,14 +95,14 @@ func TestNewLeaseDoesNotExcuseAMissedDeadline(t *testing.T) {
 // Before the deadline nobody has taken over yet, and a timely reset keeps it so.
 func TestEarlyWakeUpPostponesNoResetThatForceCannotReplace(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*lrm.Op)
+		change func(*lrmcore.Op)
 		resets int
 	}{
-		"processes":   {func(*lrm.Op) {}, 0},
-		"unreachable": {func(op *lrm.Op) { op.Unreachable = true }, 1},
-		"guest":       {func(op *lrm.Op) { op.Type = "VirtualDomain" }, 1},
-		"file system": {func(op *lrm.Op) { op.Type = "Filesystem" }, 1},
-		"mount unit":  {func(op *lrm.Op) { op.Device = "/dev/sdb" }, 1},
+		"processes":   {func(*lrmcore.Op) {}, 0},
+		"unreachable": {func(op *lrmcore.Op) { op.Unreachable = true }, 1},
+		"guest":       {func(op *lrmcore.Op) { op.Type = "VirtualDomain" }, 1},
+		"file system": {func(op *lrmcore.Op) { op.Type = "Filesystem" }, 1},
+		"mount unit":  {func(op *lrmcore.Op) { op.Device = "/dev/sdb" }, 1},
 	} {
 		w, p, resets := new(Watch), samplePlan(t, false, false), 0
 		for i, after := range []time.Duration{2900 * time.Millisecond, 3 * time.Second, 4 * time.Second} {

@@ -139,7 +139,7 @@ func (e *Edits) Tick(now time.Time) {
 		gone := (w.to != e.view.DC || w.incarnation != e.dcIncarnation()) && e.view.Event != agree.EventNotPrimary
 		if gone {
 			delete(e.waiting, id)
-			w.reply(EditOutcome(ccm.ErrUnknown))
+			w.reply(EditOutcome(agree.ErrUnknown))
 		} else if now.After(w.until) {
 			delete(e.waiting, id)
 			w.reply(EditOutcome(context.DeadlineExceeded))
@@ -176,7 +176,7 @@ func (e *Edits) take(from string, m editMessage) {
 	case e.view.Event == agree.EventNotPrimary && len(e.received) < maxHeld:
 		e.received = append(e.received, func() { e.take(from, m) })
 	default:
-		answer(ccm.ErrNotDC)
+		answer(agree.ErrNotDC)
 	}
 }
 
@@ -196,18 +196,18 @@ func EditOutcome(err error) (int, string) {
 	switch {
 	case err == nil:
 		return 0, ""
-	case errors.Is(err, ccm.ErrNoQuorum):
+	case errors.Is(err, agree.ErrNoQuorum):
 		return exitcode.Quorum, "the configuration cannot be changed: " + err.Error()
 	case errors.Is(err, ccm.ErrDiskFull):
 		return exitcode.IOErr, "the configuration cannot be changed: the disk of the DC is full; nothing was changed"
-	case errors.Is(err, ccm.ErrNotDC):
+	case errors.Is(err, agree.ErrNotDC):
 		return exitcode.Timeout, "the DC changed while the change was on its way: nothing was changed; try again"
 	case errors.Is(err, context.DeadlineExceeded):
 		return exitcode.Timeout, "no quorum has confirmed the change in time: whether it took effect is unknown; look with cibadmin -Q before you try again"
-	case errors.Is(err, ccm.ErrUnknown):
+	case errors.Is(err, agree.ErrUnknown):
 		return exitcode.Timeout, "the view was lost before the change was on the disks of a quorum: whether it took effect is unknown; look with cibadmin -Q before you try again"
 	}
-	if errors.Is(err, ccm.ErrVoters) {
+	if errors.Is(err, agree.ErrVoters) {
 		return exitcode.Error, err.Error()
 	}
 	return cib.ExitCode(err), err.Error()

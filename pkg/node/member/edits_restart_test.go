@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 type silentDC struct{}
@@ -23,7 +23,7 @@ func TestEditDoesNotWaitForARestartedDC(t *testing.T) {
 	if view(1); code != -1 {
 		t.Fatalf("answered with %d while the DC may still answer", code)
 	}
-	if view(2); code != cli.ExitTimeout {
-		t.Errorf("code %d after the DC's restart, want %d", code, cli.ExitTimeout)
+	if view(2); code != exitcode.Timeout {
+		t.Errorf("code %d after the DC's restart, want %d", code, exitcode.Timeout)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/node/member"
 )
@@ -48,4 +49,4 @@ func (h arbiterEdits) SendEdit(to string, payload []byte) {
 	h.Send(to, append([]byte{tagEdit}, payload...))
 }
 
-func (arbiterEdits) Propose(_ string, _ []byte, done func(error)) { done(ccm.ErrNotDC) }
+func (arbiterEdits) Propose(_ string, _ []byte, done func(error)) { done(agree.ErrNotDC) }

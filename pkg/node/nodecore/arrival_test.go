@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestGuestIsAwaitedUntilItArrivesOrTimesOut(t *testing.T) {
@@ -14,7 +14,7 @@ func TestGuestIsAwaitedUntilItArrivesOrTimesOut(t *testing.T) {
 	} {
 		n, h := newAsker()
 		n.arrivals = map[string]time.Time{"vm": h.now.Add(time.Minute)}
-		n.Controller.Expects(h.now, []lrm.Op{{Resource: "vm", Class: "ocf"}})
+		n.Controller.Expects(h.now, []lrmcore.Op{{Resource: "vm", Class: "ocf"}})
 		before := n.AwaitsGuest()
 		if end(n, h); !before || n.AwaitsGuest() {
 			t.Errorf("awaited before the %s: %t; after it: %t", name, before, n.AwaitsGuest())
@@ -25,7 +25,7 @@ func TestGuestIsAwaitedUntilItArrivesOrTimesOut(t *testing.T) {
 func TestHurryWaitsForAnArrivingGuest(t *testing.T) {
 	n, h := newAsker()
 	n.arrivals = map[string]time.Time{"vm": h.now.Add(time.Minute)}
-	n.Controller.Expects(h.now, []lrm.Op{{Resource: "vm", Class: "ocf"}})
+	n.Controller.Expects(h.now, []lrmcore.Op{{Resource: "vm", Class: "ocf"}})
 	if n.Hurry(); n.Leaving() {
 		t.Error("the last stops have begun while the guest may arrive")
 	}

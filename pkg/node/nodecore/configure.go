@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/node/member"
@@ -59,12 +59,12 @@ func (n *Node) promotes(id string) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return l.Promoted && exclusion.Base(l.Op.Resource) == id })
+	return slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return l.Promoted && exclusion.Base(l.Op.Resource) == id })
 }
 
 // passOwnParams tells the executor of the operations' parameters that new rules set or delete. A removed resource keeps its own.
 func (n *Node) passOwnParams(rules *exclusion.Rules) {
-	changed := map[string]lrm.OwnParams{}
+	changed := map[string]lrmcore.OwnParams{}
 	for id := range rules.Agents {
 		if rules.OwnParams[id] != nil || n.rules != nil && n.rules.OwnParams[id] != nil && !rules.Resources[id].Removed {
 			changed[id] = rules.OwnParams[id]
@@ -179,7 +179,7 @@ func (n *Node) reportUnprobed() {
 		if op.Name, op.Interval, op.TransitionKey = "start", 0, ""; l.Promoted && rule.Demote > 0 {
 			op.Name = "promote"
 		}
-		n.Controller.Result(now, &lrm.Result{Op: op, LastRun: now, LastRCChange: now})
+		n.Controller.Result(now, &lrmcore.Result{Op: op, LastRun: now, LastRCChange: now})
 	}
 }
 

@@ -3,7 +3,7 @@ package nodecore
 import (
 	"time"
 
-	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -39,7 +39,7 @@ func (n *Node) tryEdit(e clientEdit) {
 			e.retryAt = retryAt
 			n.host.Later(func() { n.retries = append(n.retries, e) })
 		case !e.retryAt.IsZero() && (code == exitcode.Timeout || code == exitcode.Quorum || code == exitcode.IOErr):
-			e.reply(member.EditOutcome(ccm.ErrUnknown)) // an earlier attempt may have succeeded
+			e.reply(member.EditOutcome(agree.ErrUnknown)) // an earlier attempt may have succeeded
 		default:
 			e.reply(code, text)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -101,9 +102,9 @@ func TestFenceRequestEndsWithTheLease(t *testing.T) {
 
 func TestInterruptedEditIsRepeated(t *testing.T) {
 	// After an attempt with an unknown outcome, "no quorum, nothing changed" would be untrue.
-	for second, want := range map[error]int{nil: 0, ccm.ErrNoQuorum: exitcode.Timeout} {
+	for second, want := range map[error]int{nil: 0, agree.ErrNoQuorum: exitcode.Timeout} {
 		n, h := newAsker()
-		h.edit = ccm.ErrUnknown
+		h.edit = agree.ErrUnknown
 		var codes []int
 		n.Edit("id", nil, func(code int, _ string) { codes = append(codes, code) })
 		h.edit = second

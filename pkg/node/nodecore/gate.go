@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/node/member"
@@ -39,7 +39,7 @@ func (g *gate) prune(in ccm.Instance) {
 
 // Commanded returns the view that must still hold at the moment at which an operation is
 // executed (protocol rule 28). Any goroutine may call it, once for each operation.
-func (n *Node) Commanded(op *lrm.Op) ccm.Instance {
+func (n *Node) Commanded(op *lrmcore.Op) ccm.Instance {
 	g := &n.gate
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -131,7 +131,7 @@ func (n *Node) handOver(e controller.Execute) {
 }
 
 // execute hands over an operation that activates nothing.
-func (n *Node) execute(op lrm.Op) {
+func (n *Node) execute(op lrmcore.Op) {
 	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
 	if id := exclusion.Base(op.Resource); n.rules.Resources[id].Needed {
 		op.Needed = n.unmanaged()(id)
@@ -147,7 +147,7 @@ func (n *Node) execute(op lrm.Op) {
 
 // covered reports whether the published terms say what they should about a resource, and about
 // what it needs here: a file system with an earlier deadline would be due while its user still stops.
-func (n *Node) covered(op *lrm.Op) bool {
+func (n *Node) covered(op *lrmcore.Op) bool {
 	ids := []string{exclusion.Base(op.Resource)}
 	if !n.pub.current || !n.rules.Resources[ids[0]].Exclusive(op.Name == "promote") {
 		return n.pub.current
@@ -163,7 +163,7 @@ func (n *Node) covered(op *lrm.Op) bool {
 }
 
 // admit executes the operations that waited for a publication and satisfy ok.
-func (n *Node) admit(ok func(*lrm.Op) bool) {
+func (n *Node) admit(ok func(*lrmcore.Op) bool) {
 	if len(n.pub.deferred) > 0 {
 		n.noticeLeaseEnd()
 	}

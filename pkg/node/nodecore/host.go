@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/claim"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -64,17 +64,17 @@ type Membership interface {
 
 // Executor is the local resource manager; results go to [Node.Result].
 type Executor interface {
-	Execute(lrm.Op)
+	Execute(lrmcore.Op)
 	Cancel(resource, name string, interval time.Duration)
 	KillMigration(resource string)
 	Forget(resource string)
 	DropHistory(resource string)
-	SetOwnParams(changed map[string]lrm.OwnParams)
+	SetOwnParams(changed map[string]lrmcore.OwnParams)
 	SetLimits(actions int, load float64)
-	Held() []lrm.Leftover
-	StopBy(lrm.StopPlan)
-	Resume(lrm.AddressFate)
-	Progress() lrm.Progress
+	Held() []lrmcore.Leftover
+	StopBy(lrmcore.StopPlan)
+	Resume(lrmcore.AddressFate)
+	Progress() lrmcore.Progress
 	// Recording says why the guard may not know all that is active, or returns nil.
 	Recording() error
 }
@@ -109,5 +109,5 @@ type Observer interface {
 	StatusChanged()
 	Fenced(controller.Fenced)
 	AttributeWritten(name, value string)
-	Released(lrm.Released)
+	Released(lrmcore.Released)
 }

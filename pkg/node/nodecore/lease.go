@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -143,7 +143,7 @@ func (n *Node) unmanaged() func(id string) bool {
 	return func(id string) bool { return s.Maintenance || rules.Resources[id].Unmanaged || needed[id] }
 }
 
-func (n *Node) stopBy(since time.Time, plan lrm.StopPlan) {
+func (n *Node) stopBy(since time.Time, plan lrmcore.StopPlan) {
 	r := &n.release
 	if !r.running {
 		r.since, r.began = since, n.host.Now()
@@ -164,7 +164,7 @@ func (n *Node) AddressesLost(resources []string, renewed time.Time) {
 	}
 	now, plan := n.host.Now(), n.plan.StopPlan(exclusion.Occasion{})
 	rule := plan.Rule
-	plan.Rule = func(op *lrm.Op, promoted bool) lrm.StopRule {
+	plan.Rule = func(op *lrmcore.Op, promoted bool) lrmcore.StopRule {
 		r := rule(op, promoted)
 		r.Keep, r.Begin, r.Force = !slices.Contains(resources, op.Resource), now.Add(time.Hour), now
 		return r
@@ -174,15 +174,15 @@ func (n *Node) AddressesLost(resources []string, renewed time.Time) {
 }
 
 // addressFate decides about withdrawn addresses. Only a view without this node takes over.
-func (n *Node) addressFate() lrm.AddressFate {
+func (n *Node) addressFate() lrmcore.AddressFate {
 	switch {
 	case !n.view.Quorum:
-		return lrm.AddressesWait
+		return lrmcore.AddressesWait
 	case n.joinedAt.After(n.release.since):
-		return lrm.AddressesMoved
+		return lrmcore.AddressesMoved
 	}
 	n.gate.allow("", n.view.Instance)
-	return lrm.AddressesReturn
+	return lrmcore.AddressesReturn
 }
 
 // progress takes the news of the stop sequence.
@@ -191,9 +191,9 @@ func (n *Node) progress(now time.Time) {
 	for _, o := range p.Outcomes {
 		r.stopped++
 		switch o.How {
-		case lrm.ReleasedByForce:
+		case lrmcore.ReleasedByForce:
 			n.logf(slog.LevelWarn, "lrmd", "%s was %s after %v: %s", o.Resource, o.How, o.Took.Round(time.Millisecond), o.Reason)
-		case lrm.NotReleased:
+		case lrmcore.NotReleased:
 			r.failed++
 			n.logf(slog.LevelError, "lrmd", "%s was %s in time and may still be active here: %s", o.Resource, o.How, o.Reason)
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/node/member"
@@ -31,7 +31,7 @@ type departure struct {
 	paired bool
 	// deserted: the last quorum of this node rested on leaving nodes.
 	deserted bool
-	repeated []lrm.Op // see [Node.leavesToOwnStop]
+	repeated []lrmcore.Op // see [Node.leavesToOwnStop]
 }
 
 // votingBound is how long a node whose own stops are done keeps voting for others.
@@ -62,7 +62,7 @@ func (n *Node) hurry() {
 func (n *Node) leavesToOwnStop(e controller.Execute) bool {
 	d := &n.departure
 	if e.Op.Name != "stop" || !n.Leaving() || !d.stopped.IsZero() || n.unmanaged()(exclusion.Base(e.Op.Resource)) ||
-		!slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return l.Op.Resource == e.Op.Resource }) {
+		!slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return l.Op.Resource == e.Op.Resource }) {
 		return false
 	}
 	d.repeated = append(d.repeated, e.Op)
@@ -124,7 +124,7 @@ func (n *Node) stopsDone(now time.Time) {
 	if d := &n.departure; n.Leaving() && d.stopped.IsZero() && !n.Controller.RunsStop() {
 		stays := n.unmanaged()
 		d.stopped, n.pub.dirty = now, true
-		d.released = !slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return !stays(exclusion.Base(l.Op.Resource)) })
+		d.released = !slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return !stays(exclusion.Base(l.Op.Resource)) })
 		d.unmanaged = slices.DeleteFunc(n.exclusive(), func(id string) bool { return !stays(id) })
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -27,13 +27,13 @@ const guestProbePause = time.Second
 
 // guestProbe is a probe of the search that is repeated, because a migration may still bring its resource.
 type guestProbe struct {
-	op lrm.Op
+	op lrmcore.Op
 	// due is zero while the probe is under way.
 	due time.Time
 }
 
 // watchGuest has a probe of the search repeated if its resource can migrate.
-func (n *Node) watchGuest(op lrm.Op) {
+func (n *Node) watchGuest(op lrmcore.Op) {
 	if rule := n.rules.Resources[exclusion.Base(op.Resource)]; rule.Migrates && rule.Exclusive(false) {
 		n.search.guests[op.Resource] = &guestProbe{op: op}
 	}
@@ -58,12 +58,12 @@ func (n *Node) probeGuests(now time.Time) {
 }
 
 // probedGuest takes a result, and reports whether it is that of a [guestProbe] that has found nothing.
-func (n *Node) probedGuest(r *lrm.Result) bool {
+func (n *Node) probedGuest(r *lrmcore.Result) bool {
 	p := n.search.guests[r.Op.Resource]
 	switch {
 	case p == nil || p.op.TransitionKey != r.Op.TransitionKey:
 		return false
-	case r.Refused || r.Status == lrm.Cancelled || r.RC == lrm.NotRunning:
+	case r.Refused || r.Status == lrmcore.Cancelled || r.RC == lrmcore.NotRunning:
 		p.due = n.host.Now().Add(guestProbePause)
 		return true
 	}

@@ -10,7 +10,8 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/unit"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/attrd"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -25,7 +26,7 @@ type Config struct {
 	Means       exclusion.Means
 	Inherited   Inheritance
 	// Units, if set, is [lrm.LRM.SetUnits].
-	Units func([]lrm.Unit)
+	Units func([]unit.Resource)
 }
 
 // Inheritance is what the daemon before this one has left, on the same boot.
@@ -140,7 +141,7 @@ type Node struct {
 	sharedRules atomic.Pointer[exclusion.Rules]
 	// unprobed are the inherited resources of which the controller has no result yet.
 	unprobed map[string]bool
-	// tolerated are those of them whose probe is [lrm.Op.Tolerant].
+	// tolerated are those of them whose probe is [lrmcore.Op.Tolerant].
 	tolerated map[string]bool
 	ownership ownership
 }
@@ -153,7 +154,7 @@ func New(cfg Config, state *State, host Host) *Node {
 		unreachable: map[string]bool{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}, departures: map[string]time.Time{}}
 	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
-	n.pub.starting, n.migrationTargets = map[string]lrm.Op{}, map[string]string{}
+	n.pub.starting, n.migrationTargets = map[string]lrmcore.Op{}, map[string]string{}
 	return n
 }
 
@@ -178,7 +179,7 @@ func (n *Node) Start() {
 // stays on that list until the DC is told a result for it, because the stop sequence may find it
 // without a word. told is the resource of such a result, or "".
 func (n *Node) reportIncoming(told string) {
-	var ops []lrm.Op
+	var ops []lrmcore.Op
 	for _, l := range n.host.Held() {
 		if l.Op.Incoming || l.Op.Resource != told && n.Controller.Expected(l.Op.Resource) {
 			ops = append(ops, l.Op)
@@ -200,7 +201,7 @@ func (n *Node) AwaitsGuest() bool {
 // That stop may never come, so it is awaited only for twice the timeout of the migrate_to.
 func (n *Node) HandsOverGuest() bool {
 	maps.DeleteFunc(n.departures, func(_ string, end time.Time) bool { return n.host.Now().After(end) })
-	return slices.ContainsFunc(n.host.Held(), func(l lrm.Leftover) bool { return l.Op.Migrated && !n.departures[l.Op.Resource].IsZero() })
+	return slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return l.Op.Migrated && !n.departures[l.Op.Resource].IsZero() })
 }
 
 func (n *Node) logf(level slog.Level, component, format string, a ...any) {
@@ -332,12 +333,12 @@ func (n *Node) Certified(in ccm.Instance, expired []string) {
 }
 
 // Result takes a result of the local resource manager.
-func (n *Node) Result(r *lrm.Result) {
+func (n *Node) Result(r *lrmcore.Result) {
 	delete(n.pub.starting, r.Op.TransitionKey)
-	n.pub.dirty = n.pub.dirty || r.Op.Name != "monitor" || r.Op.Interval > 0 || r.RC != lrm.NotRunning
+	n.pub.dirty = n.pub.dirty || r.Op.Name != "monitor" || r.Op.Interval > 0 || r.RC != lrmcore.NotRunning
 	// The DC hears of an announcement before its result, and of its end after the result that ends it.
 	told := ""
-	if r.Op.Name == lrm.Incoming {
+	if r.Op.Name == lrmcore.Incoming {
 		n.arrivals[r.Op.Resource] = n.host.Now().Add(r.Op.Timeout)
 		n.reportIncoming("")
 	} else if n.Controller.Expected(r.Op.Resource) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -39,7 +39,7 @@ func (n *Node) probeAlone(now time.Time) {
 	if end, _ := n.leaseEnd(now); end.IsZero() || n.view.Quorum { // the DC probes
 		return
 	}
-	var ops []lrm.Op
+	var ops []lrmcore.Op
 	if n.Controller.Attributes()["probe_complete"] == "" {
 		var err error
 		if ops, err = n.Controller.Probes(now); err != nil {
@@ -49,7 +49,7 @@ func (n *Node) probeAlone(now time.Time) {
 	for _, l := range n.host.Held() {
 		s.answered[l.Op.Resource] = true
 	}
-	ops = slices.DeleteFunc(ops, func(op lrm.Op) bool { return s.answered[op.Resource] })
+	ops = slices.DeleteFunc(ops, func(op lrmcore.Op) bool { return s.answered[op.Resource] })
 	s.complete = len(ops) == 0
 	for _, op := range ops {
 		if id := exclusion.Base(op.Resource); n.rules.Resources[id].Exclusive(true) && !slices.Contains(s.covered, id) {
@@ -82,19 +82,19 @@ func (n *Node) endSearch() {
 
 // searched takes a result of the search, and reports whether it is to be kept from the history.
 // A later DC probes again for what was not found: it may have been started since.
-func (n *Node) searched(r *lrm.Result) (hidden bool) {
+func (n *Node) searched(r *lrmcore.Result) (hidden bool) {
 	s := &n.search
 	if noGuest := n.probedGuest(r); !s.waiting[r.Op.TransitionKey] {
 		return noGuest
 	}
 	delete(s.waiting, r.Op.TransitionKey)
-	withdrawn := r.Refused || r.Status == lrm.Cancelled
+	withdrawn := r.Refused || r.Status == lrmcore.Cancelled
 	s.answered[r.Op.Resource] = !withdrawn
 	if s.ended = n.host.Now(); len(s.waiting) == 0 {
 		n.instruct(n.pub.inForce) // what an unmanaged resource needs is known now
 		n.host.Later(n.CheckLease)
 	}
-	return withdrawn || r.RC == lrm.NotRunning
+	return withdrawn || r.RC == lrmcore.NotRunning
 }
 
 // withSearch adds the policy for what the search finds. The node has published nothing about

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -31,7 +31,7 @@ type publisher struct {
 
 	// starting are the commands that may activate a resource and have no result, by
 	// transition key; deferred are those of them that wait for a publication.
-	starting map[string]lrm.Op
+	starting map[string]lrmcore.Op
 	deferred []controller.Execute
 }
 
@@ -109,7 +109,7 @@ func (n *Node) definitions(t exclusion.Terms) map[string]exclusion.Fingerprint {
 		return nil
 	}
 	runs := map[string]exclusion.Fingerprint{}
-	add := func(op *lrm.Op) {
+	add := func(op *lrmcore.Op) {
 		id := exclusion.Base(op.Resource)
 		if t.Holds[id] == 0 && !t.ByStop[id] {
 			return
@@ -164,12 +164,12 @@ func (n *Node) publish() {
 	if n.view.Apart && len(n.view.Members) == 1 || stored.Same(want) && (unsaid || p.current && stored.Serial == p.committed.Serial) {
 		want.Serial = stored.Serial
 		p.committed, p.current, p.dirty = want, true, !n.instruct(want)
-		n.admit(func(*lrm.Op) bool { return true })
+		n.admit(func(*lrmcore.Op) bool { return true })
 		return
 	}
 	if !n.instruct(exclusion.Stricter(p.inForce, want)) {
 		p.retryAt = now.Add(publishRetry)
-		n.admit(func(op *lrm.Op) bool { return op.Name != "migrate_to" }) // they fail, and the DC chooses another node
+		n.admit(func(op *lrmcore.Op) bool { return op.Name != "migrate_to" }) // they fail, and the DC chooses another node
 		if want = n.unchanged(stored); want.Unguarded == stored.Unguarded && stored.Incarnation == n.cfg.Incarnation {
 			return
 		}

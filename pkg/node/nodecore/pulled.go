@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -20,12 +20,12 @@ func (n *Node) announceUnits() {
 type pulledResources map[string][]string
 
 // note takes a result, and reports whether it has changed anything.
-func (p pulledResources) note(r *lrm.Result) bool {
+func (p pulledResources) note(r *lrmcore.Result) bool {
 	id := exclusion.Base(r.Op.Resource)
 	before := p[id]
 	switch {
 	case r.Refused:
-	case r.Op.Name == "stop" && r.Succeeded(), r.Op.Interval == 0 && r.RC == lrm.NotRunning:
+	case r.Op.Name == "stop" && r.Succeeded(), r.Op.Interval == 0 && r.RC == lrmcore.NotRunning:
 		delete(p, id)
 	case len(r.Op.PullsIn) > 0:
 		p[id] = r.Op.PullsIn

@@ -3,7 +3,7 @@ package nodecore
 import (
 	"fmt"
 
-	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 )
 
 // votingHost refuses to remove a node that may still run resources: nothing would wait
@@ -16,7 +16,7 @@ type votingHost struct {
 func (h votingHost) Propose(id string, op []byte, done func(error)) {
 	if c, ok := DecodeVoter(op); ok && c.Remove {
 		if h.node.takeTerms(); h.node.Controller.Unproven(c.Name).Longest() > 0 {
-			done(fmt.Errorf("%[1]s may still be running resources; power it off, then run stonith_admin --confirm %[1]s: %[2]w", c.Name, ccm.ErrVoters))
+			done(fmt.Errorf("%[1]s may still be running resources; power it off, then run stonith_admin --confirm %[1]s: %[2]w", c.Name, agree.ErrVoters))
 			return
 		}
 	}

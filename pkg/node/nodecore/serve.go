@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/claim"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -138,7 +138,7 @@ func (n *Node) Claimed(name string, c claim.Claim) {
 
 // awaitOwner returns how long a start that the DC commands has to wait. When the heartbeat links come
 // back, a quorum may form a moment before the owner is heard; the view that it joins voids the command.
-func (n *Node) awaitOwner(op *lrm.Op) time.Duration {
+func (n *Node) awaitOwner(op *lrmcore.Op) time.Duration {
 	for _, f := range n.serving.fronts {
 		if slices.Contains(f.Primitives, op.Resource) && !f.Holds() && !n.view.Has(f.owner) {
 			return max(0, f.awaited.Sub(n.host.Now()))
@@ -249,7 +249,7 @@ func (n *Node) retryStops(f *front, now time.Time) {
 }
 
 // stopServed stops what an operation has made active, without the policy engine.
-func (n *Node) stopServed(op lrm.Op) {
+func (n *Node) stopServed(op lrmcore.Op) {
 	op.Name, op.Interval, op.TransitionKey, op.Timeout = "stop", 0, "", n.rules.Resources[exclusion.Base(op.Resource)].Stop
 	n.host.Execute(op)
 }
@@ -421,7 +421,7 @@ func (n *Node) act(now time.Time) {
 }
 
 // served takes a result that may concern what is served without quorum.
-func (n *Node) served(r *lrm.Result) {
+func (n *Node) served(r *lrmcore.Result) {
 	s, id := &n.serving, exclusion.Base(r.Op.Resource)
 	switch {
 	case r.Refused || r.Op.Interval != 0:
@@ -438,7 +438,7 @@ func (n *Node) served(r *lrm.Result) {
 	switch s.stale = true; {
 	case r.Refused:
 		s.paused = n.host.Now().Add(s.fronts[0].Step)
-	case r.Op.Name != "monitor" && r.Status != lrm.Cancelled && !r.Succeeded():
+	case r.Op.Name != "monitor" && r.Status != lrmcore.Cancelled && !r.Succeeded():
 		s.rests[id] = n.host.Now().Add(rest)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -28,7 +28,7 @@ func (n *Node) noteStop(resource string, took time.Duration) {
 }
 
 // noteReach follows which services force would not reach.
-func (n *Node) noteReach(r *lrm.Result) {
+func (n *Node) noteReach(r *lrmcore.Result) {
 	op := &r.Op
 	n.pub.dirty = n.pulled.note(r) || n.pub.dirty
 	id := exclusion.Base(op.Resource)

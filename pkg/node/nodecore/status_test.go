@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -25,16 +25,16 @@ func TestServiceIsOutOfReachUntilTheClusterRestartsIt(t *testing.T) {
 	n := &Node{unreachable: map[string]bool{}, pulled: pulledResources{},
 		rules: &exclusion.Rules{Resources: map[string]exclusion.Rule{"db": {}, "everywhere": {Shared: true}}}}
 	for i, step := range []struct {
-		op   lrm.Op
+		op   lrmcore.Op
 		want []string
 	}{
-		{lrm.Op{Resource: "db", Name: "start"}, nil},
-		{lrm.Op{Resource: "everywhere", Name: "start", Unreachable: true}, nil},
-		{lrm.Op{Resource: "db", Name: "monitor", Interval: time.Second, Unreachable: true}, []string{"db"}},
-		{lrm.Op{Resource: "db", Name: "monitor", Interval: time.Second}, []string{"db"}},
-		{lrm.Op{Resource: "db", Name: "stop", Unreachable: true}, nil},
+		{lrmcore.Op{Resource: "db", Name: "start"}, nil},
+		{lrmcore.Op{Resource: "everywhere", Name: "start", Unreachable: true}, nil},
+		{lrmcore.Op{Resource: "db", Name: "monitor", Interval: time.Second, Unreachable: true}, []string{"db"}},
+		{lrmcore.Op{Resource: "db", Name: "monitor", Interval: time.Second}, []string{"db"}},
+		{lrmcore.Op{Resource: "db", Name: "stop", Unreachable: true}, nil},
 	} {
-		if n.noteReach(&lrm.Result{Op: step.op}); !slices.Equal(n.OutOfReach(), step.want) {
+		if n.noteReach(&lrmcore.Result{Op: step.op}); !slices.Equal(n.OutOfReach(), step.want) {
 			t.Errorf("after step %d: %v, want %v", i, n.OutOfReach(), step.want)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 
-	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 )
 
 // voterPrefix tells a change of the voters from an encoded cib.Op, which never begins
@@ -12,7 +12,7 @@ import (
 var voterPrefix = []byte("voter:")
 
 // EncodeVoter returns a change of the voters in the form in which it travels to the DC.
-func EncodeVoter(c ccm.VoterChange) []byte {
+func EncodeVoter(c agree.VoterChange) []byte {
 	b, err := json.Marshal(c)
 	if err != nil {
 		panic(err) // only strings and numbers
@@ -21,7 +21,7 @@ func EncodeVoter(c ccm.VoterChange) []byte {
 }
 
 // DecodeVoter is the inverse of [EncodeVoter]; ok is false for any other change.
-func DecodeVoter(op []byte) (c ccm.VoterChange, ok bool) {
+func DecodeVoter(op []byte) (c agree.VoterChange, ok bool) {
 	text, ok := bytes.CutPrefix(op, voterPrefix)
 	return c, ok && json.Unmarshal(text, &c) == nil
 }

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 )
 
 func FuzzDecodeVoter(f *testing.F) {
-	f.Add(EncodeVoter(ccm.VoterChange{}))
+	f.Add(EncodeVoter(agree.VoterChange{}))
 	f.Fuzz(func(t *testing.T, op []byte) {
 		c, ok := DecodeVoter(op)
 		if !ok {

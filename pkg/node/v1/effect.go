@@ -4,12 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-
-	"github.com/quorate/quorate/pkg/sys/halog"
 )
-
-// LevelCritical is the level of lines that begin with CRIT.
-const LevelCritical = halog.LevelCritical
 
 // Effect is something the machine wants done. The order of effects matters.
 type Effect interface{ effect() }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -64,13 +64,13 @@ func TestReleaseCarriesItsProcess(t *testing.T) {
 	n.runs("start IPaddr_10_0_0_1", "start web_10_0_0_1")
 	n.Standby(n.now, "local")
 	n.hears(t, message{Kind: msgReady})
-	op := lrm.Op{Resource: "web_10_0_0_1", Name: "stop"}
+	op := lrmcore.Op{Resource: "web_10_0_0_1", Name: "stop"}
 	n.Executing(n.now, &op)
 	n.Began(n.now, &op, 4711)
-	n.Result(n.now, &lrm.Result{Op: op})
-	op = lrm.Op{Resource: "IPaddr_10_0_0_1", Name: "stop"}
+	n.Result(n.now, &lrmcore.Result{Op: op})
+	op = lrmcore.Op{Resource: "IPaddr_10_0_0_1", Name: "stop"}
 	n.Executing(n.now, &op)
-	n.Result(n.now, &lrm.Result{Op: op})
+	n.Result(n.now, &lrmcore.Result{Op: op})
 	by := map[string]int{}
 	for _, e := range n.Effects() {
 		if l, ok := e.(Log); ok {

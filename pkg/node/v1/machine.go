@@ -9,7 +9,8 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -379,7 +380,7 @@ func (m *Machine) relinquished() {
 }
 
 // Executing is told of an operation that is about to be executed here.
-func (m *Machine) Executing(now time.Time, op *lrm.Op) {
+func (m *Machine) Executing(now time.Time, op *lrmcore.Op) {
 	m.now = now
 	l, _ := m.cfg.Plan.line(op.Resource)
 	if l == nil {
@@ -400,12 +401,12 @@ func (m *Machine) Executing(now time.Time, op *lrm.Op) {
 }
 
 // Result takes what came of an operation here.
-func (m *Machine) Result(now time.Time, r *lrm.Result) {
+func (m *Machine) Result(now time.Time, r *lrmcore.Result) {
 	m.now = now
 	l, place := m.cfg.Plan.line(r.Op.Resource)
 	if l == nil { // of a line that haresources does not have any more
 		delete(m.moving, r.Op.Resource)
-		if r.Op.Name == "stop" && r.Status == lrm.Done && r.RC == lrm.OK {
+		if r.Op.Name == "stop" && r.Status == lrmcore.Done && r.RC == lrmcore.OK {
 			delete(m.active, r.Op.Resource)
 			m.reprobeRepeated(&r.Op)
 		}
@@ -420,9 +421,9 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 	m.told(l, place, r)
 	switch name := r.Op.Name; {
 	case r.Refused:
-	case r.RC == lrm.ErrInstalled && name != "stop" && r.ExitReason != "" && !strings.HasSuffix(r.ExitReason, lrm.ErrNotFound.Error()):
+	case r.RC == lrmcore.ErrInstalled && name != "stop" && r.ExitReason != "" && !strings.HasSuffix(r.ExitReason, proc.ErrNotFound.Error()):
 		m.log(slog.LevelError, "ResourceManager", "%s cannot run on this node: %s", l.Resources[place].Script, r.ExitReason)
-	case r.RC == lrm.ErrInstalled && name != "stop":
+	case r.RC == lrmcore.ErrInstalled && name != "stop":
 		m.log(slog.LevelError, "ResourceManager", "Cannot locate resource script %s (neither resource.d nor init.d has it, and it is not built in)", l.Resources[place].Script)
 	case name == "start" && ok:
 		m.active[r.Op.Resource] = true
@@ -433,7 +434,7 @@ func (m *Machine) Result(now time.Time, r *lrm.Result) {
 		delete(m.failedStart, r.Op.Resource)
 		delete(m.active, r.Op.Resource)
 		m.reprobeRepeated(&r.Op)
-	case name == "stop" && ok, name == "monitor" && r.Status == lrm.Done && r.RC == lrm.NotRunning:
+	case name == "stop" && ok, name == "monitor" && r.Status == lrmcore.Done && r.RC == lrmcore.NotRunning:
 		delete(m.active, r.Op.Resource)
 	case name == "monitor" && ok:
 		if !m.active[r.Op.Resource] && !m.probed[r.Op.Resource] && !m.cfg.Inherited {

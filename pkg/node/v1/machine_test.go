@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/config/haresources"
@@ -70,10 +70,10 @@ func (n *node) view(names ...string) {
 func (n *node) runs(ops ...string) {
 	for _, text := range ops {
 		name, rsc, _ := strings.Cut(text, " ")
-		op := lrm.Op{Resource: rsc, Name: name}
+		op := lrmcore.Op{Resource: rsc, Name: name}
 		n.Executing(n.now, &op)
 		n.take()
-		n.Result(n.now, &lrm.Result{Op: op})
+		n.Result(n.now, &lrmcore.Result{Op: op})
 		n.take()
 	}
 }
@@ -244,11 +244,11 @@ func TestIpfail(t *testing.T) {
 	n = newNode(t, plan(t, lines, hacf.FailbackOn, false), true)
 	n.view("a", "b")
 	pings("ping", 2)
-	op := lrm.Op{Resource: "IPaddr_10_0_0_1", Name: "start"}
+	op := lrmcore.Op{Resource: "IPaddr_10_0_0_1", Name: "start"}
 	n.Executing(n.now, &op)
 	for _, done := range []bool{false, true} {
 		if done {
-			n.Result(n.now, &lrm.Result{Op: op})
+			n.Result(n.now, &lrmcore.Result{Op: op})
 		}
 		n.now = n.now.Add(3 * time.Second)
 		n.Tick(n.now)
@@ -312,12 +312,12 @@ func TestScripts(t *testing.T) {
 	seedrow.Shows(t, "002-071")
 	n := newNode(t, plan(t, lines, hacf.FailbackOn, false), false)
 	n.view("a")
-	op := lrm.Op{Resource: "web_10_0_0_1", Name: "monitor"}
-	n.Result(n.now, &lrm.Result{Op: op, RC: lrm.ErrInstalled, Status: lrm.Done})
+	op := lrmcore.Op{Resource: "web_10_0_0_1", Name: "monitor"}
+	n.Result(n.now, &lrmcore.Result{Op: op, RC: lrmcore.ErrInstalled, Status: lrmcore.Done})
 	op.Name = "start"
-	n.Result(n.now, &lrm.Result{Op: op, RC: lrm.ErrInstalled, Status: lrm.Done, ExitReason: "no such device"})
+	n.Result(n.now, &lrmcore.Result{Op: op, RC: lrmcore.ErrInstalled, Status: lrmcore.Done, ExitReason: "no such device"})
 	n.Executing(n.now, &op)
-	n.Result(n.now, &lrm.Result{Op: op, Output: "Starting web\n\nready\n", Status: lrm.Done})
+	n.Result(n.now, &lrmcore.Result{Op: op, Output: "Starting web\n\nready\n", Status: lrmcore.Done})
 	n.take()
 	n.inOrder(t, "Cannot locate resource script web", "web cannot run on this node: no such device", "/etc/ha.d/resource.d/web: Starting web", "/etc/ha.d/resource.d/web: ready")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/sys/halog"
 )
 
 // heldElsewhere is told that another node holds a line: where takeover is manual
@@ -36,7 +37,7 @@ func (m *Machine) lookForOrphans() {
 		}
 		if !m.orphans[l.ID] && !m.unknown(*l) {
 			m.orphans[l.ID] = true
-			m.log(LevelCritical, "heartbeat", "%s", m.orphanSentence(l, owner))
+			m.log(halog.LevelCritical, "heartbeat", "%s", m.orphanSentence(l, owner))
 		}
 	}
 }

@@ -5,8 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/sys/halog"
 )
 
 // acquiring says that a line is taken, at its first resource.
@@ -173,10 +174,10 @@ func (m *Machine) failback(p *peer) {
 }
 
 // startFailed says that a script did not start.
-func (m *Machine) startFailed(l *Line, place int, r *lrm.Result) {
+func (m *Machine) startFailed(l *Line, place int, r *lrmcore.Result) {
 	file := m.command(l, place)
 	m.log(slog.LevelError, "ResourceManager", "Return code %d from %s", r.RC, file)
-	m.log(LevelCritical, "ResourceManager", "Giving up resources due to failure of %s", l.Resources[place].Text)
+	m.log(halog.LevelCritical, "ResourceManager", "Giving up resources due to failure of %s", l.Resources[place].Text)
 }
 
 // StopFailed is told of a resource that has not stopped, however often it was asked: the
@@ -187,13 +188,13 @@ func (m *Machine) StopFailed(now time.Time, resource string) {
 	if l == nil {
 		return
 	}
-	m.log(LevelCritical, "ResourceManager", "Resource STOP failure. Reboot required!")
-	m.log(LevelCritical, "ResourceManager", "Killing heartbeat ungracefully! %s does not stop: this daemon ends at once, the guard releases what is left or resets the node, and the others take over", l.Resources[place].Text)
+	m.log(halog.LevelCritical, "ResourceManager", "Resource STOP failure. Reboot required!")
+	m.log(halog.LevelCritical, "ResourceManager", "Killing heartbeat ungracefully! %s does not stop: this daemon ends at once, the guard releases what is left or resets the node, and the others take over", l.Resources[place].Text)
 	m.do(Die{})
 }
 
 // told passes on what a script printed.
-func (m *Machine) told(l *Line, place int, r *lrm.Result) {
+func (m *Machine) told(l *Line, place int, r *lrmcore.Result) {
 	if r.Op.Name != "start" && r.Op.Name != "stop" {
 		return
 	}
@@ -206,7 +207,7 @@ func (m *Machine) told(l *Line, place int, r *lrm.Result) {
 
 // notIdle warns of a resource that ran before the cluster had started it.
 func (m *Machine) notIdle(l *Line, place int) {
-	m.log(LevelCritical, "ResourceManager", "Resource %s is active, and should not be!", l.Resources[place].Text)
+	m.log(halog.LevelCritical, "ResourceManager", "Resource %s is active, and should not be!", l.Resources[place].Text)
 	m.log(slog.LevelWarn, "ResourceManager", "%s was active before this daemon started it: what haresources names must not be started at boot (systemctl disable, or chkconfig off)", m.command(l, place))
 }
 
@@ -218,7 +219,7 @@ func (m *Machine) command(l *Line, place int) string {
 
 // Running is the line that is written when a script is called, "" for an
 // operation that has none.
-func (p *Plan) Running(op *lrm.Op, script func(name string) string) string {
+func (p *Plan) Running(op *lrmcore.Op, script func(name string) string) string {
 	_, command := p.Command(op.Resource, script)
 	if command == "" || op.Name != "start" && op.Name != "stop" {
 		return ""

@@ -3,7 +3,7 @@ package v1
 import (
 	"strconv"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/config/haresources"
 )
 
@@ -15,7 +15,7 @@ func (Reprobe) effect() {}
 // reprobeRepeated follows the stop of a script that another line runs here too, and whose service
 // that stop has probably ended. It is only for a stop that no start here follows: two lines would
 // otherwise restart each other without end.
-func (m *Machine) reprobeRepeated(stop *lrm.Op) {
+func (m *Machine) reprobeRepeated(stop *lrmcore.Op) {
 	for _, l := range m.cfg.Plan.Lines {
 		for i, id := range l.Members {
 			if id != stop.Resource && m.active[id] && m.moving[id] == "" && calls(stop, l.Resources[i]) {
@@ -26,7 +26,7 @@ func (m *Machine) reprobeRepeated(stop *lrm.Op) {
 }
 
 // calls reports whether an operation is for this script with these arguments.
-func calls(op *lrm.Op, r haresources.Resource) bool {
+func calls(op *lrmcore.Op, r haresources.Resource) bool {
 	for i, arg := range r.Args {
 		if op.Params[strconv.Itoa(i+1)] != arg {
 			return false

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -16,18 +16,18 @@ func TestStopOfAScriptThatAnotherLineRuns(t *testing.T) {
 		startRC             int
 		reprobed            bool
 	}{
-		{"removed line", "web_gone", "x", lrm.OK, true},
-		{"other argument", "web_gone", "y", lrm.OK, false},
-		{"failed start", second, "x", lrm.ErrGeneric, true},
-		{"restart", second, "x", lrm.OK, false},
+		{"removed line", "web_gone", "x", lrmcore.OK, true},
+		{"other argument", "web_gone", "y", lrmcore.OK, false},
+		{"failed start", second, "x", lrmcore.ErrGeneric, true},
+		{"restart", second, "x", lrmcore.OK, false},
 	} {
 		n := newNode(t, p, false)
 		n.view("a")
 		n.runs("start " + stays)
-		op := lrm.Op{Resource: c.resource, Type: "web", Name: "start", Params: map[string]string{"1": c.arg}}
-		n.Result(n.now, &lrm.Result{Op: op, RC: c.startRC})
+		op := lrmcore.Op{Resource: c.resource, Type: "web", Name: "start", Params: map[string]string{"1": c.arg}}
+		n.Result(n.now, &lrmcore.Result{Op: op, RC: c.startRC})
 		op.Name = "stop"
-		n.Result(n.now, &lrm.Result{Op: op})
+		n.Result(n.now, &lrmcore.Result{Op: op})
 		if got := slices.Contains(n.Effects(), Effect(Reprobe{stays})); got != c.reprobed {
 			t.Errorf("%s: probed again: %t", c.name, got)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -97,7 +97,7 @@ func (m *Machine) granted(by string) {
 }
 
 // Began is told which process executes an operation here.
-func (m *Machine) Began(now time.Time, op *lrm.Op, pid int) {
+func (m *Machine) Began(now time.Time, op *lrmcore.Op, pid int) {
 	m.now = now
 	if l, _ := m.cfg.Plan.line(op.Resource); l != nil && op.Name == "stop" {
 		m.givesUp(pid)

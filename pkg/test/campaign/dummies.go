@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/counters"
 )
 
 // dummyCPU is the share of a core that a daemon may use, in percent, while its
@@ -29,8 +29,8 @@ func (c *campaign) dummies(ctx context.Context, p *Part) (err error) {
 	if _, err := k.whole(ctx, k.names...); err != nil {
 		return err
 	}
-	repeats := func() (map[string]lrm.Repeats, int, error) {
-		out, sum := map[string]lrm.Repeats{}, 0
+	repeats := func() (map[string]counters.Repeats, int, error) {
+		out, sum := map[string]counters.Repeats{}, 0
 		for _, name := range k.names {
 			st, err := k.status(ctx, name)
 			if err != nil {

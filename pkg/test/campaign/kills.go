@@ -14,8 +14,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // killWriters is how many clients write while daemons are killed.
@@ -156,8 +156,8 @@ func (k *cluster) writeOn(ctx context.Context, w *writer, stop <-chan struct{}) 
 			if err == nil {
 				break
 			}
-			x := (*cli.Exit)(nil)
-			if errors.As(err, &x) && slices.Contains([]int{cli.ExitExists, cli.ExitNoSuchObject, cli.ExitConfig, cli.ExitUsage}, x.Code) {
+			x := (*exitcode.Exit)(nil)
+			if errors.As(err, &x) && slices.Contains([]int{exitcode.Exists, exitcode.NoSuchObject, exitcode.Config, exitcode.Usage}, x.Code) {
 				return fmt.Errorf("change %d of client %d was refused: %w", w.tried, w.id, err)
 			}
 			conn.Close()

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -84,7 +84,7 @@ func TestAccess(t *testing.T) {
 		c.kill(c.other(at, c.other(at))) // the other one is dead already
 		c.says(at, []string{"crm_node", "-q"}, "0")
 		force := "setpriv --reuid=1 --regid=1 --clear-groups cibadmin --force -M -o resources -X '<nvpair id=\"open-role\" value=\"Unpromoted\"/>'"
-		c.unchanged(t, func() result { return c.sh(at, force) }, at, cli.ExitQuorum, "quorum")
+		c.unchanged(t, func() result { return c.sh(at, force) }, at, exitcode.Quorum, "quorum")
 	})
 }
 

@@ -7,32 +7,32 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // plantedMistake is made and undone on litsha23. The doctor on ask (litsha21 by default)
 // must name it by a finding with the code, if there is one, and the text.
 type plantedMistake struct{ name, plant, undo, ask, code, text string }
 
-func (c *cluster) doctorUntil(node, what string, ok func(code int, list health.Findings) bool) {
+func (c *cluster) doctorUntil(node, what string, ok func(code int, list finding.List) bool) {
 	c.t.Helper()
 	c.until("the doctor on "+node+" finds "+what, func() (bool, string) {
 		r := c.run(node, "quorate", "doctor", "--json")
-		var d struct{ Findings health.Findings }
+		var d struct{ Findings finding.List }
 		return json.Unmarshal([]byte(r.out), &d) == nil && ok(r.code, d.Findings), r.String()
 	})
 }
 
 func (c *cluster) doctorNames(node, code, text string) {
 	c.t.Helper()
-	c.doctorUntil(node, text, func(exit int, list health.Findings) bool {
-		return exit != 0 && slices.ContainsFunc(list, func(f health.Finding) bool { return (code == "" || f.Code == code) && strings.Contains(f.Text, text) })
+	c.doctorUntil(node, text, func(exit int, list finding.List) bool {
+		return exit != 0 && slices.ContainsFunc(list, func(f finding.Finding) bool { return (code == "" || f.Code == code) && strings.Contains(f.Text, text) })
 	})
 }
 
 func (c *cluster) doctorFindsNothing() {
 	c.t.Helper()
-	c.doctorUntil("litsha21", "nothing", func(exit int, list health.Findings) bool { return exit == 0 && len(list) == 0 })
+	c.doctorUntil("litsha21", "nothing", func(exit int, list finding.List) bool { return exit == 0 && len(list) == 0 })
 }
 
 const (
@@ -118,7 +118,7 @@ func TestDoctorNetwork(t *testing.T) {
 		{name: "daemon down, wrong interface", plant: "sed -i s/eth1/eth7/ /etc/ha.d/ha.cf", ask: faulty, text: "eth7"},
 		{name: "daemon down, large packets lost", plant: "ip link set eth1 mtu 1000", undo: "ip link set eth1 mtu 1500", ask: faulty, code: "mtu", text: "small packets pass"},
 	}, func(c *cluster) {
-		c.doctorUntil(faulty, "only that the daemon is down", func(exit int, list health.Findings) bool { return exit == 2 && len(list) == 1 })
+		c.doctorUntil(faulty, "only that the daemon is down", func(exit int, list finding.List) bool { return exit == 2 && len(list) == 1 })
 	})
 
 	c.sub("another udpport", func(t *testing.T, c *cluster) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/test/rack"
 	"github.com/quorate/quorate/pkg/test/workload"
 )
@@ -372,7 +372,7 @@ func (c *racked) scoreOutlivesOutage() {
 	reconnect := c.disconnect(holder)
 	c.says(holder, []string{"crm_mon", "-1"}, "nothing is decided here without quorum")
 	const set = "OCF_RESKEY_CRM_meta_timeout=120000 crm_attribute -N " + holder + " -l forever -n master-pg -v 1000"
-	if r := c.run(holder, "sh", "-c", set); r.code != cli.ExitQuorum {
+	if r := c.run(holder, "sh", "-c", set); r.code != exitcode.Quorum {
 		c.t.Fatalf("only a monitor waits for quorum: %v", r)
 	}
 	_, err := c.nodes[holder].Start("sh", "-c", "OCF_RESKEY_CRM_meta_interval=3000 "+set)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // databaseNode gives a node what an administrator gives it before a replicated database is
@@ -133,11 +133,11 @@ func TestReplicatedDatabase(t *testing.T) {
 		return strings.Contains(r.out, "does not replicate"), r.out
 	})
 	for _, args := range [][]string{{"quorate", "resource", "move", "ms_mysql", first}, {"quorate", "node", "standby", third}} {
-		if r := c.run(second, args...); r.code != cli.ExitConfig || !strings.Contains(r.err, "could lose acknowledged writes") {
+		if r := c.run(second, args...); r.code != exitcode.Config || !strings.Contains(r.err, "could lose acknowledged writes") {
 			t.Errorf("%v: %v", args, r)
 		}
 	}
-	c.expectExit(third, cli.ExitUnsafe, "quorate stop", "could lose acknowledged writes")
+	c.expectExit(third, exitcode.Unsafe, "quorate stop", "could lose acknowledged writes")
 	c.ok(second, "quorate", "node", "standby", third, "--force")
 	primary(first)
 }

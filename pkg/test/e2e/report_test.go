@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/test/lab"
 )
 
@@ -63,7 +63,7 @@ func TestReport(t *testing.T) {
 	}
 	c.sub("all nodes", func(t *testing.T, c *cluster) {
 		r, files := report(c, "litsha21", "all", "-l", "/var/log/other", "-l", "/etc/ha.d/private", "-l", "/var/log/../../etc/ha.d/private", "-l", "/var/log/elsewhere")
-		if r.code != cli.ExitDisconnect || strings.Count(r.err, "is not complete in the report: over the links of the cluster: /etc/ha.d/private is not below /var/log") != 2 {
+		if r.code != exitcode.Disconnect || strings.Count(r.err, "is not complete in the report: over the links of the cluster: /etc/ha.d/private is not below /var/log") != 2 {
 			t.Errorf("logs that only ssh would bring are missing: %v", r)
 		}
 		for _, n := range directors {
@@ -97,7 +97,7 @@ func TestReport(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := c.sh("litsha21", fmt.Sprintf("PATH=/lab/bin /usr/bin/setpriv --reuid=1 --regid=1 --clear-groups /lab/bin/crm_report -d -f @%d /var/lib/stranger", from.Unix()))
-		if r.code != cli.ExitDisconnect || strings.Count(r.err, "permission denied: daemon may not do this, only root and hacluster may") != 2 {
+		if r.code != exitcode.Disconnect || strings.Count(r.err, "permission denied: daemon may not do this, only root and hacluster may") != 2 {
 			t.Error(r)
 		}
 	})
@@ -176,7 +176,7 @@ func TestReport(t *testing.T) {
 		c.kill("litsha22")
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
-		if code, err := p.Wait(ctx); err != nil || code != cli.ExitDisconnect {
+		if code, err := p.Wait(ctx); err != nil || code != exitcode.Disconnect {
 			t.Errorf("exit code %d, %v", code, err)
 		}
 		ended()
@@ -195,7 +195,7 @@ func TestReport(t *testing.T) {
 		c.says("litsha21", []string{"crm_mon", "-1"}, "Online: [ litsha21 ]")
 		r, files := report(c, "litsha21", "alone")
 		lines := strings.Split(strings.TrimSpace(r.err), "\n")
-		if r.code != cli.ExitDisconnect || len(lines) != 2 || !strings.Contains(r.out, "Collected results are available in /var/lib/alone\n") {
+		if r.code != exitcode.Disconnect || len(lines) != 2 || !strings.Contains(r.out, "Collected results are available in /var/lib/alone\n") {
 			t.Errorf("two nodes are missing: %v", r)
 		}
 		for i, n := range []string{"litsha22", "litsha23"} {

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/auth/visit"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // roles gives accounts that every Debian has one kind of access each; games has no role.
@@ -145,7 +145,7 @@ func TestEveryRequestAsEveryAccount(t *testing.T) {
 			want := listed && rule.Ways&way != 0 && rule.Right <= right
 			started := g.overSocket("root", client.Request{Verb: client.VerbStatus}).Status.Started
 			answer := send(sample(verb, n))
-			refused := answer.Code == cli.ExitNoPerm || answer.Code == cib.ExitCode(cib.ErrDenied) || !listed && answer.Code == cli.ExitUsage
+			refused := answer.Code == exitcode.NoPerm || answer.Code == cib.ExitCode(cib.ErrDenied) || !listed && answer.Code == exitcode.Usage
 			if refused == want || strings.Contains(answer.Error, "no implementation") {
 				t.Errorf("%s as %s by way %d: code %d, %s; want it allowed: %v", verb, account, way, answer.Code, answer.Error, want)
 			}
@@ -180,7 +180,7 @@ func TestEveryRequestAsEveryAccount(t *testing.T) {
 		link := g.overConsole(session, client.Request{Verb: access.VerbLink, Edit: encoded(time.Hour)}).Text
 		try(account, right, access.Link, func(req client.Request) client.Response { return g.overConsole(link, req) })
 	}
-	if answer := g.overConsole("root", sample(client.VerbCIB, 0)); answer.Code != cli.ExitNoPerm {
+	if answer := g.overConsole("root", sample(client.VerbCIB, 0)); answer.Code != exitcode.NoPerm {
 		t.Errorf("a name in place of a ticket: %+v", answer)
 	}
 	g.ok(g.at, "crm_attribute", "-n", "enable-acl", "-v", "false")

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/test/lab"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
@@ -88,7 +88,7 @@ func TestSerialAlone(t *testing.T) {
 	})
 	c.sub("no report goes by it", func(t *testing.T, c *cluster) {
 		r := c.run("litsha21", "env", "PATH=/lab/bin", "/lab/bin/crm_report", "-d", "-f", "0:00", "/var/lib/report")
-		if r.code != cli.ExitDisconnect || !strings.Contains(r.err, "node litsha22 is missing in the report: over the links of the cluster: litsha22 reaches litsha21 by a serial line only, which a report would fill for hours;") {
+		if r.code != exitcode.Disconnect || !strings.Contains(r.err, "node litsha22 is missing in the report: over the links of the cluster: litsha22 reaches litsha21 by a serial line only, which a report would fill for hours;") {
 			t.Error(r)
 		}
 	})

@@ -4,7 +4,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // heldStopScript is a service whose stop lasts until /run/slow is removed.
@@ -92,7 +92,7 @@ func TestStopDoesNotCountOnALeavingNode(t *testing.T) {
 	c := operatedCluster(t)
 	c.holdStop("litsha21", "quorate stop")
 	c.says("litsha23", []string{"cibadmin", "-Q", "-o", "status"}, `name="shutdown"`)
-	c.expectExit("litsha23", cli.ExitUnsafe, "quorate stop", "would lose quorum")
+	c.expectExit("litsha23", exitcode.Unsafe, "quorate stop", "would lose quorum")
 	c.expectExit("litsha21", 0, "quorate stop --dry-run", "Would stop litsha21")
 }
 
@@ -124,7 +124,7 @@ esac
 	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", other, "--avoid", "litsha22", "--op", "monitor.timeout=10m", "--op", "monitor.interval=1h", "--force")
 	c.ok(owner, "sh", "-c", "touch /run/hold; quorate restart")
 	c.says(owner, []string{"ls", "/run/held"})
-	c.expectExit(other, cli.ExitTimeout, "quorate node standby "+owner+" --force --timeout 4s", "slow on "+owner)
+	c.expectExit(other, exitcode.Timeout, "quorate node standby "+owner+" --force --timeout 4s", "slow on "+owner)
 }
 
 // The node begins its stops without quorum, and the quorum that returns commands the same stop.

@@ -6,7 +6,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/test/lab"
 )
 
@@ -20,10 +20,10 @@ func RunCommand(ctx context.Context, name string, body func(context.Context) err
 		err = body(ctx)
 	}
 	if err != nil {
-		return cli.Exitf(cli.ExitError, "%s: %w", name, err)
+		return exitcode.Errorf(exitcode.Error, "%s: %w", name, err)
 	}
 	if !inside && code != 0 {
-		return &cli.Exit{Code: code}
+		return &exitcode.Exit{Code: code}
 	}
 	return nil
 }

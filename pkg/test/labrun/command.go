@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/test/labcluster"
 	"github.com/quorate/quorate/pkg/test/sim"
 )
@@ -32,7 +33,7 @@ It runs as root, or in a user namespace without root.`,
 				err = Refuse(sc)
 			}
 			if err != nil {
-				return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+				return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 			}
 			return labcluster.RunCommand(cmd.Context(), "lab", func(ctx context.Context) error {
 				if err := Run(ctx, sc, Options{Out: env.Stdout, Keep: keep}); err != nil {

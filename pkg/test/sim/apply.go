@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/member"
 )
@@ -389,7 +389,7 @@ func (s *sim) cleanup(resource string) bool {
 	}
 	// The cleanup of a failed stop is the operator's word that what no probe can find has ended.
 	for _, x := range s.nodes {
-		if i := x.res[resource]; (i.stopFailed || i.stopKilled) && i.monitor() == lrm.NotRunning {
+		if i := x.res[resource]; (i.stopFailed || i.stopKilled) && i.monitor() == lrmcore.NotRunning {
 			i.set(false)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // processorTime is what this process has used.
@@ -22,11 +23,11 @@ func processorTime() time.Duration {
 func (f *flags) runCampaign(env *cli.Env, o Options) error {
 	c, err := LoadCampaign(f.campaign)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	if f.seeded {
 		if err := c.Begin(f.seed); err != nil {
-			return &cli.Exit{Code: cli.ExitUsage, Err: fmt.Errorf("--campaign %s: %w", f.campaign, err)}
+			return &exitcode.Exit{Code: exitcode.Usage, Err: fmt.Errorf("--campaign %s: %w", f.campaign, err)}
 		}
 	}
 	bar := newBar(env.Stderr)
@@ -36,7 +37,7 @@ func (f *flags) runCampaign(env *cli.Env, o Options) error {
 			return err
 		}
 		if err := c.Save(f.campaign); err != nil {
-			return &cli.Exit{Code: cli.ExitCantCreate, Err: err}
+			return &exitcode.Exit{Code: exitcode.CantCreate, Err: err}
 		}
 		bar.show(1-float64(end-processorTime())/float64(f.cpu), nil)
 		if r.Violation != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 )
 
@@ -161,7 +161,7 @@ func (c *checker) stored(d *daemon, w *agree.Write) {
 }
 
 // gated checks a start that has passed the gate (I5).
-func (c *checker) gated(d *daemon, op *lrm.Op, in ccm.Instance) {
+func (c *checker) gated(d *daemon, op *lrmcore.Op, in ccm.Instance) {
 	if p := d.n.disk.st.Promised; agree.Ballot(in).Less(p) && !c.s.opts.Plant.Has(PlantForgetPromise) {
 		c.s.fail("I5", "%s obeys %s of view %v after promising %v", d.n.name, op.Key(), agree.Ballot(in), p)
 	}
@@ -315,7 +315,7 @@ func (c *checker) excuse(resource string, lasts time.Duration) {
 // wish about nodes, a healthy resource on a healthy member stays. Where views come
 // about at random a cause may wait for a DC as long as it takes, so that there
 // is nothing to say about a late move.
-func (c *checker) commanded(d *daemon, op *lrm.Op) {
+func (c *checker) commanded(d *daemon, op *lrmcore.Op) {
 	s := c.s
 	i := d.n.instance(op.Resource)
 	if !s.sc.Sticky || s.sc.RandomViews || i == nil || i.rsc.shared || !i.active || c.excuses[i.rsc.set] > s.now || c.excuses[-1] > s.now || c.unsafe {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/member"
@@ -89,10 +89,10 @@ func TestEachInvariantIsChecked(t *testing.T) {
 		}},
 		{"an answered change is lost", "I4", "acknowledged to its client", at, func(t *testing.T, s *sim) { s.checks.acked[42] = true }},
 		{"a command below the promise", "I5", "after promising", at, func(t *testing.T, s *sim) {
-			s.checks.gated(s.nodes[1].d, &lrm.Op{Resource: "ip", Name: "start"}, ccm.Instance{Number: 0, Proposer: "n3"})
+			s.checks.gated(s.nodes[1].d, &lrmcore.Op{Resource: "ip", Name: "start"}, ccm.Instance{Number: 0, Proposer: "n3"})
 		}},
 		{"a command twice", "I5", "executes ip_start_0 (k) twice", at, func(t *testing.T, s *sim) {
-			e := &controller.Execute{Op: lrm.Op{Resource: "ip", Name: "start", TransitionKey: "k"}}
+			e := &controller.Execute{Op: lrmcore.Op{Resource: "ip", Name: "start", TransitionKey: "k"}}
 			s.nodes[1].d.checkCommand(e)
 			s.nodes[1].d.checkCommand(e)
 		}},
@@ -135,7 +135,7 @@ func TestEachInvariantIsChecked(t *testing.T) {
 		{"a move that no rule asks for", "move", "although nothing failed", 10 * time.Minute, func(t *testing.T, s *sim) {
 			on, _ := onlyOn(t, s, "db")
 			s.checks.excuses = map[int]int64{}
-			on.d.checkCommand(&controller.Execute{Op: lrm.Op{Resource: "db", Name: "stop", TransitionKey: "m"}})
+			on.d.checkCommand(&controller.Execute{Op: lrmcore.Op{Resource: "db", Name: "stop", TransitionKey: "m"}})
 		}},
 		{"a member of a group out of order", "order", "which it needs, was stopped at the end of the lease", at, func(t *testing.T, s *sim) {
 			on, _ := onlyOn(t, s, "web-fs")

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // flags are those of the command.
@@ -60,7 +61,7 @@ Kinds of faults for --faults: ` + strings.Join(FaultNames(), ", ") + ".",
 			var given []string
 			cmd.Flags().Visit(func(fl *pflag.Flag) { given = append(given, fl.Name) })
 			if err := f.usable(given); err != nil {
-				return &cli.Exit{Code: cli.ExitUsage, Err: err}
+				return &exitcode.Exit{Code: exitcode.Usage, Err: err}
 			}
 			f.seeded = slices.Contains(given, "seed")
 			return f.run(env)
@@ -113,7 +114,7 @@ func (f *flags) usable(given []string) error {
 }
 
 // errViolated makes the exit code; everything was said before.
-var errViolated = &cli.Exit{Code: cli.ExitError}
+var errViolated = &exitcode.Exit{Code: exitcode.Error}
 
 func (f *flags) run(env *cli.Env) error {
 	if os.Getenv("GOGC") == "" {
@@ -124,13 +125,13 @@ func (f *flags) run(env *cli.Env) error {
 	o := Options{}
 	var err error
 	if o.Plant, err = ParsePlant(f.plant); err != nil {
-		return &cli.Exit{Code: cli.ExitUsage, Err: err}
+		return &exitcode.Exit{Code: exitcode.Usage, Err: err}
 	}
 	switch f.verify {
 	case "", "all":
 		o.Verify = f.verify == "all" || os.Getenv("QUORATE_VERIFY") == "all"
 	default:
-		return cli.Exitf(cli.ExitUsage, "--verify knows only \"all\", not %q", f.verify)
+		return exitcode.Errorf(exitcode.Usage, "--verify knows only \"all\", not %q", f.verify)
 	}
 	if f.trace {
 		o.Trace = func(l string) { fmt.Fprintln(env.Stdout, l) }
@@ -150,7 +151,7 @@ func (f *flags) run(env *cli.Env) error {
 func (f *flags) runScenario(env *cli.Env, o Options) error {
 	sc, err := Load(f.scenario)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	if f.dump {
 		fmt.Fprint(env.Stdout, sc)
@@ -162,7 +163,7 @@ func (f *flags) runScenario(env *cli.Env, o Options) error {
 	}
 	r, err := Run(sc, o)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	fmt.Fprint(env.Stdout, "\n", r.Summary())
 	if r.Violation == nil {
@@ -209,7 +210,7 @@ func (f *flags) plan() (Plan, error) {
 func (f *flags) runRandom(env *cli.Env, o Options) error {
 	p, err := f.plan()
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitUsage, Err: err}
+		return &exitcode.Exit{Code: exitcode.Usage, Err: err}
 	}
 	bar := newBar(env.Stderr)
 	sum := new(Result)
@@ -218,7 +219,7 @@ func (f *flags) runRandom(env *cli.Env, o Options) error {
 		length := min(left, runLength)
 		sc, err := p.Scenario(seed, length)
 		if err != nil {
-			return &cli.Exit{Code: cli.ExitUsage, Err: err}
+			return &exitcode.Exit{Code: exitcode.Usage, Err: err}
 		}
 		if f.dump {
 			fmt.Fprint(env.Stdout, sc)
@@ -231,7 +232,7 @@ func (f *flags) runRandom(env *cli.Env, o Options) error {
 		}
 		r, err := Run(sc, o)
 		if err != nil {
-			return &cli.Exit{Code: cli.ExitDataErr, Err: err}
+			return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 		}
 		sum.Add(r)
 		if r.Violation != nil {

@@ -220,7 +220,7 @@ func (d *daemon) Propose(id string, op []byte, done func(error)) {
 		if !answered {
 			delete(d.waiting, token)
 			d.run(func() { d.m.Forget(token) })
-			once(ccm.ErrUnknown)
+			once(agree.ErrUnknown)
 		}
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // The rule for edits is judged without the product's epochs: of two definitions that no configuration
@@ -16,7 +16,9 @@ type definition struct{ id, revision string }
 // revisionParam is the parameter that holds that value.
 const revisionParam = "revision"
 
-func definitionOf(op *lrm.Op) definition { return definition{op.Resource, op.Params[revisionParam]} }
+func definitionOf(op *lrmcore.Op) definition {
+	return definition{op.Resource, op.Params[revisionParam]}
+}
 
 // configured is the definition of a primitive, which may be nil.
 func configured(p *cib.Element) definition {

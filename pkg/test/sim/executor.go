@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -24,7 +23,7 @@ type executor struct {
 
 // newExecutor takes over the journal of the machine, and kills the agents that the
 // executor before it has left, except stops.
-func (n *node) newExecutor(d *daemon, report func(lrm.Result)) *executor {
+func (n *node) newExecutor(d *daemon, report func(lrmcore.Result)) *executor {
 	x := &executor{n: n, d: d, core: lrmcore.New(defaultActions, report), flight: map[int]*operation{}}
 	for _, l := range n.held() {
 		x.core.Inherit(l)
@@ -49,13 +48,13 @@ func (n *node) newExecutor(d *daemon, report func(lrm.Result)) *executor {
 const defaultActions = 8
 
 // held is what the journal of the machine says.
-func (n *node) held() []lrm.Leftover {
+func (n *node) held() []lrmcore.Leftover {
 	if n.exec == nil {
 		return nil
 	}
 	held := n.exec.core.Held()
 	if n.recording() != nil {
-		held = slices.DeleteFunc(held, func(l lrm.Leftover) bool { return !slices.Contains(n.recorded, l.Op.Resource) })
+		held = slices.DeleteFunc(held, func(l lrmcore.Leftover) bool { return !slices.Contains(n.recorded, l.Op.Resource) })
 	}
 	return held
 }
@@ -126,7 +125,7 @@ func (x *executor) execute(e *lrmcore.Execution) {
 	o := &operation{x: x, exec: e, began: n.s.now, inst: n.instance(e.Op().Resource)}
 	x.flight[e.CallID()] = o
 	orphan := n.orphans[e.Op().Resource]
-	if orphan == nil || orphan.over || e.Op().Name == lrm.Incoming {
+	if orphan == nil || orphan.over || e.Op().Name == lrmcore.Incoming {
 		o.pass()
 		return
 	}
@@ -142,7 +141,7 @@ func (x *executor) execute(e *lrmcore.Execution) {
 			if o.over || orphan.over {
 				return
 			}
-			o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.TimedOut, ExitReason: "the stop that an earlier daemon began has not ended"})
+			o.finish(lrmcore.Result{RC: lrmcore.ErrGeneric, Status: lrmcore.TimedOut, ExitReason: "the stop that an earlier daemon began has not ended"})
 			if n.s.checks.broken = true; e.Op().Name == "stop" {
 				orphan.cut()
 			}
@@ -154,7 +153,7 @@ func (x *executor) execute(e *lrmcore.Execution) {
 // layer first, at this very moment.
 func (o *operation) pass() {
 	n, d, e := o.x.n, o.x.d, o.exec
-	if !activates(e.Op().Name) && e.Op().Name != lrm.Incoming || e.Op().WithoutLease && !n.s.opts.Plant.Has(plantGateServed) {
+	if !activates(e.Op().Name) && e.Op().Name != lrmcore.Incoming || e.Op().WithoutLease && !n.s.opts.Plant.Has(plantGateServed) {
 		o.begin()
 		return
 	}
@@ -168,7 +167,7 @@ func (o *operation) pass() {
 			switch {
 			case o.over: // killed meanwhile
 			case err != nil:
-				o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, Refused: true, ExitReason: err.Error()})
+				o.finish(lrmcore.Result{RC: lrmcore.ErrGeneric, Status: lrmcore.Failed, Refused: true, ExitReason: err.Error()})
 			default:
 				n.s.checks.gated(d, e.Op(), in)
 				o.begin()
@@ -181,9 +180,9 @@ func (o *operation) pass() {
 const observeFor = 200 * time.Millisecond
 
 // force takes a resource away, and tells the core what the kernel shows of it then.
-func (x *executor) force(op lrm.Op) {
+func (x *executor) force(op lrmcore.Op) {
 	n, i := x.n, x.n.instance(op.Resource)
-	check := lrm.Result{Op: op, LastRun: n.now()}
+	check := lrmcore.Result{Op: op, LastRun: n.now()}
 	answer := func() {
 		x.core.Forced(check, n.now())
 		x.dispatch()
@@ -194,10 +193,10 @@ func (x *executor) force(op lrm.Op) {
 	}
 	i.takeAway("by force")
 	x.after(n.moment(), func() {
-		if check.Seen = i.observe(&op); n.s.opts.Plant.Has(plantMonitorProof) && i.monitor() == lrm.NotRunning && !i.rsc.address {
-			check.Seen = lrm.UnitEmpty
+		if check.Seen = i.observe(&op); n.s.opts.Plant.Has(plantMonitorProof) && i.monitor() == lrmcore.NotRunning && !i.rsc.address {
+			check.Seen = lrmcore.UnitEmpty
 		}
-		if check.Seen != lrm.Present {
+		if check.Seen != lrmcore.Present {
 			answer()
 			return
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 )
@@ -100,14 +100,14 @@ func (n *node) guardLook(late bool) {
 }
 
 // wokeTooLate reports whether the machine was frozen until after the deadline of a resource.
-func (g *guard) wokeTooLate(held []lrm.Leftover, resource string) bool {
-	return slices.ContainsFunc(held, func(l lrm.Leftover) bool {
+func (g *guard) wokeTooLate(held []lrmcore.Leftover, resource string) bool {
+	return slices.ContainsFunc(held, func(l lrmcore.Leftover) bool {
 		return l.Op.Resource == resource && g.woke > g.watch.LeaseEnd(g.stop)+int64(g.plan.Times(&l.Op, l.Promoted).Deadline)
 	})
 }
 
 // guardAlone is the rest of a look when the daemon is dead.
-func (n *node) guardAlone(v exclusion.Verdict, held []lrm.Leftover) {
+func (n *node) guardAlone(v exclusion.Verdict, held []lrmcore.Leftover) {
 	g := n.guard
 	switch g.watch.Duty(v, exclusion.Orphan{Holds: len(g.plan.Goes(held)) > 0, Due: n.local() >= g.stop || g.abandoned,
 		Stopping: g.exec != nil, Stopped: g.exec != nil && !g.exec.core.Progress().Busy}) {
@@ -119,7 +119,7 @@ func (n *node) guardAlone(v exclusion.Verdict, held []lrm.Leftover) {
 		g.on = false
 	case exclusion.Stop:
 		n.s.tell(n, "the guard stops %v: the daemon is dead", exclusion.Names(g.plan.Goes(held)))
-		g.exec = n.newExecutor(nil, func(r lrm.Result) { n.s.checks.excuse(base(r.Op.Resource), 0) })
+		g.exec = n.newExecutor(nil, func(r lrmcore.Result) { n.s.checks.excuse(base(r.Op.Resource), 0) })
 		g.exec.core.StopBy(g.plan.StopPlan(exclusion.Occasion{LeaseEnd: epoch.Add(time.Duration(g.watch.LeaseEnd(g.stop))), Leave: n.now()}), n.now())
 		g.exec.dispatch()
 	}

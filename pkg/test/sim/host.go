@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -88,13 +88,13 @@ func (d *daemon) SendControl(e controller.Send) {
 	d.mail(e.To, func(x *daemon) { x.node.Control(d.n.name, e) })
 }
 
-func (d *daemon) Execute(op lrm.Op) {
+func (d *daemon) Execute(op lrmcore.Op) {
 	switch p := d.n.s.opts.Plant; {
 	case p.Has(plantNoProbe) && op.WithoutLease && op.Name == "monitor" && op.Interval == 0:
-		d.result(lrm.Result{Op: op, RC: lrm.NotRunning})
+		d.result(lrmcore.Result{Op: op, RC: lrmcore.NotRunning})
 		return
-	case p.Has(plantNoIncoming) && op.Name == lrm.Incoming:
-		d.result(lrm.Result{Op: op})
+	case p.Has(plantNoIncoming) && op.Name == lrmcore.Incoming:
+		d.result(lrmcore.Result{Op: op})
 		return
 	}
 	submit := func() {
@@ -123,23 +123,23 @@ func (d *daemon) DropHistory(resource string) { d.x.core.DropHistory(resource) }
 func (d *daemon) SetLimits(actions int, _ float64) {
 	d.x.core.SetLimit(cmp.Or(actions, defaultActions))
 }
-func (d *daemon) Recording() error     { return d.n.recording() }
-func (d *daemon) Held() []lrm.Leftover { return d.x.core.Held() }
+func (d *daemon) Recording() error         { return d.n.recording() }
+func (d *daemon) Held() []lrmcore.Leftover { return d.x.core.Held() }
 
-func (d *daemon) StopBy(plan lrm.StopPlan) {
+func (d *daemon) StopBy(plan lrmcore.StopPlan) {
 	if d.acceptsStarts() {
 		return
 	}
 	if now, rule := d.now(), plan.Rule; d.n.s.opts.Plant.Has(plantOneBound) && !d.m.Lease().Valid {
-		plan.Rule = func(op *lrm.Op, promoted bool) lrm.StopRule {
-			return lrm.StopRule{Begin: now, Force: now.Add(d.n.timing.StopBound * 4 / 5), StopTimeout: rule(op, promoted).StopTimeout}
+		plan.Rule = func(op *lrmcore.Op, promoted bool) lrmcore.StopRule {
+			return lrmcore.StopRule{Begin: now, Force: now.Add(d.n.timing.StopBound * 4 / 5), StopTimeout: rule(op, promoted).StopTimeout}
 		}
 	}
 	d.x.core.StopBy(plan, d.now())
 	d.x.dispatch()
 }
 
-func (d *daemon) Resume(addresses lrm.AddressFate) {
+func (d *daemon) Resume(addresses lrmcore.AddressFate) {
 	d.x.core.Resume(addresses)
 	d.x.dispatch()
 }
@@ -151,9 +151,9 @@ func (d *daemon) acceptsStarts() bool {
 	return (p.Agree&agree.PlantAnyBallot != 0 || p.Has(PlantWake)) && len(d.Held()) == 0
 }
 
-func (d *daemon) Progress() lrm.Progress {
+func (d *daemon) Progress() lrmcore.Progress {
 	if d.acceptsStarts() {
-		d.Resume(lrm.AddressesWait)
+		d.Resume(lrmcore.AddressesWait)
 	}
 	p := d.x.core.Progress()
 	if d.unread > 0 {
@@ -170,7 +170,7 @@ func (d *daemon) Instruct(plan *exclusion.Plan) error {
 func (d *daemon) Pulse()     { d.n.guard.pulse = d.n.local() }
 func (d *daemon) SelfFence() { d.n.guard.selfFence = true }
 
-func (d *daemon) SetOwnParams(changed map[string]lrm.OwnParams) { d.x.core.SetOwnParams(changed) }
+func (d *daemon) SetOwnParams(changed map[string]lrmcore.OwnParams) { d.x.core.SetOwnParams(changed) }
 
 func (d *daemon) GuardMissing() bool { return !d.n.guard.on && !d.n.arbiter }
 
@@ -191,7 +191,7 @@ func (d *daemon) StatusChanged()               {}
 func (d *daemon) Fenced(controller.Fenced)     {}
 func (d *daemon) AttributeWritten(_, _ string) {}
 
-func (d *daemon) Released(r lrm.Released) {
+func (d *daemon) Released(r lrmcore.Released) {
 	d.n.s.checks.excuse(base(r.Resource), 0)
 	d.n.s.logf(d.n, "%s: %s", r.Resource, r.How)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Hunted is what came of hunting for one planted mistake.
@@ -111,7 +112,7 @@ func (f *flags) runHunt(env *cli.Env) error {
 	}
 	for _, n := range names {
 		if _, err := ParsePlant(n); err != nil {
-			return &cli.Exit{Code: cli.ExitUsage, Err: err}
+			return &exitcode.Exit{Code: exitcode.Usage, Err: err}
 		}
 	}
 	fmt.Fprintln(env.Stdout, huntHeader)

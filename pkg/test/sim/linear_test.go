@@ -10,8 +10,8 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 var historiesFlag = flag.Int("histories", 0, "histories of TestLinearizable; 0: as many as CI has time for")
@@ -82,7 +82,7 @@ func (w *swapper) next() {
 		d.edits.Edit(d.now(), fmt.Sprintf("swap-%d-%d", w.id, w.n), change, func(code int, _ string) {
 			h := &(*w.history)[at]
 			switch code {
-			case cli.ExitOK:
+			case exitcode.OK:
 				h.Output, h.Return = swapDone, s.now
 				s.checks.acked[changeID(change)] = true
 			case cib.ExitCode(cib.ErrMoved):

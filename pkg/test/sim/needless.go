@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -76,7 +76,7 @@ func (c *checker) stopping(i *instance, op string) {
 
 // endsMigration reports whether the guest of an operation has migrated away, so that a stop costs nothing.
 func (o *operation) endsMigration() bool {
-	return !o.inst.active && slices.ContainsFunc(o.x.core.Held(), func(l lrm.Leftover) bool { return l.Op.Resource == o.exec.Op().Resource && l.Op.Migrated })
+	return !o.inst.active && slices.ContainsFunc(o.x.core.Held(), func(l lrmcore.Leftover) bool { return l.Op.Resource == o.exec.Op().Resource && l.Op.Migrated })
 }
 
 // forcing checks that force is used only on what another node could take over.
@@ -132,11 +132,11 @@ func (i *instance) unprovable() bool {
 	switch {
 	case n.faulty[i.rsc.name] > n.s.now, i.expected:
 		return true
-	case n.hangEnds <= n.s.now && n.s.now-n.hangEnds <= n.moment() && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Name == "monitor" }):
+	case n.hangEnds <= n.s.now && n.s.now-n.hangEnds <= n.moment() && slices.ContainsFunc(n.held(), func(l lrmcore.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Name == "monitor" }):
 		return true // the daemon has hung in the probe, and learns of it only after its deadline
 	case n.unwritable > 0 && n.s.now-n.unwritable < int64(n.timing.StopBound) && !slices.Contains(n.recorded, i.name) && n.hangEnds > n.unwritable:
 		return true // the daemon has hung before it could record what a probe had found, so the guard learns of it too late
-	case i.crashed && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Incoming }):
+	case i.crashed && slices.ContainsFunc(n.held(), func(l lrmcore.Leftover) bool { return n.instance(l.Op.Resource) == i && l.Op.Incoming }):
 		return true // nothing has seen the guest arrive, so it may still be on its way
 	case t.has(detached|filesystem) && n.hung > n.s.now && n.guard.woke > 0 && n.local()-n.guard.woke < int64(2*max(n.timing.StopBound, time.Second)):
 		return true // after a freeze, the grace is too short to replace a daemon that hangs
@@ -156,7 +156,7 @@ func (i *instance) daemonHungAfterForce() bool {
 	unnoticed := n.d != nil && n.hung > n.s.now && silence < patience
 	justKilled := n.d == nil && g.abandoned && silence >= patience && silence < patience+n.timing.StopBound/10
 	forcedAtWaking := g.woke > 0 && g.pulse >= g.woke && n.local()-g.woke <= int64(max(n.timing.StopBound, time.Second))+n.moment()
-	return (unnoticed || justKilled) && g.plan != nil && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool {
+	return (unnoticed || justKilled) && g.plan != nil && slices.ContainsFunc(n.held(), func(l lrmcore.Leftover) bool {
 		return n.instance(l.Op.Resource) == i && (forcedAtWaking || g.pulse >= g.stop+int64(g.plan.Times(&l.Op, l.Promoted).Force))
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/attrd"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -42,12 +41,12 @@ func (o *operation) begin() {
 	n, s, op := o.x.n, o.x.n.s, o.exec.Op()
 	o.begun = true
 	if o.inst == nil { // an orphan of the configuration
-		o.x.after(int64(monitorTime), func() { o.finish(lrm.Result{RC: missing(op.Name)}) })
+		o.x.after(int64(monitorTime), func() { o.finish(lrmcore.Result{RC: missing(op.Name)}) })
 		return
 	}
-	if op.Name == lrm.Incoming {
+	if op.Name == lrmcore.Incoming {
 		o.inst.expected = true
-		o.finish(lrm.Result{})
+		o.finish(lrmcore.Result{})
 		return
 	}
 	if old := o.inst.op; old != nil && old != o && !old.over && old.x == o.x && old.exec.Op().Resource == op.Resource && old.exec.Op().Name != "monitor" {
@@ -100,9 +99,9 @@ func (o *operation) begin() {
 
 func missing(op string) int {
 	if op == "monitor" {
-		return lrm.NotRunning
+		return lrmcore.NotRunning
 	}
-	return lrm.OK
+	return lrmcore.OK
 }
 
 // duration draws how long the agent takes.
@@ -144,36 +143,36 @@ func (o *operation) done(timeout bool) {
 	if i.op == o {
 		i.op = nil
 	}
-	r := lrm.Result{Status: lrm.Done}
+	r := lrmcore.Result{Status: lrmcore.Done}
 	fails := n.has(op.Resource, "fails", op.Name) || i.damaged && op.Name != "monitor"
 	// Nothing could notice the false start of a service that has no status.
 	lies := n.has(op.Resource, "lies", op.Name) && (op.Name != "start" || !i.rsc.traits.has(statusless))
 	switch {
 	case timeout:
 		n.s.checks.broken = true
-		r.RC, r.Status, r.ExitReason = lrm.ErrGeneric, lrm.TimedOut, fmt.Sprintf("%s did not end within %s", op.Name, op.Timeout)
+		r.RC, r.Status, r.ExitReason = lrmcore.ErrGeneric, lrmcore.TimedOut, fmt.Sprintf("%s did not end within %s", op.Name, op.Timeout)
 		if o.killed(); n.s.quiet && op.Name == "stop" { // it has hung since before the repair, and the operator may have left
 			n.s.tidy(0)
 		}
 	case op.Name == "monitor":
-		if r.RC = i.monitor(); r.RC == lrm.OK && op.Interval == 0 && op.Params != nil && op.Resource != i.runsAs.id {
+		if r.RC = i.monitor(); r.RC == lrmcore.OK && op.Interval == 0 && op.Params != nil && op.Resource != i.runsAs.id {
 			i.runsAs = definitionOf(op) // it is adopted under a new name
 		}
 		switch {
 		case i.rsc.traits.has(statusless):
 			r.Output = "Usage: " + op.Type + " {start|stop}"
-		case lies && r.RC == lrm.NotRunning:
-			r.RC = lrm.NotRunning // it never invents what is not there: two would be active
+		case lies && r.RC == lrmcore.NotRunning:
+			r.RC = lrmcore.NotRunning // it never invents what is not there: two would be active
 		case lies:
-			r.RC = lrm.NotRunning
+			r.RC = lrmcore.NotRunning
 			i.rogue = i.rogue || op.Interval == 0 // a probe is all that finds what the node has not started
 		case fails:
-			r.RC = lrm.ErrGeneric
+			r.RC = lrmcore.ErrGeneric
 		case i.rogue: // a second owner that the lie has caused is excused until one of them stops
 			i.rogue = i.elsewhere() || i.promoted && slices.ContainsFunc(i.n.s.nodes, func(x *node) bool { return x != i.n && x.res[i.rsc.name].mayBePromoted() })
 		}
 	case fails, op.Name == "migrate_to" && !o.moved, op.Name == "migrate_from" && !i.active:
-		r.RC = lrm.ErrGeneric
+		r.RC = lrmcore.ErrGeneric
 	case o.idle, op.Name == "start" && i.closing: // neither waits for the shutdown
 	case lies && activates(op.Name): // says that it is active, and is not
 	case lies && op.Name == "stop": // says that it is stopped, and is not
@@ -191,7 +190,7 @@ func (o *operation) done(timeout bool) {
 }
 
 // finish gives the result to the daemon that asked for it, if it still lives.
-func (o *operation) finish(r lrm.Result) {
+func (o *operation) finish(r lrmcore.Result) {
 	if o.over {
 		return
 	}
@@ -224,7 +223,7 @@ func (o *operation) cut() {
 	if o.inst != nil && o.inst.op == o && o.begun {
 		o.killed()
 	}
-	o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, ExitReason: o.exec.Op().Name + " was killed"})
+	o.finish(lrmcore.Result{RC: lrmcore.ErrGeneric, Status: lrmcore.Failed, ExitReason: o.exec.Op().Name + " was killed"})
 }
 
 // killed is what an agent leaves behind that does not come to its end.
@@ -238,7 +237,7 @@ func (o *operation) killed() {
 }
 
 // result takes a result of the local resource manager's core.
-func (d *daemon) result(r lrm.Result) {
+func (d *daemon) result(r lrmcore.Result) {
 	d.unread++
 	deliver := func() {
 		if d.unread--; d.n.s.traced() {
@@ -248,13 +247,13 @@ func (d *daemon) result(r lrm.Result) {
 			d.node.Result(&r)
 			return
 		}
-		if r.Status != lrm.Cancelled && (r.Status != lrm.Done || r.Failure()) {
+		if r.Status != lrmcore.Cancelled && (r.Status != lrmcore.Done || r.Failure()) {
 			d.n.record.failed = true
 			d.n.s.checks.excuse(base(r.Op.Resource), 0)
 			if r.Op.Name == "monitor" && r.Op.Interval == 0 {
 				d.doubtful[base(r.Op.Resource)] = true
 			}
-		} else if r.Status == lrm.Done && !(r.Op.WithoutLease && r.RC == lrm.NotRunning) { // no DC hears of that
+		} else if r.Status == lrmcore.Done && !(r.Op.WithoutLease && r.RC == lrmcore.NotRunning) { // no DC hears of that
 			if i := d.n.instance(r.Op.Resource); i != nil && i.takenAsActive() {
 				i.doubtedUntil = d.n.s.now + int64(time.Second)
 			}

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Run plays a scenario. An error tells that it cannot be played; what went wrong
@@ -205,7 +205,7 @@ func (s *sim) tidy(tries int) {
 		again := sync.OnceFunc(func() { s.tidy(tries + 1) })
 		for _, op := range ops {
 			s.change(n, op, func(code int) {
-				if answers++; code == cli.ExitTimeout {
+				if answers++; code == exitcode.Timeout {
 					again()
 				}
 			})

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 // What follows is how a service ends, which is not always when its agent says so.
@@ -53,29 +53,29 @@ func (i *instance) closesIn() int64 {
 }
 
 // observe is what the kernel or systemd shows of it.
-func (i *instance) observe(op *lrm.Op) lrm.Observation {
-	var gone lrm.Observation
+func (i *instance) observe(op *lrmcore.Op) lrmcore.Observation {
+	var gone lrmcore.Observation
 	switch {
 	case agents.Understood(op.Class, op.Provider, op.Type, op.Params):
-		gone = lrm.AddressGone
+		gone = lrmcore.AddressGone
 	case i.rsc.traits.has(filesystem):
-		gone = lrm.DeviceFree
+		gone = lrmcore.DeviceFree
 	case i.rsc.traits.has(unit):
-		gone = lrm.UnitEmpty
+		gone = lrmcore.UnitEmpty
 	default:
-		return lrm.Unobserved
+		return lrmcore.Unobserved
 	}
 	if i.active {
-		return lrm.Present
+		return lrmcore.Present
 	}
 	return gone
 }
 
 // checkStop compares the result of a stop with what can be observed, as the executor does.
-func (i *instance) checkStop(op *lrm.Op, r *lrm.Result) {
+func (i *instance) checkStop(op *lrmcore.Op, r *lrmcore.Result) {
 	if r.Succeeded() && (!i.rsc.address || op.StopKilled) {
-		if r.Seen = i.observe(op); r.Seen == lrm.Present {
-			r.RC = lrm.ErrGeneric
+		if r.Seen = i.observe(op); r.Seen == lrmcore.Present {
+			r.RC = lrmcore.ErrGeneric
 		}
 	}
 	i.stopFailed, i.lastStopAs = !r.Succeeded(), op.Resource
@@ -90,7 +90,7 @@ func (n *node) moment() int64 { return int64(n.timing.StopBound / 200) }
 func (i *instance) takeAway(how string) {
 	n := i.n
 	if o := i.op; o != nil && o.exec.Op().Name != "stop" {
-		o.finish(lrm.Result{RC: lrm.ErrGeneric, Status: lrm.Failed, ExitReason: o.exec.Op().Name + " was killed"})
+		o.finish(lrmcore.Result{RC: lrmcore.ErrGeneric, Status: lrmcore.Failed, ExitReason: o.exec.Op().Name + " was killed"})
 	}
 	i.forced = true
 	switch {
@@ -120,15 +120,15 @@ func (i *instance) endStop() {
 func (i *instance) monitor() int {
 	switch {
 	case i.damaged:
-		return lrm.FailedPromoted
+		return lrmcore.FailedPromoted
 	case i.closing || i.rsc.traits.has(statusless):
-		return lrm.NotRunning
+		return lrmcore.NotRunning
 	case i.promoted:
-		return lrm.RunningPromoted
+		return lrmcore.RunningPromoted
 	case i.active:
-		return lrm.OK
+		return lrmcore.OK
 	}
-	return lrm.NotRunning
+	return lrmcore.NotRunning
 }
 
 // reset is what a loss of power does.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -113,7 +113,7 @@ func (s *sim) idle() string {
 		if n.d != nil && n.d.m.Lease().Valid {
 			continue
 		}
-		held := slices.DeleteFunc(n.held(), func(l lrm.Leftover) bool { i := n.instance(l.Op.Resource); return i != nil && i.rsc.served })
+		held := slices.DeleteFunc(n.held(), func(l lrmcore.Leftover) bool { i := n.instance(l.Op.Resource); return i != nil && i.rsc.served })
 		if plan := n.guard.plan; plan != nil && len(plan.Goes(held)) > 0 {
 			return fmt.Sprintf("%s still holds %v", n.name, exclusion.Names(plan.Goes(held)))
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 )
 
@@ -108,7 +108,7 @@ func (c *checker) watchStray(i *instance) {
 			s.fail("stray", "%s was started at boot and is still active on %s, which has had no lease for %s", i.name, n.name, seconds(bound))
 		case len(owners) > 1 && !c.broken:
 			s.fail("stray", "%s was started at boot on %s and is still active on %s after %s", i.name, n.name, nodeNames(owners), seconds(bound))
-		case len(owners) == 1 && slices.ContainsFunc(n.held(), func(l lrm.Leftover) bool { return base(l.Op.Resource) == i.rsc.name }):
+		case len(owners) == 1 && slices.ContainsFunc(n.held(), func(l lrmcore.Leftover) bool { return base(l.Op.Resource) == i.rsc.name }):
 			i.stray = false
 		}
 		n.machineAfter(int64(n.timing.Deadtime), look)

@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
 )
@@ -33,7 +33,7 @@ func (s *sim) nowhere(resource string) bool {
 			if i.active {
 				ops = append(ops, simulate.OpSpec{Resource: name, Task: "start", Node: n.name})
 			} else { // a probe has found that
-				ops = append(ops, simulate.OpSpec{Resource: name, Task: "monitor", Node: n.name, RC: lrm.NotRunning})
+				ops = append(ops, simulate.OpSpec{Resource: name, Task: "monitor", Node: n.name, RC: lrmcore.NotRunning})
 			}
 			if i.promoted {
 				ops = append(ops, simulate.OpSpec{Resource: name, Task: "promote", Node: n.name})

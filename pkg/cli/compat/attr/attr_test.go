@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/attr"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const document = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0">
@@ -100,19 +101,19 @@ func TestWrongUse(t *testing.T) {
 		code int
 		want string
 	}{
-		{attr.NewCrmAttribute, "-v 1", cli.ExitUsage, "no name given"},
-		{attr.NewCrmAttribute, "-t nowhere -n x -G", cli.ExitUsage, "no section (crm_config"},
-		{attr.NewCrmAttribute, "-l always -N n1 -n x -G", cli.ExitUsage, "no lifetime (forever, reboot)"},
-		{attr.NewCrmAttribute, "-P ( -G", cli.ExitUsage, "missing closing )"},
-		{attr.NewCrmAttribute, "-p -G", cli.ExitUsage, "must be called from an OCF resource agent"},
-		{attr.NewCrmAttribute, "-N n1 -l reboot -n x -v 1 more", cli.ExitUsage, "[1 of 1] more"},
-		{attr.NewCrmMaster, "-G", cli.ExitUsage, "OCF resource agent"},
-		{attr.NewCrmFailcount, "-G", cli.ExitUsage, "specify a resource"},
-		{attr.NewCrmFailcount, "-G -r a -N n9", cli.ExitNoSuchObject, "Could not map name=n9"},
-		{attr.NewAttrdUpdater, "-U 1", cli.ExitUsage, "requires --name"},
-		{attr.NewAttrdUpdater, "-n a", cli.ExitDisconnect, "not running"},
-		{attr.NewAttrdUpdater, "-n a -U 1 -d soon", cli.ExitUsage, "is no time"},
-		{attr.NewAttrdUpdater, "-n a -Y", cli.ExitUsage, "-Y needs -d"},
+		{attr.NewCrmAttribute, "-v 1", exitcode.Usage, "no name given"},
+		{attr.NewCrmAttribute, "-t nowhere -n x -G", exitcode.Usage, "no section (crm_config"},
+		{attr.NewCrmAttribute, "-l always -N n1 -n x -G", exitcode.Usage, "no lifetime (forever, reboot)"},
+		{attr.NewCrmAttribute, "-P ( -G", exitcode.Usage, "missing closing )"},
+		{attr.NewCrmAttribute, "-p -G", exitcode.Usage, "must be called from an OCF resource agent"},
+		{attr.NewCrmAttribute, "-N n1 -l reboot -n x -v 1 more", exitcode.Usage, "[1 of 1] more"},
+		{attr.NewCrmMaster, "-G", exitcode.Usage, "OCF resource agent"},
+		{attr.NewCrmFailcount, "-G", exitcode.Usage, "specify a resource"},
+		{attr.NewCrmFailcount, "-G -r a -N n9", exitcode.NoSuchObject, "Could not map name=n9"},
+		{attr.NewAttrdUpdater, "-U 1", exitcode.Usage, "requires --name"},
+		{attr.NewAttrdUpdater, "-n a", exitcode.Disconnect, "not running"},
+		{attr.NewAttrdUpdater, "-n a -U 1 -d soon", exitcode.Usage, "is no time"},
+		{attr.NewAttrdUpdater, "-n a -Y", exitcode.Usage, "-Y needs -d"},
 	} {
 		var out, errs bytes.Buffer
 		env := &cli.Env{Stdout: &out, Stderr: &errs, RunDir: t.TempDir()}

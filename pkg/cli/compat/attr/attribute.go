@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // timeout bounds one command.
@@ -159,7 +160,7 @@ func (c *call) place(ctx context.Context, doc *source.Document) (place, error) {
 	id, uname := nodeID(doc.Root, name)
 	switch {
 	case id == "":
-		return place{}, c.t.Refuse(cli.ExitNoSuchObject, "crm_attribute: Could not map name=%s to a UUID", name)
+		return place{}, c.t.Refuse(exitcode.NoSuchObject, "crm_attribute: Could not map name=%s to a UUID", name)
 	case options:
 		return p, nil
 	case section == "status":
@@ -194,7 +195,7 @@ func (c *call) print(ctx context.Context, doc *source.Document, p place) error {
 	case c.fallback != nil:
 		found = []client.AttrValue{{Name: c.name, Value: *c.fallback}}
 	default:
-		return c.t.Refuse(cli.ExitNoSuchObject, "crm_attribute: Error performing operation: No such device or address")
+		return c.t.Refuse(exitcode.NoSuchObject, "crm_attribute: Error performing operation: No such device or address")
 	}
 	for _, a := range found {
 		c.show(p, a.Name, a.Value)

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // names are those that a change is about: one, or with a pattern all that match.
@@ -71,9 +72,9 @@ func bothNames(found []value) bool {
 // editWords are the tool's for the exit codes of a change that failed: what it says
 // itself, and what the closing line has.
 var editWords = map[int][2]string{
-	cli.ExitConfig:       {"Update does not conform to the configured schema", "Unknown error 1016"},
-	cli.ExitNoSuchObject: {"No such device or address", "No such device or address"},
-	cli.ExitProtocol:     {"Protocol not supported", "Protocol not supported"},
+	exitcode.Config:       {"Update does not conform to the configured schema", "Unknown error 1016"},
+	exitcode.NoSuchObject: {"No such device or address", "No such device or address"},
+	exitcode.Protocol:     {"Protocol not supported", "Protocol not supported"},
 }
 
 // notSet is the error of a value that could not be set.
@@ -114,7 +115,7 @@ func (c *call) remove(ctx context.Context, doc *source.Document, p place) error 
 	}
 	for _, v := range found {
 		if err := source.Edit(ctx, c.t.Env, p.remove(v)); err != nil {
-			return &cli.Exit{Code: source.ExitCode(err), Err: err}
+			return &exitcode.Exit{Code: source.ExitCode(err), Err: err}
 		}
 		c.t.Infof("Deleted %s %s: id=%s%s name=%s\n", p.scope, what, v.nvpair.ID(), set, v.nvpair.Get("name"))
 	}
@@ -128,5 +129,5 @@ func (c *call) ambiguous(name string, found []value) error {
 	for _, v := range found {
 		c.t.Infof("  Value: %s \t(id=%s)\n", v.nvpair.Get("value"), v.nvpair.ID())
 	}
-	return cli.Exitf(cli.ExitMultiple, "Please choose from one of the matches below and supply the 'id' with --attr-id")
+	return exitcode.Errorf(exitcode.Multiple, "Please choose from one of the matches below and supply the 'id' with --attr-id")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/resource"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // failcount says which failures a call of crm_failcount means.
@@ -72,7 +73,7 @@ func (f *failcount) run(c *call, ctx context.Context) error {
 		if n := v.nvpair.Get("name"); n == want || f.operation == "" && strings.HasPrefix(n, want+"#") {
 			score, err := cib.ParseScore(v.nvpair.Get("value"))
 			if err != nil {
-				return cli.Exitf(cli.ExitDataErr, "%s is %q, which is no number", n, v.nvpair.Get("value"))
+				return exitcode.Errorf(exitcode.DataErr, "%s is %q, which is no number", n, v.nvpair.Get("value"))
 			}
 			sum = min(sum+score, cib.Infinity)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // nodeName returns the node that is meant: the one of an option, the one of
@@ -23,7 +24,7 @@ func nodeName(ctx context.Context, env *cli.Env, given string) (string, error) {
 	if source.Local() != "" {
 		n, err := os.Hostname()
 		if err != nil {
-			return "", cli.Exitf(cli.ExitError, "the name of this node is not known: %w; name it with -N", err)
+			return "", exitcode.Errorf(exitcode.Error, "the name of this node is not known: %w; name it with -N", err)
 		}
 		return n, nil
 	}

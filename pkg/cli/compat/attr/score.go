@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // scoreRetry is the pause between attempts to store a promotion score.
@@ -31,7 +31,7 @@ func (c *call) store(ctx context.Context, name string, op cib.Op) error {
 		if err == nil || ctx.Err() != nil || time.Until(deadline) < scoreRetry {
 			return err
 		}
-		if code := source.ExitCode(err); code != cli.ExitQuorum && code != cli.ExitTimeout {
+		if code := source.ExitCode(err); code != exitcode.Quorum && code != exitcode.Timeout {
 			return err
 		}
 		time.Sleep(scoreRetry)

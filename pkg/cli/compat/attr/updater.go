@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // updater is one call of attrd_updater.
@@ -132,7 +133,7 @@ func (u *updater) print(ctx context.Context) error {
 		}
 	}
 	if !found {
-		return cli.Exitf(cli.ExitConfig, "Could not query value of %s: attribute does not exist", u.name)
+		return exitcode.Errorf(exitcode.Config, "Could not query value of %s: attribute does not exist", u.name)
 	}
 	return nil
 }

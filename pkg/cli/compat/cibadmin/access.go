@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
@@ -28,7 +29,7 @@ var accessNames = map[cib.Access]string{cib.AccessWrite: "writable", cib.AccessR
 func account(name string) (cib.Account, error) {
 	u, err := user.Lookup(name)
 	if err != nil {
-		return cib.Account{}, cli.Exitf(exitNoUser, "cibadmin: there is no user %s on this node", name)
+		return cib.Account{}, exitcode.Errorf(exitNoUser, "cibadmin: there is no user %s on this node", name)
 	}
 	return cib.AccountOf(u), nil
 }
@@ -36,7 +37,7 @@ func account(name string) (cib.Account, error) {
 // actAs returns the account of --user, which root and hacluster may take.
 func (f *flags) actAs() (cib.Account, error) {
 	if me, err := user.Current(); err != nil || me.Uid != "0" && me.Username != cib.Owner && me.Username != f.user {
-		return cib.Account{}, cli.Exitf(cli.ExitNoPerm, "cibadmin: only root and %s may act as another user", cib.Owner)
+		return cib.Account{}, exitcode.Errorf(exitcode.NoPerm, "cibadmin: only root and %s may act as another user", cib.Owner)
 	}
 	return account(f.user)
 }
@@ -45,7 +46,7 @@ func (f *flags) actAs() (cib.Account, error) {
 func (f *flags) show(env *cli.Env, root *cib.Element, acc cib.Account) error {
 	acl := cib.ACLOf(root, acc)
 	if acl.Unlimited() {
-		return cli.Exitf(cli.ExitConfig, "cibadmin: access control does not apply to %s: the user is root or %s, or enable-acl is not true", acc.Name, cib.Owner)
+		return exitcode.Errorf(exitcode.Config, "cibadmin: access control does not apply to %s: the user is root or %s, or enable-acl is not true", acc.Name, cib.Owner)
 	}
 	parts, err := cib.Query(root, f.scope, f.xpath, false)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const restricted = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0">
@@ -76,10 +77,10 @@ func TestUserAndAccess(t *testing.T) {
 		{0, []string{"-M", "-o", "resources", "-X", `<nvpair id="a-m-tr" value="Stopped"/>`, "-U", "daemon"}},
 		{4, []string{"-M", "-o", "resources", "-X", `<nvpair id="a-m-x" value="no"/>`, "-U", "daemon"}},
 		{4, []string{"-Q", "-U", "games"}},
-		{cli.ExitConfig, []string{"-Q", "-U", "root", "--show-access"}},
+		{exitcode.Config, []string{"-Q", "-U", "root", "--show-access"}},
 		{exitNoUser, []string{"-Q", "-U", "no-such-user"}},
-		{cli.ExitUsage, []string{"-Q", "--show-access"}},
-		{cli.ExitUsage, []string{"-Q", "stray"}},
+		{exitcode.Usage, []string{"-Q", "--show-access"}},
+		{exitcode.Usage, []string{"-Q", "stray"}},
 		{0, []string{"-U", "-o", "resources", "-X", `<nvpair id="a-m-x" value="no"/>`}}, // as Heartbeat 2 had it
 	} {
 		if out, code := run(t, file, c.args...); code != c.code {

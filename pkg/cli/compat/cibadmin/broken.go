@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // broken says what is wrong with XML that cannot be read. Debian's command goes on with
@@ -27,7 +28,7 @@ func (f *flags) broken(ctx context.Context, env *cli.Env, op cib.Op, err error) 
 	if _, refused := cib.ApplyToFile(root, op); refused != nil {
 		source.ListRefused(env, refused)
 		refused = failed(refused)
-		return cli.Exitf(cli.ExitCode(refused), "%s\n%w", env.Words(refused), err)
+		return exitcode.Errorf(exitcode.Of(refused), "%s\n%w", env.Words(refused), err)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -63,7 +64,7 @@ CIB_file in the environment the command works on that file instead.`,
 			if err := f.named(args); err != nil {
 				return err
 			}
-			return source.Reworded(f.run(cmd.Context(), env), cli.ExitNoSuchObject, source.NotConnected+"\nInit failed, could not perform requested operations")
+			return source.Reworded(f.run(cmd.Context(), env), exitcode.NoSuchObject, source.NotConnected+"\nInit failed, could not perform requested operations")
 		},
 	}
 	p := c.Flags()
@@ -117,20 +118,20 @@ const unnamed = "(none)"
 func (f *flags) named(args []string) error {
 	switch {
 	case len(args) > 0:
-		return cli.Exitf(cli.ExitUsage, "cibadmin: nothing is known about the argument %q", args[0])
+		return exitcode.Errorf(exitcode.Usage, "cibadmin: nothing is known about the argument %q", args[0])
 	case f.user == unnamed:
 		f.user, f.modify = "", true
 	}
 	switch f.access {
 	case "", "auto", "color", "text", "namespace":
 	default:
-		return cli.Exitf(cli.ExitUsage, "cibadmin: --show-access=%s is unknown: color, text, namespace or auto", f.access)
+		return exitcode.Errorf(exitcode.Usage, "cibadmin: --show-access=%s is unknown: color, text, namespace or auto", f.access)
 	}
 	if f.access != "" && f.user == "" {
-		return cli.Exitf(cli.ExitUsage, "The supplied command requires -U user specified.")
+		return exitcode.Errorf(exitcode.Usage, "The supplied command requires -U user specified.")
 	}
 	if f.access != "" && !f.query {
-		return cli.Exitf(cli.ExitUsage, "cibadmin: --show-access needs --query")
+		return exitcode.Errorf(exitcode.Usage, "cibadmin: --show-access needs --query")
 	}
 	return nil
 }
@@ -152,9 +153,9 @@ func (f *flags) verb() (cib.Verb, error) {
 	}
 	switch {
 	case n == 0:
-		return "", cli.Exitf(cli.ExitUsage, "cibadmin: no command: one of -Q -C -M -R -D -E -B -u -P -5; see cibadmin --help")
+		return "", exitcode.Errorf(exitcode.Usage, "cibadmin: no command: one of -Q -C -M -R -D -E -B -u -P -5; see cibadmin --help")
 	case n > 1:
-		return "", cli.Exitf(cli.ExitUsage, "cibadmin: more than one command: give one of -Q -C -M -R -D -E -B -u -P -5")
+		return "", exitcode.Errorf(exitcode.Usage, "cibadmin: more than one command: give one of -Q -C -M -R -D -E -B -u -P -5")
 	case len(verbs) == 0:
 		return "", nil
 	}
@@ -247,7 +248,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env) error {
 func (f *flags) input(env *cli.Env, verb cib.Verb) (*cib.Element, error) {
 	switch {
 	case f.noText:
-		return nil, cli.Explain(cli.ExitConfig, "Couldn't parse input from input string.", errors.New("the text of -X is empty"))
+		return nil, cli.Explain(exitcode.Config, "Couldn't parse input from input string.", errors.New("the text of -X is empty"))
 	case f.text != "" || f.file != "" || f.stdin:
 		return f.xml(env)
 	case verb == cib.VerbErase, verb == cib.VerbBump, verb == cib.VerbUpgrade, verb == cib.VerbDelete && f.xpath != "",
@@ -270,7 +271,7 @@ func (f *flags) print(env *cli.Env, root *cib.Element) error {
 	if f.dialect == "heartbeat" {
 		old, report, err := cib.Downgrade(root)
 		if err != nil {
-			return cli.Exitf(cli.ExitConfig, "cibadmin: %w", err)
+			return exitcode.Errorf(exitcode.Config, "cibadmin: %w", err)
 		}
 		for _, r := range report {
 			if r.Kind == cib.Dropped {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/grammar"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -18,7 +19,7 @@ func (f *flags) printEmpty(env *cli.Env, args []string) error {
 	schema := ""
 	if len(args) > 0 {
 		if schema = args[0]; grammar.Load(schema) == nil {
-			return cli.Exitf(cli.ExitUsage, "cibadmin: %q is no schema: quorate cib schemas lists them", schema)
+			return exitcode.Errorf(exitcode.Usage, "cibadmin: %q is no schema: quorate cib schemas lists them", schema)
 		}
 	}
 	_, err := env.Stdout.Write(cib.Print(cib.Empty(schema)))
@@ -33,7 +34,7 @@ func printVersion(env *cli.Env) error {
 // digest prints that of the XML given.
 func (f *flags) digest(env *cli.Env) error {
 	if f.text == "" && f.file == "" && !f.stdin {
-		return cli.Exitf(cli.ExitUsage, "Please supply XML to process with -X, -x or -p")
+		return exitcode.Errorf(exitcode.Usage, "Please supply XML to process with -X, -x or -p")
 	}
 	root, err := f.xml(env)
 	if err != nil {
@@ -60,23 +61,23 @@ func (f *flags) xml(env *cli.Env) (*cib.Element, error) {
 	case err == nil:
 		return root, nil
 	case f.text != "":
-		return nil, cli.Exitf(cli.ExitConfig, "Couldn't parse input from input string.\n%w", err)
+		return nil, exitcode.Errorf(exitcode.Config, "Couldn't parse input from input string.\n%w", err)
 	}
 	name := f.file
 	if name == "" {
 		name = "STDIN"
 	}
-	return nil, cli.Exitf(cli.ExitConfig, "Couldn't parse input from %s.\n%w", name, err)
+	return nil, exitcode.Errorf(exitcode.Config, "Couldn't parse input from %s.\n%w", name, err)
 }
 
 // notCreated prints what a refused creation was about, as the tool does.
 func (f *flags) notCreated(env *cli.Env, op cib.Op, err error) {
-	object, reason := op.XML, words[cli.ExitExists]
+	object, reason := op.XML, words[exitcode.Exists]
 	var refused *cib.NotCreatedError
 	switch {
 	case errors.As(err, &refused):
 		object, reason = refused.Object, words[cib.ExitCode(err)]
-	case !errors.Is(err, cib.ErrExists) && cli.ExitCode(err) != cli.ExitExists || op.Verb != cib.VerbCreate || op.XML == nil:
+	case !errors.Is(err, cib.ErrExists) && exitcode.Of(err) != exitcode.Exists || op.Verb != cib.VerbCreate || op.XML == nil:
 		return
 	}
 	update := cib.New("failed_update")

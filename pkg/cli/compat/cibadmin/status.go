@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // splitPatch takes what a patch changes of the status of a running cluster out of it, and
@@ -49,7 +50,7 @@ func splitPatch(ctx context.Context, env *cli.Env, op cib.Op) (patch *cib.Elemen
 		}
 	}
 	if !cib.Equal(withoutAttributes(before), withoutAttributes(after)) {
-		return nil, nil, cli.Exitf(cli.ExitUsage, "the section status is written by the cluster itself, but for transient attributes; to make it look again at a resource use crm_resource --cleanup")
+		return nil, nil, exitcode.Errorf(exitcode.Usage, "the section status is written by the cluster itself, but for transient attributes; to make it look again at a resource use crm_resource --cleanup")
 	}
 	for _, n := range before.First("status").All("node_state") {
 		was, is := attributes(n), map[string]string{}

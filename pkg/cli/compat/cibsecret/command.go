@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client/admin"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // call is one use of the command.
@@ -72,23 +73,23 @@ func (c *call) run(ctx context.Context, args []string) error {
 	verbs := map[string]func(context.Context) error{"get": c.get, "check": c.check, "stash": c.stash, "unstash": c.unstash, "delete": c.delete,
 		"set": func(ctx context.Context) error { return c.set(ctx, args[3:]) }}
 	if len(args) < 3 || verbs[args[0]] == nil || len(args) > 4 || len(args) == 4 && args[0] != "set" {
-		return cli.Exitf(cli.ExitUsage, "usage: cibsecret [-C] set|get|check|stash|unstash|delete RESOURCE PARAMETER [VALUE], or cibsecret sync")
+		return exitcode.Errorf(exitcode.Usage, "usage: cibsecret [-C] set|get|check|stash|unstash|delete RESOURCE PARAMETER [VALUE], or cibsecret sync")
 	}
 	verb := args[0]
 	c.resource, c.name = args[1], args[2]
 	switch {
 	case c.resource == "" || c.name == "" || strings.ContainsAny(c.resource+c.name, " \t\r\n/=:"):
-		return cli.Exitf(cli.ExitUsage, "cibsecret: give the resource, the parameter's name and the value as separate arguments")
+		return exitcode.Errorf(exitcode.Usage, "cibsecret: give the resource, the parameter's name and the value as separate arguments")
 	case strings.HasPrefix(c.name, "pcmk_"):
-		return cli.Exitf(cli.ExitUsage, "cibsecret: the cluster itself reads %s, so it cannot be secret", c.name)
+		return exitcode.Errorf(exitcode.Usage, "cibsecret: the cluster itself reads %s, so it cannot be secret", c.name)
 	case c.noCIB && strings.HasSuffix(verb, "stash"):
-		return cli.Exitf(cli.ExitUsage, "cibsecret: %s needs the CIB and cannot be used with -C", verb)
+		return exitcode.Errorf(exitcode.Usage, "cibsecret: %s needs the CIB and cannot be used with -C", verb)
 	case !c.noCIB:
 		if err := c.readCIB(ctx); err != nil {
 			return err
 		}
-		if verb != "set" && verb != "stash" && c.inCIB != secrets.Placeholder {
-			return cli.Exitf(cli.ExitConfig, "cibsecret: %s is not a secret parameter of %s", c.name, c.resource)
+		if verb != "set" && verb != "stash" && c.inCIB != secretstore.Placeholder {
+			return exitcode.Errorf(exitcode.Config, "cibsecret: %s is not a secret parameter of %s", c.name, c.resource)
 		}
 	}
 	return verbs[verb](ctx)
@@ -107,13 +108,13 @@ func (c *call) readCIB(ctx context.Context) error {
 		return rsc == nil
 	})
 	if rsc == nil {
-		return cli.Exitf(cli.ExitNoSuchObject, "cibsecret: there is no primitive resource %s; use -C for one that does not exist", c.resource)
+		return exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: there is no primitive resource %s; use -C for one that does not exist", c.resource)
 	}
 	if c.ofDirector = lvs.Director(doc.Root) == rsc && strings.HasPrefix(c.name, "lvs."); c.ofDirector {
 		return c.readCheckPassword(doc.Root)
 	}
 	if agents.IsAddress(rsc.Get("class"), rsc.Get("provider"), rsc.Get("type")) {
-		return cli.Exitf(cli.ExitUsage, "cibsecret: the cluster itself reads the parameters of an address, so they cannot be secret")
+		return exitcode.Errorf(exitcode.Usage, "cibsecret: the cluster itself reads the parameters of an address, so they cannot be secret")
 	}
 	for _, set := range rsc.All("instance_attributes") {
 		for _, nv := range set.All("nvpair") {
@@ -121,7 +122,7 @@ func (c *call) readCIB(ctx context.Context) error {
 				continue
 			}
 			if c.inCIB != "" && c.inCIB != nv.Get("value") {
-				return cli.Exitf(cli.ExitMultiple, "cibsecret: %s has several values for %s, and a secret has only one", c.resource, c.name)
+				return exitcode.Errorf(exitcode.Multiple, "cibsecret: %s has several values for %s, and a secret has only one", c.resource, c.name)
 			}
 			c.inCIB = nv.Get("value")
 		}
@@ -134,8 +135,8 @@ func (c *call) crmResource(ctx context.Context, args ...string) error {
 	quiet.Stdout = io.Discard
 	cmd := resource.New(&quiet)
 	cmd.SetContext(ctx)
-	if code := cli.Run(&quiet, cmd, args); code != cli.ExitOK {
-		return &cli.Exit{Code: code} // it has printed why
+	if code := cli.Run(&quiet, cmd, args); code != exitcode.OK {
+		return &exitcode.Exit{Code: code} // it has printed why
 	}
 	return nil
 }
@@ -161,9 +162,9 @@ func (c *call) value(ctx context.Context) (string, error) {
 	if r, err := admin.Call(ctx, c.env.RunDir, "", admin.Request{Action: admin.Inspect}); err == nil {
 		os.Setenv(secretstore.Env, secretstore.File(r.StateDir))
 	}
-	params, err := secrets.Resolve(c.resource, map[string]string{c.name: secrets.Placeholder})
+	params, err := secrets.Resolve(c.resource, map[string]string{c.name: secretstore.Placeholder})
 	if err != nil {
-		return "", cli.Exitf(cli.ExitNoSuchObject, "cibsecret: %w", err)
+		return "", exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: %w", err)
 	}
 	return params[c.name], nil
 }
@@ -190,30 +191,30 @@ func (c *call) set(ctx context.Context, given []string) (err error) {
 		}
 	}
 	if err := secretstore.CheckValue(value); err != nil {
-		return cli.Exitf(cli.ExitDataErr, "cibsecret: %w", err)
+		return exitcode.Errorf(exitcode.DataErr, "cibsecret: %w", err)
 	}
 	old, _ := c.value(ctx) // without one nothing is replaced
 	if err := c.store(ctx, secretstore.Entry{Resource: c.resource, Name: c.name, Value: value}); err != nil {
 		return err
 	}
-	if c.inCIB == secrets.Placeholder && old != "" && old != value && !c.ofDirector && !mask.Secret(c.name) {
+	if c.inCIB == secretstore.Placeholder && old != "" && old != value && !c.ofDirector && !mask.Secret(c.name) {
 		fmt.Fprintf(c.env.Stderr, "Warning: if %s is running and its agent finds the service by %s, its monitor may now miss it and cause a restart. Change such a value while the resource is stopped.\n", c.resource, c.name)
 	}
-	if c.noCIB || c.inCIB == secrets.Placeholder {
+	if c.noCIB || c.inCIB == secretstore.Placeholder {
 		return nil
 	}
 	if c.inCIB == value {
 		fmt.Fprintln(c.env.Stderr, "Warning: this value was in the CIB, so the history, engine inputs and backups still have it. Change the password, then use cibsecret set.")
 	}
-	return c.writeCIB(ctx, secrets.Placeholder)
+	return c.writeCIB(ctx, secretstore.Placeholder)
 }
 
 func (c *call) stash(ctx context.Context) error {
 	switch c.inCIB {
 	case "":
-		return cli.Exitf(cli.ExitNoSuchObject, "cibsecret: %s has no parameter %s", c.resource, c.name)
-	case secrets.Placeholder:
-		return cli.Exitf(cli.ExitExists, "cibsecret: %s of %s is secret already", c.name, c.resource)
+		return exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: %s has no parameter %s", c.resource, c.name)
+	case secretstore.Placeholder:
+		return exitcode.Errorf(exitcode.Exists, "cibsecret: %s of %s is secret already", c.name, c.resource)
 	}
 	return c.set(ctx, []string{c.inCIB})
 }
@@ -242,7 +243,7 @@ func (c *call) delete(ctx context.Context) error {
 // the CIB causes: the stop runs with the old parameters and may need it.
 func (c *call) forget(ctx context.Context) error {
 	if !c.noCIB && c.crmResource(ctx, "--wait", "--timeout=5min") != nil {
-		return cli.Exitf(cli.ExitTimeout, "cibsecret: the CIB is changed, but the cluster is still busy, so the value stays; later run: cibsecret -C delete %s %s", c.resource, c.name)
+		return exitcode.Errorf(exitcode.Timeout, "cibsecret: the CIB is changed, but the cluster is still busy, so the value stays; later run: cibsecret -C delete %s %s", c.resource, c.name)
 	}
 	return c.store(ctx, secretstore.Entry{Resource: c.resource, Name: c.name})
 }

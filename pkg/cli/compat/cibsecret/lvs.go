@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/cibcmd"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // checkPassword finds the password of a virtual service, which is not a parameter of the
@@ -15,10 +15,10 @@ import (
 func (c *call) checkPassword(setup *lvs.Setup) (service *lvs.Service, setting string, err error) {
 	name, setting, ok := lvs.SecretSetting(c.name)
 	if !ok {
-		return nil, "", cli.Exitf(cli.ExitUsage, "cibsecret: the secrets of %s are lvs.SERVICE.password and lvs.SERVICE.radius-password", c.resource)
+		return nil, "", exitcode.Errorf(exitcode.Usage, "cibsecret: the secrets of %s are lvs.SERVICE.password and lvs.SERVICE.radius-password", c.resource)
 	}
 	if service = setup.Find(name); service == nil {
-		return nil, "", cli.Exitf(cli.ExitNoSuchObject, "cibsecret: there is no virtual service %s; use -C for one that does not exist", name)
+		return nil, "", exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: there is no virtual service %s; use -C for one that does not exist", name)
 	}
 	return service, setting, nil
 }
@@ -46,7 +46,7 @@ func (c *call) writeCheckPassword(ctx context.Context, value string) error {
 	service.Settings[setting] = value
 	want, err := lvs.Write(doc.Root, setup)
 	if err != nil {
-		return cli.Exitf(cli.ExitDataErr, "cibsecret: %w", err)
+		return exitcode.Errorf(exitcode.DataErr, "cibsecret: %w", err)
 	}
 	plan, err := cibcmd.NewPlan(doc.Root, want, false)
 	if plan == nil || err != nil {

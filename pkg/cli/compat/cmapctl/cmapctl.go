@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 	"github.com/quorate/quorate/pkg/fencing/scsikey"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const clusterNameKey = "totem.cluster_name"
@@ -55,7 +56,7 @@ func printKey(ctx context.Context, env *cli.Env, key string) error {
 	case "nodelist", "nodelist.", "nodelist.node", "nodelist.node.":
 		return printNodes(ctx, env)
 	}
-	return cli.Exitf(cli.ExitUsage, "%s: %q is not supported: this cluster runs Quorate, which answers only %s and nodelist; see crm_node --list and quorate status", scsikey.Command, key, clusterNameKey)
+	return exitcode.Errorf(exitcode.Usage, "%s: %q is not supported: this cluster runs Quorate, which answers only %s and nodelist; see crm_node --list and quorate status", scsikey.Command, key, clusterNameKey)
 }
 
 func printClusterName(ctx context.Context, env *cli.Env) error {
@@ -75,7 +76,7 @@ func printNodes(ctx context.Context, env *cli.Env) error {
 	list, given := os.LookupEnv(scsikey.Variable)
 	if !given {
 		if list, err = configuredList(doc.Root); err != nil {
-			return cli.Exitf(cli.ExitConfig, "%s: %w", scsikey.Command, err)
+			return exitcode.Errorf(exitcode.Config, "%s: %w", scsikey.Command, err)
 		}
 	}
 	var names []string
@@ -86,7 +87,7 @@ func printNodes(ctx context.Context, env *cli.Env) error {
 	}
 	nodes, err := scsikey.Number(names, list)
 	if err != nil {
-		return cli.Exitf(cli.ExitConfig, "%s: %w", scsikey.Command, err)
+		return exitcode.Errorf(exitcode.Config, "%s: %w", scsikey.Command, err)
 	}
 	for _, n := range nodes {
 		fmt.Fprintf(env.Stdout, "nodelist.node.%d.name (str) = %s\n", n.Number, n.Name)

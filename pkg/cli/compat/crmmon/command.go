@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -139,7 +140,7 @@ const everything = "*"
 func (o *flags) run(ctx context.Context, env *cli.Env, b Backend) error {
 	interval, err := cib.ParseInterval(o.interval)
 	if err != nil || interval <= 0 {
-		return cli.Exitf(cli.ExitUsage, "Invalid value for -i: %s", o.interval)
+		return exitcode.Errorf(exitcode.Usage, "Invalid value for -i: %s", o.interval)
 	}
 	if err := o.choose(); err != nil {
 		return err
@@ -202,7 +203,7 @@ func (o *flags) once(ctx context.Context, env *cli.Env, b Backend) error {
 		switch {
 		case ok:
 		case source.Local() == "":
-			return &cli.Exit{Code: 1, Err: errors.New("")}
+			return &exitcode.Exit{Code: 1, Err: errors.New("")}
 		default: // a file is no reason for an alarm
 			o.t.Say("Error outputting status info from the fencer or CIB")
 		}

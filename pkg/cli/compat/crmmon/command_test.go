@@ -10,13 +10,14 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func call(t *testing.T, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	env := &cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}
-	b := Backend{Dial: func() (Source, error) { return nil, cli.Exitf(cli.ExitDisconnect, "the daemon is not running") }}
+	b := Backend{Dial: func() (Source, error) { return nil, exitcode.Errorf(exitcode.Disconnect, "the daemon is not running") }}
 	code = cli.Run(env, New(env, b), args)
 	return out.String(), errs.String(), code
 }
@@ -41,11 +42,11 @@ func TestCommand(t *testing.T) {
 		t.Errorf("-X: exit %d, %s", code, errs)
 	}
 	t.Setenv("CIB_file", path+".none")
-	if _, errs, code := call(t, "-1", "-V"); code != cli.ExitNoSuchObject || !strings.Contains(errs, path+".none: there is no such configuration") {
+	if _, errs, code := call(t, "-1", "-V"); code != exitcode.NoSuchObject || !strings.Contains(errs, path+".none: there is no such configuration") {
 		t.Errorf("no file: exit %d, %s", code, errs)
 	}
 	t.Setenv("CIB_file", "")
-	if _, errs, code := call(t, "-1"); code != cli.ExitDisconnect || errs != "crm_mon: the daemon is not running\n" {
+	if _, errs, code := call(t, "-1"); code != exitcode.Disconnect || errs != "crm_mon: the daemon is not running\n" {
 		t.Errorf("no daemon: exit %d, %s", code, errs)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
 )
 
@@ -96,7 +97,7 @@ func (o *flags) attend(ctx context.Context, b Backend, every time.Duration) erro
 		}
 		// A disk that has become full is no reason to tell the agent no more.
 		if err := o.write(p); err != nil && !written {
-			return cli.Exitf(cli.ExitCantCreate, "%w", err)
+			return exitcode.Errorf(exitcode.CantCreate, "%w", err)
 		}
 		if p.root != nil && o.agent != "" {
 			agent.tell(ctx, p.root, o.Fencing)
@@ -114,7 +115,7 @@ func (o *flags) write(p picture) error {
 	case p.root != nil:
 		o.show(p.root)
 	case o.t.Structured():
-		lost = &cli.Exit{Code: cli.ExitDisconnect, Err: p.err}
+		lost = &exitcode.Exit{Code: exitcode.Disconnect, Err: p.err}
 	default:
 		o.t.Printf("The state of the cluster at %s is unknown: %v\n", o.Now.Format(timeForm), p.err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 type flags struct {
@@ -55,10 +56,10 @@ nothing differs, 1 if something does.`,
 
 func (f *flags) run(env *cli.Env) error {
 	if f.noVersion && f.versions {
-		return cli.Exitf(cli.ExitUsage, "error: -u/--no-version incompatible with -c/--cib")
+		return exitcode.Errorf(exitcode.Usage, "error: -u/--no-version incompatible with -c/--cib")
 	}
 	if f.patch != "" && (f.fresh != "" || f.freshText != "") {
-		return cli.Exitf(cli.ExitUsage, "crm_diff: give either a new document or a patch")
+		return exitcode.Errorf(exitcode.Usage, "crm_diff: give either a new document or a patch")
 	}
 	if f.noVersion && f.patch != "" {
 		fmt.Fprintln(env.Stderr, "crm_diff: -u/--no-version has no meaning with -p/--patch")
@@ -74,7 +75,7 @@ func (f *flags) run(env *cli.Env) error {
 		}
 		after, err := cib.ApplyPatch(before, p)
 		if err != nil {
-			return &cli.Exit{Code: cib.ExitCode(err), Err: fmt.Errorf("Could not apply patch: %w", err)}
+			return &exitcode.Exit{Code: cib.ExitCode(err), Err: fmt.Errorf("Could not apply patch: %w", err)}
 		}
 		return f.write(env, after)
 	}
@@ -84,7 +85,7 @@ func (f *flags) run(env *cli.Env) error {
 	}
 	p, err := cib.MakePatch(before, after, !f.noVersion)
 	if err != nil {
-		return &cli.Exit{Code: cib.ExitCode(err), Err: fmt.Errorf("crm_diff: %w", err)}
+		return &exitcode.Exit{Code: cib.ExitCode(err), Err: fmt.Errorf("crm_diff: %w", err)}
 	}
 	if p == nil {
 		return nil
@@ -95,7 +96,7 @@ func (f *flags) run(env *cli.Env) error {
 	if err := f.write(env, p); err != nil {
 		return err
 	}
-	return &cli.Exit{Code: cli.ExitError, Err: errors.New("")}
+	return &exitcode.Exit{Code: exitcode.Error, Err: errors.New("")}
 }
 
 // document reads one of the documents from where the options say it is; like is
@@ -112,15 +113,15 @@ func (f *flags) document(env *cli.Env, which, file, text string, like *cib.Eleme
 	case file != "":
 		text, err = source.ReadFile(file)
 	default:
-		return nil, cli.Exitf(cli.ExitUsage, "crm_diff: no %s document: see crm_diff --help", which)
+		return nil, exitcode.Errorf(exitcode.Usage, "crm_diff: no %s document: see crm_diff --help", which)
 	}
 	if err != nil {
-		return nil, cli.Exitf(cli.ExitDataErr, "crm_diff: the %s document: %w", which, err)
+		return nil, exitcode.Errorf(exitcode.DataErr, "crm_diff: the %s document: %w", which, err)
 	}
 	source.Frugal(len(text))
 	root, err := cib.ParseLike(text, name, like)
 	if err != nil {
-		return nil, cli.Exitf(cli.ExitDataErr, "crm_diff: %w", err)
+		return nil, exitcode.Errorf(exitcode.DataErr, "crm_diff: %w", err)
 	}
 	return root, nil
 }
@@ -128,7 +129,7 @@ func (f *flags) document(env *cli.Env, which, file, text string, like *cib.Eleme
 func (f *flags) write(env *cli.Env, e *cib.Element) error {
 	f.t.Add(e)
 	if _, err := e.WriteTo(env.Stdout); err != nil {
-		return cli.Exitf(cli.ExitIOErr, "crm_diff: %w", err)
+		return exitcode.Errorf(exitcode.IOErr, "crm_diff: %w", err)
 	}
 	return nil
 }

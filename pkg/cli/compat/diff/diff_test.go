@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/diff"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const (
@@ -57,7 +58,7 @@ func TestCrmDiff(t *testing.T) {
 	if code != 1 || !strings.Contains(patch, `<target admin_epoch="0" epoch="6" num_updates="0"/>`) || !strings.Contains(patch, ` digest="`) {
 		t.Errorf("exit code %d\n%s", code, patch)
 	}
-	if code, out, errs := run("", "-O", after, "-p", file("p.xml", patch)); code != cli.ExitOld || out != "" ||
+	if code, out, errs := run("", "-O", after, "-p", file("p.xml", patch)); code != exitcode.Old || out != "" ||
 		!strings.Contains(errs, "Could not apply patch: ") || !strings.Contains(errs, "the patch starts from version 0.5.0, and the document has 0.6.0") {
 		t.Errorf("exit code %d\n%s%s", code, out, errs)
 	}
@@ -67,12 +68,12 @@ func TestCrmDiff(t *testing.T) {
 		want string
 	}{
 		{[]string{"-o", a, "-n", a}, 0, ""},
-		{[]string{"-o", a}, cli.ExitUsage, "no new document"},
-		{[]string{"-n", a}, cli.ExitUsage, "no original document"},
-		{[]string{"-o", a, "-n", a, "-u", "-c"}, cli.ExitUsage, "incompatible"},
-		{[]string{"-o", a, "-n", filepath.Join(dir, "none")}, cli.ExitDataErr, "no such file"},
-		{[]string{"-o", a, "-N", "<cib>"}, cli.ExitDataErr, "new document:1:"},
-		{[]string{"-o", a, "-N", "<x/>"}, cli.ExitDataErr, "no common root element"},
+		{[]string{"-o", a}, exitcode.Usage, "no new document"},
+		{[]string{"-n", a}, exitcode.Usage, "no original document"},
+		{[]string{"-o", a, "-n", a, "-u", "-c"}, exitcode.Usage, "incompatible"},
+		{[]string{"-o", a, "-n", filepath.Join(dir, "none")}, exitcode.DataErr, "no such file"},
+		{[]string{"-o", a, "-N", "<cib>"}, exitcode.DataErr, "new document:1:"},
+		{[]string{"-o", a, "-N", "<x/>"}, exitcode.DataErr, "no common root element"},
 	} {
 		if code, out, errs := run("", c.args...); code != c.code || out != "" || !strings.Contains(errs, c.want) {
 			t.Errorf("%v: exit code %d\n%s%s", c.args, code, out, errs)

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/haresources"
 	"github.com/quorate/quorate/pkg/migrate/h2c"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/plain"
 	"github.com/quorate/quorate/pkg/sys/realtime"
@@ -82,7 +83,7 @@ func run(ctx context.Context, env *cli.Env, o options, args []string, configGive
 		out = args[1]
 	}
 	if o.asYAML && (out != "" || o.dialect == "heartbeat") {
-		return cli.Exitf(cli.ExitUsage, "haresources2cib: --yaml prints to standard output, and goes with neither OUTPUT nor --dialect heartbeat")
+		return exitcode.Errorf(exitcode.Usage, "haresources2cib: --yaml prints to standard output, and goes with neither OUTPUT nor --dialect heartbeat")
 	}
 	c := h2c.Options{
 		NoOCF: o.noOCF, NoMonitor: o.noMonitor,
@@ -94,10 +95,10 @@ func run(ctx context.Context, env *cli.Env, o options, args []string, configGive
 	case "heartbeat":
 		c.Dialect = h2c.Heartbeat
 	default:
-		return cli.Exitf(cli.ExitUsage, "haresources2cib: there is no dialect %q; it is current or heartbeat", o.dialect)
+		return exitcode.Errorf(exitcode.Usage, "haresources2cib: there is no dialect %q; it is current or heartbeat", o.dialect)
 	}
 	if _, err := cib.ParseScore(o.stickiness); err != nil {
-		return cli.Exitf(cli.ExitUsage, "haresources2cib: --stickiness %q is not a score", o.stickiness)
+		return exitcode.Errorf(exitcode.Usage, "haresources2cib: --stickiness %q is not a score", o.stickiness)
 	}
 	c.Stickiness = o.stickiness
 
@@ -107,12 +108,12 @@ func run(ctx context.Context, env *cli.Env, o options, args []string, configGive
 	}
 	f, err := os.Open(in)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitNoInput, Err: hacf.OpenError("resources", in, haresources.Sample, err)}
+		return &exitcode.Exit{Code: exitcode.NoInput, Err: hacf.OpenError("resources", in, haresources.Sample, err)}
 	}
 	defer f.Close()
 	entries, more, err := haresources.ParseLoose(f, in)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitNoInput, Err: err}
+		return &exitcode.Exit{Code: exitcode.NoInput, Err: err}
 	}
 	ds = append(ds, more...)
 	root, more := h2c.Convert(entries, c)
@@ -127,7 +128,7 @@ func run(ctx context.Context, env *cli.Env, o options, args []string, configGive
 	doc := append([]byte("<?xml version=\"1.0\"?>\n"), cib.Print(root)...)
 	if o.stdout || out == "" && !isTerminal(env) {
 		if _, err := env.Stdout.Write(doc); err != nil {
-			return cli.Exitf(cli.ExitIOErr, "haresources2cib: cannot print: %w", err)
+			return exitcode.Errorf(exitcode.IOErr, "haresources2cib: cannot print: %w", err)
 		}
 		return nil
 	}
@@ -144,7 +145,7 @@ func readConfig(c *h2c.Options, path string, given bool) (text string, ds []diag
 	if err != nil {
 		err = hacf.OpenError("config", path, hacf.Sample, err)
 		if given || !errors.Is(err, fs.ErrNotExist) {
-			return "", nil, &cli.Exit{Code: cli.ExitNoInput, Err: err}
+			return "", nil, &exitcode.Exit{Code: exitcode.NoInput, Err: err}
 		}
 		return "", []diag.Diagnostic{diag.New(path, 0, diag.Warning, "-c FILE names another", "There is no such file: fencing devices are not converted, clones count one node")}, nil
 	}
@@ -152,7 +153,7 @@ func readConfig(c *h2c.Options, path string, given bool) (text string, ds []diag
 	var read strings.Builder
 	conf, all, err := hacf.Parse(io.TeeReader(f, &read), path)
 	if conf == nil {
-		return "", nil, &cli.Exit{Code: cli.ExitNoInput, Err: err}
+		return "", nil, &exitcode.Exit{Code: exitcode.NoInput, Err: err}
 	}
 	c.Nodes, c.Stonith, c.Failback = len(conf.Nodes), conf.Stonith, conf.AutoFailback
 	c.StopTimeout = conf.ReleaseTimeout

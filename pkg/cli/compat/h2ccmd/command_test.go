@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -68,10 +69,10 @@ func TestDialects(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "<attributes>") || !strings.Contains(out, "no_quorum_policy") {
 		t.Errorf("exit %d\n%s", code, out)
 	}
-	if _, errs, code := call(t, dir, "--dialect", "latin", in); code != cli.ExitUsage || !strings.Contains(errs, "it is current or heartbeat") {
+	if _, errs, code := call(t, dir, "--dialect", "latin", in); code != exitcode.Usage || !strings.Contains(errs, "it is current or heartbeat") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
-	if _, errs, code := call(t, dir, "--stickiness", "much", in); code != cli.ExitUsage || !strings.Contains(errs, "is not a score") {
+	if _, errs, code := call(t, dir, "--stickiness", "much", in); code != exitcode.Usage || !strings.Contains(errs, "is not a score") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
 }
@@ -99,7 +100,7 @@ func TestOutputFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, errs, code = call(t, dir, in, out)
-	if code != cli.ExitExists || strings.Count(errs, "\n") != 2 || !strings.Contains(errs, "before generating a new one") {
+	if code != exitcode.Exists || strings.Count(errs, "\n") != 2 || !strings.Contains(errs, "before generating a new one") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
 	if second, _ := os.ReadFile(out); !bytes.Equal(first, second) {
@@ -109,7 +110,7 @@ func TestOutputFile(t *testing.T) {
 	if err := os.Rename(out, out+".sig"); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, code = call(t, dir, in, out); code != cli.ExitExists {
+	if _, _, code = call(t, dir, in, out); code != exitcode.Exists {
 		t.Errorf("beside a signature: exit %d", code)
 	}
 	if left, _ := filepath.Glob(filepath.Join(dir, ".cib-*")); len(left) != 0 {
@@ -119,11 +120,11 @@ func TestOutputFile(t *testing.T) {
 
 func TestMissingFiles(t *testing.T) {
 	dir := setup(t, seedLine)
-	if _, errs, code := call(t, dir, filepath.Join(dir, "none")); code != cli.ExitNoInput || !strings.Contains(errs, "Cannot open resources file") {
+	if _, errs, code := call(t, dir, filepath.Join(dir, "none")); code != exitcode.NoInput || !strings.Contains(errs, "Cannot open resources file") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
 	os.Remove(filepath.Join(dir, "ha.cf"))
-	if _, errs, code := call(t, dir, filepath.Join(dir, "haresources")); code != cli.ExitNoInput || !strings.Contains(errs, "Cannot open config file") {
+	if _, errs, code := call(t, dir, filepath.Join(dir, "haresources")); code != exitcode.NoInput || !strings.Contains(errs, "Cannot open config file") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/config/hacf"
@@ -88,8 +89,8 @@ func started(t *testing.T, root *cib.Element, dir string) (out []string) {
 			out = append(out, fmt.Sprint("group of ", len(e.All("primitive"))))
 		case "primitive":
 			r := res.Find(e.ID())
-			l.Execute(lrm.Op{Resource: e.ID(), Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type"), Name: "start", Params: r.Params(pengine.Node{})})
-			if result := <-l.Results(); result.RC != lrm.OK {
+			l.Execute(lrmcore.Op{Resource: e.ID(), Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type"), Name: "start", Params: r.Params(pengine.Node{})})
+			if result := <-l.Results(); result.RC != lrmcore.OK {
 				t.Fatalf("%s does not start: %+v", e, result)
 			}
 			trace, err := os.ReadFile(dir + "/trace")

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // store writes a new file and gives it to the account of the cluster. It never
@@ -19,13 +20,13 @@ func store(env *cli.Env, path string, doc []byte) error {
 		if _, err := os.Lstat(p); err == nil {
 			fmt.Fprintf(env.Stderr, "%s exists: a CIB was made before.\n", p)
 			fmt.Fprintf(env.Stderr, "Remove %s and %s.sig before generating a new one; nothing was written.\n", path, path)
-			return &cli.Exit{Code: cli.ExitExists}
+			return &exitcode.Exit{Code: exitcode.Exists}
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			return cli.Exitf(cli.ExitCantCreate, "haresources2cib: cannot look at %s: %w", p, err)
+			return exitcode.Errorf(exitcode.CantCreate, "haresources2cib: cannot look at %s: %w", p, err)
 		}
 	}
 	if err := create(path, doc); err != nil {
-		return cli.Exitf(cli.ExitCantCreate, "haresources2cib: cannot write %s: %w", path, err)
+		return exitcode.Errorf(exitcode.CantCreate, "haresources2cib: cannot write %s: %w", path, err)
 	}
 	if err := giveToCluster(path); err != nil {
 		fmt.Fprintf(env.Stderr, "%s was written; its owner could not be set to hacluster:haclient (%v).\n", path, err)

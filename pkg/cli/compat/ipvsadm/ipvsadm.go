@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -44,10 +45,10 @@ func Run(env *cli.Env, args []string) int {
 	switch c.Name {
 	case "help":
 		fmt.Fprint(env.Stdout, usage)
-		return cli.ExitOK
+		return exitcode.OK
 	case "version":
 		fmt.Fprintf(env.Stdout, "ipvsadm of Quorate %s\n", version.Version)
-		return cli.ExitOK
+		return exitcode.OK
 	}
 	ctx := context.Background()
 	b, note, err := ipvs.Open(ctx)
@@ -89,7 +90,7 @@ func (t *tool) run(ctx context.Context, c *ipvs.Command) int {
 	if err != nil {
 		return complain(t.Stderr, err)
 	}
-	return cli.ExitOK
+	return exitcode.OK
 }
 
 // kernelOnly carries out what only IPVS has.
@@ -124,7 +125,7 @@ func (t *tool) warn(c ipvs.Change) {
 // makes the exit code that of a failure.
 func (t *tool) restore(ctx context.Context) int {
 	var changes []ipvs.Change
-	code := cli.ExitOK
+	code := exitcode.OK
 	flush := func() {
 		if len(changes) > 0 {
 			if err := t.Change(ctx, changes...); err != nil {
@@ -149,7 +150,7 @@ func (t *tool) restore(ctx context.Context) int {
 			}
 		default:
 			flush()
-			if rc := t.run(ctx, c); rc != cli.ExitOK {
+			if rc := t.run(ctx, c); rc != exitcode.OK {
 				code = rc
 			}
 		}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // views are the options that choose what is listed of services; the first given counts.
@@ -29,7 +29,7 @@ func (t *tool) list(ctx context.Context, c *ipvs.Command) int {
 			return complain(t.Stderr, err)
 		}
 		fmt.Fprint(t.Stdout, ipvs.PrintConnections(list, names, c.Given["persistent-conn"]))
-		return cli.ExitOK
+		return exitcode.OK
 	case (c.Given["timeout"] || c.Given["daemon"]) && !isKernel:
 		return complain(t.Stderr, fmt.Errorf("timeouts and sync daemons are IPVS's: %s", t.note))
 	case c.Given["timeout"]:
@@ -38,7 +38,7 @@ func (t *tool) list(ctx context.Context, c *ipvs.Command) int {
 			return complain(t.Stderr, err)
 		}
 		fmt.Fprintf(t.Stdout, "Timeout (tcp tcpfin udp): %d %d %d\n", x.TCP, x.TCPFin, x.UDP)
-		return cli.ExitOK
+		return exitcode.OK
 	case c.Given["daemon"]:
 		list, err := k.Daemons(ctx)
 		if err != nil {
@@ -48,7 +48,7 @@ func (t *tool) list(ctx context.Context, c *ipvs.Command) int {
 			fmt.Fprintf(t.Stdout, "%s sync daemon (mcast=%s, syncid=%d, maxlen=%d, group=%s, port=%d, ttl=%d)\n",
 				d.Role, d.Interface, d.SyncID, d.MaxLen, d.Group, d.Port, d.TTL)
 		}
-		return cli.ExitOK
+		return exitcode.OK
 	}
 	table, err := t.Read(ctx)
 	if err != nil {
@@ -80,5 +80,5 @@ func (t *tool) list(ctx context.Context, c *ipvs.Command) int {
 		}
 	}
 	fmt.Fprint(t.Stdout, table.Print(view, names))
-	return cli.ExitOK
+	return exitcode.OK
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
 	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
@@ -68,7 +69,7 @@ func (c *command) run() error {
 			return nil
 		}
 		fmt.Fprintln(c.env.Stdout, "logging daemon is stopped.")
-		return &cli.Exit{Code: exitStopped}
+		return &exitcode.Exit{Code: exitStopped}
 	case c.stop:
 		return c.kill()
 	}
@@ -99,7 +100,7 @@ func (c *command) kill() error {
 	ctx, cancel := context.WithTimeout(context.Background(), endBound)
 	defer cancel()
 	if err := pidfile.End(ctx, c.pidFile, syscall.SIGTERM); err != nil {
-		return cli.Exitf(1, "ha_logd: %w", err)
+		return exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	return nil
 }
@@ -110,7 +111,7 @@ func (c *command) daemonize() error {
 	ctx, cancel := context.WithTimeout(context.Background(), endBound)
 	defer cancel()
 	if err := pidfile.Start(ctx, c.pidFile, c.env.Stderr, "ha_logd", "-c", c.config, "--state-dir", c.state); err != nil {
-		return cli.Exitf(1, "ha_logd: %w", err)
+		return exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	return nil
 }
@@ -119,23 +120,23 @@ func (c *command) daemonize() error {
 func (c *command) serve(conf *config) error {
 	pid, err := pidfile.Keep(c.pidFile)
 	if err != nil {
-		return cli.Exitf(1, "ha_logd: %w", err)
+		return exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	defer pid.Release()
 	if err := os.MkdirAll(c.state, 0o755); err != nil {
-		return cli.Exitf(1, "ha_logd: %w", err)
+		return exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	socket := filepath.Join(c.state, halog.LogdSocketName)
 	_ = os.Remove(socket) // of one that was killed; the lock says that none runs
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
-		return cli.Exitf(1, "ha_logd: %w", err)
+		return exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	defer os.Remove(socket)
 	defer conn.Close()
 	_ = conn.SetReadBuffer(4 << 20)
 	if err := os.Chmod(socket, 0o666); err != nil { // anybody may log, as with syslog
-		return cli.Exitf(1, "ha_logd: %w", err)
+		return exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	var set *halog.Set
 	say := func(level, text string) {
@@ -145,7 +146,7 @@ func (c *command) serve(conf *config) error {
 	set = halog.Open(conf.log, halog.Options{Syslog: os.Getenv("HA_SYSLOG_SOCKET"), Say: say})
 	defer set.Close(time.Second)
 	if err := pid.Ready(); err != nil {
-		return cli.Exitf(1, "ha_logd: %w", err)
+		return exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	set.Put(halog.Record{Time: time.Now(), Entity: conf.entity, PID: os.Getpid(), Text: "ha_logd started"})
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)

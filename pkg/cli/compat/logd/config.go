@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
 )
 
@@ -27,7 +27,7 @@ func readConfig(path string) (*config, error) {
 	case errors.Is(err, fs.ErrNotExist) && path == defaultConfig:
 		return c, nil
 	case err != nil:
-		return nil, cli.Exitf(1, "ha_logd: %w", err)
+		return nil, exitcode.Errorf(1, "ha_logd: %w", err)
 	}
 	for i, line := range strings.Split(string(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")
@@ -36,7 +36,7 @@ func readConfig(path string) (*config, error) {
 			continue
 		}
 		fail := func(format string, a ...any) error {
-			return cli.Exitf(1, "%s:%d: %s", path, i+1, fmt.Sprintf(format, a...))
+			return exitcode.Errorf(1, "%s:%d: %s", path, i+1, fmt.Sprintf(format, a...))
 		}
 		if len(w) != 2 {
 			return nil, fail("[%s] is not a directive and its value", strings.TrimSpace(line))

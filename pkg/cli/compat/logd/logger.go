@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
@@ -30,7 +31,7 @@ func NewLogger(env *cli.Env) *cobra.Command {
 			case "ha-debug":
 				level = slog.LevelDebug
 			default:
-				return cli.Exitf(1, "ha_logger: -D is ha-log or ha-debug, not %q", kind)
+				return exitcode.Errorf(1, "ha_logger: -D is ha-log or ha-debug, not %q", kind)
 			}
 			if tag == "" {
 				tag = os.Getenv("USER")
@@ -41,7 +42,7 @@ func NewLogger(env *cli.Env) *cobra.Command {
 			r := halog.Record{Time: time.Now(), Entity: tag, PID: os.Getpid(), Level: level, Text: strings.Join(args, " ")}
 			if err := halog.SendLogd(filepath.Join(state, halog.LogdSocketName), r); err != nil {
 				fmt.Fprint(env.Stderr, "logd is not running")
-				return &cli.Exit{Code: 1}
+				return &exitcode.Exit{Code: 1}
 			}
 			return nil
 		},

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Exit codes of cl_status (Heartbeat).
@@ -104,23 +105,23 @@ func (s *clStatus) run(cmd *cobra.Command, args []string) error {
 	want, known := arguments[sub]
 	switch {
 	case !known:
-		return cli.Exitf(exitBadParameter, "%s: invalid sub-command.", sub)
+		return exitcode.Errorf(exitBadParameter, "%s: invalid sub-command.", sub)
 	case len(args) < want[0] || len(args) > want[1]:
-		return cli.Exitf(exitBadParameter, "cl_status %s takes %d argument(s), not %d", sub, want[0], len(args))
+		return exitcode.Errorf(exitBadParameter, "cl_status %s takes %d argument(s), not %d", sub, want[0], len(args))
 	case sub == "hbparameter" && s.param == "":
-		return cli.Exitf(exitBadParameter, "cl_status hbparameter takes -p NAME")
+		return exitcode.Errorf(exitBadParameter, "cl_status hbparameter takes -p NAME")
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), clAlarm)
 	defer cancel()
 	st, err := client.StatusAt(ctx, s.env.RunDir)
 	if ctx.Err() != nil {
-		return cli.Exitf(exitAlarm, "the daemon did not answer within %v", clAlarm)
+		return exitcode.Errorf(exitAlarm, "the daemon did not answer within %v", clAlarm)
 	}
 	if sub == "hbstatus" {
 		return s.hbstatus(err)
 	}
 	if err != nil {
-		return &cli.Exit{Code: 1, Err: fmt.Errorf("Cannot signon with heartbeat\nREASON: %w", err)}
+		return &exitcode.Exit{Code: 1, Err: fmt.Errorf("Cannot signon with heartbeat\nREASON: %w", err)}
 	}
 	switch sub {
 	case "clientstatus":
@@ -137,7 +138,7 @@ func (s *clStatus) clientStatus(ctx context.Context, args []string) error {
 	if len(args) > 2 {
 		n, err := strconv.ParseUint(args[2], 10, 31)
 		if err != nil {
-			return cli.Exitf(exitBadParameter, "%q is no number of milliseconds", args[2])
+			return exitcode.Errorf(exitBadParameter, "%q is no number of milliseconds", args[2])
 		}
 		wait = time.Duration(n) * time.Millisecond
 	}
@@ -145,16 +146,16 @@ func (s *clStatus) clientStatus(ctx context.Context, args []string) error {
 	defer cancel()
 	c, err := client.Dial(s.env.RunDir)
 	if err != nil {
-		return &cli.Exit{Code: exitUnknownError, Err: err}
+		return &exitcode.Exit{Code: exitUnknownError, Err: err}
 	}
 	defer c.Close()
 	resp, err := c.Do(ctx, &client.Request{Verb: client.VerbClient, Node: args[0], Client: args[1]})
 	if err != nil {
-		return &cli.Exit{Code: exitUnknownError, Err: err}
+		return &exitcode.Exit{Code: exitUnknownError, Err: err}
 	}
 	s.say(resp.Text, "The client %s on node %s is %s", args[1], args[0], resp.Text)
 	if resp.Text != client.Online {
-		return &cli.Exit{Code: 1}
+		return &exitcode.Exit{Code: 1}
 	}
 	return nil
 }
@@ -175,16 +176,16 @@ func (s *clStatus) resources(ctx context.Context, st *client.Status) error {
 	}
 	c, err := client.Dial(s.env.RunDir)
 	if err != nil {
-		return &cli.Exit{Code: exitUnknownError, Err: err}
+		return &exitcode.Exit{Code: exitUnknownError, Err: err}
 	}
 	defer c.Close()
 	root, err := c.Document(ctx)
 	if err != nil {
-		return &cli.Exit{Code: exitUnknownError, Err: err}
+		return &exitcode.Exit{Code: exitUnknownError, Err: err}
 	}
 	res, err := pengine.Schedule(root, time.Now(), pengine.Options{})
 	if err != nil {
-		return &cli.Exit{Code: exitUnknownError, Err: err}
+		return &exitcode.Exit{Code: exitUnknownError, Err: err}
 	}
 	here, all := 0, 0
 	for _, part := range res.StatusXML() {
@@ -220,9 +221,9 @@ func (s *clStatus) hbstatus(err error) error {
 		return nil
 	case errors.Is(err, client.ErrDown):
 		s.say("stopped", "Heartbeat is stopped on this machine.")
-		return &cli.Exit{Code: 1}
+		return &exitcode.Exit{Code: 1}
 	}
-	return &cli.Exit{Code: exitUnknownError, Err: err}
+	return &exitcode.Exit{Code: exitUnknownError, Err: err}
 }
 
 func (s *clStatus) answer(st *client.Status, sub string, args []string) error {
@@ -240,7 +241,7 @@ func (s *clStatus) answer(st *client.Status, sub string, args []string) error {
 	if sub == "hbparameter" {
 		v, ok := st.Parameters[s.param]
 		if !ok {
-			return cli.Exitf(1, "the parameter %q is not set", s.param)
+			return exitcode.Errorf(1, "the parameter %q is not set", s.param)
 		}
 		s.say(v, "Heartbeat parameter %s's value: %s", s.param, v)
 		return nil
@@ -256,7 +257,7 @@ func (s *clStatus) answer(st *client.Status, sub string, args []string) error {
 		if sub == "listhblinks" || sub == "hblinkstatus" {
 			code = exitUnknownError
 		}
-		return cli.Exitf(code, "there is no node %q in this cluster", args[0])
+		return exitcode.Errorf(code, "there is no node %q in this cluster", args[0])
 	}
 	weight := 0
 	for _, e := range st.Electorate {
@@ -272,7 +273,7 @@ func (s *clStatus) about(p *ccm.PeerStatus, sub string, args []string, weight in
 	case "nodestatus":
 		s.say(p.Status, "The cluster node %s is %s", p.Name, p.Status)
 		if !slices.Contains([]string{"active", "up", "ping"}, p.Status) {
-			return &cli.Exit{Code: 1}
+			return &exitcode.Exit{Code: 1}
 		}
 	case "nodetype":
 		s.say(p.Type, "The node %s's type: %s", p.Name, p.Type)
@@ -299,11 +300,11 @@ func (s *clStatus) about(p *ccm.PeerStatus, sub string, args []string, weight in
 			}
 			s.say(word, "The node %s's heartbeat link %s is %s", p.Name, l.Name, word)
 			if !l.Up {
-				return &cli.Exit{Code: 1}
+				return &exitcode.Exit{Code: 1}
 			}
 			return nil
 		}
-		return cli.Exitf(exitUnknownError, "the node %s has no link %q", p.Name, args[1])
+		return exitcode.Errorf(exitUnknownError, "the node %s has no link %q", p.Name, args[1])
 	}
 	return nil
 }

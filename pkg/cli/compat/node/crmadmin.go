@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // crmAdmin is one call of crmadmin.
@@ -71,7 +72,7 @@ func (a *crmAdmin) run(ctx context.Context) error {
 		err = a.answer(ctx)
 	}
 	if ctx.Err() != nil && err != nil {
-		return cli.Exitf(cli.ExitTimeout, "no answer within %v: %w", wait, err)
+		return exitcode.Errorf(exitcode.Timeout, "no answer within %v: %w", wait, err)
 	}
 	return err
 }
@@ -82,7 +83,7 @@ func (a *crmAdmin) patience() (time.Duration, error) {
 	}
 	d, err := cib.ParseInterval(a.timeout)
 	if err != nil {
-		return 0, cli.Exitf(cli.ExitUsage, "crmadmin: Error parsing option -t: %w", err)
+		return 0, exitcode.Errorf(exitcode.Usage, "crmadmin: Error parsing option -t: %w", err)
 	}
 	if d <= 0 {
 		return adminTimeout, nil
@@ -123,7 +124,7 @@ func (a *crmAdmin) answer(ctx context.Context) error {
 			fmt.Sprintf("Status of pacemakerd: 'Pacemaker is running' (last updated %s)", result.Time(now)))
 	}
 	if st.View.DC == "" {
-		return cli.Exitf(cli.ExitUnavailable, "there is no DC: %s", st.View.Reason)
+		return exitcode.Errorf(exitcode.Unavailable, "there is no DC: %s", st.View.Reason)
 	}
 	return one(cib.New("dc", "node_name", st.View.DC), st.View.DC, "Designated Controller is: "+st.View.DC)
 }
@@ -159,7 +160,7 @@ func configured(root *cib.Element) (out []member) {
 func (a *crmAdmin) members(ctx context.Context) error {
 	doc, err := source.Load(ctx, a.t.Env, source.Source{})
 	if err != nil {
-		return source.Reworded(err, cli.ExitNoInput, "error: Command failed: Input file not available")
+		return source.Reworded(err, exitcode.NoInput, "error: Command failed: Input file not available")
 	}
 	list := cib.New("nodes")
 	if a.t.Fancy {

@@ -10,12 +10,13 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // crmNode is one call of crm_node.
@@ -78,9 +79,9 @@ member, 102 no daemon runs here.`,
 func (n *crmNode) run(cmd *cobra.Command) error {
 	switch {
 	case n.command == 0:
-		return cli.Exitf(cli.ExitUsage, "crm_node: a command is needed: %s; see crm_node --help", strings.TrimPrefix(cmd.Use, "crm_node "))
+		return exitcode.Errorf(exitcode.Usage, "crm_node: a command is needed: %s; see crm_node --help", strings.TrimPrefix(cmd.Use, "crm_node "))
 	case n.command == 'R' && !n.force:
-		return cli.Exitf(cli.ExitUsage, "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.")
+		return exitcode.Errorf(exitcode.Usage, "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.")
 	}
 	// A removal waits until the node cannot hold a right to run any more.
 	ctx := cmd.Context()
@@ -175,7 +176,7 @@ func (n *crmNode) configured(st *client.Status, root *cib.Element) error {
 	}
 	switch n.command {
 	case 'N':
-		return cli.Exitf(cli.ExitNoHost, "Node is not known to cluster: no node has the id %q", n.arg)
+		return exitcode.Errorf(exitcode.NoHost, "Node is not known to cluster: no node has the id %q", n.arg)
 	case 'i': // not in the configuration yet
 		n.tell("node", "id", st.UUID, "name", st.Node)
 		fmt.Fprintln(n.env.Stdout, st.UUID)
@@ -187,16 +188,16 @@ func (n *crmNode) configured(st *client.Status, root *cib.Element) error {
 // by itself, then its entry in the configuration.
 func (n *crmNode) remove(ctx context.Context, c *client.Client, st *client.Status, root *cib.Element) error {
 	name := strings.ToLower(n.arg)
-	votes := slices.ContainsFunc(st.Electorate, func(e ccm.Elector) bool { return e.Name == name && e.Votes > 0 })
+	votes := slices.ContainsFunc(st.Electorate, func(e agree.Elector) bool { return e.Name == name && e.Votes > 0 })
 	entry := findNode(root, name)
 	switch {
 	case st.View.Has(name):
-		return cli.Exitf(cli.ExitUnavailable, "%s is a member of the cluster: stop it first, then remove it", name)
+		return exitcode.Errorf(exitcode.Unavailable, "%s is a member of the cluster: stop it first, then remove it", name)
 	case !votes && entry == nil:
-		return cli.Exitf(cli.ExitNoHost, "Node %s is not known to cluster", n.arg)
+		return exitcode.Errorf(exitcode.NoHost, "Node %s is not known to cluster", n.arg)
 	}
 	if votes {
-		change := &ccm.VoterChange{Name: name, Remove: true}
+		change := &agree.VoterChange{Name: name, Remove: true}
 		if _, err := c.Do(ctx, &client.Request{Verb: client.VerbVoter, RequestID: uuid.NewString(), Voter: change}); err != nil {
 			return err
 		}

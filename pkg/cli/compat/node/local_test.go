@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/attr"
 	"github.com/quorate/quorate/pkg/cli/compat/node"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const twoNodes = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1">
@@ -58,21 +59,21 @@ func TestLocalDocument(t *testing.T) {
 			{"crm_node -p", 0, "alpha \n"},
 			{"crm_node -q", 0, "1\n"},
 			{"crm_node -N 2", 0, "beta\n"},
-			{"crm_node -N 3", cli.ExitNoHost, "no node has the id"},
-			{"crm_node -e", cli.ExitUnavailable, "ask the running cluster"},
+			{"crm_node -N 3", exitcode.NoHost, "no node has the id"},
+			{"crm_node -e", exitcode.Unavailable, "ask the running cluster"},
 			{"crm_standby -G -N beta", 0, "scope=status  name=standby value=off\n"},
 			{"crm_standby -v on -N beta", 0, ""},
 			{"crm_standby -G -N beta", 0, "scope=nodes  name=standby value=on\n"},
 			{"crm_standby -G -N beta -Q", 0, "on\n"},
 			{"crm_standby -D -N beta", 0, "Deleted nodes attribute: id=nodes-2-standby name=standby\n"},
 			{"crm_standby -G -N beta -Q", 0, "off\n"},
-			{"crm_standby -v on -N gamma", cli.ExitNoSuchObject, "Could not map name=gamma to a UUID"},
+			{"crm_standby -v on -N gamma", exitcode.NoSuchObject, "Could not map name=gamma to a UUID"},
 			{"crm_failcount -G -r web -N alpha", 0, "scope=status  name=fail-count-web value=2\n"},
 			{"crm_failcount -D -r web -N alpha", 0, "Dry run: skipping clean-up of web on alpha due to CIB_file\n"},
-			{"crm_failcount -D -r none -N alpha", cli.ExitNoSuchObject, "Resource 'none' not found"},
+			{"crm_failcount -D -r none -N alpha", exitcode.NoSuchObject, "Resource 'none' not found"},
 			{"crm_node -R beta --force", 0, ""},
 			{"crm_node -l", 0, "1 alpha member\n"},
-			{"crm_node -R beta --force", cli.ExitNoHost, "Node beta is not known to cluster"},
+			{"crm_node -R beta --force", exitcode.NoHost, "Node beta is not known to cluster"},
 		} {
 			words := strings.Fields(c.line)
 			var out bytes.Buffer

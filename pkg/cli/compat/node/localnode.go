@@ -8,9 +8,9 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // local answers from the file of [source.Local] as far as a file can: who is a
@@ -22,7 +22,7 @@ func (n *crmNode) local(ctx context.Context) error {
 	}
 	st := &client.Status{View: ccm.View{Quorum: isTrue(doc.Root.Get("have-quorum"))}}
 	if st.Node, err = os.Hostname(); err != nil {
-		return cli.Exitf(cli.ExitError, "the name of this node is not known: %w", err)
+		return exitcode.Errorf(exitcode.Error, "the name of this node is not known: %w", err)
 	}
 	for _, e := range doc.Root.Path("configuration", "nodes").All("node") {
 		if strings.EqualFold(e.Get("uname"), st.Node) {
@@ -36,10 +36,10 @@ func (n *crmNode) local(ctx context.Context) error {
 	}
 	switch n.command {
 	case 'e':
-		return cli.Exitf(cli.ExitUnavailable, "crm_node: %s does not tell in which view this node joined: ask the running cluster", doc.Name)
+		return exitcode.Errorf(exitcode.Unavailable, "crm_node: %s does not tell in which view this node joined: ask the running cluster", doc.Name)
 	case 'i':
 		if st.UUID == "" {
-			return cli.Exitf(cli.ExitNoHost, "Node is not known to cluster: %s has no node %s", doc.Name, st.Node)
+			return exitcode.Errorf(exitcode.NoHost, "Node is not known to cluster: %s has no node %s", doc.Name, st.Node)
 		}
 		return n.configured(st, doc.Root)
 	case 'l', 'N':
@@ -55,7 +55,7 @@ func (n *crmNode) local(ctx context.Context) error {
 func (n *crmNode) removeLocal(ctx context.Context, root *cib.Element) error {
 	entry := findNode(root, n.arg)
 	if entry == nil {
-		return cli.Exitf(cli.ExitNoHost, "Node %s is not known to cluster", n.arg)
+		return exitcode.Errorf(exitcode.NoHost, "Node %s is not known to cluster", n.arg)
 	}
 	if err := source.Edit(ctx, n.env, cib.Op{Verb: cib.VerbDelete, Scope: "nodes", XML: cib.New("node", "id", entry.ID())}); err != nil {
 		return fmt.Errorf("%s stays: %w", n.arg, err)

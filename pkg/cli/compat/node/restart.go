@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // restartWait is how long a restart in place may take.
@@ -42,7 +43,7 @@ func restart(ctx context.Context, env *cli.Env) error {
 		return err
 	}
 	if old.Observed != nil && old.Observed.Takeover == nil { // every full status has that since 0.3.0
-		return cli.Exitf(cli.ExitConfig, "nothing was restarted: Quorate 0.2.0 or older runs on %s; upgrade the cluster through 0.3.0, or stop it and upgrade all nodes", old.Node)
+		return exitcode.Errorf(exitcode.Config, "nothing was restarted: Quorate 0.2.0 or older runs on %s; upgrade the cluster through 0.3.0, or stop it and upgrade all nodes", old.Node)
 	}
 	c, err := client.Dial(env.RunDir)
 	if err != nil {
@@ -51,7 +52,7 @@ func restart(ctx context.Context, env *cli.Env) error {
 	_, err = c.Do(ctx, &client.Request{Verb: client.VerbRestart})
 	c.Close()
 	// An answer that was lost may be that of a daemon that has begun.
-	if err != nil && cli.ExitCode(err) != cli.ExitDisconnect {
+	if err != nil && exitcode.Of(err) != exitcode.Disconnect {
 		return err
 	}
 	s, err := restarted(ctx, env, old)
@@ -81,7 +82,7 @@ func restarted(ctx context.Context, env *cli.Env, old *client.Status) (*client.S
 			} else if s.Started.Equal(old.Started) {
 				what = "the old daemon still runs"
 			}
-			return nil, cli.Exitf(cli.ExitTimeout, "restart in place: %s; its log tells more", what)
+			return nil, exitcode.Errorf(exitcode.Timeout, "restart in place: %s; its log tells more", what)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // scopes are the words of Heartbeat for which resources move; all of them are
@@ -53,7 +54,7 @@ func newShift(env *cli.Env, name, short, long, value, verb string) *cobra.Comman
 				scope = strings.ToLower(args[0])
 			}
 			if !scopes[scope] {
-				return cli.Exitf(1, "%s: %q is none of all, local, foreign and failback", name, args[0])
+				return exitcode.Errorf(1, "%s: %q is none of all, local, foreign and failback", name, args[0])
 			}
 			ctx := cmd.Context()
 			if ctx == nil {

@@ -9,17 +9,17 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // NewAddNode returns the command hb_addnode.
 func NewAddNode(env *cli.Env) *cobra.Command {
-	change := ccm.VoterChange{}
+	change := agree.VoterChange{}
 	c := &cobra.Command{
 		Use:   "hb_addnode NAME...",
 		Short: "add nodes to the running cluster, or change their votes",
@@ -50,7 +50,7 @@ not count and runs nothing until hb_addnode takes it back. Its entry in the
 configuration stays: cibadmin -D -o nodes -X '<node id="ID"/>' removes that.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, names []string) error {
-			return changeVoters(cmd.Context(), env, names, ccm.VoterChange{Remove: true})
+			return changeVoters(cmd.Context(), env, names, agree.VoterChange{Remove: true})
 		},
 	}
 	tool.Forms(c, env)
@@ -61,10 +61,10 @@ configuration stays: cibadmin -D -o nodes -X '<node id="ID"/>' removes that.`,
 // view was lost meanwhile, is asked for again: once made it changes nothing.
 const unknownRetries = 5
 
-func changeVoter(ctx context.Context, c *client.Client, change ccm.VoterChange) (err error) {
+func changeVoter(ctx context.Context, c *client.Client, change agree.VoterChange) (err error) {
 	for range unknownRetries {
 		_, err = c.Do(ctx, &client.Request{Verb: client.VerbVoter, RequestID: uuid.NewString(), Voter: &change})
-		if cli.ExitCode(err) != cli.ExitTimeout {
+		if exitcode.Of(err) != exitcode.Timeout {
 			return err
 		}
 		select {
@@ -78,7 +78,7 @@ func changeVoter(ctx context.Context, c *client.Client, change ccm.VoterChange) 
 
 // changeVoters makes the same change to each name in turn and stops at the
 // first that is refused.
-func changeVoters(ctx context.Context, env *cli.Env, names []string, change ccm.VoterChange) error {
+func changeVoters(ctx context.Context, env *cli.Env, names []string, change agree.VoterChange) error {
 	c, err := client.Dial(env.RunDir)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const usage = `Checks whether a program is an OCF resource agent
@@ -42,14 +43,14 @@ func Run(env *cli.Env, args []string) int {
 	complain := func(format string, args ...any) int {
 		fmt.Fprintf(env.Stderr, format+"\n", args...)
 		fmt.Fprint(env.Stdout, usage)
-		return cli.ExitError
+		return exitcode.Error
 	}
 	if err := f.Parse(args); err != nil {
 		return complain("ocf-tester: %v", err)
 	}
 	if *help {
 		fmt.Fprint(env.Stdout, usage)
-		return cli.ExitOK
+		return exitcode.OK
 	}
 	switch {
 	case f.NArg() == 0:

@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
@@ -294,7 +295,7 @@ func (c *collector) command(name string, construct Constructor, args ...string) 
 	env := *c.env
 	env.Stdin, env.Stdout, env.Stderr = strings.NewReader(""), &out, &out
 	code := cli.Run(&env, construct(&env), args)
-	if code != cli.ExitOK {
+	if code != exitcode.OK {
 		fmt.Fprintf(&out, "(exit code %d)\n", code)
 	}
 	c.write(name, []byte(c.mask.Text(out.String())))

@@ -21,6 +21,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -93,7 +94,7 @@ missing or not complete.`,
 				return err
 			}
 			if err != nil {
-				return cli.Exitf(cli.ExitCode(err), "crm_report: %w", err)
+				return exitcode.Errorf(exitcode.Of(err), "crm_report: %w", err)
 			}
 			return nil
 		},
@@ -138,13 +139,13 @@ func (c *call) run(ctx context.Context, args []string) error {
 		return nil
 	}
 	if c.cts != "" {
-		return cli.Exitf(cli.ExitUsage, "--cts and --cts-log choose by the log of Pacemaker's test suite, which this cluster does not have: use --from and --to")
+		return exitcode.Errorf(exitcode.Usage, "--cts and --cts-log choose by the log of Pacemaker's test suite, which this cluster does not have: use --from and --to")
 	}
 	if c.sos {
 		c.single, c.asDir = true, true
 	}
 	if err := c.understand(time.Now()); err != nil {
-		return &cli.Exit{Code: cli.ExitUsage, Err: err}
+		return &exitcode.Exit{Code: exitcode.Usage, Err: err}
 	}
 	// A report is of the cluster, whatever file other commands are to work on.
 	for _, v := range []string{"CIB_file", "CIB_shadow"} {
@@ -239,7 +240,7 @@ func (c *call) stream(ctx context.Context) error {
 }
 
 // errIncomplete ends a report that lacks something of a node; what is said already.
-var errIncomplete = &cli.Exit{Code: cli.ExitDisconnect}
+var errIncomplete = &exitcode.Exit{Code: exitcode.Disconnect}
 
 // report makes the whole report.
 func (c *call) report(ctx context.Context) error {
@@ -248,11 +249,11 @@ func (c *call) report(ctx context.Context) error {
 		file = c.dest
 	}
 	if _, err := os.Lstat(file); err == nil {
-		return cli.Exitf(cli.ExitCantCreate, "%s exists already: remove it or name another", file)
+		return exitcode.Errorf(exitcode.CantCreate, "%s exists already: remove it or name another", file)
 	}
 	dir, err := os.MkdirTemp(filepath.Dir(file), ".crm_report-*")
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitCantCreate, Err: err}
+		return &exitcode.Exit{Code: exitcode.CantCreate, Err: err}
 	}
 	defer os.RemoveAll(dir)
 	self, nodes := c.known(ctx)
@@ -279,17 +280,17 @@ func (c *call) report(ctx context.Context) error {
 		failed = c.others(ctx, dir, others)
 	}
 	if ctx.Err() != nil {
-		return cli.Exitf(cli.ExitError, "interrupted: there is no report")
+		return exitcode.Errorf(exitcode.Error, "interrupted: there is no report")
 	}
 	if err := c.describe(dir, self, here, others, failed); err != nil {
 		return err
 	}
 	if c.asDir {
 		if err := os.Rename(dir, file); err != nil {
-			return &cli.Exit{Code: cli.ExitCantCreate, Err: err}
+			return &exitcode.Exit{Code: exitcode.CantCreate, Err: err}
 		}
 	} else if err := archive(dir, filepath.Base(c.dest), file); err != nil {
-		return &cli.Exit{Code: cli.ExitCantCreate, Err: err}
+		return &exitcode.Exit{Code: exitcode.CantCreate, Err: err}
 	}
 	for _, n := range slices.Sorted(maps.Keys(failed)) {
 		fmt.Fprintf(c.env.Stderr, "crm_report: WARN: node %s is %v\n", n, failed[n])

@@ -17,11 +17,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -125,7 +125,7 @@ func (c *call) askDaemon(ctx context.Context, node string, to *os.Root) error {
 	if err == nil { // the end tells whether all was well there
 		_, err = io.Copy(io.Discard, z)
 	}
-	if x := (*cli.Exit)(nil); errors.As(err, &x) { // said by a daemon, not by who reads the stream
+	if x := (*exitcode.Exit)(nil); errors.As(err, &x) { // said by a daemon, not by who reads the stream
 		return x
 	}
 	if err != nil {

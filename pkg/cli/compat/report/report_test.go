@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/verify"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/daemon/peinput"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // asNode makes the test binary the command on the node whose files are in the
@@ -155,7 +156,7 @@ exec "` + bin + `" "$@"
 	var out, errs bytes.Buffer
 	dest := filepath.Join(dir, "brief-outage")
 	args := []string{"-f", "2026-11-21 10:00:00", "-t", "2026-11-21 11:00", "-e", rsh, "-u", "joe", "-n", host + " alpha", "-n", "dead", "-p", "tok'en", dest}
-	if code := run(&out, &errs, filepath.Join(dir, host), args...); code != cli.ExitDisconnect {
+	if code := run(&out, &errs, filepath.Join(dir, host), args...); code != exitcode.Disconnect {
 		t.Fatalf("exit code %d: %s", code, errs.String())
 	}
 	if want := "Collected results are available in " + dest + ".tar.bz2\n"; out.String() != want {
@@ -203,7 +204,7 @@ exec "` + bin + `" "$@"
 		t.Errorf("the missing node is not named:\n%s", got["brief-outage/description.txt"])
 	}
 	errs.Reset()
-	if code := run(&out, &errs, filepath.Join(dir, host), args...); code != cli.ExitCantCreate || !strings.Contains(errs.String(), "exists already") {
+	if code := run(&out, &errs, filepath.Join(dir, host), args...); code != exitcode.CantCreate || !strings.Contains(errs.String(), "exists already") {
 		t.Errorf("a second report over the first: exit code %d, %q", code, errs.String())
 	}
 }

@@ -11,10 +11,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
@@ -108,7 +108,7 @@ func (c *call) alternatives(context.Context) error {
 		}
 	}
 	if len(e.Children) == 0 {
-		return tool.Failed(cli.ExitNoSuchObject, "No OCF providers found for %s", c.arg)
+		return tool.Failed(exitcode.NoSuchObject, "No OCF providers found for %s", c.arg)
 	}
 	c.t.Add(e)
 	return nil
@@ -160,9 +160,9 @@ func (c *call) agents(ctx context.Context) error {
 	list := agentsOf(ctx, standard, provider)
 	if len(list) == 0 {
 		if provider != "" {
-			return tool.Failed(cli.ExitError, "No agents found for standard '%s' and provider '%s'", standard, provider)
+			return tool.Failed(exitcode.Error, "No agents found for standard '%s' and provider '%s'", standard, provider)
 		}
-		return tool.Failed(cli.ExitError, "No agents found for standard '%s'", standard)
+		return tool.Failed(exitcode.Error, "No agents found for standard '%s'", standard)
 	}
 	c.t.List(cmp.Or(provider, standard) + " agents")
 	e := cib.New("agents", "standard", standard)
@@ -197,7 +197,7 @@ func parseAgent(spec string) (class, provider, typ string, ok bool) {
 func (c *call) metadata(ctx context.Context) error {
 	class, provider, typ, ok := parseAgent(c.arg)
 	if !ok {
-		return tool.Failed(cli.ExitNoSuchObject, "'%s' is not a valid agent specification", c.arg)
+		return tool.Failed(exitcode.NoSuchObject, "'%s' is not a valid agent specification", c.arg)
 	}
 	var text string
 	var err error
@@ -209,7 +209,7 @@ func (c *call) metadata(ctx context.Context) error {
 		text, err = lrm.AgentMetaData(ctx, c.agentConfig(), class, provider, typ)
 	}
 	if err != nil {
-		return tool.Failed(cli.ExitNoSuchObject, "Metadata query for %s failed: No such device or address", c.arg)
+		return tool.Failed(exitcode.NoSuchObject, "Metadata query for %s failed: No such device or address", c.arg)
 	}
 	text = strings.TrimRight(text, "\n") + "\n"
 	c.t.Printf("%s", text)

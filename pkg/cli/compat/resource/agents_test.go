@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // The fence agents that the daemon finds are those that clients are told of: crmsh lets
@@ -25,7 +26,7 @@ func TestFenceAgentsOfPath(t *testing.T) {
 	}{
 		{"--list-agents stonith", "fence_mine\n", 0},
 		{"--show-metadata stonith:fence_mine", "<resource-agent name=\"fence_mine\"/>\n", 0},
-		{"--show-metadata stonith:fence_none", "", cli.ExitNoSuchObject},
+		{"--show-metadata stonith:fence_none", "", exitcode.NoSuchObject},
 	} {
 		var out, errs bytes.Buffer
 		env := &cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}

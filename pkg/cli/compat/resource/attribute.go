@@ -5,8 +5,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // The tags of the sets of attributes that a resource has.
@@ -30,7 +30,7 @@ func (c *call) holders(r pengine.Resource) ([]string, error) {
 	c.several(c.named(outermost))
 	if nv := c.hiding(outermost); nv != nil {
 		c.t.Say("WARNING: There is already a meta attribute for '%s' called '%s' (id=%s)\n         Delete '%s' first or use the force option to override", outermost, c.arg, nv.ID(), nv.ID())
-		return nil, tool.Plain(cli.ExitMultiple)
+		return nil, tool.Plain(exitcode.Multiple)
 	}
 	own := c.values(id)
 	c.several(own)
@@ -150,11 +150,11 @@ func (c *call) setOf(ctx context.Context, r pengine.Resource, done map[string]bo
 func (c *call) setAt(ctx context.Context, id string) error {
 	found := c.values(id)
 	if c.several(found) {
-		return tool.Plain(cli.ExitMultiple)
+		return tool.Plain(exitcode.Multiple)
 	}
 	e := findByID(c.root.Path("configuration", "resources"), id)
 	if e == nil { // the clone that a bundle makes is not configured
-		return tool.Plain(cli.ExitNoSuchObject)
+		return tool.Plain(exitcode.NoSuchObject)
 	}
 	set, nv, named := c.set, c.nvpair, c.set
 	if len(found) == 1 {
@@ -214,7 +214,7 @@ func (c *call) deleteParameter(ctx context.Context) error {
 func (c *call) deleteAt(ctx context.Context, id string) error {
 	found := c.values(id)
 	if c.several(found) {
-		return tool.Plain(cli.ExitMultiple)
+		return tool.Plain(exitcode.Multiple)
 	}
 	if len(found) == 0 {
 		return nil
@@ -236,9 +236,9 @@ func (c *call) deleteAt(ctx context.Context, id string) error {
 func (c *call) setProperty(ctx context.Context) error {
 	switch {
 	case c.elem == "":
-		return tool.Failed(cli.ExitNoSuchObject, "Must specify -t with resource type")
+		return tool.Failed(exitcode.NoSuchObject, "Must specify -t with resource type")
 	case c.value == "":
-		return tool.Failed(cli.ExitNoSuchObject, "Must supply -v with new value")
+		return tool.Failed(exitcode.NoSuchObject, "Must supply -v with new value")
 	}
 	return c.edit(ctx, cib.Op{Verb: cib.VerbModify, Scope: "resources", XML: cib.New(c.elem, "id", c.id, c.arg, c.value)})
 }
@@ -246,7 +246,7 @@ func (c *call) setProperty(ctx context.Context) error {
 // remove deletes the resource from the configuration.
 func (c *call) remove(ctx context.Context) error {
 	if c.elem == "" {
-		return tool.Failed(cli.ExitNoSuchObject, "You need to specify a resource type with -t")
+		return tool.Failed(exitcode.NoSuchObject, "You need to specify a resource type with -t")
 	}
 	return c.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "resources", XML: cib.New(c.elem, "id", c.id)})
 }

@@ -10,9 +10,9 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Cleanup is crm_resource --cleanup as a part of another command; "" chooses all.
@@ -33,7 +33,7 @@ func (c *call) cleanup(ctx context.Context) error {
 	chosen := c.chosen()
 	if c.live && c.at.OK() && !c.at.Online() && !(refresh && c.rsc.OK() && len(chosen) > 0) {
 		c.t.Say("Node %s is not online", c.node)
-		return tool.Plain(cli.ExitDisconnect)
+		return tool.Plain(exitcode.Disconnect)
 	}
 	operation, err := c.chosenOperation()
 	if err != nil {

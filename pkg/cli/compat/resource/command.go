@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // timeout bounds the calls of the daemon for one command.
@@ -182,10 +183,10 @@ func (c *call) find(needs need) error {
 			c.rsc = c.status.FindHistory(c.id) // old histories number anonymous instances in their own way
 		}
 		if !c.rsc.OK() || c.rsc.Unique() && c.rsc.Instance() >= 0 && c.rsc.ID() != c.id && !slices.Contains(configuring, c.command) {
-			return tool.Failed(cli.ExitNoSuchObject, "Resource '%s' not found", c.id)
+			return tool.Failed(exitcode.NoSuchObject, "Resource '%s' not found", c.id)
 		}
 		if p := c.rsc.Parent(); slices.Contains(placing, c.command) && strings.Contains(c.id, ":") && p.OK() && p.Kind() == pengine.Clone {
-			return tool.Failed(cli.ExitInvalid, "Cannot operate on clone resource instance '%s'", c.id)
+			return tool.Failed(exitcode.Invalid, "Cannot operate on clone resource instance '%s'", c.id)
 		}
 	}
 	if c.node == "" {
@@ -197,7 +198,7 @@ func (c *call) find(needs need) error {
 			return nil
 		}
 	}
-	return tool.Failed(cli.ExitNoSuchObject, "Node '%s' not found", c.node)
+	return tool.Failed(exitcode.NoSuchObject, "Node '%s' not found", c.node)
 }
 
 // placing are the commands that cannot tell the instances of a clone apart.
@@ -216,7 +217,7 @@ func (c *call) load(ctx context.Context) error {
 	defer cancel()
 	doc, err := source.Load(ctx, c.env, source.Source{})
 	if err != nil {
-		return source.Reworded(err, cli.ExitNoSuchObject, tool.Failed(cli.ExitNoSuchObject, source.NotConnected).Error())
+		return source.Reworded(err, exitcode.NoSuchObject, tool.Failed(exitcode.NoSuchObject, source.NotConnected).Error())
 	}
 	first := c.root == nil
 	c.root, c.live, c.partial = doc.Root, doc.Live, doc.Partial
@@ -232,7 +233,7 @@ func (c *call) load(ctx context.Context) error {
 func schedule(root *cib.Element, o pengine.Options) (*pengine.Result, error) {
 	res, err := pengine.Schedule(root, time.Now(), o)
 	if err != nil {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	return res, nil
 }
@@ -260,7 +261,7 @@ func (c *call) edit(ctx context.Context, op cib.Op) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := source.Edit(ctx, c.env, op)
-	var x *cli.Exit
+	var x *exitcode.Exit
 	switch {
 	case err == nil:
 		return nil

@@ -14,12 +14,13 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/node/exclusion"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/plain"
 	"github.com/quorate/quorate/pkg/sys/version"
@@ -62,7 +63,7 @@ func (c *call) execute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var op lrm.Op
+	var op lrmcore.Op
 	if c.id != "" {
 		op, err = c.configuredOp()
 	} else {
@@ -111,13 +112,13 @@ func pairs(words []string) (out []pengine.Param, err error) {
 }
 
 // configuredOp is an operation of the resource; of a clone, of its first instance.
-func (c *call) configuredOp() (lrm.Op, error) {
+func (c *call) configuredOp() (lrmcore.Op, error) {
 	r := c.rsc
 	if r.Kind() == pengine.Clone && len(r.Children()) > 0 {
 		if changesRole[c.command] && !c.force && len(r.Running()) > 0 {
 			c.t.Say("It is not safe to %s %s here: the cluster claims it is already active", c.command, c.id)
 			c.t.Say("Try setting target-role=Stopped first or specifying the force option")
-			return lrm.Op{}, tool.Plain(cli.ExitUnsafe)
+			return lrmcore.Op{}, tool.Plain(exitcode.Unsafe)
 		}
 		if r = r.Children()[0]; r.Unique() {
 			c.id = r.ID()
@@ -129,7 +130,7 @@ func (c *call) configuredOp() (lrm.Op, error) {
 			kind = "bundled"
 		}
 		c.t.Say("Sorry, the %s option doesn't support %s resources", c.command, kind)
-		return lrm.Op{}, tool.Plain(cli.ExitUnimplemented)
+		return lrmcore.Op{}, tool.Plain(exitcode.Unimplemented)
 	}
 	if c.live && !c.force {
 		switch risk := c.secondCopy(r); {
@@ -139,7 +140,7 @@ func (c *call) configuredOp() (lrm.Op, error) {
 		default:
 			c.t.Say("It is not safe to %s %s here: %s", c.command, c.id, risk)
 			c.t.Say("Try setting target-role=Stopped first or specifying the force option")
-			return lrm.Op{}, tool.Plain(cli.ExitUnsafe)
+			return lrmcore.Op{}, tool.Plain(exitcode.Unsafe)
 		}
 	}
 	params := map[string]string{}
@@ -147,22 +148,22 @@ func (c *call) configuredOp() (lrm.Op, error) {
 	for k, v := range meta(r) {
 		params["CRM_meta_"+k] = v
 	}
-	return lrm.Op{Resource: executed(r), Class: r.Class(), Provider: r.Provider(), Type: r.Type(), Params: params,
+	return lrmcore.Op{Resource: executed(r), Class: r.Class(), Provider: r.Provider(), Type: r.Type(), Params: params,
 		Timeout: r.Timeout(actions[c.command]), KeepProcesses: exclusion.KeepProcesses(r)}, nil
 }
 
 // agentOp is an operation of the agent of --class, --provider and --agent, with the
 // parameters of --option.
-func (c *call) agentOp(ctx context.Context) (lrm.Op, error) {
+func (c *call) agentOp(ctx context.Context) (lrmcore.Op, error) {
 	options, err := pairs(c.options)
 	if err != nil {
-		return lrm.Op{}, err
+		return lrmcore.Op{}, err
 	}
 	_, err = lrm.AgentMetaData(ctx, c.agentConfig(), c.class, c.provider, c.agent)
 	if err != nil || (c.class == "ocf") != (c.provider != "") {
-		return lrm.Op{}, tool.Usage("%s:%s:%s is not a known resource", c.class, c.provider, c.agent)
+		return lrmcore.Op{}, tool.Usage("%s:%s:%s is not a known resource", c.class, c.provider, c.agent)
 	}
-	op := lrm.Op{Resource: "test", Class: c.class, Provider: c.provider, Type: c.agent, Params: map[string]string{}, Timeout: agentTimeout}
+	op := lrmcore.Op{Resource: "test", Class: c.class, Provider: c.provider, Type: c.agent, Params: map[string]string{}, Timeout: agentTimeout}
 	for _, p := range options {
 		op.Params[p.Name] = p.Value
 	}
@@ -170,7 +171,7 @@ func (c *call) agentOp(ctx context.Context) (lrm.Op, error) {
 }
 
 // tellResult shows what came of an operation, and which parameters were replaced for it.
-func (c *call) tellResult(op lrm.Op, replaced []string, res lrm.Result, stdout, stderr string) {
+func (c *call) tellResult(op lrmcore.Op, replaced []string, res lrmcore.Result, stdout, stderr string) {
 	e := cib.New("resource-agent-action", "action", c.command, "class", op.Class, "type", op.Type)
 	of, quoted, agent := "", "", op.Class+":"+op.Type
 	if c.id != "" {
@@ -189,8 +190,8 @@ func (c *call) tellResult(op lrm.Op, replaced []string, res lrm.Result, stdout, 
 		overrides = overrides.WithChild(o)
 		c.t.Item("", "Overriding the cluster configuration%s with '%s' = '%s'", quoted, name, op.Params[name])
 	}
-	if res.Status == lrm.NotSupported { // an answer like any other, where nobody decides by it
-		res.Status = lrm.Done
+	if res.Status == lrmcore.NotSupported { // an answer like any other, where nobody decides by it
+		res.Status = lrmcore.Done
 	}
 	word, ended, reason := pengine.ResultText(res.RC), pengine.StatusText(int(res.Status)), ""
 	status := cib.New("agent-status", "code", strconv.Itoa(res.RC), "message", word, "execution_code", strconv.Itoa(int(res.Status)), "execution_message", ended)
@@ -201,7 +202,7 @@ func (c *call) tellResult(op lrm.Op, replaced []string, res lrm.Result, stdout, 
 		status, reason = status.WithAttr("reason", res.ExitReason), ": "+plain.Line(res.ExitReason)
 	}
 	c.t.Add(e.WithChildren(append([]*cib.Element{overrides, status}, result.Command(res.RC, stdout, stderr)...)...))
-	if res.Status == lrm.Done {
+	if res.Status == lrmcore.Done {
 		c.t.Infof("Operation %s%s (%s) returned %d (%s%s)\n", c.command, of, agent, res.RC, word, reason)
 	} else if !c.t.Structured() {
 		c.t.Say("Operation %s%s (%s) could not be executed (%s%s)", c.command, of, agent, ended, reason)

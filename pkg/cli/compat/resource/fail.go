@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // fail pretends that the resource failed on a node: the failure is counted there, and
@@ -15,12 +15,12 @@ func (c *call) fail(ctx context.Context) error {
 	switch {
 	case c.rsc.Kind() != pengine.Primitive:
 		c.t.Say("We can only process primitive resources, not %s", c.id)
-		return tool.Plain(cli.ExitSoftware)
+		return tool.Plain(exitcode.Software)
 	case !c.live:
-		return tool.Failed(cli.ExitDisconnect, "Error connecting to the controller: a failure can be pretended in a running cluster only")
+		return tool.Failed(exitcode.Disconnect, "Error connecting to the controller: a failure can be pretended in a running cluster only")
 	case !c.at.Online():
 		c.t.Say("Node %s is not online", c.node)
-		return tool.Plain(cli.ExitDisconnect)
+		return tool.Plain(exitcode.Disconnect)
 	}
 	agent := c.rsc.Class() + ":" + c.rsc.Provider() + ":" + c.rsc.Type()
 	if _, err := c.request(ctx, &client.Request{Verb: client.VerbFail, Resource: executed(c.rsc), Node: c.node, Agent: agent}); err != nil {

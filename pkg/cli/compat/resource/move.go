@@ -8,10 +8,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/config/plan"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // target is the id of the resource whose constraints are meant. No constraint can be
@@ -39,7 +39,7 @@ func (c *call) until() (string, error) {
 	span, err := cib.ParseSpan(c.lifetime)
 	if err != nil {
 		c.t.Say("Invalid duration specified: %s\nPlease refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", c.lifetime)
-		return "", &cli.Exit{Code: cli.ExitUsage}
+		return "", &exitcode.Exit{Code: exitcode.Usage}
 	}
 	return result.Time(span.After(time.Now())), nil
 }
@@ -75,10 +75,10 @@ func (c *call) here(lost bool) (string, error) {
 	case promotable && len(promoted) == 1:
 		return promoted[0], nil
 	case promotable:
-		return "", cli.Exitf(cli.ExitUsage, "Resource '%s' not moved: active in %d locations (promoted in %d).\nTo prevent '%s' from running on a specific location, specify a node."+
+		return "", exitcode.Errorf(exitcode.Usage, "Resource '%s' not moved: active in %d locations (promoted in %d).\nTo prevent '%s' from running on a specific location, specify a node."+
 			"To prevent '%s' from being promoted at a specific location, specify a node and the --promoted option.", c.id, len(nodes), len(promoted), c.id, c.id)
 	}
-	return "", cli.Exitf(cli.ExitUsage, "Resource '%s' not moved: active in %d locations.\nTo prevent '%s' from running on a specific location, specify a node.",
+	return "", exitcode.Errorf(exitcode.Usage, "Resource '%s' not moved: active in %d locations.\nTo prevent '%s' from running on a specific location, specify a node.",
 		c.id, len(nodes), c.id)
 }
 
@@ -155,10 +155,10 @@ func (c *call) move(ctx context.Context) error {
 	case len(at) > 1 && len(safe) == 1 && c.rsc.Kind() == pengine.Primitive:
 		on = safe[0] == c.node
 	case len(at) > 1 && c.rsc.Kind() != pengine.Clone:
-		return tool.Plain(cli.ExitMultiple)
+		return tool.Plain(exitcode.Multiple)
 	}
 	if on && !c.force {
-		return tool.Plain(cli.ExitExists)
+		return tool.Plain(exitcode.Exists)
 	}
 	end, err := c.until()
 	if err != nil {
@@ -232,7 +232,7 @@ func (c *call) unfencing() error {
 // prefer puts a preference in the place of what has moved or banned a resource before. In a running
 // cluster an earlier preference is replaced in one change, or the resource would set off for its usual node.
 func (c *call) prefer(ctx context.Context, r, end string) error {
-	e, replaces := Preference(r, c.role(), c.node, end), false
+	e, replaces := plan.Preference(r, c.role(), c.node, end), false
 	for _, old := range c.removable(r, c.node, true) {
 		if c.live && old.ID() == e.ID() {
 			replaces = true
@@ -264,10 +264,6 @@ func expired(e *cib.Element, now time.Time) bool {
 	}
 	return false
 }
-
-// Preference is the constraint of --move: a resource belongs on a node, until a time
-// as "2006-01-02 15:04:05Z" if end is not "".
-func Preference(r, role, node, end string) *cib.Element { return plan.Preference(r, role, node, end) }
 
 // Temporary returns the constraints of --move and --ban in a document, of one resource
 // or all (r ""), of one node or all; with anyPreference also preferences of other nodes.

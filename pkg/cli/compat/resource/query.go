@@ -9,11 +9,11 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // list shows all resources.
@@ -271,7 +271,7 @@ func (c *call) getProperty(context.Context) error {
 func (c *call) digests(context.Context) error {
 	r := c.rsc
 	if r.Kind() != pengine.Primitive {
-		return tool.Plain(cli.ExitUnimplemented)
+		return tool.Plain(exitcode.Unimplemented)
 	}
 	over, err := pairs(c.args)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // record is what the status says of one primitive on one node.
@@ -109,7 +109,7 @@ func (c *call) awaitReplies(ctx context.Context, n int, asked []record, done fun
 		case err != nil:
 			return err
 		case !some:
-			return tool.Failed(cli.ExitTimeout, "%s has not answered for %s within %v; it may still do it", asked[0].node.Name(), executed(asked[0].rsc), timeout)
+			return tool.Failed(exitcode.Timeout, "%s has not answered for %s within %v; it may still do it", asked[0].node.Name(), executed(asked[0].rsc), timeout)
 		}
 	}
 	c.t.Infof("%s... got reply (done)\n", strings.Repeat("... got reply\n", n-1))

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // idleLimit is how long a restart without --timeout waits for a cluster that has nothing
@@ -40,9 +40,9 @@ func (c *call) restart(ctx context.Context) error {
 		}
 		c.t.Say("%s is not running %s and so cannot be restarted", c.id, where)
 		c.notePartialView()
-		return tool.Plain(cli.ExitNoSuchObject)
+		return tool.Plain(exitcode.NoSuchObject)
 	case !c.live:
-		return tool.Failed(cli.ExitDisconnect, "A resource can be restarted in a running cluster only, not in a file")
+		return tool.Failed(exitcode.Disconnect, "A resource can be restarted in a running cluster only, not in a file")
 	}
 	affected, err := c.rehearse(ctx)
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *call) awaitFencing(ctx context.Context, until time.Time) error {
 		return i < 0, nil
 	})
 	if err == nil && !over {
-		return tool.Failed(cli.ExitTimeout, "%s is not restarted: %s has not been fenced; see quorate status", c.id, target)
+		return tool.Failed(exitcode.Timeout, "%s is not restarted: %s has not been fenced; see quorate status", c.id, target)
 	}
 	return err
 }
@@ -124,9 +124,9 @@ func (c *call) rehearse(ctx context.Context) (affected []part, err error) {
 	case err != nil:
 		return nil, err
 	case !c.runs(usual):
-		return nil, tool.Failed(cli.ExitError, "%s is not restarted: it is being stopped already; see quorate why %[1]s", c.id)
+		return nil, tool.Failed(exitcode.Error, "%s is not restarted: it is being stopped already; see quorate why %[1]s", c.id)
 	case c.runs(held):
-		return nil, tool.Failed(cli.ExitError, "%s is not restarted: the cluster would not stop it, because it or what depends on it is unmanaged or blocked; see quorate why %[1]s", c.id)
+		return nil, tool.Failed(exitcode.Error, "%s is not restarted: the cluster would not stop it, because it or what depends on it is unmanaged or blocked; see quorate why %[1]s", c.id)
 	}
 	for _, top := range c.status.Top() {
 		list := []pengine.Resource{top}
@@ -203,7 +203,7 @@ func (c *call) awaitAll(ctx context.Context, until time.Time, what string, remai
 		return c.limit == "" && time.Since(busy) > idleLimit, err
 	})
 	if err == nil && len(left) > 0 {
-		return tool.Failed(cli.ExitTimeout, "Could not complete %s of %s, %d resources remaining: %s", what, c.id, len(left), strings.Join(left, " "))
+		return tool.Failed(exitcode.Timeout, "Could not complete %s of %s, %d resources remaining: %s", what, c.id, len(left), strings.Join(left, " "))
 	}
 	return err
 }

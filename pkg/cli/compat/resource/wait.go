@@ -10,10 +10,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // The time between two looks at a cluster that settles grows from firstPoll to lastPoll.
@@ -129,5 +129,5 @@ func (c *call) wait(ctx context.Context) error {
 		return err
 	}
 	c.t.Infof("Pending actions:\n%s\n", strings.Join(left, "\n"))
-	return tool.Plain(cli.ExitTimeout)
+	return tool.Plain(exitcode.Timeout)
 }

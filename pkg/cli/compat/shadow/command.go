@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // timeout bounds the calls of the daemon.
@@ -94,7 +95,7 @@ func (f *flags) run(ctx context.Context) error {
 				return err
 			}
 		} else if err := remove(source.ShadowFile(f.remove)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return cli.Exitf(cli.ExitIOErr, "Could not remove shadow instance '%s': %w", f.remove, err)
+			return exitcode.Errorf(exitcode.IOErr, "Could not remove shadow instance '%s': %w", f.remove, err)
 		}
 		f.t.Printf("Please remember to unset the CIB_shadow variable by pasting the following into your shell:\n  unset CIB_shadow\n")
 		return nil
@@ -111,9 +112,9 @@ func exists(name string) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, fs.ErrNotExist):
-		return cli.Exitf(cli.ExitNoSuchObject, "Could not access shadow instance '%s': No such file or directory", name)
+		return exitcode.Errorf(exitcode.NoSuchObject, "Could not access shadow instance '%s': No such file or directory", name)
 	}
-	return cli.Exitf(cli.ExitIOErr, "Could not access shadow instance '%s': %w", name, err)
+	return exitcode.Errorf(exitcode.IOErr, "Could not access shadow instance '%s': %w", name, err)
 }
 
 // active is the configuration that copies are made of: not a copy.
@@ -121,7 +122,7 @@ func active(ctx context.Context, env *cli.Env) (*cib.Element, error) {
 	defer unset("CIB_shadow")()
 	doc, err := source.Load(ctx, env, source.Source{})
 	if err != nil {
-		return nil, source.Reworded(err, cli.ExitNoSuchObject, "Could not connect to CIB: No such device or address")
+		return nil, source.Reworded(err, exitcode.NoSuchObject, "Could not connect to CIB: No such device or address")
 	}
 	return doc.Root, nil
 }
@@ -164,7 +165,7 @@ func (f *flags) make(ctx context.Context, name string, empty bool) error {
 // vacant refuses to replace a copy without --force.
 func (f *flags) vacant(name string) error {
 	if _, err := os.Stat(source.ShadowFile(name)); err == nil && !f.force {
-		return cli.Exitf(cli.ExitCantCreate, "A shadow instance '%s' already exists.\n  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.", name)
+		return exitcode.Errorf(exitcode.CantCreate, "A shadow instance '%s' already exists.\n  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.", name)
 	}
 	return nil
 }
@@ -172,7 +173,7 @@ func (f *flags) vacant(name string) error {
 func (f *flags) save(name string, root *cib.Element) error {
 	file := source.ShadowFile(name)
 	failed := func(err error) error {
-		return cli.Exitf(cli.ExitCantCreate, "Could not create the shadow instance '%s': %w", name, err)
+		return exitcode.Errorf(exitcode.CantCreate, "Could not create the shadow instance '%s': %w", name, err)
 	}
 	// On a machine without Pacemaker's packages nobody has made the directory.
 	if err := os.MkdirAll(filepath.Dir(file), 0o750); err != nil {
@@ -230,7 +231,7 @@ func (f *flags) use(name, text string) error {
 	cmd.Env = append(os.Environ(), "CIB_shadow="+name, "PS1=shadow["+name+"] # ")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
-		return cli.Exitf(cli.ExitError, "the shell %s ended: %w", shell, err)
+		return exitcode.Errorf(exitcode.Error, "the shell %s ended: %w", shell, err)
 	}
 	return nil
 }
@@ -242,7 +243,7 @@ func (f *flags) upload(ctx context.Context) error {
 	}
 	root, _, err := cib.ReadFile(source.ShadowFile(f.commit))
 	if err != nil {
-		return cli.Exitf(cli.ExitDataErr, "Could not parse the shadow instance '%s': %w", f.commit, err)
+		return exitcode.Errorf(exitcode.DataErr, "Could not parse the shadow instance '%s': %w", f.commit, err)
 	}
 	defer unset("CIB_shadow")()
 	op := cib.Op{Verb: cib.VerbReplace, XML: root, KeepStatus: source.Local() == "", Why: "crm_shadow --commit " + f.commit}
@@ -250,7 +251,7 @@ func (f *flags) upload(ctx context.Context) error {
 		op.XML, op.Scope = conf, "configuration"
 	}
 	if err := source.Edit(ctx, f.env, op); err != nil {
-		return cli.Exitf(source.ExitCode(err), "Could not commit shadow instance '%s' to the CIB: %w", f.commit, err)
+		return exitcode.Errorf(source.ExitCode(err), "Could not commit shadow instance '%s' to the CIB: %w", f.commit, err)
 	}
 	return nil
 }
@@ -259,7 +260,7 @@ func (f *flags) upload(ctx context.Context) error {
 func (f *flags) query(ctx context.Context) error {
 	name := os.Getenv("CIB_shadow")
 	if name == "" {
-		return cli.Exitf(cli.ExitNoSuchObject, "No active shadow configuration defined")
+		return exitcode.Errorf(exitcode.NoSuchObject, "No active shadow configuration defined")
 	}
 	file := source.ShadowFile(name)
 	switch {
@@ -280,7 +281,7 @@ func (f *flags) query(ctx context.Context) error {
 	}
 	root, _, err := cib.ReadFile(file)
 	if err != nil {
-		return cli.Exitf(cli.ExitDataErr, "Could not parse the shadow instance '%s': %w", name, err)
+		return exitcode.Errorf(exitcode.DataErr, "Could not parse the shadow instance '%s': %w", name, err)
 	}
 	if f.display {
 		fmt.Fprintf(f.t.Text(), "%s", cib.Print(root))
@@ -293,25 +294,25 @@ func (f *flags) query(ctx context.Context) error {
 	}
 	patch, err := cib.MakePatch(live, root, true)
 	if err != nil {
-		return cli.Exitf(cib.ExitCode(err), "%w", err)
+		return exitcode.Errorf(cib.ExitCode(err), "%w", err)
 	}
 	if patch == nil {
 		return nil
 	}
 	printPatch(f.t.Text(), live, root, patch)
 	f.t.Add(patch)
-	return &cli.Exit{Code: cli.ExitError}
+	return &exitcode.Exit{Code: exitcode.Error}
 }
 
 func (f *flags) edited(file string) error {
 	editor := os.Getenv("EDITOR")
 	if editor == "" {
-		return cli.Exitf(cli.ExitNotConfigured, "No value for EDITOR defined")
+		return exitcode.Errorf(exitcode.NotConfigured, "No value for EDITOR defined")
 	}
 	cmd := exec.Command("/bin/sh", "-c", editor+` "$1"`, "sh", file)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
-		return cli.Exitf(cli.ExitError, "%s ended: %w", editor, err)
+		return exitcode.Errorf(exitcode.Error, "%s ended: %w", editor, err)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -37,7 +38,7 @@ func command(env *cli.Env, name string) (*cobra.Command, *options) {
 		Short: "simulate the cluster's response to events",
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return cli.Exitf(cli.ExitUsage, "%s: unexpected argument %q; see %s --help", name, args[0], name)
+				return exitcode.Errorf(exitcode.Usage, "%s: unexpected argument %q; see %s --help", name, args[0], name)
 			}
 			return nil
 		},
@@ -47,7 +48,7 @@ func command(env *cli.Env, name string) (*cobra.Command, *options) {
 	c.CompletionOptions.DisableDefaultCmd = true
 	c.SetHelpFunc(func(c *cobra.Command, _ []string) { fmt.Fprint(env.Stdout, help(name)) })
 	c.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		return cli.Exitf(cli.ExitUsage, "%s: %w; see %s --help-all", name, err, name)
+		return exitcode.Errorf(exitcode.Usage, "%s: %w; see %s --help-all", name, err, name)
 	})
 	return c, o
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const cluster = `<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.5" have-quorum="1" dc-uuid="1">
@@ -258,23 +259,23 @@ func TestRefused(t *testing.T) {
 		code int
 		text string
 	}{
-		{[]string{"-x", "/nonexistent/cib.xml"}, cli.ExitNoInput, "/nonexistent/cib.xml"},
-		{[]string{}, cli.ExitUsage, "--xml-file"},
-		{[]string{"-x", f, "more"}, cli.ExitUsage, `"more"`},
-		{[]string{"-x", f, "--nope"}, cli.ExitUsage, "--nope"},
-		{[]string{"-x", f, "-N", "x"}, cli.ExitUsage, `"x"`},
-		{[]string{"-x", f, "-t", "yesterday"}, cli.ExitUsage, "yesterday"},
-		{[]string{"-x", f, "-q", "perhaps"}, cli.ExitUsage, "perhaps"},
-		{[]string{"-x", f, "-S", "-F", "foo"}, cli.ExitUsage, "foo"},
-		{[]string{"-x", f, "-d", "n9"}, cli.ExitNoSuchObject, "n9"},
-		{[]string{"-x", f, "-i", "zz_stop_0@n1=1"}, cli.ExitNoSuchObject, "zz"},
-		{[]string{"-x", f, "-S", "-O", "/nonexistent/x"}, cli.ExitCantCreate, "/nonexistent/x"},
-		{[]string{"-x", f, "--output-as=html"}, cli.ExitNoSuchObject, "html"},
-		{[]string{"-X"}, cli.ExitUsage, "--in-place"},
-		{[]string{"-L"}, cli.ExitDisconnect, "not running"},
-		{[]string{"-x", write(t, "<cib")}, cli.ExitDataErr, "cib.xml:1"},
-		{[]string{"-x", write(t, "<nodes/>")}, cli.ExitDataErr, "<nodes>"},
-		{[]string{"-x", write(t, strings.Replace(cluster, `id="alone" `, `id="alone" foo="1" `, 1))}, cli.ExitConfig, "foo"},
+		{[]string{"-x", "/nonexistent/cib.xml"}, exitcode.NoInput, "/nonexistent/cib.xml"},
+		{[]string{}, exitcode.Usage, "--xml-file"},
+		{[]string{"-x", f, "more"}, exitcode.Usage, `"more"`},
+		{[]string{"-x", f, "--nope"}, exitcode.Usage, "--nope"},
+		{[]string{"-x", f, "-N", "x"}, exitcode.Usage, `"x"`},
+		{[]string{"-x", f, "-t", "yesterday"}, exitcode.Usage, "yesterday"},
+		{[]string{"-x", f, "-q", "perhaps"}, exitcode.Usage, "perhaps"},
+		{[]string{"-x", f, "-S", "-F", "foo"}, exitcode.Usage, "foo"},
+		{[]string{"-x", f, "-d", "n9"}, exitcode.NoSuchObject, "n9"},
+		{[]string{"-x", f, "-i", "zz_stop_0@n1=1"}, exitcode.NoSuchObject, "zz"},
+		{[]string{"-x", f, "-S", "-O", "/nonexistent/x"}, exitcode.CantCreate, "/nonexistent/x"},
+		{[]string{"-x", f, "--output-as=html"}, exitcode.NoSuchObject, "html"},
+		{[]string{"-X"}, exitcode.Usage, "--in-place"},
+		{[]string{"-L"}, exitcode.Disconnect, "not running"},
+		{[]string{"-x", write(t, "<cib")}, exitcode.DataErr, "cib.xml:1"},
+		{[]string{"-x", write(t, "<nodes/>")}, exitcode.DataErr, "<nodes>"},
+		{[]string{"-x", write(t, strings.Replace(cluster, `id="alone" `, `id="alone" foo="1" `, 1))}, exitcode.Config, "foo"},
 	} {
 		code, stdout, stderr := call(t, "", c.args...)
 		if code != c.code || !strings.Contains(stderr, c.text) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine/simulate"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // liveTimeout bounds the wait for the daemon's answer.
@@ -22,17 +22,17 @@ func (o *options) read() (text, name string, err error) {
 	case o.file != "" && o.file != "-":
 		b, err := source.ReadFile(o.file)
 		if err != nil {
-			return "", "", &cli.Exit{Code: source.NoInput(err), Err: fmt.Errorf("%s: %w", o.name, err)}
+			return "", "", &exitcode.Exit{Code: source.NoInput(err), Err: fmt.Errorf("%s: %w", o.name, err)}
 		}
 		return b, o.file, nil
 	case o.pipe || o.file == "-":
 		text, err := cib.ReadText(o.env.Stdin, "standard input")
 		if err != nil {
-			return "", "", &cli.Exit{Code: source.NoInput(err), Err: fmt.Errorf("%s: %w", o.name, err)}
+			return "", "", &exitcode.Exit{Code: source.NoInput(err), Err: fmt.Errorf("%s: %w", o.name, err)}
 		}
 		return text, "standard input", nil
 	}
-	return "", "", cli.Exitf(cli.ExitUsage, "%s: what to simulate on? Name a file (--xml-file), standard input (--xml-pipe) or the running cluster (--live-check)", o.name)
+	return "", "", exitcode.Errorf(exitcode.Usage, "%s: what to simulate on? Name a file (--xml-file), standard input (--xml-pipe) or the running cluster (--live-check)", o.name)
 }
 
 // load returns the CIB to work on, in today's dialect and checked.
@@ -50,15 +50,15 @@ func (o *options) load() (*cib.Element, error) {
 func (o *options) parse(text, name string) (*cib.Element, error) {
 	root, err := cib.ParseText(text, name)
 	if err != nil {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	if root.Name != "cib" {
-		return nil, cli.Exitf(cli.ExitDataErr, "%s:%d: the document is a <%s>, not a <cib>", name, root.Line, root.Name)
+		return nil, exitcode.Errorf(exitcode.DataErr, "%s:%d: the document is a <%s>, not a <cib>", name, root.Line, root.Name)
 	}
 	if cib.IsHeartbeat2(root) {
 		up, report, err := cib.Upgrade(root)
 		if err != nil {
-			return nil, &cli.Exit{Code: cli.ExitConfig, Err: fmt.Errorf("%s: %w", name, err)}
+			return nil, &exitcode.Exit{Code: exitcode.Config, Err: fmt.Errorf("%s: %w", name, err)}
 		}
 		root = up
 		if o.verbose > 0 {
@@ -86,7 +86,7 @@ func (o *options) check(root *cib.Element, name string) error {
 		fmt.Fprintf(o.env.Stderr, "%s:%d: %s\n", name, p.Line, p.Sentence)
 	}
 	if bad > 0 {
-		return cli.Exitf(cli.ExitConfig, "%s: the configuration in %s has %d errors; correct them, or set validate-with=\"none\" to go on regardless", o.name, name, bad)
+		return exitcode.Errorf(exitcode.Config, "%s: the configuration in %s has %d errors; correct them, or set validate-with=\"none\" to go on regardless", o.name, name, bad)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (o *options) loadLive() (*cib.Element, error) {
 	defer cancel()
 	doc, err := source.Load(ctx, o.env, source.Source{})
 	if err != nil {
-		return nil, source.Reworded(err, cli.ExitNoInput, "crm_simulate: CIB query failed: Input file not available")
+		return nil, source.Reworded(err, exitcode.NoInput, "crm_simulate: CIB query failed: Input file not available")
 	}
 	return doc.Root, nil
 }
@@ -107,7 +107,7 @@ func (o *options) events(now time.Time) (simulate.Events, []simulate.OpSpec, err
 		Standby: o.standby, Activate: o.activate, Quorum: o.quorum, Watchdog: o.watchdog, Now: now}
 	for _, b := range [][2]string{{"quorum", o.quorum}, {"watchdog", o.watchdog}} {
 		if _, err := cib.ParseBool(b[1]); b[1] != "" && err != nil {
-			return v, nil, cli.Exitf(cli.ExitUsage, "%s: --%s=%s: the value is not a boolean: use 1 (or true) or 0 (or false)", o.name, b[0], b[1])
+			return v, nil, exitcode.Errorf(exitcode.Usage, "%s: --%s=%s: the value is not a boolean: use 1 (or true) or 0 (or false)", o.name, b[0], b[1])
 		}
 	}
 	var fail []simulate.OpSpec
@@ -118,7 +118,7 @@ func (o *options) events(now time.Time) (simulate.Events, []simulate.OpSpec, err
 		for _, s := range l.in {
 			op, err := simulate.ParseOpSpec(s)
 			if err != nil {
-				return v, nil, &cli.Exit{Code: cli.ExitUsage, Err: fmt.Errorf("%s: %w", o.name, err)}
+				return v, nil, &exitcode.Exit{Code: exitcode.Usage, Err: fmt.Errorf("%s: %w", o.name, err)}
 			}
 			*l.out = append(*l.out, op)
 		}

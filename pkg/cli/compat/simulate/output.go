@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // output is where the text goes: standard output or a file.
@@ -29,13 +29,13 @@ func (o *options) output() (*output, error) {
 	case "", "text":
 	case "xml", "json":
 	default:
-		return nil, cli.Exitf(cli.ExitNoSuchObject, "%s: --output-as=%s: there is no such format: use text, xml or json", o.name, o.outputAs)
+		return nil, exitcode.Errorf(exitcode.NoSuchObject, "%s: --output-as=%s: there is no such format: use text, xml or json", o.name, o.outputAs)
 	}
 	out := &output{w: &bytes.Buffer{}, dest: o.env.Stdout, name: o.name, json: o.outputAs == "json"}
 	if o.outputTo != "" && o.outputTo != "-" {
 		f, err := os.Create(o.outputTo)
 		if err != nil {
-			return nil, &cli.Exit{Code: cli.ExitCantCreate, Err: fmt.Errorf("%s: %w", o.name, err)}
+			return nil, &exitcode.Exit{Code: exitcode.CantCreate, Err: fmt.Errorf("%s: %w", o.name, err)}
 		}
 		out.dest, out.file = f, f
 	}
@@ -51,7 +51,7 @@ func (out *output) close(err error) error {
 		}
 	}
 	if err == nil && werr != nil {
-		err = &cli.Exit{Code: cli.ExitIOErr, Err: fmt.Errorf("%s: %w", out.name, werr)}
+		err = &exitcode.Exit{Code: exitcode.IOErr, Err: fmt.Errorf("%s: %w", out.name, werr)}
 	}
 	return err
 }
@@ -104,14 +104,14 @@ func (o *options) save(name string, write func(io.Writer) error) error {
 	}
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o640)
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitCantCreate, Err: fmt.Errorf("%s: %w", o.name, err)}
+		return &exitcode.Exit{Code: exitcode.CantCreate, Err: fmt.Errorf("%s: %w", o.name, err)}
 	}
 	err = write(f)
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitIOErr, Err: fmt.Errorf("%s: %s: %w", o.name, name, err)}
+		return &exitcode.Exit{Code: exitcode.IOErr, Err: fmt.Errorf("%s: %s: %w", o.name, name, err)}
 	}
 	return nil
 }

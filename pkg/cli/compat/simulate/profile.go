@@ -10,21 +10,21 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // runProfile schedules every XML file of a directory and prints the times.
 func (o *options) runProfile(w *bytes.Buffer) error {
 	if o.repeat < 1 {
-		return cli.Exitf(cli.ExitUsage, "%s: --repeat=%d: it must be at least 1", o.name, o.repeat)
+		return exitcode.Errorf(exitcode.Usage, "%s: --repeat=%d: it must be at least 1", o.name, o.repeat)
 	}
 	files, err := filepath.Glob(filepath.Join(o.profile, "*.xml"))
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitUsage, Err: fmt.Errorf("%s: %w", o.name, err)}
+		return &exitcode.Exit{Code: exitcode.Usage, Err: fmt.Errorf("%s: %w", o.name, err)}
 	}
 	if _, err := os.Stat(o.profile); err != nil {
-		return &cli.Exit{Code: cli.ExitNoInput, Err: fmt.Errorf("%s: %w", o.name, err)}
+		return &exitcode.Exit{Code: exitcode.NoInput, Err: fmt.Errorf("%s: %w", o.name, err)}
 	}
 	sort.Strings(files)
 	xml := o.structured()
@@ -35,7 +35,7 @@ func (o *options) runProfile(w *bytes.Buffer) error {
 	for _, f := range files {
 		data, err := source.ReadFile(f)
 		if err != nil {
-			return &cli.Exit{Code: cli.ExitNoInput, Err: fmt.Errorf("%s: %w", o.name, err)}
+			return &exitcode.Exit{Code: exitcode.NoInput, Err: fmt.Errorf("%s: %w", o.name, err)}
 		}
 		root, err := o.parse(data, f)
 		if err != nil {

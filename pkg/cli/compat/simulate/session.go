@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // session is one simulation from the input to the revised status.
@@ -38,7 +38,7 @@ func (o *options) lockInPlace() (unlock func(), err error) {
 		return func() {}, nil
 	}
 	if unlock, err = atomicfile.Lock(file); err != nil {
-		return nil, cli.Exitf(cli.ExitCantCreate, "%s: %w", o.name, err)
+		return nil, exitcode.Errorf(exitcode.CantCreate, "%s: %w", o.name, err)
 	}
 	return unlock, nil
 }
@@ -51,7 +51,7 @@ func (o *options) newSession() (*session, error) {
 			o.file, o.live = local, false
 		}
 		if o.file == "" || o.file == "-" {
-			return nil, cli.Exitf(cli.ExitUsage, "%s: --in-place needs a file to write to: name it with --xml-file, CIB_shadow or CIB_file", o.name)
+			return nil, exitcode.Errorf(exitcode.Usage, "%s: --in-place needs a file to write to: name it with --xml-file, CIB_shadow or CIB_file", o.name)
 		}
 		o.simulate = true
 		if o.saveOutput == "" {
@@ -73,7 +73,7 @@ func (s *session) setTime() error {
 	if d := s.o.date; d != "" {
 		t, ok := pengine.ParseTime(d, time.Local)
 		if !ok {
-			return cli.Exitf(cli.ExitUsage, "%s: the date %q cannot be read: write it as ISO 8601 has it, such as 2026-01-31 12:00:00Z", s.o.name, d)
+			return exitcode.Errorf(exitcode.Usage, "%s: the date %q cannot be read: write it as ISO 8601 has it, such as 2026-01-31 12:00:00Z", s.o.name, d)
 		}
 		s.now = t
 		s.date = "Setting effective cluster time: " + d
@@ -82,7 +82,7 @@ func (s *session) setTime() error {
 	if d := s.root.Get("execution-date"); d != "" {
 		sec, err := strconv.ParseInt(d, 10, 64)
 		if err != nil {
-			return cli.Exitf(cli.ExitDataErr, "%s: the execution-date %q of the input is no number of seconds", s.o.name, d)
+			return exitcode.Errorf(exitcode.DataErr, "%s: the execution-date %q of the input is no number of seconds", s.o.name, d)
 		}
 		s.now = time.Unix(sec, 0)
 		s.date = "Using the original execution date of: " + formatDate(s.now)
@@ -171,7 +171,7 @@ func (s *session) schedule(root *cib.Element, opts pengine.Options) (*pengine.Re
 	opts.Sanitized = true                           // an input for support may have its secrets hidden
 	res, err := pengine.Schedule(root, s.now, opts)
 	if err != nil {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: fmt.Errorf("%s: %w", s.o.name, err)}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: fmt.Errorf("%s: %w", s.o.name, err)}
 	}
 	for _, m := range res.Messages {
 		if m.Shown(s.o.verbose) {
@@ -220,7 +220,7 @@ func (s *session) inject() error {
 		s.printf("%s\n", e)
 	}
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitNoSuchObject, Err: fmt.Errorf("%s: %w", s.o.name, err)}
+		return &exitcode.Exit{Code: exitcode.NoSuchObject, Err: fmt.Errorf("%s: %w", s.o.name, err)}
 	}
 	s.report.modified(events)
 	s.root = root
@@ -318,7 +318,7 @@ func (s *session) execute(res *pengine.Result) error {
 		return err
 	}
 	if !complete && !failed {
-		return &cli.Exit{Code: cli.ExitError}
+		return &exitcode.Exit{Code: exitcode.Error}
 	}
 	return nil
 }

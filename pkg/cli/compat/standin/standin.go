@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat/result"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/config/options"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -48,7 +49,7 @@ func New(name string) func(env *cli.Env) *cobra.Command {
 					_, err := env.Stdout.Write(cib.Print(MetaData(name)))
 					return err
 				}
-				return cli.Exitf(cli.ExitUsage, "%s: metadata or version is expected; the daemon of the cluster is \"quorate run\"", full)
+				return exitcode.Errorf(exitcode.Usage, "%s: metadata or version is expected; the daemon of the cluster is \"quorate run\"", full)
 			},
 		}
 		c.Flags().BoolP("version", "$", false, "print the version")
@@ -109,7 +110,7 @@ func NewPacemakerd(env *cli.Env) *cobra.Command {
 			case ver:
 				fmt.Fprintf(env.Stdout, "Pacemaker %s\nImplemented by %s\n", Compatible, cli.Version())
 			default:
-				return cli.Exitf(cli.ExitUsage, "pacemakerd: --version or --features is expected; the daemon of the cluster is \"quorate run\"")
+				return exitcode.Errorf(exitcode.Usage, "pacemakerd: --version or --features is expected; the daemon of the cluster is \"quorate run\"")
 			}
 			return nil
 		},

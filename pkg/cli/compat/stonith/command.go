@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // call is one call of the command.
@@ -126,7 +127,7 @@ func (c *call) run(ctx context.Context) error {
 	if strings.IndexByte("FUB", c.command) >= 0 {
 		return c.fence(ctx)
 	}
-	return cli.Exitf(cli.ExitUnimplemented, "%s cannot be done: fence devices and levels are those of the configuration: write them there, with cibadmin or crm", c.verb())
+	return exitcode.Errorf(exitcode.Unimplemented, "%s cannot be done: fence devices and levels are those of the configuration: write them there, with cibadmin or crm", c.verb())
 }
 
 // items shows a list of devices or targets.
@@ -166,7 +167,7 @@ func (c *call) configured(ctx context.Context) (*devices.Config, error) {
 	}
 	res, err := pengine.Schedule(doc.Root, time.Now(), pengine.Options{StatusOnly: true})
 	if err != nil {
-		return nil, &cli.Exit{Code: cli.ExitDataErr, Err: err}
+		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 	}
 	return devices.Read(doc.Root, res), nil
 }
@@ -216,7 +217,7 @@ func (c *call) ask(ctx context.Context) error {
 	}
 	d := conf.Device(c.arg)
 	if d == nil {
-		return cli.Exitf(cli.ExitNoSuchObject, "there is no fence device %s: see stonith_admin -L", c.arg)
+		return exitcode.Errorf(exitcode.NoSuchObject, "there is no fence device %s: see stonith_admin -L", c.arg)
 	}
 	action := "list"
 	if c.command == 'Q' {
@@ -247,9 +248,9 @@ func execute(ctx context.Context, agent, action string, params map[string]string
 	out, err := fencing.Ask(ctx, agent, action, params)
 	switch {
 	case errors.Is(err, fencing.ErrNoAgent):
-		err = &cli.Exit{Code: cli.ExitNoSuchObject, Err: err}
+		err = &exitcode.Exit{Code: exitcode.NoSuchObject, Err: err}
 	case err != nil:
-		err = &cli.Exit{Code: cli.ExitError, Err: err}
+		err = &exitcode.Exit{Code: exitcode.Error, Err: err}
 	}
 	return out, err
 }
@@ -260,7 +261,7 @@ func (c *call) metadata(ctx context.Context) error {
 	}
 	out, err := fencing.MetaData(ctx, c.agent)
 	if err != nil && !slices.Contains(fencing.Agents(ctx), c.agent) {
-		return cli.Exitf(cli.ExitNoSuchObject, "there is no fence agent %s: see stonith_admin -I", c.agent)
+		return exitcode.Errorf(exitcode.NoSuchObject, "there is no fence agent %s: see stonith_admin -I", c.agent)
 	}
 	if err != nil {
 		return err
@@ -297,7 +298,7 @@ func (c *call) validate(ctx context.Context) error {
 	if err != nil {
 		text = err.Error()
 	}
-	ran := cib.New("command", "code", fmt.Sprint(cli.ExitCode(err)))
+	ran := cib.New("command", "code", fmt.Sprint(exitcode.Of(err)))
 	if text != "" {
 		ran = ran.WithChild(result.Texts("output", text).WithAttr("source", "stderr"))
 	}
@@ -310,7 +311,7 @@ func (c *call) validate(ctx context.Context) error {
 		c.t.Printf("Validation of %s %s\n", c.agent, word)
 	}
 	if !valid {
-		return &cli.Exit{Code: cli.ExitCode(err), Err: errors.New("")}
+		return &exitcode.Exit{Code: exitcode.Of(err), Err: errors.New("")}
 	}
 	return nil
 }

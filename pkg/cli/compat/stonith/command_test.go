@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // TestFencingIsNotPretended sees that nothing claims to have fenced a node, and
@@ -20,8 +21,8 @@ func TestFencingIsNotPretended(t *testing.T) {
 		code int
 		text string
 	}{
-		"": {cli.ExitNoSuchObject, "no fence device is configured that can reach n1"},
-		`<primitive id="f" class="stonith" type="fence_dummy"><instance_attributes id="i"><nvpair id="h" name="pcmk_host_list" value="n2 n3"/></instance_attributes></primitive>`: {cli.ExitNoSuchObject, "no fence device is configured that can reach n1"},
+		"": {exitcode.NoSuchObject, "no fence device is configured that can reach n1"},
+		`<primitive id="f" class="stonith" type="fence_dummy"><instance_attributes id="i"><nvpair id="h" name="pcmk_host_list" value="n2 n3"/></instance_attributes></primitive>`: {exitcode.NoSuchObject, "no fence device is configured that can reach n1"},
 		`<primitive id="f" class="stonith" type="fence_dummy"><instance_attributes id="i"><nvpair id="h" name="pcmk_host_list" value="n1 n2"/></instance_attributes></primitive>`: {102, "the cluster daemon is not running"},
 	} {
 		doc := `<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" num_updates="0"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes><resources>` + device + `</resources><constraints/></configuration><status/></cib>`
@@ -32,7 +33,7 @@ func TestFencingIsNotPretended(t *testing.T) {
 			var out, errs bytes.Buffer
 			env := &cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}
 			code := cli.Run(env, New(env), []string{option, "n1"})
-			if code != want.code || code == cli.ExitNoSuchObject && !strings.Contains(errs.String(), verb+" n1 was not done: ") || !strings.Contains(errs.String(), want.text) {
+			if code != want.code || code == exitcode.NoSuchObject && !strings.Contains(errs.String(), verb+" n1 was not done: ") || !strings.Contains(errs.String(), want.text) {
 				t.Errorf("%s n1 with %q: exit code %d, %q", option, device, code, errs.String())
 			}
 		}

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // fence has a node fenced by devices and waits for the end of it.
@@ -20,7 +20,7 @@ func (c *call) fence(ctx context.Context) error {
 		return err
 	}
 	if can, may := conf.For(c.arg); len(can)+len(may) == 0 {
-		return cli.Exitf(cli.ExitNoSuchObject, "%s %s was not done: no fence device is configured that can reach %s: see stonith_admin -L", c.verb(), c.arg, c.arg)
+		return exitcode.Errorf(exitcode.NoSuchObject, "%s %s was not done: no fence device is configured that can reach %s: see stonith_admin -L", c.verb(), c.arg, c.arg)
 	}
 	tolerance, err := cib.ParseInterval(c.tolerance)
 	if err != nil {
@@ -52,14 +52,14 @@ func (c *call) fence(ctx context.Context) error {
 			case e.Does(action):
 				return nil
 			case e.Status == fencing.Failed:
-				return cli.Exitf(cli.ExitError, "%s %s failed: %s", c.verb(), c.arg, e.Reason)
+				return exitcode.Errorf(exitcode.Error, "%s %s failed: %s", c.verb(), c.arg, e.Reason)
 			default:
-				return cli.Exitf(cli.ExitError, "%s %s was overtaken by %s of it by %s, which %s of %s wanted: look whether it is as you want it, and ask again if not", c.verb(), c.arg, e.Verb(), e.Delegate, e.Client, e.Origin)
+				return exitcode.Errorf(exitcode.Error, "%s %s was overtaken by %s of it by %s, which %s of %s wanted: look whether it is as you want it, and ask again if not", c.verb(), c.arg, e.Verb(), e.Delegate, e.Client, e.Origin)
 			}
 		}
 		select {
 		case <-ctx.Done():
-			return cli.Exitf(cli.ExitTimeout, "%s %s has not ended within %s, and may still: see stonith_admin --history %s", c.verb(), c.arg, c.timeout, c.arg)
+			return exitcode.Errorf(exitcode.Timeout, "%s %s has not ended within %s, and may still: see stonith_admin --history %s", c.verb(), c.arg, c.timeout, c.arg)
 		case <-time.After(200 * time.Millisecond):
 		}
 	}

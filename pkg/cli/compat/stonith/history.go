@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/crmmon"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -28,7 +28,7 @@ func (c *call) daemon(ctx context.Context, req *client.Request) (*client.Respons
 	defer d.Close()
 	for {
 		resp, err := d.Do(ctx, req)
-		if cli.ExitCode(err) != cli.ExitUnavailable {
+		if exitcode.Of(err) != exitcode.Unavailable {
 			return resp, err
 		}
 		select {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // change makes all changes that were asked for of one ticket, as one.
@@ -22,10 +22,10 @@ func (f *flags) change(ctx context.Context, state *cib.Element) error {
 	case f.force:
 	case isTrue(v):
 		f.t.Printf("%s\n", f.unknowable())
-		return cli.Exitf(cli.ExitPrivileges, "Ticket modification not allowed")
+		return exitcode.Errorf(exitcode.Privileges, "Ticket modification not allowed")
 	case touched, slices.Contains(f.remove, granted):
 		f.t.Printf("%s\n", f.loss())
-		return cli.Exitf(cli.ExitPrivileges, "Ticket modification not allowed")
+		return exitcode.Errorf(exitcode.Privileges, "Ticket modification not allowed")
 	}
 	if isTrue(set.Get(granted)) && !isTrue(state.Get(granted)) {
 		set = set.WithAttr(lastGranted, strconv.FormatInt(time.Now().Unix(), 10))
@@ -50,12 +50,12 @@ func (f *flags) change(ctx context.Context, state *cib.Element) error {
 func (f *flags) cleanup(ctx context.Context, root, state *cib.Element) error {
 	switch {
 	case state == nil && !f.force && len(f.depending(root)) == 0:
-		return cli.Exitf(cli.ExitNoSuchObject, "No such ticket '%s'", f.id)
+		return exitcode.Errorf(exitcode.NoSuchObject, "No such ticket '%s'", f.id)
 	case state == nil:
 		return nil
 	case isTrue(state.Get(granted)) && !f.force:
 		f.t.Printf("%s\n", f.loss())
-		return &cli.Exit{Code: cli.ExitPrivileges}
+		return &exitcode.Exit{Code: exitcode.Privileges}
 	}
 	if err := f.edit(ctx, cib.Op{Verb: cib.VerbDelete, Scope: "status", XML: cib.New("ticket_state", "id", f.id)}); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (f *flags) cleanup(ctx context.Context, root, state *cib.Element) error {
 
 func (f *flags) edit(ctx context.Context, op cib.Op) error {
 	if err := source.Edit(ctx, f.env, op); err != nil {
-		return &cli.Exit{Code: source.ExitCode(err), Err: err}
+		return &exitcode.Exit{Code: source.ExitCode(err), Err: err}
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // timeout bounds one command.
@@ -106,7 +107,7 @@ func (f *flags) run(ctx context.Context) error {
 	case f.command == 0 && len(f.set)+len(f.remove) == 0 && f.name == nil:
 		return tool.Usage("Must supply a command")
 	case f.id == "" && f.command == 'G':
-		return cli.Exitf(cli.ExitNoSuchObject, "Must supply ticket ID with -t")
+		return exitcode.Errorf(exitcode.NoSuchObject, "Must supply ticket ID with -t")
 	case f.id == "" && (f.command == 0 || f.command == 'C'):
 		return tool.Usage("Must supply ticket ID with -t")
 	case f.command == 0 && f.name != nil:
@@ -164,7 +165,7 @@ func (f *flags) list(root, one *cib.Element) error {
 	}
 	if f.id != "" {
 		if one == nil && known[f.id] == nil {
-			return cli.Exitf(cli.ExitNoSuchObject, "No such ticket '%s'", f.id)
+			return exitcode.Errorf(exitcode.NoSuchObject, "No such ticket '%s'", f.id)
 		}
 		names = []string{f.id}
 	}
@@ -245,7 +246,7 @@ func (f *flags) query(root, state *cib.Element) error {
 		e = root.Path("status", "tickets")
 	}
 	if e == nil {
-		return cli.Exitf(cli.ExitNoSuchObject, "Could not query ticket XML: No such device or address")
+		return exitcode.Errorf(exitcode.NoSuchObject, "Could not query ticket XML: No such device or address")
 	}
 	f.t.Printf("State XML:\n\n%s", cib.Print(e))
 	f.t.Add(e)
@@ -265,7 +266,7 @@ func (f *flags) depending(root *cib.Element) (found []*cib.Element) {
 func (f *flags) constraints(root *cib.Element) error {
 	found := f.depending(root)
 	if len(found) == 0 {
-		return cli.Exitf(cli.ExitNoSuchObject, "Could not show ticket constraints: No such device or address")
+		return exitcode.Errorf(exitcode.NoSuchObject, "Could not show ticket constraints: No such device or address")
 	}
 	f.t.Printf("Constraints XML:\n\n%s", cib.Print(cib.QueryResult(found)))
 	f.t.Add(found...)
@@ -278,7 +279,7 @@ func (f *flags) get(state *cib.Element) error {
 		v, ok = f.def, f.hasDef
 	}
 	if !ok {
-		return &cli.Exit{Code: cli.ExitNoSuchObject, Err: errors.New("")}
+		return &exitcode.Exit{Code: exitcode.NoSuchObject, Err: errors.New("")}
 	}
 	f.t.Printf("%s\n", v)
 	f.t.Add(cib.New("attribute", "id", f.id, "name", f.arg, "value", v))

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
@@ -140,7 +141,7 @@ func (f *isoFlags) run(t *tool.Tool) error {
 	} else if f.given("date") {
 		d, err := cib.ParseTime(f.date, now)
 		if err != nil {
-			return cli.Exitf(exitInvalid, "Invalid date/time specified: %s", f.date)
+			return exitcode.Errorf(exitInvalid, "Invalid date/time specified: %s", f.date)
 		}
 		at, shown = d, f.text(d)
 		print("Date", shown)
@@ -149,7 +150,7 @@ func (f *isoFlags) run(t *tool.Tool) error {
 	if f.given("duration") {
 		s, err := cib.ParseSpan(f.duration)
 		if err != nil {
-			return cli.Exitf(exitInvalid, "Invalid duration specified: %s", f.duration)
+			return exitcode.Errorf(exitInvalid, "Invalid duration specified: %s", f.duration)
 		}
 		span = s
 		print("Duration", spanText(s))
@@ -157,7 +158,7 @@ func (f *isoFlags) run(t *tool.Tool) error {
 	if f.given("period") {
 		from, to, ok := period(f.period, now)
 		if !ok {
-			return cli.Exitf(exitInvalid, "Invalid interval specified: %s", f.period)
+			return exitcode.Errorf(exitInvalid, "Invalid interval specified: %s", f.period)
 		}
 		print("Period", f.text(from)+" to "+f.text(to))
 	}
@@ -172,7 +173,7 @@ func (f *isoFlags) run(t *tool.Tool) error {
 		return nil
 	}
 	if f.expected != "" && shown != "" && f.expected != shown {
-		return &cli.Exit{Code: cli.ExitError}
+		return &exitcode.Exit{Code: exitcode.Error}
 	}
 	return nil
 }

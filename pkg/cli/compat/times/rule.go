@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
@@ -47,14 +48,14 @@ told.`,
 			if c.Flags().Changed("date") {
 				d, err := cib.ParseTime(date, now)
 				if err != nil {
-					return cli.Exitf(cli.ExitDataErr, "Invalid date specified: '%s'", date)
+					return exitcode.Errorf(exitcode.DataErr, "Invalid date specified: '%s'", date)
 				}
 				now = d
 			}
 			root, err := ruleSource(ctx, env, text)
 			if err != nil {
 				t.Unnamed = errors.Is(err, source.ErrNoFile)
-				return source.Reworded(err, cli.ExitNoInput, "CIB query failed: Input file not available")
+				return source.Reworded(err, exitcode.NoInput, "CIB query failed: Input file not available")
 			}
 			return checkRules(t, root, ids, now)
 		})
@@ -83,11 +84,11 @@ func ruleSource(ctx context.Context, env *cli.Env, text string) (*cib.Element, e
 }
 
 func checkRules(t *tool.Tool, root *cib.Element, ids []string, now time.Time) error {
-	code := cli.ExitOK
+	code := exitcode.OK
 	for _, id := range ids {
 		rc, words := ruleState(root, id, now)
 		switch rc {
-		case cli.ExitOK, exitExpired, exitNotYet:
+		case exitcode.OK, exitExpired, exitNotYet:
 			t.Printf("Rule %s %s\n", id, words)
 		default:
 			t.Say("Could not determine whether rule %s is in effect: %s", id, words)
@@ -95,10 +96,10 @@ func checkRules(t *tool.Tool, root *cib.Element, ids []string, now time.Time) er
 		t.Add(cib.New("rule-check", "rule-id", id, "rc", itoa(rc)))
 		code = rc
 	}
-	if code == cli.ExitOK {
+	if code == exitcode.OK {
 		return nil
 	}
-	return &cli.Exit{Code: code, Err: errors.New("")}
+	return &exitcode.Exit{Code: code, Err: errors.New("")}
 }
 
 // ruleState tells what there is to say about a rule with one date expression.
@@ -112,7 +113,7 @@ func ruleState(root *cib.Element, id string, now time.Time) (int, string) {
 	})
 	switch len(rules) {
 	case 0:
-		return cli.ExitNoSuchObject, "Rule not found"
+		return exitcode.NoSuchObject, "Rule not found"
 	case 1:
 	default:
 		return exitUndetermined, "The id is not unique"
@@ -171,7 +172,7 @@ func state(early, late bool, words string) (int, string) {
 	case late:
 		return exitExpired, "is expired"
 	}
-	return cli.ExitOK, words
+	return exitcode.OK, words
 }
 
 func hasAttr(e *cib.Element, name string) bool { _, ok := e.Lookup(name); return ok }
@@ -204,9 +205,9 @@ func specState(spec *cib.Element, now time.Time) (int, string) {
 		if m[2] == "" {
 			to = from
 		}
-		if code, words := state(from != "" && u.now < atoi(from), to != "" && u.now > atoi(to), ""); code != cli.ExitOK {
+		if code, words := state(from != "" && u.now < atoi(from), to != "" && u.now > atoi(to), ""); code != exitcode.OK {
 			return code, words
 		}
 	}
-	return cli.ExitOK, "satisfies conditions"
+	return exitcode.OK, "satisfies conditions"
 }

@@ -4,23 +4,23 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // Failed is an error with its code, in the tools' form: what is wrong, and the
 // words for the code.
 func Failed(code int, format string, a ...any) error {
-	return cli.Exitf(code, "%s\nError performing operation: %s", fmt.Sprintf(format, a...), result.Message(code))
+	return exitcode.Errorf(code, "%s\nError performing operation: %s", fmt.Sprintf(format, a...), result.Message(code))
 }
 
 // Plain is an error of which only the code is known.
 func Plain(code int) error {
-	return cli.Exitf(code, "Error performing operation: %s", result.Message(code))
+	return exitcode.Errorf(code, "Error performing operation: %s", result.Message(code))
 }
 
 // Usage is an error in the options.
-func Usage(format string, a ...any) error { return cli.Exitf(cli.ExitUsage, format, a...) }
+func Usage(format string, a ...any) error { return exitcode.Errorf(exitcode.Usage, format, a...) }
 
 // Extra is the error for arguments that no option takes.
 func Extra(args []string) error {
@@ -37,5 +37,5 @@ func Extra(args []string) error {
 // error that ends the command with a code and no further word.
 func (t *Tool) Refuse(code int, format string, a ...any) error {
 	t.Say(format, a...)
-	return &cli.Exit{Code: code}
+	return &exitcode.Exit{Code: code}
 }

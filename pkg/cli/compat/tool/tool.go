@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/result"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -107,7 +108,7 @@ func (t *Tool) flags(f *pflag.FlagSet) {
 func (t *Tool) begin() error {
 	t.argv = commandLine(t.Name)
 	if !slices.Contains(append(t.Formats, Text, XML, JSON, None), t.Format) && (t.Format != HTML || t.Page == nil) {
-		return cli.Exitf(cli.ExitError, "%s: Error creating output format %s: Unknown output format", t.Name, t.Format)
+		return exitcode.Errorf(exitcode.Error, "%s: Error creating output format %s: Unknown output format", t.Name, t.Format)
 	}
 	if t.To = cmp.Or(t.To, "-"); t.To == "-" {
 		return nil
@@ -117,7 +118,7 @@ func (t *Tool) begin() error {
 		err = unix.Access(filepath.Dir(t.To), unix.W_OK)
 	}
 	if err != nil {
-		return cli.Exitf(cli.ExitError, "%s: Error creating output format %s: %s: %w", t.Name, t.Format, t.To, err)
+		return exitcode.Errorf(exitcode.Error, "%s: Error creating output format %s: %s: %w", t.Name, t.Format, t.To, err)
 	}
 	return nil
 }
@@ -195,7 +196,7 @@ func (t *Tool) Flush() {
 // call that ends with err, and begins anew. Beside text, what was said goes to
 // standard error.
 func (t *Tool) Take(err error) []byte {
-	text, body, said, code := t.text.String(), t.body, t.said, cli.ExitCode(err)
+	text, body, said, code := t.text.String(), t.body, t.said, exitcode.Of(err)
 	t.text.Reset()
 	t.body, t.said = nil, nil
 	switch {
@@ -237,9 +238,9 @@ func (t *Tool) end(err error) error {
 	}
 	switch {
 	case werr != nil:
-		return cli.Exitf(cli.ExitIOErr, "%s: %w", t.Name, werr)
+		return exitcode.Errorf(exitcode.IOErr, "%s: %w", t.Name, werr)
 	case err != nil:
-		return &cli.Exit{Code: cli.ExitCode(err)} // it is said already
+		return &exitcode.Exit{Code: exitcode.Of(err)} // it is said already
 	}
 	return nil
 }

@@ -7,13 +7,13 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/fencing/devices"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // check collects what is wrong in one document.
@@ -128,7 +128,7 @@ func (c *check) verdict() error {
 	if c.t.Verbose == 0 {
 		text += "\n-V may provide more details"
 	}
-	return cli.Exitf(cli.ExitConfig, "%s", text)
+	return exitcode.Errorf(exitcode.Config, "%s", text)
 }
 
 func place(name string, line int, id string) string {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/tool"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // flags are the options of one call.
@@ -57,12 +58,12 @@ func (f *flags) run(ctx context.Context, t *tool.Tool, _ []string) error {
 		return nil
 	}
 	fmt.Fprintln(t.Env.Stderr, t.Env.Words(err))
-	return &cli.Exit{Code: cli.ExitCode(err)}
+	return &exitcode.Exit{Code: exitcode.Of(err)}
 }
 
 func (f *flags) check(ctx context.Context, c *check) error {
 	if !f.live && f.File == "" && f.Text == "" && !f.Pipe {
-		return cli.Exitf(cli.ExitError, "crm_verify: No configuration source specified.  Use --help for usage information.")
+		return exitcode.Errorf(exitcode.Error, "crm_verify: No configuration source specified.  Use --help for usage information.")
 	}
 	if f.dtd != "" {
 		fmt.Fprintf(c.t.Env.Stderr, "crm_verify: --dtd-file %s is not read: the schema is built in\n", f.dtd)
@@ -78,7 +79,7 @@ func (f *flags) check(ctx context.Context, c *check) error {
 	}
 	if f.save != "" {
 		if err := os.WriteFile(f.save, cib.Print(doc.Root), 0o640); err != nil {
-			return cli.Exitf(cli.ExitCantCreate, "crm_verify: Could not save the configuration: %w", err)
+			return exitcode.Errorf(exitcode.CantCreate, "crm_verify: Could not save the configuration: %w", err)
 		}
 	}
 	c.document(ctx, doc)
@@ -88,15 +89,15 @@ func (f *flags) check(ctx context.Context, c *check) error {
 // unread says why there is nothing to check.
 func (f *flags) unread(c *check, err error) error {
 	if f.live {
-		return source.Reworded(fmt.Errorf("crm_verify: CIB query failed: %w", err), cli.ExitNoInput, "crm_verify: CIB query failed: Input file not available")
+		return source.Reworded(fmt.Errorf("crm_verify: CIB query failed: %w", err), exitcode.NoInput, "crm_verify: CIB query failed: Input file not available")
 	}
 	partial := errors.Is(err, source.ErrNoCIB)
-	malformed := !partial && cli.ExitCode(err) == cli.ExitDataErr
+	malformed := !partial && exitcode.Of(err) == exitcode.DataErr
 	if malformed || f.explain || c.t.Verbose > 0 || c.t.Env.Terminal() {
 		fmt.Fprintln(c.t.Env.Stderr, err)
 	}
 	if partial {
-		return cli.Exitf(cli.ExitProtocol, "crm_verify: This tool can only check complete configurations (i.e. those starting with <cib>).")
+		return exitcode.Errorf(exitcode.Protocol, "crm_verify: This tool can only check complete configurations (i.e. those starting with <cib>).")
 	}
 	what := "input file: " + f.File
 	switch {
@@ -105,7 +106,7 @@ func (f *flags) unread(c *check, err error) error {
 	case f.File == "" || f.File == "-":
 		what = "input from STDIN."
 	}
-	return cli.Exitf(cli.ExitError, "crm_verify: Couldn't parse %s", what)
+	return exitcode.Errorf(exitcode.Error, "crm_verify: Couldn't parse %s", what)
 }
 
 // schedule asks the policy engine. A configuration without a status, as clients have it

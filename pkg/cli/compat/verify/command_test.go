@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 const good = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
@@ -62,7 +63,7 @@ func TestFindingsHaveIDAndLine(t *testing.T) {
 		if _, explained, _ := call(t, d.xml, "-p", "--explain"); !strings.Contains(explained, d.line) {
 			t.Errorf("%s: %q is not in %q", name, d.line, explained)
 		}
-		if (code == cli.ExitConfig) != strings.Contains(quiet, "-V may provide more details") || strings.Contains(verbose, "-V may") {
+		if (code == exitcode.Config) != strings.Contains(quiet, "-V may provide more details") || strings.Contains(verbose, "-V may") {
 			t.Errorf("%s: code %d, quiet %q, verbose %q", name, code, quiet, verbose)
 		}
 	}
@@ -119,7 +120,7 @@ func TestSourcesAndSave(t *testing.T) {
 		}
 	}
 	t.Setenv("CIB_file", "")
-	if _, errs, code := call(t, "", "-L"); code != cli.ExitDisconnect || !strings.Contains(errs, "crm_verify: CIB query failed: ") {
+	if _, errs, code := call(t, "", "-L"); code != exitcode.Disconnect || !strings.Contains(errs, "crm_verify: CIB query failed: ") {
 		t.Errorf("-L without a daemon: %d, %s", code, errs)
 	}
 	if _, errs, code := call(t, "", "-x", file+".none"); code != 1 || !strings.Contains(errs, "Couldn't parse input file: "+file+".none") {
