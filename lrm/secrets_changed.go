@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/script"
 	"github.com/quorate/quorate/pkg/auth/mask"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
@@ -39,7 +39,7 @@ type agentCall func(params map[string]string) lrmcore.Result
 // of the start where the current ones may have missed the service.
 func (l *LRM) callWithSecrets(op *lrmcore.Op, revealed map[string]string, call agentCall) lrmcore.Result {
 	current := maps.Clone(revealed)
-	maps.DeleteFunc(current, func(name, _ string) bool { return op.Params[name] != secretstore.Placeholder })
+	maps.DeleteFunc(current, func(name, _ string) bool { return op.Params[name] != secrets.Placeholder })
 	// A check beside the cluster could overwrite the record of a start, or print a former value.
 	outside := l.core == nil && op.Name != "stop" && op.Name != "demote"
 	if len(current) == 0 || op.Class == "stonith" || outside {
@@ -86,7 +86,7 @@ func (l *LRM) callWithSecrets(op *lrmcore.Op, revealed map[string]string, call a
 func withSecrets(op *lrmcore.Op, revealed, values map[string]string) map[string]string {
 	params := maps.Clone(revealed)
 	for name, value := range values {
-		if op.Params[name] == secretstore.Placeholder && value != secretstore.Placeholder {
+		if op.Params[name] == secrets.Placeholder && value != secrets.Placeholder {
 			params[name] = value
 		}
 	}

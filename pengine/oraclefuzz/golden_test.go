@@ -13,7 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/simulate"
+	"github.com/quorate/quorate/pkg/cli/compat/crmsimulate"
 )
 
 const (
@@ -38,7 +38,7 @@ func TestGolden(t *testing.T) {
 		recordGolden(t)
 	}
 	ours := &Command{Dir: t.TempDir(), Call: func(args []string, stdout, stderr io.Writer) int {
-		return simulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr}, args)
+		return crmsimulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr}, args)
 	}}
 	for _, c := range readGolden(t) {
 		root, err := cib.Parse([]byte(c.CIB), goldenFile)

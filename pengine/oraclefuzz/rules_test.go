@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/simulate"
+	"github.com/quorate/quorate/pkg/cli/compat/crmsimulate"
 )
 
 // foundRules are rules that random documents have shown. testdata holds for
@@ -81,7 +81,7 @@ func TestFoundRules(t *testing.T) {
 	time.Local = time.UTC // as the oracle is run
 	defer func() { time.Local = local }()
 	ours := &Command{Dir: t.TempDir(), Call: func(args []string, stdout, stderr io.Writer) int {
-		return simulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr}, args)
+		return crmsimulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr}, args)
 	}}
 	for _, c := range foundRules {
 		t.Run(c.name, func(t *testing.T) {

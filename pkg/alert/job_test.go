@@ -24,7 +24,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/alert/cibalert"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/health/events"
 )
 
@@ -208,7 +208,7 @@ func TestStoredTarget(t *testing.T) {
 	if agents, remarks := cibalert.Parse(root); len(agents)+len(remarks) > 0 {
 		t.Errorf("as alert agents: %v, %v", agents, remarks)
 	}
-	set := secretstore.Set{}.With(want.Entry("s3cret"), time.Now())
+	set := secrets.Set{}.With(want.Entry("s3cret"), time.Now())
 	if secret, err := want.Secret(set); secret != "s3cret" {
 		t.Errorf("secret %q: %v", secret, err)
 	}

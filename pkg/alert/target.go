@@ -18,7 +18,7 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 )
 
 // Kind is how a message travels.
@@ -105,18 +105,18 @@ const NoSecret = "-"
 // by a digest of the whole target, and nothing is delivered without it. So an account that may
 // edit the CIB can neither have a program run nor send the password to another server.
 // No resource can refer to the entry, because a resource's name ends at a colon.
-func (t Target) Entry(secret string) secretstore.Entry {
+func (t Target) Entry(secret string) secrets.Entry {
 	h := sha256.New()
 	for _, s := range t.settings() {
 		if *s.value != "" {
 			fmt.Fprintf(h, "%s=%q\n", s.name, *s.value)
 		}
 	}
-	return secretstore.Entry{Resource: "alert:" + t.Name, Name: fmt.Sprintf("%x", h.Sum(nil)), Value: secret}
+	return secrets.Entry{Resource: "alert:" + t.Name, Name: fmt.Sprintf("%x", h.Sum(nil)), Value: secret}
 }
 
 // Secret returns what root has stored for exactly this target.
-func (t Target) Secret(set secretstore.Set) (string, error) {
+func (t Target) Secret(set secrets.Set) (string, error) {
 	e := t.Entry("")
 	if secret := set.Get(e.Resource, e.Name).Value; secret != "" {
 		return secret, nil
@@ -134,7 +134,7 @@ func (t Target) Check(secret string) error {
 			return fmt.Errorf("%q has a control character", *s.value)
 		}
 	}
-	if err := secretstore.CheckValue(secret); err != nil {
+	if err := secrets.CheckValue(secret); err != nil {
 		return err
 	}
 	switch t.Kind {

@@ -16,7 +16,6 @@ import (
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/health/explain"
 )
 
 // About is everything about one resource.
@@ -124,7 +123,7 @@ func nodeAnswer(in health.Input, id string) (string, any, error) {
 			attrs = append(attrs, pengine.Param{Name: name, Value: edit.Masker().Value(name, n.Attrs()[name])})
 		}
 	}
-	fate := explain.FateOf(in.Root, res, n)
+	fate := health.FateOf(in.Root, res, n)
 	err = fate.AddLoss(in)
 	return "node", map[string]any{"Name": n.Name(), "Text": fate.String(), "Attributes": attrs}, err
 }

@@ -15,7 +15,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/accounts"
-	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
@@ -76,7 +75,7 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 			if hours < 1 {
 				return exitcode.Errorf(exitcode.Usage, "console: --hours %d: a link holds for an hour or more", hours)
 			}
-			secret, err := visit.Visit{User: cib.Owner, ReadOnly: true, Until: time.Now().Add(time.Duration(hours) * time.Hour)}.Ticket(state)
+			secret, err := accounts.Visit{User: cib.Owner, ReadOnly: true, Until: time.Now().Add(time.Duration(hours) * time.Hour)}.Ticket(state)
 			if err != nil {
 				return exitcode.Errorf(exitcode.IOErr, "console: %w", err)
 			}

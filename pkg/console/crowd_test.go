@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/auth/accounts"
-	"github.com/quorate/quorate/pkg/auth/visit"
 )
 
 // TestCrowd: one place takes its share of the connections and of the waiting logins, and
@@ -100,7 +99,7 @@ func TestBusy(t *testing.T) {
 		t.Fatal(err)
 	}
 	const link = "x.y"
-	s.links.begin(link, visitor{Visit: visit.Visit{User: "joe", ReadOnly: true, Until: time.Now().Add(time.Hour)}, ticket: link})
+	s.links.begin(link, visitor{Visit: accounts.Visit{User: "joe", ReadOnly: true, Until: time.Now().Add(time.Hour)}, ticket: link})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	s.guests <- struct{}{}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/auth/visit"
+	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -20,10 +20,10 @@ import (
 // saw before.
 func TestRefused(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.Mkdir(visit.Dir(dir), 0o755); err != nil {
+	if err := os.Mkdir(accounts.VisitDir(dir), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	ln, err := net.Listen("unix", filepath.Join(visit.Dir(dir), client.SocketName))
+	ln, err := net.Listen("unix", filepath.Join(accounts.VisitDir(dir), client.SocketName))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func TestRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := s.feeds.join(visitor{Visit: visit.Visit{User: "joe"}})
+	f := s.feeds.join(visitor{Visit: accounts.Visit{User: "joe"}})
 	until := func(what string, ok func(*page) bool) *page {
 		t.Helper()
 		for end := time.After(time.Minute); ; {

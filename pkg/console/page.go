@@ -9,8 +9,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/health/explain"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // assets are the page, what it is made of, and the templates of its blocks.
@@ -100,7 +99,7 @@ func (p *page) draw(t *template.Template, pic *Picture) (*page, error) {
 			return nil, err
 		}
 	}
-	for _, views := range lvshealth.ByService(pic.health.Directors) {
+	for _, views := range lvs.ByService(pic.health.Directors) {
 		if err := add("resources", "service", "service "+views[0].Key(), views); err != nil {
 			return nil, err
 		}
@@ -136,7 +135,7 @@ func templates() (*template.Template, error) {
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 		"clock": func(t time.Time) string { return t.Format("15:04:05") },
 		"tone":  tone,
-		"value": explain.Value,
-		"label": explain.Label,
+		"value": health.ScoreValue,
+		"label": health.ScoreLabel,
 	}).ParseFS(assets, "assets/*.tmpl")
 }

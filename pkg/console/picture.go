@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/health/explain"
 	"github.com/quorate/quorate/pkg/health/loss"
 )
 
@@ -128,7 +127,7 @@ func drawWith(in health.Input) (*Picture, error) {
 		return nil, err
 	}
 	notes := map[string][]Note{}
-	for _, f := range explain.Failures(res, func(_, _ string) bool { return true }) {
+	for _, f := range health.FailedActions(res, func(_, _ string) bool { return true }) {
 		notes[f.Resource] = append(notes[f.Resource], Note{Sentence: f.Sentence(res.Now.Location(), false)})
 	}
 	for _, n := range res.Nodes() {
@@ -236,7 +235,7 @@ func drawResource(r pengine.Resource, nodes []pengine.Node, notes map[string][]N
 		return out
 	}
 	for _, n := range nodes {
-		x, ok := explain.RetryOf(n, r)
+		x, ok := health.RetryOf(n, r)
 		switch {
 		case !ok:
 		case x.At.IsZero():

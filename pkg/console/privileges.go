@@ -8,10 +8,10 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/quorate/quorate/pkg/auth/visit"
+	"github.com/quorate/quorate/pkg/auth/accounts"
 )
 
-// dropPrivileges makes a console that root has started the account of [visit.Owner], for good.
+// dropPrivileges makes a console that root has started the account of [accounts.VisitOwner], for good.
 func dropPrivileges(log *slog.Logger) error {
 	if os.Geteuid() != 0 {
 		return nil
@@ -22,7 +22,7 @@ func dropPrivileges(log *slog.Logger) error {
 			return nil
 		}
 	}
-	uid, gid := visit.Owner()
+	uid, gid := accounts.VisitOwner()
 	if err := errors.Join(syscall.Setgroups(nil), syscall.Setresgid(gid, gid, gid), syscall.Setresuid(uid, uid, uid)); err != nil {
 		return fmt.Errorf("cannot change from root to the user %d: %w", uid, err)
 	}

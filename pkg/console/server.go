@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/auth/accounts"
-	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/crowd"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -69,7 +68,7 @@ func newServer(ctx context.Context, runDir string, log *slog.Logger) (*server, e
 		return nil, err
 	}
 	dial := func(ticket string) (*client.Client, error) {
-		c, err := client.Dial(visit.Dir(runDir))
+		c, err := client.Dial(accounts.VisitDir(runDir))
 		if err == nil {
 			c.As = ticket
 		}
@@ -295,7 +294,7 @@ func (s *server) login(w http.ResponseWriter, r *http.Request) {
 	key, secret := rand.Text(), rand.Text()
 	v.key = key
 	s.sessions.begin(secret, v)
-	http.SetCookie(w, &http.Cookie{Name: cookie(r), Value: secret, Path: "/", Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode, MaxAge: int(visit.SessionLength / time.Second)})
+	http.SetCookie(w, &http.Cookie{Name: cookie(r), Value: secret, Path: "/", Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode, MaxAge: int(accounts.SessionLength / time.Second)})
 	s.log.Info(fmt.Sprintf("%s has logged in from %s", user, r.RemoteAddr))
 	answer(w, key)
 }

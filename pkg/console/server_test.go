@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/auth/visit"
+	"github.com/quorate/quorate/pkg/auth/accounts"
 )
 
 // TestServer: who comes in, without a daemon: the console answers all the same.
@@ -71,7 +71,7 @@ func TestServer(t *testing.T) {
 	want(403, "cross-origin", "POST", "/login", right, "Origin", "https://elsewhere.example")
 	want(400, "cannot be read", "POST", "/login", url.Values{"user": {strings.Repeat("x", bodyBytes)}})
 	const key = "key"
-	s.sessions.begin("cookie", visitor{Visit: visit.Visit{User: "joe", Until: time.Now().Add(time.Hour)}, ticket: "ticket", key: key})
+	s.sessions.begin("cookie", visitor{Visit: accounts.Visit{User: "joe", Until: time.Now().Add(time.Hour)}, ticket: "ticket", key: key})
 	jar.SetCookies(r.Request.URL, []*http.Cookie{{Name: cookie(r.Request), Value: "cookie"}})
 	want(200, `"only":false`, "GET", "/visitor", nil)
 	want(503, "the cluster daemon is not running on this node", "GET", "/about?id=x", nil)

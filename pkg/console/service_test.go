@@ -6,14 +6,14 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 func TestRealServersAreShown(t *testing.T) {
-	service := lvshealth.Service{Name: "web", Address: "192.0.2.1:80", Protocol: "tcp", Holder: true,
-		Servers: []lvshealth.Server{{Address: "192.0.2.7:80", State: lvshealth.Down, Reason: "got <h1>", Active: 12}}}
-	value := lvshealth.Report{Services: []lvshealth.Service{service}}.Encode()
-	root, err := cib.Parse([]byte(strings.Replace(small, `name="standby" value="on"`, `name="`+lvshealth.Prefix+`x" value="`+html.EscapeString(value)+`"`, 1)), "test")
+	service := lvs.ServiceReport{Name: "web", Address: "192.0.2.1:80", Protocol: "tcp", Holder: true,
+		Servers: []lvs.ServerReport{{Address: "192.0.2.7:80", State: lvs.Down, Reason: "got <h1>", Active: 12}}}
+	value := lvs.Report{Services: []lvs.ServiceReport{service}}.Encode()
+	root, err := cib.Parse([]byte(strings.Replace(small, `name="standby" value="on"`, `name="`+lvs.ReportPrefix+`x" value="`+html.EscapeString(value)+`"`, 1)), "test")
 	if err != nil {
 		t.Fatal(err)
 	}

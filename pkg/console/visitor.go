@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/auth/access"
-	"github.com/quorate/quorate/pkg/auth/visit"
+	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // visitor is who looks at the console.
 type visitor struct {
-	visit.Visit
+	accounts.Visit
 	// ticket is what the daemon knows the visitor by.
 	ticket string
 	// key is the second secret of a session, see keyHeader.
@@ -37,7 +37,7 @@ func (s *server) verify(ctx context.Context, ticket string) (v visitor, err erro
 	}
 	defer c.Close()
 	v.ticket = ticket
-	v.Visit, err = client.Query[visit.Visit](ctx, c, &client.Request{Verb: access.VerbVisit})
+	v.Visit, err = client.Query[accounts.Visit](ctx, c, &client.Request{Verb: access.VerbVisit})
 	return v, err
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
@@ -26,35 +26,37 @@ import (
 )
 
 // verbAdmin is both a verb of clients and a question between daemons.
-const verbAdmin = admin.Verb
+const verbAdmin = adminapi.Verb
 
 // adminFiles serialises changes of ha.cf and of the secrets. They are made outside
 // the owner goroutine, which must not wait for a disk.
 var adminFiles sync.Mutex
 
-// serveAdmin serves admin.Verb, on the connection's goroutine.
+// serveAdmin serves adminapi.Verb, on the connection's goroutine.
 func (d *Daemon) serveAdmin(ctx context.Context, who apiserver.Caller, req *client.Request) *client.Response {
-	var r admin.Request
+	var r adminapi.Request
 	if json.Unmarshal(req.Edit, &r) != nil {
 		return &client.Response{Code: exitcode.Usage, Error: "the request cannot be read"}
 	}
 	switch r.Action {
-	case admin.Recover:
+	case adminapi.Recover:
 		return adminAnswer(nil, d.recoverMajority(who, &r))
-	case admin.History:
+	case adminapi.History:
 		return adminAnswer(d.copyHistory())
-	case admin.SetSecrets:
+	case adminapi.SetSecrets:
 		return adminAnswer(nil, d.setSecrets(ctx, who, r.Secrets))
 	}
 	return d.askAdmin(ctx, req.Node, &r)
 }
 
 // askAdmin sends a request to a member and waits. Not for the owner goroutine.
-func (d *Daemon) askAdmin(ctx context.Context, node string, r *admin.Request) (answer *client.Response) {
+func (d *Daemon) askAdmin(ctx context.Context, node string, r *adminapi.Request) (answer *client.Response) {
 	body, err := json.Marshal(r)
 	if err == nil {
 		err = d.waitFor(ctx, func(a *client.Response) error { answer = a; return nil },
-			func(done func(*client.Response)) { d.ask(&client.Request{Node: node}, admin.Verb, string(body), done) })
+			func(done func(*client.Response)) {
+				d.ask(&client.Request{Node: node}, adminapi.Verb, string(body), done)
+			})
 	}
 	if err != nil {
 		return apiserver.Refusal(err)
@@ -64,35 +66,35 @@ func (d *Daemon) askAdmin(ctx context.Context, node string, r *admin.Request) (a
 
 // adminAsked answers askAdmin; reply is called on the owner goroutine.
 func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
-	var r admin.Request
+	var r adminapi.Request
 	if json.Unmarshal([]byte(body), &r) != nil {
 		r.Action = ""
 	}
 	later := func(a *client.Response) { d.call(func() { reply(a) }) }
 	switch r.Action {
-	case admin.Inspect:
+	case adminapi.Inspect:
 		go func() { later(adminAnswer(d.describeNode(), nil)) }()
-	case admin.Restart:
+	case adminapi.Restart:
 		d.serveRestart(func(code int, text string) { go later(&client.Response{Code: code, Error: text}) })
-	case admin.Describe:
+	case adminapi.Describe:
 		go func() {
-			later(adminAnswer(&admin.Reply{Host: admin.ThisHost(d.opts.Self, string(d.reloader.hacf))}, nil))
+			later(adminAnswer(&adminapi.Reply{Host: adminapi.ThisHost(d.opts.Self, string(d.reloader.hacf))}, nil))
 		}()
-	case admin.EditHACF, admin.SetTimers:
+	case adminapi.EditHACF, adminapi.SetTimers:
 		go func() { later(adminAnswer(d.editHACF(from, &r))) }()
-	case admin.TestAlert:
+	case adminapi.TestAlert:
 		go func() { later(adminAnswer(nil, d.observer.alerts.test(r.Alert))) }()
-	case admin.MergeSecrets:
+	case adminapi.MergeSecrets:
 		go func() { later(adminAnswer(nil, d.mergeSecrets(r.Sealed))) }()
 	default:
 		reply(&client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("%s does not know the action %q: it has another version", d.opts.Self, r.Action)})
 	}
 }
 
-func (d *Daemon) describeNode() *admin.Reply {
+func (d *Daemon) describeNode() *adminapi.Reply {
 	view, _ := d.cluster.View()
 	lease, _ := d.cluster.Lease()
-	r := &admin.Reply{Addresses: admin.Addresses(d.info.conf), Deadtime: d.info.conf.Deadtime,
+	r := &adminapi.Reply{Addresses: adminapi.Addresses(d.info.conf), Deadtime: d.info.conf.Deadtime,
 		Version: cib.VersionOf(d.replica.Root()), Started: d.info.started, Ready: view.Quorum && lease.Valid}
 	r.ConfigDir, _ = filepath.Abs(d.opts.ConfigDir)
 	r.StateDir, _ = filepath.Abs(d.opts.StateDir)
@@ -102,7 +104,7 @@ func (d *Daemon) describeNode() *admin.Reply {
 	return r
 }
 
-func adminAnswer(r *admin.Reply, err error) *client.Response {
+func adminAnswer(r *adminapi.Reply, err error) *client.Response {
 	var data []byte
 	if err == nil && r != nil {
 		data, err = json.Marshal(r)
@@ -113,7 +115,7 @@ func adminAnswer(r *admin.Reply, err error) *client.Response {
 	return &client.Response{Data: data}
 }
 
-func (d *Daemon) recoverMajority(who apiserver.Caller, r *admin.Request) error {
+func (d *Daemon) recoverMajority(who apiserver.Caller, r *adminapi.Request) error {
 	node, ok := d.cluster.(*ccm.Node)
 	if !ok {
 		return errors.ErrUnsupported
@@ -134,7 +136,7 @@ func (d *Daemon) recoverMajority(who apiserver.Caller, r *admin.Request) error {
 // maxHistoryCopy bounds what the daemon, whose memory is locked, reads for a backup.
 const maxHistoryCopy = 32 << 20
 
-func (d *Daemon) copyHistory() (*admin.Reply, error) {
+func (d *Daemon) copyHistory() (*adminapi.Reply, error) {
 	if d.memory.store == nil {
 		return nil, d.memory.err
 	}
@@ -144,12 +146,12 @@ func (d *Daemon) copyHistory() (*admin.Reply, error) {
 	}
 	var b bytes.Buffer
 	_, err := d.memory.store.WriteTo(&b)
-	return &admin.Reply{History: b.Bytes()}, err
+	return &adminapi.Reply{History: b.Bytes()}, err
 }
 
 // editHACF writes voters and addresses, or timers, into this node's ha.cf, unless the daemon
 // would refuse the result. The text before is kept as ha.cf.previous.
-func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
+func (d *Daemon) editHACF(from string, r *adminapi.Request) (*adminapi.Reply, error) {
 	adminFiles.Lock()
 	defer adminFiles.Unlock()
 	path, err := filepath.EvalSymlinks(filepath.Join(d.opts.ConfigDir, "ha.cf"))
@@ -182,26 +184,26 @@ func (d *Daemon) editHACF(from string, r *admin.Request) (*admin.Reply, error) {
 	if err != nil {
 		return nil, exitcode.Errorf(exitcode.Config, "%s", strings.ReplaceAll(err.Error(), draft, path))
 	}
-	if _, err := admin.Timing(conf); err != nil {
+	if _, err := adminapi.Timing(conf); err != nil {
 		return nil, exitcode.Errorf(exitcode.Config, "%s: %w", path, err)
 	}
 	running := d.info.conf
-	reply := &admin.Reply{Stale: !slices.Equal(admin.Addresses(conf), admin.Addresses(running)) || r.Voters != nil && conf.Digest() != running.Digest()}
+	reply := &adminapi.Reply{Stale: !slices.Equal(adminapi.Addresses(conf), adminapi.Addresses(running)) || r.Voters != nil && conf.Digest() != running.Digest()}
 	if r.DryRun || text == string(old) {
 		return reply, nil
 	}
 	d.log.Info(fmt.Sprintf("updating the %s in %s, as root on %s asks", what, path, from))
-	return reply, admin.Replace(path, old, text, fi.Mode().Perm())
+	return reply, adminapi.Replace(path, old, text, fi.Mode().Perm())
 }
 
 // editedHACF returns what a request changes, and the text with that change.
-func (d *Daemon) editedHACF(old string, r *admin.Request) (what, text string, err error) {
-	if r.Action == admin.EditHACF {
-		text, err = admin.Rewrite(old, r.Voters, r.Addresses)
+func (d *Daemon) editedHACF(old string, r *adminapi.Request) (what, text string, err error) {
+	if r.Action == adminapi.EditHACF {
+		text, err = adminapi.Rewrite(old, r.Voters, r.Addresses)
 		return "nodes and links", text, err
 	}
 	// The restart that follows would also load an edit that was in no plan.
-	if text = admin.WithTimers(old, r.Timers); !admin.SameDirectives(text, admin.WithTimers(string(d.reloader.hacf), r.Timers)) {
+	if text = adminapi.WithTimers(old, r.Timers); !adminapi.SameDirectives(text, adminapi.WithTimers(string(d.reloader.hacf), r.Timers)) {
 		err = exitcode.Errorf(exitcode.Config, "ha.cf was edited after the daemon had read it; run quorate reload there, or undo the edit")
 	}
 	return "timers", text, err

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/alert/cibalert"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
@@ -96,7 +96,7 @@ func (d *Daemon) alertResult(r *lrmcore.Result) {
 }
 
 func (d *Daemon) alertAttribute(name, value string) {
-	if lvshealth.IsReport(name) {
+	if lvs.IsReport(name) {
 		return
 	}
 	d.alert(cibalert.Event{Kind: cibalert.Attribute, Node: d.opts.Self, AttributeName: name, AttributeValue: value})

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 const (
@@ -93,7 +93,7 @@ func (c *configChecks) run(o *Options, root *cib.Element) {
 // checkedEdit serves VerbEdit on the goroutine of the connection. It refuses what is beyond the
 // caller's roles or the limits, and answers with the mistakes that an accepted change has brought.
 func (d *Daemon) checkedEdit(ctx context.Context, who apiserver.Caller, req *client.Request, reply func(*client.Response) error) error {
-	for deadline := time.Now().Add(member.EditTimeout); ; time.Sleep(rand.N(50 * time.Millisecond)) {
+	for deadline := time.Now().Add(nodecore.EditTimeout); ; time.Sleep(rand.N(50 * time.Millisecond)) {
 		before := d.replica.Root()
 		e, err := admitEdit(before, req.Edit, who)
 		if view, _ := d.cluster.View(); err == nil && e.after != nil {

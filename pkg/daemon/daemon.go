@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/pkg/daemon/netwatch"
 	"github.com/quorate/quorate/pkg/daemon/peinput"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
@@ -38,7 +37,7 @@ type Daemon struct {
 	outbox  outbox
 	// electorate is the same as cluster.
 	electorate electorate
-	replica    *member.Replica
+	replica    *nodecore.Replica
 	memory     *memory
 	lrm        *lrm.LRM
 	guard      *guard.Guard
@@ -52,7 +51,7 @@ type Daemon struct {
 	fencing    bool              // this node ends itself, as no-quorum-policy=suicide says
 	alerts     *cibalert.Runner
 	alerted    map[string]uint64 // the members that alerts have been told of, and their incarnations
-	edits      *member.Edits
+	edits      *nodecore.Edits
 	file       *cibFile
 	inputs     *peinput.Recorder // nil when ha.cf says record_pengine_inputs off
 	reloader   *reloader

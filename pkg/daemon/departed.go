@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/quorate/quorate/pkg/daemon/departed"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -16,7 +16,7 @@ func saveDeparted(runDir string, terms map[string]exclusion.Terms, log *slog.Log
 			nodes = append(nodes, node)
 		}
 	}
-	if err := departed.Write(runDir, nodes); err != nil {
+	if err := adminapi.WriteDeparted(runDir, nodes); err != nil {
 		log.Warn(fmt.Sprintf("quorate stop --all cannot learn which nodes have stopped: %v", err))
 	}
 }

@@ -6,12 +6,12 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // onNodeStatus reports whether an edit is aimed at what the nodes report of themselves.
-func onNodeStatus(op *cib.Op) bool { return op.Scope == "status" && !member.OnTickets(op) }
+func onNodeStatus(op *cib.Op) bool { return op.Scope == "status" && !nodecore.OnTickets(op) }
 
 // clientEdit serves VerbEdit.
 func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.Response)) {
@@ -32,7 +32,7 @@ func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.R
 			return
 		}
 	}
-	onTickets := member.OnTickets(&op)
+	onTickets := nodecore.OnTickets(&op)
 	if onNodeStatus(&op) && op.Verb == cib.VerbDelete && (op.XPath == "" || e.acl.Unlimited()) {
 		// What is not there is deleted: crmsh ends the removal of a node with its status.
 		doc := d.document()
@@ -92,4 +92,4 @@ func (d *Daemon) diffNotify(root *cib.Element) {
 }
 
 // signed encodes a change with the time and this node as its origin.
-func (d *Daemon) signed(op cib.Op) []byte { return member.Sign(op, time.Now(), d.opts.Self) }
+func (d *Daemon) signed(op cib.Op) []byte { return nodecore.Sign(op, time.Now(), d.opts.Self) }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -18,7 +18,7 @@ func TestEnvironmentOfChildren(t *testing.T) {
 	if got := environment(conf); !slices.Equal(got, []string{"HA_X=1", "no_proxy=a,b"}) {
 		t.Errorf("got %q", got)
 	}
-	if !admin.MayHoldSecret("env agent.AWS_SECRET_ACCESS_KEY=x") || !admin.MayHoldSecret("env agent.https_proxy=http://u:hunter2@p") {
+	if !adminapi.MayHoldSecret("env agent.AWS_SECRET_ACCESS_KEY=x") || !adminapi.MayHoldSecret("env agent.https_proxy=http://u:hunter2@p") {
 		t.Error("an export would show a secret")
 	}
 	for _, line := range []string{"agent.PATH=/x", "agent.OCF_ROOT=/x", "agent.=1"} {

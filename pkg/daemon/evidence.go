@@ -5,7 +5,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/quorate/quorate/pkg/daemon/evidence"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 )
@@ -25,7 +24,7 @@ func (d *Daemon) saveEvidence() {
 		return
 	}
 	if d.noEvidence = known == nil; known != nil {
-		err := evidence.Write(d.opts.RunDir, known)
+		err := writeEvidence(d.opts.RunDir, known)
 		if err == nil {
 			return
 		}
@@ -33,7 +32,7 @@ func (d *Daemon) saveEvidence() {
 			d.log.Warn(fmt.Sprintf("after a restart this node would not know which nodes are down: %v", err))
 		}
 	}
-	_ = os.Remove(evidence.File(d.opts.RunDir)) // it may not be there
+	_ = os.Remove(evidenceFile(d.opts.RunDir)) // it may not be there
 }
 
 // keepDown is how long a new daemon on a confirmed node could still inherit the belief that this node is down.

@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -104,7 +103,7 @@ func (d *Daemon) fence(who apiserver.Caller, req *client.Request, done func(*cli
 }
 
 // AskFence implements [nodecore.Membership].
-func (h *coreHost) AskFence(dc string, r nodecore.FenceRequest, reply member.Reply) {
+func (h *coreHost) AskFence(dc string, r nodecore.FenceRequest, reply nodecore.Reply) {
 	b, err := json.Marshal(&r)
 	if err != nil { // strings and numbers always can be
 		panic(err)

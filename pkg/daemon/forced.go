@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -18,7 +18,7 @@ import (
 // quorum. Owner goroutine only.
 type forced struct {
 	path     string
-	draft    *member.Draft
+	draft    *nodecore.Draft
 	settling bool
 	// conflicts are the files in conflicts/ as last listed; listing is the listing under way, or nil.
 	conflicts []string
@@ -27,7 +27,7 @@ type forced struct {
 
 func openForced(d *Daemon) {
 	d.forced.path = filepath.Join(d.opts.StateDir, "crm", "forced.xml")
-	draft, err := member.LoadDraft(d.forced.path)
+	draft, err := nodecore.LoadDraft(d.forced.path)
 	if err != nil {
 		d.log.Error(fmt.Sprintf("the configuration that was written by force cannot be read: %v; it is left as it is and not used", err), "component", "cib")
 	}

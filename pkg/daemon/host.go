@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
@@ -85,7 +84,7 @@ func (h *coreHost) Propose(id string, op []byte, done func(error)) {
 			done(h.layer.ChangeVoter(ctx, id, c))
 			return
 		}
-		ctx, cancel := context.WithTimeout(h.life, member.EditTimeout)
+		ctx, cancel := context.WithTimeout(h.life, nodecore.EditTimeout)
 		defer cancel()
 		done(inNextView(ctx, func() error {
 			_, err := h.layer.Propose(ctx, id, op)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/metrics"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/crowd"
 )
 
@@ -82,7 +82,7 @@ func (l *locator) locate(id string) (p health.Presence, known bool, err error) {
 	}
 	p, known = l.found[id]
 	// Without a lease the node is giving everything up, whatever its document still says.
-	if lease, _ := l.d.cluster.Lease(); !lease.Valid && !member.KeepsResources(member.Policy(root)) {
+	if lease, _ := l.d.cluster.Lease(); !lease.Valid && !nodecore.KeepsResources(nodecore.Policy(root)) {
 		p = health.Presence{}
 	}
 	return p, known, nil

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/alert/cibalert"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/finding"
@@ -135,7 +135,7 @@ func (n *notifier) secret(t alert.Target) (string, error) {
 	if secret, err := t.Secret(n.d.secrets.learn(nil)); err == nil {
 		return secret, nil
 	}
-	stored, err := secretstore.Load(secretstore.File(n.d.opts.StateDir)) // just after the start
+	stored, err := secrets.Load(secrets.File(n.d.opts.StateDir)) // just after the start
 	if err != nil {
 		return "", err
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/config/history"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // openState opens both databases as a single node does, makes some changes, and returns
@@ -34,7 +34,7 @@ func openState(t *testing.T, dir string, changes int) *cib.Element {
 	versions, err := history.Open(filepath.Join(dir, "crm"))
 	must(err)
 	defer versions.Close()
-	rep := member.NewReplica(func() {})
+	rep := nodecore.NewReplica(func() {})
 	node, err := ccm.Start(t.Context(), ccm.Config{Node: "a", Nodes: []string{"a"}, StateDir: dir, Replica: rep, Timing: timing,
 		Quorum: []string{"majority"}, Logger: slog.New(slog.DiscardHandler), Transport: ccm.NewMemNetwork(1).Transport()})
 	must(err)

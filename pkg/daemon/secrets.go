@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/auth/secrets"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -26,19 +26,19 @@ const secretsRetry = 5 * time.Second
 // locateSecrets tells this process, and the guard that it starts, where the secrets are.
 func locateSecrets(stateDir string) {
 	if dir, err := filepath.Abs(stateDir); err == nil {
-		os.Setenv(secretstore.Env, secretstore.File(dir))
+		os.Setenv(secrets.Env, secrets.File(dir))
 	}
 }
 
 // storeSecrets brings the file up to date with the secrets that this daemon knows, and returns them.
-func (d *Daemon) storeSecrets() (secretstore.Set, error) {
+func (d *Daemon) storeSecrets() (secrets.Set, error) {
 	adminFiles.Lock()
 	defer adminFiles.Unlock()
-	file := secretstore.File(d.opts.StateDir)
-	have, err := secretstore.Load(file)
+	file := secrets.File(d.opts.StateDir)
+	have, err := secrets.Load(file)
 	all := d.secrets.learn(have)
 	if !slices.Equal(all, have) {
-		_, err = secretstore.Update(file, all.Merge)
+		_, err = secrets.Update(file, all.Merge)
 	}
 	switch news := d.secrets.stored(err); {
 	case news && err != nil:
@@ -50,10 +50,10 @@ func (d *Daemon) storeSecrets() (secretstore.Set, error) {
 }
 
 // changeSecrets makes new versions of entries. If they cannot be stored, nothing is changed.
-func (d *Daemon) changeSecrets(who apiserver.Caller, entries []secretstore.Entry) (secretstore.Set, error) {
+func (d *Daemon) changeSecrets(who apiserver.Caller, entries []secrets.Entry) (secrets.Set, error) {
 	adminFiles.Lock()
 	defer adminFiles.Unlock()
-	all, err := secretstore.Update(secretstore.File(d.opts.StateDir), func(s secretstore.Set) secretstore.Set {
+	all, err := secrets.Update(secrets.File(d.opts.StateDir), func(s secrets.Set) secrets.Set {
 		s = d.secrets.learn(s)
 		for _, e := range entries {
 			d.log.Info(fmt.Sprintf("%s (pid %d) changes the secret parameter %s of %s", who.User, who.PID, e.Name, e.Resource))
@@ -68,7 +68,7 @@ func (d *Daemon) changeSecrets(who apiserver.Caller, entries []secretstore.Entry
 }
 
 // setSecrets stores entries here and on every member.
-func (d *Daemon) setSecrets(ctx context.Context, who apiserver.Caller, entries []secretstore.Entry) error {
+func (d *Daemon) setSecrets(ctx context.Context, who apiserver.Caller, entries []secrets.Entry) error {
 	view, _ := d.cluster.View()
 	if !view.Quorum {
 		return exitcode.Errorf(exitcode.Quorum, "secrets are changed only with quorum: %s", view.Reason)
@@ -86,12 +86,12 @@ func (d *Daemon) setSecrets(ctx context.Context, who apiserver.Caller, entries [
 	return nil
 }
 
-func (d *Daemon) seal(s secretstore.Set) ([]byte, error) {
+func (d *Daemon) seal(s secrets.Set) ([]byte, error) {
 	keys, _, err := authkeys.Load(filepath.Join(d.opts.ConfigDir, "authkeys"))
 	if err != nil {
 		return nil, err
 	}
-	return admin.Seal(keys, s)
+	return adminapi.Seal(keys, s)
 }
 
 func (d *Daemon) mergeSecrets(sealed []byte) error {
@@ -99,7 +99,7 @@ func (d *Daemon) mergeSecrets(sealed []byte) error {
 	if err != nil {
 		return err
 	}
-	theirs, err := admin.Unseal(keys, sealed)
+	theirs, err := adminapi.Unseal(keys, sealed)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (d *Daemon) mergeSecrets(sealed []byte) error {
 }
 
 // sendSecrets sends all secrets to the members and returns the outcome for each.
-func (d *Daemon) sendSecrets(ctx context.Context, s secretstore.Set, to []ccm.Member) []error {
+func (d *Daemon) sendSecrets(ctx context.Context, s secrets.Set, to []ccm.Member) []error {
 	var sealed []byte
 	var err error
 	if len(s) > 0 {
@@ -122,7 +122,7 @@ func (d *Daemon) sendSecrets(ctx context.Context, s secretstore.Set, to []ccm.Me
 			continue
 		}
 		wg.Go(func() {
-			if r := d.askAdmin(ctx, m.Name, &admin.Request{Action: admin.MergeSecrets, Sealed: sealed}); r.Code != 0 {
+			if r := d.askAdmin(ctx, m.Name, &adminapi.Request{Action: adminapi.MergeSecrets, Sealed: sealed}); r.Code != 0 {
 				errs[i] = exitcode.Errorf(r.Code, "%s: %s", m.Name, r.Error)
 			}
 		})
@@ -136,7 +136,7 @@ func (d *Daemon) sendSecrets(ctx context.Context, s secretstore.Set, to []ccm.Me
 // change is not lost with the node that made it.
 func (d *Daemon) shareSecrets(ctx context.Context) {
 	var served ccm.Instance
-	var shared secretstore.Set
+	var shared secrets.Set
 	pending := map[ccm.Member]int{} // with the number of failed attempts
 	for {
 		all, unstored := d.storeSecrets()
@@ -170,7 +170,7 @@ func (d *Daemon) shareSecrets(ctx context.Context) {
 
 // offerSecrets makes one attempt for each pending member, which a change of the view cuts
 // short, and returns the pause before the next.
-func (d *Daemon) offerSecrets(ctx context.Context, all secretstore.Set, pending map[ccm.Member]int, changed <-chan struct{}) time.Duration {
+func (d *Daemon) offerSecrets(ctx context.Context, all secrets.Set, pending map[ccm.Member]int, changed <-chan struct{}) time.Duration {
 	attempt, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	go func() {

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -20,7 +20,7 @@ type secretState struct {
 	mu sync.Mutex
 	// newest is all that this daemon has read or received. A file that cannot take it, or
 	// that has lost it, is written again from here.
-	newest secretstore.Set
+	newest secrets.Set
 	// unstored is why the file lacks some of it, unsent why a member may.
 	unstored error
 	unsent   map[string]error
@@ -31,7 +31,7 @@ func newSecretState() *secretState {
 }
 
 // learn takes entries that are newer than the known ones, and returns all.
-func (s *secretState) learn(entries secretstore.Set) secretstore.Set {
+func (s *secretState) learn(entries secrets.Set) secrets.Set {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if all := s.newest.Merge(entries); !slices.Equal(all, s.newest) {

@@ -23,12 +23,11 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/lrmcore"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
-	"github.com/quorate/quorate/pkg/daemon/evidence"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/daemon/peinput"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -184,7 +183,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	locateSecrets(o.StateDir)
 	again := takeHandover(log)
-	known, age := evidence.Read(o.RunDir) // before the wait for the stops of an earlier daemon
+	known, age := readEvidence(o.RunDir) // before the wait for the stops of an earlier daemon
 	guarding, err := startGuard(o, s, again, prio, ready, log.With("component", "guard"))
 	if err != nil {
 		return err
@@ -354,7 +353,7 @@ const stackName = "quorate"
 // newTiming derives the periods of a configuration. Whether a node uses its
 // watchdog matters to the others, so what counts is what the file says.
 func newTiming(conf *hacf.Config) (agree.Timing, error) {
-	t, err := admin.Timing(conf)
+	t, err := adminapi.Timing(conf)
 	if err != nil {
 		return t, fmt.Errorf("%s: %w", conf.File, err)
 	}
@@ -406,10 +405,10 @@ func ccmConfig(life context.Context, s *settings, o Options, rep ccm.Replica, ti
 	}
 	v := listedVoters(s.conf)
 	return ccm.Config{
-		Node: o.Self, Machine: evidence.MachineID(), Nodes: v.Nodes, Arbiters: v.Arbiters, Weights: v.Weights,
+		Node: o.Self, Machine: machineID(), Nodes: v.Nodes, Arbiters: v.Arbiters, Weights: v.Weights,
 		Autojoin: v.Autojoin, Ping: len(s.conf.PingNodes)+len(s.conf.PingGroups) > 0,
 		StateDir: o.StateDir, Replica: rep, Work: withAllProcessors, Timing: timing, Quorum: plugins, ClusterID: s.conf.Cluster,
-		Added: admin.WasAdded(o.StateDir), ConfigDigest: digestNumber(s.conf), Logger: log.With("component", "ccm"),
+		Added: adminapi.WasAdded(o.StateDir), ConfigDigest: digestNumber(s.conf), Logger: log.With("component", "ccm"),
 		Transport: func(l ccm.Life) (ccm.Transport, error) {
 			t, err := link.Open(life, linkConfig(s, l, timing.Beat, log.With("component", "heartbeat")))
 			if err != nil {

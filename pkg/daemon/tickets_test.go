@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -25,7 +24,7 @@ func (soundDisk) Disk() ccm.DiskState { return ccm.DiskState{} }
 // ticket is refused there, for it would be acknowledged and granted nowhere.
 func TestForcedTicket(t *testing.T) {
 	d := &Daemon{log: NewLogger(io.Discard, slog.LevelInfo), news: make(chan struct{}), electorate: soundDisk{},
-		replica: member.NewReplica(func() {})}
+		replica: nodecore.NewReplica(func() {})}
 	d.node = nodecore.New(nodecore.Config{Controller: controller.Config{Self: "n1", UUID: "u1"}}, nil, &coreHost{Daemon: d})
 	d.machine, d.edits = d.node.Controller, d.node.Edits
 	d.forced.path = filepath.Join(t.TempDir(), "forced.xml")

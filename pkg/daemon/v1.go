@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/haresources"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/node/v1"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -266,7 +266,7 @@ func (x *v1Mode) impose() {
 	}
 	d.log.Info(fmt.Sprintf("haresources with %d resource group(s) becomes the configuration of the cluster", len(x.plan.Lines)))
 	d.node.OwnEdit(uuid.NewString(), "putting haresources in force", cib.Op{Verb: cib.VerbReplace, Client: "haresources", Why: "haresources is in force",
-		XML: cib.WithVersion(member.Bare(x.plan.Apply(root)), cib.VersionOf(root)), Expect: cib.VersionOf(root).Configuration()})
+		XML: cib.WithVersion(nodecore.Bare(x.plan.Apply(root)), cib.VersionOf(root)), Expect: cib.VersionOf(root).Configuration()})
 }
 
 // What follows does nothing with "crm yes".

@@ -10,13 +10,12 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // changeVoter serves VerbVoter. The change goes to the DC like an edit.
-func (d *Daemon) changeVoter(who apiserver.Caller, req *client.Request, reply member.Reply) {
+func (d *Daemon) changeVoter(who apiserver.Caller, req *client.Request, reply nodecore.Reply) {
 	if req.Voter == nil || req.Voter.Name == "" {
 		reply(exitcode.Usage, "the change of the electorate names no node")
 		return
@@ -33,7 +32,7 @@ func (d *Daemon) changeVoter(who apiserver.Caller, req *client.Request, reply me
 
 // voterBound is how long a change of the electorate may take: it waits until no
 // lost node can hold a right to run any more.
-func (d *Daemon) voterBound() time.Duration { return member.EditTimeout + 2*d.info.takeover }
+func (d *Daemon) voterBound() time.Duration { return nodecore.EditTimeout + 2*d.info.takeover }
 
 // voterChange puts a change into words.
 func voterChange(c agree.VoterChange) string {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/auth/cibmask"
+	"github.com/quorate/quorate/pkg/auth/mask"
 )
 
 // DiffLine is one line of XML; Sign is "+", "-", or " " for an enclosing element.
@@ -65,14 +65,14 @@ func diffChildren(a, b *cib.Element, indent string) (out []DiffLine) {
 }
 
 func lines(sign, indent string, e *cib.Element) (out []DiffLine) {
-	for line := range strings.Lines(string(cib.Print(cibmask.XML(Masker(), e)))) {
+	for line := range strings.Lines(string(cib.Print(mask.XML(Masker(), e)))) {
 		out = append(out, DiffLine{sign, indent + strings.TrimRight(line, "\n")})
 	}
 	return out
 }
 
 func startTag(e *cib.Element, indent string) string {
-	tag := indent + strings.TrimSpace(string(cib.Print(cibmask.XML(Masker(), e.WithChildren()))))
+	tag := indent + strings.TrimSpace(string(cib.Print(mask.XML(Masker(), e.WithChildren()))))
 	if len(e.Children) > 0 {
 		return strings.TrimSuffix(tag, "/>") + ">"
 	}

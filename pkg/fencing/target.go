@@ -5,8 +5,6 @@ import (
 	"maps"
 	"strings"
 	"unicode"
-
-	"github.com/quorate/quorate/pkg/fencing/scsikey"
 )
 
 // parameters are those of the device, and the target as its agent wants it named.
@@ -16,7 +14,7 @@ func (o *Order) parameters(can abilities) map[string]string {
 	// For fence_pve, nodename is the hypervisor. Where nothing else names the target, as for
 	// fence_kdump, a fixed one would count another node as fenced. fence_scsi prefers it to the plug.
 	argument := o.argument(can)
-	if params["nodename"] == "" || (argument == "none" || o.Agent == scsikey.Agent) && !strings.EqualFold(SoleHost(o.Params), shortName(o.Target)) {
+	if params["nodename"] == "" || (argument == "none" || o.Agent == SCSIAgent) && !strings.EqualFold(SoleHost(o.Params), shortName(o.Target)) {
 		params["nodename"] = o.Target
 	}
 	if argument != "none" {

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/loss"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // Unsure takes the place of Healthy where roles hide a part of the cluster.
@@ -44,7 +44,7 @@ type Report struct {
 	Nodes          []Node             `json:"nodes"`
 	Resources      []Resource         `json:"resources"`
 	FenceTests     []client.FenceTest `json:"fence_tests,omitempty"`
-	Directors      []lvshealth.Report `json:"directors,omitempty"`
+	Directors      []lvs.Report       `json:"directors,omitempty"`
 	// Losses is what the loss of each online node would do, if that was worked out.
 	Losses []Loss `json:"losses,omitempty"`
 	// Unproved says in one line which failovers rest on checks that are missing.
@@ -300,8 +300,8 @@ func (a *assessment) differingDirectives(node string) string {
 }
 
 func (a *assessment) realServers() {
-	a.Directors = lvshealth.Read(a.Root)
-	for _, f := range lvshealth.Findings(a.Directors) {
+	a.Directors = lvs.ReadReports(a.Root)
+	for _, f := range lvs.Findings(a.Directors) {
 		a.Findings.Put(f)
 	}
 }

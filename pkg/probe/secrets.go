@@ -4,14 +4,14 @@ import (
 	"errors"
 
 	"github.com/quorate/quorate/pkg/auth/mask"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 )
 
 // errNoSecret indicates a password that is still the placeholder of cibsecret.
 var errNoSecret = errors.New("the password of the check is not stored on this node")
 
 func (s *Spec) lacksSecret() bool {
-	return s.Password == secretstore.Placeholder || s.Secret == secretstore.Placeholder
+	return s.Password == secrets.Placeholder || s.Secret == secrets.Placeholder
 }
 
 // hide takes the secrets of a check out of a text: a server may repeat what it was sent.

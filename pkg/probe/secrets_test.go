@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 )
 
 // says is a server that gives these answers, whatever it is asked.
@@ -33,7 +33,7 @@ func TestFailureDoesNotRepeatSecrets(t *testing.T) {
 }
 
 func TestPlaceholderIsNoPassword(t *testing.T) {
-	s := Spec{Kind: "pop", Login: "joe", Password: secretstore.Placeholder, Addr: serve(t, says(strings.Repeat("+OK\r\n", 4)))}
+	s := Spec{Kind: "pop", Login: "joe", Password: secrets.Placeholder, Addr: serve(t, says(strings.Repeat("+OK\r\n", 4)))}
 	if err := ask(t, s).Err; !errors.Is(err, errNoSecret) {
 		t.Error(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine/oraclefuzz"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/simulate"
+	"github.com/quorate/quorate/pkg/cli/compat/crmsimulate"
 )
 
 func main() {
@@ -118,7 +118,7 @@ func main() {
 
 // inProcess is our crm_simulate as a function.
 func inProcess(args []string, stdout, stderr io.Writer) int {
-	return simulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr}, args)
+	return crmsimulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr}, args)
 }
 
 // files compares the engines on documents from files. With a directory keep the

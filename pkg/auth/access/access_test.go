@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -106,7 +106,7 @@ func TestAttributesAndCleanups(t *testing.T) {
 		}
 	}
 	root := cluster(t, readAll)
-	if _, err := asJoe(member.Bare(root), cleanup("web")); err == nil {
+	if _, err := asJoe(nodecore.Bare(root), cleanup("web")); err == nil {
 		t.Error("a cleanup is allowed because nothing has a history yet")
 	}
 }
@@ -148,14 +148,14 @@ func TestDenialOfWhatIsGoneHidesThePast(t *testing.T) {
 }
 
 func TestResolvedEditGivesTheSameEverywhere(t *testing.T) {
-	root := member.Bare(cluster(t, `<acl_permission id="p" kind="write" xpath="//resources"/><acl_permission id="q" kind="deny" xpath="//primitive[@id='web']"/>`))
+	root := nodecore.Bare(cluster(t, `<acl_permission id="p" kind="write" xpath="//resources"/><acl_permission id="q" kind="deny" xpath="//primitive[@id='web']"/>`))
 	edit := cib.Op{Verb: cib.VerbModify, XPath: "//primitive", XML: cib.New("primitive", "type", "y"), Restricted: true, User: "joe"}
 	after, patch, err := Resolve(root, edit)
 	if err != nil || after.Path("configuration", "resources").Children[1].Get("type") != "y" {
 		t.Fatalf("the first primitive that joe sees: %v in %s", err, after)
 	}
-	replica := func() *member.Replica {
-		r := member.NewReplica(func() {})
+	replica := func() *nodecore.Replica {
+		r := nodecore.NewReplica(func() {})
 		if err := r.Restore(cib.PrintCompact(root)); err != nil {
 			t.Fatal(err)
 		}

@@ -2,7 +2,7 @@ package access
 
 import (
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // Resolve judges the edit of an account that roles apply to. It returns the result, and the
@@ -17,7 +17,7 @@ func Resolve(root *cib.Element, edit cib.Op) (after *cib.Element, patch *cib.Op,
 	if err := mayNotify(cib.ACLOf(root, cib.Account{Name: edit.User, Groups: edit.Groups}), root, after); err != nil {
 		return nil, nil, err
 	}
-	diff, err := cib.MakePatch(root, member.Bare(after), true)
+	diff, err := cib.MakePatch(root, nodecore.Bare(after), true)
 	if err != nil || diff == nil {
 		return after, nil, err
 	}

@@ -7,7 +7,7 @@ package access
 
 import (
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 )
 
 // Right is what an account must have for a request. Without enable-acl every account has all
@@ -115,7 +115,7 @@ var Requests = map[string]Rule{
 	client.VerbInspect: {Unlimited, Socket},
 	client.VerbStop:    {Unlimited, Socket},
 
-	admin.Verb: {Root, Socket},
+	adminapi.Verb: {Root, Socket},
 
 	VerbLogin: {None, Anonymous},
 	VerbVisit: {None, console},

@@ -5,13 +5,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 )
 
 // Echoes takes the secrets among params out of what an agent or a server has said, where
 // they may stand without their names.
 func Echoes(said string, params map[string]string) string {
-	values := secretstore.Revealed(params)
+	values := secrets.Revealed(params)
 	for name, value := range params {
 		if Secret(name) && !namesProgram(name, value) {
 			values = append(values, value)
@@ -23,7 +23,7 @@ func Echoes(said string, params map[string]string) string {
 	// Longest first: one secret may contain another.
 	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) })
 	for _, v := range values {
-		if v == "" || v == secretstore.Placeholder {
+		if v == "" || v == secrets.Placeholder {
 			continue
 		}
 		// Errors often quote what they repeat.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
@@ -44,7 +44,7 @@ func (m Masker) Secret(name string) bool {
 // Value masks all of a value if its name is secret, and otherwise the secrets inside it.
 // The placeholder of cibsecret stays, because it tells that the value is kept elsewhere.
 func (m Masker) Value(name, value string) string {
-	if m.Secret(name) && value != secretstore.Placeholder {
+	if m.Secret(name) && value != secrets.Placeholder {
 		return Hidden
 	}
 	return m.Text(value)
@@ -85,7 +85,7 @@ var (
 // find returns the secrets in a text, by their beginning. They may overlap.
 func (m Masker) find(text string) (found []span) {
 	add := func(from, to int) {
-		if from < to && text[from:to] != secretstore.Placeholder {
+		if from < to && text[from:to] != secrets.Placeholder {
 			found = append(found, span{from, to})
 		}
 	}

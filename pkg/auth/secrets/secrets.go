@@ -1,4 +1,4 @@
-// Package secrets fills in the parameters that cibsecret keeps out of the CIB, at
+// Package secrets stores the parameters that cibsecret keeps out of the CIB, and fills them in at
 // the moment an agent is executed. The LRM records the values of a start; everything
 // else, its journal included, only ever holds the placeholder.
 package secrets
@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/auth/secretstore"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -24,7 +23,7 @@ var pacemakerDir = "/var/lib/pacemaker/lrm/secrets"
 func Resolve(resource string, params map[string]string) (map[string]string, error) {
 	var names []string
 	for name, v := range params {
-		if v == secretstore.Placeholder {
+		if v == Placeholder {
 			names = append(names, name)
 		}
 	}
@@ -33,7 +32,7 @@ func Resolve(resource string, params map[string]string) (map[string]string, erro
 	}
 	slices.Sort(names)
 	resource, _, _ = strings.Cut(resource, ":") // the instances of a clone share its secrets
-	set, err := secretstore.Load(secretstore.Local())
+	set, err := Load(Local())
 	out := maps.Clone(params)
 	for _, name := range names {
 		e := set.Get(resource, name)
@@ -43,9 +42,9 @@ func Resolve(resource string, params map[string]string) (map[string]string, erro
 		if e.Value == "" && err == nil {
 			err = fmt.Errorf("the secret parameter %s of %s is not stored on this node; run: cibsecret set %s %s", name, resource, resource, name)
 		}
-		out[name] = cmp.Or(e.Value, secretstore.Placeholder)
+		out[name] = cmp.Or(e.Value, Placeholder)
 	}
-	out[secretstore.ListParam] = strings.Join(names, " ")
+	out[ListParam] = strings.Join(names, " ")
 	return out, err
 }
 
@@ -57,7 +56,7 @@ func fromPacemaker(resource, name string) string {
 
 // Mask removes from an agent's output the secrets that Resolve put into params.
 func Mask(text string, params map[string]string) string {
-	for _, v := range secretstore.Revealed(params) {
+	for _, v := range Revealed(params) {
 		text = strings.ReplaceAll(text, v, "...")
 	}
 	return text

@@ -6,14 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/pkg/auth/secretstore"
 )
 
 func TestResolve(t *testing.T) {
 	pacemakerDir = t.TempDir()
-	t.Setenv(secretstore.Env, secretstore.File(t.TempDir()))
-	_, err := secretstore.Update(secretstore.Local(), secretstore.Set{
+	t.Setenv(Env, File(t.TempDir()))
+	_, err := Update(Local(), Set{
 		{Resource: "db", Name: "own", Value: "abc", Version: 1}, {Resource: "db", Name: "deleted", Version: 1}}.Merge)
 	err = errors.Join(err, os.Mkdir(filepath.Join(pacemakerDir, "db"), 0o700))
 	for _, name := range []string{"own", "taken", "deleted"} {
@@ -22,9 +20,9 @@ func TestResolve(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	params := map[string]string{"own": secretstore.Placeholder, "taken": secretstore.Placeholder, "deleted": secretstore.Placeholder, "user": "joe"}
+	params := map[string]string{"own": Placeholder, "taken": Placeholder, "deleted": Placeholder, "user": "joe"}
 	got, err := Resolve("db:1", params)
-	if got["own"] != "abc" || got["taken"] != "abcdef" || got["deleted"] != secretstore.Placeholder || params["own"] != secretstore.Placeholder {
+	if got["own"] != "abc" || got["taken"] != "abcdef" || got["deleted"] != Placeholder || params["own"] != Placeholder {
 		t.Errorf("%v from %v", got, params)
 	}
 	if err == nil || !strings.Contains(err.Error(), "cibsecret set db deleted") {

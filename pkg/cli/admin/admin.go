@@ -1,5 +1,5 @@
 // Package admin has the commands for running a cluster day to day without XML: status,
-// doctor, events, resource, constraint, fence, node and stop.
+// why, doctor, events, resource, constraint, fence, node, stop, apply, export, cib, alert and lvs.
 package admin
 
 import (

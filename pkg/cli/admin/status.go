@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/plain"
@@ -144,7 +144,7 @@ func printStatus(w io.Writer, r *health.Report, all bool, now time.Time) {
 	printMore(w, len(r.Resources)-len(resources))
 	if all {
 		printFenceTests(w, r.FenceTests)
-		for _, line := range lvshealth.Lines(r.Directors) {
+		for _, line := range lvs.ReportLines(r.Directors) {
 			fmt.Fprintln(w, plain.Line(line))
 		}
 	}
@@ -212,13 +212,13 @@ func fencingSummary(r *health.Report, now time.Time) string {
 }
 
 // serverSummary counts the real servers that every director finds up.
-func serverSummary(directors []lvshealth.Report) string {
+func serverSummary(directors []lvs.Report) string {
 	all, notUp := map[string]bool{}, map[string]bool{}
 	for _, d := range directors {
 		for _, service := range d.Services {
 			for _, s := range service.Servers {
 				key := service.Key() + " " + s.Address
-				if all[key] = true; s.State != lvshealth.Up {
+				if all[key] = true; s.State != lvs.Up {
 					notUp[key] = true
 				}
 			}

@@ -8,11 +8,11 @@ import (
 
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 func TestStatusFitsOneScreen(t *testing.T) {
-	r := &health.Report{State: finding.Down, Node: "a", Directors: []lvshealth.Report{{}}}
+	r := &health.Report{State: finding.Down, Node: "a", Directors: []lvs.Report{{}}}
 	for i := range 500 {
 		r.Resources = append(r.Resources, health.Resource{ID: fmt.Sprint("r", i), State: health.Running})
 		r.Findings.Add(finding.Down, "x", "", fmt.Sprint("\x1b[2J\n", i), "remedy")

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/plan"
-	"github.com/quorate/quorate/pkg/daemon/departed"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
@@ -81,7 +81,7 @@ func (s stopper) run(ctx context.Context) error {
 		fmt.Fprintf(s.env.Stdout, "Would stop %s (dry run)\n", strings.Join(nodes, ", "))
 		return nil
 	}
-	_, untold := departed.Read(s.env.RunDir)
+	_, untold := adminapi.ReadDeparted(s.env.RunDir)
 	// A daemon without resources may be gone before its answer is written.
 	if _, err := c.Do(ctx, &client.Request{Verb: client.VerbStop, Others: others, KeepQuorum: careful}); err != nil && !daemonDown(err) {
 		return err
@@ -134,7 +134,7 @@ func (s stopper) fetch(ctx context.Context, c *client.Client) (health.Input, err
 // unconfirmed fails unless the local daemon has seen these nodes finish their stops. It also ends
 // before them if it is killed or loses contact with them.
 func (s stopper) unconfirmed(others []string) error {
-	left, _ := departed.Read(s.env.RunDir) // what cannot be read confirms nothing
+	left, _ := adminapi.ReadDeparted(s.env.RunDir) // what cannot be read confirms nothing
 	others = slices.DeleteFunc(slices.Clone(others), func(node string) bool { return slices.Contains(left, node) })
 	if len(others) == 0 {
 		return nil

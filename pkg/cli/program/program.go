@@ -1,5 +1,4 @@
-// Package program has the table of commands and picks the one to run. It lies below pkg,
-// unlike cmd/quorate, so that the table can name commands in internal packages.
+// Package program has the table of commands and picks the one to run.
 package program
 
 import (

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/pages"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -19,16 +18,16 @@ type group struct {
 }
 
 var (
-	daily     = group{title: "Watch and diagnose:"}
-	changes   = group{title: "Change the cluster:"}
-	lifecycle = group{title: "Set up, run and recover:"}
-	tools     = group{title: "Try and test:"}
-	pacemaker = group{title: "Pacemaker's commands (also without \"quorate\"):", linked: true}
-	heartbeat = group{title: "Heartbeat's commands (also without \"quorate\"):", linked: true}
-	balancing = group{title: "Load balancing (also without \"quorate\"):", linked: true}
-	standIns  = group{linked: true} // called by crmsh and pcs
-	forAgents = group{}             // linked only in the agents' directory: pcs needs the package that owns the name
-	internal  = group{}             // called by the program itself
+	daily          = group{title: "Watch and diagnose:"}
+	changes        = group{title: "Change the cluster:"}
+	lifecycle      = group{title: "Set up, run and recover:"}
+	tools          = group{title: "Try and test:"}
+	pacemaker      = group{title: "Pacemaker's commands (also without \"quorate\"):", linked: true}
+	heartbeatGroup = group{title: "Heartbeat's commands (also without \"quorate\"):", linked: true}
+	balancing      = group{title: "Load balancing (also without \"quorate\"):", linked: true}
+	standIns       = group{linked: true} // called by crmsh and pcs
+	forAgents      = group{}             // linked only in the agents' directory: pcs needs the package that owns the name
+	internal       = group{}             // called by the program itself
 )
 
 // command runs one command with its arguments and returns the exit code.
@@ -45,7 +44,7 @@ type entry struct {
 
 // plain is the entry of a command that parses its own options.
 func plain(name string, g group, short string, run command) entry {
-	return entry{name: name, group: g, new: pages.Plain(name, short, run), run: run}
+	return entry{name: name, group: g, new: Plain(name, short, run), run: run}
 }
 
 // fromCobra makes a command of a constructor.
@@ -176,8 +175,8 @@ func linkNames() (names []string) {
 }
 
 // documented are the commands with man pages and completion.
-func documented() pages.Commands {
-	all := pages.Commands{}
+func documented() Commands {
+	all := Commands{}
 	for _, e := range topLevel() {
 		if e.new != nil {
 			all[e.fullName()] = e.standalone

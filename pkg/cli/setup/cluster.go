@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/edit/hazard"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -36,8 +36,8 @@ func (c *cluster) look(ctx context.Context) error {
 	return err
 }
 
-func (c *cluster) call(ctx context.Context, node string, req admin.Request) (*admin.Reply, error) {
-	r, err := admin.Call(ctx, c.env.RunDir, node, req)
+func (c *cluster) call(ctx context.Context, node string, req adminapi.Request) (*adminapi.Reply, error) {
+	r, err := adminapi.Call(ctx, c.env.RunDir, node, req)
 	if err != nil && node != "" {
 		err = fmt.Errorf("%s: %w", node, err)
 	}
@@ -65,7 +65,7 @@ func (c *cluster) document(ctx context.Context) (*cib.Element, error) {
 // await waits for quorum and for a condition on the status.
 func (c *cluster) await(ctx context.Context, what string, reached func() bool) error {
 	said := false
-	return admin.Retry(ctx, func() error {
+	return adminapi.Retry(ctx, func() error {
 		if err := c.look(ctx); err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func (c *cluster) running(name string) bool {
 
 // changeVoter makes a change, and waits until this node has it.
 func (c *cluster) changeVoter(ctx context.Context, change agree.VoterChange) error {
-	if err := admin.Retry(ctx, func() error {
+	if err := adminapi.Retry(ctx, func() error {
 		_, err := c.do(ctx, client.Request{Verb: client.VerbVoter, Voter: &change})
 		return err
 	}, func(err error) bool { return exitcode.Of(err) == exitcode.Timeout }); err != nil {
@@ -122,8 +122,8 @@ func (c *cluster) changeVoter(ctx context.Context, change agree.VoterChange) err
 
 // editFiles sends an edit of ha.cf to every member, and returns those whose daemon
 // has to restart for it.
-func (c *cluster) editFiles(ctx context.Context, req admin.Request) (stale []string, err error) {
-	req.Action = admin.EditHACF
+func (c *cluster) editFiles(ctx context.Context, req adminapi.Request) (stale []string, err error) {
+	req.Action = adminapi.EditHACF
 	for _, m := range c.status.View.Members {
 		r, err := c.call(ctx, m.Name, req)
 		if err != nil {
@@ -139,7 +139,7 @@ func (c *cluster) editFiles(ctx context.Context, req admin.Request) (stale []str
 // updateFiles edits ha.cf on every member and restarts their daemons in place, one
 // at a time. Where quorum rests on a broken tie it restarts none: that daemon would
 // wait initdead for its peer and lose its resources meanwhile.
-func (c *cluster) updateFiles(ctx context.Context, req admin.Request) error {
+func (c *cluster) updateFiles(ctx context.Context, req adminapi.Request) error {
 	stale, err := c.editFiles(ctx, req)
 	if err != nil {
 		return err
@@ -159,8 +159,10 @@ func (c *cluster) updateFiles(ctx context.Context, req admin.Request) error {
 
 // restart restarts a member's daemon in place and waits until it has a lease again.
 func (c *cluster) restart(ctx context.Context, node string) error {
-	call := func(ctx context.Context, req admin.Request) (*admin.Reply, error) { return c.call(ctx, node, req) }
-	if err := admin.RestartMember(ctx, node, call); err != nil {
+	call := func(ctx context.Context, req adminapi.Request) (*adminapi.Reply, error) {
+		return c.call(ctx, node, req)
+	}
+	if err := adminapi.RestartMember(ctx, node, call); err != nil {
 		return err
 	}
 	return c.await(ctx, node+" to rejoin", func() bool { return c.status.View.Has(node) })

@@ -13,9 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/prompt"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -175,7 +174,7 @@ input, which keeps the key out of the shell's history and the process list.`,
 			}
 			text := strings.Join(args, "")
 			if text == "" || text == "-" {
-				if text, err = prompt.ReadSecret(env, "Token: "); err != nil {
+				if text, err = cli.ReadSecret(env, "Token: "); err != nil {
 					return err
 				}
 			}
@@ -194,7 +193,7 @@ input, which keeps the key out of the shell's history and the process list.`,
 			if err := o.put(p); err != nil || !added || o.dryRun {
 				return err
 			}
-			if err := admin.MarkAdded(paths.State); err != nil {
+			if err := adminapi.MarkAdded(paths.State); err != nil {
 				return exitcode.Errorf(exitcode.CantCreate, "%w", err)
 			}
 			return nil
@@ -267,7 +266,7 @@ func (o *options) remove() error {
 	}
 	removed, err := undo(o.dir)
 	if err == nil && o.dir == paths.Config {
-		err = admin.UnmarkAdded(paths.State)
+		err = adminapi.UnmarkAdded(paths.State)
 	}
 	if err != nil {
 		return exitcode.Errorf(exitcode.CantCreate, "%w", err)

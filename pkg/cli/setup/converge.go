@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli/filecmd"
+	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
@@ -125,7 +125,7 @@ func (o *options) agrees(ctx context.Context, w *wish, self string, have map[str
 		case have["authkeys"] == nil && w.authkeys == "":
 			err = fmt.Errorf("%s is missing, and a new key would not be the cluster's; copy it from another node", keyPath)
 		default:
-			err = filecmd.Differences(o.env, w.Compare(w.source, clusterfile.RunningOf(*admin.ThisHost(self, string(text)), filecmd.Lookup(ctx))))
+			err = admin.Differences(o.env, w.Compare(w.source, clusterfile.RunningOf(*adminapi.ThisHost(self, string(text)), admin.Lookup(ctx))))
 		}
 		if err != nil {
 			return refuse(confPath, err)
@@ -175,7 +175,7 @@ func (o *options) setTimers(w *wish, self string, arbiter bool) (changed string,
 		return "", err
 	}
 	want := w.GivenTimers()
-	other := want.Unlike(admin.ThisHost(self, string(old)).Timers())
+	other := want.Unlike(adminapi.ThisHost(self, string(old)).Timers())
 	if len(other) == 0 {
 		return "", nil
 	}
@@ -185,10 +185,10 @@ func (o *options) setTimers(w *wish, self string, arbiter bool) (changed string,
 			return "", nil
 		}
 	}
-	text := admin.WithTimers(string(old), want)
+	text := adminapi.WithTimers(string(old), want)
 	conf, _, err := hacf.Parse(strings.NewReader(text), path)
 	if err == nil {
-		_, err = admin.Timing(conf)
+		_, err = adminapi.Timing(conf)
 	}
 	if err != nil {
 		return "", exitcode.Errorf(exitcode.Config, "%v does not fit the rest of ha.cf, which stays as it is: %w", other, err)
@@ -201,7 +201,7 @@ func (o *options) setTimers(w *wish, self string, arbiter bool) (changed string,
 	if err != nil {
 		return "", err
 	}
-	if err := admin.Replace(path, old, text, fi.Mode().Perm()); err != nil {
+	if err := adminapi.Replace(path, old, text, fi.Mode().Perm()); err != nil {
 		return "", err
 	}
 	fmt.Fprintf(o.env.Stdout, "%s now has %v, for the next start.\n", path, other)

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli/filecmd"
+	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
@@ -48,7 +48,7 @@ func (o *options) wishOfArguments(ctx context.Context, args []string) (*wish, er
 
 // wishOfFile is the wish of "init --file". key, if given, replaces the file's authkey.
 func (o *options) wishOfFile(ctx context.Context, path, key string) (*wish, error) {
-	f, err := filecmd.Read(o.env, path)
+	f, err := admin.ReadClusterFile(o.env, path)
 	if err != nil {
 		return nil, err
 	}

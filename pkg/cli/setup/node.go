@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -49,14 +49,14 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 	if err := c.needQuorum(ctx); err != nil {
 		return err
 	}
-	local, err := c.call(ctx, "", admin.Request{Action: admin.Inspect})
+	local, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Inspect})
 	if err != nil {
 		return err
 	}
 	// In many set-ups each ha.cf has the addresses of the other nodes only.
 	var known []string
 	for _, m := range c.status.View.Members {
-		r, err := c.call(ctx, m.Name, admin.Request{Action: admin.Inspect})
+		r, err := c.call(ctx, m.Name, adminapi.Request{Action: adminapi.Inspect})
 		if err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 	if err := c.refuseHazards(ctx, "Add "+name, voters); err != nil {
 		return err
 	}
-	if _, err := c.editFiles(ctx, admin.Request{Voters: voters, Addresses: addresses, DryRun: true}); err != nil {
+	if _, err := c.editFiles(ctx, adminapi.Request{Voters: voters, Addresses: addresses, DryRun: true}); err != nil {
 		return err
 	}
 	if c.dryRun {
@@ -107,7 +107,7 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 			return err
 		}
 	}
-	if err := c.updateFiles(ctx, admin.Request{Voters: c.voters(), Addresses: slices.Concat(addresses, known)}); err != nil {
+	if err := c.updateFiles(ctx, adminapi.Request{Voters: c.voters(), Addresses: slices.Concat(addresses, known)}); err != nil {
 		return err
 	}
 	c.report(name)
@@ -129,7 +129,7 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 
 // addressesOf returns the ucast addresses to add for a node.
 func (c *cluster) addressesOf(ctx context.Context, conf *hacf.Config, name, given string) (out []string, err error) {
-	ucast := admin.Addresses(conf)
+	ucast := adminapi.Addresses(conf)
 	_, known := c.elector(name)
 	switch {
 	case len(ucast) == 0, given == "" && (known || conf.HasNode(name) || conf.HasArbiter(name)):
@@ -173,7 +173,7 @@ func (c *cluster) giveVote(ctx context.Context, name string, v agree.Voter, addr
 	voters := c.voters()
 	alone := len(voters) == 1
 	if alone { // afterwards this daemon cannot restart until its peer is there
-		if err := c.updateFiles(ctx, admin.Request{Addresses: addresses}); err != nil {
+		if err := c.updateFiles(ctx, adminapi.Request{Addresses: addresses}); err != nil {
 			return err
 		}
 		if err := c.awaitPing(ctx); err != nil {
@@ -199,7 +199,7 @@ func (c *cluster) awaitPing(ctx context.Context) error {
 	if !slices.ContainsFunc(c.status.Peers, func(p ccm.PeerStatus) bool { return p.Type == "ping" }) {
 		return nil
 	}
-	local, err := c.call(ctx, "", admin.Request{Action: admin.Inspect})
+	local, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Inspect})
 	if err != nil {
 		return err
 	}
@@ -287,14 +287,14 @@ func (c *cluster) remove(ctx context.Context, names []string) error {
 	if err := c.refuseHazards(ctx, "Remove "+strings.Join(names, ", "), voters); err != nil {
 		return err
 	}
-	if _, err := c.editFiles(ctx, admin.Request{Voters: voters, DryRun: true}); err != nil {
+	if _, err := c.editFiles(ctx, adminapi.Request{Voters: voters, DryRun: true}); err != nil {
 		return err
 	}
 	if c.dryRun {
 		c.say("The voters would be: %s. Nothing was changed.", voters.Sentence())
 		return nil
 	}
-	admin.WarnOfRemovedHalf(c.env.Stderr, c.status.View, names)
+	adminapi.WarnOfRemovedHalf(c.env.Stderr, c.status.View, names)
 	if err := c.removeEverywhere(ctx, names); err != nil {
 		return fmt.Errorf("%w; the removal may have taken effect in part: repeat the command to finish it", err)
 	}
@@ -319,12 +319,12 @@ func (c *cluster) removeEverywhere(ctx context.Context, names []string) error {
 			return err
 		}
 	}
-	return c.updateFiles(ctx, admin.Request{Voters: c.voters()})
+	return c.updateFiles(ctx, adminapi.Request{Voters: c.voters()})
 }
 
 // removable refuses nodes that are unknown, running, or may still run resources.
 func (c *cluster) removable(ctx context.Context, names []string) error {
-	local, err := c.call(ctx, "", admin.Request{Action: admin.Inspect})
+	local, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Inspect})
 	if err != nil {
 		return err
 	}

@@ -12,9 +12,8 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/prompt"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -49,7 +48,7 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 	if err := c.look(ctx); err != nil {
 		return err
 	}
-	local, err := c.call(ctx, "", admin.Request{Action: admin.Inspect})
+	local, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Inspect})
 	if err != nil {
 		return err
 	}
@@ -67,11 +66,11 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 		return nil
 	}
 	if !yes {
-		if err := prompt.Confirm(c.env, "Recover?"); err != nil {
+		if err := cli.Confirm(c.env, "Recover?"); err != nil {
 			return err
 		}
 	}
-	if _, err := c.call(ctx, "", admin.Request{Action: admin.Recover, Gone: gone}); err != nil {
+	if _, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Recover, Gone: gone}); err != nil {
 		return fmt.Errorf("recovery refused: %w", err)
 	}
 	if err := c.await(ctx, "quorum", func() bool { return true }); err != nil {
@@ -91,10 +90,10 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 
 // mayRecover has the daemon check the recovery, and adds the checks that need more
 // than the membership layer knows.
-func (c *cluster) mayRecover(ctx context.Context, gone []string, local *admin.Reply, ignoreRejected bool) error {
+func (c *cluster) mayRecover(ctx context.Context, gone []string, local *adminapi.Reply, ignoreRejected bool) error {
 	began, rejected, told := time.Now(), c.rejected(), false
-	if err := admin.Retry(ctx, func() error {
-		_, err := c.call(ctx, "", admin.Request{Action: admin.Recover, Gone: gone, DryRun: true})
+	if err := adminapi.Retry(ctx, func() error {
+		_, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Recover, Gone: gone, DryRun: true})
 		return err
 	}, func(err error) bool {
 		soon := exitcode.Of(err) == exitcode.TempFail
@@ -121,7 +120,7 @@ func (c *cluster) mayRecover(ctx context.Context, gone []string, local *admin.Re
 		return exitcode.Errorf(exitcode.Unsafe, "heartbeats with a wrong key, name or version are arriving, so the lost nodes may be running; the log names the sender. If it belongs to another cluster, use --ignore-rejected")
 	}
 	for _, m := range c.status.View.Members {
-		r, err := c.call(ctx, m.Name, admin.Request{Action: admin.Inspect})
+		r, err := c.call(ctx, m.Name, adminapi.Request{Action: adminapi.Inspect})
 		if err != nil {
 			return err
 		}
@@ -144,7 +143,7 @@ func (c *cluster) rejected() (n uint64) {
 // dismiss passes on the administrator's word that a node is off, so that nothing
 // waits for its fencing, and deletes it from the configuration.
 func (c *cluster) dismiss(ctx context.Context, name string) error {
-	if err := admin.Retry(ctx, func() error { // until the new DC is ready
+	if err := adminapi.Retry(ctx, func() error { // until the new DC is ready
 		root, err := c.document(ctx)
 		if err != nil || nodeEntry(root, name) == nil {
 			return err

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
-	"github.com/quorate/quorate/pkg/auth/cibmask"
+	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -167,4 +167,4 @@ func unversioned(root *cib.Element) *cib.Element {
 }
 
 // Diff tells what differs between two configurations, by id and with secrets masked.
-func Diff(a, b *cib.Element) []cib.Difference { return cibmask.Diff(unversioned(a), unversioned(b)) }
+func Diff(a, b *cib.Element) []cib.Difference { return mask.Diff(unversioned(a), unversioned(b)) }

@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/auth/accounts"
-	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -29,7 +28,7 @@ type Caller struct {
 	login, stamp string
 	// console: it is the console, asking for this visit.
 	console bool
-	visit   visit.Visit
+	visit   accounts.Visit
 }
 
 // isRoot reports whether the caller is root or the account of the daemon, on this node.
@@ -94,7 +93,7 @@ func (s *Server) identify(who Caller, req *client.Request) (Caller, error) {
 		if req.As == "" {
 			return visitor, nil
 		}
-		v, err := visit.Verify(s.cfg.StateDir, s.cfg.ConfigDir, req.As, time.Now())
+		v, err := accounts.VerifyVisit(s.cfg.StateDir, s.cfg.ConfigDir, req.As, time.Now())
 		if err != nil {
 			return visitor, &exitcode.Exit{Code: exitcode.NoPerm, Err: err}
 		}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/auth/accounts"
-	"github.com/quorate/quorate/pkg/auth/visit"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -22,10 +21,10 @@ func (s *Server) serveConsole(ctx context.Context) {
 		_ = os.Chmod(s.cfg.RunDir, fi.Mode()|0o001) // if it fails, the console says that it has no permission
 	}
 	admits := func(who *Caller) bool {
-		uid, _ := visit.Owner()
+		uid, _ := accounts.VisitOwner()
 		return who.known && (who.uid == uint32(uid) || who.isRoot())
 	}
-	(&listener{log: s.cfg.Log, console: true, admits: admits, handle: s.serve}).serveAt(ctx, visit.Dir(s.cfg.RunDir), true)
+	(&listener{log: s.cfg.Log, console: true, admits: admits, handle: s.serve}).serveAt(ctx, accounts.VisitDir(s.cfg.RunDir), true)
 }
 
 // login checks a password, and returns the stamp by which a later change of it is noticed.
@@ -50,18 +49,18 @@ func (s *Server) consoleLogin(req *client.Request) *client.Response {
 	if err != nil {
 		return Refusal(err)
 	}
-	return s.ticket(visit.Visit{User: l.User, Stamp: stamp, Until: time.Now().Add(visit.SessionLength)})
+	return s.ticket(accounts.Visit{User: l.User, Stamp: stamp, Until: time.Now().Add(accounts.SessionLength)})
 }
 
 func (s *Server) consoleLink(who Caller, req *client.Request) *client.Response {
 	var length time.Duration
-	if json.Unmarshal(req.Edit, &length) != nil || length <= 0 || length > visit.LongestLink {
-		return &client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("a link holds for up to %v", visit.LongestLink)}
+	if json.Unmarshal(req.Edit, &length) != nil || length <= 0 || length > accounts.LongestLink {
+		return &client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("a link holds for up to %v", accounts.LongestLink)}
 	}
-	return s.ticket(visit.Visit{User: who.User, Stamp: who.visit.Stamp, Until: time.Now().Add(length), ReadOnly: true})
+	return s.ticket(accounts.Visit{User: who.User, Stamp: who.visit.Stamp, Until: time.Now().Add(length), ReadOnly: true})
 }
 
-func (s *Server) ticket(v visit.Visit) *client.Response {
+func (s *Server) ticket(v accounts.Visit) *client.Response {
 	ticket, err := v.Ticket(s.cfg.StateDir)
 	if err != nil {
 		return &client.Response{Code: exitcode.IOErr, Error: err.Error()}

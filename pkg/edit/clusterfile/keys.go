@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/lvs"
 )
 
@@ -12,7 +12,7 @@ import (
 var sections = []string{"crm_config", "nodes", "resources", "constraints", "rsc_defaults", "op_defaults", "fencing-topology", "acls", "tags", "alerts"}
 
 // timerNames are the timers of ha.cf that the file has keys for.
-var timerNames = admin.TimerNames
+var timerNames = adminapi.TimerNames
 
 // addressKeys are the keys of a resource that a virtual service has too, for its address.
 var addressKeys = []string{"prefer", "avoid", "failback", "notify"}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
@@ -67,9 +67,9 @@ func TestMembershipMistakes(t *testing.T) {
 
 // runningPair is two members with one ha.cf.
 func runningPair(text string) Running {
-	var hosts []admin.Host
+	var hosts []adminapi.Host
 	for i, name := range []string{"a", "b"} {
-		h := *admin.ThisHost(name, text)
+		h := *adminapi.ThisHost(name, text)
 		h.Own = []string{"127.0.0.1", fmt.Sprint("10.0.0.", i+1), fmt.Sprint("10.1.0.", i+1), fmt.Sprint("fd00::", i+1)}
 		hosts = append(hosts, h)
 	}
@@ -80,7 +80,7 @@ func runningPair(text string) Running {
 
 // effective is what of an ha.cf the daemon goes by, without the order of lines.
 func effective(c *hacf.Config) []string {
-	out := []string{c.Digest(), admin.TimersOf(c).String(), c.Watchdog, c.CRM.String(), fmt.Sprint(c.Log.Logd(), c.Log.Brief, c.Log.File, c.Log.Facility, c.Log.Debug)}
+	out := []string{c.Digest(), adminapi.TimersOf(c).String(), c.Watchdog, c.CRM.String(), fmt.Sprint(c.Log.Logd(), c.Log.Brief, c.Log.File, c.Log.Facility, c.Log.Debug)}
 	for _, m := range c.Media {
 		m.Line = 0
 		out = append(out, fmt.Sprint(m))
@@ -149,7 +149,7 @@ func FuzzMembership(f *testing.F) {
 		m := file.Membership()
 		lines := m.HACF(leftOpen)
 		conf := meaning(lines...)
-		if len(conf.Nodes) != len(m.Nodes) || len(m.GivenTimers().Unlike(admin.TimersOf(conf))) > 0 || strings.Contains(strings.Join(lines, ""), "\n") {
+		if len(conf.Nodes) != len(m.Nodes) || len(m.GivenTimers().Unlike(adminapi.TimersOf(conf))) > 0 || strings.Contains(strings.Join(lines, ""), "\n") {
 			t.Errorf("%q gives %q", text, lines)
 		}
 	})

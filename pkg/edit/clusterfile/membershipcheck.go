@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
@@ -88,9 +88,9 @@ func (m Membership) checkSettings(p *problems) {
 			p.add(at, "write a list, with one line of ha.cf in each item", "a line of ha.cf has a line break or a control character in it")
 		case directive == "node":
 			p.add(at, "list it under nodes", "a node does not belong under ha.cf")
-		case slices.Contains(admin.TimerNames, directive):
+		case slices.Contains(adminapi.TimerNames, directive):
 			p.add(at, "move it under timers", "%s does not belong under ha.cf", directive)
-		case admin.MayHoldSecret(line):
+		case adminapi.MayHoldSecret(line):
 			p.add(at, "add it to ha.cf on the nodes by hand; apply leaves such lines alone", "this %s line may hold a secret, which must not be in this file", directive)
 		case isCRM(line) && !meaning(line).CRM.Enabled():
 			p.add(at, "remove the line", "a cluster file needs crm yes")
@@ -133,7 +133,7 @@ func (m Membership) checkWhole(p *problems) {
 			p.add(cmp.Or(line, m.at["ha.cf"], m.at["nodes"]), cmp.Or(r.Remedy, "see docs/ha.cf.md"), "%s", r.Text)
 		}
 	}
-	if _, unfit := admin.Timing(conf); err == nil && unfit != nil {
+	if _, unfit := adminapi.Timing(conf); err == nil && unfit != nil {
 		p.add(m.at["timers"], "try values with quorate timing", "%v", unfit)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
@@ -80,7 +80,7 @@ func (m Membership) compareVoters(r Running, p *problems) {
 func (m Membership) compareOwners(r Running, p *problems) {
 	for _, n := range m.Voters() {
 		for _, address := range n.Addresses {
-			used := slices.ContainsFunc(r.Hosts, func(h admin.Host) bool {
+			used := slices.ContainsFunc(r.Hosts, func(h adminapi.Host) bool {
 				return slices.ContainsFunc(udpLinks(h.Lines), func(l hacf.Medium) bool { return l.Kind == hacf.Ucast && r.same(l.Address, address) })
 			})
 			switch owner := r.owner(address); {
@@ -94,7 +94,7 @@ func (m Membership) compareOwners(r Running, p *problems) {
 	}
 }
 
-func (m Membership) compareLines(h admin.Host, p *problems) {
+func (m Membership) compareLines(h adminapi.Host, p *problems) {
 	if !m.namesLines() {
 		return
 	}
@@ -117,7 +117,7 @@ func (m Membership) compareLines(h admin.Host, p *problems) {
 
 // compareLinks returns warnings about links to machines that are not known. They are no
 // difference, because the lines of a removed node stay.
-func (m Membership) compareLinks(r Running, h admin.Host, p *problems) (strays []diag.Diagnostic) {
+func (m Membership) compareLinks(r Running, h adminapi.Host, p *problems) (strays []diag.Diagnostic) {
 	lines, have := m.lines(leftOpen), udpLinks(h.Lines)
 	want := slices.DeleteFunc(meaning(m.HACF(leftOpen)...).Media, func(l hacf.Medium) bool { return l.Kind != hacf.Ucast && l.Kind != hacf.Bcast })
 	fits := func(w, l hacf.Medium) bool {

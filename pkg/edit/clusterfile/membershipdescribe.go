@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/edit"
 )
@@ -16,15 +16,15 @@ type Running struct {
 	// Nodes and Arbiters are sorted.
 	Nodes, Arbiters []string
 	// Hosts are the members that have told, sorted by name.
-	Hosts []admin.Host
+	Hosts []adminapi.Host
 	// Lookup returns the addresses of a host name.
 	Lookup func(host string) []string
 }
 
 // RunningOf takes the ha.cf of one machine for that of the cluster.
-func RunningOf(h admin.Host, lookup func(string) []string) Running {
+func RunningOf(h adminapi.Host, lookup func(string) []string) Running {
 	conf := meaning(h.Lines...)
-	return Running{slices.Sorted(slices.Values(conf.Nodes)), slices.Sorted(slices.Values(conf.Arbiters)), []admin.Host{h}, lookup}
+	return Running{slices.Sorted(slices.Values(conf.Nodes)), slices.Sorted(slices.Values(conf.Arbiters)), []adminapi.Host{h}, lookup}
 }
 
 // same reports whether two addresses or host names mean one address.
@@ -70,7 +70,7 @@ func linkLine(m hacf.Medium) string {
 // further returns the lines of an ha.cf that no other key of the file stands for, except [udpLinks].
 // It leaves out what a new ha.cf gets anyway, and says so where this one lacks that.
 func further(lines []string) (out []string) {
-	conf, elsewhere := meaning(lines...), isOneOf(append([]string{"", "node", "arbiter", "bcast", "udp", "ucast", "ucast6", "udpport"}, admin.TimerNames...)...)
+	conf, elsewhere := meaning(lines...), isOneOf(append([]string{"", "node", "arbiter", "bcast", "udp", "ucast", "ucast6", "udpport"}, adminapi.TimerNames...)...)
 	for _, line := range lines {
 		line, _, _ = strings.Cut(line, "#")
 		switch words := strings.Fields(strings.ReplaceAll(line, ",", " ")); {
@@ -107,8 +107,8 @@ func (r Running) Membership() (m Membership) {
 		return m
 	}
 	first := r.Hosts[0]
-	timers := admin.TimersOf(meaning(first.Lines...))
-	for _, name := range admin.TimerNames {
+	timers := adminapi.TimersOf(meaning(first.Lines...))
+	for _, name := range adminapi.TimerNames {
 		m.Timers = append(m.Timers, edit.Pair{Name: name, Value: timers.Text(name)})
 	}
 	m.Directives = further(first.Lines)
@@ -147,7 +147,7 @@ func (r Running) Membership() (m Membership) {
 // ha.cf leaves out its own machine. uniform: all members use the same interface for one network.
 func (r Running) links() (links []hacf.Medium, uniform bool) {
 	links, uniform = udpLinks(r.Hosts[0].Lines), true
-	interfaces := func(h admin.Host) (names []string) {
+	interfaces := func(h adminapi.Host) (names []string) {
 		for _, l := range udpLinks(h.Lines) {
 			if l.Kind == hacf.Ucast {
 				names = append(names, l.Iface)
@@ -183,7 +183,7 @@ func (r Running) assign(m *Membership, links []hacf.Medium, port int) (rest []ha
 	}
 	// An arbiter or a stopped node cannot be asked; if there is only one, what is left is its.
 	silent := slices.DeleteFunc(slices.Concat(r.Nodes, r.Arbiters), func(name string) bool {
-		return slices.ContainsFunc(r.Hosts, func(h admin.Host) bool { return h.Name == name })
+		return slices.ContainsFunc(r.Hosts, func(h adminapi.Host) bool { return h.Name == name })
 	})
 	if len(silent) == 1 {
 		owned[silent[0]] = unowned

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/client/admin"
+	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -70,8 +70,8 @@ func (m Membership) interfaces() []string {
 }
 
 // GivenTimers returns the timers that the file names.
-func (m Membership) GivenTimers() admin.Timers {
-	out := admin.Timers{}
+func (m Membership) GivenTimers() adminapi.Timers {
+	out := adminapi.Timers{}
 	for _, p := range m.Timers {
 		out[p.Name], _ = hacf.Time(p.Value)
 	}
@@ -79,12 +79,12 @@ func (m Membership) GivenTimers() admin.Timers {
 }
 
 // firstTimers are those of a new cluster: the file's, and for the others values that fit them.
-func (m Membership) firstTimers() admin.Timers {
+func (m Membership) firstTimers() adminapi.Timers {
 	given := m.GivenTimers()
 	dead := cmp.Or(given["deadtime"], min(max(10*time.Second, 5*given["keepalive"]), cmp.Or(given["initdead"], 1<<62)))
 	keep := cmp.Or(given["keepalive"], min(time.Second, (dead/5).Round(time.Millisecond)))
 	warn := max(dead*2/5, min(2*keep, (keep+dead)/2)).Round(time.Millisecond)
-	t := admin.Timers{"keepalive": keep, "warntime": warn, "deadtime": dead, "initdead": max(time.Minute, dead)}
+	t := adminapi.Timers{"keepalive": keep, "warntime": warn, "deadtime": dead, "initdead": max(time.Minute, dead)}
 	maps.Copy(t, given)
 	return t
 }
@@ -107,7 +107,7 @@ func (m Membership) lines(interfaceOf func(address string) string) (out []source
 	}
 	add(0, "")
 	timers := m.firstTimers()
-	for _, name := range admin.TimerNames {
+	for _, name := range adminapi.TimerNames {
 		add(cmp.Or(m.at["timers."+name], m.at["timers"]), name+" "+timers.Text(name))
 	}
 	add(0, "")

@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/alert"
-	"github.com/quorate/quorate/pkg/auth/cibmask"
 	"github.com/quorate/quorate/pkg/auth/mask"
-	"github.com/quorate/quorate/pkg/auth/secretstore"
+	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
@@ -23,7 +22,7 @@ const (
 	// fromFile and fromEnv begin a reference to a value that apply puts into the store.
 	fromFile, fromEnv = "file://", "env://"
 	// inStore and inCIB are values that the cluster has already.
-	inStore, inCIB = secretstore.Placeholder, "cib://"
+	inStore, inCIB = secrets.Placeholder, "cib://"
 	// notSecret begins a value that only looks like a secret or a reference.
 	notSecret = "plain://"
 	// IsSecret goes before a reference where the name does not suggest a secret, so that it could be a URL.
@@ -35,7 +34,7 @@ const (
 // Secret is an entry that the cluster's store must have.
 type Secret struct {
 	// Entry has its value only if there is no Reference.
-	Entry           secretstore.Entry
+	Entry           secrets.Entry
 	Reference, What string
 	Line            int
 	// Alert is the alert that it belongs to, or nil.
@@ -60,7 +59,7 @@ func sameCount(at slot, a, b map[slot]string) bool {
 }
 
 // need notes a secret. The store has one value for each name of a resource.
-func (b *builder) need(s Secret, first map[secretstore.Entry]Secret) (isNew bool) {
+func (b *builder) need(s Secret, first map[secrets.Entry]Secret) (isNew bool) {
 	other, known := first[s.Entry]
 	if known && other.Reference != s.Reference {
 		b.add(s.Line, "use one reference, or a resource for each value", "%s has another reference in line %d, but the store has only one value for it", s.What, other.Line)
@@ -84,7 +83,7 @@ func (s Secret) Value(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return secret, secretstore.CheckValue(secret)
+	return secret, secrets.CheckValue(secret)
 }
 
 // ReadReference returns what file:// or env:// refers to, without the last line ending.
@@ -164,7 +163,7 @@ func valuesIn(root *cib.Element) map[slot]string {
 
 // withReferences replaces the secrets in a document, and names those that only the CIB has.
 func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
-	masked := valuesIn(root.WithChildren(cibmask.XML(mask.Masker{}, root.First("configuration"))))
+	masked := valuesIn(root.WithChildren(mask.XML(mask.Masker{}, root.First("configuration"))))
 	return mapValues(root, func(at slot, owner, _ *cib.Element, value string) string {
 		switch shown, known := masked[at]; {
 		case known && (shown != value || value == mask.Hidden) && !isPath(at.name, value):
@@ -179,7 +178,7 @@ func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
 
 // resolveSecrets gives the references the values that the CIB has for them, and refuses secrets in the file.
 func (b *builder) resolveSecrets(want *cib.Element) *cib.Element {
-	live, wanted, first := valuesIn(b.live), valuesIn(want), map[secretstore.Entry]Secret{}
+	live, wanted, first := valuesIn(b.live), valuesIn(want), map[secrets.Entry]Secret{}
 	return mapValues(b.withLines(want, "", 0), func(at slot, owner, e *cib.Element, value string) string {
 		what := strings.TrimSpace(at.name + " of " + owner.ID())
 		_, _, ofService := lvs.SecretSetting(at.name)
@@ -199,7 +198,7 @@ func (b *builder) resolveSecrets(want *cib.Element) *cib.Element {
 		case value == inCIB && !b.offline:
 			b.add(e.Line, "write secret:file:///PATH or secret:env://NAME, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, what)
 		case storable && (value == inStore || named && isReference(value)):
-			s := Secret{Entry: secretstore.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line}
+			s := Secret{Entry: secrets.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line}
 			if b.need(s, first) && (value != inStore || old != inStore) {
 				b.Secrets = append(b.Secrets, s)
 			}

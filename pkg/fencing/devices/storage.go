@@ -5,13 +5,12 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/fencing/scsikey"
 )
 
 // Nodelists returns the different values of pcmk_nodelist among the fence_scsi devices.
 func (c *Config) Nodelists() (lists []string) {
 	for _, d := range c.Devices {
-		if list := d.Params[scsikey.Parameter]; d.Agent == scsikey.Agent && !slices.Contains(lists, list) {
+		if list := d.Params[fencing.SCSIParameter]; d.Agent == fencing.SCSIAgent && !slices.Contains(lists, list) {
 			lists = append(lists, list)
 		}
 	}
@@ -24,15 +23,15 @@ func (c *Config) checkReservations(wrong func(string, ...any)) {
 		if fencing.Reserves(d.Agent) && !d.Unfences {
 			wrong("the fence device %s lacks the meta attribute provides=unfencing, so no node registers its key: quorate resource set %[1]s --meta provides=unfencing", d.ID)
 		}
-		if d.Agent != scsikey.Agent || d.Params["key"] != "" {
+		if d.Agent != fencing.SCSIAgent || d.Params["key"] != "" {
 			continue
 		}
-		if err := scsikey.Check(slices.Sorted(maps.Keys(c.nodes)), d.Params); err != nil {
+		if err := fencing.CheckSCSI(slices.Sorted(maps.Keys(c.nodes)), d.Params); err != nil {
 			wrong("the fence device %s cannot tell the nodes apart: %v", d.ID, err)
 		}
 	}
 	if len(c.Nodelists()) > 1 {
-		wrong("the %s devices differ in %s, but the agent keeps only one key for each node: give all the same", scsikey.Agent, scsikey.Parameter)
+		wrong("the %s devices differ in %s, but the agent keeps only one key for each node: give all the same", fencing.SCSIAgent, fencing.SCSIParameter)
 	}
 }
 

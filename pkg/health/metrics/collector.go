@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // collector exposes one sample.
@@ -198,7 +198,7 @@ func (c collector) realServers(out output) {
 		for _, service := range director.Services {
 			for _, s := range service.Servers {
 				values := []string{service.Name, service.Protocol, s.Address}
-				up(one(s.State == lvshealth.Up), values...)
+				up(one(s.State == lvs.Up), values...)
 				drained(one(s.Drained), values...)
 				weight(float64(s.Weight), values...)
 				connections(float64(s.Active), values...)

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 func scrape() string {
@@ -30,8 +30,8 @@ func scrape() string {
 			Resources:  []health.Resource{{ID: "vip", State: health.Running, Nodes: []string{"a"}, FailCounts: map[string]int{"a": 2}}},
 			Losses:     []health.Loss{{Loss: loss.Loss{Node: "a", Effects: []loss.Effect{{Resource: "vip", Outcome: loss.Nowhere}}}}, {Loss: loss.Loss{Node: "c"}}},
 			FenceTests: []client.FenceTest{{Device: "pdu", Target: "b", From: "a", Error: "no answer"}},
-			Directors: []lvshealth.Report{{Node: "a", Services: []lvshealth.Service{{Name: `w"w`, Protocol: "tcp",
-				Servers: []lvshealth.Server{{Address: "192.0.2.1:80", State: lvshealth.Up}}}}}}}}
+			Directors: []lvs.Report{{Node: "a", Services: []lvs.ServiceReport{{Name: `w"w`, Protocol: "tcp",
+				Servers: []lvs.ServerReport{{Address: "192.0.2.1:80", State: lvs.Up}}}}}}}}
 	w := httptest.NewRecorder()
 	Handler(func() (*Sample, error) { return sample, nil }, nil).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	return w.Body.String()

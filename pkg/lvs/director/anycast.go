@@ -12,8 +12,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 const (
@@ -41,7 +41,7 @@ type announcer struct {
 
 // announceable returns the addresses that a director is fit to announce. One that is not
 // ready keeps what it holds, and one that yields does so only while a better one announces.
-func announceable(r lvshealth.Report, peers []lvshealth.Report, anycast []netip.Addr, quorum bool) []netip.Addr {
+func announceable(r lvs.Report, peers []lvs.Report, anycast []netip.Addr, quorum bool) []netip.Addr {
 	usable := r.Usable()
 	for _, s := range r.Services {
 		if s.Yields != "" && covered(s.Virtual(), peers) || r.NotReady != "" && quorum && !s.Holder {
@@ -52,17 +52,17 @@ func announceable(r lvshealth.Report, peers []lvshealth.Report, anycast []netip.
 }
 
 // covered reports whether one of the directors announces an address and means to keep it.
-func covered(a netip.Addr, directors []lvshealth.Report) bool {
-	return slices.ContainsFunc(directors, func(r lvshealth.Report) bool {
-		return slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Virtual() == a && s.Holder }) &&
-			!slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Virtual() == a && s.Yields != "" })
+func covered(a netip.Addr, directors []lvs.Report) bool {
+	return slices.ContainsFunc(directors, func(r lvs.Report) bool {
+		return slices.ContainsFunc(r.Services, func(s lvs.ServiceReport) bool { return s.Virtual() == a && s.Holder }) &&
+			!slices.ContainsFunc(r.Services, func(s lvs.ServiceReport) bool { return s.Virtual() == a && s.Yields != "" })
 	})
 }
 
 // awaitsSuccessor reports whether other directors could serve an address, and none announces it.
-func awaitsSuccessor(a netip.Addr, peers []lvshealth.Report) (could bool) {
+func awaitsSuccessor(a netip.Addr, peers []lvs.Report) (could bool) {
 	for _, r := range peers {
-		if slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Virtual() == a && s.Holder }) {
+		if slices.ContainsFunc(r.Services, func(s lvs.ServiceReport) bool { return s.Virtual() == a && s.Holder }) {
 			return false
 		}
 		could = could || r.Usable()[a]
@@ -106,7 +106,7 @@ func (n *announcer) inherit(anycast []netip.Addr, host hostState) {
 }
 
 // announce makes the addresses on lo follow the director's fitness, and completes its report.
-func (d *Daemon) announce(r *lvshealth.Report, now time.Time) {
+func (d *Daemon) announce(r *lvs.Report, now time.Time) {
 	anycast := slices.DeleteFunc(d.cluster.setup.Anycast(), func(a netip.Addr) bool {
 		if d.last.host.looped[a] {
 			r.Problems = append(r.Problems, fmt.Sprintf("the anycast address %s is on lo for good, so it cannot be withdrawn; remove it from the host's network configuration", a))

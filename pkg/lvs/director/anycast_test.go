@@ -6,46 +6,46 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 func TestOnlyAFitDirectorAnnounces(t *testing.T) {
-	up := []lvshealth.Server{{State: lvshealth.Up, Weight: 1}}
+	up := []lvs.ServerReport{{State: lvs.Up, Weight: 1}}
 	for name, c := range map[string]struct {
-		service  lvshealth.Service
+		service  lvs.ServiceReport
 		notReady string
 		want     int
 	}{
-		"serves":           {lvshealth.Service{Servers: up}, "", 1},
-		"not checked yet":  {lvshealth.Service{Servers: []lvshealth.Server{{State: lvshealth.Unknown}}}, "", 0},
-		"fallback":         {lvshealth.Service{Fallback: "10.0.0.9:80"}, "", 1},
-		"others do better": {lvshealth.Service{Fallback: "10.0.0.9:80", Yields: "x"}, "", 0},
-		"cannot forward":   {lvshealth.Service{Servers: up, Fault: "x"}, "", 0},
-		"starts":           {lvshealth.Service{Servers: up}, "x", 0},
-		"restarts":         {lvshealth.Service{Servers: up, Holder: true}, "x", 1},
+		"serves":           {lvs.ServiceReport{Servers: up}, "", 1},
+		"not checked yet":  {lvs.ServiceReport{Servers: []lvs.ServerReport{{State: lvs.Unknown}}}, "", 0},
+		"fallback":         {lvs.ServiceReport{Fallback: "10.0.0.9:80"}, "", 1},
+		"others do better": {lvs.ServiceReport{Fallback: "10.0.0.9:80", Yields: "x"}, "", 0},
+		"cannot forward":   {lvs.ServiceReport{Servers: up, Fault: "x"}, "", 0},
+		"starts":           {lvs.ServiceReport{Servers: up}, "x", 0},
+		"restarts":         {lvs.ServiceReport{Servers: up, Holder: true}, "x", 1},
 	} {
 		c.service.Address = "192.0.2.10:80"
-		if got := announceable(lvshealth.Report{NotReady: c.notReady, Services: []lvshealth.Service{c.service}}, peerWith(lvshealth.Service{Holder: true}), []netip.Addr{hostAt(10)}, true); len(got) != c.want {
+		if got := announceable(lvs.Report{NotReady: c.notReady, Services: []lvs.ServiceReport{c.service}}, peerWith(lvs.ServiceReport{Holder: true}), []netip.Addr{hostAt(10)}, true); len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
 }
 
-func peerWith(s lvshealth.Service) []lvshealth.Report {
+func peerWith(s lvs.ServiceReport) []lvs.Report {
 	s.Address, s.Fallback = "192.0.2.10:80", "10.0.0.9:80"
-	return []lvshealth.Report{{Services: []lvshealth.Service{s}}}
+	return []lvs.Report{{Services: []lvs.ServiceReport{s}}}
 }
 
 func TestSomebodyAlwaysAnnounces(t *testing.T) {
-	yielding := peerWith(lvshealth.Service{Yields: "x"})[0]
+	yielding := peerWith(lvs.ServiceReport{Yields: "x"})[0]
 	for name, c := range map[string]struct {
-		peers   []lvshealth.Report
+		peers   []lvs.Report
 		awaited bool
 	}{
 		"the better one is gone":    {nil, false},
-		"it does not announce":      {peerWith(lvshealth.Service{}), true},
-		"only one that yields does": {peerWith(lvshealth.Service{Holder: true, Yields: "x"}), false},
-		"the other cannot forward":  {peerWith(lvshealth.Service{Fault: "x"}), false},
+		"it does not announce":      {peerWith(lvs.ServiceReport{}), true},
+		"only one that yields does": {peerWith(lvs.ServiceReport{Holder: true, Yields: "x"}), false},
+		"the other cannot forward":  {peerWith(lvs.ServiceReport{Fault: "x"}), false},
 	} {
 		if got := announceable(yielding, c.peers, []netip.Addr{hostAt(10)}, true); len(got) != 1 {
 			t.Errorf("%s: a director that yields announces %v", name, got)

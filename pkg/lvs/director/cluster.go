@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 // membership is the part of a [Daemon] that concerns the cluster.
@@ -31,12 +30,12 @@ type membership struct {
 	quorum bool
 	lostAt time.Time
 	// peers are the reports of the other directors. Without quorum there are none: they may be stale.
-	peers     []lvshealth.Report
-	reader    lvshealth.Peers
+	peers     []lvs.Report
+	reader    lvs.Peers
 	probation probation
 	// sent and unfit were published last, at sentAt; pause is the least time until the next,
 	// and due the end of a pause that has held one back.
-	sent   lvshealth.Report
+	sent   lvs.Report
 	unfit  map[string]string
 	sentAt time.Time
 	pause  time.Duration
@@ -146,8 +145,8 @@ func (c *membership) readPeers(now time.Time) (changed bool) {
 		c.peers, changed = c.reader.Read(c.state.root, c.state.node, c.link.source, now)
 	case c.lostAt.IsZero():
 		c.lostAt = now
-	case now.Sub(c.lostAt) >= lvshealth.RegroupTime:
-		c.quorum, c.peers, c.reader = false, nil, lvshealth.Peers{}
+	case now.Sub(c.lostAt) >= lvs.RegroupTime:
+		c.quorum, c.peers, c.reader = false, nil, lvs.Peers{}
 	}
 	return changed || c.quorum != had
 }
@@ -155,27 +154,27 @@ func (c *membership) readPeers(now time.Time) (changed bool) {
 // notReadyUnsaid reports whether the cluster has yet to learn that this director is not
 // ready. Its start must not end before, or the address would come at once.
 func (c *membership) notReadyUnsaid() bool {
-	return c.quorum && (c.sentAt.IsZero() || c.sent.NotReady != "" && lvshealth.Attribute(c.state.root, c.state.node, pengine.NotReadyAttribute) == "")
+	return c.quorum && (c.sentAt.IsZero() || c.sent.NotReady != "" && lvs.Attribute(c.state.root, c.state.node, pengine.NotReadyAttribute) == "")
 }
 
 // judge fills in what a report says of this director's fitness, and returns the attributes
 // that give addresses up.
-func (d *Daemon) judge(r *lvshealth.Report, now time.Time) (unfit map[string]string) {
+func (d *Daemon) judge(r *lvs.Report, now time.Time) (unfit map[string]string) {
 	c, quorum := &d.cluster, d.cluster.quorum
 	proven := d.ports.describe(r, quorum)
 	var handicaps map[string]string
 	switch {
-	case !slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return !s.Serves() }):
+	case !slices.ContainsFunc(r.Services, func(s lvs.ServiceReport) bool { return !s.Serves() }):
 	case quorum:
-		handicaps = lvshealth.Handicaps(*r, c.peers)
+		handicaps = lvs.Handicaps(*r, c.peers)
 	default:
-		handicaps = lvshealth.Shortcomings(*r)
+		handicaps = lvs.Shortcomings(*r)
 	}
 	if unfit = d.m.yield(r, handicaps, proven, now); !d.managed() {
 		return unfit
 	}
 	unproven := ""
-	if slices.ContainsFunc(r.Services, func(s lvshealth.Service) bool { return s.Pending() || handicaps[s.Key()] != "" && s.Yields == "" }) {
+	if slices.ContainsFunc(r.Services, func(s lvs.ServiceReport) bool { return s.Pending() || handicaps[s.Key()] != "" && s.Yields == "" }) {
 		unproven = "it has not reached the real servers yet"
 	}
 	for _, p := range d.ports {
@@ -192,8 +191,8 @@ func (d *Daemon) judge(r *lvshealth.Report, now time.Time) (unfit map[string]str
 }
 
 // dialogue returns the parts of a report that other directors or a move wait for.
-func dialogue(r lvshealth.Report) lvshealth.Report {
-	return lvshealth.Report{Revision: r.Revision, Ports: r.Ports, NotReady: r.NotReady, Request: r.Request, Sent: r.Sent}
+func dialogue(r lvs.Report) lvs.Report {
+	return lvs.Report{Revision: r.Revision, Ports: r.Ports, NotReady: r.NotReady, Request: r.Request, Sent: r.Sent}
 }
 
 // publish tells the cluster what this director sees, after the table was applied.
@@ -202,7 +201,7 @@ func (d *Daemon) publish(now time.Time) {
 	if c.state.root == nil || o.cfg != d.cfg || d.awaitsCount() {
 		return
 	}
-	r := lvshealth.Report{Node: c.state.node, Source: c.link.source, Revision: c.revision, Backend: d.Kernel.Name(), Sync: o.host.sync,
+	r := lvs.Report{Node: c.state.node, Source: c.link.source, Revision: c.revision, Backend: d.Kernel.Name(), Sync: o.host.sync,
 		Problems: slices.Concat(c.refused, o.host.problems), Services: d.m.report(d.counter.last.table)}
 	if d.failed != "" {
 		r.Problems = append(r.Problems, "the kernel refuses the table: "+oneLine(d.failed))
@@ -239,10 +238,10 @@ func (d *Daemon) publish(now time.Time) {
 	c.send(r, unfit)
 }
 
-func (c *membership) send(r lvshealth.Report, unfit map[string]string) {
+func (c *membership) send(r lvs.Report, unfit map[string]string) {
 	attrs, value := map[string]string{}, r.Encode()
 	maps.Copy(attrs, unfit)
-	attrs[lvshealth.Prefix+r.Source] = value
+	attrs[lvs.ReportPrefix+r.Source] = value
 	if r.NotReady != "" {
 		attrs[pengine.NotReadyAttribute] = r.NotReady
 	}
@@ -251,7 +250,7 @@ func (c *membership) send(r lvshealth.Report, unfit map[string]string) {
 }
 
 // verdicts returns a report without the details that change all the time.
-func verdicts(r lvshealth.Report) lvshealth.Report {
+func verdicts(r lvs.Report) lvs.Report {
 	r.Services = slices.Clone(r.Services)
 	for i := range r.Services {
 		list := slices.Clone(r.Services[i].Servers)

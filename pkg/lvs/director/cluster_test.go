@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/lvs"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 	"github.com/quorate/quorate/pkg/probe"
 )
 
@@ -59,11 +58,11 @@ func TestYieldsOnlyToALastingAdvantage(t *testing.T) {
 	down := m.report(nil)
 	for _, step := range []struct {
 		second int
-		peer   []lvshealth.Service
+		peer   []lvs.ServiceReport
 		want   int
 	}{{0, up, 0}, {4, up, 0}, {5, down, 0}, {60, up, 0}, {64, up, 0}, {65, up, 1}, {66, down, 0}} {
-		own := lvshealth.Report{Node: "n1", Services: m.report(nil)}
-		if got := m.yield(&own, lvshealth.Handicaps(own, []lvshealth.Report{{Node: "n2", Services: step.peer}}), nil, begin.Add(time.Duration(step.second)*time.Second)); len(got) != step.want {
+		own := lvs.Report{Node: "n1", Services: m.report(nil)}
+		if got := m.yield(&own, lvs.Handicaps(own, []lvs.Report{{Node: "n2", Services: step.peer}}), nil, begin.Add(time.Duration(step.second)*time.Second)); len(got) != step.want {
 			t.Errorf("at %d s: %v", step.second, got)
 		}
 	}
@@ -88,7 +87,7 @@ func TestFallbackServesBesideAServerOfWeightZero(t *testing.T) {
 		cfg.Virtuals[0].Reals[0].Weight = weight
 		m := New(cfg, nil, time.Now())
 		m.Result(m.Jobs()[0].Spec, probe.Outcome{}, time.Now())
-		if s := m.report(nil)[0]; s.Servers[0].State != lvshealth.Up || (s.Fallback != "") != want {
+		if s := m.report(nil)[0]; s.Servers[0].State != lvs.Up || (s.Fallback != "") != want {
 			t.Errorf("weight %d: %+v", weight, s)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // Rounds are counted, not timed: a director that gets no processor misses none.
@@ -68,7 +68,7 @@ type port struct {
 
 type peerPort struct {
 	node string
-	lvshealth.Port
+	lvs.PeerPort
 }
 
 func (p peerPort) silence() silence {
@@ -82,7 +82,7 @@ func (p peerPort) silence() silence {
 func token() string { return rand.Text()[:10] }
 
 // meet takes the reports of the other directors.
-func (p *port) meet(peers []lvshealth.Report, now time.Time) {
+func (p *port) meet(peers []lvs.Report, now time.Time) {
 	p.routers, p.targets, p.others = nil, nil, nil
 	add := func(list *[]netip.Addr, a netip.Addr) {
 		if a.IsValid() && a != p.own.Addr() && (p.own.Contains(a) || a == p.router || a.Is6() && p.own.Addr().Is6()) && !slices.Contains(*list, a) {
@@ -207,8 +207,8 @@ func (p *port) silent() []netip.Addr {
 	return map[silence][]netip.Addr{routersSilent: p.routers, allSilent: p.targets}[p.silence]
 }
 
-func (p *port) report() lvshealth.Port {
-	return lvshealth.Port{Interface: p.name, Address: p.own.Addr(), Router: p.router, Virtual: p.virtual,
+func (p *port) report() lvs.PeerPort {
+	return lvs.PeerPort{Interface: p.name, Address: p.own.Addr(), Router: p.router, Virtual: p.virtual,
 		Silent: p.silent(), Hears: p.silence == routersSilent, Challenge: p.challenge, Meets: p.meets}
 }
 
@@ -238,7 +238,7 @@ func (p *port) fault(quorum bool) string {
 type ports map[front]*port
 
 // arrange follows the fronts and the other directors.
-func (all ports) arrange(fronts map[front]frontage, peers []lvshealth.Report, now time.Time) {
+func (all ports) arrange(fronts map[front]frontage, peers []lvs.Report, now time.Time) {
 	maps.DeleteFunc(all, func(f front, _ *port) bool { return fronts[f].virtual == nil })
 	for f, found := range fronts {
 		if all[f] == nil {
@@ -259,7 +259,7 @@ func (all ports) next() *map[front][]netip.Addr {
 }
 
 // describe adds the ports to a report, and returns the keys of the services that they fail.
-func (all ports) describe(r *lvshealth.Report, quorum bool) (failed map[string]bool) {
+func (all ports) describe(r *lvs.Report, quorum bool) (failed map[string]bool) {
 	failed = map[string]bool{}
 	for _, p := range slices.SortedFunc(maps.Values(all), func(a, b *port) int { return a.virtual[0].Compare(b.virtual[0]) }) {
 		r.Ports = append(r.Ports, p.report())

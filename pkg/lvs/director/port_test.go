@@ -9,13 +9,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/lvs"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 // segment is a client network with the directors 1 to 3. Host 9 is the router.
 type segment struct {
 	ports   [4]*port
-	reports [4]lvshealth.Report
+	reports [4]lvs.Report
 	now     time.Time
 	// budget is how many more questions the router answers, and refill how many a round adds, up to three.
 	budget, refill float64
@@ -62,7 +61,7 @@ func (s *segment) run(rounds int, islands, hung string) (cut string) {
 				}
 			}
 			p.take(r, n == 1)
-			s.reports[n] = lvshealth.Report{Node: fmt.Sprint("n", n), Ports: []lvshealth.Port{p.report()}}
+			s.reports[n] = lvs.Report{Node: fmt.Sprint("n", n), Ports: []lvs.PeerPort{p.report()}}
 		}
 	}
 	for n := 1; n <= 3; n++ {
@@ -126,7 +125,7 @@ func TestSilentPortWithoutQuorum(t *testing.T) {
 	if why := plain.ports[1].fault(false); why != "" {
 		t.Errorf("the last director is unfit because the others are gone: %s", why)
 	}
-	var r lvshealth.Report
+	var r lvs.Report
 	if (ports{front{}: routed.ports[1]}).describe(&r, true); len(r.Problems) != 1 {
 		t.Errorf("a dead switch gives the problems %q", r.Problems)
 	}

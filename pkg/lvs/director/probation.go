@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 const (
@@ -27,9 +27,9 @@ type probation struct {
 
 // judge returns why the director is not ready, or "", and puts its request into own.
 // unproven is what else is still open. expired is set once, when the wait is given up.
-func (p *probation) judge(own *lvshealth.Report, peers []lvshealth.Report, quorum bool, unproven string, now time.Time) (why string, expired bool) {
+func (p *probation) judge(own *lvs.Report, peers []lvs.Report, quorum bool, unproven string, now time.Time) (why string, expired bool) {
 	const lacking = "it does not have the connections yet"
-	holders := slices.DeleteFunc(slices.Clone(peers), func(r lvshealth.Report) bool { return !r.Holds() })
+	holders := slices.DeleteFunc(slices.Clone(peers), func(r lvs.Report) bool { return !r.Holds() })
 	switch {
 	case !quorum && own.Sync != "": // the sync network may be what has failed
 		*p = probation{since: now}
@@ -56,7 +56,7 @@ func (p *probation) judge(own *lvshealth.Report, peers []lvshealth.Report, quoru
 	return "", false
 }
 
-func (p *probation) hasConnections(own *lvshealth.Report, holders []lvshealth.Report, now time.Time) bool {
+func (p *probation) hasConnections(own *lvs.Report, holders []lvs.Report, now time.Time) bool {
 	if p.request == "" || !p.answered.IsZero() && now.Sub(p.answered) > askAgain {
 		p.request, p.answered = token(), time.Time{}
 	}

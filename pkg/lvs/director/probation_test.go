@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/probe"
 )
 
@@ -31,12 +31,12 @@ func TestProbation(t *testing.T) {
 		var p probation
 		begin, request := time.Now(), ""
 		for i, x := range steps {
-			own := lvshealth.Report{Sync: "eth2", Services: []lvshealth.Service{{Servers: []lvshealth.Server{{Active: x.have}}}}}
-			peer := lvshealth.Report{Sync: "eth2", Services: []lvshealth.Service{{Holder: x.holder}}}
+			own := lvs.Report{Sync: "eth2", Services: []lvs.ServiceReport{{Servers: []lvs.ServerReport{{Active: x.have}}}}}
+			peer := lvs.Report{Sync: "eth2", Services: []lvs.ServiceReport{{Holder: x.holder}}}
 			if x.sent {
 				peer.Sent = map[string]int{request: 100}
 			}
-			why, _ := p.judge(&own, []lvshealth.Report{peer}, !x.alone, map[bool]string{true: "open"}[x.open], begin.Add(time.Duration(x.second)*time.Second))
+			why, _ := p.judge(&own, []lvs.Report{peer}, !x.alone, map[bool]string{true: "open"}[x.open], begin.Add(time.Duration(x.second)*time.Second))
 			if request = own.Request; (why != "") != x.waits {
 				t.Errorf("%s, step %d: %q", name, i, why)
 			}
@@ -78,7 +78,7 @@ func TestFitnessWithoutQuorum(t *testing.T) {
 		d := &Daemon{m: New(cfg, nil, begin)}
 		judge := func(result error, after time.Duration) int {
 			d.m.Result(cfg.Virtuals[0].Reals[0].Check, probe.Outcome{Err: result}, begin)
-			return len(d.judge(&lvshealth.Report{Services: d.m.report(nil)}, begin.Add(after)))
+			return len(d.judge(&lvs.Report{Services: d.m.report(nil)}, begin.Add(after)))
 		}
 		if judge(os.ErrClosed, 0) != 0 || judge(os.ErrClosed, time.Minute) != unfit || judge(nil, time.Minute) != 0 {
 			t.Errorf("with the fallback %q, a dead server must make the director unfit for %d addresses, and only for a time", fallback, unfit)

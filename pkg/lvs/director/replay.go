@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 // replayer sends this director's connections to the others: to one that asks, because the
@@ -71,7 +71,7 @@ func (d *Daemon) replayed(r replay) {
 	sent := map[string]int{} // a new one: the last report has the old
 	maps.Copy(sent, p.sent)
 	maps.DeleteFunc(sent, func(request string, _ int) bool {
-		return !slices.ContainsFunc(d.cluster.peers, func(r lvshealth.Report) bool { return r.Request == request })
+		return !slices.ContainsFunc(d.cluster.peers, func(r lvs.Report) bool { return r.Request == request })
 	})
 	for _, request := range r.requests {
 		sent[request] = r.count

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // report describes the services, in the order of the configuration. Connections are those
 // of actual, the kernel's table.
-func (m *Machine) report(actual ipvs.Table) []lvshealth.Service {
+func (m *Machine) report(actual ipvs.Table) []lvs.ServiceReport {
 	counted := map[string]map[netip.AddrPort]ipvs.Destination{}
 	for _, s := range actual {
 		byAddr := make(map[netip.AddrPort]ipvs.Destination, len(s.Destinations))
@@ -24,9 +24,9 @@ func (m *Machine) report(actual ipvs.Table) []lvshealth.Service {
 		}
 		counted[s.Key()] = byAddr
 	}
-	out := make([]lvshealth.Service, 0, len(m.services))
+	out := make([]lvs.ServiceReport, 0, len(m.services))
 	for _, s := range m.services {
-		v := lvshealth.Service{Name: cmp.Or(s.Name, s.name), Address: s.name, Protocol: strings.ToLower(string(s.Service.Protocol))}
+		v := lvs.ServiceReport{Name: cmp.Or(s.Name, s.name), Address: s.name, Protocol: strings.ToLower(string(s.Service.Protocol))}
 		if v.Substitute = s.substitute(); s.Service.Mark != 0 {
 			if v.Protocol = "fwm"; s.Service.V6 {
 				v.Protocol = "fwm6"
@@ -37,12 +37,12 @@ func (m *Machine) report(actual ipvs.Table) []lvshealth.Service {
 		}
 		for _, r := range s.servers {
 			d := counted[s.key][r.Addr]
-			x := lvshealth.Server{Address: r.Addr.String(), State: lvshealth.Unknown, Drained: r.drained || r.held, Active: d.Active, Inactive: d.Inactive}
+			x := lvs.ServerReport{Address: r.Addr.String(), State: lvs.Unknown, Drained: r.drained || r.held, Active: d.Active, Inactive: d.Inactive}
 			switch {
 			case r.up:
-				x.State, x.Since = lvshealth.Up, r.since.Unix()
+				x.State, x.Since = lvs.Up, r.since.Unix()
 			case r.known:
-				x.State, x.Since, x.Reason = lvshealth.Down, r.since.Unix(), oneLine(r.why)
+				x.State, x.Since, x.Reason = lvs.Down, r.since.Unix(), oneLine(r.why)
 			}
 			if r.serves() {
 				x.Weight = r.weight()
@@ -76,7 +76,7 @@ func (s *service) grace() time.Duration {
 // yield fills in why own, which is made of [Machine.report], gives up addresses, and returns
 // the node attributes that say so. Handicaps are by key, as are the faults that are proven
 // and need no grace.
-func (m *Machine) yield(own *lvshealth.Report, handicaps map[string]string, proven map[string]bool, now time.Time) map[string]string {
+func (m *Machine) yield(own *lvs.Report, handicaps map[string]string, proven map[string]bool, now time.Time) map[string]string {
 	due, attrs := map[string]time.Time{}, map[string]string{}
 	for i, s := range m.services {
 		v := &own.Services[i]

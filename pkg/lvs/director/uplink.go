@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/lvs"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
 )
 
 // uplink is a director's connection to the cluster daemon of its node. It delivers the CIB
@@ -132,11 +131,11 @@ func (u *uplink) greet(ctx context.Context, c *client.Client) (state clusterStat
 	if state.root, err = c.Document(ctx); err != nil {
 		return state, nil, err
 	}
-	left = map[string]string{lvshealth.Prefix + u.source: ""}
+	left = map[string]string{lvs.ReportPrefix + u.source: ""}
 	if u.source == lvs.Source {
 		left[pengine.NotReadyAttribute] = ""
 	}
-	for _, r := range lvshealth.Read(state.root) {
+	for _, r := range lvs.ReadReports(state.root) {
 		for _, s := range r.Services {
 			if r.Node == state.node && r.Source == u.source && s.Yields != "" {
 				left[s.UnfitAttribute()] = ""

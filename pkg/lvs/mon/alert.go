@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 )
 
 // maxRecent is how many failures alertafter can count.
@@ -49,7 +47,7 @@ func (m *Machine) take(s *service, r result, now time.Time) {
 		if s.UnackSummary && summary != r.summary {
 			s.Ack, s.AckText = time.Time{}, ""
 		}
-		quiet := s.disabled || m.watches[s.group] || !s.Ack.IsZero() || !m.holds(s, moncf.SuppressAlerts, now)
+		quiet := s.disabled || m.watches[s.group] || !s.Ack.IsZero() || !m.holds(s, SuppressAlerts, now)
 		for _, p := range s.rules {
 			if !quiet && p.wants(s, now, !was.good() && summary == r.summary, detail == r.detail) {
 				p.last = now
@@ -61,7 +59,7 @@ func (m *Machine) take(s *service, r result, now time.Time) {
 		}
 	}
 	if s.Redistribute != nil {
-		m.call(s, []moncf.Alert{*s.Redistribute}, r.kind, now)
+		m.call(s, []Alert{*s.Redistribute}, r.kind, now)
 	}
 }
 
@@ -113,7 +111,7 @@ func (m *Machine) recovered(s *service, now time.Time) {
 }
 
 // call has alert programs executed.
-func (m *Machine) call(s *service, alerts []moncf.Alert, kind string, now time.Time) {
+func (m *Machine) call(s *service, alerts []Alert, kind string, now time.Time) {
 	var hosts []string
 	hosts = append(hosts, m.cfg.Groups[s.group]...)
 	for _, a := range alerts {

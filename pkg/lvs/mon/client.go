@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 )
 
 // protocolVersion is that of mon 1.3.
@@ -71,7 +69,7 @@ func (m *Machine) list(args []string, now time.Time) (string, error) {
 	case "opstatus", "successes", "failures":
 		for _, w := range args[1:] {
 			g, s, _ := strings.Cut(w, ",")
-			if m.find(moncf.Ref{Group: g, Service: s}) == nil {
+			if m.find(Ref{Group: g, Service: s}) == nil {
 				return "", fmt.Errorf("%s does not exist", w)
 			}
 		}
@@ -156,7 +154,7 @@ func (m *Machine) disable(words []string, now time.Time) (string, error) {
 			}
 		}
 	case "watch":
-		if !slices.ContainsFunc(m.cfg.Watches, func(w *moncf.Watch) bool { return w.Group == args[0] }) {
+		if !slices.ContainsFunc(m.cfg.Watches, func(w *Watch) bool { return w.Group == args[0] }) {
 			return "", fmt.Errorf("%s error, unknown watch", words[0])
 		}
 		if m.watches[args[0]] = true; !on {
@@ -230,7 +228,7 @@ func (m *Machine) set(args []string, now time.Time) (string, error) {
 	if s == nil || len(args) != 4 {
 		return "", fmt.Errorf("%s not defined", strings.Join(args, ","))
 	}
-	d, err := moncf.ParseTime(args[3])
+	d, err := ParseTime(args[3])
 	if args[2] != "interval" || err != nil || d <= 0 {
 		return "", fmt.Errorf("%s cannot be set here; change the configuration and reset", args[2])
 	}
@@ -249,7 +247,7 @@ var statusWords = []string{"fail", "ok", "coldstart", "warmstart", "linkdown", "
 // test runs a monitor at once, or calls alerts as a rehearsal.
 func (m *Machine) test(args []string, now time.Time) (string, error) {
 	if len(args) == 1 && args[0] == "config" {
-		_, _, err := moncf.Load(m.cfg.File)
+		_, _, err := Load(m.cfg.File)
 		if err != nil {
 			return "", err
 		}
@@ -270,7 +268,7 @@ func (m *Machine) test(args []string, now time.Time) (string, error) {
 		if r.Label != strings.Join(args[4:], " ") {
 			continue
 		}
-		list := map[string][]moncf.Alert{"alert": r.Alerts, "upalert": r.UpAlerts, "startupalert": r.Startup}[args[0]]
+		list := map[string][]Alert{"alert": r.Alerts, "upalert": r.UpAlerts, "startupalert": r.Startup}[args[0]]
 		code, history := s.Code, m.alerts
 		s.Code, _ = strconv.Atoi(args[3])
 		m.call(s, list, "test", now)

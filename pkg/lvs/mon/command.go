@@ -17,7 +17,6 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/config/diag"
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/halog"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
@@ -75,8 +74,8 @@ changed mon.cf. What is known of services outlives the daemon.`,
 }
 
 // load reads the file and puts the options over it.
-func (o *options) load() (*moncf.Config, []diag.Diagnostic, error) {
-	c, remarks, err := moncf.Load(o.config)
+func (o *options) load() (*Config, []diag.Diagnostic, error) {
+	c, remarks, err := Load(o.config)
 	if err != nil {
 		return nil, remarks, err
 	}
@@ -99,7 +98,7 @@ func (o *options) load() (*moncf.Config, []diag.Diagnostic, error) {
 	c.AuthFile, c.ServerPort = cmp.Or(o.authFile, c.AuthFile), cmp.Or(o.port, c.ServerPort)
 	c.MaxProcs, c.HistLength = cmp.Or(o.maxProcs, c.MaxProcs), cmp.Or(o.history, c.HistLength)
 	if o.randStart != "" {
-		c.RandStart, err = moncf.ParseTime(o.randStart)
+		c.RandStart, err = ParseTime(o.randStart)
 	}
 	return c, remarks, err
 }
@@ -149,7 +148,7 @@ func (o *options) start(cmd *cobra.Command) error {
 }
 
 // serve is the daemon itself.
-func (o *options) serve(c *moncf.Config) error {
+func (o *options) serve(c *Config) error {
 	pid, err := pidfile.Keep(o.pidFile)
 	if err != nil {
 		return exitcode.Errorf(1, "mon: %w", err)

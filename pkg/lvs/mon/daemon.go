@@ -10,21 +10,20 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/config/diag"
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 )
 
 // Daemon is the shell around a [Machine]: it executes programs, answers clients and
 // keeps the state on disk. Its methods are for [Daemon.Run] alone.
 type Daemon struct {
 	// Load reads the configuration, with what the command line says otherwise.
-	Load func() (*moncf.Config, []diag.Diagnostic, error)
+	Load func() (*Config, []diag.Diagnostic, error)
 	Log  func(text string)
 	// Reset asks for the configuration to be read again.
 	Reset <-chan os.Signal
 	// Stopped begins without scheduling anything.
 	Stopped bool
 
-	cfg  *moncf.Config
+	cfg  *Config
 	m    *Machine
 	boot string
 	auth *auth
@@ -157,7 +156,7 @@ func (d *Daemon) look() {
 				d.find(d.cfg.MonitorDirs, s.Monitor[0])
 			}
 			for _, r := range s.Rules {
-				for _, list := range [][]moncf.Alert{r.Alerts, r.UpAlerts, r.Startup} {
+				for _, list := range [][]Alert{r.Alerts, r.UpAlerts, r.Startup} {
 					for _, a := range list {
 						d.calls(d.find(d.cfg.AlertDirs, a.Program))
 					}

@@ -6,14 +6,12 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 )
 
 // Machine decides what runs when, and who is told. It has no clock and executes
 // nothing: what is to be done is in [Machine.Ready].
 type Machine struct {
-	cfg      *moncf.Config
+	cfg      *Config
 	rand     *rand.Rand
 	services []*service
 	// hosts and watches are disabled.
@@ -41,7 +39,7 @@ type Ready struct {
 
 // Run is a program to be executed.
 type Run struct {
-	Of moncf.Ref
+	Of Ref
 	// Program is looked for in the directories of the configuration.
 	Program string
 	Args    []string
@@ -58,7 +56,7 @@ type event struct {
 
 // New returns the machine of a configuration. All services begin untested, with the
 // saved state as far as it is theirs.
-func New(cfg *moncf.Config, saved *State, seed uint64, now time.Time) *Machine {
+func New(cfg *Config, saved *State, seed uint64, now time.Time) *Machine {
 	m := &Machine{cfg: cfg, rand: rand.New(rand.NewPCG(seed, 0)), hosts: map[string]bool{}, watches: map[string]bool{}, most: cfg.HistLength}
 	for _, w := range cfg.Watches {
 		for _, s := range w.Services {
@@ -103,7 +101,7 @@ func (m *Machine) log(format string, args ...any) {
 	m.out.Log = append(m.out.Log, fmt.Sprintf(format, args...))
 }
 
-func (m *Machine) find(r moncf.Ref) *service {
+func (m *Machine) find(r Ref) *service {
 	for _, s := range m.services {
 		if s.group == r.Group && s.Name == r.Service {
 			return s
@@ -177,7 +175,7 @@ func (m *Machine) start(s *service, now time.Time) {
 		m.log("%s/%s: the monitor does not run: all hosts are disabled", s.group, s.Name)
 		return
 	}
-	if s.ExcludePeriod != nil && s.ExcludePeriod.Has(now) || !m.holds(s, moncf.SuppressMonitors, now) {
+	if s.ExcludePeriod != nil && s.ExcludePeriod.Has(now) || !m.holds(s, SuppressMonitors, now) {
 		return
 	}
 	args := slices.Clone(s.Monitor[1:])
@@ -192,7 +190,7 @@ func (m *Machine) start(s *service, now time.Time) {
 // members are the hosts of a service that are to be looked at.
 func (m *Machine) members(s *service) (out []string) {
 	suspended := ""
-	if d := s.Depend[moncf.SuppressHosts]; d != nil {
+	if d := s.Depend[SuppressHosts]; d != nil {
 		for _, r := range d.Refs {
 			if p := m.find(r); p != nil && !p.Status.good() {
 				suspended += " " + p.Summary + " "
@@ -212,20 +210,20 @@ const maxDepth = 10
 
 // holds tells whether the condition of a service is true: the services it names work, and
 // have for long enough, and so do those that they depend on.
-func (m *Machine) holds(s *service, b moncf.Behavior, now time.Time) bool {
+func (m *Machine) holds(s *service, b Behavior, now time.Time) bool {
 	return m.holdsWithin(s, b, now, maxDepth)
 }
 
-func (m *Machine) holdsWithin(s *service, b moncf.Behavior, now time.Time, depth int) bool {
+func (m *Machine) holdsWithin(s *service, b Behavior, now time.Time, depth int) bool {
 	d := s.Depend[b]
-	return d == nil || depth == 0 || d.Holds(func(r moncf.Ref) bool {
+	return d == nil || depth == 0 || d.Holds(func(r Ref) bool {
 		p := m.find(r)
 		return p == nil || p.Status.good() && (s.DepMemory == 0 || p.LastFailure.IsZero() || now.Sub(p.LastFailure) > s.DepMemory) && m.holdsWithin(p, b, now, depth-1)
 	})
 }
 
 // Result takes what a monitor has said: its exit code and output.
-func (m *Machine) Result(r moncf.Ref, code int, output string, now time.Time) {
+func (m *Machine) Result(r Ref, code int, output string, now time.Time) {
 	m.running--
 	s := m.find(r)
 	if s == nil {
@@ -242,7 +240,7 @@ func (m *Machine) Result(r moncf.Ref, code int, output string, now time.Time) {
 
 // Unknown takes a monitor that could not be run: nothing is known of its service, and
 // nobody is told that it fails.
-func (m *Machine) Unknown(r moncf.Ref, err error, now time.Time) {
+func (m *Machine) Unknown(r Ref, err error, now time.Time) {
 	m.running--
 	if s := m.find(r); s != nil {
 		s.running = false

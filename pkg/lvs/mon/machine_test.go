@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 )
 
 // play is a machine with a clock of its own. outcome is what the monitor of each
@@ -24,9 +22,9 @@ type play struct {
 
 var begin = time.Date(2026, 12, 18, 6, 0, 0, 0, time.UTC)
 
-func config(t *testing.T, text string) *moncf.Config {
+func config(t *testing.T, text string) *Config {
 	t.Helper()
-	c, remarks := moncf.Parse("mon.cf", text)
+	c, remarks := Parse("mon.cf", text)
 	if c == nil {
 		t.Fatal(remarks)
 	}

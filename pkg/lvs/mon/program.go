@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/plain"
 	"github.com/quorate/quorate/pkg/sys/realtime"
@@ -19,7 +18,7 @@ import (
 
 // chains are the last alerts of services: those of one service run one after another,
 // so that an upalert never overtakes the alert.
-type chains map[moncf.Ref]chan struct{}
+type chains map[Ref]chan struct{}
 
 // alertTime bounds an alert program.
 const alertTime = 5 * time.Minute

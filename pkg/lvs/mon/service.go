@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"time"
-
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 )
 
 // status is the operational status of a service, as clients and traps know it.
@@ -33,7 +31,7 @@ func (s status) good() bool {
 
 // service is a service with what is known of it.
 type service struct {
-	*moncf.Service
+	*Service
 	group string
 	Kept
 	rules    []*rules
@@ -69,12 +67,12 @@ type Kept struct {
 
 // rules are the alerts of a period with what they have done.
 type rules struct {
-	*moncf.Rules
+	*Rules
 	last time.Time
 	sent int
 }
 
-func (s *service) ref() moncf.Ref { return moncf.Ref{Group: s.group, Service: s.Name} }
+func (s *service) ref() Ref { return Ref{Group: s.group, Service: s.Name} }
 
 // seconds is a time as mon writes it; 0 is never.
 func seconds(t time.Time) string {
@@ -106,7 +104,7 @@ func (m *Machine) line(s *service, now time.Time) string {
 		}
 		return 0
 	}
-	depends := func(b moncf.Behavior) string {
+	depends := func(b Behavior) string {
 		if d := s.Depend[b]; d != nil {
 			return escape(d.Text)
 		}
@@ -126,7 +124,7 @@ func (m *Machine) line(s *service, now time.Time) string {
 	out := fmt.Sprintf("group=%s service=%s opstatus=%d last_opstatus=%d exitval=%d timer=%d last_success=%s last_trap=%s last_traphost=%s last_check=%s ack=%s ackcomment=%s alerts_sent=%d "+
 		"depstatus=%s depend= hostdepend=%s monitordepend=%s alertdepend=%s monitor=%s last_summary=%s last_detail=%s interval=%d monitor_duration=%d monitor_running=%d",
 		s.group, s.Name, s.Status, s.Last, s.Code, max(0, int(s.due.Sub(now)/time.Second)), seconds(s.LastSuccess), seconds(s.LastTrap), s.TrapFrom, seconds(s.Checked), seconds(s.Ack), escape(s.AckText), s.Alerts,
-		dep, depends(moncf.SuppressHosts), depends(moncf.SuppressMonitors), depends(moncf.SuppressAlerts), escape(command), escape(s.Summary), escape(s.Detail),
+		dep, depends(SuppressHosts), depends(SuppressMonitors), depends(SuppressAlerts), escape(command), escape(s.Summary), escape(s.Detail),
 		int(s.Interval/time.Second), int(s.took/time.Second), flag(s.running))
 	if !s.Status.good() {
 		out += fmt.Sprintf(" last_failure=%s last_alert=%s first_failure=%s failure_duration=%d", seconds(s.LastFailure), seconds(s.LastAlert), seconds(s.FirstFailure), int(now.Sub(s.FirstFailure)/time.Second))

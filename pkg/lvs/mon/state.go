@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
@@ -152,5 +151,5 @@ func (m *Machine) serviceOf(words []string) *service {
 	if len(words) < 2 {
 		return nil
 	}
-	return m.find(moncf.Ref{Group: words[0], Service: words[1]})
+	return m.find(Ref{Group: words[0], Service: words[1]})
 }

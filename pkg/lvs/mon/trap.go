@@ -7,15 +7,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/quorate/quorate/pkg/lvs/moncf"
 )
 
 // trap is a datagram that tells the state of a service.
 type trap struct {
 	from           string
 	user, password string
-	of             moncf.Ref
+	of             Ref
 	code           int
 	status         status
 	summary        string
@@ -61,7 +59,7 @@ func parseTrap(text string) (trap, error) {
 	if err != nil || err2 != nil || n < 0 || n > int(untested) || v["typ"] != "trap" {
 		return trap{}, fmt.Errorf("this is no trap: %q", text)
 	}
-	return trap{user: v["usr"], password: v["pas"], of: moncf.Ref{Group: v["grp"], Service: v["svc"]}, code: code, status: status(n), summary: v["sum"], detail: v["dtl"]}, nil
+	return trap{user: v["usr"], password: v["pas"], of: Ref{Group: v["grp"], Service: v["svc"]}, code: code, status: status(n), summary: v["sum"], detail: v["dtl"]}, nil
 }
 
 // trapped takes a trap from who may send one.
@@ -78,13 +76,13 @@ func (d *Daemon) trapped(t trap) {
 func (m *Machine) trap(t trap, now time.Time) {
 	s := m.find(t.of)
 	if s == nil {
-		if s = m.find(moncf.Ref{Group: "default", Service: "default"}); s == nil {
+		if s = m.find(Ref{Group: "default", Service: "default"}); s == nil {
 			m.log("a trap of %s is for %s/%s, which is not in the configuration", t.from, t.of.Group, t.of.Service)
 			return
 		}
 		named := *s.Service
 		named.Env = append(named.Env[:len(named.Env):len(named.Env)], "MON_TRAP_INTENDED="+t.of.Group+":"+t.of.Service)
-		defer func(old *moncf.Service) { s.Service = old }(s.Service)
+		defer func(old *Service) { s.Service = old }(s.Service)
 		s.Service = &named
 	}
 	s.LastTrap, s.TrapFrom = now, t.from

@@ -12,9 +12,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/h2ccmd"
-	"github.com/quorate/quorate/pkg/cli/filecmd"
-	"github.com/quorate/quorate/pkg/cli/lvscmd"
+	"github.com/quorate/quorate/pkg/cli/admin"
+	"github.com/quorate/quorate/pkg/cli/compat/heartbeat"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
@@ -62,7 +61,7 @@ func contains(t *testing.T, text string, parts ...string) {
 // Secrets are compared by their place only.
 func same(t *testing.T, file, xml string) {
 	t.Helper()
-	run(t, filecmd.NewApply, file, "--check", "-")
+	run(t, admin.NewApply, file, "--check", "-")
 	root, err := cib.ParseText(xml, "import")
 	if err != nil {
 		t.Fatal(err)
@@ -90,8 +89,8 @@ func same(t *testing.T, file, xml string) {
 
 func director(t *testing.T, args ...string) (file, report string) {
 	t.Helper()
-	file, report = run(t, lvscmd.NewImport, "", append(args, "--yaml")...)
-	xml, _ := run(t, lvscmd.NewImport, "", append(args, "--xml")...)
+	file, report = run(t, admin.NewImport, "", append(args, "--yaml")...)
+	xml, _ := run(t, admin.NewImport, "", append(args, "--xml")...)
 	same(t, nodes+file, xml)
 	return file, report
 }
@@ -114,7 +113,7 @@ func TestSamplesOfKeepalived(t *testing.T) {
 }
 
 func TestMail(t *testing.T) {
-	file, _ := run(t, lvscmd.NewImport, "", "keepalived", "--yaml", write(t, `global_defs {
+	file, _ := run(t, admin.NewImport, "", "keepalived", "--yaml", write(t, `global_defs {
 notification_email {
 ops@example.org
 }
@@ -135,7 +134,7 @@ virtual_ipaddress {
 `))
 	contains(t, file, "keepalived-mail:", "mail: ops@example.org", "192.0.2.25:25")
 	hides(t, file)
-	run(t, filecmd.NewApply, file, "--check", "-")
+	run(t, admin.NewApply, file, "--check", "-")
 }
 
 func hides(t *testing.T, file string) {
@@ -192,8 +191,8 @@ func TestPacemaker(t *testing.T) {
 
 func TestHaresources(t *testing.T) {
 	convert := func(hacf, haresources string) (file, report string) {
-		file, report = run(t, h2ccmd.New, "", "--yaml", "-c", hacf, haresources)
-		xml, _ := run(t, h2ccmd.New, "", "--stdout", "-c", hacf, haresources)
+		file, report = run(t, heartbeat.NewHaresources2CIB, "", "--yaml", "-c", hacf, haresources)
+		xml, _ := run(t, heartbeat.NewHaresources2CIB, "", "--stdout", "-c", hacf, haresources)
 		same(t, file, xml)
 		return file, report
 	}

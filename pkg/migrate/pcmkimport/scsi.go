@@ -6,7 +6,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/config/diag"
-	"github.com/quorate/quorate/pkg/fencing/scsikey"
+	"github.com/quorate/quorate/pkg/fencing"
 )
 
 // keepKeys sees to it that fence_scsi makes the reservation keys that are on the disks: it writes
@@ -14,7 +14,7 @@ import (
 func (c *conversion) keepKeys() {
 	config := c.root.First("configuration")
 	resources := config.First("resources")
-	isDevice := func(e *cib.Element) bool { return e.Get("class") == "stonith" && e.Get("type") == scsikey.Agent }
+	isDevice := func(e *cib.Element) bool { return e.Get("class") == "stonith" && e.Get("type") == fencing.SCSIAgent }
 	if resources == nil || resources.Walk(func(e *cib.Element) bool { return !isDevice(e) }) {
 		return
 	}
@@ -62,10 +62,10 @@ func withNodelist(device *cib.Element, list string, ids map[string]bool) *cib.El
 		return id
 	}
 	for _, set := range device.All("instance_attributes") {
-		rest := slices.DeleteFunc(slices.Clone(set.Children), func(nv *cib.Element) bool { return nv.Get("name") == scsikey.Parameter })
+		rest := slices.DeleteFunc(slices.Clone(set.Children), func(nv *cib.Element) bool { return nv.Get("name") == fencing.SCSIParameter })
 		device = device.WithReplaced(set, set.WithChildren(rest...))
 	}
-	pair := cib.New("nvpair", "id", free(device.ID()+"-"+scsikey.Parameter), "name", scsikey.Parameter, "value", list)
+	pair := cib.New("nvpair", "id", free(device.ID()+"-"+fencing.SCSIParameter), "name", fencing.SCSIParameter, "value", list)
 	for _, set := range device.All("instance_attributes") {
 		if set.Get("id-ref") == "" && set.First("rule") == nil {
 			return device.WithReplaced(set, set.WithChild(pair))

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // A plan may be wrong about a resource with a command in flight, see [Machine.unwanted]. That command can take
@@ -53,7 +52,7 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, ties map[string]pengine.Ties)
 			slices.ContainsFunc(m.dc.awaited, func(key string) bool { return m.competes(a, m.dc.carried[key]) })
 	}
 	// A set waits as a whole, or a service would be stopped and then left waiting for its start.
-	next := amend.Successors(g)
+	next := Successors(g)
 	var dropped map[int]bool
 	for known := -1; known < len(held.close)+len(held.wide); {
 		known = len(held.close) + len(held.wide)
@@ -63,7 +62,7 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, ties map[string]pengine.Ties)
 				ids = append(ids, a.ID)
 			}
 		}
-		dropped = amend.Reachable(next, ids)
+		dropped = Reachable(next, ids)
 		for _, a := range g.Actions {
 			if dropped[a.ID] && a.Primitive != nil && a.Kind == pengine.RscOp && a.Operation != "monitor" {
 				held.add(a.Primitive.ID)
@@ -79,7 +78,7 @@ func (m *Machine) competes(a *pengine.GraphAction, op carriedOp) bool {
 	if a.Node == op.node && a.Primitive.ID == op.resource {
 		return true
 	}
-	if !takesOver(a) && !amend.IsProbe(a) {
+	if !takesOver(a) && !IsProbe(a) {
 		return false
 	}
 	if m.rules == nil {
@@ -87,12 +86,12 @@ func (m *Machine) competes(a *pengine.GraphAction, op carriedOp) bool {
 	}
 	rsc := m.dc.byName(op.node).hist.rsc[op.resource]
 	if rsc == nil || rsc.Get(pengine.ForgottenAttribute) != "" { // nobody knows with which parameters it runs
-		if edit, changed := m.editOf(configuredName(op.resource), nil); (changed || !amend.IsProbe(a)) && m.follows(a.Primitive.ID, edit) {
+		if edit, changed := m.editOf(configuredName(op.resource), nil); (changed || !IsProbe(a)) && m.follows(a.Primitive.ID, edit) {
 			return true
 		}
 	} else if edit, is := m.outdatedOnMember(rsc, nil); is && m.follows(a.Primitive.ID, edit) {
 		return true
 	}
 	strategy := m.option("placement-strategy")
-	return !amend.IsProbe(a) && a.Node == op.node && strategy != "" && strategy != "default"
+	return !IsProbe(a) && a.Node == op.node && strategy != "" && strategy != "default"
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/transition"
 )
 
 // dc is what only the DC knows. It is made anew with each view.
@@ -43,7 +42,7 @@ type dc struct {
 	patience   time.Duration
 	scheduled  time.Time
 	nextChange time.Time // when time alone may change the policy engine's answer
-	engine     *transition.Engine
+	engine     *Engine
 	// devices are those by which the newest graph can be carried out.
 	devices *devices.Config
 	locks   bool // that graph begins a shutdown lock

@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // A stop or demotion is deferred if it only begins the move or restart of a resource that works. It
@@ -29,7 +28,7 @@ func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
 	addPreparations(g, deferred)
 	failed := m.failedInstances(g)
 	m.detachLocalFailures(g, deferred, failed)
-	urgent := amend.Ancestors(g, m.urgent(g, deferred, failed))
+	urgent := Ancestors(g, m.urgent(g, deferred, failed))
 	for _, a := range g.Actions {
 		if deferred[a.ID] == nil || !urgent[a.ID] {
 			continue
@@ -57,8 +56,8 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 	if len(awaited) == 0 || len(deferred) == 0 {
 		return nil
 	}
-	next := amend.Successors(g)
-	waits := amend.Reachable(next, awaited)
+	next := Successors(g)
+	waits := Reachable(next, awaited)
 	var stops, recoveries []int
 	for stop, start := range deferred {
 		if start != nil && waits[start.ID] && !waits[stop] {
@@ -67,8 +66,8 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 	}
 	// What must run on one node waits as a whole.
 	setOf := m.colocated()
-	held, stillRuns := amend.Reachable(next, stops), map[*pengine.GraphAction]bool{}
-	for known := 0; known < len(stops); held = amend.Reachable(next, stops) {
+	held, stillRuns := Reachable(next, stops), map[*pengine.GraphAction]bool{}
+	for known := 0; known < len(stops); held = Reachable(next, stops) {
 		known = len(stops)
 		sets := map[string]bool{}
 		for _, a := range g.Actions {
@@ -91,9 +90,9 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 			recoveries = append(recoveries, a.ID)
 		}
 	}
-	inTheWay := amend.Ancestors(g, recoveries)
+	inTheWay := Ancestors(g, recoveries)
 	stops = slices.DeleteFunc(stops, func(id int) bool { return inTheWay[id] })
-	held = amend.Reachable(next, stops)
+	held = Reachable(next, stops)
 	return slices.DeleteFunc(slices.Clone(g.Actions), func(a *pengine.GraphAction) bool {
 		// A preparation also waits if its start only follows the stop of a dependant that waits.
 		start := deferred[a.ID]

@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -110,7 +109,7 @@ func (m *Machine) waitsFor(a *pengine.GraphAction, o outdated) bool {
 func (m *Machine) afterEdits(g *pengine.Graph) {
 	planned := map[historyAt]*pengine.GraphAction{}
 	for _, a := range g.Actions {
-		if amend.Is(a, "stop", "reload", "reload-agent") {
+		if Is(a, "stop", "reload", "reload-agent") {
 			planned[historyAt{a.Node, a.Primitive.ID}] = a
 		}
 	}
@@ -121,7 +120,7 @@ func (m *Machine) afterEdits(g *pengine.Graph) {
 	}
 	var barriers []barrier
 	var unstopped []outdated
-	byAgent := map[amend.AgentOn][]int{}
+	byAgent := map[AgentOn][]int{}
 	for _, mem := range m.view.Members {
 		for id, rsc := range m.dc.nodes[mem.Name].hist.rsc {
 			if edit, is := m.outdatedOnMember(rsc, planned[historyAt{mem.Name, id}]); is {
@@ -141,14 +140,14 @@ func (m *Machine) afterEdits(g *pengine.Graph) {
 		if i < 0 {
 			i, barriers = len(barriers), append(barriers, barrier{edit: exclusion.Edit{Earliest: o.edit.Earliest, Latest: o.edit.Latest}})
 		}
-		b, place := &barriers[i], amend.AgentOn{Node: o.node, Type: m.dc.nodes[o.node].hist.rsc[o.id].Get("type")}
+		b, place := &barriers[i], AgentOn{Node: o.node, Type: m.dc.nodes[o.node].hist.rsc[o.id].Get("type")}
 		b.edit.Addresses, b.edit.AnyAddress = append(b.edit.Addresses, o.edit.Addresses...), b.edit.AnyAddress || o.edit.AnyAddress
 		b.stops, byAgent[place] = append(b.stops, stop.ID), append(byAgent[place], stop.ID)
 		return true
 	})
-	amend.ProbeAfter(g, byAgent, takesOver)
+	ProbeAfter(g, byAgent, takesOver)
 	for _, b := range barriers {
-		amend.Barrier(g, "edited_resources_stopped", b.stops, func(a *pengine.GraphAction) bool {
+		Barrier(g, "edited_resources_stopped", b.stops, func(a *pengine.GraphAction) bool {
 			return a.Kind == pengine.RscOp && m.waitsFor(a, outdated{edit: b.edit})
 		})
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // The policy engine orders the stop of any instance of a clone after the stops and demotions of all its dependants
@@ -48,7 +47,7 @@ func (m *Machine) detachLocalFailures(g *pengine.Graph, deferred map[int]*pengin
 		return a != nil && a.Kind == pengine.PseudoEvent && m.impliedStop(a) == ""
 	}
 	// The edges through which an action of a clone or group stands for operations, in both directions.
-	byID, up, down := map[int]*pengine.GraphAction{}, map[int][]int{}, amend.Successors(g)
+	byID, up, down := map[int]*pengine.GraphAction{}, map[int][]int{}, Successors(g)
 	for _, a := range g.Actions {
 		if byID[a.ID] = a; collective(a) {
 			up[a.ID] = a.Inputs
@@ -59,7 +58,7 @@ func (m *Machine) detachLocalFailures(g *pengine.Graph, deferred map[int]*pengin
 	}
 	for _, a := range g.Actions {
 		nodes, primitives, local := map[string]bool{}, map[string]bool{}, true
-		for id := range amend.Reachable(down, []int{a.ID}) {
+		for id := range Reachable(down, []int{a.ID}) {
 			if stop := byID[id]; stop.Kind == pengine.RscOp && stop.Primitive != nil {
 				nodes[stop.Node], primitives[stop.Primitive.ID], local = true, true, local && m.localFailure(stop, failed)
 			}
@@ -77,7 +76,7 @@ func (m *Machine) detachLocalFailures(g *pengine.Graph, deferred map[int]*pengin
 				return deferred[id] != nil || m.stopsShared(b) && m.works(b)
 			}
 		}
-		if before := slices.Sorted(maps.Keys(amend.Reachable(up, a.Inputs))); slices.ContainsFunc(before, needless) {
+		if before := slices.Sorted(maps.Keys(Reachable(up, a.Inputs))); slices.ContainsFunc(before, needless) {
 			a.Inputs = slices.DeleteFunc(before, func(id int) bool { return needless(id) || collective(byID[id]) })
 		}
 	}
@@ -92,7 +91,7 @@ func (m *Machine) neededFor(g *pengine.Graph, failure *pengine.GraphAction, defe
 			elsewhere = append(elsewhere, a.ID)
 		}
 	}
-	before, waits := amend.Ancestors(g, []int{failure.ID}), amend.Reachable(amend.Successors(g), elsewhere)
+	before, waits := Ancestors(g, []int{failure.ID}), Reachable(Successors(g), elsewhere)
 	for _, a := range g.Actions {
 		if before[a.ID] && interrupts(a) && a.Node == failure.Node && !(m.stopsShared(a) && waits[a.ID]) {
 			ids = append(ids, a.ID)

@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // carriedOp is a command in flight that belongs to no transition of now. The
@@ -203,7 +202,7 @@ func (m *Machine) startsUserOf(g *pengine.Graph, op carriedOp, start *pengine.Gr
 		return false
 	}
 	id := configuredName(op.resource)
-	waiting := sync.OnceValue(func() map[int]bool { return amend.Descendants(g, start.ID) })
+	waiting := sync.OnceValue(func() map[int]bool { return Descendants(g, start.ID) })
 	return slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
 		if a.Kind != pengine.RscOp || a.Primitive == nil || !takesOver(a) || !slices.Contains(m.rules.Requires[configuredName(a.Primitive.ID)], id) {
 			return false

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat/crmmon"
-	"github.com/quorate/quorate/pkg/cli/compat/resource"
+	"github.com/quorate/quorate/pkg/cli/compat/crmresource"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -81,7 +81,7 @@ func (w *world) shown(node, rsc string) (s shown) {
 	}
 	s.text = text(cli.Run(env, crmmon.New(env, crmmon.Backend{}), []string{"-1"}))
 	s.xml = text(cli.Run(env, crmmon.New(env, crmmon.Backend{}), []string{"--output-as", "xml"}))
-	s.locate = text(cli.Run(env, resource.New(env), []string{"--locate", "-r", rsc}))
+	s.locate = text(cli.Run(env, crmresource.New(env), []string{"--locate", "-r", rsc}))
 	report, err := health.Assess(health.Input{Root: root, Now: w.now})
 	if err != nil {
 		w.t.Fatal(err)

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // A live migration makes a resource active on its target before any operation runs there. So the
@@ -162,7 +161,7 @@ func (m *Machine) goOnMigrating(g *pengine.Graph) {
 			}
 			own[a.ID] = a.Primitive != nil && a.Primitive.ID == from.Primitive.ID || a.Kind == pengine.PseudoEvent && a.Key == lrmcore.OpKey(from.Primitive.ID, "start", 0)
 		}
-		waits := amend.Reachable(amend.Successors(g), fencings)
+		waits := Reachable(Successors(g), fencings)
 		for _, a := range g.Actions {
 			if own[a.ID] && (a.Kind == pengine.PseudoEvent || strings.HasPrefix(a.Operation, "migrate_")) {
 				a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(input int) bool { return waits[input] && !own[input] })
@@ -192,7 +191,7 @@ func agentParams(a *pengine.GraphAction) []pengine.Param {
 // newStop returns a stop that the policy engine has not planned, with the next ID of a graph.
 func (m *Machine) newStop(g *pengine.Graph, on *nodeStatus, p pengine.PrimitiveRef, cause string) *pengine.GraphAction {
 	timeout := cmp.Or(m.rules.Resources[configuredName(p.ID)].Stop, 20*time.Second)
-	return &pengine.GraphAction{ID: amend.NextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrmcore.OpKey(p.ID, "stop", 0), Node: on.uname, NodeID: on.id, Primitive: &p,
+	return &pengine.GraphAction{ID: NextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrmcore.OpKey(p.ID, "stop", 0), Node: on.uname, NodeID: on.id, Primitive: &p,
 		Params: []pengine.Param{{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout.Milliseconds(), 10)}}, Cause: cause}
 }
 
@@ -221,7 +220,7 @@ func (m *Machine) endMigration(g *pengine.Graph, target *nodeStatus, resource, a
 	// A hypervisor may go on with a migration whose agent was killed, until the source has stopped.
 	for _, a := range append(planned, stop) {
 		for _, source := range sourceStops {
-			if a.Operation == "stop" && !amend.Ancestors(g, []int{source.ID})[a.ID] {
+			if a.Operation == "stop" && !Ancestors(g, []int{source.ID})[a.ID] {
 				a.Inputs = append(slices.Clone(a.Inputs), source.ID)
 			}
 		}

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/transition"
 )
 
 func TestAbortedTransitionFinishesItsMigration(t *testing.T) {
@@ -15,7 +14,7 @@ func TestAbortedTransitionFinishesItsMigration(t *testing.T) {
 			g.Actions = append(g.Actions, &pengine.GraphAction{ID: i, Kind: pengine.RscOp, Operation: name, Primitive: &pengine.PrimitiveRef{ID: "vm"}, Inputs: []int{i - 1}})
 		}
 		exemptFromAbort(g)
-		e := transition.New(g, 0)
+		e := NewEngine(g, 0)
 		var got []string
 		for fired := e.Fire(); len(fired) > 0; fired = e.Fire() {
 			e.Abort(pengine.Infinity, "the placement has changed")

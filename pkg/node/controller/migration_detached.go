@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // A migration can take minutes, and the recovery of other resources must not wait for it. So its
@@ -50,9 +49,9 @@ func findAction(g *pengine.Graph, operation, resource, node string) *pengine.Gra
 func followsAtOnce(g *pengine.Graph, a, first *pengine.GraphAction) bool {
 	var done map[int]bool
 	if first != nil {
-		done = amend.Ancestors(g, []int{first.ID})
+		done = Ancestors(g, []int{first.ID})
 	}
-	before := amend.Ancestors(g, a.Inputs)
+	before := Ancestors(g, a.Inputs)
 	return !slices.ContainsFunc(g.Actions, func(b *pengine.GraphAction) bool {
 		return before[b.ID] && !done[b.ID] && b.Kind != pengine.PseudoEvent
 	})
@@ -104,7 +103,7 @@ func sameDefinition(a, b *pengine.GraphAction) bool {
 func (m *Machine) onlyMigrations(instead *pengine.Graph) *pengine.Graph {
 	g := &pengine.Graph{TransitionID: instead.TransitionID, Params: instead.Params}
 	add := func(a pengine.GraphAction, inputs []int) []int {
-		a.ID, a.Inputs = amend.NextID(g), inputs
+		a.ID, a.Inputs = NextID(g), inputs
 		g.Actions = append(g.Actions, &a)
 		return []int{a.ID}
 	}

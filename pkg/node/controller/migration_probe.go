@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // If the target of a migration reboots and its source is lost, no member may know of the migration, and the
@@ -51,11 +50,11 @@ func (m *Machine) probeBeforeGuests(g *pengine.Graph) {
 		for _, mem := range m.view.Members {
 			n := d.nodes[mem.Name]
 			probed, first := onlyProbed(n.hist.rsc[id]), findAction(g, "monitor", id, n.uname)
-			probesEarly := first != nil && amend.IsProbe(first)
+			probesEarly := first != nil && IsProbe(first)
 			if n.uname == start.Node || n.attrs[incomingPrefix+id] != "" || n.leaving || !probed && !probesEarly {
 				continue
 			}
-			probe := &pengine.GraphAction{ID: amend.NextID(g), Kind: pengine.RscOp, Operation: "monitor", Key: lrmcore.OpKey(id, "monitor", 0), TargetRC: lrmcore.NotRunning,
+			probe := &pengine.GraphAction{ID: NextID(g), Kind: pengine.RscOp, Operation: "monitor", Key: lrmcore.OpKey(id, "monitor", 0), TargetRC: lrmcore.NotRunning,
 				Node: n.uname, NodeID: n.id, Primitive: start.Primitive, Inputs: slices.Clone(inputs), Cause: "a migration may have brought it here",
 				Params: append(agentParams(start), pengine.Param{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout(start).Milliseconds(), 10)})}
 			if probesEarly {

@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // A target that reboots forgets the announcement of a migration, and a transfer that connects late or
@@ -35,7 +34,7 @@ func (m *Machine) onlyAnnouncements(instead *pengine.Graph) *pengine.Graph {
 		}
 		if a := announcement(instead, id, source, target); a != nil {
 			m.dc.renewals[historyAt{target.uname, id}]++
-			a.ID = amend.NextID(g)
+			a.ID = NextID(g)
 			g.Actions = append(g.Actions, a)
 		}
 	}

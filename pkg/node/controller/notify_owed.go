@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // Replicas such as those of Redis learn of a new primary only by the notification after its promotion. If the
@@ -85,7 +84,7 @@ func (m *Machine) onlyNotifications(instead *pengine.Graph) *pengine.Graph {
 			last := lastOp(n.hist.rsc[resource])
 			listens := leavesPromoted(last) || mayBeActive(n.hist.rsc[resource]) && number(last.Get("rc-code")) == lrmcore.OK
 			if listens && m.dc.tookEffect(n.owed[resource]) {
-				g.Actions = append(g.Actions, afterPromotion(n.owed[resource], n, amend.NextID(g)))
+				g.Actions = append(g.Actions, afterPromotion(n.owed[resource], n, NextID(g)))
 			}
 		}
 	}

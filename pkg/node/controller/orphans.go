@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -63,7 +62,7 @@ func (m *Machine) keepTimeouts(g *pengine.Graph) {
 }
 
 func (m *Machine) keepStopOrder(g *pengine.Graph) {
-	amend.KeepStopOrder(g, m.rules.Requires, m.removed)
+	KeepStopOrder(g, m.rules.Requires, m.removed)
 }
 
 // afterRemovals orders, on each node, the stop of what only a probe has found after the stops of removed resources.
@@ -72,13 +71,13 @@ func (m *Machine) keepStopOrder(g *pengine.Graph) {
 func (m *Machine) afterRemovals(g *pengine.Graph) {
 	stops := map[string][]int{}
 	for _, a := range g.Actions {
-		if amend.Is(a, "stop") && m.removed(a.Primitive.ID) {
+		if Is(a, "stop") && m.removed(a.Primitive.ID) {
 			stops[a.Node] = append(stops[a.Node], a.ID)
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(stops)) {
-		amend.Barrier(g, "removed_resources_stopped", stops[node], func(a *pengine.GraphAction) bool {
-			if a.Node != node || !amend.Is(a, "stop") || !m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(true) {
+		Barrier(g, "removed_resources_stopped", stops[node], func(a *pengine.GraphAction) bool {
+			if a.Node != node || !Is(a, "stop") || !m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(true) {
 				return false
 			}
 			rsc := m.dc.nodes[node].hist.rsc[a.Primitive.ID]

@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // A start succeeds on a copy that somebody has started outside the cluster, and the copy may not
@@ -71,7 +70,7 @@ func (m *Machine) stopOutsideCopies(g *pengine.Graph) {
 		stops[start.ID], g.Actions = stop, append(g.Actions, stop)
 	}
 	for _, start := range slices.Sorted(maps.Keys(stops)) {
-		stop, before := stops[start], amend.Ancestors(g, []int{start})
+		stop, before := stops[start], Ancestors(g, []int{start})
 		for _, a := range g.Actions {
 			if !before[a.ID] || a.Kind != pengine.RscOp || a.Operation != "start" || a.Node != stop.Node {
 				continue

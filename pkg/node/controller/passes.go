@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // The policy engine plans as Pacemaker's does, and knows nothing of leases, deadlines, edits or commands in flight.
@@ -90,7 +89,7 @@ func (m *Machine) graphPasses(ties map[string]pengine.Ties) []graphPass {
 		{m.stopAsStarted, withRules}, // an instance stops under the name with which it runs
 
 		// 3. Add orderings. One that would close a loop is left out, so the earlier pass wins.
-		{amend.ProbeFirst, always},    // a promotion follows the probes
+		{ProbeFirst, always},          // a promotion follows the probes
 		{m.keepStopOrder, withRules},  // removed resources stop in their former order
 		{m.afterEdits, withRules},     // what was added or changed follows the stop of what was removed or changed
 		{m.afterRemovals, withRules},  // a service with two names stops under the old one first

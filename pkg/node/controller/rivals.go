@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
@@ -26,7 +25,7 @@ func (m *Machine) afterFencing(g *pengine.Graph) {
 		if !held.Binding() {
 			continue
 		}
-		before := amend.Ancestors(g, []int{fence.ID})
+		before := Ancestors(g, []int{fence.ID})
 		for _, a := range g.Actions {
 			if a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) && !before[a.ID] && !slices.Contains(a.Inputs, fence.ID) &&
 				m.rules.Waits(held, configuredName(a.Primitive.ID), promotes(a)) {
@@ -113,7 +112,7 @@ func (m *Machine) rival(a *pengine.GraphAction) historyAt {
 
 // exclusiveStart reports whether an action starts what may run on one node only.
 func (m *Machine) exclusiveStart(a *pengine.GraphAction) bool {
-	return amend.Is(a, "start") && m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false)
+	return Is(a, "start") && m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false)
 }
 
 // excludes reports whether a history on another node rules out an action on the same primitive.
@@ -132,7 +131,7 @@ func (m *Machine) explainRivals(g *pengine.Graph) {
 	for _, a := range g.Actions {
 		at := m.rival(a)
 		settles := func(b *pengine.GraphAction) bool {
-			return b.Node == at.node && (isFencing(b) || b.Primitive != nil && b.Primitive.ID == at.id && (b.Operation == "stop" || amend.IsProbe(b)))
+			return b.Node == at.node && (isFencing(b) || b.Primitive != nil && b.Primitive.ID == at.id && (b.Operation == "stop" || IsProbe(b)))
 		}
 		if at.node != "" && !slices.ContainsFunc(g.Actions, settles) {
 			m.stalled(fmt.Sprintf("the %[1]s of %[2]s on %[3]s waits: it has not stopped on %[4]s; stop it there by hand, then run: crm_resource --refresh --resource %[2]s --node %[4]s",

@@ -2,7 +2,6 @@ package controller
 
 import (
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // Several file systems may be on one device, as subvolumes are. Only the last stop on a node shows
@@ -16,7 +15,7 @@ func (m *Machine) neighbours(a *pengine.GraphAction) []string {
 	return m.rules.SameDevice[a.Primitive.ID]
 }
 
-func (m *Machine) afterUnmounts(g *pengine.Graph) { amend.AfterUnmounts(g, m.neighbours) }
+func (m *Machine) afterUnmounts(g *pengine.Graph) { AfterUnmounts(g, m.neighbours) }
 
 // stuckNeighbour returns another member on which the stop of a neighbour has failed, or "".
 func (m *Machine) stuckNeighbour(a *pengine.GraphAction) string {

@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/transition"
 )
 
 // PlanAlone asks the policy engine what a cluster of only this node would do if the banned
@@ -37,7 +36,7 @@ func (m *Machine) PlanAlone(now time.Time, banned []string) (all, ready []lrmcor
 			all = append(all, o)
 		}
 	}
-	engine := transition.New(d.Graph, 0)
+	engine := NewEngine(d.Graph, 0)
 	for due := engine.Fire(); len(due) > 0; due = engine.Fire() {
 		for _, a := range due {
 			if o, ok := op(a); ok {

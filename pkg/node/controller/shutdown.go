@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // delayShutdowns keeps a leaving member until the DC has dealt with what its history does not show.
@@ -14,7 +13,7 @@ func (m *Machine) delayShutdowns(g *pengine.Graph) {
 		if shutdown.Operation != "do_shutdown" {
 			continue
 		}
-		later := amend.Descendants(g, shutdown.ID)
+		later := Descendants(g, shutdown.ID)
 		for _, a := range g.Actions {
 			if a.Node == shutdown.Node && !later[a.ID] && (m.incomingAt(a) || m.probesForgotten(a)) {
 				shutdown.Inputs = append(slices.Clone(shutdown.Inputs), a.ID)
@@ -27,7 +26,7 @@ func (m *Machine) delayShutdowns(g *pengine.Graph) {
 // active on its node before a refresh or a restart of the daemon.
 func (m *Machine) probesForgotten(a *pengine.GraphAction) bool {
 	n := m.dc.byName(a.Node)
-	return n != nil && amend.IsProbe(a) && len(a.Inputs) == 0 && n.hist.rsc[a.Primitive.ID].Get(pengine.ForgottenAttribute) != ""
+	return n != nil && IsProbe(a) && len(a.Inputs) == 0 && n.hist.rsc[a.Primitive.ID].Get(pengine.ForgottenAttribute) != ""
 }
 
 // RunsStop reports whether a stop that a DC has commanded has not ended on this node.

@@ -7,7 +7,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // patience is how long a result may take: the action's own timeout and delay
@@ -21,7 +20,7 @@ func (m *Machine) patience(g *pengine.Graph, a *pengine.GraphAction) time.Durati
 			}
 		}
 	}
-	if amend.IsProbe(a) {
+	if IsProbe(a) {
 		total += m.stopsInProbe(a.Primitive.ID)
 	} else if a.Operation == "stop" && a.Primitive != nil {
 		total += lrm.UnmountDelay(a.Primitive.Type)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/transition"
 )
 
 // beginTransition carries out a graph.
@@ -25,7 +24,7 @@ func (m *Machine) beginTransition(g *pengine.Graph) {
 	m.to(TransitionEngine, "I_PE_SUCCESS", "C_IPC_MESSAGE", "route_message")
 	m.info("tengine", "unpack_graph: Unpacked transition %d: %d actions in %d synapses",
 		g.TransitionID, len(g.Actions), len(g.Actions))
-	d.engine = transition.New(g, limit)
+	d.engine = NewEngine(g, limit)
 	d.engine.LimitMigrations(migrations)
 	d.deadline, d.adopted, d.adoptedKey, d.announced = map[int]time.Time{}, map[string]int{}, map[int]string{}, map[int]*pengine.GraphAction{}
 	d.announcing = map[int]bool{}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/controller/amend"
 )
 
 // A member that misses its heartbeats may have crashed, and the next view tells. A service that is stopped
@@ -46,9 +45,9 @@ func (m *Machine) canWait(g *pengine.Graph, deferred map[int]*pengine.GraphActio
 				starts = append(starts, a.ID)
 			}
 		}
-		needed := amend.Ancestors(g, starts)
+		needed := Ancestors(g, starts)
 		for _, a := range operations {
-			if needed[a.ID] && !amend.IsProbe(a) {
+			if needed[a.ID] && !IsProbe(a) {
 				hurried[setOf(a)] = true
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // ArbiterPoll is how often a leaving arbiter calls [LeavingArbiter.Needed].
@@ -34,7 +33,7 @@ func (a *LeavingArbiter) Needed(now time.Time, v ccm.View) (needed bool, awaited
 	announced := a.State.termsOf(a.Self).Left
 	if !announced && v.Quorum {
 		terms := exclusion.Terms{Serial: a.State.Terms()[a.Self.Name].Serial + 1, Incarnation: a.Self.Incarnation, View: v.Instance.Number, Leaving: true, Left: true}
-		edits := member.NewEdits(a.Self.Name, arbiterEdits{a.Host})
+		edits := NewEdits(a.Self.Name, arbiterEdits{a.Host})
 		edits.View(now, v)
 		edits.Edit(now, a.Host.NewID(), publication{Node: a.Self.Name, Terms: terms}.encode(), func(int, string) {}) // the state shows the outcome
 	}

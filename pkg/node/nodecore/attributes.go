@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/attrd"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -97,9 +96,9 @@ func (n *Node) attributeEffects(fx []attrd.Effect) {
 func (n *Node) writeAttribute(w attrd.Write) {
 	now := n.host.Now()
 	if w.Permanent {
-		op := member.NodeAttribute(n.ID(), w.Set, w.Name, w.Value, w.Delete)
+		op := NodeAttribute(n.ID(), w.Set, w.Name, w.Value, w.Delete)
 		op.Client = "attrd"
-		n.Edits.Edit(now, n.host.NewID(), member.Sign(op, now, n.self), func(code int, _ string) {
+		n.Edits.Edit(now, n.host.NewID(), Sign(op, now, n.self), func(code int, _ string) {
 			n.host.Later(func() { n.attrs.Written(w, code == 0, n.host.Now()) })
 		})
 		return

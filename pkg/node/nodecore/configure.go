@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // configure takes the newest configuration.
@@ -21,7 +20,7 @@ func (n *Node) configure() {
 	if epochs := n.state.Epochs(); epochs.Root() != n.root {
 		n.root, n.epochs = epochs.Root(), epochs
 		n.readRules()
-		n.host.SetLimits(member.ActionLimit(n.root), member.LoadThreshold(n.root))
+		n.host.SetLimits(ActionLimit(n.root), LoadThreshold(n.root))
 	}
 	n.reportUnprobed()
 	n.Controller.Configuration(n.host.Now(), n.root)
@@ -193,7 +192,7 @@ func (n *Node) announceWatchdog(now time.Time) {
 	n.watchdogAt = now
 	if on, _ := cib.ParseBool(controller.Option(n.root, option)); !on { // unset is false
 		set := cib.New("cluster_property_set", "id", "cib-bootstrap-options").WithChild(cib.New("nvpair", "id", "cib-bootstrap-options-"+option, "name", option, "value", "true"))
-		n.OwnEdit("", "setting "+option, member.Identify(controller.Identify{Config: cib.New("crm_config").WithChild(set)}))
+		n.OwnEdit("", "setting "+option, Identify(controller.Identify{Config: cib.New("crm_config").WithChild(set)}))
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -15,7 +14,7 @@ const editPause = 50 * time.Millisecond
 type clientEdit struct {
 	id       string
 	op       []byte
-	reply    member.Reply
+	reply    Reply
 	deadline time.Time
 	// retryAt is when it is, or was last, repeated; zero during the first attempt.
 	retryAt time.Time
@@ -24,11 +23,11 @@ type clientEdit struct {
 // Edit asks for a client's change; id may be "". reply is called once, from any goroutine. A change
 // that a new view interrupts is repeated under the same id, so it takes effect once. Agents rely on
 // that: some ignore the exit code and wait for their value to appear.
-func (n *Node) Edit(id string, op []byte, reply member.Reply) {
+func (n *Node) Edit(id string, op []byte, reply Reply) {
 	if id == "" {
 		id = n.host.NewID()
 	}
-	n.tryEdit(clientEdit{id: id, op: op, reply: reply, deadline: n.host.Now().Add(member.EditTimeout)})
+	n.tryEdit(clientEdit{id: id, op: op, reply: reply, deadline: n.host.Now().Add(EditTimeout)})
 }
 
 func (n *Node) tryEdit(e clientEdit) {
@@ -39,7 +38,7 @@ func (n *Node) tryEdit(e clientEdit) {
 			e.retryAt = retryAt
 			n.host.Later(func() { n.retries = append(n.retries, e) })
 		case !e.retryAt.IsZero() && (code == exitcode.Timeout || code == exitcode.Quorum || code == exitcode.IOErr):
-			e.reply(member.EditOutcome(agree.ErrUnknown)) // an earlier attempt may have succeeded
+			e.reply(EditOutcome(agree.ErrUnknown)) // an earlier attempt may have succeeded
 		default:
 			e.reply(code, text)
 		}

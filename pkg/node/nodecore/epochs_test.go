@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 func addition(id string) []byte {
@@ -30,7 +29,7 @@ func TestEpochsOutlastRestartsAndUpgrades(t *testing.T) {
 			t.Errorf("%s: the epochs are %v, want %v", what, got.Since, since)
 		}
 	}
-	old := member.NewReplica(func() {}) // version 0.3.0 writes no epochs
+	old := NewReplica(func() {}) // version 0.3.0 writes no epochs
 	must(old.Apply(1, addition("a")))
 
 	s := newState()

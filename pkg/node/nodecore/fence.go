@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -52,12 +51,12 @@ type pendingFence struct {
 	// accepted is the view in which a DC has accepted it.
 	accepted ccm.Instance
 	asking   bool
-	reply    member.Reply // nil once it was called
+	reply    Reply // nil once it was called
 }
 
 // RequestFence has the DC fence a node, or the next DC if this one is gone first. reply is
 // called once, when a DC has accepted or refused.
-func (n *Node) RequestFence(r FenceRequest, reply member.Reply) {
+func (n *Node) RequestFence(r FenceRequest, reply Reply) {
 	r.Mark = n.Controller.Mark(r.Node)
 	q := &pendingFence{FenceRequest: r, since: n.host.Now(), reply: reply}
 	n.fences = append(n.fences, q)

@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -28,7 +27,7 @@ func (h *scriptedDC) Lease() ccm.LeaseState          { return h.lease }
 func (h *scriptedDC) Later(f func())                 { f() }
 func (h *scriptedDC) Log(slog.Level, string, string) {}
 
-func (h *scriptedDC) AskFence(_ string, r FenceRequest, reply member.Reply) {
+func (h *scriptedDC) AskFence(_ string, r FenceRequest, reply Reply) {
 	h.asked = append(h.asked, r)
 	reply(h.fence, "")
 }
@@ -40,7 +39,7 @@ func (h *scriptedDC) Propose(id string, _ []byte, done func(error)) {
 
 func newAsker() (*Node, *scriptedDC) {
 	h := &scriptedDC{now: time.Unix(1, 0), lease: ccm.LeaseState{Valid: true}}
-	n := &Node{host: h, Controller: controller.New(controller.Config{Self: "n1", UUID: "u1"}), Edits: member.NewEdits("n1", editHost{h}),
+	n := &Node{host: h, Controller: controller.New(controller.Config{Self: "n1", UUID: "u1"}), Edits: NewEdits("n1", editHost{h}),
 		view: ccm.View{Quorum: true, DC: "n1", Instance: ccm.Instance{Number: 1}}}
 	n.Edits.View(h.now, n.view)
 	return n, h

@@ -9,14 +9,13 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // gate remembers which view commanded the operations that may activate a resource. The
 // goroutines of the local resource manager read it, hence the lock.
 type gate struct {
 	mu    sync.Mutex
-	views member.Gate
+	views Gate
 	// restore is the view in which withdrawn addresses may be put back.
 	restore ccm.Instance
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/pkg/node/claim"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // Host is the world around a node. No method calls the node back before it returns.
@@ -55,7 +54,7 @@ type Membership interface {
 	AfterCommit(done func())
 	// AskFence delivers a request to [Node.AcceptFence] of the DC. reply is called once, on the
 	// goroutine of the node and maybe at once, also if the DC is gone or silent.
-	AskFence(dc string, r FenceRequest, reply member.Reply)
+	AskFence(dc string, r FenceRequest, reply Reply)
 	// Certify asks which lost nodes have no lease; the answer is [Node.Certified].
 	Certify(ccm.Instance)
 	Shun(node string, d time.Duration)

@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // departure is the end of this incarnation.
@@ -107,7 +106,7 @@ func (n *Node) noteLeavers(v ccm.View) {
 // leaving node is no reason: two nodes that each return during the stops of the other would reset in turn for ever.
 func (n *Node) suicide(now, leaseEnd time.Time) {
 	d := &n.departure
-	if n.rules.Policy != member.PolicySuicide || n.Leaving() || d.deserted || n.situation().Maintenance || n.plan.Terms.Mode == exclusion.ByDevice && now.Before(leaseEnd.Add(n.plan.Patience)) {
+	if n.rules.Policy != PolicySuicide || n.Leaving() || d.deserted || n.situation().Maintenance || n.plan.Terms.Mode == exclusion.ByDevice && now.Before(leaseEnd.Add(n.plan.Patience)) {
 		return
 	}
 	d.began, d.hasty, d.suicide = now, true, true

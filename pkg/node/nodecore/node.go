@@ -16,7 +16,6 @@ import (
 	"github.com/quorate/quorate/pkg/node/attrd"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // Config is what stays the same for one incarnation of the daemon.
@@ -75,7 +74,7 @@ func (n *Node) HasMet(node string) bool { return slices.Contains(n.met, node) }
 type Node struct {
 	// Controller and Edits take the requests of clients directly.
 	Controller *controller.Machine
-	Edits      *member.Edits
+	Edits      *Edits
 
 	cfg     Config
 	self    string
@@ -153,7 +152,7 @@ func New(cfg Config, state *State, host Host) *Node {
 	n := &Node{inheritsLease: !cfg.Inherited.LeaseEnd.IsZero(), goesOnWithout: cfg.Inherited.Evidence != nil,
 		unreachable: map[string]bool{}, pulled: pulledResources{}, Controller: controller.New(cfg.Controller), cfg: cfg, self: cfg.Controller.Self, host: host, state: state,
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}, departures: map[string]time.Time{}}
-	n.Edits = member.NewEdits(n.self, votingHost{editHost{host}, n})
+	n.Edits = NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting, n.migrationTargets = map[string]lrmcore.Op{}, map[string]string{}
 	return n
 }
@@ -248,14 +247,14 @@ func (n *Node) effect(e controller.Effect) {
 	case controller.Certify:
 		n.host.Certify(e.Instance)
 	case controller.AddNode:
-		n.OwnEdit("", "adding node "+e.Name+" to the configuration", member.AddNode(e))
+		n.OwnEdit("", "adding node "+e.Name+" to the configuration", AddNode(e))
 	case controller.Identify:
-		n.OwnEdit("", "writing the version of the DC into the configuration", member.Identify(e))
+		n.OwnEdit("", "writing the version of the DC into the configuration", Identify(e))
 	case controller.ForgetTicket:
-		n.OwnEdit("", "forgetting the ticket "+e.State.ID(), member.ForgetTicket(e))
+		n.OwnEdit("", "forgetting the ticket "+e.State.ID(), ForgetTicket(e))
 	case controller.Import:
 		e.Root = n.withMissingNodes(e.Root)
-		id, op := member.Import(e, n.state.Root())
+		id, op := Import(e, n.state.Root())
 		n.OwnEdit(id, "importing the configuration of "+e.From, op)
 	case controller.Expire:
 		n.host.Propose(n.host.NewID(), publication{e.Node, e.Rest, true}.encode(), func(error) {}) // the controller repeats it
@@ -285,7 +284,7 @@ func (n *Node) OwnEdit(id, what string, op cib.Op) {
 	if id == "" {
 		id = n.host.NewID()
 	}
-	n.Edits.Edit(n.host.Now(), id, member.Sign(op, n.host.Now(), n.self), func(code int, text string) {
+	n.Edits.Edit(n.host.Now(), id, Sign(op, n.host.Now(), n.self), func(code int, text string) {
 		if code != 0 {
 			n.logf(slog.LevelWarn, "cib", "%s: %s", what, text)
 		}

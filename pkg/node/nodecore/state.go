@@ -11,14 +11,13 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 // State is the replicated state: the configuration, and beside it the terms that the nodes
 // have published. A publication has the form of a deletion, and the terms in a snapshot are a
 // comment after the document. The digest leaves them out.
 type State struct {
-	*member.Replica
+	*Replica
 	terms    atomic.Pointer[map[string]exclusion.Terms]
 	versions atomic.Uint64 // counts the configurations
 	news     func()
@@ -33,7 +32,7 @@ type State struct {
 // change of the configuration and of the terms, and must return at once.
 func NewState(configured, published func()) *State {
 	s := &State{news: published}
-	s.Replica = member.NewReplica(func() { s.followEdit(); s.versions.Add(1); configured() })
+	s.Replica = NewReplica(func() { s.followEdit(); s.versions.Add(1); configured() })
 	s.epochs.Store(new(exclusion.Epochs{}.Of(s.Root())))
 	s.terms.Store(&map[string]exclusion.Terms{})
 	s.stores.Store(&storeHistory{})

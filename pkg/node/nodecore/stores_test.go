@@ -10,11 +10,10 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
 )
 
 func TestRetiredStoresAreInSnapshots(t *testing.T) {
-	s, restored, old := newState(), newState(), member.NewReplica(func() {})
+	s, restored, old := newState(), newState(), NewReplica(func() {})
 	before := s.Snapshot()
 	for _, store := range []string{"first", "second", "second", "third"} {
 		s.RecordStore("n1", store)
@@ -51,17 +50,17 @@ func backup(t *testing.T, epoch int) *cib.Element {
 func TestOwnEditsOfARestoredHalfDoNotRank(t *testing.T) {
 	apply := func(s *State, op cib.Op) {
 		t.Helper()
-		if err := s.Apply(1, member.Sign(op, time.Time{}, "n2")); err != nil {
+		if err := s.Apply(1, Sign(op, time.Time{}, "n2")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	addNode := func(name string) cib.Op { return member.AddNode(controller.AddNode{Name: name, ID: name}) }
+	addNode := func(name string) cib.Op { return AddNode(controller.AddNode{Name: name, ID: name}) }
 	empty, restored, live := newState(), newState(), newState()
 	for _, s := range []*State{empty, restored} {
 		s.RecordStore("n1", "")
 		apply(s, addNode("n2"))
 	}
-	_, op := member.Import(controller.Import{Root: backup(t, 5)}, restored.Root())
+	_, op := Import(controller.Import{Root: backup(t, 5)}, restored.Root())
 	apply(restored, op)
 	apply(restored, addNode("n1"))
 	if err := errors.Join(live.Restore(cib.PrintCompact(backup(t, 6))), restored.Restore(restored.Snapshot())); err != nil {
@@ -72,7 +71,7 @@ func TestOwnEditsOfARestoredHalfDoNotRank(t *testing.T) {
 	}
 	fromFile := newState()
 	fromFile.RecordStore("n1", "")
-	_, op = member.Import(controller.Import{Root: backup(t, 1)}, fromFile.Root())
+	_, op = Import(controller.Import{Root: backup(t, 1)}, fromFile.Root())
 	if apply(fromFile, op); bytes.Compare(empty.Rank(), fromFile.Rank()) >= 0 {
 		t.Errorf("ranks: empty %x, first version %x", empty.Rank(), fromFile.Rank())
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/simulate"
+	"github.com/quorate/quorate/pkg/cli/compat/crmsimulate"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -23,7 +23,7 @@ func plan(t *testing.T, document string, args ...string) string {
 		t.Fatal(err)
 	}
 	var out, said bytes.Buffer
-	if code := simulate.Run(&cli.Env{Stdout: &out, Stderr: &said, RunDir: t.TempDir()}, append([]string{"-S", "-x", f}, args...)); code != 0 {
+	if code := crmsimulate.Run(&cli.Env{Stdout: &out, Stderr: &said, RunDir: t.TempDir()}, append([]string{"-S", "-x", f}, args...)); code != 0 {
 		t.Fatalf("crm_simulate %v: %d %s", args, code, said.String())
 	}
 	_, after, _ := strings.Cut(out.String(), "Transition Summary:\n")

@@ -17,7 +17,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/access"
-	"github.com/quorate/quorate/pkg/auth/visit"
+	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -106,7 +106,7 @@ func (g *gateway) login(account string) (net.Conn, *bufio.Reader) {
 }
 
 func (g *gateway) overConsole(ticket string, req client.Request) client.Response {
-	c, err := client.Dial(visit.Dir(g.runDir))
+	c, err := client.Dial(accounts.VisitDir(g.runDir))
 	if err != nil {
 		g.t.Fatal(err)
 	}

@@ -14,33 +14,30 @@ const module = "github.com/quorate/quorate/"
 
 // layers go from the bottom up. A package imports only from its own layer and those below.
 // A name stands for a directory and all below it, with "/*" only for what is below it; the
-// longest match counts. The first three are the leaves.
+// longest match counts.
 var layers = []struct{ name, packages string }{
-	{"support", "lrm/cgroup lrm/complaint lrm/counters pkg/sys/atomicfile pkg/sys/boltfile pkg/config/diag pkg/sys/echo pkg/sys/lazyre pkg/sys/memlock pkg/sys/paths pkg/sys/pidfile pkg/sys/realtime pkg/auth/secrets pkg/sys/version pkg/sys/bounded pkg/sys/crowd pkg/sys/exitcode pkg/finding pkg/health/firewall pkg/auth/mask pkg/config/options pkg/sys/plain pkg/sys/runnable pkg/fencing/scsikey pkg/auth/secretstore"},
-	{"formats and drivers", "cib pkg/probe pkg/fencing pkg/config/hacf pkg/config/haresources pkg/lvs/ipvs pkg/lvs/ldirectord pkg/lvs/moncf pkg/auth/cibmask"},
+	{"system", "pkg/sys pkg/finding"},
+	{"formats and drivers", "cib lrm/cgroup lrm/complaint pkg/auth/mask pkg/auth/secrets pkg/config/diag pkg/config/hacf pkg/config/haresources pkg/config/options pkg/fencing pkg/lvs/ipvs pkg/probe pkg/sys/halog"},
 	{"engines", "agents ccm lrm pengine pkg/fencing/devices"},
-	{"node", "pkg/auth/accounts pkg/alert/cibalert pkg/node/attrd pkg/config/authkeys pkg/node/controller pkg/daemon/guard pkg/migrate/h2c pkg/sys/halog pkg/config/history pkg/node/member pkg/daemon/peinput pkg/node/transition pkg/node/v1 pkg/node/claim pkg/daemon/departed pkg/daemon/evidence pkg/node/exclusion pkg/config/limits pkg/daemon/neighbour pkg/daemon/netwatch pkg/node/nodecore"},
-	{"API", "pkg/client pkg/auth/access pkg/client/admin pkg/auth/visit"},
-	{"operations", "pkg/config/agentmeta pkg/edit/clusterfile pkg/config/configcheck pkg/health/doctor pkg/edit pkg/health/events pkg/health/explain pkg/edit/hazard pkg/health pkg/health/loss pkg/lvs pkg/lvs/lvshealth pkg/migrate/lvsimport pkg/health/metrics pkg/alert pkg/alert/notify pkg/config/plan pkg/health/readiness"},
-	{"services", "pkg/cli pkg/console pkg/daemon pkg/lvs/director pkg/lvs/mon pkg/daemon/apiserver"},
-	{"commands", "pkg/cli/*"},
-	{"test tools", "pengine/oraclefuzz pkg/test/campaign pkg/test/clients pkg/test/demo pkg/test/e2e pkg/test/lab pkg/test/labrun pkg/test/seedrow pkg/test/sim pkg/test/labcluster pkg/test/layers pkg/test/manual pkg/sys/packaging pkg/test/rack pkg/test/released pkg/test/testreport pkg/test/workload"},
+	{"node", "pkg/node pkg/daemon/guard pkg/migrate/h2c"},
+	{"subjects", "pkg/alert pkg/auth pkg/client pkg/config pkg/edit pkg/health pkg/lvs pkg/migrate"},
+	{"services", "pkg/cli pkg/console pkg/daemon pkg/lvs/director pkg/lvs/mon"},
+	{"commands", "pkg/cli/* pkg/migrate/importfile pkg/migrate/pcmkimport"},
+	{"test tools", "pkg/test pengine/oraclefuzz"},
 	{"programs", "cmd docs pkg/cli/program"},
 }
 
 // cores do no I/O, so that the simulator can run them. These are all that they may import
 // from this module.
 var cores = map[string]string{
-	"ccm/agree":                 "",
-	"lrm/lrmcore":               "agents lrm/cgroup lrm/counters pkg/fencing pkg/sys/lazyre",
-	"pengine":                   "cib",
-	"pkg/node/attrd":            "",
-	"pkg/node/transition":       "pengine",
-	"pkg/node/exclusion":        "agents ccm/agree cib lrm pengine pkg/fencing/devices pkg/node/claim",
-	"pkg/node/claim":            "",
-	"pkg/node/controller/amend": "pengine pkg/node/exclusion",
-	"pkg/node/controller":       "agents ccm cib lrm pengine pkg/node/controller/amend pkg/fencing pkg/fencing/devices pkg/node/exclusion pkg/node/transition pkg/sys/version",
-	"pkg/node/nodecore":         "ccm ccm/agree cib lrm pengine pkg/node/attrd pkg/node/controller pkg/fencing pkg/node/claim pkg/node/exclusion pkg/sys/exitcode pkg/finding pkg/node/member pkg/sys/version",
+	"ccm/agree":           "",
+	"lrm/lrmcore":         "agents lrm/cgroup lrm/counters pkg/fencing pkg/sys/lazyre",
+	"pengine":             "cib",
+	"pkg/node/attrd":      "",
+	"pkg/node/claim":      "",
+	"pkg/node/exclusion":  "agents ccm/agree cib lrm lrm/lrmcore lrm/unit pengine pkg/fencing/devices pkg/node/claim",
+	"pkg/node/controller": "agents ccm ccm/agree cib lrm lrm/lrmcore pengine pkg/fencing pkg/fencing/devices pkg/node/exclusion pkg/sys/version",
+	"pkg/node/nodecore":   "ccm ccm/agree cib lrm lrm/lrmcore pengine pkg/fencing pkg/finding pkg/node/attrd pkg/node/claim pkg/node/controller pkg/node/exclusion pkg/sys/bounded pkg/sys/exitcode pkg/sys/version",
 }
 
 var system = []string{"net", "net/http", "os", "os/exec", "syscall", "golang.org/x/sys/unix"}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/simulate"
+	"github.com/quorate/quorate/pkg/cli/compat/crmsimulate"
 )
 
 const small = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
@@ -52,7 +52,7 @@ func TestJSON(t *testing.T) {
 		var s said
 		if words[0] == "crm_simulate" {
 			var out bytes.Buffer
-			s.code = simulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out}, words[1:])
+			s.code = crmsimulate.Run(&cli.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out}, words[1:])
 			s.out = out.String()
 		} else {
 			s = ours(words)

@@ -20,14 +20,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/attr"
 	"github.com/quorate/quorate/pkg/cli/compat/cibadmin"
+	"github.com/quorate/quorate/pkg/cli/compat/crm"
 	"github.com/quorate/quorate/pkg/cli/compat/crmmon"
-	"github.com/quorate/quorate/pkg/cli/compat/node"
-	"github.com/quorate/quorate/pkg/cli/compat/resource"
-	"github.com/quorate/quorate/pkg/cli/compat/ticket"
-	"github.com/quorate/quorate/pkg/cli/compat/times"
-	"github.com/quorate/quorate/pkg/cli/compat/verify"
+	"github.com/quorate/quorate/pkg/cli/compat/crmresource"
 )
 
 const cases = "../../../../shared/conformance/cases"
@@ -80,11 +76,11 @@ var freedID = regexp.MustCompile(`^tags-coloc-order-2.xml crm_resource (-a|-A|--
 
 var commands = map[string]func(*cli.Env) *cobra.Command{
 	"crm_mon":      func(env *cli.Env) *cobra.Command { return crmmon.New(env, crmmon.Backend{}) },
-	"crm_resource": resource.New,
-	"crm_verify":   verify.New, "cibadmin": cibadmin.New,
-	"crm_ticket": ticket.New, "crm_standby": attr.NewCrmStandby, "crm_failcount": attr.NewCrmFailcount,
-	"crm_attribute": attr.NewCrmAttribute, "crm_rule": times.NewRule, "crmadmin": node.NewCrmAdmin,
-	"crm_node": node.NewCrmNode, "attrd_updater": attr.NewAttrdUpdater, "iso8601": times.NewISO8601,
+	"crm_resource": crmresource.New,
+	"crm_verify":   crm.NewCrmVerify, "cibadmin": cibadmin.New,
+	"crm_ticket": crm.NewCrmTicket, "crm_standby": crm.NewCrmStandby, "crm_failcount": crm.NewCrmFailcount,
+	"crm_attribute": crm.NewCrmAttribute, "crm_rule": crm.NewRule, "crmadmin": crm.NewCrmAdmin,
+	"crm_node": crm.NewCrmNode, "attrd_updater": crm.NewAttrdUpdater, "iso8601": crm.NewISO8601,
 }
 
 // said is what a command does.

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // apply does what a step says. A step that can not be done now (the crash of a
@@ -105,7 +105,7 @@ func (s *sim) apply(e *Step) {
 		}
 	case "standby", "online":
 		s.checks.excuse("", 0)
-		ok = s.operator(n, member.NodeAttribute(n.idInCIB(), "", "standby", "on", e.Verb == "online"))
+		ok = s.operator(n, nodecore.NodeAttribute(n.idInCIB(), "", "standby", "on", e.Verb == "online"))
 	case "set":
 		s.checks.excuse("", 0)
 		ok = s.operator(s.anyDaemon(), option(e.Name, e.Value))
@@ -358,7 +358,7 @@ func (s *sim) change(n *node, op cib.Op, done func(code int)) bool {
 	d := n.d
 	d.editNo++
 	id := fmt.Sprintf("op-%s-%d-%d", n.name, d.inc, d.editNo)
-	change := member.Sign(op, n.clk.wall(s.now), n.name)
+	change := nodecore.Sign(op, n.clk.wall(s.now), n.name)
 	d.owner(func() {
 		d.node.Edit(id, change, func(code int, text string) {
 			s.logf(n, "the operator's change ends with %d %s", code, text)
@@ -486,7 +486,7 @@ func (s *sim) expect(e *Step) {
 
 // standbyOff is the change that takes a node out of standby.
 func standbyOff(n *node) cib.Op {
-	return member.NodeAttribute(n.idInCIB(), "", "standby", "off", false)
+	return nodecore.NodeAttribute(n.idInCIB(), "", "standby", "off", false)
 }
 
 // optionsSet are the options that the scenario changed, with the values they

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
 // onlyOn is the node where a resource is active, and otherThan another one.
@@ -30,7 +30,7 @@ func onlyOn(t *testing.T, s *sim, resource string) (on, otherThan *node) {
 // tamper changes the configuration of one node behind the back of the others.
 func tamper(t *testing.T, d *daemon) {
 	t.Helper()
-	change := member.Sign(option("tampered", "yes"), epoch, "nobody")
+	change := nodecore.Sign(option("tampered", "yes"), epoch, "nobody")
 	if err := d.app.rep.Apply(d.m.Inspect().Seq+1, change); err != nil {
 		t.Fatal(err)
 	}

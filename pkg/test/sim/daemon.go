@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
@@ -43,7 +42,7 @@ type daemon struct {
 	// The owner.
 	node     *nodecore.Node      // nil on an arbiter
 	ctl      *controller.Machine // the node's, like edits
-	edits    *member.Edits
+	edits    *nodecore.Edits
 	x        *executor
 	unread   int // results on their way to the node
 	view     ccm.View
@@ -209,7 +208,7 @@ func (d *daemon) Propose(id string, op []byte, done func(error)) {
 			d.owner(func() { done(err) })
 		}
 	}
-	bound := member.EditTimeout
+	bound := nodecore.EditTimeout
 	ask := func(token uint64) { d.m.Propose(d.n.local(), token, id, op) }
 	if c, ok := nodecore.DecodeVoter(op); ok {
 		bound += 2 * d.n.s.timing.Takeover

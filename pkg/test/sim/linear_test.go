@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -74,7 +74,7 @@ func (w *swapper) next() {
 	epoch := cib.VersionOf(d.app.rep.Root()).Epoch
 	op := option(fmt.Sprintf("swap-%d", w.id), fmt.Sprint(w.n))
 	op.Expect = cib.VersionOf(d.app.rep.Root()).Configuration()
-	change := member.Sign(op, node.clk.wall(s.now), node.name)
+	change := nodecore.Sign(op, node.clk.wall(s.now), node.name)
 	at, number := len(*w.history), w.n
 	*w.history = append(*w.history, porcupine.Operation{ClientId: w.id, Input: epoch, Call: s.now, Output: swapUnknown, Return: math.MaxInt64})
 	w.open = at

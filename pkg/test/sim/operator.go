@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -79,7 +78,7 @@ func (s *sim) maintain(n *node, on bool) bool {
 }
 
 func maintenance(n *node, on bool) cib.Op {
-	return member.NodeAttribute(n.idInCIB(), "", "maintenance", strconv.FormatBool(on), false)
+	return nodecore.NodeAttribute(n.idInCIB(), "", "maintenance", strconv.FormatBool(on), false)
 }
 
 // stopCluster stops all daemons at about the same time, and starts them after a pause.

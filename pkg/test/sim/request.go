@@ -5,7 +5,6 @@ import (
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing/devices"
-	"github.com/quorate/quorate/pkg/node/member"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -35,7 +34,7 @@ func (s *sim) requestFence(target, origin *node) bool {
 }
 
 // AskFence implements [nodecore.Membership].
-func (d *daemon) AskFence(dc string, r nodecore.FenceRequest, reply member.Reply) {
+func (d *daemon) AskFence(dc string, r nodecore.FenceRequest, reply nodecore.Reply) {
 	answered := false
 	once := func(code int, text string) {
 		if !answered {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/exclusion"
-	"github.com/quorate/quorate/pkg/node/member"
+	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -210,7 +210,7 @@ func (s *sim) tidy(tries int) {
 				}
 			})
 		}
-		s.at(int64(2*s.timing.Deadtime+member.EditTimeout), func() {
+		s.at(int64(2*s.timing.Deadtime+nodecore.EditTimeout), func() {
 			if answers < len(ops) { // the daemon has ended meanwhile
 				again()
 			}

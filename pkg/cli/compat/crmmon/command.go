@@ -15,7 +15,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
@@ -42,7 +42,7 @@ type Backend struct {
 // flags are the switches of one call.
 type flags struct {
 	Options
-	t *tool.Tool
+	t *compat.Tool
 
 	oneShot, simple, legacy, daemon, watchFencing, pending bool
 	noScreen                                               bool
@@ -63,7 +63,7 @@ type section struct {
 func New(env *cli.Env, b Backend) *cobra.Command {
 	o := &flags{}
 	o.Hide = map[string]bool{}
-	cmd, t := tool.Command(env, "crm_mon", "crm_mon [-1] [-rnfotcALRDbsX]", "show the state of the cluster",
+	cmd, t := compat.Command(env, "crm_mon", "crm_mon [-1] [-rnfotcALRDbsX]", "show the state of the cluster",
 		`crm_mon shows nodes, resources and failed actions, and follows every change
 until q is pressed. Without a terminal it prints once, as with -1.
 
@@ -72,7 +72,7 @@ Sections for --include and --exclude: `+sectionNames+`;
 and `+membership+`, which ends the picture of a running cluster: quorum, DC, lease, links.
 Exit code of -s: 0 all is well, 1 there is no DC or a node is offline.`,
 		// Arguments mean nothing: crmsh gives one when it waits for the cluster.
-		func(ctx context.Context, _ *tool.Tool, _ []string) error {
+		func(ctx context.Context, _ *compat.Tool, _ []string) error {
 			return o.run(ctx, env, b)
 		})
 	o.t = t
@@ -120,10 +120,10 @@ Exit code of -s: 0 all is well, 1 there is no DC or a node is offline.`,
 	f.StringVarP(&o.agent, "external-agent", "E", "", "run this `PROGRAM` after every operation on a resource")
 	f.StringVarP(&o.recipient, "external-recipient", "e", "", "-E: hand this `TEXT` to the program")
 	f.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "-E: tell the program of fencing, too")
-	f.FuncP("as-html", "h", "write a page to this `FILE`", func(v string) error { t.Format, t.To = tool.HTML, v; return nil })
-	t.Page = &tool.Page{Class: class, Style: style}
+	f.FuncP("as-html", "h", "write a page to this `FILE`", func(v string) error { t.Format, t.To = compat.HTML, v; return nil })
+	t.Page = &compat.Page{Class: class, Style: style}
 	t.Page.Flags(f)
-	f.BoolFuncP("web-cgi", "w", "a page with the header of a CGI program", func(string) error { t.Format, t.Page.CGI = tool.HTML, true; return nil })
+	f.BoolFuncP("web-cgi", "w", "a page with the header of a CGI program", func(string) error { t.Format, t.Page.CGI = compat.HTML, true; return nil })
 	f.BoolVarP(&o.legacy, "as-xml", "X", false, "XML of old: the root is <crm_mon>, without a status")
 	f.BoolVarP(&o.noScreen, "disable-ncurses", "N", false, "text instead of the full screen")
 	f.BoolFuncP("quiet", "Q", "say less", o.switches(section{"times", false}))
@@ -147,7 +147,7 @@ func (o *flags) run(ctx context.Context, env *cli.Env, b Backend) error {
 	}
 	o.t.Page.Title = cmp.Or(o.t.Page.Title, "Cluster Status")
 	if o.noScreen && o.t.Format == formatConsole {
-		o.t.Format = tool.Text
+		o.t.Format = compat.Text
 	}
 	if o.t.To != "-" {
 		o.t.Page.Refresh = interval
@@ -157,7 +157,7 @@ func (o *flags) run(ctx context.Context, env *cli.Env, b Backend) error {
 	}
 	if o.daemon || o.agent != "" && !o.oneShot && source.Local() == "" {
 		// The file is for pictures; how the command has ended is for its caller.
-		defer func() { o.t.To, o.t.Format = "-", tool.Text }()
+		defer func() { o.t.To, o.t.Format = "-", compat.Text }()
 		if o.daemon {
 			return o.background(ctx, env, b, interval)
 		}
@@ -229,11 +229,11 @@ func (o *flags) show(root *cib.Element) {
 	switch {
 	case o.legacy:
 		e := cib.New("crm_mon", "version", compatible).WithChildren(XML(root, o.Options)...)
-		o.t.Format = tool.Text
+		o.t.Format = compat.Text
 		o.t.Printf("%s", cib.Print(e))
 	case o.t.Structured():
 		o.t.Add(XML(root, o.Options)...)
-		if o.t.Format == tool.JSON { // the schema has no place for them
+		if o.t.Format == compat.JSON { // the schema has no place for them
 			o.t.Add(closingElements(root, o.Options)...)
 		}
 	default:

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
@@ -27,7 +27,7 @@ const detached = "QUORATE_MON_DETACHED"
 // process, attends to the cluster.
 func (o *flags) background(ctx context.Context, env *cli.Env, b Backend, every time.Duration) error {
 	if o.t.To == "-" && o.agent == "" {
-		return tool.Usage("--daemonize requires at least one of --output-to and --external-agent")
+		return compat.Usage("--daemonize requires at least one of --output-to and --external-agent")
 	}
 	if os.Getenv(detached) == "" {
 		return o.detach(ctx, env)

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/health/explain"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // externalTimeout is how long the external agent may take for one event.
@@ -37,7 +37,7 @@ func (x *external) tell(ctx context.Context, root *cib.Element, events []fencing
 		for _, r := range n.Path("lrm", "lrm_resources").All("lrm_resource") {
 			for _, op := range pengine.ByAge(r.All("lrm_rsc_op")) {
 				key := [4]string{n.ID(), r.ID(), op.Get("call-id"), op.Get("transition-magic")}
-				if rec := explain.RecordOf(op); !first && !x.seen[key] && !seen[key] && rec.Status >= 0 {
+				if rec := health.RecordOf(op); !first && !x.seen[key] && !seen[key] && rec.Status >= 0 {
 					x.run(ctx, n.Get("uname"), r.ID(), described(rec), rec)
 				}
 				seen[key] = true
@@ -47,7 +47,7 @@ func (x *external) tell(ctx context.Context, root *cib.Element, events []fencing
 	x.remember(seen)
 	for _, e := range slices.Backward(events) {
 		if x.fencing && !first && e.Status != fencing.Pending && e.Index >= x.next {
-			rec, word := explain.Record{Task: "st_notify_fence"}, "OK"
+			rec, word := health.Record{Task: "st_notify_fence"}, "OK"
 			if e.Status == fencing.Failed {
 				rec.RC, word = 1, e.Reason
 			}
@@ -58,7 +58,7 @@ func (x *external) tell(ctx context.Context, root *cib.Element, events []fencing
 }
 
 // described is the word for how an operation has ended.
-func described(rec explain.Record) string {
+func described(rec health.Record) string {
 	switch {
 	case rec.Status != 0:
 		return pengine.StatusText(rec.Status)
@@ -84,7 +84,7 @@ func (x *external) remember(seen map[[4]string]bool) {
 }
 
 // run executes the program for one operation.
-func (x *external) run(ctx context.Context, node, resource, desc string, rec explain.Record) {
+func (x *external) run(ctx context.Context, node, resource, desc string, rec health.Record) {
 	ctx, cancel := context.WithTimeout(ctx, externalTimeout)
 	defer cancel()
 	c := exec.CommandContext(ctx, x.program)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli/compat/result"
+	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/fencing"
 )
 
@@ -55,7 +55,7 @@ func (o *Options) timeOf(e fencing.Event) string {
 	if e.Completed == 0 {
 		return ""
 	}
-	return result.Time(e.Time().In(o.Now.Location()))
+	return compat.Time(e.Time().In(o.Now.Location()))
 }
 
 // FencingText is the line of crm_mon on a fencing operation; last is "last " where

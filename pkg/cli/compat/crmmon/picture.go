@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/health/explain"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // cluster is the whole picture: the document and what the engine makes of it.
@@ -150,8 +150,8 @@ func boolOf(s string, def bool) bool {
 }
 
 // failures are the failed actions that are shown.
-func (c *cluster) failures() []explain.Failure {
-	return explain.Failures(c.Result, func(resource, node string) bool { return c.onNode(node) && c.onResource(resource) })
+func (c *cluster) failures() []health.FailedAction {
+	return health.FailedActions(c.Result, func(resource, node string) bool { return c.onNode(node) && c.onResource(resource) })
 }
 
 // ban is a constraint that keeps a resource off a node.

@@ -8,16 +8,16 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/compat/result"
-	"github.com/quorate/quorate/pkg/health/explain"
-	"github.com/quorate/quorate/pkg/lvs/lvshealth"
+	"github.com/quorate/quorate/pkg/cli/compat"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // closing returns the sections that end the picture of a running cluster; a file has
 // neither a daemon nor time left.
 func (c *cluster) closing() (out []Section) {
 	if !c.o.Hide["resources"] {
-		out = append(out, Section{"LVS", lvshealth.Lines(lvshealth.Read(c.root))})
+		out = append(out, Section{"LVS", lvs.ReportLines(lvs.ReadReports(c.root))})
 	}
 	if len(c.o.Extra) > 0 && !c.o.Hide["failures"] {
 		out = append(out, Section{"Retries", c.retries()})
@@ -32,7 +32,7 @@ func (c *cluster) closing() (out []Section) {
 func closingElements(root *cib.Element, o Options) (out []*cib.Element) {
 	for _, s := range newCluster(root, o).closing() {
 		for _, l := range s.Lines {
-			out = append(out, result.Texts(strings.ToLower(s.Title), l))
+			out = append(out, compat.Texts(strings.ToLower(s.Title), l))
 		}
 	}
 	return out
@@ -55,15 +55,15 @@ func (c *cluster) retries() (lines []string) {
 }
 
 // Retry is what the failures of a resource on a node lead to.
-type Retry explain.Retry
+type Retry health.Retry
 
 // Failures counts them in words.
-func (x Retry) Failures() string { return explain.Retry(x).Failures() }
+func (x Retry) Failures() string { return health.Retry(x).Failures() }
 
 // RetryOf returns that for one resource on a node; ok is false if it has not failed, or
 // its failures neither keep it away nor will be forgotten.
 func RetryOf(n pengine.Node, r pengine.Resource) (x Retry, ok bool) {
-	retry, ok := explain.RetryOf(n, r)
+	retry, ok := health.RetryOf(n, r)
 	return Retry(retry), ok
 }
 

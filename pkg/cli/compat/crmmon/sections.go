@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/cli/compat"
 )
 
 // sectionNames are those of --include; --exclude has no default and no prefix.
@@ -38,7 +38,7 @@ func (o *flags) switches(list ...section) func(string) error {
 // default: XML everything, text the usual sections.
 func (o *flags) choose() error {
 	if !slices.Contains([]string{"", "0", "1", "2", "3"}, o.fencing) {
-		return tool.Usage("Fence history must be 0-3")
+		return compat.Usage("Fence history must be 0-3")
 	}
 	for _, filter := range []*string{&o.Node, &o.Resource} {
 		if *filter == everything {
@@ -115,5 +115,5 @@ func unknownSection(s section) error {
 	if !s.show {
 		option, names = "--exclude", strings.NewReplacer("[:PREFIX]", "", " default,", "").Replace(names)
 	}
-	return tool.Usage("%s options: %s", option, names)
+	return compat.Usage("%s options: %s", option, names)
 }

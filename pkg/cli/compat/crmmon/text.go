@@ -10,11 +10,11 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/health/explain"
+	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
-const timeForm = explain.TimeForm
+const timeForm = health.TimeForm
 
 // Render returns the picture of the cluster as text. root is a whole document
 // in today's dialect; anything missing in it is shown as unknown.
@@ -323,7 +323,7 @@ type FailedAction struct {
 
 // FailedActions returns them for a result of the policy engine.
 func FailedActions(res *pengine.Result) (out []FailedAction) {
-	for _, f := range explain.Failures(res, func(_, _ string) bool { return true }) {
+	for _, f := range health.FailedActions(res, func(_, _ string) bool { return true }) {
 		out = append(out, FailedAction{f.Resource, f.Node.Name(), f.Sentence(res.Now.Location(), false)})
 	}
 	return out

@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/health/explain"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 func (p *printer) attributes() {
@@ -58,7 +58,7 @@ type nodeHistory struct {
 	threshold string
 	count     string
 	last      time.Time
-	ops       []explain.Record
+	ops       []health.Record
 }
 
 // historyOf returns the history of a node; with ops what was done, without only
@@ -90,11 +90,11 @@ func (c *cluster) historyOf(n pengine.Node, ops bool) (out []nodeHistory) {
 			continue
 		}
 		told := slices.DeleteFunc(e.All("lrm_rsc_op"), func(op *cib.Element) bool {
-			rec := explain.RecordOf(op)
+			rec := health.RecordOf(op)
 			return rec.Probe() && rec.RC == 7 || rec.Task == "notify"
 		})
 		for _, op := range pengine.ByAge(told) {
-			h.ops = append(h.ops, explain.RecordOf(op))
+			h.ops = append(h.ops, health.RecordOf(op))
 		}
 		if len(h.ops) == 0 {
 			continue
@@ -153,7 +153,7 @@ func (p *printer) resourceHistory(h nodeHistory, ops bool) {
 	}
 }
 
-func (p *printer) opText(rec explain.Record) string {
+func (p *printer) opText(rec health.Record) string {
 	name := rec.Task
 	if rec.Probe() {
 		name = "probe"

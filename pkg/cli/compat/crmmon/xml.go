@@ -6,8 +6,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/compat/result"
-	"github.com/quorate/quorate/pkg/health/explain"
+	"github.com/quorate/quorate/pkg/cli/compat"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 // XML returns the picture as the elements of Pacemaker's schema, with all
@@ -182,7 +182,7 @@ func (c *cluster) nodeHistoryXML(n pengine.Node, list []nodeHistory) *cib.Elemen
 func (c *cluster) failuresXML() *cib.Element {
 	e := cib.New("failures")
 	for _, f := range c.failures() {
-		r := explain.RecordOf(f.Op)
+		r := health.RecordOf(f.Op)
 		reason, told := f.Op.Lookup("exit-reason")
 		if !told {
 			reason = "none"
@@ -198,7 +198,7 @@ func (c *cluster) failuresXML() *cib.Element {
 			x = x.WithAttr(a[0], a[1])
 		}
 		if r.Change > 0 {
-			for _, a := range [][2]string{{"last-rc-change", result.Time(time.Unix(r.Change, 0).In(c.now.Location()))}, {"queued", or(f.Op.Get("queue-time"), "0")},
+			for _, a := range [][2]string{{"last-rc-change", compat.Time(time.Unix(r.Change, 0).In(c.now.Location()))}, {"queued", or(f.Op.Get("queue-time"), "0")},
 				{"exec", or(f.Op.Get("exec-time"), "0")}, {"interval", strconv.FormatInt(r.Interval.Milliseconds(), 10)}, {"task", r.Task}} {
 				x = x.WithAttr(a[0], a[1])
 			}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/config/options"
 )
 
@@ -22,10 +22,10 @@ var lists = map[string]struct {
 
 // ListOptions answers --list-options=KIND for a command that takes these kinds. Text has the
 // advanced and deprecated options only with all; the other forms always have them, marked.
-func ListOptions(t *tool.Tool, kind string, all bool, kinds ...string) error {
+func ListOptions(t *compat.Tool, kind string, all bool, kinds ...string) error {
 	list, known := lists[kind]
 	if !known || !slices.Contains(kinds, kind) {
-		return tool.Usage("Invalid --list-options value '%s'. Allowed values: %s", kind, strings.Join(kinds, ", "))
+		return compat.Usage("Invalid --list-options value '%s'. Allowed values: %s", kind, strings.Join(kinds, ", "))
 	}
 	var params []*cib.Element
 	var usual, advanced, deprecated []options.Option
@@ -64,7 +64,7 @@ func digit(yes bool) string {
 	return "0"
 }
 
-func printOptions(t *tool.Tool, heading string, list []options.Option) {
+func printOptions(t *compat.Tool, heading string, list []options.Option) {
 	indent := "  "
 	if heading != "" && len(list) > 0 {
 		t.Printf("\n  * %s:\n", heading)

@@ -12,8 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/compat/result"
-	"github.com/quorate/quorate/pkg/cli/compat/tool"
+	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/config/options"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
@@ -66,7 +65,7 @@ func MetaData(name string) *cib.Element {
 	return agent("pacemaker-"+name, titles[name], params)
 }
 
-func english(tag, text string) *cib.Element { return result.Texts(tag, text).WithAttr("lang", "en") }
+func english(tag, text string) *cib.Element { return compat.Texts(tag, text).WithAttr("lang", "en") }
 
 // parameter describes an option in the form of OCF. emptyDefault writes a default even if there is none.
 func parameter(o options.Option, emptyDefault bool) *cib.Element {
@@ -86,13 +85,13 @@ func parameter(o options.Option, emptyDefault bool) *cib.Element {
 
 func agent(name, title string, params []*cib.Element) *cib.Element {
 	return cib.New("resource-agent", "name", name, "version", Compatible).WithChildren(
-		result.Texts("version", "1.1"), english("longdesc", title), english("shortdesc", title), cib.New("parameters").WithChildren(params...))
+		compat.Texts("version", "1.1"), english("longdesc", title), english("shortdesc", title), cib.New("parameters").WithChildren(params...))
 }
 
 // NewPacemakerd returns the stand-in of pacemakerd, which agents ask for the version.
 func NewPacemakerd(env *cli.Env) *cobra.Command {
 	var ver, features bool
-	var out *tool.Tool
+	var out *compat.Tool
 	c := &cobra.Command{
 		Use:   "pacemakerd --version | --features",
 		Short: "the version of Pacemaker whose interfaces agents find here",
@@ -102,7 +101,7 @@ func NewPacemakerd(env *cli.Env) *cobra.Command {
 			case features:
 				list := cib.New("features")
 				for name := range strings.FieldsSeq(version.Features) {
-					list = list.WithChild(result.Texts("feature", name))
+					list = list.WithChild(compat.Texts("feature", name))
 				}
 				out.Schemaless = false
 				out.Add(cib.New("pacemakerd", "version", Compatible, "build", "quorate-"+version.Version, "feature_set", version.FeatureSet).WithChild(list))
@@ -115,7 +114,7 @@ func NewPacemakerd(env *cli.Env) *cobra.Command {
 			return nil
 		},
 	}
-	out = tool.Forms(c, env)
+	out = compat.Forms(c, env)
 	c.Flags().BoolVarP(&ver, "version", "$", false, "print the version")
 	c.Flags().BoolVarP(&features, "features", "F", false, "print the version and the features")
 	return c

@@ -1,0 +1,181 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/alert"
+	"github.com/quorate/quorate/pkg/auth/secrets"
+	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/runner"
+	"github.com/quorate/quorate/pkg/client/adminapi"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
+)
+
+// newRunner returns a runner that does not wait: alerts move no resource.
+func newRunner(env *cli.Env, c *cobra.Command) *runner.Runner {
+	r := &runner.Runner{Env: env, NoWait: true}
+	c.Flags().BoolVarP(&r.DryRun, "dry-run", "n", false, "show the change; change nothing")
+	c.Flags().StringVar(&r.Why, "why", "", "the `REASON`, for quorate cib log")
+	return r
+}
+
+func newAdd(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "add NAME --mail ADDRESS | --webhook URL | --program PATH", Short: "add or replace an alert", Args: cobra.ExactArgs(1),
+		Long: `add needs root. The URL of a webhook and the password for SMTP are secrets: they are
+kept on each node outside the CIB, and never shown. The password is read from standard
+input, and so is the URL with --webhook -.`,
+		Example: `  quorate alert add ops --mail ops@example.org
+  quorate alert add ops --mail ops@example.org --smtp mail.example.org:587 --smtp-user cluster
+  quorate alert add chat --webhook https://chat.example.org/hooks/TOKEN
+  quorate alert add pager --program /usr/local/bin/page`}
+	var t alert.Target
+	f := c.Flags()
+	to := f.StringSlice("mail", nil, "send mail to this `ADDRESS`; may be repeated")
+	hook := f.String("webhook", "", "post JSON to this `URL`")
+	program := f.String("program", "", "run the program at this `PATH`, which every node needs")
+	f.StringVar(&t.Server, "smtp", "", "the mail server, as `HOST:PORT` (default: the node's sendmail)")
+	f.StringVar(&t.User, "smtp-user", "", "log in to the mail server as `USER`")
+	f.StringVar(&t.From, "from", "", "the sender's `ADDRESS` (default: quorate@NODE)")
+	r := newRunner(env, c)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		t.Name = args[0]
+		secret, kinds := alert.NoSecret, 0
+		if f.Changed("mail") {
+			t.Kind, t.To, kinds = alert.Mail, strings.Join(*to, ","), kinds+1
+		}
+		if f.Changed("webhook") {
+			t.Kind, secret, kinds = alert.Webhook, *hook, kinds+1
+		}
+		if f.Changed("program") {
+			t.Kind, t.To, kinds = alert.Program, *program, kinds+1
+		}
+		switch {
+		case kinds != 1:
+			return exitcode.Errorf(exitcode.Usage, "give one of --mail, --webhook and --program")
+		case t.Kind != alert.Mail && t.Server+t.User+t.From != "":
+			return exitcode.Errorf(exitcode.Usage, "--smtp, --smtp-user and --from go with --mail")
+		case *hook == "-":
+			secret, err = cli.ReadSecret(env, "URL of the webhook: ")
+		case t.User != "" && t.Server != "":
+			secret, err = cli.ReadSecret(env, fmt.Sprintf("Password of %s at %s: ", t.User, t.Server))
+		}
+		if err != nil {
+			return err
+		}
+		if err := t.Check(secret); err != nil {
+			return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
+		}
+		return AddAlert(c.Context(), r, t, secret)
+	}
+	return c
+}
+
+// AddAlert adds or replaces an alert.
+func AddAlert(ctx context.Context, r *runner.Runner, t alert.Target, secret string) error {
+	var replaced *cib.Element
+	_, err := r.Run(ctx, func(root *cib.Element) (*edit.Change, error) {
+		replaced = find(root, t.Name)
+		c, err := adding(root, t)
+		if err != nil || r.DryRun {
+			return c, err
+		}
+		// Every member has the secret before the CIB refers to it.
+		return c, store(ctx, r.Env, t.Entry(secret))
+	})
+	if err != nil || r.DryRun {
+		return err
+	}
+	if old, ok := alert.TargetOf(replaced); ok && old != t {
+		forget(ctx, r.Env, old)
+	} else if ok && secret != alert.NoSecret {
+		fmt.Fprintln(r.Env.Stdout, "Its secret is now the one that you gave.")
+	}
+	fmt.Fprintln(r.Env.Stdout, "Try it from every node: quorate alert test "+t.Name)
+	return nil
+}
+
+func adding(root *cib.Element, t alert.Target) (*edit.Change, error) {
+	old, e := find(root, t.Name), t.Element()
+	if _, ours := alert.TargetOf(old); !ours && !root.First("configuration").Walk(func(x *cib.Element) bool { return x.ID() != t.Name }) {
+		return nil, fmt.Errorf("%w: something else in the configuration is called %s; choose another name", edit.ErrInvalid, t.Name)
+	}
+	section := root.Path("configuration", "alerts")
+	switch {
+	case old != nil:
+		return change(root, "Replace alert "+t.Name, section.WithReplaced(old, e))
+	case section == nil:
+		section = cib.New("alerts")
+	}
+	return change(root, "Add alert "+t.Name, section.WithChild(e))
+}
+
+// change replaces the section of alerts.
+func change(root *cib.Element, title string, alerts *cib.Element) (*edit.Change, error) {
+	config := root.First("configuration")
+	if config == nil {
+		return nil, fmt.Errorf("%w: this account cannot read the configuration", cib.ErrDenied)
+	}
+	want := config.WithChild(alerts)
+	if old := config.First("alerts"); old != nil {
+		want = config.WithReplaced(old, alerts)
+	}
+	return &edit.Change{Title: title, Live: root, Want: root.WithReplaced(config, want)}, nil
+}
+
+func newAlertRemove(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "remove NAME", Short: "remove an alert and its secret", Args: cobra.ExactArgs(1)}
+	r := newRunner(env, c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		var old *cib.Element
+		_, err := r.Run(c.Context(), func(root *cib.Element) (*edit.Change, error) {
+			if old = find(root, args[0]); old == nil {
+				return nil, notFound(root, args[0])
+			}
+			return change(root, "Remove alert "+args[0], root.Path("configuration", "alerts").WithReplaced(old, nil))
+		})
+		if t, ok := alert.TargetOf(old); ok && err == nil && !r.DryRun {
+			forget(c.Context(), env, t)
+		}
+		return err
+	}
+	return c
+}
+
+func store(ctx context.Context, env *cli.Env, e secrets.Entry) error {
+	_, err := adminapi.Call(ctx, env.RunDir, "", adminapi.Request{Action: adminapi.SetSecrets, Secrets: []secrets.Entry{e}})
+	return err
+}
+
+// forget deletes the secret of a target that is no longer in the CIB.
+func forget(ctx context.Context, env *cli.Env, t alert.Target) {
+	if err := store(ctx, env, t.Entry("")); err != nil {
+		fmt.Fprintf(env.Stderr, "warning: the old secret of %s may still be stored: %v\n", t.Name, err)
+	}
+}
+
+func alerts(root *cib.Element) []*cib.Element {
+	return root.Path("configuration", "alerts").All("alert")
+}
+
+func find(root *cib.Element, name string) *cib.Element {
+	for _, e := range alerts(root) {
+		if e.ID() == name {
+			return e
+		}
+	}
+	return nil
+}
+
+func notFound(root *cib.Element, name string) error {
+	var known []string
+	for _, e := range alerts(root) {
+		known = append(known, e.ID())
+	}
+	return &exitcode.Exit{Code: exitcode.NoSuchObject, Err: edit.NotFound("alert", name, known)}
+}

@@ -1,0 +1,46 @@
+package admin
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
+	"github.com/quorate/quorate/pkg/sys/plain"
+)
+
+// deviations says where directors do something else than a service's definition asks for.
+func deviations(s lvs.Service, reports []lvs.Report) (out []string) {
+	v, err := s.Compile()
+	if err != nil {
+		return nil
+	}
+	for _, r := range v.Reals {
+		v.Service.Destinations = append(v.Service.Destinations, r.Destination)
+	}
+	var emulating []string
+	for _, r := range Only(s.Name, reports) {
+		switch {
+		case len(r.Services) == 0:
+		case r.Backend == "nftables":
+			emulating = append(emulating, r.Node)
+		case r.Services[0].Substitute != "":
+			out = append(out, fmt.Sprintf("%s: scheduler %s is not in force: %s stands in while a server has weight 0", s.Name, v.Service.Scheduler, r.Services[0].Substitute))
+		}
+	}
+	out = slices.Compact(out)
+	if len(emulating) > 0 {
+		for _, a := range (ipvs.Table{v.Service}).Approximations() {
+			out = append(out, fmt.Sprintf("%s, by nftables on %s: %s", s.Name, strings.Join(emulating, ", "), a))
+		}
+	}
+	return out
+}
+
+func printDeviations(w io.Writer, s lvs.Service, reports []lvs.Report) {
+	for _, line := range deviations(s, reports) {
+		fmt.Fprintln(w, "Note:", plain.Line(line))
+	}
+}

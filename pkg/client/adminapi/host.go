@@ -1,0 +1,69 @@
+package adminapi
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/auth/mask"
+	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/config/hacf"
+)
+
+// Host is the ha.cf of one machine, without secrets.
+type Host struct {
+	Name string `json:"name"`
+	// Lines have no comments, and one space between words.
+	Lines []string `json:"lines"`
+	// Withheld are the directives of the lines that are left out, because they may hold a secret.
+	Withheld []string `json:"withheld,omitempty"`
+	// Own are the addresses of the machine.
+	Own []string `json:"own,omitempty"`
+}
+
+// ThisHost describes this machine, which has that name and that text of ha.cf.
+func ThisHost(name, text string) *Host {
+	h := &Host{Name: strings.ToLower(name)}
+	for _, line := range directives(text) {
+		if directive, _, _ := split(line); MayHoldSecret(line) {
+			h.Withheld = append(h.Withheld, directive)
+		} else {
+			h.Lines = append(h.Lines, line)
+		}
+	}
+	own, _ := net.InterfaceAddrs()
+	for _, a := range own {
+		if p, err := netip.ParsePrefix(a.String()); err == nil {
+			h.Own = append(h.Own, p.Addr().String())
+		}
+	}
+	return h
+}
+
+// Timers returns the timers of the machine.
+func (h Host) Timers() Timers {
+	conf, _, _ := hacf.Parse(strings.NewReader(strings.Join(h.Lines, "\n")), "ha.cf")
+	if conf == nil {
+		return nil
+	}
+	return TimersOf(conf)
+}
+
+// MayHoldSecret reports whether a line of ha.cf may have a password in it.
+func MayHoldSecret(line string) bool {
+	directive, _, _ := split(line)
+	// The parameters of a fence device have no names that would tell.
+	return directive == "stonith_host" || slices.Contains([]string{"env", "respawn", "failfast"}, directive) && (mask.Masker{}).Text(line) != line
+}
+
+// directives returns the lines that say something, with one space between words.
+func directives(text string) (out []string) {
+	for _, line := range diag.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		if words := strings.Fields(line); len(words) > 0 {
+			out = append(out, strings.Join(words, " "))
+		}
+	}
+	return out
+}

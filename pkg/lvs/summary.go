@@ -1,0 +1,152 @@
+package lvs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/finding"
+)
+
+// View is a service as the director on Node sees it.
+type View struct {
+	Node string `json:"node"`
+	ServiceReport
+}
+
+// ByService regroups reports: one list of views for each service.
+func ByService(reports []Report) [][]View {
+	var out [][]View
+	index := map[string]int{}
+	for _, r := range reports {
+		for _, s := range r.Services {
+			i, ok := index[s.Key()]
+			if !ok {
+				i, index[s.Key()] = len(out), len(out)
+				out = append(out, nil)
+			}
+			out[i] = append(out[i], View{r.Node, s})
+		}
+	}
+	return out
+}
+
+// fault is something wrong with a virtual service, or with a whole director if service is "".
+func fault(cause finding.Cause, service, text string) finding.Finding {
+	level := finding.Degraded
+	if cause == finding.NoRealServer {
+		level = finding.Down
+	}
+	return finding.Finding{Level: level, Code: finding.LoadBalancing, Cause: cause, Subject: service, Text: text, Remedy: "crm_mon -1 shows each real server as each director sees it"}
+}
+
+// Findings lists what is wrong. A drained server is not a fault, up or down.
+func Findings(reports []Report) finding.List {
+	out := directorFindings(reports)
+	for _, views := range ByService(reports) {
+		out = append(out, serviceFindings(views)...)
+		for _, g := range groupServers(views) {
+			if g.State == Down && !g.Drained {
+				text := fmt.Sprintf("%s: real server %s is down as seen from %s: %s", views[0].Name, g.Address, strings.Join(g.nodes, ", "), g.Reason)
+				out = append(out, fault(finding.RealServerDown, views[0].Name, text))
+			}
+		}
+	}
+	return out
+}
+
+func directorFindings(reports []Report) (out finding.List) {
+	for _, r := range reports {
+		for _, p := range r.Problems {
+			out = append(out, fault(finding.Director, "", "director "+r.Node+": "+p))
+		}
+	}
+	return out
+}
+
+func serviceFindings(views []View) (out finding.List) {
+	name := views[0].Name
+	// Clients get what the holders of the address can give.
+	deciding := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return !v.Holder })
+	if len(deciding) == 0 {
+		deciding = views
+	}
+	if !slices.ContainsFunc(deciding, func(v View) bool { return v.Serves() || v.Pending() }) {
+		text := name + ": NO REAL SERVER is in service"
+		if v := deciding[0]; v.Fallback != "" && v.Fault == "" {
+			text += "; clients get the fallback " + v.Fallback
+		}
+		out = append(out, fault(finding.NoRealServer, name, text))
+	}
+	for _, v := range views {
+		switch {
+		case v.Yields != "":
+			out = append(out, fault(finding.Director, name, fmt.Sprintf("%s: %s is unfit for the address: %s", name, v.Node, v.Yields)))
+		case v.Fault != "":
+			out = append(out, fault(finding.Director, name, fmt.Sprintf("%s: %s cannot forward: %s", name, v.Node, v.Fault)))
+		}
+	}
+	return out
+}
+
+// serverGroup is a server as those directors see it that agree about it.
+type serverGroup struct {
+	ServerReport
+	nodes []string
+}
+
+// groupServers merges equal verdicts. Reason and connections are those of the holder of
+// the address if it is in the group: the others only have copies of its connections.
+func groupServers(views []View) (out []serverGroup) {
+	var order []string
+	groups := map[string][]serverGroup{}
+	for _, v := range views {
+		for _, r := range v.Servers {
+			list := groups[r.Address]
+			if list == nil {
+				order = append(order, r.Address)
+			}
+			i := slices.IndexFunc(list, func(g serverGroup) bool { return g.State == r.State && g.Drained == r.Drained && g.Weight == r.Weight })
+			if i < 0 {
+				i, list = len(list), append(list, serverGroup{ServerReport: r})
+			}
+			if v.Holder {
+				list[i].ServerReport = r
+			}
+			list[i].nodes = append(list[i].nodes, v.Node)
+			groups[r.Address] = list
+		}
+	}
+	for _, address := range order {
+		out = append(out, groups[address]...)
+	}
+	return out
+}
+
+// Condition is the state of a server for people.
+func (r ServerReport) Condition() string {
+	if r.Drained {
+		return string(r.State) + ", drained"
+	}
+	return string(r.State)
+}
+
+// ReportLines describes faults and every real server, with one line for directors that agree.
+func ReportLines(reports []Report) (out []string) {
+	for _, f := range directorFindings(reports) {
+		out = append(out, f.Text)
+	}
+	for _, views := range ByService(reports) {
+		for _, f := range serviceFindings(views) {
+			out = append(out, f.Text)
+		}
+		for _, g := range groupServers(views) {
+			line := fmt.Sprintf("%s -> %s: %s [ %s ] weight %d, connections %d", views[0].Name, g.Address, g.Condition(), strings.Join(g.nodes, " "), g.Weight, g.Active)
+			if g.Reason != "" {
+				line += ": " + g.Reason
+			}
+			out = append(out, line)
+		}
+	}
+	return out
+}
