@@ -6,7 +6,6 @@ import (
 
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
-	"github.com/quorate/quorate/lrm/unit"
 )
 
 // watchCgroup has the monitors of a resource run as soon as its cgroup empties. They alone judge.
@@ -38,7 +37,7 @@ func (l *LRM) unwatchCgroup(resource string) {
 }
 
 // SetUnits tells the executor which resources are configured. It does not block.
-func (l *LRM) SetUnits(units []unit.Resource) {
+func (l *LRM) SetUnits(units []lrmcore.Unit) {
 	if l.units.Configure(units) && len(units) > 0 {
 		l.post(l.watchSystemd)
 	}

@@ -147,3 +147,11 @@ type Traits struct {
 	// are secrets, both in the order of the meta-data.
 	Restart, Private []string
 }
+
+// Unit is a configured resource that systemd may be able to start: a unit, an init script or a file system.
+type Unit struct {
+	// Op has its name, agent and parameters, and [Op.Shared] and [Op.Unmanaged].
+	Op Op
+	// Follows are those of the others that run on its node, start before it and stop after it.
+	Follows []string
+}

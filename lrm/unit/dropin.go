@@ -31,14 +31,6 @@ const (
 	shutdownTargetText = "[Unit]\nDescription=Units that the cluster stops at shutdown\nBefore=quorate.service heartbeat.service pacemaker.service\n"
 )
 
-// Resource is a configured resource that systemd may be able to start: a unit, an init script or a file system.
-type Resource struct {
-	// Op has its name, agent and parameters, and [Op.Shared] and [Op.Unmanaged].
-	Op lrmcore.Op
-	// Follows are those of the others that run on its node, start before it and stop after it.
-	Follows []string
-}
-
 // dropIn is what the cluster tells systemd about a unit.
 type dropIn struct {
 	// resource is "" for a part of a resource's unit.
@@ -115,7 +107,7 @@ func (d *Driver) readDropIn(unit string) (drop dropIn) {
 
 // configuredUnits is what the executor knows of units. It keeps their drop-ins in step with the configuration.
 type configuredUnits struct {
-	list  atomic.Pointer[[]Resource]
+	list  atomic.Pointer[[]lrmcore.Unit]
 	stale atomic.Bool
 	// statusWorks has, by unit, the start time of the last run in which its init script has reported it as running.
 	statusWorks sync.Map
@@ -126,7 +118,7 @@ type configuredUnits struct {
 }
 
 // Configure takes the configured resources, and reports whether their drop-ins are being written anew. It does not block.
-func (d *Driver) Configure(units []Resource) bool {
+func (d *Driver) Configure(units []lrmcore.Unit) bool {
 	if old := d.config.list.Swap(&units); old != nil && reflect.DeepEqual(*old, units) || !d.hasSystemd() {
 		return false
 	}
@@ -203,7 +195,7 @@ func (d *Driver) syncDropIns() error {
 }
 
 // wantedDropIns returns the drop-ins by unit. It also sets the permits of maintenance.
-func (d *Driver) wantedDropIns(ctx context.Context, b *bus, units []Resource) (map[string]*dropIn, error) {
+func (d *Driver) wantedDropIns(ctx context.Context, b *bus, units []lrmcore.Unit) (map[string]*dropIn, error) {
 	wanted, withParts := map[string]*dropIn{}, map[string]*lrmcore.Op{}
 	lifted := map[string]bool{}
 	for i := range units {
@@ -313,7 +305,7 @@ func (b *bus) startShutdownTarget(ctx context.Context) error {
 // That is how a node passes to another cluster manager, which must be able to start them after a reboot.
 func (d *Driver) HandOver() {
 	enabled, _ := filepath.Glob(filepath.Join(d.UnitDir, "*.wants", "quorate.service")) // the pattern is valid
-	if units := d.config.list.Load(); len(enabled) > 0 || units == nil || !slices.ContainsFunc(*units, func(u Resource) bool { return u.Op.Unmanaged }) {
+	if units := d.config.list.Load(); len(enabled) > 0 || units == nil || !slices.ContainsFunc(*units, func(u lrmcore.Unit) bool { return u.Op.Unmanaged }) {
 		return
 	}
 	d.config.mu.Lock()

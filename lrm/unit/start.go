@@ -86,13 +86,13 @@ func (d *Driver) AwaitNeeded(ctx context.Context, op *lrmcore.Op) (obstacle stri
 func (d *Driver) sharedDisk(parts []string) string {
 	for _, part := range slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return !IsMount(part) }) {
 		permits := d.readDropIn(part).permits
-		users := slices.DeleteFunc(slices.Clone(*d.config.list.Load()), func(u Resource) bool { return !slices.Contains(permits, d.systemdName(&u.Op)) })
+		users := slices.DeleteFunc(slices.Clone(*d.config.list.Load()), func(u lrmcore.Unit) bool { return !slices.Contains(permits, d.systemdName(&u.Op)) })
 		var ids []string
 		for _, u := range users {
 			ids = append(ids, u.Op.Resource)
 		}
 		leads := func(first string) bool {
-			return !slices.ContainsFunc(users, func(u Resource) bool { return u.Op.Resource != first && !slices.Contains(u.Follows, first) })
+			return !slices.ContainsFunc(users, func(u lrmcore.Unit) bool { return u.Op.Resource != first && !slices.Contains(u.Follows, first) })
 		}
 		if len(ids) > 1 && !slices.ContainsFunc(ids, leads) {
 			return fmt.Sprintf("systemd mounts %s for each of %s, which could mount it on two nodes: put them in one group", part, strings.Join(ids, ", "))

@@ -1,7 +1,9 @@
 package daemon
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -27,11 +30,22 @@ type forced struct {
 
 func openForced(d *Daemon) {
 	d.forced.path = filepath.Join(d.opts.StateDir, "crm", "forced.xml")
-	draft, err := nodecore.LoadDraft(d.forced.path)
+	draft, err := loadDraft(d.forced.path)
 	if err != nil {
 		d.log.Error(fmt.Sprintf("the configuration that was written by force cannot be read: %v; it is left as it is and not used", err), "component", "cib")
 	}
 	d.forced.draft = draft
+}
+
+// loadDraft returns nil if there is no file.
+func loadDraft(path string) (*nodecore.Draft, error) {
+	b, err := bounded.ReadFile(path, bounded.State)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return nodecore.ParseDraft(b, path)
 }
 
 // force serves an edit with --force on a node without quorum.
@@ -42,7 +56,7 @@ func (d *Daemon) force(op cib.Op, done func(*client.Response)) {
 		done(&client.Response{Code: cib.ExitCode(err), Error: err.Error()})
 		return
 	}
-	if err := draft.Save(d.forced.path); err != nil {
+	if err := cib.SaveFile(d.forced.path, draft.Stored()); err != nil {
 		done(&client.Response{Code: exitcode.IOErr, Error: fmt.Sprintf("nothing is changed: %v", err)})
 		return
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
-	"github.com/quorate/quorate/lrm/unit"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -50,13 +49,13 @@ func anchors(res *pengine.Result, x pengine.Resource, known []string) []string {
 }
 
 // Units returns what [lrm.LRM.SetUnits] takes. maintenance is that of the node.
-func (r *Rules) Units(maintenance bool) (units []unit.Resource) {
+func (r *Rules) Units(maintenance bool) (units []lrmcore.Unit) {
 	anchored := map[string][]string{}
 	for _, u := range r.units {
 		anchored[u.op.Resource] = u.anchors
 	}
 	for _, u := range r.units {
-		rule, out := r.Resources[u.op.Resource], unit.Resource{Op: u.op}
+		rule, out := r.Resources[u.op.Resource], lrmcore.Unit{Op: u.op}
 		out.Op.Shared, out.Op.Unmanaged, out.Op.KeepProcesses = rule.Shared, rule.Unmanaged || r.Maintenance || maintenance, rule.KeepProcesses
 		r.withRequired(slices.Clone(r.Requires[u.op.Resource]), func(other string) {
 			if slices.ContainsFunc(anchored[other], func(anchor string) bool { return slices.Contains(u.anchors, anchor) }) {

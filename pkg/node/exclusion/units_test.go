@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm/unit"
+	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
 func TestUnitFollowsAnotherOnlyOnItsOwnNode(t *testing.T) {
@@ -44,7 +44,7 @@ func TestUnitFollowsAnotherOnlyOnItsOwnNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		units := r.Units(false)
-		if got := units[slices.IndexFunc(units, func(u unit.Resource) bool { return u.Op.Resource == "second" })]; slices.Contains(got.Follows, "first") != c.want {
+		if got := units[slices.IndexFunc(units, func(u lrmcore.Unit) bool { return u.Op.Resource == "second" })]; slices.Contains(got.Follows, "first") != c.want {
 			t.Errorf("%+v for %s %s", got, c.resources, c.constraints)
 		}
 	}

@@ -1,12 +1,9 @@
 package nodecore
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // Draft is a configuration that an administrator has written by force on a node
@@ -80,19 +77,13 @@ func (d *Draft) Over(doc *cib.Element) *cib.Element {
 	return out
 }
 
-// Save puts the draft on the disk before it returns.
-func (d *Draft) Save(path string) error {
-	return cib.SaveFile(path, cib.New(draftTag, draftBase, d.Base, draftDigest, d.Digest).WithChild(d.Root))
+// Stored is the draft as its file holds it.
+func (d *Draft) Stored() *cib.Element {
+	return cib.New(draftTag, draftBase, d.Base, draftDigest, d.Digest).WithChild(d.Root)
 }
 
-// LoadDraft reads what Save wrote; nil when there is none.
-func LoadDraft(path string) (*Draft, error) {
-	b, err := bounded.ReadFile(path, bounded.State)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
+// ParseDraft reads the stored form. path names the file in errors.
+func ParseDraft(b []byte, path string) (*Draft, error) {
 	e, err := cib.Parse(b, path)
 	if err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package nodecore
 
 import (
 	"errors"
-	"path/filepath"
 	"testing"
 
 	"github.com/quorate/quorate/cib"
@@ -36,14 +35,7 @@ func TestDraft(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	path := filepath.Join(t.TempDir(), "forced.xml")
-	if none, err := LoadDraft(path); none != nil || err != nil {
-		t.Fatalf("without a file: %v %v", none, err)
-	}
-	if err := d.Save(path); err != nil {
-		t.Fatal(err)
-	}
-	if d, err = LoadDraft(path); err != nil || d.Base != "0.5" {
+	if d, err = ParseDraft(cib.PrintCompact(d.Stored()), "forced.xml"); err != nil || d.Base != "0.5" {
 		t.Fatalf("read again: %v %v", d, err)
 	}
 	for _, c := range []struct {

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
-	"github.com/quorate/quorate/lrm/unit"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/attrd"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -25,7 +24,7 @@ type Config struct {
 	Means       exclusion.Means
 	Inherited   Inheritance
 	// Units, if set, is [lrm.LRM.SetUnits].
-	Units func([]unit.Resource)
+	Units func([]lrmcore.Unit)
 }
 
 // Inheritance is what the daemon before this one has left, on the same boot.

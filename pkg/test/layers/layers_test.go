@@ -35,9 +35,9 @@ var cores = map[string]string{
 	"pengine":             "cib",
 	"pkg/node/attrd":      "",
 	"pkg/node/claim":      "",
-	"pkg/node/exclusion":  "agents ccm/agree cib lrm lrm/lrmcore lrm/unit pengine pkg/fencing/devices pkg/node/claim",
-	"pkg/node/controller": "agents ccm ccm/agree cib lrm lrm/lrmcore pengine pkg/fencing pkg/fencing/devices pkg/node/exclusion pkg/sys/version",
-	"pkg/node/nodecore":   "ccm ccm/agree cib lrm lrm/lrmcore pengine pkg/fencing pkg/finding pkg/node/attrd pkg/node/claim pkg/node/controller pkg/node/exclusion pkg/sys/bounded pkg/sys/exitcode pkg/sys/version",
+	"pkg/node/exclusion":  "agents ccm/agree cib lrm/lrmcore pengine pkg/fencing/devices pkg/node/claim",
+	"pkg/node/controller": "agents ccm cib lrm lrm/lrmcore pengine pkg/fencing pkg/fencing/devices pkg/node/exclusion pkg/sys/version",
+	"pkg/node/nodecore":   "ccm ccm/agree cib lrm/lrmcore pengine pkg/fencing pkg/finding pkg/node/attrd pkg/node/claim pkg/node/controller pkg/node/exclusion pkg/sys/exitcode pkg/sys/version",
 }
 
 var system = []string{"net", "net/http", "os", "os/exec", "syscall", "golang.org/x/sys/unix"}

@@ -9,13 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A [place] is where named values live: an option set of the configuration, the
+// place is where named values live: an option set of the configuration, the
 // permanent attributes of a node, or its transient ones. Those of a running
 // cluster are changed by the attribute manager of their node, which dampens and
 // repeats them; everything else, and everything in a file (CIB_file), is an edit
 // of the document.
-
-// place is where named values live in a document.
 type place struct {
 	// scope is what queries print: crm_config, nodes, status, …
 	scope string
