@@ -19,10 +19,10 @@
 // have a driver below internal; exec.go, force.go and observe.go call them.
 //
 // Besides the history there is the set of resources believed active: what a start
-// was begun for or a probe found, until its release is proved (package core). [LRM.StopBy] empties it when
+// was begun for or a probe found, until its release is proved (package lrmcore). [LRM.StopBy] empties it when
 // the right to run resources ends. It depends on no history and, by a journal in
 // Config.RunDir, on no incarnation of the daemon: one daemon at a time may use a RunDir.
 //
 // One goroutine (LRM.run) owns queue, history and set; each execution has one of
-// its own for as long as it takes. All decisions are those of [core.Core].
+// its own for as long as it takes. All decisions are those of [lrmcore.Core].
 package lrm

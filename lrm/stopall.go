@@ -6,17 +6,17 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
-// StopBy is [core.Core.StopBy].
+// StopBy is [lrmcore.Core.StopBy].
 func (l *LRM) StopBy(plan lrmcore.StopPlan) {
 	l.post(func() { l.core.StopBy(plan, time.Now()); l.step() })
 }
 
-// Resume is [core.Core.Resume].
+// Resume is [lrmcore.Core.Resume].
 func (l *LRM) Resume(addresses lrmcore.AddressFate) {
 	l.post(func() { l.core.Resume(addresses); l.step() })
 }
 
-// Progress is [core.Core.Progress]. Results that nobody has read yet count as work that is
+// Progress is [lrmcore.Core.Progress]. Results that nobody has read yet count as work that is
 // overdue.
 func (l *LRM) Progress() (p lrmcore.Progress) {
 	l.ask(func() {

@@ -86,7 +86,7 @@ func StatusAt(ctx context.Context, runDir string) (*Status, error) {
 func (c *Client) Close() error { return c.conn.Close() }
 
 // Do sends one request and returns its answer; an answer with a code is a
-// *cli.Exit. When ctx ends first the connection is closed.
+// *exitcode.Exit. When ctx ends first the connection is closed.
 func (c *Client) Do(ctx context.Context, req *Request) (*Response, error) {
 	if withheld(req.Verb) {
 		return &Response{}, nil

@@ -66,7 +66,7 @@ type Definition struct {
 	// they are, and "" stands for none.
 	Checks []string
 	// Notify is the command line of the general notify program. The other settings of
-	// package onchange go into Meta. Failback is "never" or a time. Nil leaves each as it is, and "" removes it.
+	// package notify go into Meta. Failback is "never" or a time. Nil leaves each as it is, and "" removes it.
 	Notify, Failback *string
 }
 

@@ -66,7 +66,7 @@ const VerbTryEdit = "try-edit"
 const (
 	// VerbLogin takes a client.Login and returns a ticket in Response.Text.
 	VerbLogin = "login"
-	// VerbVisit returns the visit.Visit of the caller's ticket.
+	// VerbVisit returns the accounts.Visit of the caller's ticket.
 	VerbVisit = "visit"
 	// VerbLink takes a time.Duration and returns a read-only ticket in Response.Text.
 	VerbLink = "link"

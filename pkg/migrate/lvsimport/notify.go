@@ -19,7 +19,7 @@ var notifyKeywords = []struct{ keyword, meta, when string }{
 
 // Notifier is the notify scripts of one instance or sync group.
 type Notifier struct {
-	// Meta are the settings of package onchange.
+	// Meta are the settings of package notify.
 	Meta []edit.Pair
 }
 

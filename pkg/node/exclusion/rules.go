@@ -82,7 +82,7 @@ type Rules struct {
 	// Digests are those of the primitives' parameters, as histories have them. Primitives whose
 	// parameters may differ by node or operation have none.
 	Digests map[string]string
-	// OwnParams are the [lrm.Op.OwnParams] of the primitives that have any.
+	// OwnParams are the [lrmcore.Op.OwnParams] of the primitives that have any.
 	OwnParams map[string]lrmcore.OwnParams
 	// Agents are those of the primitives.
 	Agents map[string]Agent

@@ -41,7 +41,7 @@ func (a *LeavingArbiter) Needed(now time.Time, v ccm.View) (needed bool, awaited
 		waited: now.Sub(a.Since), deadtime: a.Deadtime, announced: announced}.needed()
 }
 
-// arbiterEdits is an arbiter as [member.Edits] sees it.
+// arbiterEdits is an arbiter as [Edits] sees it.
 type arbiterEdits struct{ ArbiterHost }
 
 func (h arbiterEdits) SendEdit(to string, payload []byte) {

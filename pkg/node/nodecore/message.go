@@ -17,7 +17,7 @@ const (
 // ControlPayload is a message of the controller as it travels.
 func ControlPayload(e controller.Send) []byte { return append([]byte{tagController}, e.Payload()...) }
 
-// editHost is a host as [member.Edits] sees it.
+// editHost is a host as [Edits] sees it.
 type editHost struct{ Host }
 
 func (h editHost) SendEdit(to string, payload []byte) {

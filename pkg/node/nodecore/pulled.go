@@ -16,7 +16,7 @@ func (n *Node) announceUnits() {
 	}
 }
 
-// pulledResources has [lrm.Op.PullsIn] for each active unit.
+// pulledResources has [lrmcore.Op.PullsIn] for each active unit.
 type pulledResources map[string][]string
 
 // note takes a result, and reports whether it has changed anything.
