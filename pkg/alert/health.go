@@ -42,7 +42,7 @@ func faults(found finding.List) finding.List {
 func digest(faults finding.List) string {
 	var keys []string
 	for _, f := range faults {
-		if f.Code == finding.Problem {
+		if f.Is(finding.Problem) {
 			f.Subject = ""
 		}
 		keys = append(keys, fmt.Sprintf("%q", []string{string(f.Level), f.Code, string(f.Cause), f.Subject, f.Object}))

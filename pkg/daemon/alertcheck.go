@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"syscall"
@@ -55,7 +54,7 @@ func (n *notifier) checkAlerts() {
 func (n *notifier) inspect(config *alertConfig, programs *alert.Programs) (out finding.List) {
 	report := func(name string, err error) {
 		if err != nil && !slices.ContainsFunc(out, func(f finding.Finding) bool { return f.Object == name }) {
-			out.Report(finding.AlertUnusable, name, fmt.Sprintf("alert %s cannot work on %s: %v", name, n.d.opts.Self, err))
+			out.Add(finding.AlertUnusable, name, n.d.opts.Self, err.Error())
 		}
 	}
 	for _, t := range config.targets {
@@ -86,8 +85,7 @@ func (n *notifier) findings() finding.List {
 	out := slices.Clone(*n.unfit.Load())
 	report := func(name string, err error) {
 		if err != nil && !slices.ContainsFunc(out, func(f finding.Finding) bool { return f.Object == name }) {
-			out.Report(finding.AlertFailed, name, fmt.Sprintf("alert %s has failed on %s: %v", name, n.d.opts.Self, err))
-			out[len(out)-1].Remedy = "correct that, then: quorate alert test " + name
+			out.Add(finding.AlertFailed, name, n.d.opts.Self, err.Error())
 		}
 	}
 	config := n.config.Load()

@@ -118,7 +118,7 @@ func (n *notifier) judge(watch *alert.Watch, verdict func(context.Context) (*hea
 	}
 	var found finding.List
 	if err != nil {
-		found.Add(finding.Degraded, "unknown", "", "the health of the cluster cannot be worked out: "+err.Error(), "quorate doctor")
+		found.Add(finding.HealthUnknown, err.Error())
 	} else {
 		found = report.Findings
 	}

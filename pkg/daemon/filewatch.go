@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -38,8 +37,7 @@ func (w *fileWatch) check(d *Daemon) {
 	defer w.checking.Unlock()
 	found := doctor.NextStart(d.opts.Self, d.opts.ConfigDir, d.info.conf)
 	if name := d.opts.changedHostName(); name != "" {
-		found.Add(finding.Warning, "host-name", d.opts.Self, fmt.Sprintf("the host name of %s is now %s, so its daemon would not start again", d.opts.Self, name),
-			"change it back there: hostnamectl set-hostname "+d.opts.Self)
+		found.Add(finding.HostName, d.opts.Self, name)
 	}
 	w.found.Store(&found)
 }

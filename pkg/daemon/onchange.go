@@ -298,13 +298,12 @@ func (c *onChange) findings() (out finding.List) {
 	defer c.mu.Unlock()
 	for _, problems := range []map[string]error{c.broken, c.unusable} {
 		for _, id := range slices.Sorted(maps.Keys(problems)) {
-			out.Report(finding.NotifyUnusable, id, fmt.Sprintf("the notify program of %s cannot run on %s: %v", id, c.self, problems[id]))
+			out.Add(finding.NotifyUnusable, id, c.self, problems[id].Error())
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.failed)) {
 		if f := c.failed[id]; c.unusable[id] == nil {
-			out.Report(finding.NotifyFailed, id, fmt.Sprintf("the notify program of %s has failed on %s: %v", id, c.self, f))
-			out[len(out)-1].Remedy = "correct that, and run it by hand if it is still needed; the next run that succeeds ends this report"
+			out.Add(finding.NotifyFailed, id, c.self, f.String())
 		}
 	}
 	return out

@@ -39,7 +39,7 @@ func TestNotifyPrograms(t *testing.T) {
 	start := lrmcore.Op{Resource: "a", Name: "start"}
 	c := daemon(lrmcore.Op{Resource: "hangs", Name: "start"}, start, lrmcore.Op{Resource: "a", Name: "stop"}, start)
 	c.inspect()
-	if f := c.findings(); len(f) != 2 || f[0].Cause != finding.NotifyUnusable || f[0].Object != "missing" || f[1].Cause != finding.NotifyFailed || f[1].Object != "hangs" {
+	if f := c.findings(); len(f) != 2 || !f[0].Is(finding.NotifyUnusable) || f[0].Object != "missing" || !f[1].Is(finding.NotifyFailed) || f[1].Object != "hangs" {
 		t.Errorf("findings: %+v", f)
 	}
 	daemon() // which finds nothing running

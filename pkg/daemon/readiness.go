@@ -150,7 +150,7 @@ func (c *readinessChecker) tellController(d *Daemon) {
 		var outside, stale []string
 		c.mu.Lock()
 		for _, f := range c.found(d) {
-			if f.Cause == finding.RunsOutside {
+			if f.Is(finding.RunsOutside) {
 				outside = append(outside, f.Object)
 			}
 		}

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -66,12 +65,12 @@ func (s *secretState) problems(self string, view ccm.View) (out finding.List) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.unstored != nil {
-		out.Report(finding.Secrets, self, fmt.Sprintf("%s cannot store the secrets, so its agents may use old ones; it keeps trying: %v", self, s.unstored))
+		out.Add(finding.SecretsUnstored, self, s.unstored.Error())
 	}
 	for _, member := range slices.Sorted(maps.Keys(s.unsent)) {
 		if s.unsent[member] != nil && view.Quorum && view.Has(member) {
 			// Every node says the same of it, so that the status shows one finding.
-			out.Report(finding.Secrets, member, member+" has not taken the newest secrets; they are sent again until it does, and cibsecret sync tells why")
+			out.Add(finding.SecretsUnsent, member)
 		}
 	}
 	return out

@@ -42,9 +42,7 @@ func (w *stateWatch) findings(node string) finding.List {
 	if fault == nil || *fault == nil {
 		return nil
 	}
-	return finding.List{{Level: finding.Degraded, Code: finding.Problem, Cause: finding.DiskFull, Object: node,
-		Text:   fmt.Sprintf("%s cannot write to its state directory (%v): its daemon may end at the next change of membership or configuration", node, *fault),
-		Remedy: "see dmesg on " + node + "; repair the file system and mount it read-write"}}
+	return finding.List{finding.StateUnwritable.New(node, (*fault).Error())}
 }
 
 // unwritable asks the kernel for the right to write, and writes nothing. The flags of the mount are

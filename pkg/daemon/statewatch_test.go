@@ -46,7 +46,7 @@ func TestUnwritableStateDirectory(t *testing.T) {
 	if err := <-mounted; err != nil {
 		t.Skipf("no right to mount: %v", err)
 	}
-	if got := w.findings("a"); len(got) != 1 || got[0].Level != finding.Degraded || got[0].Cause != finding.DiskFull || !strings.Contains(got[0].Text, "read-only") {
+	if got := w.findings("a"); len(got) != 1 || got[0].Level != finding.Degraded || !got[0].Is(finding.DiskFull) || !strings.Contains(got[0].Text, "read-only") {
 		t.Errorf("got %v", got)
 	}
 }

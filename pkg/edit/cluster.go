@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 )
 
@@ -67,7 +68,7 @@ func (c *Change) keepFenceable() {
 			return nil // the plan reports it
 		}
 		for _, f := range report.Findings {
-			if f.Code == "unfenceable" || f.Code == "no-fence-device" {
+			if f.Is(finding.Unfenceable, finding.NoFenceDevice) {
 				texts = append(texts, "afterwards, "+f.Text)
 			}
 		}

@@ -26,7 +26,7 @@ func (p *Proposal) CheckSwitchovers(ctx context.Context, c *client.Client) error
 		return fmt.Errorf("asking whether the replicas are fit: %w", err)
 	}
 	for _, f := range report.Findings {
-		if f.Code == finding.Unfit && f.Cause == finding.NotReplicating && slices.Contains(planned, promotion{f.Subject, f.Object}) {
+		if f.Is(finding.Unfit.Because(finding.NotReplicating)) && slices.Contains(planned, promotion{f.Subject, f.Object}) {
 			p.Objections = append(p.Objections, fmt.Sprintf("%s. Its promotion could lose acknowledged writes; repair it and run quorate doctor, or move %s to another node", f.Text, f.Subject))
 		}
 	}

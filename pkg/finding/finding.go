@@ -1,6 +1,8 @@
 // Package finding is the one form in which something wrong travels from where it is found
 // to the status, the doctor, the events, the metrics and the console. Programs decide by
 // the level, code and cause of a [Finding], never by its text.
+//
+// Each [Kind] of finding is declared once, in the files table_*.go.
 package finding
 
 import (
@@ -36,10 +38,9 @@ func (l Level) ExitCode() int { return max(0, l.rank()-1) }
 // Finding is one thing that is wrong.
 type Finding struct {
 	Level Level `json:"level"`
-	// Code names the kind of finding, for programs; docs/troubleshooting.md lists them.
-	Code string `json:"code"`
-	// Cause tells apart the findings of a code that has several; docs/monitoring.md lists them.
-	Cause Cause `json:"cause,omitempty"`
+	// Code names the kind of finding, for programs; docs/findings.md lists the codes and causes.
+	Code  string `json:"code"`
+	Cause Cause  `json:"cause,omitempty"`
 	// Subject is the node, resource or device concerned. For a [Problem] it is the node that
 	// reports it, and Object is what the report is about, if that is known.
 	Subject string `json:"subject,omitempty"`
@@ -59,9 +60,14 @@ func (f Finding) Same(g Finding) bool { return cmp.Or(f.Found, f.Text) == cmp.Or
 // List is a list that checks append to.
 type List []Finding
 
-// Add appends a finding, unless one with the same text is there.
-func (fs *List) Add(level Level, code, subject, text, remedy string) {
-	fs.Put(Finding{Level: level, Code: code, Subject: subject, Text: text, Remedy: remedy})
+// Add appends a finding of a kind, unless one with the same text is there; see [Kind.New].
+func (fs *List) Add(k *Kind, args ...string) { fs.Put(k.New(args...)) }
+
+// Report appends a [Problem] for each text.
+func (fs *List) Report(k *Kind, object string, texts ...string) {
+	for _, text := range texts {
+		*fs = append(*fs, k.New(object, text))
+	}
 }
 
 // Put is [List.Add] for a whole finding.

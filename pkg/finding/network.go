@@ -53,17 +53,6 @@ type NAT struct {
 	Translates string `json:"translates,omitempty"`
 }
 
-// The causes with which a standby's network or disk differs from that of the node that runs a resource.
-const (
-	RouteMissing      Cause = "route-missing"      // a route or routing rule is missing
-	NetworkDiffers    Cause = "network-differs"    // the MTU is lower, a sysctl differs, or source NAT is missing
-	ForwardingBlocked Cause = "forwarding-blocked" // the firewall drops the replies of real servers
-	OtherFilesystem   Cause = "other-filesystem"   // the device holds a file system with another UUID
-)
-
-// ForeignSubnet is the cause of a Problem with an address that is in no network of its interface.
-const ForeignSubnet Cause = "foreign-subnet"
-
 // Toward returns the interface with a name, or else the one in an address's network, or nil.
 func (n Network) Toward(ip netip.Addr, name string) *Link {
 	for i, l := range n.Links {

@@ -47,23 +47,5 @@ type Setup struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 }
 
-// The causes with which a standby differs from the node that runs a resource. They are warnings
-// only, because the resource would start.
-const (
-	ConfigDiffers Cause = "config-differs" // a configuration file differs, is missing or is surplus
-	OwnerDiffers  Cause = "owner-differs"  // the service's user has another number
-	OlderServer   Cause = "older-server"   // the server is of an older major version
-	PortBlocked   Cause = "port-blocked"   // the firewall drops a port of the service
-)
-
-// BackendMissing is a further such cause: nothing listens on a local socket or port to which a proxy passes requests.
-const BackendMissing Cause = "backend-missing"
-
-// NameUnresolved is the cause of a Problem of a resource that replicates by the name of a node which this one cannot resolve.
-const NameUnresolved Cause = "name-unresolved"
-
-// CompareAttribute is the meta attribute that, if false, exempts a resource from that comparison.
+// CompareAttribute is the meta attribute that, if false, exempts a resource from the comparison of nodes.
 const CompareAttribute = "compare-nodes"
-
-// NotReloaded is the cause of a Problem of a server whose configuration has changed since it read it.
-const NotReloaded Cause = "not-reloaded"

@@ -45,15 +45,13 @@ func assessArbiter(st *client.Status) *Report {
 		n := Node{Name: e.Name, State: Online, Arbiter: e.Arbiter}
 		if e.Name != st.Node && !heard(peerOf(st, e.Name)) {
 			n.State = Offline
-			r.Findings.Add(finding.Degraded, "node-down", e.Name, "this arbiter does not hear "+e.Name, fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", e.Name))
+			r.Findings.Add(finding.UnheardByArbiter, e.Name)
 		}
 		r.Nodes = append(r.Nodes, n)
 	}
 	if !r.Quorum {
 		// The nodes may well have quorum without it.
-		f := NoQuorum(st.Node, st.View)
-		f.Level, f.Remedy = finding.Degraded, "quorate status on a node shows whether the cluster runs without this arbiter"
-		r.Findings = slices.Insert(r.Findings, 0, f)
+		r.Findings = slices.Insert(r.Findings, 0, finding.ArbiterOutside.Because(finding.Cause(st.View.Cause)).New(st.Node, whyNoQuorum(st.View)))
 	}
 	r.State = r.Findings.State()
 	return r

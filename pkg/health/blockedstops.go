@@ -1,8 +1,8 @@
 package health
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/finding"
@@ -35,9 +35,7 @@ func (a *assessment) blockedStops() {
 				continue
 			}
 			if slices.ContainsFunc(a.explained.Summary(), func(c pengine.Change) bool { return c.Resource == r.ID && c.Blocked }) {
-				a.Findings.Add(finding.Down, "resource-down", r.ID,
-					fmt.Sprintf("%s cannot leave %s: the ordering %s waits for a demotion of %s, which is not promoted there", r.ID, r.Nodes[0], order.ID(), order.Get("first")),
-					fmt.Sprintf(`cibadmin --modify --xml-text '<rsc_order id=%q kind="Optional"/>'`, order.ID()))
+				a.Findings.Add(finding.StopBlocked, r.ID, r.Nodes[0], order.ID(), order.Get("first"), strconv.Quote(order.ID()))
 			}
 		}
 	}

@@ -15,12 +15,12 @@ func TestCopyOutsideEndsGuarantee(t *testing.T) {
 		t.Fatal(err)
 	}
 	for cause, want := range map[finding.Cause]string{
-		finding.RunsOutside: "not guaranteed: db is active on b outside the cluster",
-		finding.DiskFull:    "guaranteed",
+		"runs-outside": "not guaranteed: db is active on b outside the cluster",
+		"disk-full":    "guaranteed",
 	} {
 		a, b := statusOf("a", "b"), statusOf("b", "a")
 		a.Lease.Exclusion = "guaranteed"
-		b.Findings, b.Problems = finding.List{{Level: finding.Degraded, Code: finding.Problem, Cause: cause, Object: "db", Text: "text"}}, []string{"text"}
+		b.Findings, b.Problems = finding.List{{Level: finding.Degraded, Code: "problem", Cause: cause, Object: "db", Text: "text"}}, []string{"text"}
 		r, err := Assess(Input{Root: root, Local: a, Members: []*client.Status{b}, Now: time.Unix(10000, 0)})
 		if err != nil {
 			t.Fatal(err)

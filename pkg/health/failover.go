@@ -95,13 +95,13 @@ func (a *assessment) obstacles() map[string][]finding.Obstacle {
 				continue
 			}
 			out[st.Node] = append(out[st.Node], o)
-			text := fmt.Sprintf("%s could not take over %s: %s", st.Node, r.ID, o.Text)
+			kind := finding.Unfit
 			if slices.Contains(r.Nodes, st.Node) && !o.HindersPromotion() {
-				text = fmt.Sprintf("%s could not start %s again: %s", st.Node, r.ID, o.Text)
+				kind = finding.UnfitToRestart
 			} else if Banned(a.res.Find(r.ID), st.Node) {
 				continue
 			}
-			a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: st.Node, Text: text, Remedy: o.Remedy})
+			a.Findings.Add(kind.Because(o.Cause), r.ID, st.Node, o.Text, o.Remedy)
 		}
 	}
 	return out
@@ -128,7 +128,7 @@ func (a *assessment) failover() {
 	}
 	analysis, err := a.Analyze(loss.Input{Root: a.Root, Now: a.Now, Obstacles: obstacles})
 	if err != nil {
-		a.Findings.Add(finding.Warning, "not-checked", "", "what the loss of a node would do is not known: "+err.Error(), "quorate why NODE works it out")
+		a.Findings.Add(finding.LossUnknown, err.Error())
 		return
 	}
 	a.expires(analysis.Until)
@@ -147,8 +147,7 @@ func (a *assessment) failover() {
 	a.lastVotes()
 	for _, r := range analysis.Unfit {
 		if !named[[2]string{r.Node, r.Text}] {
-			a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: r.Cause, Subject: r.Resource, Object: r.Node,
-				Text: fmt.Sprintf("%s could not take over %s: %s", r.Node, r.Resource, r.Text), Remedy: r.Remedy})
+			a.Findings.Add(finding.Unfit.Because(r.Cause), r.Resource, r.Node, r.Text, r.Remedy)
 		}
 	}
 	gaps := a.gaps()
@@ -182,11 +181,12 @@ func (a *assessment) stranded(l Loss, named map[[2]string]bool) {
 		for _, e := range members[g] {
 			ids = append(ids, e.Resource)
 		}
-		f := finding.Finding{Level: finding.Degraded, Code: finding.NoFailover, Subject: ids[0], Object: l.Node}
+		var cause finding.Cause
+		var remedy string
 		for _, r := range members[g][0].Reasons {
 			named[[2]string{r.Node, r.Text}] = true
-			if f.Cause == "" || f.Cause == finding.Constraint { // a constraint is seldom what has changed
-				f.Cause, f.Remedy = r.Cause, r.Remedy
+			if cause == "" || cause == finding.Constraint { // a constraint is seldom what has changed
+				cause, remedy = r.Cause, r.Remedy
 			}
 		}
 		what := "would run nowhere"
@@ -196,8 +196,7 @@ func (a *assessment) stranded(l Loss, named map[[2]string]bool) {
 		case loss.Unfit:
 			what = "would go to an unfit node"
 		}
-		f.Text, f.Remedy = fmt.Sprintf("if %s is lost, %s %s (%s)", l.Node, few(ids), what, g.reasons), cmp.Or(f.Remedy, "quorate why "+l.Node)
-		a.Findings.Put(f)
+		a.Findings.Add(finding.NoFailover.Because(cause), ids[0], l.Node, few(ids), what, g.reasons, cmp.Or(remedy, "quorate why "+l.Node))
 	}
 }
 
@@ -277,9 +276,7 @@ func (a *assessment) lastVotes() {
 		}
 	}
 	if len(nodes) > 0 {
-		a.Findings.Put(finding.Finding{Level: finding.Degraded, Code: finding.NoFailover, Cause: finding.QuorumLost, Object: nodes[0],
-			Text:   fmt.Sprintf("if %s is lost, so is quorum, and nothing takes over: %s", strings.Join(nodes, " or "), why),
-			Remedy: "bring back what is missing, or add an arbiter (quorate arbiter --help)"})
+		a.Findings.Add(finding.QuorumLost, nodes[0], strings.Join(nodes, " or "), why)
 	}
 }
 

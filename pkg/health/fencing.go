@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,27 +36,26 @@ func (a *assessment) fencing() {
 	switch {
 	case !conf.Enabled:
 		if slices.ContainsFunc(conf.Devices, func(d *devices.Device) bool { return !d.Disabled }) {
-			a.Findings.Add(finding.Warning, "fencing-off", "", "fence devices are configured, but fencing is disabled", "quorate fence enable")
+			a.Findings.Add(finding.FencingOff)
 		}
 		return
 	case a.Root.Path("configuration", "crm_config") == nil: // hidden from this account
 		return
 	case len(conf.Devices) == 0 && !watchdogs:
-		level, unless := finding.Warning, " unless the nodes have watchdogs" // the DC announces those with the first resource
 		if len(a.res.Top()) > 0 {
-			level, unless = finding.Degraded, ""
+			a.Findings.Add(finding.NoFenceDevice)
+		} else { // the DC announces watchdogs with the first resource
+			a.Findings.Add(finding.NoFenceDeviceYet)
 		}
-		a.Findings.Add(level, "no-fence-device", "", "fencing is enabled and there is no fence device, so no resource is started or moved"+unless, "quorate fence add, or quorate fence disable if the nodes share no data")
 		return
 	}
 	for _, text := range conf.Problems {
-		a.Findings.Add(finding.Warning, "fence-config", "", text, "correct the device with quorate resource set")
+		a.Findings.Add(finding.FenceConfig, text)
 	}
 	a.sameOutlets(conf)
 	for _, d := range conf.Devices { // no test tries this action
 		if command := d.Action(conf.Action).Command; strings.HasPrefix(d.Agent, "fence_") && !slices.Contains(fenceActions, command) {
-			a.Findings.Add(finding.Warning, "fence-config", d.ID, fmt.Sprintf("fence device %s would be asked for %q, which fence agents do not know: fencing would fail", d.ID, command),
-				fmt.Sprintf("quorate resource set %s pcmk_%s_action=", d.ID, conf.Action))
+			a.Findings.Add(finding.UnknownFenceAction, d.ID, strconv.Quote(command), conf.Action)
 		}
 	}
 	if len(conf.Devices) > 0 && conf.Watchdog == "" {
@@ -63,12 +63,11 @@ func (a *assessment) fencing() {
 	}
 	for _, t := range a.FenceTests {
 		if t.Error != "" {
-			text := fmt.Sprintf("fence device %s failed its test for %s from %s (%s): %s", t.Device, t.Target, t.From, LastSuccess(t, a.Now), t.Error)
+			text := t.Error
 			if address := DeviceAddress(a.res.Find(t.Device), a.res.FindNode(t.From)); address != "" {
 				text += " (device at " + address + ")"
 			}
-			a.Findings.Add(finding.Degraded, "fence-test-failed", t.Device, text,
-				"check the device and its parameters, then run: quorate fence test "+t.Device)
+			a.Findings.Add(finding.FenceTestFailed, t.Device, t.Target, t.From, LastSuccess(t, a.Now), text)
 		}
 	}
 }
@@ -104,15 +103,15 @@ func (a *assessment) fenceable(conf *devices.Config, notListed map[[2]string]boo
 		}
 		if _, none := drop(func(device string) bool { return notListed[[2]string{device, name}] }); none {
 			a.unfenceable[name] = "no fence device can fence " + name
-			remedy := fmt.Sprintf("quorate fence add NAME AGENT --node %s; quorate why %[1]s shows the details", name)
 			if device := stoppedDevice(conf, name); device != "" {
 				a.unfenceable[name] += ", because its device " + device + " was stopped (target-role=Stopped)"
-				remedy = "quorate resource start " + device
+				a.Findings.Add(finding.FenceDeviceStopped, name, a.unfenceable[name], device)
+			} else {
+				a.Findings.Add(finding.Unfenceable, name, a.unfenceable[name])
 			}
-			a.Findings.Add(finding.Degraded, "unfenceable", name, a.unfenceable[name]+": if it fails, a takeover rests on its own deadline or needs a confirmation", remedy)
 		} else if device, none := drop(nobodyMayUse(false)); none {
 			a.unfenceable[name] = fmt.Sprintf("fence device %s is banned from every node but its target %s (%s)", device, name, strings.Join(bansOf(a.res.Find(device), name), ", "))
-			a.Findings.Add(finding.Degraded, "unfenceable", name, a.unfenceable[name]+": if that fails, nothing takes over", "allow "+device+" on another node; quorate why "+device+" names the constraints")
+			a.Findings.Add(finding.FenceDeviceBanned, name, a.unfenceable[name], device)
 		} else if device, none := drop(nobodyMayUse(true)); none { // this and the next have findings of their own
 			a.unfenceable[name] = "no other online node may use fence device " + device
 		} else if device, none := drop(func(device string) bool { return failing[[2]string{device, name}] }); none {

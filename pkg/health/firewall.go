@@ -1,8 +1,8 @@
 package health
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/pkg/finding"
 )
@@ -26,12 +26,6 @@ func (a *assessment) shutPorts(active nodeSetup, all []nodeSetup) {
 		} else if !active.Unreachable {
 			continue
 		}
-		level := finding.Warning
-		if active.Unreachable {
-			level = finding.Degraded
-		}
-		a.Findings.Put(finding.Finding{Level: level, Code: finding.Problem, Cause: finding.PortBlocked, Subject: active.node, Object: active.Resource,
-			Text:   fmt.Sprintf("%s runs on %s, whose firewall drops its TCP port %d, %s: %s", active.Resource, active.node, port, why, active.Blocked[port]),
-			Remedy: unlessIntended(fmt.Sprintf("allow TCP port %d on %s", port, active.node), active.Resource)})
+		a.Findings.Add(finding.PortShut.Mild(!active.Unreachable), active.Resource, active.node, strconv.Itoa(int(port)), why, active.Blocked[port])
 	}
 }

@@ -136,8 +136,8 @@ func FetchMembers(ctx context.Context, c *client.Client) []*client.Status {
 
 // Unreachable is the report when the local daemon cannot be asked.
 func Unreachable(err error) *Report {
-	return &Report{State: finding.Down, Nodes: []Node{}, Resources: []Resource{},
-		Findings: finding.List{{Level: finding.Down, Code: "daemon-down", Text: err.Error(), Remedy: "quorate doctor checks what would keep it from starting or joining"}}}
+	found := finding.List{finding.DaemonDown.New(err.Error())}
+	return &Report{State: found.State(), Findings: found, Nodes: []Node{}, Resources: []Resource{}}
 }
 
 // assessment is a report in the making.
@@ -208,51 +208,39 @@ func (in Input) statuses() []*client.Status {
 
 func (a *assessment) quorum() {
 	a.Quorum, _ = cib.ParseBool(a.Root.Get("have-quorum"))
-	f := noQuorum("", "", "no quorum")
+	f := finding.NoQuorumInCIB.New()
 	if st := a.Local; st != nil {
 		a.Node, a.DC, a.Quorum, a.Exclusion = st.Node, st.View.DC, st.View.Quorum, st.Lease.Exclusion
-		f, a.WithoutQuorum = NoQuorum(st.Node, st.View), st.WithoutQuorum
+		a.WithoutQuorum = st.WithoutQuorum
+		kind, why := finding.NoQuorum, whyNoQuorum(st.View)
 		if len(st.ServedHere) > 0 {
-			f.Text += "; it serves " + strings.Join(st.ServedHere, ", ") + " all the same"
+			why += "; it serves " + strings.Join(st.ServedHere, ", ") + " all the same"
 		}
 		if len(st.ServedElsewhere) > 0 {
-			f.Text += "; another machine answers for " + strings.Join(st.ServedElsewhere, ", ")
-		}
-		if a.onlyServes(slices.Concat(st.ServedHere, st.ServedElsewhere)) {
-			f.Level = finding.Degraded
+			why += "; another machine answers for " + strings.Join(st.ServedElsewhere, ", ")
 		}
 		if text := Countdown(st, a.Now); text != "" {
-			f.Text, f.Remedy = text, "start the missing nodes, or wait"
+			kind, why = finding.AwaitsNodes, text
 		}
+		f = kind.Because(finding.Cause(st.View.Cause)).Mild(a.onlyServes(slices.Concat(st.ServedHere, st.ServedElsewhere))).New(st.Node, why)
 	}
 	if !a.Quorum {
 		a.Findings.Put(f)
 	}
 	if st := a.Local; a.Quorum && st != nil && slices.ContainsFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Name == st.View.DC && p.Status == "dead" }) {
-		a.Findings.Put(noQuorum(st.Node, agree.CauseNotAgreed, "the DC "+st.View.DC+" does not answer and no other is agreed on: nothing is recovered, and this status is outdated"))
+		a.Findings.Add(finding.SilentDC, st.Node, st.View.DC)
 	}
 	if a.res.Maintenance() {
-		a.Findings.Add(finding.Degraded, "maintenance", "", "the cluster is in maintenance mode: nothing is monitored or recovered", "crm_attribute -n maintenance-mode -D")
+		a.Findings.Add(finding.ClusterMaintenance)
 	}
 }
 
 // NoQuorum is the finding of a node whose view has no quorum.
 func NoQuorum(node string, v ccm.View) finding.Finding {
-	return noQuorum(node, v.Cause, node+" has no quorum: "+strings.TrimPrefix(v.Reason, "no quorum: "))
+	return finding.NoQuorum.Because(finding.Cause(v.Cause)).New(node, whyNoQuorum(v))
 }
 
-func noQuorum(node string, cause agree.Cause, text string) finding.Finding {
-	remedy := "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help"
-	switch cause {
-	case agree.CauseRemoved:
-		remedy = "on a member: quorate node add " + node + "; or here: systemctl disable --now quorate"
-	case agree.CauseOlderVersion:
-		remedy = "" // the text has it
-	case agree.CauseNameInUse:
-		remedy = "unless this machine is meant to be " + node + ": systemctl disable --now quorate"
-	}
-	return finding.Finding{Level: finding.Down, Code: "no-quorum", Cause: finding.Cause(cause), Subject: node, Text: text, Remedy: remedy}
-}
+func whyNoQuorum(v ccm.View) string { return strings.TrimPrefix(v.Reason, "no quorum: ") }
 
 // removed reports whether the cluster has gone on without this node. The others are then
 // not down, and advice to recover from their loss would start the resources a second time.
@@ -270,13 +258,13 @@ func (a *assessment) daemonProblems() {
 	for _, st := range a.statuses() {
 		for _, f := range st.Findings {
 			// Exclusion has a field of its own, and every node compares every ha.cf.
-			if slices.ContainsFunc(seen, f.Same) || f.Cause == finding.Exclusion || f.Cause == finding.WithoutQuorum || st != a.Local && f.Cause == finding.HaCfDiffers {
+			if slices.ContainsFunc(seen, f.Same) || f.Is(finding.Exclusion, finding.WithoutQuorum) || st != a.Local && f.Is(finding.HaCfDiffers) {
 				continue
 			}
 			seen = append(seen, f)
 			a.Exclusion = ExclusionBeside(a.Exclusion, st.Node, f)
 			f.Found, f.Text = f.Text, f.Sentence()
-			if f.Cause == finding.HaCfDiffers {
+			if f.Is(finding.HaCfDiffers) {
 				f.Text += a.differingDirectives(f.Object)
 			}
 			if st != a.Local && !strings.HasPrefix(f.Text, f.Object+" on "+st.Node+": ") && !strings.HasPrefix(f.Text, st.Node+": ") {

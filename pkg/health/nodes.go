@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -78,42 +77,41 @@ func (a *assessment) nodes() {
 	for _, n := range a.Nodes {
 		switch n.State {
 		case Standby:
-			fix := "quorate node online " + n.Name
+			kind := finding.Standby
 			if a.res.FindNode(n.Name).StandbyOnFail() {
-				fix = "crm_resource --cleanup --node " + n.Name
+				kind = finding.StandbyOnFail
 			}
-			a.Findings.Add(finding.Warning, "standby", n.Name, n.Name+" is in standby and takes over nothing", fix)
+			a.Findings.Add(kind, n.Name)
 		case Maintenance:
-			a.Findings.Add(finding.Degraded, "maintenance", n.Name, n.Name+" is in maintenance: its resources are not monitored or recovered", "quorate node online "+n.Name)
+			a.Findings.Add(finding.Maintenance, n.Name)
 		case Offline, Unclean:
 			if a.removed() {
 				continue
 			}
-			remedy := fmt.Sprintf("start %s and its daemon; if both run, use quorate doctor there", n.Name)
+			kind := finding.NodeDown
 			if a.Local != nil && !a.Local.View.Has(n.Name) && heard(peerOf(a.Local, n.Name)) {
-				remedy = "run quorate doctor on " + n.Name
+				kind = finding.NodeOutside
 			} else if a.Local != nil && a.Local.View.Has(n.Name) && n.State == Unclean {
-				remedy = "quorate why " + n.Name
+				kind = finding.MemberUnclean
 			} else if a.Local != nil && slices.ContainsFunc(a.Local.Electorate, func(e agree.Elector) bool { return e.Name == n.Name && e.Why != "" }) {
-				remedy = "a machine with this name runs and is kept out; quorate status --all tells why"
+				kind = finding.NodeKeptOut
 			}
-			a.Findings.Add(finding.Degraded, "node-down", n.Name, a.absence(n), remedy)
+			a.Findings.Add(kind, n.Name, a.absence(n))
 		}
 	}
 	if len(a.Nodes) == 2 && !a.FencingEnabled && (a.Local == nil || a.Exclusion != agree.Guaranteed) {
-		a.Findings.Add(finding.Warning, "unsafe-pair", "", "two nodes with neither arbiter nor fencing: neither can tell a dead peer from a failed link, so both may run the resources", "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)")
+		a.Findings.Add(finding.UnsafePair)
 	}
 	if len(a.Nodes) > 2 && a.res.Option("no-quorum-policy") == "ignore" {
-		a.Findings.Add(finding.Warning, "quorum-ignored", "", "no-quorum-policy=ignore: a node that is cut off keeps its resources, so after a crash no takeover happens until the node is fenced or confirmed to be off",
-			"crm_attribute -n no-quorum-policy -D; for addresses that guard no data: quorate resource set NAME --without-quorum serve")
+		a.Findings.Add(finding.QuorumIgnored)
 	}
 }
 
 // absence tells a dead node from one that is only out of reach.
 func (a *assessment) absence(n Node) string {
-	text := n.Name + " is offline"
+	text := "offline"
 	if n.State == Unclean {
-		text = n.Name + " is unclean (not fenced yet)"
+		text = "unclean (not fenced yet)"
 	}
 	if a.justFenced(n.Name) {
 		return text + ": it has just been fenced"

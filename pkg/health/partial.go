@@ -8,9 +8,6 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 )
 
-// PartialView is the caveat on whatever is worked out for an account from which roles hide something.
-const PartialView = "this account may read only a part of the cluster; what is shown is worked out from that part, and may be incomplete or wrong"
-
 func (in Input) partial() bool { return in.Local != nil && in.Local.Partial }
 
 // unseen reports whether the view may lack the history of a resource on some member, where it
@@ -43,13 +40,8 @@ func (a *assessment) keepToView() {
 	a.DCUnknown = a.DC == "" && len(a.Local.View.Members) == 0
 	a.FencingUnknown = a.Root.Path("configuration", "crm_config") == nil
 	a.Findings = slices.DeleteFunc(a.Findings, func(f finding.Finding) bool {
-		switch f.Code {
-		case "node-down":
-			return !slices.ContainsFunc(a.Nodes, func(n Node) bool { return n.Name == f.Subject })
-		case "no-fence-device", "unfenceable", "unsafe-pair":
-			return true
-		}
-		return false
+		return f.Is(finding.NoFenceDevice, finding.Unfenceable, finding.UnsafePair) ||
+			f.Is(finding.NodeDown) && !slices.ContainsFunc(a.Nodes, func(n Node) bool { return n.Name == f.Subject })
 	})
-	a.Findings.Add(finding.Warning, "partial-view", "", PartialView, "for a verdict, ask with an account that may read everything")
+	a.Findings.Add(finding.PartialView)
 }

@@ -14,11 +14,10 @@ func LongPause(node string, t agree.Timing, pause, age time.Duration) (found fin
 		return nil
 	}
 	// The limit is a quarter of deadtime at the least. The advice leaves room for twice the pause.
-	remedy := "remove the cause (an overloaded host, swapping, a snapshot, realtime off)"
-	if advice := (8*pause + 100*time.Millisecond).Truncate(100 * time.Millisecond); advice <= 2*time.Minute {
-		remedy += fmt.Sprintf(", or set deadtime to %dms", advice.Milliseconds())
+	kind, advice := finding.LongPause, (8*pause + 100*time.Millisecond).Truncate(100*time.Millisecond)
+	if advice > 2*time.Minute {
+		kind = finding.PauseBeyondTimers
 	}
-	found.Add(finding.Warning, "long-pause", node,
-		fmt.Sprintf("%s did not run for %v, %s ago; at deadtime %v a pause of more than %v can stop its resources", node, pause.Round(100*time.Microsecond), Age(age), t.Deadtime, t.PauseLimit()), remedy)
+	found.Add(kind, node, pause.Round(100*time.Microsecond).String(), Age(age), t.Deadtime.String(), t.PauseLimit().String(), fmt.Sprintf("%dms", advice.Milliseconds()))
 	return found
 }

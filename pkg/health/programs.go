@@ -1,7 +1,7 @@
 package health
 
 import (
-	"fmt"
+	"strconv"
 
 	"github.com/quorate/quorate/pkg/finding"
 )
@@ -13,11 +13,11 @@ func (a *assessment) oldPrograms() {
 			continue
 		}
 		for _, p := range st.Observed.OldPrograms {
-			name, remedy := fmt.Sprintf("%s (pid %d)", p.Name, p.PID), "restart that process on "+st.Node
 			if p.PID == st.PID {
-				name, remedy = "the daemon", "run quorate restart on "+st.Node
+				a.Findings.Add(finding.OldDaemon, st.Node)
+			} else {
+				a.Findings.Add(finding.OldProcess, st.Node, p.Name, strconv.Itoa(p.PID))
 			}
-			a.Findings.Add(finding.Warning, "old-program", st.Node, fmt.Sprintf("%s on %s still runs the old program, whose file was replaced or removed", name, st.Node), remedy)
 		}
 	}
 }

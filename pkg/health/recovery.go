@@ -1,8 +1,8 @@
 package health
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,7 +30,7 @@ func (a *assessment) recovery() {
 	}
 	a.Findings = append(a.Findings, unmonitored[:min(len(unmonitored), maxUnmonitored)]...)
 	if n := len(unmonitored) - maxUnmonitored; n > 0 {
-		a.Findings.Add(finding.Warning, "no-monitor", "", fmt.Sprintf("and %d more without a monitor", n), "add the monitors above, and the next are named")
+		a.Findings.Add(finding.MoreUnmonitored, strconv.Itoa(n))
 	}
 }
 
@@ -59,11 +59,11 @@ func missingMonitor(r pengine.Resource) (fs finding.List) {
 	top := r.Outermost()
 	switch {
 	case len(roles) == 0 && slices.ContainsFunc(r.Config().First("operations").All("op"), isDisabledMonitor):
-		fs.Add(finding.Warning, "no-monitor", id, id+" has a disabled monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.enabled=true")
+		fs.Add(finding.MonitorDisabled, id)
 	case len(roles) == 0:
-		fs.Add(finding.Warning, "no-monitor", id, id+" has no monitor: if it fails, nothing notices and nothing takes over", "quorate resource set "+id+" --op monitor.interval=10s")
+		fs.Add(finding.NoMonitor, id)
 	case top.Promotable() && !slices.ContainsFunc(roles, promoted):
-		fs.Add(finding.Warning, "no-monitor", id, id+" has no monitor for the role Promoted: if that instance fails, no other is promoted", "add a monitor with role=Promoted and an interval of its own")
+		fs.Add(finding.NoPromotedMonitor, id)
 	}
 	return fs
 }
@@ -86,11 +86,6 @@ func (a *assessment) fenceLoop(r pengine.Resource) {
 	if count < 2 || !r.FencesOnFailure() {
 		return
 	}
-	level := finding.Warning
-	if a.Now.Sub(latest) < recentFailure {
-		level = finding.Degraded
-	}
 	slices.Sort(nodes)
-	a.Findings.Add(level, "fence-loop", id, fmt.Sprintf("%s keeps failing, and on-fail=fence fences its node each time: %d times within an hour (%s)", id, count, strings.Join(slices.Compact(nodes), ", ")),
-		"quorate resource stop "+id+" ends the loop, and the log of a fenced node shows the failure; after the repair: stonith_admin --cleanup --history '*'")
+	a.Findings.Add(finding.FenceLoop.Mild(a.Now.Sub(latest) >= recentFailure), id, strconv.Itoa(count), strings.Join(slices.Compact(nodes), ", "))
 }

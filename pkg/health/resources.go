@@ -359,20 +359,15 @@ func dependents(conf *cib.Element) map[string][]string {
 
 // judge adds the findings about one resource.
 func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []Failure) {
-	first, retry := instances[0], "remove the cause, then run: quorate resource retry "+r.ID
+	first, down, failed, barred := instances[0], finding.ResourceDown, finding.ResourceFailed, finding.ResourceBarred
 	if first.Orphan() {
-		retry = "it is no longer configured: stop it by hand, then run: quorate resource retry --force " + r.ID
-	}
-	const outcomeLater = "wait; quorate events --follow shows the outcome"
-	outage := finding.Down
-	if first.Class() == "stonith" || r.State == Unknown && (len(r.Unprobed) > 0 && first.Disabled() || !first.Managed()) {
-		outage = finding.Degraded
+		down, failed, barred = finding.OrphanDown, finding.OrphanFailed, finding.OrphanBarred
 	}
 	switch r.State {
 	case Disabled:
 		return
 	case Stopped, Unknown, Failed, Blocked:
-		text, remedy := r.ID+" is "+r.Summary(), retry
+		text := r.Summary()
 		// A failure where it is still active is the one that matters.
 		if own := slices.DeleteFunc(slices.Clone(failures), func(f Failure) bool { return !slices.Contains(r.Nodes, f.Node) }); len(own) > 0 {
 			failures = own
@@ -383,59 +378,58 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 				text += fmt.Sprintf(" (and %d more)", n)
 			}
 		} else {
-			text, remedy = text+a.whyStopped(r.ID), "quorate why "+r.ID
+			text, down = text+a.whyStopped(r.ID), finding.ResourceNowhere
 		}
-		a.Findings.Add(outage, "resource-down", r.ID, text, remedy)
+		noOutage := first.Class() == "stonith" || r.State == Unknown && (len(r.Unprobed) > 0 && first.Disabled() || !first.Managed())
+		a.Findings.Add(down.Mild(noOutage), r.ID, text)
 		return
 	case Pending:
 		if r.Action != waiting { // what it waits for has the finding
-			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
+			a.Findings.Add(finding.ResourcePending.Mild(!a.recovers(failures)), r.ID, r.Summary())
 		}
 	case Unmanaged:
 		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
-			a.Findings.Add(finding.Warning, "unmanaged", r.ID, r.ID+" is unmanaged: it is not recovered if it fails", "quorate resource set "+r.ID+" --meta is-managed= --meta maintenance=")
+			a.Findings.Add(finding.Unmanaged, r.ID)
 		}
 	case Running:
 		switch top := first.Outermost(); {
 		case r.Action == demoting:
-			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is being demoted on "+strings.Join(r.ActionOn, ", ")+", and may not serve", outcomeLater)
+			a.Findings.Add(finding.BeingDemoted.Mild(!a.recovers(failures)), r.ID, strings.Join(r.ActionOn, ", "))
 		case len(r.Promoted) > 0:
 		case r.Action == promoting:
-			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is being promoted on "+strings.Join(r.ActionOn, ", "), outcomeLater)
+			a.Findings.Add(finding.BeingPromoted.Mild(!a.recovers(failures)), r.ID, strings.Join(r.ActionOn, ", "))
 		case !top.Promotable() || top.PromotedMax() == 0 || top.Disabled() || first.Disabled():
 		case r.Action == starting: // a promotion waits for all starts
-			a.Findings.Add(a.pendingLevel(failures), "resource-pending", r.ID, r.ID+" is "+r.Summary(), outcomeLater)
+			a.Findings.Add(finding.ResourcePending.Mild(!a.recovers(failures)), r.ID, r.Summary())
 		case len(r.UnreleasedPromoted) > 0:
-			a.Findings.Add(finding.Down, "not-promoted", r.ID, r.ID+" is promoted on no member, and may still be promoted on "+strings.Join(r.UnreleasedPromoted, ", "), "quorate why "+top.ID())
+			a.Findings.Add(finding.PromotedOnLostNode, r.ID, top.ID(), strings.Join(r.UnreleasedPromoted, ", "))
+		case first.Type() == "drbd":
+			a.Findings.Add(finding.DRBDNotPromoted, r.ID, top.ID(), a.whyUnpromoted(r.ID, top.ID()))
 		default:
-			remedy := "quorate why " + top.ID()
-			if first.Type() == "drbd" {
-				remedy += "; if drbdadm status shows no UpToDate disk, bring back the other node, which may have newer data"
-			}
-			a.Findings.Add(finding.Down, "not-promoted", r.ID, r.ID+" is promoted on no node"+a.whyUnpromoted(r.ID, top.ID()), remedy)
+			a.Findings.Add(finding.NotPromoted, r.ID, top.ID(), a.whyUnpromoted(r.ID, top.ID()))
 		}
 	}
 	for _, x := range instances {
 		if nodes := slices.DeleteFunc(onlineNodes(x), a.justFenced); len(nodes) > 1 {
-			remedy := "make sure that only the cluster starts it"
+			kind := finding.MultipleActive
 			if !x.Managed() {
-				remedy = "the cluster leaves it alone now: stop it on all nodes but one, or let the cluster manage it again"
+				kind = finding.UnmanagedTwice
 			}
-			a.Findings.Add(finding.Degraded, "multiple-active", r.ID, r.ID+" is active on "+strings.Join(nodes, " and ")+" at once", remedy)
+			a.Findings.Add(kind, r.ID, strings.Join(nodes, " and "))
 		}
 	}
 	// The record of a failure goes when its node is fenced or restarts, and the count stays.
 	for _, node := range slices.Sorted(maps.Keys(r.FailCounts)) {
 		limit := int(first.MigrationThreshold())
 		if limit > 0 && r.FailCounts[node] >= limit && a.res.FindNode(node).Online() && !slices.ContainsFunc(failures, func(f Failure) bool { return f.Node == node }) {
-			a.Findings.Add(finding.Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: it has failed there, and its fail count has reached migration-threshold; quorate events shows the failure", r.ID, node), retry)
+			a.Findings.Add(barred, r.ID, node, "it has failed there, and its fail count has reached migration-threshold; quorate events shows the failure")
 		}
 	}
 	for _, f := range failures {
 		count, limit := r.FailCounts[f.Node], int(first.MigrationThreshold())
-		remedy := retry
+		kind := failed
 		if f.tolerated {
-			remedy = "it is not restarted for that; when the condition has ended, clear this with: quorate resource retry " + r.ID
+			kind = finding.FailureTolerated
 		}
 		if first.KeptCrashing(f.Node) {
 			f.Text += "; after three crashes, it runs there only if no other node can"
@@ -443,25 +437,22 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		switch {
 		case f.Unusable && Banned(first, f.Node):
 		case f.Unusable, limit > 0 && count >= limit:
-			a.Findings.Add(finding.Degraded, "resource-failed", r.ID, fmt.Sprintf("%s cannot run on %s: %s", r.ID, f.Node, f.Text), retry)
+			a.Findings.Add(barred, r.ID, f.Node, f.Text)
 		case a.Now.Sub(f.At) < recentFailure:
-			a.Findings.Add(finding.Degraded, "resource-failed", r.ID, f.Text, remedy)
+			a.Findings.Add(kind, r.ID, f.Text)
 		default:
-			a.Findings.Add(finding.Warning, "resource-failed", r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text, remedy)
+			a.Findings.Add(kind.Mild(true), r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text)
 		}
 	}
 }
 
-// pendingLevel judges an operation under way. Within its timeout it is ordinary work, unless
-// it follows a failure of the resource or the loss of a node.
-func (a *assessment) pendingLevel(failures []Failure) finding.Level {
-	if slices.ContainsFunc(failures, func(f Failure) bool { return !f.Unusable && a.Now.Sub(f.At) < recentFailure }) ||
+// recovers reports whether an operation under way follows a failure of the resource or the loss of a node.
+// Otherwise it is ordinary work within its timeout.
+func (a *assessment) recovers(failures []Failure) bool {
+	return slices.ContainsFunc(failures, func(f Failure) bool { return !f.Unusable && a.Now.Sub(f.At) < recentFailure }) ||
 		slices.ContainsFunc(a.Nodes, func(n Node) bool {
 			return n.State == Unclean || n.State == Offline && a.Local != nil && slices.Contains(a.Local.View.Lost, n.Name)
-		}) {
-		return finding.Degraded
-	}
-	return finding.Warning
+		})
 }
 
 // Banned reports whether a location constraint keeps a resource off a node.
@@ -504,13 +495,12 @@ func (a *assessment) whyUnpromoted(id, clone string) string {
 func (a *assessment) leftoverBans() {
 	for _, e := range a.Root.Path("configuration", "constraints").All("rsc_location") {
 		rsc, node := e.Get("rsc"), e.Get("node")
-		remedy := "quorate resource clear " + rsc
 		switch {
 		case node == "": // a rule, with a lifetime
 		case strings.HasPrefix(e.ID(), "cli-ban-"):
-			a.Findings.Add(finding.Warning, "forgotten-ban", rsc, fmt.Sprintf("%s is banned from %s without an end (%s), even if no other node is left", rsc, node, e.ID()), remedy)
+			a.Findings.Add(finding.ForgottenBan, rsc, node, e.ID())
 		case strings.HasPrefix(e.ID(), "cli-prefer-"):
-			a.Findings.Add(finding.Warning, "forgotten-move", rsc, fmt.Sprintf("%s is pinned to %s by a move (%s), and goes back whenever %[2]s returns", rsc, node, e.ID()), remedy)
+			a.Findings.Add(finding.ForgottenMove, rsc, node, e.ID())
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 const (
@@ -79,8 +80,7 @@ func (a *assessment) expires(at time.Time) {
 // ageFindings ends the report soon if it has a finding that follows the clock.
 func (a *assessment) ageFindings() {
 	for _, f := range a.Findings {
-		switch f.Code {
-		case "resource-failed", "resource-pending", "resource-down", "fence-loop", "fence-test-failed":
+		if f.Is(finding.ResourceFailed, finding.ResourcePending, finding.ResourceDown, finding.FenceLoop, finding.FenceTestFailed) {
 			a.expires(a.Now.Add(agingReuse))
 		}
 	}

@@ -2,7 +2,6 @@ package health
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -47,9 +46,7 @@ func (a *assessment) sameOutlets(conf *devices.Config) {
 				case !taken:
 					first[o] = user{use.Device, n.Name()}
 				case other.node != n.Name() && (other.device != use.Device || use.Port != n.Name() && o.plug == use.Port):
-					a.Findings.Add(finding.Degraded, "fence-config", use.Device,
-						fmt.Sprintf("fence device %s for %s switches the same machine or outlet as %s for %s: fencing would hit the wrong node", use.Device, n.Name(), other.device, other.node),
-						"correct the address or outlet with quorate resource set")
+					a.Findings.Add(finding.SameOutlet, use.Device, n.Name(), other.device, other.node)
 				}
 			}
 		}

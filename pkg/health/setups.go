@@ -41,7 +41,7 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 			}
 			o, found := unusable(s.Setup, list[i].Setup, finding.Permissions)
 			if own, other := s.UUID, list[i].UUID; own != "" && other != "" && own != other {
-				o, found = finding.Obstacle{Resource: r.ID, Cause: finding.OtherFilesystem, Remedy: unlessIntended("attach the same disk to both, and name it by UUID or by /dev/disk/by-id", r.ID),
+				o, found = finding.Obstacle{Resource: r.ID, Cause: finding.OtherFilesystem, Remedy: "attach the same disk to both, and name it by UUID or by /dev/disk/by-id" + finding.IfIntended(r.ID),
 					Text: fmt.Sprintf("its device holds another file system (UUID %s) than the one that is mounted on %s (%s)", own, list[i].node, other)}, true
 			}
 			if s.LocalOnly && !list[i].LocalOnly && len(list[i].Open) > 0 {
@@ -58,27 +58,24 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 			}
 			if at := slices.IndexFunc(list[i].Open, func(port uint16) bool { return s.Blocked[port] != "" }); at >= 0 {
 				blocked := portBlocked(s.Setup, list[i].Open[at], list[i].node) // the warning is among the differences
-				blocked.Remedy = unlessIntended(blocked.Remedy, r.ID)
+				blocked.Remedy += finding.IfIntended(r.ID)
 				obstacles[s.node] = append(obstacles[s.node], blocked)
 			}
 			if o, differs := otherAccess(s.Setup, list[i].Setup); differs {
-				o.Remedy = unlessIntended(o.Remedy, r.ID)
+				o.Remedy += finding.IfIntended(r.ID)
 				obstacles[s.node] = append(obstacles[s.node], o)
 			}
 			if o, _, uid := otherOwner(s.Setup, list[i].Setup, list[i].node); uid && s.DataShared { // the warning is among the differences
-				o.Remedy = unlessIntended(o.Remedy, r.ID)
+				o.Remedy += finding.IfIntended(r.ID)
 				obstacles[s.node] = append(obstacles[s.node], o)
 			}
 			if found {
 				o.Starts = true
 				obstacles[s.node] = append(obstacles[s.node], o)
-				a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: r.ID, Object: s.node,
-					Text: fmt.Sprintf("%s could not take over %s: %s", s.node, r.ID, o.Text), Remedy: o.Remedy})
+				a.Findings.Add(finding.Unfit.Because(o.Cause), r.ID, s.node, o.Text, o.Remedy)
 			}
 			for _, d := range differences(s.Setup, list[i].Setup, list[i].node) {
-				a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: d.Cause, Subject: r.ID, Object: s.node,
-					Text:   fmt.Sprintf("%s is not set up for %s as %s is: %s", s.node, r.ID, list[i].node, d.Text),
-					Remedy: unlessIntended(d.Remedy, r.ID)})
+				a.Findings.Add(finding.SetUpOtherwise.Because(d.Cause), r.ID, s.node, d.Text, d.Remedy+finding.IfIntended(r.ID), r.ID, list[i].node)
 			}
 		}
 	}

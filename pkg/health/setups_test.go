@@ -38,7 +38,7 @@ func TestSetups(t *testing.T) {
 		in.Local.Observed.Readiness.Setups, in.Members[0].Observed.Readiness.Setups = []finding.Setup{active}, []finding.Setup{c.standby}
 		var texts []string
 		for _, f := range assess(t, in).Findings {
-			if f.Code == finding.Unfit && f.Level == finding.Warning {
+			if f.Is(finding.Unfit) && f.Level == finding.Warning {
 				texts = append(texts, f.Text)
 			}
 		}

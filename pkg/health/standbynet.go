@@ -96,16 +96,13 @@ func (a *assessment) networks(obstacles map[string][]finding.Obstacle) {
 		}
 	}
 	for _, s := range order {
-		text := fmt.Sprintf("%s is not set up for %s as %s is: %s", s.standby, few(ids[s]), s.owner, s.Text)
-		if s.unfit {
-			text = fmt.Sprintf("%s could not take over %s: %s", s.standby, few(ids[s]), s.Text)
+		first := ids[s][0]
+		if remedy := s.Remedy + finding.IfIntended(first); s.unfit {
+			a.Findings.Add(finding.UnfitForSeveral.Because(s.Cause), first, s.standby, s.Text, remedy, few(ids[s]))
+		} else {
+			a.Findings.Add(finding.SetUpOtherwise.Because(s.Cause), first, s.standby, s.Text, remedy, few(ids[s]), s.owner)
 		}
-		a.Findings.Put(finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: s.Cause, Subject: ids[s][0], Object: s.standby, Text: text, Remedy: unlessIntended(s.Remedy, ids[s][0])})
 	}
-}
-
-func unlessIntended(remedy, id string) string {
-	return fmt.Sprintf("%s; if it is intended: quorate resource set %s --meta %s=false", remedy, id, finding.CompareAttribute)
 }
 
 func (s side) lacksRoutes(owner side, ip netip.Addr) (out []lack) {

@@ -97,12 +97,6 @@ func (a *assessment) unproved(g gaps) {
 	}
 }
 
-// Hanging is the finding about a check that does not end on a node.
-func Hanging(node string, o finding.Obstacle) finding.Finding {
-	return finding.Finding{Level: finding.Warning, Code: "not-inspected", Cause: finding.CheckHangs, Subject: node, Object: o.Resource,
-		Text: fmt.Sprintf("whether %s could take over %s is not known: %s", node, o.Resource, o.Text), Remedy: o.Remedy}
-}
-
 // hangingChecks reports the checks that do not end. What holds up a check would probably hold up
 // a start, so the cluster is degraded if that is so on every node that is left to take over.
 func (a *assessment) hangingChecks(g gaps, obstacles map[string][]finding.Obstacle) {
@@ -118,7 +112,7 @@ func (a *assessment) hangingChecks(g gaps, obstacles map[string][]finding.Obstac
 			hangs := g.of(n.Name, r.ID).Cause == finding.CheckHangs
 			if hangs && r.State != Disabled {
 				last = g.parts[[2]string{n.Name, r.ID}]
-				a.Findings.Put(Hanging(n.Name, last))
+				a.Findings.Add(finding.Hanging, n.Name, last.Resource, last.Text, last.Remedy)
 			}
 			switch {
 			case f == nil || n.Name == f.From || n.State != Online || n.Arbiter:
@@ -129,8 +123,7 @@ func (a *assessment) hangingChecks(g gaps, obstacles map[string][]finding.Obstac
 			}
 		}
 		if len(hung) > 0 && !hope && (f.Outcome == loss.Moves || f.Outcome == loss.Promotes) {
-			a.Findings.Put(finding.Finding{Level: finding.Degraded, Code: "not-checked", Cause: finding.CheckHangs, Subject: r.ID, Object: f.From, Remedy: last.Remedy,
-				Text: fmt.Sprintf("if %s is lost, no node is known to be able to take over %s (%s: %s)", f.From, r.ID, strings.Join(hung, ", "), last.Text)})
+			a.Findings.Add(finding.HangsEverywhere, r.ID, f.From, strings.Join(hung, ", "), last.Text, last.Remedy)
 		}
 	}
 }
@@ -138,23 +131,12 @@ func (a *assessment) hangingChecks(g gaps, obstacles map[string][]finding.Obstac
 // longSilence is when a member that does not answer is more than busy.
 const longSilence = 20 * time.Second
 
-// Silence is the finding about a member that does not answer. Heartbeats are small and answers
+// silentMembers reports the members whose findings are unknown. Heartbeats are small and answers
 // are not, so a path that loses large packets looks like this.
-func Silence(node string, level finding.Level) finding.Finding {
-	return finding.Finding{Level: level, Code: "not-checked", Subject: node,
-		Text:   node + " is a member but does not answer, so what is wrong there is not known: probably large packets are lost (MTU), or it is overloaded",
-		Remedy: "try ping -M do -s 1400 over the heartbeat links, and run quorate doctor on " + node}
-}
-
-// silentMembers reports the members whose findings are unknown.
 func (a *assessment) silentMembers() {
 	for _, n := range a.Nodes {
 		if silence := a.Silent[n.Name]; silence > 0 && n.State != Offline && n.State != Unclean {
-			level := finding.Warning
-			if silence >= longSilence || slices.Contains(a.stalled, n.Name) {
-				level = finding.Degraded
-			}
-			a.Findings.Put(Silence(n.Name, level))
+			a.Findings.Add(finding.Silent.Mild(silence < longSilence && !slices.Contains(a.stalled, n.Name)), n.Name)
 		}
 	}
 }

@@ -65,9 +65,9 @@ func TestRewordingChangesNoDecision(t *testing.T) {
 			cause finding.Cause
 			on    string
 			shown bool
-		}{{finding.Exclusion, "a", false}, {finding.HaCfDiffers, "a", true}, {finding.HaCfDiffers, "b", false}, {finding.DiskFull, "b", true}, {"of-a-later-version", "b", true}} {
+		}{{"exclusion", "a", false}, {"hacf-differs", "a", true}, {"hacf-differs", "b", false}, {"disk-full", "b", true}, {"of-a-later-version", "b", true}} {
 			nodes := map[string]*client.Status{"a": statusOf("a", "b"), "b": statusOf("b", "a")}
-			nodes[c.on].Findings = finding.List{{Level: finding.Degraded, Code: finding.Problem, Cause: c.cause, Subject: c.on, Text: words}}
+			nodes[c.on].Findings = finding.List{{Level: finding.Degraded, Code: "problem", Cause: c.cause, Subject: c.on, Text: words}}
 			nodes[c.on].Problems = []string{words}
 			want := []string{"healthy"}
 			if c.shown {

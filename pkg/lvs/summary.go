@@ -31,15 +31,6 @@ func ByService(reports []Report) [][]View {
 	return out
 }
 
-// fault is something wrong with a virtual service, or with a whole director if service is "".
-func fault(cause finding.Cause, service, text string) finding.Finding {
-	level := finding.Degraded
-	if cause == finding.NoRealServer {
-		level = finding.Down
-	}
-	return finding.Finding{Level: level, Code: finding.LoadBalancing, Cause: cause, Subject: service, Text: text, Remedy: "crm_mon -1 shows each real server as each director sees it"}
-}
-
 // Findings lists what is wrong. A drained server is not a fault, up or down.
 func Findings(reports []Report) finding.List {
 	out := directorFindings(reports)
@@ -47,8 +38,7 @@ func Findings(reports []Report) finding.List {
 		out = append(out, serviceFindings(views)...)
 		for _, g := range groupServers(views) {
 			if g.State == Down && !g.Drained {
-				text := fmt.Sprintf("%s: real server %s is down as seen from %s: %s", views[0].Name, g.Address, strings.Join(g.nodes, ", "), g.Reason)
-				out = append(out, fault(finding.RealServerDown, views[0].Name, text))
+				out = append(out, finding.RealServerDown.New(views[0].Name, g.Address, strings.Join(g.nodes, ", "), g.Reason))
 			}
 		}
 	}
@@ -58,7 +48,7 @@ func Findings(reports []Report) finding.List {
 func directorFindings(reports []Report) (out finding.List) {
 	for _, r := range reports {
 		for _, p := range r.Problems {
-			out = append(out, fault(finding.Director, "", "director "+r.Node+": "+p))
+			out = append(out, finding.DirectorFault.New(r.Node, p))
 		}
 	}
 	return out
@@ -72,18 +62,18 @@ func serviceFindings(views []View) (out finding.List) {
 		deciding = views
 	}
 	if !slices.ContainsFunc(deciding, func(v View) bool { return v.Serves() || v.Pending() }) {
-		text := name + ": NO REAL SERVER is in service"
 		if v := deciding[0]; v.Fallback != "" && v.Fault == "" {
-			text += "; clients get the fallback " + v.Fallback
+			out = append(out, finding.OnlyFallback.New(name, v.Fallback))
+		} else {
+			out = append(out, finding.NoRealServer.New(name))
 		}
-		out = append(out, fault(finding.NoRealServer, name, text))
 	}
 	for _, v := range views {
 		switch {
 		case v.Yields != "":
-			out = append(out, fault(finding.Director, name, fmt.Sprintf("%s: %s is unfit for the address: %s", name, v.Node, v.Yields)))
+			out = append(out, finding.DirectorUnfit.New(name, v.Node, v.Yields))
 		case v.Fault != "":
-			out = append(out, fault(finding.Director, name, fmt.Sprintf("%s: %s cannot forward: %s", name, v.Node, v.Fault)))
+			out = append(out, finding.CannotForward.New(name, v.Node, v.Fault))
 		}
 	}
 	return out

@@ -182,7 +182,7 @@ func TestOnlyUnlimitedAccountsSeeWhatChecksQuote(t *testing.T) {
 			{Cause: finding.PortTaken, Text: "port 80"}},
 		Unchecked: []finding.Obstacle{{Cause: finding.NotCheckable, Text: "hunter2"}},
 		Setups:    []finding.Setup{{Settings: map[string][]string{"hunter2": nil}, Unusable: map[string]finding.Obstacle{"k": {Cause: finding.Permissions, Text: "hunter2"}}, Blocked: map[uint16]string{80: "drop comment hunter2"}}}}},
-		Findings: finding.List{{Cause: finding.WritesBlocked, FromCheck: true, Text: "hunter2"}}, Problems: []string{"hunter2"}}
+		Findings: finding.List{{Cause: "writes-blocked", FromCheck: true, Text: "hunter2"}}, Problems: []string{"hunter2"}}
 	reader, err := asJoe(cluster(t, readAll), client.Request{Verb: client.VerbStatus})
 	if err != nil {
 		t.Fatal(err)

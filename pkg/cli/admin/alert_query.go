@@ -67,7 +67,7 @@ func list(in health.Input) []listed {
 		a.Kind, a.To = describe(in.Root, e)
 		for _, st := range append([]*client.Status{in.Local}, in.Members...) {
 			for _, f := range st.Findings {
-				if f.Object == a.Name && (f.Cause == finding.AlertUnusable || f.Cause == finding.AlertFailed) {
+				if f.Object == a.Name && f.Is(finding.AlertUnusable, finding.AlertFailed) {
 					a.Problems = append(a.Problems, f.Text)
 				}
 			}

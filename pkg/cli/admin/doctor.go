@@ -115,7 +115,7 @@ func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, 
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(silent)) {
-		f := health.Silence(name, finding.Degraded)
+		f := finding.Silent.New(name)
 		report.Findings = append(slices.DeleteFunc(report.Findings, f.Same), f)
 	}
 	var inspections []*doctor.Inspection
@@ -126,7 +126,7 @@ func diagnose(ctx context.Context, env *cli.Env, host doctor.Host) (*diagnosis, 
 		case exitcode.Of(errs[i]) == exitcode.NoPerm:
 			return nil, errs[i]
 		default:
-			report.Findings.Add(finding.Warning, "not-inspected", m.Name, fmt.Sprintf("%s could not be inspected: %v", m.Name, errs[i]), "run quorate doctor there")
+			report.Findings.Add(finding.NotInspected, m.Name, errs[i].Error())
 		}
 	}
 	return conclude(report, inspections), nil
@@ -139,7 +139,7 @@ func diagnoseOffline(ctx context.Context, host doctor.Host, cause error) (*diagn
 	}
 	host.Name, host.Root = strings.ToLower(name), doctor.StoredConfiguration(host.StateDir)
 	report := health.Unreachable(cause)
-	report.Findings[0].Remedy = "correct any other finding, then run: systemctl enable --now quorate"
+	report.Findings[0] = finding.DaemonDownInspected.New(cause.Error())
 	in := doctor.Inspect(ctx, host)
 	if in.Arbiter {
 		report.Findings = finding.List{}

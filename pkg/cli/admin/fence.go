@@ -28,7 +28,7 @@ func NewFence(env *cli.Env) *cobra.Command {
 		return editCommand(env, &cobra.Command{Use: use, Short: short, Long: long, Args: cobra.NoArgs}, func(ctx context.Context, r *runner.Runner, _ []string) error {
 			report, err := r.Do(ctx, edit.Request{Do: edit.Option, Name: "stonith-enabled", Value: value})
 			if report != nil {
-				printOnly(env.Stdout, report, "unsafe-pair")
+				printOnly(env.Stdout, report, finding.UnsafePair)
 			}
 			return err
 		})
@@ -112,13 +112,13 @@ func reportDevice(ctx context.Context, env *cli.Env, id string, report *health.R
 		return fmt.Errorf("%s is stored, but not tested: %w", id, err)
 	}
 	printFenceTests(env.Stdout, tests)
-	printOnly(env.Stdout, report, "fencing-off", "unfenceable")
+	printOnly(env.Stdout, report, finding.FencingOff, finding.Unfenceable)
 	if failedTests(tests) > 0 {
 		return fmt.Errorf("%s is stored, but does not work; correct it with: quorate resource set %[1]s PARAMETER=VALUE", id)
 	}
 	return nil
 }
 
-func printOnly(w io.Writer, report *health.Report, codes ...string) {
-	printFindings(w, slices.DeleteFunc(slices.Clone(report.Findings), func(f finding.Finding) bool { return !slices.Contains(codes, f.Code) }))
+func printOnly(w io.Writer, report *health.Report, kinds ...*finding.Kind) {
+	printFindings(w, slices.DeleteFunc(slices.Clone(report.Findings), func(f finding.Finding) bool { return !f.Is(kinds...) }))
 }

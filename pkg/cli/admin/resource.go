@@ -148,7 +148,7 @@ func checkMoved(report *health.Report, id, node string) error {
 			continue
 		}
 		at := x.Nodes
-		if len(x.Promoted) > 0 || slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.Code == "not-promoted" && f.Subject == x.ID }) {
+		if len(x.Promoted) > 0 || slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.Is(finding.NotPromoted) && f.Subject == x.ID }) {
 			at = x.Promoted
 		}
 		if !slices.ContainsFunc(at, func(n string) bool { return strings.EqualFold(n, node) }) {

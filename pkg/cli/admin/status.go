@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs"
@@ -85,7 +86,7 @@ func daemonDown(err error) bool {
 // Problems returns what a daemon reports, after the causes of its network trouble.
 func Problems(st *client.Status) (texts []string) {
 	if st.Partial {
-		return []string{health.PartialView}
+		return []string{finding.PartialView.New().Text}
 	}
 	for _, f := range health.Network(st) {
 		texts = append(texts, f.Text+"; "+f.Remedy)

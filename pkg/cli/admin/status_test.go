@@ -15,7 +15,7 @@ func TestStatusFitsOneScreen(t *testing.T) {
 	r := &health.Report{State: finding.Down, Node: "a", Directors: []lvs.Report{{}}}
 	for i := range 500 {
 		r.Resources = append(r.Resources, health.Resource{ID: fmt.Sprint("r", i), State: health.Running})
-		r.Findings.Add(finding.Down, "x", "", fmt.Sprint("\x1b[2J\n", i), "remedy")
+		r.Findings.Add(finding.DaemonDown, fmt.Sprint("\x1b[2J\n", i))
 	}
 	r.Resources[499].State = health.Failed
 	var out strings.Builder

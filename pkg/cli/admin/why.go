@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -144,7 +145,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, args []string) error {
 // caveats says why the answer may miss a resource that runs.
 func caveats(doc *source.Document) (notes []string) {
 	if doc.Partial {
-		notes = append(notes, health.PartialView)
+		notes = append(notes, finding.PartialView.New().Text)
 	}
 	if doc.Live && doc.Root.Get("have-quorum") == "0" {
 		notes = append(notes, "this node has no quorum, and cannot know what runs on a node that it does not reach")

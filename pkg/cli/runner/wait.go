@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -237,9 +238,9 @@ func (r *Runner) outcome(ctx context.Context, c *client.Client, ids, dependents 
 			text = fmt.Errorf("%s\n  fix: %s", f.Text, f.Remedy)
 		}
 		switch {
-		case f.Code == "resource-down" && ids[f.Subject] && !dependents[f.Subject], f.Code == "no-quorum":
+		case f.Is(finding.ResourceDown) && ids[f.Subject] && !dependents[f.Subject], f.Is(finding.NoQuorum):
 			failed = append(failed, text)
-		case f.Code == "no-fence-device":
+		case f.Is(finding.NoFenceDevice):
 			causes = append(causes, text)
 		case ids[f.Subject]:
 			fmt.Fprintln(r.Env.Stdout, "note:", text)

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -23,8 +22,7 @@ func compareBoot(fs *finding.List, all []*Inspection) {
 	i := slices.IndexFunc(all, func(in *Inspection) bool { return in.AtBoot != nil && *in.AtBoot })
 	for _, in := range all {
 		if i >= 0 && in.AtBoot != nil && !*in.AtBoot {
-			fs.Add(finding.Warning, "disabled-at-boot", in.Node,
-				fmt.Sprintf("quorate.service is enabled on %s but not on %s, which would not rejoin after a reboot", all[i].Node, in.Node), "on "+in.Node+": systemctl enable quorate")
+			fs.Add(finding.DisabledAtBoot, in.Node, all[i].Node)
 		}
 	}
 }

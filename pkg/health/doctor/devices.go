@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"sync"
@@ -42,8 +41,7 @@ func (in inspector) fenceDevices(ctx context.Context, res *pengine.Result) {
 			what = "cannot be resolved"
 		}
 		if errs[i] != nil {
-			in.Findings.Add(finding.Warning, "fence-unreachable", device[0], fmt.Sprintf("fence device %s seems unreachable from %s: its address %s %s", device[0], in.Name, device[1], what),
-				"check the address, the device's power and cable, and the route and firewall on the way")
+			in.Findings.Add(finding.FenceUnreachable, device[0], in.Name, device[1], what)
 		}
 	}
 }

@@ -4,7 +4,6 @@ package doctor
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -93,10 +92,10 @@ func Merge(fs *finding.List, all []*Inspection) {
 		if directives := differingDirectives(all); d.name == "ha.cf" && directives != "" {
 			d.text = directives
 		}
-		fs.Add(finding.Warning, "file-differs", d.name, fmt.Sprintf("%s differs between nodes: %s", d.name, d.text), "copy the right version to every node")
+		fs.Add(finding.FileDiffers, d.name, d.text)
 	}
 	for _, d := range differences(all, func(in *Inspection) map[string]string { return in.MTU }) {
-		fs.Add(finding.Warning, "mtu", d.name, fmt.Sprintf("the MTU of %s differs between nodes: %s", d.name, d.text), "set the same MTU everywhere: ip link set "+d.name+" mtu N")
+		fs.Add(finding.MTUDiffers, d.name, d.text)
 	}
 	compareBoot(fs, all)
 	*fs = withoutEchoes(*fs)

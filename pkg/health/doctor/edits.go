@@ -15,12 +15,12 @@ import (
 func NextStart(node, configDir string, running *hacf.Config) finding.List {
 	in := inspector{Host{Name: node, ConfigDir: configDir}, &Inspection{Files: map[string]string{}}}
 	conf, _ := in.hacf(), in.authkeys()
-	found := slices.DeleteFunc(in.Findings, func(f finding.Finding) bool { return f.Code != "bad-file" })
+	found := slices.DeleteFunc(in.Findings, func(f finding.Finding) bool { return !f.Is(finding.BadFile) })
 	if conf == nil {
 		return found
 	}
 	if edits := edited(running, conf); len(edits) > 0 {
-		found.Add(finding.Warning, "not-reloaded", node, fmt.Sprintf("ha.cf on %s has changed since its daemon started: %s", node, strings.Join(edits, ", ")), "run quorate restart there, or undo the change")
+		found.Add(finding.HaCfEdited, node, strings.Join(edits, ", "))
 	}
 	return found
 }

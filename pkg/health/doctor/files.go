@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -30,13 +31,12 @@ func fingerprint(text string) string { return fmt.Sprintf("%.2x", sha256.Sum256(
 
 // badFile reports a file with which the daemon would not start.
 func (in inspector) badFile(err error) {
-	const remedy = "correct the file; the daemon does not start with it"
 	var list diag.Errors
 	if !errors.As(err, &list) {
-		in.Findings.Add(finding.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, strings.Join(strings.Fields(err.Error()), " ")), remedy)
+		in.Findings.Add(finding.BadFile, in.Name, strings.Join(strings.Fields(err.Error()), " "))
 	}
 	for _, d := range list {
-		in.Findings.Add(finding.Degraded, "bad-file", in.Name, fmt.Sprintf("on %s: %s", in.Name, d), remedy)
+		in.Findings.Add(finding.BadFile, in.Name, d.String())
 	}
 }
 
@@ -53,7 +53,7 @@ func (in inspector) hacf() *hacf.Config {
 	}
 	in.Files["ha.cf"], in.Digest, in.Settings = fingerprint(conf.Digest()), conf.Digest(), conf.Params()
 	if _, err := os.Stat(conf.Watchdog); conf.Watchdog != "" && err != nil {
-		in.Findings.Add(finding.Degraded, "no-watchdog", in.Name, fmt.Sprintf("the watchdog %s of ha.cf does not exist on %s", conf.Watchdog, in.Name), "load its driver (without hardware: modprobe softdog)")
+		in.Findings.Add(finding.NoWatchdog, in.Name, conf.Watchdog)
 	}
 	return conf
 }
@@ -65,13 +65,12 @@ func (in inspector) authkeys() *link.Keys {
 		return nil
 	}
 	in.Files["authkeys"] = fingerprint(fmt.Sprint(*keys))
-	const rotate = `change to an aes-gcm key: see "Rotate the cluster key" in docs/operations.md`
 	if m := keys.ByID[keys.Sign].Method; m != link.AESGCM {
-		in.Findings.Add(finding.Warning, "not-encrypted", "authkeys", fmt.Sprintf("cluster traffic is not encrypted (authkeys uses %s): passwords in the configuration cross the wire in clear", m), rotate)
+		in.Findings.Add(finding.NotEncrypted, "authkeys", string(m))
 	}
 	for _, k := range keys.ByID {
 		if k.Method == link.CRC {
-			in.Findings.Add(finding.Warning, "not-authenticated", "authkeys", "authkeys accepts crc: any host on the link can join or command the cluster", "remove the crc line once another key is in use")
+			in.Findings.Add(finding.NotAuthenticated, "authkeys")
 		}
 	}
 	return keys
@@ -93,11 +92,11 @@ func (in inspector) haresources(ctx context.Context, conf *hacf.Config) {
 		in.badFile(err)
 	}
 	for _, mistake := range configcheck.Haresources(ctx, groups, in.catalog()) {
-		code := "config"
+		kind := finding.BadResourceLine
 		if mistake.Missing != (agentmeta.Name{}) {
-			code = "agent-missing"
+			kind = finding.LacksScript
 		}
-		in.Findings.Add(finding.Degraded, code, in.Name, fmt.Sprintf("on %s: %s:%d: %s", in.Name, path, mistake.Line, mistake.Text), "correct the line on all nodes, or install the script; then: quorate reload")
+		in.Findings.Add(kind, in.Name, path, strconv.Itoa(mistake.Line), mistake.Text)
 	}
 	in.compareFile(path)
 }
@@ -132,6 +131,6 @@ func (in inspector) compareFile(path string) {
 func (in inspector) diskSpace() {
 	var fs unix.Statfs_t
 	if in.Status == nil && unix.Statfs(in.StateDir, &fs) == nil && (fs.Blocks > 0 && fs.Bavail*uint64(fs.Bsize) < 1<<20 || fs.Flags&unix.ST_RDONLY != 0) {
-		in.Findings.Add(finding.Degraded, "disk-full", in.Name, fmt.Sprintf("the file system of %s on %s is full or read-only", in.StateDir, in.Name), "free some space, or mount it read-write")
+		in.Findings.Add(finding.NoRoomToStart, in.Name, in.StateDir)
 	}
 }

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -17,19 +16,16 @@ import (
 func (in inspector) firewall(ctx context.Context, port int, silent bool, peers []string) {
 	wall, err := firewall.Read(ctx)
 	if err != nil {
-		in.Findings.Add(finding.Warning, "not-inspected", in.Name, fmt.Sprintf("whether %s blocks UDP port %d is not known: %v", in.Name, port, err),
-			"run quorate doctor as root, with nft or iptables installed")
+		in.Findings.Add(finding.FirewallUnread, in.Name, strconv.Itoa(port), err.Error())
 		return
 	}
 	for _, l := range wall.Listings {
 		if rule := blockingRule(l.Text, port); rule != "" && (silent || namesPort(ruleWords(rule), port)) {
-			in.Findings.Add(finding.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to block UDP port %d: %s", in.Name, port, rule),
-				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, l.Command))
+			in.Findings.Add(finding.PortDropped, in.Name, strconv.Itoa(port), l.Command, rule)
 			return
 		}
 		if rule, what := peerRule(l.Text, port, peers); rule != "" {
-			in.Findings.Add(finding.Degraded, "firewall", in.Name, fmt.Sprintf("the firewall on %s appears to drop the heartbeats %s: %s", in.Name, what, rule),
-				fmt.Sprintf("allow UDP port %d between the nodes; %s shows the rules", port, l.Command))
+			in.Findings.Add(finding.PeerDropped, in.Name, strconv.Itoa(port), l.Command, rule, what)
 			return
 		}
 	}

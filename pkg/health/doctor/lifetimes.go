@@ -2,11 +2,11 @@ package doctor
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -68,22 +68,16 @@ func (in inspector) lifetimes(res *pengine.Result, deadtime time.Duration, crm b
 		return text + "; without a watchdog an address can then be on two nodes if daemon and guard both fail"
 	}
 	if running["ntpd"] != nil && len(all) > 0 && deadtime < ntpdDeadtime {
-		in.Findings.Add(finding.Warning, "address-lifetime", in.Name,
-			fmt.Sprintf("ntpd on %s may never answer on %s: it looks for new addresses after two seconds without a change, and at deadtime %v their lifetimes are renewed more often", in.Name, strings.Join(all, ", "), deadtime),
-			fmt.Sprintf("set deadtime to at least %.0f, or use chrony%s", ntpdDeadtime.Seconds(), off(all)))
+		in.Findings.Add(finding.LifetimeDisturbsNTP, in.Name, strings.Join(all, ", "), deadtime.String(), strconv.Itoa(int(ntpdDeadtime.Seconds())), off(all))
 	}
 	if running["dnsmasq"] == nil || len(advertised) == 0 {
 		return
 	}
 	switch found, unread := constructs(running["dnsmasq"], "/etc/dnsmasq.conf"); {
 	case found:
-		in.Findings.Add(finding.Warning, "address-lifetime", in.Name,
-			fmt.Sprintf("dnsmasq on %s has a dhcp-range with constructor:, which hands the lifetime of %s, a few seconds, to its clients", in.Name, strings.Join(advertised, ", ")),
-			"write the prefix in dhcp-range instead"+off(advertised))
+		in.Findings.Add(finding.LifetimeHandedOut, in.Name, strings.Join(advertised, ", "), off(advertised))
 	case unread != nil:
-		in.Findings.Add(finding.Warning, "address-lifetime", in.Name,
-			fmt.Sprintf("dnsmasq on %s may hand the lifetime of %s, a few seconds, to its clients; its configuration was not checked: %v", in.Name, strings.Join(advertised, ", "), unread),
-			"make sure that no dhcp-range has constructor:")
+		in.Findings.Add(finding.LifetimeMayBeHandedOut, in.Name, strings.Join(advertised, ", "), unread.Error())
 	}
 }
 

@@ -52,7 +52,7 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 	for _, port := range slices.Compact(ports) {
 		silent, taken := in.missesPeer(), in.portTaken(port)
 		if in.Arbiter && !taken {
-			in.Findings.Add(finding.Down, "daemon-down", in.Name, "the arbiter is not running on "+in.Name, "start it: quorate arbiter")
+			in.Findings.Add(finding.ArbiterDown, in.Name)
 		}
 		if !taken && in.Status == nil && keys != nil {
 			silent = !in.listen(port, *keys, min(2*conf.Keepalive, 5*time.Second))
@@ -75,9 +75,7 @@ func (in inspector) duplicates(ctx context.Context, interfaces []string) {
 		}
 		owners := readiness.Duplicates(ctx, found.Attrs().Name, in.Root)
 		for _, ip := range slices.SortedFunc(maps.Keys(owners), netip.Addr.Compare) {
-			in.Findings.Add(finding.Degraded, "duplicate-address", in.Name,
-				fmt.Sprintf("another machine (%s) also answers for %s, the address of %s on %s, and may get the heartbeats that are meant for %[3]s", owners[ip], ip, in.Name, name),
-				"give that machine another address; the switch shows the port of its MAC address")
+			in.Findings.Add(finding.DuplicateAddress, in.Name, name, ip.String(), owners[ip].String())
 		}
 	}
 }
@@ -99,13 +97,13 @@ func (in inspector) peerOutside() bool {
 func (in inspector) usable(m hacf.Medium) bool {
 	found, err := netlink.LinkByName(m.Iface) // also by an alternative name
 	if err != nil {
-		in.Findings.Add(finding.Degraded, "interface", in.Name, fmt.Sprintf("the interface %s of ha.cf does not exist on %s", m.Iface, in.Name), "correct ha.cf; ip -br link lists the interfaces")
+		in.Findings.Add(finding.NoInterface, in.Name, m.Iface)
 		return false
 	}
 	ifi := found.Attrs()
 	in.MTU[m.Iface] = strconv.Itoa(ifi.MTU)
 	if ifi.Flags&net.FlagRunning == 0 {
-		in.Findings.Add(finding.Degraded, "interface", in.Name, fmt.Sprintf("the interface %s on %s is down or has no carrier", m.Iface, in.Name), "check the cable, and: ip link set "+m.Iface+" up")
+		in.Findings.Add(finding.InterfaceDown, in.Name, m.Iface)
 		return false
 	}
 	return true
@@ -120,7 +118,7 @@ func (in inspector) portTaken(port int) (taken bool) {
 		name, _ := os.ReadFile("/proc/" + pid + "/comm") // it may have ended
 		program := strings.TrimSpace(string(name))
 		if taken = true; program != "quorate" { // an arbiter, or the daemon on its other links
-			in.Findings.Add(finding.Degraded, "port-in-use", in.Name, fmt.Sprintf("UDP port %d on %s is in use by %s (pid %s)", port, in.Name, program, pid), "stop that program, or change udpport in ha.cf on all nodes")
+			in.Findings.Add(finding.PortInUse, in.Name, strconv.Itoa(port), program, pid)
 		}
 	}
 	return taken
@@ -154,7 +152,7 @@ func portOwners(port int) (pids []string) {
 func (in inspector) listen(port int, keys link.Keys, window time.Duration) (arrived bool) {
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{Port: port})
 	if errors.Is(err, syscall.EADDRINUSE) {
-		in.Findings.Add(finding.Degraded, "port-in-use", in.Name, fmt.Sprintf("UDP port %d on %s is in use", port, in.Name), "ss -ulpn shows by what")
+		in.Findings.Add(finding.PortInUseByUnknown, in.Name, strconv.Itoa(port))
 	}
 	if err != nil {
 		return false
@@ -167,7 +165,7 @@ func (in inspector) listen(port int, keys link.Keys, window time.Duration) (arri
 			return arrived
 		}
 		if keys.Rejects(buf[:n]) {
-			in.Findings.Add(finding.Degraded, "wrong-key", in.Name, fmt.Sprintf("the key in authkeys on %s does not match the heartbeats from %s", in.Name, from.Addr().Unmap()), "copy authkeys from a working node")
+			in.Findings.Add(finding.WrongKeyOffline, in.Name, from.Addr().Unmap().String())
 		}
 	}
 }
@@ -211,8 +209,7 @@ func otherPorts(ours []int, keys link.Keys, window time.Duration) map[string]int
 func (in inspector) portsDiffer(conf *hacf.Config, own int, heard map[string]int) {
 	for _, node := range slices.Sorted(maps.Keys(heard)) {
 		if node != in.Name && (conf.HasNode(node) || conf.HasArbiter(node)) {
-			in.Findings.Add(finding.Degraded, "port-differs", node, fmt.Sprintf("%s sends its heartbeats to UDP port %d, but udpport in ha.cf on %s is %d", node, heard[node], in.Name, own),
-				"set the same udpport on all nodes, then stop and start the daemon whose file was wrong")
+			in.Findings.Add(finding.PortDiffers, node, strconv.Itoa(heard[node]), in.Name, strconv.Itoa(own))
 		}
 	}
 }
@@ -234,7 +231,7 @@ func (in inspector) pathMTU(ctx context.Context, peers []string) {
 	wg.Wait()
 	for i, host := range peers {
 		if narrow[i] {
-			in.Findings.Add(finding.Degraded, "mtu", in.Name, fmt.Sprintf("MTU problem between %s and %s: small packets pass, packets of %d bytes do not", in.Name, host, largestFrame), "set the same MTU on both ends and on every switch or tunnel between them")
+			in.Findings.Add(finding.NarrowPath, in.Name, host, strconv.Itoa(largestFrame))
 		}
 	}
 }

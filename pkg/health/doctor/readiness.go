@@ -2,13 +2,11 @@ package doctor
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/readiness"
 )
 
@@ -31,24 +29,25 @@ func (in inspector) readiness(ctx context.Context) {
 		ready = in.Status.Observed.Readiness
 	}
 	if ready == nil || time.Since(ready.At) > freshFor {
-		in.Findings.Add(finding.Warning, "not-inspected", in.Name, in.Name+" could not finish checking whether it could take over the resources",
-			"run quorate doctor again when nothing is starting or stopping")
+		in.Findings.Add(finding.RoundUnfinished, in.Name)
 	}
 	if ready == nil {
 		return
 	}
 	for _, o := range ready.Obstacles {
-		f := finding.Finding{Level: finding.Warning, Code: finding.Unfit, Cause: o.Cause, Subject: o.Resource, Object: in.Name,
-			Text: fmt.Sprintf("%s could not take over %s: %s", in.Name, o.Resource, o.Text), Remedy: o.Remedy}
-		if o.Cause == finding.AgentMissing || o.Cause == finding.SecretMissing { // which have been codes of their own for longer
-			f.Level, f.Code = finding.Degraded, string(o.Cause)
+		kind := finding.Unfit
+		switch o.Cause {
+		case finding.AgentMissing:
+			kind = finding.LacksAgent
+		case finding.SecretMissing:
+			kind = finding.LacksSecret
 		}
-		in.Findings.Put(f)
+		in.Findings.Add(kind.Because(o.Cause), o.Resource, in.Name, o.Text, o.Remedy)
 	}
 	in.Unchecked = ready.Unchecked
 	for _, o := range ready.Unchecked {
 		if o.Cause == finding.CheckHangs {
-			in.Findings.Put(health.Hanging(in.Name, o))
+			in.Findings.Add(finding.Hanging, in.Name, o.Resource, o.Text, o.Remedy)
 		}
 	}
 }
@@ -63,7 +62,7 @@ func refuted(all []*Inspection, f finding.Finding) bool {
 // The entry there then gets the doctor's code and level.
 func mergeObstacle(list finding.List, f finding.Finding) (found bool) {
 	for i, g := range list {
-		if f.Cause != "" && g.Code == finding.Unfit && g.Cause == f.Cause && g.Subject == f.Subject && g.Object == f.Object {
+		if f.Cause != "" && g.Is(finding.Unfit) && g.Cause == f.Cause && g.Subject == f.Subject && g.Object == f.Object {
 			list[i].Level, list[i].Code, found = f.Level, f.Code, true
 		}
 	}
@@ -74,7 +73,7 @@ func mergeObstacle(list finding.List, f finding.Finding) (found bool) {
 func withoutEchoes(list finding.List) finding.List {
 	outside := map[string]bool{}
 	for _, f := range list {
-		outside[f.Object] = outside[f.Object] || f.Cause == finding.RunsOutside
+		outside[f.Object] = outside[f.Object] || f.Is(finding.RunsOutside)
 	}
-	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Cause == finding.AddressTaken && outside[f.Object] })
+	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Is(finding.AddressTaken) && outside[f.Object] })
 }

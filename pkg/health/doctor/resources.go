@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -36,11 +35,11 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 		switch {
 		case f.UnknownNode != "":
 			if conf != nil && !conf.HasNode(f.UnknownNode) { // or it has yet to join
-				in.Findings.Add(finding.Warning, "config", f.ID, f.Text, "correct the name, or remove what refers to it")
+				in.Findings.Add(finding.NamesNoNode, f.ID, f.Text)
 			}
 		case f.Missing == agentmeta.Name{}:
 			if f.Severity != diag.Info {
-				in.Findings.Add(finding.Warning, "config", f.ID, f.Text, "")
+				in.Findings.Add(finding.Mistake, f.ID, f.Text)
 			}
 		}
 	}
@@ -73,8 +72,7 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 	for _, u := range enabledUnits() {
 		_, unguarded := os.Stat(filepath.Join("/etc/systemd/system", u+".d", unit.DropInName))
 		if unguarded != nil && (u == r.Type() || u == r.Type()+".service") {
-			in.Findings.Add(finding.Warning, "enabled-at-boot", r.XMLID(),
-				fmt.Sprintf("%s is managed by the cluster but also enabled in systemd on %s: after a reboot it would run twice", u, in.Name), "on "+in.Name+": systemctl disable "+u)
+			in.Findings.Add(finding.EnabledAtBoot, r.XMLID(), in.Name, u)
 		}
 	}
 }
@@ -82,8 +80,7 @@ func (in inspector) startedAtBoot(r pengine.Resource) {
 func (in inspector) mountedAtBoot(id, directory string) {
 	text, _ := bounded.ReadFile("/etc/fstab", bounded.Config) // without one, nothing is mounted
 	if mounts(string(text), directory) {
-		in.Findings.Add(finding.Warning, "enabled-at-boot", id,
-			fmt.Sprintf("%s is managed by the cluster but also in /etc/fstab on %s: after a reboot it would be mounted twice", directory, in.Name), "remove the line, or add the option noauto")
+		in.Findings.Add(finding.MountedAtBoot, id, in.Name, directory)
 	}
 }
 

@@ -32,7 +32,7 @@ func (in inspector) standby(r pengine.Resource, n pengine.Node, params map[strin
 			path = filepath.Join(data, path)
 		}
 		if why := replicationError(tail(path)); why != "" {
-			in.Findings.Add(finding.Warning, "not-replicating", r.XMLID(), fmt.Sprintf("%s on %s does not replicate: %.300s", r.XMLID(), in.Name, why), "correct that; the server's log is "+path)
+			in.Findings.Add(finding.StandbyLogsError, r.XMLID(), in.Name, fmt.Sprintf("%.300s", why), path)
 		}
 	}
 }

@@ -25,7 +25,7 @@ func scrape() string {
 		Status: &client.Status{Node: "a", Observed: &client.Observed{}, Lease: ccm.LeaseState{Valid: true, Stop: now.Add(1500 * time.Millisecond)},
 			Peers:   []ccm.PeerStatus{{Name: "b", Links: []ccm.LinkStatus{{Name: "eth1"}}}},
 			Fencing: []fencing.Event{{Target: "b", Action: "reboot", Status: fencing.Success, Completed: 4000}}},
-		Report: &health.Report{State: finding.Degraded, Findings: finding.List{{Level: finding.Degraded, Code: "node-down"}, {Level: finding.Degraded, Code: finding.Problem, Cause: finding.DiskFull}},
+		Report: &health.Report{State: finding.Degraded, Findings: finding.List{{Level: finding.Degraded, Code: "node-down"}, {Level: finding.Degraded, Code: "problem", Cause: "disk-full"}},
 			Nodes:      []health.Node{{Name: "b", State: health.Offline}},
 			Resources:  []health.Resource{{ID: "vip", State: health.Running, Nodes: []string{"a"}, FailCounts: map[string]int{"a": 2}}},
 			Losses:     []health.Loss{{Loss: loss.Loss{Node: "a", Effects: []loss.Effect{{Resource: "vip", Outcome: loss.Nowhere}}}}, {Loss: loss.Loss{Node: "c"}}},

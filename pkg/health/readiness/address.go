@@ -79,9 +79,7 @@ func (r *round) contested(ctx context.Context, checked []*check) map[string]find
 	for l, ips := range ask {
 		owners, _ := r.host.owners(ctx, l, ips, func(ip netip.Addr) bool { return ids[ip] != "" }) // nothing is said to be free
 		for ip, owner := range owners {
-			out[ids[ip]] = finding.List{{Level: finding.Degraded, Code: finding.Problem, Cause: finding.AddressTaken, Object: ids[ip],
-				Text:   fmt.Sprintf("another machine (%s) also answers for the address %s of %s on %s", owner, ip, ids[ip], l.Name),
-				Remedy: "remove the address from that machine, or choose another; a real server of direct routing must not answer ARP for it"}}
+			out[ids[ip]] = finding.List{finding.AddressTaken.New(ids[ip], ip.String(), l.Name, owner.String())}
 		}
 	}
 	return out

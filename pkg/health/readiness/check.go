@@ -243,12 +243,8 @@ func (c *check) probe(ctx context.Context, s *service) bool {
 	if r.Status != lrmcore.Done || r.RC != lrmcore.OK && r.RC != lrmcore.RunningPromoted {
 		return false
 	}
-	c.Found = append(c.Found, outside(c.id, fmt.Sprintf("%s (%s) is running on %s, where the cluster has not started it", c.id, c.agent, c.Node), "stop it on "+c.Node+", and check whether it starts at boot or has survived its agent's stop"))
+	c.Found = append(c.Found, finding.RunsOutside.New(c.id, c.Node, c.agent))
 	return true
-}
-
-func outside(id, text, remedy string) finding.Finding {
-	return finding.Finding{Level: finding.Degraded, Code: finding.Problem, Cause: finding.RunsOutside, Object: id, Text: text, Remedy: remedy}
 }
 
 // setByHand reports an address or a mount that is on this node although the cluster has not put it there.
@@ -258,11 +254,9 @@ func (r *round) setByHand(rsc *resource) finding.List {
 	}
 	var f finding.Finding
 	if l, own := r.host.holder(rsc.address); l != nil && !rsc.scopedAwayFrom(l) {
-		f = outside(rsc.id, fmt.Sprintf("the address %s of %s is set on %s of %s, where the cluster has not started it", rsc.address, rsc.id, l.Name, r.Node),
-			fmt.Sprintf("if it is the node's own, give %s another; otherwise, on %s: ip address del %s dev %s; remove it from the network configuration too", rsc.id, r.Node, own, l.Name))
+		f = finding.SetOutside.New(rsc.id, r.Node, rsc.address.String(), own.String(), l.Name)
 	} else if m, ok := r.host.mounts[rsc.directory]; ok && m.isOf(rsc.op.Params["device"]) {
-		f = outside(rsc.id, fmt.Sprintf("%s of %s is mounted on %s, where the cluster has not started it", rsc.directory, rsc.id, r.Node),
-			fmt.Sprintf("on %s: umount %s; a file system that two nodes mount may be damaged", r.Node, rsc.directory))
+		f = finding.MountedOutside.New(rsc.id, r.Node, rsc.directory)
 	}
 	if f.Text == "" || slices.ContainsFunc(r.resources, func(o *resource) bool {
 		return (o.here || !o.alone) && o.address == rsc.address && o.directory == rsc.directory

@@ -43,7 +43,7 @@ func (c *check) judgeReadLock(answer string) {
 	}
 	// Clients may give up and try again, so that none of them waits for long.
 	if waited, _ := strconv.ParseFloat(m[1], 64); waited > 0 && c.lasts("lock") || waited >= grace.Seconds() {
-		c.problem(finding.Degraded, finding.WritesBlocked, "end the session that holds it, often that of a backup; see SHOW PROCESSLIST there",
+		c.problem(finding.WritesBlocked, "end the session that holds it, often that of a backup; see SHOW PROCESSLIST there",
 			"writes hang: they have waited for 30 s or more for the global read lock, as after FLUSH TABLES WITH READ LOCK")
 	}
 }
@@ -58,6 +58,6 @@ func (c *check) judgeConnections(answer string) {
 		full = connected > limit // this question has taken the one that is kept for an administrator
 	}
 	if full {
-		c.problem(finding.Degraded, finding.ServiceHangs, "end idle or stuck sessions, or raise max_connections", "it refuses new clients with error 1040, because all of max_connections are in use")
+		c.problem(finding.ServiceHangs, "end idle or stuck sessions, or raise max_connections", "it refuses new clients with error 1040, because all of max_connections are in use")
 	}
 }

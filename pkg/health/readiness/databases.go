@@ -274,7 +274,7 @@ func (c *check) noteIgnoredOptions(files []string) {
 			continue
 		}
 		if slices.ContainsFunc(statements(readText(file)), func(words []string) bool { return words[0][0] != '[' }) {
-			c.problem(finding.Warning, finding.Permissions, c.say("chmod o-w %s", file), "the option file %s is world-writable (mode %04o), so the server ignores it when it starts", file, st.Mode().Perm())
+			c.problem(finding.OptionFileIgnored, c.say("chmod o-w %s", file), "the option file %s is world-writable (mode %04o), so the server ignores it when it starts", file, st.Mode().Perm())
 		}
 	}
 }

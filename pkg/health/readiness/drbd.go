@@ -22,7 +22,7 @@ func (c *check) askDRBD(ctx context.Context) {
 	}
 	if c.role.promoted {
 		if config, _ := c.ask(ctx, nil, nil, "drbdadm", "-c", c.param("drbdconf", "/etc/drbd.conf"), "dump", c.param("drbd_resource", "")); lateUnfence.Get().MatchString(config) {
-			c.problem(finding.Warning, finding.NotValid, "rename the handler to unfence-peer on both nodes",
+			c.problem(finding.WrongDRBDHandler, "rename the handler to unfence-peer on both nodes",
 				"crm-unfence-peer is the handler after-resync-target, so a link that fails twice in a row can leave outdated data free to be promoted")
 		}
 	}
@@ -32,7 +32,7 @@ func (c *check) askDRBD(ctx context.Context) {
 	case !ok:
 		c.unanswered()
 	case c.role.promoted && stale != "":
-		c.problem(finding.Degraded, finding.NotReplicating, remedy, "its own disk is %s, so it depends on its peer's", stale)
+		c.problem(finding.OwnDiskStale, remedy, "its own disk is %s, so it depends on its peer's", stale)
 	case !c.role.follows():
 	case alone:
 		c.fault(finding.NotReplicating, "check the replication link; dmesg there tells of a split brain", "it does not replicate: DRBD is not connected")

@@ -145,6 +145,6 @@ func (c *check) needDataSpace(dir string) {
 	before := len(c.Obstacles)
 	if c.needSpace(dir); len(c.Obstacles) > before && c.provides {
 		o := c.Obstacles[before]
-		c.problem(finding.Degraded, o.Cause, o.Remedy, "%s, so its writes and its stop may fail", o.Text)
+		c.problem(finding.DataNotWritable, o.Remedy, "%s, so its writes and its stop may fail", o.Text)
 	}
 }

@@ -19,16 +19,16 @@ func (c *check) judgeFollowing(s postgresState) {
 	if c.op.Type != "pgsqlms" || c.copies < 3 || s.Ships {
 		return
 	}
-	if s.Delayed && c.levelWithout(s) == finding.Degraded {
-		c.problem(finding.Degraded, finding.TooFewStandbys, "reset it and reload, or add a standby",
+	if s.Delayed && c.awaited(s) {
+		c.problem(finding.CommitsAtRisk, "reset it and reload, or add a standby",
 			"it has a recovery_min_apply_delay, so it would follow a new primary only after that time, and commits would wait for it")
 	}
 	if c.isFixedHost(s.Target) {
-		c.problem(finding.Warning, finding.AdmitsNoPeers, "name a floating address that follows the primary in it, and reload",
+		c.problem(finding.WouldNotFollow, "name a floating address that follows the primary in it, and reload",
 			"it would not follow a new primary: primary_conninfo names %s, which stays with one node", s.Target)
 	}
 	if lack := c.lackingSlots(s); lack != "" {
-		c.problem(finding.Warning, finding.AdmitsNoPeers, "create the slot of each standby on every other node with pg_create_physical_replication_slot, or remove primary_slot_name",
+		c.problem(finding.WouldNotFollow, "create the slot of each standby on every other node with pg_create_physical_replication_slot, or remove primary_slot_name",
 			"after its promotion, standbys that set primary_slot_name as it does could not replicate: %s", lack)
 	}
 }

@@ -186,7 +186,7 @@ func (c *check) hangs(ctx context.Context, s *service) bool {
 		return len(named) > 0 && named[0].frozen() || c.real.Class == "systemd" && groupFrozen("system.slice/"+c.unitName())
 	}
 	if frozen() && stays(ctx, frozen) {
-		c.problem(finding.Degraded, finding.ServiceHangs, "thaw them, with systemctl thaw or by writing 0 to cgroup.freeze", "its processes are frozen and do no work")
+		c.problem(finding.ServiceHangs, "thaw them, with systemctl thaw or by writing 0 to cgroup.freeze", "its processes are frozen and do no work")
 		return true
 	}
 	return c.stalls(ctx, owns)
@@ -196,7 +196,7 @@ func (c *check) hangs(ctx context.Context, s *service) bool {
 func (c *check) stalls(ctx context.Context, owns func(process) bool) bool {
 	for _, p := range c.host.processes() {
 		if p.stopped && owns(p) && stays(ctx, func() bool { now, _ := readProcess(strconv.Itoa(p.pid)); return now.stopped }) {
-			c.problem(finding.Degraded, finding.ServiceHangs, fmt.Sprintf("on %s: kill -CONT %d, and likewise for the others that ps shows in state T", c.Node, p.pid),
+			c.problem(finding.ServiceHangs, fmt.Sprintf("on %s: kill -CONT %d, and likewise for the others that ps shows in state T", c.Node, p.pid),
 				"its process %d (%s) is stopped by a signal and does no work", p.pid, p.name)
 			return true
 		}
@@ -204,7 +204,7 @@ func (c *check) stalls(ctx context.Context, owns func(process) bool) bool {
 	for _, q := range c.host.fullQueues() {
 		if slices.ContainsFunc(c.host.processes(), func(p process) bool { return owns(p) && p.holds(q.inode) }) &&
 			stays(ctx, func() bool { return slices.Contains(readFullQueues(), q) }) {
-			c.problem(finding.Degraded, finding.ServiceHangs, "it hangs or is overloaded: see its log, and restart it",
+			c.problem(finding.ServiceHangs, "it hangs or is overloaded: see its log, and restart it",
 				"it does not accept the connections to TCP port %d, whose queue is full", q.port)
 			return true
 		}

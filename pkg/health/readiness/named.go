@@ -62,7 +62,7 @@ func (c *check) needCurrent(path string) {
 		const remedy = "install the current certificate"
 		text := c.say("the TLS certificate %s expired on %s", path, cert.NotAfter.Format(time.DateOnly))
 		if c.differs(finding.CertificateExpired, remedy, "%s", text); c.here && len(c.Found) == 0 {
-			c.Found = finding.List{{Level: finding.Warning, Code: finding.Problem, Cause: finding.CertificateExpired, Object: c.id, Text: c.id + " on " + c.Node + ": " + text, Remedy: remedy}}
+			c.Found = finding.List{finding.CertificateOverdue.New(c.id, c.Node, text, remedy)}
 		}
 	}
 }

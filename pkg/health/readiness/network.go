@@ -2,7 +2,6 @@ package readiness
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -224,9 +223,7 @@ func (r *round) foreignSubnets(n finding.Network) (out finding.List) {
 			known, asked = r.neighbors(n), true
 		}
 		if !slices.ContainsFunc(known, func(ip netip.Addr) bool { return set.Contains(ip) && !floating[ip] }) {
-			out = append(out, finding.Finding{Level: finding.Warning, Code: finding.Problem, Cause: finding.ForeignSubnet, Object: rsc.id,
-				Text:   fmt.Sprintf("the address %s of %s is outside the network of %s (%s), and %s knows no router or neighbor in %s", rsc.address, rsc.id, l.Name, l.addresses[own].Masked(), r.Node, set.Masked()),
-				Remedy: fmt.Sprintf("correct ip or nic; if it is intended: quorate resource set %s --meta %s=false", rsc.id, finding.CompareAttribute)})
+			out = append(out, finding.ForeignSubnet.New(rsc.id, r.Node, rsc.address.String(), l.Name, l.addresses[own].Masked().String(), set.Masked().String()))
 		}
 	}
 	return out

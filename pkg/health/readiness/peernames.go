@@ -48,7 +48,7 @@ func (c *check) resolvePeers(ctx context.Context) {
 		return ok || ctx.Err() != nil
 	})
 	if len(unknown) > 0 {
-		c.problem(finding.Warning, finding.NameUnresolved, "put the names and addresses of all nodes into /etc/hosts on "+c.Node,
+		c.problem(finding.NameUnresolved, "put the names and addresses of all nodes into /etc/hosts on "+c.Node,
 			"it replicates by node name, but this node cannot resolve %s, so it could not connect to a primary there", strings.Join(unknown, ", "))
 	}
 }

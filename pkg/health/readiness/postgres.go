@@ -234,27 +234,27 @@ func (c *check) judgePassFile(s postgresState, file string, as account) {
 		problem = fmt.Sprintf("the password file %s has mode %04o, so PostgreSQL ignores it", file, st.Mode().Perm())
 	}
 	if problem != "" {
-		c.problem(c.levelWithout(s), finding.Permissions, c.say("give %s the owner %s and mode 600", file, as.name), "its next connection to a primary would fail: %s", problem)
+		c.problem(finding.PassFileUnusable.Mild(!c.awaited(s)), c.say("give %s the owner %s and mode 600", file, as.name), "its next connection to a primary would fail: %s", problem)
 	}
 }
 
 func (c *check) judgePrimary(s postgresState) {
 	if need, _ := syncStandbys(s.SyncNames); s.Synchronous < need && (c.lasts("standbys") || s.Waits) {
-		c.problem(finding.Degraded, finding.WritesBlocked, "repair the standbys, or correct the setting or their application_name",
+		c.problem(finding.WritesBlocked, "repair the standbys, or correct the setting or their application_name",
 			"commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and %d replicate", s.SyncNames, need, s.Synchronous)
 	} else if c.role.promoted && c.param("rep_mode", "none") != "sync" && c.copies > 1 && need > 0 && s.Eligible == need && c.lasts("spare") {
-		c.problem(finding.Degraded, finding.TooFewStandbys, "bring back or add a standby, or wait for fewer",
+		c.problem(finding.CommitsAtRisk, "bring back or add a standby, or wait for fewer",
 			"if a standby is lost, commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and no more replicate", s.SyncNames, need)
 	}
 	c.judgeAcknowledgers(s)
 	if s.Full {
-		c.problem(finding.Degraded, finding.ServiceHangs, "end idle or stuck sessions, or raise max_connections", "it refuses new clients, because all of max_connections are in use or reserved")
+		c.problem(finding.ServiceHangs, "end idle or stuck sessions, or raise max_connections", "it refuses new clients, because all of max_connections are in use or reserved")
 	}
 	if s.Unarchived != "" {
-		c.problem(finding.Warning, finding.WALPilesUp, "see its log, and repair the command or the archive", "archive_command fails, so WAL piles up from %s on", s.Unarchived)
+		c.problem(finding.WALPilesUp, "see its log, and repair the command or the archive", "archive_command fails, so WAL piles up from %s on", s.Unarchived)
 	}
 	if s.Slot != "" && c.lasts("slot") {
-		c.problem(finding.Warning, finding.WALPilesUp, "bring back its consumer, or drop it with pg_drop_replication_slot", "the replication slot %s is inactive, so WAL piles up", s.Slot)
+		c.problem(finding.WALPilesUp, "bring back its consumer, or drop it with pg_drop_replication_slot", "the replication slot %s is inactive, so WAL piles up", s.Slot)
 	}
 }
 

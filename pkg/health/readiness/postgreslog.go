@@ -25,7 +25,7 @@ func (c *check) explainDeath(data string) {
 		return
 	}
 	if why := recoveryFailure(tailOf(log)); why != "" {
-		c.problem(finding.Warning, finding.NotReplicating, "correct that there, then: quorate resource retry "+c.id, "it has ended, and its log says: %s", why)
+		c.problem(finding.RecoveryFailed, "correct that there, then: quorate resource retry "+c.id, "it has ended, and its log says: %s", why)
 	}
 }
 

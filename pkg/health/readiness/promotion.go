@@ -68,7 +68,7 @@ func (c *check) excuseStandbys(s postgresState) {
 	if s.ReadOnly {
 		note(finding.ReadOnlyDefault, "default_transaction_read_only is on for the primary, so it is taken as intended for the standbys")
 		if !c.exempt() {
-			c.problem(finding.Warning, finding.WritesBlocked, "turn it off and reload; if it is intended: quorate resource set "+c.id+" --meta compare-nodes=false",
+			c.problem(finding.ReadOnlyPrimary, "turn it off and reload"+finding.IfIntended(c.id),
 				"default_transaction_read_only is on, so the primary refuses writes")
 		}
 	}
@@ -83,12 +83,12 @@ func (c *check) judgeAcknowledgers(s postgresState) {
 	need, names := syncStandbys(s.SyncNames)
 	outside := slices.DeleteFunc(slices.Clone(s.Acknowledgers), c.isNodeName)
 	if c.op.Type == "pgsqlms" && slices.Contains(names, "*") && len(outside) >= need && c.lasts("outsiders") {
-		c.problem(finding.Degraded, finding.TooFewStandbys, "replace the * in synchronous_standby_names with the names of the nodes, and reload; a standby's application_name must be its node's name",
+		c.problem(finding.CommitsAtRisk, "replace the * in synchronous_standby_names with the names of the nodes, and reload; a standby's application_name must be its node's name",
 			"a failover could lose commits: %s acknowledges them, and is no node of the cluster", outside[0])
 	}
 	for _, node := range c.role.maintained {
 		if c.op.Type == "pgsqlms" && need == 1 && len(s.Acknowledgers) > 1 && slices.Contains(s.Acknowledgers, node) {
-			c.problem(finding.Degraded, finding.TooFewStandbys, "end its maintenance",
+			c.problem(finding.CommitsAtRisk, "end its maintenance",
 				"a failover would wait, or could lose commits: %s acknowledges them, and in maintenance it takes no part in the election", node)
 		}
 	}

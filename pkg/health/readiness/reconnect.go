@@ -38,15 +38,13 @@ func (c *check) reconnect(ctx context.Context, s postgresState, owner *syscall.C
 		return
 	}
 	reason, _, _ := strings.Cut(strings.TrimPrefix(output, `\connect: `), "\n")
-	c.problem(c.levelWithout(s), finding.NotReplicating, "check the password, primary_conninfo and the primary's pg_hba.conf",
+	c.problem(finding.LoginFails.Mild(!c.awaited(s)), "check the password, primary_conninfo and the primary's pg_hba.conf",
 		"it replicates, but a new connection to the primary fails, and a failover needs one: %s", reason)
 }
 
-// levelWithout is degraded if the next primary's commits would wait for this standby.
-func (c *check) levelWithout(s postgresState) finding.Level {
+// awaited reports whether the next primary's commits would wait for this standby.
+func (c *check) awaited(s postgresState) bool {
 	others := c.copies - 3 // without this one, the lost primary and its successor
-	if need, _ := syncStandbys(s.SyncNames); s.Standby && others >= 0 && others < need {
-		return finding.Degraded
-	}
-	return finding.Warning
+	need, _ := syncStandbys(s.SyncNames)
+	return s.Standby && others >= 0 && others < need
 }

@@ -76,8 +76,8 @@ func (c *check) unchangedSince(loaded time.Time, files []string, standby bool) {
 		c.Loaded = loadedConfig{loaded, digest}
 	case !standby, known && digest == c.Loaded.Digest, !c.ok(), !c.lasts("reload"):
 	case known:
-		c.problem(finding.Warning, finding.NotReloaded, remedy, "%s has changed since the server read it, so a failover would bring back the old settings", files[newer])
+		c.problem(finding.NotReloaded, remedy, "%s has changed since the server read it, so a failover would bring back the old settings", files[newer])
 	default:
-		c.problem(finding.Warning, finding.NotReloaded, remedy, "%s is newer than the last reload, so the server may have other settings", files[newer])
+		c.problem(finding.NotReloaded, remedy, "%s is newer than the last reload, so the server may have other settings", files[newer])
 	}
 }

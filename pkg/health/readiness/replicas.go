@@ -62,11 +62,11 @@ func (c *check) judgeRedisWrites(ask func(...string) string) {
 	info := parseFields(ask("info", "persistence"))
 	const remedy = "see its log, and the space and permissions of its data directory"
 	if info["aof_enabled"] == "1" && info["aof_last_write_status"] == "err" {
-		c.problem(finding.Degraded, finding.WritesBlocked, remedy, "it refuses writes, because it cannot write its append-only file")
+		c.problem(finding.WritesBlocked, remedy, "it refuses writes, because it cannot write its append-only file")
 	} else if info["rdb_last_bgsave_status"] == "err" {
 		stops, _ := redisSetting(ask, "stop-writes-on-bgsave-error")
 		if save, _ := redisSetting(ask, "save"); stops == "yes" && save != "" {
-			c.problem(finding.Degraded, finding.WritesBlocked, remedy, "it refuses writes, because it cannot save its data")
+			c.problem(finding.WritesBlocked, remedy, "it refuses writes, because it cannot save its data")
 		}
 	}
 	if !c.role.promoted {
@@ -76,7 +76,7 @@ func (c *check) judgeRedisWrites(ask func(...string) string) {
 	if good, err := strconv.Atoi(parseFields(ask("info", "replication"))["min_slaves_good_slaves"]); err == nil {
 		setting, _ := redisSetting(ask, "min-replicas-to-write")
 		if need, _ := strconv.Atoi(setting); good < need && c.lasts("replicas") {
-			c.problem(finding.Degraded, finding.WritesBlocked, "repair the replicas, or lower the setting", "it refuses writes: min-replicas-to-write is %d, and %d replicate", need, good)
+			c.problem(finding.WritesBlocked, "repair the replicas, or lower the setting", "it refuses writes: min-replicas-to-write is %d, and %d replicate", need, good)
 		}
 	}
 }

@@ -46,6 +46,6 @@ func (c *check) checkRoute() {
 		return
 	}
 	if kind := discardingRoute(c.address.String()); kind != "" {
-		c.problem(finding.Warning, finding.NoNetwork, routeRemedy, "%s keeps this node from %s, which is active on %s", kind, c.address, c.activeOn)
+		c.problem(finding.RouteBlocks, routeRemedy, "%s keeps this node from %s, which is active on %s", kind, c.address, c.activeOn)
 	}
 }

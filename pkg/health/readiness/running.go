@@ -135,9 +135,8 @@ func (c *check) lasts(symptom string) bool {
 }
 
 // problem reports a fault of the running resource.
-func (c *check) problem(level finding.Level, cause finding.Cause, remedy, format string, args ...any) {
-	c.Found = append(c.Found, finding.Finding{Level: level, Code: finding.Problem, Cause: cause, Object: c.id,
-		Text: c.id + " on " + c.Node + ": " + c.say(format, args...), Remedy: remedy})
+func (c *check) problem(k *finding.Kind, remedy, format string, args ...any) {
+	c.Found = append(c.Found, k.New(c.id, c.Node, c.say(format, args...), remedy))
 }
 
 // ask runs the client of a server on this node. A password belongs in env.
@@ -187,7 +186,7 @@ func (c *check) checkMounted(ctx context.Context) {
 	}
 	if !mounted { // the agent decides, because it may know the mount under another path
 		if r, _ := c.once(ctx, "monitor"); r.Status == lrmcore.Done && r.RC == lrmcore.NotRunning {
-			c.problem(finding.Degraded, finding.CannotMount, "stop what still uses it; the cluster recovers it after its next monitor", "%s is no longer mounted", dir)
+			c.problem(finding.Unmounted, "stop what still uses it; the cluster recovers it after its next monitor", "%s is no longer mounted", dir)
 		}
 	}
 	if !mounted || has(options, "ro") || has([]string{m.fstype}, "iso9660", "udf", "squashfs", "erofs", "cramfs", "romfs", "overlay", "autofs") {
@@ -197,11 +196,11 @@ func (c *check) checkMounted(ctx context.Context) {
 	switch {
 	case has(strings.Split(m.options, ","), "ro", "emergency_ro", "shutdown"):
 		if !has(options, "bind", "rbind") { // which inherits that from its source
-			c.problem(finding.Degraded, finding.NotWritable, "see dmesg there; after an error of the disk, stop the resource and check the file system", "the file system %s has become read-only", dir)
+			c.problem(finding.DataNotWritable, "see dmesg there; after an error of the disk, stop the resource and check the file system", "the file system %s has become read-only", dir)
 		}
 	case slices.Contains(countsInMemory, m.fstype) && unix.Statfs(dir, &st) == nil:
 		if lack, remedy := shortage(&st); lack != "" {
-			c.problem(finding.Degraded, finding.NotWritable, remedy, "the file system %s %s", dir, lack)
+			c.problem(finding.DataNotWritable, remedy, "the file system %s %s", dir, lack)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (c *check) checkTracked(ctx context.Context) {
 	before := len(c.Obstacles)
 	c.server(ctx, s)
 	for _, o := range c.Obstacles[before:] {
-		c.problem(finding.Warning, o.Cause, o.Remedy, "%s could not start again: %s", name, o.Text)
+		c.problem(finding.NoRestart.Because(o.Cause), o.Remedy, "%s could not start again: %s", name, o.Text)
 	}
 	if c.Setup.Running {
 		c.digestFiles(s, name)

@@ -98,7 +98,7 @@ func (c *check) checkUnitStops(ctx context.Context) {
 			continue
 		}
 		if !slices.ContainsFunc(u.of(other, startedBy...), stays) && !u.incomplete { // one that the host wants too is meant to run on every node
-			c.problem(finding.Degraded, finding.OutlivesStop, "give "+other+" PartOf="+unit+" on all nodes, or enable it if it is to run on all of them",
+			c.problem(finding.OutlivesStop, "give "+other+" PartOf="+unit+" on all nodes, or enable it if it is to run on all of them",
 				"%s starts with it but does not stop with it, so after a move it would run on two nodes", other)
 			return
 		}

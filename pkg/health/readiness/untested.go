@@ -125,7 +125,7 @@ func (c *check) needStatusPort(config string, t *tree) {
 	switch {
 	case ports == 0 || want == "":
 	case c.param("statusurl", "") == "" && c.here:
-		c.problem(finding.Degraded, finding.WrongPort, "set statusurl", "its monitor asks port 80, on which it does not listen, so it starts only where another server answers there")
+		c.problem(finding.MonitorAsksOther, "set statusurl", "its monitor asks port 80, on which it does not listen, so it starts only where another server answers there")
 	case c.param("statusurl", "") == "":
 		c.differs(finding.WrongPort, "correct Listen, or set statusurl", "its configuration does not listen on port 80, which its monitor asks")
 	default:

@@ -193,7 +193,7 @@ func (n *Node) Findings() (out finding.List) {
 		}
 	}
 	if len(n.pub.deferred) > 0 && !n.pub.retryAt.IsZero() {
-		out.Report(finding.Deadlines, n.self, fmt.Sprintf("starts on %s wait: its deadlines cannot be written to the disks of a quorum", n.self))
+		out.Add(finding.StartsWait, n.self)
 	}
 	if n.view.Quorum {
 		for _, node := range n.view.Lost {

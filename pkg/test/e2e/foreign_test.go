@@ -82,8 +82,8 @@ func TestForeignNodes(t *testing.T) {
 		}
 		c.says("litsha23", []string{"crm_mon", "-1"}, "Problems", "ha.cf of litsha21 differs", "ha.cf of litsha22 differs")
 		c.doctorUntil("litsha21", "one finding on the other ha.cf", func(_ int, list finding.List) bool {
-			list = slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Cause != finding.HaCfDiffers })
-			return len(list) == 1 && list[0].Code == finding.Problem && list[0].Subject == "litsha21" && list[0].Object == "litsha23"
+			list = slices.DeleteFunc(list, func(f finding.Finding) bool { return !f.Is(finding.HaCfDiffers) })
+			return len(list) == 1 && list[0].Is(finding.Problem) && list[0].Subject == "litsha21" && list[0].Object == "litsha23"
 		})
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/cli/source"
-	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -101,7 +101,7 @@ func (c *call) locate(context.Context) error {
 // notePartialView qualifies the claim that a resource is not running, because its history may only be hidden.
 func (c *call) notePartialView() {
 	if c.partial {
-		c.t.Say("note: %s", health.PartialView)
+		c.t.Say("note: %s", finding.PartialView.New().Text)
 	}
 }
 

@@ -1,0 +1,18 @@
+package finding
+
+const balancing section = "Load balancing"
+
+// What the directors report.
+var (
+	balancingFault = balancing.declare(Kind{code: "load-balancing", subject: "service", remedy: "crm_mon -1 shows each real server as each director sees it"})
+
+	NoRealServer = balancingFault.variant(Kind{cause: "no-real-server", level: Down, meaning: "clients of a virtual service reach no real server",
+		args: "service", text: "$service: NO REAL SERVER is in service"})
+	OnlyFallback   = NoRealServer.variant(Kind{args: "service fallback", text: NoRealServer.text + "; clients get the fallback $fallback"})
+	RealServerDown = balancingFault.variant(Kind{cause: "real-server-down", level: Degraded, meaning: "a real server fails its check",
+		args: "service server nodes why", text: "$service: real server $server is down as seen from $nodes: $why"})
+	DirectorFault = balancingFault.variant(Kind{cause: "director", level: Degraded, meaning: "a director has a fault, cannot forward, or is unfit for an address",
+		args: "node fault", text: "director $node: $fault"})
+	DirectorUnfit = DirectorFault.variant(Kind{args: "service node why", text: "$service: $node is unfit for the address: $why"})
+	CannotForward = DirectorFault.variant(Kind{args: "service node why", text: "$service: $node cannot forward: $why"})
+)
