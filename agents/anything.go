@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // newAnything makes the agent that runs any program which stays in the foreground.
@@ -122,17 +124,15 @@ func anythingStop(ctx context.Context, c *request) error {
 func orphansOf(file string) (pids []int) {
 	text, _, _ := readState(file) // pidOf has reported what is wrong with it
 	leader, err := strconv.Atoi(text)
-	if err != nil || leader <= 1 || unix.Kill(leader, 0) != unix.ESRCH && !isZombie(leader) {
+	if err != nil || leader <= 1 || unix.Kill(leader, 0) != unix.ESRCH && !procfs.Ended(leader) {
 		return nil
 	}
 	st, err := os.Stat(file)
-	if booted, ok := beginning(1); err != nil || !ok || st.ModTime().Before(booted) {
+	if booted, ok := procfs.Began(1); err != nil || !ok || st.ModTime().Before(booted) {
 		return nil
 	}
-	procs, _ := filepath.Glob("/proc/[0-9]*")
-	for _, proc := range procs {
-		pid, _ := strconv.Atoi(filepath.Base(proc)) // the pattern has chosen numbers
-		if session, err := unix.Getsid(pid); err == nil && session == leader && pid != os.Getpid() && !isZombie(pid) {
+	for _, pid := range procfs.PIDs() {
+		if session, err := unix.Getsid(pid); err == nil && session == leader && pid != os.Getpid() && !procfs.Ended(pid) {
 			pids = append(pids, pid)
 		}
 	}

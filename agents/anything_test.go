@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 func TestAnything(t *testing.T) {
@@ -55,7 +57,7 @@ func TestAnythingStubborn(t *testing.T) {
 	if rc != 0 || !strings.Contains(said, "is killed") {
 		t.Errorf("stop returned %d: %s", rc, said)
 	}
-	if unix.Kill(pid, 0) == nil && !isZombie(pid) {
+	if unix.Kill(pid, 0) == nil && !procfs.Ended(pid) {
 		t.Error("it runs still")
 	}
 }
@@ -70,8 +72,8 @@ func TestAnythingEndsTheServerOfADeadWrapper(t *testing.T) {
 	wrapper, err := pidOf(dir + "/pid")
 	must(t, err)
 	must(t, unix.Kill(wrapper, unix.SIGKILL))
-	wait(t, "the wrapper has ended", func() bool { return isZombie(wrapper) })
-	if life(t, "anything", p, step{"stop", 0}); server == 0 || !isZombie(server) {
+	wait(t, "the wrapper has ended", func() bool { return procfs.Ended(wrapper) })
+	if life(t, "anything", p, step{"stop", 0}); server == 0 || !procfs.Ended(server) {
 		t.Errorf("the server %d still runs", server)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/probe"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // newApache makes the agent of the Apache web server, under that name and as httpd.
@@ -230,16 +231,11 @@ func (s *apacheServer) killGroup(ctx context.Context, group int) {
 		if err != nil {
 			return nil
 		}
-		procs, _ := filepath.Glob("/proc/[0-9]*")
-		for _, p := range procs {
-			pid, err := strconv.Atoi(filepath.Base(p))
-			if err != nil {
-				continue
-			}
+		for _, pid := range procfs.PIDs() {
 			if g, err := unix.Getpgid(pid); err != nil || g != group {
 				continue
 			}
-			if f, err := os.Readlink(p + "/exe"); err == nil && strings.TrimSuffix(f, " (deleted)") == exe {
+			if strings.TrimSuffix(procfs.Link(pid, "exe"), " (deleted)") == exe {
 				out = append(out, pid)
 			}
 		}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // drbdCommands know the resource r0. STATE holds its role, and further lines of
@@ -175,7 +177,7 @@ func TestDRBDEventsAreFollowed(t *testing.T) {
 	if rc := call("stop"); rc != 0 {
 		t.Errorf("stop returned %d", rc)
 	}
-	if unix.Kill(follower, 0) == nil && !isZombie(follower) {
+	if unix.Kill(follower, 0) == nil && !procfs.Ended(follower) {
 		t.Error("the process that follows the events outlives the resource")
 	}
 	if got := read(dir + "/state/score"); got != "\n" {

@@ -1,10 +1,8 @@
 package agents
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // filesystem takes a mounted filesystem from this node by force, whether a script
@@ -102,41 +102,28 @@ type mount struct {
 	tags                     []string
 }
 
-// eachMount hands over the mounts of this process (proc_pid_mountinfo(5)), the
-// oldest first, until each says no; it asks no server.
-func eachMount(each func(mount) bool) error { return eachMountOf("/proc/self", each) }
-
-// eachMountOf is eachMount for the process with this folder of /proc.
-func eachMountOf(proc string, each func(mount) bool) error {
-	f, err := os.Open(proc + "/mountinfo")
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return scanMounts(f, each)
-}
-
-func mountTable(proc string) (table []mount, err error) {
-	err = eachMountOf(proc, func(m mount) bool { table = append(table, m); return true })
-	return table, err
-}
-
-func scanMounts(mountinfo io.Reader, each func(mount) bool) error {
-	sc := bufio.NewScanner(mountinfo)
-	sc.Buffer(nil, 1<<20)
-	for sc.Scan() {
-		left, right, _ := strings.Cut(sc.Text(), " - ")
-		// The kernel does not escape other white space, such as a no-break space.
-		l, r := strings.Split(left, " "), strings.Split(right, " ")
-		if len(l) < 5 || len(r) < 2 {
-			continue
-		}
-		if !each(mount{dir: unescapeMount(l[4]), fstype: r[0], source: unescapeMount(r[1]),
-			id: l[0], parent: l[1], device: l[2], what: l[2] + l[3], tags: l[min(6, len(l)):]}) {
-			return nil
+// eachMount hands over the mounts of this process, the oldest first, until each says no; it asks no server.
+func eachMount(each func(mount) bool) error {
+	table, err := mountTable("/proc/self")
+	for _, m := range table {
+		if !each(m) {
+			break
 		}
 	}
-	return sc.Err()
+	return err
+}
+
+// mountTable returns the mounts of the process with this folder of /proc.
+func mountTable(proc string) ([]mount, error) {
+	mounts, err := procfs.Mounts(proc)
+	return asTable(mounts), err
+}
+
+func asTable(mounts []procfs.Mount) (table []mount) {
+	for _, m := range mounts {
+		table = append(table, mount{dir: m.Dir, fstype: m.Type, source: m.Source, id: m.ID, parent: m.Parent, device: m.Device, what: m.Device + m.Root, tags: m.Tags})
+	}
+	return table
 }
 
 // mountedOn returns what is mounted on exactly this directory, the uppermost.
@@ -154,25 +141,6 @@ func mountedOn(dir string) (m mount, ok bool, err error) {
 func isMounted(dir string) (bool, error) {
 	_, ok, err := mountedOn(dir)
 	return ok, err
-}
-
-// unescapeMount undoes the octal escapes of blanks and backslashes.
-func unescapeMount(s string) string {
-	if !strings.Contains(s, `\`) {
-		return s
-	}
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] == '\\' && i+3 < len(s) {
-			if n, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
-				b.WriteByte(byte(n))
-				i += 3
-				continue
-			}
-		}
-		b.WriteByte(s[i])
-	}
-	return b.String()
 }
 
 // user is a process that uses a filesystem.

@@ -56,24 +56,6 @@ func TestFilesystemRelease(t *testing.T) {
 	}
 }
 
-func TestUnescapeMount(t *testing.T) {
-	for in, want := range map[string]string{`/a`: "/a", `/a\040b`: "/a b", `/a\134b\`: `/a\b\`, `\999`: `\999`} {
-		if got := unescapeMount(in); got != want {
-			t.Errorf("%q becomes %q, want %q", in, got, want)
-		}
-	}
-}
-
-// FuzzUnescapeMount never grows a path, and leaves one without escapes alone.
-func FuzzUnescapeMount(f *testing.F) {
-	f.Add(`/a\040b\134`)
-	f.Fuzz(func(t *testing.T, s string) {
-		if got := unescapeMount(s); len(got) > len(s) || !strings.Contains(s, `\`) && got != s {
-			t.Errorf("%q becomes %q", s, got)
-		}
-	})
-}
-
 func TestUnmountOrder(t *testing.T) {
 	ownMounts(t)
 	rnd, points := rand.New(rand.NewPCG(1, 1)), []string{"", "/a", "/a/b", "/a/b/c", "/a/c", "/ab"}

@@ -1,7 +1,6 @@
 package agents
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -305,18 +304,6 @@ func unmount(ctx context.Context, c *request, dir, force string, fast bool) erro
 			}
 		}
 	}
-}
-
-// isZombie tells whether a process has ended and nobody has asked how.
-func isZombie(pid int) bool {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return true
-	}
-	// A process whose main thread has ended looks like a zombie while its other threads run.
-	const threads = 17
-	f := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:]))
-	return len(f) > threads && (f[0] == "Z" || f[0] == "X") && (f[threads] == "0" || f[threads] == "1")
 }
 
 func mountMonitor(ctx context.Context, c *request) error {

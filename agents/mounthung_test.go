@@ -5,11 +5,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // hungShare mounts a tmpfs, and below it a share whose server never answers.
@@ -40,8 +41,8 @@ func TestFilesystemStopsAboveAHungShareThatIsAwaited(t *testing.T) {
 	must(t, df.Start())
 	t.Cleanup(func() { _, _ = df.Process.Kill(), df.Wait() })
 	if !until(t.Context(), time.Minute, 10*time.Millisecond, func() bool {
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", df.Process.Pid))
-		return strings.Contains(string(stat), ") D ")
+		p, _ := procfs.ReadStat(df.Process.Pid)
+		return p.State == "D"
 	}) {
 		t.Fatal("nothing waits for the server")
 	}

@@ -3,12 +3,13 @@ package agents
 import (
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // namespace is a mount namespace. Its name is that of the link /proc/PID/ns/mnt, and path opens it.
@@ -24,9 +25,8 @@ func (ns namespace) isOwn() bool { return ns.name == namespaceOf("/proc/self").n
 // namespaces returns the mount namespaces that have a process or are bound to a file, in a stable order.
 func namespaces() []namespace {
 	byName := map[string]namespace{}
-	procs, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
-	for _, proc := range slices.Backward(procs) {
-		if ns := namespaceOf(proc); ns.name != "" {
+	for _, pid := range slices.Backward(procfs.PIDs()) {
+		if ns := namespaceOf(procfs.Dir(pid)); ns.name != "" {
 			byName[ns.name] = ns
 		}
 	}
@@ -97,14 +97,9 @@ func visitOnThisThread(target *os.File, f func(table []mount)) error {
 		return os.NewSyscallError("setns", err)
 	}
 	defer unix.Setns(int(home.Fd()), unix.CLONE_NEWNS) // or this thread would keep the namespace and its mounts alive
-	info, err := thread.Open("mountinfo")
-	if err != nil {
-		return err
-	}
-	defer info.Close()
-	var table []mount
-	if err = scanMounts(info, func(m mount) bool { table = append(table, m); return true }); err == nil {
-		f(table)
+	info, err := thread.ReadFile("mountinfo")
+	if err == nil {
+		f(asTable(procfs.ParseMounts(string(info))))
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // testTable is what may be asked for: a table or database and table.
@@ -131,7 +132,7 @@ func mysqlServe(ctx context.Context, c *request) error {
 	var last error
 	ok := until(ctx, c.opTimeout(120*time.Second)-time.Second, 50*time.Millisecond, func() bool {
 		last = mysqlAnswers(ctx, c)
-		if last == errNotRunning && isZombie(pid) {
+		if last == errNotRunning && procfs.Ended(pid) {
 			last = fmt.Errorf("the server ended during its start; %s tells why", c.str("log"))
 			return true
 		}

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // database makes the parameters of a server with a directory of its own; the databases
@@ -331,13 +333,9 @@ func TestMySQLReplication(t *testing.T) {
 
 func parent(t *testing.T, pid int) int {
 	t.Helper()
-	f := strings.Fields(read(fmt.Sprintf("/proc/%d/stat", pid)))
-	if len(f) < 4 {
-		t.Fatalf("no process %d", pid)
-	}
-	var n int
-	fmt.Sscan(f[3], &n)
-	return n
+	p, err := procfs.ReadStat(pid)
+	must(t, err)
+	return p.PPID
 }
 
 func TestMySQLCommittedPosition(t *testing.T) {
@@ -429,12 +427,12 @@ func TestMySQLStopSparesContainers(t *testing.T) {
 	theirs := []*exec.Cmd{run(unix.CLONE_NEWPID, script), run(unix.CLONE_NEWPID, "-c", "read nothing; :")}
 	life(t, "mysql", p, step{"stop", 0})
 	for _, c := range ours {
-		if !isZombie(c.Process.Pid) {
+		if !procfs.Ended(c.Process.Pid) {
 			t.Errorf("%q is left", c.Args)
 		}
 	}
 	for _, c := range theirs {
-		if isZombie(c.Process.Pid) {
+		if procfs.Ended(c.Process.Pid) {
 			t.Errorf("%q of a container was ended", c.Args)
 		}
 	}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // mysqlProcesses finds what was started with this pid file: the keepers, which are
@@ -18,21 +18,17 @@ import (
 // container have another file of that name.
 func mysqlProcesses(c *request) (keepers, servers []int) {
 	own, _ := os.Readlink("/proc/self/ns/pid")
-	procs, _ := filepath.Glob("/proc/[0-9]*")
-	for _, p := range procs {
-		b, _ := os.ReadFile(p + "/cmdline") // one that has ended meanwhile has none
-		args := strings.Split(string(b), "\x00")
+	for _, pid := range procfs.PIDs() {
+		args := procfs.Args(pid)
 		if !slices.Contains(args, "--pid-file="+c.str("pid")) {
 			continue
 		}
 		// It is unreadable where this process lacks CAP_SYS_PTRACE, as within a container, which sees no other.
-		if ns, err := os.Readlink(p + "/ns/pid"); err == nil && ns != own {
+		if ns := procfs.Link(pid, "ns/pid"); ns != "" && ns != own {
 			continue
 		}
-		pid, err := strconv.Atoi(filepath.Base(p))
 		switch {
-		case err != nil:
-		case strings.HasPrefix(args[1], "-"):
+		case len(args) < 2 || strings.HasPrefix(args[1], "-"):
 			servers = append(servers, pid)
 		default: // the name of a script stands between its interpreter and its arguments
 			keepers = append(keepers, pid)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Where an NFS server has its parts. Tests have others.
@@ -119,11 +120,7 @@ func noteNFSTracker(c *request) {
 }
 
 func anyRuns(programs ...string) bool {
-	names, _ := filepath.Glob("/proc/[0-9]*/comm") // the pattern is valid
-	return slices.ContainsFunc(names, func(file string) bool {
-		name, _ := os.ReadFile(file) // the process may have ended
-		return slices.Contains(programs, strings.TrimSpace(string(name)))
-	})
+	return slices.ContainsFunc(procfs.PIDs(), func(pid int) bool { return slices.Contains(programs, procfs.Name(pid)) })
 }
 
 func nfsUnderSystemd(c *request) bool {

@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/pkg/sys/procfs"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -41,14 +42,14 @@ func pidOf(file string) (int, error) {
 	if err != nil || pid <= 1 {
 		return 0, nil
 	}
-	if unix.Kill(pid, 0) == unix.ESRCH || isZombie(pid) {
+	if unix.Kill(pid, 0) == unix.ESRCH || procfs.Ended(pid) {
 		return 0, nil
 	}
 	st, err := os.Stat(file)
 	if err != nil {
 		return 0, nil
 	}
-	if began, ok := beginning(pid); ok && began.After(st.ModTime().Add(pidSlack)) {
+	if began, ok := procfs.Began(pid); ok && began.After(st.ModTime().Add(pidSlack)) {
 		return 0, nil
 	}
 	return pid, nil
@@ -60,29 +61,6 @@ func (c *request) dropLeftover(file string) {
 	if err := dropState(file); err != nil {
 		c.info("%v", err)
 	}
-}
-
-// beginning is when a process began (proc_pid_stat(5), field 22 in hundredths of
-// a second since boot).
-func beginning(pid int) (time.Time, bool) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return time.Time{}, false
-	}
-	s := string(b)
-	f := strings.Fields(s[strings.LastIndexByte(s, ')')+1:])
-	if len(f) < 20 {
-		return time.Time{}, false
-	}
-	ticks, err := strconv.ParseInt(f[19], 10, 64)
-	if err != nil {
-		return time.Time{}, false
-	}
-	var now unix.Timespec
-	if unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) != nil {
-		return time.Time{}, false
-	}
-	return time.Now().Add(time.Duration(ticks)*10*time.Millisecond - time.Duration(now.Nano())), true
 }
 
 // background is a program to be left running.
@@ -176,7 +154,7 @@ func Credential(name string) (*syscall.Credential, error) {
 // endProcess asks a process to end, and kills it when it has not after a while.
 // It returns when the process is gone.
 func endProcess(ctx context.Context, c *request, pid int, patience time.Duration) error {
-	gone := func() bool { return unix.Kill(pid, 0) == unix.ESRCH || isZombie(pid) }
+	gone := func() bool { return unix.Kill(pid, 0) == unix.ESRCH || procfs.Ended(pid) }
 	if err := unix.Kill(pid, unix.SIGTERM); err != nil && !gone() {
 		return fmt.Errorf("ending process %d: %w", pid, err)
 	}

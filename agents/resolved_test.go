@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 func TestRouteOutlivesTheNameOfItsTable(t *testing.T) {
@@ -51,5 +53,5 @@ func TestApacheOutlivesAMistakeInItsFiles(t *testing.T) {
 	p["envfiles"] = dir + "/mistyped"
 	must(t, os.WriteFile(p["envfiles"], []byte(`LANG="C`), 0o600))
 	life(t, "apache", p, step{"validate-all", 1}, step{"monitor", 0}, step{"stop", 0})
-	wait(t, "the server is gone", func() bool { return !exists(fmt.Sprint("/proc/", pid)) || isZombie(pid) })
+	wait(t, "the server is gone", func() bool { return !exists(fmt.Sprint("/proc/", pid)) || procfs.Ended(pid) })
 }

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // holdAction is the action by which a start leaves the renewing of its lock to a
@@ -60,12 +62,6 @@ func newSfex() *standard {
 // nodeName is who this node is on the disk.
 var nodeName = os.Hostname
 
-// bootID tells one life of this node from the next.
-func bootID() string {
-	b, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	return strings.TrimSpace(string(b))
-}
-
 // sfexFile holds the taking and the process that renews it: NONCE PID.
 func sfexFile(c *request) string { return stateFileIn(c, "sfex") }
 
@@ -84,8 +80,8 @@ func holderRuns(c *request, pid int) bool {
 	if pid <= 1 {
 		return false
 	}
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	return err == nil && strings.HasSuffix(string(b), "\x00sfex\x00"+holdAction+"\x00") && !isZombie(pid)
+	args := procfs.Args(pid)
+	return len(args) > 2 && slices.Equal(args[len(args)-2:], []string{"sfex", holdAction}) && !procfs.Ended(pid)
 }
 
 func sfexStart(ctx context.Context, c *request) error {
@@ -113,7 +109,7 @@ func sfexStart(ctx context.Context, c *request) error {
 			return err
 		}
 	}
-	own := lockState{locked: true, owner: me, boot: bootID(), nonce: rand.Uint64(), count: now.count + 1}
+	own := lockState{locked: true, owner: me, boot: procfs.BootID(), nonce: rand.Uint64(), count: now.count + 1}
 	if err := d.put(index, own); err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package agents
 
 import (
-	"bytes"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // partOfStop reports whether a process is in the cgroup of a running stop. Force spares those, because
@@ -20,12 +20,9 @@ func partOfStop(pid int) bool { return cgroup.Of(pid).Operation() == "stop" }
 
 // livePID returns the number of the process PID@START, or 0 if that has ended.
 func livePID(identity string) int {
-	const startField = 19
-	number, start, _ := strings.Cut(identity, "@")
-	pid, _ := strconv.Atoi(number)                                 // there is no process 0
-	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	if len(fields) <= startField || fields[startField] != start || isZombie(pid) {
+	number, _, _ := strings.Cut(identity, "@")
+	pid, _ := strconv.Atoi(number) // there is no process 0
+	if p, err := procfs.ReadStat(pid); err != nil || p.Identity() != identity || p.State == "Z" {
 		return 0
 	}
 	return pid
@@ -45,7 +42,7 @@ func (e *Env) outsideStops(users []user) []user {
 			if group, _ := unix.Getpgid(pid); group > 0 && agents[group] { // an agent leads a process group
 				return true
 			}
-			pid = statusNumber("/proc/"+strconv.Itoa(pid), "PPid")
+			pid = procfs.StatusNumber(pid, "PPid")
 		}
 		return partOfStop(u.pid)
 	})

@@ -7,10 +7,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 const (
@@ -22,21 +23,20 @@ const (
 // findUsers chooses among the processes, but for this one and the first, by their folder of /proc and mount namespace.
 // A search through all open files can outlast a deadline, so it may return only the first users. Callers repeat it.
 func findUsers(choose func(proc, ns string) bool) (out []user) {
-	procs, _ := filepath.Glob("/proc/[0-9]*")
-	tables := map[string]int{}
-	for _, p := range procs {
-		tables[p] = statusNumber(p, "FDSize")
+	pids, tables := procfs.PIDs(), map[int]int{}
+	for _, pid := range pids {
+		tables[pid] = procfs.StatusNumber(pid, "FDSize")
 	}
-	slices.SortStableFunc(procs, func(a, b string) int { return tables[a] - tables[b] })
+	slices.SortStableFunc(pids, func(a, b int) int { return tables[a] - tables[b] })
 	enough := time.Now().Add(searchTime)
-	for _, p := range procs {
-		if tables[p] > smallTable && time.Now().After(enough) && slices.ContainsFunc(out, func(u user) bool { return !partOfStop(u.pid) }) {
+	for _, pid := range pids {
+		if tables[pid] > smallTable && time.Now().After(enough) && slices.ContainsFunc(out, func(u user) bool { return !partOfStop(u.pid) }) {
 			break
 		}
-		pid, err := strconv.Atoi(filepath.Base(p))
-		if err != nil || pid <= 1 || pid == os.Getpid() {
+		if pid <= 1 || pid == os.Getpid() {
 			continue
 		}
+		p := procfs.Dir(pid)
 		ns, err := os.Readlink(p + "/ns/mnt")
 		if errors.Is(err, os.ErrNotExist) { // if only its main thread has ended, another shows its files
 			if threads, _ := filepath.Glob(p + "/task/*"); len(threads) > 1 {
@@ -47,13 +47,12 @@ func findUsers(choose func(proc, ns string) bool) (out []user) {
 		if err != nil || !choose(p, ns) {
 			continue
 		}
-		name, _ := os.ReadFile(p + "/comm") // it may have ended
-		out = append(out, user{pid, fmt.Sprintf("%s [%d]", strings.TrimSpace(string(name)), pid)})
+		out = append(out, user{pid, fmt.Sprintf("%s [%d]", procfs.Name(pid), pid)})
 	}
 	return out
 }
 
-func (u user) runs() bool { return unix.Kill(u.pid, 0) == nil && !isZombie(u.pid) }
+func (u user) runs() bool { return unix.Kill(u.pid, 0) == nil && !procfs.Ended(u.pid) }
 
 // killUsers spares stops, and gives the rest a moment to end, which saves another search.
 func killUsers(env *Env, of string, users []user) {
@@ -65,12 +64,4 @@ func killUsers(env *Env, of string, users []user) {
 	for end := time.Now().Add(searchTime); slices.ContainsFunc(users, user.runs) && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
-}
-
-// statusNumber returns a field of a process's status file, or 0 if the process has ended.
-func statusNumber(proc, field string) (n int) {
-	status, _ := os.ReadFile(proc + "/status")
-	_, rest, _ := strings.Cut(string(status), "\n"+field+":")
-	_, _ = fmt.Sscan(rest, &n)
-	return n
 }

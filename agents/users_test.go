@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strconv"
 	"syscall"
 	"testing"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // startAsStop starts a command in a cgroup like that of a stop.
@@ -57,7 +60,7 @@ func TestSlowSearchReturnsItsFirstUser(t *testing.T) {
 	}
 	large := 0
 	users := findUsers(func(proc, _ string) bool {
-		if statusNumber(proc, "PPid") == os.Getpid() && statusNumber(proc, "FDSize") > smallTable {
+		if pid, _ := strconv.Atoi(filepath.Base(proc)); procfs.StatusNumber(pid, "PPid") == os.Getpid() && procfs.StatusNumber(pid, "FDSize") > smallTable {
 			large++
 			must(t, sleep(t.Context(), searchTime))
 		}

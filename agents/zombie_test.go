@@ -1,13 +1,13 @@
 package agents
 
 import (
-	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 func TestProcessLivesOnWithoutItsMainThread(t *testing.T) {
@@ -22,16 +22,15 @@ ctypes.CDLL(None).pthread_exit(None)`
 	defer func() { _, _ = c.Process.Kill(), c.Wait() }()
 	pid := c.Process.Pid
 	mainEnded := func() bool {
-		stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-		return strings.Contains(string(stat), ") Z ")
+		return strings.HasPrefix(procfs.Status(pid, "State"), "Z")
 	}
 	if !until(t.Context(), time.Minute, 10*time.Millisecond, mainEnded) {
 		t.Fatal("its main thread does not end")
 	}
-	if isZombie(pid) || !slices.ContainsFunc(usersOf(c.Dir), func(u user) bool { return u.pid == pid }) {
-		t.Errorf("taken for ended: %t; users of its directory: %v", isZombie(pid), usersOf(c.Dir))
+	if procfs.Ended(pid) || !slices.ContainsFunc(usersOf(c.Dir), func(u user) bool { return u.pid == pid }) {
+		t.Errorf("taken for ended: %t; users of its directory: %v", procfs.Ended(pid), usersOf(c.Dir))
 	}
-	if _ = c.Process.Kill(); !until(t.Context(), time.Minute, 10*time.Millisecond, func() bool { return isZombie(pid) }) {
+	if _ = c.Process.Kill(); !until(t.Context(), time.Minute, 10*time.Millisecond, func() bool { return procfs.Ended(pid) }) {
 		t.Error("it counts as running after it was killed")
 	}
 }

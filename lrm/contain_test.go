@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/lrm/script"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // needCgroups skips a test where no cgroup can be made.
@@ -157,7 +158,7 @@ func TestServicesOfAnEarlierDaemonAreAdopted(t *testing.T) {
 	needCgroups(t)
 	for _, earlier := range []string{"version 0.3.0", "in another cgroup"} {
 		run := t.TempDir()
-		tag, first := script.ServiceTag(run, "r1"), journal.Line{Boot: journal.BootID()}
+		tag, first := script.ServiceTag(run, "r1"), journal.Line{Boot: procfs.BootID()}
 		parent, name := cgroup.Own().Child("quorate-lrm-"+strconv.Itoa(os.Getpid())), "7-"+tag
 		if earlier == "in another cgroup" {
 			first.Cgroups = cgroup.Own().Resources(tag)

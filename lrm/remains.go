@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/lrm/script"
 	"github.com/quorate/quorate/lrm/unit"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // noteRemains overrules a cleanup if the probe that follows finds nothing, although a part of the resource
@@ -66,7 +67,7 @@ func (l *LRM) remains(ctx context.Context, op *lrmcore.Op) string {
 		_, how := l.units.Observe(ctx, &certain)
 		return how
 	}
-	var left []proc.Stat
+	var left []procfs.Stat
 	if !op.KeepsProcesses() {
 		if _, err := l.scripts.CgroupOf(op.Resource).Populated(); err != nil {
 			return "its cgroup cannot be read: " + err.Error()

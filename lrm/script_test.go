@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 	"github.com/quorate/quorate/pkg/test/seedrow"
 )
 
@@ -248,7 +249,7 @@ while :; do sleep 1; done`)
 }
 
 func alive(pid int) bool {
-	st, err := proc.ReadStat(pid)
+	st, err := procfs.ReadStat(pid)
 	return err == nil && st.State != "Z" && !errors.Is(unix.Kill(pid, 0), unix.ESRCH)
 }
 

@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/script"
 	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Unlike a change of the CIB, a new secret restarts nothing. An agent that finds its service by
@@ -135,14 +135,14 @@ func (l *LRM) secretsRecord(resource string) string {
 // keptSecrets returns the zero value if nothing is recorded in this boot.
 func (l *LRM) keptSecrets(resource string) (s startSecrets) {
 	b, err := os.ReadFile(l.secretsRecord(resource))
-	if err != nil || json.Unmarshal(b, &s) != nil || s.Boot != journal.BootID() {
+	if err != nil || json.Unmarshal(b, &s) != nil || s.Boot != procfs.BootID() {
 		return startSecrets{}
 	}
 	return s
 }
 
 func (l *LRM) keepSecrets(resource string, s startSecrets) {
-	s.Boot = journal.BootID()
+	s.Boot = procfs.BootID()
 	b, _ := json.Marshal(s) // only strings
 	if err := atomicfile.Durable(l.secretsRecord(resource), b, 0o600); err != nil {
 		l.cfg.Logger.Warn(fmt.Sprintf("stop %s before you change its secrets, which cannot be recorded: %v", resource, err))

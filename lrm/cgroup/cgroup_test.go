@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 func TestGroupOfAPath(t *testing.T) {
@@ -24,7 +26,7 @@ func TestGroupOfAPath(t *testing.T) {
 		{hybrid, "10:cpu:/a\n", ""},
 		{"31 30 0:27 / /x rw - cgroup cgroup rw\n", "0::/\n", ""},
 	} {
-		if got := findHierarchy(c.mounts).at(unifiedPath(c.process)); got != c.want {
+		if got := findHierarchy(procfs.ParseMounts(c.mounts)).at(unifiedPath(c.process)); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

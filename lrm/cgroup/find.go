@@ -3,32 +3,28 @@ package cgroup
 import (
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // hierarchy is a mount of cgroup v2: its directory, and the path of the group that it shows.
 type hierarchy struct{ mount, root string }
 
 var mounted = sync.OnceValue(func() hierarchy {
-	text, _ := os.ReadFile("/proc/self/mountinfo") // unreadable is as without cgroup v2
-	return findHierarchy(string(text))
+	mounts, _ := procfs.Mounts("/proc/self") // unreadable is as without cgroup v2
+	return findHierarchy(mounts)
 })
 
-// findHierarchy reads the text of /proc/self/mountinfo. A later mount may hide an earlier one.
-func findHierarchy(mountinfo string) (h hierarchy) {
-	for line := range strings.Lines(mountinfo) {
-		head, tail, _ := strings.Cut(line, " - ")
-		fields := strings.Fields(head)
-		if len(fields) <= 4 {
-			continue
-		}
-		if strings.HasPrefix(h.mount+"/", fields[4]+"/") {
+// findHierarchy allows for a later mount that hides an earlier one.
+func findHierarchy(mounts []procfs.Mount) (h hierarchy) {
+	for _, m := range mounts {
+		if strings.HasPrefix(h.mount+"/", m.Dir+"/") {
 			h = hierarchy{}
 		}
-		if h.mount == "" && strings.HasPrefix(tail, "cgroup2 ") {
-			h = hierarchy{mount: fields[4], root: fields[3]}
+		if h.mount == "" && m.Type == "cgroup2" {
+			h = hierarchy{mount: m.Dir, root: m.Root}
 		}
 	}
 	return h
@@ -46,10 +42,7 @@ func (h hierarchy) at(path string) Group {
 func At(path string) Group { return mounted().at(path) }
 
 // Of returns the group of a process, or "".
-func Of(pid int) Group {
-	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup") // it may have ended
-	return At(unifiedPath(string(text)))
-}
+func Of(pid int) Group { return At(unifiedPath(procfs.Read(pid, "cgroup"))) }
 
 // Own returns the group of this process, or "".
 func Own() Group {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // sizeLimit is the least size at which a journal is written anew, in bytes.
@@ -82,7 +83,7 @@ func (j *Journal) rewrite() error {
 	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
 		return fmt.Errorf("journal of the local resource manager: %w", err)
 	}
-	text := j.encode(Line{Boot: BootID(), Cgroups: j.cgroups})
+	text := j.encode(Line{Boot: procfs.BootID(), Cgroups: j.cgroups})
 	for _, n := range j.state.order {
 		text = append(text, j.encode(Line{Active: n, Op: j.state.active[n].op, Promoted: j.state.active[n].promoted})...)
 	}

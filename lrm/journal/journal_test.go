@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 func TestJournalOfAnotherBootSaysNothing(t *testing.T) {
@@ -51,7 +52,7 @@ func FuzzReadJournal(f *testing.F) {
 	f.Add([]byte("\x00\n{}"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		file := File(t.TempDir())
-		if err := os.WriteFile(file, append([]byte(`{"boot":"`+BootID()+`"}`+"\n"), b...), 0o600); err != nil {
+		if err := os.WriteFile(file, append([]byte(`{"boot":"`+procfs.BootID()+`"}`+"\n"), b...), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := Read(file); err != nil && !errors.Is(err, errDamaged) {
@@ -64,7 +65,7 @@ func FuzzReadJournal(f *testing.F) {
 func TestDamagedJournalSaysSo(t *testing.T) {
 	file := File(t.TempDir())
 	long := `{"active":"b","op":{"Resource":"b","Params":{"p":"` + strings.Repeat("x", 2<<20) + `"}}}`
-	if err := os.WriteFile(file, []byte(`{"boot":"`+BootID()+`"}`+"\n?\n"+long+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(`{"boot":"`+procfs.BootID()+`"}`+"\n?\n"+long+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := Read(file); err == nil || len(left) != 1 {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // However a journal grows, is truncated or is damaged, reading on gives what a first reading gives.
@@ -18,7 +19,7 @@ func TestJournalPrefixChangesNoResult(t *testing.T) {
 	var prefix prefix
 	for range 40 {
 		j := &Journal{lines: map[string]int64{}}
-		text := j.encode(Line{Boot: BootID()})
+		text := j.encode(Line{Boot: procfs.BootID()})
 		for range 40 {
 			op, call := &lrmcore.Op{Resource: fmt.Sprint("r", rnd.IntN(4))}, 1+rnd.IntN(3)
 			lines := []Line{{Active: op.Resource, Op: op}, {Inactive: op.Resource}, {Begin: call, Op: op}, {End: call}}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Reader follows the journal of another process, and remembers it for the case that
@@ -100,7 +101,7 @@ func RecordedCgroups(file string) cgroup.Group {
 	}
 	defer f.Close()
 	var first Line
-	if json.NewDecoder(f).Decode(&first) != nil || first.Boot != BootID() {
+	if json.NewDecoder(f).Decode(&first) != nil || first.Boot != procfs.BootID() {
 		return ""
 	}
 	if _, err := os.Stat(filepath.Dir(string(first.Cgroups))); err != nil {

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
-	"strings"
-	"sync"
 
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Line is one line of the journal.
@@ -101,7 +99,7 @@ func (s *State) read(r *bufio.Reader) (damage error) {
 		switch parsed := json.Unmarshal(text, &l) == nil; {
 		case n == 1 && (!parsed || l.Boot == ""): // no crash tears it: the file gets its name after this line
 			return fmt.Errorf("line 1 %w", errDamaged)
-		case n == 1 && l.Boot != BootID():
+		case n == 1 && l.Boot != procfs.BootID():
 			return nil
 		case parsed:
 			s.apply(l)
@@ -138,15 +136,6 @@ func (s *State) Leftovers() []lrmcore.Leftover {
 	}
 	return out
 }
-
-// BootID returns the identifier of this boot.
-var BootID = sync.OnceValue(func() string {
-	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return "unknown"
-	}
-	return strings.TrimSpace(string(b))
-})
 
 // Cgroups returns where the writer had the cgroups of its resources, or "".
 func (s *State) Cgroups() cgroup.Group { return s.cgroups }

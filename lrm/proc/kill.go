@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // ReapPause lets init reap a dead service, which an agent that looks at a pid file would take for running.
@@ -33,7 +34,7 @@ func TerminateAll(pgid int, cg cgroup.Group, hide func(string) string) string {
 	tree := treeOf(pgid, cg, nil)
 	names := Describe(tree, hide)
 	if len(tree) > 0 && tree[0].PID == pgid && unix.Kill(pgid, unix.SIGTERM) == nil {
-		for end := time.Now().Add(trapWait); tree[0].runs() && time.Now().Before(end); {
+		for end := time.Now().Add(trapWait); tree[0].Runs() && time.Now().Before(end); {
 			time.Sleep(time.Millisecond)
 		}
 		tree = treeOf(pgid, cg, tree)
@@ -43,23 +44,23 @@ func TerminateAll(pgid int, cg cgroup.Group, hide func(string) string) string {
 }
 
 // treeOf returns the processes of a process group and of a control group, some known ones, and their descendants.
-func treeOf(pgid int, cg cgroup.Group, known []Stat) []Stat {
+func treeOf(pgid int, cg cgroup.Group, known []procfs.Stat) []procfs.Stat {
 	inGroup := cg.Processes()
-	return Family(pgid, func(p *Stat) bool {
+	return Family(pgid, func(p *procfs.Stat) bool {
 		return p.PGID == pgid || slices.Contains(inGroup, p.PID) || slices.ContainsFunc(known, p.Same)
 	})
 }
 
-func killTree(pgid int, cg cgroup.Group, tree []Stat) {
+func killTree(pgid int, cg cgroup.Group, tree []procfs.Stat) {
 	_ = unix.Kill(-pgid, unix.SIGKILL) // gone already is as good
 	Kill(tree)
 	cg.Kill()
 }
 
 // Kill kills processes, but none that has got the number of one meanwhile.
-func Kill(ps []Stat) {
+func Kill(ps []procfs.Stat) {
 	for _, p := range ps {
-		if now, err := ReadStat(p.PID); err == nil && p.Same(now) {
+		if now, err := procfs.ReadStat(p.PID); err == nil && p.Same(now) {
 			_ = unix.Kill(p.PID, unix.SIGKILL)
 		}
 	}
@@ -72,13 +73,13 @@ func Terminate(pid int) {
 }
 
 // KillFound kills some processes of a resource, and logs that.
-func KillFound(log *slog.Logger, resource string, found []Stat) {
+func KillFound(log *slog.Logger, resource string, found []procfs.Stat) {
 	Kill(found)
 	LogKilled(log, resource, found)
 }
 
 // LogKilled logs the processes of a resource that were killed, if there are any.
-func LogKilled(log *slog.Logger, resource string, killed []Stat) {
+func LogKilled(log *slog.Logger, resource string, killed []procfs.Stat) {
 	if len(killed) > 0 {
 		log.Warn(fmt.Sprintf("%s: killed %d process(es), among them %s [%d]", resource, len(killed), Clean(killed[0].Name), killed[0].PID))
 	}
@@ -86,8 +87,8 @@ func LogKilled(log *slog.Logger, resource string, killed []Stat) {
 
 // AwaitReaped gives ended processes a moment to disappear: to an agent that looks at a
 // pid file, a zombie is still running.
-func AwaitReaped(ps []Stat) {
-	exists := func(p Stat) bool { now, err := ReadStat(p.PID); return err == nil && p.Same(now) }
+func AwaitReaped(ps []procfs.Stat) {
+	exists := func(p procfs.Stat) bool { now, err := procfs.ReadStat(p.PID); return err == nil && p.Same(now) }
 	for end := time.Now().Add(ReapPause); slices.ContainsFunc(ps, exists) && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}

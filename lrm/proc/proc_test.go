@@ -6,16 +6,6 @@ import (
 	"testing"
 )
 
-func FuzzParseStat(f *testing.F) {
-	f.Add("12 (a (b) c) S 1 12 12 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 4711 0 0")
-	f.Add(") (")
-	f.Fuzz(func(t *testing.T, s string) {
-		if p, err := parseStat(s); err == nil && !strings.Contains(s, "("+p.Name+")") {
-			t.Errorf("name %q of %q", p.Name, s)
-		}
-	})
-}
-
 func FuzzLines(f *testing.F) {
 	f.Add("a\nocf-exit-reason:b\n", 3)
 	f.Add(strings.Repeat("x", 3000)+"\ny", 7)

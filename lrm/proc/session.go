@@ -1,13 +1,12 @@
 package proc
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Version 0.3.0 let su open a login session for a service, and marked the service's processes instead.
@@ -22,8 +21,8 @@ func SessionsWith(marks ...Mark) []cgroup.Group { return sessionsIn(cgroup.At("/
 func sessionsIn(users cgroup.Group, marks []Mark) (sessions []cgroup.Group) {
 	marked := func(pid int) bool {
 		return slices.ContainsFunc(marks, func(m Mark) bool {
-			text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/" + m.File) // it may have ended
-			return strings.Contains(string(text), m.Text)
+			text := procfs.Read(pid, m.File)
+			return strings.Contains(text, m.Text)
 		})
 	}
 	// The sessions of people's logins have a number without the letter.

@@ -4,101 +4,33 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"sort"
 	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // ProcessesIn returns the live processes in a cgroup, the oldest first.
-func ProcessesIn(g cgroup.Group) (found []Stat) {
+func ProcessesIn(g cgroup.Group) (found []procfs.Stat) {
 	for _, pid := range g.Processes() {
-		if p, err := ReadStat(pid); err == nil && p.State != "Z" {
+		if p, err := procfs.ReadStat(pid); err == nil && p.State != "Z" {
 			found = append(found, p)
 		}
 	}
-	slices.SortFunc(found, func(a, b Stat) int { return cmp.Or(cmp.Compare(a.StartTime, b.StartTime), a.PID-b.PID) })
+	slices.SortFunc(found, func(a, b procfs.Stat) int { return cmp.Or(cmp.Compare(a.StartTime, b.StartTime), a.PID-b.PID) })
 	return found
-}
-
-// Stat is what /proc/PID/stat says of a process.
-type Stat struct {
-	PID, PPID, PGID int
-	Name, State     string
-	// StartTime in ticks since boot tells a process from a later one of its number.
-	StartTime uint64
-}
-
-// Same tells whether both are one process.
-func (p Stat) Same(q Stat) bool { return p.PID == q.PID && p.StartTime == q.StartTime }
-
-// Identity is a name that no later process of the same number has.
-func (p Stat) Identity() string { return fmt.Sprintf("%d@%d", p.PID, p.StartTime) }
-
-func (p Stat) runs() bool {
-	now, err := ReadStat(p.PID)
-	return err == nil && p.Same(now) && now.State != "Z"
-}
-
-// ReadStat returns what is known of a process.
-func ReadStat(pid int) (Stat, error) {
-	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	if err != nil {
-		return Stat{}, err
-	}
-	return parseStat(string(b))
-}
-
-// parseStat reads a line of /proc/PID/stat (proc(5)); the name in parentheses
-// may hold blanks and parentheses itself.
-func parseStat(s string) (Stat, error) {
-	open, end := strings.IndexByte(s, '('), strings.LastIndexByte(s, ')')
-	if open < 1 || end < open {
-		return Stat{}, fmt.Errorf("stat of a process is not understood: %.80q", s)
-	}
-	f := strings.Fields(s[end+1:])
-	if len(f) < 20 {
-		return Stat{}, fmt.Errorf("stat of a process is too short: %.80q", s)
-	}
-	p := Stat{Name: s[open+1 : end], State: f[0]}
-	if p.State == "Z" && f[17] != "0" && f[17] != "1" { // only its main thread has ended
-		p.State = "S"
-	}
-	var err [4]error
-	p.PID, err[0] = strconv.Atoi(strings.TrimSpace(s[:open]))
-	p.PPID, err[1] = strconv.Atoi(f[1])
-	p.PGID, err[2] = strconv.Atoi(f[2])
-	p.StartTime, err[3] = strconv.ParseUint(f[19], 10, 64)
-	for _, e := range err {
-		if e != nil {
-			return Stat{}, fmt.Errorf("stat of a process is not understood: %w", e)
-		}
-	}
-	return p, nil
 }
 
 // Family returns the processes that belong, and all that descend from them, the leader
 // of the group first.
-func Family(pgid int, belongs func(*Stat) bool) []Stat {
-	dirs, err := filepath.Glob("/proc/[0-9]*")
-	if err != nil {
-		return nil
-	}
-	children := map[int][]Stat{}
-	in := map[int]Stat{}
+func Family(pgid int, belongs func(*procfs.Stat) bool) []procfs.Stat {
+	children := map[int][]procfs.Stat{}
+	in := map[int]procfs.Stat{}
 	var work []int
-	for _, d := range dirs {
-		pid, err := strconv.Atoi(filepath.Base(d))
-		if err != nil {
-			continue
-		}
-		p, err := ReadStat(pid)
-		if err != nil {
-			continue // it ended meanwhile
-		}
+	for _, p := range procfs.Stats() {
 		children[p.PPID] = append(children[p.PPID], p)
 		if belongs(&p) {
 			in[p.PID] = p
@@ -115,7 +47,7 @@ func Family(pgid int, belongs func(*Stat) bool) []Stat {
 			}
 		}
 	}
-	out := make([]Stat, 0, len(in))
+	out := make([]procfs.Stat, 0, len(in))
 	for _, p := range in {
 		out = append(out, p)
 	}
@@ -130,8 +62,8 @@ func Family(pgid int, belongs func(*Stat) bool) []Stat {
 
 // doing tells what a process is doing: its state, the system call it is in, the
 // kernel function it waits in and, where it cannot be interrupted, who called that.
-func doing(p *Stat) string {
-	proc := "/proc/" + strconv.Itoa(p.PID) + "/"
+func doing(p *procfs.Stat) string {
+	proc := procfs.Dir(p.PID) + "/"
 	what := p.State
 	if b, err := os.ReadFile(proc + "syscall"); err == nil {
 		if call, _, _ := strings.Cut(strings.TrimSpace(string(b)), " "); call == "running" {
@@ -161,7 +93,7 @@ func doing(p *Stat) string {
 
 // Describe names processes and what they wait for, in one line of bounded length. What
 // hide takes out of their command lines is not told.
-func Describe(ps []Stat, hide func(string) string) string {
+func Describe(ps []procfs.Stat, hide func(string) string) string {
 	var parts []string
 	for i, p := range ps {
 		if i == 8 {
@@ -169,8 +101,8 @@ func Describe(ps []Stat, hide func(string) string) string {
 			break
 		}
 		name := p.Name
-		if b, err := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/cmdline"); err == nil && len(b) > 0 {
-			name = strings.TrimSpace(hide(strings.ReplaceAll(string(b), "\x00", " ")))
+		if args := procfs.Args(p.PID); args != nil {
+			name = strings.TrimSpace(hide(strings.Join(args, " ")))
 			if len(name) > 60 {
 				name = name[:60] + "…"
 			}

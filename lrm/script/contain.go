@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Each resource has a cgroup, and each operation of its script runs in a group below that. What
@@ -71,7 +72,7 @@ func (d *Driver) OutOfReach(op *lrmcore.Op) bool {
 }
 
 // ProcessesOf returns the live processes in the cgroup of a resource.
-func (d *Driver) ProcessesOf(resource string) []proc.Stat {
+func (d *Driver) ProcessesOf(resource string) []procfs.Stat {
 	return proc.ProcessesIn(d.CgroupOf(resource))
 }
 
@@ -81,7 +82,7 @@ func (d *Driver) Force(ctx context.Context, op *lrmcore.Op) {
 	if op.KeepsProcesses() {
 		return
 	}
-	var killed []proc.Stat
+	var killed []procfs.Stat
 	for end := time.Now().Add(proc.KillWait); ctx.Err() == nil && time.Now().Before(end); time.Sleep(time.Millisecond) {
 		groups := slices.DeleteFunc(d.CgroupOf(op.Resource).Children(), func(g cgroup.Group) bool { return g.Operation() == "stop" || g.Empty() })
 		if len(groups) == 0 {

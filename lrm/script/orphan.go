@@ -13,17 +13,18 @@ import (
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // orphanStop is a stop that an earlier daemon began and that is still running. Killing it would
 // leave no way to prove the release, so the next operation on its resource waits for it.
 type orphanStop struct {
-	leader proc.Stat
+	leader procfs.Stat
 	ended  chan struct{}
 }
 
 // adoptStop keeps a stop in the journal until it has ended.
-func (d *Driver) adoptStop(line journal.Line, leader proc.Stat, quit <-chan struct{}) {
+func (d *Driver) adoptStop(line journal.Line, leader procfs.Stat, quit <-chan struct{}) {
 	o := orphanStop{leader, make(chan struct{})}
 	if d.orphans == nil {
 		d.orphans = map[string]orphanStop{}
@@ -34,7 +35,7 @@ func (d *Driver) adoptStop(line journal.Line, leader proc.Stat, quit <-chan stru
 	discardOutput(leader.PID)
 	go func() {
 		for {
-			if p, err := proc.ReadStat(leader.PID); err != nil || !p.Same(leader) || p.State == "Z" {
+			if p, err := procfs.ReadStat(leader.PID); err != nil || !p.Same(leader) || p.State == "Z" {
 				closeStops(d.CgroupOf(line.Op.Resource))
 				d.Journal.Write(journal.Line{End: line.Begin})
 				close(o.ended)
@@ -53,7 +54,7 @@ func (d *Driver) adoptStop(line journal.Line, leader proc.Stat, quit <-chan stru
 // by now, but unlike those of a pipeline they are open in both directions; see [proc.WithReader].
 func discardOutput(pgid int) {
 	seen := map[string]bool{}
-	for _, p := range proc.Family(pgid, func(p *proc.Stat) bool { return p.PGID == pgid }) {
+	for _, p := range proc.Family(pgid, func(p *procfs.Stat) bool { return p.PGID == pgid }) {
 		links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", p.PID)) // the pattern is valid
 		for _, link := range links {
 			name, _ := os.Readlink(link) // closed meanwhile is no pipe
@@ -90,7 +91,7 @@ func (d *Driver) AwaitOrphan(ctx context.Context, op *lrmcore.Op) bool {
 		return true
 	case <-ctx.Done():
 	}
-	if p, err := proc.ReadStat(o.leader.PID); err == nil && p.Same(o.leader) && op.Name == "stop" {
+	if p, err := procfs.ReadStat(o.leader.PID); err == nil && p.Same(o.leader) && op.Name == "stop" {
 		proc.KillAll(p.PID, "", op.Hide)
 	}
 	return false

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 func TestAdoptedStopDoesNotBlockOnItsOutput(t *testing.T) {
@@ -27,7 +28,7 @@ func TestAdoptedStopDoesNotBlockOnItsOutput(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _ = reader.Close(), writer.Close()
-	leader, err := proc.ReadStat(stop.Process.Pid)
+	leader, err := procfs.ReadStat(stop.Process.Pid)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/fencing"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // metaDataLimit bounds the meta-data of an agent, in bytes.
@@ -101,7 +102,7 @@ func (d *Driver) Run(ctx context.Context, t *lrmcore.Execution, r lrmcore.Result
 // noteBegan records the process of an operation that changes the state of its resource.
 func (d *Driver) noteBegan(t *lrmcore.Execution, op lrmcore.Op, pgid int) {
 	line := journal.Line{Begin: t.CallID(), Group: pgid}
-	if st, err := proc.ReadStat(pgid); err == nil {
+	if st, err := procfs.ReadStat(pgid); err == nil {
 		line.Started = st.StartTime
 	}
 	if d.Journal.Write(line); op.Name == "stop" {
@@ -147,7 +148,7 @@ func mapCode(op *lrmcore.Op, rc int, output string) int {
 
 // recordStop has force on a file system spare a running stop on a host without cgroup v2 too.
 func (d *Driver) recordStop(resource string, pid int) {
-	if agent, err := proc.ReadStat(pid); err == nil {
+	if agent, err := procfs.ReadStat(pid); err == nil {
 		link := d.StopRecord(resource)
 		_, _ = os.Remove(link), os.Symlink(agent.Identity(), link) // the stop must go on
 	}

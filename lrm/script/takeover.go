@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // TakeOver deals with the cgroups and scripts that an earlier daemon left, and tells a core that has
@@ -77,7 +78,7 @@ func (d *Driver) formerMarks(tag string) []proc.Mark {
 	number, _ := strconv.ParseUint(tag, 16, 64) // ServiceTag has made it
 	marks := []proc.Mark{{File: "environ", Text: "QUORATE_SERVICE=" + tag + "\x00"}, {File: "limits", Text: fmt.Sprintf(" %d ", number>>2|1<<62)}}
 	record, _ := os.Readlink(filepath.Join(d.RunDir, ".session-"+tag)) // most have none
-	if groups, thisBoot := strings.CutPrefix(record, journal.BootID()); thisBoot {
+	if groups, thisBoot := strings.CutPrefix(record, procfs.BootID()); thisBoot {
 		for group := range strings.FieldsSeq(groups) {
 			marks = append(marks, proc.Mark{File: "autogroup", Text: group + " "})
 		}
@@ -102,7 +103,7 @@ func (d *Driver) withProcess(line journal.Line) journal.Line {
 // takeOverScript waits for a stop that was in flight, and kills any other operation: nobody would learn its result.
 func (d *Driver) takeOverScript(line journal.Line, c *lrmcore.Core, quit <-chan struct{}) {
 	op := line.Op
-	leader, err := proc.ReadStat(line.Group)
+	leader, err := procfs.ReadStat(line.Group)
 	switch alive := err == nil && leader.StartTime == line.Started; {
 	case op.Name == "stop":
 		c.LoseStop(op.Resource, d.StopsKilled && (!alive || leader.State == "Z"))

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // FinishStop completes the stop of a script by ending what is left in its cgroup. older are the processes
@@ -43,11 +44,11 @@ func (d *Driver) endCgroup(ctx context.Context, op *lrmcore.Op, group cgroup.Gro
 	killAt := proc.KillTime(ctx)
 	ctx, cancel := proc.WithProofTime(ctx)
 	defer cancel()
-	var asked []proc.Stat
+	var asked []procfs.Stat
 	for killed := false; ; {
 		left := proc.ProcessesIn(group)
 		for _, p := range left {
-			hasParent := slices.ContainsFunc(left, func(q proc.Stat) bool { return q.PID == p.PPID })
+			hasParent := slices.ContainsFunc(left, func(q procfs.Stat) bool { return q.PID == p.PPID })
 			if slices.ContainsFunc(asked, p.Same) || hasParent && !slices.Contains(older, p.PID) {
 				continue
 			}

@@ -1,11 +1,9 @@
 package unit
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path"
 	"regexp"
@@ -17,6 +15,7 @@ import (
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -92,20 +91,18 @@ func noteCommand(op *lrmcore.Op, args []string, dir string) bool {
 }
 
 // noteClients adds the containers to which the processes of a unit lead.
-func noteClients(op *lrmcore.Op, unit string, processes []proc.Stat) {
+func noteClients(op *lrmcore.Op, unit string, processes []procfs.Stat) {
 	for _, p := range processes {
 		switch {
 		case op.KeepsProcesses():
 		case p.Name == monitorOf[podman]:
-			for _, child := range proc.Family(0, func(c *proc.Stat) bool { return c.PPID == p.PID }) {
+			for _, child := range proc.Family(0, func(c *procfs.Stat) bool { return c.PPID == p.PID }) {
 				if g := cgroup.Of(child.PID); g != "" && !g.Contains(cgroup.Of(p.PID)) && child.PPID == p.PID {
 					op.Containers = lrmcore.Added(op.Containers, lrmcore.Container{Cgroup: g})
 				}
 			}
 		case p.Name == docker || p.Name == "docker-compose" || p.Name == podman:
-			args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID)) // it may have ended
-			dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", p.PID))
-			if !noteCommand(op, strings.Split(string(args), "\x00"), dir) {
+			if !noteCommand(op, procfs.Args(p.PID), procfs.Link(p.PID, "cwd")) {
 				op.Wrappers = lrmcore.Added(op.Wrappers, unit)
 			}
 		}
@@ -138,7 +135,7 @@ func (d *Driver) LiveContainers(ctx context.Context, op *lrmcore.Op, containers 
 			continue
 		}
 		// An engine that is down cannot be asked, but then it has no monitors either.
-		idle := len(proc.Family(0, func(p *proc.Stat) bool { return p.Name == monitorOf[c.Engine] })) == 0
+		idle := len(proc.Family(0, func(p *procfs.Stat) bool { return p.Name == monitorOf[c.Engine] })) == 0
 		ids, err := d.askEngine(ctx, op, c.Engine, "ps", "--all", "--quiet", "--no-trunc", "--filter", c.Filter)
 		for i := 0; err == nil && i < len(ids); i++ {
 			var state []string
@@ -148,7 +145,7 @@ func (d *Driver) LiveContainers(ctx context.Context, op *lrmcore.Op, containers 
 			}
 			pid, _ := strconv.Atoi(state[0])
 			// podman goes on naming a process that has ended after its conmon.
-			if mounts, _ := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", pid)); c.Engine == podman && !bytes.Contains(mounts, []byte(ids[i])) {
+			if c.Engine == podman && !strings.Contains(procfs.Read(pid, "mountinfo"), ids[i]) {
 				pid = 0
 			}
 			if pid > 0 || state[1] == "true" {
@@ -213,7 +210,7 @@ func (d *Driver) EndContainers(stop context.Context, op *lrmcore.Op, containers 
 				_, _ = d.askEngine(limited, op, args...) // the next list tells what it has achieved
 				cancel()
 			case c.Engine != "" && late:
-				proc.Kill(proc.Family(0, func(p *proc.Stat) bool { return p.PID == c.pid }))
+				proc.Kill(proc.Family(0, func(p *procfs.Stat) bool { return p.PID == c.pid }))
 			case late:
 				c.Cgroup.Kill()
 			case first:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // RecordWrapperStops has force on a file system spare the running stop commands of wrappers,
@@ -20,7 +21,7 @@ func (d *Driver) RecordWrapperStops(ctx context.Context) {
 			_ = d.withSystemd(ctx, func(b *bus) error { // force must go on
 				all, err := b.properties(ctx, unit, systemdName+".Service", "ControlPID")
 				control, _ := all["ControlPID"].Value().(uint32)
-				command, ended := proc.ReadStat(int(control))
+				command, ended := procfs.ReadStat(int(control))
 				link := d.Scripts.StopRecord("/" + unit) // no resource has that name
 				if known, _ := os.Readlink(link); ended != nil || known == command.Identity() {
 					return err
@@ -85,7 +86,7 @@ func (d *Driver) CanForce(ctx context.Context, op *lrmcore.Op) bool {
 	err := d.withSystemd(ctx, func(b *bus) error {
 		units, err := d.unitsOf(ctx, b, op)
 		for i := 0; err == nil && !found && i < len(units); i++ {
-			var processes []proc.Stat
+			var processes []procfs.Stat
 			processes, err = b.processes(ctx, units[i])
 			found = len(processes) > 0
 		}
@@ -143,8 +144,8 @@ func (d *Driver) killProcessesOfUnit(ctx context.Context, b *bus, op *lrmcore.Op
 	}
 	control, _ := service["ControlPID"].Value().(uint32)
 	if s, err := b.state(ctx, unit); err == nil && (s.sub == "stop" || s.sub == "stop-post") {
-		stop := proc.Family(0, func(p *proc.Stat) bool { return p.PID == int(control) })
-		found = slices.DeleteFunc(found, func(p proc.Stat) bool { return slices.ContainsFunc(stop, p.Same) })
+		stop := proc.Family(0, func(p *procfs.Stat) bool { return p.PID == int(control) })
+		found = slices.DeleteFunc(found, func(p procfs.Stat) bool { return slices.ContainsFunc(stop, p.Same) })
 	}
 	proc.KillFound(d.Logger, op.Resource, found)
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // foreignPatience is how long a stop waits for that of a unit which is only ordered after it.
@@ -22,7 +23,7 @@ type unitStop struct {
 	// units are all that stop, and asked those whose stop this has queued.
 	units, asked []string
 	// terminated are the processes that have had SIGTERM, and emptied their units.
-	terminated    []proc.Stat
+	terminated    []procfs.Stat
 	emptied       []string
 	began, killAt time.Time
 	killed        bool
@@ -163,7 +164,7 @@ func (s *unitStop) endProcesses(ctx context.Context, unit string) (left string, 
 	} else if !timedOut { // a second signal could abort a final save
 		for _, p := range found {
 			// A later child may be doing that save.
-			saving := slices.Contains(s.emptied, unit) && slices.ContainsFunc(found, func(q proc.Stat) bool { return q.PID == p.PPID })
+			saving := slices.Contains(s.emptied, unit) && slices.ContainsFunc(found, func(q procfs.Stat) bool { return q.PID == p.PPID })
 			if !saving && !slices.ContainsFunc(s.terminated, p.Same) {
 				s.terminated = append(s.terminated, p)
 				proc.Terminate(p.PID)

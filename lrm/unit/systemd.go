@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Names of the interface of systemd on the bus (org.freedesktop.systemd1(5)).
@@ -202,7 +203,7 @@ func (b *bus) jobType(ctx context.Context, unit string) (string, error) {
 }
 
 // processes returns the members of a unit's cgroup. systemd knows them under either version of cgroups.
-func (b *bus) processes(ctx context.Context, unit string) (found []proc.Stat, err error) {
+func (b *bus) processes(ctx context.Context, unit string) (found []procfs.Stat, err error) {
 	var list []struct {
 		Group   string
 		PID     uint32
@@ -213,7 +214,7 @@ func (b *bus) processes(ctx context.Context, unit string) (found []proc.Stat, er
 		return nil, fmt.Errorf("%w: processes of unit %s: %w", ErrSystemd, unit, err)
 	}
 	for _, listed := range list {
-		p, _ := proc.ReadStat(int(listed.PID)) // one that has just ended may have left a child, so it counts
+		p, _ := procfs.ReadStat(int(listed.PID)) // one that has just ended may have left a child, so it counts
 		if p.PID = int(listed.PID); p.PID > 0 {
 			found = append(found, p)
 		}

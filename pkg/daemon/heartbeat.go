@@ -7,8 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -22,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/paths"
 	"github.com/quorate/quorate/pkg/sys/pidfile"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -141,7 +140,7 @@ func (h *heartbeat) end(ctx context.Context, pid int) error {
 	}
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
-	for syscall.Kill(pid, 0) == nil && !zombie(pid) {
+	for syscall.Kill(pid, 0) == nil && !procfs.Ended(pid) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -149,16 +148,6 @@ func (h *heartbeat) end(ctx context.Context, pid int) error {
 		}
 	}
 	return guard.AwaitRelease(ctx, h.o.RunDir, h.env.Stderr)
-}
-
-// zombie reports whether a process has ended and its parent has not noticed.
-func zombie(pid int) bool {
-	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	if err != nil {
-		return true
-	}
-	_, rest, _ := strings.Cut(string(b), ") ")
-	return strings.HasPrefix(rest, "Z")
 }
 
 // renew has the daemon read its files anew.

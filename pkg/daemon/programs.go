@@ -7,14 +7,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/lrm/complaint"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -62,7 +61,7 @@ func (w *programWatch) run(ctx context.Context, d *Daemon) {
 	defer tick.Stop()
 	for {
 		var old []client.OldProgram
-		if procLink(os.Getpid(), "exe") != path { // replaced, removed or renamed
+		if procfs.Link(os.Getpid(), "exe") != path { // replaced, removed or renamed
 			old = append(old, client.OldProgram{Name: "daemon", PID: os.Getpid()})
 		}
 		helpers = slices.DeleteFunc(helpers, func(h helper) bool { return !runsReplaced(h.PID, path) })
@@ -92,26 +91,17 @@ func (d *Daemon) awaitQuorum(ctx context.Context) bool {
 	}
 }
 
-// procLink returns "" for a process that has ended.
-func procLink(pid int, name string) string {
-	target, _ := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), name))
-	return target
-}
-
-func runsReplaced(pid int, path string) bool { return procLink(pid, "exe") == path+deletedSuffix }
+func runsReplaced(pid int, path string) bool { return procfs.Link(pid, "exe") == path+deletedSuffix }
 
 // oldHelpers finds the helpers that run a former file of this path. Those in other network
 // namespaces belong to other nodes.
 func oldHelpers(path string) (out []helper) {
-	entries, _ := os.ReadDir("/proc") // as far as it can be read
-	network := procLink(os.Getpid(), "ns/net")
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil || !runsReplaced(pid, path) || procLink(pid, "ns/net") != network {
+	network := procfs.Link(os.Getpid(), "ns/net")
+	for _, pid := range procfs.PIDs() {
+		if !runsReplaced(pid, path) || procfs.Link(pid, "ns/net") != network {
 			continue
 		}
-		line, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "cmdline")) // empty if it has ended
-		if name, args := helperCommand(strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")); name != "" {
+		if name, args := helperCommand(procfs.Args(pid)); name != "" {
 			out = append(out, helper{client.OldProgram{Name: name, PID: pid}, args})
 		}
 	}
@@ -120,6 +110,9 @@ func oldHelpers(path string) (out []helper) {
 
 // helperCommand splits "NAME ARGS" or "quorate NAME ARGS". The name is "" for other commands.
 func helperCommand(argv []string) (name string, args []string) {
+	if len(argv) == 0 { // it has ended
+		return "", nil
+	}
 	if name := filepath.Base(argv[0]); slices.Contains(helperCommands, name) {
 		return name, argv[1:]
 	}

@@ -1,10 +1,9 @@
 package fencing
 
 import (
-	"os"
-	"strconv"
-
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // killSession kills an agent and the rest of its session. A helper with a process group of its own,
@@ -13,10 +12,8 @@ func killSession(agent int) error {
 	err := unix.Kill(-agent, unix.SIGKILL)
 	for killed, before := map[int]bool{}, -1; len(killed) > before; { // one may have forked during the search
 		before = len(killed)
-		entries, _ := os.ReadDir("/proc") // without it the process group has to do
-		for _, e := range entries {
-			pid, _ := strconv.Atoi(e.Name())
-			if session, _ := unix.Getsid(pid); pid > 0 && session == agent && unix.Kill(pid, unix.SIGKILL) == nil {
+		for _, pid := range procfs.PIDs() {
+			if session, _ := unix.Getsid(pid); session == agent && unix.Kill(pid, unix.SIGKILL) == nil {
 				killed[pid] = true
 			}
 		}

@@ -23,6 +23,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // listener accepts the connections of one socket. Each has a goroutine, on which handle runs.
@@ -240,8 +241,8 @@ func peer(c *net.UnixConn) Caller {
 		if u, err := user.LookupId(who.User); err == nil {
 			who.User = u.Username
 		}
-		if b, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", cred.Pid)); err == nil && len(b) > 1 {
-			who.Program = string(b[:len(b)-1])
+		if program := procfs.Name(int(cred.Pid)); program != "" {
+			who.Program = program
 		}
 	})
 	return who

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // ntpdDeadtime is the deadtime from which renewals of lifetimes can always pause for ntpd.
@@ -25,19 +27,11 @@ const ntpdDeadtime = 10 * time.Second
 type programs map[string][]string
 
 // neighbours returns the programs in this network namespace that lifetimes disturb.
-func neighbours(proc string) programs {
-	found := programs{}
-	own, _ := os.Readlink(filepath.Join(proc, "self/ns/net"))
-	dirs, _ := filepath.Glob(filepath.Join(proc, "[0-9]*"))
-	for _, dir := range dirs {
-		comm, _ := os.ReadFile(filepath.Join(dir, "comm")) // the process may have ended
-		name := strings.TrimSpace(string(comm))
-		if name != "ntpd" && name != "dnsmasq" {
-			continue
-		}
-		if net, err := os.Readlink(filepath.Join(dir, "ns/net")); err != nil || net == own {
-			args, _ := os.ReadFile(filepath.Join(dir, "cmdline"))
-			found[name] = append(found[name], strings.Split(string(args), "\x00")...)
+func neighbours() programs {
+	found, own := programs{}, procfs.Link(procfs.Self, "ns/net")
+	for _, pid := range procfs.PIDs() {
+		if name := procfs.Name(pid); (name == "ntpd" || name == "dnsmasq") && cmp.Or(procfs.Link(pid, "ns/net"), own) == own {
+			found[name] = append(found[name], procfs.Args(pid)...)
 		}
 	}
 	return found

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/readiness"
 	"github.com/quorate/quorate/pkg/sys/echo"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // largestFrame is the UDP payload of a full frame. The ICMP header is as long as UDP's.
@@ -115,17 +116,16 @@ func (in inspector) portTaken(port int) (taken bool) {
 		return false
 	}
 	for _, pid := range portOwners(port) {
-		name, _ := os.ReadFile("/proc/" + pid + "/comm") // it may have ended
-		program := strings.TrimSpace(string(name))
+		program := procfs.Name(pid)
 		if taken = true; program != "quorate" { // an arbiter, or the daemon on its other links
-			in.Findings.Add(finding.PortInUse, in.Name, strconv.Itoa(port), program, pid)
+			in.Findings.Add(finding.PortInUse, in.Name, strconv.Itoa(port), program, strconv.Itoa(pid))
 		}
 	}
 	return taken
 }
 
 // portOwners returns the processes with a UDP socket on a port; see proc_net(5).
-func portOwners(port int) (pids []string) {
+func portOwners(port int) (pids []int) {
 	sockets := map[string]bool{}
 	for _, table := range []string{"/proc/net/udp", "/proc/net/udp6"} {
 		text, _ := os.ReadFile(table) // IPv6 may be off
@@ -138,13 +138,7 @@ func portOwners(port int) (pids []string) {
 	if len(sockets) == 0 {
 		return nil
 	}
-	descriptors, _ := filepath.Glob("/proc/[0-9]*/fd/*")
-	for _, path := range descriptors {
-		if target, err := os.Readlink(path); err == nil && sockets[target] {
-			pids = append(pids, strings.Split(path, "/")[2])
-		}
-	}
-	return slices.Compact(pids)
+	return procfs.Holders(func(target string) bool { return sockets[target] }, math.MaxInt)
 }
 
 // listen receives heartbeats in place of a daemon that is down, and checks their key. It

@@ -45,7 +45,7 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 	}
 	in.fenceDevices(ctx, res)
 	if conf != nil {
-		in.lifetimes(res, conf.Deadtime, conf.CRM.Enabled(), neighbours("/proc"))
+		in.lifetimes(res, conf.Deadtime, conf.CRM.Enabled(), neighbours())
 	}
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // process is a process without a terminal, as a service has them.
@@ -27,57 +28,30 @@ type process struct {
 	stopped     bool
 }
 
-// parseProcess reads /proc/PID/stat. It leaves out kernel threads and what somebody runs in a terminal.
-func parseProcess(stat string) (p process, ok bool) {
-	open, end := strings.Index(stat, " ("), strings.LastIndexByte(stat, ')')
-	if open < 0 || end < open {
-		return p, false
-	}
-	f := strings.SplitN(strings.TrimSpace(stat[end+1:]), " ", 8)
-	if len(f) < 8 {
-		return p, false
-	}
-	const kernelThread = 0x200000
-	flags, _ := strconv.ParseUint(f[6], 10, 64)
-	p.pid, _ = strconv.Atoi(stat[:open])
-	p.parent, _ = strconv.Atoi(f[1])
-	p.name, p.stopped = stat[open+2:end], f[0] == "T"
-	return p, p.pid > 0 && f[4] == "0" && flags&kernelThread == 0
+// asProcess leaves out kernel threads and what somebody runs in a terminal.
+func asProcess(p procfs.Stat) (process, bool) {
+	return process{pid: p.PID, parent: p.PPID, name: p.Name, stopped: p.State == "T"}, p.PID > 0 && !p.HasTerminal && !p.KernelThread
 }
 
-func readProcess(pid string) (process, bool) {
-	fd, err := unix.Open("/proc/"+pid+"/stat", unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return process{}, false
-	}
-	defer unix.Close(fd)
-	var buf [256]byte
-	n, _ := unix.Read(fd, buf[:])
-	return parseProcess(string(buf[:max(n, 0)]))
+func readProcess(pid int) (process, bool) {
+	stat, _ := procfs.ReadStat(pid) // it may have ended
+	return asProcess(stat)
 }
 
 func readProcesses() (out []process) {
-	entries, _ := os.ReadDir("/proc")
-	for _, e := range entries {
-		if name := e.Name(); name[0] >= '1' && name[0] <= '9' {
-			if p, ok := readProcess(name); ok {
-				out = append(out, p)
-			}
+	for _, stat := range procfs.Stats() {
+		if p, ok := asProcess(stat); ok {
+			out = append(out, p)
 		}
 	}
 	return out
 }
 
-func (p process) path(name string) string { return fmt.Sprintf("/proc/%d/%s", p.pid, name) }
-
-func (p process) read(name string) string {
-	text, _ := os.ReadFile(p.path(name))
-	return string(text)
-}
+func (p process) path(name string) string { return procfs.Dir(p.pid) + "/" + name }
 
 // frozen reports whether the control group of the process is frozen, as by systemctl freeze.
 func (p process) frozen() bool {
-	for line := range strings.Lines(p.read("cgroup")) {
+	for line := range strings.Lines(procfs.Read(p.pid, "cgroup")) {
 		if group, ok := strings.CutPrefix(strings.TrimSpace(line), "0::"); ok {
 			return groupFrozen(group)
 		}
@@ -149,7 +123,7 @@ func (c *check) unitName() string { return strings.TrimSuffix(c.op.Type, ".servi
 // started reports whether a process is in the resource's unit or cgroup.
 func (c *check) started(p process) bool {
 	if c.real.Class == "systemd" {
-		return p.neighbor() && strings.Contains(p.read("cgroup"), "/"+c.unitName()+"\n")
+		return p.neighbor() && strings.Contains(procfs.Read(p.pid, "cgroup"), "/"+c.unitName()+"\n")
 	}
 	return p.neighbor() && slices.ContainsFunc(c.Held, func(instance string) bool {
 		return Primitive(instance) == c.id && lrm.CgroupOf(c.executor, instance).Contains(cgroup.Of(p.pid))
@@ -195,7 +169,7 @@ func (c *check) hangs(ctx context.Context, s *service) bool {
 // stalls reports a process of the service that is stopped, or accepts no connections.
 func (c *check) stalls(ctx context.Context, owns func(process) bool) bool {
 	for _, p := range c.host.processes() {
-		if p.stopped && owns(p) && stays(ctx, func() bool { now, _ := readProcess(strconv.Itoa(p.pid)); return now.stopped }) {
+		if p.stopped && owns(p) && stays(ctx, func() bool { now, _ := readProcess(p.pid); return now.stopped }) {
 			c.problem(finding.ServiceHangs, fmt.Sprintf("on %s: kill -CONT %d, and likewise for the others that ps shows in state T", c.Node, p.pid),
 				"its process %d (%s) is stopped by a signal and does no work", p.pid, p.name)
 			return true

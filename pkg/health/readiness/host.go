@@ -1,18 +1,18 @@
 package readiness
 
 import (
-	"bytes"
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // host is the interfaces and mounts of this node, read once for a round.
@@ -42,8 +42,8 @@ func readHost() (*host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the addresses: %w", err)
 	}
-	table, err := os.ReadFile("/proc/self/mounts")
-	h := &host{mounts: parseMounts(string(table)), processes: sync.OnceValue(readProcesses), fullQueues: sync.OnceValue(readFullQueues)}
+	mounts, err := readMounts("/proc/self")
+	h := &host{mounts: mounts, processes: sync.OnceValue(readProcesses), fullQueues: sync.OnceValue(readFullQueues)}
 	byIndex := map[int]*link{}
 	for _, l := range links {
 		a := l.Attrs()
@@ -85,15 +85,14 @@ func (h *host) toward(ip netip.Addr, name string) (found *link) {
 	return found
 }
 
-func parseMounts(table string) map[string]mount {
-	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+// readMounts returns the uppermost mount on each directory, for the process with this directory of /proc.
+func readMounts(proc string) (map[string]mount, error) {
+	table, err := procfs.Mounts(proc)
 	out := map[string]mount{}
-	for line := range strings.Lines(table) {
-		if f := strings.Split(strings.TrimSuffix(line, "\n"), " "); len(f) > 2 {
-			out[unescape.Replace(f[1])] = mount{f[2], unescape.Replace(f[0]), strings.Join(f[3:min(4, len(f))], "")}
-		}
+	for _, m := range table {
+		out[m.Dir] = mount{m.Type, m.Source, m.Options}
 	}
-	return out
+	return out, err
 }
 
 // isOf reports whether a mount may be that of a configured device. Labels, loop devices and
@@ -114,12 +113,7 @@ func lingers(session int) bool {
 	if session == 0 {
 		return false
 	}
-	files, _ := filepath.Glob("/proc/[0-9]*/task/[0-9]*/stat")
-	for _, file := range files {
-		text, _ := os.ReadFile(file)
-		if f := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])); len(f) > 3 && f[0] == "D" && f[3] == strconv.Itoa(session) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(procfs.Stats(), func(p procfs.Stat) bool {
+		return p.Session == session && slices.ContainsFunc(procfs.Threads(p.PID), func(t procfs.Stat) bool { return t.State == "D" })
+	})
 }

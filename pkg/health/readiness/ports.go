@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // parseListen reads PORT, *:PORT, :PORT or ADDRESS:PORT. Names are not resolved.
@@ -76,15 +76,9 @@ func (l listener) blocks(want netip.AddrPort) bool {
 
 // process names the owner of the socket.
 func (l listener) process() string {
-	dirs, _ := filepath.Glob("/proc/[0-9]*")
-	for _, dir := range dirs {
-		fds, _ := os.ReadDir(dir + "/fd")
-		for _, fd := range fds[:min(len(fds), 256)] { // listeners are opened early
-			if target, _ := os.Readlink(dir + "/fd/" + fd.Name()); target == "socket:["+l.inode+"]" {
-				name, _ := os.ReadFile(dir + "/comm")
-				return fmt.Sprintf("%s (process %s)", strings.TrimSpace(string(name)), filepath.Base(dir))
-			}
-		}
+	const early = 256 // listeners are opened early
+	if pids := procfs.Holders(func(target string) bool { return target == "socket:["+l.inode+"]" }, early); len(pids) > 0 {
+		return fmt.Sprintf("%s (process %d)", procfs.Name(pids[0]), pids[0])
 	}
 	return "another process"
 }

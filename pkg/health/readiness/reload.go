@@ -5,26 +5,19 @@ import (
 	"hash/fnv"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // started returns when the process began, or the present if it has ended.
 func (p process) started() time.Time {
-	const field, tick = 19, 10 * time.Millisecond // starttime, counted from the state
-	stat := p.read("stat")
-	f := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
-	var uptime unix.Timespec
-	if len(f) <= field || unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime) != nil {
-		return time.Now()
+	if at, ok := procfs.Began(p.pid); ok {
+		return at
 	}
-	ticks, _ := strconv.ParseInt(f[field], 10, 64)
-	return time.Now().Add(time.Duration(ticks)*tick - time.Duration(uptime.Nano()))
+	return time.Now()
 }
 
 // needReload looks at a proxy that already runs on a standby. nginx and HAProxy start new workers at a reload.

@@ -322,7 +322,6 @@ func FuzzParsers(f *testing.F) {
 		if daemon := daemonOf(text); daemon != "" && !filepath.IsAbs(daemon) {
 			t.Errorf("%q is no path", daemon)
 		}
-		parseMounts(text)
 	})
 }
 

@@ -401,11 +401,8 @@ func TestAdmitsPeers(t *testing.T) {
 }
 
 func FuzzRunningParsers(f *testing.F) {
-	f.Add("7 (a) b) T 1 7 7 0 -1 64 0 0\nrequirepass \"x\"\n1:S # MASTER: no")
+	f.Add("requirepass \"x\"\n1:S # MASTER: no")
 	f.Fuzz(func(t *testing.T, text string) {
-		if p, ok := parseProcess(text); ok && !strings.Contains(text, p.name) {
-			t.Errorf("the name %q is made up", p.name)
-		}
 		mariaDBFault(parseFields(text))
 		redisPassword(text)
 		if slices.Contains([]byte(redisComplaint(text)), '\n') {

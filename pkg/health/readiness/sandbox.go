@@ -13,6 +13,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 const (
@@ -101,24 +103,20 @@ func killLeftovers() {
 	if host, _ := os.Readlink("/proc/self/ns/mnt"); err != nil || host == "" || host == own {
 		return
 	}
-	procs, _ := os.ReadDir("/proc") // what is missed keeps only the system's disks in use
-	for _, p := range procs {
-		if pid, err := strconv.Atoi(p.Name()); err == nil {
-			if ns, _ := os.Readlink("/proc/" + p.Name() + "/ns/mnt"); ns == own {
-				_ = unix.Kill(pid, unix.SIGKILL)
-			}
+	for _, pid := range procfs.PIDs() {
+		if procfs.Link(pid, "ns/mnt") == own {
+			_ = unix.Kill(pid, unix.SIGKILL)
 		}
 	}
 }
 
 // separate gives this thread a mount namespace without the cluster's mounts, and returns the others.
 func (s *sandbox) separate() (map[string]mount, error) {
-	const table = "/proc/thread-self/mounts"
-	text, err := os.ReadFile(table)
+	const thread = "/proc/thread-self"
+	mounts, err := readMounts(thread)
 	if err != nil {
 		return nil, err
 	}
-	mounts := parseMounts(string(text))
 	s.blind = s.leftOut(mounts)
 	// A new namespace begins with copies of all mounts. For the few system calls until those are gone,
 	// an unmount on the host must fail as busy and be repeated, rather than succeed and free nothing.
@@ -135,8 +133,7 @@ func (s *sandbox) separate() (map[string]mount, error) {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return nil, err
 	}
-	text, err = os.ReadFile(table)
-	if err != nil || !maps.Equal(mounts, parseMounts(string(text))) {
+	if now, err := readMounts(thread); err != nil || !maps.Equal(mounts, now) {
 		_ = unix.Unmount("/", unix.MNT_DETACH)
 		return nil, errors.New("the mounts are changing")
 	}

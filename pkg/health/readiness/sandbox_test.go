@@ -87,7 +87,8 @@ func TestSandboxKeepsNoDeviceInUse(t *testing.T) {
 }
 
 func TestLeftOut(t *testing.T) {
-	mounts := parseMounts("/dev/a / ext4\n/dev/b /srv xfs\n/dev/c /srv/db xfs\ntmpfs /srv/db/tmp tmpfs\n/dev/c /bound xfs\nn:/x /home nfs\n/dev/a /srv/bind ext4\nproc /proc proc\n/dev/d /old xfs\n")
+	mounts := map[string]mount{"/": {"ext4", "/dev/a", ""}, "/srv": {"xfs", "/dev/b", ""}, "/srv/db": {"xfs", "/dev/c", ""}, "/srv/db/tmp": {"tmpfs", "tmpfs", ""},
+		"/bound": {"xfs", "/dev/c", ""}, "/home": {"nfs", "n:/x", ""}, "/srv/bind": {"ext4", "/dev/a", ""}, "/proc": {"proc", "proc", ""}, "/old": {"xfs", "/dev/d", ""}}
 	s := sandbox{directories: []string{"/srv/db", "/srv/bind"}}
 	if got := s.leftOut(mounts); !slices.Equal(got, []string{"/bound", "/home", "/old", "/srv", "/srv/bind", "/srv/db", "/srv/db/tmp"}) {
 		t.Errorf("got %v", got)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // track gives each address the Track resources whose attributes its location rules read.
@@ -141,10 +142,10 @@ func (c *check) proxyOf(p process) *service {
 	if !isProxy(p.name) || s.configFlag == "" || err != nil {
 		return nil
 	}
-	if parent, ok := readProcess(strconv.Itoa(p.parent)); ok && parent.name == p.name {
+	if parent, ok := readProcess(p.parent); ok && parent.name == p.name {
 		p = parent
 	}
-	words := strings.Fields(strings.ReplaceAll(p.read("cmdline"), "\x00", " "))
+	words := strings.Fields(strings.Join(procfs.Args(p.pid), " "))
 	exe, _ := os.Readlink(p.path("exe"))
 	owner, err := os.Stat(p.path(""))
 	if err != nil || owner.Sys().(*syscall.Stat_t).Uid != uint32(os.Geteuid()) || strings.TrimSuffix(exe, " (deleted)") != resolve(program) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Daemon is the shell around a [Machine]: it executes programs, answers clients and
@@ -60,7 +61,7 @@ const saveEvery = time.Second
 // Run works until ctx ends or a client ends it. ready is called when it serves.
 func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 	d.results, d.asked, d.traps, d.missing = make(chan done), make(chan question), make(chan trap), map[string]bool{}
-	d.boot = bootID()
+	d.boot = procfs.BootID()
 	if err := d.reset(ctx, true); err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 	"time"
 
@@ -109,15 +108,6 @@ func writeState(file string, st *State) error {
 		return err
 	}
 	return atomicfile.Write(file, b)
-}
-
-// bootID names this run of the machine.
-func bootID() string {
-	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return "unknown"
-	}
-	return strings.TrimSpace(string(b))
 }
 
 // disabledList is what is disabled, as clients see it.

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 const childEnv = "QUORATE_MEMLOCK_TEST"
@@ -21,17 +23,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// status returns a line of /proc/self/status in kB.
-func status(name string) int {
-	b, _ := os.ReadFile("/proc/self/status")
-	_, rest, _ := strings.Cut(string(b), name+":")
-	n, _ := strconv.Atoi(strings.Fields(rest)[0])
-	return n
-}
-
 // child locks itself and goes on working.
 func child() int {
-	before := status("RssFile")
+	before := procfs.StatusNumber(procfs.Self, "RssFile")
 	Shed()
 	if err := Lock(); err != nil {
 		if errors.Is(err, unix.EPERM) || errors.Is(err, unix.ENOMEM) {
@@ -41,7 +35,7 @@ func child() int {
 		os.Stdout.WriteString(err.Error())
 		return 1
 	}
-	after, locked := status("RssFile"), status("VmLck")
+	after, locked := procfs.StatusNumber(procfs.Self, "RssFile"), procfs.StatusNumber(procfs.Self, "VmLck")
 	if locked == 0 || after >= before {
 		os.Stdout.WriteString("locked " + strconv.Itoa(locked) + " kB; pages of files: " + strconv.Itoa(before) + " kB before, " + strconv.Itoa(after) + " kB after")
 		return 1

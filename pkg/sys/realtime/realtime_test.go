@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // inner makes the test binary a process of its own for one test: the class
@@ -203,9 +205,8 @@ func signals() error {
 	if _, err := r.Read(make([]byte, 10)); err != nil {
 		return err
 	}
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", c.Process.Pid))
-	if err != nil || !strings.Contains(string(status), "TracerPid:\t0\n") {
-		return fmt.Errorf("it is still traced: %v", err)
+	if tracer := procfs.Status(c.Process.Pid, "TracerPid"); tracer != "0" {
+		return fmt.Errorf("it is still traced by %q", tracer)
 	}
 	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT, syscall.SIGTERM} {
 		if err := c.Process.Signal(sig); err != nil {

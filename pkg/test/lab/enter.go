@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // entered marks a copy of the program that Enter has put into a user namespace.
@@ -85,20 +87,9 @@ func exitCode(ee *exec.ExitError) int {
 
 // capable reports whether this process has what building a lab takes.
 func capable() bool {
-	b, err := os.ReadFile("/proc/self/status")
-	if err != nil {
-		return false
-	}
-	for line := range strings.Lines(string(b)) {
-		hex, ok := strings.CutPrefix(line, "CapEff:")
-		if !ok {
-			continue
-		}
-		caps, err := strconv.ParseUint(strings.TrimSpace(hex), 16, 64)
-		need := uint64(1<<unix.CAP_SYS_ADMIN | 1<<unix.CAP_NET_ADMIN | 1<<unix.CAP_NET_RAW)
-		return err == nil && caps&need == need
-	}
-	return false
+	const need = 1<<unix.CAP_SYS_ADMIN | 1<<unix.CAP_NET_ADMIN | 1<<unix.CAP_NET_RAW
+	caps, err := strconv.ParseUint(procfs.Status(procfs.Self, "CapEff"), 16, 64)
+	return err == nil && caps&need == need
 }
 
 // forbidden explains a refusal of the kernel by the setting that causes it.

@@ -5,8 +5,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // page is one page of a file, whoever shows it.
@@ -29,14 +30,14 @@ func (r *residentSet) bytes() int64 {
 }
 
 // add counts a process; one that ends meanwhile counts as far as it was seen.
-func (r *residentSet) add(pid string) {
-	r.private += procAnonymous(pid)
-	maps, err := os.Open("/proc/" + pid + "/maps")
+func (r *residentSet) add(pid int) {
+	r.private += int64(procfs.StatusNumber(pid, "RssAnon")) << 10
+	maps, err := os.Open(procfs.Dir(pid) + "/maps")
 	if err != nil {
 		return
 	}
 	defer maps.Close()
-	table, err := os.Open("/proc/" + pid + "/pagemap")
+	table, err := os.Open(procfs.Dir(pid) + "/pagemap")
 	if err != nil {
 		return
 	}
@@ -60,13 +61,4 @@ func (r *residentSet) add(pid string) {
 			}
 		}
 	}
-}
-
-// procAnonymous returns the size of the pages that are no file's, in bytes.
-func procAnonymous(pid string) int64 {
-	b, _ := os.ReadFile("/proc/" + pid + "/status")
-	_, rest, _ := strings.Cut(string(b), "RssAnon:")
-	kb, _, _ := strings.Cut(strings.TrimSpace(rest), " kB")
-	n, _ := strconv.ParseInt(kb, 10, 64)
-	return n << 10
 }

@@ -1,12 +1,13 @@
 package lab
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Usage is what the processes of a node use together; the lab's own first
@@ -26,10 +27,6 @@ type Usage struct {
 	Commands []string
 }
 
-// clockTick is the unit of times in /proc, USER_HZ, which is 100 on every
-// architecture that Go runs on.
-const clockTick = 10 * time.Millisecond
-
 // Usage adds up /proc of the node's processes.
 func (n *Node) Usage() (Usage, error) {
 	var u Usage
@@ -38,69 +35,29 @@ func (n *Node) Usage() (Usage, error) {
 	if m == nil {
 		return u, fmt.Errorf("node %s: %w", n.spec.Name, ErrDown)
 	}
-	first := strconv.Itoa(m.cmd.Process.Pid)
-	ns, err := os.Readlink("/proc/" + first + "/ns/pid")
+	first := m.cmd.Process.Pid
+	ns, err := os.Readlink(procfs.Dir(first) + "/ns/pid")
 	if err != nil {
 		return u, fmt.Errorf("node %s: %w", n.spec.Name, err)
 	}
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		return u, err
-	}
-	for _, e := range entries {
-		pid := e.Name()
-		if pid[0] < '0' || pid[0] > '9' {
+	for _, p := range procfs.Stats() {
+		if procfs.Link(p.PID, "ns/pid") != ns {
 			continue
 		}
-		if got, err := os.Readlink("/proc/" + pid + "/ns/pid"); err != nil || got != ns {
+		if u.CPU += p.ChildrenCPU; p.PID == first {
 			continue
 		}
-		name, own, children, err := procTimes(pid)
-		if err != nil {
-			continue // it ended meanwhile
-		}
-		u.CPU += children
-		if pid == first {
-			continue
-		}
-		u.CPU += own
-		resident.add(pid)
-		u.Written += procWritten(pid)
-		u.Commands = append(u.Commands, name)
+		u.CPU += p.CPU
+		resident.add(p.PID)
+		u.Written += procWritten(p.PID)
+		u.Commands = append(u.Commands, p.Name)
 	}
 	u.RSS = resident.bytes()
 	return u, nil
 }
 
-// procTimes reads the name and the processor times of a process and of its
-// ended children, see proc(5), stat.
-func procTimes(pid string) (name string, own, children time.Duration, err error) {
-	b, err := os.ReadFile("/proc/" + pid + "/stat")
-	if err != nil {
-		return "", 0, 0, err
-	}
-	open, end := bytes.IndexByte(b, '('), bytes.LastIndexByte(b, ')')
-	if open < 0 || end < open {
-		return "", 0, 0, fmt.Errorf("/proc/%s/stat has no name in brackets", pid)
-	}
-	// After the name come the fields from number 3 on; utime is number 14.
-	f := strings.Fields(string(b[end+1:]))
-	if len(f) < 15 {
-		return "", 0, 0, fmt.Errorf("/proc/%s/stat has %d fields", pid, len(f))
-	}
-	ticks := func(i int) time.Duration {
-		v, _ := strconv.ParseInt(f[i-3], 10, 64)
-		return time.Duration(v) * clockTick
-	}
-	return string(b[open+1 : end]), ticks(14) + ticks(15), ticks(16) + ticks(17), nil
-}
-
-func procWritten(pid string) int64 {
-	b, err := os.ReadFile("/proc/" + pid + "/io")
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(b)) {
+func procWritten(pid int) int64 {
+	for line := range strings.Lines(procfs.Read(pid, "io")) {
 		if v, ok := strings.CutPrefix(line, "wchar:"); ok {
 			n, _ := strconv.ParseInt(strings.TrimSpace(v), 10, 64)
 			return n

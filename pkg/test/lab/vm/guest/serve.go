@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // Main sets the machine up, tells the lab and serves it until the port ends. The
@@ -29,7 +31,7 @@ func Main() int {
 		fmt.Fprintln(os.Stderr, "lab:", errors.Join(err, portErr))
 		return 1
 	}
-	s := &server{boot: bootID(), out: port, procs: map[int]int{}}
+	s := &server{boot: procfs.BootID(), out: port, procs: map[int]int{}}
 	// What a boot that was cut off has begun to say ends here.
 	io.WriteString(port, "\n")
 	if err != nil {
@@ -69,12 +71,6 @@ func notify(socket string) error {
 	defer c.Close()
 	_, err = io.WriteString(c, "READY=1")
 	return err
-}
-
-// bootID is the kernel's number of this boot.
-func bootID() string {
-	b, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	return strings.TrimSpace(string(b))
 }
 
 // openPort finds the port by its name.
