@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/sys/procfs"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // newAnything makes the agent that runs any program which stays in the foreground.
@@ -84,7 +85,7 @@ func anythingStart(ctx context.Context, c *request) error {
 			return notInstalled("workdir=%q is not a directory on this node", d)
 		}
 	}
-	b := background{shell: shellQuote(c.str("binfile")) + " " + c.str("cmdline_options"), dir: c.str("workdir"), user: c.str("user"),
+	b := background{shell: shell.Quote(c.str("binfile")) + " " + c.str("cmdline_options"), dir: c.str("workdir"), user: c.str("user"),
 		out: c.str("logfile"), err: cmp.Or(c.str("errlogfile"), c.str("logfile"))}
 	pid, err := b.start(ctx)
 	if err != nil {
@@ -154,6 +155,3 @@ func anythingMonitor(ctx context.Context, c *request) error {
 	}
 	return nil
 }
-
-// shellQuote makes one word of a text for a shell.
-func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

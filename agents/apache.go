@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/probe"
 	"github.com/quorate/quorate/pkg/sys/procfs"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // newApache makes the agent of the Apache web server, under that name and as httpd.
@@ -141,7 +142,7 @@ func shellEnv(ctx context.Context, c *request, files []string) ([]string, error)
 	script := ""
 	for _, f := range files {
 		if _, err := os.Stat(f); err == nil {
-			script += ". " + shellQuote(f) + "\n"
+			script += ". " + shell.Quote(f) + "\n"
 		}
 	}
 	if script == "" {

@@ -16,9 +16,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/pkg/sys/realtime"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/realtime"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // connection is one established TCP connection of a blocked port.
@@ -87,7 +89,7 @@ func (b *portBlock) remember(ctx context.Context, c *request) error {
 		return err
 	}
 	if script := c.str("sync_script"); script != "" {
-		return copyToPeers(ctx, script+" "+shellQuote(b.tickleFile()))
+		return copyToPeers(ctx, script+" "+shell.Quote(b.tickleFile()))
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // splitWords splits at white space outside single or double quotes. A backslash is an
@@ -42,7 +44,7 @@ func Quote(text string) string {
 	case !strings.Contains(text, `"`):
 		return `"` + text + `"`
 	}
-	return ShellQuote(text)
+	return shell.Quote(text)
 }
 
 // Option returns " name=value", or nothing for an empty value.
@@ -80,15 +82,4 @@ func parseOptions(text string, known ...string) (head string, o options, err err
 		o[name] = append(o[name], value)
 	}
 	return words[0], o, nil
-}
-
-// ShellQuote makes text one word for a shell.
-func ShellQuote(text string) string {
-	special := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.:/", r)
-	}
-	if text != "" && !strings.ContainsFunc(text, special) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'"'"'`) + "'"
 }

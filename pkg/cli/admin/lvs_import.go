@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 	"github.com/quorate/quorate/pkg/migrate/lvsimport"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 const importHelp = `
@@ -161,9 +162,9 @@ func importedQuorum(p *lvsimport.Plan, s lvs.Service) []string {
 }
 
 func mailCommand(t alert.Target) string {
-	text := "quorate alert add " + t.Name + " --mail " + lvs.ShellQuote(t.To) + " --smtp " + lvs.ShellQuote(t.Server)
+	text := "quorate alert add " + t.Name + " --mail " + shell.Quote(t.To) + " --smtp " + shell.Quote(t.Server)
 	if t.From != "" {
-		text += " --from " + lvs.ShellQuote(t.From)
+		text += " --from " + shell.Quote(t.From)
 	}
 	return text
 }

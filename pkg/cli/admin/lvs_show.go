@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 func newLVSShow(env *cli.Env) *cobra.Command {
@@ -58,22 +59,22 @@ func quorumFlag(root *cib.Element, s lvs.Service) []string {
 // commandOf returns the command that creates a service, with passwords masked.
 func commandOf(s lvs.Service, flags ...string) string {
 	var m mask.Masker
-	text := "quorate lvs add " + lvs.ShellQuote(s.Name) + " " + lvs.ShellQuote(s.Get("address"))
+	text := "quorate lvs add " + shell.Quote(s.Name) + " " + shell.Quote(s.Get("address"))
 	for _, x := range lvs.Settings {
 		if value := s.Get(x.Name); x.Name == "anycast" && s.Anycast().IsValid() {
 			text += " --anycast"
 		} else if value != x.Default && x.Name != "address" && x.Name != "anycast" {
-			text += " --" + x.Name + " " + lvs.ShellQuote(m.Value(x.Name, value))
+			text += " --" + x.Name + " " + shell.Quote(m.Value(x.Name, value))
 		}
 	}
 	for _, f := range flags {
 		text += " " + f
 	}
 	for _, c := range s.Checks {
-		text += " \\\n    --check " + lvs.ShellQuote(m.Text(c))
+		text += " \\\n    --check " + shell.Quote(m.Text(c))
 	}
 	for _, r := range s.Reals {
-		text += " \\\n    --real " + lvs.ShellQuote(m.Text(r))
+		text += " \\\n    --real " + shell.Quote(m.Text(r))
 	}
 	return text
 }

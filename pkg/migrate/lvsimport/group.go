@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // Group is addresses and routes that move together.
@@ -196,7 +197,7 @@ func (t Track) upright() Track {
 	case !t.Reverse:
 		return t
 	case t.Interface != "":
-		t.Script = "grep -qx 1 " + lvs.ShellQuote("/sys/class/net/"+t.Interface+"/carrier")
+		t.Script = "grep -qx 1 " + shell.Quote("/sys/class/net/"+t.Interface+"/carrier")
 	case t.Process != "":
 		t.Script = "pgrep " + processNamed(t.Process)
 	}

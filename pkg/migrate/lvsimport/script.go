@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // defaultScriptUser runs the scripts that name no user, if the account exists.
@@ -32,14 +33,14 @@ func (c *command) shell() string {
 	}
 	var words []string
 	if c.user != "root" || c.group != "" {
-		group := `"$(id -g ` + lvs.ShellQuote(c.user) + `)"`
+		group := `"$(id -g ` + shell.Quote(c.user) + `)"`
 		if c.group != "" {
-			group = lvs.ShellQuote(c.group)
+			group = shell.Quote(c.group)
 		}
-		words = []string{"setpriv", "--reuid", lvs.ShellQuote(c.user), "--regid", group, "--clear-groups"}
+		words = []string{"setpriv", "--reuid", shell.Quote(c.user), "--regid", group, "--clear-groups"}
 	}
 	for _, w := range c.words {
-		words = append(words, lvs.ShellQuote(w))
+		words = append(words, shell.Quote(w))
 	}
 	return strings.Join(words, " ")
 }

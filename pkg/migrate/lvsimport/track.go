@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // tracks adds what an instance or a sync group tracks. Without weighted, only what has no weight counts.
@@ -136,7 +136,7 @@ func (k *keepalived) trackProcess(def *statement) Track {
 		case len(words) > 1 && mode == "partial", len(words) == 1 && match == nil:
 			end = "( |$)"
 		}
-		search = "-f -- " + lvs.ShellQuote("^"+regexp.QuoteMeta(strings.Join(words, " "))+end)
+		search = "-f -- " + shell.Quote("^"+regexp.QuoteMeta(strings.Join(words, " "))+end)
 	}
 	if err := k.host.unusable("pgrep", false); err != nil {
 		def.remark(Warning, "%v; every node needs it to count processes", err)
@@ -149,7 +149,7 @@ func (k *keepalived) trackProcess(def *statement) Track {
 
 // processNamed returns the arguments of pgrep for a name, of which the kernel keeps 15 characters.
 func processNamed(name string) string {
-	return "-x -- " + lvs.ShellQuote(regexp.QuoteMeta(fmt.Sprintf("%.15s", name)))
+	return "-x -- " + shell.Quote(regexp.QuoteMeta(fmt.Sprintf("%.15s", name)))
 }
 
 // checksIn returns how many intervals cover a time.
@@ -169,7 +169,7 @@ func trackFile(def *statement) Track {
 	}
 	if file := def.value("file"); file != "" {
 		t.Meaning = "the value in " + file
-		t.Script = fmt.Sprintf(`v=%d; read -r v _ <%s; v=$(printf %%d "$v" 2>/dev/null)`, initial, lvs.ShellQuote(fromRoot("./"+file)))
+		t.Script = fmt.Sprintf(`v=%d; read -r v _ <%s; v=$(printf %%d "$v" 2>/dev/null)`, initial, shell.Quote(fromRoot("./"+file)))
 	}
 	return t
 }

@@ -149,7 +149,7 @@ func TestFiles(t *testing.T) {
 func TestStatusScript(t *testing.T) {
 	dir := t.TempDir()
 	code, said := run(t, dir, pair, document(""), "--status-script")
-	for _, want := range []string{`-N 'n2' -n 'site' -v 'it'\''s'`, `'shutdown_mode' -v 'fast'`, `-n 'cpu' -z -v '4'`, `-n 'ram' -z -v '8'`} {
+	for _, want := range []string{`-N n2 -n site -v 'it'"'"'s'`, `shutdown_mode -v fast`, `-n cpu -z -v 4`, `-n ram -z -v 8`} {
 		if code != 0 || !strings.Contains(said, want) || strings.Contains(said, "'shutdown'") || exists(dir+"/out") {
 			t.Fatalf("want %s, got %d:\n%s", want, code, said)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 const scriptHead = `#!/bin/sh
@@ -27,19 +28,19 @@ func statusCommands(root *cib.Element) string {
 		for _, set := range slices.Concat(transient.All("instance_attributes"), transient.All("utilization")) {
 			for _, nv := range set.All("nvpair") {
 				name, capacity := strings.CutPrefix(nv.Get("name"), cib.UtilizationPrefix)
-				attribute := `"$@" crm_attribute -l reboot -N ` + quote(strings.ToLower(n.Get("uname"))) + " -n " + quote(name)
+				attribute := `"$@" crm_attribute -l reboot -N ` + shell.Quote(strings.ToLower(n.Get("uname"))) + " -n " + shell.Quote(name)
 				if capacity || set.Name == "utilization" {
 					attribute += " -z"
 				} else if bookkeeping(name) {
 					continue
 				}
-				fmt.Fprintf(&b, "%s -G >/dev/null 2>&1 ||\n\t%[1]s -v %s\n", attribute, quote(nv.Get("value")))
+				fmt.Fprintf(&b, "%s -G >/dev/null 2>&1 ||\n\t%[1]s -v %s\n", attribute, shell.Quote(nv.Get("value")))
 			}
 		}
 	}
 	for _, t := range status.First("tickets").All("ticket_state") {
 		if t.Get("granted") == "true" {
-			fmt.Fprintln(&b, `"$@" crm_ticket --force --grant -t`, quote(t.ID()))
+			fmt.Fprintln(&b, `"$@" crm_ticket --force --grant -t`, shell.Quote(t.ID()))
 		}
 	}
 	return b.String()
@@ -58,6 +59,3 @@ func bookkeeping(name string) bool {
 	return slices.Contains([]string{"#feature-set", "#node-unfenced", "shutdown", "terminate", "probe_complete"}, name) ||
 		slices.ContainsFunc([]string{"#digests-", "fail-count-", "last-failure-"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
-
-// quote makes one word of a text for the shell.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
+	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
 // defaultRsh asks nothing on a terminal: several nodes are asked at once.
@@ -91,8 +92,8 @@ type way struct {
 
 // ways are tried in order.
 func (c *call) ways() []way {
-	shell, _, _ := strings.Cut(strings.TrimSpace(c.rsh), " ")
-	out := []way{{"over the links of the cluster", c.askDaemon}, {"with " + cmp.Or(shell, "-e"), c.askShell}}
+	program, _, _ := strings.Cut(strings.TrimSpace(c.rsh), " ")
+	out := []way{{"over the links of the cluster", c.askDaemon}, {"with " + cmp.Or(program, "-e"), c.askShell}}
 	if c.byShell {
 		slices.Reverse(out)
 	}
@@ -149,7 +150,7 @@ func (c *call) askShell(ctx context.Context, node string, to *os.Root) error {
 	}
 	there := []string{"quorate", "crm_report"}
 	for _, a := range c.wanted().Args() {
-		there = append(there, quote(a))
+		there = append(there, shell.Quote(a))
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -251,6 +252,3 @@ func inside(dir string, f func(*os.Root) error) error {
 func oneLine(s string) string {
 	return strings.Join(strings.Fields(plain.Line(s)), " ")
 }
-
-// quote makes a word of a shell.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
