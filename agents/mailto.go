@@ -2,17 +2,15 @@ package agents
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"mime"
-	"net"
-	"net/mail"
-	"net/smtp"
 	"os"
 	"os/exec"
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/quorate/quorate/pkg/sys/mailer"
 )
 
 // How long an operation waits for the mailer. It may hang just when the node has lost its
@@ -96,49 +94,21 @@ func sendMail(ctx context.Context, c *request, what string) error {
 	subject := fmt.Sprintf("%s %s %s from %s", c.str("subject"), what, time.Now().Format("Mon Jan _2 15:04:05 MST 2006"), host)
 	subject = strings.Join(strings.FieldsFunc(subject, unicode.IsControl), " ")
 	body := fmt.Sprintf("%s.\n\nResource: %s\nNode: %s\n", subject, c.Instance, host)
-	header := mime.QEncoding.Encode("utf-8", subject)
 	if _, err := exec.LookPath("mail"); err == nil {
-		_, err = c.invoke(ctx, invocation{args: append([]string{"mail", "-s", header}, to...), input: body})
+		_, err = c.invoke(ctx, invocation{args: append([]string{"mail", "-s", mime.QEncoding.Encode("utf-8", subject)}, to...), input: body})
 		return err
 	}
-	text := "To: " + strings.Join(to, ", ") + "\r\nSubject: " + strings.ReplaceAll(header, "?= =?", "?=\r\n =?") + "\r\nDate: " + time.Now().Format(time.RFC1123Z) +
-		"\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\n" + strings.ReplaceAll(body, "\n", "\r\n")
+	l := mailer.Letter{Host: host, To: to, Subject: subject, Body: body}
 	if _, err := exec.LookPath("sendmail"); err == nil {
-		_, err = c.invoke(ctx, invocation{args: append([]string{"sendmail", "-i"}, to...), input: strings.ReplaceAll(text, "\r\n", "\n")})
+		args, input := l.ForSendmail()
+		_, err = c.invoke(ctx, invocation{args: append([]string{"sendmail"}, args...), input: input})
 		return err
 	}
-	return smtpSend(ctx, host, to, text)
-}
-
-// smtpSend gives a mail to the server of this node.
-func smtpSend(ctx context.Context, host string, to []string, text string) error {
-	d := net.Dialer{Timeout: 5 * time.Second}
-	conn, err := d.DialContext(ctx, "tcp", localMail)
-	if err != nil {
+	ctx, cancel := context.WithTimeout(ctx, mailAtStart)
+	defer cancel()
+	l.Account = "root"
+	if err := (mailer.Server{Address: localMail}).Send(ctx, l); err != nil {
 		return fmt.Errorf("neither mail nor sendmail is installed, and: %w", err)
 	}
-	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(8 * time.Second))
-	name, _, _ := net.SplitHostPort(localMail)
-	s, err := smtp.NewClient(conn, name)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	from := (&mail.Address{Address: "root@" + host}).Address
-	err = errors.Join(s.Hello(host), s.Mail(from))
-	for _, r := range to {
-		err = errors.Join(err, s.Rcpt(r))
-	}
-	if err != nil {
-		return err
-	}
-	w, err := s.Data()
-	if err != nil {
-		return err
-	}
-	if _, err = w.Write([]byte("From: " + from + "\r\n" + text)); err != nil {
-		return err
-	}
-	return errors.Join(w.Close(), s.Quit())
+	return nil
 }

@@ -1,17 +1,15 @@
 package director
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
-	"net/mail"
-	"net/smtp"
 	"os"
 	"os/exec"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/pkg/sys/mailer"
 	"github.com/quorate/quorate/pkg/sys/plain"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
@@ -55,56 +53,19 @@ func (m *Mail) Send(ctx context.Context) error {
 	if err != nil {
 		host = "localhost"
 	}
-	from := cmp.Or(m.From, "root@"+host)
-	text := fmt.Sprintf("From: %s\r\nTo: %s\r\nSubject: [%s] %s\r\nDate: %s\r\n\r\n%s", from, strings.Join(m.To, ", "), host, m.Subject,
-		time.Now().Format(time.RFC1123Z), strings.ReplaceAll(m.Text, "\n", "\r\n"))
+	l := mailer.Letter{From: m.From, Account: "root", Host: host, To: m.To, Subject: "[" + host + "] " + m.Subject, Body: m.Text}
 	if m.SMTP == "" {
-		c := exec.CommandContext(ctx, "sendmail", append([]string{"-i", "--"}, m.To...)...)
-		c.Stdin = strings.NewReader(strings.ReplaceAll(text, "\r\n", "\n"))
+		args, input := l.ForSendmail()
+		c := exec.CommandContext(ctx, "sendmail", args...)
+		c.Stdin = strings.NewReader(input)
 		if out, err := realtime.CombinedOutput(c); err != nil {
 			return fmt.Errorf("sendmail: %w: %.200s (write smtp = SERVER to do without it)", err, out)
 		}
 		return nil
 	}
-	var d net.Dialer
-	server := m.SMTP
-	if _, _, err := net.SplitHostPort(server); err != nil {
-		server = net.JoinHostPort(server, "25")
+	server := mailer.Server{Address: m.SMTP}
+	if _, _, err := net.SplitHostPort(m.SMTP); err != nil {
+		server.Address = net.JoinHostPort(m.SMTP, "25")
 	}
-	c, err := d.DialContext(ctx, "tcp", server)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(mailTime))
-	s, err := smtp.NewClient(c, host)
-	if err != nil {
-		return err
-	}
-	sender := from
-	if a, err := mail.ParseAddress(from); err == nil {
-		sender = a.Address
-	}
-	if err := s.Hello(host); err != nil {
-		return err
-	}
-	if err := s.Mail(sender); err != nil {
-		return err
-	}
-	for _, to := range m.To {
-		if err := s.Rcpt(to); err != nil {
-			return err
-		}
-	}
-	w, err := s.Data()
-	if err != nil {
-		return err
-	}
-	if _, err := w.Write([]byte(text)); err != nil {
-		return err
-	}
-	if err := w.Close(); err != nil {
-		return err
-	}
-	return s.Quit()
+	return server.Send(ctx, l)
 }

@@ -50,7 +50,7 @@ func TestMailIsSent(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := <-heard
-	for _, want := range []string{"MAIL FROM:<d@x>", "RCPT TO:<a@x>\nRCPT TO:<b@x>\nDATA\n", `From: "Director" <d@x>`, "To: a@x, b@x\nSubject: [", "] Real server down\n", "\n\none\ntwo\n.\n"} {
+	for _, want := range []string{"MAIL FROM:<d@x>", "RCPT TO:<a@x>\nRCPT TO:<b@x>\nDATA\n", `From: "Director" <d@x>`, "To: a@x,\n b@x\nSubject: [", "] Real server down\n", "\n\none\ntwo\n.\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}
