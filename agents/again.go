@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/quorate/quorate/pkg/sys/echo"
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 // Announcements of an address that is up already, by [Announce].
@@ -72,7 +72,7 @@ func (a *ipaddr) otherOwner(ctx context.Context, k *host, s ipSpec) error {
 	if at.Flags&net.FlagLoopback != 0 || len(at.HardwareAddr) != 6 {
 		return nil
 	}
-	owners, err := echo.Owners(ctx, &net.Interface{Index: at.Index, Name: at.Name, HardwareAddr: at.HardwareAddr}, []netip.Addr{s.ip}, probeWait)
+	owners, err := arp.Owners(ctx, &net.Interface{Index: at.Index, Name: at.Name, HardwareAddr: at.HardwareAddr}, []netip.Addr{s.ip}, probeWait)
 	if owner, ok := owners[s.ip]; ok {
 		return fmt.Errorf("%s is in use already: %s answers for it on %s", s.ip, owner, at.Name)
 	}

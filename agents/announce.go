@@ -9,13 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mdlayher/arp"
-	"github.com/mdlayher/ethernet"
-	"github.com/mdlayher/packet"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/net/icmp"
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 // announcer tells the neighbours of one interface where an address lives now. An
@@ -23,7 +22,7 @@ import (
 type announcer struct {
 	frames []func() error
 	close  func()
-	// setDeadline, if not nil, can end a write that waits for a stalled interface.
+	// setDeadline can end a write that waits for a stalled interface.
 	setDeadline func(time.Time) error
 }
 
@@ -50,62 +49,24 @@ func newAnnouncer(l netlink.Link, ip netip.Addr) (*announcer, error) {
 		return nil, fmt.Errorf("%s is not announced: %s is of type %s, neither Ethernet nor InfiniBand", ip, at.Name, at.EncapType)
 	case ip.Is6():
 		return newNA(at, ip)
-	case infiniband:
-		return newDatagramARP(at, unix.ARPHRD_INFINIBAND, ip)
 	}
 	return newARP(at, ip)
 }
 
 // newARP announces by gratuitous ARP: a request and a reply, as some neighbours
-// heed only the one or the other. Sender and target address are both ip. The
-// socket takes no protocol, so that nothing is received and piles up.
+// heed only the one or the other. Sender and target address are both ip.
 func newARP(at *netlink.LinkAttrs, ip netip.Addr) (*announcer, error) {
-	request, err := arpFrame(arp.OperationRequest, at.HardwareAddr, make(net.HardwareAddr, 6), ip)
+	c, err := arp.Open(&net.Interface{Index: at.Index, Name: at.Name, HardwareAddr: at.HardwareAddr})
 	if err != nil {
 		return nil, err
 	}
-	reply, err := arpFrame(arp.OperationReply, at.HardwareAddr, at.HardwareAddr, ip)
-	if err != nil {
-		return nil, err
-	}
-	c, err := packet.Listen(&net.Interface{Index: at.Index, Name: at.Name}, packet.Raw, 0, nil)
-	if err != nil {
-		return nil, fmt.Errorf("packet socket on %s: %w", at.Name, err)
-	}
-	to := &packet.Addr{HardwareAddr: ethernet.Broadcast}
-	write := func(frame []byte) func() error {
-		return func() error {
-			if _, err := c.WriteTo(frame, to); err != nil {
-				return fmt.Errorf("sending ARP for %s on %s: %w", ip, at.Name, err)
-			}
-			return nil
-		}
-	}
+	request := arp.Message{From: at.HardwareAddr, FromIP: ip, ToIP: ip}
+	reply := arp.Message{Reply: true, From: at.HardwareAddr, FromIP: ip, To: at.HardwareAddr, ToIP: ip}
 	return &announcer{
-		frames:      []func() error{write(request), write(reply)},
+		frames:      []func() error{func() error { return c.Broadcast(request) }, func() error { return c.Broadcast(reply) }},
 		close:       func() { _ = c.Close() },
 		setDeadline: c.SetWriteDeadline,
 	}, nil
-}
-
-// arpMessage is one in which hw says that it has ip.
-func arpMessage(hardwareType uint16, op arp.Operation, hw, target net.HardwareAddr, ip netip.Addr) ([]byte, error) {
-	p, err := arp.NewPacket(op, hw, ip, target, ip)
-	if err != nil {
-		return nil, fmt.Errorf("ARP for %s: %w", ip, err)
-	}
-	p.HardwareType = hardwareType
-	return p.MarshalBinary()
-}
-
-// arpFrame is such a message in an Ethernet broadcast.
-func arpFrame(op arp.Operation, hw, target net.HardwareAddr, ip netip.Addr) ([]byte, error) {
-	b, err := arpMessage(unix.ARPHRD_ETHER, op, hw, target, ip)
-	if err != nil {
-		return nil, err
-	}
-	f := ethernet.Frame{Destination: ethernet.Broadcast, Source: hw, EtherType: ethernet.EtherTypeARP, Payload: b}
-	return f.MarshalBinary()
 }
 
 // newNA announces by unsolicited neighbour advertisements to all nodes with the
@@ -189,9 +150,7 @@ func stopAnnouncing(ip netip.Addr) {
 func keepAnnouncing(ip netip.Addr, a *announcer, sent, count int, interval time.Duration, stillMine func() bool, done func()) {
 	stopAnnouncing(ip)
 	ctx, cancel := context.WithCancel(context.Background())
-	if a.setDeadline != nil {
-		context.AfterFunc(ctx, func() { _ = a.setDeadline(time.Unix(1, 0)) }) // the socket may be closed by then
-	}
+	context.AfterFunc(ctx, func() { _ = a.setDeadline(time.Unix(1, 0)) }) // the socket may be closed by then
 	n := &announcement{cancel: cancel, ended: make(chan struct{})}
 	running.Lock()
 	running.m[ip] = n

@@ -2,12 +2,12 @@ package agents
 
 import (
 	"bytes"
+	"net"
 	"net/netip"
 	"slices"
 	"testing"
 
-	"github.com/mdlayher/arp"
-	"golang.org/x/sys/unix"
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 // There is no virtual InfiniBand link: the way of sending is tried on Ethernet, and the
@@ -15,14 +15,16 @@ import (
 func TestInfiniBandAnnouncements(t *testing.T) {
 	near, far := pair(t, "qagent-a", "qagent-b")
 	seen, ip := listen(t, far), netip.MustParseAddr("192.168.10.51")
-	an, err := newDatagramARP(near.Attrs(), unix.ARPHRD_ETHER, ip)
+	hw := bytes.Repeat([]byte{7}, 20)
+	c, err := arp.Open(&net.Interface{Index: near.Attrs().Index, HardwareAddr: hw}) // which asks for the link's broadcast address
 	must(t, err)
-	defer an.close()
-	must(t, an.send())
+	defer c.Close()
+	own := near.Attrs().HardwareAddr
+	must(t, c.Broadcast(arp.Message{From: own, FromIP: ip, ToIP: ip}))
+	must(t, c.Broadcast(arp.Message{Reply: true, From: own, FromIP: ip, To: own, ToIP: ip}))
 	announced(t, seen, ip, 2)
 
-	hw := bytes.Repeat([]byte{7}, 20)
-	got, err := arpMessage(unix.ARPHRD_INFINIBAND, arp.OperationReply, hw, hw, ip)
+	got, err := arp.Message{Reply: true, From: hw, FromIP: ip, To: hw, ToIP: ip}.Marshal()
 	must(t, err)
 	if want := slices.Concat([]byte{0, 32, 8, 0, 20, 4, 0, 2}, hw, ip.AsSlice(), hw, ip.AsSlice()); !bytes.Equal(got, want) {
 		t.Errorf("ARP: %x, want %x", got, want)

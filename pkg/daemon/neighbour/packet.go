@@ -6,10 +6,10 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/mdlayher/arp"
 	"golang.org/x/net/bpf"
 
 	"github.com/quorate/quorate/pkg/node/claim"
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 // A notice is an ordinary probe with six bytes that other hosts ignore: the target hardware
@@ -26,16 +26,11 @@ func notice(b []byte) (c claim.Claim, ok bool) {
 	return claim.Claim{Kind: claim.Notice, Rank: int(binary.BigEndian.Uint16(b[4:]))}, true
 }
 
-// arpProbe asks who has an address, from no address (RFC 5227), so it changes no host's cache.
-// tag is nil unless it is a notice.
-func arpProbe(from net.HardwareAddr, ip netip.Addr, tag []byte) ([]byte, error) {
-	target := make(net.HardwareAddr, 6)
-	copy(target, tag)
-	p, err := arp.NewPacket(arp.OperationRequest, from, netip.IPv4Unspecified(), target, ip)
-	if err != nil {
-		return nil, err
-	}
-	return p.MarshalBinary()
+// arpProbe has no tag unless it is a notice.
+func arpProbe(from net.HardwareAddr, ip netip.Addr, tag []byte) arp.Message {
+	m := arp.Probe(from, ip)
+	m.To = tag
+	return m
 }
 
 // heard is a claim on an address. from is nil if the packet names no hardware address.
@@ -45,20 +40,16 @@ type heard struct {
 	from net.HardwareAddr
 }
 
-func parseARP(b []byte) (h heard, ok bool) {
-	var p arp.Packet
-	if len(b) < arpLength || b[4] != 6 || b[5] != 4 || p.UnmarshalBinary(b) != nil {
-		return h, false
-	}
-	if h.ip, h.from = p.SenderIP, p.SenderHardwareAddr; p.SenderIP.IsUnspecified() {
-		h.ip = p.TargetIP
-		h.Claim, ok = notice(p.TargetHardwareAddr)
+func claimOf(m arp.Message) (h heard, ok bool) {
+	if h.ip, h.from = m.FromIP, m.From; m.FromIP.IsUnspecified() {
+		h.ip = m.ToIP
+		h.Claim, ok = notice(m.To)
 		return h, ok
 	}
-	if p.SenderIP == p.TargetIP {
+	if m.FromIP == m.ToIP {
 		h.Kind = claim.Announcement
 	}
-	return h, h.Kind == claim.Announcement || p.Operation == arp.OperationReply
+	return h, h.Kind == claim.Announcement || m.Reply
 }
 
 // Offsets in an ARP packet for Ethernet and IPv4.
@@ -96,20 +87,13 @@ const (
 	discoveryHeader, discoveryOptionLen = 24, 8
 )
 
-// solicit asks who has an IPv6 address. The kernel fills in the checksum.
+// solicit is arpProbe for IPv6.
 func solicit(from net.HardwareAddr, ip netip.Addr, tag []byte) []byte {
-	b := append([]byte{solicitation, 0, 0, 0, 0, 0, 0, 0}, ip.AsSlice()...)
-	if b = append(append(b, sourceOption, 1), from...); tag != nil {
+	b := arp.Solicitation(from, ip)
+	if tag != nil {
 		b = append(append(b, nonce, 1), tag...)
 	}
 	return b
-}
-
-// solicitedGroup is the multicast group that the owner of an address has joined.
-func solicitedGroup(ip netip.Addr) net.IP {
-	group := net.ParseIP("ff02::1:ff00:0")
-	copy(group[13:], ip.AsSlice()[13:])
-	return group
 }
 
 func parseDiscovery(b []byte) (h heard, ok bool) {

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/net/bpf"
 
 	"github.com/quorate/quorate/pkg/node/claim"
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 var (
@@ -24,7 +25,7 @@ func TestOnlyANoticeIsAClaim(t *testing.T) {
 		t.Fatal(err, bad)
 	}
 	for _, mark := range [][]byte{nil, tag(300)} {
-		request, err := arpProbe(hardware, four, mark)
+		request, err := arpProbe(hardware, four, mark).Marshal()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +43,7 @@ func TestOnlyANoticeIsAClaim(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	request, _ := arpProbe(hardware, four, tag(1))
+	request, _ := arpProbe(hardware, four, tag(1)).Marshal()
 	f.Add(request)
 	f.Add(solicit(hardware, six, tag(1)))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -53,4 +54,10 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("neighbour discovery about %v", h.ip)
 		}
 	})
+}
+
+func parseARP(b []byte) (heard, bool) {
+	m, valid := arp.Parse(b)
+	h, ok := claimOf(m)
+	return h, valid && ok
 }

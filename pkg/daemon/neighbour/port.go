@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mdlayher/ethernet"
-	"github.com/mdlayher/packet"
 	"golang.org/x/net/icmp"
 	"golang.org/x/net/ipv6"
+
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 // port asks and listens on one interface, for the addresses of one family.
@@ -48,27 +48,22 @@ func openARP(link net.Interface, ips []netip.Addr, take func(heard)) (*port, err
 	if err != nil {
 		return nil, err
 	}
-	c, err := packet.Listen(&link, packet.Datagram, int(ethernet.EtherTypeARP), &packet.Config{Filter: filter})
+	c, err := arp.Listen(&link, filter)
 	if err != nil {
-		return nil, fmt.Errorf("packet socket on %s: %w", link.Name, err)
+		return nil, err
 	}
 	var closed atomic.Bool
-	go readAll(func(buf []byte) (heard, bool, error) {
-		n, _, err := c.ReadFrom(buf)
+	go readAll(func([]byte) (heard, bool, error) {
+		m, valid, err := c.Receive()
 		if closed.Load() {
 			return heard{}, false, net.ErrClosed
 		}
-		h, ok := parseARP(buf[:max(n, 0)])
-		return h, ok, err
+		h, ok := claimOf(m)
+		return h, valid && ok, err
 	}, take)
 	return &port{close: func() error { closed.Store(true); return c.Close() }, ask: func(ip netip.Addr, tag []byte) error {
-		b, err := arpProbe(link.HardwareAddr, ip, tag)
-		if err != nil {
-			return err
-		}
 		_ = c.SetWriteDeadline(time.Now().Add(writeWait)) // the write reports a closed socket
-		_, err = c.WriteTo(b, &packet.Addr{HardwareAddr: ethernet.Broadcast})
-		return err
+		return c.Broadcast(arpProbe(link.HardwareAddr, ip, tag))
 	}}, nil
 }
 
@@ -90,7 +85,7 @@ func openDiscovery(link net.Interface, ips []netip.Addr, take func(heard)) (*por
 	}
 	for _, ip := range ips {
 		// Two addresses may share a group. Without it a candidate misses notices, and probes instead.
-		_ = c.JoinGroup(&link, &net.IPAddr{IP: solicitedGroup(ip)})
+		_ = c.JoinGroup(&link, &net.IPAddr{IP: arp.SolicitedGroup(ip)})
 	}
 	go readAll(func(buf []byte) (heard, bool, error) {
 		n, cm, _, err := c.ReadFrom(buf)
@@ -102,7 +97,7 @@ func openDiscovery(link net.Interface, ips []netip.Addr, take func(heard)) (*por
 	}, take)
 	return &port{close: c.Close, ask: func(ip netip.Addr, tag []byte) error {
 		_ = c.SetWriteDeadline(time.Now().Add(writeWait)) // the write reports a closed socket
-		_, err := c.WriteTo(solicit(link.HardwareAddr, ip, tag), &ipv6.ControlMessage{HopLimit: onLink, IfIndex: link.Index}, &net.IPAddr{IP: solicitedGroup(ip)})
+		_, err := c.WriteTo(solicit(link.HardwareAddr, ip, tag), &ipv6.ControlMessage{HopLimit: onLink, IfIndex: link.Index}, &net.IPAddr{IP: arp.SolicitedGroup(ip)})
 		return err
 	}}, nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/sys/arp"
 	"github.com/quorate/quorate/pkg/sys/echo"
 )
 
@@ -97,7 +98,7 @@ func (h *host) owners(ctx context.Context, l *link, ips []netip.Addr, floating f
 		own = append(own, l.addresses[i].Addr())
 	}
 	for burst := range slices.Chunk(ips, probeBurst) {
-		answers, err := echo.Owners(ctx, &l.Interface, slices.Concat(own, burst), answerWait)
+		answers, err := arp.Owners(ctx, &l.Interface, slices.Concat(own, burst), answerWait)
 		if err != nil {
 			return out, err
 		}
@@ -137,7 +138,7 @@ func Duplicates(ctx context.Context, name string, root *cib.Element) map[netip.A
 	if len(own) == 0 {
 		return nil
 	}
-	answers, _ := echo.Owners(ctx, &l.Interface, own[:min(len(own), probeBurst)], answerWait)
+	answers, _ := arp.Owners(ctx, &l.Interface, own[:min(len(own), probeBurst)], answerWait)
 	for ip, owner := range answers {
 		if !h.has(owner) && !l.answersForAll(ctx, owner, ip) {
 			out[ip] = owner
@@ -154,7 +155,7 @@ func (l *link) answersForAll(ctx context.Context, mac net.HardwareAddr, ip netip
 		b[3] ^= bits
 		beside = append(beside, netip.AddrFrom4(b))
 	}
-	answers, _ := echo.Owners(ctx, &l.Interface, beside, answerWait)
+	answers, _ := arp.Owners(ctx, &l.Interface, beside, answerWait)
 	return len(slices.DeleteFunc(beside, func(x netip.Addr) bool { return !bytes.Equal(answers[x], mac) })) > 1
 }
 
@@ -225,8 +226,8 @@ func (h *host) inUse(ctx context.Context, ip netip.Addr, nic string) (how string
 	}
 	var owners map[netip.Addr]net.HardwareAddr
 	var err error
-	arp := ip.Is4() && len(l.HardwareAddr) == 6 && !l.silent
-	if arp { // a firewall may drop the ping, but hardly ARP
+	byARP := ip.Is4() && len(l.HardwareAddr) == 6 && !l.silent
+	if byARP { // a firewall may drop the ping, but hardly ARP
 		owners, err = h.owners(ctx, l, []netip.Addr{ip}, func(x netip.Addr) bool { return x == ip })
 	}
 	switch pingErr := <-pinged; {
@@ -234,7 +235,7 @@ func (h *host) inUse(ctx context.Context, ip netip.Addr, nic string) (how string
 		return "answers a ping already", nil
 	case owners[ip] != nil:
 		return fmt.Sprintf("belongs to the machine %s on %s already", owners[ip], l.Name), nil
-	case !arp && !errors.Is(pingErr, os.ErrDeadlineExceeded):
+	case !byARP && !errors.Is(pingErr, os.ErrDeadlineExceeded):
 		err = pingErr
 	}
 	if errors.Is(err, os.ErrPermission) {

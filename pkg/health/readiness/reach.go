@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/echo"
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 const (
@@ -88,7 +88,7 @@ func (l *link) unheard(ctx context.Context, ips []netip.Addr) (out []netip.Addr)
 	defer cancel()
 	for burst := range slices.Chunk(slices.Clone(ips), probeBurst) {
 		for try := 0; try < reachAttempts && len(burst) > 0; try++ {
-			answers, err := echo.Owners(ctx, &l.Interface, burst, answerWait)
+			answers, err := arp.Owners(ctx, &l.Interface, burst, answerWait)
 			if err != nil {
 				return out
 			}

@@ -7,9 +7,10 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/mdlayher/arp"
 	"github.com/mdlayher/ethernet"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 // asker asks neighbours on one interface for their hardware address, by ARP or by IPv6
@@ -25,9 +26,8 @@ type asker struct {
 	known map[netip.Addr]net.HardwareAddr
 }
 
-// Types of ICMPv6 messages, and the flag of an advertisement that answers a solicitation.
+// The ICMPv6 type of an advertisement, and the flag of one that answers a solicitation.
 const (
-	solicitation  = 135
 	advertisement = 136
 	solicited     = 0x40
 )
@@ -35,10 +35,10 @@ const (
 // arpProtocol is the EtherType of ARP in the byte order of the network.
 var arpProtocol = binary.NativeEndian.Uint16([]byte{0x08, 0x06})
 
-// onlyReplies keeps other hosts' ARP requests from filling the socket's buffer.
+// onlyReplies keeps other hosts' ARP requests (a reply has operation 2) from filling the socket's buffer.
 var onlyReplies = []unix.SockFilter{
 	{Code: unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, K: 6},
-	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: uint32(arp.OperationReply), Jf: 1},
+	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: 2, Jf: 1},
 	{Code: unix.BPF_RET | unix.BPF_K, K: 128},
 	{Code: unix.BPF_RET | unix.BPF_K},
 }
@@ -80,18 +80,13 @@ func (a *asker) close() { _ = unix.Close(a.fd) }
 // ask sends one question. One that cannot be sent is one without an answer.
 func (a *asker) ask(who netip.Addr) {
 	if who.Is6() {
-		const sourceOption = 1
-		target, group := who.As16(), netip.MustParseAddr("ff02::1:ff00:0").As16()
-		copy(group[13:], target[13:])
-		message := slices.Concat([]byte{solicitation, 0, 0, 0, 0, 0, 0, 0}, target[:], []byte{sourceOption, 1}, a.mac)
-		_ = unix.Sendto(a.fd, message, 0, &unix.SockaddrInet6{Addr: group, ZoneId: uint32(a.index)})
+		_ = unix.Sendto(a.fd, arp.Solicitation(a.mac, who), 0, &unix.SockaddrInet6{Addr: [16]byte(arp.SolicitedGroup(who)), ZoneId: uint32(a.index)})
 		return
 	}
 	to := &unix.SockaddrLinklayer{Protocol: arpProtocol, Ifindex: a.index, Halen: uint8(len(a.mac))}
 	copy(to.Addr[:], ethernet.Broadcast)
 	copy(to.Addr[:], a.known[who])
-	if p, err := arp.NewPacket(arp.OperationRequest, a.mac, a.own, make(net.HardwareAddr, len(a.mac)), who); err == nil {
-		message, _ := p.MarshalBinary() // NewPacket has checked it
+	if message, err := (arp.Message{From: a.mac, FromIP: a.own, ToIP: who}).Marshal(); err == nil {
 		_ = unix.Sendto(a.fd, message, 0, to)
 	}
 }
@@ -120,12 +115,11 @@ func (a *asker) answers(asked []netip.Addr) (heard []netip.Addr) {
 
 // answerer returns who answers a question of own with this message, if it is an answer.
 func answerer(message []byte, own netip.Addr) (netip.Addr, net.HardwareAddr) {
-	var p arp.Packet
-	switch {
+	switch m, ok := arp.Parse(message); {
 	case own.Is6() && len(message) >= 24 && message[0] == advertisement && message[4]&solicited != 0:
 		return netip.AddrFrom16([16]byte(message[8:24])), nil
-	case own.Is4() && p.UnmarshalBinary(message) == nil && p.Operation == arp.OperationReply && p.TargetIP == own && len(p.SenderHardwareAddr) == len(ethernet.Broadcast):
-		return p.SenderIP, p.SenderHardwareAddr
+	case ok && m.Reply && m.ToIP == own:
+		return m.FromIP, m.From
 	}
 	return netip.Addr{}, nil
 }

@@ -10,8 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mdlayher/ethernet"
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/arp"
 )
 
 // Answer is a frame in which somebody claimed an address on the wire: an
@@ -44,7 +47,6 @@ type Wire struct {
 const (
 	etherHeader = 14
 	arpLength   = 28
-	arpRequest  = 1
 )
 
 // NewWire begins to listen on an interface of this node for claims of the IPv4
@@ -127,13 +129,8 @@ func hostOrder(v uint16) uint16 {
 
 // ask sends "who has the address" to everybody.
 func (w *Wire) ask() {
-	f := make([]byte, 0, etherHeader+arpLength)
-	f = append(f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
-	f = append(f, w.mac...)
-	f = binary.BigEndian.AppendUint16(f, unix.ETH_P_ARP)
-	f = append(f, 0, 1, 8, 0, 6, 4, 0, arpRequest)
-	f = append(append(f, w.mac...), w.own[:]...)
-	f = append(append(f, make([]byte, 6)...), w.addr[:]...)
+	question, _ := arp.Message{From: w.mac, FromIP: netip.AddrFrom4(w.own), ToIP: netip.AddrFrom4(w.addr)}.Marshal() // NewWire has checked the addresses
+	f := slices.Concat(ethernet.Broadcast, w.mac, binary.BigEndian.AppendUint16(nil, unix.ETH_P_ARP), question)
 	to := &unix.SockaddrLinklayer{Ifindex: w.index, Halen: 6}
 	tick := time.NewTicker(w.every)
 	defer tick.Stop()
