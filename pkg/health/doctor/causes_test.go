@@ -44,23 +44,6 @@ func TestEditedFiles(t *testing.T) {
 	}
 }
 
-var peerRules = map[string]string{
-	`iifname "eth1" ip saddr 192.0.2.2 counter packets 1 bytes 4 drop`:    "from 192.0.2.2",
-	"-A OUTPUT -d 192.0.2.0/24 -j REJECT --reject-with icmp-port-unreach": "to 192.0.2.0/24",
-	"ip saddr 192.0.2.2 accept":  "",
-	"ip saddr 192.0.2.20 drop":   "",
-	"ip saddr != 192.0.2.2 drop": "",
-	"ip saddr 192.0.2.2 udp dport 53 drop\nip saddr 192.0.2.2 tcp flags syn drop": "",
-}
-
-func TestPeerRule(t *testing.T) {
-	for rules, want := range peerRules {
-		if _, got := peerRule(rules, 694, []string{"192.0.2.2"}); got != want {
-			t.Errorf("%s: %q, want %q", rules, got, want)
-		}
-	}
-}
-
 const refusedLogin = "x [1] FATAL:  could not connect to the primary server: FATAL:  password authentication failed\nx [2] FATAL:  invalid connection string password=x\n"
 
 func TestReplicationError(t *testing.T) {
@@ -77,13 +60,9 @@ func TestReplicationError(t *testing.T) {
 
 func FuzzQuotations(f *testing.F) {
 	f.Add(refusedLogin)
-	for rules := range peerRules {
-		f.Add(rules)
-	}
 	f.Fuzz(func(t *testing.T, text string) {
-		rule, _ := peerRule(text, 694, []string{"192.0.2.2"})
-		if why := replicationError(text); !strings.Contains(text, rule) || strings.Contains(why, "\n") {
-			t.Errorf("%q, %q", rule, why)
+		if why := replicationError(text); strings.Contains(why, "\n") {
+			t.Errorf("%q has several lines", why)
 		}
 	})
 }

@@ -59,9 +59,9 @@ func (in inspector) network(ctx context.Context, conf *hacf.Config, keys *link.K
 			silent = !in.listen(port, *keys, min(2*conf.Keepalive, 5*time.Second))
 		}
 		if st := in.Status; silent || st != nil && st.Observed != nil && len(st.Observed.Links.Lossy) > 0 {
-			in.firewall(ctx, port, silent, peers)
+			in.firewall(ctx, port, silent, conf.Media)
 		} else if in.peerOutside() {
-			in.firewall(ctx, port, false, peers)
+			in.firewall(ctx, port, false, conf.Media)
 		}
 	}
 	in.pathMTU(ctx, peers)

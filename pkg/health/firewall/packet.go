@@ -1,17 +1,20 @@
 package firewall
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
 )
 
-// Packet is an IPv4 packet that this node forwards or sends. What is left zero may be anything.
+// Packet is a packet that passes this node. What is left zero may be anything.
 type Packet struct {
-	// Forwarded: it is the reply of another machine. Otherwise it opens a connection from this node.
-	Forwarded bool
-	Protocol  string
-	From, To  netip.AddrPort
+	// Forwarded: it is the reply of another machine. Otherwise it opens a connection,
+	// to this node if Arriving and else from it.
+	Forwarded, Arriving bool
+	IPv6                bool
+	Protocol            string
+	From, To            netip.AddrPort
 	// In and Out are interfaces.
 	In, Out string
 }
@@ -32,7 +35,7 @@ const ownTables = "quorate_"
 func (f *Firewall) SourceNAT(p Packet) (text string) {
 	for name, in := range f.chains {
 		for _, r := range in.rules {
-			if !strings.Contains(name[0], " "+ownTables) && !strings.Contains(r.text, "mark") && p.match(r.words).action == "snat" && (text == "" || r.text < text) {
+			if p.isOf(in.family) && !strings.Contains(name[0], " "+ownTables) && !strings.Contains(r.text, "mark") && p.match(r.words).action == "snat" && (text == "" || r.text < text) {
 				text = r.text
 			}
 		}
@@ -40,14 +43,52 @@ func (f *Firewall) SourceNAT(p Packet) (text string) {
 	return text
 }
 
-func (p Packet) hook() string {
-	if p.Forwarded {
-		return "forward"
+// targets returns a rule that names the destination port or an address of a packet, and drops it at least
+// sometimes. It does not follow jumps, so it only serves to explain a loss that is known.
+func (f *Firewall) targets(p Packet) (text string) {
+	for _, in := range f.chains {
+		if !p.isOf(in.family) || in.hook == "forward" && !p.Forwarded {
+			continue
+		}
+		for _, r := range in.rules {
+			m := p.match(r.words)
+			if m.aimed && m.action == "accept" {
+				break
+			}
+			if m.aimed && (m.action == "drop" || m.action == "reject") {
+				text = min(cmp.Or(text, r.text), r.text)
+				break
+			}
+		}
 	}
-	return "output"
+	return text
+}
+
+// families returns the names in nft of the packet's family, and of the other one.
+func (p Packet) families() (own, other string) {
+	if p.IPv6 {
+		return "ip6", "ip"
+	}
+	return "ip", "ip6"
+}
+
+func (p Packet) isOf(family string) bool {
+	_, other := p.families()
+	return family != other
+}
+
+func (p Packet) passes(in *chain) bool {
+	hook := "output"
+	if p.Forwarded {
+		hook = "forward"
+	} else if p.Arriving {
+		hook = "input"
+	}
+	return in.hook == hook && p.isOf(in.family)
 }
 
 func (p Packet) match(words []string) (m matched) {
+	family, otherFamily := p.families()
 	for i := 0; i < len(words); i++ {
 		word, rest := words[i], words[i+1:]
 		switch {
@@ -64,12 +105,17 @@ func (p Packet) match(words []string) (m matched) {
 			return matched{action: "unknown"}
 		case word == "counter":
 			continue
-		case slices.Contains([]string{"ip6", "icmp", "icmpv6"}, word), slices.Contains([]string{"tcp", "udp", "sctp"}, word) && word != p.Protocol:
+		case slices.Contains([]string{otherFamily, "icmp", "icmpv6"}, word), slices.Contains([]string{"tcp", "udp", "sctp"}, word) && word != p.Protocol:
 			return matched{}
 		case word == p.Protocol && len(rest) > 0:
 			word, i = "th "+rest[0], i+1
-		case slices.Contains([]string{"th", "ip", "ct", "meta"}, word) && len(rest) > 0:
+		case word == family && len(rest) > 0:
+			word, i = "ip "+rest[0], i+1
+		case slices.Contains([]string{"th", "ct", "meta"}, word) && len(rest) > 0:
 			word, i = word+" "+rest[0], i+1
+		}
+		if word == "ct state" && p.Arriving && mapsOtherStates(words) {
+			return matched{}
 		}
 		is, at := p.condition(word), i+1
 		negated := at < len(words) && words[at] == "!="
@@ -80,6 +126,8 @@ func (p Packet) match(words []string) (m matched) {
 			m.some = true
 		} else if i = at; slices.ContainsFunc(strings.Split(words[at], ","), is) == negated {
 			return matched{}
+		} else if !negated && slices.Contains([]string{"th dport", "ip saddr", "ip daddr"}, word) {
+			m.aimed = true
 		}
 	}
 	return matched{}
@@ -88,15 +136,19 @@ func (p Packet) match(words []string) (m matched) {
 // condition returns the test for the values of a condition, or nil if the packet may or may not meet it.
 func (p Packet) condition(name string) func(string) bool {
 	switch name {
-	case "meta l4proto", "ip protocol":
+	case "meta l4proto", "ip protocol", "ip nexthdr":
 		return func(v string) bool {
 			return v == p.Protocol || v == map[string]string{"tcp": "6", "udp": "17", "sctp": "132"}[p.Protocol]
 		}
 	case "meta nfproto":
-		return func(v string) bool { return v == "ipv4" }
+		return func(v string) bool { return (v == "ipv6") == p.IPv6 }
 	case "ct state":
 		if !p.Forwarded { // whether IPVS has its connections tracked depends on a setting
 			return func(v string) bool { return v == "new" }
+		}
+	case "ct status":
+		if p.Arriving { // firewalld accepts what has been translated
+			return func(string) bool { return false }
 		}
 	case "ip saddr":
 		return isAddress(p.From.Addr())
@@ -107,6 +159,9 @@ func (p Packet) condition(name string) func(string) bool {
 	case "th dport":
 		return isPort(p.To.Port())
 	case "iif", "iifname":
+		if !p.Forwarded && !p.Arriving { // it has come in by none
+			return func(string) bool { return false }
+		}
 		return isInterface(p.In)
 	case "oif", "oifname":
 		return isInterface(p.Out)

@@ -20,12 +20,10 @@ import (
 
 // Firewall is all rules of a node.
 type Firewall struct {
-	Listings []Listing
+	// Commands are those that have listed the rules.
+	Commands []string
 	chains   chains
 }
-
-// Listing is the rules as a command prints them.
-type Listing struct{ Command, Text string }
 
 // Read lists the rules. It fails if the kernel may filter input by rules that no program has listed.
 func Read(ctx context.Context) (*Firewall, error) {
@@ -94,7 +92,7 @@ func (k kernel) read(run func(command string) (string, error)) (*Firewall, error
 			text, err := run(command)
 			if err == nil {
 				parse(text)
-				f.Listings = append(f.Listings, Listing{command, text})
+				f.Commands = append(f.Commands, command)
 				return nil
 			} else if first == nil {
 				first = err
@@ -112,7 +110,7 @@ func (k kernel) read(run func(command string) (string, error)) (*Firewall, error
 		err = list(f.chains.parseIptables, legacyCommands("iptables")...)
 	}
 	if err == nil && k.legacy6 {
-		err = list(func(string) {}, legacyCommands("ip6tables")...)
+		err = list(f.chains.parseIp6tables, legacyCommands("ip6tables")...)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the firewall cannot be read: %w", err)

@@ -27,20 +27,22 @@ type connection struct {
 	untrusted bool
 }
 
-func (connection) hook() string { return "input" }
+func (connection) passes(in *chain) bool { return in.hook == "input" && in.family != "ip6" }
 
 // traffic is what a firewall is asked about.
 type traffic interface {
-	hook() string
+	passes(*chain) bool
 	match(words []string) matched
 }
 
-// chains are those that filter IPv4, by table and name.
+// chains are those that filter IP, by table and name.
 type chains map[[2]string]*chain
 
 type chain struct {
 	// hook is where the kernel calls it, or "".
 	hook string
+	// family is as in nft: ip, ip6, or inet and netdev for both.
+	family string
 	// dropsAll is the text of the policy, if that is to drop.
 	dropsAll string
 	rules    []rule
@@ -64,7 +66,7 @@ func (f *Firewall) JudgeUntrusted(port uint16, floating []netip.Addr) (Verdict, 
 }
 
 func (f chains) parseNft(text string) {
-	var table string
+	var table, family string
 	var in *chain
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
@@ -74,11 +76,11 @@ func (f chains) parseNft(text string) {
 		switch {
 		case len(words) == 0:
 		case words[0] == "table" && len(words) > 2:
-			if table = ""; words[1] == "ip" || words[1] == "inet" {
+			if table, family = "", words[1]; slices.Contains([]string{"ip", "ip6", "inet", "netdev"}, family) {
 				table = words[1] + " " + words[2]
 			}
 		case words[0] == "chain" && len(words) > 1 && table != "":
-			in = &chain{}
+			in = &chain{family: family}
 			f[[2]string{table, words[1]}] = in
 		case words[0] == "}":
 			in = nil
@@ -96,17 +98,20 @@ func (f chains) parseNft(text string) {
 	}
 }
 
-func (f chains) parseIptables(text string) {
-	names := map[string]string{"-p": "meta l4proto", "--dport": "th dport", "--dports": "th dport", "-i": "iifname", "-d": "ip daddr", "--state": "ct state", "--ctstate": "ct state",
-		"-s": "ip saddr", "-o": "oifname", "--sport": "th sport", "--sports": "th sport"}
+func (f chains) parseIptables(text string)  { f.parseSaved("ip", text) }
+func (f chains) parseIp6tables(text string) { f.parseSaved("ip6", text) }
+
+func (f chains) parseSaved(family, text string) {
+	names := map[string]string{"-p": "meta l4proto", "--dport": "th dport", "--dports": "th dport", "-i": "iifname", "-d": family + " daddr", "--state": "ct state", "--ctstate": "ct state",
+		"-s": family + " saddr", "-o": "oifname", "--sport": "th sport", "--sports": "th sport"}
 	var table string
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line)
 		switch {
 		case len(words) == 1 && line[0] == '*':
-			table = words[0]
+			table = family + words[0]
 		case len(words) > 1 && line[0] == ':':
-			f[[2]string{table, words[0][1:]}] = &chain{hook: map[string]string{":INPUT": "input", ":FORWARD": "forward", ":OUTPUT": "output"}[words[0]],
+			f[[2]string{table, words[0][1:]}] = &chain{family: family, hook: map[string]string{":INPUT": "input", ":FORWARD": "forward", ":OUTPUT": "output"}[words[0]],
 				dropsAll: map[string]string{"DROP": "policy DROP of the chain " + words[0][1:]}[words[1]]}
 		case len(words) > 1 && words[0] == "-A" && f[[2]string{table, words[1]}] != nil:
 			var out []string
@@ -124,7 +129,10 @@ func (f chains) parseIptables(text string) {
 					}
 					i = len(words)
 				case names[option] != "":
-					out = append(out, strings.Fields(names[option]+" "+not+" "+strings.ReplaceAll(strings.ToLower(value), ":", "-"))...)
+					if strings.Contains(option, "port") {
+						value = strings.ReplaceAll(value, ":", "-")
+					}
+					out = append(out, strings.Fields(names[option]+" "+not+" "+strings.ToLower(value))...)
 					i, not = i+1, ""
 				default:
 					out, not = append(out, "?"), ""
@@ -140,7 +148,7 @@ func (f chains) parseIptables(text string) {
 func (f chains) judge(c traffic) (v Verdict, text string) {
 	v = Accepts
 	for name, in := range f {
-		if in.hook != c.hook() {
+		if !c.passes(in) {
 			continue
 		}
 		steps := 100_000
@@ -189,6 +197,8 @@ func (f chains) follow(name [2]string, c traffic, steps *int) (Verdict, string) 
 type matched struct {
 	action, target string
 	namesPort      bool
+	// aimed: it names the destination port or an address of a [Packet].
+	aimed bool
 	// some: it has a condition that is not understood, or that only some clients meet.
 	some, someInterfaces bool
 }
@@ -223,7 +233,7 @@ func (c connection) match(words []string) (m matched) {
 		case (word == "jump" || word == "goto") && i+1 < len(words):
 			m.action, m.target = word, words[i+1]
 			return m
-		case word == "ct state" && slices.Contains(words, "vmap") && !strings.Contains(strings.Join(words, " "), "new"):
+		case word == "ct state" && mapsOtherStates(words):
 			return matched{}
 		case word == "vmap", word == "xt" && i+2 < len(words) && words[i+1] == "target" && words[i+2] != "LOG":
 			return matched{action: "unknown"}
@@ -258,6 +268,11 @@ func (c connection) match(words []string) (m matched) {
 		}
 	}
 	return matched{}
+}
+
+// mapsOtherStates reports whether a rule chooses its verdict by the state, and has none for a new connection.
+func mapsOtherStates(words []string) bool {
+	return slices.Contains(words, "vmap") && !strings.Contains(strings.Join(words, " "), "new")
 }
 
 func (c connection) inRange(text string) bool { return inRange(c.port, text) }
