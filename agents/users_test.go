@@ -1,7 +1,6 @@
 package agents
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,22 +10,15 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // startAsStop starts a command in a cgroup like that of a stop.
 func startAsStop(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
-	resources := cgroup.Own().Resources(fmt.Sprint("test", os.Getpid()))
-	group, err := resources.Child("db").Create(cgroup.OperationName("stop", 1))
-	if err != nil {
-		t.Skipf("SKIPPED: no cgroup v2 can be made here: %v", err)
-	}
-	t.Cleanup(func() {
-		group.Kill()
-		must(t, group.AwaitEmpty(context.Background()))
-		resources.Remove()
-	})
+	group, err := cgrouptest.New(t).Resources("test").Child("db").Create(cgroup.OperationName("stop", 1))
+	must(t, err)
 	dir, err := os.Open(string(group))
 	must(t, err)
 	defer dir.Close()

@@ -14,22 +14,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/lrm/script"
 	"github.com/quorate/quorate/pkg/sys/procfs"
 )
-
-// needCgroups skips a test where no cgroup can be made.
-func needCgroups(t *testing.T) {
-	t.Helper()
-	g, err := cgroup.Own().Create("quorate-test")
-	if err != nil {
-		t.Skipf("SKIPPED: no cgroup v2 can be made here: %v", err)
-	}
-	g.Remove()
-}
 
 // server detaches in every way, and has begun when its script returns. onTerm is its answer to TERM.
 func server(onTerm string) string {
@@ -39,7 +30,7 @@ func server(onTerm string) string {
 // serviceRig has an agent "svc" with these actions, in the run directory, and has started it.
 func serviceRig(t *testing.T, start lrmcore.Op, actions string) *rig {
 	t.Helper()
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.script(start.Type, "cd $HA_RSCTMP; exec >/dev/null 2>&1; case $1 in\n"+actions+"\nesac")
 	if res := r.do(start); !res.Succeeded() {
@@ -155,7 +146,7 @@ func startIn(t *testing.T, parent cgroup.Group, name string) int {
 }
 
 func TestServicesOfAnEarlierDaemonAreAdopted(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	for _, earlier := range []string{"version 0.3.0", "in another cgroup"} {
 		run := t.TempDir()
 		tag, first := script.ServiceTag(run, "r1"), journal.Line{Boot: procfs.BootID()}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
@@ -24,7 +25,7 @@ const lockHolder = `exec 9>"$HA_RSCTMP/lock"; flock 9; setsid sleep 600 >/dev/nu
 // Force finds a detached service and spares its stop, whose success is the proof. The monitor,
 // which never finds anything, is not.
 func TestForceKillsADetachedService(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	for stop, want := range map[string]string{`flock "$HA_RSCTMP/lock" true`: lrmcore.ReleasedByForce, "sleep 5": lrmcore.NotReleased} {
 		r := newRig(t, nil)
 		r.script("slow", "case $1 in\nstart) "+lockHolder+" ;;\nstop) "+stop+" ;;\nmonitor) exit 7 ;;\nesac; exit 0")

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
@@ -14,7 +15,7 @@ import (
 // lostStop starts a service and leaves its stop to no executor. Every further stop says
 // "already stopped". It returns the process of the first.
 func lostStop(t *testing.T, start string) (*rig, int) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.script("svc", `cd "$HA_RSCTMP"; case $1 in
 start) `+start+`
@@ -84,7 +85,7 @@ func TestStopKilledWithDaemonAndGuard(t *testing.T) {
 
 // The server has left the agent's session and pipes, and the agent cannot find it yet.
 func TestKilledStartLeavesNoServer(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	for _, daemonDies := range []bool{false, true} {
 		r := newRig(t, nil)
 		r.script("svc", `cd "$HA_RSCTMP"; [ $1 = start ] || exit 0
@@ -123,7 +124,7 @@ func TestRejectedProbeOfWhatHasRunIsAFailure(t *testing.T) {
 
 // The monitor holds the lock by which its agent runs one action at a time.
 func TestMonitorOfADeadDaemonDelaysNoStop(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.script("svc", `cd "$HA_RSCTMP"; exec 9>lock; flock 9; [ $1 = monitor ] || exit 0; touch there; sleep 100`)
 	r.do(op("svc", "start"))

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
@@ -23,7 +24,7 @@ func TestIPv6ProbeCountsOnlyALocalAddress(t *testing.T) {
 }
 
 func TestMySQLWithoutAFreeConnectionIsShutDownBySignal(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.write(filepath.Join(r.run, "mariadbd"), `trap "touch flushed; exit" TERM; touch there; while :; do sleep 0.01; done`)
 	r.write(filepath.Join(r.root, "init.d", "mariadb"), `cd `+r.run+`; exec >/dev/null 2>&1
@@ -40,7 +41,7 @@ if [ $1 = start ]; then ./mariadbd & else [ -e flushed ]; fi`)
 }
 
 func TestStopIsRepeatedWhenAKilledMySQLHasEnded(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.write(filepath.Join(r.root, "resource.d", "heartbeat", "mysql"), `cd `+r.run+`; exec >/dev/null 2>&1
 case $1 in

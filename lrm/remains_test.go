@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
@@ -42,7 +43,7 @@ func TestLazyUnmountHidesNoUser(t *testing.T) {
 }
 
 func TestRefreshHidesNoWorker(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.script("nginx", `[ $1 = start ] || exit 7; sleep 1000 &>/dev/null &`)
 	op := lrmcore.Op{Resource: "web", Class: "ocf", Provider: "test", Type: "nginx", Name: "start", Timeout: time.Minute}
@@ -57,7 +58,7 @@ func TestRefreshHidesNoWorker(t *testing.T) {
 }
 
 func TestCleanupHidesNoServer(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.script("own", `case $1 in start) sleep 1000 &>/dev/null & ;; stop) kill -KILL $$;; *) exit 7;; esac`)
 	do := func(name string) lrmcore.Result {

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 	"github.com/quorate/quorate/pkg/sys/procfs"
@@ -197,7 +198,7 @@ func sorted(s string) string {
 }
 
 func TestHangingScriptIsKilledWithAllItStarted(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.script("hang", `[ $1 = meta-data ] && exit 3
 trap "" TERM INT HUP
@@ -293,7 +294,7 @@ esac`)
 }
 
 func TestTimeoutSparesWhatAnotherOperationHasStarted(t *testing.T) {
-	needCgroups(t)
+	cgrouptest.New(t)
 	r := newRig(t, nil)
 	r.script("daemon", `[ $1 = start ] && { setsid sleep 300 >/dev/null 2>&1 & echo $! > $HA_RSCTMP/pid; }; exit 0`)
 	r.script("hang", `[ $1 = meta-data ] && exit 3; touch $HA_RSCTMP/there; sleep 300`)

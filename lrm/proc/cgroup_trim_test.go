@@ -6,14 +6,12 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 )
 
 // systemd removes the empty control groups of a unit whose main process has died.
 func TestScriptsRunWhileEmptyGroupsAreRemoved(t *testing.T) {
-	needCgroups(t)
-	root := cgroup.Own().Child("quorate-trimmed")
-	defer root.Remove()
+	root := cgrouptest.New(t).Child("trimmed")
 	var over atomic.Bool
 	var trimming sync.WaitGroup
 	trimming.Go(func() {

@@ -8,17 +8,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 )
 
 func TestSessionsOfAMarkedService(t *testing.T) {
-	if cgroup.Own() == "" {
-		t.Skip("SKIPPED: this needs cgroup v2")
-	}
-	users, err := cgroup.Own().Create("users")
-	if err != nil {
-		t.Skip("SKIPPED: this needs a cgroup of its own:", err)
-	}
-	t.Cleanup(users.Remove)
+	users := cgrouptest.New(t)
 	user := users.Child("user-1.slice")
 	for name, env := range map[string]string{"session-c1.scope": "TAG=1", "session-c2.scope": "TAG=12", "session-3.scope": "TAG=1"} {
 		c := exec.Command("sleep", "1000")

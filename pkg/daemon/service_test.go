@@ -7,14 +7,15 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 )
 
 func TestDaemonDoesNotRunInsideAService(t *testing.T) {
 	own := cgroup.Own()
-	resources := own.Resources("test")
+	resources := cgrouptest.New(t).Resources("test")
 	service, err := resources.Child("sshd").Create(cgroup.OperationName("start", 1))
 	if err != nil {
-		t.Skipf("SKIPPED: no cgroup v2 can be made here: %v", err)
+		t.Fatal(err)
 	}
 	defer resources.MoveTo(own)
 	if err := os.WriteFile(string(service)+"/cgroup.procs", []byte("0"), 0); err != nil {

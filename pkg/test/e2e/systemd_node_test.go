@@ -2,16 +2,11 @@ package e2e
 
 import (
 	_ "embed"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -86,68 +81,6 @@ func (n *systemdNode) entering(argv ...string) []string {
 func (n *systemdNode) signalDaemon(s unix.Signal) {
 	n.c.t.Helper()
 	n.c.ok(n.name, n.entering("systemctl", "kill", "--kill-who=main", "--signal="+unix.SignalName(s), "quorate")...)
-}
-
-// newCgroup makes a control group (v2) that is removed with all below it when the test
-// ends. Call it before making the lab, whose processes must be gone by then.
-func newCgroup(t *testing.T) string {
-	t.Helper()
-	const name = "quorate-e2e-"
-	parent, err := ownCgroupDir()
-	if err != nil {
-		t.Skipf("SKIPPED: systemd needs cgroup v2: %v", err)
-	}
-	// A test that was killed has left its groups behind.
-	old, _ := filepath.Glob(filepath.Join(parent, name+"*")) // the pattern is valid
-	for _, dir := range old {
-		owner, _, _ := strings.Cut(strings.TrimPrefix(filepath.Base(dir), name), "-")
-		if pid, err := strconv.Atoi(owner); err == nil && errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
-			_ = removeCgroup(dir) // another test may be doing the same
-		}
-	}
-	dir, err := os.MkdirTemp(parent, fmt.Sprint(name, os.Getpid(), "-"))
-	if err != nil {
-		t.Skipf("SKIPPED: systemd needs a control group of its own: %v", err)
-	}
-	t.Cleanup(func() {
-		// The kernel counts a process in its group for a moment after its end.
-		err := removeCgroup(dir)
-		for end := time.Now().Add(patience); err != nil && time.Now().Before(end); err = removeCgroup(dir) {
-			time.Sleep(pollEvery)
-		}
-		must(t, err)
-	})
-	return dir
-}
-
-func ownCgroupDir() (string, error) {
-	self, err := os.ReadFile("/proc/self/cgroup")
-	if err != nil {
-		return "", err
-	}
-	_, own, _ := strings.Cut("\n"+string(self), "\n0::")
-	own, _, _ = strings.Cut(own, "\n")
-	for _, mount := range []string{"/sys/fs/cgroup", "/sys/fs/cgroup/unified"} {
-		var st unix.Statfs_t
-		if unix.Statfs(mount, &st) == nil && st.Type == unix.CGROUP2_SUPER_MAGIC {
-			return filepath.Join(mount, own), nil
-		}
-	}
-	return "", errors.New("it is not mounted")
-}
-
-func removeCgroup(root string) error {
-	var dirs []string
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() {
-			dirs = append(dirs, path)
-		}
-		return err
-	})
-	for _, dir := range slices.Backward(dirs) {
-		err = errors.Join(err, os.Remove(dir))
-	}
-	return err
 }
 
 func must(t *testing.T, err error) {

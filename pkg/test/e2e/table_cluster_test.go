@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
 	"github.com/quorate/quorate/pkg/test/lab"
 	"github.com/quorate/quorate/pkg/test/rack"
 	"github.com/quorate/quorate/pkg/test/workload"
@@ -57,7 +58,7 @@ func newTableCluster(t *testing.T, stop stopSpeed, rows []agentRow) *tableCluste
 	t.Helper()
 	c := &tableCluster{cluster: &cluster{t: t, nodes: map[string]*lab.Node{}, slow: 2}, stop: stop,
 		systemd: map[string]*systemdNode{}, services: map[string]tableService{}}
-	files, cgroup := maps.Clone(program(t)), newCgroup(t)
+	files, cgroup := maps.Clone(program(t)), string(cgrouptest.New(t))
 	var err error
 	c.disk, err = workload.NewDisk(t.TempDir())
 	must(t, err)

@@ -23,7 +23,7 @@ var layers = []struct{ name, packages string }{
 	{"subjects", "pkg/alert pkg/auth pkg/client pkg/config pkg/edit pkg/health pkg/lvs pkg/migrate pkg/postgres"},
 	{"services", "pkg/cli pkg/console pkg/daemon pkg/lvs/director pkg/lvs/mon"},
 	{"commands", "pkg/cli/* pkg/migrate/importfile pkg/migrate/pcmkimport"},
-	{"test tools", "pkg/test pengine/oraclefuzz"},
+	{"test tools", "pkg/test lrm/cgroup/cgrouptest pengine/oraclefuzz"},
 	{"programs", "cmd docs pkg/cli/program"},
 }
 
