@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/pkg/config/diag"
 )
 
 // Limits of the reader. They bound what a hostile or broken input can cost.
@@ -56,7 +58,7 @@ func ParseText(text, file string) (*Element, error) { return ParseLike(text, fil
 // with the line numbers that they have there. That saves memory, and whoever
 // compares the two needs not look into what is the same element.
 func ParseLike(text, file string, like *Element) (*Element, error) {
-	p := &parser{src: text, file: file, line: 1, like: like}
+	p := &parser{src: diag.Decode(text), file: file, line: 1, like: like}
 	return p.parse()
 }
 
@@ -139,9 +141,6 @@ func (p *parser) failLine(line int, format string, args ...any) {
 
 // document reads prolog, root element and epilog.
 func (p *parser) document() {
-	if strings.HasPrefix(p.src, "\ufeff") {
-		p.pos = 3
-	}
 	if p.hasPrefix("<?xml") && p.pos+5 < len(p.src) && isSpace(p.src[p.pos+5]) {
 		p.declaration()
 	}
@@ -178,7 +177,7 @@ func (p *parser) document() {
 		}
 	}
 	if p.root == nil {
-		if strings.Trim(p.src, " \t\r\n\ufeff") == "" {
+		if strings.Trim(p.src, " \t\r\n") == "" {
 			p.fail(len(p.src), "the document is empty: an XML element such as <cib> is expected")
 		}
 		p.fail(len(p.src), "the document has no element: an XML element such as <cib> is expected")

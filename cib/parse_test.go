@@ -66,7 +66,7 @@ func TestParseRefuses(t *testing.T) {
 		{"<a>&#xFFFFFFFFF;</a>", 1, "not a character"},
 		{"<a>\n\x01</a>", 2, "U+0001"},
 		{"<a>\n\xff</a>", 2, "not UTF-8"},
-		{"\xff\xfe<\x00", 1, "UTF-16"},
+		{"\xff\xfe<\x00", 1, "save the file as UTF-8"},
 		{"<a>]]></a>", 1, "ends no CDATA"},
 		{"<a><![CDATA[</a>", 1, "CDATA section is not terminated"},
 		{"<a><!-- -- --></a>", 1, "inside a comment"},

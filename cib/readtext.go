@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/pkg/config/diag"
 )
 
 // Sizes in bytes of the pieces in which ReadText reads what tells no size.
@@ -100,7 +102,7 @@ func hopeless(begin []byte, name string) error {
 			break
 		}
 	}
-	p := &parser{src: string(begin), file: name, line: 1}
+	p := &parser{src: diag.Decode(string(begin)), file: name, line: 1}
 	if _, err := p.parse(); err != nil && p.certain {
 		return err
 	}

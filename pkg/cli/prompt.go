@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -54,5 +55,5 @@ func ReadSecret(env *Env, question string) (string, error) {
 		return "", nil
 	}
 	b, err := io.ReadAll(bounded.Reader(env.Stdin, "standard input", bounded.Config))
-	return strings.TrimRight(strings.TrimPrefix(string(b), "\ufeff"), "\r\n"), err
+	return strings.TrimRight(diag.Decode(string(b)), "\r\n"), err
 }

@@ -2,7 +2,6 @@ package accounts
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/pbkdf2"
 	"crypto/rand"
 	"crypto/sha256"
@@ -16,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
@@ -51,7 +51,7 @@ func find(path, user string) (line string, number int, err error) {
 	if err != nil {
 		return "", 0, err
 	}
-	sc := bufio.NewScanner(bytes.NewReader(b))
+	sc := bufio.NewScanner(strings.NewReader(diag.Decode(string(b))))
 	for n := 1; sc.Scan(); n++ {
 		l := strings.TrimSpace(sc.Text())
 		if name, _, _ := strings.Cut(l, ":"); name == user && user != "" && !strings.HasPrefix(name, "#") {
@@ -148,7 +148,7 @@ func Set(dir, user, password string) error {
 	}
 	var text []byte
 	found := false
-	for l := range strings.Lines(string(b)) {
+	for l := range strings.Lines(diag.Decode(string(b))) {
 		if name, _, _ := strings.Cut(l, ":"); strings.TrimSpace(name) == user {
 			found = true
 		} else {

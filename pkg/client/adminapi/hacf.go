@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
@@ -24,7 +25,7 @@ func Rewrite(text string, voters agree.Voters, addresses []string) (string, erro
 			return "", fmt.Errorf("%q is not a node name or an address", word)
 		}
 	}
-	text = strings.TrimPrefix(text, "\ufeff")
+	text = diag.Decode(text)
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if voters != nil {
 		lines = withVoters(lines, voters)

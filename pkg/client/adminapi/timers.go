@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -57,7 +58,7 @@ func Timing(c *hacf.Config) (agree.Timing, error) {
 
 // WithTimers returns an ha.cf that has these timers. Other lines and comments stay.
 func WithTimers(text string, t Timers) string {
-	lines := strings.Split(strings.TrimSuffix(strings.TrimPrefix(text, "\ufeff"), "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(diag.Decode(text), "\n"), "\n")
 	for _, name := range TimerNames {
 		if _, has := t[name]; !has {
 			continue

@@ -64,8 +64,12 @@ func Parse(r io.Reader, file string) (*link.Keys, []diag.Diagnostic, error) {
 	if len(text) > maxSize {
 		return nil, nil, fmt.Errorf("%s has more than %d bytes: this is no authkeys. %w", file, maxSize, ErrConfig)
 	}
+	lines, refusal := diag.ReadLines(file, string(text), diag.FirstWord)
+	if refusal != nil {
+		return nil, refusal, fmt.Errorf("%w\n%w", diag.Refusal(refusal), ErrConfig)
+	}
 	p := &parser{file: file, keys: &link.Keys{Sign: -1, ByID: make(map[int]link.Key)}, lines: make(map[int]int)}
-	for i, l := range diag.Lines(string(text)) {
+	for i, l := range lines {
 		p.line = i + 1
 		p.oneLine(strings.Fields(l))
 	}

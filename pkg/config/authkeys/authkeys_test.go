@@ -173,3 +173,11 @@ func TestFormsOfHeartbeat3(t *testing.T) {
 		}
 	}
 }
+
+// Every node must derive the same key from the same file, whichever release it runs.
+func TestKeyKeepsItsBytes(t *testing.T) {
+	keys, _, err := Parse(strings.NewReader("\ufeffauth 1 # B\xfcro\r\n1 sha1 gr\xfcn-\xd6\xd0 # B\xfcro\r\n"), "authkeys")
+	if err != nil || string(keys.ByID[1].Secret) != "gr\xfcn-\xd6\xd0" {
+		t.Errorf("%+v, %v", keys, err)
+	}
+}

@@ -80,7 +80,9 @@ func Load(path, self string, opts Options) (*Config, []diag.Diagnostic, error) {
 		port = DefaultPort
 	}
 	c, ds, err := parse(f, path, port)
-	if c == nil {
+	if refusal, ok := errors.AsType[diag.Errors](err); ok && c == nil {
+		return nil, refusal, err
+	} else if c == nil {
 		return nil, ds, OpenError("config", path, Sample, err)
 	}
 	if d := c.CheckSelf(self); d != nil {

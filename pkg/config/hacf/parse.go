@@ -14,8 +14,8 @@ const maxSize = 1 << 20
 
 // Parse reads an ha.cf; file is its name for messages. It looks at nothing but
 // the text. The Config is returned as far as it was understood even when the
-// error is not nil, and must not be run then. The error is a [diag.Errors] value,
-// or what the reader said.
+// error is not nil, and must not be run then. It is nil for a file that is not
+// text. The error is a [diag.Errors] value, or what the reader said.
 func Parse(r io.Reader, file string) (*Config, []diag.Diagnostic, error) {
 	return parse(r, file, DefaultPort)
 }
@@ -28,8 +28,12 @@ func parse(r io.Reader, file string, port int) (*Config, []diag.Diagnostic, erro
 	if len(text) > maxSize {
 		return nil, nil, fmt.Errorf("%s has more than %d bytes: this is no ha.cf", file, maxSize)
 	}
+	lines, refusal := diag.ReadLines(file, string(text), diag.BeforeComment)
+	if refusal != nil {
+		return nil, nil, diag.Refusal(refusal)
+	}
 	p := newParser(file, port)
-	for i, l := range diag.Lines(string(text)) {
+	for i, l := range lines {
 		p.line = i + 1
 		if len(p.diags) > bounded.Remarks {
 			p.diags = append(p.diags, diag.New(file, p.line, diag.Error, "check that it is the right file", fmt.Sprintf("More than %d errors and warnings; the rest is not read", bounded.Remarks)))

@@ -36,7 +36,7 @@ type Colocation struct{ From, To, Score string }
 
 // ParseLoose reads a file as haresources2cib does. What cannot be understood
 // is skipped, with a warning that begins with the old tool's words; the error
-// is only what the reader said.
+// is what the reader said, or that the file is not text.
 func ParseLoose(r io.Reader, file string) ([]Entry, []diag.Diagnostic, error) {
 	lines, err := logicalLines(r, file, false)
 	if err != nil {
@@ -47,6 +47,16 @@ func ParseLoose(r io.Reader, file string) ([]Entry, []diag.Diagnostic, error) {
 		p.oneLine(l)
 	}
 	return p.entries, p.diags, nil
+}
+
+// withDirectives returns a line without its remark, unless that is a constraint or the name of the group.
+func withDirectives(line string) string {
+	code, remark, _ := strings.Cut(line, "#")
+	isName := strings.TrimSpace(code) != "" && !strings.ContainsAny(strings.TrimRight(remark, " \t\r"), " \t")
+	if isName || strings.HasPrefix(remark, "rsc_") {
+		return line
+	}
+	return code
 }
 
 type looseParser struct {

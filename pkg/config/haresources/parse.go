@@ -1,12 +1,12 @@
 package haresources
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/bounded"
@@ -38,11 +38,19 @@ func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 	if len(raw) > maxSize {
 		return nil, fmt.Errorf("%s has more than %d bytes: this is no haresources", file, maxSize)
 	}
+	settings := withDirectives
+	if strip {
+		settings = diag.BeforeComment
+	}
+	parts, refusal := diag.ReadLines(file, string(raw), settings)
+	if refusal != nil {
+		return nil, diag.Refusal(refusal)
+	}
 	var out []logical
 	var cur *logical
 	var joined strings.Builder
 	words := 0
-	for i, part := range diag.Lines(string(raw)) {
+	for i, part := range parts {
 		code, _, _ := strings.Cut(part, "#")
 		remark := part[len(code):]
 		if strip || code != "" && code == strings.TrimRight(code, " \t") {
@@ -77,7 +85,8 @@ func logicalLines(r io.Reader, file string, strip bool) ([]logical, error) {
 func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 	lines, err := logicalLines(r, file, true)
 	if err != nil {
-		return nil, nil, err
+		refusal, _ := errors.AsType[diag.Errors](err)
+		return nil, refusal, err
 	}
 	var groups []Group
 	var ds []diag.Diagnostic
@@ -96,9 +105,6 @@ func Parse(r io.Reader, file string) ([]Group, []diag.Diagnostic, error) {
 		}
 		if len(words) == 0 {
 			continue
-		}
-		if !utf8.ValidString(l.text) {
-			fail(diag.Warning, "convert the file, and the paths that it names, to UTF-8", "This line is not UTF-8: scripts get U+FFFD in place of each invalid byte")
 		}
 		if !validNode(words[0]) {
 			fail(diag.Error, "a line is a node and its resources", "Bad nodename in %s [%s]", file, words[0])

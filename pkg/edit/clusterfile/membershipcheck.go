@@ -121,7 +121,7 @@ func (m Membership) checkWhole(p *problems) {
 	}
 	conf, remarks, err := hacf.Parse(strings.NewReader(b.String()), "ha.cf")
 	if conf == nil {
-		p.add(m.at["ha.cf"], "shorten it", "%v", err)
+		p.add(m.at["ha.cf"], "correct these lines", "%v", err)
 		return
 	}
 	for _, r := range remarks {

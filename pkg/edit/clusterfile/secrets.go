@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/auth/secrets"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
@@ -98,7 +99,7 @@ func ReadReference(reference, dir string) (secret string, err error) {
 		if err != nil {
 			return "", err
 		}
-		secret = strings.TrimRight(strings.TrimPrefix(string(b), "\ufeff"), "\r\n")
+		secret = strings.TrimRight(diag.Decode(string(b)), "\r\n")
 	} else {
 		return "", errors.New("it must be a reference: file:///PATH or env://NAME")
 	}

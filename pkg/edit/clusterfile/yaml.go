@@ -9,9 +9,10 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/quorate/quorate/pkg/config/diag"
 )
 
 const (
@@ -26,6 +27,11 @@ const (
 
 // readYAML returns nil if the text is not one YAML document.
 func readYAML(source []byte, p *problems) *value {
+	// YAML allows no other encoding in comments either.
+	if _, refusal := diag.ReadLines("", string(source), strings.Clone); refusal != nil {
+		p.add(refusal[0].Line, refusal[0].Remedy, "%s", refusal[0].Text)
+		return nil
+	}
 	var doc, second yaml.Node
 	dec := yaml.NewDecoder(bytes.NewReader(source))
 	err := dec.Decode(&doc)
@@ -68,8 +74,6 @@ func syntaxError(source []byte, err error, p *problems) {
 	remedy := "look at this line and the next ones: indent with spaces, put a space after a key's colon, and quote a value that begins with [, {, *, &, % or @ or contains \": \""
 	for i, text := range slices.Backward(strings.Split(string(source), "\n")) {
 		switch indent := text[:len(text)-len(strings.TrimLeft(text, " \t"))]; {
-		case !utf8.ValidString(text):
-			line, remedy = i+1, "save the file as UTF-8"
 		case strings.HasPrefix(text, "```"):
 			line, remedy = i+1, "remove the lines with ```"
 		case strings.Contains(indent, "\t") && strings.TrimSpace(text) != "":

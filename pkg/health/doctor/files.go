@@ -119,7 +119,7 @@ func (in inspector) compareFile(path string) {
 		return
 	}
 	var lines []string
-	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
+	for line := range strings.Lines(diag.Decode(string(text))) {
 		if words := strings.Fields(line); len(words) > 0 && words[0][0] != '#' {
 			lines = append(lines, strings.Join(words, " "))
 		}

@@ -42,12 +42,16 @@ func (p *parser) say(line int, s diag.Severity, remedy, format string, args ...a
 // Parse reads the text of a file. Where a remark is an error ([diag.Refusal]) the
 // Config is nil. Names of hosts are looked up by lookup.
 func Parse(file, text string, lookup Lookup) (*Config, []diag.Diagnostic) {
+	lines, refusal := diag.ReadLines(file, text, settings)
+	if refusal != nil {
+		return nil, refusal
+	}
 	p := &parser{file: file, lookup: lookup}
 	head := &section{values: map[string]value{}}
 	var virtuals []*section
 	at := head
 	n := 0
-	for line := range strings.SplitSeq(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for _, line := range lines {
 		if n++; len(p.remarks) > bounded.Remarks {
 			p.say(n, diag.Error, "check that it is the right file", "more than %d errors and warnings; the rest is not read", bounded.Remarks)
 			return nil, p.remarks
@@ -88,6 +92,19 @@ func Parse(file, text string, lookup Lookup) (*Config, []diag.Diagnostic) {
 		p.put(at, k, v, n)
 	}
 	return p.build(head, virtuals)
+}
+
+// settings returns a line without what may be in any encoding: comments, and passwords, which servers get as they are.
+func settings(line string) string {
+	key, v, _ := strings.Cut(strings.TrimSpace(line), "=")
+	switch k := strings.ToLower(strings.TrimSpace(key)); {
+	case strings.HasPrefix(k, "#"), k == "comment", k == "passwd", k == "secret":
+		return ""
+	case strings.HasPrefix(k, "real"):
+		return diag.BeforeComment(line)
+	default:
+		return key + unquote(k, strings.TrimSpace(v))
+	}
 }
 
 // put adds a key to a section.

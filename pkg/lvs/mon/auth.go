@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -35,8 +36,12 @@ func readAuth(file string, types []string) (*auth, error) {
 	if err != nil {
 		return nil, fmt.Errorf("authfile: %w", err)
 	}
+	lines, refusal := diag.ReadLines(file, string(b), diag.FirstWord)
+	if refusal != nil {
+		return nil, diag.Refusal(refusal)
+	}
 	section := "command"
-	for i, line := range strings.Split(string(b), "\n") {
+	for i, line := range lines {
 		line = strings.TrimSpace(line)
 		f := strings.Fields(line)
 		switch {

@@ -26,6 +26,11 @@ func Ldirectord(file string, lookup ldirectord.Lookup, root *cib.Element) (*Plan
 	if err != nil {
 		return nil, err
 	}
+	// Unlike a director, the cluster can keep only passwords and comments that are text.
+	lines, refusal := diag.ReadLines(file, text, diag.BeforeComment)
+	if refusal != nil {
+		return nil, diag.Refusal(refusal)
+	}
 	cfg, remarks := ldirectord.Parse(file, text, lookup)
 	if err := diag.Refusal(remarks); err != nil {
 		return nil, err
@@ -34,7 +39,7 @@ func Ldirectord(file string, lookup ldirectord.Lookup, root *cib.Element) (*Plan
 	for _, r := range remarks {
 		p.Notes = append(p.Notes, Note{file, r.Line, Changed, "warning", r.Text})
 	}
-	for i, line := range strings.Split(text, "\n") {
+	for i, line := range lines {
 		key, _, ok := strings.Cut(line, "=")
 		if key = strings.ToLower(strings.TrimSpace(key)); ok && !strings.HasPrefix(key, "#") && !slices.Contains(ldirectordCarried, key) {
 			fate, reason := explain(key)

@@ -121,8 +121,5 @@ func readText(file string) (string, error) { return readWith(bounded.ReadArgumen
 
 func readWith(read func(string, int64) ([]byte, error), file string) (string, error) {
 	b, err := read(file, bounded.Config)
-	if slices.Contains(b, 0) {
-		return "", fmt.Errorf("%s is not plain text; save it as UTF-8", file)
-	}
-	return strings.ReplaceAll(strings.ReplaceAll(strings.TrimPrefix(string(b), "\ufeff"), "\r\n", "\n"), "\r", "\n"), err
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(b)), err
 }

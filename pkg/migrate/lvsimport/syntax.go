@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
@@ -67,7 +67,10 @@ func (r *reader) readLines(file, text string) error {
 		return fmt.Errorf("%s: %w", file, err)
 	}
 	dir, _ := filepath.Abs(filepath.Dir(file))
-	lines := strings.Split(text, "\n")
+	lines, refusal := diag.ReadLines(file, text, withoutComment)
+	if refusal != nil {
+		return diag.Refusal(refusal)
+	}
 	for i := 0; i < len(lines); i++ {
 		n, line := i+1, strings.TrimSpace(lines[i])
 		if strings.HasSuffix(line, `\`) && definition.Get().MatchString(line) {
@@ -176,8 +179,8 @@ func (r *reader) readWords(file string, n int, words []string) error {
 	var s *statement
 	for _, w := range words {
 		switch block := r.open[len(r.open)-1]; {
-		case !utf8.ValidString(w) || strings.ContainsFunc(w, func(c rune) bool { return c < ' ' && c != '\t' }):
-			return fmt.Errorf("%q is not text; save the file as UTF-8", w)
+		case strings.ContainsFunc(w, func(c rune) bool { return c < ' ' && c != '\t' }):
+			return fmt.Errorf("%q has a control character; remove that", w)
 		case w == `"`:
 			return errors.New("a quote is not closed")
 		case w == "{" && (r.last == nil || len(r.open) > maxDepth):

@@ -24,8 +24,12 @@ type setting struct {
 // parseCorosync reads the syntax of corosync.conf(5). Errors never quote a line,
 // which may hold the key.
 func parseCorosync(text, file string) (*section, error) {
+	lines, refusal := diag.ReadLines(file, text, diag.BeforeComment)
+	if refusal != nil {
+		return nil, diag.Refusal(refusal)
+	}
 	open := []*section{{values: map[string]setting{}}}
-	for i, line := range diag.Lines(text) {
+	for i, line := range lines {
 		at := open[len(open)-1]
 		line = strings.TrimSpace(line)
 		key, value, isSetting := strings.Cut(line, ":")

@@ -18,7 +18,7 @@ func lostVariables(file string) (findings []diag.Diagnostic) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return []diag.Diagnostic{diag.New(file, 0, diag.Warning, "look in it for variables that agents need", err.Error())}
 	}
-	for i, line := range strings.Split(string(text), "\n") {
+	for i, line := range diag.Lines(string(text)) {
 		name, _, assigns := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "export "), "=")
 		if assigns && !strings.ContainsAny(name, "#; \t") && !strings.HasPrefix(name, "PCMK_") && name != "VALGRIND_OPTS" {
 			findings = append(findings, diag.New(file, i+1, diag.Warning, "if one needs it, add to ha.cf: env agent."+name+"=VALUE", "agents no longer get the variable "+name))

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -36,19 +36,19 @@ func Load(file string) (*Scenario, error) {
 // a CIB. Every error names the line and what would be right.
 func Parse(text []byte, name string, open func(path string) ([]byte, error)) (*Scenario, error) {
 	p := &parser{sc: NewScenario(3, 0), open: open}
-	lines := bufio.NewScanner(strings.NewReader(string(text)))
-	for lines.Scan() {
+	lines, refusal := diag.ReadLines(name, string(text), diag.BeforeComment)
+	if refusal != nil {
+		return nil, fmt.Errorf("%w: %w", ErrScenario, diag.Refusal(refusal))
+	}
+	for _, line := range lines {
 		p.line++
-		words := strings.Fields(strings.SplitN(lines.Text(), "#", 2)[0])
+		words := strings.Fields(diag.BeforeComment(line))
 		if len(words) == 0 {
 			continue
 		}
 		if err := p.statement(words); err != nil {
 			return nil, fmt.Errorf("%w: %s:%d: %w", ErrScenario, name, p.line, err)
 		}
-	}
-	if err := lines.Err(); err != nil {
-		return nil, fmt.Errorf("%w: %s:%d: %w", ErrScenario, name, p.line+1, err)
 	}
 	if err := p.finish(); err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrScenario, name, err)

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -29,7 +30,11 @@ func readLogdConfig(path string) (*config, error) {
 	case err != nil:
 		return nil, exitcode.Errorf(1, "ha_logd: %w", err)
 	}
-	for i, line := range strings.Split(string(text), "\n") {
+	lines, refusal := diag.ReadLines(path, string(text), diag.BeforeComment)
+	if refusal != nil {
+		return nil, exitcode.Errorf(1, "%w", diag.Refusal(refusal))
+	}
+	for i, line := range lines {
 		line, _, _ = strings.Cut(line, "#")
 		w := strings.Fields(line)
 		if len(w) == 0 {

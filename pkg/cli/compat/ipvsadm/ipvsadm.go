@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/version"
@@ -137,7 +138,7 @@ func (t *tool) restore(ctx context.Context) int {
 	in := bufio.NewScanner(t.Stdin)
 	in.Buffer(nil, 1<<20)
 	for n := 1; in.Scan(); n++ {
-		c, err := ipvs.ParseLine(in.Text(), resolver{})
+		c, err := ipvs.ParseLine(diag.Decode(in.Text()), resolver{})
 		switch {
 		case err != nil:
 			flush()
