@@ -78,7 +78,7 @@ func scheduleCase(t testing.TB, name string) *pengine.Result {
 	}
 	now := time.Now()
 	if d := caseTimes[name]; d != "" {
-		now, _ = pengine.ParseTime(d, time.UTC)
+		now, _ = cib.ParseTime(d, time.Time{})
 	} else if sec, err := strconv.ParseInt(root.Get("execution-date"), 10, 64); err == nil {
 		now = time.Unix(sec, 0).UTC()
 	}

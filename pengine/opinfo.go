@@ -146,7 +146,7 @@ func (s *scheduler) evaluateOp(r *resource, task, executed string, interval int6
 // originDelay returns the time in ms until the next multiple of an interval
 // counted from an origin that the definition with this id has.
 func (s *scheduler) originDelay(id, v string, interval int64) int64 {
-	t, ok := parseDate(v, s.now.Location())
+	t, ok := parseDate(v, s.now)
 	if !ok {
 		s.errorf("interval-origin %q cannot be read and is ignored", v).
 			as(logError, "parse_date", "'%s' is not a valid ISO 8601 date/time specification", v)

@@ -324,8 +324,8 @@ func expandMatches(v string, m []string) string {
 
 func (s *scheduler) dateExpr(e *cib.Element, d *ruleData) bool {
 	now := d.now
-	start, hasStart := parseDate(e.Get("start"), now.Location())
-	end, hasEnd := parseDate(e.Get("end"), now.Location())
+	start, hasStart := parseDate(e.Get("start"), now)
+	end, hasEnd := parseDate(e.Get("end"), now)
 	op := e.Get("operation")
 	if op == "" {
 		op = "in_range"
@@ -419,112 +419,10 @@ func addDuration(t time.Time, e *cib.Element) time.Time {
 		time.Duration(n("seconds"))*time.Second)
 }
 
-// ParseTime reads a date and time of ISO 8601 in the forms that CIBs use
-// (calendar, ordinal and week dates); without a zone it is in loc.
-func ParseTime(v string, loc *time.Location) (time.Time, bool) { return parseDate(v, loc) }
-
-func parseDate(v string, loc *time.Location) (time.Time, bool) {
-	v = strings.TrimSpace(v)
-	if v == "" {
+func parseDate(v string, now time.Time) (time.Time, bool) {
+	if v = strings.TrimSpace(v); v == "" { // a range often has only one end, and an error is costly
 		return time.Time{}, false
 	}
-	if strings.EqualFold(v, "epoch") {
-		return time.Unix(0, 0).In(loc), true
-	}
-	date, clock := v, ""
-	if i := strings.IndexAny(v, "T "); i >= 0 {
-		date, clock = v[:i], strings.TrimSpace(v[i+1:])
-	}
-	var day time.Time
-	year, rest, ok := digits(date, 4)
-	if !ok {
-		return time.Time{}, false
-	}
-	rest = strings.TrimPrefix(rest, "-")
-	switch {
-	case strings.HasPrefix(rest, "W"):
-		w, r2, ok := digits(rest[1:], 2)
-		if !ok {
-			return time.Time{}, false
-		}
-		r2 = strings.TrimPrefix(r2, "-")
-		wd := 1
-		if r2 != "" {
-			wd = int(parseInt(r2))
-		}
-		jan4 := time.Date(year, 1, 4, 0, 0, 0, 0, loc)
-		off := (int(jan4.Weekday()) + 6) % 7
-		day = jan4.AddDate(0, 0, -off+7*(w-1)+wd-1)
-	case len(rest) == 3 && !strings.Contains(rest, "-"):
-		n, _, ok := digits(rest, 3)
-		if !ok {
-			return time.Time{}, false
-		}
-		day = time.Date(year, 1, 1, 0, 0, 0, 0, loc).AddDate(0, 0, n-1)
-	case rest == "":
-		day = time.Date(year, 1, 1, 0, 0, 0, 0, loc)
-	default:
-		m, r2, ok := digits(rest, 2)
-		if !ok {
-			m, r2, ok = digits(rest, 1)
-		}
-		if !ok {
-			return time.Time{}, false
-		}
-		dd := 1
-		if r2 = strings.TrimPrefix(r2, "-"); r2 != "" {
-			dd = int(parseInt(r2))
-		}
-		if m < 1 || m > 12 || dd < 1 || dd > 31 {
-			return time.Time{}, false
-		}
-		day = time.Date(year, time.Month(m), dd, 0, 0, 0, 0, loc)
-	}
-	zone := loc
-	if clock != "" {
-		if i := strings.IndexAny(clock, "Zz"); i >= 0 {
-			clock, zone = strings.TrimSpace(clock[:i]), time.UTC
-		} else if i := strings.LastIndexAny(clock, "+-"); i > 0 {
-			// An offset counts only where a blank precedes it.
-			z := strings.ReplaceAll(clock[i+1:], ":", "")
-			sign := 1
-			if clock[i] == '-' {
-				sign = -1
-			}
-			h, r, _ := digits(z, 2)
-			m, _, _ := digits(r, 2)
-			if clock[i-1] == ' ' {
-				zone = time.FixedZone("", sign*(h*3600+m*60))
-			}
-			clock = strings.TrimSpace(clock[:i])
-		}
-	}
-	var h, m, sec int
-	if clock != "" {
-		c := strings.ReplaceAll(clock, ":", "")
-		h, c, ok = digits(c, 2)
-		if !ok {
-			return time.Time{}, false
-		}
-		m, c, _ = digits(c, 2)
-		sec, _, _ = digits(c, 2)
-		if h > 24 || m > 59 || sec > 60 {
-			return time.Time{}, false
-		}
-	}
-	return time.Date(day.Year(), day.Month(), day.Day(), h, m, sec, 0, zone), true
-}
-
-func digits(s string, n int) (int, string, bool) {
-	if len(s) < n {
-		return 0, s, false
-	}
-	v := 0
-	for i := 0; i < n; i++ {
-		if s[i] < '0' || s[i] > '9' {
-			return 0, s, false
-		}
-		v = v*10 + int(s[i]-'0')
-	}
-	return v, s[n:], true
+	t, err := cib.ParseTime(v, now)
+	return t, err == nil
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -21,7 +20,7 @@ func (s *scheduler) malformed(e *cib.Element) string {
 	case "date_expression":
 		for _, name := range []string{"start", "end"} {
 			if v, set := e.Lookup(name); set {
-				if _, ok := parseDate(v, time.UTC); !ok {
+				if _, ok := parseDate(v, s.now); !ok {
 					return fmt.Sprintf("%s=%q is not a date", name, v)
 				}
 			}

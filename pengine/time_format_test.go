@@ -35,7 +35,7 @@ func TestMoonPhase(t *testing.T) {
 
 func TestParseDateOffset(t *testing.T) {
 	for in, want := range map[string]string{"2024-06-15T14:00 +02:00": "12:00", "2024-06-15T14:00+02:00": "14:00", "2024-06-15 07:30:00 -05:00": "12:30", "2024-06-15T07:30Z": "07:30"} {
-		got, ok := parseDate(in, time.UTC)
+		got, ok := parseDate(in, time.Time{})
 		if !ok || got.UTC().Format("15:04") != want {
 			t.Errorf("parseDate(%q) is %v, not at %s", in, got.UTC(), want)
 		}

@@ -180,8 +180,8 @@ func (f *flags) refused(env *cli.Env, id, why string) error {
 // now is the time that decides about rules and expired failures.
 func (f *flags) now(doc *source.Document) (time.Time, error) {
 	if f.date != "" {
-		t, ok := pengine.ParseTime(f.date, time.Local)
-		if !ok {
+		t, err := cib.ParseTime(f.date, time.Now())
+		if err != nil {
 			return t, exitcode.Errorf(exitcode.Usage, "the date %q cannot be read; write it as in ISO 8601", f.date)
 		}
 		return t, nil

@@ -71,8 +71,8 @@ func (o *options) newSession() (*session, error) {
 // setTime finds the time that the input or the user wants.
 func (s *session) setTime() error {
 	if d := s.o.date; d != "" {
-		t, ok := pengine.ParseTime(d, time.Local)
-		if !ok {
+		t, err := cib.ParseTime(d, time.Now())
+		if err != nil {
 			return exitcode.Errorf(exitcode.Usage, "%s: the date %q cannot be read: write it as ISO 8601 has it, such as 2026-01-31 12:00:00Z", s.o.name, d)
 		}
 		s.now = t
