@@ -2,7 +2,6 @@ package agents
 
 import (
 	"context"
-	"strings"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -28,7 +27,7 @@ func askClone(ctx context.Context, c *request) (v cloneView, err error) {
 	if err != nil {
 		return v, err
 	}
-	id, _, _ := strings.Cut(c.Instance, ":")
+	id := cib.BaseID(c.Instance)
 	status.Walk(func(e *cib.Element) bool {
 		promoted := e.Get("role") == "Promoted" || e.Get("role") == "Master"
 		switch on := e.First("node"); {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // promotable tells whether the cluster runs this as a promotable clone.
@@ -144,7 +146,7 @@ func (c *request) isSelf(node string) bool {
 // address is how replicas reach a node: by its attribute INSTANCE_mysql_master_IP, or
 // else its name.
 func (c *request) address(ctx context.Context, node string) string {
-	name, _, _ := strings.Cut(c.Instance, ":")
+	name := cib.BaseID(c.Instance)
 	out, err := c.command(ctx, "crm_attribute", "--node", node, "--name", name+"_mysql_master_IP", "--query", "--quiet")
 	if addr := strings.TrimSpace(out); err == nil && addr != "" && addr != "(null)" {
 		return addr

@@ -217,10 +217,8 @@ func (f *idFixer) refer(e *Element) *Element {
 func (f *idFixer) instance(id string) string {
 	short := id
 	for {
-		name, number := short, ""
-		if i := strings.LastIndexByte(short, ':'); i > 0 && strings.Trim(short[i+1:], "0123456789") == "" {
-			name, number = short[:i], short[i:]
-		}
+		name := BaseID(short)
+		number := short[len(name):]
 		if to := f.resources[name]; to != "" {
 			return to + number
 		}

@@ -185,6 +185,14 @@ func versionPart(v string) int64 {
 	return n
 }
 
+// BaseID returns the id of a resource without the number of a clone's instance: "db" for "db:1".
+func BaseID(id string) string {
+	if base, number, _ := strings.CutLast(id, ":"); base != "" && number != "" && strings.Trim(number, "0123456789") == "" {
+		return base
+	}
+	return id
+}
+
 // AsID returns a text with a dot for each character that an id may not have.
 func AsID(text string) string {
 	return strings.Map(func(r rune) rune {

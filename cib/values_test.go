@@ -77,3 +77,11 @@ func TestLongISODurationDoesNotOverflow(t *testing.T) {
 		t.Errorf("%v, %v", d, err)
 	}
 }
+
+func TestBaseID(t *testing.T) {
+	for id, want := range map[string]string{"db": "db", "db:0": "db", "db:12": "db", "a:b:1": "a:b", "a:b": "a:b", "db:": "db:", ":1": ":1", "1": "1"} {
+		if got := BaseID(id); got != want {
+			t.Errorf("%q: %q, want %q", id, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package lrm
 import (
 	"maps"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
@@ -25,7 +26,7 @@ func (l *LRM) alsoStopped(r *lrmcore.Result) (resources []string) {
 // mistakenFor reports whether the probe that has found one resource has probably seen another,
 // which was renamed or still had the parameters that the first has now.
 func mistakenFor(found, stopped *lrmcore.Op) bool {
-	if !lrmcore.IsProbe(found) || lrmcore.Base(found.Resource) == lrmcore.Base(stopped.Resource) {
+	if !lrmcore.IsProbe(found) || cib.BaseID(found.Resource) == cib.BaseID(stopped.Resource) {
 		return false
 	}
 	if address := servedAddress(stopped); address.IsValid() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
 )
@@ -24,7 +25,7 @@ func (r stopRules) plan(now time.Time, limit time.Duration) lrmcore.StopPlan {
 	timeout := limit + 3*time.Second
 	plan := lrmcore.StopPlan{Rule: func(op *lrmcore.Op, _ bool) lrmcore.StopRule {
 		return lrmcore.StopRule{Begin: now, Force: now.Add(limit), StopTimeout: timeout, DemoteTimeout: timeout,
-			Keep: slices.Contains(r.keep, lrmcore.Base(op.Resource)), Demote: slices.Contains(r.demotes, lrmcore.Base(op.Resource))}
+			Keep: slices.Contains(r.keep, cib.BaseID(op.Resource)), Demote: slices.Contains(r.demotes, cib.BaseID(op.Resource))}
 	}}
 	if r.requires != nil {
 		plan.Requires = func(name string) []string { return r.requires[name] }

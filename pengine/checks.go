@@ -41,7 +41,7 @@ func (n *node) runningByHistory() map[string][]*resource {
 	for _, r := range n.running {
 		names := [...]string{r.id, r.historyID(), r.id}
 		if !r.is(rUnique) {
-			names[2] = baseID(r.id)
+			names[2] = cib.BaseID(r.id)
 		}
 		for i, name := range names {
 			if !slices.Contains(names[:i], name) {
@@ -76,7 +76,7 @@ func (s *scheduler) namedInHistory(id string) []*resource {
 	if r := s.rscByID[id]; r != nil && r.variant == primitiveVariant && !r.top().isAnonClone() {
 		return []*resource{r}
 	}
-	base := baseID(id)
+	base := cib.BaseID(id)
 	r := s.rscByID[base+":0"]
 	if r == nil || !r.top().isAnonClone() {
 		return nil
@@ -101,7 +101,7 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 		}
 		return
 	}
-	if r.historyID() != e.ID() && r.id != e.ID() && baseID(r.id) != e.ID() {
+	if r.historyID() != e.ID() && r.id != e.ID() && cib.BaseID(r.id) != e.ID() {
 		return
 	}
 	if agentChanged(r, e) && slices.Contains(s.needed, r) && n == r.current() {

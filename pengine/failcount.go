@@ -7,20 +7,6 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// baseID is the id of a resource without the number of an instance.
-func baseID(id string) string {
-	i := strings.LastIndexByte(id, ':')
-	if i < 0 || i+1 == len(id) {
-		return id
-	}
-	for _, c := range id[i+1:] {
-		if c < '0' || c > '9' {
-			return id
-		}
-	}
-	return id[:i]
-}
-
 // failAttr reports whether the node attribute name, which starts with prefix,
 // belongs to the resource.
 func (s *scheduler) failAttr(r *resource, prefix, name string) bool {
@@ -31,7 +17,7 @@ func (s *scheduler) failAttr(r *resource, prefix, name string) bool {
 	id := r.historyID()
 	unique := r.is(rUnique)
 	if !unique {
-		id = baseID(id)
+		id = cib.BaseID(id)
 	}
 	rest, ok = strings.CutPrefix(rest, id)
 	if !ok {
@@ -114,7 +100,7 @@ func (s *scheduler) failureBlocks(n *node, r *resource, op *cib.Element) bool {
 			}
 			continue
 		}
-		for _, h := range s.historyOf(n, baseID(r.id)).All("lrm_rsc_op") {
+		for _, h := range s.historyOf(n, cib.BaseID(r.id)).All("lrm_rsc_op") {
 			if failureOf(r, conf, h) {
 				return true
 			}
@@ -127,7 +113,7 @@ func failureOf(r *resource, conf, op *cib.Element) bool {
 	if conf.Get("name") != op.Get("operation") || parseInterval(conf) != parseInt(op.Get("interval")) {
 		return false
 	}
-	id := baseID(r.id)
+	id := cib.BaseID(r.id)
 	if strings.HasPrefix(op.ID(), id+"_last_failure_") {
 		return true
 	}

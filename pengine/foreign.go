@@ -45,7 +45,7 @@ func (s *scheduler) isForeign(e *cib.Element) bool {
 	if isConnection(e) && s.rscByID[e.ID()] == nil {
 		return true
 	}
-	if s.foreign[baseID(e.ID())] {
+	if s.foreign[cib.BaseID(e.ID())] {
 		return true
 	}
 	for p := range s.foreign {

@@ -1,6 +1,10 @@
 package pengine
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+)
 
 // ForgottenAttribute of an lrm_resource without results tells that a cleanup or a new daemon has erased
 // the history of a resource that may be active. It is probed whatever resource-discovery says.
@@ -11,7 +15,7 @@ func (r *resource) forgottenOn(n *node) bool {
 	if len(n.forgotten) == 0 {
 		return false
 	}
-	return n.forgotten[r.id] || n.forgotten[baseID(r.id)] || slices.ContainsFunc(r.children, func(c *resource) bool { return c.forgottenOn(n) })
+	return n.forgotten[r.id] || n.forgotten[cib.BaseID(r.id)] || slices.ContainsFunc(r.children, func(c *resource) bool { return c.forgottenOn(n) })
 }
 
 // holdForForgotten lets nothing that is tied to a forgotten resource stop, change its role or be notified

@@ -333,7 +333,7 @@ func (s *scheduler) findHistoryResource(n *node, id string) *resource {
 	r := s.rscByID[id]
 	var parent *resource
 	if r == nil {
-		if c := s.rscByID[baseID(id)+":0"]; c != nil && !c.is(rUnique) {
+		if c := s.rscByID[cib.BaseID(id)+":0"]; c != nil && !c.is(rUnique) {
 			r, parent = c, c.top()
 		}
 	} else if r.variant != primitiveVariant {
@@ -348,7 +348,7 @@ func (s *scheduler) findHistoryResource(n *node, id string) *resource {
 			r = rep.child
 		}
 	} else if parent.isAnonClone() {
-		r = s.findAnonymous(n, parent, baseID(id))
+		r = s.findAnonymous(n, parent, cib.BaseID(id))
 	}
 	if r != nil && id != r.id && id != r.lrmID {
 		r.lrmID = id
@@ -359,7 +359,7 @@ func (s *scheduler) findHistoryResource(n *node, id string) *resource {
 // member returns the resource below instance c (or c) with the base id.
 func member(c *resource, base string) *resource {
 	if c.variant == primitiveVariant {
-		if baseID(c.id) == base {
+		if cib.BaseID(c.id) == base {
 			return c
 		}
 		return nil

@@ -2,6 +2,8 @@ package pengine
 
 import (
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // unpackOp judges one operation of a history and updates the resource.
@@ -476,7 +478,7 @@ func (s *scheduler) resourceState(r *resource, n *node, of onFail) {
 		default:
 			r.set(rFailed | rStop)
 		}
-	case r.lrmID != "" && baseID(r.lrmID) != r.lrmID:
+	case r.lrmID != "" && cib.BaseID(r.lrmID) != r.lrmID:
 		r.lrmID = ""
 	default:
 		for _, a := range r.findKeyed(tStop, 0, n) {

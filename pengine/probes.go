@@ -1,5 +1,7 @@
 package pengine
 
+import "github.com/quorate/quorate/cib"
+
 // scheduleProbes plans to find out the state of every resource on every node
 // where it is unknown.
 func (s *scheduler) scheduleProbes() {
@@ -110,7 +112,7 @@ func (s *scheduler) knownOn(r *resource, n *node) bool {
 	if r.parent == top {
 		return top.known[n.idx]
 	}
-	base := baseID(r.id)
+	base := cib.BaseID(r.id)
 	for _, c := range top.children {
 		if m := member(c, base); m != nil && m.known[n.idx] {
 			return true

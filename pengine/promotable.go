@@ -3,6 +3,8 @@ package pengine
 import (
 	"cmp"
 	"slices"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // addPromotionScores lets promotion scores draw instances to their nodes.
@@ -47,7 +49,7 @@ func (s *scheduler) promotionScore(r *resource, n *node) (score Score, isSet boo
 	attrs := r.attributesOn(n)
 	v, ok := attrs["master-"+r.historyID()]
 	if !ok && !r.is(rUnique) {
-		if b := baseID(r.id); b != r.id {
+		if b := cib.BaseID(r.id); b != r.id {
 			v, ok = attrs["master-"+b]
 		}
 	}
@@ -61,7 +63,7 @@ func (s *scheduler) promotionScore(r *resource, n *node) (score Score, isSet boo
 // instance r.
 func (s *scheduler) promotionApplies(r *resource, n *node) bool {
 	if !r.is(rUnique) {
-		base := baseID(r.id)
+		base := cib.BaseID(r.id)
 		probed, active := false, false
 		for _, c := range r.top().children {
 			m := member(c, base)

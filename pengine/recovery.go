@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // AutoRecoveryOption is the cluster option under which a resource without a migration-threshold leaves
@@ -122,7 +124,7 @@ func (s *scheduler) recoverable() (out [][]*resource) {
 		}
 		id := r.id
 		if !r.is(rUnique) {
-			id = baseID(id)
+			id = cib.BaseID(id)
 		}
 		if _, seen := at[id]; !seen {
 			at[id], out = len(out), append(out, nil)

@@ -75,7 +75,7 @@ func recoveryPlan(t *testing.T, auto bool, resources, constraints string, nodes 
 		if a.Operation == "clear_failcount" {
 			steps = append(steps, "clear on "+a.Node)
 		} else if a.Kind == RscOp && (a.Operation == "start" || a.Operation == "promote") {
-			steps = append(steps, a.Operation+" "+baseID(a.Primitive.ID)+" on "+a.Node)
+			steps = append(steps, a.Operation+" "+cib.BaseID(a.Primitive.ID)+" on "+a.Node)
 		}
 	}
 	slices.Sort(steps)

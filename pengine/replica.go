@@ -1,6 +1,10 @@
 package pengine
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+)
 
 // replicaID is the id of a location that keeps a replica from being promoted before it is up to date.
 const replicaID = "not known to be up to date"
@@ -37,7 +41,7 @@ func (s *scheduler) replicaBans() (bans []softBan) {
 		current := func(n *node) bool {
 			return slices.ContainsFunc(clone.children, func(r *resource) bool {
 				return slices.Contains(r.running, n) && n.canRun() &&
-					(r.role == rolePromoted || parseScore(n.attrs["master-"+baseID(r.id)]) >= leastCurrentScore)
+					(r.role == rolePromoted || parseScore(n.attrs["master-"+cib.BaseID(r.id)]) >= leastCurrentScore)
 			})
 		}
 		if !slices.ContainsFunc(s.nodes, current) {

@@ -17,13 +17,13 @@ func (s *scheduler) staleBans() (bans []softBan) {
 	visit = func(list []*resource) {
 		for _, t := range list {
 			visit(t.children)
-			if t.typ != "Track" || t.provider != "quorate" || seen[baseID(t.id)] ||
+			if t.typ != "Track" || t.provider != "quorate" || seen[cib.BaseID(t.id)] ||
 				!slices.ContainsFunc(t.opsXML, func(op *cib.Element) bool { return parseInterval(op) > 0 }) {
 				continue
 			}
-			seen[baseID(t.id)] = true
+			seen[cib.BaseID(t.id)] = true
 			for _, n := range s.nodes {
-				if name := s.parameters(t, n)["name"]; n.canRun() && n.attrs[name] == "ok" && n.awaitsMonitor(baseID(t.id)) {
+				if name := s.parameters(t, n)["name"]; n.canRun() && n.attrs[name] == "ok" && n.awaitsMonitor(cib.BaseID(t.id)) {
 					for _, r := range s.readersOf(name) {
 						if r.is(rManaged) && !r.top().isClone() && r.runsOnlyOff(n) {
 							bans = append(bans, softBan{resource: r.id, node: n.uname, id: staleID + name, waits: !t.is(rMaintenance)})
@@ -42,7 +42,7 @@ func (s *scheduler) staleBans() (bans []softBan) {
 func (n *node) awaitsMonitor(id string) bool {
 	known, changed, monitored := false, -1, -1
 	for _, e := range n.lrm.First("lrm_resources").All("lrm_resource") {
-		if baseID(e.ID()) != id {
+		if cib.BaseID(e.ID()) != id {
 			continue
 		}
 		known = true

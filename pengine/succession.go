@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // A primary that has crashed may come back with less than its replicas have, and they would copy that.
@@ -105,7 +107,7 @@ func (s *scheduler) stoppedReplicating(r *resource, n *node) bool {
 	if len(r.children) > 0 {
 		return slices.ContainsFunc(r.children, func(c *resource) bool { return s.stoppedReplicating(c, n) })
 	}
-	found, reported := n.attrs[NotReplicatingPrefix+baseID(r.id)]
+	found, reported := n.attrs[NotReplicatingPrefix+cib.BaseID(r.id)]
 	var worked time.Time
 	for _, other := range s.nodes {
 		if t := r.workedAsPrimary(other); t.After(worked) {
@@ -126,7 +128,7 @@ func (r *resource) workedAsPrimary(n *node) (at time.Time) {
 	}
 	for _, op := range r.opsXML {
 		interval := parseInterval(op)
-		if failed := parseInt(n.attrs[fmt.Sprintf("last-failure-%s#monitor_%d", baseID(r.id), interval)]); failed > 0 && parseRole(op.Get("role")) == rolePromoted {
+		if failed := parseInt(n.attrs[fmt.Sprintf("last-failure-%s#monitor_%d", cib.BaseID(r.id), interval)]); failed > 0 && parseRole(op.Get("role")) == rolePromoted {
 			return time.UnixMilli(failed*1000 - interval)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // StatusText writes the node list and the resources as crm_simulate shows
@@ -293,7 +295,7 @@ func (s *scheduler) primitiveLine(r *resource, name string, n *node, where bool)
 	if role == roleStopped {
 		id := r.id
 		if r.parent.isClone() {
-			id = baseID(id)
+			id = cib.BaseID(id)
 		}
 		// The members of a cloned group are known by numbers that no probe has.
 		cloned := r.parent.isGroup() && r.parent.parent.isClone()
@@ -514,7 +516,7 @@ func (l *lister) clone(r *resource, indent string) bool {
 			continue
 		}
 		label := name
-		if rc, ok := s.failedProbe(baseID(r.children[0].id), n); ok {
+		if rc, ok := s.failedProbe(cib.BaseID(r.children[0].id), n); ok {
 			label = "Stopped (" + ResultText(rc) + ")"
 		}
 		if byProbe[label] == nil {

@@ -1,6 +1,10 @@
 package pengine
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+)
 
 // Ties names the sets of resources that constraints connect a primitive to.
 type Ties struct {
@@ -30,7 +34,7 @@ func (s *scheduler) noteTies() {
 	s.ties = map[string]Ties{}
 	for _, r := range s.all {
 		if r.isPrimitive() {
-			s.ties[baseID(r.id)] = Ties{near.find(r).id, wide.find(r).id, shared(r)}
+			s.ties[cib.BaseID(r.id)] = Ties{near.find(r).id, wide.find(r).id, shared(r)}
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (r *Result) Find(id string) Resource {
 	var find func(list []*resource)
 	find = func(list []*resource) {
 		for _, x := range list {
-			if found == nil && (x.id == id || x.lrmID == id || baseID(x.id) == id) {
+			if found == nil && (x.id == id || x.lrmID == id || cib.BaseID(x.id) == id) {
 				found = x
 			}
 			find(x.children)

@@ -1,6 +1,10 @@
 package pengine
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+)
 
 // Kinds of contributions as they are recorded.
 const (
@@ -126,7 +130,7 @@ func (r *Result) Why(rsc string) *Why {
 		if x.id == rsc {
 			return s.why(x)
 		}
-		if x.variant == primitiveVariant && (baseID(x.id) == rsc || x.lrmID == rsc) || x.variant == groupVariant && baseID(x.id) == rsc {
+		if x.variant == primitiveVariant && (cib.BaseID(x.id) == rsc || x.lrmID == rsc) || x.variant == groupVariant && cib.BaseID(x.id) == rsc {
 			found = append(found, x)
 		}
 	}

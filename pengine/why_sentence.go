@@ -207,7 +207,7 @@ func (s *scheduler) attribute(r *resource, n *node, c *Contribution) {
 	case "clone-max":
 		meta("clone-max")
 	case kindPromotion:
-		c.Option = "master-" + baseID(r.historyID())
+		c.Option = "master-" + cib.BaseID(r.historyID())
 	case kindClone, kindFull:
 		for p := r; p != nil; p = p.parent {
 			switch {

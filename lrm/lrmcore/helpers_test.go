@@ -3,6 +3,8 @@ package lrmcore
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 func act(resource, name string) Op {
@@ -30,7 +32,7 @@ func (r stopRules) plan(now time.Time, limit time.Duration) StopPlan {
 	timeout := limit + 3*time.Second
 	plan := StopPlan{Rule: func(op *Op, _ bool) StopRule {
 		return StopRule{Begin: now, Force: now.Add(limit), StopTimeout: timeout, DemoteTimeout: timeout,
-			Keep: slices.Contains(r.keep, Base(op.Resource)), Demote: slices.Contains(r.demotes, Base(op.Resource))}
+			Keep: slices.Contains(r.keep, cib.BaseID(op.Resource)), Demote: slices.Contains(r.demotes, cib.BaseID(op.Resource))}
 	}}
 	if r.requires != nil {
 		plan.Requires = func(name string) []string { return r.requires[name] }

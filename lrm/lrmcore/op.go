@@ -3,7 +3,6 @@ package lrmcore
 import (
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/agents"
@@ -22,14 +21,6 @@ func SameAgent(a, b *Op) bool {
 
 // IsProbe tells the operation that asks whether a resource is active here.
 func IsProbe(op *Op) bool { return op.Name == "monitor" && op.Interval == 0 }
-
-// Base is a resource without the number of its instance.
-func Base(resource string) string {
-	if i := strings.LastIndexByte(resource, ':'); i > 0 {
-		return resource[:i]
-	}
-	return resource
-}
 
 // sharingAgents launch what has to outlive their resource: a mail on its way, the copy of a list of
 // connections, or a daemon for the whole node, such as iscsid, mdmon, dmeventd or rpcbind.

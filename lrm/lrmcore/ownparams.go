@@ -1,6 +1,10 @@
 package lrmcore
 
-import "maps"
+import (
+	"maps"
+
+	"github.com/quorate/quorate/cib"
+)
 
 // OwnParams are the instance attributes of a resource's operations, by the name of the operation.
 type OwnParams map[string]map[string]string
@@ -8,7 +12,7 @@ type OwnParams map[string]map[string]string
 // SetOwnParams takes the new [Op.OwnParams] of some primitives.
 func (c *Core) SetOwnParams(changed map[string]OwnParams) {
 	for _, name := range c.active.names() {
-		if params, ok := changed[Base(name)]; ok && !maps.EqualFunc(c.active.m[name].op.OwnParams, params, maps.Equal) {
+		if params, ok := changed[cib.BaseID(name)]; ok && !maps.EqualFunc(c.active.m[name].op.OwnParams, params, maps.Equal) {
 			c.active.m[name].op.OwnParams = params
 			c.noteActive(name)
 		}

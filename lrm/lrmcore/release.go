@@ -3,6 +3,8 @@ package lrmcore
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // Release is one resource to stop when everything has to go, after its users.
@@ -57,11 +59,11 @@ func (c *Core) users(names []string, requires func(string) []string) map[string]
 	}
 	instances := map[string][]string{}
 	for _, n := range names {
-		instances[Base(n)] = append(instances[Base(n)], n)
+		instances[cib.BaseID(n)] = append(instances[cib.BaseID(n)], n)
 	}
 	for _, user := range names {
-		seen := map[string]bool{Base(user): true}
-		for next := requires(Base(user)); len(next) > 0; {
+		seen := map[string]bool{cib.BaseID(user): true}
+		for next := requires(cib.BaseID(user)); len(next) > 0; {
 			r := next[0]
 			next = next[1:]
 			if seen[r] {
@@ -73,7 +75,7 @@ func (c *Core) users(names []string, requires func(string) []string) map[string]
 			}
 			for _, used := range instances[r] {
 				// Start order breaks a circle that the configuration might hold.
-				if c.active.m[user].began > c.active.m[used].began || !dependsOn(r, Base(user), requires, map[string]bool{}) {
+				if c.active.m[user].began > c.active.m[used].began || !dependsOn(r, cib.BaseID(user), requires, map[string]bool{}) {
 					users[used] = append(users[used], user)
 				}
 			}

@@ -3,6 +3,8 @@ package lrmcore
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // StopRule says when and how one resource stops on a node that has lost its lease or
@@ -488,8 +490,8 @@ func (s *sequence) refuses(op *Op) bool {
 	case !Activates(op.Name) || s.plan.Requires == nil:
 		return false
 	}
-	needs := s.plan.Requires(Base(op.Resource))
-	return slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done && slices.Contains(needs, Base(it.op.Resource)) })
+	needs := s.plan.Requires(cib.BaseID(op.Resource))
+	return slices.ContainsFunc(s.items, func(it *stopItem) bool { return !it.done && slices.Contains(needs, cib.BaseID(it.op.Resource)) })
 }
 
 // pauses reports whether a recurring monitor is left out, because it would find what the

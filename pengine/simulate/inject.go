@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -237,12 +236,8 @@ func (j *injector) agent(name string) (class, provider, typ string, err error) {
 	} else if p != nil {
 		return "", "", "", fmt.Errorf("primitive %s: %w: it is cloned, so name an instance, such as %s:0", name, ErrUnknown, name)
 	}
-	if i := strings.LastIndexByte(name, ':'); i > 0 {
-		if _, err := strconv.Atoi(name[i+1:]); err == nil {
-			if p, cloned := j.find(name[:i]); p != nil && cloned {
-				return j.run(p)
-			}
-		}
+	if p, cloned := j.find(cib.BaseID(name)); p != nil && cloned {
+		return j.run(p)
 	}
 	return "", "", "", fmt.Errorf("primitive %s: %w", name, ErrUnknown)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -77,7 +78,7 @@ func (a *addresses) stays(resource string) bool {
 // managed reports whether the cluster may act on a resource.
 func (a *addresses) managed(resource string) bool {
 	plan := a.plan.Load()
-	return plan != nil && !plan.Maintenance && !plan.Resources[exclusion.Base(resource)].Unmanaged
+	return plan != nil && !plan.Maintenance && !plan.Resources[cib.BaseID(resource)].Unmanaged
 }
 
 // takeExpired returns the resources whose lifetimes have ended, and when they were last
@@ -204,7 +205,7 @@ func (a *addresses) byLifetime(leased map[netip.Addr]bool) (timed, endless map[n
 	for resource, ip := range a.held {
 		switch {
 		case !leased[ip]:
-		case plan != nil && plan.Resources[exclusion.Base(resource)].NoLifetime:
+		case plan != nil && plan.Resources[cib.BaseID(resource)].NoLifetime:
 			endless[ip] = true
 			delete(a.ends, ip)
 		default:

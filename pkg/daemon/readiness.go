@@ -82,7 +82,7 @@ func (c *readinessChecker) follow(executor *lrm.Config) {
 
 // touched notes that the cluster acts on a resource here. It does not block.
 func (c *readinessChecker) touched(instance string) {
-	id := readiness.Primitive(instance)
+	id := cib.BaseID(instance)
 	c.mu.Lock()
 	if c.interrupt != nil {
 		c.interrupt(errRoundInterrupted)
@@ -98,7 +98,7 @@ func (c *readinessChecker) touched(instance string) {
 // learn weighs an operation against the obstacles of its resource. A start has disproved them,
 // and a probe follows the retry after a repair.
 func (c *readinessChecker) learn(r lrmcore.Result) {
-	about := func(o finding.Obstacle) bool { return o.Resource == readiness.Primitive(r.Op.Resource) }
+	about := func(o finding.Obstacle) bool { return o.Resource == cib.BaseID(r.Op.Resource) }
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
@@ -246,7 +246,7 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 	c.mu.Unlock()
 	for _, op := range d.lrm.InFlight() {
 		if op.Interval == 0 {
-			order.Changing = append(order.Changing, readiness.Primitive(op.Resource))
+			order.Changing = append(order.Changing, cib.BaseID(op.Resource))
 		}
 	}
 	order.Held = d.lrm.Active()

@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/node/exclusion"
+	"github.com/quorate/quorate/cib"
 )
 
 // servedRenewal is the renewal of the addresses that are served without quorum. The node core asks
@@ -21,7 +21,7 @@ type servedRenewal struct {
 // serves reports whether a resource keeps its address while the daemon works, with or without a lease.
 func (a *addresses) serves(resource string) bool {
 	plan := a.plan.Load()
-	return plan != nil && plan.Resources[exclusion.Base(resource)].Serves && !plan.Keeps(resource)
+	return plan != nil && plan.Resources[cib.BaseID(resource)].Serves && !plan.Keeps(resource)
 }
 
 // leastLeft is the rest of a lifetime at which a served address no longer waits for the lease to renew it.

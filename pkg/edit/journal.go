@@ -61,12 +61,12 @@ func (j *Journal) Read(root *cib.Element) (out []Operation) {
 		var own []done
 		for _, r := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
 			at := instance{r.ID(), state.Get("uname")}
-			if !j.ids[configuredID(at.id)] {
+			if !j.ids[cib.BaseID(at.id)] {
 				continue
 			}
 			for _, op := range slices.SortedStableFunc(slices.Values(r.All("lrm_rsc_op")), func(a, b *cib.Element) int { return cmp.Compare(callOf(a), callOf(b)) }) {
 				for _, name := range j.take(at, op) {
-					own = append(own, done{Operation{name, configuredID(at.id), at.node}, callOf(op), slices.Index(phases, name)})
+					own = append(own, done{Operation{name, cib.BaseID(at.id), at.node}, callOf(op), slices.Index(phases, name)})
 				}
 			}
 		}
@@ -108,7 +108,7 @@ func (j *Journal) take(at instance, op *cib.Element) []string {
 		return nil
 	}
 	j.last[at] = name
-	planned := func(name string) bool { return j.planned[Operation{name, configuredID(at.id), at.node}] }
+	planned := func(name string) bool { return j.planned[Operation{name, cib.BaseID(at.id), at.node}] }
 	switch {
 	case name == "start" && before != "stop" && (planned("reload") || planned("reload-agent")) && !planned("stop"):
 		return []string{"reload"}

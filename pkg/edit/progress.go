@@ -10,12 +10,6 @@ import (
 	"github.com/quorate/quorate/pkg/health"
 )
 
-// configuredID strips the number of a clone instance.
-func configuredID(id string) string {
-	id, _, _ = strings.Cut(id, ":")
-	return id
-}
-
 // Concerned returns the primitives that a proposal is about or makes the cluster touch.
 // What was due already, and may be stuck for a reason of its own, does not count.
 func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
@@ -68,7 +62,7 @@ func Outstanding(res *pengine.Result, ids map[string]bool) (ops []Operation) {
 	for _, n := range res.Nodes() {
 		for _, r := range n.History().First("lrm_resources").All("lrm_resource") {
 			for _, op := range r.Children {
-				if id := configuredID(r.ID()); ids[id] && n.Online() && op.Get("op-status") == "-1" && op.Get("interval") == "0" {
+				if id := cib.BaseID(r.ID()); ids[id] && n.Online() && op.Get("op-status") == "-1" && op.Get("interval") == "0" {
 					ops = append(ops, Operation{op.Get("operation"), id, n.Name()})
 				}
 			}

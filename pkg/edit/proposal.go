@@ -111,7 +111,7 @@ func primitiveOf(a *pengine.GraphAction) string {
 	if a.Kind != pengine.RscOp || a.Primitive == nil {
 		return ""
 	}
-	return configuredID(a.Primitive.ID)
+	return cib.BaseID(a.Primitive.ID)
 }
 
 // Empty tells that there is nothing to do.

@@ -87,7 +87,7 @@ func (c *Change) keepRemoved(id string, now time.Time) error {
 // hasHistory reports whether any node has results of a primitive on record.
 func hasHistory(root *cib.Element, id string) bool {
 	return slices.ContainsFunc(root.First("status").All("node_state"), func(state *cib.Element) bool {
-		return slices.ContainsFunc(state.Path("lrm", "lrm_resources").All("lrm_resource"), func(r *cib.Element) bool { return configuredID(r.ID()) == id })
+		return slices.ContainsFunc(state.Path("lrm", "lrm_resources").All("lrm_resource"), func(r *cib.Element) bool { return cib.BaseID(r.ID()) == id })
 	})
 }
 

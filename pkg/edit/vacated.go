@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -33,7 +34,7 @@ func (c *Change) Incoming(res *pengine.Result) (ops []Operation) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(n.Attrs())) {
 		if id, ok := strings.CutPrefix(name, pengine.IncomingPrefix); ok {
-			ops = append(ops, Operation{"migrate_from", configuredID(id), n.Name()})
+			ops = append(ops, Operation{"migrate_from", cib.BaseID(id), n.Name()})
 		}
 	}
 	return ops

@@ -2,9 +2,9 @@ package health
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -20,7 +20,7 @@ func (a *assessment) unseen(id string) bool {
 		a.histories = map[[2]string]bool{}
 		for _, state := range a.Root.First("status").All("node_state") {
 			for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
-				if name, _, _ := strings.Cut(rsc.ID(), ":"); rsc.First("lrm_rsc_op").Get("rc-code") != "" {
+				if name := cib.BaseID(rsc.ID()); rsc.First("lrm_rsc_op").Get("rc-code") != "" {
 					a.histories[[2]string{state.Get("uname"), name}] = true
 				}
 			}

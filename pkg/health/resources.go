@@ -484,7 +484,7 @@ func (a *assessment) whyUnpromoted(id, clone string) string {
 		return ""
 	}
 	for _, x := range a.explained.Graph.Actions {
-		if x.Operation == "promote" && x.Primitive != nil && strings.HasPrefix(x.Primitive.ID+":", id+":") {
+		if x.Operation == "promote" && x.Primitive != nil && (x.Primitive.ID == id || cib.BaseID(x.Primitive.ID) == id) {
 			return " yet: its promotion on " + x.Node + " is planned"
 		}
 	}

@@ -1,6 +1,10 @@
 package health
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+)
 
 // unprobed reports whether a member has yet to say if it runs a primitive, as after a crash of its daemon.
 func (a *assessment) unprobed(id string) bool {
@@ -8,7 +12,7 @@ func (a *assessment) unprobed(id string) bool {
 		a.probes = map[string]bool{}
 		for _, x := range a.explained.Graph.Actions {
 			if x.Primitive != nil && strings.HasSuffix(x.Key, "_monitor_0") {
-				name, _, _ := strings.Cut(x.Primitive.ID, ":")
+				name := cib.BaseID(x.Primitive.ID)
 				a.probes[name] = true
 			}
 		}

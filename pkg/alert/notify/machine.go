@@ -244,7 +244,7 @@ func (m *Machine) due() (calls []Call) {
 	}
 	active, promoted, failed := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for name, i := range m.instances {
-		id, _, _ := strings.Cut(name, ":")
+		id := cib.BaseID(name)
 		active[id], promoted[id], failed[id] = active[id] || i.active, promoted[id] || i.promoted, failed[id] || i.failed
 	}
 	for i := range m.subjects {

@@ -126,8 +126,7 @@ func mayCleanUp(acl *cib.ACL, root *cib.Element, node string, resources []string
 		return found
 	}
 	name := func(history *cib.Element) string {
-		id, _, _ := strings.Cut(history.ID(), ":")
-		return id
+		return cib.BaseID(history.ID())
 	}
 	named, recorded := map[string]bool{}, map[string]bool{}
 	for _, h := range histories(root) {
@@ -135,7 +134,7 @@ func mayCleanUp(acl *cib.ACL, root *cib.Element, node string, resources []string
 	}
 	var missing []*cib.Element
 	for _, resource := range resources {
-		id, _, _ := strings.Cut(resource, ":")
+		id := cib.BaseID(resource)
 		if named[id] = true; !recorded[id] {
 			missing = append(missing, cib.New("lrm_resource", "id", cmp.Or(id, "*")))
 		}

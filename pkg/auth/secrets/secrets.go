@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -31,7 +32,7 @@ func Resolve(resource string, params map[string]string) (map[string]string, erro
 		return params, nil
 	}
 	slices.Sort(names)
-	resource, _, _ = strings.Cut(resource, ":") // the instances of a clone share its secrets
+	resource = cib.BaseID(resource) // the instances of a clone share its secrets
 	set, err := Load(Local())
 	out := maps.Clone(params)
 	for _, name := range names {

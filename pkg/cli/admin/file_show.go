@@ -104,7 +104,7 @@ func stoppedPrimaries(res *pengine.Result) (ids []string) {
 		if demote.Kind != pengine.RscOp || demote.Operation != "demote" || demote.Primitive == nil {
 			continue
 		}
-		id, _, _ := strings.Cut(demote.Primitive.ID, ":")
+		id := cib.BaseID(demote.Primitive.ID)
 		if !slices.Contains(ids, id) && slices.ContainsFunc(res.Graph.Actions, func(a *pengine.GraphAction) bool {
 			return a.Operation == "stop" && a.Node == demote.Node && a.Primitive != nil && a.Primitive.ID == demote.Primitive.ID
 		}) {

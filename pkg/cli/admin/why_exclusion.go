@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
@@ -33,7 +34,7 @@ func exclusionsOf(ctx context.Context, env *cli.Env, res *pengine.Result, id str
 	defer cancel()
 	for _, instances := range health.Primitives(res) {
 		r := health.Describe(instances)
-		if !r.Within(base(id)) {
+		if !r.Within(cib.BaseID(id)) {
 			continue
 		}
 		e := exclusion{Resource: r.ID}

@@ -3,8 +3,8 @@ package admin
 import (
 	"context"
 	"fmt"
-	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
@@ -17,7 +17,7 @@ func awaits(g *pengine.Graph, w *pengine.Why) (fencing []*pengine.GraphAction) {
 	mine := map[string]bool{}
 	var add func(*pengine.Why)
 	add = func(w *pengine.Why) {
-		mine[base(w.Resource)] = true
+		mine[cib.BaseID(w.Resource)] = true
 		for _, m := range w.Members {
 			add(m)
 		}
@@ -27,7 +27,7 @@ func awaits(g *pengine.Graph, w *pengine.Why) (fencing []*pengine.GraphAction) {
 	var next []int
 	for _, a := range g.Actions {
 		byID[a.ID] = a
-		if a.Kind == pengine.RscOp && a.Primitive != nil && mine[base(a.Primitive.ID)] {
+		if a.Kind == pengine.RscOp && a.Primitive != nil && mine[cib.BaseID(a.Primitive.ID)] {
 			next = append(next, a.ID)
 		}
 	}
@@ -46,12 +46,6 @@ func awaits(g *pengine.Graph, w *pengine.Why) (fencing []*pengine.GraphAction) {
 		}
 	}
 	return fencing
-}
-
-// base is the name of a resource without the number of an instance.
-func base(id string) string {
-	name, _, _ := strings.Cut(id, ":")
-	return name
 }
 
 // waits says for each node that must be fenced first why, and what that waits for,

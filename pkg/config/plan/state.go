@@ -87,7 +87,7 @@ func newKeeper(live, want *cib.Element) *keeper {
 	k.reserved = func(name string) bool {
 		// A rule may read a name that only looks like a promotion score, such as master-site.
 		if id, score := strings.CutPrefix(name, "master-"); score && (namedByRule(live, name) || namedByRule(want, name)) {
-			id, _, _ = strings.Cut(id, ":")
+			id = cib.BaseID(id)
 			return resources[id] != nil
 		}
 		return known(name)

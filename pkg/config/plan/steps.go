@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -27,9 +28,9 @@ func otherStops(res *pengine.Result) (out []pengine.Change) {
 		if a.Kind != pengine.RscOp || a.Operation != "stop" || a.Primitive == nil {
 			continue
 		}
-		id, _, _ := strings.Cut(a.Primitive.ID, ":")
+		id := cib.BaseID(a.Primitive.ID)
 		if !slices.ContainsFunc(summary, func(c pengine.Change) bool {
-			of, _, _ := strings.Cut(c.Resource, ":")
+			of := cib.BaseID(c.Resource)
 			return of == id && c.Kind != "Start" && firstNode(res, c) == a.Node
 		}) {
 			out = append(out, pengine.Change{Kind: "Stop", Resource: id, Details: a.Node, Reason: "due to being active on several nodes"})
@@ -79,7 +80,7 @@ func (p *Plan) operations() (ops []operation) {
 	}
 	for _, x := range p.Result.Graph.Actions {
 		if x.Kind == pengine.RscOp && x.Primitive != nil && x.Primitive.Type != "Track" {
-			id, _, _ := strings.Cut(x.Primitive.ID, ":")
+			id := cib.BaseID(x.Primitive.ID)
 			ops = append(ops, operation{x.Operation, id, x.Node})
 		}
 	}

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"strings"
 	"time"
 
 	"github.com/vishvananda/netlink"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
@@ -147,7 +147,7 @@ func (w *Watch) unsaved() bool {
 }
 
 func (w *Watch) watches(h *held) bool {
-	id, _, _ := strings.Cut(h.resource, ":")
+	id := cib.BaseID(h.resource)
 	return w.resources.watched[id] != nil
 }
 

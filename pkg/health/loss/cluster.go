@@ -66,13 +66,13 @@ func (c *cluster) cloned(id string) bool {
 func (c *cluster) readHistory() {
 	c.settling, c.took = map[string][]string{}, map[[2]string]time.Duration{}
 	for _, a := range c.res.Graph.Actions {
-		if a.Primitive != nil && a.Operation == "start" && c.cloned(configured(a.Primitive.ID)) {
-			c.settling[a.Node] = append(c.settling[a.Node], configured(a.Primitive.ID))
+		if a.Primitive != nil && a.Operation == "start" && c.cloned(cib.BaseID(a.Primitive.ID)) {
+			c.settling[a.Node] = append(c.settling[a.Node], cib.BaseID(a.Primitive.ID))
 		}
 	}
 	for _, n := range c.nodes {
 		for _, rsc := range n.History().First("lrm_resources").All("lrm_resource") {
-			id := configured(rsc.ID())
+			id := cib.BaseID(rsc.ID())
 			for _, op := range rsc.Children {
 				task := op.Get("operation")
 				if task == "monitor" {

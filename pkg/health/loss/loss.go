@@ -245,7 +245,7 @@ func (c *cluster) duration(g *pengine.Graph) (usual, limit time.Duration) {
 			t = [2]time.Duration{max(t[0], before[0]), max(t[1], before[1])}
 		}
 		if a.Kind == pengine.RscOp && a.Primitive != nil && a.Operation != "monitor" && a.Operation != "cancel" {
-			t[0] += c.took[[2]string{configured(a.Primitive.ID), a.Operation}]
+			t[0] += c.took[[2]string{cib.BaseID(a.Primitive.ID), a.Operation}]
 			t[1] += time.Duration(number(a.Param("CRM_meta_timeout"))) * time.Millisecond
 		}
 		ends[id] = t

@@ -3,8 +3,8 @@ package loss
 import (
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -35,7 +35,7 @@ func placesOf(res *pengine.Result) map[string]place {
 		if a.Kind != pengine.RscOp || a.Primitive == nil {
 			continue
 		}
-		switch s := (spot{configured(a.Primitive.ID), a.Node}); a.Operation {
+		switch s := (spot{cib.BaseID(a.Primitive.ID), a.Node}); a.Operation {
 		case "start", "migrate_from":
 			started[s] = true
 		case "promote":
@@ -82,12 +82,6 @@ func primitives(list []pengine.Resource) func(yield func(pengine.Resource) bool)
 			}
 		}
 	}
-}
-
-// configured is an id without the number of an instance.
-func configured(id string) string {
-	name, _, _ := strings.Cut(id, ":")
-	return name
 }
 
 // number is 0 for what is no number.

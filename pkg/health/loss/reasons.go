@@ -255,6 +255,6 @@ func (q *inquiry) against(id, node string) (list []pengine.Contribution, sentenc
 
 // holds reports whether an instance of a clone is a primitive, or the group around it.
 func (q *inquiry) holds(instance, id string) bool {
-	name := configured(instance)
+	name := cib.BaseID(instance)
 	return name == id || name == q.instances[id][0].Parent().XMLID()
 }

@@ -22,7 +22,7 @@ func abridge(root *cib.Element, self string) *cib.Element {
 		for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
 			for _, op := range rsc.Children {
 				if strings.HasPrefix(op.Get("operation"), "migrate_") {
-					migrated[Primitive(rsc.ID())] = true
+					migrated[cib.BaseID(rsc.ID())] = true
 				}
 			}
 		}
@@ -37,7 +37,7 @@ func abridge(root *cib.Element, self string) *cib.Element {
 		var kept []*cib.Element
 		for _, rsc := range resources.Children {
 			switch {
-			case !onlyStopped(rsc) || migrated[Primitive(rsc.ID())]:
+			case !onlyStopped(rsc) || migrated[cib.BaseID(rsc.ID())]:
 				kept = append(kept, rsc)
 			case state.Get("uname") == self:
 				kept = append(kept, &cib.Element{Name: rsc.Name, Attrs: []cib.Attr{{Name: "id", Value: rsc.ID()}, {Name: probedAttribute, Value: "true"}}})

@@ -15,6 +15,7 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/pkg/finding"
@@ -126,7 +127,7 @@ func (c *check) started(p process) bool {
 		return p.neighbor() && strings.Contains(procfs.Read(p.pid, "cgroup"), "/"+c.unitName()+"\n")
 	}
 	return p.neighbor() && slices.ContainsFunc(c.Held, func(instance string) bool {
-		return Primitive(instance) == c.id && lrm.CgroupOf(c.executor, instance).Contains(cgroup.Of(p.pid))
+		return cib.BaseID(instance) == c.id && lrm.CgroupOf(c.executor, instance).Contains(cgroup.Of(p.pid))
 	})
 }
 

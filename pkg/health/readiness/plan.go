@@ -113,7 +113,7 @@ func newPlan(root *cib.Element, self string, held []string) (*plan, error) {
 		probed[e.ID()] = len(e.Children) > 0 || e.Get(probedAttribute) != ""
 	}
 	for _, id := range held {
-		busy[Primitive(id)] = true
+		busy[cib.BaseID(id)] = true
 	}
 	// members has the primitives of each primitive, group and clone, in the order of their start.
 	members := map[string][]*resource{}
@@ -148,12 +148,6 @@ func newPlan(root *cib.Element, self string, held []string) (*plan, error) {
 		}
 	}
 	return p, nil
-}
-
-// Primitive returns the id of the primitive that an instance belongs to.
-func Primitive(instance string) string {
-	id, _, _ := strings.Cut(instance, ":")
-	return id
 }
 
 func describe(res *pengine.Result, node pengine.Node, instances []pengine.Resource) *resource {

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // Barrier orders the actions that waits selects after some others, unless one of those waits for them.
@@ -63,11 +63,11 @@ func ProbeFirst(g *pengine.Graph) {
 	}
 	next := Successors(g)
 	for _, a := range g.Actions {
-		if !Is(a, "promote") || len(probes[exclusion.Base(a.Primitive.ID)]) == 0 {
+		if !Is(a, "promote") || len(probes[cib.BaseID(a.Primitive.ID)]) == 0 {
 			continue
 		}
 		later := Reachable(next, []int{a.ID})
-		for _, probe := range probes[exclusion.Base(a.Primitive.ID)] {
+		for _, probe := range probes[cib.BaseID(a.Primitive.ID)] {
 			if !slices.Contains(a.Inputs, probe.ID) && !later[probe.ID] {
 				a.Inputs, next[probe.ID] = append(slices.Clone(a.Inputs), probe.ID), append(next[probe.ID], a.ID)
 			}
@@ -117,7 +117,7 @@ func byPrimitive(g *pengine.Graph, which func(*pengine.GraphAction) bool) map[st
 	found := map[string][]*pengine.GraphAction{}
 	for _, a := range g.Actions {
 		if which(a) {
-			id := exclusion.Base(a.Primitive.ID)
+			id := cib.BaseID(a.Primitive.ID)
 			found[id] = append(found[id], a)
 		}
 	}

@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -16,14 +17,14 @@ type heldSets struct {
 }
 
 func (h heldSets) add(resource string) {
-	t := h.ties[configuredName(resource)]
+	t := h.ties[cib.BaseID(resource)]
 	if h.close[t.Close] = true; t.Shared {
 		h.wide[t.Wide] = true
 	}
 }
 
 func (h heldSets) has(resource string) bool {
-	t := h.ties[configuredName(resource)]
+	t := h.ties[cib.BaseID(resource)]
 	return h.close[t.Close] || h.wide[t.Wide]
 }
 
@@ -34,7 +35,7 @@ func (m *Machine) withoutAwaited(g *pengine.Graph, ties map[string]pengine.Ties)
 	}
 	held := heldSets{ties, map[string]bool{}, map[string]bool{}}
 	for _, key := range m.dc.awaited {
-		id := configuredName(m.dc.carried[key].resource)
+		id := cib.BaseID(m.dc.carried[key].resource)
 		if held.add(id); m.rules != nil {
 			for _, other := range m.rules.SameDevice[id] {
 				held.add(other)
@@ -86,7 +87,7 @@ func (m *Machine) competes(a *pengine.GraphAction, op carriedOp) bool {
 	}
 	rsc := m.dc.byName(op.node).hist.rsc[op.resource]
 	if rsc == nil || rsc.Get(pengine.ForgottenAttribute) != "" { // nobody knows with which parameters it runs
-		if edit, changed := m.editOf(configuredName(op.resource), nil); (changed || !IsProbe(a)) && m.follows(a.Primitive.ID, edit) {
+		if edit, changed := m.editOf(cib.BaseID(op.resource), nil); (changed || !IsProbe(a)) && m.follows(a.Primitive.ID, edit) {
 			return true
 		}
 	} else if edit, is := m.outdatedOnMember(rsc, nil); is && m.follows(a.Primitive.ID, edit) {

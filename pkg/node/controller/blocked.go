@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -34,7 +35,7 @@ func (m *Machine) anyStopMustWait() bool {
 			return true
 		}
 		for id, rsc := range n.hist.rsc {
-			if mayBeActive(rsc) && (n.hist.hasFailed(id) || m.rules.Resources[configuredName(id)].Unmanaged) {
+			if mayBeActive(rsc) && (n.hist.hasFailed(id) || m.rules.Resources[cib.BaseID(id)].Unmanaged) {
 				return true
 			}
 		}

@@ -574,11 +574,3 @@ func (d *dc) aborting() (reason string, aborted bool) {
 	}
 	return d.engine.Aborted()
 }
-
-// configuredName is the name of a resource without the number of an instance.
-func configuredName(resource string) string {
-	if i := strings.LastIndexByte(resource, ':'); i > 0 {
-		return resource[:i]
-	}
-	return resource
-}

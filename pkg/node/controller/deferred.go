@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -35,7 +36,7 @@ func (m *Machine) deferStops(g *pengine.Graph) map[int]*pengine.GraphAction {
 		}
 		delete(deferred, a.ID)
 		// What is served without quorum stays also on a node that is leaving.
-		if m.rules.Resources[configuredName(a.Primitive.ID)].Serves {
+		if m.rules.Resources[cib.BaseID(a.Primitive.ID)].Serves {
 			deferred[a.ID] = nil
 		}
 	}
@@ -86,7 +87,7 @@ func (m *Machine) waitingWith(g *pengine.Graph, deferred map[int]*pengine.GraphA
 	}
 	for _, a := range g.Actions {
 		if held[a.ID] && !waits[a.ID] && !stillRuns[a] && a.Kind == pengine.RscOp && a.Primitive != nil && Gated(a.Operation) &&
-			(a.Operation == "promote" || !m.rules.Resources[configuredName(a.Primitive.ID)].Shared) {
+			(a.Operation == "promote" || !m.rules.Resources[cib.BaseID(a.Primitive.ID)].Shared) {
 			recoveries = append(recoveries, a.ID)
 		}
 	}
@@ -117,7 +118,7 @@ func (m *Machine) colocated() func(*pengine.GraphAction) string {
 			}
 		}
 	}
-	return func(a *pengine.GraphAction) string { return find(configuredName(a.Primitive.ID)) }
+	return func(a *pengine.GraphAction) string { return find(cib.BaseID(a.Primitive.ID)) }
 }
 
 // takesDown tells fencing from unfencing.
@@ -133,7 +134,7 @@ type service struct {
 
 func serviceOf(a *pengine.GraphAction) service {
 	if a.Operation == "demote" || a.Operation == "promote" {
-		return service{primitive: configuredName(a.Primitive.ID), promoted: true}
+		return service{primitive: cib.BaseID(a.Primitive.ID), promoted: true}
 	}
 	return service{primitive: a.Primitive.ID, instance: a.Param("CRM_meta_clone")}
 }
@@ -159,7 +160,7 @@ func (m *Machine) resumptions(g *pengine.Graph) map[int]*pengine.GraphAction {
 	}
 	resumed := map[int]*pengine.GraphAction{}
 	for s, actions := range ends {
-		if len(actions) == 1 && starts[s] != nil && !alsoLost[service{primitive: configuredName(s.primitive), promoted: s.promoted}] && m.works(actions[0]) {
+		if len(actions) == 1 && starts[s] != nil && !alsoLost[service{primitive: cib.BaseID(s.primitive), promoted: s.promoted}] && m.works(actions[0]) {
 			resumed[actions[0].ID] = starts[s]
 		}
 	}
@@ -185,7 +186,7 @@ func addPreparations(g *pengine.Graph, deferred map[int]*pengine.GraphAction) {
 	for _, a := range g.Actions {
 		start := deferred[a.ID]
 		if start != nil {
-			announced[change{configuredName(a.Primitive.ID), a.Operation}] = start
+			announced[change{cib.BaseID(a.Primitive.ID), a.Operation}] = start
 		}
 		switch {
 		case start != nil && a.Operation == "demote":
@@ -201,7 +202,7 @@ func addPreparations(g *pengine.Graph, deferred map[int]*pengine.GraphAction) {
 		case a.Operation == "cancel":
 			start = newRole[historyAt{a.Node, a.Primitive.ID}]
 		case a.Operation == "notify" && a.Param("CRM_meta_notify_type") == "pre":
-			start = announced[change{configuredName(a.Primitive.ID), a.Param("CRM_meta_notify_operation")}]
+			start = announced[change{cib.BaseID(a.Primitive.ID), a.Param("CRM_meta_notify_operation")}]
 		}
 		if start != nil {
 			deferred[a.ID] = start
@@ -276,7 +277,7 @@ func (m *Machine) impliedStop(a *pengine.GraphAction) string {
 	if a.Kind != pengine.PseudoEvent || a.Operation != "stop" && a.Operation != "demote" {
 		return ""
 	}
-	id := configuredName(strings.TrimSuffix(a.Key, "_"+a.Operation+"_0"))
+	id := cib.BaseID(strings.TrimSuffix(a.Key, "_"+a.Operation+"_0"))
 	if _, primitive := m.rules.Resources[id]; !primitive {
 		return ""
 	}

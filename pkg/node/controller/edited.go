@@ -24,14 +24,14 @@ type outdated struct {
 
 // removed reports whether a primitive is not in the configuration.
 func (m *Machine) removed(id string) bool {
-	rule, known := m.rules.Resources[configuredName(id)]
+	rule, known := m.rules.Resources[cib.BaseID(id)]
 	return !known || rule.Removed
 }
 
 // outdatedOnMember reports whether a member's history is that of an outdated resource, and since which edit.
 // Of parameters that depend on rules only a stop tells, if one is planned.
 func (m *Machine) outdatedOnMember(rsc *cib.Element, stop *pengine.GraphAction) (edit exclusion.Edit, is bool) {
-	id := configuredName(rsc.ID())
+	id := cib.BaseID(rsc.ID())
 	if m.removed(id) {
 		is = mayHaveRemains(rsc) || rsc.Get("class") != "stonith" && hasRun(rsc) && mayBeActive(rsc)
 	} else if m.rules.Resources[id].Exclusive(true) && hasRun(rsc) && mayBeActive(rsc) && !slices.Contains(m.rules.Waived, id) {
@@ -65,7 +65,7 @@ func (m *Machine) outdatedOnLost(node string, t exclusion.Terms) (found []outdat
 	n, known := m.dc.byName(node), map[string]bool{}
 	if n != nil {
 		for _, rsc := range n.unreleased {
-			if id := configuredName(rsc.ID()); held(id) && hasRun(rsc) {
+			if id := cib.BaseID(rsc.ID()); held(id) && hasRun(rsc) {
 				known[id] = true
 				if edit, is := m.editOf(id, rsc); is {
 					found = append(found, outdated{historyAt{node, id}, edit})
@@ -83,7 +83,7 @@ func (m *Machine) outdatedOnLost(node string, t exclusion.Terms) (found []outdat
 
 // follows is [exclusion.Rules.Follows] for a resource or an instance.
 func (m *Machine) follows(resource string, edit exclusion.Edit) bool {
-	id := configuredName(resource)
+	id := cib.BaseID(resource)
 	asNow := func(rsc *cib.Element) bool {
 		return hasRun(rsc) && agentIn(rsc) == m.rules.Agents[id] && slices.ContainsFunc(rsc.Children, func(op *cib.Element) bool {
 			return showsActivity(op) && op.Get("op-status") != "-1" && (m.rules.Digests[id] == "" || op.Get("op-digest") == m.rules.Digests[id])
@@ -101,7 +101,7 @@ func (m *Machine) follows(resource string, edit exclusion.Edit) bool {
 
 // waitsFor reports whether an action waits for an outdated resource. Other rules keep a primitive from running twice itself.
 func (m *Machine) waitsFor(a *pengine.GraphAction, o outdated) bool {
-	return a.Primitive != nil && takesOver(a) && configuredName(a.Primitive.ID) != configuredName(o.id) && m.follows(a.Primitive.ID, o.edit)
+	return a.Primitive != nil && takesOver(a) && cib.BaseID(a.Primitive.ID) != cib.BaseID(o.id) && m.follows(a.Primitive.ID, o.edit)
 }
 
 // afterEdits orders starts after the stops and reloads of the outdated resources on members, and leaves those

@@ -94,7 +94,7 @@ func (m *Machine) blocker() func(*pengine.GraphAction) string {
 				if a.Node == node && t.Longest() > 0 {
 					return node
 				}
-			case a.Primitive != nil && m.rules.Waits(t, configuredName(a.Primitive.ID), promotes(a)):
+			case a.Primitive != nil && m.rules.Waits(t, cib.BaseID(a.Primitive.ID), promotes(a)):
 				return node
 			case slices.ContainsFunc(edited[i], func(o outdated) bool { return m.waitsFor(a, o) }):
 				return node
@@ -167,7 +167,7 @@ func (m *Machine) relax(g *pengine.Graph) {
 		if a.Kind != pengine.RscOp || a.Primitive == nil || !Gated(a.Operation) {
 			continue
 		}
-		id := configuredName(a.Primitive.ID)
+		id := cib.BaseID(a.Primitive.ID)
 		a.Inputs = slices.DeleteFunc(slices.Clone(a.Inputs), func(input int) bool {
 			return modes[input] == exclusion.ByDeadline || modes[input] == exclusion.ByDevice && m.rules.Resources[id].Plain()
 		})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -25,7 +26,7 @@ func (m *Machine) failedInstances(g *pengine.Graph) failedInstances {
 }
 
 func (m *Machine) stopsShared(a *pengine.GraphAction) bool {
-	return interrupts(a) && a.Operation == "stop" && m.rules.Resources[configuredName(a.Primitive.ID)].Shared
+	return interrupts(a) && a.Operation == "stop" && m.rules.Resources[cib.BaseID(a.Primitive.ID)].Shared
 }
 
 // localFailure reports whether an action stops an instance of a shared clone that works on another node,

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
@@ -201,10 +202,10 @@ func (m *Machine) startsUserOf(g *pengine.Graph, op carriedOp, start *pengine.Gr
 	if m.rules == nil {
 		return false
 	}
-	id := configuredName(op.resource)
+	id := cib.BaseID(op.resource)
 	waiting := sync.OnceValue(func() map[int]bool { return Descendants(g, start.ID) })
 	return slices.ContainsFunc(g.Actions, func(a *pengine.GraphAction) bool {
-		if a.Kind != pengine.RscOp || a.Primitive == nil || !takesOver(a) || !slices.Contains(m.rules.Requires[configuredName(a.Primitive.ID)], id) {
+		if a.Kind != pengine.RscOp || a.Primitive == nil || !takesOver(a) || !slices.Contains(m.rules.Requires[cib.BaseID(a.Primitive.ID)], id) {
 			return false
 		}
 		if start == nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
@@ -130,5 +131,5 @@ func failureParts(attr string) (resource, operation string) {
 // a globally unique clone has its own; a name without a number stands for all of them.
 func failureOf(attr, resource string) bool {
 	of, _ := failureParts(attr)
-	return of != "" && (of == resource || configuredName(of) == resource || of == configuredName(resource))
+	return of != "" && (of == resource || cib.BaseID(of) == resource || of == cib.BaseID(resource))
 }

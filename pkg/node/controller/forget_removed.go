@@ -47,7 +47,7 @@ func (m *Machine) probeRemoved(resources ...string) (names, cleared []string) {
 			names = append(names, name)
 			continue
 		}
-		cleared = slices.DeleteFunc(cleared, func(r string) bool { return r == name || r == configuredName(name) })
+		cleared = slices.DeleteFunc(cleared, func(r string) bool { return r == name || r == cib.BaseID(name) })
 		m.do(Forget{name})
 		m.do(Execute{lrmcore.Op{Resource: name, Class: rsc.Get("class"), Provider: rsc.Get("provider"), Type: rsc.Get("type"),
 			Name: "monitor", Timeout: max(20*time.Second, m.lastTimeout(name, "stop")), TransitionKey: cleanupProbeKey, HandBack: m.mayHandBack(rsc)}, m.view.Instance})

@@ -160,7 +160,7 @@ func (h *history) names() []string {
 func (h *history) instances(resources ...string) (out []string) {
 	resources = slices.Sorted(slices.Values(resources))
 	for n := range h.rsc {
-		if base := configuredName(n); base != n {
+		if base := cib.BaseID(n); base != n {
 			if _, found := slices.BinarySearch(resources, base); found {
 				out = append(out, n)
 			}

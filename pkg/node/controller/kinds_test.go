@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
@@ -54,7 +55,7 @@ func TestKindsOfResources(t *testing.T) {
 		n.m.Result(w.now, &lrmcore.Result{Op: op, CallID: n.calls, RC: lrmcore.NotRunning, Status: lrmcore.Done, Recurring: true, LastRun: w.now, LastRCChange: w.now})
 		w.settle()
 		w.pass(3 * time.Second)
-		name := configuredName(rsc)
+		name := cib.BaseID(rsc)
 		if v := n.m.attrs["fail-count-"+rsc+"#monitor_10000"]; v != "1" {
 			t.Fatalf("fail count of %s on %s is %q, want 1: %v", rsc, node, v, n.m.attrs)
 		}

@@ -128,7 +128,7 @@ func (m *Machine) addHeld(n *nodeStatus) {
 	holds := maps.Clone(m.terms[n.uname].Holds)
 	n.unreleased = slices.DeleteFunc(n.unreleased, func(rsc *cib.Element) bool { return isUnknown(rsc) && holds[rsc.ID()] > 0 })
 	for i, rsc := range n.unreleased {
-		id := configuredName(rsc.ID())
+		id := cib.BaseID(rsc.ID())
 		if rule := m.rules.Resources[id]; holds[id] > 0 && rule.Exclusive(true) && !rule.Exclusive(false) {
 			n.unreleased[i] = promoting(n.uname, rsc, false) // it has a hold in no other role
 		}
@@ -157,7 +157,7 @@ func (m *Machine) addHeld(n *nodeStatus) {
 func (n *nodeStatus) addUnknown(holds map[string]time.Duration) bool {
 	missing := maps.Clone(holds)
 	for _, rsc := range n.unreleased {
-		delete(missing, configuredName(rsc.ID()))
+		delete(missing, cib.BaseID(rsc.ID()))
 	}
 	for _, id := range slices.Sorted(maps.Keys(missing)) {
 		n.unreleased = append(n.unreleased, unknown(id))
@@ -182,14 +182,14 @@ func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
 	if !outdated {
 		for _, other := range status {
 			for _, rsc := range resourcesOf(other) {
-				if id := configuredName(rsc.ID()); mayBeActive(rsc) {
+				if id := cib.BaseID(rsc.ID()); mayBeActive(rsc) {
 					active[id], promoted[id] = true, promoted[id] || mayBePromoted(rsc)
 				}
 			}
 		}
 	}
 	for i, rsc := range n.unreleased {
-		id := configuredName(rsc.ID())
+		id := cib.BaseID(rsc.ID())
 		if active[id] = true; m.rules.Resources[id].Demote > 0 && !promoted[id] && !isUnknown(rsc) {
 			n.unreleased[i] = promoting(n.uname, rsc, true)
 		}
@@ -207,7 +207,7 @@ func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
 func (m *Machine) addRenamed(n *nodeStatus, t exclusion.Terms) {
 	listed, before := map[string]bool{}, len(n.unreleased)
 	for _, rsc := range n.unreleased {
-		listed[configuredName(rsc.ID())] = true
+		listed[cib.BaseID(rsc.ID())] = true
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.Holds)) {
 		if !listed[id] && m.removed(id) { // its history was lost with an earlier DC
@@ -217,7 +217,7 @@ func (m *Machine) addRenamed(n *nodeStatus, t exclusion.Terms) {
 	var edits []exclusion.Edit
 	for _, rsc := range n.unreleased {
 		if m.removed(rsc.ID()) {
-			edit, _ := m.editOf(configuredName(rsc.ID()), rsc)
+			edit, _ := m.editOf(cib.BaseID(rsc.ID()), rsc)
 			edits = append(edits, edit)
 		}
 	}
@@ -305,7 +305,7 @@ func (m *Machine) dropReleased() {
 		}
 		before := len(n.unreleased)
 		n.unreleased = slices.DeleteFunc(slices.Clone(n.unreleased), func(rsc *cib.Element) bool {
-			id := configuredName(rsc.ID())
+			id := cib.BaseID(rsc.ID())
 			return t.Hold(id, m.rules.Resources[id].Address) == 0 && !(renamed && isUnknown(rsc))
 		})
 		if len(n.unreleased) < before {

@@ -176,7 +176,7 @@ func (m *Machine) endMigrations(g *pengine.Graph) {
 	for _, mem := range m.view.Members {
 		n := m.dc.nodes[mem.Name]
 		for _, name := range slices.Sorted(maps.Keys(n.attrs)) {
-			if resource, ok := strings.CutPrefix(name, incomingPrefix); ok && !m.rules.Resources[configuredName(resource)].Unmanaged {
+			if resource, ok := strings.CutPrefix(name, incomingPrefix); ok && !m.rules.Resources[cib.BaseID(resource)].Unmanaged {
 				m.endMigration(g, n, resource, n.attrs[name])
 			}
 		}
@@ -190,7 +190,7 @@ func agentParams(a *pengine.GraphAction) []pengine.Param {
 
 // newStop returns a stop that the policy engine has not planned, with the next ID of a graph.
 func (m *Machine) newStop(g *pengine.Graph, on *nodeStatus, p pengine.PrimitiveRef, cause string) *pengine.GraphAction {
-	timeout := cmp.Or(m.rules.Resources[configuredName(p.ID)].Stop, 20*time.Second)
+	timeout := cmp.Or(m.rules.Resources[cib.BaseID(p.ID)].Stop, 20*time.Second)
 	return &pengine.GraphAction{ID: NextID(g), Kind: pengine.RscOp, Operation: "stop", Key: lrmcore.OpKey(p.ID, "stop", 0), Node: on.uname, NodeID: on.id, Primitive: &p,
 		Params: []pengine.Param{{Name: "CRM_meta_timeout", Value: strconv.FormatInt(timeout.Milliseconds(), 10)}}, Cause: cause}
 }
@@ -240,11 +240,11 @@ func (m *Machine) TargetIsGone(node, resource string) bool {
 	if !m.view.Quorum || !slices.Contains(m.view.Lost, node) {
 		return false
 	}
-	if r := m.rules; r != nil && r.Fencing && r.Device && !r.Resources[configuredName(resource)].Unmanaged {
+	if r := m.rules; r != nil && r.Fencing && r.Device && !r.Resources[cib.BaseID(resource)].Unmanaged {
 		return true
 	}
 	return slices.ContainsFunc(m.Document().First("status").All("node_state"), func(state *cib.Element) bool {
 		return state.Get("uname") == node && state.Get("in_ccm") == "false" &&
-			!slices.ContainsFunc(unreleasedOf(state), func(rsc *cib.Element) bool { return configuredName(rsc.ID()) == configuredName(resource) })
+			!slices.ContainsFunc(unreleasedOf(state), func(rsc *cib.Element) bool { return cib.BaseID(rsc.ID()) == cib.BaseID(resource) })
 	})
 }

@@ -25,7 +25,7 @@ func (m *Machine) pinMigrations(root *cib.Element) *cib.Element {
 	for _, target := range m.view.Members {
 		for _, name := range slices.Sorted(maps.Keys(m.dc.nodes[target.Name].attrs)) {
 			resource, incoming := strings.CutPrefix(name, incomingPrefix)
-			if !incoming || m.rules == nil || !m.rules.Resources[configuredName(resource)].Exclusive(false) {
+			if !incoming || m.rules == nil || !m.rules.Resources[cib.BaseID(resource)].Exclusive(false) {
 				continue
 			}
 			config, key := root.First("configuration"), m.begunMigration(resource, target.Name)

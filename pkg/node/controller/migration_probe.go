@@ -17,7 +17,7 @@ import (
 func (m *Machine) lacksLostHistory(resource string) bool {
 	return slices.ContainsFunc(m.view.Lost, func(node string) bool {
 		return slices.ContainsFunc(m.dc.nodes[node].unreleased, func(rsc *cib.Element) bool {
-			return configuredName(rsc.ID()) == configuredName(resource) && (m.newcomer(m.cfg.Self) || isUnknown(rsc) || rsc.Get(assumedAttribute) != "")
+			return cib.BaseID(rsc.ID()) == cib.BaseID(resource) && (m.newcomer(m.cfg.Self) || isUnknown(rsc) || rsc.Get(assumedAttribute) != "")
 		})
 	})
 }

@@ -22,12 +22,12 @@ func (m *Machine) notePrimaries() {
 	status := m.knownStatus()
 	for _, id := range m.hist.names() {
 		rsc := m.hist.rsc[id]
-		if m.rules.Resources[configuredName(id)].Demote == 0 || !mayBeActive(rsc) || lastOp(rsc).Get(pengine.KnownPrimariesAttribute) != "" {
+		if m.rules.Resources[cib.BaseID(id)].Demote == 0 || !mayBeActive(rsc) || lastOp(rsc).Get(pengine.KnownPrimariesAttribute) != "" {
 			continue
 		}
 		primaries := slices.DeleteFunc(slices.Sorted(maps.Keys(status)), func(node string) bool {
 			return !slices.ContainsFunc(resourcesOf(status[node]), func(other *cib.Element) bool {
-				return configuredName(other.ID()) == configuredName(id) && leavesPromoted(lastOp(other))
+				return cib.BaseID(other.ID()) == cib.BaseID(id) && leavesPromoted(lastOp(other))
 			})
 		})
 		m.markInstance(id, pengine.KnownPrimariesAttribute, cmp.Or(strings.Join(primaries, " "), "-"))

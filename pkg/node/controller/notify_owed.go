@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 )
@@ -48,7 +49,7 @@ func (d *dc) tookEffect(pre *Command) bool {
 		if n == nil || !n.member || i >= len(resources) {
 			continue
 		}
-		for _, id := range []string{resources[i], configuredName(resources[i])} {
+		for _, id := range []string{resources[i], cib.BaseID(resources[i])} {
 			if n.isProbed(id) && leavesPromoted(lastOp(n.hist.rsc[id])) {
 				return true
 			}
@@ -78,7 +79,7 @@ func (m *Machine) onlyNotifications(instead *pengine.Graph) *pengine.Graph {
 	g := &pengine.Graph{TransitionID: instead.TransitionID, Params: instead.Params}
 	for _, n := range members {
 		for _, resource := range slices.Sorted(maps.Keys(n.owed)) {
-			if !n.isProbed(resource) || m.rules != nil && (m.removed(resource) || m.rules.Resources[configuredName(resource)].Unmanaged) {
+			if !n.isProbed(resource) || m.rules != nil && (m.removed(resource) || m.rules.Resources[cib.BaseID(resource)].Unmanaged) {
 				continue
 			}
 			last := lastOp(n.hist.rsc[resource])

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -21,7 +22,7 @@ func (m *Machine) noteRemovals(rules *exclusion.Rules) {
 		recorded := map[string]bool{}
 		for _, state := range m.Document().First("status").Children {
 			for _, rsc := range resourcesOf(state) {
-				recorded[configuredName(rsc.ID())] = true
+				recorded[cib.BaseID(rsc.ID())] = true
 			}
 		}
 		maps.DeleteFunc(m.orphans, func(id string, _ exclusion.Rule) bool { return !recorded[id] })
@@ -35,9 +36,9 @@ func (m *Machine) noteRemovals(rules *exclusion.Rules) {
 
 // lastTimeout is the timeout that the stop or demotion of a resource was last configured with, or 0.
 func (m *Machine) lastTimeout(id, operation string) time.Duration {
-	rule, known := m.rules.Resources[configuredName(id)]
+	rule, known := m.rules.Resources[cib.BaseID(id)]
 	if !known {
-		rule = m.orphans[configuredName(id)]
+		rule = m.orphans[cib.BaseID(id)]
 	}
 	switch operation {
 	case "stop":
@@ -77,7 +78,7 @@ func (m *Machine) afterRemovals(g *pengine.Graph) {
 	}
 	for _, node := range slices.Sorted(maps.Keys(stops)) {
 		Barrier(g, "removed_resources_stopped", stops[node], func(a *pengine.GraphAction) bool {
-			if a.Node != node || !Is(a, "stop") || !m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(true) {
+			if a.Node != node || !Is(a, "stop") || !m.rules.Resources[cib.BaseID(a.Primitive.ID)].Exclusive(true) {
 				return false
 			}
 			rsc := m.dc.nodes[node].hist.rsc[a.Primitive.ID]

@@ -54,7 +54,7 @@ func (m *Machine) reprobe() {
 		}
 		for id, rsc := range n.hist.rsc {
 			if mayBeActive(rsc) {
-				ended.resources[configuredName(id)] = true
+				ended.resources[cib.BaseID(id)] = true
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func (m *Machine) reprobe() {
 		changed := false
 		for id, rsc := range maps.Clone(n.hist.rsc) {
 			switch {
-			case !ended.nodes[mem.Name] && !ended.resources[configuredName(id)], n.leaving, !n.hist.uneventful(id):
+			case !ended.nodes[mem.Name] && !ended.resources[cib.BaseID(id)], n.leaving, !n.hist.uneventful(id):
 			case !mayBeActive(rsc):
 				n.hist.forget(id)
 				changed = true
@@ -86,7 +86,7 @@ func (m *Machine) reprobe() {
 
 // unpromoted tells the history of an active instance of a promotable clone that is not its primary.
 func (m *Machine) unpromoted(rsc *cib.Element) bool {
-	return m.rules != nil && m.rules.Resources[configuredName(rsc.ID())].Demote > 0 && !leavesPromoted(lastOp(rsc))
+	return m.rules != nil && m.rules.Resources[cib.BaseID(rsc.ID())].Demote > 0 && !leavesPromoted(lastOp(rsc))
 }
 
 // uneventful reports whether a probe would say all that the history of a resource does.

@@ -28,7 +28,7 @@ func (m *Machine) afterFencing(g *pengine.Graph) {
 		before := Ancestors(g, []int{fence.ID})
 		for _, a := range g.Actions {
 			if a.Kind == pengine.RscOp && a.Primitive != nil && takesOver(a) && !before[a.ID] && !slices.Contains(a.Inputs, fence.ID) &&
-				m.rules.Waits(held, configuredName(a.Primitive.ID), promotes(a)) {
+				m.rules.Waits(held, cib.BaseID(a.Primitive.ID), promotes(a)) {
 				a.Inputs = append(slices.Clone(a.Inputs), fence.ID)
 			}
 		}
@@ -69,7 +69,7 @@ func (m *Machine) noteRivals() {
 	m.dc.rivals = map[string][]historyAt{}
 	for _, mem := range m.view.Members {
 		for id, rsc := range m.dc.nodes[mem.Name].hist.rsc {
-			if base := configuredName(id); (id != base || m.dc.confined[base] || m.roleUnknown(rsc)) && mayBeActive(rsc) && !slices.Contains(m.rules.Waived, base) {
+			if base := cib.BaseID(id); (id != base || m.dc.confined[base] || m.roleUnknown(rsc)) && mayBeActive(rsc) && !slices.Contains(m.rules.Waived, base) {
 				m.dc.rivals[base] = append(m.dc.rivals[base], historyAt{mem.Name, id})
 			}
 		}
@@ -101,7 +101,7 @@ func (m *Machine) rival(a *pengine.GraphAction) historyAt {
 	if a.Kind != pengine.RscOp || a.Primitive == nil || !takesOver(a) {
 		return historyAt{}
 	}
-	base := configuredName(a.Primitive.ID)
+	base := cib.BaseID(a.Primitive.ID)
 	for _, at := range m.dc.rivals[base] {
 		if n := m.dc.byName(at.node); n != nil && at.node != a.Node && m.excludes(n.hist.rsc[at.id], a) {
 			return at
@@ -112,7 +112,7 @@ func (m *Machine) rival(a *pengine.GraphAction) historyAt {
 
 // exclusiveStart reports whether an action starts what may run on one node only.
 func (m *Machine) exclusiveStart(a *pengine.GraphAction) bool {
-	return Is(a, "start") && m.rules.Resources[configuredName(a.Primitive.ID)].Exclusive(false)
+	return Is(a, "start") && m.rules.Resources[cib.BaseID(a.Primitive.ID)].Exclusive(false)
 }
 
 // excludes reports whether a history on another node rules out an action on the same primitive.
@@ -123,7 +123,7 @@ func (m *Machine) excludes(rsc *cib.Element, a *pengine.GraphAction) bool {
 	case a.Operation == "promote":
 		return m.roleUnknown(rsc)
 	}
-	return m.exclusiveStart(a) && (m.dc.confined[configuredName(a.Primitive.ID)] || a.Param("CRM_meta_clone") == "")
+	return m.exclusiveStart(a) && (m.dc.confined[cib.BaseID(a.Primitive.ID)] || a.Param("CRM_meta_clone") == "")
 }
 
 // explainRivals has the status say why the first action waits whose rival the graph leaves alone.
@@ -135,7 +135,7 @@ func (m *Machine) explainRivals(g *pengine.Graph) {
 		}
 		if at.node != "" && !slices.ContainsFunc(g.Actions, settles) {
 			m.stalled(fmt.Sprintf("the %[1]s of %[2]s on %[3]s waits: it has not stopped on %[4]s; stop it there by hand, then run: crm_resource --refresh --resource %[2]s --node %[4]s",
-				a.Operation, configuredName(at.id), a.Node, at.node))
+				a.Operation, cib.BaseID(at.id), a.Node, at.node))
 			return
 		}
 	}

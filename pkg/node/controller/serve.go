@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // PlanAlone asks the policy engine what a cluster of only this node would do if the banned
@@ -24,7 +23,7 @@ func (m *Machine) PlanAlone(now time.Time, banned []string) (all, ready []lrmcor
 	m.transition++
 	op := func(a *pengine.GraphAction) (lrmcore.Op, bool) {
 		p := a.Primitive
-		if a.Kind != pengine.RscOp || p == nil || !m.rules.Resources[exclusion.Base(p.ID)].Serves || !slices.Contains([]string{"start", "stop", "monitor"}, a.Operation) {
+		if a.Kind != pengine.RscOp || p == nil || !m.rules.Resources[cib.BaseID(p.ID)].Serves || !slices.Contains([]string{"start", "stop", "monitor"}, a.Operation) {
 			return lrmcore.Op{}, false
 		}
 		return lrmcore.Op{Resource: p.ID, Class: p.Class, Provider: p.Provider, Type: p.Type, Name: a.Operation, Interval: metaMS(a, "CRM_meta_interval", 0),

@@ -37,7 +37,7 @@ func (m *Machine) markSingle(r *lrmcore.Result, record *cib.Element) *cib.Elemen
 
 // roleUnknown reports whether a history has the mark although its resource is promotable now.
 func (m *Machine) roleUnknown(rsc *cib.Element) bool {
-	return m.rules.Resources[configuredName(rsc.ID())].Demote > 0 && lastOp(rsc).Get(singleAttribute) != ""
+	return m.rules.Resources[cib.BaseID(rsc.ID())].Demote > 0 && lastOp(rsc).Get(singleAttribute) != ""
 }
 
 // askForRoles returns a document without such histories, so that the policy engine probes. Those

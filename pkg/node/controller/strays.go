@@ -22,7 +22,7 @@ func (m *Machine) strays() map[exclusion.Sole]string {
 		}
 		t := m.Unproven(node)
 		for _, rsc := range n.unreleased {
-			id := configuredName(rsc.ID())
+			id := cib.BaseID(rsc.ID())
 			sole, limited := m.rules.Sole[id]
 			rule := m.rules.Resources[id]
 			if !limited || rule.Unmanaged || rule.Serves || t.Hold(id, rule.Address) == 0 || !surelyHeld(rsc, sole.Promoted) || !m.foundByProbe(rsc.ID(), sole.Promoted) {

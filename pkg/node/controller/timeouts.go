@@ -35,7 +35,7 @@ func (m *Machine) stopsInProbe(id string) time.Duration {
 	if m.rules == nil {
 		return 0
 	}
-	return 2 * max(0, m.rules.Resources[configuredName(id)].Stop-usual)
+	return 2 * max(0, m.rules.Resources[cib.BaseID(id)].Stop-usual)
 }
 
 func metaMS(a *pengine.GraphAction, name string, def int64) time.Duration {

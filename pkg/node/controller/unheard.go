@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 )
 
@@ -41,7 +42,7 @@ func (m *Machine) canWait(g *pengine.Graph, deferred map[int]*pengine.GraphActio
 		known = len(hurried)
 		var starts []int
 		for _, a := range operations {
-			if (a.Operation == "promote" || a.Operation == "start" && !m.rules.Resources[configuredName(a.Primitive.ID)].Shared) && (!resumes[a] || hurried[setOf(a)]) {
+			if (a.Operation == "promote" || a.Operation == "start" && !m.rules.Resources[cib.BaseID(a.Primitive.ID)].Shared) && (!resumes[a] || hurried[setOf(a)]) {
 				starts = append(starts, a.ID)
 			}
 		}
@@ -56,7 +57,7 @@ func (m *Machine) canWait(g *pengine.Graph, deferred map[int]*pengine.GraphActio
 	for _, a := range operations {
 		if (deferred[a.ID] != nil || a.Operation == "migrate_to") && !hurried[setOf(a)] {
 			waits[a.ID] = true
-			worthIt = worthIt || interrupts(a) && !m.rules.Resources[configuredName(a.Primitive.ID)].Plain()
+			worthIt = worthIt || interrupts(a) && !m.rules.Resources[cib.BaseID(a.Primitive.ID)].Plain()
 		}
 	}
 	if !worthIt {

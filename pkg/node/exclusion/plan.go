@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
@@ -62,7 +63,7 @@ const (
 // Times returns the times of the resource that an operation has made active.
 func (p *Plan) Times(op *lrmcore.Op, promoted bool) Times {
 	address := agents.IsAddress(op.Class, op.Provider, op.Type)
-	t := p.times(Base(op.Resource), address, promoted)
+	t := p.times(cib.BaseID(op.Resource), address, promoted)
 	if t.Address && t.Deadline > 0 && !agents.Understood(op.Class, op.Provider, op.Type, op.Params) {
 		// Only its stop can prove the release, but the terms do not make others wait longer for it.
 		t.Address, t.Begin, t.Force = false, 0, forceTime(t.Deadline)
@@ -103,7 +104,7 @@ func (p *Plan) times(id string, address, promoted bool) Times {
 }
 
 // Keeps reports whether an address stays when the lease ends.
-func (p *Plan) Keeps(resource string) bool { return p.Terms.Hold(Base(resource), true) != 0 }
+func (p *Plan) Keeps(resource string) bool { return p.Terms.Hold(cib.BaseID(resource), true) != 0 }
 
 // Occasion is why resources stop.
 type Occasion struct {
@@ -119,7 +120,7 @@ type Occasion struct {
 // StopPlan returns the plan for the stop sequence.
 func (p *Plan) StopPlan(o Occasion) lrmcore.StopPlan {
 	plan := lrmcore.StopPlan{Rule: func(op *lrmcore.Op, promoted bool) lrmcore.StopRule {
-		t, rule := p.Times(op, promoted), p.Resources[Base(op.Resource)]
+		t, rule := p.Times(op, promoted), p.Resources[cib.BaseID(op.Resource)]
 		r := lrmcore.StopRule{Keep: t.Keep, Address: t.Address, Demote: t.Demote, Begin: o.LeaseEnd.Add(t.Begin),
 			StopTimeout: cmp.Or(rule.Stop, max(t.Deadline, defaultTimeout)), DemoteTimeout: rule.Demote}
 		if t.Serves && o.Leave.IsZero() {
@@ -131,7 +132,7 @@ func (p *Plan) StopPlan(o Occasion) lrmcore.StopPlan {
 			r.Begin = o.Leave
 		}
 		if o.Unmanaged != nil {
-			r.Keep, r.Demote = r.Force.IsZero() && o.Unmanaged(Base(op.Resource)), false
+			r.Keep, r.Demote = r.Force.IsZero() && o.Unmanaged(cib.BaseID(op.Resource)), false
 		}
 		return r
 	}}

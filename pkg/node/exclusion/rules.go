@@ -320,7 +320,7 @@ func (r *Rules) Retain(old *Rules, held func() []lrmcore.Leftover) {
 		if active == nil {
 			active = map[string]bool{}
 			for _, l := range held() {
-				active[Base(l.Op.Resource)] = true
+				active[cib.BaseID(l.Op.Resource)] = true
 			}
 		}
 		if active[id] {

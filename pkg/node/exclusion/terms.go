@@ -4,7 +4,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
@@ -133,12 +132,4 @@ func (t *Terms) markByStop(id string) {
 // expired for that long, by a clock that may run faster than the holder's.
 func Passed(hold, expiredFor time.Duration) bool {
 	return hold == 0 || hold < Unbounded && expiredFor >= hold+time.Duration(2*agree.MaxDrift*float64(hold))
-}
-
-// Base is the id of a primitive without the number of a clone instance.
-func Base(resource string) string {
-	if i := strings.LastIndexByte(resource, ':'); i > 0 {
-		return resource[:i]
-	}
-	return resource
 }

@@ -54,11 +54,11 @@ func (n *Node) readRules() {
 // promotes reports whether a primitive is promoted here, or is about to be.
 func (n *Node) promotes(id string) bool {
 	for _, op := range n.pub.starting {
-		if op.Name == "promote" && exclusion.Base(op.Resource) == id {
+		if op.Name == "promote" && cib.BaseID(op.Resource) == id {
 			return true
 		}
 	}
-	return slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return l.Promoted && exclusion.Base(l.Op.Resource) == id })
+	return slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return l.Promoted && cib.BaseID(l.Op.Resource) == id })
 }
 
 // passOwnParams tells the executor of the operations' parameters that new rules set or delete. A removed resource keeps its own.
@@ -79,12 +79,12 @@ func (n *Node) recorded() func(id string) bool {
 	ids := sync.OnceValue(func() map[string]bool {
 		ids := map[string]bool{}
 		for _, l := range n.host.Held() {
-			ids[exclusion.Base(l.Op.Resource)] = true
+			ids[cib.BaseID(l.Op.Resource)] = true
 		}
 		if n.view.Quorum {
 			for _, state := range n.Controller.Document().First("status").All("node_state") {
 				for _, rsc := range state.Path("lrm", "lrm_resources").All("lrm_resource") {
-					ids[exclusion.Base(rsc.ID())] = true
+					ids[cib.BaseID(rsc.ID())] = true
 				}
 			}
 		}
@@ -99,10 +99,10 @@ func (n *Node) situation() exclusion.Situation {
 		if held == nil {
 			held = map[string]bool{}
 			for _, l := range n.host.Held() {
-				held[exclusion.Base(l.Op.Resource)] = true
+				held[cib.BaseID(l.Op.Resource)] = true
 			}
 			for _, op := range n.pub.starting {
-				held[exclusion.Base(op.Resource)] = true
+				held[cib.BaseID(op.Resource)] = true
 			}
 		}
 		return held[id]
@@ -136,7 +136,7 @@ func (n *Node) inherit() {
 		if l.Op.Class != "stonith" && !l.Op.Incoming {
 			n.Controller.Inherits(l.Op)
 		}
-		if l.Promoted && n.rules.Resources[exclusion.Base(l.Op.Resource)].Demote > 0 { // its stop may fail before any probe
+		if l.Promoted && n.rules.Resources[cib.BaseID(l.Op.Resource)].Demote > 0 { // its stop may fail before any probe
 			n.Controller.InheritsPromoted(l.Op.Resource)
 		}
 	}
@@ -152,7 +152,7 @@ func (n *Node) tolerate() {
 		if l.Promoted {
 			tolerant = n.rules.TolerantPromoted
 		}
-		if slices.Contains(tolerant, exclusion.Base(l.Op.Resource)) && n.Controller.OnlyMonitorsFailed(l.Op.Resource) {
+		if slices.Contains(tolerant, cib.BaseID(l.Op.Resource)) && n.Controller.OnlyMonitorsFailed(l.Op.Resource) {
 			n.tolerated[l.Op.Resource] = true
 		}
 	}
@@ -169,7 +169,7 @@ func (n *Node) reportUnprobed() {
 		return cmp.Or(e.Get("resource-discovery"), "always") != "always"
 	})
 	for _, l := range n.host.Held() {
-		rule, known := n.rules.Resources[exclusion.Base(l.Op.Resource)]
+		rule, known := n.rules.Resources[cib.BaseID(l.Op.Resource)]
 		if !n.unprobed[l.Op.Resource] || known && !rule.Removed && !restricted || l.Op.Class == "stonith" || l.Op.Incoming {
 			continue
 		}

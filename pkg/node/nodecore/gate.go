@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
-	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // gate remembers which view commanded the operations that may activate a resource. The
@@ -119,9 +119,9 @@ func (n *Node) noticeLeaseEnd() {
 func (n *Node) handOver(e controller.Execute) {
 	n.gate.allow(e.Op.TransitionKey, e.Instance)
 	e.Op.Unrecorded = n.pub.guardErr
-	e.Op.Shared = n.rules.Resources[exclusion.Base(e.Op.Resource)].Shared
-	e.Op.KeepProcesses = n.rules.Resources[exclusion.Base(e.Op.Resource)].KeepProcesses
-	e.Op.OwnParams = n.rules.OwnParams[exclusion.Base(e.Op.Resource)]
+	e.Op.Shared = n.rules.Resources[cib.BaseID(e.Op.Resource)].Shared
+	e.Op.KeepProcesses = n.rules.Resources[cib.BaseID(e.Op.Resource)].KeepProcesses
+	e.Op.OwnParams = n.rules.OwnParams[cib.BaseID(e.Op.Resource)]
 	if e.Op.Name == "migrate_to" {
 		n.departures[e.Op.Resource] = n.host.Now().Add(2 * e.Op.Timeout)
 		n.migrationTargets[e.Op.Resource] = e.Op.Params["CRM_meta_migrate_target"]
@@ -131,15 +131,15 @@ func (n *Node) handOver(e controller.Execute) {
 
 // execute hands over an operation that activates nothing.
 func (n *Node) execute(op lrmcore.Op) {
-	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[exclusion.Base(op.Resource)].Unmanaged
-	if id := exclusion.Base(op.Resource); n.rules.Resources[id].Needed {
+	op.Unmanaged = n.maintenance || n.rules.Maintenance || n.rules.Resources[cib.BaseID(op.Resource)].Unmanaged
+	if id := cib.BaseID(op.Resource); n.rules.Resources[id].Needed {
 		op.Needed = n.unmanaged()(id)
 	}
-	op.StopTimeout = n.rules.Resources[exclusion.Base(op.Resource)].Stop
-	op.Shared = n.rules.Resources[exclusion.Base(op.Resource)].Shared
-	op.Spares = n.rules.Resources[exclusion.Base(op.Resource)].Spares
-	op.KeepProcesses = n.rules.Resources[exclusion.Base(op.Resource)].KeepProcesses
-	op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
+	op.StopTimeout = n.rules.Resources[cib.BaseID(op.Resource)].Stop
+	op.Shared = n.rules.Resources[cib.BaseID(op.Resource)].Shared
+	op.Spares = n.rules.Resources[cib.BaseID(op.Resource)].Spares
+	op.KeepProcesses = n.rules.Resources[cib.BaseID(op.Resource)].KeepProcesses
+	op.OwnParams = n.rules.OwnParams[cib.BaseID(op.Resource)]
 	op.Tolerant = n.unprobed[op.Resource] && n.tolerated[op.Resource]
 	n.host.Execute(op)
 }
@@ -147,7 +147,7 @@ func (n *Node) execute(op lrmcore.Op) {
 // covered reports whether the published terms say what they should about a resource, and about
 // what it needs here: a file system with an earlier deadline would be due while its user still stops.
 func (n *Node) covered(op *lrmcore.Op) bool {
-	ids := []string{exclusion.Base(op.Resource)}
+	ids := []string{cib.BaseID(op.Resource)}
 	if !n.pub.current || !n.rules.Resources[ids[0]].Exclusive(op.Name == "promote") {
 		return n.pub.current
 	}

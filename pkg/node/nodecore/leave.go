@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -60,7 +61,7 @@ func (n *Node) hurry() {
 // queued behind them, and undo what the next owner has set up if this node is cut off meanwhile.
 func (n *Node) leavesToOwnStop(e controller.Execute) bool {
 	d := &n.departure
-	if e.Op.Name != "stop" || !n.Leaving() || !d.stopped.IsZero() || n.unmanaged()(exclusion.Base(e.Op.Resource)) ||
+	if e.Op.Name != "stop" || !n.Leaving() || !d.stopped.IsZero() || n.unmanaged()(cib.BaseID(e.Op.Resource)) ||
 		!slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return l.Op.Resource == e.Op.Resource }) {
 		return false
 	}
@@ -123,7 +124,7 @@ func (n *Node) stopsDone(now time.Time) {
 	if d := &n.departure; n.Leaving() && d.stopped.IsZero() && !n.Controller.RunsStop() {
 		stays := n.unmanaged()
 		d.stopped, n.pub.dirty = now, true
-		d.released = !slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return !stays(exclusion.Base(l.Op.Resource)) })
+		d.released = !slices.ContainsFunc(n.host.Held(), func(l lrmcore.Leftover) bool { return !stays(cib.BaseID(l.Op.Resource)) })
 		d.unmanaged = slices.DeleteFunc(n.exclusive(), func(id string) bool { return !stays(id) })
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
-	"github.com/quorate/quorate/pkg/node/exclusion"
 )
 
 // A target that reboots forgets that a migration was announced, and a transfer that connects late or
@@ -34,7 +34,7 @@ type guestProbe struct {
 
 // watchGuest has a probe of the search repeated if its resource can migrate.
 func (n *Node) watchGuest(op lrmcore.Op) {
-	if rule := n.rules.Resources[exclusion.Base(op.Resource)]; rule.Migrates && rule.Exclusive(false) {
+	if rule := n.rules.Resources[cib.BaseID(op.Resource)]; rule.Migrates && rule.Exclusive(false) {
 		n.search.guests[op.Resource] = &guestProbe{op: op}
 	}
 }
@@ -45,7 +45,7 @@ func (n *Node) probeGuests(now time.Time) {
 	guests, timing := n.search.guests, n.cfg.Means.Timing
 	for _, resource := range slices.Sorted(maps.Keys(guests)) {
 		p := guests[resource]
-		released := n.started.Add(timing.Takeover + timing.Deadtime + n.rules.Resources[exclusion.Base(resource)].Release)
+		released := n.started.Add(timing.Takeover + timing.Deadtime + n.rules.Resources[cib.BaseID(resource)].Release)
 		switch {
 		case p.due.IsZero() || now.Before(p.due):
 		case n.view.Quorum || n.Leaving() || now.After(released):

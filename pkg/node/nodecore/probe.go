@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -52,7 +53,7 @@ func (n *Node) probeAlone(now time.Time) {
 	ops = slices.DeleteFunc(ops, func(op lrmcore.Op) bool { return s.answered[op.Resource] })
 	s.complete = len(ops) == 0
 	for _, op := range ops {
-		if id := exclusion.Base(op.Resource); n.rules.Resources[id].Exclusive(true) && !slices.Contains(s.covered, id) {
+		if id := cib.BaseID(op.Resource); n.rules.Resources[id].Exclusive(true) && !slices.Contains(s.covered, id) {
 			s.covered = append(s.covered, id)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -65,7 +66,7 @@ func (n *Node) rejoined(v ccm.View, now time.Time) {
 // another node could take over.
 func (n *Node) exclusive() (ids []string) {
 	add := func(resource string, promoted bool) {
-		if id := exclusion.Base(resource); n.rules.Resources[id].Exclusive(promoted) {
+		if id := cib.BaseID(resource); n.rules.Resources[id].Exclusive(promoted) {
 			ids = append(ids, id)
 		}
 	}
@@ -110,7 +111,7 @@ func (n *Node) definitions(t exclusion.Terms) map[string]exclusion.Fingerprint {
 	}
 	runs := map[string]exclusion.Fingerprint{}
 	add := func(op *lrmcore.Op) {
-		id := exclusion.Base(op.Resource)
+		id := cib.BaseID(op.Resource)
 		if t.Holds[id] == 0 && !t.ByStop[id] {
 			return
 		}

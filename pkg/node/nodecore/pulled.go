@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -21,7 +22,7 @@ type pulledResources map[string][]string
 
 // note takes a result, and reports whether it has changed anything.
 func (p pulledResources) note(r *lrmcore.Result) bool {
-	id := exclusion.Base(r.Op.Resource)
+	id := cib.BaseID(r.Op.Resource)
 	before := p[id]
 	switch {
 	case r.Refused:

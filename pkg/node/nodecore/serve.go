@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/claim"
@@ -94,7 +95,7 @@ func (n *Node) front(name string) *front {
 func (n *Node) active() map[string]bool {
 	ids := map[string]bool{}
 	for _, l := range n.host.Held() {
-		ids[exclusion.Base(l.Op.Resource)] = true
+		ids[cib.BaseID(l.Op.Resource)] = true
 	}
 	return ids
 }
@@ -229,7 +230,7 @@ func (n *Node) endRests(now time.Time) {
 			continue
 		}
 		for _, l := range n.host.Held() {
-			if s.stuck[id] && !s.since.IsZero() && exclusion.Base(l.Op.Resource) == id {
+			if s.stuck[id] && !s.since.IsZero() && cib.BaseID(l.Op.Resource) == id {
 				n.stopServed(l.Op)
 			}
 		}
@@ -250,7 +251,7 @@ func (n *Node) retryStops(f *front, now time.Time) {
 
 // stopServed stops what an operation has made active, without the policy engine.
 func (n *Node) stopServed(op lrmcore.Op) {
-	op.Name, op.Interval, op.TransitionKey, op.Timeout = "stop", 0, "", n.rules.Resources[exclusion.Base(op.Resource)].Stop
+	op.Name, op.Interval, op.TransitionKey, op.Timeout = "stop", 0, "", n.rules.Resources[cib.BaseID(op.Resource)].Stop
 	n.host.Execute(op)
 }
 
@@ -385,7 +386,7 @@ func (n *Node) wouldRun(now time.Time, allowed func(*front) bool) (fronts []*fro
 	ops, _, err := n.Controller.PlanAlone(now, n.banned(allowed))
 	runs, starts := n.active(), map[string]bool{}
 	for _, op := range ops {
-		switch id := exclusion.Base(op.Resource); op.Name {
+		switch id := cib.BaseID(op.Resource); op.Name {
 		case "stop":
 			delete(runs, id)
 		case "start":
@@ -414,7 +415,7 @@ func (n *Node) act(now time.Time) {
 			n.serving.stale, n.serving.paused = true, now.Add(n.serving.fronts[0].Step)
 		} else if n.Controller.BeginAlone(op) {
 			op.Unrecorded = n.pub.guardErr
-			op.OwnParams = n.rules.OwnParams[exclusion.Base(op.Resource)]
+			op.OwnParams = n.rules.OwnParams[cib.BaseID(op.Resource)]
 			n.host.Execute(op)
 		}
 	}
@@ -422,7 +423,7 @@ func (n *Node) act(now time.Time) {
 
 // served takes a result that may concern what is served without quorum.
 func (n *Node) served(r *lrmcore.Result) {
-	s, id := &n.serving, exclusion.Base(r.Op.Resource)
+	s, id := &n.serving, cib.BaseID(r.Op.Resource)
 	switch {
 	case r.Refused || r.Op.Interval != 0:
 	case r.Op.Name != "stop" || r.Succeeded():

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -18,7 +19,7 @@ import (
 
 // noteStop remembers the longest stop of a resource, if that may matter; 0 forgets it.
 func (n *Node) noteStop(resource string, took time.Duration) {
-	id := exclusion.Base(resource)
+	id := cib.BaseID(resource)
 	if took > n.cfg.Means.Timing.StopBound/2 {
 		n.slowStops[id], n.pub.dirty = took, true
 	} else if n.slowStops[id] > 0 {
@@ -31,7 +32,7 @@ func (n *Node) noteStop(resource string, took time.Duration) {
 func (n *Node) noteReach(r *lrmcore.Result) {
 	op := &r.Op
 	n.pub.dirty = n.pulled.note(r) || n.pub.dirty
-	id := exclusion.Base(op.Resource)
+	id := cib.BaseID(op.Resource)
 	was := n.unreachable[id]
 	switch {
 	case r.Refused:

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // operationsLog is where the logging agents, and ip monitor, write on each node.
@@ -272,7 +274,7 @@ func (r applyResult) operations(t *testing.T) (ops []operation) {
 		if len(roles) == 0 {
 			roles = []string{"Started"}
 		}
-		id, _, _ := strings.Cut(a.Resource, ":")
+		id := cib.BaseID(a.Resource)
 		from, to, was, becomes := nodes[0], nodes[len(nodes)-1], roles[0], roles[len(roles)-1]
 		add := func(when bool, name, node string) {
 			if when {

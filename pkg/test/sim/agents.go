@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // resource is a primitive of the configuration, as its agent behaves.
@@ -99,10 +101,7 @@ func activates(op string) bool { return op == "start" || op == "promote" || op =
 
 // base is the configured name of a resource's instance.
 func base(name string) string {
-	if i := strings.LastIndexByte(name, ':'); i > 0 {
-		name = name[:i]
-	}
-	return original(name)
+	return original(cib.BaseID(name))
 }
 
 // instance finds what is true of a resource, or of one copy of a clone, here; nil if it is

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 )
@@ -60,7 +61,7 @@ func (c *call) plannedElsewhere(id, operation string) (risk string) {
 	}
 	for _, a := range plan.Graph.Actions {
 		switch {
-		case a.Primitive == nil || exclusion.Base(a.Primitive.ID) != id || a.Node == self():
+		case a.Primitive == nil || cib.BaseID(a.Primitive.ID) != id || a.Node == self():
 		case strings.HasSuffix(a.Key, "_monitor_0"):
 			return "it has not been probed on " + a.Node + " yet"
 		case a.Operation == operation:
