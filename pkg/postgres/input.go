@@ -78,34 +78,34 @@ const (
 const Nobody = "no standby"
 
 // Verb is a kind of [Action].
-type Verb int
+type Verb string
 
 const (
 	// Wait does nothing until something changes.
-	Wait Verb = iota
+	Wait Verb = ""
 	// Store replaces the record of the input, and fails if that is no longer the latest.
 	// After a success, no later input may have an older record.
-	Store
+	Store Verb = "store"
 	// Create runs initdb.
-	Create
+	Create Verb = "create"
 	// Copy sets any local data aside and copies that of Upstream. The server is stopped first.
-	Copy
+	Copy Verb = "copy"
 	// Rewind stops the server and takes back what Upstream lacks. If that fails, it does a Copy.
-	Rewind
+	Rewind Verb = "rewind"
 	// StartStandby starts the server read-only and without an upstream.
-	StartStandby
+	StartStandby Verb = "start as standby"
 	// StartPrimary starts a server that was the primary, with the WaitsFor that it had.
-	StartPrimary
+	StartPrimary Verb = "start as primary"
 	// Stop shuts the server down in order.
-	Stop
+	Stop Verb = "stop"
 	// Compare finds out whether the local data can follow Upstream.
-	Compare
+	Compare Verb = "compare"
 	// Follow sets the upstream, or removes it.
-	Follow
+	Follow Verb = "follow"
 	// WaitFor sets the servers of which a commit needs one. It lasts over a restart.
-	WaitFor
+	WaitFor Verb = "wait for"
 	// Promote ends recovery.
-	Promote
+	Promote Verb = "promote"
 )
 
 // Action is the next step. The caller takes it, observes again and asks again. It may let a slow one

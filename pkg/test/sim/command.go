@@ -37,6 +37,7 @@ type flags struct {
 	campaign            string
 	cpu                 time.Duration
 	hunt                string
+	postgres            bool
 }
 
 // NewCommand returns "quorate sim".
@@ -54,6 +55,7 @@ run is shrunk and printed as a scenario, and the exit code is 1.
   quorate sim --nodes 5 --seed 7 --hours 100
   quorate sim --cib cib.xml               your configuration
   quorate sim --scenario cable-cut.txt    your scenario; docs/simulator.md has the format
+  quorate sim --postgres                  the decisions of "quorate postgres"
 
 Kinds of faults for --faults: ` + strings.Join(FaultNames(), ", ") + ".",
 		Args: cobra.NoArgs,
@@ -84,6 +86,7 @@ Kinds of faults for --faults: ` + strings.Join(FaultNames(), ", ") + ".",
 	fl.StringVar(&f.campaign, "campaign", "", "file that holds the state of a long campaign over 2, 3, 5 and 16 nodes; continues it")
 	fl.DurationVar(&f.cpu, "cpu", 10*time.Minute, "processor time for --campaign, and for each plant of --hunt")
 	fl.StringVar(&f.hunt, "hunt", "", "see that planted mistakes (names of --plant, or all) are found and shrink; prints a table")
+	fl.BoolVar(&f.postgres, "postgres", false, "simulate the servers of a PostgreSQL database, in place of a cluster")
 	fl.StringVar(&f.plant, "plant", "", "leave rules out, to see that it is noticed: "+strings.Join(PlantNames(), ", "))
 	return c
 }
@@ -93,6 +96,8 @@ Kinds of faults for --faults: ` + strings.Join(FaultNames(), ", ") + ".",
 func (f *flags) usable(given []string) error {
 	mode, takes := "", "nodes seed faults hours every keepalive deadtime cib verify trace print-scenario no-shrink plant"
 	switch {
+	case f.postgres:
+		mode, takes = "postgres", "postgres nodes seed hours trace"
 	case f.hunt != "":
 		mode, takes = "hunt", "hunt seed cpu trace"
 	case f.campaign != "":
@@ -135,6 +140,9 @@ func (f *flags) run(env *cli.Env) error {
 	}
 	if f.trace {
 		o.Trace = func(l string) { fmt.Fprintln(env.Stdout, l) }
+	}
+	if f.postgres {
+		return f.runPostgres(env, o.Trace)
 	}
 	if f.hunt != "" {
 		return f.runHunt(env)
