@@ -1,0 +1,8 @@
+//go:build 386 || arm
+
+package datadir
+
+import "golang.org/x/sys/unix"
+
+// The calls without the suffix take IDs of 16 bits here.
+const sysSetresuid, sysSetresgid = unix.SYS_SETRESUID32, unix.SYS_SETRESGID32
