@@ -64,6 +64,15 @@ func (n *Node) AwaitCommit(ctx context.Context) {
 	_, _ = n.ask(ctx, n.m.AwaitCommit) // whatever has ended the wait, the caller goes on
 }
 
+// AwaitStored is [agree.Machine.AwaitStored].
+func (n *Node) AwaitStored(ctx context.Context, in Instance) error {
+	a, err := n.ask(ctx, func(token uint64) { n.m.AwaitStored(token, agree.Ballot(in)) })
+	if err != nil {
+		return fmt.Errorf("%w: %w", agree.ErrUnknown, err)
+	}
+	return a.err
+}
+
 // Writing returns for how long a write of cluster.db has been waiting for the disk, or 0.
 func (n *Node) Writing() time.Duration {
 	n.mu.Lock()

@@ -10,7 +10,11 @@ import (
 const tailBatch = 64
 
 // pendingProposal is a caller that waits for its change to be committed.
-type pendingProposal struct{ token, seq uint64 }
+type pendingProposal struct {
+	token, seq uint64
+	// everywhere makes it wait for the disks of all members.
+	everywhere bool
+}
 
 // Propose replicates one change; a [ProposalEvent] with the token answers once
 // a quorum of disks has it. A request id that was answered before is answered
@@ -39,10 +43,34 @@ func (m *Machine) ProposeVoters(now int64, token uint64, requestID string, v Vot
 // or has lost its view. Any other node answers at once.
 func (m *Machine) AwaitCommit(token uint64) {
 	if r := m.round; m.mayPropose() == nil && r.commit < m.rep.seq {
-		r.pending = append(r.pending, pendingProposal{token, m.rep.seq})
+		r.pending = append(r.pending, pendingProposal{token: token, seq: m.rep.seq})
 		return
 	}
 	m.early.Events = append(m.early.Events, ProposalEvent{Token: token, Seq: m.rep.seq})
+}
+
+// AwaitStored answers with a [ProposalEvent] once all that this node has applied as the DC of a view is
+// committed, and in a pair on the disks of both members, since either can go on alone. If that view ends
+// first, the error is [ErrUnknown].
+func (m *Machine) AwaitStored(token uint64, view Ballot) {
+	if m.mayPropose() != nil || m.round.ballot != view {
+		m.early.Events = append(m.early.Events, ProposalEvent{Token: token, Err: fmt.Errorf("the view %v was lost: %w", view, ErrUnknown)})
+		return
+	}
+	m.round.pending = append(m.round.pending, pendingProposal{token, m.rep.seq, !m.meets()})
+	m.answerPending()
+}
+
+// answerPending answers the callers whose changes are on enough disks.
+func (m *Machine) answerPending() {
+	r := m.round
+	r.pending = slices.DeleteFunc(r.pending, func(p pendingProposal) bool {
+		if p.seq > r.commit || p.everywhere && slices.ContainsFunc(r.members, func(x Member) bool { return r.acked[x.Name] < p.seq }) {
+			return false
+		}
+		m.early.Events = append(m.early.Events, ProposalEvent{Token: p.token, Seq: p.seq})
+		return true
+	})
 }
 
 // mayPropose is nil or the reason why changes belong elsewhere.
@@ -75,7 +103,7 @@ func (m *Machine) proposeChange(token uint64, c Change) {
 		if seq <= r.commit {
 			answer(seq, nil)
 		} else {
-			r.pending = append(r.pending, pendingProposal{token, seq})
+			r.pending = append(r.pending, pendingProposal{token: token, seq: seq})
 		}
 		return
 	}
@@ -112,7 +140,7 @@ func (m *Machine) proposeChange(token uint64, c Change) {
 	r.resendEvery = max(r.resendEvery, m.t.k+int64(len(c.Data))*200)
 	r.resendAt = max(r.resendAt, m.now+r.resendEvery)
 	r.tail = append(r.tail, c)
-	r.pending = append(r.pending, pendingProposal{token, c.Seq})
+	r.pending = append(r.pending, pendingProposal{token: token, seq: c.Seq})
 	for _, x := range r.members {
 		if x.Name != m.cfg.Self {
 			m.sendChanges(x.Name, []Change{c})
@@ -181,15 +209,9 @@ func (m *Machine) tryCommit() {
 		}
 		r.commit, r.oldVoters = s, nil
 		m.early.Events = append(m.early.Events, CommittedEvent{Ballot: r.ballot, Seq: s})
-		r.pending = slices.DeleteFunc(r.pending, func(p pendingProposal) bool {
-			if p.seq > s {
-				return false
-			}
-			m.early.Events = append(m.early.Events, ProposalEvent{Token: p.token, Seq: p.seq})
-			return true
-		})
 		break
 	}
+	m.answerPending()
 	all := m.rep.seq
 	for _, s := range r.acked {
 		all = min(all, s)

@@ -26,6 +26,9 @@ const (
 	VerbCIB = "cib"
 	// VerbEdit applies Request.Edit to the configuration.
 	VerbEdit = "edit"
+	// VerbStore writes Request.Edit into the register of the primitive Request.Resource, if that
+	// has Request.Revision. Response.Revision is the new one.
+	VerbStore = "store"
 	// VerbStatus returns Response.Status.
 	VerbStatus = "status"
 	// VerbAttr changes a transient attribute of Request.Node, of this node if
@@ -101,6 +104,8 @@ type Request struct {
 	As string `json:"as,omitempty"`
 	// Edit is an encoded cib.Op (VerbEdit).
 	Edit []byte `json:"edit,omitempty"`
+	// Revision is for VerbStore.
+	Revision uint64 `json:"revision,omitempty"`
 	// Force lets an edit go to this node alone when there is no quorum.
 	Force bool `json:"force,omitempty"`
 	// Probe has an edit that is only tried ask the network whether its new addresses are free.
@@ -172,6 +177,8 @@ type Response struct {
 	Code  int    `json:"code"`
 	Error string `json:"error,omitempty"`
 	XML   string `json:"xml,omitempty"`
+	// Revision answers VerbStore.
+	Revision uint64 `json:"revision,omitempty"`
 	// Partial tells after VerbCIB that roles may hide something from the account.
 	Partial bool `json:"partial,omitempty"`
 	// Patch is what has changed since the response before (VerbSubscribe), as

@@ -77,7 +77,8 @@ func runArbiter(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	for {
 		select {
-		case <-node.Receive(): // nothing is asked of it
+		case msg := <-node.Receive():
+			arbiterHost{node}.answer(msg)
 			continue
 		case <-node.Done():
 			return fmt.Errorf("the membership layer of this arbiter has stopped: %w", node.Err())
@@ -104,13 +105,20 @@ type arbiterHost struct{ *ccm.Node }
 
 func (arbiterHost) NewID() string { return uuid.NewString() }
 
+func (h arbiterHost) answer(msg ccm.Message) {
+	if answer := nodecore.ArbiterAnswer(msg.Payload); answer != nil {
+		h.Send(msg.From, answer)
+	}
+}
+
 // keepVoting returns when the arbiter can leave without hurrying the stops of a node.
 func keepVoting(hurry context.Context, node *ccm.Node, log *slog.Logger, leaving *nodecore.LeavingArbiter) {
 	poll := time.NewTicker(nodecore.ArbiterPoll)
 	defer poll.Stop()
 	for logged := ""; ; {
 		select {
-		case <-node.Receive():
+		case msg := <-node.Receive():
+			arbiterHost{node}.answer(msg)
 		case <-node.Done():
 			return
 		case <-hurry.Done():

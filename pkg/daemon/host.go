@@ -100,6 +100,13 @@ func (h *coreHost) AfterCommit(done func()) {
 	}()
 }
 
+func (h *coreHost) AfterStored(in ccm.Instance, done func(error)) {
+	go func() {
+		err := h.layer.AwaitStored(h.life, in)
+		h.call(func() { done(err) })
+	}()
+}
+
 // inNextView repeats a request during a change of the membership, which may have begun since the event loop passed it on.
 func inNextView(ctx context.Context, request func() error) error {
 	err := request()

@@ -115,7 +115,8 @@ var Requests = map[string]Rule{
 	client.VerbInspect: {Unlimited, Socket},
 	client.VerbStop:    {Unlimited, Socket},
 
-	adminapi.Verb: {Root, Socket},
+	adminapi.Verb:    {Root, Socket},
+	client.VerbStore: {Root, Socket},
 
 	VerbLogin: {None, Anonymous},
 	VerbVisit: {None, console},

@@ -38,6 +38,8 @@ type dc struct {
 	peRunning bool
 	wanted    string // why the policy engine must run again, or ""
 	notBefore time.Time
+	// newRegisters asks for another run after the transition.
+	newRegisters bool
 	// patience is how long the next refusal holds the policy engine back.
 	patience   time.Duration
 	scheduled  time.Time
@@ -281,6 +283,9 @@ func (m *Machine) fromMember(from string, msg *message) {
 	case msgRejoin:
 		m.news("crmd", "%s was out of the membership for a time: all members join again", from)
 		m.View(m.now, m.view)
+		if m.ShowsRegisters() {
+			m.send(from, &message{Kind: msgRegisters, Registers: m.registers})
+		}
 		return
 	case msgShutdown:
 		if n.attrs["shutdown"] == "" {
@@ -473,9 +478,13 @@ func (m *Machine) dcConfiguration() {
 	m.want("configuration changed to " + versionOf(m.config))
 }
 
-// reportPrefix begins the attributes in which directors report on real servers. They change
-// often, and placement never depends on them.
-const reportPrefix = "#lvs-"
+// The attributes in which directors report on real servers, and PostgreSQL servers on themselves.
+const directorPrefix, postgresPrefix = "#lvs-", "#pg-"
+
+// IsReport reports whether an attribute is one of those. They change often, and placement never depends on them.
+func IsReport(attribute string) bool {
+	return strings.HasPrefix(attribute, directorPrefix) || strings.HasPrefix(attribute, postgresPrefix)
+}
 
 // dcAttr sets an attribute in the table of the DC.
 func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
@@ -492,7 +501,11 @@ func (m *Machine) dcAttr(n *nodeStatus, name string, value *string) {
 		n.attrs[name] = *value
 	}
 	m.touched(n)
-	if !strings.HasPrefix(name, reportPrefix) && !strings.HasPrefix(name, outsidePrefix) && !aboutMigration(name) && m.usesAttribute(name) {
+	if strings.HasPrefix(name, postgresPrefix) && !m.dc.resend { // an election waits for it, and clients for that
+		m.dc.pause = 0
+		m.broadcast(false)
+	}
+	if !IsReport(name) && !strings.HasPrefix(name, outsidePrefix) && !aboutMigration(name) && m.usesAttribute(name) {
 		m.want("attribute " + name + " of " + n.uname + " changed")
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/register"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -119,6 +120,8 @@ type Machine struct {
 	shot          map[string]shot  // nodes that devices have fenced and that may still count as members
 
 	tickets bool // those in the configuration count
+	// registers are the last that a DC has found stored.
+	registers register.Set
 
 	offered bool // a DC has decided about our candidate
 
@@ -328,6 +331,10 @@ func (m *Machine) handle(from string, msg *message) {
 			return
 		}
 		m.obey(msg)
+	case msgRegisters:
+		if from == m.view.DC {
+			m.showRegisters(msg.Registers)
+		}
 	case msgForget:
 		m.forget(msg.Resource, msg.Operation)
 	case msgForgetMany:
@@ -409,7 +416,7 @@ func (m *Machine) Tick(now time.Time) {
 func (m *Machine) Document() *cib.Element {
 	ids := m.read().ids
 	if m.dc != nil {
-		return Compose(m.counted(), m.dcStates(), true, m.dc.idOf(m.cfg.Self)).
+		return m.withRegisters(Compose(m.counted(), m.dcStates(), true, m.dc.idOf(m.cfg.Self))).
 			WithAttr("num_updates", fmt.Sprint(m.dc.numUpdates))
 	}
 	names := make([]string, 0, len(m.shown))
@@ -449,7 +456,7 @@ func (m *Machine) Document() *cib.Element {
 	if m.view.Quorum {
 		dcID = idOr(ids, m.view.DC, "")
 	}
-	root := Compose(m.counted(), nodes, m.view.Quorum, dcID)
+	root := m.withRegisters(Compose(m.counted(), nodes, m.view.Quorum, dcID))
 	if !m.view.Quorum {
 		return root
 	}

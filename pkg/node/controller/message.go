@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib/register"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pkg/fencing"
 )
@@ -36,6 +37,7 @@ const (
 	msgRejoin     = "rejoin"          // member to DC: I was out of this view for a time, ask everyone anew
 	msgForgotten  = "lrm_forgotten"   // member to DC: the answer to that
 	msgHandOver   = "hand_over"       // leaving DC to member: confirm that you have my last status
+	msgRegisters  = "registers"       // DC to member: a quorum has stored these
 	msgHandedOver = "handed_over"     // member to DC: I have it
 )
 
@@ -104,6 +106,8 @@ type message struct {
 	// Tickets tells whether the tickets in the configuration count (join_request, status).
 	// Version 0.3.0 takes a sender that leaves it out for an older one.
 	Tickets bool `json:"tickets"`
+	// Registers are all that there are (registers).
+	Registers register.Set `json:"registers,omitempty"`
 	// Order is what a fence device is asked to do (st_fence).
 	Order *fencing.Order `json:"order,omitempty"`
 	// Rejoined tells that the target of the order is back, so the work must not begin if it has not yet (st_fence).

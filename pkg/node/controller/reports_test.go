@@ -8,7 +8,7 @@ import (
 
 // The controller lies below the directors, so the prefix is written in both.
 func TestReportPrefixIsTheDirectors(t *testing.T) {
-	if reportPrefix != lvs.ReportPrefix {
-		t.Errorf("directors report in %q, and the DC schedules for all but %q", lvs.ReportPrefix, reportPrefix)
+	if directorPrefix != lvs.ReportPrefix {
+		t.Errorf("directors report in %q, and the DC schedules for all but %q", lvs.ReportPrefix, directorPrefix)
 	}
 }

@@ -76,6 +76,9 @@ func (m *Machine) advance() {
 		}
 		m.endTransition()
 	}
+	if d.newRegisters && d.wanted == "" {
+		d.wanted = "a register changed"
+	}
 	switch {
 	case d.wanted == "" && len(d.awaited) > 0:
 		if slices.ContainsFunc(d.awaited, func(key string) bool { _, flies := d.carried[key]; return !flies }) {

@@ -25,7 +25,7 @@ func (m *Machine) schedule() {
 		d.knownStops[name] = n.ownStops
 	}
 	reason := d.wanted
-	d.wanted, d.awaited = "", nil
+	d.wanted, d.awaited, d.newRegisters = "", nil, false
 	m.info("crmd", "do_pe_invoke: Query of the policy engine, transition %d: %s", m.transition, reason)
 	e := Schedule{Serial: m.peSerial, At: m.now, Root: m.plannerInput(), TransitionID: m.transition, cancel: m.planner.begin(m.config)}
 	if e.split = m.splitOfPair(); m.priorityDelay() > 0 {

@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/attrd"
@@ -114,7 +113,7 @@ func (n *Node) writeAttribute(w attrd.Write) {
 
 func (n *Node) writeTransient(name string, value *string) {
 	n.Controller.Attribute(n.host.Now(), name, value)
-	if n.serving.stale = n.serving.stale || !strings.HasPrefix(name, "#lvs-"); name != "maintenance" { // reports of directors place nothing
+	if n.serving.stale = n.serving.stale || !controller.IsReport(name); name != "maintenance" {
 		return
 	}
 	if n.maintenance, n.pub.dirty = false, true; value != nil {

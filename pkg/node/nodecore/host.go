@@ -52,6 +52,8 @@ type Membership interface {
 	// AfterCommit calls done, on the goroutine of the node and maybe at once, when all that this node has applied
 	// as the DC is committed, or its view has ended.
 	AfterCommit(done func())
+	// AfterStored calls done in the same way, with the answer of [agree.Machine.AwaitStored].
+	AfterStored(in ccm.Instance, done func(error))
 	// AskFence delivers a request to [Node.AcceptFence] of the DC. reply is called once, on the
 	// goroutine of the node and maybe at once, also if the DC is gone or silent.
 	AskFence(dc string, r FenceRequest, reply Reply)

@@ -12,6 +12,9 @@ const (
 	tagController = 'c'
 	tagEdit       = 'e'
 	tagFlush      = 'f'
+	// The DC asks a voter whether it stores registers, and the voter says that it does.
+	tagAskRegisters = 'r'
+	tagRegisters    = 'R'
 )
 
 // ControlPayload is a message of the controller as it travels.
@@ -35,6 +38,10 @@ func (n *Node) Message(from string, payload []byte) error {
 		})
 	case tagEdit:
 		return n.Edits.Message(from, body)
+	case tagAskRegisters:
+		n.host.Send(from, []byte{tagRegisters})
+	case tagRegisters:
+		n.noteCapable(from)
 	case tagFlush:
 		n.attributeEffects(n.attrs.Flush(string(body)))
 	default:

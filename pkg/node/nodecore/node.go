@@ -112,6 +112,7 @@ type Node struct {
 	search    search
 	serving   serving
 	departure departure
+	registrar registrar
 	// retries and fences are requests of clients that have to be repeated.
 	retries   []clientEdit
 	fences    []*pendingFence
@@ -153,6 +154,7 @@ func New(cfg Config, state *State, host Host) *Node {
 		rules: &exclusion.Rules{}, attrs: attrd.New(cfg.Controller.Self), slowStops: map[string]time.Duration{}, arrivals: map[string]time.Time{}, departures: map[string]time.Time{}}
 	n.Edits = NewEdits(n.self, votingHost{editHost{host}, n})
 	n.pub.starting, n.migrationTargets = map[string]lrmcore.Op{}, map[string]string{}
+	n.registrar.capable = map[string]uint64{}
 	return n
 }
 
@@ -216,6 +218,8 @@ func (n *Node) Settle() {
 		n.publish()
 		n.hurry()
 		n.depart()
+		n.proposeWrites()
+		n.showRegisters()
 		fx := n.Controller.Effects()
 		if len(fx) == 0 {
 			return

@@ -14,16 +14,17 @@ import (
 )
 
 // State is the replicated state: the configuration, and beside it the terms that the nodes
-// have published. A publication has the form of a deletion, and the terms in a snapshot are a
+// have published and the registers. A publication has the form of a deletion, and the terms in a snapshot are a
 // comment after the document. The digest leaves them out.
 type State struct {
 	*Replica
-	terms    atomic.Pointer[map[string]exclusion.Terms]
-	versions atomic.Uint64 // counts the configurations
-	news     func()
-	pair     atomic.Pointer[pairEvidence] // nil until a node has read its rules
-	stores   atomic.Pointer[storeHistory]
-	epochs   atomic.Pointer[exclusion.Epochs]
+	terms     atomic.Pointer[map[string]exclusion.Terms]
+	versions  atomic.Uint64 // counts the configurations
+	news      func()
+	pair      atomic.Pointer[pairEvidence] // nil until a node has read its rules
+	stores    atomic.Pointer[storeHistory]
+	epochs    atomic.Pointer[exclusion.Epochs]
+	registers atomic.Pointer[registerState]
 	// restoring are the epochs of the snapshot that is being restored, or nil.
 	restoring *exclusion.Epochs
 }
@@ -36,6 +37,7 @@ func NewState(configured, published func()) *State {
 	s.epochs.Store(new(exclusion.Epochs{}.Of(s.Root())))
 	s.terms.Store(&map[string]exclusion.Terms{})
 	s.stores.Store(&storeHistory{})
+	s.registers.Store(&registerState{})
 	return s
 }
 
@@ -92,7 +94,7 @@ var (
 )
 
 type packed interface {
-	publication | map[string]exclusion.Terms | storeHistory | *exclusion.Epochs
+	publication | map[string]exclusion.Terms | storeHistory | *exclusion.Epochs | registerState | registerWrite
 }
 
 func pack[T packed](head []byte, v T, tail []byte) []byte {
@@ -109,7 +111,7 @@ func unpack[T packed](text []byte) (v T, err error) {
 		err = json.Unmarshal(b, &v)
 	}
 	if err != nil {
-		return v, fmt.Errorf("published deadlines: %w", err)
+		return v, fmt.Errorf("replicated state: %w", err)
 	}
 	return v, nil
 }
@@ -118,8 +120,12 @@ func (p publication) encode() []byte { return pack(changeHead, p, changeTail) }
 
 // Apply implements [agree.App].
 func (s *State) Apply(seq uint64, change []byte) error {
+	if text, ok := bytes.CutPrefix(change, writeHead); ok {
+		return s.applyWrite(text)
+	}
 	text, ok := bytes.CutPrefix(change, changeHead)
 	if !ok {
+		defer s.dropRegisters()
 		defer s.countOwnEdit(s.Root())
 		defer s.followEdit()
 		return s.Replica.Apply(seq, change)
@@ -143,6 +149,9 @@ func (s *State) Apply(seq uint64, change []byte) error {
 func (s *State) Snapshot() []byte {
 	b := s.Replica.Snapshot()
 	stores, epochs := s.history(), s.epochs.Load()
+	if registers := s.registers.Load(); registers.used() {
+		b = append(b, pack(registersHead, *registers, trailerTail)...)
+	}
 	if epochs.Last > 0 { // version 0.3.0 reads the comments from the end, and does not get this far
 		b = append(b, pack(epochsHead, epochs, trailerTail)...)
 	}
@@ -165,9 +174,15 @@ func (s *State) Restore(snapshot []byte) error {
 	if err != nil {
 		return err
 	}
-	if s.restoring, _, err = cutTrailer[*exclusion.Epochs](rest, epochsHead); err != nil {
+	epochs, rest, err := cutTrailer[*exclusion.Epochs](rest, epochsHead)
+	if err != nil {
 		return err
 	}
+	registers, _, err := cutTrailer[registerState](rest, registersHead)
+	if err != nil {
+		return err
+	}
+	s.restoring = epochs
 	// Without epochs, the snapshot counts as one edit of the configuration that this node has, if it has any.
 	if s.restoring == nil && s.Epochs().Last == 0 && !exclusion.HasResources(s.Root()) {
 		s.restoring = &exclusion.Epochs{}
@@ -178,6 +193,7 @@ func (s *State) Restore(snapshot []byte) error {
 	}
 	s.followEdit()
 	s.stores.Store(&stores)
+	s.registers.Store(&registers)
 	s.terms.Store(&terms)
 	s.news()
 	return nil

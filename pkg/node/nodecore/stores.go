@@ -71,9 +71,9 @@ func (s *State) countOwnEdit(before *cib.Element) {
 	s.stores.Store(&next)
 }
 
-// Rank implements [agree.Ranker]. Half of a pair that is restored from a backup raises the epoch
+// configurationRank orders versions. Half of a pair that is restored from a backup raises the epoch
 // just by starting, which must not outrank what the other half has been given since that backup.
-func (s *State) Rank() []byte {
+func (s *State) configurationRank() []byte {
 	if !s.anyMissedFounding() {
 		return s.Replica.Rank()
 	}

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
-	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/register"
 	"github.com/quorate/quorate/pkg/postgres"
 )
 
@@ -92,9 +92,9 @@ func ReadState(root *cib.Element, name string) (State, error) {
 		}
 		s.Statuses[n.Get("uname")] = status
 	}
-	if r := child(root.Path("status", "registers"), name); r != nil {
-		s.Revision, _ = strconv.ParseUint(r.Get("revision"), 10, 64)
-		if err := json.Unmarshal([]byte(r.Get("value")), &s.Record); err != nil {
+	if r := register.Of(root, name); r.Revision != 0 {
+		s.Revision = r.Revision
+		if err := json.Unmarshal([]byte(r.Value), &s.Record); err != nil {
 			return s, fmt.Errorf("the record of %s cannot be read: %w", name, err)
 		}
 	}

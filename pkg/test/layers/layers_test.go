@@ -32,13 +32,13 @@ var layers = []struct{ name, packages string }{
 var cores = map[string]string{
 	"ccm/agree":           "",
 	"lrm/lrmcore":         "agents cib lrm/cgroup lrm/counters pkg/fencing pkg/sys/lazyre",
-	"pengine":             "cib",
+	"pengine":             "cib cib/register",
 	"pkg/postgres":        "",
 	"pkg/node/attrd":      "",
 	"pkg/node/claim":      "",
 	"pkg/node/exclusion":  "agents ccm/agree cib lrm/lrmcore pengine pkg/fencing/devices pkg/node/claim",
-	"pkg/node/controller": "agents ccm cib lrm lrm/lrmcore pengine pkg/fencing pkg/fencing/devices pkg/node/exclusion pkg/sys/version",
-	"pkg/node/nodecore":   "ccm ccm/agree cib lrm/lrmcore pengine pkg/fencing pkg/finding pkg/node/attrd pkg/node/claim pkg/node/controller pkg/node/exclusion pkg/sys/exitcode pkg/sys/version",
+	"pkg/node/controller": "agents ccm cib cib/register lrm lrm/lrmcore pengine pkg/fencing pkg/fencing/devices pkg/node/exclusion pkg/sys/version",
+	"pkg/node/nodecore":   "ccm ccm/agree cib cib/register lrm/lrmcore pengine pkg/fencing pkg/finding pkg/node/attrd pkg/node/claim pkg/node/controller pkg/node/exclusion pkg/sys/exitcode pkg/sys/version",
 }
 
 var system = []string{"net", "net/http", "os", "os/exec", "syscall", "golang.org/x/sys/unix"}

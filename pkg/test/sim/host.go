@@ -34,6 +34,10 @@ func (d *daemon) AfterCommit(done func()) {
 	d.ask(d.m.AwaitCommit, func(outcome) { d.owner(done) })
 }
 
+func (d *daemon) AfterStored(in ccm.Instance, done func(error)) {
+	d.ask(func(token uint64) { d.m.AwaitStored(token, agree.Ballot(in)) }, func(o outcome) { d.owner(func() { done(o.err) }) })
+}
+
 // Exit says good-bye, and ends the daemon when the others know.
 func (d *daemon) Exit(suicide bool) {
 	n := d.n
@@ -73,6 +77,10 @@ func (d *daemon) Shun(node string, long time.Duration) { d.m.Shun(d.n.local(), n
 func (d *daemon) SetOwner(owner bool) { d.m.SetOwner(owner) }
 
 func (d *daemon) Send(to string, payload []byte) {
+	if peer, answer := d.addressed(to), nodecore.ArbiterAnswer(payload); peer != nil && peer.arbiter && peer.d != nil && answer != nil {
+		d.n.s.net.message(d.n, peer, classBulk, func(x *daemon) { x.Send(d.n.name, answer) })
+		return
+	}
 	d.mail(to, func(x *daemon) {
 		if err := x.node.Message(d.n.name, payload); err != nil {
 			d.n.s.fail("message", "%s cannot read a message of %s: %v", x.n.name, d.n.name, err)
