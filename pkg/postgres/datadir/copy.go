@@ -146,9 +146,12 @@ func (d *Dir) Copy(ctx context.Context, src Source, progress func(Progress)) (Ou
 	if err := d.checkRoom("a copy", need); err != nil {
 		return Outcome{}, err
 	}
-	settings, err := p.outsideSettings(ctx, d)
+	settings, err := p.outsideSettings(ctx)
 	if err == nil {
 		err = p.holdWAL(ctx, src.Self)
+	}
+	if err == nil { // a slot that is near its limit would be lost at the copy's checkpoint
+		_, err = p.ExecContext(ctx, "select pg_replication_slot_advance('"+SlotName(src.Self)+"', pg_current_wal_flush_lsn())")
 	}
 	if err != nil {
 		return Outcome{}, err
@@ -174,7 +177,7 @@ const localAccess = "local all all peer\n"
 // replace sets any data aside and puts the unfinished data in its place. It runs as the owner.
 // The settings become postgresql.conf if neither has that file.
 func (d *Dir) replace(l layout, settings string) error {
-	old := l.freshName("old")
+	old := l.freshName(keptData)
 	out, err1 := d.vacate(l, old)
 	if len(l.entries) > 0 {
 		// With these, the old data starts on its own, and reaches no other server.
@@ -225,24 +228,16 @@ func isOfOneNode(setting string) bool {
 }
 
 // outsideSettings returns the primary's configuration files as one. A copy lacks them if they are in /etc, as Debian's are.
-func (p *primary) outsideSettings(ctx context.Context, d *Dir) (string, error) {
+func (p *primary) outsideSettings(ctx context.Context) (string, error) {
 	type setting struct{ name, value string }
 	all, err := rows(ctx, p, `select lower(name), setting from pg_show_all_file_settings()
 		where name is not null and setting is not null and sourcefile !~ '/(quorate[^/]*|postgresql\.auto\.conf)$' order by seqno`,
 		func(s *setting) []any { return []any{&s.name, &s.value} })
 	text := "# The settings of the server that this one was first copied from.\n"
-	readable := true
 	for _, s := range all {
-		if (s.name == "ssl_cert_file" || s.name == "ssl_key_file" || s.name == "ssl_ca_file") && filepath.IsAbs(s.value) {
-			_, err := d.read(s.value)
-			readable = readable && err == nil
-		}
 		if !isOfOneNode(s.name) {
 			text += s.name + " = " + strings.ReplaceAll(quote(s.value), "\n", `\n`) + "\n"
 		}
-	}
-	if !readable {
-		text += "ssl = off # this node lacked the certificate or its key\n"
 	}
 	return text, err
 }

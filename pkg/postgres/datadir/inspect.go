@@ -29,7 +29,7 @@ type Contents struct {
 	checkpointTimeline uint32
 }
 
-// Inspect finishes an interrupted replacement of the data, and tells what is there. It must precede each start.
+// Inspect makes the data fit to start, as after an interrupted replacement, and tells what is there. It must precede each start.
 // A directory that holds anything but a database of this version is an error.
 func (d *Dir) Inspect(ctx context.Context) (Contents, error) {
 	if err := d.AsOwner(d.resume); err != nil {
@@ -58,7 +58,34 @@ func (d *Dir) Inspect(ctx context.Context) (Contents, error) {
 	if version := strings.TrimSpace(string(text)); version != strconv.Itoa(d.Version) {
 		return Contents{}, fmt.Errorf("%s holds a database of PostgreSQL %.8s, not of %d: move it away, or name another directory", d.Path, version, d.Version)
 	}
-	return d.Control(ctx)
+	c, err := d.Control(ctx)
+	if err != nil || d.refuseRunning() != nil {
+		return c, err
+	}
+	return c, d.hideForeignHistories(c.Position)
+}
+
+// hideForeignHistories renames the history files of the latest timelines, if the data cannot reach them. A diverged
+// standby gets such a file by merely connecting, and would then not start, so it could neither be compared nor elect.
+func (d *Dir) hideForeignHistories(at postgres.Position) error {
+	local, err := d.lineage(d.Path, at)
+	if err != nil {
+		return nil // nothing is known to be foreign
+	}
+	latest := at.Timeline
+	for exists(filepath.Join(d.Path, historyFile(latest+1))) {
+		latest++
+	}
+	for ; latest > at.Timeline; latest-- {
+		if later, err := d.lineage(d.Path, postgres.Position{Timeline: latest}); err == nil && local.leadsTo(later) {
+			break
+		}
+		file := filepath.Join(d.Path, historyFile(latest))
+		if err := d.AsOwner(func() error { return os.Rename(file, file+".foreign") }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Control reads the control file of a database. It changes nothing, so the server may be running.

@@ -31,12 +31,14 @@ func parsePosition(timeline, lsn string) (postgres.Position, error) {
 	return postgres.Position{Timeline: uint32(t), LSN: l}, err
 }
 
+func historyFile(timeline uint32) string { return fmt.Sprintf("pg_wal/%08X.history", timeline) }
+
 // readLineage gets the history file of a position's timeline from a function, by its path in a data directory.
 func readLineage(at postgres.Position, read func(path string) ([]byte, error)) (l lineage, err error) {
 	if at.Timeline == 1 {
 		return lineage{at}, nil
 	}
-	file := fmt.Sprintf("pg_wal/%08X.history", at.Timeline)
+	file := historyFile(at.Timeline)
 	text, err := read(file)
 	if err != nil {
 		return nil, err

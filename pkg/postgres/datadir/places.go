@@ -21,6 +21,8 @@ const (
 	vacated = "quorate.vacated"
 	// unfinished is the name in a side directory of what initdb or pg_basebackup writes. Only that is ever discarded.
 	unfinished = "unfinished"
+	// The kinds of directory that are kept: replaced data, diverged WAL, and data whose rewind has not ended.
+	keptData, keptWAL, keptRewind = "old", "wal", "rewind"
 	// A side directory is beside its place, or else inside it. PostgreSQL's programs and backup tools skip "/pgsql_tmp".
 	besideSuffix = ".quorate"
 	insideTop    = ".quorate"
@@ -282,7 +284,10 @@ func (d *Dir) KeptAside() (dirs []string) {
 	_ = d.AsOwner(func() error { // what cannot be read is not listed
 		l, _ := d.layout()
 		for _, place := range l.places() {
-			kept, _ := names(side(place), func(name string) bool { return strings.Contains(name, "-20") })
+			kept, _ := names(side(place), func(name string) bool {
+				kind, _, _ := strings.Cut(name, "-")
+				return kind == keptData || kind == keptWAL || kind == keptRewind
+			})
 			for _, name := range kept {
 				dirs = append(dirs, side(place, name))
 			}

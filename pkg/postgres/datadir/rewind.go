@@ -11,13 +11,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/pkg/postgres"
 )
 
-// needsCopy is a reason for which no later attempt to rewind can succeed.
+// needsCopy is a reason against a rewind that will not pass by itself.
 type needsCopy struct{ error }
 
 // Rewind takes back the records that the source lacks, after it has saved their WAL. Where that cannot be done it makes a copy.
@@ -61,7 +62,7 @@ func (d *Dir) rewind(ctx context.Context, src Source, progress func(Progress)) (
 	if err != nil {
 		return false, err
 	}
-	name := l.freshName("rewind")
+	name := l.freshName(keptRewind)
 	move := func(plan func(layout, string) ([]step, error)) error {
 		return d.AsOwner(func() error {
 			steps, err := plan(l, name)
@@ -167,9 +168,12 @@ func (d *Dir) saveWAL(ctx context.Context, l layout, p *primary, fork postgres.L
 	files, err := ownerGets(d, func() ([]string, error) {
 		return names(wal, func(name string) bool {
 			start, ok := p.segment.parse(name)
-			return strings.HasSuffix(name, ".history") || ok && start >= p.segment.start(fork) && holdsWAL(filepath.Join(wal, name), start)
+			return len(name) == 16 && strings.HasSuffix(name, ".history") || ok && start >= p.segment.start(fork) && holdsWAL(filepath.Join(wal, name), start)
 		})
 	})
+	// Of the files for one segment, that of the latest timeline has all that counts.
+	slices.SortFunc(files, func(a, b string) int { return cmp.Or(strings.Compare(a[8:], b[8:]), strings.Compare(b, a)) })
+	files = slices.CompactFunc(files, func(a, b string) bool { return len(a) == 24 && a[8:] == b[8:] })
 	if err := cmp.Or(err, p.QueryRowContext(ctx, "select sum(size) from pg_ls_waldir()").Scan(&theirs)); err != nil {
 		return "", err
 	}
@@ -177,10 +181,10 @@ func (d *Dir) saveWAL(ctx context.Context, l layout, p *primary, fork postgres.L
 	// pg_rewind removes the old files last.
 	need[cmp.Or(l.wal, l.data)] += theirs
 	if err := d.checkRoom("a rewind", need); err != nil {
-		return "", err
+		return "", needsCopy{err}
 	}
 	defer d.discard(l)
-	saved = side(l.data, l.freshName("wal"))
+	saved = side(l.data, l.freshName(keptWAL))
 	return saved, d.AsOwner(func() error {
 		err := os.Mkdir(side(l.data, unfinished), 0o700)
 		for _, name := range files {
