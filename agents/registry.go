@@ -37,6 +37,7 @@ var builtins = sync.OnceValue(func() map[[3]string]Agent {
 	add(newMailTo(), "MailTo", ocf, v1)
 	add(newMySQL(), "mysql", ocf)
 	add(newPgsqlms(), "pgsqlms")
+	add(newPostgres(), "postgres")
 	add(newLdirectord(), "ldirectord", ocf, v1)
 	add(newMon(), "mon", v1)
 	add(newLVM(), "LVM", ocf, v1)

@@ -28,7 +28,7 @@ const (
 )
 
 // durableAgents are known to find all their committed data again after a crash. A replica may have less.
-var durableAgents = []string{"pgsqlms", "pgsql", "mysql", "mariadb", "galera", "db2", "drbd", "SAPHana", "SAPHanaController", "sg_persist", "mpathpersist"}
+var durableAgents = []string{"pgsqlms", "pgsql", "postgres", "mysql", "mariadb", "galera", "db2", "drbd", "SAPHana", "SAPHanaController", "sg_persist", "mpathpersist"}
 
 // mayLoseData reports whether a promotable clone has none of these.
 func (r *resource) mayLoseData() bool {

@@ -2,6 +2,7 @@ package link
 
 import (
 	"encoding/binary"
+	"net"
 	"net/netip"
 	"slices"
 
@@ -92,6 +93,31 @@ func (t *Transport) addresses() (strays []Stray, unlisted []string) {
 	slices.SortFunc(strays, func(a, b Stray) int { return slices.Compare([]string{a.Peer, a.Link}, []string{b.Peer, b.Link}) })
 	slices.Sort(unlisted)
 	return strays, unlisted
+}
+
+// own returns, for each link, the addresses of this machine that its ucast lines name, and the first of its interface.
+func (t *Transport) own() (addresses []netip.Addr) {
+	add := func(a netip.Addr) {
+		if a.IsGlobalUnicast() && !slices.Contains(addresses, a) {
+			addresses = append(addresses, a)
+		}
+	}
+	for _, m := range t.media {
+		u, isUDP := m.(*udp)
+		if !isUDP {
+			continue
+		}
+		for _, w := range t.beats.plan.Load().ways {
+			if w.target.medium == m && u.isLocal(bare(w.addr)) {
+				add(bare(w.addr))
+			}
+		}
+		if ifi, err := net.InterfaceByName(u.iface); err == nil {
+			first, _ := u.address(ifi) // it may have none
+			add(first)
+		}
+	}
+	return addresses
 }
 
 // Sender returns the node that has sent a packet, if it is a frame, of whichever cluster,

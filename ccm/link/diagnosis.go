@@ -3,6 +3,7 @@ package link
 import (
 	"encoding/binary"
 	"errors"
+	"net/netip"
 	"time"
 )
 
@@ -21,6 +22,8 @@ type Diagnosis struct {
 	// which they lack that of this node. Both are normal behind NAT.
 	Strays   []Stray  `json:"strays,omitempty"`
 	Unlisted []string `json:"unlisted,omitempty"`
+	// Own are this node's addresses on its links, in the order of ha.cf.
+	Own []netip.Addr `json:"own,omitempty"`
 }
 
 // Probed is what gossip has learned about a node.
@@ -45,7 +48,7 @@ func (c clockOffset) value() time.Duration {
 // Diagnose returns the current diagnosis.
 func (t *Transport) Diagnose() Diagnosis {
 	d := Diagnosis{Closed: map[string]string{}, Gossip: map[string]Probed{}, Rejected: t.sink.drops.recent(3*t.cfg.Keepalive + time.Second)}
-	d.Lossy = t.losses()
+	d.Lossy, d.Own = t.losses(), t.own()
 	d.Strays, d.Unlisted = t.addresses()
 	for _, m := range t.media {
 		if u, ok := m.(*udp); ok {

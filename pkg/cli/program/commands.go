@@ -1,6 +1,7 @@
 package program
 
 import (
+	"fmt"
 	"log/slog"
 	"os"
 	"time"
@@ -25,6 +26,8 @@ import (
 	"github.com/quorate/quorate/pkg/lvs/director"
 	"github.com/quorate/quorate/pkg/lvs/mon"
 	"github.com/quorate/quorate/pkg/migrate/pcmkimport"
+	"github.com/quorate/quorate/pkg/postgres/control"
+	"github.com/quorate/quorate/pkg/postgres/supervisor"
 	"github.com/quorate/quorate/pkg/test/demo"
 	"github.com/quorate/quorate/pkg/test/lab"
 	"github.com/quorate/quorate/pkg/test/labrun"
@@ -128,6 +131,7 @@ func commands() []entry {
 		{name: "corosync-cmapctl", group: forAgents, new: crm.NewCmapctl},
 
 		{name: guard.Command, group: internal, run: runGuard},
+		{name: control.Command, group: internal, run: runSupervisor},
 		{name: lab.InitArg, group: internal, run: func(_ *cli.Env, args []string) int { return lab.InitMain(args) }},
 	}
 }
@@ -144,6 +148,14 @@ func runGuard(env *cli.Env, args []string) int {
 	log := newPromptLog(guardLog(env.Stderr))
 	defer log.Close(time.Second)
 	return guard.Main(args, daemon.NewLogger(log, slog.LevelInfo).With("component", "guard"))
+}
+
+func runSupervisor(env *cli.Env, _ []string) int {
+	if err := supervisor.Run(env.RunDir); err != nil {
+		fmt.Fprintln(env.Stderr, err)
+		return 1
+	}
+	return 0
 }
 
 func runAgent(env *cli.Env, args []string) int {

@@ -143,11 +143,11 @@ func addressConstraints(name string) []*cib.Element {
 	}
 }
 
-// readConstraints give each rank more than the stickiness of the read address.
+// readConstraints give each rank more than the stickiness of the read address. Only a running server has a rank.
+// A colocation with the clone would add these scores to those for the promotion.
 func readConstraints(name string) []*cib.Element {
 	address, rank := ReadAddressID(name), ReadAttribute(name)
 	return []*cib.Element{
-		cib.New("rsc_colocation", "id", address+"-with-server", "rsc", address, "with-rsc", CloneID(name), "score", "INFINITY"),
 		location(address+"-unfit", address, "-INFINITY", "or", [3]string{rank, "not_defined"}, [3]string{rank, "eq", "0"}),
 		location(address+"-primary", address, "1000", "and", [3]string{rank, "eq", "2"}),
 		location(address+"-standby", address, "2000", "and", [3]string{rank, "eq", "3"}),

@@ -1,0 +1,79 @@
+package supervisor
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/pkg/postgres"
+	"github.com/quorate/quorate/pkg/postgres/definition"
+)
+
+// reporting is what was last published.
+type reporting struct {
+	// gist is the status without what changes all the time.
+	gist     string
+	reported time.Time
+}
+
+func (s *supervisor) status(report postgres.Report) definition.Status {
+	status := definition.Status{Report: report, Addresses: s.view.addresses, Error: s.trouble(), KeptAside: s.keptAside}
+	if s.job != nil {
+		p, _ := s.job.progress.get()
+		if status.Progress = (definition.Progress{Done: p.Done, Total: p.Total}); p.Copying {
+			status.State = postgres.Copying
+		}
+	}
+	if report.State != postgres.Primary && report.State != postgres.Standby {
+		return status
+	}
+	o := s.seen
+	status.Version, status.Started, status.Limits, status.LostSlots = s.survey.Version, o.Started.UTC(), s.survey.Limits, s.lostSlots
+	status.Applied, status.PendingRestart = s.applied, s.survey.PendingRestart
+	if report.State == postgres.Standby {
+		status.Replayed, status.ReplayDelay, status.Streaming = o.Replayed, o.ReplayDelay.Round(time.Second), o.Streaming
+		return status
+	}
+	status.WaitsFor, status.Lags = o.WaitsFor, map[string]definition.Lag{}
+	for _, w := range o.Senders {
+		if _, ours := s.peers[w.Name]; ours && w.Flushed > 0 {
+			status.Lags[w.Name] = definition.Lag{Flush: max(0, int64(o.Position.LSN-w.Flushed)), Replay: max(0, int64(o.Position.LSN-w.Replayed))}
+		}
+	}
+	return status
+}
+
+func gist(s definition.Status) string {
+	lags := map[string]definition.Lag{}
+	for node := range s.Lags {
+		lags[node] = definition.Lag{}
+	}
+	s.Position.LSN, s.Replayed, s.ReplayDelay, s.Progress, s.Lags = 0, 0, 0, definition.Progress{}, lags
+	return s.Encode()
+}
+
+// report publishes a decision. Positions alone are news only during an election.
+func (s *supervisor) report(d postgres.Decision) {
+	p, _ := s.daemon.wanted.get()
+	last, status, interval := p, s.status(d.Report), surveyInterval
+	if s.job != nil {
+		interval = time.Second
+	}
+	if now := gist(status); now != s.gist {
+		s.gist, s.reported = now, time.Time{}
+		s.stir()
+	}
+	if text := status.Encode(); text != p.status && (s.record.Candidate != "" || time.Since(s.reported) > interval) {
+		p.status, s.reported = text, time.Now()
+	}
+	// A server that loads no settings could not stop waiting for a standby, so any other is the better primary.
+	if s.survey.Mistake != "" && !s.promoted() {
+		d.Score = min(d.Score, 2)
+	}
+	if s.failure != "" {
+		d.Score, d.ReadRank = postgres.Ineligible, 0
+	}
+	p.connection, p.score, p.rank, p.failed = s.view.connection, strconv.Itoa(d.Score), strconv.Itoa(d.ReadRank), s.failure != ""
+	if p != last {
+		s.daemon.wanted.set(p)
+	}
+}
