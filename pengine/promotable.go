@@ -101,6 +101,7 @@ func (s *scheduler) setInstanceRoles(r *resource) {
 		s.instancePriority(r, c)
 	}
 	s.sortPromotable(r)
+	s.preferSwitchover(r)
 	promoted := 0
 	for _, c := range r.children {
 		where := "none"
@@ -166,11 +167,7 @@ func (s *scheduler) instancePriority(clone, r *resource) {
 	next := r.state(false)
 	switch next {
 	case roleStarted, roleUnknown:
-		score, ok := s.promotionScore(r, n)
-		if !ok {
-			score = -1
-		}
-		r.priority = int(score)
+		r.priority = int(s.effectiveScore(r, n))
 	case roleUnpromoted, roleStopped:
 		r.priority = int(-Infinity)
 	}

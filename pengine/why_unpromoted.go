@@ -26,6 +26,8 @@ func (s *scheduler) promotionObstacle(in *resource, n *node) string {
 		return "target-role is Unpromoted"
 	case !in.is(rManaged):
 		return "it is unmanaged"
+	case s.databaseRefusal(in, n) != "":
+		return s.databaseRefusal(in, n)
 	case in.sortIndex >= 0:
 		return "promoted-max or the lack of quorum forbids it"
 	}

@@ -19,7 +19,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.resource }} should run and does not"}
       - alert: QuorateServiceDown
-        expr: max by (cluster, code) (quorate_findings{level="down", code=~"not-promoted|load-balancing"}) > 0
+        expr: max by (cluster, code) (quorate_findings{level="down", code=~"not-promoted|no-primary|commits-wait|load-balancing"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "A service is down ({{ $labels.code }}); run quorate status"}
@@ -33,6 +33,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "A failover from {{ $labels.lost }} would not work; run quorate why {{ $labels.lost }}"}
+      - alert: QuorateStandbyLags
+        expr: max by (cluster, database, node) (quorate_postgres_lag_bytes) > 1e9
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.database }} on {{ $labels.node }} is more than 1 GB behind; run quorate postgres status"}
       - alert: QuorateLeaseMarginLow
         expr: min_over_time(quorate_lease_margin_seconds[5m]) > 0 < quantile_over_time(0.5, quorate_lease_margin_seconds[1h]) / 3
         labels: {severity: warning}

@@ -167,7 +167,8 @@ func (a *assessment) stranded(l Loss, named map[[2]string]bool) {
 	var order []group
 	members := map[group][]loss.Effect{}
 	for _, e := range l.Effects {
-		if !e.Fails() {
+		// A database tells by itself that it has no standby in sync, and knows whether one is on its way.
+		if !e.Fails() || slices.ContainsFunc(e.Reasons, func(r loss.Reason) bool { return r.Cause == finding.NotInSync }) {
 			continue
 		}
 		g := group{e.Outcome, Reasons(e.Reasons)}

@@ -45,6 +45,8 @@ type Report struct {
 	Resources      []Resource         `json:"resources"`
 	FenceTests     []client.FenceTest `json:"fence_tests,omitempty"`
 	Directors      []lvs.Report       `json:"directors,omitempty"`
+	// Databases are for the metrics; "quorate postgres status" prints them.
+	Databases []Database `json:"-"`
 	// Losses is what the loss of each online node would do, if that was worked out.
 	Losses []Loss `json:"losses,omitempty"`
 	// Unproved says in one line which failovers rest on checks that are missing.
@@ -178,7 +180,9 @@ func Assess(in Input) (*Report, error) {
 	a.links()
 	a.deafPeers()
 	a.carriers()
+	a.readDatabases()
 	a.resources()
+	a.databases()
 	a.blockedStops()
 	a.silentMembers()
 	a.failover()

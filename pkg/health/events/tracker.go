@@ -97,6 +97,11 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	}
 	hadQuorum := t.view.Quorum
 	t.membership(s)
+	for _, cause := range requests(s.Root) {
+		if s.Changed && !slices.Contains(t.causes, cause) {
+			t.causes = append(t.causes, cause)
+		}
+	}
 	switch {
 	case hadQuorum && !s.View.Quorum:
 		e := Note(t.Self, s.Time, append([]string{t.Self + " lost quorum"}, t.causes...)...)

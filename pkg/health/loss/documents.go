@@ -104,7 +104,7 @@ func (c *cluster) ideal(lost pengine.Node) *cib.Element {
 	}
 	transient := cib.New("transient_attributes").WithChild(cib.New("instance_attributes", "id", "#ideal").WithChildren(attributes...))
 	old := c.Root.First("status")
-	status := slices.DeleteFunc(slices.Clone(old.Children), func(e *cib.Element) bool { return e.Name == "node_state" })
+	status := slices.DeleteFunc(slices.Clone(old.Children), func(e *cib.Element) bool { return e.Name == "node_state" || e.Name == "registers" })
 	for _, n := range c.nodes {
 		state := cib.New("node_state", "id", n.ID(), "uname", n.Name(), "in_ccm", "true", "crmd", "online", "join", "member", "expected", "member").WithChild(transient)
 		if n == lost {

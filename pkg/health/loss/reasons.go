@@ -47,7 +47,7 @@ func (c *cluster) unfit() (out []Reason) {
 				}
 			}
 		}
-		if p := c.plan[id]; len(p.promoted) > 0 && first.Parent().Promotable() {
+		if p := c.plan[id]; len(p.promoted) > 0 && first.Parent().Promotable() && !first.IsPostgres() { // it needs only some standbys in sync
 			for _, node := range without(p.active, p.promoted) {
 				if r, low := c.lowScore(id, c.res.FindNode(node)); low && !chosen[node] {
 					out = append(out, r)

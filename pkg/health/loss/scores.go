@@ -30,6 +30,11 @@ func (c *cluster) lowScore(id string, n pengine.Node) (Reason, bool) {
 		r, _ = c.noReplica(id, n.Name())
 		return r, true
 	}
+	if first := c.instances[id][0]; first.IsPostgres() {
+		refusal := c.res.PromotionRefusal(id, n.Name())
+		r.Cause, r.Text, r.Remedy = finding.NotInSync, id+" cannot be promoted: "+refusal, "quorate postgres status "+id
+		return r, refusal != ""
+	}
 	if !set {
 		r.Text, r.early = id+" has no promotion score", c.settles(id, n.Name()) || !c.runsOn(id, n.Name())
 		return r, true

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/postgres"
 )
 
 // collector exposes one sample.
@@ -25,7 +26,7 @@ type collector struct {
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c collector) Collect(ch chan<- prometheus.Metric) {
-	for _, part := range []func(output){c.cluster, c.links, c.failover, c.fencing, c.realServers} {
+	for _, part := range []func(output){c.cluster, c.links, c.failover, c.fencing, c.realServers, c.databases} {
 		part(ch)
 	}
 	if !c.asText {
@@ -203,6 +204,30 @@ func (c collector) realServers(out output) {
 				weight(float64(s.Weight), values...)
 				connections(float64(s.Active), values...)
 			}
+		}
+	}
+}
+
+// databases has the series of every server, since only the primary knows the lags.
+func (c collector) databases(out output) {
+	labels := []string{"database", "node"}
+	role := out.family("postgres_role", "What a PostgreSQL server runs as.", "database", "node", "role")
+	timeline := out.family("postgres_timeline", "Its timeline.", labels...)
+	inSync := out.family("postgres_in_sync", "Whether it is the primary or a standby that may be promoted.", labels...)
+	lag := out.family("postgres_lag_bytes", "How much of the primary's WAL a connected standby has yet to replay.", labels...)
+	delay := out.family("postgres_replay_delay_seconds", "How long the WAL that a standby replays has waited.", labels...)
+	for _, d := range c.Report.Databases {
+		for node, s := range d.Statuses {
+			role(one(s.State == postgres.Primary), d.Name, node, "primary")
+			role(one(s.State == postgres.Standby), d.Name, node, "standby")
+			timeline(float64(s.Position.Timeline), d.Name, node)
+			inSync(one(d.Record.InSync(node)), d.Name, node)
+			if s.State == postgres.Standby {
+				delay(s.ReplayDelay.Seconds(), d.Name, node)
+			}
+		}
+		for node, behind := range d.Statuses[d.Record.Primary].Lags {
+			lag(float64(behind.Replay), d.Name, node)
 		}
 	}
 }

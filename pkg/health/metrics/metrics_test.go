@@ -17,6 +17,8 @@ import (
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/postgres"
+	"github.com/quorate/quorate/pkg/postgres/definition"
 )
 
 func scrape() string {
@@ -30,6 +32,9 @@ func scrape() string {
 			Resources:  []health.Resource{{ID: "vip", State: health.Running, Nodes: []string{"a"}, FailCounts: map[string]int{"a": 2}}},
 			Losses:     []health.Loss{{Loss: loss.Loss{Node: "a", Effects: []loss.Effect{{Resource: "vip", Outcome: loss.Nowhere}}}}, {Loss: loss.Loss{Node: "c"}}},
 			FenceTests: []client.FenceTest{{Device: "pdu", Target: "b", From: "a", Error: "no answer"}},
+			Databases: []health.Database{{Name: "db", Record: postgres.Record{Primary: "a"}, Statuses: map[string]definition.Status{
+				"a": {State: postgres.Primary, Lags: map[string]definition.Lag{"b": {Replay: 7}}},
+				"b": {State: postgres.Standby, Position: postgres.Position{Timeline: 2}}}}},
 			Directors: []lvs.Report{{Node: "a", Services: []lvs.ServiceReport{{Name: `w"w`, Protocol: "tcp",
 				Servers: []lvs.ServerReport{{Address: "192.0.2.1:80", State: lvs.Up}}}}}}}}
 	w := httptest.NewRecorder()
@@ -45,6 +50,10 @@ func TestValues(t *testing.T) {
 		`finding_causes{cause="disk-full",code="problem"} 1`,
 		`failover_possible{lost="a"} 0`,
 		`failover_possible{lost="c"} 1`,
+		`postgres_role{database="db",node="a",role="primary"} 1`,
+		`postgres_timeline{database="db",node="b"} 2`,
+		`postgres_in_sync{database="db",node="b"} 0`,
+		`postgres_lag_bytes{database="db",node="b"} 7`,
 		`link_up{link="eth1",peer="b"} 0`,
 		`resource_state{resource="vip",state="running"} 1`,
 		`resource_state{resource="vip",state="failed"} 0`,

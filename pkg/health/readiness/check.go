@@ -95,6 +95,8 @@ func (c *check) run(ctx context.Context) {
 	switch {
 	case c.op.Type == "Filesystem":
 		c.checkMount(ctx)
+	case c.isDatabase():
+		c.needDatabasePort(ctx)
 	case c.link != "":
 		c.checkLink()
 	case s != nil && c.ok():

@@ -1,0 +1,34 @@
+package finding
+
+const postgres section = "PostgreSQL"
+
+const showServers = "quorate postgres status $database"
+
+// What is wrong with a database of ocf:quorate:postgres.
+var (
+	NoPrimary = postgres.declare(Kind{code: "no-primary", level: Down, meaning: "no server accepts writes",
+		args: "database why", subject: "database", text: "$database has no writable primary: $why", remedy: showServers})
+	AwaitsLastCommits = NoPrimary.variant(Kind{args: "database why nodes",
+		remedy: "bring back the server on $nodes; if it is lost for good, and its commits with it: quorate postgres switchover $database NODE --accept-data-loss"})
+	CommitsWait = postgres.declare(Kind{code: "commits-wait", level: Down, meaning: "commits wait for a standby, and none is connected",
+		args: "database node", subject: "database", text: "commits to $database on $node wait for a standby, and none is connected",
+		remedy: "bring back a standby; with durability strict, this goes on without one: quorate postgres set $database --durability sync"})
+	NoSyncStandby = postgres.declare(Kind{code: "no-sync-standby", level: Degraded, mild: Warning, meaning: "no standby could be promoted; a warning while one starts, is copied or catches up",
+		args: "database node", subject: "database", text: "$database has no standby in sync: if $node fails, none is promoted", remedy: showServers})
+
+	ServerFault = postgres.declare(Kind{code: "database-server", level: Degraded, meaning: "a server reports an error, does not replicate, or has data that cannot follow the primary",
+		args: "database node what", subject: "database", object: "node", text: "$database on $node $what", remedy: showServers})
+	ServerDataUnfit = ServerFault.variant(Kind{remedy: "if you do not need that data, this sets it aside and makes a new copy: quorate postgres rebuild $database $node"})
+	ServerBusy      = postgres.declare(Kind{code: "database-busy", level: Warning, meaning: "a server starts or stops, or is being created, copied or rewound",
+		args: "database node what", subject: "database", object: "node", text: "$database on $node is $what", remedy: "wait; " + showServers + " shows the progress"})
+	BadDefinition = postgres.declare(Kind{code: "database-definition", level: Degraded, meaning: "a part of a definition that was edited by hand is not applied",
+		args: "database why", subject: "database", text: "the definition of $database is not applied in full: $why", remedy: "correct it with quorate postgres set $database"})
+
+	SlotNotCarried = postgres.declare(Kind{code: "replication-slot", level: Warning, meaning: "a replication slot of yours is not carried over to a new primary, or is unused and holds or has lost WAL",
+		args: "database node slots", subject: "database", object: "node", text: "a change of the primary of $database does not carry over these replication slots: $slots (seen on $node)",
+		remedy: "create them again after each one; from PostgreSQL 17 on, create logical slots with failover = true"})
+	PendingRestart = postgres.declare(Kind{code: "pending-restart", level: Warning, meaning: "a changed setting needs a restart",
+		args: "database node settings", subject: "database", object: "node", text: "$database on $node needs a restart to apply $settings", remedy: "quorate postgres restart $database"})
+	KeptAside = postgres.declare(Kind{code: "kept-aside", level: Warning, meaning: "a copy or a rewind has kept earlier data or diverged WAL",
+		args: "database node directories", subject: "database", object: "node", text: "$database on $node keeps earlier data in $directories", remedy: "delete that when you no longer need it"})
+)

@@ -1,0 +1,23 @@
+package events
+
+import (
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/postgres/definition"
+)
+
+// requests returns what administrators have asked of databases in their records. Such a request is gone
+// when the promotion has ended, and the scores that it changes would be taken for the cause.
+func requests(root *cib.Element) (causes []string) {
+	if root.Path("status", "registers") == nil {
+		return nil
+	}
+	for _, name := range definition.Names(root) {
+		switch state, _ := definition.ReadState(root, name); { // the status reports a record that cannot be read
+		case state.Record.Wanted != "":
+			causes = append(causes, "a switchover of "+name+" to "+state.Record.Wanted+" was requested")
+		case state.Record.Exists() && state.Record.Stamp == "": // as Record.Forced leaves it
+			causes = append(causes, "an administrator made "+state.Record.Primary+" the primary of "+name+", although it may lack commits")
+		}
+	}
+	return causes
+}
