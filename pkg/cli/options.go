@@ -41,6 +41,10 @@ func Abbreviated(cmd *cobra.Command) { cmd.Annotations = map[string]string{abbre
 // one page here, and the version. The value of an option is never taken for an option.
 func spelledOut(cmd *cobra.Command, args []string) (out []string, version bool) {
 	out = make([]string, 0, len(args)) // for nil cobra would take those of the process
+	addressed := cmd
+	if sub, _, err := cmd.Find(args); err == nil {
+		addressed = sub
+	}
 	for i := 0; i < len(args); i++ {
 		if args[i] == "--" {
 			return append(out, args[i:]...), false
@@ -49,7 +53,7 @@ func spelledOut(cmd *cobra.Command, args []string) (out []string, version bool) 
 		switch {
 		case o == nil && (strings.HasPrefix(word, "--help-") || word == "-?"):
 			return []string{"--help"}, false
-		case o == nil && (word == "--version" || word == "-$") && cmd.Flags().Lookup("version") == nil:
+		case o == nil && (word == "--version" || word == "-$") && addressed.Flags().Lookup("version") == nil:
 			return nil, true
 		case o == nil, complete, i+1 == len(args):
 		case o.NoOptDefVal == "":

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/postgres/survey"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -84,6 +85,8 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 		go func() { later(adminAnswer(d.editHACF(from, &r))) }()
 	case adminapi.TestAlert:
 		go func() { later(adminAnswer(nil, d.observer.alerts.test(r.Alert))) }()
+	case adminapi.SurveyPostgres:
+		go func() { later(adminAnswer(surveyPostgres(r.Survey), nil)) }()
 	case adminapi.MergeSecrets:
 		go func() { later(adminAnswer(nil, d.mergeSecrets(r.Sealed))) }()
 	default:
@@ -102,6 +105,15 @@ func (d *Daemon) describeNode() *adminapi.Reply {
 		r.Stamp = node.Stamp()
 	}
 	return r
+}
+
+func surveyPostgres(q *adminapi.Survey) *adminapi.Reply {
+	if q == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askTimeout*9/10)
+	defer cancel()
+	return &adminapi.Reply{Surveyed: survey.Run(ctx, *q)}
 }
 
 func adminAnswer(r *adminapi.Reply, err error) *client.Response {

@@ -160,7 +160,7 @@ func (c *Core) score(in Input, all Reports) int {
 	case l.State != Standby || !all.Eligible(r, c.self):
 		return Ineligible
 	case r.Wanted == c.self:
-		return scoreWanted
+		return ScoreWanted
 	case r.Primary == c.self:
 		return scoreLastPrimary
 	}

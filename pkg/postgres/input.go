@@ -136,5 +136,6 @@ const (
 	// The last primary needs no election, and no other server has to be rewound.
 	scoreLastPrimary = 900
 	scorePrimary     = 1000
-	scoreWanted      = 100000
+	// ScoreWanted is that of the target of a switchover.
+	ScoreWanted = 100000
 )

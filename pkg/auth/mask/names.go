@@ -28,6 +28,10 @@ func Secret(name string) bool {
 	if parts := strings.SplitN(name, ".", 3); len(parts) == 3 && parts[0] == "lvs" {
 		name = parts[2]
 	}
+	// Of PostgreSQL's own settings, only this has a word in its name and may hold a secret.
+	if setting, ok := strings.CutPrefix(name, "postgres.set."); ok && !strings.Contains(setting, ".") {
+		return setting == "ssl_passphrase_command"
+	}
 	for _, h := range harmless {
 		name = strings.ReplaceAll(name, h, " ")
 	}

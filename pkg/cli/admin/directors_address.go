@@ -17,10 +17,10 @@ import (
 
 // addressObjections tries new and changed floating addresses on this node. One that cannot
 // start would drag the addresses that are tied to it from director to director. A node
-// that is no director need not have their networks.
-func addressObjections(ctx context.Context, live, want *cib.Element, reports []lvs.Report) (out []string) {
+// that is not among their possible holders need not have their networks.
+func addressObjections(ctx context.Context, live, want *cib.Element, holders []string, remedy string) (out []string) {
 	self, _ := os.Hostname()
-	directs := slices.ContainsFunc(reports, func(r lvs.Report) bool { return strings.EqualFold(r.Node, self) })
+	mayHold := slices.Contains(holders, strings.ToLower(self))
 	before, after := lvs.NewEditor(live), lvs.NewEditor(want)
 	nets := LocalNetworks()
 	for _, a := range after.Addresses() {
@@ -30,8 +30,8 @@ func addressObjections(ctx context.Context, live, want *cib.Element, reports []l
 		}
 		own, near := nets.Around(a)
 		switch err := placeable(ctx, a, nic); {
-		case err != "" && directs:
-			out = append(out, fmt.Sprintf("the address cannot start on this node: %s; check the address and --nic", err))
+		case err != "" && mayHold:
+			out = append(out, fmt.Sprintf("the address cannot start on this node: %s; %s", err, remedy))
 		case !isNew || !near:
 		case a.Is4() && own.Bits() < 31 && (a == own.Addr() || !own.Contains(a.Next())):
 			out = append(out, fmt.Sprintf("%s is the network or broadcast address of %s; choose another", a, own))

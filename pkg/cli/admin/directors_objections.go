@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/lvs"
@@ -44,7 +45,11 @@ func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 		}
 	}
 	if probe {
-		out = append(out, addressObjections(ctx, live, want, reports)...)
+		var directors []string
+		for _, r := range reports {
+			directors = append(directors, strings.ToLower(r.Node))
+		}
+		out = append(out, addressObjections(ctx, live, want, directors, "check the address and --nic")...)
 	}
 	return out
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/postgres/definition"
+	"github.com/quorate/quorate/pkg/postgres/overview"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -66,6 +68,9 @@ func (a *applier) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { a.client.Close() }()
+	a.file.Installed = func(live *cib.Element, s definition.Spec) (int, error) {
+		return databases(&a.Runner).Version(ctx, live, s)
+	}
 	for attempts, done := new(edit.Attempts), false; !done; {
 		if done, err = a.step(ctx); attempts.Again(ctx, err) {
 			done = false
@@ -250,6 +255,8 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 	if probe := !a.DryRun && !a.Force; !a.prepared {
 		unstored := slices.ContainsFunc(w.secrets, func(s secret) bool { return s.Resource == lvs.DirectorID })
 		objections = append(objections, Objections(ctx, p.Live, p.Want, probe && !unstored)...)
+		rejected, err := checkDatabases(ctx, &a.Runner, p.Live, p.Want)
+		return append(objections, rejected...), err
 	}
 	return objections, nil
 }
@@ -262,8 +269,15 @@ func removed(c *edit.Change) (names []string) {
 			names = append(names, "virtual service "+s.Name)
 		}
 	}
+	var parts []string
+	for _, name := range lacking(c.Want, c.Live) {
+		parts = append(parts, definition.ResourceIDs(name)...)
+	}
 	for _, e := range c.Dropped() {
-		if e.ID() != lvs.DirectorID && (!lvs.Managed(e) || len(names) == 0) {
+		switch {
+		case definition.IsServer(e):
+			names = append(names, "database "+e.ID())
+		case e.ID() != lvs.DirectorID && (!lvs.Managed(e) || len(names) == 0) && !slices.Contains(parts, e.ID()):
 			names = append(names, "resource "+e.ID())
 		}
 	}
@@ -320,6 +334,11 @@ func (a *applier) prepare(ctx context.Context, w *work) error {
 		a.client.Close()
 		a.client = again
 	}
+	for _, name := range lacking(w.change.Live, w.Want) {
+		if err := databases(&a.Runner).EnsurePassword(ctx, name); err != nil {
+			return err
+		}
+	}
 	return a.storeSecrets(ctx, w.secrets)
 }
 
@@ -361,10 +380,19 @@ func (a *applier) finish(ctx context.Context, w *work) (stored bool, err error) 
 			a.forget(ctx, t)
 		}
 	}
+	for _, name := range lacking(p.Want, p.Live) {
+		if d, err := overview.Look(p.Live, name); err == nil {
+			forgetDatabase(ctx, &a.Runner, d)
+		}
+	}
 	if a.NoWait {
 		return true, nil
 	}
 	p.Touched = w.change.Differing()
+	// A database comes first: until it has a primary, the cluster plans nothing for what depends on that.
+	if err := awaitDatabases(ctx, &a.Runner, p); err != nil {
+		return true, err
+	}
 	_, err = a.Await(ctx, a.client, p)
 	if after := lvs.Stored(p.Want); err == nil && len(after.Services) > 0 && after.Revision() != lvs.Stored(p.Live).Revision() {
 		var reports []lvs.Report

@@ -22,16 +22,16 @@ default check is tcp for a TCP service and ping for others.
 
 Kinds of checks: ` + lvs.CheckKinds + "."
 
-// definition holds the flags that add and set share.
-type definition struct {
+// serviceFlags holds the flags that add and set share.
+type serviceFlags struct {
 	flags                  *pflag.FlagSet
 	reals, checks, removed []string
 	sync, withoutQuorum    string
 	syncID                 int
 }
 
-func bindServiceDefinition(f *pflag.FlagSet) *definition {
-	d := &definition{flags: f}
+func bindServiceDefinition(f *pflag.FlagSet) *serviceFlags {
+	d := &serviceFlags{flags: f}
 	f.SortFlags = false
 	f.StringArrayVar(&d.reals, "real", nil, "a real `SERVER`; repeat for each")
 	f.StringArrayVar(&d.checks, "check", nil, "a `CHECK` of each real server; if repeated, all must pass")
@@ -46,7 +46,7 @@ func bindServiceDefinition(f *pflag.FlagSet) *definition {
 }
 
 // quorumChoice returns the value of --without-quorum, or "" if the flag is not given.
-func (d *definition) quorumChoice() string {
+func (d *serviceFlags) quorumChoice() string {
 	if !d.flags.Changed("without-quorum") {
 		return ""
 	}
@@ -54,7 +54,7 @@ func (d *definition) quorumChoice() string {
 }
 
 // applyTo changes what the flags name.
-func (d *definition) applyTo(setup *lvs.Setup, s *lvs.Service) error {
+func (d *serviceFlags) applyTo(setup *lvs.Setup, s *lvs.Service) error {
 	for _, x := range lvs.Settings {
 		if f := d.flags.Lookup(x.Name); f.Changed {
 			s.Settings[x.Name] = f.Value.String()

@@ -57,6 +57,7 @@ func commands() []entry {
 		{name: "alert", group: changes, new: admin.NewAlert},
 		{name: "cib", group: changes, new: admin.NewCIB},
 		{name: "lvs", group: changes, new: admin.NewLVS},
+		{name: "postgres", group: changes, new: admin.NewPostgres},
 		{name: "import", group: changes, new: admin.NewImport},
 		{name: "import pacemaker", new: pcmkimport.New},
 

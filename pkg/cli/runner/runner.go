@@ -31,6 +31,8 @@ type Runner struct {
 	DryRun, Force, NoWait bool
 	Timeout               time.Duration
 	Why                   string
+	// Prepare, if set, is called before a change is stored, once nothing speaks against it.
+	Prepare func(*edit.Proposal) error
 	// partial: the last document was only what the account may read.
 	partial bool
 	// probed: the new addresses of this change have been probed. That takes too long to repeat at each attempt.
@@ -94,6 +96,11 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Ch
 		if r.DryRun {
 			r.preview(p)
 			return nil, nil
+		}
+		if r.Prepare != nil {
+			if err := r.Prepare(p); err != nil {
+				return nil, err
+			}
 		}
 		if err = r.Store(ctx, c, p); attempts.Again(ctx, err) {
 			continue

@@ -31,6 +31,8 @@ const (
 	// Describe and SetTimers are no fields of Inspect and EditHACF, so that an older member refuses them.
 	Describe  Action = "describe"
 	SetTimers Action = "set-timers"
+	// SurveyPostgres without a Survey only shows that a member is not too old for a database.
+	SurveyPostgres Action = "survey-postgres"
 )
 
 // Actions of the local daemon only.
@@ -52,6 +54,8 @@ type Request struct {
 	Timers Timers `json:"timers,omitempty"`
 	// Alert is for TestAlert.
 	Alert string `json:"alert,omitempty"`
+	// Survey is for SurveyPostgres.
+	Survey *Survey `json:"survey,omitempty"`
 	// Gone is for Recover.
 	Gone []string `json:"gone,omitempty"`
 	// Secrets is for SetSecrets, Sealed for MergeSecrets.
@@ -76,6 +80,8 @@ type Reply struct {
 	Stale bool `json:"stale,omitempty"`
 	// Host answers Describe, with the ha.cf that the daemon runs by.
 	Host *Host `json:"host,omitempty"`
+	// Surveyed answers SurveyPostgres.
+	Surveyed *Surveyed `json:"surveyed,omitempty"`
 	// History is a copy of history.db.
 	History []byte `json:"history,omitempty"`
 }

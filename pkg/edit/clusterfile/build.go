@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/postgres/definition"
 )
 
 const bootstrapOptions = "cib-bootstrap-options"
@@ -33,10 +34,11 @@ type Result struct {
 type builder struct {
 	problems
 	Result
-	ctx     context.Context
-	catalog *agentmeta.Catalog
-	now     time.Time
-	top     *value
+	ctx       context.Context
+	catalog   *agentmeta.Catalog
+	now       time.Time
+	top       *value
+	installed func(*cib.Element, definition.Spec) (int, error)
 	// live gives the nodes, and the names of what is generated. With offline it is made up.
 	live    *cib.Element
 	offline bool
@@ -47,7 +49,7 @@ type builder struct {
 }
 
 func (f *File) builder(ctx context.Context, live *cib.Element, catalog *agentmeta.Catalog) *builder {
-	return &builder{problems: problems{file: f.Name}, ctx: ctx, catalog: catalog, now: time.Now(), top: f.top, live: live, lines: map[string]int{}}
+	return &builder{problems: problems{file: f.Name}, ctx: ctx, catalog: catalog, now: time.Now(), top: f.top, installed: f.Installed, live: live, lines: map[string]int{}}
 }
 
 // Build works out the configuration that the file describes for a live document. Without one, it
@@ -108,7 +110,7 @@ func (f *File) imagined() *cib.Element {
 	for _, m := range f.Membership().Nodes {
 		names = append(names, m.Name)
 	}
-	for _, entry := range slices.Concat(f.top.get("resources").all(), f.top.get("fence").all(), f.top.get("lvs").all()) {
+	for _, entry := range slices.Concat(f.top.get("resources").all(), f.top.get("fence").all(), f.top.get("lvs").all(), f.top.get("postgres").all()) {
 		for _, word := range slices.Concat(entry.get("prefer").names(), entry.get("avoid").names(), entry.get("node").names()) {
 			if name, _, _ := strings.Cut(word, "="); f.top.get("nodes") == nil && !slices.Contains(names, name) {
 				names = append(names, name)

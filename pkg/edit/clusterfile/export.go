@@ -92,6 +92,8 @@ type exporter struct {
 	forms   map[object]form
 	// services and serving tell whether virtual services, and checks and failback, have their short forms.
 	services, serving bool
+	// databases has the resources that the short forms of databases generate, by id.
+	databases map[string]*cib.Element
 	// allGeneral is the last resort.
 	allGeneral bool
 	// primitives keeps the short forms between attempts.
@@ -103,6 +105,7 @@ func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog
 	x := &exporter{matcher: newMatcher(root), ctx: ctx, root: root, catalog: catalog, members: m, use: use, forms: map[object]form{}, serving: true, primitives: map[string]*value{}}
 	setup, err := lvs.Read(root)
 	x.services = err == nil && len(setup.Services) > 0
+	x.databases = databaseObjects(root)
 	for {
 		top := x.file()
 		built, err := x.rebuild(top)
@@ -113,6 +116,8 @@ func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog
 			}
 		}
 		switch {
+		case slices.ContainsFunc(missing, func(o object) bool { return x.databases[o.id] != nil }), len(missing) == 0 && len(x.databases) > 0:
+			x.databases = nil
 		case x.lengthen(missing):
 		case x.spellOutAddresses():
 		case x.serving:
@@ -222,7 +227,7 @@ func (x *exporter) file() *value {
 	top.set("options", pairsValue(options).asBlock())
 	top.set("defaults", block().set("meta", x.defaults("rsc_defaults", rest)).set("op", x.defaults("op_defaults", rest)))
 	top.set("fence", r.fence).set("resources", r.resources)
-	top.set("lvs", r.services).set("alerts", x.alerts(rest))
+	top.set("lvs", r.services).set("postgres", r.databases).set("alerts", x.alerts(rest))
 	rest["constraints"] = r.constraints
 	for _, name := range []string{"fencing-topology", "acls", "tags"} {
 		rest[name] = x.children(name)

@@ -15,7 +15,7 @@ import (
 
 // written is one attempt at the resources. The short forms in it are guesses, which a build then tests.
 type written struct {
-	fence, resources, services *value
+	fence, resources, services, databases *value
 	// constraints are those in the general form.
 	constraints []*cib.Element
 	// entries has the entry that takes the constraints of a resource.
@@ -23,9 +23,13 @@ type written struct {
 }
 
 func (x *exporter) resources() *written {
-	w := &written{fence: block(), resources: block(), services: block(), entries: map[string]*value{}}
+	w := &written{fence: block(), resources: block(), services: block(), databases: block(), entries: map[string]*value{}}
 	var all []field
 	for _, top := range x.children("resources") {
+		if x.databases[top.ID()] != nil {
+			all = append(all, x.generatedByDatabase(top, w)...)
+			continue
+		}
 		o := object{"resources", top.ID()}
 		generated := x.serving && edit.Generated(top) || x.services && (top.ID() == lvs.CloneID || lvs.Managed(top))
 		if x.forms[o] == implied && (!generated || x.allGeneral) {

@@ -9,14 +9,18 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/config/diag"
+	"github.com/quorate/quorate/pkg/postgres/definition"
 )
 
 // File is a cluster file whose keys are all known and whose values have the right form.
 // The keys are sorted, because their order means nothing in YAML.
 type File struct {
 	Name string
-	top  *value
+	// Installed, if set, finds the version for a new database that names none.
+	Installed func(live *cib.Element, s definition.Spec) (int, error)
+	top       *value
 }
 
 // Parse reads a file. The error is [diag.Errors].

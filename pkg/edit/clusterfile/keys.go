@@ -125,6 +125,7 @@ func fileShape() *shape {
 		{"fence", "the fence devices, or the word disable", &shape{text: true, words: []string{"disable"}, each: resource}},
 		{"resources", "the resources, by name", &shape{empty: true, each: resource}},
 		{"lvs", "the virtual services, by name", &shape{empty: true, each: serviceShape(keys)}},
+		{"postgres", "the PostgreSQL databases, by name", &shape{empty: true, each: databaseShape()}},
 		{"alerts", "whom the cluster tells, by name", &shape{empty: true, each: alert}},
 		{"cib", "what has no short form, by section of the CIB", general},
 	}}

@@ -48,7 +48,7 @@ func (b *builder) resources(root *cib.Element) *cib.Element {
 	if len(b.list) > 0 { // what refers to a resource that failed would only fail too
 		return root
 	}
-	root = b.services(appendTo(root, "resources", tops...))
+	root = b.databases(b.services(appendTo(root, "resources", tops...)))
 	if len(b.list) > 0 {
 		return root
 	}
@@ -252,7 +252,7 @@ func (b *builder) resolveNames(root *cib.Element, entries []entry) (out []entry)
 		if e.get("agent") == nil {
 			e.name = b.resourceNamed(root, e.name)
 			if _, err := edit.Find(root, e.name); err != nil {
-				b.add(e.line, "add agent, or use the name of a group, clone or virtual service of this file", "%s has no agent", e.name)
+				b.add(e.line, "add agent, or use the name of a group, clone, virtual service or database of this file", "%s has no agent", e.name)
 				continue
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/postgres/definition"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
@@ -198,6 +199,7 @@ func (b *builder) resolveSecrets(want *cib.Element) *cib.Element {
 			return old
 		case value == inCIB && !b.offline:
 			b.add(e.Line, "write secret:file:///PATH or secret:env://NAME, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, what)
+		case value == inStore && at.name == definition.PasswordParam && definition.IsServer(owner): // it is generated
 		case storable && (value == inStore || named && isReference(value)):
 			s := Secret{Entry: secrets.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line}
 			if b.need(s, first) && (value != inStore || old != inStore) {

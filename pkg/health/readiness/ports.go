@@ -83,6 +83,16 @@ func (l listener) process() string {
 	return "another process"
 }
 
+// PortHolder names a process that listens on a TCP port, at any address; "" if there is none.
+func PortHolder(port uint16) string {
+	for _, l := range listeners() {
+		if l.at.Port() == port {
+			return l.process()
+		}
+	}
+	return ""
+}
+
 // bindable asks the kernel whether a service could listen on an address. It takes no port.
 func bindable(ip netip.Addr) bool {
 	family, at := unix.AF_INET6, unix.Sockaddr(&unix.SockaddrInet6{Addr: ip.As16()})

@@ -157,7 +157,7 @@ func Servers(root *cib.Element, s Spec) (nodes []string) {
 		bans := func(c *cib.Element) bool {
 			score, _ := cib.ParseScore(c.Get("score"))
 			role, _ := cib.CanonicalRole(c.Get("role"))
-			return (c.Get("rsc") == CloneID(s.Name) || c.Get("rsc") == s.Name) && c.Get("node") == node && score == -cib.Infinity && role != "Promoted"
+			return s.Name != "" && (c.Get("rsc") == CloneID(s.Name) || c.Get("rsc") == s.Name) && c.Get("node") == node && score == -cib.Infinity && role != "Promoted"
 		}
 		if kind := n.Get("type"); kind != "remote" && kind != "ping" && (len(s.Nodes) == 0 || slices.Contains(s.Nodes, node)) && !slices.ContainsFunc(locations, bans) {
 			nodes = append(nodes, node)

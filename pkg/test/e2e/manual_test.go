@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -64,56 +65,70 @@ func TestManualAdministration(t *testing.T) {
 	m.noFinding()
 }
 
-// TestManualPostgreSQL writes a row before a switchover, before a crash and after
-// it, and finds all three on the node that has rejoined and on one rebuilt by hand.
+// TestManualPostgreSQL follows the guide. A client outside writes a row after each step, and finds all of them at the read address.
 func TestManualPostgreSQL(t *testing.T) {
 	const guide = "docs/postgresql.md"
-	needs(t, "/usr/lib/postgresql/15/bin/initdb", "/usr/lib/ocf/resource.d/heartbeat/pgsqlms")
+	needs(t, "/usr/lib/postgresql/15/bin/initdb", "/usr/bin/openssl", "/usr/bin/pgbackrest")
 	m := newManualLab(t, "n1", "n2", "n3")
 	if r := m.sh("n1", "runuser -u postgres true"); r.code != 0 {
 		t.Skipf("SKIPPED: only root can become postgres: %s", r.err)
 	}
-	const packaged = "install -d -o postgres /var/lib/postgresql /var/run/postgresql"
+	const packaged = "install -d -o postgres /var/lib/postgresql /var/run/postgresql /var/log/postgresql /var/lib/pgbackrest /var/log/pgbackrest"
+	// A node's /etc consists of links to that of the host, and nobody types a password.
+	inLab := []string{"pg_dropcluster --stop 15 main", "rm -f /etc/postgresql /etc/pgbackrest.conf /etc/pgbackrest", "/var/lib/postgresql/15/db", "$(echo /var/lib/postgresql/*/db)",
+		"sudo -iu postgres createuser --pwprompt app", `runuser -u postgres -- psql -c "create user app password 'secret'"`,
+		"sudo -iu postgres", "cd /var/lib/postgresql; runuser -u postgres --"}
 	address := netip.MustParseAddr("192.0.2.20")
-	sql := func(q string) string { return `cd /; runuser -u postgres -- psql -Atc "` + q + `"` }
-	replicating := func(primary string) {
+	sql := func(host, options, q string) string {
+		return "psql 'postgresql://app:secret@" + host + "/app?connect_timeout=2" + options + "' -Atc '" + q + "'"
+	}
+	rows := 0
+	write := func() {
 		t.Helper()
-		m.owned(address, primary)
-		m.eventuallyPrints(primary, sql("select count(*) from pg_stat_replication where state = 'streaming'"), "2")
-		m.eventuallyPrints(primary, "crm_mon -1A", ": 1001", ": 1000", ": 990")
+		rows++
+		m.eventuallyPrints("outside", sql("192.0.2.20", "", fmt.Sprintf("insert into t values (%d) on conflict do nothing", rows)), "INSERT")
+		m.eventuallyPrints("outside", sql("192.0.2.21", "", "select count(*), pg_is_in_recovery() from t"), fmt.Sprint(rows, "|t"))
 	}
 	m.script("every node", packaged)
-	m.startBMCs("192.0.2.10%d", "admin", "secret")
 	m.follow(gettingStarted, "Form the cluster")
-	m.follow(gettingStarted, "Add fencing")
-
-	m.follow(guide, "Prepare the nodes")
-	m.follow(guide, "Create the database")
-	m.follow(guide, "Hand it to the cluster")
-	replicating("n1")
-	m.noFinding()
-	m.script("n1", sql("create table t as select 1 as n"))
-
-	m.follow(guide, "Switch over")
-	replicating("n2")
-	m.script("n2", sql("insert into t values (20)"))
-
-	// The standbys do not get this row, so n2 cannot follow the next primary.
-	m.script("n2", "kill -STOP $("+sql("select pid from pg_stat_replication")+"); "+sql("set synchronous_commit = local; insert into t values (4000)"))
-	m.powerCycle("n2")
-	primary := m.ownedByOther(address, "n2")
-	m.script(primary, sql("insert into t values (300)"))
-	if power := m.ok("outside", "sh", "-c", "paste /var/lib/n?/switched"); strings.TrimSpace(power) != "1\t101\t1" {
-		t.Errorf("the BMCs were switched %q, want one reboot of n2", power)
+	m.script("n1", "quorate fence disable")
+	for _, b := range m.blocks(guide, "Set it up") {
+		if b.place != "" {
+			m.script(b.place, strings.NewReplacer(inLab...).Replace(b.text))
+		} else {
+			m.write("n1", "/root/cluster.yaml", b.text, 0o644)
+			m.ok("n1", "quorate", "apply", "--check", "/root/cluster.yaml")
+		}
 	}
-	m.script("n2", packaged)
-	m.start("n2") // as the unit does at boot
-	m.eventuallyPrints("n2", "quorate status", "ha.rejoin/old-1")
-	m.eventuallyPrints("n2", sql("select sum(n) from t"), "321")
-	m.follow(guide, "After a crash")
+	m.script("outside", sql("192.0.2.20", "", "create table t (n int primary key)"))
+	write()
+	m.expectExit("n2", 0, "quorate postgres add db --address 192.0.2.20 --read-address 192.0.2.21", "already configured")
+	m.expectExit("n2", 78, "quorate postgres add other --address 192.0.2.22 --port 5433 --data /var/lib/postgresql/*/db", "has the directory")
+	m.expectExit("n2", 78, "quorate postgres set shared_preload_libraries=missing", `n1, n2, n3: PostgreSQL does not work`)
 
-	standby := map[string]string{"n1": "n3", "n3": "n1"}[primary]
-	m.stop(standby)
-	m.script(standby, m.blocks(guide, "Rebuild by hand")[0].text)
-	m.eventuallyPrints(standby, sql("select sum(n) from t"), "321")
+	m.follow(guide, "Everyday work")
+	m.owned(address, "n2")
+	write()
+	m.eventuallyPrints("outside", sql("192.0.2.20", "", "show max_connections"), "200")
+	m.expectExit("n3", 0, "quorate export >/root/cluster.yaml && quorate apply /root/cluster.yaml", "Nothing to change")
+
+	m.follow(guide, "Failures and rejoin")
+	m.eventuallyPrints("n1", "quorate postgres status", "Kept aside on n3")
+	m.powerCycle("n2")
+	write()
+	m.script("n2", packaged+"; rm -f /etc/postgresql /etc/pgbackrest.conf /etc/pgbackrest")
+	m.start("n2") // as the unit does at boot
+	m.eventuallyPrints("n2", "quorate postgres status | grep -c ' sync  '", "2")
+
+	m.follow(guide, "TLS", inLab...)
+	m.eventuallyPrints("outside", sql("192.0.2.20", "&sslmode=require", "select count(*) from t"), fmt.Sprint(rows))
+	primary := m.ownedByOther(address, "n2")
+	for _, b := range m.blocks(guide, "Back up") {
+		m.script(strings.Replace(b.place, "the primary", primary, 1), strings.NewReplacer(inLab...).Replace(b.text))
+	}
+	m.eventuallyPrints(primary, "runuser -u postgres -- pgbackrest info", "full backup")
+	write()
+
+	m.expectExit("n1", 0, "quorate postgres remove && ls /var/lib/postgresql/*/db", "stays in", "PG_VERSION")
+	m.expectExit("n1", 78, "quorate postgres add db --address 192.0.2.20", "holds a database", "adopt")
 }

@@ -1,0 +1,230 @@
+// Package operate has what an administrator can do to a PostgreSQL database. Each operation
+// refuses what cannot work, and waits for its outcome.
+package operate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/postgres"
+	"github.com/quorate/quorate/pkg/postgres/definition"
+	"github.com/quorate/quorate/pkg/postgres/overview"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
+)
+
+// Cluster is the running cluster, reached through the local daemon.
+type Cluster struct {
+	RunDir string
+	// Timeout bounds each wait. A copy that advances does not count against it.
+	Timeout time.Duration
+	// Progress gets a line for each step.
+	Progress func(string)
+}
+
+// Choose returns the name of the database that is meant; an empty name means the only one.
+func Choose(root *cib.Element, name string) (string, error) {
+	switch names := definition.Names(root); {
+	case slices.Contains(names, name):
+		return name, nil
+	case len(names) == 0:
+		return "", exitcode.Errorf(exitcode.NoSuchObject, "there is no database; quorate postgres add creates one")
+	case name != "":
+		return "", exitcode.Errorf(exitcode.NoSuchObject, "there is no database %q; known: %s", name, strings.Join(names, ", "))
+	case len(names) > 1:
+		return "", exitcode.Errorf(exitcode.Usage, "name the database: one of %s", strings.Join(names, ", "))
+	default:
+		return names[0], nil
+	}
+}
+
+// Document returns the live CIB.
+func (c Cluster) Document(ctx context.Context) (*cib.Element, error) {
+	conn, err := client.Dial(c.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.Document(ctx)
+}
+
+func refusal(format string, a ...any) error { return exitcode.Errorf(exitcode.Config, format, a...) }
+
+// Step is a change of the record, which a function of this package has found possible.
+type Step struct {
+	Title string
+	// Node is the server that it concerns.
+	Node   string
+	record postgres.Record
+}
+
+// Planner works a step out for the cluster as it is now.
+type Planner func(root *cib.Element, d *overview.Database) (Step, error)
+
+// Plan returns the step without taking it, and the database that it was worked out for.
+func (c Cluster) Plan(ctx context.Context, name string, plan Planner) (Step, *overview.Database, error) {
+	root, err := c.Document(ctx)
+	if err != nil {
+		return Step{}, nil, err
+	}
+	d, err := overview.Look(root, name)
+	if err != nil {
+		return Step{}, nil, err
+	}
+	step, err := plan(root, d)
+	return step, d, err
+}
+
+// Take stores a step, which it works out anew if the record changes meanwhile. It returns
+// the database as it was before, with the revision of the record that has the step.
+func (c Cluster) Take(ctx context.Context, name string, plan Planner) (Step, *overview.Database, error) {
+	conn, err := client.Dial(c.RunDir)
+	if err != nil {
+		return Step{}, nil, err
+	}
+	defer conn.Close()
+	for tries := 1; ; tries++ {
+		step, d, err := c.Plan(ctx, name, plan)
+		if err != nil {
+			return step, d, err
+		}
+		d.State.Revision, err = conn.Store(ctx, name, d.State.Revision, definition.EncodeRecord(step.record))
+		switch {
+		case errors.Is(err, client.ErrUnknownOutcome):
+			return step, d, fmt.Errorf("%s: the cluster may still do that; see quorate postgres status: %w", step.Title, err)
+		case !errors.Is(err, client.ErrConflict) || tries == 50:
+			return step, d, err
+		}
+		time.Sleep(pollEvery)
+	}
+}
+
+const (
+	pollEvery = 50 * time.Millisecond
+	// progressEvery is the least time between two lines about one copy, and how long a brief state goes unmentioned.
+	progressEvery = 2 * time.Second
+)
+
+// look is the cluster at one moment of a wait.
+type look struct {
+	*overview.Database
+	root *cib.Element
+}
+
+// await polls until missing returns nothing. A resource of the database that fails meanwhile ends the wait.
+func (c Cluster) await(ctx context.Context, name string, missing func(look) ([]string, error)) (*overview.Database, error) {
+	var known map[string][]health.Failure
+	var copied int64
+	advanced, spoke, said := time.Now(), time.Now(), map[string]bool{}
+	for {
+		begun := time.Now()
+		root, err := c.Document(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("the cluster carries on, but the outcome is unknown: %w", err)
+		}
+		res, err := pengine.Schedule(root, begun, pengine.Options{StatusOnly: true, LocalOnly: true})
+		if err != nil {
+			return nil, err
+		}
+		d, err := overview.Of(root, res, name)
+		if err != nil {
+			return nil, err
+		}
+		failures := health.Failures(res)
+		if known == nil {
+			known = failures
+		}
+		if err := newFailure(name, known, failures); err != nil {
+			return d, err
+		}
+		lines, err := missing(look{d, root})
+		if err != nil || len(lines) == 0 {
+			return d, err
+		}
+		if n := bytesCopied(d); n > copied {
+			copied, advanced = n, begun
+		}
+		if time.Since(advanced) > c.Timeout {
+			return d, exitcode.Errorf(exitcode.Timeout, "after %v, %s. The cluster carries on; see quorate postgres status", c.Timeout, strings.Join(lines, "; "))
+		}
+		if time.Since(spoke) >= progressEvery {
+			for _, line := range lines {
+				if !said[line] {
+					said[line], spoke = true, begun
+					c.Progress(line)
+				}
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return d, ctx.Err()
+		case <-time.After(max(pollEvery, 2*time.Since(begun), min(time.Since(advanced)/50, time.Second))):
+		}
+	}
+}
+
+func bytesCopied(d *overview.Database) (n int64) {
+	for _, s := range d.Servers {
+		n += s.Status.Progress.Done
+	}
+	return n
+}
+
+func newFailure(name string, known, now map[string][]health.Failure) error {
+	for _, id := range definition.ResourceIDs(name) {
+		for _, f := range now[id] {
+			if !slices.ContainsFunc(known[id], func(k health.Failure) bool { return k.Node == f.Node && k.Call == f.Call }) {
+				return fmt.Errorf("%s\nSee quorate postgres status. Fix the cause, then: quorate resource retry %s", f.Text, id)
+			}
+		}
+	}
+	return nil
+}
+
+// findServer returns the server that a user has named.
+func findServer(d *overview.Database, node string) (overview.Server, error) {
+	for _, s := range d.Servers {
+		if strings.EqualFold(s.Node, node) {
+			return s, nil
+		}
+	}
+	return overview.Server{}, exitcode.Errorf(exitcode.NoSuchObject, "%s has no server on %q; its nodes are %s", d.Name, node, strings.Join(d.Nodes(), ", "))
+}
+
+// managed refuses an operation that a server would take up only at some later time.
+func managed(d *overview.Database, s overview.Server) error {
+	switch {
+	case d.Disabled:
+		return refusal("%s is configured to be stopped; start it with: quorate resource start %s", d.Name, definition.CloneID(d.Name))
+	case d.Unmanaged || s.Unmanaged:
+		return refusal("the server on %s is in maintenance; end that first", s.Node)
+	case s.Status.State == "":
+		return refusal("%s", trouble(d, s))
+	}
+	return nil
+}
+
+// trouble is [overview.Database.Trouble] in one line, for a server that is not yet as it should be.
+func trouble(d *overview.Database, s overview.Server) string {
+	text, _ := d.Trouble(s)
+	return cmp.Or(text, "the server on "+s.Node+" has yet to do it")
+}
+
+// planned reports whether the cluster is doing, or about to do, anything to the database's resources.
+func (l look) planned() bool {
+	ids := map[string]bool{}
+	for _, id := range definition.ResourceIDs(l.Name) {
+		ids[id] = true
+	}
+	res, err := pengine.Schedule(l.root, time.Now(), pengine.Options{LocalOnly: true})
+	return err != nil || len(edit.Outstanding(res, ids)) > 0
+}

@@ -1,0 +1,147 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/postgres"
+)
+
+// Problem is something that an administrator should know.
+type Problem struct {
+	// Node is "" for a problem of the whole database.
+	Node string `json:"node,omitempty"`
+	// Outage is set when clients cannot commit.
+	Outage bool   `json:"outage"`
+	Text   string `json:"text"`
+	Remedy string `json:"remedy,omitempty"`
+}
+
+func (d *Database) problems(mistakes error) []Problem {
+	list := []Problem{}
+	if mistakes != nil {
+		list = append(list, Problem{Text: "the definition has mistakes: " + strings.ReplaceAll(mistakes.Error(), "\n", "; "), Remedy: "quorate postgres set " + d.Name})
+	}
+	if d.Disabled {
+		return append(list, Problem{Outage: true, Text: "it is configured to be stopped", Remedy: "quorate resource start " + d.Name + "-clone"})
+	}
+	if p := d.whole(); p.Text != "" {
+		list = append(list, p)
+	}
+	if d.Unmanaged {
+		list = append(list, Problem{Text: "it is in maintenance, so no server is started or promoted"})
+	}
+	if d.Primary != "" && d.ReadAddress.IP != "" && d.ReadAddress.Node == "" {
+		list = append(list, Problem{Text: "no node has the read address", Remedy: "quorate why " + d.Name + "-read-address"})
+	}
+	for _, s := range d.Servers {
+		if text, remedy := d.Trouble(s); text != "" {
+			list = append(list, Problem{Node: s.Node, Text: text, Remedy: remedy})
+		}
+		if slots := s.Status.LostSlots; len(slots) > 0 {
+			list = append(list, Problem{Node: s.Node, Text: fmt.Sprintf("a promotion would not carry over these replication slots of %s: %s", s.Node, strings.Join(slots, ", "))})
+		}
+	}
+	if slices.ContainsFunc(d.Servers, func(s Server) bool { return len(s.PendingRestart) > 0 }) {
+		list = append(list, Problem{Text: "some settings take effect only at a restart", Remedy: "quorate postgres restart " + d.Name + " --pending"})
+	}
+	return list
+}
+
+// whole returns what keeps clients from committing, or leaves their commits on one server.
+func (d *Database) whole() Problem {
+	r := d.State.Record
+	waitsFor := d.State.Statuses[d.Primary].WaitsFor
+	switch {
+	case d.Primary == "":
+		text, remedy := d.WhyNoPrimary()
+		return Problem{Outage: true, Text: "there is no primary: " + text, Remedy: remedy}
+	case d.Address.IP != "" && d.Address.Node != d.Primary:
+		return Problem{Outage: true, Text: "the primary does not have the address", Remedy: "quorate why " + d.Name + "-address"}
+	case len(waitsFor) > 0 && !slices.ContainsFunc(waitsFor, func(n string) bool { return d.Follows(d.Server(n)) }):
+		p := Problem{Outage: true, Text: "commits wait, because no standby is in sync"}
+		if d.Durability == postgres.Strict {
+			p.Remedy = "bring a standby back, or go on with one server: quorate postgres set " + d.Name + " --durability sync"
+		}
+		return p
+	case len(r.Standbys) == 0 && len(d.Servers) > 1:
+		return Problem{Text: fmt.Sprintf("no standby is in sync: new commits are only on %s, and no other server can be promoted", d.Primary)}
+	}
+	return Problem{}
+}
+
+// WhyNoPrimary explains that no server accepts writes.
+func (d *Database) WhyNoPrimary() (text, remedy string) {
+	r, reports := d.State.Record, d.State.Reports()
+	why := "quorate why " + d.Name + "-clone"
+	switch _, obstacles := reports.Founder(d.Nodes()); {
+	case len(reports) == 0:
+		return "no server runs", why
+	case !r.Exists() && len(obstacles) > 0:
+		return "the first is chosen when all servers have started, empty or with one and the same database; that is not so on " + strings.Join(obstacles, ", "), ""
+	case r.System == "":
+		return "the database is being created", ""
+	case r.Candidate != "":
+		return r.Candidate + " is being promoted", ""
+	case len(d.Eligible()) > 0:
+		return "the cluster has yet to promote " + strings.Join(d.Eligible(), " or "), why
+	}
+	text = "only " + r.Primary + " is known to have every commit"
+	if len(r.Standbys) > 0 {
+		text = "every commit is known to be only on " + r.Primary + ", or on " + strings.Join(r.Standbys, " together with ")
+	}
+	return text, "bring that back; if it is lost for good: quorate postgres switchover " + d.Name + " NODE --accept-data-loss"
+}
+
+// Eligible returns the nodes whose servers could be promoted without the loss of a commit.
+func (d *Database) Eligible() (nodes []string) {
+	reports := d.State.Reports()
+	for _, s := range d.Servers {
+		if reports.Eligible(d.State.Record, s.Node) {
+			nodes = append(nodes, s.Node)
+		}
+	}
+	return nodes
+}
+
+// Trouble says what keeps a server from working as the primary or as a current standby. The text is "" if nothing does.
+func (d *Database) Trouble(s Server) (text, remedy string) {
+	rebuild := "quorate postgres rebuild " + d.Name + " " + s.Node
+	switch status := s.Status; {
+	case status.Problem == postgres.ForeignData:
+		return fmt.Sprintf("%s on %s holds another database", d.Data, s.Node), "to set that aside and copy the primary: " + rebuild
+	case status.Problem == postgres.NotSuperseded:
+		return s.Node + " has WAL that the primary lacks, as after a promotion by hand", "save what you need from it, then: " + rebuild
+	case status.Error != "":
+		return s.Node + ": " + status.Error, ""
+	case status.State == "" && s.Idle != "":
+		return s.Node + " is " + s.Idle, ""
+	case status.State == "":
+		return "the server on " + s.Node + " does not run", "quorate why " + d.Name + "-clone"
+	case s.Role == postgres.Copying && status.Progress.Total > 0:
+		return fmt.Sprintf("%s is copying the primary: %d%% of %s", s.Node, min(99, 100*status.Progress.Done/status.Progress.Total), Bytes(status.Progress.Total)), ""
+	case s.Role == postgres.Copying:
+		return s.Node + " is copying the primary", ""
+	case s.Role == postgres.Creating:
+		return s.Node + " is creating the database", ""
+	case s.Role == postgres.Empty:
+		return s.Node + " has no data yet", ""
+	case s.Role != postgres.Standby && s.Role != postgres.Primary:
+		return fmt.Sprintf("the server on %s is %s", s.Node, s.Role), ""
+	case s.Role == postgres.Primary || d.Primary == "" || d.Current(s):
+		return "", ""
+	case !d.Follows(s):
+		return s.Node + " does not stream from the primary", ""
+	}
+	return s.Node + " is catching up", ""
+}
+
+// Bytes writes an amount in PostgreSQL's units.
+func Bytes(n int64) string {
+	units := []string{"B", "kB", "MB", "GB", "TB"}
+	for ; n >= 10<<10 && len(units) > 1; units = units[1:] {
+		n >>= 10
+	}
+	return fmt.Sprint(n, " ", units[0])
+}
