@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
@@ -95,7 +95,7 @@ func openStore(dir string) (*store, error) {
 			}
 		}
 		if node.Get(keyDisk) == nil {
-			if err := node.Put(keyDisk, []byte(uuid.NewString())); err != nil {
+			if err := node.Put(keyDisk, []byte(uuid.New().String())); err != nil {
 				return err
 			}
 		}

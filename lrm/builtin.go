@@ -41,14 +41,6 @@ func callsScript(op *lrmcore.Op) bool {
 // selfExe is this program, also when its file was replaced meanwhile.
 const selfExe = "/proc/self/exe"
 
-// orQuorate is the provider of a built-in agent that is known without one.
-func orQuorate(provider string) string {
-	if provider == "" {
-		return "quorate"
-	}
-	return provider
-}
-
 // runBuiltin runs an agent of our own in this process.
 func (l *LRM) runBuiltin(ctx context.Context, a agents.Agent, r lrmcore.Result) lrmcore.Result {
 	op := &r.Op

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,7 +104,7 @@ func (l *LRM) findAgent(ctx context.Context, c *call, r *lrmcore.Result) (answer
 	switch agent, isBuiltin := l.builtin(real); {
 	case isBuiltin && (agents.Separate(agent) || callsScript(real)):
 		// As a script is; what waits for programs can be killed only there.
-		real.Class, real.Provider = "ocf", orQuorate(real.Provider)
+		real.Class, real.Provider = "ocf", cmp.Or(real.Provider, "quorate")
 		c.agent, c.file, c.args = agent, selfExe, []string{"ocf", real.Provider, real.Type, real.Name}
 	case isBuiltin:
 		c.agent = agent

@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"net/netip"
 	"strconv"
 
@@ -231,7 +232,7 @@ func (s *scheduler) bundleChild(r *resource, p *cib.Element) bool {
 			b.child.meta[attributeTarget], r.meta[attributeTarget] = v, v
 		}
 	}
-	port := orDefault(b.port, defaultRemotePort)
+	port := cmp.Or(b.port, defaultRemotePort)
 	b.ports = append(b.ports, portMapping{port, port})
 	b.mounts = append(b.mounts, mount{"/etc/pacemaker/authkey", "/etc/pacemaker/authkey", "", false},
 		mount{"/var/log/pacemaker/bundles", "/var/log", "", true})
@@ -309,8 +310,8 @@ func (s *scheduler) replicaNode(r *resource, rep *replica, add func(*cib.Element
 	s.note(rep.child, n, 500, kindBundle, r.id)
 	r.bundle.child.allowed[n.idx] = cand{present: true, w: -Infinity, discover: discoverExclusive}
 	s.note(r.bundle.child, n, -Infinity, kindBundle, r.id)
-	addr := orDefault(rep.ip, "#uname")
-	if rep.conn = add(connectionXML(r.xml.Line, n.id, rep.container.id, addr, orDefault(r.bundle.port, defaultRemotePort), noTimeout, "", "")); rep.conn == nil {
+	addr := cmp.Or(rep.ip, "#uname")
+	if rep.conn = add(connectionXML(r.xml.Line, n.id, rep.container.id, addr, cmp.Or(r.bundle.port, defaultRemotePort), noTimeout, "", "")); rep.conn == nil {
 		return false
 	}
 	rep.conn.set(rAllowRemotes)

@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -28,7 +29,7 @@ func (b *bundleData) addressXML(r *resource, rep *replica) *cib.Element {
 	if b.nic != "" {
 		params = append(params, [2]string{"nic", b.nic})
 	}
-	params = append(params, [2]string{"cidr_netmask", orDefault(b.netmask, "32")})
+	params = append(params, [2]string{"cidr_netmask", cmp.Or(b.netmask, "32")})
 	return implied(r, rep, r.id+"-ip-"+strings.ReplaceAll(rep.ip, ":", "."), "IPaddr2", params)
 }
 
@@ -69,7 +70,7 @@ func (b *bundleData) runOptions(r *resource, rep *replica) (opts, dirs string) {
 	if b.network != "" {
 		fmt.Fprintf(&o, " --net=%s", b.network)
 	}
-	add(" --environment=PCMK_remote_port=%s", " -e PCMK_remote_port=%s", orDefault(b.port, defaultRemotePort))
+	add(" --environment=PCMK_remote_port=%s", " -e PCMK_remote_port=%s", cmp.Or(b.port, defaultRemotePort))
 	var made []string
 	for i, m := range b.mounts {
 		source := m.source

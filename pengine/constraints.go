@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
@@ -179,13 +180,6 @@ func (s *scheduler) constraintSets(e *cib.Element) ([]*rscSet, bool) {
 	return sets, found
 }
 
-func orDefault(v, def string) string {
-	if v == "" {
-		return def
-	}
-	return v
-}
-
 // colocation keeps one resource with (or away from) another.
 type colocation struct {
 	id                         string
@@ -224,7 +218,7 @@ func (s *scheduler) newColocation(id, attr string, score Score, dep, with *resou
 		s.errorf("colocation %s of resource %s with itself is ignored", id, dep.id).quiet()
 		return
 	}
-	c := &colocation{id: id, attr: orDefault(attr, "#uname"), score: score, dependent: dep, primary: with,
+	c := &colocation{id: id, attr: cmp.Or(attr, "#uname"), score: score, dependent: dep, primary: with,
 		dependentRole: colocRole(depRole), primaryRole: colocRole(withRole), influence: influence}
 	dep.thisWith = append(dep.thisWith, c)
 	with.withThis = append(with.withThis, c)

@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -77,7 +78,7 @@ func connectionXML(line int, id, container, addr, port, timeout, migrate, manage
 	add("instance_attributes", Param{"addr", addr}, Param{"port", port})
 	ops := cib.New("operations").WithChild(cib.New("op", "id", id+"-monitor-30s", "interval", "30s", "name", tMonitor, "timeout", "30s"))
 	if timeout != noTimeout {
-		ops = ops.WithChild(cib.New("op", "id", id+"-start-0", "interval", "0", "name", tStart, "timeout", orDefault(timeout, "60s")))
+		ops = ops.WithChild(cib.New("op", "id", id+"-start-0", "interval", "0", "name", tStart, "timeout", cmp.Or(timeout, "60s")))
 	}
 	p = p.WithChild(ops)
 	p.Line = line

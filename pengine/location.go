@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -32,7 +33,7 @@ func (s *scheduler) unpackLocation(e *cib.Element) {
 	}
 	if sets, found := s.constraintSets(e); found {
 		for _, set := range sets {
-			role := orDefault(set.role, e.Get("role"))
+			role := cmp.Or(set.role, e.Get("role"))
 			score := set.xml.Get("score")
 			for _, r := range set.rscs {
 				s.locate(e, r, role, score, nil)

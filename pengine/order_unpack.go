@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
@@ -178,8 +179,8 @@ func (s *scheduler) unpackOrder(e *cib.Element) {
 		return
 	}
 	s.sayAgain(said)
-	fa := orDefault(e.Get("first-action"), tStart)
-	ta := orDefault(e.Get("then-action"), fa)
+	fa := cmp.Or(e.Get("first-action"), tStart)
+	ta := cmp.Or(e.Get("then-action"), fa)
 	first, plain1 := s.simpleSet(e, e.Get("first"), "", fa)
 	if first == nil {
 		return
@@ -243,7 +244,7 @@ func (s *scheduler) cloneMinOrder(id string, f *resource, fa string, t *resource
 }
 
 func (s *scheduler) orderSet(e *cib.Element, set *rscSet, kind orderKind) {
-	task := orDefault(set.action, tStart)
+	task := cmp.Or(set.action, tStart)
 	if _, ok := set.xml.Lookup("kind"); ok {
 		said := len(s.messages)
 		kind = s.orderKind(set.xml)
@@ -282,7 +283,7 @@ func (s *scheduler) orderSet(e *cib.Element, set *rscSet, kind orderKind) {
 }
 
 func (s *scheduler) orderSets(a, b *rscSet, kind orderKind, sym symmetry) {
-	t1, t2 := orDefault(a.action, tStart), orDefault(b.action, tStart)
+	t1, t2 := cmp.Or(a.action, tStart), cmp.Or(b.action, tStart)
 	if sym == symInverse {
 		var ok1, ok2 bool
 		t1, ok1 = inverseTask[t1]

@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/quorate/quorate/cib"
@@ -30,7 +31,7 @@ func (r *Result) StatusXML() []*cib.Element {
 func (s *scheduler) nodeXML(n *node) *cib.Element {
 	b := strconv.FormatBool
 	e := cib.New("node", "name", n.uname, "id", n.id, "online", b(n.online), "standby", b(n.standby), "standby_onfail", b(n.standbyOnFail),
-		"maintenance", b(n.maintenance), "pending", b(n.pending), "unclean", b(n.unclean), "health", orDefault(s.healthText(n), "green"))
+		"maintenance", b(n.maintenance), "pending", b(n.pending), "unclean", b(n.unclean), "health", cmp.Or(s.healthText(n), "green"))
 	if n.online && n.kind != remoteNode {
 		fs := n.featureSet
 		if fs == "" {

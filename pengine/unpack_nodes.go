@@ -1,6 +1,7 @@
 package pengine
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -202,13 +203,13 @@ func (s *scheduler) unpackNodeState(e *cib.Element) {
 		if n != nil && !n.unborn {
 			s.unpackRemoteState(n, e)
 		} else if n == nil || n.unborn {
-			s.keep(logWarning, "").as(logWarning, "unpack_node_state", goneNode, orDefault(uname, id))
+			s.keep(logWarning, "").as(logWarning, "unpack_node_state", goneNode, cmp.Or(uname, id))
 		}
 		return
 	}
 	if n == nil {
 		s.warnf("the status of node %s is ignored: the configuration does not know it", id).
-			as(logWarning, "unpack_node_state", goneNode, orDefault(uname, id))
+			as(logWarning, "unpack_node_state", goneNode, cmp.Or(uname, id))
 		return
 	}
 	n.state = e

@@ -1,5 +1,7 @@
 package pengine
 
+import "strings"
+
 func (s *scheduler) updateClone(first, then *action, n *node, flags, filter, kind uint32) uint8 {
 	if s.interleaved(first, then) {
 		return s.updateInterleaved(first, then, n, filter, kind)
@@ -41,7 +43,7 @@ func (s *scheduler) interleaved(first, then *action) bool {
 func (s *scheduler) updateInterleaved(first, then *action, n *node, filter, kind uint32) uint8 {
 	var ch uint8
 	current := first.task == tStopped || first.task == tDemoted ||
-		first.custom && (hasSuffix(first.key, "_stopped_0") || hasSuffix(first.key, "_demoted_0"))
+		first.custom && (strings.HasSuffix(first.key, "_stopped_0") || strings.HasSuffix(first.key, "_demoted_0"))
 	for _, tc := range then.rsc.instances() {
 		fc := s.compatibleInstance(tc, first.rsc, roleUnknown, current)
 		if fc == nil {
@@ -73,7 +75,5 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter, kind
 	}
 	return ch
 }
-
-func hasSuffix(s, x string) bool { return len(s) >= len(x) && s[len(s)-len(x):] == x }
 
 func (r *resource) assignedAnywhere() bool { return len(r.nextNodes()) > 0 }

@@ -17,7 +17,7 @@ func (m *Machine) asksArbiter(set uint64) bool {
 	stamp, newest := m.newestStamp(set)
 	holders := m.list(newest)
 	if stamp.IsZero() || !slices.ContainsFunc(holders, m.isArbiter) || m.isRemoved() || m.second || m.hasEach(counts) ||
-		m.noQuorum.stamped == stamp && sameMembers(m.noQuorum.members, m.members(set)) {
+		m.noQuorum.stamped == stamp && slices.Equal(m.noQuorum.members, m.members(set)) {
 		return false
 	}
 	if !slices.ContainsFunc(holders, func(name string) bool { return !m.isArbiter(name) }) {

@@ -3,7 +3,6 @@ package agree
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -40,9 +39,6 @@ type Member struct {
 	// higher in the later one.
 	Incarnation uint64
 }
-
-// sameMembers reports whether both lists, sorted by name, hold the same lives.
-func sameMembers(a, b []Member) bool { return slices.Equal(a, b) }
 
 // findMember returns the member of that name.
 func findMember(ms []Member, name string) (Member, bool) {

@@ -77,7 +77,7 @@ func (m *Machine) settleHeld() {
 	}
 	want := m.members(m.target())
 	for _, h := range m.held {
-		wanted := sameMembers(want, h.p.Members) || m.planted(PlantAnyTarget|PlantDirected)
+		wanted := slices.Equal(want, h.p.Members) || m.planted(PlantAnyTarget|PlantDirected)
 		if wanted || m.defersTo(h) {
 			m.wantSet = m.wantSet && wanted // or its own next proposal would end that round
 			m.stepDown()
@@ -103,7 +103,7 @@ func (m *Machine) defersTo(h heldPropose) bool {
 	for _, x := range h.p.Members {
 		proposed |= m.bits[x.Name]
 	}
-	if proposed&^target == 0 || !sameMembers(m.members(proposed&row), h.p.Members) {
+	if proposed&^target == 0 || !slices.Equal(m.members(proposed&row), h.p.Members) {
 		return false
 	}
 	settled := h.until - m.t.k/2 // connectivity may still be changing

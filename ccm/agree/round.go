@@ -140,7 +140,7 @@ func (m *Machine) ProposeView(now int64, names []string) bool {
 
 // content reports whether what is agreed, or about to be, is what is wanted.
 func (m *Machine) content(ms []Member) bool {
-	if m.joined.IsZero() || m.joined != m.promised || !sameMembers(m.promisedM, ms) || m.spoiled == m.joined || m.gappy == m.joined {
+	if m.joined.IsZero() || m.joined != m.promised || !slices.Equal(m.promisedM, ms) || m.spoiled == m.joined || m.gappy == m.joined {
 		return false
 	}
 	if m.inst == m.joined && m.isUnfit(m.joined.Proposer) && slices.ContainsFunc(ms, func(x Member) bool { return !m.isUnfit(x.Name) }) {
@@ -232,7 +232,7 @@ func (m *Machine) roundTime() int64 {
 
 // propose starts a round (rule 16).
 func (m *Machine) propose(ms []Member) {
-	if r := m.round; r != nil && !r.open && r.ballot == m.joined && sameMembers(r.members, ms) {
+	if r := m.round; r != nil && !r.open && r.ballot == m.joined && slices.Equal(r.members, ms) {
 		m.abandon("no answer from all within %d ms", m.roundTime()/1e6)
 		if m.wake(m.backoff); m.now < m.backoff {
 			return

@@ -1,6 +1,7 @@
 package oraclefuzz
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/quorate/quorate/cib"
@@ -103,15 +104,7 @@ var metaFeatures = append([]Feature{
 	}, func(v view) bool {
 		return anyOf(v.conf["primitive"], func(e *cib.Element) bool { return len(e.All("instance_attributes")) > 1 })
 	}},
-}, concat(multipleActive("stop_start"), multipleActive("stop_only"), multipleActive("block"), multipleActive("stop_unexpected"))...)
-
-func concat(fs ...[]Feature) []Feature {
-	var out []Feature
-	for _, f := range fs {
-		out = append(out, f...)
-	}
-	return out
-}
+}, slices.Concat(multipleActive("stop_start"), multipleActive("stop_only"), multipleActive("block"), multipleActive("stop_unexpected"))...)
 
 // onFail makes a feature of one on-fail policy, with an operation that failed.
 func onFail(policy string) Feature {

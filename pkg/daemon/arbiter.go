@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"path/filepath"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm"
@@ -103,7 +103,7 @@ func runArbiter(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 // arbiterHost implements [nodecore.ArbiterHost].
 type arbiterHost struct{ *ccm.Node }
 
-func (arbiterHost) NewID() string { return uuid.NewString() }
+func (arbiterHost) NewID() string { return uuid.New().String() }
 
 func (h arbiterHost) answer(msg ccm.Message) {
 	if answer := nodecore.ArbiterAnswer(msg.Payload); answer != nil {

@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
@@ -34,7 +33,7 @@ type coreHost struct {
 func wallTime(boot int64) time.Time { return time.Now().Add(time.Duration(boot - ccm.Boottime())) }
 
 func (h *coreHost) Now() time.Time { return time.Now() }
-func (h *coreHost) NewID() string  { return uuid.NewString() }
+func (h *coreHost) NewID() string  { return uuid.New().String() }
 
 // Later does not wait: the caller may be the owner goroutine itself.
 func (h *coreHost) Later(f func()) { go h.call(f) }

@@ -7,8 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
@@ -59,12 +58,11 @@ func nodeID(stateDir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	id, err := uuid.FromBytes(b)
-	if err != nil {
+	if len(b) != len(uuid.UUID{}) {
 		return "", fmt.Errorf("%s: must be exactly 16 bytes, is %d; remove it and the node gets a new id", path, len(b))
 	}
 	if n := binary.BigEndian.Uint64(b[8:]); n != 0 && binary.BigEndian.Uint64(b) == 0 {
 		return strconv.FormatUint(n, 10), nil
 	}
-	return id.String(), nil
+	return uuid.UUID(b).String(), nil
 }

@@ -14,8 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
@@ -32,7 +31,7 @@ import (
 	"github.com/quorate/quorate/pkg/daemon/peinput"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/nodecore"
-	"github.com/quorate/quorate/pkg/node/v1"
+	v1 "github.com/quorate/quorate/pkg/node/v1"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -273,7 +272,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	inherited, haresources := guarding.inheritance(o.RunDir, again, log)
 	inherited.Evidence = ofLost
 	d.node = nodecore.New(nodecore.Config{Incarnation: node.Incarnation(), Means: guarding.means, Inherited: inherited, Units: resources.SetUnits,
-		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.NewString(), Version: version.Version, Stack: stackName, Candidate: text}},
+		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.New().String(), Version: version.Version, Stack: stackName, Candidate: text}},
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
 	d.machine, d.edits = d.node.Controller, d.node.Edits
 	d.reloader.peers, d.reloader.active = d.cluster.Peers, d.lrm.Active

@@ -12,8 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
@@ -24,7 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/node/nodecore"
-	"github.com/quorate/quorate/pkg/node/v1"
+	v1 "github.com/quorate/quorate/pkg/node/v1"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -265,7 +264,7 @@ func (x *v1Mode) impose() {
 		d.log.Warn(fmt.Sprintf("crm is off: haresources takes the place of the configuration %s that the cluster had; that is kept in %s", version, copyOf))
 	}
 	d.log.Info(fmt.Sprintf("haresources with %d resource group(s) becomes the configuration of the cluster", len(x.plan.Lines)))
-	d.node.OwnEdit(uuid.NewString(), "putting haresources in force", cib.Op{Verb: cib.VerbReplace, Client: "haresources", Why: "haresources is in force",
+	d.node.OwnEdit(uuid.New().String(), "putting haresources in force", cib.Op{Verb: cib.VerbReplace, Client: "haresources", Why: "haresources is in force",
 		XML: cib.WithVersion(nodecore.Bare(x.plan.Apply(root)), cib.VersionOf(root)), Expect: cib.VersionOf(root).Configuration()})
 }
 

@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client"
@@ -25,7 +24,7 @@ func (d *Daemon) changeVoter(who apiserver.Caller, req *client.Request, reply no
 	d.log.Info(fmt.Sprintf("%s (pid %d) of %s asks to %s", who.Program, who.PID, who.User, voterChange(c)), "component", "ccm")
 	id := req.RequestID
 	if id == "" {
-		id = uuid.NewString()
+		id = uuid.New().String()
 	}
 	d.edits.EditWithin(time.Now(), d.voterBound(), id, nodecore.EncodeVoter(c), reply)
 }

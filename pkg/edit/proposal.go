@@ -4,8 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
@@ -123,7 +122,7 @@ func (p *Proposal) Diff() []DiffLine { return Diff(p.Live, p.Want) }
 // Apply makes the change. The cluster refuses it if the configuration has changed since.
 func (p *Proposal) Apply(ctx context.Context, c *client.Client, why string) error {
 	if p.Plan != nil {
-		if _, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(p.Plan.Op(why)), RequestID: uuid.NewString()}); err != nil {
+		if _, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(p.Plan.Op(why)), RequestID: uuid.New().String()}); err != nil {
 			return err
 		}
 	}

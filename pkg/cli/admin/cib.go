@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
@@ -203,7 +203,7 @@ func newDiff(env *cli.Env) *cobra.Command {
 
 // sendEdit makes a change in the running cluster.
 func sendEdit(ctx context.Context, env *cli.Env, c *client.Client, op cib.Op) error {
-	r, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()})
+	r, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.New().String()})
 	if err == nil {
 		if r.Text != "" {
 			fmt.Fprintln(env.Stderr, r.Text)

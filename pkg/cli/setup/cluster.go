@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
@@ -50,7 +49,7 @@ func (c *cluster) do(ctx context.Context, req client.Request) (*client.Response,
 		return nil, err
 	}
 	defer conn.Close()
-	req.RequestID = uuid.NewString()
+	req.RequestID = uuid.New().String()
 	return conn.Do(ctx, &req)
 }
 

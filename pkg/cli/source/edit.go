@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
@@ -37,7 +36,7 @@ func edit(ctx context.Context, env *cli.Env, op cib.Op, force bool) error {
 		return err
 	}
 	defer c.Close()
-	resp, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString(), Force: force})
+	resp, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.New().String(), Force: force})
 	if err == nil && resp.Text != "" {
 		fmt.Fprintln(env.Stderr, resp.Text)
 	}

@@ -265,7 +265,7 @@ type EnvVar struct{ Name, Value string }
 // HasNode reports whether the name (any case) is one of the nodes.
 func (c *Config) HasNode(name string) bool {
 	for _, n := range c.Nodes {
-		if equalFold(n, name) {
+		if strings.EqualFold(n, name) {
 			return true
 		}
 	}

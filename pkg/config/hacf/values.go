@@ -100,6 +100,4 @@ func validNodeName(s string) bool {
 	return s[0] != '-' && s[0] != '.'
 }
 
-func equalFold(a, b string) bool { return strings.EqualFold(a, b) }
-
 func milliseconds(d time.Duration) int64 { return d.Milliseconds() }

@@ -1,9 +1,9 @@
 package nodecore
 
 import (
+	"crypto/sha1"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/controller"
@@ -39,8 +39,15 @@ func Import(e controller.Import, present *cib.Element) (id string, op cib.Op) {
 	if cib.VersionOf(root).Compare(now) < 0 {
 		root = cib.WithVersion(root, now)
 	}
-	id = uuid.NewSHA1(uuid.NameSpaceOID, cib.PrintCompact(root)).String()
-	return id, cib.Op{Verb: cib.VerbReplace, Client: "crmd", XML: root}
+	return nameUUID(cib.PrintCompact(root)).String(), cib.Op{Verb: cib.VerbReplace, Client: "crmd", XML: root}
+}
+
+// nameUUID returns the version 5 UUID of a name in the OID namespace (RFC 9562), which package uuid lacks.
+func nameUUID(name []byte) uuid.UUID {
+	space := uuid.MustParse("6ba7b812-9dad-11d1-80b4-00c04fd430c8")
+	sum := sha1.Sum(append(space[:], name...))
+	sum[6], sum[8] = sum[6]&0x0f|0x50, sum[8]&0x3f|0x80
+	return uuid.UUID(sum[:16])
 }
 
 // NodeAttribute is the change that sets or deletes an attribute in the

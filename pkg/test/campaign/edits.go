@@ -10,8 +10,7 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
@@ -112,7 +111,7 @@ func (k *cluster) write(ctx context.Context, clients int, d time.Duration) (took
 			for n := 0; time.Now().Before(end) && failed == nil; n++ {
 				op := cib.EncodeOp(option(fmt.Sprintf("campaign-%d", i), fmt.Sprint(n)))
 				at := time.Now()
-				_, failed = conn.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: op, RequestID: uuid.NewString()})
+				_, failed = conn.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: op, RequestID: uuid.New().String()})
 				own = append(own, float64(time.Since(at))/float64(time.Millisecond))
 			}
 			mu.Lock()

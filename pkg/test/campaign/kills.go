@@ -10,8 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
@@ -134,7 +133,7 @@ func (k *cluster) writeOn(ctx context.Context, w *writer, stop <-chan struct{}) 
 			object = fmt.Sprintf("w%d-%d", w.id, w.tried)
 			op = cib.Op{Verb: cib.VerbCreate, Scope: "constraints", XML: cib.New("rsc_location", "id", object, "rsc", resource, "node", k.names[0], "score", "0")}
 		}
-		req := &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()}
+		req := &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.New().String()}
 		for {
 			if conn == nil {
 				c, err := k.ask(k.names[node%len(k.names)])

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -255,7 +256,7 @@ func (s *sim) undo(n *node) (ops []cib.Op) {
 		}
 	}
 	set := s.sc.optionsSet()
-	for _, name := range sortedNames(set) {
+	for _, name := range slices.Sorted(maps.Keys(set)) {
 		if set[name] == "" {
 			ops = append(ops, unset(name))
 		} else {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -174,7 +175,7 @@ func (sc *Scenario) String() string {
 	for _, n := range sc.Spares {
 		fmt.Fprintf(&b, "spare %s\n", n)
 	}
-	for _, n := range sortedNames(sc.Weights) {
+	for _, n := range slices.Sorted(maps.Keys(sc.Weights)) {
 		fmt.Fprintf(&b, "votes %s %d\n", n, sc.Weights[n])
 	}
 	if sc.RandomViews {
@@ -217,7 +218,7 @@ func (sc *Scenario) String() string {
 	if sc.CIBFile != "" {
 		fmt.Fprintf(&b, "cib %s\n", sc.CIBFile)
 	}
-	for _, name := range sortedNames(sc.Models) {
+	for _, name := range slices.Sorted(maps.Keys(sc.Models)) {
 		m := sc.Models[name]
 		fmt.Fprintf(&b, "resource %s start %s stop %s\n", name, seconds(m.Start), seconds(m.Stop))
 		if t := sc.traits[name]; t != 0 {
@@ -233,15 +234,6 @@ func (sc *Scenario) String() string {
 		fmt.Fprintf(&b, "end at %s\n", seconds(sc.Length))
 	}
 	return b.String()
-}
-
-func sortedNames[V any](m map[string]V) []string {
-	out := make([]string, 0, len(m))
-	for n := range m {
-		out = append(out, n)
-	}
-	slices.Sort(out)
-	return out
 }
 
 // all are the names of all machines.

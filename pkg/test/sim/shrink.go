@@ -154,7 +154,7 @@ func (s *shrinker) leaveOutKinds() {
 	for _, e := range s.best.Steps {
 		kinds[e.Verb+" "+e.Kind] = true
 	}
-	for _, k := range sortedNames(kinds) {
+	for _, k := range slices.Sorted(maps.Keys(kinds)) {
 		s.without(func(e Step) bool { return e.Verb+" "+e.Kind == k })
 	}
 }
@@ -225,7 +225,7 @@ func (s *shrinker) plainCluster() {
 			s.keep(c)
 		}
 	}
-	for _, name := range sortedNames(s.best.traits) {
+	for _, name := range slices.Sorted(maps.Keys(s.best.traits)) {
 		c := s.with(s.best.Steps)
 		c.traits = maps.Clone(c.traits)
 		delete(c.traits, name)

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm/agree"
@@ -198,7 +198,7 @@ func (n *crmNode) remove(ctx context.Context, c *client.Client, st *client.Statu
 	}
 	if votes {
 		change := &agree.VoterChange{Name: name, Remove: true}
-		if _, err := c.Do(ctx, &client.Request{Verb: client.VerbVoter, RequestID: uuid.NewString(), Voter: change}); err != nil {
+		if _, err := c.Do(ctx, &client.Request{Verb: client.VerbVoter, RequestID: uuid.New().String(), Voter: change}); err != nil {
 			return err
 		}
 	}
@@ -206,6 +206,6 @@ func (n *crmNode) remove(ctx context.Context, c *client.Client, st *client.Statu
 		return nil
 	}
 	op := cib.Op{Verb: cib.VerbDelete, Scope: "nodes", XML: cib.New("node", "id", entry.ID())}
-	_, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()})
+	_, err := c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.New().String()})
 	return err
 }

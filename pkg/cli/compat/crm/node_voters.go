@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/ccm/agree"
@@ -63,7 +63,7 @@ const unknownRetries = 5
 
 func changeVoter(ctx context.Context, c *client.Client, change agree.VoterChange) (err error) {
 	for range unknownRetries {
-		_, err = c.Do(ctx, &client.Request{Verb: client.VerbVoter, RequestID: uuid.NewString(), Voter: &change})
+		_, err = c.Do(ctx, &client.Request{Verb: client.VerbVoter, RequestID: uuid.New().String(), Voter: &change})
 		if exitcode.Of(err) != exitcode.Timeout {
 			return err
 		}

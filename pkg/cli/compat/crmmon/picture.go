@@ -1,6 +1,7 @@
 package crmmon
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -218,7 +219,7 @@ func expected(n pengine.Node, name string) (want int, ok bool) {
 			continue
 		}
 		params := r.Params(n)
-		if or(params["name"], "pingd") != name {
+		if cmp.Or(params["name"], "pingd") != name {
 			continue
 		}
 		multiplier, err := strconv.Atoi(params["multiplier"])

@@ -1,6 +1,7 @@
 package crmmon
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -112,7 +113,7 @@ func (p *printer) summary() {
 func (p *printer) summaryItems() {
 	c := p.c
 	if !p.o.hides("stack") {
-		p.item(1, "Stack: "+or(c.Option("cluster-infrastructure"), "unknown"))
+		p.item(1, "Stack: "+cmp.Or(c.Option("cluster-infrastructure"), "unknown"))
 	}
 	if dc := c.dc(); !dc.OK() {
 		p.item(1, "Current DC: NONE") // nobody decides anything: that is always said
@@ -125,7 +126,7 @@ func (p *printer) summaryItems() {
 		if c.mixed() {
 			mixed = "MIXED-VERSION "
 		}
-		p.itemf(1, "Current DC: %s (version %s) - %spartition %s quorum", p.name(dc), or(c.Option("dc-version"), "unknown"), mixed, quorum)
+		p.itemf(1, "Current DC: %s (version %s) - %spartition %s quorum", p.name(dc), cmp.Or(c.Option("dc-version"), "unknown"), mixed, quorum)
 	}
 	if !p.o.hides("times") {
 		p.itemf(1, "Last updated: %s", p.o.Now.Format(timeForm))
@@ -174,14 +175,7 @@ func (p *printer) settings() {
 	p.item(1, word("stonith-enabled", true, "STONITH of failed nodes enabled", "STONITH of failed nodes disabled"))
 	p.item(1, word("symmetric-cluster", true, "Cluster is symmetric", "Cluster is asymmetric"))
 	policy := map[string]string{"freeze": "Freeze resources", "ignore": "Ignore", "demote": "Demote promotable resources and stop all other resources", "suicide": "Suicide"}
-	p.item(1, "No quorum policy: "+or(policy[p.c.QuorumPolicy()], "Stop ALL resources"))
-}
-
-func or(s, def string) string {
-	if s == "" {
-		return def
-	}
-	return s
+	p.item(1, "No quorum policy: "+cmp.Or(policy[p.c.QuorumPolicy()], "Stop ALL resources"))
 }
 
 func plural(n int) string {
@@ -206,7 +200,7 @@ func kindWord(n pengine.Node) string {
 func (p *printer) status(n pengine.Node) string {
 	word := n.Status()
 	if p.o.Detail && n.Online() && n.Kind() != "remote" {
-		word += ", feature set " + or(n.FeatureSet(), "<3.15.1")
+		word += ", feature set " + cmp.Or(n.FeatureSet(), "<3.15.1")
 	}
 	return word
 }

@@ -1,6 +1,7 @@
 package crmmon
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -41,7 +42,7 @@ func (c *cluster) summaryXML() *cib.Element {
 	e := cib.New("summary")
 	add := func(name string, nv ...string) { e = e.WithChild(cib.New(name, nv...)) }
 	if !c.o.hides("stack") {
-		add("stack", "type", or(c.Option("cluster-infrastructure"), "unknown"))
+		add("stack", "type", cmp.Or(c.Option("cluster-infrastructure"), "unknown"))
 	}
 	if dc := c.dc(); !dc.OK() {
 		add("current_dc", "present", "false")
@@ -60,7 +61,7 @@ func (c *cluster) summaryXML() *cib.Element {
 	}
 	if !c.o.Hide["options"] {
 		ms := func(name, def string) string {
-			d, err := cib.ParseInterval(or(c.Option(name), def))
+			d, err := cib.ParseInterval(cmp.Or(c.Option(name), def))
 			if err != nil {
 				return "0"
 			}
@@ -194,12 +195,12 @@ func (c *cluster) failuresXML() *cib.Element {
 			x = cib.New("failure", "id", f.Op.ID())
 		}
 		for _, a := range [][2]string{{"node", f.Node.Name()}, {"exitstatus", pengine.ResultText(r.RC)}, {"exitreason", reason}, {"exitcode", strconv.Itoa(r.RC)},
-			{"call", or(f.Op.Get("call-id"), "-1")}, {"status", pengine.StatusText(r.Status)}} {
+			{"call", cmp.Or(f.Op.Get("call-id"), "-1")}, {"status", pengine.StatusText(r.Status)}} {
 			x = x.WithAttr(a[0], a[1])
 		}
 		if r.Change > 0 {
-			for _, a := range [][2]string{{"last-rc-change", compat.Time(time.Unix(r.Change, 0).In(c.now.Location()))}, {"queued", or(f.Op.Get("queue-time"), "0")},
-				{"exec", or(f.Op.Get("exec-time"), "0")}, {"interval", strconv.FormatInt(r.Interval.Milliseconds(), 10)}, {"task", r.Task}} {
+			for _, a := range [][2]string{{"last-rc-change", compat.Time(time.Unix(r.Change, 0).In(c.now.Location()))}, {"queued", cmp.Or(f.Op.Get("queue-time"), "0")},
+				{"exec", cmp.Or(f.Op.Get("exec-time"), "0")}, {"interval", strconv.FormatInt(r.Interval.Milliseconds(), 10)}, {"task", r.Task}} {
 				x = x.WithAttr(a[0], a[1])
 			}
 		}

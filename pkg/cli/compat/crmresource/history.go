@@ -1,6 +1,7 @@
 package crmresource
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -56,12 +57,12 @@ func (c *call) entry(n pengine.Node, e, op *cib.Element) *cib.Element {
 	out := cib.New("operation", "op", key, "node", n.Name(), "call", op.Get("call-id"), "rc", op.Get("rc-code"), "status", statusWord(op.Get("op-status")))
 	var b strings.Builder
 	if r := c.status.FindHistory(e.ID()); r.OK() {
-		out = out.WithAttr("rsc", r.Name()).WithAttr("agent", orNull(r.Class())+":"+r.Provider()+":"+orNull(r.Type()))
+		out = out.WithAttr("rsc", r.Name()).WithAttr("agent", cmp.Or(r.Class(), "(null)")+":"+r.Provider()+":"+cmp.Or(r.Type(), "(null)"))
 		line := "" // a group or clone may have the name of a primitive that is gone
 		if r.Kind() == pengine.Primitive {
 			line = c.status.LineOf(r, false)
 		}
-		b.WriteString(orNull(line) + ": ")
+		b.WriteString(cmp.Or(line, "(null)") + ": ")
 	}
 	fmt.Fprintf(&b, "%s (node=%s, call=%s, rc=%s", key, n.Name(), op.Get("call-id"), op.Get("rc-code"))
 	if sec, err := strconv.ParseInt(op.Get("last-rc-change"), 10, 64); err == nil {
@@ -70,17 +71,9 @@ func (c *call) entry(n pengine.Node, e, op *cib.Element) *cib.Element {
 		if v := op.Get("exec-time"); v != "" {
 			out = out.WithAttr("exec-time", v)
 		}
-		fmt.Fprintf(&b, ", last-rc-change='%s', exec=%sms", when, orNull(op.Get("exec-time")))
+		fmt.Fprintf(&b, ", last-rc-change='%s', exec=%sms", when, cmp.Or(op.Get("exec-time"), "(null)"))
 	}
 	fmt.Fprintf(&b, "): %s", statusWord(op.Get("op-status")))
 	c.t.Item("", "%s", b.String())
 	return out
-}
-
-// orNull is what clients know in the place of what is missing.
-func orNull(s string) string {
-	if s == "" {
-		return "(null)"
-	}
-	return s
 }
